@@ -6,18 +6,10 @@ import { Status, hexId } from '@conclave/base';
 import type { AlarmName, NodeVersions, NodeView } from '@conclave/client-endpoints';
 import { callOnce } from '@conclave/sockets';
 import { ETCD_VERSION } from '@conclave/process';
-import {
-  AlarmRequest,
-  AlarmResponse,
-  AlarmType,
-  DecodeError,
-  StatusRequest,
-  StatusResponse,
-} from '@conclave/wire';
+import { AlarmType, DecodeError, type MethodDescriptor, StatusResponse } from '@conclave/wire';
 import type { Router } from '@conclave/router';
+import { MaintenanceService } from '@conclave/sdk';
 
-const STATUS = '/etcdserverpb.Maintenance/Status';
-const ALARM = '/etcdserverpb.Maintenance/Alarm';
 const POLL_INTERVAL_MS = 2_000;
 const POLL_TIMEOUT_MS = 1_500;
 
@@ -51,37 +43,34 @@ export class ClusterView implements NodeView {
 
   #poll(): void {
     if (!this.#router.hasLeader) return;
-    const status = StatusRequest.encode(StatusRequest.create());
-    callOnce(this.#router, STATUS, status, POLL_TIMEOUT_MS, (code, _text, bytes) => {
-      if (code === Status.OK && bytes !== null) this.#applyStatus(bytes);
+    this.#call(MaintenanceService.status, (status) => this.#applyStatus(status));
+  }
+
+  /** Sends an empty request. Ignores a failure or a malformed response. */
+  #call<Q, R>(method: MethodDescriptor<Q, R>, onResponse: (response: R) => void): void {
+    const request = method.request.encode(method.request.create());
+    callOnce(this.#router, method.path, request, POLL_TIMEOUT_MS, (code, _text, bytes) => {
+      try {
+        if (code === Status.OK && bytes !== null) onResponse(method.response.decode(bytes));
+      } catch (error) {
+        if (!(error instanceof DecodeError)) throw error;
+      }
     });
   }
 
-  /**
-   * Listing alarms goes through the Raft log, as in etcd, so do it only if Status reports an error.
-   */
-  #pollAlarms(): void {
-    const alarms = AlarmRequest.encode(AlarmRequest.create());
-    callOnce(this.#router, ALARM, alarms, POLL_TIMEOUT_MS, (code, _text, bytes) => {
-      if (code === Status.OK && bytes !== null) this.#applyAlarms(bytes);
-    });
-  }
-
-  #applyStatus(bytes: Uint8Array): void {
-    const status = tryDecode(() => StatusResponse.decode(bytes));
-    if (status === null || status.version === '') return;
+  #applyStatus(status: StatusResponse): void {
+    if (status.version === '') return;
     if (status.header !== null) this.#clusterId = hexId(status.header.clusterId);
     if (status.errors.length === 0) this.#alarms = [];
-    else this.#pollAlarms();
+    else {
+      // Listing alarms goes through the Raft log, as in etcd, so do it only if Status reports an error.
+      this.#call(MaintenanceService.alarm, ({ alarms }) => {
+        this.#alarms = alarms.map(({ alarm }) => NAMES[alarm] ?? 'UNKNOWN');
+      });
+    }
     // A member's storage version equals the cluster version.
     const cluster = status.storageVersion === '' ? null : status.storageVersion;
     this.#versions = { server: status.version, cluster, storage: cluster };
-  }
-
-  #applyAlarms(bytes: Uint8Array): void {
-    const response = tryDecode(() => AlarmResponse.decode(bytes));
-    if (response === null) return;
-    this.#alarms = response.alarms.map((a) => NAMES[a.alarm] ?? 'UNKNOWN');
   }
 
   clusterId(): string | null {
@@ -102,14 +91,5 @@ export class ClusterView implements NodeView {
 
   isLearner(): boolean {
     return false;
-  }
-}
-
-function tryDecode<T>(decode: () => T): T | null {
-  try {
-    return decode();
-  } catch (error) {
-    if (error instanceof DecodeError) return null;
-    throw error;
   }
 }

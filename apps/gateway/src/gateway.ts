@@ -13,8 +13,7 @@ import { type Beat, DEFAULT_LINK_OPTIONS, gatewayDial, startBeat } from '@concla
 import { SYSTEM_CLOCK, SYSTEM_SCHEDULER, logListening } from '@conclave/process';
 import { PROCESS_FILES, type Telemetry } from '@conclave/telemetry';
 import { ClusterView } from './cluster-view.js';
-import type { GatewayConfig } from './config.js';
-import { tokenClient } from './discovery.js';
+import { type GatewayConfig, tokenClient } from './config.js';
 
 /** Shutdown waits at most this long for the write sessions to be closed. */
 const CLOSE_SESSIONS_MS = 500;
@@ -76,12 +75,7 @@ export class Gateway {
           });
     this.#endpoints = new ClientEndpoints(
       {
-        limits: config.limits,
-        cors: config.cors,
-        hostWhitelist: config.hostWhitelist,
-        extensiveMetrics: config.extensiveMetrics,
-        jsonGateway: config.jsonGateway,
-        v2: config.v2,
+        ...config,
         requestTimeoutMs: options.requestTimeoutMs,
         consoleFolder: config.console ? CONSOLE_FOLDER : null,
         certificateIsUser: clientTls?.clientCertAuth ?? false,
@@ -151,21 +145,14 @@ export class Gateway {
   /** Drains calls, closes the write sessions, and then closes the links. */
   async stop(): Promise<void> {
     await this.#feed?.stop();
-    return new Promise((resolve) => {
-      this.#endpoints.shutdown(this.#config.shutdownGraceMs, () => {
-        this.#view.stop();
-        let isOver = false;
-        const end = (): void => {
-          if (isOver) return;
-          isOver = true;
-          this.#finder?.close();
-          this.#core.links.close('the gateway is stopping');
-          this.#beat.stop();
-          resolve();
-        };
-        setTimeout(end, CLOSE_SESSIONS_MS);
-        this.#core.router.closeSessions(end);
-      });
+    await new Promise<void>((done) => this.#endpoints.shutdown(this.#config.shutdownGraceMs, done));
+    this.#view.stop();
+    await new Promise<void>((done) => {
+      setTimeout(done, CLOSE_SESSIONS_MS);
+      this.#core.router.closeSessions(done);
     });
+    this.#finder?.close();
+    this.#core.links.close('the gateway is stopping');
+    this.#beat.stop();
   }
 }

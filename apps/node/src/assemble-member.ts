@@ -1,25 +1,33 @@
-/** Connects a `Member` to the real clock, files, network and monitoring. */
+/** Connects a `Member` to the real clock, files, network and monitoring, and to its listeners. */
 import { createHash, randomBytes, randomInt } from 'node:crypto';
 import { join } from 'node:path';
 import { BackupDirectory, BackupSchedule, verifyBackupInWorker } from '@conclave/backup';
 import { Random, hexId } from '@conclave/base';
-import { type NodeView, debugVars } from '@conclave/client-endpoints';
+import {
+  CONSOLE_FOLDER,
+  ClientEndpoints,
+  type NodeView,
+  debugVars,
+  versionsJson,
+} from '@conclave/client-endpoints';
 import { Member, type MemberPorts, type PollLoop, memberOptions } from '@conclave/member';
 import { SharedBeats, persistAddresses } from '@conclave/peer-links';
 import { ETCD_VERSION, SYSTEM_CLOCK as clock, SYSTEM_SCHEDULER } from '@conclave/process';
 import type { Sha256 } from '@conclave/snapshot';
 import { FileBlobStore, RollingFiles, memberId } from '@conclave/storage';
+import { PortListener, type Tls } from '@conclave/sockets';
+import { PROCESS_FILES, pprofPage } from '@conclave/telemetry';
 import { Gauges } from './monitoring/gauges.js';
 import { heartbeat } from './heartbeat.js';
-import type { NodeContext } from './node-context.js';
-import { nodeView } from './monitoring/node-view.js';
-import { joinTransport } from './peers/join-http.js';
-import { fetchHashes } from './peers/peer-hash.js';
-import { fetchCluster } from './peers/peer-http.js';
+import { type NodeContext, requestTimeoutMs } from './node-context.js';
+import { nodeView, processView } from './monitoring/node-view.js';
+import { joinHttp, joinTransport } from './peers/join-http.js';
+import { fetchCluster, fetchHashes, peerHttp } from './peers/peer-http.js';
 import { LinkNetwork } from './peers/peer-network.js';
-import { processView } from './monitoring/process-view.js';
-import { DEPTH_DEFAULT, TopReporter } from './monitoring/top.js';
+import { DEPTH_DEFAULT, TopReporter, topPage } from './monitoring/top.js';
 import { TrafficCounter } from './monitoring/traffic.js';
+import type { NodeConfig } from './config/node-config.js';
+import { PeerServer } from './peers/peer-server.js';
 
 /** How long another member may take to hash its state for a corruption check. */
 const HASH_TIMEOUT_MS = 60_000;
@@ -168,4 +176,70 @@ function sha256(): Sha256 {
     update: (bytes) => void hash.update(bytes),
     digest: () => new Uint8Array(hash.digest()),
   };
+}
+
+/** The client side of a member: the gRPC, HTTP and WebSocket endpoints, and the debug pages. */
+export function createClientEndpoints(
+  { config, telemetry, tracer, clientTls }: NodeContext,
+  { member, view, traffic, top, exposition }: MemberParts,
+): ClientEndpoints {
+  const pages = [topPage(config.debugTop ? top : null), ...(config.pprof ? [pprofPage()] : [])];
+  return new ClientEndpoints(
+    {
+      ...config,
+      requestTimeoutMs: requestTimeoutMs(config),
+      consoleFolder: config.console ? CONSOLE_FOLDER : null,
+      certificateIsUser: config.clientTls?.clientCertAuth ?? false,
+    },
+    {
+      handler: traffic.counted(member.api),
+      view,
+      probe: telemetry,
+      tracer,
+      files: PROCESS_FILES,
+      tls: clientTls,
+      exposition,
+      extension: (...request) => pages.some((page) => page(...request)),
+    },
+  );
+}
+
+/**
+ * Throws if a client port is in use. These ports are bound only after the member has joined the
+ * cluster, which is too late to report the error.
+ */
+export async function checkPortsFree(config: NodeConfig, tls: Tls | null): Promise<void> {
+  const { listenClientURLs, listenClientHttpURLs, reusePort } = config;
+  for (const url of [...listenClientURLs, ...listenClientHttpURLs]) {
+    if (url.startsWith('unix')) continue;
+    const listener = new PortListener({ protocols: { http1: null, http2: null }, reusePort, tls });
+    await listener.listen(url);
+    listener.close();
+  }
+}
+
+/** Serves etcd's plain HTTP routes and `/join`, and passes WebSocket upgrades to the network. */
+export function memberPeerServer(
+  context: NodeContext,
+  { member: { autoJoin }, network, view }: MemberParts,
+): PeerServer {
+  const { config, opened, addresses } = context;
+  const routes = peerHttp(
+    () => opened.clusterId,
+    () => opened.machine,
+    () => versionsJson(view),
+  );
+  const server = new PeerServer(
+    context,
+    {
+      handler: autoJoin
+        ? joinHttp(config, addresses, autoJoin.handle.bind(autoJoin), routes)
+        : routes,
+      upgrade: (request, socket, head) => network.handleUpgrade(request, socket, head),
+    },
+    // Until the first entry is applied, only the flags and other members list the peers.
+    () => [...opened.machine.members, ...opened.known, ...opened.initialMembers],
+  );
+  network.serveReverseConnections((socket) => server.adopt(socket));
+  return server;
 }

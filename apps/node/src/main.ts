@@ -18,7 +18,7 @@ import { openFailpoints } from './failpoints/open-failpoints.js';
 import type { NodeHooks } from './node-context.js';
 import { ConclaveNode } from './node.js';
 import { RejoinLoop } from './rejoin-loop.js';
-import { makeSelfSigned } from './bootstrap/self-signed.js';
+import { makeSelfSigned } from './config/tls-config.js';
 
 /** Set by the bundler. If it is false, the failpoint code is left out of the bundle. */
 declare const CONCLAVE_FAILPOINTS: boolean;

@@ -11,16 +11,20 @@ import { CONCLAVE_VERSION, SYSTEM_CLOCK, SYSTEM_SCHEDULER, logListening } from '
 import type { Replica } from '@conclave/replica';
 import { Tls } from '@conclave/sockets';
 import type { Telemetry } from '@conclave/telemetry';
-import { type MemberParts, assembleMember } from './assemble-member.js';
+import {
+  type MemberParts,
+  assembleMember,
+  checkPortsFree,
+  createClientEndpoints,
+  memberPeerServer,
+} from './assemble-member.js';
 import { authPorts } from './auth/auth-ports.js';
 import { enableAuthentication, readRootPassword } from './auth/root-user.js';
-import { checkPortsFree, createClientEndpoints } from './client-server.js';
 import type { NodeConfig } from './config/node-config.js';
-import { startDiscoveryPublisher } from './bootstrap/discovery-publisher.js';
+import { startDiscoveryPublisher } from './bootstrap/discover-members.js';
 import { checkInitialHash } from './bootstrap/initial-hash-check.js';
 import { type NodeContext, type NodeHooks, requestTimeoutMs } from './node-context.js';
 import { type OpenedNode, closeUnusedMember, openMember } from './bootstrap/open-member.js';
-import { memberPeerServer } from './peers/member-peer-server.js';
 import type { PeerServer } from './peers/peer-server.js';
 import { welcomeText } from './welcome.js';
 
@@ -187,13 +191,16 @@ export class ConclaveNode {
     await new Promise<void>((resolve) => replica.handOver(LEADER_TRANSFER_MS, resolve));
     await feedStopped;
     await new Promise<void>((resolve) => this.#clients.shutdown(DRAIN_MS, resolve));
-    await this.#flushArchive();
+    const { uploader } = member;
+    const notUploaded = 'shutting down before all changes were backed up';
+    if (uploader) await this.#within(UPLOAD_MS, notUploaded, (done) => uploader.flush(done));
     heartbeat.stop();
     const recorded = new Promise<void>((resolve) =>
       member.history ? member.history.stop(resolve) : resolve(),
     );
     this.#peers.stopListening();
-    const released = this.#closeMember();
+    const stillRead = 'shutting down while a snapshot is still being read';
+    const released = this.#within(CLOSE_MS, stillRead, (done) => member.close(done));
     this.#context.archiveStore?.close();
     network.close('the member is stopping');
     await new Promise<void>((done) => (abandonsData ? replica.abandon(done) : replica.stop(done)));
@@ -204,29 +211,14 @@ export class ConclaveNode {
     this.#peers.close();
   }
 
-  #flushArchive(): Promise<void> {
-    const { uploader } = this.#parts.member;
-    return new Promise((resolve) => {
-      if (uploader === undefined) return resolve();
-      const timer = setTimeout(() => {
-        this.#context.telemetry.log('warn', 'shutting down before all changes were backed up');
-        resolve();
-      }, UPLOAD_MS);
-      uploader.flush(() => {
-        clearTimeout(timer);
-        resolve();
-      });
-    });
-  }
-
-  /** Resolves to true if all readers have released the engine, so that it can be closed. */
-  #closeMember(): Promise<boolean> {
+  /** Resolves to false, with a warning, if `start` has not called back within `timeoutMs`. */
+  #within(timeoutMs: number, warning: string, start: (done: () => void) => void): Promise<boolean> {
     return new Promise((resolve) => {
       const timer = setTimeout(() => {
-        this.#context.telemetry.log('warn', 'shutting down while a snapshot is still being read');
+        this.#context.telemetry.log('warn', warning);
         resolve(false);
-      }, CLOSE_MS);
-      this.#parts.member.close(() => {
+      }, timeoutMs);
+      start(() => {
         clearTimeout(timer);
         resolve(true);
       });

@@ -10,7 +10,7 @@ import { type UnusableData, damageOf, markUnusable } from '@conclave/member';
 import { Tls } from '@conclave/sockets';
 import { holdsUnfinishedRestore } from '@conclave/storage';
 import type { Telemetry } from '@conclave/telemetry';
-import { serveWaitingProbes } from './bootstrap/waiting-probes.js';
+import { serveWaitingProbes } from './bootstrap/join-cluster.js';
 import type { NodeConfig } from './config/node-config.js';
 import type { NodeHooks } from './node-context.js';
 import { ConclaveNode } from './node.js';

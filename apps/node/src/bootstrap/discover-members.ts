@@ -3,22 +3,34 @@
  * member has no data.
  */
 import { Resolver, lookup } from 'node:dns/promises';
-import type { Probe } from '@conclave/base';
+import { type Probe, hexId } from '@conclave/base';
 import {
+  type ClusterMembership,
+  DEFAULT_V2_CLIENT,
   DiscoveryError,
+  MembershipPublisher,
   type SrvPorts,
   type SrvQuery,
   type TokenClient,
+  V2TokenClient,
+  V3TokenClient,
   joinCluster,
   registerIfNeeded,
   registrationOf,
   srvCluster,
   tokenMembers,
 } from '@conclave/discovery';
-import { memberId } from '@conclave/storage';
-import { type InitialMember, parseInitialCluster } from '../config/initial-cluster.js';
+import { clusterId, memberId } from '@conclave/storage';
+import { readDialSecrets } from '@conclave/process';
+import { Client } from '@conclave/sdk';
+import type { Replica } from '@conclave/replica';
+import {
+  type Bootstrap,
+  type InitialMember,
+  type V3Discovery,
+  parseInitialCluster,
+} from '../config/bootstrap-config.js';
 import type { NodeConfig } from '../config/node-config.js';
-import { tokenClient, usesToken } from './token-client.js';
 
 export interface JoinCandidates {
   /**
@@ -203,4 +215,71 @@ function parseDiscoveredCluster(text: string): InitialMember[] {
   if (errors.length > 0)
     throw new Error(`discovery returned an invalid cluster ${text}: ${errors.join('; ')}`);
   return members;
+}
+
+export type TokenBootstrap = Extract<Bootstrap, { readonly type: 'v2' | 'v3' }>;
+
+function usesToken(bootstrap: Bootstrap): bootstrap is TokenBootstrap {
+  return bootstrap.type === 'v2' || bootstrap.type === 'v3';
+}
+
+/** Throws if a TLS file cannot be used. */
+function tokenClient(bootstrap: TokenBootstrap): TokenClient {
+  if (bootstrap.type === 'v3') return v3Client(bootstrap);
+  return new V2TokenClient({ ...DEFAULT_V2_CLIENT, url: bootstrap.url, proxy: bootstrap.proxy });
+}
+
+function v3Client(discovery: V3Discovery): TokenClient {
+  const secrets = readDialSecrets(discovery, 'discovery-');
+  const client = new Client({
+    endpoints: discovery.endpoints,
+    dialTimeoutMs: discovery.dialTimeoutMs,
+    timeoutMs: discovery.requestTimeoutMs,
+    pingIntervalMs: discovery.keepaliveMs,
+    tls: { ...secrets, rejectUnauthorized: !discovery.skipVerify },
+    user: discovery.user,
+    roundsMax: 1,
+  });
+  return new V3TokenClient(discovery.token, client);
+}
+
+const READ_TIMEOUT_MS = 5_000;
+
+/**
+ * Connects the publisher of the discovery token to the member.
+ *
+ * Returns null if the member has no discovery token.
+ */
+export function startDiscoveryPublisher(
+  bootstrap: Bootstrap,
+  replica: Replica,
+  probe: Probe,
+): MembershipPublisher | null {
+  if (!usesToken(bootstrap)) return null;
+  return new MembershipPublisher({
+    clock: replica.clock,
+    probe,
+    connect: () => tokenClient(bootstrap),
+    leadership: () =>
+      replica.isLeader ? { term: replica.term, members: replica.machine.members } : null,
+    readMembership: () =>
+      new Promise((resolve) => {
+        replica.linearizableRead(READ_TIMEOUT_MS, (failure) => {
+          resolve(failure === null ? membershipOf(replica) : null);
+        });
+      }),
+    clusterIdOf: (ids) => hexId(clusterId(ids.map((id) => BigInt(`0x${id}`)))),
+  });
+}
+
+function membershipOf(replica: Replica): ClusterMembership {
+  const members = replica.machine.members.map((member) => ({
+    id: hexId(member.id),
+    name: member.name,
+    peerURLs: member.peerURLs,
+    clientURLs: member.clientURLs,
+    isLearner: member.isLearner,
+    incarnation: hexId(member.incarnation),
+  }));
+  return { clusterId: hexId(replica.clusterId), members };
 }

@@ -3,7 +3,7 @@ import type { OpenedMember } from '@conclave/member';
 import type { Tls } from '@conclave/sockets';
 import type { HashResult, ScrubSlice, VersionPosition } from '@conclave/mvcc';
 import { findDivergentMembers } from '@conclave/replica';
-import { fetchHashes } from '../peers/peer-hash.js';
+import { fetchHashes } from '../peers/peer-http.js';
 
 /**
  * Verifies the values of a restarting member and compares its state hash with the running members,

@@ -4,16 +4,15 @@ import { ConclaveError } from '@conclave/base';
 import { type JoinOutcome, Joiner, type JoinerPorts, type UnusableData } from '@conclave/member';
 import type { PeerAddresses } from '@conclave/peer-links';
 import { SYSTEM_CLOCK, logListening } from '@conclave/process';
-import type { Http1Handler, Tls } from '@conclave/sockets';
+import { type Http1Handler, Http1Server, PortListener, type Tls } from '@conclave/sockets';
 import { type MemberDirectory, clusterId, memberId, moveMemberAside } from '@conclave/storage';
 import type { Telemetry } from '@conclave/telemetry';
-import type { AutoJoinConfig } from '../config/auto-join-config.js';
-import type { InitialMember } from '../config/initial-cluster.js';
+import { PLAIN_TEXT, sendBody } from '@conclave/client-endpoints';
+import type { AutoJoinConfig, InitialMember } from '../config/bootstrap-config.js';
 import type { NodeConfig } from '../config/node-config.js';
 import { joinHttp, joinTransport } from '../peers/join-http.js';
 import { PeerServer } from '../peers/peer-server.js';
 import { joinCandidates } from './discover-members.js';
-import { serveWaitingProbes } from './waiting-probes.js';
 
 export interface JoinClusterPorts {
   readonly probe: Telemetry;
@@ -146,4 +145,52 @@ function settle<T>(work: Promise<T>, done: (result: T | Error) => void): void {
     (value) => process.nextTick(done, value),
     (error: unknown) => process.nextTick(done, new Error((error as Error).message)),
   );
+}
+
+const NOT_A_MEMBER = 'this process is not a member of a cluster';
+
+/**
+ * Serves `--listen-metrics-urls` while the process is alive but is not a running member.
+ *
+ * Resolves to a function that closes the listeners.
+ */
+export async function serveWaitingProbes(
+  { listenMetricsURLs, reusePort }: NodeConfig,
+  telemetry: Telemetry,
+  tls: Tls | null,
+): Promise<() => void> {
+  const http = new Http1Server({
+    handler: (request, response) => {
+      request.resume();
+      const [status, body] = page(request.url ?? '', telemetry);
+      sendBody(response, status, PLAIN_TEXT, body);
+    },
+  });
+  const listener = new PortListener({
+    protocols: { http1: (socket) => http.accept(socket), http2: null },
+    reusePort,
+    tls,
+    probe: telemetry,
+  });
+  for (const url of listenMetricsURLs) {
+    await listener.listen(url);
+    logListening(telemetry, 'metrics', url);
+  }
+  return () => {
+    listener.close();
+    http.shutdown(0, () => undefined);
+  };
+}
+
+function page(target: string, telemetry: Telemetry): [status: number, body: string] {
+  const [path = '', query] = target.split('?', 2);
+  if (/^\/livez(\/|$)/.test(path)) return [200, 'ok\n'];
+  if (/^\/readyz(\/|$)/.test(path)) return [503, `${NOT_A_MEMBER}\n`];
+  if (path === '/metrics') return [200, telemetry.exposition([])];
+  if (path !== '/health') return [404, '404 page not found\n'];
+  // Liveness probes that predate /livez use a serializable health check.
+  if (new URLSearchParams(query).get('serializable') === 'true') {
+    return [200, JSON.stringify({ health: 'true', reason: '' })];
+  }
+  return [503, `${JSON.stringify({ health: 'false', reason: NOT_A_MEMBER })}\n`];
 }

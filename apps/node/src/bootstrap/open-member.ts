@@ -3,8 +3,9 @@
  * opens its data.
  */
 import { randomBytes } from 'node:crypto';
+import * as path from 'node:path';
 import type { Tls } from '@conclave/sockets';
-import { ConclaveError, type Scheduler } from '@conclave/base';
+import { ConclaveError, type Probe, type Scheduler, shellWord } from '@conclave/base';
 import {
   type InitialLog,
   type MemberIdentity,
@@ -20,15 +21,16 @@ import {
   detectSwappedDirectory,
 } from '@conclave/member';
 import { type MemberRecord, featureTooLow } from '@conclave/statemachine';
-import { MemberDirectory, clusterId, holdsMember, memberId } from '@conclave/storage';
+import { MemberDirectory, clusterId, holdsEtcd, holdsMember, memberId } from '@conclave/storage';
+import { convertRestoredDirectory } from '@conclave/migration';
 import { discoverInitialMembers } from './discover-members.js';
-import type { InitialMember } from '../config/initial-cluster.js';
+import type { InitialMember } from '../config/bootstrap-config.js';
 import type { NodeConfig } from '../config/node-config.js';
-import { convertOrRejectEtcdData } from './etcd-data.js';
 import { type JoinClusterPorts, type JoinedDirectory, joinCluster } from './join-cluster.js';
 import { fetchCluster } from '../peers/peer-http.js';
 import { findByPeerUrls } from './peer-url-match.js';
 import { chooseRestorePoint, restoreMember } from './restore-from.js';
+import { DEFAULT_FLAGS } from '../config/flag-table.js';
 
 export interface OpenedNode extends OpenedMember {
   readonly home: MemberDirectory;
@@ -293,4 +295,61 @@ async function join(
       `no member of the cluster has the peer URLs ${own}; --initial-advertise-peer-urls must match the URLs given to \`conclavectl member add\``,
     );
   return { clusterId: remote.clusterId, memberId: self.id, known: members };
+}
+
+type MigrationFlags = Pick<
+  NodeConfig,
+  'dataDir' | 'walDir' | 'name' | 'initialCluster' | 'initialClusterToken' | 'advertisePeerURLs'
+>;
+
+const DEFAULT_URL = DEFAULT_FLAGS.text('initial-advertise-peer-urls');
+
+/**
+ * Handles etcd's files in the data directory at start-up. A directory made by `etcdutl snapshot restore` is
+ * converted. One that etcd has run on is rejected: members stop at different indexes, so all new members
+ * must be created from the same directory.
+ */
+async function convertOrRejectEtcdData(config: MigrationFlags, probe: Probe): Promise<void> {
+  const conversion = await convertRestoredDirectory(config, () =>
+    probe.log('info', 'converting a data directory restored by etcdutl', {
+      'data-dir': config.dataDir,
+    }),
+  );
+  if (conversion !== null) {
+    const { revision, keys, retained } = conversion;
+    probe.log('info', 'converted a data directory restored by etcdutl', {
+      revision,
+      keys,
+      advice: `etcd's files were moved to ${retained}; delete them when they are no longer needed`,
+    });
+  }
+  if (!holdsEtcd(config.dataDir)) return;
+  const walDir = config.walDir === null ? '' : ' and without --wal-dir';
+  throw new ConclaveError(
+    'foreign',
+    `data directory ${config.dataDir} contains etcd data; to convert a copy of it, run ` +
+      `\`${migrateCommand(config)}\`, then start with --data-dir ${shellWord(convertedDataDir(config))}${walDir}`,
+  );
+}
+
+/** Returns the command, quoted for a shell. Flags that have their default value are omitted. */
+export function migrateCommand(config: MigrationFlags): string {
+  const { dataDir, walDir, name, initialCluster, initialClusterToken, advertisePeerURLs } = config;
+  const cluster = initialCluster.flatMap((m) => m.peerURLs.map((url) => `${m.name}=${url}`)).join();
+  const flags: readonly (readonly [flag: string, value: string, fallback: string])[] = [
+    ['from-data-dir', path.resolve(dataDir), ''],
+    ['wal-dir', walDir === null ? '' : path.resolve(walDir), ''],
+    ['data-dir', convertedDataDir(config), ''],
+    ['name', name, DEFAULT_FLAGS.text('name')],
+    ['initial-cluster', cluster, `${name}=${DEFAULT_URL}`],
+    ['initial-cluster-token', initialClusterToken, DEFAULT_FLAGS.text('initial-cluster-token')],
+    ['initial-advertise-peer-urls', advertisePeerURLs.join(), DEFAULT_URL],
+  ];
+  const given = flags.filter(([, value, fallback]) => value !== fallback);
+  const words = given.map(([flag, value]) => `--${flag} ${shellWord(value)}`);
+  return `conclavectl migrate ${words.join(' ')}`;
+}
+
+function convertedDataDir({ dataDir }: MigrationFlags): string {
+  return `${path.resolve(dataDir)}.conclave`;
 }

@@ -15,7 +15,7 @@ import {
   withArchive,
 } from '@conclave/migration/archive';
 import type { MemberDirectory } from '@conclave/storage';
-import type { RestoreConfig } from '../config/restore-config.js';
+import type { RestoreConfig } from '../config/bootstrap-config.js';
 
 const PROGRESS_INTERVAL_MS = 10_000;
 

@@ -22,11 +22,16 @@ test('--auth-token selects simple tokens, JWTs or no tokens', () => {
   expect(auth({ 'auth-token': '' }).token).toEqual({ type: 'none' });
   const jwt = 'jwt,pub-key=/p.pem,priv-key=/k.pem,sign-method=RS256,ttl=10m';
   expect(auth({ 'auth-token': jwt }).token).toEqual({
-    ...{ type: 'jwt', algorithm: 'RS256', ttlMs: 600_000 },
-    ...{ publicKeyFile: '/p.pem', privateKeyFile: '/k.pem' },
+    type: 'jwt',
+    algorithm: 'RS256',
+    ttlMs: 600_000,
+    publicKeyFile: '/p.pem',
+    privateKeyFile: '/k.pem',
   });
   expect(auth({ 'auth-token': 'jwt,pub-key=/p,sign-method=EdDSA' }).token).toMatchObject({
-    ...{ algorithm: 'EdDSA', privateKeyFile: '', ttlMs: 300_000 },
+    algorithm: 'EdDSA',
+    privateKeyFile: '',
+    ttlMs: 300_000,
   });
 });
 

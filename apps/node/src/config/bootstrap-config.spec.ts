@@ -1,8 +1,9 @@
-import { mkdtempSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { loadConfig } from './load-config.js';
 import type { NodeConfig } from './node-config.js';
+import { peerUrlError } from './bootstrap-config.js';
 
 function config(args: string[]): NodeConfig {
   const loaded = loadConfig(args, {});
@@ -25,8 +26,10 @@ const CONFLICT =
 
 test('with --discovery, the URL is the cluster token, as in etcd', () => {
   const { bootstrap, initialClusterToken, initialCluster } = config([
-    ...['--discovery', TOKEN_URL, '--name', 'a'],
-    ...['--initial-advertise-peer-urls', 'http://10.0.0.1:2380'],
+    '--discovery',
+    TOKEN_URL,
+    '--name=a',
+    '--initial-advertise-peer-urls=http://10.0.0.1:2380',
   ]);
   expect(bootstrap).toEqual({ type: 'v2', url: TOKEN_URL, proxy: null });
   expect(initialClusterToken).toBe(TOKEN_URL);
@@ -78,5 +81,47 @@ test('reads the discovery-config section of the config file', () => {
     endpoints: ['http://h1:2379'],
     dialTimeoutMs: 3_000,
     user: { name: 'u', password: 'p' },
+  });
+});
+
+test.each([
+  ['http://10.0.0.1:2380', null],
+  ['http://[::1]:2380', null],
+  ['HTTP://Etcd-0:2380', null],
+  ['unix://localhost:1', null],
+  ['10.0.0.1:2380', 'URL scheme must be http, https, unix, or unixs: 10.0.0.1:2380'],
+  ['tcp://10.0.0.1:2380', 'URL scheme must be http, https, unix, or unixs: tcp://10.0.0.1:2380'],
+  ['http://10.0.0.1', 'URL address does not have the form "host:port": http://10.0.0.1'],
+  ['http://a:99999', 'URL address does not have the form "host:port": http://a:99999'],
+  ['http://a b:1', 'URL address does not have the form "host:port": http://a b:1'],
+  ['http://10.0.0.1:2380/x', 'URL must not contain a path: http://10.0.0.1:2380/x'],
+  ['https://10.0.0.1:2380', null],
+  ['unixs://', 'unixs:// does not include a socket path'],
+])('validates the peer URL %s: %p', (url, error) => {
+  expect(peerUrlError(url)).toBe(error);
+});
+
+describe('invalid bootstrap flags', () => {
+  const directory = mkdtempSync(join(tmpdir(), 'founding-'));
+
+  const WRONG = [
+    ['--initial-cluster', 'old=http://10.0.0.1'],
+    ['--initial-cluster', 'a=nonsense,=,b'],
+    ['--initial-cluster', 'default=http://a:1,default=http://a:1'],
+    ['--discovery', 'no-url'],
+    ['--discovery-token', 'x'],
+    ['--initial-cluster', 'default=http://a:1', '--discovery-srv', 'example.com'],
+  ];
+
+  test.each(WRONG)('are rejected for a new member: %s %s', (...flags) => {
+    const result = loadConfig(['--data-dir', join(directory, 'none'), ...flags], {});
+    expect(result).toMatchObject({ type: 'error', exitCode: 1 });
+  });
+
+  test.each(WRONG)('are ignored for a member with data: %s %s', (...flags) => {
+    const dataDir = join(directory, 'member-is-there');
+    mkdirSync(join(dataDir, 'member'), { recursive: true });
+    writeFileSync(join(dataDir, 'member', 'identity'), '');
+    expect(loadConfig(['--data-dir', dataDir, ...flags], {})).toMatchObject({ type: 'run' });
   });
 });

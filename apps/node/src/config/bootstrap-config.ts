@@ -9,6 +9,7 @@ import {
   parseCredentials,
   readDialFiles,
 } from '@conclave/process';
+import { parseStoreUrl } from '@conclave/backup/store';
 import type { NodeFlag, NodeFlags } from './flag-table.js';
 
 export interface V3Discovery extends DialFiles {
@@ -106,5 +107,128 @@ function readV3(read: NodeFlags, errors: string[]): Bootstrap {
     keyFile,
     caFile,
     user: name === '' ? null : { name, password },
+  };
+}
+
+/** One member of the initial cluster. */
+export interface InitialMember {
+  readonly name: string;
+  /** Sorted. */
+  readonly peerURLs: readonly string[];
+}
+
+/**
+ * Parses and validates `--initial-cluster`. It applies only at bootstrap, so the caller ignores
+ * these errors if the member already has data.
+ *
+ * Parses `a=http://x:1,b=http://y:2`. A name is repeated for each of its URLs.
+ */
+export function parseInitialCluster(text: string, errors: string[]): InitialMember[] {
+  const urls = new Map<string, string[]>();
+  const seen = new Set<string>();
+  for (const part of text.split(',').filter((p) => p.trim() !== '')) {
+    const at = part.indexOf('=');
+    const name = part.slice(0, at).trim();
+    const url = part
+      .slice(at + 1)
+      .trim()
+      .replace(/\/$/, '');
+    if (at < 1 || url === '') {
+      errors.push(
+        `error setting up initial cluster: malformed entry "${part}" (expected name=url)`,
+      );
+      continue;
+    }
+    const error = peerUrlError(url);
+    if (error !== null) errors.push(`error setting up initial cluster: ${error}`);
+    if (seen.has(url)) {
+      errors.push(`error setting up initial cluster: initial cluster ${text} has duplicate url`);
+    }
+    seen.add(url);
+    urls.set(name, [...(urls.get(name) ?? []), url]);
+  }
+  return [...urls].map(([name, list]) => ({ name, peerURLs: list.sort() }));
+}
+
+/** Returns etcd's error message if other members could not connect to the URL. */
+export function peerUrlError(url: string): string | null {
+  const [, scheme = '', rest = ''] = /^([a-z][a-z\d+.-]*):\/\/(.*)$/is.exec(url) ?? [];
+  switch (scheme.toLowerCase()) {
+    case 'unix':
+    case 'unixs':
+      return rest === '' ? `${url} does not include a socket path` : null;
+    case 'http':
+    case 'https':
+      break;
+    default:
+      return `URL scheme must be http, https, unix, or unixs: ${url}`;
+  }
+  const slash = rest.indexOf('/');
+  const host = slash < 0 ? rest : rest.slice(0, slash);
+  if (!/^(\[[^\]]+\]|[^:[\]]+):\d{1,5}$/.test(host) || !URL.canParse(url)) {
+    return `URL address does not have the form "host:port": ${url}`;
+  }
+  return slash < 0 ? null : `URL must not contain a path: ${url}`;
+}
+
+/** Checks only the name. The URLs are compared later, because that needs DNS. */
+export function checkLocalName(
+  name: string,
+  initialCluster: readonly InitialMember[],
+  errors: string[],
+): void {
+  if (initialCluster.some((member) => member.name === name)) return;
+  errors.push(`couldn't find local name "${name}" in the initial cluster configuration`);
+}
+
+export interface AutoJoinConfig {
+  /** Members with different tokens do not join each other. Empty with a discovery token. */
+  readonly token: string;
+  readonly rejoinsAfterRemoval: boolean;
+}
+
+/** Returns null without `--auto-join`. */
+export function readAutoJoin(read: NodeFlags, errors: string[]): AutoJoinConfig | null {
+  const rejoinsAfterRemoval = read.bool('rejoin-after-removal');
+  if (!read.bool('auto-join')) {
+    if (rejoinsAfterRemoval) errors.push('--rejoin-after-removal requires --auto-join');
+    return null;
+  }
+  if (hasTlsListener(read.urls('listen-peer-urls')) && read.text('peer-trusted-ca-file') === '') {
+    errors.push(
+      '--auto-join with peer TLS requires --peer-trusted-ca-file, because the peer certificate ' +
+        'authorizes membership changes',
+    );
+  }
+  const usesDiscovery = read.text('discovery') !== '' || read.text('discovery-token') !== '';
+  return { token: usesDiscovery ? '' : read.text('initial-cluster-token'), rejoinsAfterRemoval };
+}
+
+export function hasTlsListener(urls: readonly string[]): boolean {
+  return urls.some((url) => /^(https|unixs):/i.test(url));
+}
+
+export interface RestoreConfig {
+  readonly url: string;
+  readonly keyFile: string | null;
+  readonly bumpRevision: number;
+  /** True if the cluster also uploads to `url`, so that its very first start finds no archive there. */
+  readonly mayBeEmpty: boolean;
+}
+
+/** Returns null if `--restore-from` is not set. */
+export function readRestoreConfig(read: NodeFlags, errors: string[]): RestoreConfig | null {
+  const url = read.text('restore-from');
+  if (url === '') return null;
+  try {
+    parseStoreUrl(url);
+  } catch (error) {
+    errors.push(`--restore-from: ${(error as Error).message}`);
+  }
+  return {
+    url,
+    keyFile: read.text('backup-key-file') || null,
+    bumpRevision: read.number('restore-bump-revision'),
+    mayBeEmpty: url === read.text('backup-url'),
   };
 }

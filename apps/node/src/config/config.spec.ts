@@ -2,9 +2,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { SETTINGS_DEFAULT } from '@conclave/member';
 import { parseDurationMs } from '@conclave/process';
-import { parseConfigFile } from './config-file.js';
+import { loadConfig, parseConfigFile } from './load-config.js';
 import { DEFAULT_FLAGS } from './flag-table.js';
-import { loadConfig } from './load-config.js';
 import type { NodeConfig } from './node-config.js';
 
 function config(args: string[], environment: Record<string, string> = {}): NodeConfig {

@@ -3,15 +3,28 @@ import {
   type ConfigProblems,
   type ConfigResult,
   type Environment,
+  type Flag,
   type SettingsResult,
+  checkValue,
   configError,
+  findFlag,
   formatFlagHelp,
   logFormatArgument,
+  nearest,
+  obsoleteFlagWarning,
   readServerSettings,
   withLogFormat,
 } from '@conclave/process';
-import { parseConfigFile } from './config-file.js';
-import { FLAG_GROUPS, FLAG_TABLE } from './flag-table.js';
+import { fileText } from '@conclave/base';
+import { parseAllDocuments } from 'yaml';
+import {
+  ALIASES,
+  DEFAULT_FLAGS,
+  FLAG_GROUPS,
+  FLAG_TABLE,
+  type NodeFlag,
+  OBSOLETE,
+} from './flag-table.js';
 import { type NodeConfig, buildConfig } from './node-config.js';
 
 export type LoadResult = ConfigResult<NodeConfig>;
@@ -83,4 +96,182 @@ export function usage(): string {
   );
   lines.push('  --version', '    Print the version and exit.');
   return lines.join('\n');
+}
+
+/** Maps the keys in sections to flags. */
+const SECTION_KEYS: ReadonlyMap<string, NodeFlag['name']> = new Map([
+  ['client-transport-security.cert-file', 'cert-file'],
+  ['client-transport-security.key-file', 'key-file'],
+  ['client-transport-security.client-cert-file', 'client-cert-file'],
+  ['client-transport-security.client-key-file', 'client-key-file'],
+  ['client-transport-security.client-cert-auth', 'client-cert-auth'],
+  ['client-transport-security.trusted-ca-file', 'trusted-ca-file'],
+  ['client-transport-security.auto-tls', 'auto-tls'],
+  ['client-transport-security.allowed-hostname', 'client-cert-allowed-hostname'],
+  ['peer-transport-security.cert-file', 'peer-cert-file'],
+  ['peer-transport-security.key-file', 'peer-key-file'],
+  ['peer-transport-security.client-cert-file', 'peer-client-cert-file'],
+  ['peer-transport-security.client-key-file', 'peer-client-key-file'],
+  ['peer-transport-security.client-cert-auth', 'peer-client-cert-auth'],
+  ['peer-transport-security.trusted-ca-file', 'peer-trusted-ca-file'],
+  ['peer-transport-security.auto-tls', 'peer-auto-tls'],
+  ['peer-transport-security.allowed-cn', 'peer-cert-allowed-cn'],
+  ['peer-transport-security.allowed-hostname', 'peer-cert-allowed-hostname'],
+  ['peer-transport-security.skip-client-san-verification', 'peer-skip-client-san-verification'],
+  ['socket-options.reuse-port', 'socket-reuse-port'],
+  ['socket-options.reuse-address', 'socket-reuse-address'],
+  ['discovery-config.token', 'discovery-token'],
+  ['discovery-config.client.endpoints', 'discovery-endpoints'],
+  ['discovery-config.client.dial-timeout', 'discovery-dial-timeout'],
+  ['discovery-config.client.request-timeout', 'discovery-request-timeout'],
+  ['discovery-config.client.keepalive-time', 'discovery-keepalive-time'],
+  ['discovery-config.client.keepalive-timeout', 'discovery-keepalive-timeout'],
+  ['discovery-config.client.secure.cert', 'discovery-cert'],
+  ['discovery-config.client.secure.key', 'discovery-key'],
+  ['discovery-config.client.secure.cacert', 'discovery-cacert'],
+  ['discovery-config.client.secure.insecure-transport', 'discovery-insecure-transport'],
+  ['discovery-config.client.secure.insecure-skip-tls-verify', 'discovery-insecure-skip-tls-verify'],
+  ['discovery-config.client.auth.username', 'discovery-user'],
+  ['discovery-config.client.auth.password', 'discovery-password'],
+]);
+
+const KNOWN_KEYS = [
+  ...FLAG_TABLE.flags.map(({ name }) => name),
+  ...ALIASES.keys(),
+  ...SECTION_KEYS.keys(),
+];
+
+/** The booleans of YAML 1.1 other than `true` and `false`. */
+const BOOLEANS: ReadonlyMap<string, string> = new Map([
+  ['yes', 'true'],
+  ['y', 'true'],
+  ['on', 'true'],
+  ['no', 'false'],
+  ['n', 'false'],
+  ['off', 'false'],
+]);
+
+type Mapping = Readonly<Record<string, unknown>>;
+
+/**
+ * Reads a YAML or JSON configuration file as etcd does. Keys are flag names in any letter case, and
+ * some are in sections. Values may be `yes` or `on`, integers with `_`, or durations in
+ * nanoseconds. etcd ignores an unknown key, so it only causes a warning.
+ */
+export function parseConfigFile(bytes: Uint8Array): SettingsResult {
+  const file = fileText(bytes);
+  if (!file.ok) return fail(`cannot read the config file: ${file.reason}`);
+  const warnings: string[] = [];
+  const document = parseYaml(file.text, warnings);
+  if (typeof document === 'string') return fail(`cannot parse the config file: ${document}`);
+  if (document === null)
+    return fail('the config file must contain a mapping of flag names to values');
+  const settings = new Map<string, string>();
+  const errors: string[] = [];
+  for (const [key, value] of flattenSections(document)) {
+    const name = SECTION_KEYS.get(key) ?? key;
+    const flag = findFlag(FLAG_TABLE, name);
+    if (flag !== undefined) {
+      const problem = readValue(settings, flag, value);
+      if (problem !== null) errors.push(`config file: ${key}: ${problem}`);
+    } else if (isSection(key)) {
+      if (value !== null) errors.push(`config file: ${key} must be a mapping`);
+    } else if (OBSOLETE.has(name)) {
+      warnings.push(`config file: ${obsoleteFlagWarning(key)}`);
+    } else {
+      const near = nearest(key, KNOWN_KEYS);
+      const hint = near === null ? '' : ` (did you mean ${near}?)`;
+      warnings.push(`config file: unknown key ${key} is ignored${hint}`);
+    }
+  }
+  if (settings.size === 0) warnings.push('config file: no settings found; using the defaults');
+  defaultAdvertiseClientUrls(settings, warnings);
+  if (errors.length === 0) return { type: 'read', settings, warnings };
+  return withLogFormat(configError(errors.join('\n'), 1), settings.get('log-format'));
+}
+
+/**
+ * On the command line, `--listen-client-urls` requires `--advertise-client-urls`. In a file, etcd
+ * does not require it.
+ */
+function defaultAdvertiseClientUrls(settings: Map<string, string>, warnings: string[]): void {
+  const name = 'advertise-client-urls';
+  if (!settings.has('listen-client-urls') || settings.has(name)) return;
+  const advertised = DEFAULT_FLAGS.text(name);
+  settings.set(name, advertised);
+  warnings.push(`config file: ${name} is not set; advertising ${advertised}`);
+}
+
+function fail(text: string): SettingsResult {
+  return configError(text, 1);
+}
+
+/**
+ * Parses only the first document, as etcd does. Returns an error message for invalid YAML, or null
+ * if the document is not a mapping.
+ */
+function parseYaml(text: string, warnings: string[]): Mapping | string | null {
+  const documents = parseAllDocuments(text, { merge: true, uniqueKeys: false });
+  const first = documents[0];
+  if (first === undefined) return {};
+  const problem = first.errors[0];
+  if (problem !== undefined) return (problem.message.split('\n')[0] as string).replace(/:$/, '');
+  if (documents.length > 1) {
+    warnings.push('config file: ignoring all YAML documents after the first');
+  }
+  try {
+    const value: unknown = first.toJS() ?? {};
+    return isMapping(value) ? value : null;
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
+
+function isMapping(value: unknown): value is Mapping {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+function isSection(path: string): boolean {
+  for (const key of SECTION_KEYS.keys()) if (key.startsWith(`${path}.`)) return true;
+  return false;
+}
+
+/** Yields each lowercased key with its value. A key in a section becomes `section.key`. */
+function* flattenSections(mapping: Mapping, above = ''): Generator<readonly [string, unknown]> {
+  for (const [key, value] of Object.entries(mapping)) {
+    const path = above + key.toLowerCase();
+    if (isMapping(value) && isSection(path)) yield* flattenSections(value, `${path}.`);
+    else yield [path, value];
+  }
+}
+
+/**
+ * Sets the flag, or returns an error message. An empty value, as in `wal-dir:`, keeps the default.
+ */
+function readValue(settings: Map<string, string>, flag: Flag, value: unknown): string | null {
+  if (value === null) return null;
+  const parts = Array.isArray(value) ? value : [value];
+  if (parts.some((part) => typeof part === 'object'))
+    return 'expected a scalar or a list of scalars';
+  const text = asOnCommandLine(flag, parts.map(String).join(','), typeof value === 'number');
+  const checked = checkValue(flag, text);
+  if (!checked.ok) return `${JSON.stringify(text)}: ${checked.reason}`;
+  settings.set(flag.name, checked.value);
+  return null;
+}
+
+function asOnCommandLine(flag: Flag, text: string, isNumber: boolean): string {
+  const digits = text.replaceAll('_', '');
+  switch (flag.type) {
+    case 'bool':
+      return BOOLEANS.get(text.toLowerCase()) ?? text;
+    case 'int':
+    case 'uint':
+      // This also accepts 0b101 and 1e5, which are invalid on the command line.
+      return digits !== '' && Number.isInteger(Number(digits)) ? String(Number(digits)) : text;
+    case 'duration':
+      return isNumber || (digits !== text && /^-?\d+$/.test(digits)) ? `${digits}ns` : text;
+    default:
+      return text;
+  }
 }

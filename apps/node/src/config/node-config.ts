@@ -12,20 +12,27 @@ import {
   type MemoryLimit,
   type Settings,
   memberBudget,
+  parseDurationMs,
   readEndpointConfig,
   readLogConfig,
   readMemoryLimit,
 } from '@conclave/process';
 import { holdsMember } from '@conclave/storage';
+import { type AutoCompactionPolicy, PERIOD_MS_MAX } from '@conclave/replica';
 import { type AuthConfig, readAuthConfig } from './auth-config.js';
-import { autoCompactionPolicy } from './auto-compaction-policy.js';
-import { type AutoJoinConfig, readAutoJoin } from './auto-join-config.js';
+import {
+  type AutoJoinConfig,
+  type Bootstrap,
+  type InitialMember,
+  type RestoreConfig,
+  checkLocalName,
+  parseInitialCluster,
+  readAutoJoin,
+  readBootstrap,
+  readRestoreConfig,
+} from './bootstrap-config.js';
 import { featureGates } from './feature-gates.js';
-import { checkSupport } from './flag-support.js';
-import { DEFAULT_FLAGS, FLAG_TABLE, type NodeFlags } from './flag-table.js';
-import { type Bootstrap, readBootstrap } from './bootstrap-config.js';
-import { type InitialMember, checkLocalName, parseInitialCluster } from './initial-cluster.js';
-import { type RestoreConfig, readRestoreConfig } from './restore-config.js';
+import { DEFAULT_FLAGS, FLAG_TABLE, type NodeFlags, checkSupport } from './flag-table.js';
 import { type TlsConfig, readTlsConfig } from './tls-config.js';
 
 const LEADER_PRIORITY_MAX = 1_000;
@@ -294,4 +301,42 @@ function reusePort(read: NodeFlags, warnings: string[]): boolean {
   const runtime = `Node.js ${process.versions.node} on ${process.platform}`;
   warnings.push(`--socket-reuse-port has no effect: ${runtime} does not support it`);
   return false;
+}
+
+const HOUR_MS = 3_600_000;
+
+/**
+ * Interprets `--auto-compaction-mode` and `--auto-compaction-retention`.
+ *
+ * A bare number means hours or revisions, depending on the mode. A Go duration is accepted only in
+ * periodic mode; in revision mode etcd would read its nanoseconds as revisions. Returns null if
+ * auto-compaction is disabled or the flags are invalid.
+ */
+function autoCompactionPolicy(
+  mode: string,
+  retention: string,
+  errors: string[],
+): AutoCompactionPolicy | null {
+  if (mode !== 'periodic' && mode !== 'revision') {
+    if (mode === '') errors.push('undefined auto-compaction-mode');
+    else errors.push(`unknown auto-compaction-mode ${JSON.stringify(mode)}`);
+    return null;
+  }
+  const isNumber = /^\d+$/.test(retention);
+  const amount = isNumber ? Number(retention) : parseDurationMs(retention);
+  if (amount === null || (mode === 'revision' && !isNumber)) {
+    const what =
+      mode === 'revision' ? 'a number of revisions' : 'a number of hours or a duration such as 30m';
+    errors.push(`--auto-compaction-retention must be ${what}, got ${JSON.stringify(retention)}`);
+    return null;
+  }
+  if (mode === 'revision') {
+    return amount > 0 ? { mode, keep: Math.min(amount, Number.MAX_SAFE_INTEGER) } : null;
+  }
+  const periodMs = isNumber ? amount * HOUR_MS : amount;
+  if (periodMs > PERIOD_MS_MAX) {
+    errors.push(`--auto-compaction-retention ${retention} is too long`);
+    return null;
+  }
+  return periodMs > 0 ? { mode, periodMs } : null;
 }

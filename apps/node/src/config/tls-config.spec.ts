@@ -8,14 +8,18 @@ function run(args: readonly string[]): { config: NodeConfig; warnings: readonly 
 }
 
 const SECURE = [
-  ...['--listen-client-urls', 'https://127.0.0.1:1', '--advertise-client-urls=https://m:1'],
-  ...['--listen-peer-urls', 'https://127.0.0.1:2'],
+  '--listen-client-urls=https://127.0.0.1:1',
+  '--advertise-client-urls=https://m:1',
+  '--listen-peer-urls=https://127.0.0.1:2',
 ];
 
 test('self-signed certificates are stored in the data directory', () => {
   const { config, warnings } = run([
     ...SECURE,
-    ...['--auto-tls', '--peer-auto-tls', '--data-dir=/d', '--self-signed-cert-validity=2'],
+    '--auto-tls',
+    '--peer-auto-tls',
+    '--data-dir=/d',
+    '--self-signed-cert-validity=2',
   ]);
   expect(warnings).toEqual([]);
   const client = { certFile: '/d/fixtures/client/cert.pem', keyFile: '/d/fixtures/client/key.pem' };

@@ -11,8 +11,7 @@ import type { PeerTransport, SnapshotTransfer } from '@conclave/replica';
 import type { StateMachine } from '@conclave/statemachine';
 import type { WatchHub, WatchSink } from '@conclave/watch';
 import { EntryType } from '@conclave/wire';
-import type { Failpoints } from './failpoints.js';
-import type { FailpointName } from './names.js';
+import type { FailpointName, Failpoints } from './failpoints.js';
 
 /** Each hook is called once, before the objects that it receives are used. */
 export interface FailpointHooks extends MemberTestHooks {
@@ -46,9 +45,9 @@ export function failpointHooks(failpoints: Failpoints): FailpointHooks {
 type Hit = (name: FailpointName) => void;
 
 /** Wraps `done` so that the failpoints are evaluated first if the operation succeeded. */
-function before(done: DiskDone, ...names: (() => void)[]): DiskDone {
+function before(done: DiskDone, hit: Hit, ...names: FailpointName[]): DiskDone {
   return (failure) => {
-    if (failure === null) for (const hit of names) hit();
+    if (failure === null) names.forEach(hit);
     done(failure);
   };
 }
@@ -57,33 +56,17 @@ function onLogDisk(disk: LogDisk, hit: Hit): void {
   const write = disk.write.bind(disk);
   disk.write = (name, offset, chunks, done) => {
     hit('walBeforeSync');
-    write(
-      name,
-      offset,
-      chunks,
-      before(done, () => hit('walAfterSync')),
-    );
+    write(name, offset, chunks, before(done, hit, 'walAfterSync'));
   };
   const remove = disk.remove.bind(disk);
-  disk.remove = (name, done) =>
-    remove(
-      name,
-      before(done, () => hit('raftAfterWALRelease')),
-    );
+  disk.remove = (name, done) => remove(name, before(done, hit, 'raftAfterWALRelease'));
 }
 
 function onLog(log: DurableLog, directory: MemberDirectory, hit: Hit): void {
   const append = log.append.bind(log);
   log.append = (request, done) => {
     hit('raftBeforeSave');
-    append(
-      request,
-      before(
-        done,
-        () => hit('raftAfterSave'),
-        () => hit('raftBeforeAdvance'),
-      ),
-    );
+    append(request, before(done, hit, 'raftAfterSave', 'raftBeforeAdvance'));
   };
   const reset = log.reset.bind(log);
   log.reset = (cut, publish, done) => {
@@ -97,10 +80,7 @@ function onLog(log: DurableLog, directory: MemberDirectory, hit: Hit): void {
   const switchTo = directory.switchTo.bind(directory);
   directory.switchTo = (current, done) => {
     hit('raftBeforeApplySnap');
-    switchTo(
-      current,
-      before(done, () => hit('raftAfterApplySnap')),
-    );
+    switchTo(current, before(done, hit, 'raftAfterApplySnap'));
   };
 }
 
@@ -110,17 +90,13 @@ function onEngine(engine: Engine, hit: Hit): void {
     const compacts = compactionHits(ops);
     for (const name of compacts) hit(`compactBefore${name}`);
     hit('beforeCommit');
-    const after = before(
-      done,
-      () => hit('afterCommit'),
-      () => compacts.forEach((name) => hit(`compactAfter${name}`)),
-    );
-    write(ops, after);
+    const after = compacts.map((name) => `compactAfter${name}` as const);
+    write(ops, before(done, hit, 'afterCommit', ...after));
   };
   const flush = engine.flush.bind(engine);
   engine.flush = (done) => {
     hit('beforeCommit');
-    flush(before(done, () => hit('afterCommit')));
+    flush(before(done, hit, 'afterCommit'));
   };
 }
 

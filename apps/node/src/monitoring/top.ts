@@ -8,7 +8,7 @@
  */
 import type { TopResult } from '@conclave/api';
 import { type ByteString, type Clock, decodeUtf8, fromByteString } from '@conclave/base';
-import type { HttpExtension } from '@conclave/client-endpoints';
+import { type HttpExtension, sendBody } from '@conclave/client-endpoints';
 import type { KvStore, PrefixSizes } from '@conclave/mvcc';
 import type { RangeWatchers, WatchDispatcher, WatchersByRange } from '@conclave/watch';
 import type { TrafficCounter } from './traffic.js';
@@ -124,10 +124,7 @@ export function topPage(top: TopReporter | null): HttpExtension {
     if (path !== PATH) return false;
     const send = (status: number, body: object | string): void => {
       const text = typeof body === 'string' ? body : `${JSON.stringify(body)}\n`;
-      response.statusCode = status;
-      response.setHeader('Content-Type', 'application/json');
-      response.setHeader('Content-Length', Buffer.byteLength(text));
-      response.end(text);
+      sendBody(response, status, 'application/json', text);
     };
     if (request.method !== 'GET') send(405, { error: 'method not allowed; use GET' });
     else if (top === null) send(403, { error: DISABLED_MESSAGE });

@@ -33,30 +33,16 @@ const OTHERS = '(others)';
 /** The addresses of other members and of this member's own client endpoints. */
 const NO_CLIENT = /^(member .*|edge)$/;
 
-/** Rates per second. */
-export interface ClientTraffic {
-  readonly client: string;
-  readonly calls: number;
-  readonly requestBytes: number;
-  readonly answerBytes: number;
-}
-
-export interface PrefixTraffic {
-  readonly prefix: ByteString;
-  readonly reads: number;
-  readonly writes: number;
-}
-
-interface ClientCounters {
+type ClientCounters = {
   calls: number;
   requestBytes: number;
   answerBytes: number;
-}
+};
 
-interface PrefixCounters {
+type PrefixCounters = {
   reads: number;
   writes: number;
-}
+};
 
 const noCalls = (): ClientCounters => ({ calls: 0, requestBytes: 0, answerBytes: 0 });
 const noKeys = (): PrefixCounters => ({ reads: 0, writes: 0 });
@@ -159,38 +145,16 @@ export class TrafficCounter {
     };
   }
 
-  /** Returns the busiest clients first. */
-  clients(limit: number): readonly ClientTraffic[] {
-    const { periods, seconds } = this.#window();
-    const sums = new Map<string, ClientCounters>();
-    for (const [client, counters] of periods.flatMap((period) => [...period.clients])) {
-      const sum = countersFor(sums, client, noCalls);
-      sum.calls += counters.calls;
-      sum.requestBytes += counters.requestBytes;
-      sum.answerBytes += counters.answerBytes;
-    }
-    const rows = [...sums].map(([client, counters]) => ({
-      client,
-      calls: rate(counters.calls, seconds),
-      requestBytes: rate(counters.requestBytes, seconds),
-      answerBytes: rate(counters.answerBytes, seconds),
-    }));
+  /** Returns the rates per second of the busiest clients, in descending order. */
+  clients(limit: number): readonly ({ client: string } & ClientCounters)[] {
+    const rates = this.#rates((period) => period.clients, noCalls);
+    const rows = [...rates].map(([client, counters]) => ({ client, ...counters }));
     return rows.sort((a, b) => b.calls - a.calls).slice(0, limit);
   }
 
-  prefixes(limit: number): readonly PrefixTraffic[] {
-    const { periods, seconds } = this.#window();
-    const sums = new Map<ByteString, PrefixCounters>();
-    for (const [prefix, counters] of periods.flatMap((period) => [...period.prefixes])) {
-      const sum = countersFor(sums, prefix, noKeys);
-      sum.reads += counters.reads;
-      sum.writes += counters.writes;
-    }
-    const rows = [...sums].map(([prefix, counters]) => ({
-      prefix,
-      reads: rate(counters.reads, seconds),
-      writes: rate(counters.writes, seconds),
-    }));
+  prefixes(limit: number): readonly ({ prefix: ByteString } & PrefixCounters)[] {
+    const rates = this.#rates((period) => period.prefixes, noKeys);
+    const rows = [...rates].map(([prefix, counters]) => ({ prefix, ...counters }));
     return rows.sort((a, b) => b.reads + b.writes - a.reads - a.writes).slice(0, limit);
   }
 
@@ -255,12 +219,24 @@ export class TrafficCounter {
     return this.#current;
   }
 
-  /** Returns the last complete period, if there is one, and the current period. */
-  #window(): { readonly periods: readonly Period[]; readonly seconds: number } {
+  /** Returns rates per second, to one decimal place, over the last complete period and the current one. */
+  #rates<Name extends string>(
+    select: (period: Period) => Map<string, Record<Name, number>>,
+    none: () => Record<Name, number>,
+  ): Map<string, Record<Name, number>> {
     const now = this.advance();
-    const first = this.#last ?? now;
-    const seconds = Math.max(1, (this.#clock.monotonicMs() - first.fromMs) / 1_000);
-    return { periods: first === now ? [now] : [first, now], seconds };
+    const periods = this.#last === null ? [now] : [this.#last, now];
+    const seconds = Math.max(1, (this.#clock.monotonicMs() - (this.#last ?? now).fromMs) / 1_000);
+    const names = Object.keys(none()) as Name[];
+    const sums = new Map<string, Record<Name, number>>();
+    for (const [key, counters] of periods.flatMap((period) => [...select(period)])) {
+      const sum = countersFor(sums, key, none);
+      for (const name of names) sum[name] += counters[name];
+    }
+    for (const sum of sums.values()) {
+      for (const name of names) sum[name] = Math.round((sum[name] / seconds) * 10) / 10;
+    }
+    return sums;
   }
 }
 
@@ -280,11 +256,6 @@ function countersFor<T>(byName: Map<string, T>, name: string, none: () => T): T 
   const counters = none();
   byName.set(name, counters);
   return counters;
-}
-
-/** Rounds to one decimal place. */
-function rate(count: number, seconds: number): number {
-  return Math.round((count / seconds) * 10) / 10;
 }
 
 class TrafficObserver implements CallObserver {

@@ -20,9 +20,10 @@ import {
   parseDialUrl,
   peerCertificate,
 } from '@conclave/sockets';
+import { sendBody } from '@conclave/client-endpoints';
 import type { NodeConfig } from '../config/node-config.js';
-import { hasTlsListener } from '../config/auto-join-config.js';
-import { requestPeer } from './peer-request.js';
+import { hasTlsListener } from '../config/bootstrap-config.js';
+import { readBody, requestPeer } from './peer-request.js';
 
 const PATH = '/join';
 const JSON_TYPE = 'application/json';
@@ -41,18 +42,9 @@ export function joinHttp(
 ): Http1Handler {
   return (request, response) => {
     if (request.url !== PATH) return next(request, response);
-    const send = (status: number, message: JoinResponse): void => {
-      const body = encodeJoinMessage(message);
-      const length = Buffer.byteLength(body);
-      response.writeHead(status, { 'Content-Type': JSON_TYPE, 'Content-Length': length });
-      response.end(body);
-    };
-    let body = '';
-    request.setEncoding('utf8');
-    request.on('data', (text: string) => {
-      if (body.length <= REQUEST_BYTES_MAX) body += text;
-    });
-    request.on('end', () => {
+    const send = (status: number, message: JoinResponse): void =>
+      sendBody(response, status, JSON_TYPE, encodeJoinMessage(message));
+    readBody(request, REQUEST_BYTES_MAX, (body) => {
       // A web page cannot send this content type to another origin.
       const isJson = request.method === 'POST' && request.headers['content-type'] === JSON_TYPE;
       const message = isJson && body.length <= REQUEST_BYTES_MAX ? decodeJoinRequest(body) : null;

@@ -2,7 +2,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { NO_PROBE } from '@conclave/base';
 import type { HashResult, MvccStore } from '@conclave/mvcc';
-import { fetchHashes, peerHashHttp } from './peer-hash.js';
+import { fetchHashes, peerHashHttp } from './peer-http.js';
 import { requestPeer } from './peer-request.js';
 
 const CLUSTER = 0xabcn;

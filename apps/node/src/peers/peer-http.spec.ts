@@ -6,7 +6,7 @@ import { fetchCluster, peerHttp } from './peer-http.js';
 afterEach(() => jest.useRealTimers());
 
 test('an unusable URL fails immediately and leaves no timer', async () => {
-  jest.useFakeTimers();
+  jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] });
   const urls = ['unix://localhost:m1', 'https://127.0.0.1:1', 'http://a b:1', '', 'http://[::1'];
   const error = await fetchCluster(urls).then(String, String);
   expect(error).toContain('cannot fetch cluster info from peer urls: unix://localhost:m1');

@@ -2,8 +2,12 @@ import type { Http1Handler, Tls } from '@conclave/sockets';
 import type { KnownPeer, RemoteCluster } from '@conclave/member';
 import type { PeerAddresses } from '@conclave/peer-links';
 import type { Machine, MemberRecord } from '@conclave/statemachine';
-import { PEER_HASH_PATH, peerHashHttp } from './peer-hash.js';
-import { requestPeer } from './peer-request.js';
+import { type Probe, type Revision, hexId } from '@conclave/base';
+import type { HashResult, MvccStore } from '@conclave/mvcc';
+import type { MemberHash, StateHash } from '@conclave/replica';
+import { EtcdError } from '@conclave/wire';
+import { PLAIN_TEXT, sendBody } from '@conclave/client-endpoints';
+import { readBody, requestPeer } from './peer-request.js';
 
 const FETCH_MS = 5_000;
 const CLUSTER_ID_HEADER = 'x-etcd-cluster-id';
@@ -28,13 +32,9 @@ export function peerHttp(
   return (request, response) => {
     const path = (request.url ?? '').split('?', 1)[0];
     const send = (status: number, type: string, body: string): void => {
-      response.writeHead(status, {
-        'Content-Type': type,
-        'X-Etcd-Cluster-ID': clusterId().toString(16),
-        'X-Conclave-Feature': String(machine().feature),
-        'Content-Length': Buffer.byteLength(body),
-      });
-      response.end(body);
+      response.setHeader('X-Etcd-Cluster-ID', clusterId().toString(16));
+      response.setHeader('X-Conclave-Feature', String(machine().feature));
+      sendBody(response, status, type, body);
     };
     if (request.method === 'GET' && path === PEER_HASH_PATH) {
       hash(request, response);
@@ -42,10 +42,10 @@ export function peerHttp(
     }
     request.resume();
     const page = pages.get(path);
-    if (page === undefined) send(404, 'text/plain; charset=utf-8', '404 page not found\n');
+    if (page === undefined) send(404, PLAIN_TEXT, '404 page not found\n');
     else if (request.method !== 'GET') {
       response.setHeader('Allow', 'GET');
-      send(405, 'text/plain; charset=utf-8', 'Method Not Allowed\n');
+      send(405, PLAIN_TEXT, 'Method Not Allowed\n');
     } else send(200, ...page());
   };
 }
@@ -119,4 +119,127 @@ function parseMembers(body: string): KnownPeer[] {
     const id = BigInt.asUintN(64, BigInt(String(row?.id)));
     return { id, name: typeof row?.name === 'string' ? row.name : '', peerURLs: urls };
   });
+}
+
+const PEER_HASH_PATH = '/members/hashkv';
+const REQUEST_BYTES_MAX = 4_096;
+/** etcd sends the store's own message here, without the `etcdserver: ` prefix. */
+const ERROR_MESSAGES: Readonly<Record<string, string>> = {
+  compacted: EtcdError.COMPACTED.replace('etcdserver: ', ''),
+  'future-revision': EtcdError.FUTURE_REVISION.replace('etcdserver: ', ''),
+};
+
+/**
+ * etcd's HashKV protocol on the peer port: `GET /members/hashkv` with a JSON body. It needs no
+ * link, so a member can compare its state with the others before it joins Raft.
+ *
+ * Serves the hash of `store`.
+ */
+export function peerHashHttp(clusterId: () => bigint, store: () => MvccStore): Http1Handler {
+  return (request, response) => {
+    const send = (status: number, body: string): void => {
+      const type = status === 200 ? 'application/json' : PLAIN_TEXT;
+      response.setHeader('X-Etcd-Cluster-ID', clusterId().toString(16));
+      sendBody(response, status, type, body);
+    };
+    const requestClusterId = String(request.headers[CLUSTER_ID_HEADER] ?? '');
+    if (requestClusterId !== '' && requestClusterId !== clusterId().toString(16)) {
+      request.resume();
+      send(412, 'cluster ID mismatch\n');
+      return;
+    }
+    readBody(request, REQUEST_BYTES_MAX, (body) => {
+      const revision = parseRevision(body);
+      if (revision === null) return send(400, 'error unmarshalling request\n');
+      store().hashKv(revision, (result) => {
+        if (result.ok) send(200, responseJson(result));
+        else send(400, `${ERROR_MESSAGES[result.code] ?? result.code}\n`);
+      });
+    });
+  };
+}
+
+function parseRevision(body: string): Revision | null {
+  try {
+    const { revision = 0 } = JSON.parse(body) as { revision?: unknown };
+    return Number.isSafeInteger(revision) ? (revision as number) : null;
+  } catch {
+    return null;
+  }
+}
+
+function responseJson(result: Extract<HashResult, { ok: true }>): string {
+  return JSON.stringify({
+    header: { revision: result.revision },
+    hash: result.hash,
+    compact_revision: result.compactRevision,
+    hash_revision: result.hashRevision,
+  });
+}
+
+export interface PeerHashRequest {
+  readonly clusterId: bigint;
+  readonly revision: Revision;
+  readonly timeoutMs: number;
+  readonly tls?: Tls | null;
+  readonly addresses?: PeerAddresses;
+}
+
+/**
+ * Queries all members in parallel, trying each member's URLs in order. Never rejects: the result
+ * for a member that does not respond is null.
+ */
+export function fetchHashes(
+  members: readonly Pick<MemberRecord, 'id' | 'peerURLs'>[],
+  request: PeerHashRequest,
+  probe: Probe,
+): Promise<MemberHash[]> {
+  return Promise.all(
+    members.map(async ({ id, peerURLs }) => {
+      for (const url of peerURLs) {
+        try {
+          return { memberId: id, state: await fetchHash(url, request) };
+        } catch (error) {
+          probe.log('warn', 'failed hash kv request', {
+            'remote-peer-id': hexId(id),
+            'remote-peer-endpoint': url,
+            'requested-revision': request.revision,
+            error: (error as Error).message,
+          });
+        }
+      }
+      return { memberId: id, state: null };
+    }),
+  );
+}
+
+async function fetchHash(url: string, request: PeerHashRequest): Promise<StateHash> {
+  const { clusterId, revision, timeoutMs, tls = null, addresses } = request;
+  const { status, body } = await requestPeer(url, {
+    path: PEER_HASH_PATH,
+    headers: {
+      'Content-Type': 'application/json',
+      'X-Etcd-Cluster-ID': clusterId.toString(16),
+    },
+    body: JSON.stringify({ revision }),
+    timeoutMs,
+    tls,
+    // An address may lead to another member, whose hash would be attributed to this one.
+    addresses: { fallbacks: () => addresses?.tunnels(url) ?? [] },
+  });
+  if (status !== 200) throw new Error(body.trim() || `unexpected HTTP status ${status}`);
+  const parsed = JSON.parse(body) as {
+    header?: { revision?: unknown };
+    hash?: unknown;
+    compact_revision?: unknown;
+  };
+  const number = (value: unknown): number => {
+    if (!Number.isSafeInteger(value ?? 0)) throw new Error('invalid hash response');
+    return (value ?? 0) as number;
+  };
+  return {
+    hash: number(parsed.hash),
+    compactRevision: number(parsed.compact_revision),
+    revision: number(parsed.header?.revision),
+  };
 }

@@ -78,3 +78,17 @@ function send(socket: Socket, url: string, to: DialUrl, init: PeerHttpRequest): 
   const basePath = 'path' in to.at ? '' : new URL(url).pathname.replace(/\/$/, '');
   return request(`http://${to.authority}${basePath}${path}`, options).end(body);
 }
+
+/** Passes `done` the body of an incoming request. It stops growing once it exceeds `lengthMax`. */
+export function readBody(
+  request: IncomingMessage,
+  lengthMax: number,
+  done: (body: string) => void,
+): void {
+  let body = '';
+  request.setEncoding('utf8');
+  request.on('data', (text: string) => {
+    if (body.length <= lengthMax) body += text;
+  });
+  request.on('end', () => done(body));
+}

@@ -368,8 +368,15 @@ describe('other HTTP paths', () => {
   test('/debug/vars returns the process variables and redacts secrets (CVE-2021-28235)', async () => {
     const { argv } = process;
     process.argv = [
-      ...['node', 'conclave-node.js', '--name', 'm1', '--discovery-user=root:one'],
-      ...['--discovery-password', 'two', '--feed-nats', 'nats://a:three@host:4222'],
+      'node',
+      'conclave-node.js',
+      '--name',
+      'm1',
+      '--discovery-user=root:one',
+      '--discovery-password',
+      'two',
+      '--feed-nats',
+      'nats://a:three@host:4222',
     ];
     try {
       await start();

@@ -3,7 +3,6 @@
  * forward calls to one handler, which is a member's API or a gateway's router.
  */
 import type { ServerResponse } from 'node:http';
-
 import type { CallHandler, Probe, Tracer } from '@conclave/base';
 import {
   createGrpcServer,
@@ -20,23 +19,19 @@ import {
   type Tls,
   type UpgradeHook,
 } from '@conclave/sockets';
-
 import { EtcdError } from '@conclave/wire';
-import { consoleHttp } from './http/console-http.js';
 import { etcdServices } from './services/etcd-services.js';
-import { sendError } from './http/http-response.js';
-import { HealthHttp } from './health/health-http.js';
+import { redirect, sendError } from './http/http-response.js';
+import { HealthHttp, type StoreCheck, storeCheck } from './health/health-http.js';
 import { HealthHandler } from './health/health-service.js';
 import { HttpGuard } from './http/http-guard.js';
 import { Http2Bridge } from './http/http2-bridge.js';
 import { type HttpExtension, httpRouter } from './http/http-router.js';
 import { JsonGateway } from './json/json-gateway.js';
-import { jsonGatewayLimits } from './json/json-limits.js';
+import { jsonGatewayLimits } from './json/json-protocol.js';
 import type { NodeView } from './node-view.js';
 import { PageFiles } from './http/page-files.js';
-import { type StoreCheck, storeCheck } from './health/store-check.js';
-import { CLIENT_SOCKET_PATH, ClientSockets } from './socket/client-sockets.js';
-import { socketLimits } from './socket/socket-limits.js';
+import { CLIENT_SOCKET_PATH, ClientSockets, socketLimits } from './socket/client-sockets.js';
 import { V2Http } from './v2/v2-http.js';
 import { v2Limits } from './v2/v2-limits.js';
 
@@ -159,7 +154,7 @@ export class ClientEndpoints {
     });
     this.#grpc = createGrpcServer({
       services: new Map([...services, [HTTP_SERVICE, new Http2Bridge(this.#http)]]),
-      ...(options.limits === undefined ? {} : { limits: options.limits }),
+      limits: options.limits ?? {},
       shutdownMessage: EtcdError.STOPPED,
       probe,
     });
@@ -236,4 +231,21 @@ function requireUpgrade(response: ServerResponse): true {
   response.setHeader('Upgrade', 'websocket');
   sendError(response, 426, '426 Upgrade Required: this path accepts only WebSocket connections');
   return true;
+}
+
+const CONSOLE_PATH = '/console/';
+
+/**
+ * Serves the console under `/console/`. The page calls the client WebSocket with its user's
+ * permissions.
+ */
+function consoleHttp(files: PageFiles): HttpExtension {
+  return (request, response, path) => {
+    if (path === '/console') {
+      redirect(request, response, 'console/');
+      return true;
+    }
+    if (!path.startsWith(CONSOLE_PATH)) return false;
+    return files.send(request, response, path.slice(CONSOLE_PATH.length) || 'console.html');
+  };
 }

@@ -2,7 +2,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 
 export const PLAIN_TEXT = 'text/plain; charset=utf-8';
-const GET = ['GET'] as const;
 
 /** For HEAD requests, node:http omits the body. */
 export function sendBody(
@@ -33,10 +32,6 @@ export function onlyMethods(
   response.setHeader('Allow', methods.join(','));
   sendError(response, 405, 'Method Not Allowed');
   return false;
-}
-
-export function onlyGet(request: IncomingMessage, response: ServerResponse): boolean {
-  return onlyMethods(request, response, GET);
 }
 
 /** Redirects to `location`, which must be percent-encoded. */

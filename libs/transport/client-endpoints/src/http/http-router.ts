@@ -1,17 +1,14 @@
 /** Routes HTTP/1.1 requests on client and metrics ports. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-
 import type { Probe } from '@conclave/base';
 import type { Http1Handler } from '@conclave/sockets';
-
-import { debugVars } from './debug-vars.js';
 import type { HealthHttp } from '../health/health-http.js';
-import { onlyGet, redirect, sendBody, sendError } from './http-response.js';
+import { onlyMethods, redirect, sendBody, sendError } from './http-response.js';
 import type { HttpGuard } from './http-guard.js';
-import { cleanPath, type HttpTarget, parseTarget } from './http-path.js';
 import { type NodeView, versionsJson } from '../node-view.js';
 
 const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
+const GET = ['GET'];
 const JSON_TYPE = 'application/json';
 const VARS_TYPE = 'application/json; charset=utf-8';
 const SCRAPED = Object.freeze({ code: '200' });
@@ -61,14 +58,15 @@ export function httpRouter(options: HttpRouterOptions, ports: HttpRouterPorts): 
     if (path === '/metrics') {
       metrics(response);
     } else if (path === '/health') {
-      if (onlyGet(request, response)) health.health(query, response);
+      if (onlyMethods(request, response, GET)) health.health(query, response);
       else probe.log('warn', '/health error', { 'status-code': 405 });
     } else if (health.isCheckPath(path)) {
-      if (onlyGet(request, response)) health.checks(path, query, response);
+      if (onlyMethods(request, response, GET)) health.checks(path, query, response);
     } else if (path === '/version' && !metricsOnly) {
-      if (onlyGet(request, response)) sendBody(response, 200, JSON_TYPE, versionsJson(view));
+      if (onlyMethods(request, response, GET))
+        sendBody(response, 200, JSON_TYPE, versionsJson(view));
     } else if (path === '/debug/vars' && !metricsOnly) {
-      if (onlyGet(request, response)) sendBody(response, 200, VARS_TYPE, debugVars(view));
+      if (onlyMethods(request, response, GET)) sendBody(response, 200, VARS_TYPE, debugVars(view));
     } else {
       return false;
     }
@@ -90,4 +88,68 @@ export function httpRouter(options: HttpRouterOptions, ports: HttpRouterPorts): 
     if (extension !== null && extension(request, response, target.path)) return;
     sendError(response, 404, '404 page not found');
   };
+}
+
+export interface HttpTarget {
+  /** Percent-decoded. */
+  readonly path: string;
+  readonly query: URLSearchParams;
+  /** As received, including the `?`. Empty if there is no query. */
+  readonly rawQuery: string;
+}
+
+const ORIGIN_PREFIX = /^https?:\/\/[^/?#]*/i;
+
+/** Returns null if the target is not a path or cannot be decoded. */
+function parseTarget(target: string): HttpTarget | null {
+  const local = target.replace(ORIGIN_PREFIX, '');
+  const mark = local.indexOf('?');
+  const rawPath = mark < 0 ? local : local.slice(0, mark);
+  const rawQuery = mark < 0 ? '' : local.slice(mark);
+  if (!rawPath.startsWith('/') && rawPath !== '*') return null;
+  try {
+    const path = decodeURIComponent(rawPath);
+    return { path, query: new URLSearchParams(rawQuery), rawQuery };
+  } catch {
+    return null;
+  }
+}
+
+/** Resolves `//`, `/./` and `/../`, and preserves a trailing slash. */
+function cleanPath(path: string): string {
+  const parts: string[] = [];
+  for (const part of path.split('/')) {
+    if (part === '..') parts.pop();
+    else if (part !== '' && part !== '.') parts.push(part);
+  }
+  const clean = `/${parts.join('/')}`;
+  return path.endsWith('/') && clean !== '/' ? `${clean}/` : clean;
+}
+
+/** The value follows `=` or is the next argument. */
+const SECRET_FLAG = /^--?[a-z-]*(?:user|password|token|discovery)(?:=|$)/;
+const CREDENTIALS = /\/\/[^/\s]*@/g;
+
+/**
+ * `/debug/vars`: the command line and memory usage under the names of Go's expvar, plus variables
+ * that the process adds. The path needs no authentication, so secrets are redacted.
+ */
+export function debugVars(view: Pick<NodeView, 'debugVars'>): string {
+  const { heapUsed, heapTotal, rss } = process.memoryUsage();
+  const vars = {
+    cmdline: withoutSecrets(process.argv),
+    memstats: { Alloc: heapUsed, Sys: rss, HeapAlloc: heapUsed, HeapSys: heapTotal },
+    ...view.debugVars?.(),
+  };
+  const lines = Object.entries(vars).map(([name, value]) => `"${name}": ${JSON.stringify(value)}`);
+  return `{\n${lines.join(',\n')}\n}\n`;
+}
+
+function withoutSecrets(argv: readonly string[]): string[] {
+  return argv.map((arg, i) => {
+    const before = argv[i - 1] ?? '';
+    if (SECRET_FLAG.test(before) && !before.includes('=')) return '...';
+    if (SECRET_FLAG.test(arg)) return arg.replace(/=.*/s, '=...');
+    return arg.replace(CREDENTIALS, '//...@');
+  });
 }

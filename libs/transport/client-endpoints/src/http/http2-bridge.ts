@@ -7,7 +7,14 @@ import { type ClientRequest, type IncomingMessage, request as httpRequest } from
 import type { Socket } from 'node:net';
 import { type Duplex, duplexPair } from 'node:stream';
 
-import type { CallHandler, Metadata, ServerCall, ServerCallEvents } from '@conclave/base';
+import {
+  type CallHandler,
+  type Metadata,
+  type ServerCall,
+  type ServerCallEvents,
+  Status,
+  rejectCall,
+} from '@conclave/base';
 import type { HttpCall } from '@conclave/grpc';
 import { type Http1Server, identify } from '@conclave/sockets';
 
@@ -54,16 +61,8 @@ function assertInvalidRequest(error: unknown): void {
 
 function sendBadRequest(call: ServerCall): ServerCallEvents {
   (call as HttpCall).respond(400, []);
-  call.end(0, '');
-  return IGNORE_EVENTS;
+  return rejectCall(call, Status.OK, '');
 }
-
-const IGNORE_EVENTS: ServerCallEvents = Object.freeze({
-  message() {},
-  halfClosed() {},
-  cancelled() {},
-  drained() {},
-});
 
 /** Rejects CONNECT, and values that are not valid in an HTTP/1.1 request line. */
 function isValidRequestLine(method = '', path = ''): boolean {

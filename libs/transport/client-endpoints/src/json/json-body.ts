@@ -4,7 +4,7 @@
  *
  * Invariant: `heldBytes` is the size of the unread chunks, at most `bytesMax` plus one chunk.
  */
-import { JsonError } from './json-error.js';
+import { JsonError } from './json-values.js';
 import type { MessagePlan } from './message-plan.js';
 import { MessageReader } from './message-reader.js';
 import { JsonScanner } from './scanner.js';

@@ -23,11 +23,9 @@ import {
 import type { MethodDescriptor } from '@conclave/wire';
 import { HttpOutput } from '../http/http-output.js';
 import { JsonBody } from './json-body.js';
-import type { JsonGatewayLimits } from './json-limits.js';
-import { errorBody, errorLine, httpStatusOf } from './json-status.js';
+import { type JsonGatewayLimits, errorBody, errorLine, httpStatusOf } from './json-protocol.js';
 import type { MessagePlan } from './message-plan.js';
-import { writeMessage } from './message-writer.js';
-import { StreamedJson } from './streamed-json.js';
+import { StreamedJson, writeMessage } from './message-writer.js';
 
 export interface JsonMethod {
   readonly descriptor: MethodDescriptor<object, object>;
@@ -122,8 +120,7 @@ export class JsonExchange implements ServerCall {
       const result = this.#body.next(request);
       switch (result.type) {
         case 'more':
-          this.#awaitInput();
-          return;
+          return this.#awaitInput();
         case 'message':
           this.#onMessage(result.message);
           if (!descriptor.clientStreaming) this.#halfClose();
@@ -133,11 +130,12 @@ export class JsonExchange implements ServerCall {
           else this.#halfClose();
           return;
         case 'invalid':
-          this.#onInvalidJson(result.text);
-          return;
+          return this.#onInvalidJson(result.text);
         case 'too-large':
-          this.#tooLarge();
-          return;
+          return this.abort(
+            Status.RESOURCE_EXHAUSTED,
+            `the JSON message exceeds the limit of ${this.#host.limits.bodyBytesMax} bytes`,
+          );
       }
     }
   }
@@ -202,11 +200,6 @@ export class JsonExchange implements ServerCall {
     }
   }
 
-  #tooLarge(): void {
-    const text = `the JSON message exceeds the limit of ${this.#host.limits.bodyBytesMax} bytes`;
-    this.abort(Status.RESOURCE_EXHAUSTED, text);
-  }
-
   /** The timeout runs from the start of the body, or from the first byte of a later message. */
   #startBodyTimer(): void {
     if (this.#bodyTimer !== null || (this.#state === 'open' && !this.#body.hasPartialMessage))
@@ -243,8 +236,7 @@ export class JsonExchange implements ServerCall {
   }
 
   #deadlineExceeded(): void {
-    const text = 'context deadline exceeded';
-    this.abort(Status.DEADLINE_EXCEEDED, text);
+    this.abort(Status.DEADLINE_EXCEEDED, 'context deadline exceeded');
   }
 
   /** The connection was closed, or the response is complete. */

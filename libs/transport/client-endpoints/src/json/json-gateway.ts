@@ -7,13 +7,11 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { identityOf } from '@conclave/sockets';
-import { assertDefined, type CallHandler, Status, type StatusCode } from '@conclave/base';
+import { type CallHandler, Status, assertDefined } from '@conclave/base';
 import { METHODS_BY_HTTP_PATH, type MethodDescriptor } from '@conclave/wire';
 import { redirect } from '../http/http-response.js';
-import { readJsonHeaders } from './json-headers.js';
+import { type JsonGatewayLimits, readJsonHeaders, sendStatus } from './json-protocol.js';
 import { JsonExchange, type JsonExchangeHost, type JsonMethod } from './json-exchange.js';
-import type { JsonGatewayLimits } from './json-limits.js';
-import { errorBody, httpStatusOf } from './json-status.js';
 import { MessagePlans } from './message-plan.js';
 
 const BETA = '/v3beta/';
@@ -55,9 +53,9 @@ export class JsonGateway implements JsonExchangeHost {
     const stable = path.startsWith(BETA) ? STABLE + path.slice(BETA.length) : path;
     if (!stable.startsWith(STABLE)) return false;
     const method = this.#methods.get(stable);
-    if (method === undefined) reject(response, Status.NOT_FOUND, 'Not Found');
+    if (method === undefined) sendStatus(response, Status.NOT_FOUND, 'Not Found');
     else if (request.method !== 'POST') {
-      reject(response, Status.UNIMPLEMENTED, 'Method Not Allowed');
+      sendStatus(response, Status.UNIMPLEMENTED, 'Method Not Allowed');
     } else this.#begin(method, stable, request, response);
     return true;
   }
@@ -70,11 +68,11 @@ export class JsonGateway implements JsonExchangeHost {
   ): void {
     const headers = readJsonHeaders(request.rawHeaders);
     if (!headers.ok) {
-      reject(response, Status.INVALID_ARGUMENT, headers.message);
+      sendStatus(response, Status.INVALID_ARGUMENT, headers.message);
       return;
     }
     if (this.#open.size >= this.limits.callsMax) {
-      reject(response, Status.RESOURCE_EXHAUSTED, 'too many concurrent requests');
+      sendStatus(response, Status.RESOURCE_EXHAUSTED, 'too many concurrent requests');
       return;
     }
     const { metadata, timeoutMs } = headers;
@@ -108,12 +106,4 @@ export class JsonGateway implements JsonExchangeHost {
   endCalls(message: string): void {
     for (const exchange of this.#open) exchange.abort(Status.UNAVAILABLE, message);
   }
-}
-
-function reject(response: ServerResponse, code: StatusCode, message: string): void {
-  const body = errorBody(code, message);
-  response.statusCode = httpStatusOf(code);
-  response.setHeader('Content-Type', 'application/json');
-  response.setHeader('Content-Length', Buffer.byteLength(body));
-  response.end(body);
 }

@@ -12,26 +12,31 @@
  * next container in the scanner's table.
  */
 import { NUMBER_MAX, assert } from '@conclave/base';
-import { readBase64 } from './base64.js';
 import {
   BACKSLASH,
   CLOSE_BRACE,
   CLOSE_BRACKET,
   COMMA,
+  type IntegerKind,
+  JsonError,
   OPEN_BRACE,
   OPEN_BRACKET,
   QUOTE,
-} from './characters.js';
-import { type IntegerKind, isDigit, isPlainInteger, readInteger } from './integer.js';
-import { JsonError, kindOf, mismatch } from './json-error.js';
+  isDigit,
+  isPlainInteger,
+  kindOf,
+  mismatch,
+  readBase64,
+  readInteger,
+  unescapeText,
+} from './json-values.js';
 import type { EnumPlan, FieldPlan, MessagePlan } from './message-plan.js';
 import { isSpace, JsonScanner, quoteByte } from './scanner.js';
-import { unescapeText } from './text.js';
 
 /** The nesting limit for messages. A nested transaction uses two levels. */
-export const JSON_DEPTH_MAX = 1_024;
+const JSON_DEPTH_MAX = 1_024;
 /** Object members and array elements per message. Limits the work to about a second. */
-export const JSON_VALUES_MAX = 1 << 19;
+const JSON_VALUES_MAX = 1 << 19;
 /** Elements in an array that represents bytes. No valid request is larger. */
 const BYTES_MAX = 1 << 22;
 /** A slot holds a field's value offset, its container index, and whether the JSON name set it. */

@@ -17,9 +17,9 @@ import {
   OPEN_BRACE,
   OPEN_BRACKET,
   QUOTE,
-} from './characters.js';
-import { isShortEscape } from './text.js';
-import { isDigit } from './integer.js';
+  isDigit,
+  isShortEscape,
+} from './json-values.js';
 
 /** The same limit as in Go's encoding/json. */
 const DEPTH_MAX = 10_000;
@@ -76,16 +76,7 @@ export function quoteByte(byte: number): string {
   if (byte === 0x27) return "'\\''";
   if (byte === QUOTE) return `'"'`;
   if (byte === BACKSLASH) return "'\\\\'";
-  const short = new Map([
-    [0x07, 'a'],
-    [0x08, 'b'],
-    [0x0c, 'f'],
-    [0x0a, 'n'],
-    [0x0d, 'r'],
-    [0x09, 't'],
-    [0x0b, 'v'],
-  ]).get(byte);
-  if (short !== undefined) return `'\\${short}'`;
+  if (byte >= 0x07 && byte <= 0x0d) return `'\\${'abtnvfr'.charAt(byte - 0x07)}'`;
   if (byte < 0x20 || byte === 0x7f) return `'\\x${byte.toString(16).padStart(2, '0')}'`;
   const isInvisible = (byte >= 0x80 && byte <= 0xa0) || byte === 0xad;
   return isInvisible ? `'\\u00${byte.toString(16)}'` : `'${String.fromCharCode(byte)}'`;

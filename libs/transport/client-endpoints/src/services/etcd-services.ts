@@ -6,26 +6,25 @@
  * because a client could otherwise impersonate another session or user.
  */
 import {
-  CallerMetadata,
   type CallHandler,
-  type CallObserver,
+  CallerMetadata,
+  type Metadata,
   type ProbeSeries,
   type RequestHeaders,
-  type Metadata,
-  type ServerCall,
-  type ServerCallEvents,
   Status,
   type Tracer,
-  type UnaryHandler,
   observeCall,
   observeUnary,
   rejectCall,
 } from '@conclave/base';
 import { EtcdError, HealthService, METHOD_ROWS } from '@conclave/wire';
 
-import { ClientCallObserver } from './client-call-observer.js';
-import { ClientVersions } from './client-version.js';
-import { type CallMeterOptions, MethodMeter } from './method-meter.js';
+import {
+  type CallMeterOptions,
+  ClientCallObserver,
+  ClientVersions,
+  MethodMeter,
+} from './call-metrics.js';
 
 const INTERNAL_PREFIX = 'conclave-';
 
@@ -52,61 +51,6 @@ function clientHeaders(received: RequestHeaders, certificateIsUser: boolean): Re
   return metadata === received.metadata ? received : { ...received, metadata };
 }
 
-class ServiceHandler implements CallHandler {
-  readonly #service: string;
-  readonly #methods: ReadonlyMap<string, MethodMeter>;
-  readonly #handler: CallHandler;
-  readonly #versions: ClientVersions;
-  readonly #tracer: Tracer | null;
-  readonly #certificateIsUser: boolean;
-
-  constructor(
-    service: string,
-    methods: ReadonlyMap<string, MethodMeter>,
-    handler: CallHandler,
-    versions: ClientVersions,
-    tracer: Tracer | null,
-    certificateIsUser: boolean,
-  ) {
-    this.#service = service;
-    this.#methods = methods;
-    this.#handler = handler;
-    this.#versions = versions;
-    this.#tracer = tracer;
-    this.#certificateIsUser = certificateIsUser;
-  }
-
-  open(call: ServerCall): ServerCallEvents {
-    const meter = this.#methods.get(call.headers.method);
-    if (meter === undefined) {
-      const name = call.headers.method.slice(this.#service.length + 2);
-      const text = `unknown method ${name} for service ${this.#service}`;
-      return rejectCall(call, Status.UNIMPLEMENTED, text);
-    }
-    const version = this.#versions.seriesOf(call.headers.metadata, meter.isUnary);
-    const handler = version === null ? INVALID_VERSION : this.#handler;
-    return observeCall(handler, this.#observer(call.headers, meter, version), call);
-  }
-
-  unary(received: RequestHeaders): UnaryHandler | null {
-    const meter = this.#methods.get(received.method);
-    if (meter === undefined || !meter.isUnary) return null;
-    const version = this.#versions.seriesOf(received.metadata, true);
-    // `open` rejects a call with an invalid version.
-    if (version === null) return null;
-    return observeUnary(this.#handler, this.#observer(received, meter, version));
-  }
-
-  #observer(
-    received: RequestHeaders,
-    meter: MethodMeter,
-    version: ProbeSeries | null,
-  ): CallObserver {
-    const headers = clientHeaders(received, this.#certificateIsUser);
-    return new ClientCallObserver(headers, meter, version, this.#tracer);
-  }
-}
-
 /**
  * Returns the handlers by service name, and registers their metrics. If `certificateIsUser` is set,
  * the common name of a client certificate identifies a caller that sends no token.
@@ -124,15 +68,36 @@ export function etcdServices(
     if (row.permission !== 'internal') methods.set(row.path, new MethodMeter(probe, row, meter));
   }
   const versions = new ClientVersions(probe);
+  const observer = (headers: RequestHeaders, method: MethodMeter, version: ProbeSeries | null) =>
+    new ClientCallObserver(clientHeaders(headers, certificateIsUser), method, version, tracer);
+  const serviceHandler = (service: string, target: CallHandler): CallHandler => ({
+    open(call) {
+      const method = methods.get(call.headers.method);
+      if (method === undefined) {
+        const name = call.headers.method.slice(service.length + 2);
+        return rejectCall(
+          call,
+          Status.UNIMPLEMENTED,
+          `unknown method ${name} for service ${service}`,
+        );
+      }
+      const version = versions.seriesOf(call.headers.metadata, method.isUnary);
+      const next = version === null ? INVALID_VERSION : target;
+      return observeCall(next, observer(call.headers, method, version), call);
+    },
+    unary(headers) {
+      const method = methods.get(headers.method);
+      if (method === undefined || !method.isUnary) return null;
+      const version = versions.seriesOf(headers.metadata, true);
+      // `open` rejects a call with an invalid version.
+      return version === null ? null : observeUnary(target, observer(headers, method, version));
+    },
+  });
   const services = new Map<string, CallHandler>();
   for (const { method } of methods.values()) {
     const { service } = method;
-    if (services.has(service)) continue;
     const target = service === HealthService.check.service ? health : handler;
-    services.set(
-      service,
-      new ServiceHandler(service, methods, target, versions, tracer, certificateIsUser),
-    );
+    if (!services.has(service)) services.set(service, serviceHandler(service, target));
   }
   return services;
 }

@@ -1,7 +1,13 @@
 /** Tests the client WebSocket endpoint on a real port, with a fake member. */
 import { request as httpRequest } from 'node:http';
 
-import { type ClientCallEvents, EMPTY_METADATA, Status } from '@conclave/base';
+import {
+  type ClientCallEvents,
+  EMPTY_METADATA,
+  NO_PROBE,
+  type Probe,
+  Status,
+} from '@conclave/base';
 import { MuxClient } from '@conclave/call-mux';
 import { FrameSocket } from '@conclave/peer-links';
 import {
@@ -14,7 +20,6 @@ import {
   SessionService,
   WatchService,
 } from '@conclave/wire';
-import { NO_PROBE, type Probe } from '@conclave/base';
 import { WebSocket } from 'ws';
 
 import { ClientEndpoints, type ClientEndpointsOptions } from '../client-endpoints.js';
@@ -97,8 +102,13 @@ async function connect(): Promise<MuxClient> {
             version: '3.6.9',
           });
           const options = {
-            ...{ callBufferedBytesMax: 1e6, callBatchBytes: 1e5, callCreditBytes: 262_144 },
-            ...{ requestBytesMax: 1e6, responseBytesMax: 1e6, callsMax: 1e5, linkBytesMax: 1e9 },
+            callBufferedBytesMax: 1e6,
+            callBatchBytes: 1e5,
+            callCreditBytes: 262_144,
+            requestBytesMax: 1e6,
+            responseBytesMax: 1e6,
+            callsMax: 1e5,
+            linkBytesMax: 1e9,
           };
           const scheduler = { yieldTo: (task: () => void) => void setImmediate(task) };
           const owner = { members() {}, closed() {} };
@@ -208,8 +218,12 @@ test('rejects a handshake that is not a client hello', async () => {
   await start();
   const ids = { clusterId: 0n, from: 0n, to: 0n, incarnation: 0n, session: 0n };
   const gateway: LinkFrame = {
-    ...{ type: 'hello', role: 'gateway', ...ids },
-    ...{ feature: 1, name: 'g', peerURLs: [] },
+    type: 'hello',
+    role: 'gateway',
+    ...ids,
+    feature: 1,
+    name: 'g',
+    peerURLs: [],
   };
   const ws = dial();
   await opened(ws);

@@ -2,7 +2,7 @@
  * The client WebSocket endpoint, which batches calls for browsers and high-throughput clients. It
  * uses the same service handlers as gRPC, including their metrics and tracing.
  *
- *     upgrade -> HttpGuard -> client-hello -> welcome -> call frames -> ServiceHandler
+ *     upgrade -> HttpGuard -> client-hello -> welcome -> call frames -> service handler
  *
  * Invariant: before its hello, a client holds one socket for at most `helloMs`. Afterwards,
  * `SocketLimits` applies.
@@ -19,8 +19,8 @@ import {
   type ServerCallEvents,
   Status,
 } from '@conclave/base';
-import { MuxServer, type CallsPorts, type SocketEnd } from '@conclave/call-mux';
-import { DeadlineWheel } from '@conclave/grpc';
+import { type CallsOptions, type CallsPorts, MuxServer, type SocketEnd } from '@conclave/call-mux';
+import { DeadlineWheel, type GrpcLimits } from '@conclave/grpc';
 import { FrameSocket, readClientHello, refusal, SOCKET_LIMITS } from '@conclave/peer-links';
 import {
   identityOf,
@@ -32,7 +32,6 @@ import {
 import { CallFrames, encodeLinkFrames, type RefusalReason } from '@conclave/wire';
 import { type WebSocket, WebSocketServer } from 'ws';
 import type { HttpGuard } from '../http/http-guard.js';
-import type { SocketLimits } from './socket-limits.js';
 
 /** Under `/conclave/`, so that it cannot collide with a future etcd path. */
 export const CLIENT_SOCKET_PATH = '/conclave/calls';
@@ -196,4 +195,44 @@ export class ClientSockets {
     };
     for (const answerer of this.#sockets.values()) answerer?.drain(text);
   }
+}
+
+/** Limits for client WebSockets. Those that also exist for gRPC have the same values. */
+export interface SocketLimits extends CallsOptions {
+  /** The time allowed between the upgrade and the client's hello. */
+  readonly helloMs: number;
+  /** The ping interval, which keeps proxies from closing an idle connection. */
+  readonly pingMs: number;
+  /** A connection that receives nothing for this long is closed. */
+  readonly livenessMs: number;
+  /** The time allowed for the close handshake. */
+  readonly closeMs: number;
+  readonly connectionsMax: number;
+  /** The largest WebSocket message. An SDK batch is at most 256 KiB plus one frame. */
+  readonly payloadBytesMax: number;
+  /** The rate limit for cancellations by the client. */
+  readonly cancelBurst: number;
+  readonly cancelsPerSecond: number;
+}
+
+const KIB = 1024;
+
+export function socketLimits(grpc: GrpcLimits): SocketLimits {
+  return Object.freeze({
+    helloMs: 5_000,
+    pingMs: 20_000,
+    livenessMs: 60_000,
+    closeMs: 1_000,
+    connectionsMax: grpc.connectionsMax,
+    payloadBytesMax: 512 * KIB,
+    cancelBurst: grpc.resetBurst,
+    cancelsPerSecond: grpc.resetsPerSecond,
+    callBufferedBytesMax: KIB * KIB,
+    callBatchBytes: 256 * KIB,
+    callCreditBytes: grpc.callCreditBytes,
+    requestBytesMax: grpc.messageBytesMax,
+    responseBytesMax: 0x7fff_ffff,
+    callsMax: grpc.concurrentStreamsMax,
+    linkBytesMax: 2 * grpc.connectionQueueBytesMax,
+  });
 }

@@ -75,10 +75,14 @@ export class KeyWait {
 
   /** Ends the response at shutdown. The client is expected to retry. */
   end(): void {
-    if (this.#isEnded) return;
+    if (!this.#isEnded) this.#endWith(toKeyError(Status.UNAVAILABLE, EtcdError.STOPPED));
+  }
+
+  /** If the headers have been sent, the client receives the error when it retries. */
+  #endWith(error: KeyError): void {
     this.#finish();
     if (this.#response.headersSent) this.#output.end();
-    else this.#reject(toKeyError(Status.UNAVAILABLE, EtcdError.STOPPED));
+    else this.#reject(error);
   }
 
   #finish(): void {
@@ -94,10 +98,7 @@ export class KeyWait {
     if (from !== this.#attempt) return true;
     this.#failingSinceMs = 0;
     if (result.error !== null) {
-      this.#finish();
-      // If the headers have been sent, the client receives the error when it retries.
-      if (this.#response.headersSent) this.#output.end();
-      else this.#reject(result.error);
+      this.#endWith(result.error);
       return true;
     }
     if (result.event.length === 0) this.#registered(result);
@@ -125,11 +126,7 @@ export class KeyWait {
     const mayRetry = now - this.#failingSinceMs < this.#limits.waitRetryMs;
     if (code === Status.UNAVAILABLE && this.#response.headersSent && mayRetry) {
       this.#retry = setTimeout(() => this.start(), RETRY_MS);
-      return;
-    }
-    this.#finish();
-    if (this.#response.headersSent) this.#output.end();
-    else this.#reject(toKeyError(code, message));
+    } else this.#endWith(toKeyError(code, message));
   }
 
   #onFlushed(): void {

@@ -15,7 +15,7 @@ import { EtcdError, V2Request, V2Response, V2Service } from '@conclave/wire';
 
 import { HttpOutput } from '../http/http-output.js';
 import type { V2Authenticator } from './v2-authenticator.js';
-import { readForm } from './go-form.js';
+import { readForm, readKeyRequest } from './key-request.js';
 import {
   JSON_TYPE,
   type KeyError,
@@ -25,10 +25,8 @@ import {
   sendKeyError,
   setIndexes,
 } from './key-error.js';
-import { readKeyRequest } from './key-request.js';
 import { KeyWait } from './key-wait.js';
-import { BodyReader, type Body } from './request-body.js';
-import type { V2Limits } from './v2-limits.js';
+import { type Body, BodyReader, type V2Limits } from './v2-limits.js';
 
 export interface KeysPorts {
   /** Serves `conclave.V2`. */

@@ -5,18 +5,17 @@
  */
 import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
-import { type CallHandler, type Metadata, Status } from '@conclave/base';
+import { type CallHandler, type Metadata, Status, type StatusCode } from '@conclave/base';
 import { type LocalCaller, callOnce, identityOf } from '@conclave/sockets';
 import { EtcdError, AuthenticateRequest, AuthenticateResponse, AuthService } from '@conclave/wire';
 
-import { readJsonHeaders } from '../json/json-headers.js';
+import { readJsonHeaders } from '../json/json-protocol.js';
 
 const CACHED_TOKENS_MAX = 1_024;
 const TOKEN_CACHE_MS = 60_000;
 const LOGIN_MS = 10_000;
 const AUTHORIZATION = 'authorization';
 const BASIC = /^basic +([A-Za-z0-9+/]+={0,2})$/i;
-const AUTH_DISABLED = EtcdError.AUTH_NOT_ENABLED;
 
 interface CachedToken {
   /** Null if authentication is disabled. */
@@ -82,28 +81,15 @@ export class V2Authenticator {
     const login = AuthenticateRequest.encode(AuthenticateRequest.create({ name, password }));
     const { path } = AuthService.authenticate;
     const anonymous: LocalCaller = { ...caller, metadata: new Map() };
-    callOnce(
-      this.#handler,
-      path,
-      login,
-      LOGIN_MS,
-      (code, message, bytes) => {
-        if (code !== Status.OK && message !== AUTH_DISABLED) {
-          done(null);
-          return;
-        }
-        const token = bytes === null ? null : AuthenticateResponse.decode(bytes).token;
-        const cached: CachedToken = { token, untilMs: performance.now() + TOKEN_CACHE_MS };
-        this.#cache(hash, cached);
-        done(cached);
-      },
-      anonymous,
-    );
-  }
-
-  #cache(hash: string, cached: CachedToken): void {
-    if (this.#tokens.size >= CACHED_TOKENS_MAX) this.#tokens.clear();
-    this.#tokens.set(hash, cached);
+    const onLogin = (code: StatusCode, message: string, bytes: Uint8Array | null): void => {
+      if (code !== Status.OK && message !== EtcdError.AUTH_NOT_ENABLED) return done(null);
+      const token = bytes === null ? null : AuthenticateResponse.decode(bytes).token;
+      const cached: CachedToken = { token, untilMs: performance.now() + TOKEN_CACHE_MS };
+      if (this.#tokens.size >= CACHED_TOKENS_MAX) this.#tokens.clear();
+      this.#tokens.set(hash, cached);
+      done(cached);
+    };
+    callOnce(this.#handler, path, login, LOGIN_MS, onLogin, anonymous);
   }
 }
 

@@ -1,4 +1,4 @@
-import { type TermPorts, Terms } from './terms.js';
+import { type TermPorts, Terms } from './failpoints.js';
 
 function evaluated(text: string, times: number, ports: Partial<TermPorts> = {}): unknown[] {
   const done: unknown[] = [];

@@ -1,8 +1,7 @@
 import type { AddressInfo } from 'node:net';
 import type { Server } from 'node:http';
-import { Failpoints } from './failpoints.js';
-import { FAILPOINT_NAMES } from './names.js';
-import { serveFailpoints } from './server.js';
+import { FAILPOINT_NAMES, Failpoints } from './failpoints.js';
+import { serveFailpoints } from './open-failpoints.js';
 
 let failpoints: Failpoints;
 let server: Server;

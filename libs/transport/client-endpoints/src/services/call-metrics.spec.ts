@@ -1,17 +1,19 @@
 import {
-  type UnaryServerCall,
-  type UnaryResponder,
   type CallHandler,
-  type RequestHeaders,
   NO_PROBE,
-  peerAt,
-  type TraceSpan,
+  type Probe,
+  type RequestHeaders,
   SessionMetadata,
   Status,
+  type TraceSpan,
   type Tracer,
+  type UnaryResponder,
+  type UnaryServerCall,
+  peerAt,
 } from '@conclave/base';
 import { KvService } from '@conclave/wire';
 import { etcdServices } from './etcd-services.js';
+import { ClientVersions } from './call-metrics.js';
 
 const [OK, FAILS, HANGS] = [Uint8Array.of(1), Uint8Array.of(2), Uint8Array.of(3)];
 
@@ -125,4 +127,19 @@ test('serves sampled and unsampled calls through the unary interface', () => {
   expect(handler.headers?.trace).toBe(span);
   expect(handler.headers?.metadata.get('traceparent')).toBe('ours');
   expect(events).toEqual(['reply', 'rpc.grpc.status_code=0', 'end ']);
+});
+
+test('invented versions neither add labels without limit nor hide a real version', () => {
+  const labels: unknown[] = [];
+  const probe: Probe = {
+    ...NO_PROBE,
+    count: (_name, _by, each) => void labels.push(each?.['client_api_version']),
+  };
+  const versions = new ClientVersions(probe);
+  const call = (version: string): void =>
+    versions.seriesOf(new Map([['client-api-version', version]]), true)?.add(1);
+  for (let i = 0; i < 1_000; i++) call(`3.${i + 20}.0`);
+  call('3.6.9');
+  expect(labels.at(-1)).toBe('3.6');
+  expect(new Set(labels).size).toBe(66);
 });

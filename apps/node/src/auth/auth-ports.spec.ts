@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { readJwt, signJwt } from '@conclave/auth';
-import { openJwtKeys } from './jwt-keys.js';
+import { openJwtKeys } from './auth-ports.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-jwt-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -34,8 +34,11 @@ function config(algorithm: string, pair: Pair): Parameters<typeof openJwtKeys>[0
   const pub = publicKey.export({ type: 'spki', format: 'pem' });
   const own = privateKey.export({ type: 'pkcs8', format: 'pem' });
   return {
-    ...{ type: 'jwt', algorithm, ttlMs: 1 },
-    ...{ publicKeyFile: fileOf('pub', pub), privateKeyFile: fileOf('own', own) },
+    type: 'jwt',
+    algorithm,
+    ttlMs: 1,
+    publicKeyFile: fileOf('pub', pub),
+    privateKeyFile: fileOf('own', own),
   };
 }
 
@@ -63,7 +66,11 @@ test('HS256 uses the contents of the file as the secret', () => {
 test('verifies the HS256 example from jwt.io', () => {
   const privateKeyFile = fileOf('io', 'your-256-bit-secret');
   const keys = openJwtKeys({
-    ...{ type: 'jwt', algorithm: 'HS256', publicKeyFile: '', privateKeyFile, ttlMs: 1 },
+    type: 'jwt',
+    algorithm: 'HS256',
+    publicKeyFile: '',
+    privateKeyFile,
+    ttlMs: 1,
   });
   const text =
     'eyJhbGciOiJIUzI1NiIsInR5cCI6IkpXVCJ9.' +

@@ -1,8 +1,7 @@
 import { StreamedMessage } from '@conclave/base';
 import { type Codec, KeyValue, RangeResponse, ResponseHeader, TxnResponse } from '@conclave/wire';
 import { MessagePlans } from './message-plan.js';
-import { writeMessage } from './message-writer.js';
-import { StreamedJson } from './streamed-json.js';
+import { StreamedJson, writeMessage } from './message-writer.js';
 
 const header = ResponseHeader.create({ memberId: 1n << 60n, revision: 300 });
 const kvs = [0, 5, 200].map((bytes) =>

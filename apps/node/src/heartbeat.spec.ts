@@ -1,5 +1,5 @@
 import { type LogFields, NO_PROBE, type Probe } from '@conclave/base';
-import { StallReporter } from './stall-report.js';
+import { StallReporter } from './heartbeat.js';
 
 const HEARTBEAT_MS = 100;
 
