@@ -2,7 +2,7 @@ import { METRIC_CATALOGUE, counter, gauge, histogram } from '@conclave/base';
 import { MetricRegistry } from '@conclave/telemetry';
 import { AggregationTemporality } from '@opentelemetry/sdk-metrics';
 import { MetricSource, unitOf } from './metric-source.js';
-import { ExportMonitor, monitorExports } from './export-monitor.js';
+import { ExportMonitor, monitorExports } from './span-batches.js';
 
 function registry(): MetricRegistry {
   return new MetricRegistry([

@@ -2,8 +2,7 @@ import { type RequestHeaders, peerAt, TRACE_CONTEXT_BYTES } from '@conclave/base
 import { OtlpTracer } from './otlp-tracer.js';
 import type { RecordedSpan } from './recorded-span.js';
 import type { Sampling } from './settings.js';
-import { contextFromBytes, contextToBytes, parseTraceparent } from './trace-context.js';
-import { TraceIds } from './trace-ids.js';
+import { TraceIds, contextFromBytes, contextToBytes, parseTraceparent } from './trace-context.js';
 
 const TRACE = 'a'.repeat(32);
 const SPAN = 'b'.repeat(16);

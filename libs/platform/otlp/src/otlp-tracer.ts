@@ -2,11 +2,15 @@
  * Implements the `Tracer` port. Sampling is decided before anything is allocated, so an unsampled
  * request costs one map lookup. Spans go to the sink when they end.
  */
-import type { RequestHeaders, TraceSpan, TraceValue, Tracer } from '@conclave/base';
-import { TraceMetadata } from '@conclave/base';
+import {
+  type RequestHeaders,
+  TraceMetadata,
+  type TraceSpan,
+  type TraceValue,
+  type Tracer,
+} from '@conclave/base';
 import { createTraceState } from '@opentelemetry/api';
 import { RecordedSpan, SpanKind, type SpanParent, type SpanSink } from './recorded-span.js';
-import { isSampled, mayBegin } from './sampler.js';
 import type { Sampling } from './settings.js';
 import { type TraceContext, contextFromBytes, parseTraceparent } from './trace-context.js';
 
@@ -29,7 +33,7 @@ export class OtlpTracer implements Tracer {
     const text = headers.metadata.get(TraceMetadata.PARENT);
     const parent = text === undefined ? null : parseTraceparent(text);
     if (parent === null) {
-      if (!begins || !mayBegin(this.#sampling, this.#random())) return null;
+      if (!begins || this.#random() >= this.#sampling.ratio) return null;
       return this.#serve(headers, null);
     }
     if (!isSampled(this.#sampling, parent)) return null;
@@ -68,4 +72,18 @@ function remote({ traceId, spanId }: TraceContext, state: string | undefined): S
 function validTraceState(state: string | undefined): string {
   if (state === undefined || state === '' || state.length > STATE_CHARS_MAX) return '';
   return createTraceState(state).serialize();
+}
+
+/**
+ * The number of hex digits of the trace ID that ratio sampling uses, so that all processes agree.
+ */
+const SAMPLING_DIGITS = 13;
+const SAMPLING_RANGE = 16 ** SAMPLING_DIGITS;
+
+/** Decides for a request that has a trace context. */
+function isSampled(sampling: Sampling, parent: TraceContext): boolean {
+  if (sampling.parentBased) return parent.sampled;
+  return (
+    Number.parseInt(parent.traceId.slice(-SAMPLING_DIGITS), 16) / SAMPLING_RANGE < sampling.ratio
+  );
 }

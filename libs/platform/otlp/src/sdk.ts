@@ -12,18 +12,26 @@ import {
   convertLegacyHttpOptions,
   createOtlpHttpExportDelegate,
 } from '@opentelemetry/otlp-exporter-base/node-http';
-import { type Resource, detectResources, envDetector } from '@opentelemetry/resources';
-import { resourceFromAttributes } from '@opentelemetry/resources';
+import {
+  type Resource,
+  detectResources,
+  envDetector,
+  resourceFromAttributes,
+} from '@opentelemetry/resources';
 import { MeterProvider, PeriodicExportingMetricReader } from '@opentelemetry/sdk-metrics';
 import { MetricSource } from './metric-source.js';
 import { OtlpTracer } from './otlp-tracer.js';
-import type { SpanSink } from './recorded-span.js';
-import type { OtlpSettings, Sampling, Signal, Temporality } from './settings.js';
-import { type SpanBatch, SpanBatches } from './span-batches.js';
-import { requestPrefix, spanJson } from './span-json.js';
-import type { OtlpPorts, OtlpProcess } from './ports.js';
-import { TraceIds } from './trace-ids.js';
-import { ExportMonitor, monitorExports } from './export-monitor.js';
+import { type SpanSink, requestPrefix, spanJson } from './recorded-span.js';
+import type {
+  OtlpPorts,
+  OtlpProcess,
+  OtlpSettings,
+  Sampling,
+  Signal,
+  Temporality,
+} from './settings.js';
+import { ExportMonitor, type SpanBatch, SpanBatches, monitorExports } from './span-batches.js';
+import { TraceIds } from './trace-context.js';
 
 const INTERVAL_MS = 60_000;
 const TIMEOUT_MS = 30_000;

@@ -1,3 +1,6 @@
+import type { Probe } from '@conclave/base';
+import type { MetricReading } from '@conclave/telemetry';
+
 /**
  * Derives the export settings from OpenTelemetry's environment variables and etcd's tracing flags,
  * without loading the SDK.
@@ -151,12 +154,8 @@ function targetOf(env: Environment, signal: SignalName, warnings: string[]): Sig
 }
 
 function httpUrl(text: string): URL | null {
-  try {
-    const url = new URL(text);
-    return /^https?:$/.test(url.protocol) ? url : null;
-  } catch {
-    return null;
-  }
+  const url = URL.canParse(text) ? new URL(text) : null;
+  return url !== null && /^https?:$/.test(url.protocol) ? url : null;
 }
 
 /** Replaces OTLP's gRPC port with its HTTP port, which the same collectors also serve. */
@@ -216,4 +215,17 @@ function ratioOf(text: string | undefined, warnings: string[]): number {
   if (ratio >= 0 && ratio <= 1) return ratio;
   warnings.push(`OTEL_TRACES_SAMPLER_ARG=${given} is not between 0 and 1; using 1`);
   return 1;
+}
+
+/** Identifies the exporting process. */
+export interface OtlpProcess {
+  /** The member's or gateway's name. */
+  readonly name: string;
+  readonly version: string;
+}
+
+export interface OtlpPorts {
+  readonly probe: Probe;
+  /** Returns the current value of every metric. */
+  readonly readings: () => readonly MetricReading[];
 }

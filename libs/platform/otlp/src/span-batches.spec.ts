@@ -1,6 +1,6 @@
 import { VirtualClock } from '@conclave/testkit';
 import { type BatchLimits, type SpanBatch, SpanBatches } from './span-batches.js';
-import { requestPrefix } from './span-json.js';
+import { requestPrefix } from './recorded-span.js';
 
 const LIMITS: BatchLimits = { spansMax: 6, batchSpansMax: 2, delayMs: 5_000, timeoutMs: 30_000 };
 

@@ -1,7 +1,6 @@
 /** Starts the OTLP export. The SDK is slow to load, so it is imported only if it is needed. */
 import type { Tracer } from '@conclave/base';
-import type { OtlpPorts, OtlpProcess } from './ports.js';
-import type { OtlpSettings } from './settings.js';
+import type { OtlpPorts, OtlpProcess, OtlpSettings } from './settings.js';
 
 export interface Otlp {
   /** Null if tracing is disabled. */

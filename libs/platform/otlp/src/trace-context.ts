@@ -2,7 +2,7 @@
  * W3C Trace Context, as the text of the `traceparent` header and as bytes in a log entry (flags,
  * trace ID, span ID). Invalid input is treated as having no context.
  */
-import { TRACE_CONTEXT_BYTES, assertEq } from '@conclave/base';
+import { TRACE_CONTEXT_BYTES, assertEq, assertLe } from '@conclave/base';
 
 export interface TraceContext {
   /** 32 lower-case hex digits, not all zero. */
@@ -63,4 +63,43 @@ export function contextFromBytes(bytes: Uint8Array): TraceContext | null {
   const hex = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('hex');
   const spanAt = 2 + 2 * TRACE_ID_BYTES;
   return checked(hex.slice(2, spanAt), hex.slice(spanAt), bytes[0] as number);
+}
+
+const SPAN_ID_BYTES = 8;
+const WORD_BYTES = 4;
+const WORDS = 2 ** 32;
+
+/**
+ * Generates trace and span IDs. They are formatted through a buffer, because converting a number to
+ * eight hex digits takes half a microsecond.
+ */
+export class TraceIds {
+  readonly #random: () => number;
+  readonly #bytes = Buffer.alloc(TRACE_ID_BYTES);
+
+  /** `random` returns a number in [0, 1). */
+  constructor(random: () => number) {
+    this.#random = random;
+  }
+
+  /** 32 hex digits, not all zero. */
+  trace(): string {
+    return this.#draw(TRACE_ID_BYTES);
+  }
+
+  /** 16 hex digits, not all zero. */
+  span(): string {
+    return this.#draw(SPAN_ID_BYTES);
+  }
+
+  #draw(length: number): string {
+    assertLe(length, this.#bytes.length, 'the ID fits the buffer');
+    const last = length - WORD_BYTES;
+    for (let at = 0; at < last; at += WORD_BYTES) {
+      this.#bytes.writeUInt32BE(Math.floor(this.#random() * WORDS), at);
+    }
+    // The last word is at least 1, because an all-zero ID is invalid.
+    this.#bytes.writeUInt32BE(1 + Math.floor(this.#random() * (WORDS - 1)), last);
+    return this.#bytes.toString('hex', 0, length);
+  }
 }

@@ -1,7 +1,15 @@
 /** Flag parsing, configuration and process lifecycle for every Conclave program. */
 export { CommandLine, type FlagSyntax, parseArguments } from './flags/command-line.js';
 export { type ConfigProblems, type ConfigResult, configError } from './config/config-result.js';
-export { type DialFiles, readDialFiles, readDialSecrets } from './config/dial-secrets.js';
+export {
+  type DialFiles,
+  httpUrlErrors,
+  isHttpUrl,
+  listenUrlErrors,
+  parseCredentials,
+  readDialFiles,
+  readDialSecrets,
+} from './config/dial-flags.js';
 export {
   CONSOLE_FLAG,
   type EndpointConfig,
@@ -11,8 +19,13 @@ export {
   ORIGIN_FLAGS,
   readEndpointConfig,
 } from './config/endpoint-flags.js';
-export { type FlagName, FlagReader, type Settings } from './flags/flag-reader.js';
-export { type ServerFlag, defineFlags, formatFlagHelp } from './flags/flag-table.js';
+export {
+  type FlagName,
+  FlagReader,
+  type Settings,
+  defineFlags,
+  formatFlagHelp,
+} from './flags/flag-table.js';
 export {
   type Flag,
   checkValue,
@@ -34,16 +47,14 @@ export { enableNativeCrc32c } from './native-crc32c.js';
 export { applyMemoryBudget } from './memory/apply-budget.js';
 export {
   type GatewayBudget,
+  MEMORY_LIMIT_FLAG,
   type MemberBudget,
+  type MemoryLimit,
   gatewayBudget,
   memberBudget,
-} from './memory/memory-budget.js';
-export {
-  MEMORY_LIMIT_FLAG,
-  type MemoryLimit,
   parseBytes,
   readMemoryLimit,
-} from './memory/memory-limit.js';
+} from './memory/memory-budget.js';
 export { runService } from './run-service.js';
 export {
   type Environment,
@@ -67,5 +78,4 @@ export {
   readClientTls,
   readTlsFiles,
 } from './config/tls-flags.js';
-export { httpUrlErrors, isHttpUrl, listenUrlErrors, parseCredentials } from './config/url-flags.js';
 export { CONCLAVE_VERSION, ETCD_VERSION, ownVersionText, versionText } from './version.js';

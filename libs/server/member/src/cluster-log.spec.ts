@@ -1,8 +1,7 @@
-import type { LogFields, Probe } from '@conclave/base';
-import { NO_PROBE } from '@conclave/base';
+import { type LogFields, NO_PROBE, type Probe } from '@conclave/base';
 import type { Alarm, MemberRecord } from '@conclave/statemachine';
-import { ClusterLog } from './cluster-log.js';
-import { PeerProber } from './peers/peer-prober.js';
+import { ClusterLog } from './event-history.js';
+import { PeerProber } from './peers/peers.js';
 
 interface Line {
   readonly level: string;

@@ -1,5 +1,5 @@
 /** Bootstrap, assembly and peer admission for one member. See README.md. */
-export { ALARM_NAMES } from './cluster-log.js';
+export { ALARM_NAMES } from './event-history.js';
 export {
   type InitialLog,
   type BootstrapFlags,
@@ -10,7 +10,7 @@ export {
   restoredLog,
   detectSwappedDirectory,
 } from './startup/initial-log.js';
-export type { AutoJoin, AutoJoinHostPorts } from './join/auto-join.js';
+export type { AutoJoinHostPorts } from './join/auto-join.js';
 export {
   type JoinStore,
   type UnusableData,
@@ -18,13 +18,7 @@ export {
   markUnusable,
   readUnusable,
 } from './join/join-record.js';
-export {
-  type ConfiguredMembers,
-  type JoinOutcome,
-  Joiner,
-  type JoinerOptions,
-  type JoinerPorts,
-} from './join/joiner.js';
+export { type JoinOutcome, Joiner, type JoinerPorts } from './join/joiner.js';
 export { encodeJson as encodeJoinMessage } from './join/json-schema.js';
 export {
   type JoinHandler,
@@ -46,7 +40,6 @@ export {
 } from './member-options.js';
 export {
   type MemberDirectory,
-  type OpenMemberPorts,
   type OpenedMember,
   bootstrapMember,
   openMember,

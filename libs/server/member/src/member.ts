@@ -33,16 +33,14 @@ import type { Backups, Throttle, Sha256 } from '@conclave/snapshot';
 import { type WatchHub, WatchDispatcher } from '@conclave/watch';
 import { EtcdError } from '@conclave/wire';
 import { createBackups } from './snapshots/backup-service.js';
-import { ClusterLog } from './cluster-log.js';
-import { EventHistory } from './event-history.js';
+import { ClusterLog, EventHistory } from './event-history.js';
 import { AutoJoin, type AutoJoinHostPorts } from './join/auto-join.js';
 import { openWatermarkStore } from './peers/watermark-store.js';
-import { Incarnations } from './peers/incarnations.js';
+import { Incarnations } from './peers/peer-table.js';
 import type { KnownPeer } from './peers/known-peers.js';
 import type { MemberOptions } from './member-options.js';
 import type { OpenedMember } from './startup/open-member.js';
-import { PeerProber } from './peers/peer-prober.js';
-import { Peers, type PeerHostPorts } from './peers/peers.js';
+import { type PeerHostPorts, PeerProber, Peers } from './peers/peers.js';
 import { AdaptiveThrottle, type ThrottleOptions } from './snapshots/adaptive-throttle.js';
 import { SnapshotTraffic } from './snapshots/snapshot-traffic.js';
 
@@ -167,9 +165,9 @@ export class Member {
       sizeBytes: () => this.#engine.sizeBytes(),
       backups: this.backups,
       newMemberId: (urls) => ports.newMemberId(urls),
-      ...(ports.auth === undefined ? {} : { auth: ports.auth }),
-      ...(ports.process === undefined ? {} : { process: ports.process }),
-      ...(ports.backupFiles === undefined ? {} : { backupFiles: ports.backupFiles }),
+      auth: ports.auth,
+      process: ports.process,
+      backupFiles: ports.backupFiles,
     });
     this.#handler = this.api;
     // Listeners are also notified when the member has published itself, before it reports ready.
@@ -301,7 +299,6 @@ export class Member {
     const { clusterId, memberId, incarnation, machine, log, engine, home, bootstrapped } =
       this.opened;
     const ports = this.#ports;
-    const fatal: MemberPorts['fatal'] = (message, cause) => ports.fatal(message, cause);
     const { name, replica } = this.#options;
     const identity = { clusterId, memberId, incarnation, name };
     const { skippedIndex } = this.opened;
@@ -318,6 +315,7 @@ export class Member {
         scheduler: ports.scheduler,
         probe: ports.probe,
         tracer: ports.tracer ?? null,
+        fatal: (message, cause) => ports.fatal(message, cause),
         log,
         engine,
         machine,
@@ -327,8 +325,7 @@ export class Member {
         directory: home,
         transport: this.#peers,
         snapshots: this.#snapshots,
-        watermarks: openWatermarkStore(ports.peerFiles, fatal),
-        fatal,
+        watermarks: openWatermarkStore(ports.peerFiles, (message) => ports.fatal(message)),
         removed: () => ports.removed(REMOVAL_DELAY_MS),
       },
     );

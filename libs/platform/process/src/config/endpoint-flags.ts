@@ -1,8 +1,7 @@
 /** The flags of the client endpoints, which members and gateways share. */
 import { ETCD_DEFAULTS } from '@conclave/base';
 import { DEFAULT_GRPC_LIMITS as LIMITS, type GrpcLimits } from '@conclave/grpc';
-import type { FlagSubset } from '../flags/flag-reader.js';
-import type { FlagsOf } from '../flags/flag-table.js';
+import type { FlagSubset, FlagsOf } from '../flags/flag-table.js';
 import type { Flag } from '../flags/flag-values.js';
 
 /** As in etcd, a gRPC message may exceed `--max-request-bytes` by this much. */

@@ -2,8 +2,7 @@
 import type { LogLevel } from '@conclave/base';
 import { LOG_ROTATION_DEFAULT, type LogRotation, resolveLogRotation } from '@conclave/telemetry';
 import type { ConfigError } from './config-result.js';
-import type { FlagSubset } from '../flags/flag-reader.js';
-import type { FlagsOf } from '../flags/flag-table.js';
+import type { FlagSubset, FlagsOf } from '../flags/flag-table.js';
 
 export interface LogConfig {
   readonly logLevel: LogLevel;

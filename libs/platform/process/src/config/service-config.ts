@@ -1,7 +1,6 @@
 /** Configuration of the gateway and the discovery service, which have no configuration file. */
 import { type ConfigProblems, type ConfigResult, configError } from './config-result.js';
-import { FlagReader } from '../flags/flag-reader.js';
-import { type ServerFlag, formatFlagHelp } from '../flags/flag-table.js';
+import { FlagReader, type ServerFlag, formatFlagHelp } from '../flags/flag-table.js';
 import { parseWaitMs } from '../flags/flag-values.js';
 import { logFormatArgument, withLogFormat } from './log-flags.js';
 import {

@@ -1,5 +1,4 @@
-import { FlagReader } from '../flags/flag-reader.js';
-import { defineFlags } from '../flags/flag-table.js';
+import { FlagReader, defineFlags } from '../flags/flag-table.js';
 import type { Flag } from '../flags/flag-values.js';
 import {
   CIPHER_FLAGS,
@@ -36,19 +35,38 @@ function errorsFor(settings: Record<string, string>): string[] {
 
 test('reads client and peer files separately, and shares the cipher settings', () => {
   const read = reader({
-    ...{ 'cert-file': 'c', 'key-file': 'k', 'client-crl-file': 'r' },
-    ...{ 'peer-cert-file': 'pc', 'peer-key-file': 'pk', 'peer-trusted-ca-file': 'pt' },
-    ...{ 'peer-client-cert-auth': 'true', 'peer-cert-allowed-cn': 'a, b' },
-    ...{ 'tls-min-version': 'TLS1.3', 'client-cert-allowed-hostname': 'h' },
+    'cert-file': 'c',
+    'key-file': 'k',
+    'client-crl-file': 'r',
+    'peer-cert-file': 'pc',
+    'peer-key-file': 'pk',
+    'peer-trusted-ca-file': 'pt',
+    'peer-client-cert-auth': 'true',
+    'peer-cert-allowed-cn': 'a, b',
+    'tls-min-version': 'TLS1.3',
+    'client-cert-allowed-hostname': 'h',
   });
   const errors: string[] = [];
   expect(readTlsFiles(read, '', errors)).toMatchObject({
-    ...{ certFile: 'c', keyFile: 'k', trustedCaFile: '', crlFile: 'r', clientCertAuth: false },
-    ...{ allowedCommonNames: [], allowedHostnames: ['h'], minVersion: 'TLS1.3', maxVersion: '' },
+    certFile: 'c',
+    keyFile: 'k',
+    trustedCaFile: '',
+    crlFile: 'r',
+    clientCertAuth: false,
+    allowedCommonNames: [],
+    allowedHostnames: ['h'],
+    minVersion: 'TLS1.3',
+    maxVersion: '',
   });
   expect(readTlsFiles(read, 'peer-', errors)).toMatchObject({
-    ...{ certFile: 'pc', keyFile: 'pk', trustedCaFile: 'pt', crlFile: '', clientCertAuth: true },
-    ...{ allowedCommonNames: ['a', 'b'], allowedHostnames: [], minVersion: 'TLS1.3' },
+    certFile: 'pc',
+    keyFile: 'pk',
+    trustedCaFile: 'pt',
+    crlFile: '',
+    clientCertAuth: true,
+    allowedCommonNames: ['a', 'b'],
+    allowedHostnames: [],
+    minVersion: 'TLS1.3',
   });
   expect(errors).toEqual([]);
 });
@@ -60,7 +78,9 @@ test('returns null without files, and treats undefined flags as empty', () => {
     defineFlags([...LINK_TLS_FLAGS, ...CIPHER_FLAGS]),
   );
   expect(readTlsFiles(gateway, 'peer-', [])).toMatchObject({
-    ...{ certFile: '', trustedCaFile: 't', allowedHostnames: [] },
+    certFile: '',
+    trustedCaFile: 't',
+    allowedHostnames: [],
   });
 });
 

@@ -5,8 +5,7 @@
 import type { TlsFiles, TlsVersion } from '@conclave/base';
 import { cipherSuitesError, cipherWarnings } from '@conclave/sockets';
 import type { ConfigProblems } from './config-result.js';
-import type { FlagReader } from '../flags/flag-reader.js';
-import type { FlagsOf } from '../flags/flag-table.js';
+import type { FlagReader, FlagsOf } from '../flags/flag-table.js';
 import type { Flag } from '../flags/flag-values.js';
 
 /** For https client listeners. */

@@ -5,7 +5,7 @@
  * positional argument. A `FlagSyntax` supplies what differs between Go's flag package, which the
  * servers imitate, and pflag, which conclavectl imitates.
  */
-import { FlagReader } from './flag-reader.js';
+import { FlagReader } from './flag-table.js';
 import type { CheckedValue, Flag } from './flag-values.js';
 
 export interface FlagSyntax<F extends Flag> {

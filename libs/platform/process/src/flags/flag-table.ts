@@ -1,5 +1,5 @@
 /** Flag tables of the servers. A table is written as rows, which keep their literal types. */
-import type { Flag, FlagType } from './flag-values.js';
+import { type Flag, type FlagType, parseBool, parseDurationMs } from './flag-values.js';
 
 /**
  * - `built`: the flag is implemented.
@@ -56,3 +56,76 @@ function describe({ support, help, values }: ServerFlag): string {
   if (support === 'default-only') return `${help} Not supported yet.`;
   return values === undefined ? help : `${help} One of: ${values.join(', ')}.`;
 }
+
+/** The values that the user set, by flag name. */
+export type Settings = ReadonlyMap<string, string>;
+
+/** The names of the flags in the union `F` that have one of the types `T`. */
+export type FlagName<F extends Flag, T extends FlagType> = F extends unknown
+  ? F['type'] & T extends never
+    ? never
+    : F['name']
+  : never;
+
+/**
+ * Typed access to the flags `F`. A flag that is not set has the default from its table. A misspelled
+ * name, or an accessor that does not match the flag's type, fails to compile.
+ *
+ * Code that is shared between programs may read a flag that this program does not define. Such a
+ * flag is empty, false or zero.
+ */
+export class FlagReader<F extends Flag = Flag> {
+  readonly #flags: readonly Flag[];
+  readonly #settings: Settings;
+
+  constructor(flags: readonly F[], settings: Settings) {
+    this.#flags = flags;
+    this.#settings = settings;
+  }
+
+  isSet(name: F['name']): boolean {
+    return this.#settings.has(name);
+  }
+
+  /** Returns the value that the user set, ignoring the default. */
+  given(name: F['name']): string | undefined {
+    return this.#settings.get(name);
+  }
+
+  /** Returns the unparsed value of a flag of any type. */
+  text(name: F['name']): string {
+    const given = this.#settings.get(name);
+    if (given !== undefined) return given;
+    const flag = this.#flags.find((candidate) => candidate.name === name);
+    if (flag === undefined || flag.computesDefault === true) return '';
+    return flag.type === 'bool' && flag.fallback === '' ? 'false' : flag.fallback;
+  }
+
+  number(name: FlagName<F, 'int' | 'uint'>): number {
+    return Number(this.text(name));
+  }
+
+  bool(name: FlagName<F, 'bool'>): boolean {
+    return parseBool(this.text(name)) === true;
+  }
+
+  durationMs(name: FlagName<F, 'duration'>): number {
+    return parseDurationMs(this.text(name)) ?? 0;
+  }
+
+  /** Splits at commas, trims each item and drops empty items. */
+  list(name: FlagName<F, 'list' | 'urls'>): string[] {
+    const items = this.text(name).split(',');
+    return items.map((item) => item.trim()).filter((item) => item !== '');
+  }
+
+  /** Like `list`, but adds `http://` if there is no scheme and removes a trailing slash. */
+  urls(name: FlagName<F, 'list' | 'urls'>): string[] {
+    return this.list(name).map((url) => {
+      return (url.includes('://') ? url : `http://${url}`).replace(/\/$/, '');
+    });
+  }
+}
+
+/** Accepts the reader of any program that defines the flags `F`. */
+export type FlagSubset<F extends Flag> = Pick<FlagReader<F>, keyof FlagReader>;

@@ -4,7 +4,7 @@
  */
 import { lastValues, parseArguments } from './command-line.js';
 import { type ConfigError, type ShowRequest, configError } from '../config/config-result.js';
-import type { Settings } from './flag-reader.js';
+import type { Settings } from './flag-table.js';
 import { type CheckedValue, type Flag, checkValue, nearest } from './flag-values.js';
 
 export type Environment = Readonly<Record<string, string | undefined>>;

@@ -1,13 +1,11 @@
 /** Applies the process-wide parts of a memory budget, and logs the budget. */
 import { PerformanceObserver, performance } from 'node:perf_hooks';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import * as v8 from 'node:v8';
 import type { Probe } from '@conclave/base';
 import { SYSTEM_CLOCK } from '../host.js';
-import { fixMmapThreshold, limitMallocArenas } from './glibc.js';
-import { HeapSizer, heapUsage, isHeapSmall } from './heap-sizer.js';
-import { MallocTrimmer } from './malloc-trimmer.js';
-import type { GatewayBudget, HeapBudget, MemberBudget } from './memory-budget.js';
-import type { MemoryLimit } from './memory-limit.js';
+import { MallocTrimmer, fixMmapThreshold, limitMallocArenas } from './glibc.js';
+import type { GatewayBudget, HeapBudget, MemberBudget, MemoryLimit } from './memory-budget.js';
 
 /** Below this limit, a member has no headroom for free memory that glibc retains. */
 const SMALL_LIMIT_BYTES = 512 * 2 ** 20;
@@ -47,4 +45,76 @@ function observeCollections(budget: HeapBudget): void {
     sizer?.adjust(usage);
     if (!isHeapSmall(usage)) trimmer.trimIfDue();
   }).observe({ entryTypes: ['gc'] });
+}
+
+export interface HeapUsage {
+  /** The capacity of both semi-spaces. */
+  readonly youngBytes: number;
+  /** The objects in all other spaces. */
+  readonly oldBytes: number;
+  /** Buffers outside the heap. */
+  readonly externalBytes: number;
+}
+
+/** A server that has only started uses less than this in its old generation and buffers. */
+const SMALL_HEAP_BYTES = 48 * 2 ** 20;
+/** A large heap may always grow by this much, which bounds the CPU time of full collections. */
+const GROWTH_PERCENT_MIN = 30;
+/** V8 reports a capacity without page headers, which is slightly below a power of two. */
+const CAPACITY_TOLERANCE = 0.9;
+
+/**
+ * Keeps the V8 heap within a budget.
+ *
+ * V8 reads its size limits only when the process starts, but it reads its growth rates at every
+ * collection, so this class adjusts those. V8 counts new buffers as old-generation growth. By
+ * default, a small heap that handles large values therefore runs several full collections per
+ * second, while a large heap grows to four times its live size.
+ *
+ * Changing a V8 flag invalidates compiled code caches, so nothing changes while the heap is small.
+ */
+export class HeapSizer {
+  readonly #budget: HeapBudget;
+  readonly #setFlag: (flag: string) => void;
+  #isYoungFull = false;
+  /** 0 selects V8's own heuristic. */
+  #growthPercent = 0;
+
+  constructor(budget: HeapBudget, setFlag: (flag: string) => void) {
+    this.#budget = budget;
+    this.#setFlag = setFlag;
+  }
+
+  /** Call after each collection. */
+  adjust(usage: HeapUsage): void {
+    const { youngBytes, oldBytes } = usage;
+    const { youngGenerationBytes, oldGenerationGrowthBytes } = this.#budget;
+    const isYoungFull = youngBytes >= youngGenerationBytes * CAPACITY_TOLERANCE;
+    if (isYoungFull !== this.#isYoungFull) {
+      this.#isYoungFull = isYoungFull;
+      this.#setFlag(`--semi-space-growth-factor=${isYoungFull ? 1 : 2}`);
+    }
+    if (isHeapSmall(usage)) return;
+    const tens = Math.round((10 * oldGenerationGrowthBytes) / oldBytes);
+    const growthPercent = Math.max(GROWTH_PERCENT_MIN, 10 * tens);
+    if (growthPercent === this.#growthPercent) return;
+    this.#growthPercent = growthPercent;
+    this.#setFlag(`--heap-growing-percent=${growthPercent}`);
+  }
+}
+
+/** True for a server that has had no significant load. */
+function isHeapSmall({ oldBytes, externalBytes }: HeapUsage): boolean {
+  return oldBytes + externalBytes < SMALL_HEAP_BYTES;
+}
+
+function heapUsage(): HeapUsage {
+  const heap = v8.getHeapStatistics();
+  const young = v8.getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
+  const youngUsedBytes = young?.space_used_size ?? 0;
+  return {
+    youngBytes: 2 * (youngUsedBytes + (young?.space_available_size ?? 0)),
+    oldBytes: heap.used_heap_size - youngUsedBytes,
+    externalBytes: heap.external_memory,
+  };
 }

@@ -5,10 +5,10 @@ import { getHeapSpaceStatistics } from 'node:v8';
 const V8_OPTIONS = execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' });
 
 test.each(['--semi-space-growth-factor', '--heap-growing-percent'])(
-  'heap-sizer.ts: V8 has the flag %s',
+  'apply-budget.ts: V8 has the flag %s',
   (flag) => expect(V8_OPTIONS.match(/^ {2}--[\w-]+/gm)).toContain(`  ${flag}`),
 );
 
-test('heap-sizer.ts: V8 calls the young generation new_space', () => {
+test('apply-budget.ts: V8 calls the young generation new_space', () => {
   expect(getHeapSpaceStatistics().map((space) => space.space_name)).toContain('new_space');
 });

@@ -23,7 +23,7 @@ import {
   hasRun,
   isConfirmed,
 } from './bootstrap-rule.js';
-import { Contacts } from './contacts.js';
+import { Contacts, checkMembers, findLeader, sharesUrl, statusesOf } from './join-rule.js';
 import {
   type JoinRecord,
   type JoinStore,
@@ -32,7 +32,6 @@ import {
   readJoinRecord,
   writeJoinRecord,
 } from './join-record.js';
-import { checkMembers, findLeader, sharesUrl, statusesOf } from './join-rule.js';
 import {
   type BootstrapDecision,
   CHANGE_TIMEOUT_MS,

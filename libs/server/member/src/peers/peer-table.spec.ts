@@ -1,5 +1,5 @@
 import { MemoryBlobStore, TaskQueue } from '@conclave/testkit';
-import { Incarnations } from './incarnations.js';
+import { Incarnations } from './peer-table.js';
 
 const fail = (message: string): void => {
   throw new Error(message);

@@ -3,7 +3,7 @@ import { NO_PROBE } from '@conclave/base';
 import type { Replica } from '@conclave/replica';
 import { MemoryBlobStore, TaskQueue } from '@conclave/testkit';
 import type { Hello } from '@conclave/wire';
-import { Incarnations } from './incarnations.js';
+import { Incarnations } from './peer-table.js';
 import type { KnownPeer } from './known-peers.js';
 import { Peers, type RemoteCluster } from './peers.js';
 

@@ -219,8 +219,13 @@ export class JoinCluster {
         id === undefined ? [] : { id, name: '', peerURLs: [url] },
       );
       const ports = localPorts(opened.memberId, this.network, {
-        ...{ clock: this.clock, scheduler, probe, fatal, random: this.#random.fork() },
-        ...{ peerFiles: home.peerFiles, known: plan?.known ?? known },
+        clock: this.clock,
+        scheduler,
+        probe,
+        fatal,
+        random: this.#random.fork(),
+        peerFiles: home.peerFiles,
+        known: plan?.known ?? known,
       });
       const autoJoin = hasFlag
         ? { token: 'a', transport: this.#transport(host), store }

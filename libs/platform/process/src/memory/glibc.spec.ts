@@ -1,4 +1,4 @@
-import { MallocTrimmer } from './malloc-trimmer.js';
+import { MallocTrimmer } from './glibc.js';
 
 let nowMs = 0;
 let busyMs = 0;

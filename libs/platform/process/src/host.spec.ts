@@ -1,4 +1,4 @@
-import { SliceScheduler } from './slice-scheduler.js';
+import { SliceScheduler } from './host.js';
 
 /** An event loop with a virtual clock. */
 class Loop {

@@ -1,4 +1,4 @@
-import { HeapSizer } from './heap-sizer.js';
+import { HeapSizer } from './apply-budget.js';
 
 const MIB = 2 ** 20;
 

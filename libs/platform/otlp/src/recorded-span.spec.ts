@@ -1,7 +1,13 @@
 import type { TraceValue } from '@conclave/base';
-import { RecordedSpan, SpanKind, type SpanParent } from './recorded-span.js';
-import { REQUEST_SUFFIX, requestPrefix, spanJson } from './span-json.js';
-import { TraceIds } from './trace-ids.js';
+import {
+  REQUEST_SUFFIX,
+  RecordedSpan,
+  SpanKind,
+  type SpanParent,
+  requestPrefix,
+  spanJson,
+} from './recorded-span.js';
+import { TraceIds } from './trace-context.js';
 
 const TRACE = 'a'.repeat(32);
 const PARENT: SpanParent = {

@@ -1,8 +1,12 @@
-/** TLS files for connections that a server opens as a client of another cluster. */
+/**
+ * The URLs, credentials and TLS files in flags, mostly for connections that a server opens as a client
+ * of another cluster.
+ */
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
-import type { FlagSubset } from '../flags/flag-reader.js';
+import { parseListenUrl } from '@conclave/sockets';
+import type { FlagSubset } from '../flags/flag-table.js';
 import type { Flag } from '../flags/flag-values.js';
 
 /** Each path is '' if it is not set. */
@@ -64,4 +68,32 @@ function readFlagFile(flag: string, file: string): Buffer {
   } catch (error) {
     throw new Error(`${flag}: cannot read ${file}: ${(error as Error).message}`);
   }
+}
+
+export function isHttpUrl(text: string): boolean {
+  return URL.canParse(text) && ['http:', 'https:'].includes(new URL(text).protocol);
+}
+
+/** Returns an error for each of `urls` that is not an http or https URL. */
+export function httpUrlErrors(flag: string, urls: readonly string[]): string[] {
+  const invalid = urls.filter((url) => !isHttpUrl(url));
+  return invalid.map((url) => `--${flag}: ${url} is not a valid http or https URL`);
+}
+
+/** Returns an error for each of `urls` that a server cannot listen on. */
+export function listenUrlErrors(urls: readonly string[]): string[] {
+  return urls.flatMap((url) => {
+    try {
+      parseListenUrl(url);
+      return [];
+    } catch (error) {
+      return [(error as Error).message];
+    }
+  });
+}
+
+/** Splits `name:password`. Returns null if there is no colon. */
+export function parseCredentials(text: string): { name: string; password: string } | null {
+  const colon = text.indexOf(':');
+  return colon < 0 ? null : { name: text.slice(0, colon), password: text.slice(colon + 1) };
 }
