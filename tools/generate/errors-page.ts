@@ -4,7 +4,7 @@
  */
 import { Status } from '@conclave/base';
 import { ERROR_TABLE } from '../../libs/server/api/src/error-table.js';
-import { httpStatusOf } from '../../libs/transport/client-endpoints/src/json/json-status.js';
+import { httpStatusOf } from '../../libs/transport/client-endpoints/src/json/json-protocol.js';
 import { ROOT, readText } from '../workspace/files.js';
 import { isTestFile, listSources } from '../workspace/sources.js';
 import {

@@ -2,7 +2,6 @@
 export {
   type CertificatePair,
   type CertificateSpec,
-  type CertificateSubject,
   createCa,
   createCertificate,
 } from './certificate.js';

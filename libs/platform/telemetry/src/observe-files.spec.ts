@@ -10,14 +10,18 @@ const EXISTING = new Set(
   }),
 );
 const ALERTS = [
-  ...['etcdMembersDown', 'etcdInsufficientMembers', 'etcdNoLeader'],
-  ...[
-    'etcdHighNumberOfLeaderChanges',
-    'etcdHighNumberOfFailedGRPCRequests',
-    'etcdGRPCRequestsSlow',
-  ],
-  ...['etcdMemberCommunicationSlow', 'etcdHighNumberOfFailedProposals', 'etcdHighFsyncDurations'],
-  ...['etcdHighCommitDurations', 'etcdDatabaseQuotaLowSpace', 'etcdExcessiveDatabaseGrowth'],
+  'etcdMembersDown',
+  'etcdInsufficientMembers',
+  'etcdNoLeader',
+  'etcdHighNumberOfLeaderChanges',
+  'etcdHighNumberOfFailedGRPCRequests',
+  'etcdGRPCRequestsSlow',
+  'etcdMemberCommunicationSlow',
+  'etcdHighNumberOfFailedProposals',
+  'etcdHighFsyncDurations',
+  'etcdHighCommitDurations',
+  'etcdDatabaseQuotaLowSpace',
+  'etcdExcessiveDatabaseGrowth',
   'etcdDatabaseHighFragmentationRatio',
 ];
 

@@ -15,7 +15,6 @@ export { type ApiErrorCode, failureOf } from './error-table.js';
 export {
   API_DEFAULTS,
   type ApiOptions,
-  type ApiPorts,
   type AuthPorts,
   type ProcessView,
   type BackupFiles,

@@ -152,11 +152,11 @@ export interface ApiPorts {
   /** Without it, Maintenance.Snapshot returns UNIMPLEMENTED. */
   readonly backups?: BackupSource;
   /** Absent if the member has no backup directory. */
-  readonly backupFiles?: BackupFiles;
+  readonly backupFiles?: BackupFiles | undefined;
   /** Without it, passwords can be neither set nor verified. */
-  readonly auth?: AuthPorts;
+  readonly auth?: AuthPorts | undefined;
   /** Without it, Insight.Report and Insight.Top return UNIMPLEMENTED. */
-  readonly process?: ProcessView;
+  readonly process?: ProcessView | undefined;
   /** The member's event history, oldest first. */
   readonly events?: () => readonly ClusterEvent[];
   /**

@@ -63,7 +63,11 @@ test('overlapping segments form one range, and a plan skips those that add nothi
     segments: [{ index: 12 }, { index: 30 }, { index: 40 }],
   });
   expect([9, 10, 25, 40, 41].map((r) => plan(r)?.full.index)).toEqual([
-    ...[undefined, 10, 25, 25, undefined],
+    undefined,
+    10,
+    25,
+    25,
+    undefined,
   ]);
   expect(planRestore(catalog, { type: 'time', timeMs: 99_000 })?.full.index).toBe(25);
 });

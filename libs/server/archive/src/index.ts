@@ -18,21 +18,15 @@ export {
   TIMELINES_PREFIX,
   type TimelineName,
   formatId,
-  fullBackupName,
-  gapName,
   parseAll,
   parseGap,
   parseSegment,
   parseTimeline,
-  partName,
-  segmentName,
   segmentsFrom,
   timelineName,
   timelinePrefix,
 } from './format/object-names.js';
 export {
-  ARCHIVE_FORMAT,
-  type ArchiveMarker,
   type FullBackupManifest,
   decodeManifest,
   decodeMarker,
@@ -41,13 +35,12 @@ export {
 } from './format/records.js';
 export { SegmentCheck } from './format/segment-check.js';
 export {
-  type Mark,
   type Segment,
   decodeSegment,
   encodeEntries,
   encodeSegmentHeader,
 } from './format/segment.js';
-export { ArchiveUploader, type UploaderState } from './upload/archive-uploader.js';
+export { ArchiveUploader } from './upload/archive-uploader.js';
 export {
   ARCHIVE_DEFAULTS,
   type ArchiveOptions,

@@ -79,9 +79,9 @@ export { lockNameOf } from './audit/lock-capacities.js';
 export { type WatermarkStore, REPLACE_ADVICE } from './raft/watermarks.js';
 export { PROPOSAL_GROUP_MAX } from './proposals/proposer.js';
 export { Replica } from './replica.js';
-export { type RevisionTime, AuditLog } from './audit/audit-log.js';
+export { AuditLog } from './audit/audit-log.js';
 export type { AuditRecord } from './audit/audit-segment.js';
-export type { PeerTransport, ReceivedState, ReplicaOptions, SnapshotTransfer } from './options.js';
+export type { PeerTransport, ReplicaOptions, SnapshotTransfer } from './options.js';
 export { LatencyMeter, LatencyTimeline, type ReadRound } from './telemetry/timeline.js';
 export {
   type CallFailure,
@@ -92,7 +92,6 @@ export {
   type RequestOrigin,
   type Proposal,
   type ProposalResult,
-  type ReplicaDone,
   type ReplicaErrorCode,
   type ReplicaView,
 } from './types.js';

@@ -23,9 +23,9 @@ export {
 } from './backup/backup-format-v1.js';
 export type { BackupRowReader } from './backup/backup-row-reader.js';
 export type { BackupSection } from './backup/leaf-source.js';
-export { Backups, type BackupsOptions } from './backup/backups.js';
+export { Backups } from './backup/backups.js';
 export { RowParser, STREAM_START } from './rows/row-stream.js';
-export { SnapshotExchange, type SnapshotExchangeOptions } from './transfer/snapshot-exchange.js';
+export { SnapshotExchange } from './transfer/snapshot-exchange.js';
 export {
   type IncomingEvents,
   type IncomingStream,

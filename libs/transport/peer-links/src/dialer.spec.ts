@@ -16,7 +16,9 @@ async function dialError(status: number, body: string): Promise<string> {
     probe: NO_PROBE,
   };
   const target = {
-    ...{ label: 'x', path: '/raft', payloadBytesMax: 1_000 },
+    label: 'x',
+    path: '/raft',
+    payloadBytesMax: 1_000,
     hello: () => {
       throw new Error('unexpected handshake');
     },
@@ -24,7 +26,8 @@ async function dialError(status: number, body: string): Promise<string> {
   const text = await new Promise<string>((failed) => {
     const up = (): string => 'none';
     const dialer = new Dialer(TEST_OPTIONS, ports, target, [url], {
-      ...{ up, refused: () => undefined },
+      up,
+      refused: () => undefined,
       failed: (error) => {
         dialer.close('over');
         failed(error);

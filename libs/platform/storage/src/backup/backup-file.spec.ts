@@ -13,8 +13,17 @@ beforeAll(() => fs.writeFileSync(at('whole'), backupOf(500)));
 /** Returns a backup with this many rows, including its SHA-256. */
 function backupOf(rows: number): Buffer {
   const head = {
-    ...{ id: 'abc', clusterId: '7', memberId: '8', index: 5, term: 2, revision: 501 },
-    ...{ compactRevision: -1, stateFormat: 1, feature: 0, version: '3.6.9', createdMs: 1 },
+    id: 'abc',
+    clusterId: '7',
+    memberId: '8',
+    index: 5,
+    term: 2,
+    revision: 501,
+    compactRevision: -1,
+    stateFormat: 1,
+    feature: 0,
+    version: '3.6.9',
+    createdMs: 1,
     members: [],
   };
   return legacyBackup(

@@ -59,14 +59,15 @@ test('reports the metrics, variables, disk space and connected members', () => {
   const bench = withOther(new Bench());
   bench.replica.addMember(6n, 'three');
   expect(bench.ok(REPORT)).toMatchObject({
-    ...{
-      metrics: '# HELP up\nup 1\ndown{a="b"} 2\n',
-      vars: '{}',
-      version: '0.1.0',
-      startedMs: 5,
-      nowMs: 9,
-    },
-    ...{ diskFreeBytes: 3, diskTotalBytes: 4, caller: '', callerIsAdmin: true },
+    metrics: '# HELP up\nup 1\ndown{a="b"} 2\n',
+    vars: '{}',
+    version: '0.1.0',
+    startedMs: 5,
+    nowMs: 9,
+    diskFreeBytes: 3,
+    diskTotalBytes: 4,
+    caller: '',
+    callerIsAdmin: true,
     connected: [OTHER, MEMBER_ID],
     status: { leader: MEMBER_ID, isLearner: false },
   });
@@ -104,7 +105,8 @@ test('reports the caller and whether it is an administrator', () => {
 test('reports the user of a certificate while authentication is disabled', () => {
   const metadata = new Map([[CallerMetadata.COMMON_NAME, 'root']]);
   expect(new Bench().ok(REPORT, {}, metadata)).toMatchObject({
-    ...{ caller: '', certificateUser: 'root' },
+    caller: '',
+    certificateUser: 'root',
   });
 });
 

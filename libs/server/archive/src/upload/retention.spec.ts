@@ -51,7 +51,8 @@ const ONE_TIMELINE = [
   timelineName(FIRST),
   ...[10, 20, 30].flatMap((index) => full(FIRST, index)),
   ...OLD,
-  ...[segment(FIRST, 19, 22), segment(FIRST, 23, 35)],
+  segment(FIRST, 19, 22),
+  segment(FIRST, 23, 35),
 ];
 
 test('the last full backup before the cutoff stays, with everything after it', () => {
@@ -59,7 +60,9 @@ test('the last full backup before the cutoff stays, with everything after it', (
   expect(run(FIRST, 29, ONE_TIMELINE).deleted).toEqual([...full(FIRST, 10), ...OLD]);
   const { deleted, nextMs } = run(FIRST, 1_000, ONE_TIMELINE);
   expect(ONE_TIMELINE.filter((name) => !deleted.includes(name))).toEqual([
-    ...[timelineName(FIRST), ...full(FIRST, 30), segment(FIRST, 23, 35)],
+    timelineName(FIRST),
+    ...full(FIRST, 30),
+    segment(FIRST, 23, 35),
   ]);
   expect(nextMs).toBe(Number.POSITIVE_INFINITY);
 });

@@ -22,8 +22,11 @@ export const SOURCE = '127.0.0.1';
 const NEVER_MS = 600_000;
 export const OPTIONS = {
   ...TEST_OPTIONS,
-  ...{ handshakeMs: NEVER_MS, connectMs: NEVER_MS, livenessMs: NEVER_MS },
-  ...{ fallbackMs: 10, failingMs: 0 },
+  handshakeMs: NEVER_MS,
+  connectMs: NEVER_MS,
+  livenessMs: NEVER_MS,
+  fallbackMs: 10,
+  failingMs: 0,
 };
 const IGNORED = { message() {}, drained() {}, closed() {} };
 
@@ -64,14 +67,20 @@ export async function startMember(id: bigint, placement: Placement = {}) {
     log: (_level, _text, fields) => void errors.push(String(fields?.['error'])),
   };
   const ports = {
-    ...{ ...testPorts(), probe, tls, lookup, addresses: new PeerAddresses(testPorts().clock) },
+    ...testPorts(),
+    probe,
+    tls,
+    lookup,
+    addresses: new PeerAddresses(testPorts().clock),
     identity: () => self,
     slotOf: Number,
     validateHelloResponse: (response: HelloResponse, to: bigint) =>
       validateHelloResponse(response, to, self, known),
   };
   const peers = new PeerLinks(options, ports, {
-    ...{ messages() {}, unreachable() {}, connected() {} },
+    messages() {},
+    unreachable() {},
+    connected() {},
     refused: (_to, code) => refusals.push(code),
   });
   const calls = new MemberLinks(options, ports);

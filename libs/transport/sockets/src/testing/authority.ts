@@ -47,9 +47,22 @@ export class TestAuthority {
     const subject = commonName === '' ? '/O=nobody' : `/CN=${commonName}`;
     openssl(['req', ...KEY, '-subj', subject, '-keyout', `${at}.key`, '-out', `${at}.csr`]);
     openssl([
-      ...['x509', '-req', '-in', `${at}.csr`, '-days', String(days), '-extfile', `${at}.ext`],
-      ...['-CA', this.cert, '-CAkey', this.#key, '-set_serial', String(this.#serial)],
-      ...['-out', `${at}.crt`],
+      'x509',
+      '-req',
+      '-in',
+      `${at}.csr`,
+      '-days',
+      String(days),
+      '-extfile',
+      `${at}.ext`,
+      '-CA',
+      this.cert,
+      '-CAkey',
+      this.#key,
+      '-set_serial',
+      String(this.#serial),
+      '-out',
+      `${at}.crt`,
     ]);
     return { cert: `${at}.crt`, key: `${at}.key` };
   }
