@@ -25,6 +25,7 @@ export {
   type Settings,
   defineFlags,
   formatFlagHelp,
+  type ServerFlag,
 } from './flags/flag-table.js';
 export {
   type Flag,

@@ -11,8 +11,7 @@ import {
 import { until } from '@conclave/testkit/until';
 import { METHODS, PutRequest, PutResponse, WatchResponse } from '@conclave/wire';
 import { JsonGateway } from './json-gateway.js';
-import { readJsonHeaders } from './json-headers.js';
-import { type JsonGatewayLimits, jsonGatewayLimits } from './json-limits.js';
+import { type JsonGatewayLimits, jsonGatewayLimits, readJsonHeaders } from './json-protocol.js';
 
 /** Records its events. The test decides when it responds. */
 class Handler implements CallHandler {
