@@ -1,141 +1,144 @@
-/** A local cluster with or without a continuous backup, and the measurements that it supports. */
-import { execFile } from 'node:child_process';
+/** A cluster with or without a continuous backup, and the measurements that it supports. */
 import { randomBytes } from 'node:crypto';
 import * as path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
-import { promisify } from 'node:util';
-import { Fleet, freePorts } from '../fleet.mjs';
-import { Channel } from '../kubernetes/channel.js';
-import { Cluster, type Program } from '../kubernetes/cluster.js';
-import { elapsedMs, waitUntil } from '../kubernetes/polling.js';
-import { currentRevision } from '../kubernetes/requests.js';
-import { Load, type LoadLength, type LoadResult } from '../load.cjs';
-import { get } from '../member-http.mjs';
-import { Workload } from '../workload.cjs';
-import { VALUE_BYTES } from './load-settings.js';
+import { KvService } from '@conclave/wire';
+import type { MemberSlot } from '../../../apps/e2e/src/testing/cluster/cluster.js';
+import { Cluster, type Program, runCommand } from '../cluster.js';
+import { KeySpace, runRound } from '../key-load.js';
+import { Load, type LoadShape, elapsedMs, holdsWithin } from '../load.js';
+import { type Figures, sum } from '../results.js';
 
-export interface ClusterSetup {
-  readonly program: Program;
-  readonly members: number;
-  /** Null for no backup, and empty for a directory next to the data directories. */
-  readonly url: string | null;
-  /** Empty for no encryption. */
-  readonly keyFile: string;
-}
-
-const PUTS = { command: 'put', keySize: 8, valSize: VALUE_BYTES, keys: 100_000 } as const;
-const CLIENTS = { clients: 1_000, conns: 100, timeoutMs: 10_000, token: '' };
+/** Puts per second of the open loop. */
+export const STEADY_RATE = 2_000;
+const CLIENTS = { clients: 1_000, conns: 100 };
+const LOSS_CLIENTS = 100;
 /** Uploads lag behind writes, so without a warm-up the start of a round would have none. */
 const WARM_UP_SECONDS = 0.5;
 const UPLOAD_TIMEOUT_MS = 60_000;
 const UPLOAD_POLL_MS = 100;
-const RESTORE_TIMEOUT_MS = 300_000;
+
+export interface Acknowledgment {
+  readonly revision: number;
+  readonly atMs: number;
+}
 
 export class BackupCluster {
-  readonly cluster: Cluster;
-  readonly #setup: ClusterSetup;
-  /** Runs the member that is restored from the backup. */
-  readonly #fleet: Fleet;
-  readonly #url: string | null;
-  readonly #keyFlags: readonly string[];
-  readonly #abort = new AbortController();
+  readonly #keys = new KeySpace(100_000);
 
-  /** `stop` removes `directory`. */
-  constructor(directory: string, setup: ClusterSetup) {
-    this.#setup = setup;
-    this.#fleet = new Fleet(directory);
-    this.#url = setup.url === null ? null : newArchiveUrl(setup.url, directory);
-    this.#keyFlags = setup.keyFile === '' ? [] : ['--backup-key-file', setup.keyFile];
-    const backup = this.#url === null ? [] : ['--backup-url', this.#url, ...this.#keyFlags];
-    const flags = [...backup, ...setup.program.flags];
-    this.cluster = new Cluster(directory, { ...setup.program, flags });
+  private constructor(
+    readonly cluster: Cluster,
+    readonly url: string | null,
+    readonly keyFlags: readonly string[],
+  ) {}
+
+  /** `base` is null for no backup, and empty for a directory next to the data directories. */
+  static async start(program: Program, members: number, base: string | null, keyFile: string) {
+    const keyFlags = keyFile === '' ? [] : [`--backup-key-file=${keyFile}`];
+    let url: string | null = null;
+    const configure = (member: MemberSlot): void => {
+      if (base === null) return;
+      url ??= newArchiveUrl(base, path.dirname(member.dataDir));
+      member.flags = [`--backup-url=${url}`, ...keyFlags];
+    };
+    const cluster = await Cluster.start(program, { members, configure });
+    const system = new BackupCluster(cluster, url, keyFlags);
+    await system.#uploaded();
+    return system;
   }
 
-  async start(): Promise<void> {
-    await this.cluster.bootstrap(this.#setup.members);
-    await this.uploaded();
+  /** Measures a closed loop and then an open loop, for `seconds` each. */
+  async measureWrites(seconds: number): Promise<Figures> {
+    const requests = () => this.#total('conclave_archive_requests_total');
+    const [before, startMs] = [await requests(), performance.now()];
+    const saturated = await this.#put({ seconds });
+    // Uploads that are still in progress must not slow down the next measurement.
+    await this.#uploaded();
+    const steady = await this.#put({ seconds, rate: STEADY_RATE });
+    const requestsPerSecond =
+      (((await requests()) - before) * 1_000) / (performance.now() - startMs);
+    await this.#uploaded();
+    const [p99Ms, steadyP99Ms] = [saturated.latencyMs(99), steady.latencyMs(99)];
+    return { perSecond: saturated.perSecond, p99Ms, steadyP99Ms, requestsPerSecond };
+  }
+
+  /** The only full backup is that of the empty store, so every revision is replayed. Stops the cluster. */
+  async measureReplay(total: number): Promise<Figures> {
+    const fullBackups = () => this.#total('conclave_archive_full_backups_total');
+    const before = await fullBackups();
+    await this.#put({ total });
+    const expected = await this.#uploaded();
+    if ((await fullBackups()) > before) {
+      throw new Error('a full backup was taken during the writes, which would shorten the replay');
+    }
+    const { seconds, revision } = await this.#killAndRestore();
+    if (revision !== expected) throw new Error(`restored revision ${revision}, not ${expected}`);
+    return { seconds };
+  }
+
+  /** Kills all members under load, and compares the acknowledged writes with the restored revision. */
+  async measureLoss(seconds: number): Promise<Figures> {
+    const { members } = this.cluster;
+    const acknowledged: Acknowledgment[] = [];
+    const writes = new Load({ clients: LOSS_CLIENTS }, async (client) => {
+      const put = { key: this.#keys.key(), value: this.#keys.value() };
+      const { header } = await members[client % members.length]!.connection.call(
+        KvService.put,
+        put,
+      );
+      acknowledged.push({ revision: header!.revision, atMs: performance.now() });
+    });
+    // The random part makes the kill independent of the upload schedule.
+    await sleep(1_000 * (seconds + Math.random()));
+    void writes.finish();
+    if (writes.rejected > 0) await writes.checked();
+    const killedMs = performance.now();
+    return lossOf(acknowledged, (await this.#killAndRestore()).revision, killedMs);
   }
 
   /** Sends puts to all members. Rejects if any fails. A timed load starts with a warm-up. */
-  async put(length: LoadLength): Promise<LoadResult> {
-    const ports = this.cluster.members.map(({ address }) => address.port);
-    const load = new Load(
-      ports.map((port) => ({ host: '127.0.0.1', port })),
-      CLIENTS,
-    );
-    try {
-      await load.connect();
-      const workload = new Workload(PUTS);
-      if ('seconds' in length) await load.run(workload, { ...length, seconds: WARM_UP_SECONDS });
-      const result = await load.run(workload, length);
-      if (result.failed > 0) throw new Error(`puts failed: ${JSON.stringify(result.errors)}`);
-      return result;
-    } finally {
-      load.close();
-    }
+  async #put(length: Partial<LoadShape>): Promise<Load> {
+    const shape = { ...CLIENTS, ...length, warmupSeconds: length.seconds ? WARM_UP_SECONDS : 0 };
+    return (await runRound(this.cluster, shape, this.#keys.mix(0))).checked();
   }
 
-  revision(): Promise<number> {
-    return currentRevision(this.cluster.members[0]!.channel);
+  /** Returns the current revision when it can be restored, or at once if there is no backup. */
+  async #uploaded(): Promise<number> {
+    const revision = await this.cluster.first.connection.revision();
+    const isUploaded = async (): Promise<boolean> =>
+      !this.url ||
+      Math.max(...(await this.cluster.samples('conclave_archive_revision'))) >= revision;
+    if (await holdsWithin(UPLOAD_TIMEOUT_MS, isUploaded, UPLOAD_POLL_MS)) return revision;
+    const log = this.cluster.members.map(({ process }) => process.output.slice(-4_000)).join('\n');
+    throw new Error(`revision ${revision} was not uploaded to ${this.url}:\n${log}`);
   }
 
-  /** Resolves when the current revision can be restored, or at once if there is no backup. */
-  async uploaded(): Promise<void> {
-    if (this.#url === null) return;
-    const revision = await this.revision();
-    const isUploaded = async (): Promise<boolean> => {
-      this.cluster.assertRunning();
-      return Math.max(...(await this.#samples('conclave_archive_revision'))) >= revision;
-    };
-    if (await waitUntil(isUploaded, UPLOAD_TIMEOUT_MS, UPLOAD_POLL_MS)) return;
-    const log = this.cluster.members.map(({ child }) => child.output).join('\n');
-    throw new Error(`revision ${revision} was not uploaded to ${this.#url}:\n${log}`);
-  }
-
-  /** Returns the sum of a counter over all members and labels. */
-  async total(counter: string): Promise<number> {
-    return (await this.#samples(counter)).reduce((sum, value) => sum + value, 0);
-  }
-
-  /** Sends SIGKILL to all members before it returns. */
-  async kill(): Promise<void> {
-    await Promise.all(this.cluster.members.map((member) => this.cluster.kill(member)));
+  async #total(counter: string): Promise<number> {
+    return sum(await this.cluster.samples(counter));
   }
 
   /** Times `conclavectl backup restore`, and reads the revision from a member started on its result. */
-  async restore(): Promise<{ seconds: number; revision: number }> {
-    const [port, peerPort] = (await freePorts(2)) as [number, number];
-    const [name, peerUrl] = ['restored', `http://127.0.0.1:${peerPort}`];
-    const { command } = this.#setup.program;
-    const [node, file] = command as [string, string];
-    const args = [
-      ...[path.join(path.dirname(file), 'conclavectl.js'), 'backup', 'restore', ...this.#keyFlags],
-      ...['--from', this.#url!, '--data-dir', path.join(this.#fleet.directory, name)],
-      ...['--name', name, '--initial-cluster', `${name}=${peerUrl}`],
-      ...['--initial-advertise-peer-urls', peerUrl],
-    ];
-    const options = { timeout: RESTORE_TIMEOUT_MS, signal: this.#abort.signal };
-    const ms = await elapsedMs(() => promisify(execFile)(node, args, options));
-    this.#abort.signal.throwIfAborted();
-    this.#fleet.member({ name, port, peerUrl }, { command, flags: [], env: {} });
-    await this.#fleet.healthy();
-    const channel = new Channel(port);
-    const revision = await currentRevision(channel).finally(() => channel.close());
+  async #killAndRestore(): Promise<{ seconds: number; revision: number }> {
+    const { cluster } = this;
+    await Promise.all(cluster.members.map((member) => cluster.kill(member)));
+    let ms = 0;
+    const configure = async ({ name, dataDir, peerUrl }: MemberSlot): Promise<void> => {
+      const flags = [
+        `--from=${this.url}`,
+        `--data-dir=${dataDir}`,
+        `--name=${name}`,
+        `--initial-cluster=${name}=${peerUrl}`,
+        `--initial-advertise-peer-urls=${peerUrl}`,
+        ...this.keyFlags,
+      ];
+      const command = [...cluster.program.restoreCommand, 'backup', 'restore', ...flags];
+      ms = await elapsedMs(() => runCommand(...command));
+    };
+    const read = (restored: Cluster) => restored.first.connection.revision();
+    const revision = await Cluster.run(cluster.program, { members: 1, configure }, read);
+    await cluster.stop();
     return { seconds: ms / 1_000, revision };
-  }
-
-  async stop(): Promise<void> {
-    this.#abort.abort();
-    await this.cluster.stop();
-    await this.#fleet.stop();
-  }
-
-  async #samples(name: string): Promise<number[]> {
-    const pages = await Promise.all(
-      this.cluster.members.map(({ address }) => get(`http://127.0.0.1:${address.port}/metrics`)),
-    );
-    const sample = new RegExp(`^${name}(?:\\{.*\\})? (\\S+)$`, 'gm');
-    return pages.flatMap(({ body }) => [...body.matchAll(sample)].map((match) => Number(match[1])));
   }
 }
 
@@ -144,4 +147,15 @@ function newArchiveUrl(base: string, directory: string): string {
   const url = base === '' ? pathToFileURL(directory) : new URL(base);
   url.pathname = path.posix.join('/', url.pathname, `archive-${randomBytes(6).toString('hex')}`);
   return url.href;
+}
+
+/** The window starts at the first acknowledgment of a write that was not restored. */
+export function lossOf(
+  acknowledged: readonly Acknowledgment[],
+  restoredRevision: number,
+  killedMs: number,
+): Figures {
+  const lost = acknowledged.filter(({ revision }) => revision > restoredRevision);
+  const firstMs = lost.reduce((first, { atMs }) => Math.min(first, atMs), killedMs);
+  return { windowMs: killedMs - firstMs, lostWrites: lost.length };
 }

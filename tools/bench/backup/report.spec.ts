@@ -1,5 +1,5 @@
-import { lossOf } from './measurements.js';
-import { WITHOUT_BACKUP, WITH_BACKUP, table } from './report.js';
+import { lossOf } from './backup-cluster.js';
+import { WITHOUT_BACKUP, WITH_BACKUP, table } from './main.js';
 
 test('the table shows the median and range of the ratios of paired rounds', () => {
   const rounds = (requestsPerSecond: number, ...rates: number[]) =>
@@ -8,7 +8,7 @@ test('the table shows the median and range of the ratios of paired rounds', () =
     [WITH_BACKUP]: rounds(2, 90, 190, 400),
     [WITHOUT_BACKUP]: rounds(0, 100, 200, 400),
   };
-  const lines = table({ machine: {}, scenarios: { writes: [{ x: 3, store: 'file', runs }] } });
+  const lines = table({ scenarios: { writes: [{ x: 3, store: 'file', runs }] } });
   expect([lines[2], lines[5]]).toEqual([
     '| Puts per second, 1,000 clients | 3 members, file | 200 (100 to 400) | 190 (90 to 400) | 0.95 (0.90 to 1.00) |',
     '| Requests per second to the store | 3 members, file |  | 2.00 |  |',

@@ -1,25 +1,23 @@
-/** The loads that compete with the well-behaved client. They run in the aggressor process. */
+/**
+ * The loads that compete with the well-behaved client. As a program, this file prepares the load in its
+ * arguments and sends an empty message. When it receives a message, it runs the load and sends the figures.
+ */
+import { once } from 'node:events';
+import * as os from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Channel } from '../kubernetes/channel.js';
-import { elapsedMs, waitUntil } from '../kubernetes/polling.js';
-import { integer } from '../kubernetes/requests.js';
-import { Watcher } from '../kubernetes/watcher.js';
-import type { Figures } from '../report/results.cjs';
-import { PUT, RANGE, TXN, bytesField, numberField, putMessage } from '../workload.cjs';
-import {
-  DISCARD,
-  asTxnOperation,
-  countKeys,
-  grantLease,
-  keyOf,
-  prefixRange,
-  putEncoder,
-  rangeEndOf,
-} from './requests.js';
-import { LEAD_IN_MS } from './steady-client.js';
+import { KvService, LeaseService, PutRequest, QuotaService } from '@conclave/wire';
+import { Connection, download, prefixRange, withConnections } from '../connection.js';
+import { KeySpace, fill } from '../key-load.js';
+import { Load, type Send, elapsedMs, holdsWithin } from '../load.js';
+import type { Figures } from '../results.js';
+import { Watcher } from '../watcher.js';
+
+/** The well-behaved client is already writing for this long when a disturbance begins. */
+export const LEAD_IN_MS = 1_000;
 
 export interface AggressorOptions {
-  readonly port: number;
+  /** The one URL that the aggressor uses. */
+  readonly urls: readonly [string];
   /** The duration of a continuous load. */
   readonly seconds: number;
   /** Multiplies the number of keys, revisions and leases. */
@@ -40,7 +38,6 @@ export const AGGRESSORS = {
 
 const PREFIX = '/aggressor/';
 const LOCK_PREFIX = '/lock/';
-const WATCHED = { prefix: Buffer.from(PREFIX), rangeEnd: rangeEndOf(PREFIX) };
 const FLOOD = { connections: 10, clients: 2_000, keys: 100_000, valueBytes: 1_024 };
 const LIST = { clients: 100, keys: 10_000, valueBytes: 4_096 };
 const HISTORY = { revisions: 500_000, keys: 10_000, valueBytes: 64 };
@@ -48,118 +45,107 @@ const DELETE = { keys: 600_000, keysPerTxn: 100, tailMs: 2_000 };
 const EXPIRY = { leases: 40_000, lockTtlSeconds: 3, timeoutMs: 45_000, pollMs: 50 };
 const QUOTA_BYTES = 2 ** 20;
 const FILL_CLIENTS = 500;
-const FILL_RETRY_MS = 50;
+const NICENESS = 10;
 
-async function flood({ port, seconds }: AggressorOptions) {
-  const channels = await connect(port, FLOOD.connections);
-  const encode = putEncoder(PREFIX, FLOOD.valueBytes);
-  let sent = 0;
+const keysOf = (count: number, valueBytes: number, prefix = PREFIX): KeySpace =>
+  new KeySpace(Math.ceil(count), valueBytes, prefix, 7);
+
+async function flood(options: AggressorOptions) {
+  const keys = keysOf(FLOOD.keys, FLOOD.valueBytes);
   return () =>
-    closedLoop(FLOOD.clients, seconds, (client) =>
-      channels[client % channels.length]!.stream(PUT, encode(sent++ % FLOOD.keys), DISCARD),
+    withConnections(options, FLOOD.connections, (at) =>
+      closedLoop(FLOOD.clients, options, (client, i) => keys.put(at(client), i % keys.count)),
     );
 }
 
 /** The flood keeps creating keys in a prefix whose quota it exhausts at once. */
 async function fullPrefix(options: AggressorOptions) {
-  const limits = [bytesField(1, Buffer.from(PREFIX)), numberField(2, QUOTA_BYTES)];
-  await new Channel(options.port).request('/conclave.Quota/Set', ...limits);
+  const quota = { prefix: Buffer.from(PREFIX), maxBytes: QUOTA_BYTES };
+  await new Connection(options.urls[0]).call(QuotaService.set, quota);
   return flood(options);
 }
 
-async function listers({ port, seconds, scale }: AggressorOptions) {
-  const channels = await connect(port, LIST.clients);
-  const encode = putEncoder(PREFIX, LIST.valueBytes);
-  await fill(LIST.keys * scale, FILL_CLIENTS, (i) => channels[0]!.stream(PUT, encode(i), DISCARD));
-  const request = prefixRange(PREFIX);
+async function listers(options: AggressorOptions) {
+  const keys = keysOf(LIST.keys * options.scale, LIST.valueBytes);
+  await keys.fill(options);
   let bytes = 0;
-  const sink = { take: (_: Buffer, lo: number, hi: number) => void (bytes += hi - lo) };
+  const list = () => download(options.urls[0], KvService.range, keys.range, (n) => (bytes += n));
   return async () => {
-    const list = (client: number) => channels[client]!.stream(RANGE, request, sink);
-    const figures = await closedLoop(LIST.clients, seconds, list);
-    return { ...figures, mbPerSecond: bytes / 1e6 / seconds };
+    const figures = await closedLoop(LIST.clients, options, list);
+    return { ...figures, mbPerSecond: bytes / 1e6 / options.seconds };
   };
 }
 
 /** Watches from the first revision, and starts again whenever the watch has caught up. */
-async function watcher({ port, seconds, scale }: AggressorOptions) {
-  const channel = new Channel(port);
-  const encode = putEncoder(PREFIX, HISTORY.valueBytes);
-  const revisions = HISTORY.revisions * scale;
-  await fill(revisions, FILL_CLIENTS, (i) =>
-    channel.stream(PUT, encode(i % HISTORY.keys), DISCARD),
-  );
+async function watcher(options: AggressorOptions) {
+  const keys = keysOf(HISTORY.keys, HISTORY.valueBytes);
+  const revisions = HISTORY.revisions * options.scale;
+  await fill(options, revisions, (to, i) => keys.put(to, i % keys.count), FILL_CLIENTS);
   return async () => {
-    const endMs = performance.now() + seconds * 1_000;
+    const endMs = performance.now() + options.seconds * 1_000;
     let events = 0;
     while (performance.now() < endMs) {
-      const watch = new Watcher(port, WATCHED, 0, null);
-      await waitUntil(() => watch.events >= revisions, endMs - performance.now());
+      const watch = new Watcher(options.urls[0], keys.range, 0);
+      await holdsWithin(endMs - performance.now(), () => watch.events >= revisions);
       watch.close();
       events += watch.events;
     }
-    return { perSecond: events / seconds };
+    return { perSecond: events / options.seconds };
   };
 }
 
 /** One of the keys is watched, so that the server must also produce events. */
-async function largeDelete({ port, scale }: AggressorOptions) {
-  const channel = new Channel(port);
-  const encode = putEncoder(PREFIX, 1, asTxnOperation);
+async function largeDelete(options: AggressorOptions) {
   const { keysPerTxn } = DELETE;
-  const txns = Math.ceil((DELETE.keys * scale) / keysPerTxn);
-  await fill(txns, FILL_CLIENTS / 50, (txn) => {
-    const puts = Array.from({ length: keysPerTxn }, (_, i) => encode(txn * keysPerTxn + i));
-    return channel.stream(TXN, Buffer.concat(puts), DISCARD);
-  });
-  const watch = new Watcher(
-    port,
-    { prefix: keyOf(PREFIX, 0), rangeEnd: keyOf(PREFIX, 1) },
-    0,
-    null,
-  );
-  await waitUntil(() => watch.events > 0, Infinity);
+  const txns = Math.ceil((DELETE.keys * options.scale) / keysPerTxn);
+  const keys = keysOf(txns * keysPerTxn, 1);
+  const putMany = (connection: Connection, txn: number): Promise<unknown> => {
+    const success = Array.from({ length: keysPerTxn }, (_, i) => {
+      const key = Buffer.from(keys.key(txn * keysPerTxn + i));
+      const requestPut = PutRequest.create({ key, value: keys.value() });
+      return { request: { $case: 'requestPut', requestPut } } as const;
+    });
+    return connection.send(KvService.txn, { success });
+  };
+  await fill(options, txns, putMany, FILL_CLIENTS / 50);
+  const watch = new Watcher(options.urls[0], keysOf(1, 0).range, 0);
+  await holdsWithin(Infinity, () => watch.events > 0);
+  const connection = new Connection(options.urls[0]);
   return async () => {
     const startMs = performance.now();
-    const deleted = await channel.request('/etcdserverpb.KV/DeleteRange', prefixRange(PREFIX)).then(
-      (response) => Number(integer(response, 2)),
-      () => null,
-    );
+    const response = await connection.send(KvService.deleteRange, keys.range).catch(() => null);
     const seconds = (performance.now() - startMs) / 1_000;
+    const deleted = response && KvService.deleteRange.response.decode(response).deleted;
     // The deletion is written to disk after the response.
     await sleep(DELETE.tailMs);
-    return { seconds, rejected: Number(deleted !== txns * keysPerTxn) };
+    return { seconds, rejected: Number(deleted !== keys.count) };
   };
 }
 
 /** TTLs are whole seconds, so the deadlines are spread over the second before the lock's. */
-async function expiry({ port, scale }: AggressorOptions) {
-  const channel = new Channel(port);
-  const leases = EXPIRY.leases * scale;
-  const putWithLease = async (key: Buffer, ttlSeconds: number): Promise<void> => {
-    const id = await grantLease(channel, ttlSeconds);
-    await channel.request(PUT, putMessage(key, Buffer.alloc(0)), numberField(3, id));
+async function expiry(options: AggressorOptions) {
+  const connection = new Connection(options.urls[0]);
+  const keys = keysOf(EXPIRY.leases * options.scale, 0);
+  const putWithLease = async (space: KeySpace, index: number, TTL: number): Promise<void> => {
+    const { ID } = await connection.call(LeaseService.leaseGrant, { TTL });
+    await space.put(connection, index, ID);
   };
   // The common deadline must be chosen before the grants, so a sample predicts their duration.
-  const encode = putEncoder('/sample/', 0);
-  const sampleMs = await elapsedMs(() =>
-    fill(leases / 4, FILL_CLIENTS, (i) => channel.stream(PUT, encode(i), DISCARD)),
-  );
+  const sampleMs = await elapsedMs(() => keysOf(keys.count / 4, 0, '/sample/').fill(options));
   const lockTtlMs = EXPIRY.lockTtlSeconds * 1_000;
   const lastDueMs = performance.now() + 10 * sampleMs + 2 * lockTtlMs;
-  await fill(leases, FILL_CLIENTS, (i) => {
-    const ttlSeconds = Math.floor((lastDueMs - performance.now()) / 1_000);
-    return putWithLease(keyOf(PREFIX, i), Math.max(1, ttlSeconds));
-  });
+  const ttlSeconds = (): number => Math.max(1, Math.floor((lastDueMs - performance.now()) / 1_000));
+  await fill(options, keys.count, (_, i) => putWithLease(keys, i, ttlSeconds()), FILL_CLIENTS);
   const spareMs = lastDueMs - lockTtlMs - performance.now();
   if (spareMs < 0) throw new Error('granting the leases took longer than predicted');
   await sleep(spareMs);
   const lockDueMs = performance.now() + lockTtlMs;
-  await putWithLease(keyOf(LOCK_PREFIX, 0), EXPIRY.lockTtlSeconds);
+  await putWithLease(keysOf(1, 0, LOCK_PREFIX), 0, EXPIRY.lockTtlSeconds);
   await sleep(lastDueMs - 1_000 - LEAD_IN_MS - performance.now());
   const secondsUntilEmpty = async (prefix: string, sinceMs: number): Promise<number | null> => {
-    const isEmpty = async () => (await countKeys(channel, prefix).catch(() => null)) === 0;
-    const isDone = await waitUntil(isEmpty, EXPIRY.timeoutMs, EXPIRY.pollMs);
+    const isEmpty = async () =>
+      (await connection.count(prefixRange(prefix)).catch(() => null)) === 0;
+    const isDone = await holdsWithin(EXPIRY.timeoutMs, isEmpty, EXPIRY.pollMs);
     return isDone ? Math.max(0, performance.now() - sinceMs) / 1_000 : null;
   };
   return async () => {
@@ -171,48 +157,22 @@ async function expiry({ port, scale }: AggressorOptions) {
   };
 }
 
-async function connect(port: number, count: number): Promise<Channel[]> {
-  const channels = Array.from({ length: count }, () => new Channel(port));
-  for (const channel of channels) await channel.ready();
-  return channels;
-}
-
-/** Calls `write` for each index below `count`, and repeats it until it succeeds. */
-async function fill(
-  count: number,
-  clients: number,
-  write: (index: number) => Promise<unknown>,
-): Promise<void> {
-  let next = 0;
-  const client = async (): Promise<void> => {
-    while (next < count) {
-      const index = next++;
-      while (!(await succeeds(write(index)))) await sleep(FILL_RETRY_MS);
-    }
-  };
-  await Promise.all(Array.from({ length: clients }, client));
-}
-
 /** Returns after `seconds`, without waiting for the requests that are in flight. */
-async function closedLoop(
-  clients: number,
-  seconds: number,
-  request: (client: number) => Promise<unknown>,
-): Promise<Figures> {
-  let [completed, rejected, isStopped] = [0, 0, false];
-  const run = async (client: number): Promise<void> => {
-    if (await succeeds(request(client))) completed++;
-    else rejected++;
-    if (!isStopped) void run(client);
-  };
-  for (let client = 0; client < clients; client++) void run(client);
+async function closedLoop(clients: number, { seconds }: AggressorOptions, send: Send) {
+  const load = new Load({ clients, seconds }, send);
   await sleep(seconds * 1_000);
-  isStopped = true;
-  return { perSecond: completed / seconds, rejectedPerSecond: rejected / seconds };
+  return { perSecond: load.succeeded / seconds, rejectedPerSecond: load.rejected / seconds };
 }
 
-const succeeds = (request: Promise<unknown>): Promise<boolean> =>
-  request.then(
-    () => true,
-    () => false,
-  );
+async function main(name: keyof typeof AGGRESSORS, options: AggressorOptions): Promise<void> {
+  process.once('disconnect', () => process.exit());
+  const run = await AGGRESSORS[name](options);
+  os.setPriority(NICENESS);
+  process.send!({});
+  await once(process, 'message');
+  process.send!(await run());
+}
+
+if (process.argv[1] === __filename) {
+  void main(process.argv[2] as keyof typeof AGGRESSORS, JSON.parse(process.argv[3]!));
+}

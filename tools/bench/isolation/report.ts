@@ -1,20 +1,89 @@
-/** Generates the isolation section of the benchmarks page. */
-import * as fs from 'node:fs';
-import * as path from 'node:path';
-import { cell } from '../kubernetes/report.js';
-import { digits, head, machineLine, putPart, row, whole } from '../report/page.cjs';
-import { type Point, type Results, etcdsOf, figureOf, textOf } from '../report/results.cjs';
-import { GATEWAY, OURS } from '../report/scenarios.cjs';
+/** The isolation scenarios, in order of execution, and their section of the benchmarks page. */
 import {
-  type FigureText,
-  MEMORY_MIB_MAX,
-  SCENARIOS,
-  type Scenario,
-  TRIAL_MS_MAX,
-} from './scenarios.js';
+  type Publication,
+  cell,
+  digits,
+  head,
+  machineLine,
+  paragraphs,
+  row,
+  whole,
+} from '../page.js';
+import { GATEWAY, OURS, type Point, type Results, figureOf, peerOf } from '../results.js';
+import type { AGGRESSORS } from './aggressors.js';
 
-const BEGIN = '<!-- isolation: written by `npm run bench -- isolation --from FILE` -->';
-const END = '<!-- end of isolation -->';
+export const SYNC_DELAY_MS = 200;
+/** A scenario is stopped if a server process or its duration exceeds these limits. */
+export const MEMORY_MIB_MAX = 6 * 1_024;
+export const TRIAL_MS_MAX = 150_000;
+
+export type Cause =
+  | { readonly aggressor: keyof typeof AGGRESSORS }
+  | { readonly slowDisk: 'leader' | 'follower' };
+
+/** Formats a figure over all rounds. Returns null if a round did not produce it. */
+export type FigureText = (figure: string, format: (n: number) => string) => string | null;
+
+export interface Scenario {
+  readonly title: string;
+  readonly cause: Cause;
+  readonly isConclaveOnly?: boolean;
+  readonly outcome: (text: FigureText) => string;
+}
+
+const writes = (text: FigureText): string =>
+  `${text('perSecond', whole)} writes/s, ${text('rejectedPerSecond', whole)} rejected/s`;
+const seconds = (text: FigureText, figure: string): string | null =>
+  text(figure, (n) => `${digits(n)} s`);
+const recovery = (text: FigureText): string => {
+  const time = seconds(text, 'recoverySeconds');
+  return time === null ? 'did not recover' : `recovered after ${time}`;
+};
+
+export const SCENARIOS: Readonly<Record<string, Scenario>> = {
+  flood: { title: '2,000 writers of 1 KiB', cause: { aggressor: 'flood' }, outcome: writes },
+  'full-prefix': {
+    title: 'The same writers on a full prefix',
+    cause: { aggressor: 'fullPrefix' },
+    isConclaveOnly: true,
+    outcome: writes,
+  },
+  listers: {
+    title: '100 listers of 40 MB',
+    cause: { aggressor: 'listers' },
+    outcome: (text) => `${text('mbPerSecond', whole)} MB/s`,
+  },
+  watcher: {
+    title: 'Watcher 500,000 revisions behind',
+    cause: { aggressor: 'watcher' },
+    outcome: (text) => `${text('perSecond', whole)} events/s`,
+  },
+  delete: {
+    title: 'Delete of 600,000 keys',
+    cause: { aggressor: 'largeDelete' },
+    outcome: (text) =>
+      `${text('rejected', whole) === '0' ? 'done' : 'failed'} after ${seconds(text, 'seconds')}`,
+  },
+  expiry: {
+    title: 'Expiry of 40,000 leases',
+    cause: { aggressor: 'expiry' },
+    outcome: (text) =>
+      `lock late by ${seconds(text, 'lockLateSeconds') ?? 'over 40 s'}, ` +
+      `last lease by ${seconds(text, 'seconds') ?? 'over 40 s'}`,
+  },
+  'slow-leader': {
+    title: `${SYNC_DELAY_MS} ms per sync on the leader`,
+    cause: { slowDisk: 'leader' },
+    isConclaveOnly: true,
+    outcome: recovery,
+  },
+  'slow-follower': {
+    title: `${SYNC_DELAY_MS} ms per sync on a follower`,
+    cause: { slowDisk: 'follower' },
+    isConclaveOnly: true,
+    outcome: recovery,
+  },
+};
 
 /** `x` is the value of `--scale`. */
 export interface IsolationPoint extends Point {
@@ -36,14 +105,14 @@ const FAILURES = {
   failed: 'failed',
 };
 
-export function table(results: Results<IsolationPoint>): string[] {
+export function table(results: Pick<Results<IsolationPoint>, 'scenarios'>): string[] {
   const lines = head('Scenario', 'System', ...COLUMNS.map(([, title]) => title), 'Outcome');
   for (const [name, scenario] of Object.entries(SCENARIOS)) {
     const point = results.scenarios[name]?.[0];
     if (point === undefined) continue;
     const isStandard = point.x === 1 && point.members === 3;
     const size = isStandard ? '' : ` (\`--scale ${point.x} --members ${point.members}\`)`;
-    const systems = [OURS, GATEWAY, ...etcdsOf(results)].filter((system) => system in point.runs);
+    const systems = [OURS, GATEWAY, peerOf(results) ?? ''].filter((system) => system in point.runs);
     systems.forEach((system, i) => {
       lines.push(
         row(i === 0 ? scenario.title + size : '', system, ...cells(scenario, point, system)),
@@ -67,10 +136,7 @@ function cells(scenario: Scenario, point: Point, system: string): string[] {
   return [...COLUMNS.map(([figure, , format]) => text(figure, format) ?? ''), outcome.join('; ')];
 }
 
-/** Stores `results` in the manual in `docs`, and rewrites the table. */
-export function publish(results: Results<IsolationPoint>, docs: string): void {
-  fs.writeFileSync(path.join(docs, 'reference/benchmarks/isolation.json'), textOf(results));
-  const page = path.join(docs, 'reference/benchmarks.md');
-  const part = [machineLine(results), '', ...table(results)];
-  fs.writeFileSync(page, putPart(fs.readFileSync(page, 'utf8'), part, BEGIN, END));
-}
+export const ISOLATION: Publication<IsolationPoint> = {
+  name: 'isolation',
+  sections: (all) => [{ marker: 'isolation', lines: paragraphs(machineLine(all), table(all)) }],
+};

@@ -1,154 +1,143 @@
-/** The `kubernetes` command: measures one member of Conclave and of etcd under the Kubernetes workload. */
-import * as os from 'node:os';
-import * as path from 'node:path';
-import { newDirectory } from '../local.mjs';
-import { OURS } from '../report/scenarios.cjs';
-import { Cluster, type Program } from './cluster.js';
-import { Flags, UsageError, WORKLOAD_FLAGS } from './flags.js';
-import { PHASES } from './phases.js';
-import { messageOf } from './polling.js';
-import { PROFILES, type Profile } from './profiles.js';
-import { figuresText, profileTable, publish } from './report.js';
-import { type RoundOptions, type RoundOutput, runRound } from './round.js';
-import { ResultsFile, readResults } from './saved-results.js';
+/**
+ * The `kubernetes` command. Each round starts one member, fills it once and runs the phases on it. The
+ * systems take turns.
+ */
+import { Cluster, SERVER_FLAGS, conclaveProgram, etcdProgram, peakMib } from '../cluster.js';
+import { type Options, UsageError, defineCommand, log, messageOf, selection } from '../command.js';
+import { RESULT_FLAGS, figuresText, measureOrPublish } from '../page.js';
+import { diskMb } from '../resource-usage.js';
+import type { Figures, ResultsFile } from '../results.js';
+import { PHASES, type PhaseContext, StallMonitor } from './phases.js';
+import { KUBERNETES, PROFILES, type SizedPoint, profileTable } from './report.js';
+import { type Resources, newResources } from './resources.js';
+import { Workload } from './workload.js';
 
-const ROOT = path.join(__dirname, '../../..');
-const RESULTS_FILE = path.join(os.tmpdir(), 'conclave-kubernetes.json');
+/** `stall` is not a phase of its own: it monitors the event loop during all others. */
 const PHASE_NAMES = [...Object.keys(PHASES), 'stall'];
-const FLAG_NAMES = [
-  ...WORKLOAD_FLAGS,
-  ...['profile', 'peer', 'only', 'rounds', 'phases', 'steps', 'seconds', 'list-passes'],
-  ...['steady-rate', 'mix-rate', 'join-rate', 'from', 'docs'],
-];
 
-const USAGE = `Usage: npm run bench -- kubernetes [FLAGS]
+const FLAGS = {
+  profile: ['5k-nodes', `Default sizes and phases: ${Object.keys(PROFILES).join(', ')}`],
+  peer: ['', 'Also measure this etcd'],
+  only: ['', 'With the value etcd, measure only --peer and keep the saved figures of Conclave'],
+  pods: [null, 'Pods'],
+  nodes: [null, 'Nodes, each with a lease'],
+  podBytes: [null, 'Size of a pod'],
+  rounds: [null, 'Rounds per system'],
+  phases: ['', `Phases to run after the fill: ${PHASE_NAMES.join(', ')}`],
+  steps: ['', 'Pod counts at which to measure memory, disk, restart, page and count'],
+  seconds: [null, 'Length of the steady, update and mix phases'],
+  listPasses: [null, 'Number of full lists; the last is reported'],
+  compactSeconds: [10, 'Interval between compactions'],
+  steadyRate: [1_000, 'Updates per second in the steady and backup-load phases'],
+  mixRate: [11_000, 'Updates per second in the mix phase, with 10 lease updates per pod update'],
+  joinRate: [5_000, 'Updates per second in the join-load phase'],
+  ...SERVER_FLAGS,
+  ...RESULT_FLAGS,
+} as const;
 
-Each round starts one member, fills it once and runs the phases on it. Systems take turns.
+type Settings = ReturnType<typeof settingsOf>;
+type Recorder = (phase: string, figures: Figures, pods?: number) => void;
 
-  --profile NAME        Default sizes and phases: ${Object.keys(PROFILES).join(', ')} (5k-nodes)
-  --peer FILE           Also measure this etcd
-  --only etcd           Measure only --peer, and keep the saved figures of Conclave
-  --node FILE           The conclave-node bundle (dist/conclave-node.js)
-  --node-flags="..."    Additional flags for Conclave
-  --dir DIR             Parent of the data directories (a temporary directory)
-  --json FILE           Results, updated after each phase (${RESULTS_FILE})
-  --from FILE           Measure nothing; update the benchmarks page and the sizing guide from FILE
-  --docs DIR            The manual that --from updates (docs)
+export const kubernetes = defineCommand('Measure the Kubernetes workload', FLAGS, (options) =>
+  measureOrPublish(KUBERNETES, options, (file) => measure(settingsOf(options), file)),
+);
 
-Overrides of the profile:
-  --pods N, --nodes N, --pod-bytes N, --rounds N
-  --phases A,B          Phases to run after the fill
-  --steps N,N           Pod counts at which to measure memory, disk, restart, page and count
-  --seconds S           Length of the steady, update and mix phases
-  --compact-seconds S   Interval between compactions (10)
-  --list-passes N       Number of full lists; the last is reported
-
-Phases, in order of execution:
-  list                  List all objects in pages of 10,000
-  page                  Read pages of 500 pods, and count the pods
-  hash                  HashKV
-  backup                Receive a backup
-  steady                Update at --steady-rate (1000), with watchers, paging and compaction
-  backup-load           Receive a backup at --steady-rate
-  update                The same load as steady, in a closed loop
-  mix                   The same with 10 lease updates per pod update, at --mix-rate (11000)
-  restart               Restart after SIGKILL
-  join, join-load       Add a member to an idle cluster, and at --join-rate (5000)
-  stall                 Record the longest event-loop delay during all phases
-`;
-
-/** Returns the exit code. Passes a cleanup function to `onStart` for each cluster. */
-export async function main(
-  args: string[],
-  onStart: (stop: () => Promise<void>) => void,
-): Promise<number> {
-  const flags = new Flags(args, FLAG_NAMES);
-  if (flags.has('help')) console.log(USAGE);
-  else if (flags.has('from')) {
-    publish(readResults(flags.text('from')), flags.text('docs', path.join(ROOT, 'docs')));
-  } else return measure(flags, onStart);
-  return 0;
-}
-
-async function measure(
-  flags: Flags,
-  onStart: (stop: () => Promise<void>) => void,
-): Promise<number> {
-  const name = flags.text('profile', '5k-nodes');
-  if (!Object.hasOwn(PROFILES, name)) {
-    throw new UsageError(
-      `--profile must be one of ${Object.keys(PROFILES).join(', ')}, got ${name}`,
-    );
+/** Completes the options from the profile. */
+function settingsOf(options: Options<typeof FLAGS>) {
+  const profile = PROFILES[selection('profile', options.profile, Object.keys(PROFILES))[0]!]!;
+  const pods = options.pods || profile.pods;
+  const scaled = profile.steps.map((step) => Math.ceil((step * pods) / profile.pods));
+  const steps = options.steps === '' ? scaled : options.steps.split(',').map(Number);
+  if (!steps.every((n, i) => Number.isInteger(n) && n > (steps[i - 1] ?? 0) && n < pods)) {
+    throw new UsageError(`--steps must be ascending integers below ${pods}, got ${steps.join()}`);
   }
-  const options = roundOptions(flags, PROFILES[name]!);
-  const rounds = flags.integer('rounds', PROFILES[name]!.rounds);
-  const systems = systemsOf(flags);
-  const fileName = flags.text('json', RESULTS_FILE);
-  const file = new ResultsFile(fileName);
-  const startMs = performance.now();
-  let exitCode = 0;
-  let isInterrupted = false;
-  for (let round = 0; round < rounds; round++) {
-    for (const [system, program] of systems) {
-      if (isInterrupted) return 1;
-      const log = (line: string): void => {
-        const seconds = ((performance.now() - startMs) / 1_000).toFixed(0).padStart(4);
-        console.log(`${seconds} s  ${system}, round ${round + 1}: ${line}`);
-      };
-      const record: RoundOutput['record'] = (phase, x, figures) => {
-        const { nodes, podBytes } = options;
-        file.record(`${name}/${phase}`, { x, nodes, podBytes }, system, round, figures);
-        log(`${phase === 'growth' ? `${x} pods` : phase}: ${figuresText(figures)}`);
-      };
-      const cluster = new Cluster(newDirectory({ dir: flags.text('dir') }, log), program);
-      onStart(() => {
-        isInterrupted = true;
-        return cluster.stop();
-      });
-      try {
-        if (!(await runRound(cluster, options, { record, log }))) exitCode = 1;
-      } catch (error) {
-        log(`FAILED: ${messageOf(error)}`);
-        exitCode = 1;
-      }
-      await cluster.stop();
-    }
-  }
-  console.log(['', ...profileTable(file.results, name), '', `Saved in ${fileName}`].join('\n'));
-  return exitCode;
-}
-
-function roundOptions(flags: Flags, profile: Profile): RoundOptions {
-  const size = flags.size(profile);
-  const phases = flags.list('phases', profile.phases);
-  if (!phases.every((phase) => PHASE_NAMES.includes(phase))) {
-    throw new UsageError(
-      `--phases must be among ${PHASE_NAMES.join(', ')}, got ${phases.join(',')}`,
-    );
-  }
-  const scaled = profile.steps.map((step) => String(Math.ceil((step * size.pods) / profile.pods)));
-  const steps = flags.list('steps', scaled).map(Number);
-  if (!steps.every((n, i) => Number.isInteger(n) && n > (steps[i - 1] ?? 0) && n < size.pods)) {
-    throw new UsageError(
-      `--steps must be ascending integers below ${size.pods}, got ${steps.join(',')}`,
-    );
+  if (options.only !== '' && (options.only !== 'etcd' || options.peer === '')) {
+    throw new UsageError(`--only must be etcd and requires --peer, got ${options.only}`);
   }
   return {
-    ...{ ...size, phases, steps },
-    seconds: flags.positive('seconds', profile.seconds),
-    compactSeconds: flags.positive('compact-seconds', 10),
-    listPasses: flags.integer('list-passes', profile.listPasses),
-    steadyRate: flags.positive('steady-rate', 1_000),
-    mixRate: flags.positive('mix-rate', 11_000),
-    joinRate: flags.positive('join-rate', 5_000),
+    ...options,
+    pods,
+    steps,
+    phases: selection('phases', options.phases, PHASE_NAMES, profile.phases),
+    nodes: options.nodes || profile.nodes,
+    podBytes: options.podBytes || profile.podBytes,
+    rounds: options.rounds || profile.rounds,
+    seconds: options.seconds || profile.seconds,
+    listPasses: options.listPasses || profile.listPasses,
   };
 }
 
-function systemsOf(flags: Flags): Map<string, Program> {
-  const [peer, only] = [flags.text('peer'), flags.text('only')];
-  if (only !== '' && (only !== 'etcd' || peer === '')) {
-    throw new UsageError(`--only must be etcd and requires --peer, got ${only}`);
+async function measure(settings: Settings, file: ResultsFile<SizedPoint>): Promise<string[]> {
+  const { profile, nodes, podBytes } = settings;
+  const programs = settings.only === '' ? [conclaveProgram(settings)] : [];
+  if (settings.peer !== '') programs.push(etcdProgram(settings));
+  for (let round = 1; round <= settings.rounds; round++) {
+    for (const program of programs) {
+      const record: Recorder = (phase, figures, x = settings.pods) => {
+        const at = { x, nodes, podBytes };
+        file.record(`${profile}/${phase}`, at, program.name, figures, phase === 'growth');
+        log(`${program.name}, round ${round}, ${phase}, ${x} pods: ${figuresText(figures)}`);
+      };
+      const resources = newResources(settings);
+      await Cluster.run(program, { members: 1 }, (cluster) =>
+        runRound(cluster, resources, settings, record),
+      ).catch((error: unknown) => fail(program.name, error));
+    }
   }
-  const systems = new Map(only === '' ? [[OURS, flags.conclave()]] : []);
-  return peer === '' ? systems : systems.set(...flags.etcd());
+  return profileTable(file.results, profile);
+}
+
+function fail(what: string, error: unknown): void {
+  log(`${what} FAILED: ${messageOf(error)}`);
+  process.exitCode = 1;
+}
+
+/** If a phase fails, the remaining phases still run, unless the member has exited. */
+async function runRound(
+  cluster: Cluster,
+  resources: Resources,
+  options: Settings,
+  record: Recorder,
+) {
+  const member = cluster.first;
+  const workload = new Workload(cluster.urls, resources);
+  const stalls = options.phases.includes('stall') ? new StallMonitor(member) : null;
+  const context = { cluster, member, workload, options };
+  try {
+    await fill(context, options, record, stalls);
+    for (const [name, phase] of Object.entries(PHASES)) {
+      if (!options.phases.includes(name)) continue;
+      try {
+        record(name, await phase(context));
+      } catch (error) {
+        cluster.assertRunning();
+        fail(name, error);
+      }
+      await stalls?.poll();
+    }
+    record('peak', { memoryMib: peakMib(member), stallMs: stalls?.longestMs ?? null });
+  } finally {
+    stalls?.close();
+    workload.close();
+  }
+}
+
+async function fill(
+  context: PhaseContext,
+  { steps, pods }: Settings,
+  record: Recorder,
+  stalls: StallMonitor | null,
+): Promise<void> {
+  const { workload, member } = context;
+  let seconds = 0;
+  for (const size of [...steps, pods]) {
+    seconds += await workload.fill(size);
+    const disk = { diskMb: diskMb(member.dataDir) };
+    if (size === pods) record('fill', { perSecond: workload.objects / seconds, ...disk });
+    if (steps.length === 0) continue;
+    const reads = await PHASES.page(context);
+    await stalls?.poll();
+    const restartSeconds = (await PHASES.restart(context)).seconds!;
+    record('growth', { memoryMib: peakMib(member), ...disk, restartSeconds, ...reads }, size);
+  }
 }

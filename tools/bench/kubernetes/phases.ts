@@ -1,12 +1,14 @@
 /** The measurements that run on a filled store, in order of execution. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { median } from '../histogram.cjs';
-import type { Figures } from '../report/results.cjs';
-import { cpuSeconds } from '../resource-usage.mjs';
-import type { Cluster, Member } from './cluster.js';
-import { elapsedMs } from './polling.js';
-import { backup, count, currentRevision, hashKv, list, readPage } from './requests.js';
-import { NAMESPACES } from './resources.js';
+import { MaintenanceService } from '@conclave/wire';
+import { httpGet } from '../../../apps/e2e/src/testing/process.js';
+import type { Cluster, Member } from '../cluster.js';
+import { log } from '../command.js';
+import { download } from '../connection.js';
+import { elapsedMs } from '../load.js';
+import { cpuMeter, diskMb } from '../resource-usage.js';
+import { type Figures, median } from '../results.js';
+import { NAMESPACES, type Resource } from './resources.js';
 import {
   LEASE_HEAVY,
   PAGE_OBJECTS,
@@ -30,7 +32,6 @@ export interface PhaseContext {
   readonly member: Member;
   readonly workload: Workload;
   readonly options: PhaseOptions;
-  readonly log: (line: string) => void;
 }
 
 type Phase = (context: PhaseContext) => Promise<Figures>;
@@ -44,7 +45,9 @@ const LEAD_IN_MS = 1_000;
 export const PHASES = {
   list: fullList,
   page: pagesAndCounts,
-  hash: async ({ member }) => ({ ms: await elapsedMs(() => hashKv(member.channel, 0)) }),
+  hash: async ({ member }) => ({
+    ms: await elapsedMs(() => member.connection.call(MaintenanceService.hashKV)),
+  }),
   backup: takeBackup,
   steady: (context) => updates(context, context.options.steadyRate, POD_HEAVY),
   'backup-load': (context) =>
@@ -56,18 +59,12 @@ export const PHASES = {
   'join-load': (context) => underWrites(context, context.options.joinRate, LEASE_HEAVY, join),
 } satisfies Record<string, Phase>;
 
-export type PhaseName = keyof typeof PHASES;
-
 async function fullList({ member, workload, options }: PhaseContext): Promise<Figures> {
   let ms = 0;
   for (let pass = 0; pass < options.listPasses; pass++) {
     ms = await elapsedMs(async () => {
       for (const resource of workload.resources) {
-        expectCount(
-          `list of ${resource.name}`,
-          await list(member.channel, resource),
-          resource.created,
-        );
+        await expectCount(resource.list(member.connection), resource);
       }
     });
   }
@@ -76,46 +73,42 @@ async function fullList({ member, workload, options }: PhaseContext): Promise<Fi
 
 /** The pages start at evenly spaced keys, because the cost of a page can depend on its position. */
 async function pagesAndCounts({ member, workload }: PhaseContext): Promise<Figures> {
-  const [{ channel }, pods] = [member, workload.resources[0]];
-  const revision = Math.max(1, (await currentRevision(channel)) - PAGE_REVISION_LAG);
+  const [{ connection }, pods] = [member, workload.resources[0]];
+  const revision = Math.max(1, (await connection.revision()) - PAGE_REVISION_LAG);
   const [pages, counts]: [number[], number[]] = [[], []];
   for (let i = 0; i < READ_SAMPLES; i++) {
-    const from = Buffer.from(pods.key(Math.floor((i * NAMESPACES) / READ_SAMPLES)));
-    const request = { from, limit: PAGE_OBJECTS, revision };
-    pages.push(await elapsedMs(() => readPage(channel, pods, request)));
-    counts.push(
-      await elapsedMs(async () => expectCount('count', await count(channel, pods), pods.created)),
-    );
+    const key = Buffer.from(pods.key(Math.floor((i * NAMESPACES) / READ_SAMPLES)));
+    pages.push(await elapsedMs(() => pods.page(connection, PAGE_OBJECTS, { key, revision })));
+    counts.push(await elapsedMs(() => expectCount(connection.count(pods.range), pods)));
   }
   return { pageMs: median(pages), countMs: median(counts) };
 }
 
 async function takeBackup({ member }: PhaseContext): Promise<Figures> {
   const startMs = performance.now();
-  const bytes = await backup(member.channel);
+  const bytes = await download(member.clientUrl, MaintenanceService.snapshot, {});
   return { seconds: (performance.now() - startMs) / 1_000, sizeMb: bytes / 1e6 };
 }
 
 async function updates(context: PhaseContext, rate: number, mix: UpdateMix): Promise<Figures> {
   const { member, workload, options } = context;
   const { compactSeconds, seconds } = options;
-  const load = { rate, mix, compactSeconds, hasReaders: true };
   let cpu: Figures = {};
-  const done = await workload.withUpdates(load, async () => {
-    const [server, client] = [cpuSeconds(member.pid), cpuSeconds(process.pid)];
-    const percent = 100_000 / (await elapsedMs(() => sleep(seconds * 1_000)));
-    cpu = {
-      cpuPercent: (cpuSeconds(member.pid) - server) * percent,
-      clientCpuPercent: (cpuSeconds(process.pid) - client) * percent,
-    };
-  });
+  const done = await workload.withUpdates(
+    { rate, mix, compactSeconds, hasReaders: true },
+    async () => {
+      const [server, client] = [cpuMeter([member.process.pid]), cpuMeter([process.pid])];
+      const percent = 100_000 / (await elapsedMs(() => sleep(seconds * 1_000)));
+      cpu = { cpuPercent: server() * percent, clientCpuPercent: client() * percent };
+    },
+  );
   return {
-    ...writeFigures(context, rate, done),
+    ...writeFigures(workload, rate, done),
     ...cpu,
     missingEvents: done.missingEvents,
-    pageMs: done.pageLatencies.count === 0 ? null : done.pageLatencies.quantile(0.5),
-    countMs: done.countLatencies.count === 0 ? null : done.countLatencies.quantile(0.5),
-    diskMb: member.diskMb(),
+    pageMs: median(done.pageLatenciesMs) || null,
+    countMs: median(done.countLatenciesMs) || null,
+    diskMb: diskMb(member.dataDir),
   };
 }
 
@@ -131,22 +124,20 @@ async function underWrites(
     await sleep(LEAD_IN_MS);
     figures = await phase(context);
   });
-  return { ...figures, ...writeFigures(context, rate, done) };
+  return { ...figures, ...writeFigures(context.workload, rate, done) };
 }
 
-function writeFigures({ log }: PhaseContext, rate: number, done: Updates): Figures {
-  const { latencies, lastError } = done.writer;
-  const errors = done.writer.errors + done.backgroundErrors;
-  if (errors > 0) log(`last error: ${lastError || done.lastBackgroundError}`);
-  const [p50Ms, p99Ms] = [latencies.quantile(0.5), latencies.quantile(0.99)];
-  return { rate, perSecond: done.perSecond, p50Ms, p99Ms, errors };
+function writeFigures({ errors, lastError }: Workload, rate: number, { writes }: Updates): Figures {
+  if (errors > 0) log(`last error: ${lastError}`);
+  const [p50Ms, p99Ms] = [writes.latencyMs(50), writes.latencyMs(99)];
+  return { rate, perSecond: writes.perSecond, p50Ms, p99Ms, errors };
 }
 
 async function restart({ cluster, member, workload }: PhaseContext): Promise<Figures> {
   const pods = workload.resources[0];
   await cluster.kill(member);
   const ms = await elapsedMs(() => cluster.restart(member));
-  expectCount('count after the restart', await count(member.channel, pods), pods.created);
+  await expectCount(member.connection.count(pods.range), pods);
   return { seconds: ms / 1_000 };
 }
 
@@ -159,6 +150,43 @@ async function join({ cluster }: PhaseContext): Promise<Figures> {
   }
 }
 
-function expectCount(what: string, actual: number, expected: number): void {
-  if (actual !== expected) throw new Error(`${what} returned ${actual} objects, not ${expected}`);
+async function expectCount(read: Promise<number>, { name, created }: Resource): Promise<void> {
+  const found = await read;
+  if (found !== created) throw new Error(`the member returned ${found} ${name}, not ${created}`);
+}
+
+const DELAY_SUM = /^conclave_event_loop_delay_seconds_sum (\S+)$/m;
+const DELAY_BUCKET = /^conclave_event_loop_delay_seconds_bucket\{le="([^"]+)"\} (\d+)$/gm;
+
+/**
+ * Finds the longest event-loop delay of a Conclave member. The member's histogram has one sample per
+ * second, which is the maximum of that second. Its buckets are coarse, so this monitor reads the histogram
+ * once per second and also uses the increase of its sum. The result is an upper bound of the samples.
+ */
+export class StallMonitor {
+  /** Null until the member has reported the metric. */
+  longestMs: number | null = null;
+  readonly #timer = setInterval(() => void this.poll(), 1_000);
+  #last = { pid: 0, sum: 0, counts: [] as number[] };
+
+  constructor(readonly member: Member) {}
+
+  async poll(): Promise<void> {
+    const { pid } = this.member.process;
+    const { body } = await httpGet(`${this.member.clientUrl}/metrics`);
+    const sum = Number(DELAY_SUM.exec(body)?.[1]);
+    const last = pid === this.#last.pid ? this.#last : { sum: 0, counts: [] };
+    if (!(sum >= last.sum) || pid !== this.member.process.pid) return;
+    const buckets = [...body.matchAll(DELAY_BUCKET)];
+    const counts = buckets.map(([, , count]) => Number(count));
+    const added = counts.map((count, i) => count - (last.counts[i] ?? 0));
+    // The buckets are cumulative. The bound of the last one, +Inf, is parsed as NaN.
+    const bound = Number(buckets[added.indexOf(added.at(-1)!)]![1]) || Infinity;
+    this.longestMs = Math.max(this.longestMs ?? 0, 1_000 * Math.min(bound, sum - last.sum));
+    this.#last = { pid, sum, counts };
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+  }
 }

@@ -1,8 +1,8 @@
 import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
-import { BEGIN, END, profileTable, publish, sizingTable } from './report.js';
-import { ResultsFile, readResults } from './saved-results.js';
+import { ResultsFile, readResults } from '../results.js';
+import { type SizedPoint, profileTable, sizingTable } from './report.js';
 
 const [OURS, ETCD] = ['Conclave', 'etcd 3.7.0'];
 const at = (x: number) => ({ x, nodes: 10, podBytes: 4_096 });
@@ -16,23 +16,29 @@ beforeEach(() => {
 afterEach(() => fs.rmSync(directory, { recursive: true }));
 
 function recordFills(system: string, pods: number, ...rates: number[]): void {
-  const results = new ResultsFile(file);
-  rates.forEach((perSecond, round) => {
-    results.record('5k-nodes/fill', at(pods), system, round, { perSecond });
+  const results = new ResultsFile<SizedPoint>(file);
+  rates.forEach((perSecond) => {
+    results.record('5k-nodes/fill', at(pods), system, { perSecond });
   });
 }
 
 function recordGrowth(): void {
-  const results = new ResultsFile(file);
+  const results = new ResultsFile<SizedPoint>(file);
   for (const step of [1, 2, 4]) {
     const costs = { memoryMib: 300 + 50 * step, diskMb: 500 * step, restartSeconds: 1 + step / 2 };
-    results.record('5k-nodes/growth', at(250_000 * step), OURS, 0, {
-      ...costs,
-      pageMs: 2,
-      countMs: 1,
-    });
+    results.record(
+      '5k-nodes/growth',
+      at(250_000 * step),
+      OURS,
+      {
+        ...costs,
+        pageMs: 2,
+        countMs: 1,
+      },
+      true,
+    );
   }
-  results.record('5k-nodes/join', at(500_000), OURS, 0, { seconds: 10 });
+  results.record('5k-nodes/join', at(500_000), OURS, { seconds: 10 });
 }
 
 const rows = (): string[] => profileTable(readResults(file), '5k-nodes').slice(4);
@@ -50,7 +56,7 @@ it('a new run replaces all rounds of its system, and keeps the other system only
   recordFills(ETCD, 100, 100);
   recordFills(OURS, 100, 400);
   expect(rows()).toEqual(['| Creates per second | 400 | 100 | 4.00 |']);
-  new ResultsFile(file).record('5k-nodes/list', at(100), OURS, 0, { seconds: 1 });
+  new ResultsFile<SizedPoint>(file).record('5k-nodes/list', at(100), OURS, { seconds: 1 });
   recordFills(OURS, 200, 500);
   expect(rows()).toEqual(['| Creates per second | 500 |']);
 });
@@ -63,25 +69,4 @@ it('derives the cost of a million pods from the measured sizes', () => {
     '',
     'A new member catches up in 20.0 s per million pods at rest.',
   ]);
-});
-
-it('publishes the tables, the linked plots and the sizing figures between the markers', () => {
-  const pages = ['reference/benchmarks.md', 'guides/operators/sizing.md'];
-  for (const page of pages) {
-    const real = fs.readFileSync(path.join(__dirname, '../../../docs', page), 'utf8');
-    expect(real).toContain(BEGIN);
-    fs.mkdirSync(path.dirname(path.join(directory, page)), { recursive: true });
-    fs.writeFileSync(path.join(directory, page), `before\n${BEGIN}\nold\n${END}\nafter\n`);
-  }
-  recordFills(OURS, 1_000_000, 300);
-  recordGrowth();
-  publish(readResults(file), directory);
-  const [report, sizing] = pages.map((page) => fs.readFileSync(path.join(directory, page), 'utf8'));
-  expect(report).toMatch(/^before\n[^]*\| Creates per second \| 300 \|[^]*\nafter\n$/);
-  expect(sizing).toContain('Each additional million');
-  const links = [...report!.matchAll(/\]\((.+\.svg)\)/g)].map(([, link]) => link!);
-  expect(links).toHaveLength(5);
-  for (const link of links) {
-    expect(fs.readFileSync(path.join(directory, 'reference', link), 'utf8')).toContain('250,000');
-  }
 });

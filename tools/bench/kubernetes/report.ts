@@ -1,23 +1,68 @@
-/** Generates the Kubernetes section of the benchmarks page, its plots and the sizing guide's figures. */
-import * as fs from 'node:fs';
-import * as path from 'node:path';
-import { digits, head, machineLine, putPart, row, spread, whole } from '../report/page.cjs';
-import { plot } from '../report/plots.cjs';
+/** The profiles of the Kubernetes workload, their tables and plots, and the sizing guide's figures. */
 import {
-  type Figures,
-  type Spread,
-  etcdsOf,
-  figureOf,
-  ratioOf,
-  textOf,
-} from '../report/results.cjs';
-import { OURS } from '../report/scenarios.cjs';
-import { PROFILES } from './profiles.js';
-import { type KubernetesResults, type SizedPoint, readResults } from './saved-results.js';
+  type Publication,
+  cell,
+  digits,
+  head,
+  hundredths,
+  machineLine,
+  paragraphs,
+  row,
+  whole,
+} from '../page.js';
+import { plot } from '../plot.js';
+import { OURS, type Point, type Results, figureOf, peerOf, ratioOf, sum } from '../results.js';
+import type { ClusterSize } from './resources.js';
 
-export const BEGIN = '<!-- kubernetes: written by `npm run bench -- kubernetes --from FILE` -->';
-export const END = '<!-- end of kubernetes -->';
-const NO_RESULTS = ['No results have been recorded.'];
+/** A scenario is one phase of one profile, such as `5k-nodes/list`. `x` is the number of pods. */
+export interface SizedPoint extends Point {
+  x: number;
+  nodes: number;
+  podBytes: number;
+}
+type KubernetesResults = Results<SizedPoint>;
+
+interface Profile extends ClusterSize {
+  readonly rounds: number;
+  readonly seconds: number;
+  readonly listPasses: number;
+  /** Pod counts at which the fill pauses to measure the cost of that size. */
+  readonly steps: readonly number[];
+  readonly phases: readonly string[];
+}
+
+export const PROFILES: Readonly<Record<string, Profile>> = {
+  '5k-nodes': {
+    pods: 150_000,
+    nodes: 5_000,
+    podBytes: 4_096,
+    rounds: 3,
+    seconds: 15,
+    listPasses: 2,
+    steps: [],
+    phases: ['list', 'page', 'hash', 'backup', 'steady', 'backup-load', 'update'],
+  },
+  '100k-nodes': {
+    pods: 1_000_000,
+    nodes: 100_000,
+    podBytes: 4_096,
+    rounds: 1,
+    seconds: 30,
+    listPasses: 1,
+    steps: [250_000, 500_000, 750_000],
+    phases: ['list', 'mix', 'restart', 'join', 'join-load', 'stall'],
+  },
+  '10m-keys': {
+    pods: 10_000_000,
+    nodes: 5_000,
+    podBytes: 3_000,
+    rounds: 1,
+    seconds: 30,
+    listPasses: 1,
+    steps: [2_500_000, 5_000_000, 7_500_000],
+    phases: ['steady', 'restart', 'stall'],
+  },
+};
 
 /** `RATE` in a title is replaced with the offered rate of the phase. */
 const ROWS: readonly (readonly [phase: string, figure: string, title: string])[] = [
@@ -63,19 +108,6 @@ const sizeText = ({ x, nodes, podBytes }: SizedPoint): string =>
 const growthOf = (results: KubernetesResults, profile: string): SizedPoint[] =>
   results.scenarios[`${profile}/growth`] ?? [];
 
-/** Formats the figures of one run for the progress log. */
-export function figuresText(figures: Figures): string {
-  const texts = Object.entries(figures).flatMap(([figure, value]) => {
-    return value === null ? [] : [`${figure} ${Number.isInteger(value) ? value : digits(value)}`];
-  });
-  return texts.join(', ');
-}
-
-export function cell(value: Spread | null, text: (n: number) => string): string {
-  if (value === null) return '';
-  return value.min === value.max ? text(value.median) : spread(value, text);
-}
-
 /** Returns the heading and the table of one profile, or no lines if it was not measured. */
 export function profileTable(results: KubernetesResults, profile: string): string[] {
   const own = Object.entries(results.scenarios).filter(([id]) => id.startsWith(`${profile}/`));
@@ -84,7 +116,7 @@ export function profileTable(results: KubernetesResults, profile: string): strin
   // A phase that an earlier run measured at another size does not belong under this heading.
   const current = own.filter(([, points]) => sizeText(points.at(-1)!) === sizeText(filled));
   const scenarios = Object.fromEntries(current);
-  const [etcd] = etcdsOf({ ...results, scenarios });
+  const etcd = peerOf({ scenarios });
   const systems = etcd === undefined ? [OURS] : [OURS, etcd];
   const ratioTitle = etcd === undefined ? [] : [`${OURS} / ${etcd}`];
   const lines = [`### ${sizeText(filled)}`, '', ...head('Measurement', ...systems, ...ratioTitle)];
@@ -93,9 +125,8 @@ export function profileTable(results: KubernetesResults, profile: string): strin
     const cells = systems.map((system) => cell(figureOf(point, system, figure), numberText));
     if (cells.every((text) => text === '')) continue;
     if (etcd !== undefined) {
-      const isDefined = (figureOf(point, etcd, figure)?.min ?? 0) > 0 && cells[0] !== '';
       const ratio = ratioOf(point, { system: OURS, figure }, { system: etcd, figure });
-      cells.push(isDefined ? cell(ratio, (n) => n.toFixed(2)) : '');
+      cells.push(cell(ratio, hundredths));
     }
     const rate = Object.values(point!.runs)[0]?.[0]?.rate ?? 0;
     lines.push(row(title.replace('RATE', whole(rate)), ...cells));
@@ -112,19 +143,12 @@ export function profileTable(results: KubernetesResults, profile: string): strin
 function plotsOf(results: KubernetesResults, profile: string) {
   const points = growthOf(results, profile);
   if (points.length < 2) return [];
-  const systems = [OURS, ...etcdsOf(results).slice(0, 1)];
   return CURVES.map(({ id, figure, title, unit }) => {
-    const lines = systems
-      .map((name) => ({ name, values: points.map((point) => figureOf(point, name, figure)) }))
-      .filter(({ values }) => values.some((value) => value !== null));
-    const xs = points.map(({ x }) => whole(x));
+    const lines = [OURS, peerOf(results) ?? ''].map((system) => ({ system, figure }));
     const xTitle = `pods of ${whole(points[0]!.podBytes)} bytes`;
-    const file = `benchmarks/kubernetes-${profile}-${id}.svg`;
-    return {
-      file,
-      link: `![${title}: ${unit}](${file})`,
-      svg: plot({ title, unit, xTitle, xs, lines }),
-    };
+    const file = `kubernetes-${profile}-${id}.svg`;
+    const link = `![${title}: ${unit}](benchmarks/${file})`;
+    return { file, link, svg: plot({ title, unit, xTitle, lines }, points) };
   });
 }
 
@@ -161,34 +185,28 @@ export function sizingTable(results: KubernetesResults, profile: string): string
 }
 
 function slope(xs: readonly number[], ys: readonly number[]): number {
-  const meanX = xs.reduce((sum, x) => sum + x, 0) / xs.length;
-  const weighted = (values: readonly number[]): number =>
-    xs.reduce((sum, x, i) => sum + (x - meanX) * values[i]!, 0);
+  const meanX = sum(xs) / xs.length;
+  const weighted = (values: readonly number[]) => sum(xs.map((x, i) => (x - meanX) * values[i]!));
   return weighted(ys) / weighted(xs);
 }
 
-/** Merges `measured` into the results that the manual in `docs` stores, and rewrites its pages. */
-export function publish(measured: KubernetesResults, docs: string): void {
-  const stored = path.join(docs, 'reference/benchmarks/kubernetes.json');
-  const earlier = fs.existsSync(stored) ? readResults(stored).scenarios : {};
-  const results = { ...measured, scenarios: { ...earlier, ...measured.scenarios } };
-  fs.mkdirSync(path.dirname(stored), { recursive: true });
-  fs.writeFileSync(stored, textOf(results));
-  const profiles = Object.keys(PROFILES);
-  const tables = profiles.flatMap((profile) => {
-    const plots = plotsOf(results, profile);
-    for (const { file, svg } of plots) fs.writeFileSync(path.join(docs, 'reference', file), svg);
-    return [profileTable(results, profile), plots.map(({ link }) => link)];
-  });
-  const write = (page: string, blocks: string[][]): void => {
-    const lines = blocks.flatMap((block) => (block.length === 0 ? [] : ['', ...block]));
-    const part = lines.length === 0 ? NO_RESULTS : [machineLine(results), ...lines];
-    const file = path.join(docs, page);
-    fs.writeFileSync(file, putPart(fs.readFileSync(file, 'utf8'), part, BEGIN, END));
-  };
-  write('reference/benchmarks.md', tables);
-  write(
-    'guides/operators/sizing.md',
-    profiles.map((profile) => sizingTable(results, profile)),
-  );
-}
+export const KUBERNETES: Publication<SizedPoint> = {
+  name: 'kubernetes',
+  sections(results) {
+    const profiles = Object.keys(PROFILES);
+    const tables = profiles.flatMap((profile) => [
+      profileTable(results, profile),
+      plotsOf(results, profile).map(({ link }) => link),
+    ]);
+    const sizing = profiles.map((profile) => sizingTable(results, profile));
+    const [marker, hardware] = ['kubernetes', machineLine(results)];
+    return [
+      { marker, lines: paragraphs(hardware, ...tables) },
+      { marker, lines: paragraphs(hardware, ...sizing), page: 'guides/operators/sizing.md' },
+    ];
+  },
+  plots(results) {
+    const plots = Object.keys(PROFILES).flatMap((profile) => plotsOf(results, profile));
+    return Object.fromEntries(plots.map(({ file, svg }) => [file, svg]));
+  },
+};

@@ -1,8 +1,7 @@
-/**
- * The objects of a Kubernetes cluster: their keys, their values and the transaction with which
- * kube-apiserver writes them.
- */
-import { bytesField, numberField } from '../workload.cjs';
+/** The objects of a Kubernetes cluster, and the requests with which kube-apiserver writes and lists them. */
+import { type KeyValue, KvService, PutRequest, type TxnRequest } from '@conclave/wire';
+import { UsageError } from '../command.js';
+import { type Connection, type KeyRange, ifUnchanged, prefixRange } from '../connection.js';
 
 export interface ClusterSize {
   readonly pods: number;
@@ -10,16 +9,30 @@ export interface ClusterSize {
   readonly podBytes: number;
 }
 
+/** One version of an object, as a response or an event reports it. */
+export interface ObjectVersion {
+  index: number;
+  revision: number;
+  writeId: number;
+}
+
+/** The position of a list: the first key of its next page, and its revision or 0 for the current one. */
+export interface Cursor {
+  readonly key: Uint8Array;
+  readonly revision: number;
+}
+
 /** A value starts with the ID of the write that stored it. */
-export const WRITE_ID_BYTES = 6;
+const WRITE_ID_BYTES = 6;
 export const NAMESPACES = 1_000;
 const INDEX_DIGITS = 7;
-export const OBJECTS_MAX = 10 ** INDEX_DIGITS;
+const OBJECTS_MAX = 10 ** INDEX_DIGITS;
+const POD_BYTES_MAX = 2 ** 20;
+const LIST_PAGE_OBJECTS = 10_000;
 
 const NODE_BYTES = 8_192;
 const LEASE_BYTES = 480;
 const TEXT_BYTES = 2 ** 24;
-const COMPARE_MOD_REVISION = 2;
 const WORDS = (
   'metadata labels annotations container image registry.example/app resources limits requests cpu ' +
   'memory volumeMounts status conditions lastTransitionTime Ready True fieldsV1 f:spec f:status ' +
@@ -29,6 +42,12 @@ const WORDS = (
 export type Resources = readonly [pods: Resource, nodes: Resource, leases: Resource];
 
 export function newResources({ pods, nodes, podBytes }: ClusterSize): Resources {
+  if (Math.max(pods, nodes) > OBJECTS_MAX || Math.min(pods, nodes) < 1) {
+    throw new UsageError(`--pods and --nodes must be from 1 to ${OBJECTS_MAX}`);
+  }
+  if (podBytes < WRITE_ID_BYTES || podBytes > POD_BYTES_MAX) {
+    throw new UsageError(`--pod-bytes must be from ${WRITE_ID_BYTES} to ${POD_BYTES_MAX}`);
+  }
   const text = valueText();
   return [
     new Resource(0, 'pods', pods, podBytes, text),
@@ -37,34 +56,22 @@ export function newResources({ pods, nodes, podBytes }: ClusterSize): Resources 
   ];
 }
 
-/** Returns the index of the object whose key is `key[0, length)`. */
-export function indexOfKey(key: Buffer, length: number): number {
-  let index = 0;
-  for (let at = length - INDEX_DIGITS; at < length; at++) index = index * 10 + key[at]! - 0x30;
-  return index;
-}
-
-/** An encoded transaction, and the offsets of the parts that change with each write. */
-interface Template {
-  readonly bytes: Buffer;
-  readonly keyOffsets: readonly number[];
-  readonly revisionOffset: number;
-  readonly valueOffset: number;
+export function versionOf({ key, value, modRevision }: KeyValue): ObjectVersion {
+  const index = Number(String.fromCharCode(...key.subarray(-INDEX_DIGITS)));
+  const writeId = value.subarray(0, WRITE_ID_BYTES).reduce((id, byte) => id * 256 + byte, 0);
+  return { index, revision: modRevision, writeId };
 }
 
 export class Resource {
-  readonly prefix: Buffer;
-  readonly rangeEnd: Buffer;
+  readonly range: KeyRange;
   /** The last known modification revision of each object, or 0. */
   readonly revisions: Float64Array;
   /** 1 while a write of the object is in flight. */
   readonly isBusy: Uint8Array;
   /** The number of objects created so far. */
   created = 0;
-  readonly #valueBytes: number;
+  readonly #value: Buffer;
   readonly #text: Buffer;
-  /** Indexed by the length of the encoded revision. */
-  readonly #templates: Template[] = [];
 
   constructor(
     readonly id: number,
@@ -73,11 +80,10 @@ export class Resource {
     valueBytes: number,
     text: Buffer,
   ) {
-    this.prefix = Buffer.from(`/registry/${name}/`);
-    this.rangeEnd = Buffer.from(`/registry/${name}0`);
+    this.range = prefixRange(`/registry/${name}/`);
     this.revisions = new Float64Array(count);
     this.isBusy = new Uint8Array(count);
-    this.#valueBytes = valueBytes;
+    this.#value = Buffer.alloc(valueBytes);
     this.#text = text;
   }
 
@@ -89,44 +95,35 @@ export class Resource {
     return `/registry/${this.name}/team-${namespace}/workload-${hash}-${suffix}`;
   }
 
-  /**
-   * Encodes a transaction that puts a new value if the object is unchanged, and otherwise reads it.
-   * The result is valid until the next call.
-   */
-  update(index: number, writeId: number): Buffer {
-    let revision = this.revisions[index]!;
-    let length = 1;
-    for (let rest = revision; rest >= 0x80; rest = Math.floor(rest / 0x80)) length++;
-    const template = (this.#templates[length] ??= this.#newTemplate(revision, length));
-    const { bytes, revisionOffset, valueOffset } = template;
-    for (let i = 0; i < length; i++, revision = Math.floor(revision / 0x80)) {
-      bytes[revisionOffset + i] = (revision % 0x80) | (i < length - 1 ? 0x80 : 0);
-    }
-    const key = this.key(index);
-    for (const offset of template.keyOffsets) bytes.write(key, offset, 'latin1');
-    const from = Math.floor(Math.random() * (this.#text.length - this.#valueBytes));
-    this.#text.copy(bytes, valueOffset, from, from + this.#valueBytes);
-    bytes.writeUIntBE(writeId, valueOffset, WRITE_ID_BYTES);
-    return bytes;
+  /** Puts a new value if the object is unchanged. The transaction is valid until the next call. */
+  update(index: number, writeId: number): TxnRequest {
+    const [key, value] = [Buffer.from(this.key(index)), this.#value];
+    this.#text.copy(value, 0, Math.floor(Math.random() * (this.#text.length - value.length)));
+    value.writeUIntBE(writeId, 0, WRITE_ID_BYTES);
+    const requestPut = PutRequest.create({ key, value });
+    return ifUnchanged(key, this.revisions[index]!, { $case: 'requestPut', requestPut });
   }
 
-  #newTemplate(revision: number, revisionLength: number): Template {
-    const key = Buffer.from(this.key(0));
-    const condition = [numberField(2, COMPARE_MOD_REVISION), bytesField(3, key)];
-    const compare = bytesField(1, Buffer.concat([...condition, numberField(6, revision)]));
-    const put = Buffer.concat([bytesField(1, key), bytesField(2, Buffer.alloc(this.#valueBytes))]);
-    const success = bytesField(2, bytesField(2, put));
-    const bytes = Buffer.concat([
-      compare,
-      success,
-      bytesField(3, bytesField(1, bytesField(1, key))),
-    ]);
-    return {
-      bytes,
-      keyOffsets: [bytes.indexOf(key), bytes.indexOf(key, compare.length), bytes.lastIndexOf(key)],
-      revisionOffset: compare.length - revisionLength,
-      valueOffset: compare.length + success.length - this.#valueBytes,
-    };
+  /** Reads a page. `next` is null after the last one. */
+  async page(connection: Connection, limit: number, cursor: Cursor | null) {
+    const request = { ...this.range, ...cursor, limit };
+    const { kvs, more, header } = await connection.call(KvService.range, request);
+    const revision = cursor?.revision || header!.revision;
+    const next = more ? { key: Buffer.concat([kvs.at(-1)!.key, Buffer.of(0)]), revision } : null;
+    return { kvs, next };
+  }
+
+  /** Pages through all objects at one revision, as kube-apiserver does at startup. Returns the count. */
+  async list(connection: Connection, visit?: (object: ObjectVersion) => void): Promise<number> {
+    let objects = 0;
+    let cursor: Cursor | null = null;
+    do {
+      const { kvs, next } = await this.page(connection, LIST_PAGE_OBJECTS, cursor);
+      for (const kv of kvs) visit?.(versionOf(kv));
+      objects += kvs.length;
+      cursor = next;
+    } while (cursor !== null);
+    return objects;
   }
 }
 

@@ -1,19 +1,20 @@
 /** The load that the API servers of a Kubernetes cluster put on its store. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Histogram } from '../histogram.cjs';
-import { Channel } from './channel.js';
-import { elapsedMs, messageOf, waitUntil } from './polling.js';
+import { GrpcCallError } from '@conclave/grpc';
+import { type KeyValue, KvService, type TxnResponse } from '@conclave/wire';
+import { until } from '../../../apps/e2e/src/testing/process.js';
+import { messageOf } from '../command.js';
+import { Connection } from '../connection.js';
+import { Load, elapsedMs, holdsWithin } from '../load.js';
+import { sum } from '../results.js';
+import { Watcher } from '../watcher.js';
 import {
+  type Cursor,
   type ObjectVersion,
-  type Page,
-  compact,
-  count,
-  currentRevision,
-  readPage,
-} from './requests.js';
-import { type ClusterSize, type Resource, type Resources, newResources } from './resources.js';
-import { Watcher } from './watcher.js';
-import { type WriteContext, type WriteObserver, type WriteSource, Writer } from './writer.js';
+  type Resource,
+  type Resources,
+  versionOf,
+} from './resources.js';
 
 export const API_SERVERS = 3;
 export const PAGE_OBJECTS = 500;
@@ -35,7 +36,10 @@ export interface UpdateOptions {
   readonly hasReaders: boolean;
 }
 
-export interface WorkloadObserver extends WriteObserver {
+export interface WorkloadObserver {
+  acknowledged(resource: Resource, object: ObjectVersion): void;
+  /** A comparison failed because the object has the modification revision `revision`. */
+  conflicted(resource: Resource, index: number, revision: number, expected: number): void;
   received(server: number, resource: Resource, event: ObjectVersion): void;
 }
 
@@ -45,192 +49,190 @@ const OPEN_LOOP_CLIENTS = 1_024;
 const FILL_ERRORS_MAX = 1_000;
 const PAGE_PAUSE_MS = 50;
 const COUNT_PAUSE_MS = 2_000;
-const PROGRESS_TIMEOUT_MS = 60_000;
+const RETRY_MS = 50;
+const WATCH_TIMEOUT_MS = 60_000;
 const EVENTS_TIMEOUT_MS = 30_000;
 
-export class Workload implements WriteContext {
-  readonly resources: Resources;
-  readonly channels: readonly Channel[];
-  observer: WorkloadObserver | null = null;
-  lastWriteId = 0;
+export class Workload {
+  readonly connections: readonly Connection[];
+  /** The number of failed attempts to write, page, count and compact. */
+  errors = 0;
+  lastError = '';
+  /** The highest acknowledged revision. */
+  revision = 0;
+  #lastWriteId = 0;
 
   constructor(
-    readonly ports: readonly number[],
-    size: ClusterSize,
+    readonly urls: readonly string[],
+    readonly resources: Resources,
+    readonly observer?: WorkloadObserver,
   ) {
-    this.resources = newResources(size);
-    this.channels = Array.from({ length: CONNECTIONS }, (_, i) => {
-      return new Channel(ports[i % ports.length]!);
+    this.connections = Array.from({ length: CONNECTIONS }, (_, i) => {
+      return new Connection(urls[i % urls.length]!);
     });
   }
 
   get objects(): number {
-    return this.resources.reduce((sum, { created }) => sum + created, 0);
+    return sum(this.resources.map(({ created }) => created));
   }
 
-  /** Creates the missing nodes and leases, and pods up to a total of `podCount`. Returns milliseconds. */
+  /** Creates the missing nodes and leases, and pods up to a total of `podCount`. Returns seconds. */
   async fill(podCount: number): Promise<number> {
     const [pods, nodes, leases] = this.resources;
-    await Promise.all(this.channels.map((channel) => channel.ready()));
-    const startMs = performance.now();
-    const writer = new Writer(this.channels, CLOSED_LOOP_CLIENTS, this, (target) => {
-      if (nodes.created < nodes.count) target.resource = nodes;
-      else if (leases.created < leases.count) target.resource = leases;
-      else if (pods.created < podCount) target.resource = pods;
-      else return false;
-      target.index = target.resource.created++;
-      target.dueMs = performance.now();
-      return true;
+    const total = podCount + nodes.count + leases.count - this.objects;
+    const errorsMax = this.errors + FILL_ERRORS_MAX;
+    const load: Load = new Load({ clients: CLOSED_LOOP_CLIENTS, total }, async () => {
+      const resource = [nodes, leases].find(({ created, count }) => created < count) ?? pods;
+      await this.write(resource, resource.created++, () => this.errors > errorsMax);
     });
-    writer.pump();
-    while (!writer.isIdle) {
-      const before = writer.revision;
-      const hasProgress = (): boolean =>
-        writer.isIdle || writer.revision > before || writer.errors > FILL_ERRORS_MAX;
-      if (!(await waitUntil(hasProgress, PROGRESS_TIMEOUT_MS)) || writer.errors > FILL_ERRORS_MAX) {
-        writer.stop();
-        throw new Error(`creating objects failed: ${writer.lastError || 'timeout'}`);
+    return (await load.checked()).seconds;
+  }
+
+  /**
+   * Writes as kube-apiserver does: with a transaction that compares the modification revision, and that is
+   * repeated after a conflict or an error. The object must not be busy. Rejects once `isStopped` is true.
+   */
+  async write(resource: Resource, index: number, isStopped: () => boolean): Promise<void> {
+    resource.isBusy[index] = 1;
+    try {
+      for (let attempt = 1; !isStopped(); attempt++) {
+        const writeId = ++this.#lastWriteId;
+        const connection = this.connections[writeId % CONNECTIONS]!;
+        let response: TxnResponse;
+        try {
+          const bytes = await connection.send(KvService.txn, resource.update(index, writeId));
+          response = KvService.txn.response.decode(bytes);
+        } catch (error) {
+          // If a member is down, try the other connections first.
+          const isDown = error instanceof GrpcCallError && error.origin === 'unsent';
+          if (isDown && attempt % CONNECTIONS !== 0) continue;
+          this.recordError(error);
+          await sleep(RETRY_MS);
+          continue;
+        }
+        if (this.#learn(resource, index, writeId, response)) return;
       }
+      throw new Error(this.lastError);
+    } finally {
+      resource.isBusy[index] = 0;
     }
-    return performance.now() - startMs;
+  }
+
+  /** Records the object's revision from a response. Returns true if the write succeeded. */
+  #learn(resource: Resource, index: number, writeId: number, txn: TxnResponse): boolean {
+    const read = txn.responses[0]?.response;
+    const found = read?.$case === 'responseRange' ? read.responseRange.kvs[0]?.modRevision : 0;
+    const revision = txn.succeeded ? txn.header!.revision : (found ?? 0);
+    if (txn.succeeded) this.observer?.acknowledged(resource, { index, revision, writeId });
+    else this.observer?.conflicted(resource, index, revision, resource.revisions[index]!);
+    resource.revisions[index] = revision;
+    this.revision = Math.max(this.revision, revision);
+    return txn.succeeded;
+  }
+
+  recordError(error: unknown): void {
+    this.errors++;
+    this.lastError = messageOf(error);
   }
 
   /** Updates objects until `work` settles. */
-  async withUpdates(
-    options: UpdateOptions,
-    work: (updates: Updates) => Promise<unknown>,
-  ): Promise<Updates> {
-    await Promise.all(this.channels.map((channel) => channel.ready()));
-    const updates = new Updates(this, options, await currentRevision(this.channels[0]!));
-    try {
-      await updates.start();
-      await work(updates);
-      await updates.drain();
-    } finally {
-      updates.close();
-    }
+  async withUpdates(options: UpdateOptions, work: (updates: Updates) => Promise<unknown>) {
+    const updates = new Updates(this, options, await this.connections[0]!.revision());
+    this.errors = 0;
+    await updates.run(work);
     return updates;
   }
 
   close(): void {
-    for (const channel of this.channels) channel.close();
+    for (const connection of this.connections) connection.close();
   }
 }
 
 /** One period of updates with compaction, and its statistics. */
 export class Updates {
-  readonly writer: Writer;
+  writes!: Load;
   readonly watchers: Watcher[] = [];
-  readonly pageLatencies = new Histogram();
-  readonly countLatencies = new Histogram();
+  readonly pageLatenciesMs: number[] = [];
+  readonly countLatenciesMs: number[] = [];
   isCompactionPaused = false;
-  /** Failed pages, counts and compactions. */
-  backgroundErrors = 0;
-  lastBackgroundError = '';
-  /** The following are set by `drain`. */
-  perSecond = 0;
+  /** The following are set at the end. */
   endRevision = 0;
   missingEvents = 0;
   readonly #workload: Workload;
   readonly #options: UpdateOptions;
   readonly #startRevision: number;
   readonly #stopped = new AbortController();
-  #startMs = 0;
-  #timer: NodeJS.Timeout | undefined;
 
   constructor(workload: Workload, options: UpdateOptions, startRevision: number) {
     this.#workload = workload;
     this.#options = options;
     this.#startRevision = startRevision;
-    const clients = options.rate === 0 ? CLOSED_LOOP_CLIENTS : OPEN_LOOP_CLIENTS;
-    this.writer = new Writer(workload.channels, clients, workload, this.#newSource());
   }
 
-  async start(): Promise<void> {
+  async run(work: (updates: Updates) => Promise<unknown>): Promise<void> {
     const { hasReaders, compactSeconds, rate } = this.#options;
-    if (hasReaders) await this.#startReaders();
-    this.#startCompaction(compactSeconds * 1_000);
-    this.#startMs = performance.now();
-    this.#timer = setInterval(() => this.writer.pump(), rate === 0 ? PAGE_PAUSE_MS : 1);
-    this.writer.pump();
-  }
-
-  /** Stops writing, and waits for the outstanding responses and events. */
-  async drain(): Promise<void> {
-    this.#stopped.abort();
-    this.writer.stop();
-    if (!(await waitUntil(() => this.writer.isIdle, PROGRESS_TIMEOUT_MS, 1))) {
-      throw new Error(`a write received no response within ${PROGRESS_TIMEOUT_MS} ms`);
+    try {
+      if (hasReaders) await this.#startReaders();
+      this.#startCompaction(compactSeconds * 1_000);
+      const clients = rate === 0 ? CLOSED_LOOP_CLIENTS : OPEN_LOOP_CLIENTS;
+      this.writes = new Load({ clients, rate }, () => this.#update());
+      await work(this).finally(() => {
+        this.#stopped.abort();
+        void this.writes.finish();
+      });
+      await this.writes.done;
+      if (hasReaders) await holdsWithin(EVENTS_TIMEOUT_MS, () => this.#hasAllEvents());
+    } finally {
+      this.#stopped.abort();
+      for (const watcher of this.watchers) watcher.close();
     }
-    this.perSecond = (1_000 * this.writer.latencies.count) / (performance.now() - this.#startMs);
-    if (this.watchers.length === 0) return;
-    await waitUntil(async () => {
-      this.endRevision = await currentRevision(this.#workload.channels[0]!);
-      // Each revision is one write, which each API server must receive once.
-      const expected = API_SERVERS * (this.endRevision - this.#startRevision);
-      this.missingEvents = this.watchers.reduce((left, { events }) => left - events, expected);
-      return this.missingEvents <= 0;
-    }, EVENTS_TIMEOUT_MS);
   }
 
-  close(): void {
-    this.#stopped.abort();
-    this.writer.stop();
-    clearInterval(this.#timer);
-    for (const watcher of this.watchers) watcher.close();
+  async #hasAllEvents(): Promise<boolean> {
+    this.endRevision = await this.#workload.connections[0]!.revision();
+    // Each revision is one write, which each API server must receive once.
+    const expected = API_SERVERS * (this.endRevision - this.#startRevision);
+    this.missingEvents = expected - sum(this.watchers.map(({ events }) => events));
+    return this.missingEvents <= 0;
   }
 
-  #newSource(): WriteSource {
-    const { rate, mix } = this.#options;
+  /** Writes a random object that has no write in flight. */
+  async #update(): Promise<void> {
+    const { mix } = this.#options;
     const [pods, nodes, leases] = this.#workload.resources;
-    let started = 0;
-    return (target) => {
-      const nowMs = performance.now();
-      target.dueMs = rate === 0 ? nowMs : this.#startMs + (1_000 * started) / rate;
-      if (target.dueMs > nowMs) return false;
-      const choice = Math.random();
-      const resource = choice < mix.pods ? pods : choice < mix.pods + mix.nodes ? nodes : leases;
-      const first = Math.floor(Math.random() * resource.created);
-      for (let i = 0; i < resource.created; i++) {
-        target.index = (first + i) % resource.created;
-        if (resource.isBusy[target.index] === 1) continue;
-        target.resource = resource;
-        started++;
-        return true;
-      }
-      return false;
-    };
+    const choice = Math.random();
+    const resource = choice < mix.pods ? pods : choice < mix.pods + mix.nodes ? nodes : leases;
+    const isStopped = (): boolean => this.#stopped.signal.aborted;
+    for (; ; await sleep(RETRY_MS)) {
+      const index = resource.isBusy.indexOf(0, Math.floor(Math.random() * resource.count));
+      if (index >= 0) return this.#workload.write(resource, index, isStopped);
+    }
   }
 
   async #startReaders(): Promise<void> {
-    const { ports, resources, observer, channels } = this.#workload;
+    const { urls, resources, observer, connections } = this.#workload;
     for (let server = 0; server < API_SERVERS; server++) {
       for (const resource of resources) {
-        const visit = observer && observer.received.bind(observer, server, resource);
-        const port = ports[server % ports.length]!;
-        this.watchers.push(new Watcher(port, resource, this.#startRevision, visit));
+        const visit = (kv: KeyValue) => observer?.received(server, resource, versionOf(kv));
+        const url = urls[server % urls.length]!;
+        this.watchers.push(new Watcher(url, resource.range, this.#startRevision, visit));
       }
     }
-    if (
-      !(await waitUntil(() => this.watchers.every((one) => one.isCreated), PROGRESS_TIMEOUT_MS))
-    ) {
-      throw new Error(`a watch was not created within ${PROGRESS_TIMEOUT_MS} ms`);
-    }
-    const [channel, pods] = [channels[0]!, resources[0]];
+    const areCreated = (): boolean => this.watchers.every(({ isCreated }) => isCreated);
+    await until('the watches are created', areCreated, WATCH_TIMEOUT_MS);
+    const [connection, pods] = [connections[0]!, resources[0]];
     void this.#repeat(COUNT_PAUSE_MS, 0, async () => {
-      this.countLatencies.record(await elapsedMs(() => count(channel, pods)));
+      this.countLatenciesMs.push(await elapsedMs(() => connection.count(pods.range)));
     });
-    let last: Page | null = null;
+    let cursor: Cursor | null = null;
     void this.#repeat(PAGE_PAUSE_MS, 0, async () => {
-      const from = last?.next ?? pods.prefix;
-      const request = { from, limit: PAGE_OBJECTS, revision: last?.next ? last.revision : 0 };
       const startMs = performance.now();
-      last = null;
       try {
-        last = await readPage(channel, pods, request);
-        this.pageLatencies.record(performance.now() - startMs);
+        cursor = (await pods.page(connection, PAGE_OBJECTS, cursor)).next;
+        this.pageLatenciesMs.push(performance.now() - startMs);
       } catch (error) {
         // A list that outlives its revision starts again, as in Kubernetes.
+        cursor = null;
         if (!messageOf(error).includes('compacted')) throw error;
       }
     });
@@ -242,12 +244,12 @@ export class Updates {
     let previous = this.#startRevision;
     void this.#repeat(intervalMs, intervalMs, async () => {
       // An observer must receive every event, also from a member that was down for a while.
-      const needed = this.#workload.observer === null ? [] : this.watchers;
+      const needed = this.#workload.observer === undefined ? [] : this.watchers;
       const revision = Math.min(previous, ...needed.map((watcher) => watcher.revision));
-      previous = this.writer.revision;
+      previous = this.#workload.revision;
       if (revision <= compacted || this.isCompactionPaused) return;
       compacted = revision;
-      await compact(this.#workload.channels[0]!, revision);
+      await this.#workload.connections[0]!.call(KvService.compact, { revision });
     });
   }
 
@@ -256,10 +258,7 @@ export class Updates {
     for (let ms = delayMs; ; ms = pauseMs) {
       await sleep(ms, undefined, { signal }).catch(() => undefined);
       if (signal.aborted) return;
-      await work().catch((error: unknown) => {
-        this.backgroundErrors++;
-        this.lastBackgroundError = messageOf(error);
-      });
+      await work().catch((error: unknown) => this.#workload.recordError(error));
     }
   }
 }

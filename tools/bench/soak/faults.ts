@@ -2,8 +2,8 @@
  * The faults of the soak test. Each resolves when all three members serve again. The first member is never
  * killed, because a restart would hide a memory leak.
  */
-import type { Cluster, Member } from '../kubernetes/cluster.js';
-import { changeMember, status } from '../kubernetes/requests.js';
+import { ClusterService, MaintenanceService } from '@conclave/wire';
+import type { Cluster, Member } from '../cluster.js';
 
 export const FAULTS = {
   'follower kill': async (cluster, downtime) => crash(cluster, await follower(cluster), downtime),
@@ -30,12 +30,12 @@ async function crash(cluster: Cluster, member: Member, downtime: () => Promise<v
 /** The new member reuses the addresses of the old one, so that its clients reconnect to it. */
 async function replace(cluster: Cluster): Promise<string> {
   const old = await follower(cluster);
-  await cluster.remove(old, (await status(old.channel)).id);
-  const { member, id } = await cluster.addLearner(old.address);
+  await cluster.remove(old, (await old.connection.status()).id);
+  const { member, id } = await cluster.addLearner(old);
   await cluster.caughtUp(member);
   await cluster.retry(`promoting ${member.name}`, async () => {
-    if (!(await status(member.channel)).isLearner) return;
-    await changeMember(cluster.members[0]!.channel, 'Cluster/MemberPromote', id);
+    if (!(await member.connection.status()).isLearner) return;
+    await cluster.first.connection.call(ClusterService.memberPromote, { ID: id });
   });
   return `${old.name} by ${member.name}`;
 }
@@ -43,13 +43,13 @@ async function replace(cluster: Cluster): Promise<string> {
 async function candidates(cluster: Cluster) {
   const members = cluster.members.slice(1);
   return Promise.all(
-    members.map(async (member) => ({ member, ...(await status(member.channel)) })),
+    members.map(async (member) => ({ member, ...(await member.connection.status()) })),
   );
 }
 
 function follower(cluster: Cluster): Promise<Member> {
   return cluster.retry('finding a follower', async () => {
-    const followers = (await candidates(cluster)).filter((one) => one.id !== one.leader);
+    const followers = (await candidates(cluster)).filter((one) => !one.isLeader);
     return followers[Math.floor(Math.random() * followers.length)]!.member;
   });
 }
@@ -57,9 +57,9 @@ function follower(cluster: Cluster): Promise<Member> {
 function leader(cluster: Cluster): Promise<Member> {
   return cluster.retry('finding the leader', async () => {
     const others = await candidates(cluster);
-    const found = others.find((one) => one.id === one.leader);
+    const found = others.find((one) => one.isLeader);
     if (found !== undefined) return found.member;
-    await changeMember(cluster.members[0]!.channel, 'Maintenance/MoveLeader', others[0]!.id);
+    await cluster.first.connection.call(MaintenanceService.moveLeader, { targetID: others[0]!.id });
     throw new Error('the first member is the leader');
   });
 }

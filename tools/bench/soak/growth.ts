@@ -1,5 +1,5 @@
 /** Decides whether memory or disk use is flat. */
-import { median } from '../histogram.cjs';
+import { median } from '../results.js';
 
 /** Growth below this many MiB or MB is noise at any size. */
 const SLACK = 32;

@@ -1,17 +1,18 @@
 /** Runs three members under the Kubernetes workload and faults, and collects the violations. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Cluster } from '../kubernetes/cluster.js';
-import { elapsedMs, messageOf } from '../kubernetes/polling.js';
-import { currentRevision, hashKv, list } from '../kubernetes/requests.js';
-import type { ClusterSize } from '../kubernetes/resources.js';
+import { MaintenanceService } from '@conclave/wire';
+import type { Cluster } from '../cluster.js';
+import { log, messageOf } from '../command.js';
+import type { Resources } from '../kubernetes/resources.js';
 import { API_SERVERS, POD_HEAVY, type Updates, Workload } from '../kubernetes/workload.js';
-import { digits, whole } from '../report/page.cjs';
-import { residentMib } from '../resource-usage.mjs';
+import { elapsedMs } from '../load.js';
+import { digits, whole } from '../page.js';
+import { diskMb, residentMib } from '../resource-usage.js';
 import { FAULTS, type FaultName, faultAt } from './faults.js';
 import { growthOf } from './growth.js';
 import { WriteChecker } from './write-checker.js';
 
-export interface SoakOptions extends ClusterSize {
+export interface SoakOptions {
   readonly seconds: number;
   readonly rate: number;
   readonly faults: number;
@@ -22,7 +23,6 @@ export interface SoakOptions extends ClusterSize {
   readonly growthSecondsMin: number;
 }
 
-const MEMBERS = 3;
 const SAMPLES = 720;
 const SAMPLE_MS_MIN = 250;
 const VIOLATIONS_MAX = 20;
@@ -40,52 +40,42 @@ export class Soak {
   readonly samples: Sample[] = [];
   readonly #cluster: Cluster;
   readonly #options: SoakOptions;
-  readonly #log: (line: string) => void;
   readonly #faults = new Map<FaultName, number>();
   #hashComparisons = 0;
 
-  constructor(cluster: Cluster, options: SoakOptions, log: (line: string) => void) {
+  constructor(cluster: Cluster, options: SoakOptions) {
     this.#cluster = cluster;
     this.#options = options;
-    this.#log = log;
   }
 
   /** Never rejects: a failure to finish is a violation. */
-  async run(): Promise<void> {
-    let workload: Workload | undefined;
-    try {
-      await this.#cluster.bootstrap(MEMBERS);
-      const ports = this.#cluster.members.map(({ address }) => address.port);
-      workload = new Workload(ports, this.#options);
-      await this.#runWorkload(workload);
-    } catch (error) {
-      this.#report(messageOf(error));
-    } finally {
-      workload?.close();
-    }
+  async run(resources: Resources): Promise<void> {
+    const checker = new WriteChecker(resources, API_SERVERS, this.#report);
+    const workload = new Workload(this.#cluster.urls, resources, checker);
+    await this.#runWorkload(workload, checker).catch((error) => this.#report(messageOf(error)));
+    workload.close();
   }
 
-  async #runWorkload(workload: Workload): Promise<void> {
-    const { pods, rate, compactSeconds } = this.#options;
-    const { channel } = this.#cluster.members[0]!;
-    const checker = new WriteChecker(workload.resources, API_SERVERS, this.#report);
-    workload.observer = checker;
-    await workload.fill(pods);
-    this.#log(`created ${whole(workload.objects)} objects`);
-    checker.watchFrom(await currentRevision(channel));
+  async #runWorkload(workload: Workload, checker: WriteChecker): Promise<void> {
+    const { rate, compactSeconds } = this.#options;
+    await workload.fill(workload.resources[0].count);
+    log(`created ${whole(workload.objects)} objects`);
+    checker.watchFrom(await this.#cluster.first.connection.revision());
     const load = { rate, mix: POD_HEAVY, compactSeconds, hasReaders: true };
     const updates = await workload.withUpdates(load, (running) => this.#injectFaults(running));
     checker.checkEvents(updates.endRevision);
-    for (const { name, channel: own } of this.#cluster.members) {
+    for (const { name, connection } of this.#cluster.members) {
       for (const resource of workload.resources) {
-        const found = await list(own, resource, (one) => checker.checkStored(name, resource, one));
+        const found = await resource.list(connection, (one) =>
+          checker.checkStored(name, resource, one),
+        );
         if (found === resource.count) continue;
         this.#report(`lost write: ${name} has ${found} ${resource.name}, not ${resource.count}`);
       }
     }
     await this.#compareHashes();
     this.#cluster.assertRunning();
-    this.#summarize(updates, checker);
+    this.#summarize(updates, workload.errors, checker);
     this.#checkGrowth();
   }
 
@@ -115,8 +105,8 @@ export class Soak {
         updates.isCompactionPaused = false;
         const { memoryMib = 0, diskMb = 0 } = this.samples.at(-1) ?? {};
         const usage = `${memoryMib} MiB of memory, ${whole(diskMb)} MB of disk`;
-        const writes = whole(updates.writer.latencies.count);
-        this.#log(`${name} (${target}) took ${digits(ms / 1_000)} s; ${writes} updates, ${usage}`);
+        const writes = whole(updates.writes.succeeded);
+        log(`${name} (${target}) took ${digits(ms / 1_000)} s; ${writes} updates, ${usage}`);
       }
     } finally {
       clearInterval(timer);
@@ -125,29 +115,22 @@ export class Soak {
 
   #sample(seconds: number): void {
     const { members } = this.#cluster;
-    if (members[0]!.child.ended !== null) return;
-    const memory = members.map(({ pid }) => {
-      try {
-        return residentMib(pid);
-      } catch {
-        // The member is down.
-        return 0;
-      }
-    });
-    const diskMb = Math.max(...members.map((member) => member.diskMb()));
-    const memoryMib = Math.max(...memory);
-    this.samples.push({ seconds, firstMemoryMib: memory[0]!, memoryMib, diskMb });
+    if (members[0]!.process.exit !== null) return;
+    const memory = members.map(({ process }) => residentMib(process.pid));
+    const [firstMemoryMib, memoryMib] = [memory[0]!, Math.max(...memory)];
+    const largestMb = Math.max(...members.map(({ dataDir }) => diskMb(dataDir)));
+    this.samples.push({ seconds, firstMemoryMib, memoryMib, diskMb: largestMb });
   }
 
   async #compareHashes(): Promise<void> {
     const { members } = this.#cluster;
     const { revision, hashes } = await this.#cluster.retry('comparing hashes', async () => {
-      const at = await currentRevision(members[0]!.channel);
+      const at = await members[0]!.connection.revision();
       const all = await Promise.all(
-        members.map(async ({ channel }) => {
+        members.map(async ({ connection }) => {
           // A linearizable read waits until the member has applied the revision.
-          await currentRevision(channel);
-          return hashKv(channel, at);
+          await connection.revision();
+          return connection.call(MaintenanceService.hashKV, { revision: at });
         }),
       );
       if (new Set(all.map(({ compactRevision }) => compactRevision)).size > 1) {
@@ -161,18 +144,17 @@ export class Soak {
     this.#report(`HashKV differs at revision ${revision}: ${each}`);
   }
 
-  #summarize(updates: Updates, checker: WriteChecker): void {
-    const { latencies, errors } = updates.writer;
+  #summarize({ writes, watchers }: Updates, errors: number, checker: WriteChecker): void {
     const faults = [...this.#faults].map(([name, count]) => `${name} ${count}`);
-    for (const { compactRevision } of updates.watchers) {
+    for (const { compactRevision } of watchers) {
       if (compactRevision > 0)
         this.#report(`a watch was canceled by compaction ${compactRevision}`);
     }
     this.summary.push(
-      `updates: ${whole(latencies.count)} acknowledged, ${whole(updates.perSecond)} per second ` +
+      `updates: ${whole(writes.succeeded)} acknowledged, ${whole(writes.perSecond)} per second ` +
         `of ${whole(this.#options.rate)} offered; ${whole(errors)} attempts failed and were retried`,
-      `write latency, including outages: p50 ${digits(latencies.quantile(0.5))} ms, ` +
-        `p99 ${digits(latencies.quantile(0.99))} ms, maximum ${digits(latencies.max)} ms`,
+      `write latency, including outages: p50 ${digits(writes.latencyMs(50))} ms, ` +
+        `p99 ${digits(writes.latencyMs(99))} ms, maximum ${digits(writes.latencyMs(100))} ms`,
       `events per API server: ${checker.events.map(whole).join('; ')}`,
       `faults: ${faults.join(', ') || 'none'}`,
       `HashKV comparisons: ${this.#hashComparisons}`,

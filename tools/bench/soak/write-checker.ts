@@ -5,7 +5,7 @@
  * higher write ID. A write that ended in an error may or may not have been applied; its events decide.
  * A revision is retained only until it is acknowledged and every API server has received it.
  */
-import type { ObjectVersion } from '../kubernetes/requests.js';
+import type { ObjectVersion } from '../kubernetes/resources.js';
 
 export interface CheckedResource {
   readonly id: number;

@@ -15,13 +15,13 @@ import {
 } from '@conclave/wire';
 import { type ClusterOptions, TestCluster } from '../testing/cluster/cluster.js';
 import { leaderOf } from '../testing/cluster/membership.js';
-import { REPO_ROOT } from '../testing/paths.js';
 import {
   RELEASES,
   type Release,
   TestProcess,
   httpGet,
   run,
+  tool,
   tool,
   until,
 } from '../testing/process.js';
@@ -31,7 +31,7 @@ import { testWithCommits } from '@conclave/testkit/prerequisites';
 
 jest.setTimeout(180_000);
 
-const BENCH = join(REPO_ROOT, 'tools/bench/main.mjs');
+const BENCH = tool('bench/main.ts');
 /** Background load, whose responses are not checked. The small values are cacheable; the large are not. */
 const LOADS = [
   ['--key-size', '8', '--val-size', '100'],
@@ -80,7 +80,7 @@ describe('under load', () => {
     isOver = false;
     cluster = await TestCluster.start({ members: 3, gateways: 1, ...options });
     for (const load of LOADS) {
-      const args = [BENCH, 'get', '--endpoints', cluster.endpoints, ...load];
+      const args = [...BENCH, 'get', '--endpoints', cluster.endpoints, ...load];
       loads.push(new TestProcess(process.execPath, args));
     }
   }
@@ -278,8 +278,8 @@ describe('with authentication', () => {
     await start(builds);
     // The older gateway caches only requests that arrive in one piece, as those of the benchmark do.
     const load = async (...flags: string[]): Promise<number> => {
-      const size = ['--clients', '100', '--keys', '10', '--seconds', '1', '--rounds', '1'];
-      const args = [BENCH, 'get', '--endpoints', gateway.endpoint, ...size, ...flags];
+      const size = ['--clients', '100', '--keys', '10', '--seconds', '1'];
+      const args = [...BENCH, 'get', '--endpoints', gateway.endpoint, ...size, ...flags];
       expect(await run(process.execPath, args, { timeoutMs: 60_000 })).toMatchObject({ code: 0 });
       return cacheHits();
     };

@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { get } from 'node:http';
+import * as http from 'node:http';
+import * as https from 'node:https';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { REPO_ROOT } from './paths.js';
@@ -142,6 +143,13 @@ export async function until(
   }
 }
 
+/** A CA, a client certificate and its key in PEM format. */
+export interface ClientTls {
+  readonly ca: Buffer;
+  readonly cert?: Buffer;
+  readonly key?: Buffer;
+}
+
 /** A process that serves HTTP. */
 export interface HttpServerProcess {
   readonly name: string;
@@ -158,12 +166,13 @@ export interface HttpServerProcess {
 export async function healthy(
   served: HttpServerProcess | readonly HttpServerProcess[],
   timeoutMs = 30_000,
+  tls?: ClientTls,
 ): Promise<void> {
   const all = [served].flat();
   for (const one of [...all, ...all.slice(0, -1)]) {
     const isHealthy = async (): Promise<boolean> => {
       if (one.process.exit !== null) throw new Error(`${one.name} ended`);
-      return (await httpGet(`${one.clientUrl}/health`)).status === 200;
+      return (await httpGet(`${one.clientUrl}/health`, tls)).status === 200;
     };
     await until(`${one.name} is healthy`, isHealthy, timeoutMs).catch((error: Error) => {
       throw new Error(`${error.message}: ${one.process.output.slice(-3_000)}`);
@@ -172,9 +181,10 @@ export async function healthy(
 }
 
 /** Sends a GET request. The status is 0 if the connection fails. */
-export function httpGet(url: string): Promise<{ status: number; body: string }> {
+export function httpGet(url: string, tls?: ClientTls): Promise<{ status: number; body: string }> {
   return new Promise((resolve) => {
-    const request = get(url, { timeout: HTTP_TIMEOUT_MS }, (response) => {
+    const { get } = url.startsWith('https:') ? https : http;
+    const request = get(url, { timeout: HTTP_TIMEOUT_MS, ...tls }, (response) => {
       let body = '';
       response.on('data', (chunk) => (body += String(chunk)));
       response.on('end', () => resolve({ status: response.statusCode ?? 0, body }));

@@ -2,10 +2,8 @@
 import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { REPO_ROOT } from '../testing/paths.js';
-import { run } from '../testing/process.js';
+import { run, tool } from '../testing/process.js';
 
-const MAIN = join(REPO_ROOT, 'tools/bench/main.mjs');
 const TIMEOUT_MS = 180_000;
 const SMALL = '--pods 200 --nodes 20 --pod-bytes 256 --compact-seconds 0.4';
 
@@ -16,7 +14,14 @@ describe('bench with the Kubernetes workload', () => {
 
   async function bench(flags: string) {
     const json = join(directory, 'results.json');
-    const args = [MAIN, ...flags.split(' '), '--dir', directory, '--json', json];
+    const args = [
+      ...tool('bench/main.ts'),
+      ...flags.split(' '),
+      '--dir',
+      directory,
+      '--json',
+      json,
+    ];
     const result = await run(process.execPath, args, { timeoutMs: TIMEOUT_MS });
     expect(result).toMatchObject({ code: 0, stderr: '' });
     expect(readdirSync(directory)).toEqual(['results.json']);
@@ -31,7 +36,7 @@ describe('bench with the Kubernetes workload', () => {
         `kubernetes ${SMALL} --rounds 1 --seconds 0.5 --mix-rate 200 --phases ${phases.join()}`,
       );
       expect(Object.keys(saved.scenarios)).toEqual(
-        ['fill', 'peak', ...phases].map((phase) => `5k-nodes/${phase}`),
+        ['fill', ...phases, 'peak'].map((phase) => `5k-nodes/${phase}`),
       );
       expect(stdout).toContain('| Missing watch events in that run | 0 |');
     },

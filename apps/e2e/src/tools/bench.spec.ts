@@ -1,97 +1,58 @@
-/** Runs the load generator against etcd, and checks its report against the server's state. */
+/** Runs the load generator against etcd, and the report against etcd and Conclave. */
+import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { etcdctl } from '../testing/cluster/cluster.js';
-import { REPO_ROOT } from '../testing/paths.js';
-import { run } from '../testing/process.js';
 import { ReferenceEtcd } from '../testing/etcd/reference-etcd.js';
+import { REPO_ROOT } from '../testing/paths.js';
+import { run, tool } from '../testing/process.js';
 
-const MAIN = join(REPO_ROOT, 'tools/bench/main.mjs');
+jest.setTimeout(180_000);
 
-interface Report {
-  readonly systems: readonly {
-    readonly version: string;
-    readonly requests: number;
-    readonly failed: number;
-    readonly serverCpuSecondsPer100k: number | null;
-    readonly verified: { readonly acknowledged: number; readonly found: number } | null;
-    readonly rounds: readonly { readonly ok: number }[];
-  }[];
-  readonly ratio: { readonly ratios: readonly number[] } | null;
+async function bench(line: string): Promise<string> {
+  const args = [...tool('bench/main.ts'), ...line.split(' ')];
+  const result = await run(process.execPath, args, { timeoutMs: 150_000 });
+  expect(result).toMatchObject({ code: 0, stderr: '' });
+  return result.stdout;
 }
 
-describe('bench against etcd', () => {
+describe('load on a running etcd', () => {
   let etcd: ReferenceEtcd;
-  beforeAll(async () => (etcd = await ReferenceEtcd.start()), 30_000);
+  beforeAll(async () => (etcd = await ReferenceEtcd.start()));
   afterAll(() => etcd.stop());
 
-  const bench = async (verb: string, ...flags: string[]): Promise<Report> => {
-    const load = ['--clients', '20', '--conns', '4', '--total', '500', '--warmup', '0'];
-    const keys = ['--keys', '500', '--sequential', '--json'];
-    const result = await run(process.execPath, [MAIN, verb, ...load, ...keys, ...flags]);
-    expect(result).toMatchObject({ code: 0, stderr: '' });
-    return JSON.parse(result.stdout) as Report;
-  };
-  const all = { key: Buffer.from('0'), rangeEnd: Buffer.from(':') };
+  const load = (command: string): Promise<string> =>
+    bench(`${command} --endpoints=${etcd.endpoint} --clients=20 --keys=500 --seconds=0.2`);
 
-  it('puts every key once, with a value of the requested size', async () => {
-    const before = (await etcd.client.range(all)).header?.revision ?? 0;
-    const pid = String(etcd.process.pid);
-    const report = await bench(
-      'put',
-      '--endpoints',
-      etcd.endpoint,
-      '--val-size',
-      '99',
-      '--pid',
-      pid,
+  it('writes every key once before gets, with a value of the requested size', async () => {
+    expect(await load('get --val-size=99')).toMatch(/failedPart 0\n$/);
+    const { kvs } = await etcd.client.range({ key: Buffer.from('0'), rangeEnd: Buffer.from(':') });
+    expect(kvs.map((kv) => [Buffer.from(kv.key).toString(), kv.value.length, kv.version])).toEqual(
+      Array.from({ length: 500 }, (_, i) => [String(i).padStart(8, '0'), 99, 1]),
     );
-    const system = report.systems[0];
-    expect(system?.version).toMatch(/^3\.\d+\.\d+$/);
-    expect(system).toMatchObject({ requests: 500, failed: 0 });
-    expect(system?.verified).toMatchObject({ acknowledged: 500, found: 500 });
-    expect(system?.serverCpuSecondsPer100k).not.toBeNull();
-    const found = await etcd.client.range(all);
-    expect(found.header?.revision).toBe(before + 500);
-    expect(found.kvs.map(({ key }) => Buffer.from(key).toString())).toEqual(
-      Array.from({ length: 500 }, (_, i) => String(i).padStart(8, '0')),
-    );
-    expect(new Set(found.kvs.map(({ value }) => value.length))).toEqual(new Set([99]));
-    expect(new Set(found.kvs.map(({ version }) => version))).toEqual(new Set([1]));
-  }, 30_000);
-
-  it('writes every key, and deletes each by a transaction of its own', async () => {
-    const before = (await etcd.client.range(all)).header?.revision ?? 0;
-    const { systems } = await bench('delete', '--endpoints', etcd.endpoint);
-    expect(systems[0]).toMatchObject({ requests: 500, failed: 0 });
-    const after = await etcd.client.range(all);
-    expect(after).toMatchObject({ kvs: [], header: { revision: before + 1_000 } });
-  }, 60_000);
-
-  it('compares two endpoints in alternating rounds of transactions and of gets', async () => {
-    for (const [verb, writes] of [
-      ['txn', 1],
-      ['get', 0],
-    ] as const) {
-      const before = (await etcd.client.range(all)).header?.revision ?? 0;
-      const pair = ['--compare', etcd.endpoint, '--with', etcd.endpoint, '--rounds', '2'];
-      const report = await bench(verb, ...pair, '--no-fill');
-      expect(report.ratio?.ratios).toHaveLength(2);
-      const oks = report.systems.map(({ rounds }) => rounds.map(({ ok }) => ok));
-      expect(oks).toEqual([
-        [500, 500],
-        [500, 500],
-      ]);
-      const after = (await etcd.client.range(all)).header?.revision;
-      expect(after).toBe(before + 4 * 500 * writes);
-    }
-  }, 60_000);
+  });
 
   it('sends requests as an authenticated user', async () => {
-    const steps = ['user add root:x', 'user grant-role root root', 'auth enable'];
-    for (const step of steps) {
+    for (const step of ['user add root:x', 'user grant-role root root', 'auth enable']) {
       expect(await etcdctl(etcd.endpoint, step.split(' '))).toMatchObject({ code: 0 });
     }
-    const report = await bench('put', '--endpoints', etcd.endpoint, '--user', 'root:x');
-    expect(report.systems[0]).toMatchObject({ requests: 500, failed: 0 });
-  }, 30_000);
+    expect(await load('put --user=root:x')).toMatch(/failedPart 0\n$/);
+  });
+});
+
+describe('report', () => {
+  let docs: string;
+  beforeEach(() => (docs = mkdtempSync(join(tmpdir(), 'bench-report-'))));
+  afterEach(() => rmSync(docs, { recursive: true, force: true }));
+
+  it('measures rows against etcd, and publishes the saved results', async () => {
+    const page = join(docs, 'reference/benchmarks.md');
+    cpSync(join(REPO_ROOT, 'docs/reference/benchmarks.md'), page);
+    const json = join(docs, 'results.json');
+    const printed = await bench(`report --quick --only=put-100,deletes --json=${json}`);
+    const row = /^\| Put throughput, 100 clients \| [\d,]+\/s \| [\d,]+\/s \| \d+\.\d\d .*$/m;
+    expect(printed).toMatch(row);
+    await bench(`report --from=${json} --docs=${docs}`);
+    expect(readFileSync(page, 'utf8')).toContain(row.exec(printed)?.[0]);
+  });
 });

@@ -21,7 +21,8 @@ const ROUNDS = Number(process.env['ROUNDS'] ?? 2);
 const build = spawnSync(
   process.execPath,
   [
-    path.join(ROOT, 'tools/fault-injection/build.mjs'),
+    path.join(ROOT, 'tools/run.cjs'),
+    path.join(ROOT, 'tools/fault-injection/build.ts'),
     path.join(temporaryDirectory(), 'faults.so'),
   ],
   { encoding: 'utf8' },

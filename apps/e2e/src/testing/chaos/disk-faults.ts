@@ -13,8 +13,7 @@ import type { MemberSlot } from '../cluster/cluster.js';
 import { type FaultInjector, pickMember } from './faults.js';
 import type { ChaosCluster } from './chaos-cluster.js';
 import { percentile } from '../cluster/load.js';
-import { REPO_ROOT } from '../paths.js';
-import { until } from '../process.js';
+import { tool, until } from '../process.js';
 import { RawClient } from '../clients/raw-client.js';
 
 const HIT_MS = 15_000;
@@ -35,8 +34,7 @@ export class Shims {
   constructor() {
     const [disk, clock] = (['disk', 'clock'] as const).map((kind) => {
       const output = join(this.directory, `${kind}.so`);
-      const build = join(REPO_ROOT, 'tools/fault-injection/build.mjs');
-      const args = [build, output, kind];
+      const args = [...tool('fault-injection/build.ts'), output, kind];
       return { output, ran: spawnSync(process.execPath, args, { encoding: 'utf8' }) };
     });
     this.disk = disk?.output ?? '';

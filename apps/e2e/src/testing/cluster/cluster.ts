@@ -1,4 +1,8 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+/**
+ * The cluster harness of the end-to-end tests, the chaos tests and the benchmarks. Its members run any
+ * build of Conclave, or etcd.
+ */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Random } from '@conclave/base';
@@ -8,13 +12,15 @@ import {
   type MemberBuild,
   type CommandResult,
   type HttpServerProcess,
-  type TestProcess,
+  type ClientTls,
+  TestProcess,
+  bundle,
   healthy,
   run,
-  startApp,
 } from '../process.js';
 import { RawClient } from '../clients/raw-client.js';
 import { ProxyMesh } from '../chaos/tcp-proxy.js';
+import { TestCa } from '../tls/certificates.js';
 
 export interface MemberSlot extends HttpServerProcess {
   readonly dataDir: string;
@@ -29,6 +35,8 @@ export interface MemberSlot extends HttpServerProcess {
   build: MemberBuild;
   /** Extra flags for every start. */
   flags: readonly string[];
+  /** Extra environment variables for every start. */
+  env?: Record<string, string>;
 }
 
 export interface GatewaySlot extends HttpServerProcess {
@@ -43,6 +51,13 @@ export interface ClusterOptions {
   /** Defaults to the current build. */
   readonly build?: MemberBuild;
   readonly gatewayBuild?: GatewayBuild;
+  /** The command that starts a member, such as `['etcd']`. It overrides `build`. */
+  readonly command?: readonly string[];
+  readonly gatewayCommand?: readonly string[];
+  /** If set, clients and peers use TLS with generated certificates. */
+  readonly tls?: boolean;
+  /** Where the cluster's directory is created. Defaults to the temporary directory. */
+  readonly parentDirectory?: string;
   /** Extra flags for every member. */
   readonly flags?: readonly string[];
   /** Extra environment variables for every process. */
@@ -59,21 +74,23 @@ type Ports = readonly number[];
 const PORTS_PER_MEMBER = 4;
 const STATUS_MS = 2_000;
 
-const urlAt = (port: number | undefined): string => `http://127.0.0.1:${port}`;
-
 /** Runs members and gateways as processes on free ports, with data in a temporary directory. */
 export class TestCluster {
-  readonly directory = mkdtempSync(join(tmpdir(), 'conclave-e2e-'));
+  readonly directory: string;
   readonly members: MemberSlot[] = [];
   readonly gateways: GatewaySlot[] = [];
   /** Controls the peer traffic of a `proxied` cluster. */
   readonly mesh: ProxyMesh;
+  /** The credentials of a client, if the cluster uses TLS. */
+  tls: ClientTls | undefined;
+  #tlsFlags: string[] = [];
   readonly #options: ClusterOptions;
   /** All member processes ever started, including those of removed members. */
   readonly #started: TestProcess[] = [];
 
   private constructor(options: ClusterOptions) {
     this.#options = options;
+    this.directory = mkdtempSync(join(options.parentDirectory ?? tmpdir(), 'conclave-e2e-'));
     this.mesh = new ProxyMesh(options.proxied ?? new Random(1), () =>
       [...this.members, ...this.gateways].map((p) => ({ name: p.name, pid: p.process.pid })),
     );
@@ -83,13 +100,14 @@ export class TestCluster {
     const cluster = new TestCluster(options);
     const { members, gateways = 0, gatewayBuild: build = 'gateway' } = options;
     const ports = await freePorts(PORTS_PER_MEMBER * members + gateways);
+    if (options.tls) await cluster.#createCertificates();
     for (let i = 1; i <= members; i++) {
       cluster.members.push(await cluster.#slot(`m${i}`, ports.splice(0, PORTS_PER_MEMBER)));
     }
     await options.before?.(cluster);
     for (const member of cluster.members) cluster.startMember(member);
     for (let i = 1; i <= gateways; i++) {
-      const slot = { name: `g${i}`, clientUrl: urlAt(ports.shift()), build } as GatewaySlot;
+      const slot = { name: `g${i}`, clientUrl: cluster.#url(ports.shift()), build } as GatewaySlot;
       cluster.gateways.push(slot);
       cluster.startGateway(slot);
     }
@@ -102,15 +120,30 @@ export class TestCluster {
     return cluster;
   }
 
+  async #createCertificates(): Promise<void> {
+    const ca = await TestCa.make(this.directory, 'ca');
+    const { cert, key } = await ca.sign('shared');
+    this.tls = { ca: readFileSync(ca.cert), cert: readFileSync(cert), key: readFileSync(key) };
+    this.#tlsFlags = ['', 'peer-'].flatMap((side) => [
+      `--${side}cert-file=${cert}`,
+      `--${side}key-file=${key}`,
+      `--${side}trusted-ca-file=${ca.cert}`,
+    ]);
+  }
+
+  #url(port: number | undefined): string {
+    return `${this.#options.tls ? 'https' : 'http'}://127.0.0.1:${port}`;
+  }
+
   async #slot(name: string, [peer, client, failpoints, proxy]: Ports): Promise<MemberSlot> {
     const { proxied, firstDataDir, build = 'node' } = this.#options;
     if (proxied !== undefined) await this.mesh.listen(name, proxy as number, peer as number);
-    const behind = { peerUrl: urlAt(proxy), listenPeerUrl: urlAt(peer) };
+    const behind = { peerUrl: this.#url(proxy), listenPeerUrl: this.#url(peer) };
     return {
       name,
       dataDir: (name === 'm1' && firstDataDir) || join(this.directory, name),
-      ...(proxied === undefined ? { peerUrl: urlAt(peer) } : behind),
-      clientUrl: urlAt(client),
+      ...(proxied === undefined ? { peerUrl: this.#url(peer) } : behind),
+      clientUrl: this.#url(client),
       failpoints: `127.0.0.1:${failpoints}`,
       build,
       flags: [],
@@ -149,28 +182,35 @@ export class TestCluster {
     const initial = named.map((m) => `${m.name}=${m.peerUrl}`).join(',');
     const args = [
       ...memberAddressFlags(member),
-      ...['--initial-cluster', initial],
+      `--initial-cluster=${initial}`,
+      ...this.#tlsFlags,
       ...(this.#options.flags ?? []),
       ...member.flags,
       ...flags,
     ];
     const served = member.build === 'node-failpoints' ? { GOFAIL_HTTP: member.failpoints } : {};
-    member.process = startApp(member.build, args, { ...this.#options.env, ...served, ...env });
+    const command = this.#options.command ?? [process.execPath, bundle(member.build)];
+    member.process = this.#spawn([...command, ...args], { ...served, ...member.env, ...env });
     this.#started.push(member.process);
   }
 
   startGateway(gateway: GatewaySlot): void {
-    const args = [
-      ...['--name', gateway.name],
-      ...['--listen-client-urls', gateway.clientUrl],
-      ...['--endpoints', this.members.map((m) => m.peerUrl).join(',')],
-    ];
-    gateway.process = startApp(gateway.build, args, this.#options.env);
+    gateway.process = this.#spawn([
+      ...(this.#options.gatewayCommand ?? [process.execPath, bundle(gateway.build)]),
+      `--name=${gateway.name}`,
+      `--listen-client-urls=${gateway.clientUrl}`,
+      `--endpoints=${this.members.map((m) => m.peerUrl).join(',')}`,
+      ...this.#tlsFlags,
+    ]);
+  }
+
+  #spawn([file, ...args]: string[], env: Record<string, string> = {}): TestProcess {
+    return new TestProcess(file as string, args, { ...this.#options.env, ...env });
   }
 
   /** Waits until `/health` returns 200 on every process. */
   ready(timeoutMs = 60_000): Promise<void> {
-    return healthy([...this.members, ...this.gateways], timeoutMs);
+    return healthy([...this.members, ...this.gateways], timeoutMs, this.tls);
   }
 
   /** Returns the member that reports itself as leader in the highest term, or null if none does. */
@@ -206,10 +246,12 @@ export function memberAddressFlags(
   member: Omit<MemberSlot, 'process' | 'build' | 'flags' | 'failpoints'>,
 ): string[] {
   return [
-    ...['--name', member.name, '--data-dir', member.dataDir],
-    ...['--listen-client-urls', member.clientUrl, '--advertise-client-urls', member.clientUrl],
-    ...['--listen-peer-urls', member.listenPeerUrl ?? member.peerUrl],
-    ...['--initial-advertise-peer-urls', member.peerUrl],
+    `--name=${member.name}`,
+    `--data-dir=${member.dataDir}`,
+    `--listen-client-urls=${member.clientUrl}`,
+    `--advertise-client-urls=${member.clientUrl}`,
+    `--listen-peer-urls=${member.listenPeerUrl ?? member.peerUrl}`,
+    `--initial-advertise-peer-urls=${member.peerUrl}`,
   ];
 }
 

@@ -1,0 +1,48 @@
+/**
+ * `npm run bench`. The results are in docs/reference/benchmarks.md.
+ *
+ * Exit codes: 0 on success, 1 if a measurement failed, and 2 for a usage error.
+ */
+import { backup } from './backup/main.js';
+import { type Command, UsageError, messageOf } from './command.js';
+import { isolation } from './isolation/main.js';
+import { loadCommand } from './key-load.js';
+import { kubernetes } from './kubernetes/main.js';
+import { features, report } from './report/main.js';
+import { soak } from './soak/main.js';
+
+const COMMANDS: Record<string, Command> = {
+  report,
+  features,
+  kubernetes,
+  isolation,
+  backup,
+  soak,
+  put: loadCommand('Send puts to running servers', 0),
+  get: loadCommand('Write all keys to running servers, then send gets', 1),
+};
+
+const USAGE = `Usage: npm run bench -- COMMAND [FLAGS]
+
+${Object.entries(COMMANDS)
+  .map(([name, { summary }]) => `  ${name.padEnd(12)}${summary}`)
+  .join('\n')}
+
+COMMAND --help lists its flags.`;
+
+async function main([name = '--help', ...args]: string[]): Promise<void> {
+  if (name === '--help' || name === '-h') console.log(USAGE);
+  else if (Object.hasOwn(COMMANDS, name)) await COMMANDS[name]!.run(name, args);
+  else throw new UsageError(`unknown command ${name}\n${USAGE}`);
+}
+
+// Exit handlers kill the servers and remove their data.
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(130));
+process.stdout.on('error', () => process.exit());
+main(process.argv.slice(2)).then(
+  () => process.exit(),
+  (error: unknown) => {
+    console.error(`bench: ${messageOf(error)}`);
+    process.exit(error instanceof UsageError ? 2 : 1);
+  },
+);

@@ -1,0 +1,48 @@
+import * as fs from 'node:fs';
+import * as os from 'node:os';
+import * as path from 'node:path';
+import { ROOT } from '../workspace/files.js';
+import { BACKUP } from './backup/main.js';
+import { ISOLATION } from './isolation/report.js';
+import { KUBERNETES } from './kubernetes/report.js';
+import { type Publication, publish } from './page.js';
+import { FEATURES, REPORT } from './report/tables.js';
+import { type Point, readResults } from './results.js';
+
+const PAGES = ['reference/benchmarks.md', 'guides/operators/sizing.md'];
+const stored = (docs: string, name: string) =>
+  readResults(path.join(docs, `reference/benchmarks/${name}.json`));
+
+let docs: string;
+beforeEach(() => {
+  docs = fs.mkdtempSync(path.join(os.tmpdir(), 'bench-docs-'));
+  for (const page of PAGES) fs.cpSync(path.join(ROOT, 'docs', page), path.join(docs, page));
+});
+afterEach(() => fs.rmSync(docs, { recursive: true }));
+
+const PUBLICATIONS = [REPORT, FEATURES, KUBERNETES, ISOLATION, BACKUP] as Publication<Point>[];
+
+test.each(PUBLICATIONS)('the manual shows the results in $name.json', (publication) => {
+  const results = stored(path.join(ROOT, 'docs'), publication.name);
+  publish(publication, results, docs);
+  const plots = Object.keys(publication.plots?.(results) ?? {});
+  for (const file of [...PAGES, ...plots.map((name) => `reference/benchmarks/${name}`)]) {
+    const read = (folder: string): string => fs.readFileSync(path.join(folder, file), 'utf8');
+    expect(read(docs)).toBe(read(path.join(ROOT, 'docs')));
+  }
+});
+
+test('publishing a scenario again replaces only that scenario', () => {
+  const before = stored(path.join(ROOT, 'docs'), REPORT.name);
+  publish(REPORT, before, docs);
+  const again = { 'put-1': [{ x: null, runs: { Conclave: [{ perSecond: 7 }] } }] };
+  publish(REPORT, { ...before, scenarios: again }, docs);
+  expect(stored(docs, REPORT.name).scenarios).toEqual({ ...before.scenarios, ...again });
+  const page = fs.readFileSync(path.join(docs, PAGES[0]!), 'utf8');
+  expect(page).toContain('| Put throughput, 1 client | 7/s |  |  |  |');
+});
+
+test('a page without the marker is an error', () => {
+  fs.writeFileSync(path.join(docs, PAGES[0]!), '# Benchmarks\n');
+  expect(() => publish(REPORT, stored(docs, REPORT.name), docs)).toThrow('marker report');
+});

@@ -1,0 +1,141 @@
+/** The `report` and `features` commands. The systems alternate, so that machine noise affects all. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { SERVER_FLAGS, conclaveProgram, etcdProgram } from '../cluster.js';
+import { type Options, defineCommand, log, messageOf, selection } from '../command.js';
+import { KeySpace } from '../key-load.js';
+import { type Publication, RESULT_FLAGS, figuresText, measureOrPublish, publish } from '../page.js';
+import { OURS, type Point, type ResultsFile } from '../results.js';
+import { DEFAULT_SETTINGS, MEASURES, type Measure, type Settings } from './measures.js';
+import {
+  FEATURE_ROWS,
+  FEATURE_SCENARIOS,
+  REPORT_ROWS,
+  REPORT_SCENARIOS,
+  type Row,
+  type Scenario,
+} from './scenarios.js';
+import { PEER, Stage, baselineOf } from './stage.js';
+import { FEATURES, REPORT, baselineTable } from './tables.js';
+
+const FLAGS = {
+  peer: ['etcd', 'The etcd to compare with'],
+  against: ['', 'Compare with this conclave-node bundle instead, and do not update the manual'],
+  only: ['', 'Measure only these comma-separated rows or scenarios'],
+  rounds: [0, 'Rounds per row, instead of 5 for most rows'],
+  quick: [false, 'Run a short smoke test, and do not update the manual'],
+  ...SERVER_FLAGS,
+  ...RESULT_FLAGS,
+} as const;
+type ReportOptions = Options<typeof FLAGS>;
+
+/** A curve needs fewer rounds, because neighboring points confirm each other. */
+const CURVE_ROUNDS = 3;
+const FIRST_ROUND = { seconds: 0.5, warmupSeconds: 0 };
+const QUICK_MAX: Partial<Settings> = {
+  rounds: 1,
+  seconds: 0.3,
+  compileSeconds: 0.1,
+  settleSeconds: 0,
+  keys: 500,
+  leases: 1_000,
+  watchers: 1_000,
+  deliveries: 10_000,
+};
+
+export const report = defineCommand('Measure throughput, latency and memory', FLAGS, (options) =>
+  runSuite(REPORT_SCENARIOS, REPORT_ROWS, REPORT, options),
+);
+
+export const features = defineCommand(
+  'Measure TLS, authentication, tracing, backup, restart and the SDK',
+  FLAGS,
+  (options) => runSuite(FEATURE_SCENARIOS, Object.values(FEATURE_ROWS).flat(), FEATURES, options),
+);
+
+function runSuite(
+  scenarios: Readonly<Record<string, Scenario>>,
+  rows: readonly Row[],
+  publication: Publication<Point>,
+  options: ReportOptions,
+): Promise<void> {
+  const { against, only, quick, docs } = options;
+  const [rowIds, scenarioIds] = [rows.map(({ id }) => id), Object.keys(scenarios)];
+  const known = [...new Set([...rowIds, ...scenarioIds])];
+  const selected = selection('only', only, known, against === '' ? scenarioIds : rowIds).map(
+    (id) => rows.find((row) => row.id === id)?.scenario ?? id,
+  );
+  return measureOrPublish(publication, options, async (file) => {
+    const ours = conclaveProgram(options);
+    const other = against ? conclaveProgram({ ...options, node: against }) : etcdProgram(options);
+    let stage: Stage | undefined;
+    for (const [id, scenario] of Object.entries(scenarios)) {
+      if (!selected.includes(id)) continue;
+      if (stage?.setup !== scenario.stage) {
+        await stage?.stop();
+        stage = new Stage(scenario.stage, ours, other);
+      }
+      try {
+        await runScenario(id, scenario, stage, options, file);
+      } catch (error) {
+        // The other scenarios still run, on new clusters.
+        log(`${id} FAILED: ${messageOf(error)}`);
+        process.exitCode = 1;
+        delete file.results.scenarios[id];
+        await stage.stop();
+        stage = undefined;
+      }
+    }
+    await stage?.stop();
+    if (against !== '') return baselineTable(file.results, rows);
+    if (!quick) publish(publication, file.results, docs);
+    return publication.sections(file.results).flatMap(({ lines }) => lines);
+  });
+}
+
+async function runScenario(
+  id: string,
+  scenario: Scenario,
+  stage: Stage,
+  options: ReportOptions,
+  file: ResultsFile,
+): Promise<void> {
+  const measure: Measure = MEASURES[scenario.measure];
+  const names = (scenario.systems ?? [OURS, PEER]).flatMap((name) => {
+    if (name === PEER) return options.against === '' ? [stage.other.name] : [];
+    return options.against === '' ? [name] : [name, baselineOf(name)];
+  });
+  for (const x of scenario.curve?.values ?? [null]) {
+    const settings = settingsOf(scenario, x, options);
+    const keys = new KeySpace(settings.keys, settings.valueBytes);
+    const run = async (name: string, changes = {}) =>
+      measure.run(await stage.system(name, settings.gateways), { ...settings, ...changes }, keys);
+    for (const name of names) await stage.system(name);
+    if (!measure.isEmpty) await stage.fill(names, keys, settings.compileSeconds);
+    if (measure.prepare === 'pause') await sleep(settings.settleSeconds * 1_000);
+    if (measure.prepare === 'round') for (const name of names) await run(name, FIRST_ROUND);
+    const record = async (name: string): Promise<void> => {
+      const figures = await run(name);
+      file.record(id, { x }, name, figures, x !== null);
+      log(`${id}${x === null ? '' : ` ${x}`}, ${name}: ${figuresText(figures)}`);
+    };
+    for (let round = 0; round < settings.rounds; round++) {
+      if (measure.isConcurrent) await Promise.all(names.map(record));
+      else for (const name of names) await record(name);
+    }
+    if (measure.isEmpty) continue;
+    for (const name of names) await keys.expectStored(await stage.system(name), keys.count);
+  }
+}
+
+function settingsOf(scenario: Scenario, x: number | null, options: ReportOptions): Settings {
+  const settings = {
+    ...DEFAULT_SETTINGS,
+    ...scenario.settings,
+    ...(scenario.curve && { rounds: CURVE_ROUNDS, [scenario.curve.setting]: x }),
+    ...(options.rounds > 0 && { rounds: options.rounds }),
+  };
+  for (const name of options.quick ? (Object.keys(QUICK_MAX) as (keyof Settings)[]) : []) {
+    settings[name] = Math.min(settings[name], QUICK_MAX[name]!);
+  }
+  return settings;
+}

@@ -1,0 +1,128 @@
+/** Runs the clusters that a scenario measures side by side. Only one is under load at a time. */
+import { once } from 'node:events';
+import * as http from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { AuthService } from '@conclave/wire';
+import { Cluster, type Program, type Setup } from '../cluster.js';
+import { type KeySpace, type Server, runRound } from '../key-load.js';
+import { GATEWAY, OURS } from '../results.js';
+
+/** A placeholder for the name of the etcd that is measured. */
+export const PEER = 'etcd';
+export const AUTHENTICATED = 'Conclave, authentication';
+export const TRACED = 'Conclave, tracing';
+
+const BASELINE = ' (baseline)';
+const ROOT = { name: 'root', password: 'bench' };
+
+/** Returns the name of the same system in the build that `--against` selects. */
+export const baselineOf = (system: string): string => system + BASELINE;
+
+export interface StageSetup extends Setup {
+  readonly auth?: boolean;
+}
+
+/** A cluster, accessed directly or through gateways. */
+export interface System extends Server {
+  readonly name: string;
+  readonly cluster: Cluster;
+  readonly memberPids: readonly number[];
+  readonly gatewayPids: readonly number[];
+  /** The number of leases that were granted on the cluster. */
+  readonly leases: { count: number };
+}
+
+export class Stage {
+  readonly #clusters = new Map<string, Promise<Cluster>>();
+  readonly #state = new Map<Cluster, { keys: number; leases: { count: number } }>();
+  /** An OTLP collector that discards its input. */
+  readonly #collector = http.createServer((request, response) => {
+    request
+      .resume()
+      .on('end', () => response.setHeader('Content-Type', 'application/json').end('{}'));
+  });
+
+  /** `other` is etcd or the baseline build. */
+  constructor(
+    readonly setup: StageSetup,
+    readonly ours: Program,
+    readonly other: Program,
+  ) {}
+
+  /** Starts the cluster on first use. The result is valid until a process restarts. */
+  async system(name: string, gatewaysMax = Infinity): Promise<System> {
+    const owner = name.replace(GATEWAY, OURS);
+    if (!this.#clusters.has(owner)) this.#clusters.set(owner, this.#start(owner));
+    const cluster = await this.#clusters.get(owner)!;
+    const gateways = name === owner ? [] : cluster.harness.gateways.slice(0, gatewaysMax);
+    const { connection } = cluster.first;
+    return {
+      name,
+      cluster,
+      urls: name === owner ? cluster.urls : gateways.map(({ clientUrl }) => clientUrl),
+      tls: cluster.harness.tls,
+      token: this.#hasAuth(owner) ? await connection.login(ROOT.name, ROOT.password) : undefined,
+      memberPids: cluster.members.map(({ process }) => process.pid),
+      gatewayPids: gateways.map(({ process }) => process.pid),
+      leases: this.#state.get(cluster)!.leases,
+    };
+  }
+
+  /**
+   * Writes the keys unless the cluster has them, and restarts it, so that no system retains buffers from
+   * the fill. A load of `compileSeconds` then lets V8 optimize Conclave's hot paths again.
+   */
+  async fill(names: readonly string[], keys: KeySpace, compileSeconds: number): Promise<void> {
+    const filled = new Set<Cluster>();
+    for (const name of names) {
+      const { cluster } = await this.system(name);
+      const state = this.#state.get(cluster)!;
+      if (state.keys < keys.count) {
+        state.keys = keys.count;
+        await keys.fill(await this.system(name.replace(GATEWAY, OURS)));
+        await cluster.restartAll();
+        filled.add(cluster);
+      }
+      if (!filled.has(cluster) || !name.startsWith(OURS)) continue;
+      const shape = { clients: 1_000, conns: 100, seconds: compileSeconds };
+      await runRound(await this.system(name), shape, keys.mix(0.9));
+    }
+  }
+
+  async stop(): Promise<void> {
+    await Promise.allSettled([...this.#clusters.values()].map(async (one) => (await one).stop()));
+    this.#collector.close().closeAllConnections();
+  }
+
+  #hasAuth(name: string): boolean {
+    return this.setup.auth === true || name.startsWith(AUTHENTICATED);
+  }
+
+  async #start(name: string): Promise<Cluster> {
+    const isConclave = name.startsWith(OURS);
+    const program = isConclave && !name.endsWith(BASELINE) ? this.ours : this.other;
+    const cluster = await Cluster.start(program, {
+      ...this.setup,
+      ...(!isConclave && { gateways: 0 }),
+      ...(name.startsWith(TRACED) && { env: await this.#tracingVariables() }),
+    });
+    this.#state.set(cluster, { keys: 0, leases: { count: 0 } });
+    if (this.#hasAuth(name)) {
+      const { connection } = cluster.first;
+      await connection.call(AuthService.userAdd, ROOT);
+      await connection.call(AuthService.userGrantRole, { user: ROOT.name, role: 'root' });
+      await connection.call(AuthService.authEnable);
+    }
+    return cluster;
+  }
+
+  async #tracingVariables(): Promise<Record<string, string>> {
+    if (!this.#collector.listening) await once(this.#collector.listen(0, '127.0.0.1'), 'listening');
+    const { port } = this.#collector.address() as AddressInfo;
+    return {
+      OTEL_EXPORTER_OTLP_ENDPOINT: `http://127.0.0.1:${port}`,
+      OTEL_TRACES_SAMPLER: 'parentbased_traceidratio',
+      OTEL_TRACES_SAMPLER_ARG: '0.01',
+    };
+  }
+}

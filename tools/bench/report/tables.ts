@@ -1,0 +1,140 @@
+/** The tables and plots of the `report` and `features` commands. */
+import {
+  type Publication,
+  cell,
+  digits,
+  head,
+  hundredths,
+  machineLine,
+  paragraphs,
+  row,
+  whole,
+} from '../page.js';
+import { plot } from '../plot.js';
+import { GATEWAY, OURS, type Point, type Results, figureOf, peerOf, ratioOf } from '../results.js';
+import { FEATURE_ROWS, REPORT_ROWS, REPORT_SCENARIOS, type Row } from './scenarios.js';
+import { PEER, baselineOf } from './stage.js';
+
+/** Smaller failure rates are artifacts of stopping a run and are not reported. */
+const FAILED_PART_MIN = 0.002;
+
+const nameOf = (results: Results, system: string): string =>
+  system === PEER ? (peerOf(results) ?? PEER) : system;
+
+/** Returns the rows that were measured, with their formatted figures and the ratio to their base. */
+function compare(results: Results, rows: readonly Row[]) {
+  return rows.flatMap((one) => {
+    const point = results.scenarios[one.scenario]?.at(-1);
+    const [ours, base] = [one, one.base ?? { system: PEER, figure: one.figure }].map((series) => {
+      const system = nameOf(results, series.system);
+      const value = figureOf(point, system, series.figure)?.median;
+      const format = (n: number) =>
+        one.unit === '/s' ? `${whole(n)}/s` : `${digits(n)} ${one.unit}`;
+      return { system, figure: series.figure, text: value === undefined ? '' : format(value) };
+    });
+    const [ratio, inverse] = [ratioOf(point, ours!, base!), ratioOf(point, base!, ours!)];
+    // Above 1 if Conclave is better.
+    const advantage = one.unit === '/s' ? ratio : inverse;
+    const texts = [ours!.text, base!.text, cell(ratio, hundredths)];
+    return ours!.text === '' ? [] : [{ ...one, ours: ours!, base: base!, texts, advantage }];
+  });
+}
+
+/** A system is named as better only if it won every pair of runs. */
+function comparisonTable(results: Results, rows: readonly Row[]): string[] {
+  const peer = nameOf(results, PEER);
+  const lines = compare(results, rows).map(({ title, texts, advantage }) => {
+    if (advantage === null) return row(title, ...texts, '');
+    const better = advantage.min > 1 ? OURS : advantage.max < 1 ? '**etcd**' : 'within noise';
+    return row(title, ...texts, better);
+  });
+  return [...head('Measurement', OURS, peer, `${OURS} / ${peer}`, 'Better'), ...lines];
+}
+
+/** Compares with another build. The ratio is inverted for costs, so that above 1 is always better. */
+export function baselineTable(results: Results, rows: readonly Row[]): string[] {
+  const paired = rows.map((one) => ({ ...one, base: { ...one, system: baselineOf(one.system) } }));
+  const lines = compare(results, paired).map(({ title, ours, base, advantage }) =>
+    row(title, ours.text, base.text, cell(advantage, hundredths)),
+  );
+  return [...head('Measurement', 'This build', 'Baseline', 'Relative performance'), ...lines];
+}
+
+function loadTable(results: Results): string[] {
+  const lines = Object.entries(REPORT_SCENARIOS).flatMap(([id, { title }]) => {
+    const point = results.scenarios[id]?.[0];
+    const systems = [OURS, GATEWAY, nameOf(results, PEER)];
+    const measured = systems.filter((system) => title && figureOf(point, system, 'p999'));
+    return measured.map((system, i) => {
+      const of = (figure: string): number => figureOf(point, system, figure)!.median;
+      const cells = ['p50', 'p99', 'p999', 'cpu'].map(of).map(digits);
+      return row(i === 0 ? title! : '', system, ...cells, whole(of('memoryMib')));
+    });
+  });
+  const latencies = ['p50 (ms)', 'p99 (ms)', 'p99.9 (ms)'];
+  const titles = head(
+    'Load',
+    'System',
+    ...latencies,
+    'CPU per 100,000 requests (s)',
+    'Memory (MiB)',
+  );
+  return lines.length === 0 ? [] : [...titles, ...lines];
+}
+
+/** Reports failed and unsent requests, because the figures exclude them. */
+function failures({ scenarios }: Results): string[] {
+  return Object.entries(scenarios).flatMap(([id, points]) =>
+    points.flatMap((point) =>
+      Object.keys(point.runs).flatMap((system) => {
+        const most = figureOf(point, system, 'failedPart')?.max ?? 0;
+        return most > FAILED_PART_MIN
+          ? [`${id}, ${system}: up to ${digits(100 * most)} % failed.`]
+          : [];
+      }),
+    ),
+  );
+}
+
+function curvesOf(results: Results) {
+  return Object.entries(REPORT_SCENARIOS).flatMap(([id, { curve }]) => {
+    const points = results.scenarios[id];
+    if (curve === undefined || points === undefined) return [];
+    const lines = curve.lines.map((line) => ({ ...line, system: nameOf(results, line.system) }));
+    const link = `![${curve.title}: ${curve.unit}](benchmarks/${id}.svg)`;
+    return [{ file: `${id}.svg`, link, svg: plot({ ...curve, lines }, points) }];
+  });
+}
+
+export const REPORT: Publication<Point> = {
+  name: 'results',
+  sections(results) {
+    const tables = [comparisonTable(results, REPORT_ROWS), loadTable(results), failures(results)];
+    const links = curvesOf(results).map(({ link }) => link);
+    return [{ marker: 'report', lines: paragraphs(machineLine(results), ...tables, links) }];
+  },
+  plots: (results) => Object.fromEntries(curvesOf(results).map(({ file, svg }) => [file, svg])),
+};
+
+export const FEATURES: Publication<Point> = {
+  name: 'features',
+  sections(results) {
+    const security = compare(results, FEATURE_ROWS.security).map(({ title, base, texts }) => {
+      const name = base.system === OURS ? `${OURS} without it` : base.system;
+      return row(title, ...texts.with(1, `${name}: ${base.text}`));
+    });
+    const sdk = compare(results, FEATURE_ROWS.sdk).map(({ ours, title, texts }) => {
+      return row(ours.system, title, ...texts);
+    });
+    const tables = {
+      security: [...head('Measurement', OURS, 'Baseline', 'Ratio'), ...security],
+      recovery: comparisonTable(results, FEATURE_ROWS.recovery),
+      sdk: [...head('Server', 'Concurrent puts', '`@conclave/client`', '`etcd3`', 'Ratio'), ...sdk],
+    };
+    // A table without rows does not replace the one on the page.
+    const measured = Object.entries(tables).filter(([, lines]) => lines.length > 2);
+    return measured.map(([marker, table]) => {
+      return { marker, lines: paragraphs(machineLine(results), table) };
+    });
+  },
+};
