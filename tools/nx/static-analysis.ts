@@ -19,9 +19,7 @@ export function runTypecheck(root: string, tasks: readonly BatchTask[]): TaskRes
     packages.length > 0 ? [run(root, 'tsc', ['-b', '--pretty', 'false', ...packages])] : [];
   const config = path.join(root, `.nx/tsconfig.${process.pid}.json`);
   const include = folders.flatMap((folder) =>
-    (folder === 'tools' ? ['*.ts'] : ['*.spec.ts']).map(
-      (f) => `../${folder}/**/${f}`,
-    ),
+    (folder === 'tools' ? ['*.ts'] : ['*.spec.ts']).map((f) => `../${folder}/**/${f}`),
   );
   // An empty `references` list keeps the compiler from rejecting a batch that has no tests.
   writeAtomically(
