@@ -16,5 +16,6 @@ module.exports = {
   ...(process.env.CONCLAVE_E2E && { testSequencer: '<rootDir>/tools/jest/load-sequencer.cjs' }),
   // The timeout only detects hangs. A busy machine must not fail a test.
   testTimeout: 60_000,
-  maxWorkers: 2,
+  // End-to-end tests spend most of their time waiting.
+  maxWorkers: process.env.CONCLAVE_E2E ? 4 : 2,
 };

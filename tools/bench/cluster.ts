@@ -114,6 +114,7 @@ export class Cluster {
     const harness = await TestCluster.start({
       ...program,
       ...setup,
+      failover: true,
       flags: [`--quota-backend-bytes=${QUOTA_BYTES}`, ...program.flags],
       before: async (cluster) => {
         running.add(cluster);

@@ -89,7 +89,7 @@ test('a lease keeps its remaining TTL across four leader changes, and a renewed 
     const renewed = await remaining(72n);
     expect(renewed).toBeGreaterThanOrEqual(10 - Math.ceil((performance.now() - renewalMs) / 1_000));
   }
-  await until('the lease ends', async () => !(await exists('short')), 60_000);
+  await until('the lease ends', async () => !(await exists('short')));
   const livedMs = performance.now() - startMs;
   expect(livedMs).toBeGreaterThanOrEqual(TTL_S * 1_000);
 });

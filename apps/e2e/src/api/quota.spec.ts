@@ -58,7 +58,6 @@ test('deletes and a compaction free space on every member, with or without a res
       await until(
         `${member.name} gave the space back`,
         async () => (await inUse(member)) < VALUE.length,
-        60_000,
       );
     }
     await ctl('alarm', 'disarm');

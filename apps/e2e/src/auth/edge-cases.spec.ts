@@ -239,7 +239,7 @@ test('a member and a gateway return the expected results', async () => {
       ...cluster.flagsOf('m1'),
     ]);
     cluster.started.push(etcd);
-    await until('etcd is ready', () => isReady(etcd), 60_000);
+    await until('etcd is ready', () => isReady(etcd));
     await enableAuth(clientUrl);
     expect({ file, ...(await results(clientUrl)) }).toEqual({ file, ...EXPECTED, ...ETCD_DIFFERS });
   }

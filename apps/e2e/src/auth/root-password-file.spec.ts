@@ -24,7 +24,7 @@ async function read(url: string, ...flags: string[]): Promise<string> {
     outcome = code === 0 ? 'ok' : stderr;
     return /^ok$|user name is empty|authentication failed/.test(outcome);
   };
-  await until('the read succeeds or is refused', isDecided, 60_000);
+  await until('the read succeeds or is refused', isDecided);
   return outcome;
 }
 

@@ -13,7 +13,7 @@ const key = encodeUtf8('a');
 
 test('tokens in use survive the loss of every member in turn, and an unused one expires', async () => {
   const flags = ['--auth-token-ttl', String(TTL_SECONDS), '--bcrypt-cost', '4'];
-  const cluster = await TestCluster.start({ members: 3, gateways: 1, flags });
+  const cluster = await TestCluster.start({ members: 3, failover: true, gateways: 1, flags });
   const gateway = new RawClient(cluster.endpoints);
   const members = cluster.members.map(({ clientUrl }) => new RawClient(clientUrl));
   try {

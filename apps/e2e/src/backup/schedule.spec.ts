@@ -25,14 +25,10 @@ test('the leader takes backups and retains the configured number, and the next l
   };
   try {
     await until('the first is there', () => files().length > 0);
-    await until(
-      'older backups are deleted',
-      async () => {
-        await newRevision();
-        return tookOf().some((took) => took >= 4);
-      },
-      30_000,
-    );
+    await until('older backups are deleted', async () => {
+      await newRevision();
+      return tookOf().some((took) => took >= 4);
+    });
     expect(files().length).toBeLessThanOrEqual(3);
     expect(tookOf().filter((took) => took > 0)).toHaveLength(1);
     // Copy the file, because retention deletes it after two more backups.
@@ -45,11 +41,7 @@ test('the leader takes backups and retains the configured number, and the next l
     expect(metrics.body).toMatch(/conclave_backups_total\{result="success"\} [1-9]/);
     expect(metrics.body).toMatch(/conclave_backup_last_success_seconds [1-9]/);
     await leader?.process.stop('SIGKILL');
-    await until(
-      'another member takes them',
-      () => tookOf().filter((n) => n > 0).length === 2,
-      30_000,
-    );
+    await until('another member takes them', () => tookOf().filter((n) => n > 0).length === 2);
   } finally {
     await cluster.stop();
   }

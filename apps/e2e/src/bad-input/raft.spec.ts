@@ -277,7 +277,7 @@ describe('a snapshot', () => {
     for (const bytes of messages()) peer.send(bytes);
     const refused = (): boolean =>
       peer.frames.some((f) => f.type === 'snapshot-ack' && f.state === 'refused');
-    await until('a refusal', () => refused() || peer.socket.destroyed, 10_000);
+    await until('a refusal', () => refused() || peer.socket.destroyed);
     peer.destroy();
   });
 

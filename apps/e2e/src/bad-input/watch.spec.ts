@@ -60,7 +60,7 @@ class Session {
   /** Creates the watch that `silence` uses as a barrier. */
   async fence(): Promise<void> {
     this.watch.create({ key: key('fence'), watchId: FENCE_ID });
-    await until('a fence', () => this.#hasFence, 8_000);
+    await until('a fence', () => this.#hasFence);
   }
 
   /** Waits for `count` responses. */
@@ -68,7 +68,6 @@ class Session {
     await until(
       `${count} responses from the ${this.target.name}, got ${JSON.stringify(this.answers).slice(0, 500)}`,
       () => this.answers.length >= count,
-      8_000,
     );
   }
 
@@ -76,7 +75,7 @@ class Session {
   async silence(): Promise<void> {
     this.#fences++;
     await this.target.client.put({ key: key('fence') });
-    await until('the fence', () => this.#fenced >= this.#fences || this.error !== null, 8_000);
+    await until('the fence', () => this.#fenced >= this.#fences || this.error !== null);
   }
 
   put(name: string, value = 'v'): Promise<unknown> {
@@ -389,7 +388,7 @@ test(`${STORM} creates and cancels on one stream`, async () => {
       watch.create({ key: key(`storm/${i % 100}`), watchId: i });
       watch.cancel(i);
     }
-    await until('all responses', () => canceled === STORM, 30_000);
+    await until('all responses', () => canceled === STORM);
     expect(created).toBe(STORM);
     watch.close();
   }
@@ -423,9 +422,9 @@ test(`with ${WATCHES} watches on one stream, an event reaches the right watch`, 
     });
     for (let i = 1; i <= WATCHES; i++) {
       watch.create({ key: key(`w/${i}`), watchId: i, prevKv: true });
-      if (i % 10_000 === 0) await until(`${i} watches`, () => created >= i, 30_000);
+      if (i % 10_000 === 0) await until(`${i} watches`, () => created >= i);
     }
-    await until('all watches', () => created === WATCHES, 30_000);
+    await until('all watches', () => created === WATCHES);
     const one = Math.floor(WATCHES / 3);
     await target.client.put({ key: key(`w/${one}`) });
     await until('the event', () => events.length === 1);
@@ -474,7 +473,7 @@ test('a client that does not read uses bounded memory, and loses nothing when it
       }
     });
     stream.resume();
-    await until('the last event', () => events >= writes, 20_000);
+    await until('the last event', () => events >= writes);
     expect({ target: target.name, gap }).toEqual({ target: target.name, gap: false });
     lazy.close();
   }
@@ -497,7 +496,7 @@ test('a client with the usual 4 MiB message limit catches up on a larger history
       end: (reason) => void (error = reason),
     });
     watch.create({ key: key('much'), startRevision: first });
-    await until(`10 events of the ${target.name}`, () => events === 10 || error !== null, 30_000);
+    await until(`10 events of the ${target.name}`, () => events === 10 || error !== null);
     expect({ target: target.name, events, error }).toEqual({
       target: target.name,
       events: 10,

@@ -33,7 +33,7 @@ jest.setTimeout(120_000 + ROUNDS * 20_000);
 test(`${ROUNDS} rounds of kill -9 lose no write, apply none twice and leave no gap in a watch`, async () => {
   const random = new Random(SEED);
   console.log(`seed ${SEED}, ${ROUNDS} rounds`);
-  const cluster = await TestCluster.start({ members: 3, gateways: 2 });
+  const cluster = await TestCluster.start({ members: 3, failover: true, gateways: 2 });
   const reference = await ReferenceEtcd.start();
   const gateways = cluster.gateways.map((g) => g.clientUrl);
   const endpoint = (i: number): string => gateways[i % gateways.length] as string;
@@ -83,10 +83,8 @@ test(`${ROUNDS} rounds of kill -9 lose no write, apply none twice and leave no g
     const revision = header?.revision ?? 0;
     const hashes = await hashesAt(members, revision);
     expect({ round, hashes: new Set(hashes).size }).toEqual({ round, hashes: 1 });
-    await until(
-      'the watchers reach the latest revision',
-      () => watchers.every((w) => w.failure !== null || w.revision >= revision),
-      30_000,
+    await until('the watchers reach the latest revision', () =>
+      watchers.every((w) => w.failure !== null || w.revision >= revision),
     );
     expect(watchers.map((w) => w.failure)).toEqual(watchers.map(() => null));
     if (!withReference) return;

@@ -68,14 +68,10 @@ async function runDoctor(endpoints: string): Promise<{ code: number | null; foun
 /** Waits until doctor reports the finding. */
 async function finding(endpoints: string, code: string): Promise<Finding> {
   let found: Finding | undefined;
-  await until(
-    `doctor finds ${code}`,
-    async () => {
-      found = (await runDoctor(endpoints)).found.find((one) => one.code === code);
-      return found !== undefined;
-    },
-    60_000,
-  );
+  await until(`doctor finds ${code}`, async () => {
+    found = (await runDoctor(endpoints)).found.find((one) => one.code === code);
+    return found !== undefined;
+  });
   return found as Finding;
 }
 

@@ -17,7 +17,7 @@ let cluster: TestCluster;
 const running: TestProcess[] = [];
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ members: 3 });
+  cluster = await TestCluster.start({ members: 3, failover: true });
 });
 afterAll(async () => {
   await Promise.all(running.map((process) => process.stop()));
@@ -58,19 +58,15 @@ test('a lock survives paused and killed members, and is never held twice', async
   // The connected member stops responding without closing the connection.
   asked?.process.kill('SIGSTOP');
   const stopped = performance.now();
-  await until(
-    'it has lived three times as long as without renewals',
-    async () => {
-      expect(await remaining()).toBeGreaterThanOrEqual(0);
-      return performance.now() - stopped > 30_000;
-    },
-    60_000,
-  );
+  await until('it has lived three times as long as without renewals', async () => {
+    expect(await remaining()).toBeGreaterThanOrEqual(0);
+    return performance.now() - stopped > 30_000;
+  });
   await asked?.process.stop('SIGKILL');
   expect([first.exit, second.output]).toEqual([null, '']);
   const end = await first.stop('SIGTERM');
   expect([end.code, first.output]).toEqual([0, `l/${lease}\n\n`]);
-  await until('the second holds it', () => second.output.startsWith('l/'), 30_000);
+  await until('the second holds it', () => second.output.startsWith('l/'));
   if (asked !== undefined) cluster.startMember(asked);
   await cluster.ready();
 });

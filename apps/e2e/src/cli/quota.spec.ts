@@ -28,7 +28,7 @@ beforeAll(async () => {
   client = new Client({ endpoints: [gatewayUrl], timeoutMs: 30_000 });
   for (const member of cluster.members) {
     const isEnabled = async () => (await featuresOf(member))[0] === FEATURE_SUPPORTED;
-    await until('quotas are enabled', isEnabled, 60_000);
+    await until('quotas are enabled', isEnabled);
   }
 });
 

@@ -62,7 +62,7 @@ test('a member that bootstrapped a cluster instead of joining one logs how to jo
   const all = `m1=${first.peerUrl},m4=${member.peerUrl}`;
   cluster.startMember(member, ['--initial-cluster', all, '--initial-cluster-state', 'new']);
   const text = 'this member was bootstrapped into a different cluster than its peers';
-  await until(text, () => member.process.output.includes(text), 60_000);
+  await until(text, () => member.process.output.includes(text));
   expect(member.process.output).toContain('--initial-cluster-state existing');
   cluster.forget(member);
 });

@@ -25,7 +25,7 @@ test('a corrupted member fails the initial corruption check and does not start',
     await first.process.stop('SIGTERM');
     cluster.startMember(first);
     const passed = 'initial corruption checking passed; no corruption';
-    await until('it starts', () => first.process.output.includes(passed), 60_000);
+    await until('it starts', () => first.process.output.includes(passed));
   } finally {
     client.close();
     await cluster.stop();
@@ -41,7 +41,7 @@ test('an altered value fails the initial check, and the scrub raises the alarm',
     cluster.startMember(last, ['--scrub-interval', '1s']);
     const alarms = async (): Promise<string> =>
       (await etcdctl(cluster.endpoints, ['alarm', 'list'])).stdout;
-    await until('the alarm is raised', async () => (await alarms()) !== '', 60_000);
+    await until('the alarm is raised', async () => (await alarms()) !== '');
     const members = await etcdctl(cluster.endpoints, ['member', 'list']);
     const id = /^([0-9a-f]+), started, m3,/m.exec(members.stdout)?.[1] ?? '0';
     expect(await alarms()).toBe(`memberID:${BigInt(`0x${id}`)} alarm:CORRUPT \n`);
@@ -67,15 +67,11 @@ test.each([
         const { header } = await client.put({ key: encodeUtf8('l') });
         await etcdctl(cluster.endpoints, ['compact', String(header?.revision)]);
       }
-      await until('the mismatch is found', () => wrote(cluster, MISMATCH), 60_000);
-      await until(
-        'nothing is written',
-        async () => {
-          const text = await client.put({ key }).then(() => '', String);
-          return text.includes('etcdserver: corrupt cluster');
-        },
-        60_000,
-      );
+      await until('the mismatch is found', () => wrote(cluster, MISMATCH));
+      await until('nothing is written', async () => {
+        const text = await client.put({ key }).then(() => '', String);
+        return text.includes('etcdserver: corrupt cluster');
+      });
       const members = await etcdctl(cluster.endpoints, ['member', 'list']);
       const id = /^([0-9a-f]+), started, m3,/m.exec(members.stdout)?.[1] ?? '0';
       const alarms = await etcdctl(cluster.endpoints, ['alarm', 'list']);

@@ -5,7 +5,7 @@ import { until } from '../testing/process.js';
 jest.setTimeout(300_000);
 
 test('leadership moves to a follower that restarts with --leader-priority', async () => {
-  const cluster = await TestCluster.start({ members: 3 });
+  const cluster = await TestCluster.start({ members: 3, failover: true });
   try {
     const leader = await leaderOf(cluster);
     const preferred = cluster.members.find((member) => member !== leader);

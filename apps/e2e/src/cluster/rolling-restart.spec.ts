@@ -14,7 +14,7 @@ import { RawClient } from '../testing/clients/raw-client.js';
 jest.setTimeout(120_000);
 
 test('a rolling restart of all members fails no call and applies each increment once', async () => {
-  const cluster = await TestCluster.start({ members: 3, gateways: 2 });
+  const cluster = await TestCluster.start({ members: 3, failover: true, gateways: 2 });
   const gateways = cluster.gateways.map((g) => g.clientUrl);
   const endpoint = (i: number): string => gateways[i % gateways.length] as string;
   const writers = [0, 1, 2, 3].map((i) => new Writer(`w${i}`, endpoint(i)).start());

@@ -330,7 +330,7 @@ describe('three members', () => {
   let cluster: TestCluster;
 
   beforeAll(async () => {
-    cluster = await TestCluster.start({ members: 3 });
+    cluster = await TestCluster.start({ members: 3, failover: true });
   });
 
   afterAll(() => (cluster as TestCluster | undefined)?.stop());
@@ -358,7 +358,7 @@ describe('three members', () => {
     await until('some writes', () => writers.every((w) => w.acknowledged.size > 10));
     old.process.kill('SIGSTOP');
     const stoppedMs = performance.now();
-    await until('another leader', async () => (await leader(others)) !== null, 10_000);
+    await until('another leader', async () => (await leader(others)) !== null);
     const electedMs = Math.round(performance.now() - stoppedMs);
     await new Promise((done) => setTimeout(done, Math.max(0, 3_000 - electedMs)));
     const before = writers.map((w) => w.acknowledged.size);

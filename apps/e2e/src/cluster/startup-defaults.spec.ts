@@ -24,7 +24,7 @@ afterEach(async () => {
 
 async function logged(child: TestProcess, text: string): Promise<void> {
   if (!running.includes(child)) running.push(child);
-  await until(text, () => child.output.includes(text) || child.exit !== null, 60_000);
+  await until(text, () => child.output.includes(text) || child.exit !== null);
   expect(child.output).toContain(text);
 }
 
@@ -109,7 +109,7 @@ test('a member uses linked directories, and logs Node.js warnings as JSON', asyn
   await logged(member, READY);
   const holds = (name: string, suffix: string): boolean =>
     fs.readdirSync(join(folder, name)).some((file) => file.endsWith(suffix));
-  await until('a backup', () => holds('backups-disk', '.backup'), 60_000);
+  await until('a backup', () => holds('backups-disk', '.backup'));
   expect([holds('data-disk', 'member'), holds('wal-disk', '.log')]).toEqual([true, true]);
   member.child.kill('SIGUSR2');
   await logged(member, 'test warning');

@@ -14,6 +14,7 @@ let other: MemberSlot;
 beforeAll(async () => {
   cluster = await TestCluster.start({
     members: 3,
+    failover: true,
     gateways: 1,
     flags: ['--snapshot-count', '10', '--snapshot-catchup-entries', '5'],
     async before({ members }) {
@@ -48,7 +49,7 @@ test('it catches up from a snapshot after a restart', async () => {
   });
   const isCut = ({ process }: MemberSlot): boolean =>
     [...process.output.matchAll(/"compact-index":(\d+)/g)].some(([, at]) => Number(at) > raftIndex);
-  await until('the log is truncated', () => cluster.members.slice(1).every(isCut), 60_000);
+  await until('the log is truncated', () => cluster.members.slice(1).every(isCut));
   cluster.startMember(blocked);
   await healthy([blocked], 60_000);
   expect(await ctl(blocked, 'get', 'k49')).toBe('k49\nv\n');

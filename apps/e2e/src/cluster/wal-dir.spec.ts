@@ -21,13 +21,13 @@ test('a member stores its log in --wal-dir, finds it without the flag, and accep
   /** Starts the member, checks the earlier write, and stops it. */
   const serves = async (...flags: string[]): Promise<void> => {
     const started = start(...flags);
-    await until('it serves', () => started.output.includes('serving client traffic'), 60_000);
+    await until('it serves', () => started.output.includes('serving client traffic'));
     expect((await etcdctl(clientUrl, ['get', 'k'])).stdout).toBe('k\nv\n');
     await started.stop('SIGTERM');
   };
   try {
     const initial = start('--wal-dir', log);
-    await until('it serves', () => initial.output.includes('serving client traffic'), 60_000);
+    await until('it serves', () => initial.output.includes('serving client traffic'));
     expect((await etcdctl(clientUrl, ['put', 'k', 'v'])).stdout).toBe('OK\n');
     // The write exists only in the log.
     await initial.stop('SIGKILL');

@@ -25,7 +25,7 @@ beforeAll(async () => {
   open.url = `https://127.0.0.1:${port}`;
   await cluster.certify('g2');
   open.process = startOpen();
-  await until('the other gateway serves', () => isReady(open.process), 60_000);
+  await until('the other gateway serves', () => isReady(open.process));
   await ctl('role add app', 'role grant-permission app --prefix=true readwrite app/');
   for (const user of ['root', 'client']) {
     await ctl(`user add ${user} --no-password`, `user grant-role ${user} root`);
@@ -236,7 +236,6 @@ withBrowser('the page reports a gateway restart and a leader failure, and recove
   await until(
     'the page recovers',
     async () => !(await looking.text()).includes('is not responding'),
-    60_000,
   );
   const leader = await leadingMember();
   await leader.process.stop('SIGKILL');

@@ -17,7 +17,7 @@ async function openGateway(cluster: SecureCluster): Promise<string> {
   });
   const flags = [...files, '--peer-trusted-ca-file', cluster.caFile];
   const gateway = cluster.startGateway('g2', url, flags);
-  await until('the gateway serves', () => isReady(gateway), 60_000);
+  await until('the gateway serves', () => isReady(gateway));
   return url;
 }
 
@@ -29,7 +29,7 @@ withBrowser(
     const page = await ConsolePage.open(url, 'members');
     try {
       const isReported = async (): Promise<boolean> => (await page.text()).includes('for peers');
-      await until('certificates are reported', isReported, 60_000);
+      await until('certificates are reported', isReported);
       for (const name of ['m1', 'm2', 'm3', 'This gateway']) {
         await page.waitForText(new RegExp(`${name}\\s+for clients 1 day left`));
       }

@@ -29,7 +29,7 @@ beforeAll(async () => {
   const flags = cluster.flagsOf('g1');
   flags.splice(flags.indexOf('--trusted-ca-file'), 2);
   const gateway = cluster.startGateway('g2', pageUrl, flags);
-  await until('the gateway serves', () => isReady(gateway), 60_000);
+  await until('the gateway serves', () => isReady(gateway));
 });
 
 afterAll(() => cluster?.stop());
@@ -49,7 +49,7 @@ withBrowser(
     await as('bob', 'put app/config {"port":8080,"debug":true}', cluster.gatewayUrl);
     await member.process.stop('SIGTERM');
     cluster.startMember(member);
-    await until('the member serves again', () => isReady(member.process), 60_000);
+    await until('the member serves again', () => isReady(member.process));
 
     const page = await ConsolePage.open(pageUrl, 'history?key=app/config');
     await page.logIn('ann', 'ann');

@@ -46,7 +46,7 @@ withBrowser('no change is missed or duplicated when the gateway restarts', async
     expected.unshift(`app/${i}`);
     if (i === 10) await until('some are seen', async () => (await keysOn(page)).length === 11);
   }
-  await until('all are seen', async () => (await keysOn(page)).length >= 90, 60_000);
+  await until('all are seen', async () => (await keysOn(page)).length >= 90);
   expect(await keysOn(page)).toEqual(expected);
   // The browser logs an error for each failed connection attempt.
   const { errors } = page.browser;
@@ -130,7 +130,7 @@ withBrowser('thousands of changes per second neither freeze the page nor grow it
   };
   await Promise.all(Array.from({ length: 8 }, (_, i) => write(i * 100)));
   const isWhole = async (): Promise<boolean> => (await page.text()).includes('40,000 total');
-  await until('all have come', isWhole, 60_000);
+  await until('all have come', isWhole);
   const texts = `[...document.querySelectorAll('.feed .short')].map((one) => one.innerText)`;
   expect(await page.browser.evaluate<string[]>(texts)).not.toContain('');
   expect(await keysOn(page)).toHaveLength(100);

@@ -106,19 +106,15 @@ withBrowser('the page shows the busiest clients, their keys, and the watches', a
   const watch = client.watch(prefix('busy/'));
   await watch.started;
   const page = await ConsolePage.open(url, 'slow');
-  await until(
-    'the page shows all three',
-    async () => {
-      await client.kv.put('busy/x', '1');
-      const text = await page.text();
-      return (
-        /gateway g1\s+[\d.,]+\/s/.test(text) &&
-        /busy\/\s+[\d.,]+\/s/.test(text) &&
-        /busy\/\*/.test(text)
-      );
-    },
-    60_000,
-  );
+  await until('the page shows all three', async () => {
+    await client.kv.put('busy/x', '1');
+    const text = await page.text();
+    return (
+      /gateway g1\s+[\d.,]+\/s/.test(text) &&
+      /busy\/\s+[\d.,]+\/s/.test(text) &&
+      /busy\/\*/.test(text)
+    );
+  });
   watch.close();
   client.close();
   await page.close();

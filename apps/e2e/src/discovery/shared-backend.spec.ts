@@ -176,7 +176,7 @@ describe('two services on one backend', () => {
     const path = new URL((await httpGet(`http://127.0.0.1:${port}/new?size=3`)).body).pathname;
     expect((await http('PUT', `${two}${path}/1`, 'value=n=http://h:1')).status).toBe(201);
     const isGone = async (): Promise<boolean> => (await httpGet(`${two}${path}`)).status === 404;
-    await until('the token is gone', isGone, 30_000);
+    await until('the token is gone', isGone);
     const left = await etcdctl(backend.endpoint, ['get', '--prefix', '/_etcd', '--keys-only']);
     expect(left.stdout.trim()).toBe('');
   }, 60_000);

@@ -31,7 +31,7 @@ async function runCommand(command: string, port: number, expected: RegExp): Prom
   const isDone = (): boolean =>
     shell.exit !== null || (isWatch && expected.test(shell.output.trim()));
   try {
-    await until(command, isDone, 30_000);
+    await until(command, isDone);
     return shell.output.trim();
   } finally {
     await shell.stop('SIGINT');
@@ -62,7 +62,7 @@ test('the commands of the tutorial print the documented output', async () => {
   const member = new TestProcess('setsid', ['npm', '--prefix', REPO_ROOT, 'start', '--', ...flags]);
   try {
     const ready = new RegExp(outputPattern(start.output));
-    await until('the member is ready', () => ready.test(member.output), 60_000);
+    await until('the member is ready', () => ready.test(member.output));
     let leaseId = '';
     for (const { command, output } of steps) {
       const expected = expectedOutput(output);

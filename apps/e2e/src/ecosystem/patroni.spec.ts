@@ -13,7 +13,7 @@ let cluster: TestCluster;
 const servers: PatroniServer[] = [];
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ members: 3, gateways: 1 });
+  cluster = await TestCluster.start({ members: 3, failover: true, gateways: 1 });
   const hostOf = ({ clientUrl }: { clientUrl: string }): string => clientUrl.replace('http://', '');
   const first = await PatroniServer.start('first', { hosts: cluster.members.map(hostOf) });
   servers.push(first);

@@ -18,7 +18,7 @@ const started: TestProcess[] = [];
 const services: Server[] = [];
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ members: 3, gateways: 1 });
+  cluster = await TestCluster.start({ members: 3, failover: true, gateways: 1 });
 });
 
 afterAll(async () => {

@@ -61,7 +61,7 @@ test('marks preserve the position of a stream with an age limit, so resuming rep
       const { state } = await nats.manage((jsm) => jsm.streams.info('CONCLAVE'));
       return state.first_seq > messages;
     };
-    await until('the first messages expire', isExpired, 30_000);
+    await until('the first messages expire', isExpired);
     // A restart makes the publisher read the end of the stream again.
     await nats.kill();
     await nats.start();

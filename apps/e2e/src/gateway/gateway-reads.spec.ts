@@ -315,14 +315,10 @@ print(*results)
       const { stdout, stderr } = await run('/usr/bin/python3', args, { timeoutMs: 60_000 });
       return stdout.trim() || stderr;
     };
-    await until(
-      'the cache serves 1,000 gets',
-      async () => {
-        expect(await python('ann')).toBe(OK);
-        return (await cacheHits()) > 1_000;
-      },
-      60_000,
-    );
+    await until('the cache serves 1,000 gets', async () => {
+      expect(await python('ann')).toBe(OK);
+      return (await cacheHits()) > 1_000;
+    });
     expect(await python('eve')).toBe(DENIED);
   });
 });

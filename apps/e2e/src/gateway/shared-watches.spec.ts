@@ -13,7 +13,7 @@ let client: Etcd3;
 const watching: TestProcess[] = [];
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ members: 3, gateways: 1 });
+  cluster = await TestCluster.start({ members: 3, failover: true, gateways: 1 });
   client = new Etcd3({ hosts: cluster.endpoints });
 });
 

@@ -90,7 +90,7 @@ async function startMember(extraFlags: readonly string[]): Promise<void> {
     ...extraFlags,
   ]);
   workspace.started.push(member);
-  await until('the member is ready', () => isReady(member), 60_000);
+  await until('the member is ready', () => isReady(member));
   for (const command of checks) await succeed(command);
 }
 
@@ -113,7 +113,7 @@ withKubernetes('with authentication enabled, the API server compacts the history
   expect(await isCompacted()).toBe(false);
   const server = await startApiServer('1s');
   await server.reported('create', 'namespace', 'demo');
-  await until('the history is compacted', isCompacted, 60_000);
+  await until('the history is compacted', isCompacted);
   expect(server.process.output).not.toContain('permission denied');
 });
 
@@ -130,6 +130,6 @@ withKubernetes('with a restricted role, the member compacts the history', async 
   }
   const server = await startApiServer('0');
   await server.reported('create', 'namespace', 'demo');
-  await until('the history is compacted', isCompacted, 60_000);
+  await until('the history is compacted', isCompacted);
   expect(server.process.output).not.toContain('permission denied');
 });

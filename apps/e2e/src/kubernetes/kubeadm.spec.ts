@@ -57,7 +57,7 @@ test.each([
     (await httpGet(`http://127.0.0.1:${metrics}${path}`).catch(() => ({ status: 0 }))).status;
   const start = async (): Promise<void> => {
     member = startApp('node', command);
-    await until('it is ready', async () => (await probe('/readyz')) === 200, 60_000);
+    await until('it is ready', async () => (await probe('/readyz')) === 200);
     expect(await probe('/livez')).toBe(200);
   };
   const ca = readFileSync(pem('ca.crt'));

@@ -177,11 +177,11 @@ it('keeps watch caches equal to the store while all nodes renew and the leader i
   if (killed === null) throw new Error('no leader');
   await killed.process.stop('SIGKILL');
   const before = nodes.renewed;
-  await until('renewals go on', () => nodes.renewed > before + NODES / 10, 60_000);
+  await until('renewals go on', () => nodes.renewed > before + NODES / 10);
   cluster.startMember(killed);
   await until('every node has renewed', () => nodes.alive === NODES, 300_000);
   nodes.stop();
-  await until('the last responses', () => nodes.idle, 30_000);
+  await until('the last responses', () => nodes.idle);
   isOver = true;
   const reads = await running;
   expect(differences).toEqual([]);

@@ -26,11 +26,11 @@ async function succeeds(at: MemberSlot, args: readonly string[]): Promise<void> 
     const { code, stderr } = await etcdctl(address(at), args);
     return code === 0 || stderr.includes('member not found');
   };
-  await until(args.join(' '), isDone, 60_000);
+  await until(args.join(' '), isDone);
 }
 
 test('rolled-back and corrupt members replace themselves, and a removed one stays out', async () => {
-  cluster = await TestCluster.start({ members: 3, flags: AUTO_JOIN });
+  cluster = await TestCluster.start({ members: 3, failover: true, flags: AUTO_JOIN });
   const [first, , victim] = cluster.members as Three;
   const copy = join(cluster.directory, 'copy');
   await victim.process.stop('SIGTERM');
@@ -39,7 +39,7 @@ test('rolled-back and corrupt members replace themselves, and a removed one stay
   await cluster.ready();
   // The victim acknowledges these writes, which its copy lacks.
   const early = new Writer('early', victim.clientUrl).start();
-  await until('writes', () => early.acknowledged.size > 50, 60_000);
+  await until('writes', () => early.acknowledged.size > 50);
   await early.stop();
   const writer = new Writer('w', first.clientUrl).start();
 
@@ -69,7 +69,7 @@ test('rolled-back and corrupt members replace themselves, and a removed one stay
 });
 
 test('two wiped members wait for the third, and the cluster regrows from it', async () => {
-  cluster = await TestCluster.start({ members: 3, flags: AUTO_JOIN });
+  cluster = await TestCluster.start({ members: 3, failover: true, flags: AUTO_JOIN });
   const [first, second, survivor] = cluster.members as Three;
   await succeeds(survivor, ['put', 'k', 'v']);
   await survivor.process.stop('SIGTERM');
@@ -80,7 +80,7 @@ test('two wiped members wait for the third, and the cluster regrows from it', as
   for (const member of [first, second]) {
     await logged(member, `${survivor.peerUrl}: it is unreachable`);
   }
-  await until('liveness', async () => (await httpGet(`${probes}/livez`)).status === 200, 60_000);
+  await until('liveness', async () => (await httpGet(`${probes}/livez`)).status === 200);
   await until('no readiness', async () => (await httpGet(`${probes}/readyz`)).status === 503);
 
   cluster.startMember(survivor);

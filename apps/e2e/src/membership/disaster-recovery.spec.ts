@@ -19,7 +19,7 @@ let cluster: TestCluster;
 afterEach(async () => cluster?.stop());
 
 test('a wiped member does not vote under its old ID, and logs that it must be removed and added again', async () => {
-  cluster = await TestCluster.start({ members: 3 });
+  cluster = await TestCluster.start({ members: 3, failover: true });
   const victim = cluster.members[2] as MemberSlot;
   const [first] = cluster.members as [MemberSlot];
   const id = (await memberIds(cluster.endpoints)).get(victim.name) as string;
@@ -45,7 +45,7 @@ test('a wiped member does not vote under its old ID, and logs that it must be re
 });
 
 test('a data directory that was rolled back is detected, even after all other members restart', async () => {
-  cluster = await TestCluster.start({ members: 3 });
+  cluster = await TestCluster.start({ members: 3, failover: true });
   const [first, second, victim] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   const id = (await memberIds(cluster.endpoints)).get(victim.name) as string;
   await victim.process.stop('SIGTERM');
@@ -76,7 +76,7 @@ test('a data directory that was rolled back is detected, even after all other me
 });
 
 test('a sole survivor continues with all data, rejects the old members, and accepts new ones', async () => {
-  cluster = await TestCluster.start({ members: 3 });
+  cluster = await TestCluster.start({ members: 3, failover: true });
   const [survivor, lost, alsoLost] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   const writers = cluster.members.map((m) => new Writer(m.name, m.clientUrl).start());
   await until('writes', () => writers.every((w) => w.acknowledged.size > 20));

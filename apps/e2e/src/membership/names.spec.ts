@@ -27,14 +27,10 @@ test('commands and completion accept a name', async () => {
   expect((await ctl('member promote m1')).stderr).toContain('can only promote a learner member');
   const env = { ETCDCTL_ENDPOINTS: address(member) };
   // Completion gives up after 400 ms, so it may need several attempts on a busy machine.
-  await until(
-    'the name is completed',
-    async () => {
-      const { stdout } = await runApp('cli', ['__complete', 'member', 'remove', 'm'], { env });
-      return stdout === `m1\t${id}\n:4\n`;
-    },
-    60_000,
-  );
+  await until('the name is completed', async () => {
+    const { stdout } = await runApp('cli', ['__complete', 'member', 'remove', 'm'], { env });
+    return stdout === `m1\t${id}\n:4\n`;
+  });
 });
 
 test('an unknown name fails with the list of members', async () => {

@@ -19,7 +19,7 @@ let cluster: TestCluster;
 afterEach(async () => cluster?.stop());
 
 test('after the leader is removed, another member leads and nothing is lost', async () => {
-  cluster = await TestCluster.start({ members: 3 });
+  cluster = await TestCluster.start({ members: 3, failover: true });
   const leader = await leaderOf(cluster);
   const others = cluster.members.filter((m) => m !== leader);
   const writers = others.map((m) => new Writer(m.name, m.clientUrl).start());
@@ -40,7 +40,7 @@ test('after the leader is removed, another member leads and nothing is lost', as
 });
 
 test('one command replaces a failed member, and resumes after an interruption', async () => {
-  cluster = await TestCluster.start({ members: 3 });
+  cluster = await TestCluster.start({ members: 3, failover: true });
   const [first, second, dead] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   const writers = [first, second].map((m) => new Writer(m.name, m.clientUrl).start());
   const ids = await memberIds(cluster.endpoints);

@@ -103,7 +103,7 @@ describe('a live migration', () => {
       if (isRestarted) {
         await member.process.stop('SIGTERM');
         cluster.startMember(member, ['--experimental-initial-corrupt-check']);
-        await until('it lives again', async () => (await health('/livez')) === 200, 60_000);
+        await until('it lives again', async () => (await health('/livez')) === 200);
         await until('it leads', async () => (await cluster.leader()) === member);
       }
       expect([await health('/livez'), await health('/readyz')]).toEqual([200, 503]);
@@ -161,7 +161,7 @@ describe('a live migration', () => {
     expect((await source.client.deleteRange(many)).deleted).toBe(KEYS);
     await waitForOutput(first, /cannot resume .* too large to replicate[^]*copied up to revision/);
     await source.client.put({ key: Buffer.from('next') });
-    await until('the watcher has all', () => seen.length > KEYS, 60_000);
+    await until('the watcher has all', () => seen.length > KEYS);
     expect(seen.length).toBe(KEYS + 1);
     expect(seen.at(-1)).toBe('next');
     watch.close();
@@ -177,5 +177,5 @@ async function waitForOutput(process: TestProcess, text: RegExp): Promise<void> 
     if (process.exit !== null) throw new Error(`it ended: ${process.output}`);
     return text.test(process.output);
   };
-  await until(`the migration prints ${text.source}`, hasSaid, 60_000);
+  await until(`the migration prints ${text.source}`, hasSaid);
 }

@@ -84,7 +84,7 @@ describe.each(etcdReleases())('live migration from the etcd in $name', (release)
       const sides = ['--from', etcd.endpoints, '--to', cluster.endpoints];
       const follower = startApp('cli', ['migrate', ...sides]);
       cleanups.push(() => follower.stop());
-      await until('the first copy ends', () => follower.output !== '', 60_000);
+      await until('the first copy ends', () => follower.output !== '');
       expect(follower.output).toContain('copied up to revision');
       await history.during?.(etcd);
       const switched = await runApp('cli', ['migrate', 'switch', ...sides], { timeoutMs: 60_000 });

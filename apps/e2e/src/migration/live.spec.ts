@@ -37,14 +37,10 @@ class Writer {
   /** Waits until `writes` more writes are acknowledged. */
   async waitForWrites(writes: number): Promise<void> {
     const end = this.#written + writes;
-    await until(
-      `${writes} more writes`,
-      () => {
-        if (this.#failure !== null) throw this.#failure;
-        return this.#written >= end;
-      },
-      60_000,
-    );
+    await until(`${writes} more writes`, () => {
+      if (this.#failure !== null) throw this.#failure;
+      return this.#written >= end;
+    });
   }
 
   async stop(): Promise<void> {
@@ -106,7 +102,7 @@ async function eventsOf(endpoint: string, revision: number, last: number): Promi
     end: () => undefined,
   });
   watch.create({ ...ALL, startRevision: revision });
-  await until(`revision ${last} is watched`, () => reached >= last, 30_000);
+  await until(`revision ${last} is watched`, () => reached >= last);
   watch.close();
   client.close();
   return seen;
@@ -124,16 +120,12 @@ function migrate(...args: string[]): TestProcess {
 }
 
 async function waitForOutput(process: TestProcess, text: string): Promise<void> {
-  await until(
-    `the migration prints "${text}"`,
-    () => {
-      if (process.exit !== null && !process.output.includes(text)) {
-        throw new Error(`it ended: ${process.output}`);
-      }
-      return process.output.includes(text);
-    },
-    60_000,
-  );
+  await until(`the migration prints "${text}"`, () => {
+    if (process.exit !== null && !process.output.includes(text)) {
+      throw new Error(`it ended: ${process.output}`);
+    }
+    return process.output.includes(text);
+  });
 }
 
 async function ended(process: TestProcess): Promise<string> {
@@ -252,7 +244,7 @@ describe(`a live migration (SEED=${SEED})`, () => {
       if (follower.exit !== null) throw new Error(`the migration exited: ${follower.output}`);
       return (await restored.client.range({ key: ALL.key })).header?.revision === header?.revision;
     };
-    await until('etcd has the revocation', isCopied, 60_000);
+    await until('etcd has the revocation', isCopied);
     await follower.stop();
     const last = migrate('switch', ...sides);
     running.push(last);

@@ -45,7 +45,7 @@ const migrate = (...args: string[]): Promise<CommandResult> =>
 async function follow(...flags: string[]): Promise<TestProcess> {
   const follower = startApp('cli', ['migrate', ...sides, ...flags]);
   cleanups.push(() => follower.stop());
-  await until('the migration follows the source', () => follower.output !== '', 60_000);
+  await until('the migration follows the source', () => follower.output !== '');
   expect(follower.output).toMatch(/^(copied up to|resuming after) revision/);
   return follower;
 }
@@ -76,7 +76,7 @@ test('a first copy that failed is aborted, or resumed once the cause is fixed', 
   await member.process.stop('SIGKILL');
   target.startMember(member, LARGE_REQUESTS);
   const isLive = async () => (await httpGet(`${member.clientUrl}/livez`)).status === 200;
-  await until('the member has restarted', isLive, 60_000);
+  await until('the member has restarted', isLive);
   const resumed = await migrate('switch', '--from', source.endpoints, '--to', member.clientUrl);
   expect(resumed.stdout).toContain('switched at revision 2');
 

@@ -83,7 +83,7 @@ async function historyBy(
 
 test(`${KILLS} member kills lose no event or write, duplicate none, and expire no lease`, async () => {
   const random = new Random(SEED);
-  const cluster = await TestCluster.start({ members: 3 });
+  const cluster = await TestCluster.start({ members: 3, failover: true });
   const clients: Client[] = [];
   const client = (): Client => {
     clients.push(new Client(cluster.endpoints));

@@ -166,7 +166,7 @@ test('fencing tokens prevent concurrent writes while members are killed and hold
   const seed = testSeed(process.env);
   console.log(`seed ${seed}; repeat with SEED=${seed}`);
   const random = new Random(seed);
-  const cluster = await TestCluster.start({ members: 3 });
+  const cluster = await TestCluster.start({ members: 3, failover: true });
   const outside = new FencedNumber();
   const resource = await outside.start();
   const worker = join(REPO_ROOT, 'apps/e2e/src/testing/lock-worker.mjs');
@@ -179,7 +179,7 @@ test('fencing tokens prevent concurrent writes while members are killed and hold
     );
   const progress = async (): Promise<void> => {
     const before = said('stored').length;
-    await until('locks go on', () => said('stored').length > before + 10, 60_000);
+    await until('locks go on', () => said('stored').length > before + 10);
   };
   try {
     await progress();

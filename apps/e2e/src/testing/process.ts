@@ -2,8 +2,10 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import * as http from 'node:http';
 import * as https from 'node:https';
 import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
+import { until } from '@conclave/testkit/until';
 import { REPO_ROOT } from './paths.js';
+
+export { until };
 
 const OUTPUT_MAX = 1_000_000;
 /** Detects a hang. On a busy machine, a healthy server can stall for a few seconds. */
@@ -128,19 +130,6 @@ export function runApp(
   options?: Parameters<typeof run>[2],
 ): Promise<CommandResult> {
   return run(process.execPath, [bundle(app), ...args], options);
-}
-
-/** Polls until `check` returns true. `what` describes the condition in the timeout error. */
-export async function until(
-  what: string,
-  check: () => boolean | Promise<boolean>,
-  timeoutMs = 15_000,
-): Promise<void> {
-  const deadline = Date.now() + timeoutMs;
-  while (!(await check())) {
-    if (Date.now() > deadline) throw new Error(`waited ${timeoutMs} ms for: ${what}`);
-    await pause(20);
-  }
 }
 
 /** A CA, a client certificate and its key in PEM format. */

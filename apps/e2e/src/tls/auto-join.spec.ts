@@ -25,7 +25,7 @@ test('the peer certificate authorizes a replacement, and only for its own host',
       const { code, stderr } = await cluster.etcdctl(first.clientUrl, args);
       return code === 0 || stderr.includes('already exists');
     };
-    await until(args.join(' '), isDone, 60_000);
+    await until(args.join(' '), isDone);
   }
 
   await wipe(victim);
@@ -50,6 +50,6 @@ test('the peer certificate authorizes a replacement, and only for its own host',
   await logged(victim, PROMOTED);
   const hasKey = async (): Promise<boolean> =>
     (await cluster.etcdctl(victim.clientUrl, ['get', 'k', ...root])).stdout === 'k\nv\n';
-  await until('the replacement serves the key', hasKey, 60_000);
+  await until('the replacement serves the key', hasKey);
   expect((await cluster.etcdctl(victim.clientUrl, ['get', 'k'])).code).not.toBe(0);
 });

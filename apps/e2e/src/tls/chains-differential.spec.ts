@@ -99,7 +99,7 @@ async function servedBy(start: (args: string[]) => TestProcess): Promise<boolean
     if (server.exit !== null) throw new Error(`the server exited: ${server.output}`);
     return isServed(port, clients[0] as Chain);
   };
-  await until('the server accepts the valid chain', isUp, 60_000);
+  await until('the server accepts the valid chain', isUp);
   const results: boolean[] = [];
   for (const chain of clients) results.push(await isServed(port, chain));
   await server.stop();

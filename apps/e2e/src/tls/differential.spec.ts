@@ -59,11 +59,7 @@ async function start(kind: 'etcd' | 'node', flags: readonly string[]): Promise<r
   ];
   const process = kind === 'etcd' ? new TestProcess('etcd', args) : startApp('node', args);
   started.push(process);
-  await until(
-    `${kind} serves`,
-    () => /ready to serve client requests/.test(process.output),
-    30_000,
-  );
+  await until(`${kind} serves`, () => /ready to serve client requests/.test(process.output));
   return ports;
 }
 

@@ -70,7 +70,7 @@ test('members, a gateway, the CLI and the SDK connect to each other', async () =
   ];
   const put = async (): Promise<boolean> =>
     (await runApp('cli', [...cliFlags, 'put', 'k', 'v'])).code === 0;
-  await until('a put through the gateway succeeds', put, 60_000);
+  await until('a put through the gateway succeeds', put);
 
   for (const endpoint of [gatewayUrl, gatewayUrl.replace('https', 'wss')]) {
     const trusting = new Client({ endpoints: [endpoint], tls: { ca, cert, key } });

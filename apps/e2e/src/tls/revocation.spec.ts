@@ -59,7 +59,7 @@ test.each([
     const isAccepted = (user: string): Promise<boolean> => isServed(user, '15s');
     const isRejected = async (user: string): Promise<boolean> => !(await isServed(user, '2s'));
     try {
-      await until('it serves', () => isAccepted('bob'), 60_000);
+      await until('it serves', () => isAccepted('bob'));
       expect([await isRejected('eve'), await isAccepted('ann')]).toEqual([true, true]);
       expect(await certs('revoke', made, 'ann')).toMatchObject({ code: 0, stderr: '' });
       await until('ann is refused', () => isRejected('ann'));

@@ -17,8 +17,7 @@ jest.setTimeout(120_000);
 
 let cluster: SecureCluster;
 beforeAll(async () => {
-  // The handshake load can stall the leader, and an election fails the writes that are in flight.
-  cluster = await SecureCluster.start([], ['--election-timeout', '3000']);
+  cluster = await SecureCluster.start();
 });
 afterAll(() => cluster?.stop());
 
@@ -172,7 +171,7 @@ test('a member that restarts with its new certificate rejoins the cluster', asyn
   if (member === undefined) throw new Error('there are members');
   await member.process.stop('SIGTERM');
   cluster.startMember(member);
-  await until('it serves', () => isReady(member.process), 30_000);
+  await until('it serves', () => isReady(member.process));
   const put = await cluster.etcdctl(member.clientUrl, ['put', 'again', '1']);
   expect(put.stdout).toBe('OK\n');
 });

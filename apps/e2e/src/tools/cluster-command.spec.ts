@@ -36,7 +36,6 @@ async function startCluster(data: string, ...flags: string[]): Promise<TestProce
   await until(
     'cluster.json exists or the command exits',
     () => existsSync(join(data, 'cluster.json')) || process_.exit !== null,
-    30_000,
   );
   if (process_.exit !== null) throw new Error(process_.output);
   return process_;

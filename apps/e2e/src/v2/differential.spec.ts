@@ -102,7 +102,7 @@ test('keys with a TTL expire in order, and waits receive the expirations', async
   await put('/t/gone', 'value=1&ttl=0');
   const ends = (): number[] =>
     all.streams.map(({ lines }) => lines.filter((line) => line.includes('"expire"')).length);
-  await until('four have expired everywhere', () => ends().every((n) => n === 4), 15_000);
+  await until('four have expired everywhere', () => ends().every((n) => n === 4));
   await agreed([all, inside], 'after the end of all TTLs');
   await targets.expectSame({ method: 'GET', path: '/v2/keys/t?recursive=true' }, 'what is left');
   all.close();

@@ -16,7 +16,12 @@ let cluster: TestCluster;
 const clients: V2Client[] = [];
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ members: 3, gateways: 1, flags: ['--enable-v2'] });
+  cluster = await TestCluster.start({
+    members: 3,
+    failover: true,
+    gateways: 1,
+    flags: ['--enable-v2'],
+  });
 });
 afterAll(async () => {
   for (const client of clients) client.close();
@@ -261,7 +266,7 @@ test('locksmith: one machine reboots at a time across a leader failure, and a wa
     while (seen.at(-1)?.node.value !== 'done') seen.push(await watcher.next());
   })();
   const machines = Promise.all(ids.map(machine));
-  await until('some have rebooted', () => changes > 10, 60_000);
+  await until('some have rebooted', () => changes > 10);
   const leader = await cluster.leader();
   await leader?.process.stop('SIGKILL');
   await machines;

@@ -73,7 +73,12 @@ export class ChaosCluster {
   /** Starts three members and two gateways whose peer traffic passes through proxies. */
   static async start(options: Partial<ClusterOptions>, random: Random): Promise<ChaosCluster> {
     const size = { members: 3, gateways: 2 };
-    const cluster = await TestCluster.start({ ...size, ...options, proxied: random });
+    const cluster = await TestCluster.start({
+      ...size,
+      ...options,
+      failover: true,
+      proxied: random,
+    });
     const client = new RawClient(cluster.members[0]?.clientUrl as string);
     const revision = (await client.range({ key: Uint8Array.of(1) })).header?.revision ?? 1;
     client.close();

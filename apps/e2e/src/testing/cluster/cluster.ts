@@ -60,6 +60,8 @@ export interface ClusterOptions {
   readonly parentDirectory?: string;
   /** Extra flags for every member. */
   readonly flags?: readonly string[];
+  /** Keeps the default election timeout, for a test of failover or a benchmark. See `STABLE_LEADER`. */
+  readonly failover?: boolean;
   /** Extra environment variables for every process. */
   readonly env?: Record<string, string>;
   /** If set, peer traffic passes through `mesh`, which uses this source of randomness. */
@@ -69,6 +71,12 @@ export interface ClusterOptions {
   /** Runs before the first member starts, once names, directories and URLs are known. */
   readonly before?: (cluster: TestCluster) => Promise<void>;
 }
+
+/**
+ * A busy machine can stall a member for more than the default election timeout of one second, which
+ * would start an election that the test does not expect. This also raises the minimum lease TTL to 5 s.
+ */
+export const STABLE_LEADER = '--election-timeout=3000';
 
 type Ports = readonly number[];
 const PORTS_PER_MEMBER = 4;
@@ -97,7 +105,8 @@ export class TestCluster {
   }
 
   static async start(options: ClusterOptions): Promise<TestCluster> {
-    const cluster = new TestCluster(options);
+    const stable = options.members > 1 && options.failover !== true ? [STABLE_LEADER] : [];
+    const cluster = new TestCluster({ ...options, flags: [...stable, ...(options.flags ?? [])] });
     const { members, gateways = 0, gatewayBuild: build = 'gateway' } = options;
     const ports = await freePorts(PORTS_PER_MEMBER * members + gateways);
     if (options.tls) await cluster.#createCertificates();

@@ -51,6 +51,7 @@ function withTimeout<T>(work: Promise<T>): Promise<T> {
 export async function timedRun(shape: Shape, n: number, random: Random): Promise<Measurement> {
   const cluster = await TestCluster.start({
     members: 3,
+    failover: true,
     flags: FLAGS,
     before: async ({ members, directory }) => {
       for (const one of members)

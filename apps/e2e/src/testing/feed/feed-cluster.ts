@@ -34,7 +34,11 @@ export class FeedCluster {
   static async start(seed: number): Promise<FeedCluster> {
     const nats = await NatsServer.start();
     const flags = ['--feed-nats', nats.url, '--feed-lease-ttl', `${LEASE_TTL_S}s`];
-    return new FeedCluster(await TestCluster.start({ members: 3, flags }), nats, seed);
+    return new FeedCluster(
+      await TestCluster.start({ members: 3, failover: true, flags }),
+      nats,
+      seed,
+    );
   }
 
   /** Tries the members in rotation until a request succeeds. */
@@ -67,7 +71,7 @@ export class FeedCluster {
       const { keys } = await this.onAnyMember(storeView);
       return ![...keys.keys()].some((key) => key.startsWith('/leased/'));
     };
-    await until('the leases of the workload expire', isExpired, 30_000);
+    await until('the leases of the workload expire', isExpired);
   }
 
   async killMember(member: MemberSlot): Promise<void> {

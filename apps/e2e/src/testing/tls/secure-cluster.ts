@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type CertificatePair, createCa, createCertificate, writePair } from '@conclave/certs';
-import { etcdctl, memberAddressFlags } from '../cluster/cluster.js';
+import { STABLE_LEADER, etcdctl, memberAddressFlags } from '../cluster/cluster.js';
 import { freePorts } from '../ports.js';
 import { type CommandResult, type TestProcess, startApp, until } from '../process.js';
 
@@ -104,8 +104,8 @@ export class SecureCluster {
     const initial = this.members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
     const flags = [
       ...memberAddressFlags(member),
-      '--initial-cluster',
-      initial,
+      `--initial-cluster=${initial}`,
+      STABLE_LEADER,
       ...this.#memberFlags,
     ];
     member.process = startApp('node', [...flags, ...this.flagsOf(member.name)]);
