@@ -3,6 +3,5 @@ export { GrpcChannel, type GrpcChannelOptions } from './client/grpc-channel.js';
 export type { GrpcStream } from './client/grpc-stream.js';
 export { createGrpcServer, type GrpcServer } from './server/grpc-server.js';
 export { DEFAULT_GRPC_LIMITS, type GrpcLimits, grpcLimits } from './limits.js';
-export { HTTP_SERVICE } from './messages/metadata.js';
+export { HTTP_SERVICE, parseTimeout } from './messages/metadata.js';
 export type { HttpCall } from './server/server-call.js';
-export { parseTimeout } from './messages/timeout.js';

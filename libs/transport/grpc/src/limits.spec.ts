@@ -2,7 +2,7 @@ import { TokenBucket } from '@conclave/sockets';
 
 import { DeadlineWheel, type Expiring } from './deadlines.js';
 import { grpcLimits } from './limits.js';
-import { PingPolicy } from './server/ping-policy.js';
+import { PingPolicy } from './server/floods.js';
 
 describe('deadlines', () => {
   class Call implements Expiring {

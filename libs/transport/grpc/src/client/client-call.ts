@@ -20,7 +20,8 @@ import { MessageReader } from '../messages/framing.js';
 import type { OutBuffer } from '../http2/out-buffer.js';
 import { WRITE_QUANTUM_BYTES, type StreamWriter, WriteResult } from '../http2/write-queue.js';
 import type { OutgoingHeaders } from './request-encoder.js';
-import type { ResponseStatus } from './response-status.js';
+import type { ResponseStatus } from './response-header-reader.js';
+import { InboundWindow } from '../http2/control-queue.js';
 
 /** The connection that owns a call. */
 export interface ClientCallHost {
@@ -82,8 +83,7 @@ export class Http2ClientCall implements ClientCall, Expiring, OutgoingHeaders, S
   #headerStatus: ResponseStatus | null = null;
   /** The final status, which is delivered after all buffered messages. */
   #end: CallEnd | null = null;
-  #inWindow: number;
-  #inUsed = 0;
+  readonly inbound: InboundWindow;
 
   constructor(
     method: string,
@@ -99,7 +99,7 @@ export class Http2ClientCall implements ClientCall, Expiring, OutgoingHeaders, S
     this.#events = events;
     this.#host = host;
     this.#reader = new MessageReader(host.messageBytesMax);
-    this.#inWindow = host.windowBytes;
+    this.inbound = new InboundWindow(host.windowBytes);
     if (timeoutMs !== null) host.deadlines.add(this, timeoutMs);
   }
 
@@ -187,13 +187,6 @@ export class Http2ClientCall implements ClientCall, Expiring, OutgoingHeaders, S
     this.#headerStatus ??= end;
   }
 
-  /** Counts a DATA frame of `length` bytes. Returns false if it exceeds the window. */
-  countInput(length: number): boolean {
-    this.#inWindow -= length;
-    this.#inUsed += length;
-    return this.#inWindow >= 0;
-  }
-
   input(bytes: Uint8Array, lo: number, hi: number): void {
     // Ignore the body of an error response, such as a proxy's error page.
     if (this.#headerStatus === null || this.#headerStatus.code === Status.OK) {
@@ -255,11 +248,9 @@ export class Http2ClientCall implements ClientCall, Expiring, OutgoingHeaders, S
 
   /** Sends WINDOW_UPDATE once half the window is used, unless the call is paused or has ended. */
   #updateWindow(): void {
-    if (this.#inUsed * 2 < this.#host.windowBytes || this.#isPaused) return;
-    if (this.#isEnded || this.#end !== null) return;
-    this.#inWindow += this.#inUsed;
-    this.#host.sendWindowUpdate(this, this.#inUsed);
-    this.#inUsed = 0;
+    if (this.#isPaused || this.#isEnded || this.#end !== null) return;
+    const credit = this.inbound.refill();
+    if (credit > 0) this.#host.sendWindowUpdate(this, credit);
   }
 
   // Writing.

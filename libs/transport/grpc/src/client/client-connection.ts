@@ -16,7 +16,7 @@ import { ControlQueue } from '../http2/control-queue.js';
 import type { DeadlineWheel } from '../deadlines.js';
 import { FrameParser } from '../http2/frame-parser.js';
 import { ERROR_NAMES, ErrorCode, Flag, PREFACE, Setting, WINDOW_DEFAULT } from '../http2/frames.js';
-import type { OutBuffer } from '../http2/out-buffer.js';
+import { FlushQueue, type OutBuffer } from '../http2/out-buffer.js';
 import type { PeerSettings } from '../http2/settings.js';
 import { SOCKET_BUFFER_BYTES_MAX } from '../http2/write-queue.js';
 import { HEADER_LIST_BYTES_MAX } from './response-header-reader.js';
@@ -37,8 +37,7 @@ export interface ClientConnectionOptions extends ClientStreamOptions {
 /** The pool that owns a connection. */
 export interface ConnectionOwner {
   readonly deadlines: DeadlineWheel;
-  /** Schedules `connection.flush` at the end of this event-loop iteration. */
-  markDirty(connection: Http2ClientConnection): void;
+  readonly flushes: FlushQueue;
   /** The connection accepts no more calls. */
   left(connection: Http2ClientConnection): void;
   /** Retries a call that the server has not processed, or ends it as `unsent`. */
@@ -187,7 +186,7 @@ export class Http2ClientConnection implements ClientStreamOwner, ClientConnectio
   markDirty(): void {
     if (this.#isDirty || this.#state === 'dialling' || this.#state === 'closed') return;
     this.#isDirty = true;
-    this.#owner.markDirty(this);
+    this.#owner.flushes.add(this);
   }
 
   /** Schedules a queued control frame, and disconnects if the server does not read them. */

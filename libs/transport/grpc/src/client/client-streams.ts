@@ -4,7 +4,7 @@
  */
 import { Status } from '@conclave/base';
 
-import type { ControlQueue } from '../http2/control-queue.js';
+import { type ControlQueue, InboundWindow } from '../http2/control-queue.js';
 import type { DeadlineWheel } from '../deadlines.js';
 import {
   ERROR_NAMES,
@@ -18,15 +18,18 @@ import {
   WINDOW_MAX,
   writeFrameHeader,
 } from '../http2/frames.js';
-import { InboundWindow } from '../http2/inbound-window.js';
 import type { OutBuffer } from '../http2/out-buffer.js';
 import type { PeerSettings } from '../http2/settings.js';
 import { WriteQueue } from '../http2/write-queue.js';
-import type { ResponseHeaderOutcome } from './response-header-reader.js';
+import {
+  type ResponseFields,
+  type ResponseHeaderOutcome,
+  type ResponseStatus,
+  statusOfReset,
+} from './response-header-reader.js';
 import type { ClientCallHost, Http2ClientCall } from './client-call.js';
 import { RequestEncoder } from './request-encoder.js';
-import type { ResponseStreamEvents } from './response-frame-reader.js';
-import { type ResponseStatus, statusOfReset } from './response-status.js';
+import type { StreamEvents } from '../http2/frame-reader.js';
 
 export interface ClientStreamOptions {
   /** The server's name in error messages. */
@@ -62,7 +65,7 @@ const WAITING_MAX = 1_000_000;
 /** The connection's receive window is this many stream windows. */
 const STREAMS_IN_WINDOW = 4;
 
-export class ClientStreams implements ClientCallHost, ResponseStreamEvents {
+export class ClientStreams implements ClientCallHost, StreamEvents<ResponseFields> {
   readonly deadlines: DeadlineWheel;
   readonly messageBytesMax: number;
   readonly windowBytes: number;
@@ -273,7 +276,7 @@ export class ClientStreams implements ClientCallHost, ResponseStreamEvents {
     }
     const call = this.#calls.get(id);
     if (call === undefined) this.#isKnown(id, 'data_on_idle_stream');
-    else if (!call.countInput(length)) this.#resetStream(call, ErrorCode.FLOW_CONTROL_ERROR);
+    else if (!call.inbound.take(length)) this.#resetStream(call, ErrorCode.FLOW_CONTROL_ERROR);
   }
 
   onDataChunk(id: number, bytes: Buffer, lo: number, hi: number, isEnd: boolean): void {

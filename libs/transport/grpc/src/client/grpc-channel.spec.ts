@@ -7,7 +7,7 @@ import { decodeUtf8, encodeUtf8, Status } from '@conclave/base';
 import { freePorts } from '@conclave/testkit/ports';
 
 import { type Rig, startRig } from '../testing/echo.js';
-import { GrpcCallError } from './grpc-call-error.js';
+import { GrpcCallError } from './grpc-stream.js';
 import { GrpcChannel } from './grpc-channel.js';
 
 /** The timer functions that sockets need, which must not be faked. */

@@ -5,7 +5,7 @@
  * event-loop iteration are sent in one write.
  */
 import type { ConnectionOptions } from 'node:tls';
-
+import type { Duplex } from 'node:stream';
 import { dialSocket } from '@conclave/sockets';
 import {
   type Channel,
@@ -16,11 +16,16 @@ import {
   NO_CALL,
   Status,
 } from '@conclave/base';
-
-import { ClientConnectionPool } from './connection-pool.js';
-import { GrpcStream } from './grpc-stream.js';
+import { GrpcStream, UnaryPromise } from './grpc-stream.js';
 import { PING_INTERVAL_MS_MIN } from './keepalive.js';
-import { UnaryPromise } from './unary-promise.js';
+import { DeadlineWheel } from '../deadlines.js';
+import { Http2ClientCall } from './client-call.js';
+import {
+  type ConnectionOwner,
+  Http2ClientConnection,
+  type ClientConnectionOptions,
+} from './client-connection.js';
+import { FlushQueue } from '../http2/out-buffer.js';
 
 export interface GrpcChannelOptions {
   /** The `node:tls` options for an `https:` URL. */
@@ -110,5 +115,66 @@ export class GrpcChannel implements Channel {
   close(): void {
     this.#isClosed = true;
     this.#pool?.close(CLOSED_TEXT);
+  }
+}
+
+/**
+ * The connections of a channel: the current one, and those that are draining. They flush into one
+ * shared `OutBuffer` at the end of each event-loop iteration.
+ */
+export class ClientConnectionPool implements ConnectionOwner {
+  readonly deadlines = new DeadlineWheel();
+  readonly flushes = new FlushQueue();
+  readonly #options: ClientConnectionOptions;
+  readonly #dialSocket: () => Duplex;
+  readonly #connections = new Set<Http2ClientConnection>();
+  #current: Http2ClientConnection | null = null;
+
+  constructor(options: ClientConnectionOptions, dialSocket: () => Duplex) {
+    this.#options = options;
+    this.#dialSocket = dialSocket;
+  }
+
+  open(
+    method: string,
+    metadata: Metadata,
+    timeoutMs: number | null,
+    events: ClientCallEvents,
+  ): Http2ClientCall {
+    const connection = this.#connected();
+    const call = new Http2ClientCall(method, metadata, timeoutMs, events, connection.streams);
+    connection.streams.open(call);
+    return call;
+  }
+
+  #connected(): Http2ClientConnection {
+    if (this.#current !== null) return this.#current;
+    const connection = new Http2ClientConnection(this.#dialSocket(), this.#options, this);
+    this.#connections.add(connection);
+    this.#current = connection;
+    return connection;
+  }
+
+  left(connection: Http2ClientConnection): void {
+    if (this.#current === connection) this.#current = null;
+  }
+
+  retryUnprocessed(call: Http2ClientCall, reason: string): void {
+    if (!call.canRetry) {
+      call.lost(Status.UNAVAILABLE, reason, 'unsent');
+      return;
+    }
+    const next = this.#connected();
+    call.resetForRetry(next.streams);
+    next.streams.open(call);
+  }
+
+  closed(connection: Http2ClientConnection): void {
+    this.#connections.delete(connection);
+  }
+
+  /** Closes all connections and ends their calls with this message. */
+  close(text: string): void {
+    for (const connection of this.#connections) connection.close(text);
   }
 }

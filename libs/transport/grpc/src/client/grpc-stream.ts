@@ -1,10 +1,28 @@
 /**
- * A streaming call with a promise interface, which is read with `for await`. At most `HELD_MAX`
- * messages are buffered, and flow control then pauses the server.
+ * The promise interfaces of calls. A `GrpcStream` is read with `for await`. It buffers at most
+ * `HELD_MAX` messages, and flow control then pauses the server.
  */
-import { type ClientCall, type ClientCallEvents, Status } from '@conclave/base';
+import {
+  type ClientCall,
+  type ClientCallEvents,
+  type EndOrigin,
+  Status,
+  type StatusCode,
+} from '@conclave/base';
 
-import { GrpcCallError } from './grpc-call-error.js';
+/** The error of a failed gRPC call. */
+export class GrpcCallError extends Error {
+  override readonly name = 'GrpcCallError';
+
+  /** `origin` indicates whether the server may have received the request. */
+  constructor(
+    readonly code: StatusCode,
+    message: string,
+    readonly origin: EndOrigin,
+  ) {
+    super(message);
+  }
+}
 
 const HELD_MAX = 4;
 
@@ -94,4 +112,31 @@ export class GrpcStream implements AsyncIterable<Uint8Array> {
     this.#drainWaiters = [];
     for (const resolve of waiters) resolve();
   }
+}
+
+/** Settles the promise of a unary call with its response or a `GrpcCallError`. */
+export class UnaryPromise implements ClientCallEvents {
+  readonly #resolve: (response: Uint8Array) => void;
+  readonly #reject: (error: GrpcCallError) => void;
+  #response: Uint8Array | null = null;
+
+  constructor(resolve: (response: Uint8Array) => void, reject: (error: GrpcCallError) => void) {
+    this.#resolve = resolve;
+    this.#reject = reject;
+  }
+
+  message(bytes: Uint8Array): void {
+    this.#response ??= bytes;
+  }
+
+  ended(code: StatusCode, message: string, origin: EndOrigin = 'handler'): void {
+    if (code !== Status.OK) this.#reject(new GrpcCallError(code, message, origin));
+    else if (this.#response !== null) this.#resolve(this.#response);
+    else
+      this.#reject(
+        new GrpcCallError(Status.INTERNAL, 'the response contains no message', 'handler'),
+      );
+  }
+
+  drained(): void {}
 }

@@ -10,8 +10,7 @@ import { assertLe, type Metadata } from '@conclave/base';
 import { TABLE_BYTES_DEFAULT } from '../http2/frames.js';
 import { writeInteger, writeText } from '../hpack/hpack-encoder.js';
 import { FIELD_OVERHEAD_BYTES, STATIC_COUNT } from '../hpack/hpack-table.js';
-import { CONTENT_TYPE } from '../messages/metadata.js';
-import { timeoutText } from '../messages/timeout.js';
+import { CONTENT_TYPE, timeoutText } from '../messages/metadata.js';
 
 const INDEXED = 0x80;
 const INCREMENTAL_INDEXING = 0x40;

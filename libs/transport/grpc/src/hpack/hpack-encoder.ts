@@ -9,8 +9,7 @@
 import type { StatusCode } from '@conclave/base';
 
 import { TABLE_BYTES_DEFAULT } from '../http2/frames.js';
-import { CONTENT_TYPE } from '../messages/metadata.js';
-import { encodeStatusText } from '../messages/status-text.js';
+import { CONTENT_TYPE, encodeStatusText } from '../messages/metadata.js';
 
 /** Longer status messages are truncated, so that a block fits in one frame. */
 const MESSAGE_BYTES_MAX = 8192;

@@ -31,14 +31,15 @@ const NODE_MASK = (1 << NODE_BITS) - 1;
 /** The error state, reached by an EOS symbol inside a string. */
 const DEAD = NODE_MASK;
 
-interface Tree {
-  /** Indexed by node and bit. Holds an inner node or `~symbol`. */
-  readonly children: Int16Array;
+interface Tables {
+  /** The transition for every node and nibble. */
+  readonly steps: Int32Array;
   /** The nodes at which a string may end: up to seven one-bits after the last symbol. */
   readonly mayEnd: Uint8Array;
 }
 
-function buildTree(): Tree {
+function buildTables(): Tables {
+  // The code's tree, indexed by node and bit. Holds an inner node or `~symbol`.
   const children = new Int16Array(NODES * 2);
   const mayEnd = new Uint8Array(NODES);
   let nodes = 1;
@@ -62,11 +63,11 @@ function buildTree(): Tree {
     mayEnd[node] = 1;
     node = children[node * 2 + 1] as number;
   }
-  return { children, mayEnd };
+  return { steps: buildSteps(children), mayEnd };
 }
 
 /** Builds the transition for every node and nibble. */
-function buildSteps(children: Tree['children']): Int32Array {
+function buildSteps(children: Int16Array): Int32Array {
   const steps = new Int32Array(NODES * 16);
   for (let from = 0; from < NODES; from++) {
     for (let nibble = 0; nibble < 16; nibble++) {
@@ -87,18 +88,8 @@ function buildSteps(children: Tree['children']): Int32Array {
   return steps;
 }
 
-interface Tables {
-  readonly steps: Int32Array;
-  readonly mayEnd: Tree['mayEnd'];
-}
-
 /** Built on first use, to keep startup fast. */
 let tables: Tables | null = null;
-
-function makeTables(): Tables {
-  const { children, mayEnd } = buildTree();
-  return { steps: buildSteps(children), mayEnd };
-}
 
 /** Returns the maximum decoded size of `length` encoded bytes. */
 export function decodedBytesMax(length: number): number {
@@ -110,7 +101,7 @@ export function decodedBytesMax(length: number): number {
  * or has invalid padding.
  */
 export function decodeHuffman(bytes: Uint8Array, lo: number, hi: number, out: Uint8Array): number {
-  const { steps, mayEnd } = (tables ??= makeTables());
+  const { steps, mayEnd } = (tables ??= buildTables());
   let node = 0;
   let length = 0;
   for (let at = lo; at < hi; at++) {

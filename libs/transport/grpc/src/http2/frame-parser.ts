@@ -142,10 +142,7 @@ export class FrameParser {
 
   /** Starts the frame whose header is at `header[headerAt]` and whose payload is at `chunk[at]`. */
   #begin(header: Buffer, headerAt: number, chunk: Buffer, at: number): number {
-    const length =
-      ((header[headerAt] as number) << 16) |
-      ((header[headerAt + 1] as number) << 8) |
-      (header[headerAt + 2] as number);
+    const length = readUint32(header, headerAt) >>> 8;
     const type = header[headerAt + 3] as number;
     const flags = header[headerAt + 4] as number;
     const id = readUint32(header, headerAt + 5) & 0x7fffffff;

@@ -110,21 +110,3 @@ export const RST_BYTES = FRAME_HEADER_BYTES + 4;
 export function writeReset(out: Uint8Array, at: number, id: number, code: number): number {
   return writeUint32(out, writeFrameHeader(out, at, 4, Frame.RST_STREAM, 0, id), code);
 }
-
-/**
- * Returns the reason for a PROTOCOL_ERROR if a frame is out of order, or null. SETTINGS must come
- * first, and no frame may interrupt the header block of stream `blockId` (0 if none is open).
- */
-export function frameOrderError(
-  type: number,
-  flags: number,
-  id: number,
-  blockId: number,
-  hasSettings: boolean,
-): string | null {
-  if (blockId !== 0)
-    return type === Frame.CONTINUATION && id === blockId ? null : 'no_continuation';
-  if (type === Frame.CONTINUATION) return 'unexpected_continuation';
-  if (hasSettings || (type === Frame.SETTINGS && (flags & Flag.ACK) === 0)) return null;
-  return 'no_settings_first';
-}

@@ -1,12 +1,13 @@
 /**
- * Assembles and caches the encoded header blocks of one connection.
+ * Assembles, decodes and caches the header blocks of one connection.
  *
  * Peers repeat nearly identical blocks. If a block does not modify the dynamic table, its decoded
  * result can be reused until the table changes.
  */
+import { type HeaderLimits, HpackDecoder } from '../hpack/hpack-decoder.js';
 
 /** Joins the fragments of HEADERS and CONTINUATION frames. */
-export class BlockCollector {
+class BlockCollector {
   readonly #bytesMax: number;
   readonly #continuationsMax: number;
   #block: Buffer | null = null;
@@ -56,7 +57,7 @@ interface CachedBlock<T> {
 }
 
 /** Decoded results, keyed by the block's bytes and the generation of the dynamic table. */
-export class HeaderBlockCache<T> {
+class HeaderBlockCache<T> {
   readonly #cache: CachedBlock<T>[] = [];
   #next = 0;
 
@@ -79,5 +80,51 @@ export class HeaderBlockCache<T> {
     const copy = new Uint8Array(bytes.subarray(lo, hi));
     this.#cache[this.#next] = { bytes: copy, generation, value };
     this.#next = (this.#next + 1) % CACHED_BLOCKS;
+  }
+}
+
+/** The result of decoding a header block. `T` is that of a valid block. */
+export type HeaderOutcome<T> =
+  | T
+  /** A field is invalid, which is a stream error (PROTOCOL_ERROR). */
+  | { readonly type: 'malformed' }
+  | { readonly type: 'too-large' }
+  /** HPACK decoding failed, which is a connection error (COMPRESSION_ERROR). */
+  | { readonly type: 'broken' };
+
+export const MALFORMED = Object.freeze({ type: 'malformed' });
+const TOO_LARGE = Object.freeze({ type: 'too-large' });
+const BROKEN = Object.freeze({ type: 'broken' });
+
+/** Decodes header blocks. The client and the server each interpret the fields. */
+export abstract class HeaderReader<T> {
+  readonly fragments: BlockCollector;
+  readonly #decoder: HpackDecoder;
+  readonly #cache = new HeaderBlockCache<HeaderOutcome<T>>();
+
+  constructor(limits: HeaderLimits, continuationsMax: number, scratch: Buffer) {
+    this.fragments = new BlockCollector(limits.headerBlockBytesMax, continuationsMax);
+    this.#decoder = new HpackDecoder(limits, scratch);
+  }
+
+  /** `fields` alternates names and values, and is valid only during the call. */
+  protected abstract parse(fields: readonly string[]): HeaderOutcome<T>;
+
+  /** Returns the outcome for repetitions of a block of this size, or null to decode them again. */
+  protected abstract toCached(outcome: HeaderOutcome<T>, bytes: number): HeaderOutcome<T> | null;
+
+  /** Decodes the complete block `bytes[lo, hi)`. The caller must have checked its size. */
+  read(bytes: Buffer, lo: number, hi: number): HeaderOutcome<T> {
+    const decoder = this.#decoder;
+    const { generation } = decoder;
+    const cached = this.#cache.find(bytes, lo, hi, generation);
+    if (cached !== null) return cached;
+    if (!decoder.decode(bytes, lo, hi)) return BROKEN;
+    if (decoder.isTooLarge) return TOO_LARGE;
+    if (decoder.isMalformed) return MALFORMED;
+    const outcome = this.parse(decoder.fields);
+    const kept = decoder.generation === generation ? this.toCached(outcome, hi - lo) : null;
+    if (kept !== null) this.#cache.store(bytes, lo, hi, generation, kept);
+    return outcome;
   }
 }

@@ -103,3 +103,23 @@ export class OutBuffer {
     return this.#handedOver;
   }
 }
+
+interface Flushable {
+  flush(out: OutBuffer): void;
+}
+
+/** Flushes connections into one shared `OutBuffer` at the end of each event-loop iteration. */
+export class FlushQueue {
+  readonly #out = new OutBuffer();
+  #dirty: Flushable[] = [];
+
+  add(connection: Flushable): void {
+    if (this.#dirty.push(connection) === 1) process.nextTick(this.#flush);
+  }
+
+  readonly #flush = (): void => {
+    const connections = this.#dirty;
+    this.#dirty = [];
+    for (const connection of connections) connection.flush(this.#out);
+  };
+}

@@ -4,10 +4,15 @@
  * `bytes` counts the unwritten bytes, including each message's prefix. The prefix has five bytes
  * for gRPC and none for plain HTTP.
  */
-import { ChunkedMessage, assertEq, assertLe } from '@conclave/base';
+import {
+  ChunkedMessage,
+  MESSAGE_PREFIX_BYTES,
+  assertEq,
+  assertLe,
+  putMessagePrefix,
+} from '@conclave/base';
 
 import { Frame, FRAME_HEADER_BYTES, writeFrameHeader } from '../http2/frames.js';
-import { MESSAGE_PREFIX_BYTES, writeMessagePrefix } from './framing.js';
 import type { OutBuffer } from '../http2/out-buffer.js';
 
 /** A message queue that allocates no array for a single message. */
@@ -99,12 +104,12 @@ export class CallOutput {
     end: number,
   ): number {
     if (this.#sentBytes === 0 && end - from >= MESSAGE_PREFIX_BYTES) {
-      writeMessagePrefix(out, from, message.length);
+      putMessagePrefix(message.length, out, from);
       this.#sentBytes = MESSAGE_PREFIX_BYTES;
       return from + MESSAGE_PREFIX_BYTES;
     }
     const prefix = new Uint8Array(MESSAGE_PREFIX_BYTES);
-    writeMessagePrefix(prefix, 0, message.length);
+    putMessagePrefix(message.length, prefix, 0);
     let at = from;
     while (at < end && this.#sentBytes < MESSAGE_PREFIX_BYTES)
       out[at++] = prefix[this.#sentBytes++] as number;

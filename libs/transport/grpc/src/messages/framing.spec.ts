@@ -1,12 +1,12 @@
-import { Random } from '@conclave/base';
+import { Random, putMessagePrefix } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
 
-import { MessageReader, writeMessagePrefix } from './framing.js';
+import { MessageReader } from './framing.js';
 
 function framed(messages: readonly Uint8Array[]): Uint8Array {
   const parts = messages.map((message) => {
     const frame = new Uint8Array(5 + message.length);
-    writeMessagePrefix(frame, 0, message.length);
+    putMessagePrefix(message.length, frame, 0);
     frame.set(message, 5);
     return frame;
   });

@@ -5,12 +5,17 @@
  * so it can pause between any two. Memory use is proportional to the bytes received, never to the
  * declared length.
  */
-import { assert } from '@conclave/base';
+import { gunzipSync } from 'node:zlib';
+import { MESSAGE_PREFIX_BYTES, assert } from '@conclave/base';
 
-import type { FramingFailure } from './framing-failure.js';
-import { inflate } from './inflate.js';
-
-export const MESSAGE_PREFIX_BYTES = 5;
+/** The reason why a stream's messages cannot be read. */
+export type FramingFailure =
+  | { readonly type: 'too-large'; readonly length: number; readonly max: number }
+  /** The compressed flag is set, but the request has no `grpc-encoding`. */
+  | { readonly type: 'compressed' }
+  | { readonly type: 'inflated-too-large'; readonly max: number }
+  | { readonly type: 'not-inflated'; readonly text: string }
+  | { readonly type: 'bad-flag'; readonly flag: number };
 
 /** Splits the bytes of one stream into messages. */
 export class MessageReader {
@@ -173,11 +178,14 @@ export class MessageReader {
   }
 }
 
-/** Writes the five-byte prefix of a message at `out[at]`. */
-export function writeMessagePrefix(out: Uint8Array, at: number, length: number): void {
-  out[at] = 0;
-  out[at + 1] = length >>> 24;
-  out[at + 2] = (length >>> 16) & 255;
-  out[at + 3] = (length >>> 8) & 255;
-  out[at + 4] = length & 255;
+/** Decompresses a gzip message, with the output limited to `max` bytes. */
+function inflate(message: Uint8Array, max: number): Uint8Array | FramingFailure {
+  try {
+    // zlib rejects a limit of 0.
+    return gunzipSync(message, { maxOutputLength: Math.max(1, max) });
+  } catch (error) {
+    const { code, message: text } = error as NodeJS.ErrnoException;
+    if (code === 'ERR_BUFFER_TOO_LARGE') return { type: 'inflated-too-large', max };
+    return { type: 'not-inflated', text };
+  }
 }

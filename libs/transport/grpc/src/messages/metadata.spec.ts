@@ -1,8 +1,12 @@
 import { peerAt } from '@conclave/base';
 
-import { responseContentType, decodeBinary, parseRequestHeaders } from './metadata.js';
-import { encodeStatusText } from './status-text.js';
-import { parseTimeout } from './timeout.js';
+import {
+  decodeBinary,
+  encodeStatusText,
+  parseRequestHeaders,
+  parseTimeout,
+  responseContentType,
+} from './metadata.js';
 
 describe('grpc-timeout', () => {
   test.each([

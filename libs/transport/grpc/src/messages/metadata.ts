@@ -5,15 +5,14 @@
  * others) are not metadata. If a field is repeated, the first value is used, as in etcd.
  */
 import {
-  type RequestHeaders,
   EMPTY_METADATA,
-  peerAt,
   type PeerIdentity,
+  type RequestHeaders,
   Status,
   type StatusCode,
+  encodeUtf8,
+  peerAt,
 } from '@conclave/base';
-
-import { parseTimeout } from './timeout.js';
 
 /** Placeholder headers for a rejected call. */
 export const EMPTY_HEADERS: RequestHeaders = Object.freeze({
@@ -73,16 +72,14 @@ function refuse(httpStatus: number, code: StatusCode, message: string): HeaderRe
   return { ok: false, httpStatus, code, message };
 }
 
+/** Either of the last two characters may be padding. */
+const BASE64 = /^[A-Za-z0-9+/]*(=[A-Za-z0-9+/=]?)?$/;
+
 /** Decodes a `-bin` value (base64, padding optional) to a byte string. Returns null if invalid. */
 export function decodeBinary(value: string): string | null {
   const comma = value.indexOf(',');
   const first = comma < 0 ? value : value.slice(0, comma);
-  for (let i = 0; i < first.length; i++) {
-    const c = first.charCodeAt(i);
-    const isDigit =
-      (c >= 65 && c <= 90) || (c >= 97 && c <= 122) || (c >= 48 && c <= 57) || c === 43 || c === 47;
-    if (!isDigit && !(c === 61 && i >= first.length - 2)) return null;
-  }
+  if (!BASE64.test(first)) return null;
   return Buffer.from(first, 'base64').toString('latin1');
 }
 
@@ -199,4 +196,58 @@ export function parseRequestHeaders(
   }
   const headers = { method: path, metadata: raw.metadata ?? EMPTY_METADATA, timeoutMs, peer };
   return { ok: true, headers, service: path.slice(1, slash), contentType, isGzip };
+}
+
+const TIMEOUT = /^\d{1,8}[HMSmun]$/;
+const UNIT_MS: Readonly<Record<string, number>> = {
+  H: 3_600_000,
+  M: 60_000,
+  S: 1000,
+  m: 1,
+  u: 0.001,
+  n: 0.000_001,
+};
+
+/**
+ * The `grpc-timeout` header: one to eight digits, followed by a unit (H, M, S, m, u or n).
+ *
+ * Returns milliseconds, possibly fractional, or null if the text is invalid.
+ */
+export function parseTimeout(text: string): number | null {
+  if (!TIMEOUT.test(text)) return null;
+  return Number.parseInt(text, 10) * (UNIT_MS[text[text.length - 1] as string] as number);
+}
+
+const DIGITS_MAX = 99_999_999;
+
+/** Formats a timeout, rounded up and capped at eight digits of seconds. */
+export function timeoutText(ms: number): string {
+  const roundedMs = Math.max(1, Math.ceil(ms));
+  if (roundedMs <= DIGITS_MAX) return `${roundedMs}m`;
+  return `${Math.min(DIGITS_MAX, Math.ceil(ms / 1000))}S`;
+}
+
+const HEX = '0123456789ABCDEF';
+const NEEDS_ENCODING = /[^ -$&-~]|^ | $/;
+
+/**
+ * Percent-encodes `grpc-message`: `%` and every UTF-8 byte outside printable ASCII. Leading and
+ * trailing spaces are also encoded, because RFC 9113 section 8.2.1 forbids them.
+ *
+ * Returns `text` itself if it needs no encoding.
+ */
+export function encodeStatusText(text: string): string {
+  if (!NEEDS_ENCODING.test(text)) return text;
+  const bytes = encodeUtf8(text);
+  let out = '';
+  for (let i = 0; i < bytes.length; i++) {
+    const b = bytes[i] as number;
+    const isEdge = i === 0 || i === bytes.length - 1;
+    if (b < 0x20 || b > 0x7e || b === 0x25 || (b === 0x20 && isEdge)) {
+      out += `%${HEX[b >> 4]}${HEX[b & 15]}`;
+    } else {
+      out += String.fromCharCode(b);
+    }
+  }
+  return out;
 }

@@ -9,26 +9,31 @@
  * Invalid input results in a stream error or a connection error, never in an exception. `flush`
  * writes frames once per event-loop iteration, and `sweep` checks all timeouts.
  */
-import type { Duplex } from 'node:stream';
-
+import type { Duplex, Readable } from 'node:stream';
 import { type PeerIdentity, unreachable } from '@conclave/base';
-
 import { type ServerConnectionEvents, RequestFrameReader } from './request-frame-reader.js';
-import type { ConnectionHost } from './connection-host.js';
 import { ControlQueue, DRAIN_PING, KEEPALIVE_PING } from '../http2/control-queue.js';
 import type { DeadlineWheel } from '../deadlines.js';
-import { FloodCounters } from './floods.js';
+import { FloodCounters, PingPolicy } from './floods.js';
 import { FrameParser } from '../http2/frame-parser.js';
 import { ErrorCode, Flag, STREAM_ID_MAX } from '../http2/frames.js';
-import { InputPacer } from './input-pacer.js';
 import type { GrpcLimits } from '../limits.js';
-import type { OutBuffer } from '../http2/out-buffer.js';
-import { PingPolicy } from './ping-policy.js';
+import { FlushQueue, type OutBuffer } from '../http2/out-buffer.js';
 import type { RequestHeaderReader } from './request-header-reader.js';
 import { queueServerSettings, type PeerSettings } from '../http2/settings.js';
 import { StreamDispatcher, type StreamOwner } from './stream-dispatcher.js';
 import { type ConnectionState, Watchdog } from './watchdog.js';
 import { SOCKET_BUFFER_BYTES_MAX } from '../http2/write-queue.js';
+
+/** The server that owns a connection. */
+export interface ConnectionHost {
+  readonly limits: GrpcLimits;
+  readonly deadlines: DeadlineWheel;
+  readonly flushes: Pick<FlushQueue, 'add'>;
+  connectionClosed(connection: Http2ServerConnection): void;
+  /** Reports a client that violated the protocol or a limit. */
+  rejected(address: string, reason: string): void;
+}
 
 /** How long draining waits if the client does not acknowledge the ping. */
 const DRAIN_MS = 5000;
@@ -45,7 +50,7 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
   readonly pings: PingPolicy;
   readonly floods: FloodCounters;
   readonly #socket: Duplex;
-  readonly #host: ConnectionHost<Http2ServerConnection>;
+  readonly #host: ConnectionHost;
   readonly #streams: StreamDispatcher;
   readonly #frames: RequestFrameReader;
   readonly #parser: FrameParser;
@@ -60,7 +65,7 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
     socket: Duplex,
     headerReader: RequestHeaderReader,
     openedMs: number,
-    host: ConnectionHost<Http2ServerConnection>,
+    host: ConnectionHost,
   ) {
     const limits = host.limits;
     this.limits = limits;
@@ -72,14 +77,7 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
     this.floods = new FloodCounters(limits, openedMs);
     this.pings = new PingPolicy(limits.keepaliveMinTimeMs);
     this.#streams = new StreamDispatcher(this, openedMs);
-    this.#frames = new RequestFrameReader(
-      limits,
-      headerReader,
-      this.floods,
-      nowMs,
-      this,
-      this.#streams,
-    );
+    this.#frames = new RequestFrameReader(this, this.#streams, headerReader);
     this.#parser = new FrameParser(this.#frames);
     this.#watchdog = new Watchdog(limits, openedMs);
     queueServerSettings(this.control, limits);
@@ -170,7 +168,7 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
   markDirty(): void {
     if (this.#isDirty || this.#isEnded) return;
     this.#isDirty = true;
-    this.#host.markDirty(this);
+    this.#host.flushes.add(this);
   }
 
   /** Schedules a queued control frame, and disconnects a client that does not read them. */
@@ -292,5 +290,36 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
     this.#state = 'closed';
     this.#socket.destroy();
     this.#host.connectionClosed(this);
+  }
+}
+
+export const CALLS_PER_ITERATION = 512;
+/** A smaller read has emptied the socket. This is the size of a full TLS record. */
+const FULL_READ_BYTES = 16 * 1024;
+
+/**
+ * Limits the calls that one connection starts per event-loop iteration. Node.js reads up to 2 MiB
+ * from a socket before it turns to the next one, which can be more than 10,000 calls.
+ */
+export class InputPacer {
+  readonly #socket: Pick<Readable, 'pause' | 'resume'>;
+  /** The calls that full reads have started in this iteration. */
+  #calls = 0;
+
+  constructor(socket: Pick<Readable, 'pause' | 'resume'>) {
+    this.#socket = socket;
+  }
+
+  /** Records a read of `bytes` that started `calls` calls. */
+  onRead(bytes: number, calls: number): void {
+    if (bytes < FULL_READ_BYTES || calls === 0) return;
+    if (this.#calls === 0) setImmediate(() => this.#endIteration());
+    this.#calls += calls;
+    if (this.#calls >= CALLS_PER_ITERATION) this.#socket.pause();
+  }
+
+  #endIteration(): void {
+    if (this.#calls >= CALLS_PER_ITERATION) this.#socket.resume();
+    this.#calls = 0;
   }
 }

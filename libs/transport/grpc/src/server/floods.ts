@@ -10,14 +10,12 @@ import { TokenBucket } from '@conclave/sockets';
 import type { GrpcLimits } from '../limits.js';
 
 /** Each name is also the debug data of the resulting GOAWAY. */
-export const FLOODS = [
-  'too_many_settings',
-  'too_many_window_updates',
-  'too_many_priorities',
-  'too_many_empty_frames',
-  'too_many_unknown_frames',
-] as const;
-export type Flood = (typeof FLOODS)[number];
+export type Flood =
+  | 'too_many_settings'
+  | 'too_many_window_updates'
+  | 'too_many_priorities'
+  | 'too_many_empty_frames'
+  | 'too_many_unknown_frames';
 
 const WINDOW_S = 10;
 /**
@@ -78,5 +76,43 @@ export class FloodCounters {
       return true;
     }
     return this.#resets.take(nowMs());
+  }
+}
+
+/** The minimum ping interval while no call is open. */
+const IDLE_PING_MS = 2 * 3600 * 1000;
+const STRIKES_MAX = 2;
+
+/**
+ * gRPC's keepalive enforcement. A ping within `minTimeMs` of the previous one is a strike, and the
+ * third strike closes the connection. Sending a frame resets the strikes, because clients respond
+ * to data with pings that estimate bandwidth.
+ */
+export class PingPolicy {
+  readonly #minTimeMs: number;
+  #strikes = 0;
+  #lastMs = Number.NEGATIVE_INFINITY;
+  #sent = false;
+
+  constructor(minTimeMs: number) {
+    this.#minTimeMs = minTimeMs;
+  }
+
+  /** Records that the server sent HEADERS or DATA. */
+  onFrameSent(): void {
+    this.#sent = true;
+  }
+
+  /** Records a ping. Returns false if the connection must be closed. */
+  allows(nowMs: number, openCalls: number): boolean {
+    const sinceMs = nowMs - this.#lastMs;
+    this.#lastMs = nowMs;
+    if (this.#sent) {
+      this.#sent = false;
+      this.#strikes = 0;
+      return true;
+    }
+    if (sinceMs < (openCalls === 0 ? IDLE_PING_MS : this.#minTimeMs)) this.#strikes++;
+    return this.#strikes <= STRIKES_MAX;
   }
 }

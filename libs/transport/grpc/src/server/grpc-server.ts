@@ -9,14 +9,13 @@ import type { Duplex } from 'node:stream';
 import { LOG_BURST, LOGS_PER_SECOND, TokenBucket } from '@conclave/sockets';
 import { type CallHandler, NO_PROBE, type PeerIdentity, type Probe, timerMs } from '@conclave/base';
 
-import { Http2ServerConnection } from './connection.js';
-import type { ConnectionHost } from './connection-host.js';
+import { type ConnectionHost, Http2ServerConnection } from './connection.js';
 import { DeadlineWheel } from '../deadlines.js';
 import { huffmanScratch } from '../hpack/hpack-decoder.js';
 import { type GrpcLimits, grpcLimits } from '../limits.js';
 import { HTTP_SERVICE } from '../messages/metadata.js';
-import { OutBuffer } from '../http2/out-buffer.js';
 import { type HandlerOf, RequestHeaderReader } from './request-header-reader.js';
+import { FlushQueue } from '../http2/out-buffer.js';
 
 export interface GrpcServerOptions {
   /**
@@ -49,7 +48,7 @@ export interface GrpcServer {
 /** The time that aborted calls have to send their status. */
 const FINAL_FLUSH_MS = 200;
 
-class Http2Server implements GrpcServer, ConnectionHost<Http2ServerConnection> {
+class Http2Server implements GrpcServer, ConnectionHost {
   readonly limits: GrpcLimits;
   readonly deadlines = new DeadlineWheel();
   readonly #services: ReadonlyMap<string, CallHandler>;
@@ -57,18 +56,16 @@ class Http2Server implements GrpcServer, ConnectionHost<Http2ServerConnection> {
   readonly #probe: Probe;
   readonly #logRate = new TokenBucket(LOG_BURST, LOGS_PER_SECOND, performance.now());
   readonly #connections = new Set<Http2ServerConnection>();
-  readonly #out = new OutBuffer();
-  readonly scratch: Buffer;
-  #dirty: Http2ServerConnection[] = [];
-  #isFlushPlanned = false;
+  readonly flushes = new FlushQueue();
+  /** A shared buffer for Huffman decoding. Its contents are not retained. */
+  readonly #scratch: Buffer;
   #sweeper: NodeJS.Timeout | null = null;
   #whenEmpty: (() => void) | null = null;
   #isShutDown = false;
-  readonly #flush = (): void => this.#flushConnections();
 
   constructor(options: GrpcServerOptions) {
     this.limits = grpcLimits(options.limits ?? {});
-    this.scratch = huffmanScratch(this.limits.headerBlockBytesMax);
+    this.#scratch = huffmanScratch(this.limits.headerBlockBytesMax);
     this.#services = options.services;
     this.#shutdownMessage = options.shutdownMessage ?? 'the server is shutting down';
     this.#probe = options.probe ?? NO_PROBE;
@@ -92,7 +89,7 @@ class Http2Server implements GrpcServer, ConnectionHost<Http2ServerConnection> {
       return;
     }
     const handlerOf = isGrpcAlone ? this.#grpcHandlerOf : this.#handlerOf;
-    const headerReader = new RequestHeaderReader(this.limits, peer, this.scratch, handlerOf);
+    const headerReader = new RequestHeaderReader(this.limits, peer, this.#scratch, handlerOf);
     this.#connections.add(new Http2ServerConnection(socket, headerReader, performance.now(), this));
     this.#sweeper ??= setInterval(() => this.#sweep(), timerMs(this.limits.sweepMs)).unref();
   }
@@ -100,20 +97,6 @@ class Http2Server implements GrpcServer, ConnectionHost<Http2ServerConnection> {
   readonly #handlerOf: HandlerOf = (service) => this.#services.get(service) ?? null;
   readonly #grpcHandlerOf: HandlerOf = (service) =>
     service === HTTP_SERVICE ? null : this.#handlerOf(service);
-
-  markDirty(connection: Http2ServerConnection): void {
-    this.#dirty.push(connection);
-    if (this.#isFlushPlanned) return;
-    this.#isFlushPlanned = true;
-    process.nextTick(this.#flush);
-  }
-
-  #flushConnections(): void {
-    this.#isFlushPlanned = false;
-    const connections = this.#dirty;
-    this.#dirty = [];
-    for (const connection of connections) connection.flush(this.#out);
-  }
 
   connectionClosed(connection: Http2ServerConnection): void {
     this.#connections.delete(connection);

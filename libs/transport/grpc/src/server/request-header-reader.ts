@@ -1,10 +1,12 @@
 /** Assembles, decodes and validates a client's header blocks. */
-import type { CallHandler, Metadata, PeerIdentity, UnaryHandler } from '@conclave/base';
-
-import { UnaryHandlerCache } from './unary-handler-cache.js';
-import { BlockCollector, HeaderBlockCache } from '../http2/header-blocks.js';
+import type {
+  CallHandler,
+  Metadata,
+  PeerIdentity,
+  RequestHeaders,
+  UnaryHandler,
+} from '@conclave/base';
 import { areFieldsInOrder } from '../http2/header-rules.js';
-import { HpackDecoder } from '../hpack/hpack-decoder.js';
 import type { GrpcLimits } from '../limits.js';
 import {
   CONTENT_TYPE,
@@ -12,30 +14,22 @@ import {
   type ParsedHeaders,
   parseRequestHeaders,
 } from '../messages/metadata.js';
+import { type HeaderOutcome, HeaderReader, MALFORMED } from '../http2/header-blocks.js';
 
 /** Returns the handler for a full service name, or null. */
 export type HandlerOf = (service: string) => CallHandler | null;
 
-/** The result of decoding a header block. */
-export type RequestHeaderOutcome =
-  | {
-      readonly type: 'request';
-      readonly result: ParsedHeaders;
-      readonly handler: CallHandler | null;
-      /** The handler for a request that arrives in one DATA frame, or null if there is none. */
-      readonly unaryHandler: UnaryHandler | null;
-      /** The memory used by metadata that is not shared with other calls. */
-      readonly heldBytes: number;
-    }
-  /** A field is invalid, which is a stream error (PROTOCOL_ERROR). */
-  | { readonly type: 'malformed' }
-  | { readonly type: 'too-large' }
-  /** HPACK decoding failed, which is a connection error (COMPRESSION_ERROR). */
-  | { readonly type: 'broken' };
-
-const MALFORMED: RequestHeaderOutcome = Object.freeze({ type: 'malformed' });
-const TOO_LARGE: RequestHeaderOutcome = Object.freeze({ type: 'too-large' });
-const BROKEN: RequestHeaderOutcome = Object.freeze({ type: 'broken' });
+/** A valid header block of a request. */
+export interface DecodedRequest {
+  readonly type: 'request';
+  readonly result: ParsedHeaders;
+  readonly handler: CallHandler | null;
+  /** The handler for a request that arrives in one DATA frame, or null if there is none. */
+  readonly unaryHandler: UnaryHandler | null;
+  /** The memory used by metadata that is not shared with other calls. */
+  readonly heldBytes: number;
+}
+export type RequestHeaderOutcome = HeaderOutcome<DecodedRequest>;
 
 /** No unary handler is cached for larger metadata. */
 const CACHED_METADATA_BYTES_MAX = 4_096;
@@ -55,56 +49,27 @@ function metadataBytes(metadata: Metadata): number {
  */
 const INDEXED_BYTES_MAX = 16;
 
-export class RequestHeaderReader {
+export class RequestHeaderReader extends HeaderReader<DecodedRequest> {
   readonly peer: PeerIdentity;
   readonly #handlerOf: HandlerOf;
-  readonly #decoder: HpackDecoder;
-  readonly #blocks: BlockCollector;
-  readonly #cache = new HeaderBlockCache<RequestHeaderOutcome>();
   readonly #unaryHandlers = new UnaryHandlerCache();
 
   constructor(limits: GrpcLimits, peer: PeerIdentity, scratch: Buffer, handlerOf: HandlerOf) {
+    super(limits, limits.continuationsMax, scratch);
     this.peer = peer;
     this.#handlerOf = handlerOf;
-    this.#decoder = new HpackDecoder(limits, scratch);
-    this.#blocks = new BlockCollector(limits.headerBlockBytesMax, limits.continuationsMax);
   }
 
-  /** Adds a fragment. Returns false if the block has too many fragments or bytes. */
-  collect(bytes: Buffer, lo: number, hi: number): boolean {
-    return this.#blocks.collect(bytes, lo, hi);
+  protected toCached(outcome: RequestHeaderOutcome, bytes: number): DecodedRequest | null {
+    if (outcome.type !== 'request' || !outcome.result.ok) return null;
+    const isRepeated = outcome.result.headers.timeoutMs === null || bytes <= INDEXED_BYTES_MAX;
+    return isRepeated ? { ...outcome, heldBytes: 0 } : null;
   }
 
-  /** Decodes the collected fragments. */
-  readCollected(): RequestHeaderOutcome {
-    const block = this.#blocks.take();
-    return this.read(block, 0, block.length);
-  }
-
-  /** Decodes the complete block `bytes[lo, hi)`. The caller must have checked its size. */
-  read(bytes: Buffer, lo: number, hi: number): RequestHeaderOutcome {
-    const generation = this.#decoder.generation;
-    const cached = this.#cache.find(bytes, lo, hi, generation);
-    if (cached !== null) return cached;
-    const outcome = this.#decode(bytes, lo, hi);
-    if (
-      outcome.type === 'request' &&
-      outcome.result.ok &&
-      (outcome.result.headers.timeoutMs === null || hi - lo <= INDEXED_BYTES_MAX) &&
-      this.#decoder.generation === generation
-    ) {
-      this.#cache.store(bytes, lo, hi, generation, { ...outcome, heldBytes: 0 });
-    }
-    return outcome;
-  }
-
-  #decode(bytes: Buffer, lo: number, hi: number): RequestHeaderOutcome {
-    const decoder = this.#decoder;
-    if (!decoder.decode(bytes, lo, hi)) return BROKEN;
-    if (decoder.isTooLarge) return TOO_LARGE;
-    if (decoder.isMalformed || !areFieldsInOrder(decoder.fields)) return MALFORMED;
+  protected parse(fields: readonly string[]): RequestHeaderOutcome {
+    if (!areFieldsInOrder(fields)) return MALFORMED;
     const acceptsHttp = this.#handlerOf(HTTP_SERVICE) !== null;
-    const result = parseRequestHeaders(decoder.fields, this.peer, acceptsHttp);
+    const result = parseRequestHeaders(fields, this.peer, acceptsHttp);
     const handler = result.ok ? this.#handlerOf(result.service) : null;
     const heldBytes = result.ok ? metadataBytes(result.headers.metadata) : 0;
     const unaryHandler = this.#unaryHandlerFor(result, handler);
@@ -118,4 +83,48 @@ export class RequestHeaderReader {
     if (result.isGzip || result.contentType !== CONTENT_TYPE) return null;
     return this.#unaryHandlers.get(result.headers, handler);
   }
+}
+
+/** The oldest entry is evicted above this size. */
+const ENTRIES_MAX = 8;
+/** A call with more metadata fields is opened instead. */
+const NAMES_MAX = 8;
+
+interface CacheEntry {
+  readonly headers: RequestHeaders;
+  readonly unaryHandler: UnaryHandler | null;
+}
+
+/**
+ * Caches one connection's unary handlers by method and metadata. The timeout is not part of the
+ * key, because it differs for every call.
+ */
+export class UnaryHandlerCache {
+  readonly #entries: CacheEntry[] = [];
+  #next = 0;
+
+  /** Returns null if the call must be opened. `handler` serves the service in `headers`. */
+  get(headers: RequestHeaders, handler: CallHandler): UnaryHandler | null {
+    if (handler.unary === undefined || headers.metadata.size > NAMES_MAX) return null;
+    for (const entry of this.#entries) {
+      if (
+        entry.headers.method === headers.method &&
+        isSame(entry.headers.metadata, headers.metadata)
+      ) {
+        return entry.unaryHandler;
+      }
+    }
+    const shared = { ...headers, timeoutMs: null };
+    const unaryHandler = handler.unary(shared);
+    this.#entries[this.#next] = { headers: shared, unaryHandler };
+    this.#next = (this.#next + 1) % ENTRIES_MAX;
+    return unaryHandler;
+  }
+}
+
+function isSame(one: Metadata, other: Metadata): boolean {
+  if (one === other) return true;
+  if (one.size !== other.size) return false;
+  for (const [name, value] of one) if (other.get(name) !== value) return false;
+  return true;
 }

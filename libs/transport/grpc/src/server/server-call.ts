@@ -13,10 +13,10 @@ import {
   StreamedMessage,
 } from '@conclave/base';
 
-import type { FramingFailure } from '../messages/framing-failure.js';
-import { MessageReader } from '../messages/framing.js';
+import { type FramingFailure, MessageReader } from '../messages/framing.js';
 import type { CallEncoding } from '../messages/metadata.js';
 import { type ServerCallHost, ServerStream } from './server-stream.js';
+import { InboundWindow } from '../http2/control-queue.js';
 
 function framingStatus(failure: FramingFailure): readonly [StatusCode, string] {
   switch (failure.type) {
@@ -47,14 +47,12 @@ export interface HttpCall extends ServerCall {
 
 export class Http2ServerCall extends ServerStream implements HttpCall {
   readonly headers: RequestHeaders;
+  readonly inbound: InboundWindow;
   readonly #reader: MessageReader;
   #events: ServerCallEvents | null = null;
   #isPaused = false;
   #isReading = false;
   #isHalfCloseNotified = false;
-  /** The client's remaining window, and the bytes it has used since the last WINDOW_UPDATE. */
-  #inWindow: number;
-  #inUsed = 0;
   #isDrainWanted = false;
 
   constructor(
@@ -67,7 +65,7 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
     super(id, form.contentType, outWindow, host);
     this.headers = headers;
     this.isInputEnded = false;
-    this.#inWindow = host.limits.callCreditBytes;
+    this.inbound = new InboundWindow(host.limits.callCreditBytes);
     const isHttp = form.contentType === '';
     this.#reader = new MessageReader(host.limits.messageBytesMax, form.isGzip, isHttp);
   }
@@ -101,15 +99,11 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
   }
 
   sendChunked(message: ChunkedMessage): boolean {
-    if (!(message instanceof StreamedMessage)) return this.#send(message);
+    if (!(message instanceof StreamedMessage)) return this.send(message);
     return !this.#mayQueue() || this.#queued(this.pushStreamed(message));
   }
 
-  send(message: Uint8Array): boolean {
-    return this.#send(message);
-  }
-
-  #send(message: Uint8Array | ChunkedMessage): boolean {
+  send(message: Uint8Array | ChunkedMessage): boolean {
     if (!this.#mayQueue()) return true;
     const output = this.output;
     output.push(message);
@@ -159,13 +153,6 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
 
   // Called for frames from the client.
 
-  /** Counts a DATA frame of `length` bytes. Returns false if it exceeds the window. */
-  countInput(length: number): boolean {
-    this.#inWindow -= length;
-    this.#inUsed += length;
-    return this.#inWindow >= 0;
-  }
-
   input(bytes: Uint8Array, lo: number, hi: number): void {
     if (this.isOpen) {
       this.#reader.push(bytes, lo, hi);
@@ -181,11 +168,9 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
 
   /** Sends WINDOW_UPDATE once half the window is used, unless the handler has paused. */
   #updateWindow(): void {
-    if (this.#inUsed < this.host.limits.callCreditBytes / 2 || this.isInputEnded) return;
-    if (this.isClosed || (this.#isPaused && this.isOpen)) return;
-    this.#inWindow += this.#inUsed;
-    this.host.sendWindowUpdate(this.id, this.#inUsed);
-    this.#inUsed = 0;
+    if (this.isInputEnded || this.isClosed || (this.#isPaused && this.isOpen)) return;
+    const credit = this.inbound.refill();
+    if (credit > 0) this.host.sendWindowUpdate(this.id, credit);
   }
 
   /** Delivers buffered messages until the handler pauses. */

@@ -9,12 +9,14 @@
  */
 import {
   ChunkedMessage,
+  MESSAGE_PREFIX_BYTES,
   Status,
   type StatusCode,
   StreamedMessage,
   type UnaryHandler,
   type UnaryResponder,
   type UnaryServerCall,
+  putMessagePrefix,
 } from '@conclave/base';
 
 import { CallOutput } from '../messages/call-output.js';
@@ -28,7 +30,6 @@ import {
   writeFrameHeader,
   writeReset,
 } from '../http2/frames.js';
-import { MESSAGE_PREFIX_BYTES, writeMessagePrefix } from '../messages/framing.js';
 import { messageField, type ResponseEncoder } from '../hpack/hpack-encoder.js';
 import type { GrpcLimits } from '../limits.js';
 import { CONTENT_TYPE } from '../messages/metadata.js';
@@ -269,7 +270,7 @@ export class ServerStream implements UnaryResponder, Expiring, StreamWriter {
     let end = encoder.writeHeaders(bytes, at, CONTENT_TYPE);
     writeFrameHeader(bytes, out.at, end - at, Frame.HEADERS, Flag.END_HEADERS, id);
     at = writeFrameHeader(bytes, end, length, Frame.DATA, 0, id);
-    writeMessagePrefix(bytes, at, response.length);
+    putMessagePrefix(response.length, bytes, at);
     bytes.set(response, at + MESSAGE_PREFIX_BYTES);
     const trailersAt = at + length;
     at = trailersAt + FRAME_HEADER_BYTES;

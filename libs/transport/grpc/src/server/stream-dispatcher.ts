@@ -5,27 +5,21 @@
 import { Status } from '@conclave/base';
 import { TokenBucket } from '@conclave/sockets';
 
-import type { RequestStreamEvents } from './request-frame-reader.js';
-import type { ControlQueue } from '../http2/control-queue.js';
+import { type ControlQueue, InboundWindow } from '../http2/control-queue.js';
 import type { DeadlineWheel } from '../deadlines.js';
-import type { FloodCounters } from './floods.js';
+import type { FloodCounters, PingPolicy } from './floods.js';
 import { ErrorCode, WINDOW_DEFAULT, WINDOW_MAX } from '../http2/frames.js';
 import { ResponseEncoder } from '../hpack/hpack-encoder.js';
-import { InboundWindow } from '../http2/inbound-window.js';
 import type { GrpcLimits } from '../limits.js';
 import { EMPTY_HEADERS, PLAIN_ENCODING } from '../messages/metadata.js';
 import type { OutBuffer } from '../http2/out-buffer.js';
-import type { PingPolicy } from './ping-policy.js';
-import type { RequestHeaderOutcome } from './request-header-reader.js';
+import type { DecodedRequest, RequestHeaderOutcome } from './request-header-reader.js';
 import { Http2ServerCall } from './server-call.js';
 import type { ServerStream } from './server-stream.js';
 import { StreamTable } from './stream-table.js';
-import {
-  type DecodedRequest,
-  UnaryDispatcher,
-  type UnaryDispatcherHost,
-} from './unary-dispatcher.js';
+import { UnaryDispatcher, type UnaryDispatcherHost } from './unary-dispatcher.js';
 import { WriteQueue } from '../http2/write-queue.js';
+import type { StreamEvents } from '../http2/frame-reader.js';
 
 /** The connection that owns the streams. */
 export interface StreamOwner {
@@ -49,7 +43,7 @@ export interface StreamOwner {
 
 const nowMs = (): number => performance.now();
 
-export class StreamDispatcher implements UnaryDispatcherHost, RequestStreamEvents {
+export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<DecodedRequest> {
   readonly limits: GrpcLimits;
   readonly deadlines: DeadlineWheel;
   readonly encoder = new ResponseEncoder();
@@ -196,7 +190,7 @@ export class StreamDispatcher implements UnaryDispatcherHost, RequestStreamEvent
       if (isKnown && !this.#streams.isAbandoned(id)) this.#resetStream(id, ErrorCode.STREAM_CLOSED);
     } else if (call.isInputEnded || !(call instanceof Http2ServerCall))
       this.#resetStream(id, ErrorCode.STREAM_CLOSED);
-    else if (!call.countInput(length)) this.#resetStream(id, ErrorCode.FLOW_CONTROL_ERROR);
+    else if (!call.inbound.take(length)) this.#resetStream(id, ErrorCode.FLOW_CONTROL_ERROR);
   }
 
   onDataChunk(id: number, bytes: Buffer, lo: number, hi: number, isEnd: boolean): void {

@@ -5,15 +5,13 @@
  * a plain `ServerStream`. Otherwise it is opened like any other call. At most one header block is
  * held, and only until the end of the socket read.
  */
-import type { UnaryHandler } from '@conclave/base';
+import { MESSAGE_PREFIX_BYTES, type UnaryHandler } from '@conclave/base';
 
-import { MESSAGE_PREFIX_BYTES } from '../messages/framing.js';
 import { CONTENT_TYPE } from '../messages/metadata.js';
-import type { RequestHeaderOutcome } from './request-header-reader.js';
 import type { StreamTable } from './stream-table.js';
 import { type ServerCallHost, ServerStream } from './server-stream.js';
-
-export type DecodedRequest = RequestHeaderOutcome & { readonly type: 'request' };
+import { readUint32 } from '../http2/frames.js';
+import type { DecodedRequest } from './request-header-reader.js';
 
 export interface UnaryDispatcherHost extends ServerCallHost {
   /** The send window of a new stream. */
@@ -115,9 +113,6 @@ function completeMessage(
 ): Uint8Array | null {
   const length = hi - lo - MESSAGE_PREFIX_BYTES;
   if (length < 0 || length > bytesMax || bytes[lo] !== 0) return null;
-  let declared = 0;
-  for (let i = 1; i < MESSAGE_PREFIX_BYTES; i++)
-    declared = declared * 256 + (bytes[lo + i] as number);
-  if (declared !== length) return null;
+  if (readUint32(bytes, lo + 1) !== length) return null;
   return new Uint8Array(bytes.buffer, bytes.byteOffset + lo + MESSAGE_PREFIX_BYTES, length);
 }

@@ -6,7 +6,7 @@ import { Duplex } from 'node:stream';
 
 import type { ClientCall, Metadata, StatusCode } from '@conclave/base';
 
-import { ClientConnectionPool } from '../client/connection-pool.js';
+import { ClientConnectionPool } from '../client/grpc-channel.js';
 import type { ClientConnectionOptions } from '../client/client-connection.js';
 import { Flag, Frame } from '../http2/frames.js';
 import { HpackDecoder, huffmanScratch } from '../hpack/hpack-decoder.js';

@@ -6,8 +6,7 @@ import { Duplex } from 'node:stream';
 
 import { type CallHandler, peerAt } from '@conclave/base';
 
-import { Http2ServerConnection } from '../server/connection.js';
-import type { ConnectionHost } from '../server/connection-host.js';
+import { type ConnectionHost, Http2ServerConnection } from '../server/connection.js';
 import { DeadlineWheel } from '../deadlines.js';
 import { ERROR_NAMES, Flag, Frame } from '../http2/frames.js';
 import { HpackDecoder, huffmanScratch } from '../hpack/hpack-decoder.js';
@@ -172,7 +171,7 @@ export function createSharedBuffers(): SharedBuffers {
   return { out: new OutBuffer(), scratch: huffmanScratch(16_384) };
 }
 
-export class Wire implements ConnectionHost<Http2ServerConnection> {
+export class Wire implements ConnectionHost {
   readonly limits: GrpcLimits;
   /** The clock of the deadline wheel. Call `deadlines.expire` after advancing it. */
   nowMs = 0;
@@ -187,6 +186,7 @@ export class Wire implements ConnectionHost<Http2ServerConnection> {
   readonly #out: OutBuffer;
   readonly #decoder: HpackDecoder;
   #isDirty = false;
+  readonly flushes = { add: (): void => void (this.#isDirty = true) };
 
   /** A test that creates many connections should share `buffers` between them. */
   constructor(
@@ -208,10 +208,6 @@ export class Wire implements ConnectionHost<Http2ServerConnection> {
       handlerOf,
     );
     this.connection = new Http2ServerConnection(this.socket, headerReader, performance.now(), this);
-  }
-
-  markDirty(): void {
-    this.#isDirty = true;
   }
 
   connectionClosed(): void {
