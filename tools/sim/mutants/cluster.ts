@@ -62,7 +62,7 @@ export const CLUSTER: Mutant[] = [
     what: 'the progress of received files is saved without syncing them',
     limit: 300,
     draw: LAGGING,
-    file: 'libs/server/snapshot/src/transfer/file-writer.ts',
+    file: 'libs/server/snapshot/src/transfer/file-rows.ts',
     find: 'this.#files.sync((failure) => {',
     replace:
       'const isLast = this.#blocks === this.#manifest?.blocks;\n' +
@@ -73,7 +73,7 @@ export const CLUSTER: Mutant[] = [
     what: 'a checkpoint is not released after its transfer',
     limit: 100,
     draw: LAGGING,
-    file: 'libs/server/snapshot/src/transfer/capture-state.ts',
+    file: 'libs/server/snapshot/src/transfer/retained-snapshots.ts',
     find: 'release: () => checkpoint.release()',
     replace: 'release: () => {}',
   },

@@ -251,7 +251,7 @@ export const CONSENSUS: Mutant[] = [
     replace: 'if (header === null || header.previousEnd >= 0) continue;',
     also: [
       {
-        file: 'libs/server/log/src/recovery/replay.ts',
+        file: 'libs/server/log/src/recovery/recovery.ts',
         find: 'const mark = this.#mark;\n    const shorter',
         replace: 'const mark = this.#mark;\n    if (mark.group >= 0) return;\n    const shorter',
       },

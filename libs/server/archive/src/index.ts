@@ -33,9 +33,9 @@ export {
   decodePart,
   encodeRecord,
 } from './format/records.js';
-export { SegmentCheck } from './format/segment-check.js';
 export {
   type Segment,
+  SegmentCheck,
   decodeSegment,
   encodeEntries,
   encodeSegmentHeader,

@@ -8,7 +8,7 @@
  */
 import { assert, assertEq, crc32c } from '@conclave/base';
 import type { Entry, HardState, SnapshotMeta } from '@conclave/wire';
-import { FieldWriter } from './format/byte-cursor.js';
+import { FieldWriter, writeNumber } from './format/byte-cursor.js';
 import {
   ENTRY_FIXED_BYTES,
   GROUP_HEADER_BYTES,
@@ -17,7 +17,6 @@ import {
   RecordKind,
   alignUp,
   writeGroupHeader,
-  writeNumber,
 } from './format/group.js';
 import { HARD_STATE_BYTES, cutBytes, writeCut, writeHardState } from './format/segment-header.js';
 

@@ -1,5 +1,6 @@
 /**
- * Preallocates the next segment and removes old ones, in the background.
+ * The log's background work on its files: preallocating the next segment, removing old ones, and
+ * writing the mark.
  *
  * A write waits for this only if it needs the next segment before that is ready. Files are removed
  * one at a time, oldest first, and never during a read.
@@ -7,6 +8,7 @@
 import { type DiskFailure, type LogDisk, assert } from '@conclave/base';
 import { Segment } from './entry-index.js';
 import { segmentName } from './format/segment-header.js';
+import { MARK_NAME, type LogMark, encodeMark, markOffset } from './format/mark.js';
 
 export class SegmentFiles {
   readonly #disk: LogDisk;
@@ -69,6 +71,52 @@ export class SegmentFiles {
     this.#disk.remove(segment.name, (failure) => {
       this.#removing = false;
       if (failure === null) this.removeNext();
+      this.#finished(failure);
+    });
+  }
+}
+
+const MARK_MS = 100;
+
+/** The minimum interval between writes of the mark. Groups never wait for the mark. */
+export class MarkWriter {
+  readonly #disk: LogDisk;
+  readonly #finished: (failure: DiskFailure | null) => void;
+  #number: number;
+  #group = 0;
+  #generation = 0;
+  #lastMs = 0;
+  #busy = false;
+
+  /** `number` is the number of the mark that was found at startup. */
+  constructor(disk: LogDisk, number: number, finished: (failure: DiskFailure | null) => void) {
+    this.#disk = disk;
+    this.#number = number;
+    this.#finished = finished;
+  }
+
+  get busy(): boolean {
+    return this.#busy;
+  }
+
+  /** Whether the last mark that was written, or is being written, is the same as `mark`. */
+  covers(mark: Omit<LogMark, 'number'>): boolean {
+    return this.#generation === mark.generation && this.#group === mark.group;
+  }
+
+  due(nowMs: number): boolean {
+    return !this.#busy && nowMs - this.#lastMs >= MARK_MS;
+  }
+
+  /** `mark` must describe durable state. */
+  write(mark: Omit<LogMark, 'number'>, nowMs: number): void {
+    this.#busy = true;
+    this.#lastMs = nowMs;
+    this.#group = mark.group;
+    this.#generation = mark.generation;
+    const numbered: LogMark = { ...mark, number: ++this.#number };
+    this.#disk.write(MARK_NAME, markOffset(numbered), [encodeMark(numbered)], (failure) => {
+      this.#busy = false;
       this.#finished(failure);
     });
   }

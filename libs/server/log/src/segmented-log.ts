@@ -22,9 +22,8 @@ import {
   type Term,
 } from '@conclave/base';
 import type { ConfState, Entry, HardState, SnapshotMeta } from '@conclave/wire';
-import type { Segment } from './entry-index.js';
-import { EntryReader, type ReadDone } from './entry-reader.js';
-import { MarkWriter } from './mark-writer.js';
+import { EntryReader, type ReadDone, type Segment } from './entry-index.js';
+import { MarkWriter, SegmentFiles } from './segment-files.js';
 import type { RecoveredState } from './recovery/recovery.js';
 import {
   type QueuedAppend,
@@ -36,7 +35,6 @@ import {
   type QueuedReset,
   QueuedTail,
 } from './requests.js';
-import { SegmentFiles } from './segment-files.js';
 import { encodeSegmentHeader, type SegmentHeader } from './format/segment-header.js';
 import { SegmentWriter } from './segment-writer.js';
 import type { AppendRequest, DurableLog, LogOptions } from './types.js';
@@ -325,12 +323,8 @@ export class SegmentedLog implements DurableLog {
 
   /** Fails all queued requests. The first failure is permanent. */
   #fail(failure: DiskFailure): void {
-    if (this.#failure === null) this.#failure = failure;
-    for (;;) {
-      const request = this.#queue.shift();
-      if (request === undefined) break;
-      request.done(this.#failure);
-    }
+    this.#failure ??= failure;
+    while (this.#queue.length > 0) this.#queue.shift()?.done(this.#failure);
     this.#pump();
   }
 

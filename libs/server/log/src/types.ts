@@ -1,12 +1,9 @@
 /** The public types of this package. */
 import type { DiskDone, DiskFailure, Index, Term } from '@conclave/base';
 import type { ConfState, Entry, HardState, SnapshotMeta } from '@conclave/wire';
+import type { LogIdentity } from './format/segment-header.js';
 
-export interface LogOptions {
-  readonly clusterId: bigint;
-  readonly memberId: bigint;
-  /** Chosen randomly at bootstrap. Recovery rejects the log of another incarnation. */
-  readonly incarnation: bigint;
+export interface LogOptions extends LogIdentity {
   /** The size of a segment, 64 MiB by default. */
   readonly segmentBytes: number;
   /** The maximum size of one entry's data. */

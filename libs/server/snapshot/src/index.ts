@@ -1,4 +1,4 @@
-export type { BackupPoint, Sha256 } from './backup/backup.js';
+export type { BackupPoint, BackupSection, Sha256 } from './backup/backup.js';
 export {
   BACKUP_HEADER_BYTES_MAX,
   type BackupHeader,
@@ -11,7 +11,7 @@ export {
   parseFields,
   validateHeader,
 } from './backup/backup-format.js';
-export type { BackupReader } from './backup/backup-reader.js';
+export type { BackupReader, BackupRowReader } from './backup/backup-reader.js';
 export {
   BACKUP_BLOCK_BYTES,
   BACKUP_SHA_BYTES,
@@ -21,8 +21,6 @@ export {
   decodeV1Trailer,
   decodeV1Header,
 } from './backup/backup-format-v1.js';
-export type { BackupRowReader } from './backup/backup-row-reader.js';
-export type { BackupSection } from './backup/leaf-source.js';
 export { Backups } from './backup/backups.js';
 export { RowParser, STREAM_START } from './rows/row-stream.js';
 export { SnapshotExchange } from './transfer/snapshot-exchange.js';

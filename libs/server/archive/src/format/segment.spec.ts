@@ -1,8 +1,13 @@
 import { concatBytes, toHex } from '@conclave/base';
 import { EntryType } from '@conclave/wire';
 import { decodeMarker, encodeRecord } from './records.js';
-import { SegmentCheck } from './segment-check.js';
-import { type Segment, decodeSegment, encodeEntries, encodeSegmentHeader } from './segment.js';
+import {
+  type Segment,
+  SegmentCheck,
+  decodeSegment,
+  encodeEntries,
+  encodeSegmentHeader,
+} from './segment.js';
 
 const SEGMENT: Segment = {
   previous: 'p',

@@ -8,17 +8,30 @@
  *
  * No request waits for the uploader, and its failures never stop the member.
  */
-import type { Index, Term } from '@conclave/base';
+import { type Index, type Term, assertDefined, crc32c } from '@conclave/base';
 import type { Applied } from '@conclave/statemachine';
-import { formatId } from '../format/object-names.js';
+import type { Entry } from '@conclave/wire';
+import { formatId, gapName, segmentName } from '../format/object-names.js';
 import { ArchiveMaintenance } from './archive-maintenance.js';
 import { MarkRecorder } from './mark-recorder.js';
-import { ForeignArchive, followTimeline, openTimeline } from './open-timeline.js';
+import {
+  ForeignArchive,
+  type TimelineCursor,
+  followTimeline,
+  openTimeline,
+} from './open-timeline.js';
 import type { ArchiveOptions, UploadContext, UploaderPorts } from './ports.js';
-import { TaskBackoff } from './task-backoff.js';
-import { type Steps, type TaskFailure, TaskSlot } from './task.js';
-import type { TimelineCursor } from './timeline-cursor.js';
-import { uploadSegment } from './upload-segment.js';
+import {
+  type Steps,
+  TaskBackoff,
+  type TaskFailure,
+  TaskSlot,
+  committedInLog,
+  createRecord,
+  readEntries,
+  wait,
+} from './task.js';
+import { encodeEntries, encodeSegmentHeader } from '../format/segment.js';
 
 const STATES = ['standby', 'starting', 'streaming', 'failing', 'refused'] as const;
 export type UploaderState = (typeof STATES)[number];
@@ -249,4 +262,65 @@ export class ArchiveUploader {
     this.#flushed = null;
     done();
   }
+}
+
+/**
+ * Uploads committed entries from the Raft log, which serves as the buffer while the store is slow.
+ *
+ * Uploads one segment after the cursor. Returns true if more entries were waiting than fit.
+ */
+export function* uploadSegment(
+  context: UploadContext,
+  cursor: TimelineCursor,
+  recorder: MarkRecorder,
+): Steps<boolean> {
+  const { store, options, probe, clock } = context;
+  const firstIndex = cursor.tail.index + 1;
+  if (firstIndex <= context.log.cut.index) {
+    yield* recordGap(context, cursor);
+    return true;
+  }
+  const lastIndex = recorder.segmentEnd(firstIndex, committedInLog(context));
+  const chunks: Uint8Array[] = [];
+  let last: Entry | undefined;
+  for (let next = firstIndex, bytes = 0; next <= lastIndex && bytes < options.objectBytes;) {
+    const entries = yield* readEntries(context, next, lastIndex);
+    if (entries.length === 0) break;
+    for (const { data } of entries) bytes += data.length;
+    if (bytes >= options.objectBytes) {
+      entries.length = recorder.segmentEnd(next, next + entries.length - 1) - next + 1;
+    }
+    chunks.push(encodeEntries(entries));
+    last = entries.at(-1);
+    next += entries.length;
+  }
+  if (last === undefined) return false;
+  const { index, term, data } = last;
+  const marks = recorder.marks(firstIndex, index, cursor.tail.revision);
+  const { revision, timeMs } = assertDefined(marks.at(-1), 'a segment has a mark');
+  const segment = { firstIndex, index, term, revision, timeMs, entryCrc: crc32c(data) };
+  const name = segmentName(cursor.timeline, segment);
+  const header = encodeSegmentHeader(cursor.segment, firstIndex, marks);
+  yield* wait((done) => store.create(name, [header, ...chunks], done));
+  cursor.add({ ...segment, name });
+  probe.gauge('conclave_archive_last_upload_timestamp_seconds', Math.floor(clock.wallMs()) / 1_000);
+  return index < lastIndex;
+}
+
+/** Continues at the applied index. Nothing after the gap is restorable until the next full backup. */
+function* recordGap(context: UploadContext, cursor: TimelineCursor): Steps {
+  const { machine, probe, clock } = context;
+  const gap = { afterIndex: cursor.tail.index, resumeIndex: machine.appliedIndex };
+  const revisions = { afterRevision: cursor.tail.revision, resumeRevision: machine.store.revision };
+  const fields = { ...revisions, createdMs: Math.floor(clock.wallMs()) };
+  yield* createRecord(context, gapName(cursor.timeline, gap), fields);
+  cursor.skipTo({ index: gap.resumeIndex, revision: revisions.resumeRevision });
+  // Without an earlier full backup, no restorable range ends here.
+  if (cursor.full === null) return;
+  probe.count('conclave_archive_gaps_total');
+  probe.log('warn', 'continuous backup has a gap; continuing from a new full backup', {
+    'after-revision': revisions.afterRevision ?? null,
+    'resume-revision': revisions.resumeRevision,
+    reason: 'the Raft log no longer holds the changes that were not uploaded',
+  });
 }

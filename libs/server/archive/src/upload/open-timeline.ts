@@ -1,23 +1,100 @@
 /** Finds the cluster's timeline in the archive, and on the leader creates it if necessary. */
-import { assertDefined, crc32c } from '@conclave/base';
+import { type Index, type Revision, type Term, assertDefined, crc32c } from '@conclave/base';
 import { memberProposal } from '@conclave/replica';
 import { Feature } from '@conclave/statemachine';
 import { RequestField, TimelineStart } from '@conclave/wire';
 import {
   ARCHIVE_MARKER,
+  type FullBackupName,
   type Named,
+  type SegmentName,
   TIMELINES_PREFIX,
   type TimelineName,
   formatId,
   parseAll,
+  parseFullBackup,
   parseTimeline,
   timelineName,
+  timelinePrefix,
 } from '../format/object-names.js';
 import { decodeMarker } from '../format/records.js';
 import type { UploadContext } from './ports.js';
-import { committedInLog, createRecord, listAll, readEntries, readObject, sleep } from './steps.js';
-import { type Steps, TaskFailure, wait } from './task.js';
-import { type Tail, TimelineCursor } from './timeline-cursor.js';
+import {
+  type Steps,
+  TaskFailure,
+  committedInLog,
+  createRecord,
+  forEachSegment,
+  listAll,
+  readEntries,
+  readObject,
+  sleep,
+  wait,
+} from './task.js';
+
+/** The last entry that needs no upload. A field is absent if no object records it. */
+export interface Tail {
+  readonly index: Index;
+  readonly term?: Term;
+  readonly revision?: Revision;
+  readonly entryCrc?: number;
+}
+
+/**
+ * How far a timeline has been uploaded. The store is the only record of that, so a member learns it
+ * from listings, and the leader also from its own uploads.
+ *
+ * Invariant: a manifest is written only after the segments up to its index. A full backup beyond the
+ * last segment therefore means that the stream starts there.
+ */
+export class TimelineCursor {
+  readonly timeline: Named<TimelineName>;
+  tail: Tail;
+  /** The name of the segment that ends at `tail`, or empty. */
+  segment = '';
+  /** The newest full backup. */
+  full: FullBackupName | null = null;
+  /** Segments cover every entry after this one, up to `tail`. */
+  #startIndex: Index;
+
+  constructor(timeline: Named<TimelineName>, startIndex: Index) {
+    this.timeline = timeline;
+    this.tail = { index: startIndex };
+    this.#startIndex = startIndex;
+  }
+
+  /** Whether the state at `tail` can be restored. */
+  get isRestorable(): boolean {
+    return this.full !== null && this.full.index >= this.#startIndex;
+  }
+
+  /** Records a segment that exists. Segments must be added in the order of their last entries. */
+  add(segment: Named<SegmentName>): void {
+    if (segment.index <= this.tail.index) return;
+    if (segment.firstIndex > this.tail.index + 1) this.#startIndex = segment.firstIndex - 1;
+    this.tail = segment;
+    this.segment = segment.name;
+  }
+
+  /** Continues after `tail` without the entries before it. */
+  skipTo(tail: Tail): void {
+    this.tail = tail;
+    this.segment = '';
+    this.#startIndex = tail.index;
+  }
+
+  /** Reads what other members have uploaded since the last call. */
+  *refresh(context: UploadContext): Steps {
+    const { timeline } = this;
+    const fullBackups = yield* listAll(context, timelinePrefix(timeline, 'full'));
+    const full = parseAll(fullBackups, parseFullBackup).at(-1) ?? null;
+    // Earlier segments do not affect `tail` or `isRestorable`.
+    const from = Math.max(this.tail.index + 1, full?.index ?? 0);
+    yield* forEachSegment(context, timeline, from, (segment) => this.add(segment));
+    if (full !== null && full.index > this.tail.index) this.skipTo(full);
+    this.full = full;
+  }
+}
 
 const RAFT_TIMEOUT_MS = 5_000;
 /** A new cluster raises its feature number within a second of its last member's start. */

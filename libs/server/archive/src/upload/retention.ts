@@ -15,13 +15,11 @@ import {
   parseGap,
   parsePart,
   parseSegment,
-  segmentsFrom,
   timelinePrefix,
 } from '../format/object-names.js';
 import { listTimelines } from './open-timeline.js';
 import type { UploadContext } from './ports.js';
-import { listAll, listPage } from './steps.js';
-import { type Steps, wait } from './task.js';
+import { type Steps, forEachSegment, listAll, listPage, wait } from './task.js';
 
 /** Returns the Unix time at which more objects can expire, unless a full backup is added first. */
 export function* applyRetention(context: UploadContext, own: TimelineName): Steps<number> {
@@ -42,7 +40,10 @@ export function* applyRetention(context: UploadContext, own: TimelineName): Step
     const expiring = complete.find(({ timeMs }) => timeMs > cutoffMs);
     if (expiring !== undefined) nextMs = Math.min(nextMs, expiring.timeMs + maxAgeMs);
     if (isSuperseded && expiring === undefined) {
-      const lastMs = yield* lastChangeMs(context, timeline, base?.index ?? 0);
+      let lastMs = 0;
+      yield* forEachSegment(context, timeline, (base?.index ?? 0) + 1, ({ timeMs }) => {
+        lastMs = Math.max(lastMs, timeMs);
+      });
       if (lastMs <= cutoffMs) {
         yield* deleteTimeline(context, timeline);
         continue;
@@ -98,21 +99,6 @@ function* deleteWhile(
     const expired = objects.filter(({ index }) => index <= last);
     yield* deleteObjects(context, expired);
     if (page.length < context.options.pageSize || objects.some(({ index }) => index > last)) return;
-    after = page.at(-1) as string;
-  }
-}
-
-/** Returns the time of the last segment that ends after `index`, or 0. */
-function* lastChangeMs(
-  context: UploadContext,
-  timeline: TimelineName,
-  index: Index,
-): Steps<number> {
-  let timeMs = 0;
-  for (let after = segmentsFrom(timeline, index + 1); ;) {
-    const page = yield* listPage(context, timelinePrefix(timeline, 'changes'), after);
-    for (const segment of parseAll(page, parseSegment)) timeMs = Math.max(timeMs, segment.timeMs);
-    if (page.length < context.options.pageSize) return timeMs;
     after = page.at(-1) as string;
   }
 }

@@ -1,8 +1,21 @@
 /**
- * Runs generators that wait for callbacks. Pure packages cannot use promises, and unlike a promise,
- * a task can be cancelled between any two steps.
+ * The uploader's tasks and the steps that they share. A task is a generator that waits for callbacks.
+ * Pure packages cannot use promises, and unlike a promise, a task can be cancelled between any two
+ * steps.
  */
-import type { StoreDone } from './ports.js';
+import { Backoff, EMPTY_BYTES, type Index, type LogLevel, type Probe } from '@conclave/base';
+import { type Entry, EntryType, RequestField, requestFieldOf } from '@conclave/wire';
+import type { StoreDone, UploadContext } from './ports.js';
+import { encodeRecord } from '../format/records.js';
+import {
+  type Named,
+  type SegmentName,
+  type TimelineName,
+  parseAll,
+  parseSegment,
+  segmentsFrom,
+  timelinePrefix,
+} from '../format/object-names.js';
 
 type Operation<T> = (done: StoreDone<T>) => void;
 
@@ -50,5 +63,108 @@ export class TaskSlot {
     const steps = this.#steps;
     this.#steps = null;
     steps?.return();
+  }
+}
+
+/** A task that keeps failing is logged this often. */
+const LOG_INTERVAL_MS = 60_000;
+
+export interface BackoffOptions {
+  readonly delayMsMin: number;
+  readonly delayMsMax: number;
+  /** The log line for a failure. */
+  readonly level: LogLevel;
+  readonly message: string;
+}
+
+/** Delays the retries of a failing task, and limits its log lines. */
+export class TaskBackoff extends Backoff {
+  readonly #options: BackoffOptions;
+  readonly #probe: Probe;
+  #loggedMs = 0;
+
+  constructor(options: BackoffOptions, probe: Probe) {
+    super(options.delayMsMin, options.delayMsMax);
+    this.#options = options;
+    this.#probe = probe;
+  }
+
+  failed(nowMs: number, error: string): void {
+    this.start(nowMs);
+    if (this.failures > 1 && nowMs - this.#loggedMs < LOG_INTERVAL_MS) return;
+    this.#loggedMs = nowMs;
+    this.#probe.log(this.#options.level, this.#options.message, { error });
+  }
+}
+
+/** Bounds the time for which decoding one read of the log blocks the event loop. */
+const SLICE_BYTES = 128 * 1024;
+
+export function sleep(context: UploadContext, ms: number): Steps {
+  return wait((done) => context.replica().after(ms, () => done(null)));
+}
+
+export function createRecord({ store }: UploadContext, name: string, fields: object): Steps {
+  return wait((done) => store.create(name, [encodeRecord(fields)], done));
+}
+
+export function readObject({ store }: UploadContext, name: string): Steps<Uint8Array | null> {
+  return wait<Uint8Array | null>((done) => store.read(name, done));
+}
+
+/** Returns the next names after `after`. A page shorter than `pageSize` is the last one. */
+export function listPage(
+  { store, options }: UploadContext,
+  prefix: string,
+  after: string,
+): Steps<readonly string[]> {
+  return wait<readonly string[]>((done) => store.list(prefix, after, options.pageSize, done));
+}
+
+export function* listAll(context: UploadContext, prefix: string): Steps<string[]> {
+  const names: string[] = [];
+  for (;;) {
+    const page = yield* listPage(context, prefix, names.at(-1) ?? '');
+    names.push(...page);
+    if (page.length < context.options.pageSize) return names;
+  }
+}
+
+/**
+ * Returns the index up to which the durable log is known to hold committed entries. Entries can be
+ * applied before they are durable, and until then the disk may hold others at their indexes.
+ */
+export function committedInLog({ machine, log }: UploadContext): Index {
+  const index = Math.min(machine.appliedIndex, log.lastIndex);
+  return log.term(index) === machine.appliedTerm ? index : 0;
+}
+
+/** Reads the first entries from `first` to `last`, as they are archived. Empty if they were cut. */
+export function* readEntries({ log }: UploadContext, first: Index, last: Index): Steps<Entry[]> {
+  const entries = yield* wait<readonly Entry[]>((done) =>
+    log.read(first, last + 1, SLICE_BYTES, (failure, read) => done(failure?.message ?? null, read)),
+  );
+  return entries.map(withoutToken);
+}
+
+/** A login changes no replicated state, and its entry holds a token that may still be valid. */
+function withoutToken(entry: Entry): Entry {
+  const isLogin =
+    entry.type === EntryType.NORMAL && requestFieldOf(entry.data) === RequestField.AUTHENTICATE;
+  return isLogin ? { ...entry, data: EMPTY_BYTES } : entry;
+}
+
+/** Visits the segments that end at or after `index`, in order. */
+export function* forEachSegment(
+  context: UploadContext,
+  timeline: TimelineName,
+  index: Index,
+  visit: (segment: Named<SegmentName>) => void,
+): Steps {
+  for (let after = segmentsFrom(timeline, index); ;) {
+    const page = yield* listPage(context, timelinePrefix(timeline, 'changes'), after);
+    for (const segment of parseAll(page, parseSegment)) visit(segment);
+    if (page.length < context.options.pageSize) return;
+    after = page.at(-1) as string;
   }
 }

@@ -9,12 +9,10 @@ import { NUMBER_MAX, assertLe } from '@conclave/base';
 const TWO_32 = 0x1_0000_0000;
 
 export class FieldWriter {
-  readonly bytes: Uint8Array;
   readonly #view: DataView;
   at: number;
 
   constructor(bytes: Uint8Array, at = 0) {
-    this.bytes = bytes;
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     this.at = at;
   }
@@ -39,8 +37,7 @@ export class FieldWriter {
   number(value: number): void {
     assertLe(0, value, 'number is not negative');
     assertLe(value, NUMBER_MAX, 'number is safe');
-    this.#view.setUint32(this.at, value % TWO_32, true);
-    this.#view.setUint32(this.at + 4, Math.floor(value / TWO_32), true);
+    writeNumber(this.#view, this.at, value);
     this.at += 8;
   }
 
@@ -99,4 +96,9 @@ export class FieldReader {
     this.at += bytes;
     return true;
   }
+}
+
+export function writeNumber(view: DataView, at: number, value: number): void {
+  view.setUint32(at, value % TWO_32, true);
+  view.setUint32(at + 4, Math.floor(value / TWO_32), true);
 }

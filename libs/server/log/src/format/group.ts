@@ -21,10 +21,11 @@
 import { type Index, type Term, crc32c } from '@conclave/base';
 import type { EntryType } from '@conclave/wire';
 import type { LogIdentity } from './segment-header.js';
+import { writeNumber } from './byte-cursor.js';
 
 export const GROUP_ALIGN = 64;
 export const GROUP_HEADER_BYTES = 32;
-export const GROUP_MAGIC = 0x50524743;
+const GROUP_MAGIC = 0x50524743;
 export const RECORD_HEADER_BYTES = 9;
 export const ENTRY_FIXED_BYTES = 17;
 
@@ -83,11 +84,6 @@ export function readGroupHeader(bytes: Uint8Array, at: number, salt: number): Gr
     sequence: readU32(bytes, at + 20),
     chainBefore: readU32(bytes, at + 24),
   };
-}
-
-export function writeNumber(view: DataView, at: number, value: number): void {
-  view.setUint32(at, value % 0x1_0000_0000, true);
-  view.setUint32(at + 4, Math.floor(value / 0x1_0000_0000), true);
 }
 
 /**

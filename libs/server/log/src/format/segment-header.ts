@@ -18,12 +18,13 @@ export const LOG_FORMAT = 1;
 const MAGIC = encodeUtf8('CNCLVLOG');
 const PAYLOAD_AT = 20;
 /** Maximum IDs in all four lists of a ConfState, which must fit in the header. */
-export const CONF_STATE_IDS_MAX = 400;
+const CONF_STATE_IDS_MAX = 400;
 
 /** The member that owns a log. Recovery rejects any other. It also salts the group headers. */
 export interface LogIdentity {
   readonly clusterId: bigint;
   readonly memberId: bigint;
+  /** Chosen randomly at bootstrap. */
   readonly incarnation: bigint;
 }
 

@@ -5,23 +5,33 @@
  * corrupt data before a recorded end offset, a missing segment, a broken checksum chain, a gap in
  * the indexes, a decreasing term, a log that is shorter than its mark, or another member's log.
  */
-import type { LogDisk } from '@conclave/base';
+import type { Index, LogDisk, Term } from '@conclave/base';
 import type { HardState, SnapshotMeta } from '@conclave/wire';
-import { EntryIndex } from '../entry-index.js';
-import { corrupt, LogRecoveryError } from './errors.js';
-import { groupSalt } from '../format/group.js';
-import { decodeMarks, type LogMark, MARK_BYTES, MARK_NAME } from '../format/mark.js';
-import { type LogSegment, type RecoveryTrace, LogReplay } from './replay.js';
+import { EntryIndex, Segment } from '../entry-index.js';
 import {
-  decodeSegmentHeader,
+  LogRecoveryError,
+  type ScanPosition,
+  SegmentReader,
+  checkTail,
+  clearTail,
+  corrupt,
+  scanSegment,
+} from './segment-scan.js';
+import { RecordKind, type VerifiedRecord, groupSalt, readEntryHeader } from '../format/group.js';
+import { type LogMark, MARK_BYTES, MARK_NAME, decodeMarks } from '../format/mark.js';
+import {
   LOG_FORMAT,
   type LogIdentity,
   SEGMENT_HEADER_BYTES,
   type SegmentHeader,
+  decodeSegmentHeader,
+  readCut,
+  readHardState,
   segmentName,
   segmentSequence,
 } from '../format/segment-header.js';
-import { clearTail, checkTail, SegmentReader, type ScanPosition } from './segment-scan.js';
+import { FieldReader } from '../format/byte-cursor.js';
+import { withCommitAtLeast } from '../requests.js';
 
 /** The state from which the log continues. */
 export interface RecoveredState {
@@ -200,4 +210,202 @@ function checkUnusedSegment(
   }
   // The first group records end offset 0, so only a second one proves that the header was durable.
   return checkTail(reader, 0, salt);
+}
+
+/** Receives each entry record during recovery. `data` is valid only during the call. */
+export interface RecoveryTrace {
+  entry(term: Term, index: Index, type: number, data: Uint8Array): void;
+}
+
+/** A segment with a valid header that belongs to the log. */
+export interface LogSegment {
+  readonly sequence: number;
+  readonly reader: SegmentReader;
+  readonly header: SegmentHeader;
+}
+
+/** Replays records into an index, and checks each against the invariants of a Raft log. */
+class LogReplay {
+  index = new EntryIndex(0, 0);
+  hardState: HardState = { term: 0, vote: 0n, commit: 0 };
+  cut: SnapshotMeta = {
+    index: 0,
+    term: 0,
+    confState: {
+      voters: [],
+      learners: [],
+      votersOutgoing: [],
+      learnersNext: [],
+      autoLeave: false,
+    },
+  };
+  readonly #salt: number;
+  readonly #mark: LogMark;
+  readonly #trace: RecoveryTrace | null;
+  /** The chained checksum after the group that the mark refers to, once that group was read. */
+  #markedChain: number | null = null;
+  #name = '';
+
+  constructor(salt: number, mark: LogMark, trace: RecoveryTrace | null) {
+    this.#salt = salt;
+    this.#mark = mark;
+    this.#trace = trace;
+  }
+
+  run(found: readonly LogSegment[]): ScanPosition {
+    const mark = this.#mark;
+    const first = found[0];
+    if (first === undefined) throw new LogRecoveryError('missing', 'the WAL has no segments');
+    if (mark.generation > first.header.generation) {
+      throw corrupt('the WAL belongs to an earlier generation than its mark file');
+    }
+    this.index = new EntryIndex(first.header.lastIndex, first.header.lastTerm);
+    this.hardState = first.header.hardState;
+    this.cut = first.header.cut;
+    let point: ScanPosition | null = null;
+    for (const { sequence, reader, header } of found) {
+      if (point !== null) this.#checkHeader(header, point, reader.name);
+      this.index.segments.push(new Segment(sequence, reader.name));
+      this.#name = reader.name;
+      point = scanSegment(reader, sequence, header.chain, header.nextGroup, this.#salt, {
+        record: (bytes, record, offset) => this.#record(bytes, record, offset),
+        group: (group, chain) => {
+          if (header.generation === mark.generation && group === mark.group) {
+            this.#markedChain = chain;
+          }
+        },
+      });
+    }
+    return point as ScanPosition;
+  }
+
+  /** Checks that the log is at least as long as its mark, and agrees with it. */
+  checkMark(point: ScanPosition, generation: number): void {
+    const mark = this.#mark;
+    const shorter = (what: string): never => {
+      throw new LogRecoveryError('shorter-than-mark', `the WAL is truncated: ${what}`);
+    };
+    if (this.hardState.term < mark.hardState.term) {
+      shorter(
+        `its term is ${this.hardState.term}, but the mark file records ${mark.hardState.term}`,
+      );
+    }
+    if (generation > mark.generation) return;
+    if (point.nextGroup <= mark.group) {
+      shorter(
+        `it ends at record group ${point.nextGroup - 1}, but the mark file records ${mark.group}`,
+      );
+    }
+    const sameTerm = this.hardState.term === mark.hardState.term;
+    if (sameTerm && mark.hardState.vote !== 0n && this.hardState.vote !== mark.hardState.vote) {
+      throw corrupt('the WAL and its mark file record different votes for the same term');
+    }
+    if (this.hardState.commit < mark.hardState.commit) {
+      shorter(
+        `its commit index is ${this.hardState.commit}, but the mark file records ${mark.hardState.commit}`,
+      );
+    }
+    if (this.#markedChain !== null && this.#markedChain !== mark.chain) {
+      throw corrupt(
+        `the WAL and its mark file have different checksums for record group ${mark.group}`,
+      );
+    }
+  }
+
+  /** Checks that the log continues from its cut and contains all committed entries. */
+  checkComplete(): void {
+    const { index, cut, hardState } = this;
+    const first = index.firstEntry;
+    if (index.lastIndex < cut.index) {
+      throw corrupt(
+        `the WAL ends at index ${index.lastIndex}, before its compaction index ${cut.index}`,
+      );
+    }
+    if (first > cut.index + 1) {
+      throw corrupt(
+        `a WAL segment is missing: the first index is ${first}, but the compaction index is ${cut.index}`,
+      );
+    }
+    if (hardState.commit > index.lastIndex) {
+      throw corrupt(
+        `the WAL ends at index ${index.lastIndex}, before its commit index ${hardState.commit}`,
+      );
+    }
+  }
+
+  #checkHeader(header: SegmentHeader, point: ScanPosition, name: string): void {
+    const before = this.#name;
+    if (header.previousEnd !== point.end || header.chain !== point.chain) {
+      throw corrupt(
+        `WAL segment ${before} is corrupt: invalid data at offset ${point.end}, before the end offset ` +
+          `${header.previousEnd} recorded in segment ${name}`,
+      );
+    }
+    const fits =
+      header.nextGroup === point.nextGroup &&
+      header.lastIndex === this.index.lastIndex &&
+      header.lastTerm === this.index.lastTerm &&
+      header.hardState.term === this.hardState.term &&
+      header.hardState.vote === this.hardState.vote &&
+      header.hardState.commit === this.hardState.commit &&
+      header.cut.index === this.cut.index &&
+      header.cut.term === this.cut.term;
+    if (!fits) {
+      throw corrupt(`the header of WAL segment ${name} does not match the preceding segments`);
+    }
+  }
+
+  #record(bytes: Uint8Array, record: VerifiedRecord, offset: number): void {
+    switch (record.kind) {
+      case RecordKind.ENTRY:
+        this.#entry(bytes, record, offset);
+        return;
+      case RecordKind.HARD_STATE: {
+        const from = new FieldReader(bytes.subarray(0, record.end), record.bodyAt);
+        const hardState = readHardState(from);
+        if (from.failed || from.left !== 0) this.#bad(offset, 'cannot decode a hard state record');
+        if (hardState.term < this.hardState.term) this.#bad(offset, 'the term decreases');
+        this.hardState = withCommitAtLeast(hardState, this.cut.index);
+        return;
+      }
+      case RecordKind.CUT: {
+        const from = new FieldReader(bytes.subarray(0, record.end), record.bodyAt);
+        const cut = readCut(from);
+        if (from.failed || from.left !== 0) this.#bad(offset, 'cannot decode a compaction record');
+        if (cut.index < this.cut.index) this.#bad(offset, 'the compaction index decreases');
+        if (cut.index > this.index.lastIndex)
+          this.#bad(offset, 'the compaction index is past the last entry');
+        this.cut = cut;
+        this.hardState = withCommitAtLeast(this.hardState, cut.index);
+        return;
+      }
+      default:
+        throw new LogRecoveryError(
+          'unknown-format',
+          `WAL segment ${this.#name}: unknown record type ${record.kind} at offset ${offset}`,
+        );
+    }
+  }
+
+  #entry(bytes: Uint8Array, record: VerifiedRecord, offset: number): void {
+    const entry = readEntryHeader(bytes, record.bodyAt, record.end);
+    if (entry === null) return this.#bad(offset, 'cannot decode an entry');
+    const { index, term } = entry;
+    if (index > this.index.lastIndex + 1) this.#bad(offset, `entry ${index} leaves a gap`);
+    if (index <= this.cut.index)
+      this.#bad(offset, `entry ${index} is at or below the compaction index`);
+    if (index <= this.hardState.commit && index <= this.index.lastIndex) {
+      this.#bad(offset, `entry ${index} overwrites a committed entry`);
+    }
+    const before = index - 1 === this.cut.index ? this.cut.term : this.index.termBefore(index);
+    if (term < before) this.#bad(offset, `entry ${index} has a lower term than the previous entry`);
+    this.index.push(index, term, offset, record.end - record.at, record.chainBefore);
+    if (this.#trace !== null) {
+      this.#trace.entry(term, index, entry.type, bytes.subarray(entry.dataAt, record.end));
+    }
+  }
+
+  #bad(offset: number, what: string): never {
+    throw corrupt(`WAL segment ${this.#name} is corrupt at offset ${offset}: ${what}`);
+  }
 }

@@ -5,8 +5,7 @@
  * later group records. Invalid data that is followed by a valid group header was once durable, and
  * is therefore corruption.
  */
-import { crc32c, type LogDisk } from '@conclave/base';
-import { corrupt, LogRecoveryError } from './errors.js';
+import { ConclaveError, type LogDisk, crc32c } from '@conclave/base';
 import {
   alignUp,
   type VerifiedRecord,
@@ -17,6 +16,7 @@ import {
   readRecord,
 } from '../format/group.js';
 import { SEGMENT_HEADER_BYTES } from '../format/segment-header.js';
+import type { LogErrorCode } from '../types.js';
 
 /** Small enough to stay in the CPU cache between the read and the verification. */
 const WINDOW_BYTES = 256 * 1024;
@@ -212,4 +212,26 @@ export function clearTail(disk: LogDisk, name: string, end: number, tornBytes: n
   for (let at = 0; at < tornBytes; at += block) {
     disk.writeSync(name, end + at, [new Uint8Array(Math.min(block, tornBytes - at))]);
   }
+}
+
+/**
+ * Why a log cannot be opened. It is thrown only within this package; `openLog` returns it as a
+ * value.
+ */
+export class LogRecoveryError extends ConclaveError<LogErrorCode> {}
+
+export function corrupt(message: string): LogRecoveryError {
+  return new LogRecoveryError('corrupt', message);
+}
+
+/** Converts a recovery or disk error to a value. Any other error is a bug, and is rethrown. */
+export function toLogError(error: unknown): {
+  readonly code: LogErrorCode;
+  readonly message: string;
+} {
+  if (error instanceof LogRecoveryError) return { code: error.code, message: error.message };
+  if (error instanceof ConclaveError) {
+    return { code: 'disk', message: `${error.code}: ${error.message}` };
+  }
+  throw error;
 }

@@ -21,7 +21,7 @@ import {
   validateHeader,
   parseFields,
 } from './backup-format.js';
-import { type ParsedRows, RowParser, STREAM_START } from '../rows/row-stream.js';
+import { type ParsedRows, RowParser, STREAM_START, matchesEnd } from '../rows/row-stream.js';
 
 const FORMAT = 1;
 export const BACKUP_BLOCK_BYTES = 512;
@@ -105,10 +105,9 @@ export class BackupV1Rows {
 
   /** Call this after the last chunk. Returns an error message, or null. */
   finish(): string | null {
-    const { rows, bytes, crc } = this.#parser.position;
-    const { rows: rowsMax, rowBytes, rowCrc } = this.#end;
+    const { rows, rowBytes: bytes, rowCrc: crc } = this.#end;
     const same =
-      rows === rowsMax && bytes === rowBytes && crc === rowCrc && this.#parser.atRowBoundary;
+      this.#parser.atRowBoundary && matchesEnd(this.#parser.position, { rows, bytes, crc });
     return same ? null : 'the rows do not match the recorded checksum';
   }
 }

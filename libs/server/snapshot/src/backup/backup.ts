@@ -12,7 +12,9 @@
  */
 import {
   type ByteString,
+  type DiskFailure,
   EMPTY_BYTES,
+  type EngineRow,
   type EngineSnapshot,
   assert,
   assertEq,
@@ -22,21 +24,25 @@ import {
 import {
   BranchBuilder,
   EtcdBucket,
+  type KeyRewrite,
   PAGE_BYTES,
+  encodeLeaf,
   encodeMetaPages,
   rewriteKey,
+  rowBytes,
 } from '@conclave/bbolt';
 import {
   type BackupHeader,
   type BackupTables,
   CONCLAVE_BUCKET,
   HEADER_PAGE,
+  LEAF_BYTES,
   backupPages,
   encodeBackupHeader,
   encodeBackupTrailer,
   headerLeaf,
 } from './backup-format.js';
-import type { BackupSection, Leaf, LeafMark } from './leaf-source.js';
+import { RowScan } from '../rows/row-stream.js';
 
 /** Implemented by the app, because pure packages cannot use node:crypto. */
 export interface Sha256 {
@@ -69,7 +75,11 @@ export class Backup {
   readonly id: string;
   /** The size of the file without its SHA-256. */
   readonly bytes: number;
-  readonly #point: BackupPoint;
+  readonly head: BackupHeader;
+  readonly hash: number | null;
+  readonly snapshot: EngineSnapshot;
+  readonly sections: readonly BackupSection[];
+  readonly #tables: BackupTables;
   readonly #sha: Sha256;
   readonly #head: Uint8Array;
   /** The leaves at which a reader can start. */
@@ -88,7 +98,11 @@ export class Backup {
   constructor(point: BackupPoint, sha: Sha256) {
     const { head, sizeBound, sections, tables } = point;
     this.id = head.id;
-    this.#point = point;
+    this.head = head;
+    this.hash = point.hash;
+    this.snapshot = point.snapshot;
+    this.sections = sections;
+    this.#tables = tables;
     this.#sha = sha;
     const first = encodeBackupHeader(head);
     const headPages = first.length / PAGE_BYTES;
@@ -98,22 +112,6 @@ export class Backup {
     this.bytes = pages * PAGE_BYTES;
     this.#tree(CONCLAVE_BUCKET).add(headerLeaf());
     for (const { bucket } of sections) this.#tree(bucket);
-  }
-
-  get head(): BackupHeader {
-    return this.#point.head;
-  }
-
-  get hash(): number | null {
-    return this.#point.hash;
-  }
-
-  get snapshot(): EngineSnapshot {
-    return this.#point.snapshot;
-  }
-
-  get sections(): readonly BackupSection[] {
-    return this.#point.sections;
   }
 
   /** The furthest offset that was read. A reader can resume at or before it. */
@@ -165,19 +163,9 @@ export class Backup {
   /** Returns the last marked leaf that starts at or before `offset`, or the start of the rows. */
   markAt(offset: number): LeafMark {
     const page = Math.floor(offset / PAGE_BYTES);
-    const lo = (this.#point.sections[0] as BackupSection).lo;
-    let found: LeafMark = this.#marks[0] ?? { section: 0, key: lo, page: this.#nextPage };
-    let [from, to] = [0, this.#marks.length];
-    while (from < to) {
-      const middle = (from + to) >>> 1;
-      const mark = this.#marks[middle] as LeafMark;
-      if (mark.page > page) to = middle;
-      else {
-        found = mark;
-        from = middle + 1;
-      }
-    }
-    return found;
+    const lo = (this.sections[0] as BackupSection).lo;
+    const first = this.#marks[0] ?? { section: 0, key: lo, page: this.#nextPage };
+    return this.#marks.findLast((mark) => mark.page <= page) ?? first;
   }
 
   /** Records a leaf that a reader encoded. Returns an error message, or null. */
@@ -205,15 +193,9 @@ export class Backup {
    */
   finish(): string | null {
     if (this.#end !== null) return null;
-    const hashBytes = { versions: this.#versions, hash: this.#point.hash };
+    const sum = { versions: this.#versions, hash: this.hash };
     const pages = this.bytes / PAGE_BYTES;
-    this.#end = encodeBackupTrailer(
-      this.#nextPage,
-      pages,
-      this.#trees,
-      this.#point.tables,
-      hashBytes,
-    );
+    this.#end = encodeBackupTrailer(this.#nextPage, pages, this.#trees, this.#tables, sum);
     return this.#end === null ? TOO_LARGE : null;
   }
 
@@ -237,7 +219,107 @@ export class Backup {
     if (!this.#closed || this.#readers > 0 || this.#whenReleased === null) return;
     const released = this.#whenReleased;
     this.#whenReleased = null;
-    this.#point.snapshot.release();
+    this.snapshot.release();
     released();
+  }
+}
+
+/** A scan takes several event-loop iterations, so its size limits the rate on a busy member. */
+const SCAN_BYTES = 4 * LEAF_BYTES;
+
+/** A range of engine rows that maps, in order, to the rows of a bucket. */
+export interface BackupSection {
+  readonly bucket: ByteString;
+  readonly lo: Uint8Array;
+  readonly hi: Uint8Array | null;
+  /** How engine keys map to bucket keys. */
+  readonly form: KeyRewrite;
+}
+
+/** The start of a leaf, from which it can be rebuilt. */
+export interface LeafMark {
+  readonly section: number;
+  /** The engine key of its first row, or a lower bound on it. */
+  readonly key: Uint8Array;
+  readonly page: number;
+}
+
+export interface Leaf extends LeafMark {
+  /** Whole pages. */
+  readonly data: Uint8Array;
+  readonly rows: readonly EngineRow[];
+}
+
+/**
+ * Encodes the rows of an engine snapshot as the leaves of a backup, section by section, on demand
+ * and deterministically. A leaf ends where the next row would exceed LEAF_BYTES.
+ */
+export class LeafSource {
+  readonly #snapshot: EngineSnapshot;
+  readonly #sections: readonly BackupSection[];
+  readonly #onRows: (failure: DiskFailure | null) => void;
+  #section: number;
+  #page: number;
+  #scan: RowScan;
+  #rows: EngineRow[] = [];
+  #bytes = 0;
+
+  /** `onRows` is called when rows arrive after `next` returned `wait`. */
+  constructor(
+    snapshot: EngineSnapshot,
+    sections: readonly BackupSection[],
+    from: LeafMark,
+    onRows: (failure: DiskFailure | null) => void,
+  ) {
+    this.#snapshot = snapshot;
+    this.#sections = sections;
+    this.#onRows = onRows;
+    this.#section = from.section;
+    this.#page = from.page;
+    this.#scan = this.#open(from.key);
+  }
+
+  /** Stops reading. `idle` is called once no scan is in flight and the snapshot may be released. */
+  close(idle: () => void): void {
+    this.#scan.close(idle);
+  }
+
+  next(): Leaf | 'wait' | 'end' {
+    for (;;) {
+      const row = this.#scan.peek();
+      if (row === 'wait') return 'wait';
+      if (row === 'end') {
+        if (this.#rows.length > 0) return this.#emit();
+        if (this.#section === this.#sections.length - 1) return 'end';
+        // The previous section's scan has ended, so nothing is in flight.
+        this.#section++;
+        this.#scan = this.#open((this.#sections[this.#section] as BackupSection).lo);
+        continue;
+      }
+      const size = rowBytes(row, this.#form);
+      if (this.#rows.length > 0 && this.#bytes + size > LEAF_BYTES) return this.#emit();
+      this.#rows.push(row);
+      this.#bytes += size;
+      this.#scan.skip();
+    }
+  }
+
+  get #form(): KeyRewrite {
+    return (this.#sections[this.#section] as BackupSection).form;
+  }
+
+  #open(from: Uint8Array): RowScan {
+    const { hi } = this.#sections[this.#section] as BackupSection;
+    return new RowScan(this.#snapshot, from, hi, SCAN_BYTES, this.#onRows);
+  }
+
+  #emit(): Leaf {
+    const rows = this.#rows;
+    const page = this.#page;
+    const data = encodeLeaf(page, rows, this.#form);
+    this.#rows = [];
+    this.#bytes = 0;
+    this.#page += data.length / PAGE_BYTES;
+    return { section: this.#section, key: (rows[0] as EngineRow).key, page, data, rows };
   }
 }

@@ -6,8 +6,7 @@
  * `retentionTicks`. `release` drops all backups before the engine is closed.
  */
 import { assert, assertLe } from '@conclave/base';
-import { BackupReader } from './backup-reader.js';
-import { BackupRowReader } from './backup-row-reader.js';
+import { BackupReader, BackupRowReader } from './backup-reader.js';
 import { Backup, type BackupPoint, type Sha256 } from './backup.js';
 import { NO_THROTTLE, type Throttle } from '../types.js';
 
@@ -104,7 +103,7 @@ export class Backups {
     const opening: PendingBackup = { cancelled: false, done };
     this.#openings.add(opening);
     this.#ports.take(
-      () => this.#begin(opening),
+      () => (opening.cancelled ? null : this.#hold()),
       (failure, point) => this.#taken(opening, failure, point),
     );
     return () => this.#cancel(opening);
@@ -194,8 +193,7 @@ export class Backups {
   }
 
   /** The engine must stay open until the returned function is called. */
-  #begin(opening: PendingBackup): (() => void) | null {
-    if (opening.cancelled) return null;
+  #hold(): () => void {
     this.#releasing++;
     return () => {
       this.#releasing--;
@@ -239,15 +237,7 @@ export class Backups {
 
   #drop(retained: RetainedBackup): void {
     this.#retained.delete(retained.backup.id);
-    this.#closeBackup(retained.backup);
-  }
-
-  #closeBackup(backup: Backup): void {
-    this.#releasing++;
-    backup.close(() => {
-      this.#releasing--;
-      this.#notifyReleased();
-    });
+    retained.backup.close(this.#hold());
   }
 
   #notifyReleased(): void {

@@ -6,8 +6,14 @@ import {
   type EngineRow,
   joinCrc32c,
 } from '@conclave/base';
-import { RowScan } from '../rows/row-scan.js';
-import { sizeOfRow, STREAM_START, type StreamPosition, writeRow } from '../rows/row-stream.js';
+import {
+  RowScan,
+  STREAM_START,
+  type StreamPosition,
+  encodeRows,
+  sizeOfRow,
+  writeRow,
+} from '../rows/row-stream.js';
 import type { RowSource } from '../types.js';
 
 /**
@@ -43,7 +49,7 @@ const FIRST_KEY = new Uint8Array([0]);
  * Records the start of every `#stride`-th chunk, so that a resumed stream need not start from zero.
  */
 export class ChunkMarks {
-  readonly #marks: ChunkMark[] = [{ number: 0, key: FIRST_KEY, position: STREAM_START }];
+  #marks: ChunkMark[] = [{ number: 0, key: FIRST_KEY, position: STREAM_START }];
   #stride = 1;
 
   add(mark: ChunkMark): void {
@@ -52,15 +58,12 @@ export class ChunkMarks {
     this.#marks.push(mark);
     if (this.#marks.length <= MARKS_MAX) return;
     this.#stride *= 2;
-    const thinned = this.#marks.filter((_, i) => i % 2 === 0);
-    this.#marks.splice(0, this.#marks.length, ...thinned);
+    this.#marks = this.#marks.filter((_, i) => i % 2 === 0);
   }
 
   /** Returns the last mark at or before chunk `number`. */
   before(number: number): ChunkMark {
-    let found = this.#marks[0] as ChunkMark;
-    for (const mark of this.#marks) if (mark.number <= number) found = mark;
-    return found;
+    return this.#marks.findLast((mark) => mark.number <= number) as ChunkMark;
   }
 }
 
@@ -118,7 +121,7 @@ export class ChunkSource {
       const size = sizeOfRow(row);
       if (this.#filled + size > this.#chunkBytes) {
         if (this.#filled > 0) return this.#emit();
-        return this.#begin(row, size);
+        return this.#begin(row);
       }
       this.#put(row, size);
     }
@@ -146,9 +149,8 @@ export class ChunkSource {
   }
 
   /** Returns the first chunk of an oversized row. */
-  #begin(row: EngineRow, size: number): Chunk {
-    const large = new Uint8Array(size);
-    writeRow(row, large, 0);
+  #begin(row: EngineRow): Chunk {
+    const large = encodeRows([row]);
     this.#mark(row.key);
     this.#scan.skip();
     this.#large = { row, bytes: large };

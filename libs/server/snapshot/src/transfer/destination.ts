@@ -1,6 +1,20 @@
-import type { DiskDone, DiskFailure, Engine, EngineRow } from '@conclave/base';
+import {
+  type DiskDone,
+  type DiskFailure,
+  type Engine,
+  type EngineRow,
+  encodeUtf8,
+} from '@conclave/base';
+import {
+  ByteReader,
+  ByteWriter,
+  DecodeError,
+  putSnapshotMeta,
+  readSnapshotMeta,
+  type SnapshotMeta,
+} from '@conclave/wire';
 import type { ReceivedState, RowSource } from '../types.js';
-import { PROGRESS_KEY } from './progress-row.js';
+import type { StreamPosition } from '../rows/row-stream.js';
 
 /** Stores the rows of one incoming snapshot, and its progress row. Operations must not overlap. */
 export interface Destination {
@@ -37,4 +51,68 @@ export function engineDestination({ stateNumber, engine }: ReceivedState): Desti
       }),
     close: (done) => engine.close(done),
   };
+}
+
+/**
+ * The key of the row that records the progress of an incoming snapshot. That row is written in the
+ * same batch as the rows that it counts, so it is exact after a crash. It is deleted in the last
+ * step, so a state that has it is incomplete.
+ *
+ * No package uses the key prefix 0.
+ */
+export const PROGRESS_KEY: Uint8Array = encodeUtf8('\0snapshot-progress');
+
+const PROGRESS_FORMAT = 1;
+const KEY_BYTES_MAX = 64 * 1024 * 1024;
+
+export interface ReceiveProgress {
+  readonly snapshotId: bigint;
+  readonly clusterId: bigint;
+  readonly feature: number;
+  readonly meta: SnapshotMeta;
+  /** The next chunk to receive. All earlier chunks are in the state. */
+  readonly next: number;
+  readonly position: StreamPosition;
+}
+
+export function progressRow(progress: ReceiveProgress): EngineRow {
+  const { meta, position } = progress;
+  const w = new ByteWriter(128 + (position.lastKey?.length ?? 0));
+  w.u8(PROGRESS_FORMAT);
+  w.u64(progress.snapshotId);
+  w.u64(progress.clusterId);
+  w.number(progress.feature);
+  putSnapshotMeta(meta, w);
+  w.number(progress.next);
+  w.number(position.rows);
+  w.number(position.bytes);
+  w.u32(position.crc);
+  w.bool(position.lastKey !== null);
+  w.bytes(position.lastKey ?? new Uint8Array(0));
+  return { key: PROGRESS_KEY, value: w.finish() };
+}
+
+/** Returns null if the row is missing or cannot be decoded, in which case the state is unusable. */
+export function decodeProgress(bytes: Uint8Array | null): ReceiveProgress | null {
+  if (bytes === null) return null;
+  try {
+    const r = new ByteReader(bytes, 'snapshot progress');
+    r.format(PROGRESS_FORMAT);
+    const snapshotId = r.u64();
+    const clusterId = r.u64();
+    const feature = r.number();
+    const meta = readSnapshotMeta(r);
+    const next = r.number();
+    const rows = r.number();
+    const size = r.number();
+    const crc = r.u32();
+    const hasKey = r.bool();
+    const key = r.view(KEY_BYTES_MAX);
+    r.finish();
+    const position = { rows, bytes: size, crc, lastKey: hasKey ? key.slice() : null };
+    return { snapshotId, clusterId, feature, meta, next, position };
+  } catch (error) {
+    if (error instanceof DecodeError) return null;
+    throw error;
+  }
 }

@@ -1,10 +1,28 @@
-import { assert, assertDefined, BoundedQueue, type DiskFailure, type Engine } from '@conclave/base';
+import {
+  BoundedQueue,
+  type DiskFailure,
+  type Engine,
+  type EngineRow,
+  assert,
+  assertDefined,
+  crc32c,
+} from '@conclave/base';
 import type { SnapshotChunkFrame, SnapshotEndFrame, SnapshotMeta } from '@conclave/wire';
-import { RowParser } from '../rows/row-stream.js';
-import type { ReadSnapshotHeader, ReceivedState } from '../types.js';
-import type { Destination } from './destination.js';
-import { PROGRESS_KEY, progressRow, type ReceiveProgress } from './progress-row.js';
-import { ReadBackVerifier, sameMeta } from './read-back.js';
+import {
+  RowParser,
+  SCAN_ROWS_FIRST,
+  encodeRows,
+  keyAfter,
+  matchesEnd,
+  nextScanRows,
+} from '../rows/row-stream.js';
+import type { ReadSnapshotHeader, ReceivedState, RowSource } from '../types.js';
+import {
+  type Destination,
+  PROGRESS_KEY,
+  type ReceiveProgress,
+  progressRow,
+} from './destination.js';
 
 /**
  * One incoming snapshot, which is written to its own destination and outlives individual connections.
@@ -221,13 +239,7 @@ export class IncomingSnapshot {
   }
 
   #finish(end: SnapshotEndFrame): void {
-    const { rows, bytes, crc } = this.#parser.position;
-    if (
-      !this.#parser.atRowBoundary ||
-      rows !== end.rows ||
-      bytes !== end.bytes ||
-      crc !== end.crc
-    ) {
+    if (!this.#parser.atRowBoundary || !matchesEnd(this.#parser.position, end)) {
       return this.#fail('the received rows do not match the checksum of the sender');
     }
     this.#stage = 'finishing';
@@ -292,4 +304,91 @@ export class IncomingSnapshot {
     this.#events.failed(text);
     this.#work();
   }
+}
+
+/** The target size of one step, which takes about a millisecond. */
+const STEP_BYTES = 128 * 1024;
+
+/**
+ * Reads a received state back from its destination in small steps, and compares it with what the
+ * sender declared: the row count, size and checksum of the stream.
+ *
+ * Rows arrive in key order, so flushed rows can be verified while more arrive. This spreads the
+ * work over the transfer.
+ *
+ * Invariants: one step runs at a time. The totals cover exactly the rows before `#from`.
+ */
+class ReadBackVerifier {
+  readonly #destination: Destination;
+  /** A snapshot of the flushed rows, or null if all of them were read. */
+  #snapshot: RowSource | null = null;
+  #from: Uint8Array = new Uint8Array(0);
+  #limit = SCAN_ROWS_FIRST;
+  #rows = 0;
+  #bytes = 0;
+  #crc = 0;
+
+  constructor(destination: Destination) {
+    this.#destination = destination;
+  }
+
+  /** The size of the rows read so far. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** Whether there may be flushed rows that were not read yet. */
+  get isBehind(): boolean {
+    return this.#snapshot !== null;
+  }
+
+  /** Call this when everything written has been flushed. */
+  flushed(): void {
+    this.close();
+    this.#snapshot = this.#destination.snapshot();
+  }
+
+  /** Reads the next rows. Requires `isBehind`. */
+  step(done: (failure: DiskFailure | null) => void): void {
+    const limit = this.#limit;
+    const snapshot = assertDefined(this.#snapshot, 'there are flushed rows to verify');
+    snapshot.scan(this.#from, null, limit, (failure, rows) => {
+      if (failure === null) {
+        this.#count(rows.filter((row) => row.key[0] !== PROGRESS_KEY[0]));
+        const last = rows[rows.length - 1];
+        if (last !== undefined) this.#from = keyAfter(last);
+        if (rows.length < limit) this.close();
+        this.#limit = nextScanRows(rows, limit, STEP_BYTES);
+      }
+      done(failure);
+    });
+  }
+
+  /** Call this once all rows were read. */
+  matches(end: SnapshotEndFrame): boolean {
+    return matchesEnd({ rows: this.#rows, bytes: this.#bytes, crc: this.#crc }, end);
+  }
+
+  /** Releases the snapshot. No step may be in flight. */
+  close(): void {
+    this.#snapshot?.release();
+    this.#snapshot = null;
+  }
+
+  #count(rows: readonly EngineRow[]): void {
+    const encoded = encodeRows(rows);
+    this.#rows += rows.length;
+    this.#bytes += encoded.length;
+    this.#crc = crc32c(encoded, this.#crc);
+  }
+}
+
+export function sameMeta(a: SnapshotMeta, b: SnapshotMeta): boolean {
+  const lists = ['voters', 'learners', 'votersOutgoing', 'learnersNext'] as const;
+  return (
+    a.index === b.index &&
+    a.term === b.term &&
+    a.confState.autoLeave === b.confState.autoLeave &&
+    lists.every((list) => a.confState[list].join() === b.confState[list].join())
+  );
 }

@@ -62,6 +62,11 @@ export class SendAttempt implements OutgoingEvents {
     return assertDefined(this.#snapshot, 'a snapshot was offered');
   }
 
+  get #meta(): SnapshotMeta {
+    const { index, term, confState } = this.#retained.head;
+    return { index, term, confState };
+  }
+
   connect(open: (events: OutgoingEvents) => OutgoingStream): void {
     this.#stream = open(this);
   }
@@ -78,14 +83,13 @@ export class SendAttempt implements OutgoingEvents {
     this.#state = 'offered';
     this.#snapshot = snapshot;
     const { id, head, format } = snapshot;
-    const { index, term, confState, feature } = head;
     this.#send({
       type: 'snapshot-begin',
       snapshotId: id,
       format,
       clusterId: this.#options.clusterId,
-      feature,
-      meta: { index, term, confState },
+      feature: head.feature,
+      meta: this.#meta,
     });
     return true;
   }
@@ -93,12 +97,13 @@ export class SendAttempt implements OutgoingEvents {
   ack(frame: SnapshotAckFrame): void {
     if (this.#state === 'over' || this.#snapshot === null) return;
     if (frame.snapshotId !== this.#retained.id) {
-      this.#break('received an acknowledgement for a different snapshot');
+      this.close('received an acknowledgement for a different snapshot');
       return;
     }
     this.#silentTicks = 0;
     if (frame.state === 'refused') this.#finish({ type: 'refused', text: frame.text });
-    else if (frame.state === 'received') this.#received();
+    // The receiver may already have had the whole snapshot before this connection.
+    else if (frame.state === 'received') this.#finish({ type: 'delivered', meta: this.#meta });
     else if (this.#state === 'offered') this.#begin(frame);
     else this.#advance(frame);
   }
@@ -115,18 +120,8 @@ export class SendAttempt implements OutgoingEvents {
 
   tick(): void {
     if (this.#state !== 'over' && ++this.#silentTicks >= this.#options.silenceTicksMax) {
-      this.#break('timed out waiting for the receiver');
+      this.close('timed out waiting for the receiver');
     }
-  }
-
-  close(reason: string): void {
-    this.#break(reason);
-  }
-
-  /** The receiver may already have had the whole snapshot before this connection. */
-  #received(): void {
-    const { index, term, confState } = this.#retained.head;
-    this.#finish({ type: 'delivered', meta: { index, term, confState } });
   }
 
   #begin(frame: SnapshotAckFrame): void {
@@ -144,7 +139,7 @@ export class SendAttempt implements OutgoingEvents {
   #advance(frame: SnapshotAckFrame): void {
     const sent = assertDefined(this.#source, 'a started stream has a source').number;
     if (frame.next < this.#next || frame.next > sent) {
-      this.#break(
+      this.close(
         `invalid acknowledgement: the receiver moved from chunk ${this.#next} to ${frame.next}, with ${sent} sent`,
       );
       return;
@@ -156,7 +151,7 @@ export class SendAttempt implements OutgoingEvents {
 
   #onRows(failure: DiskFailure | null): void {
     if (failure === null) this.#pump();
-    else this.#break(`${failure.code}: ${failure.message}`);
+    else this.close(`${failure.code}: ${failure.message}`);
   }
 
   #pump(): void {
@@ -186,7 +181,7 @@ export class SendAttempt implements OutgoingEvents {
 
   #end(source: ChunkSource): void {
     if (source.number < this.#next) {
-      this.#break(
+      this.close(
         `the receiver requested chunk ${this.#next}, but the snapshot has ${source.number}`,
       );
       return;
@@ -204,7 +199,7 @@ export class SendAttempt implements OutgoingEvents {
     if (this.#stream.send(frame)) this.#blocked = false;
   }
 
-  #break(text: string): void {
+  close(text: string): void {
     this.#finish({ type: 'broken', text });
   }
 

@@ -8,7 +8,7 @@ import {
   SnapshotFormat,
 } from '../types.js';
 import { type Destination, engineDestination } from './destination.js';
-import { FileWriter } from './file-writer.js';
+import { FileWriter } from './file-rows.js';
 import {
   SnapshotReceiver,
   type SnapshotReceiverOptions,

@@ -8,10 +8,13 @@ import {
   type ReceivedState,
   SnapshotFormat,
 } from '../types.js';
-import { type Destination, engineDestination } from './destination.js';
-import { IncomingSnapshot } from './incoming-snapshot.js';
-import { decodeProgress, type ReceiveProgress } from './progress-row.js';
-import { sameMeta } from './read-back.js';
+import {
+  type Destination,
+  type ReceiveProgress,
+  decodeProgress,
+  engineDestination,
+} from './destination.js';
+import { IncomingSnapshot, sameMeta } from './incoming-snapshot.js';
 
 /**
  * Receives snapshots from other members, one at a time, each into its own empty state.

@@ -1,13 +1,15 @@
 import { assertLe, hexId, type Index, type Random } from '@conclave/base';
 import { SNAPSHOT_CHUNK_BYTES_MAX, type SnapshotMeta } from '@conclave/wire';
 import { NO_THROTTLE, type OutgoingEvents, type OutgoingStream, type Throttle } from '../types.js';
-import { type CaptureOptions, type CapturePorts, captureState } from './capture-state.js';
-import { BLOCK_OVERHEAD_BYTES } from './file-rows.js';
 import {
+  type CaptureOptions,
+  type CapturePorts,
   type RetainedSnapshot,
   RetainedSnapshots,
   type RetentionOptions,
+  captureState,
 } from './retained-snapshots.js';
+import { BLOCK_OVERHEAD_BYTES } from './file-rows.js';
 import { SendAttempt, type SendOutcome } from './send-attempt.js';
 
 /**

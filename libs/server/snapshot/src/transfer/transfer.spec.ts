@@ -19,8 +19,7 @@ import {
   type ReceivedState,
   type Throttle,
 } from '../types.js';
-import { engineDestination } from './destination.js';
-import { PROGRESS_KEY } from './progress-row.js';
+import { PROGRESS_KEY, engineDestination } from './destination.js';
 import { SnapshotReceiver, type SnapshotReceiverOptions } from './snapshot-receiver.js';
 import { SnapshotSender, type SnapshotSenderOptions } from './snapshot-sender.js';
 

@@ -1,6 +1,6 @@
 import { fromByteString } from '@conclave/base';
 import { EntryType } from '@conclave/wire';
-import { dumpLine, dumpLog } from './dump.js';
+import { dumpLine, dumpLog } from './open.js';
 import { LogHarness, OPTIONS, entry } from './testing/log-harness.js';
 
 test('prints the index, term, kind and base64 data of each entry in write order', () => {

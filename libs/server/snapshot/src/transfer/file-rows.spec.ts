@@ -1,7 +1,6 @@
 import type { DiskFailure, EngineRow, IncomingFiles, StateFile } from '@conclave/base';
 import { MemoryDataDirectory, TaskQueue } from '@conclave/testkit';
-import { blockKey, FileManifest, MANIFEST_KEY } from './file-rows.js';
-import { FileWriter } from './file-writer.js';
+import { FileManifest, FileWriter, MANIFEST_KEY, blockKey } from './file-rows.js';
 
 /** Writes the rows, flushes and seals. Returns the first error and the names of the files. */
 function receive(rows: readonly EngineRow[]): { error: string | undefined; names: string[] } {

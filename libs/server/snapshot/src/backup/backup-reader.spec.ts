@@ -2,7 +2,7 @@ import { type EngineRow, encodeUtf8 } from '@conclave/base';
 import { MemoryEngine, TaskQueue } from '@conclave/testkit';
 import { RowParser, STREAM_START } from '../rows/row-stream.js';
 import type { Backup } from './backup.js';
-import { BackupRowReader } from './backup-row-reader.js';
+import { BackupRowReader } from './backup-reader.js';
 
 const ROWS = Array.from({ length: 500 }, (_, i) => ({
   key: encodeUtf8(`k${String(i).padStart(3, '0')}`),
