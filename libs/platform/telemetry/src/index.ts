@@ -1,12 +1,9 @@
 export { DISCOVERY_CATALOGUE, GATEWAY_CATALOGUE, NODE_CATALOGUE } from './catalogue.js';
-export type { LogFormat } from './logging/log-format.js';
-export { resolveLogRotation } from './logging/log-output.js';
+export { type LogFormat, Logger } from './logging/logger.js';
+export { connectUnixSocket, resolveLogRotation } from './logging/log-output.js';
 export { LOG_ROTATION_DEFAULT, type LogRotation } from './logging/log-rotation.js';
-export { Logger } from './logging/logger.js';
 export { type MetricPoint, type MetricReading, MetricRegistry } from './metrics/registry.js';
 export { PROCESS_FILES } from './metrics/process-metrics.js';
 export { pprofPage } from './profiling/pprof-page.js';
-export { SilentTelemetry } from './silent-telemetry.js';
+export { SilentTelemetry, Telemetry } from './telemetry.js';
 export { tracedHandler } from './traced-handler.js';
-export { Telemetry } from './telemetry.js';
-export { connectUnixSocket } from './logging/unix-socket.js';

@@ -1,9 +1,8 @@
 import { METRIC_CATALOGUE, type MetricSpec, NO_PROBE, counter, seriesOf } from '@conclave/base';
 
 import { GATEWAY_CATALOGUE, NODE_CATALOGUE, PROCESS_CATALOGUE } from './catalogue.js';
-import { formatFloat } from './metrics/exposition.js';
-import { SilentTelemetry } from './silent-telemetry.js';
-import { Telemetry, type TelemetryOptions } from './telemetry.js';
+import { formatFloat } from './metrics/registry.js';
+import { SilentTelemetry, Telemetry, type TelemetryOptions } from './telemetry.js';
 
 const lines: string[] = [];
 

@@ -6,7 +6,6 @@
  * server.
  */
 import { monitorEventLoopDelay, type IntervalHistogram } from 'node:perf_hooks';
-
 import {
   AssertionError,
   type LogFields,
@@ -17,7 +16,6 @@ import {
   type Probe,
   type ProbeSeries,
 } from '@conclave/base';
-
 import { LoadRecorder } from './metrics/load-recorder.js';
 import { Logger, type LoggerOptions } from './logging/logger.js';
 import { ProcessMetrics } from './metrics/process-metrics.js';
@@ -171,4 +169,24 @@ export class Telemetry implements Probe {
     this.#lagTimer = null;
     this.logger.close(done);
   }
+}
+
+const NO_SERIES: ProbeSeries = Object.freeze({ add() {}, observe() {} });
+
+/**
+ * Logs as usual but records no metrics. It is used only by the build that measures the cost of
+ * metrics.
+ */
+export class SilentTelemetry extends Telemetry {
+  override count(): void {}
+
+  override gauge(): void {}
+
+  override observe(): void {}
+
+  override series(): ProbeSeries {
+    return NO_SERIES;
+  }
+
+  override watchEventLoop(): void {}
 }

@@ -21,7 +21,7 @@ export interface Http1Limits {
   readonly idleMs: number;
 }
 
-export const DEFAULT_HTTP1_LIMITS: Http1Limits = Object.freeze({
+const DEFAULT_HTTP1_LIMITS: Http1Limits = Object.freeze({
   headerBytesMax: 16 * 1024,
   headerFieldsMax: 100,
   headersMs: 10_000,
@@ -47,12 +47,11 @@ interface Exchange {
   readonly response: ServerResponse;
 }
 
-const BAD_REQUEST =
-  'HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\n' +
-  'Connection: close\r\n\r\n400 Bad Request';
-const TOO_LARGE =
-  'HTTP/1.1 431 Request Header Fields Too Large\r\nContent-Type: text/plain; charset=utf-8\r\n' +
-  'Connection: close\r\n\r\n431 Request Header Fields Too Large';
+const errorResponse = (status: string): string =>
+  `HTTP/1.1 ${status}\r\nContent-Type: text/plain; charset=utf-8\r\n` +
+  `Connection: close\r\n\r\n${status}`;
+const BAD_REQUEST = errorResponse('400 Bad Request');
+const TOO_LARGE = errorResponse('431 Request Header Fields Too Large');
 
 export class Http1Server {
   readonly #server: Server;

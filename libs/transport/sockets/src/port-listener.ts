@@ -13,11 +13,8 @@
  */
 import { lstatSync, unlinkSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
-
 import { NO_PROBE, type PeerIdentity, type Probe, timerMs } from '@conclave/base';
-
 import type { AddressRule } from './tls/address-rule.js';
-import { DescriptorBudget, type OpenFiles } from './descriptor-budget.js';
 import { Handshakes } from './tls/handshakes.js';
 import { closeWithHttpError } from './close-with-http-error.js';
 import { ListenError, type ListenAddress, listenAdvice, parseListenUrl } from './listen-url.js';
@@ -312,4 +309,61 @@ function boundPort(url: string, address: ListenAddress, server: Server): BoundPo
 /** A socket file that a killed process left behind would cause EADDRINUSE. */
 function removeStaleSocket(path: string): void {
   if (lstatSync(path, { throwIfNoEntry: false })?.isSocket() === true) unlinkSync(path);
+}
+
+/** The file descriptors of this process. */
+export interface OpenFiles {
+  /** The limit, or 0 if it is unknown. */
+  readonly max: number;
+  /** Returns the number in use. */
+  open(): number;
+}
+
+/** Descriptors that clients may not use. etcd reserves the same number. */
+const RESERVED = 150;
+/** Members and gateways may use half of the reserve, so they can connect when clients cannot. */
+const RESERVED_FROM_PEERS = 75;
+/** The maximum number of connections between two counts. */
+const UNCOUNTED_MAX = 16;
+const COUNT_MS = 1000;
+
+/**
+ * Refuses connections before they use up the file descriptors that the store needs, because a
+ * process that cannot open its log must exit.
+ *
+ * Counting open files reads a directory, so it is done only when there are many connections, and
+ * then only periodically.
+ */
+export class DescriptorBudget {
+  readonly #files: OpenFiles;
+  readonly #max: number;
+  readonly #limit: number;
+  #counted = 0;
+  #countedMs = Number.NEGATIVE_INFINITY;
+  #since = 0;
+
+  constructor(files: OpenFiles, isForPeers: boolean) {
+    this.#files = files;
+    this.#max = files.max;
+    this.#limit = this.#max - (isForPeers ? RESERVED_FROM_PEERS : RESERVED);
+  }
+
+  /** Whether a listener with `sockets` connections may accept another. */
+  allows(sockets: number, nowMs: number): boolean {
+    if (this.#max === 0 || sockets * 4 < this.#max) return true;
+    if (this.#since++ >= UNCOUNTED_MAX || nowMs - this.#countedMs >= COUNT_MS) {
+      this.#counted = this.#files.open();
+      this.#countedMs = nowMs;
+      this.#since = 1;
+    }
+    return this.#counted + this.#since <= this.#limit;
+  }
+
+  /** The warning to log when a connection is refused. */
+  warning(): string {
+    return (
+      `refusing new connections: ${this.#counted} of ${this.#max} file descriptors are in use, and the rest ` +
+      'are reserved; raise the open file limit (ulimit -n, LimitNOFILE=)'
+    );
+  }
 }

@@ -3,8 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { gunzipSync } from 'node:zlib';
 import { parse } from 'protobufjs';
 import { encodeProfile } from './pprof-encode.js';
-import { pprofPage } from './pprof-page.js';
-import { Profiler } from './profiler.js';
+import { Profiler, pprofPage } from './pprof-page.js';
 
 /** The part of pprof's `profile.proto` that is written. */
 const SCHEMA = parse(`

@@ -14,15 +14,13 @@ import {
   type SecureContextOptions,
   type TLSSocket,
 } from 'node:tls';
-
+import { readFileSync, statSync } from 'node:fs';
 import { ConclaveError, NO_PROBE, type Probe, type TlsFiles } from '@conclave/base';
-
 import { checkAllowedNames, checkHost } from '../x509/certificate-rules.js';
 import { openSslCiphers } from './cipher-suites.js';
 import { namePlaceholders, withIssuers } from './context-certificates.js';
 import { pemBlocks } from '../x509/der.js';
 import type { DialTlsOptions } from '../dial-socket.js';
-import { FileBackedValue } from './file-backed-value.js';
 import type { PresentedChains } from './peer-chain.js';
 import { revokedSerials } from '../x509/revoked-serials.js';
 import { parseAnchors, type Purpose } from '../x509/verify-chain.js';
@@ -70,7 +68,7 @@ export class Tls {
     const { certFile, keyFile, clientCertFile, clientKeyFile, trustedCaFile, crlFile } = files;
     const clientPair: readonly [string, string] =
       clientCertFile === '' ? [certFile, keyFile] : [clientCertFile, clientKeyFile];
-    this.#listening = this.#loader([certFile, keyFile, trustedCaFile], (read) => {
+    this.#listening = new TlsFileLoader([certFile, keyFile, trustedCaFile], this.#probe, (read) => {
       const secrets = this.#reportExpiry(
         contextOptions(files, [certFile, keyFile], read),
         settings.label ?? '',
@@ -87,7 +85,7 @@ export class Tls {
       });
       return { anchors, secureContext };
     });
-    this.#dialing = this.#loader([...clientPair, trustedCaFile], (read) => {
+    this.#dialing = new TlsFileLoader([...clientPair, trustedCaFile], this.#probe, (read) => {
       const secrets = contextOptions(files, clientPair, read);
       const anchors = loadAnchors(trustedCaFile, read[2]);
       // Like etcd, a dialer sends only its certificate file, because the server checks every
@@ -102,7 +100,9 @@ export class Tls {
     this.#revoked =
       crlFile === ''
         ? null
-        : this.#loader([crlFile], ([list]) => revokedSerials(list ?? Buffer.alloc(0)));
+        : new TlsFileLoader([crlFile], this.#probe, ([list]) =>
+            revokedSerials(list ?? Buffer.alloc(0)),
+          );
     this.#revoked?.loadOrThrow();
     if (certFile !== '') this.#listening.loadOrThrow();
     this.#dialing.loadOrThrow();
@@ -161,13 +161,6 @@ export class Tls {
       verifyServer: (socket) => checkHost(this.verify(socket, 'server', context), host),
     };
   }
-
-  #loader<T>(
-    paths: readonly string[],
-    make: (contents: readonly (Buffer | null)[]) => T,
-  ): TlsFileLoader<T> {
-    return new TlsFileLoader(paths, make, this.#probe);
-  }
 }
 
 interface LoadFailure {
@@ -186,8 +179,8 @@ class TlsFileLoader<T> {
 
   constructor(
     paths: readonly string[],
-    make: (contents: readonly (Buffer | null)[]) => T,
     probe: Probe,
+    make: (contents: readonly (Buffer | null)[]) => T,
   ) {
     const given = paths.filter((path) => path !== '');
     this.#paths = given;
@@ -293,4 +286,50 @@ function readAs<T>(file: string, what: string, read: () => T): T {
 
 function nodeVersion(version: 'TLS1.2' | 'TLS1.3'): 'TLSv1.2' | 'TLSv1.3' {
   return version === 'TLS1.2' ? 'TLSv1.2' : 'TLSv1.3';
+}
+
+/**
+ * A value derived from files, which is rebuilt when one of them changes. Each access checks the
+ * files with one `stat` each, so no watcher or restart is needed.
+ */
+class FileBackedValue<T> {
+  readonly #paths: readonly string[];
+  readonly #build: (contents: readonly Buffer[]) => T;
+  #stamp: string | null = null;
+  #result: { readonly value: T } | { readonly error: unknown } = { error: null };
+
+  /** `build` receives the contents in the order of `paths`, and throws if they are invalid. */
+  constructor(paths: readonly string[], build: (contents: readonly Buffer[]) => T) {
+    this.#paths = paths;
+    this.#build = build;
+  }
+
+  /** Returns the same value until a file changes. Throws while the files are unusable. */
+  get(): T {
+    const stamp = this.#paths.map(fileStamp).join(' ');
+    if (stamp !== this.#stamp) {
+      // Record the stamp first, so that a file that changes during the read is read again.
+      this.#stamp = stamp;
+      this.#result = this.#read();
+    }
+    if ('error' in this.#result) throw this.#result.error;
+    return this.#result.value;
+  }
+
+  #read(): { readonly value: T } | { readonly error: unknown } {
+    try {
+      return { value: this.#build(this.#paths.map((path) => readFileSync(path))) };
+    } catch (error) {
+      return { error };
+    }
+  }
+}
+
+function fileStamp(path: string): string {
+  try {
+    const { ino, size, mtimeNs, ctimeNs } = statSync(path, { bigint: true });
+    return `${ino}:${size}:${mtimeNs}:${ctimeNs}`;
+  } catch (error) {
+    return String((error as NodeJS.ErrnoException).code);
+  }
 }
