@@ -42,3 +42,15 @@ export function diskError(error: unknown, doing: string): ConclaveError {
   const failure = diskFailure(error, doing);
   return new ConclaveError(failure.code, failure.message, {}, error);
 }
+
+/** Passes the result of `work` to `done` outside the promise chain, which would swallow errors. */
+export function settle<T>(
+  work: Promise<T>,
+  doing: string,
+  done: (failure: DiskFailure | null, value: T | null) => void,
+): void {
+  work.then(
+    (value) => process.nextTick(done, null, value),
+    (error: unknown) => process.nextTick(done, diskFailure(error, doing), null),
+  );
+}

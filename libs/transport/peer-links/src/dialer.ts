@@ -9,7 +9,13 @@
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { Backoff, type Clock, type Probe, type Random, withJitter } from '@conclave/base';
-import { DialRace, type DialRacePorts, type Tls } from '@conclave/sockets';
+import {
+  DialRace,
+  type DialRacePorts,
+  type DialUrl,
+  type Tls,
+  parseDialUrl,
+} from '@conclave/sockets';
 import {
   type Hello,
   type HelloResponse,
@@ -23,10 +29,10 @@ import {
   type FrameSocketEvents,
   type Liveness,
   type SocketEnd,
+  awaitHandshake,
   clientOptions,
 } from './frame-socket.js';
-import { readHelloResponse } from './handshake.js';
-import { dialTarget } from './link-url.js';
+import { LogOnce, readHelloResponse } from './handshake.js';
 import {
   LINK_VERSION_HEADER,
   LINK_VERSION_MAX,
@@ -34,7 +40,6 @@ import {
   legacyVersion,
   negotiatedVersion,
 } from './link-version.js';
-import { LogOnce } from './log-once.js';
 import type { LinkOptions } from './options.js';
 import type { PeerAddresses } from './peer-addresses.js';
 
@@ -232,27 +237,14 @@ export class Dialer {
 
   /** Sends `hello` on an open WebSocket and waits for the response. */
   #handshake(ws: WebSocket, attempt: Attempt, version: number | null): void {
-    const { pingMs, livenessMs, closeMs, handshakeMs } = this.#options;
-    const { clock, startBeat } = this.#ports;
-    const timeout = setTimeout(() => socket.destroy('handshake timed out'), handshakeMs);
-    timeout.unref();
-    const socket = new FrameSocket(
-      ws,
-      { clock, pingMs, livenessMs, closeMs, ...(startBeat && { startBeat }) },
-      {
-        message: (bytes) => {
-          clearTimeout(timeout);
-          this.#onHelloResponse(socket, bytes, attempt, version);
-        },
-        drained() {},
-        closed: (reason) => {
-          clearTimeout(timeout);
-          if (this.#connecting !== ws) return;
-          this.#connecting = null;
-          attempt.race.next(new Error(reason));
-        },
+    const socket = awaitHandshake(ws, this.#options, this.#ports, {
+      message: (bytes) => this.#onHelloResponse(socket, bytes, attempt, version),
+      closed: (reason) => {
+        if (this.#connecting !== ws) return;
+        this.#connecting = null;
+        attempt.race.next(new Error(reason));
       },
-    );
+    });
     socket.send(encodeLinkFrames([this.#target.hello()]));
   }
 
@@ -372,4 +364,26 @@ function adviceFor({ message }: Error): string {
   return /socket hang up|ECONNRESET/.test(message)
     ? ' (see the log of the remote member for the reason)'
     : '';
+}
+
+export type DialTarget =
+  | {
+      readonly ok: true;
+      /**
+       * The request URL. It is always `ws:`, because the socket, including TLS, is opened from
+       * `to`.
+       */
+      readonly url: string;
+      readonly to: DialUrl;
+    }
+  | { readonly ok: false; readonly text: string };
+
+/**
+ * Converts an etcd peer URL (`https://10.0.0.1:2380`, `unix://path`) to a WebSocket target.
+ *
+ * `path` is `/raft`, `/raft/snapshot` or `/link`.
+ */
+export function dialTarget(peerUrl: string, path: string): DialTarget {
+  const to = parseDialUrl(peerUrl);
+  return to.ok ? { ok: true, url: `ws://${to.authority}${path}`, to } : to;
 }

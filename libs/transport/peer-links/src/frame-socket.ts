@@ -22,7 +22,7 @@ export interface Liveness {
   /** Pings only after `pingMs` of silence. For a side that does not measure round-trip time. */
   readonly pingsOnlyWhenIdle?: boolean;
   /** If absent, the socket has its own timer. */
-  readonly startBeat?: typeof startBeat;
+  readonly startBeat?: typeof startBeat | undefined;
 }
 
 /** The WebSocket close code for an orderly shutdown. */
@@ -183,4 +183,30 @@ export class FrameSocket implements MessageSocket {
     }
     this.#events.closed(reason, end);
   }
+}
+
+/** Wraps an open WebSocket, and destroys it unless a message arrives within `handshakeMs`. */
+export function awaitHandshake(
+  ws: WebSocket,
+  options: Omit<Liveness, 'clock'> & { readonly handshakeMs: number },
+  { clock, startBeat }: Pick<Liveness, 'clock' | 'startBeat'>,
+  events: Omit<FrameSocketEvents, 'drained'>,
+): FrameSocket {
+  const timeout = setTimeout(
+    () => socket.destroy('handshake timed out'),
+    options.handshakeMs,
+  ).unref();
+  const liveness = { ...options, clock, startBeat };
+  const socket = new FrameSocket(ws, liveness, {
+    message: (bytes) => {
+      clearTimeout(timeout);
+      events.message(bytes);
+    },
+    drained() {},
+    closed: (reason, end) => {
+      clearTimeout(timeout);
+      events.closed(reason, end);
+    },
+  });
+  return socket;
 }

@@ -14,9 +14,10 @@ import {
   type RefusalReason,
   decodeLinkFrames,
 } from '@conclave/wire';
+import type { LogFields, LogLevel, Probe } from '@conclave/base';
 
 /** Limits the input of an unauthenticated peer. A typical `hello` has a few hundred bytes. */
-export const HELLO_BYTES_MAX = 4_096;
+const HELLO_BYTES_MAX = 4_096;
 
 export function refusal(code: RefusalCode, text: string): Refusal {
   return { type: 'refusal', code, text };
@@ -60,4 +61,31 @@ export function readHelloResponse(bytes: Uint8Array): HelloResponse | Refusal {
   if (!('type' in frame)) return refusal(frame.code, frame.text);
   if (frame.type === 'hello-answer' || frame.type === 'refusal') return frame;
   return refusal('bad-hello', `expected a handshake response, got a ${frame.type} frame`);
+}
+
+const CAUSES_MAX = 1_024;
+
+/**
+ * Logs each distinct cause once, so that repeated failures do not flood the log. The set of causes
+ * is cleared when it reaches `CAUSES_MAX`.
+ */
+export class LogOnce {
+  readonly #probe: Probe;
+  readonly #logged = new Set<string>();
+
+  constructor(probe: Probe) {
+    this.#probe = probe;
+  }
+
+  log(cause: string, level: LogLevel, message: string, fields: LogFields): void {
+    if (this.#logged.has(cause)) return;
+    if (this.#logged.size >= CAUSES_MAX) this.#logged.clear();
+    this.#logged.add(cause);
+    this.#probe.log(level, message, fields);
+  }
+
+  /** Allows every cause to be logged again. */
+  reset(): void {
+    this.#logged.clear();
+  }
 }

@@ -1,13 +1,12 @@
-export { persistAddresses } from './address-file.js';
+export { PeerAddresses, persistAddresses } from './peer-addresses.js';
 export { type Beat, SharedBeats, startBeat } from './beat.js';
 export { FrameSocket, SOCKET_LIMITS } from './frame-socket.js';
 export { readClientHello, refusal } from './handshake.js';
 export { gatewayDial } from './gateway-dial.js';
-export { dialTarget } from './link-url.js';
+export { dialTarget } from './dialer.js';
 export { LinkHost } from './link-host.js';
 export { LinkServer } from './link-server.js';
 export { MemberLinks } from './member-links.js';
 export { DEFAULT_LINK_OPTIONS } from './options.js';
-export { PeerAddresses } from './peer-addresses.js';
 export { PeerLinks } from './peer-links.js';
 export { SnapshotLinks } from './snapshot-links.js';

@@ -21,17 +21,17 @@ import type { LinkPorts } from './dialer.js';
 import {
   FrameSocket,
   type FrameSocketEvents,
-  type SocketEnd,
   SOCKET_LIMITS,
+  type SocketEnd,
+  awaitHandshake,
 } from './frame-socket.js';
-import { readHello, refusal } from './handshake.js';
+import { LogOnce, readHello, refusal } from './handshake.js';
 import {
   LINK_VERSION_HEADER,
   LinkVersion,
   legacyVersion,
   negotiatedVersion,
 } from './link-version.js';
-import { LogOnce } from './log-once.js';
 import type { LinkOptions } from './options.js';
 
 export type LinkPath = '/raft' | '/raft/snapshot' | '/link';
@@ -108,40 +108,21 @@ export class LinkServer {
   }
 
   #handshake(ws: WebSocket, path: LinkPath, peer: string, version: number | null): void {
-    const { pingMs, livenessMs, closeMs, handshakeMs } = this.#options;
-    const { clock, startBeat } = this.#ports;
-    const timeout = setTimeout(() => socket.destroy('handshake timed out'), handshakeMs);
-    timeout.unref();
     let hasHello = false;
-    const socket = new FrameSocket(
-      ws,
-      {
-        clock,
-        pingMs,
-        livenessMs,
-        closeMs,
-        pingsOnlyWhenIdle: true,
-        ...(startBeat && { startBeat }),
+    const options = { ...this.#options, pingsOnlyWhenIdle: true };
+    const socket: FrameSocket = awaitHandshake(ws, options, this.#ports, {
+      message: (bytes) => {
+        // The dialer must wait for the handshake response.
+        if (hasHello)
+          return socket.destroy('received a frame before the handshake completed', 'violation');
+        hasHello = true;
+        const hello = readHello(bytes);
+        if (!('type' in hello)) return this.#refuse(socket, hello, path, peer);
+        socket.linkVersion = version ?? legacyVersion(hello.feature);
+        this.#hello(socket, hello, path, peer);
       },
-      {
-        message: (bytes) => {
-          // The dialer must wait for the handshake response.
-          if (hasHello)
-            return socket.destroy('received a frame before the handshake completed', 'violation');
-          hasHello = true;
-          clearTimeout(timeout);
-          const hello = readHello(bytes);
-          if (!('type' in hello)) return this.#refuse(socket, hello, path, peer);
-          socket.linkVersion = version ?? legacyVersion(hello.feature);
-          this.#hello(socket, hello, path, peer);
-        },
-        drained() {},
-        closed: (reason, end) => {
-          clearTimeout(timeout);
-          this.#closedBy(socket, reason, end, path, peer);
-        },
-      },
-    );
+      closed: (reason, end) => this.#closedBy(socket, reason, end, path, peer),
+    });
     this.#sockets.add(socket);
   }
 
@@ -207,18 +188,9 @@ export class LinkServer {
   }
 
   #refuse(socket: FrameSocket, reason: RefusalReason, path: LinkPath, peer: string): void {
-    const host = hostOf(peer);
-    this.#logOnce.log(
-      `${reason.code} ${path} ${host}`,
-      'warn',
-      'rejected peer or gateway connection',
-      {
-        'remote-peer': peer,
-        path,
-        code: reason.code,
-        error: reason.text,
-      },
-    );
+    const cause = `${reason.code} ${path} ${hostOf(peer)}`;
+    const fields = { 'remote-peer': peer, path, code: reason.code, error: reason.text };
+    this.#logOnce.log(cause, 'warn', 'rejected peer or gateway connection', fields);
     socket.send(encodeLinkFrames([refusal(reason.code, reason.text)]));
     this.#sockets.delete(socket);
     socket.setEvents(IGNORED);

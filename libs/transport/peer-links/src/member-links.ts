@@ -2,13 +2,12 @@
  * A member's links to other members, for requests that it forwards to the leader (lease keepalives,
  * TTL queries and promotion). A link is opened on first use and then kept open.
  */
-import { type Channel, hexId } from '@conclave/base';
-import { memberHello } from '@conclave/wire';
+import type { Channel } from '@conclave/base';
 import { MuxClient } from '@conclave/call-mux';
 import { Dialer } from './dialer.js';
 import { LinkVersion } from './link-version.js';
 import { LINK_CALLS_PORTS, type LinkOptions } from './options.js';
-import type { PeerLinksPorts } from './peer-links.js';
+import { type PeerLinksPorts, memberTarget } from './peer-links.js';
 
 interface Entry {
   dialer: Dialer | null;
@@ -47,39 +46,29 @@ export class MemberLinks {
   channel(id: bigint): Channel | null {
     const entry = this.#entries.get(id);
     if (entry === undefined) return null;
-    if (entry.dialer === null) entry.dialer = this.#dial(id, entry);
+    entry.dialer ??= this.#dial(id, entry);
     return entry.channel;
   }
 
   #dial(to: bigint, entry: Entry): Dialer {
-    return new Dialer(
-      this.#options,
-      this.#ports,
-      {
-        label: hexId(to),
-        path: '/link',
-        payloadBytesMax: this.#options.payloadBytesMax,
-        hello: () => memberHello(this.#ports.identity(), to),
+    const target = memberTarget(this.#options, this.#ports, to, '/link');
+    return new Dialer(this.#options, this.#ports, target, entry.urls, {
+      up: (socket, response) => {
+        const error = this.#ports.validateHelloResponse(response, to);
+        if (error !== null) return error;
+        const owner = {
+          members() {},
+          closed: () => {
+            entry.channel = null;
+          },
+        };
+        entry.channel = new MuxClient(socket, this.#options, owner, LINK_CALLS_PORTS);
+        if (socket.linkVersion >= LinkVersion.UNARY_FRAMES) entry.channel.allowUnary();
+        return entry.channel;
       },
-      entry.urls,
-      {
-        up: (socket, response) => {
-          const error = this.#ports.validateHelloResponse(response, to);
-          if (error !== null) return error;
-          const owner = {
-            members() {},
-            closed: () => {
-              entry.channel = null;
-            },
-          };
-          entry.channel = new MuxClient(socket, this.#options, owner, LINK_CALLS_PORTS);
-          if (socket.linkVersion >= LinkVersion.UNARY_FRAMES) entry.channel.allowUnary();
-          return entry.channel;
-        },
-        refused() {},
-        failed() {},
-      },
-    );
+      refused() {},
+      failed() {},
+    });
   }
 
   close(reason: string): void {

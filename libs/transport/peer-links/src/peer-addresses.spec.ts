@@ -1,7 +1,6 @@
 import { NO_PROBE, decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { MemoryBlobStore } from '@conclave/testkit';
-import { persistAddresses } from './address-file.js';
-import { PeerAddresses } from './peer-addresses.js';
+import { PeerAddresses, persistAddresses } from './peer-addresses.js';
 
 /** Version 1 of `member/peers/addresses`. */
 const SAVED = 'conclave-addresses 1\na.test:2380 10.0.0.1\nb.test:2380 fd00::2\n';

@@ -8,7 +8,7 @@
  * The last resort for any URL is a reverse connection from the member that has this URL.
  */
 import { isIP } from 'node:net';
-import type { Clock } from '@conclave/base';
+import { type BlobStore, type Clock, type Probe, decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { type Fallback, type Tunnel, parseDialUrl } from '@conclave/sockets';
 
 /** The first line of the text that is sent on links and saved. Other lines are `HOST:PORT ADDRESS`. */
@@ -181,4 +181,38 @@ function namedAuthority(url: string): string | null {
   const to = parseDialUrl(url);
   if (!to.ok || !('host' in to.at)) return null;
   return isIP(to.at.host) === 0 && to.at.host.length <= 255 ? to.authority : null;
+}
+
+const FILE = 'addresses';
+
+/**
+ * Retains the peers' addresses across restarts, in `member/peers/addresses`. The last member of a
+ * rolling restart needs them, because the DNS records of all its peers may still be stale.
+ *
+ * The file is only a cache. A member starts and runs even if it cannot be read or written.
+ *
+ * Loads the file, and saves it after every change.
+ */
+export function persistAddresses(addresses: PeerAddresses, store: BlobStore, probe: Probe): void {
+  const warn = (error: string): void =>
+    probe.log('warn', 'cannot access the cache of peer addresses', { error });
+  try {
+    addresses.learn(decodeUtf8(store.readSync(FILE) ?? new Uint8Array()));
+  } catch (error) {
+    warn((error as Error).message);
+  }
+  let saved = addresses.encodeAll();
+  let isWriting = false;
+  const save = (): void => {
+    const text = addresses.encodeAll();
+    if (isWriting || text === saved) return;
+    isWriting = true;
+    saved = text;
+    store.replace(FILE, encodeUtf8(text), (failure) => {
+      isWriting = false;
+      if (failure !== null) warn(failure.message);
+      save();
+    });
+  };
+  addresses.subscribe(save);
 }

@@ -22,13 +22,13 @@ import {
   decodeRaftFrameHeader,
   memberHello,
 } from '@conclave/wire';
-import { Dialer, type LinkPorts } from './dialer.js';
+import { Dialer, type DialerTarget, type LinkPorts } from './dialer.js';
 import type { FrameSocket, FrameSocketEvents } from './frame-socket.js';
 import { LinkVersion } from './link-version.js';
 import type { LinkOptions } from './options.js';
-import { RaftFrameAssembler } from './raft-fragments.js';
-import { RaftSender } from './raft-sender.js';
+import { RaftFrameAssembler, RaftSender } from './raft-sender.js';
 import { ReverseDialer, ReverseRequests } from './reverse-connections.js';
+import type { LinkPath } from './link-server.js';
 
 export interface PeerLinksPorts extends LinkPorts {
   identity(): LinkIdentity;
@@ -45,6 +45,21 @@ export interface PeerEvents {
   /** The outgoing connection was established or lost. */
   connected(to: bigint, isUp: boolean): void;
   refused(to: bigint, code: RefusalCode, text: string): void;
+}
+
+/** The target for dialing another member. */
+export function memberTarget(
+  { payloadBytesMax }: LinkOptions,
+  ports: PeerLinksPorts,
+  to: bigint,
+  path: LinkPath,
+): DialerTarget {
+  return {
+    label: hexId(to),
+    path,
+    payloadBytesMax,
+    hello: () => memberHello(ports.identity(), to),
+  };
 }
 
 type PeerLabels = Readonly<Record<string, string>>;
@@ -105,22 +120,13 @@ export class PeerLinks {
     }
     if (this.#closed) return;
     const local = hexId(this.#ports.identity().memberId);
-    const dialer = new Dialer(
-      this.#options,
-      this.#ports,
-      {
-        label: name === '' ? hexId(id) : `${name} (${hexId(id)})`,
-        path: '/raft',
-        payloadBytesMax: this.#options.payloadBytesMax,
-        hello: () => memberHello(this.#ports.identity(), id),
-      },
-      urls,
-      {
-        up: (socket, response, url) => this.#up(peer, socket, response, url),
-        refused: (code, text) => this.#events.refused(id, code, text),
-        failed() {},
-      },
-    );
+    const target = memberTarget(this.#options, this.#ports, id, '/raft');
+    const label = name === '' ? target.label : `${name} (${target.label})`;
+    const dialer = new Dialer(this.#options, this.#ports, { ...target, label }, urls, {
+      up: (socket, response, url) => this.#up(peer, socket, response, url),
+      refused: (code, text) => this.#events.refused(id, code, text),
+      failed() {},
+    });
     const peer: Peer = {
       id,
       dialer,
@@ -306,8 +312,8 @@ export class PeerLinks {
 
   close(reason: string): void {
     this.#closed = true;
-    for (const id of [...this.#peers.keys()]) {
-      this.#peers.get(id)?.dialer.close(reason);
+    for (const [id, { dialer }] of [...this.#peers]) {
+      dialer.close(reason);
       this.#peers.delete(id);
     }
     for (const { socket } of [...this.#incoming.values()]) socket.close(reason);

@@ -3,8 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { DecodeError, MessageType, type RaftMessage, decodeRaftFrame } from '@conclave/wire';
 import { LinkVersion } from './link-version.js';
 import { DEFAULT_LINK_OPTIONS } from './options.js';
-import { RaftFrameAssembler } from './raft-fragments.js';
-import { RaftSender, type RaftSocket } from './raft-sender.js';
+import { RaftFrameAssembler, RaftSender, type RaftSocket } from './raft-sender.js';
 import { append, heartbeat } from './testing/messages.js';
 
 const MIB = 1024 * 1024;

@@ -5,7 +5,6 @@
  * resumption. After a disconnect, the sender opens a new stream and the receiver selects the next
  * chunk.
  */
-import { hexId } from '@conclave/base';
 import { readFrames } from '@conclave/call-mux';
 import {
   type Hello,
@@ -15,13 +14,12 @@ import {
   type SnapshotChunkFrame,
   type SnapshotEndFrame,
   encodeLinkFrames,
-  memberHello,
 } from '@conclave/wire';
 import { Dialer } from './dialer.js';
 import type { FrameSocket, FrameSocketEvents } from './frame-socket.js';
 import { LinkVersion } from './link-version.js';
 import type { LinkOptions } from './options.js';
-import type { PeerLinksPorts } from './peer-links.js';
+import { type PeerLinksPorts, memberTarget } from './peer-links.js';
 
 /** The sending end. Frames sent before `opened` or after `closed` are dropped. */
 export interface SnapshotStreamSender {
@@ -77,20 +75,8 @@ export class SnapshotLinks {
 
   /** Opens a stream to a peer. Tries each URL once, in order. */
   open(to: bigint, urls: readonly string[], events: SnapshotSenderEvents): SnapshotStreamSender {
-    const stream: OutgoingStream = new OutgoingStream(
-      this.#options,
-      this.#ports,
-      { to, urls },
-      {
-        opened: (acceptsFiles) => events.opened(acceptsFiles),
-        ack: (frame) => events.ack(frame),
-        drained: () => events.drained(),
-        closed: (reason) => {
-          this.#outgoing.delete(stream);
-          events.closed(reason);
-        },
-      },
-    );
+    const release = (): void => void this.#outgoing.delete(stream);
+    const stream = new OutgoingStream(this.#options, this.#ports, { to, urls, release }, events);
     this.#outgoing.add(stream);
     return stream;
   }
@@ -134,41 +120,33 @@ function deliver(socket: FrameSocket, events: SnapshotReceiverEvents, frame: Lin
 class OutgoingStream implements SnapshotStreamSender {
   readonly #dialer: Dialer;
   readonly #events: SnapshotSenderEvents;
+  readonly #release: () => void;
   #socket: FrameSocket | null = null;
   #closed = false;
 
   constructor(
     options: LinkOptions,
     ports: PeerLinksPorts,
-    target: { readonly to: bigint; readonly urls: readonly string[] },
+    target: { readonly to: bigint; readonly urls: readonly string[]; release(): void },
     events: SnapshotSenderEvents,
   ) {
     const { to, urls } = target;
     this.#events = events;
+    this.#release = target.release;
     let untried = urls.length;
     const failed = (text: string): string => {
-      if (--untried <= 0) this.#ended(text);
+      if (--untried <= 0) this.close(text);
       return text;
     };
-    this.#dialer = new Dialer(
-      options,
-      ports,
-      {
-        label: hexId(to),
-        path: '/raft/snapshot',
-        payloadBytesMax: options.payloadBytesMax,
-        hello: () => memberHello(ports.identity(), to),
+    const peer = memberTarget(options, ports, to, '/raft/snapshot');
+    this.#dialer = new Dialer(options, ports, peer, urls, {
+      up: (socket, response) => {
+        const error = ports.validateHelloResponse(response, to);
+        return error === null ? this.#up(socket) : failed(error);
       },
-      urls,
-      {
-        up: (socket, response) => {
-          const error = ports.validateHelloResponse(response, to);
-          return error === null ? this.#up(socket) : failed(error);
-        },
-        refused: (code, text) => failed(`${code}: ${text}`),
-        failed,
-      },
-    );
+      refused: (code, text) => failed(`${code}: ${text}`),
+      failed,
+    });
   }
 
   #up(socket: FrameSocket): FrameSocketEvents {
@@ -184,7 +162,7 @@ class OutgoingStream implements SnapshotStreamSender {
         }
       },
       drained: () => !this.#closed && this.#events.drained(),
-      closed: (reason) => this.#ended(reason),
+      closed: (reason) => this.close(reason),
     };
   }
 
@@ -200,14 +178,11 @@ class OutgoingStream implements SnapshotStreamSender {
   }
 
   close(reason: string): void {
-    this.#ended(reason);
-  }
-
-  #ended(reason: string): void {
     if (this.#closed) return;
     this.#closed = true;
     // Deferred, because this may run inside a dialer callback.
     queueMicrotask(() => this.#dialer.close(reason));
+    this.#release();
     this.#events.closed(reason);
   }
 }

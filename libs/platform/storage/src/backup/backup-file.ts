@@ -11,13 +11,14 @@ import {
   BACKUP_BLOCK_BYTES,
   BACKUP_HEADER_BYTES_MAX,
   BACKUP_SHA_BYTES,
-  type BackupV1Trailer,
   type BackupHeader,
+  type BackupSummary,
   BackupV1Rows,
+  type BackupV1Trailer,
   backupV1Bytes,
   decodeBackupHeader,
-  decodeV1Trailer,
   decodeV1Header,
+  decodeV1Trailer,
 } from '@conclave/snapshot';
 
 const READ_BYTES = 1024 * 1024;
@@ -38,9 +39,9 @@ export interface BackupFileOptions {
   readonly onRows?: (rows: readonly EngineRow[]) => Promise<void>;
 }
 
-export interface BackupFileInfo {
+export interface CheckedBackup<Summary = BackupSummary> {
   readonly head: BackupHeader;
-  readonly end: BackupV1Trailer;
+  readonly end: Summary;
   /** The file size. */
   readonly bytes: number;
   /** The hex SHA-256 of the file without its last 32 bytes. */
@@ -51,7 +52,7 @@ export interface BackupFileInfo {
 export async function readBackupFile(
   file: string,
   options: BackupFileOptions = {},
-): Promise<BackupFileInfo> {
+): Promise<CheckedBackup<BackupV1Trailer>> {
   let handle: fs.promises.FileHandle;
   try {
     handle = await fs.promises.open(file, 'r');
@@ -91,7 +92,7 @@ class BackupReader {
     this.#options = options;
   }
 
-  async run(): Promise<BackupFileInfo> {
+  async run(): Promise<CheckedBackup<BackupV1Trailer>> {
     const { size } = await this.#handle.stat();
     const first = await this.#read(0, Math.min(size, BACKUP_HEADER_BYTES_MAX));
     this.#rejectEtcdSnapshot(first);

@@ -17,6 +17,7 @@ import {
   decodeNumber,
   pageSizes,
 } from '@conclave/bbolt';
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 
 const read = promisify(fs.read);
 const READ_BYTES = 1024 * 1024;
@@ -187,8 +188,4 @@ export class EtcdDatabase {
     this.#read += length;
     return bytes;
   }
-}
-
-function yieldToEventLoop(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve));
 }

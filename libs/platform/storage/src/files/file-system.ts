@@ -3,6 +3,7 @@
  * make them fail. Production uses `NODE_FS`.
  */
 import * as fs from 'node:fs';
+import { promisify } from 'node:util';
 
 export type FileSystem = Pick<
   typeof fs,
@@ -54,6 +55,9 @@ export function syncDirectory(
     else syncAndClose(system, fd, done);
   });
 }
+
+export const syncDirectoryLater = (directory: string): Promise<void> =>
+  promisify(syncDirectory)(NODE_FS, directory);
 
 export function syncAndClose(system: FileSystem, fd: number, done: (error: unknown) => void): void {
   system.fsync(fd, (syncError) => {

@@ -3,7 +3,7 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { promisify } from 'node:util';
 import { type DiskDone, EMPTY_BYTES, type RollingFile } from '@conclave/base';
-import { diskError, diskFailure } from '../storage-error.js';
+import { diskError, settle } from '../storage-error.js';
 
 const { O_APPEND, O_CREAT, O_NOFOLLOW, O_WRONLY } = fs.constants;
 /** Windows has no O_NOFOLLOW. */
@@ -27,11 +27,11 @@ export class RollingFiles implements RollingFile {
   }
 
   append(bytes: Uint8Array, done: DiskDone): void {
-    report(this.#append(bytes), `write ${path.basename(this.#newer)}`, done);
+    settle(this.#append(bytes), `write ${path.basename(this.#newer)}`, done);
   }
 
   roll(done: DiskDone): void {
-    report(this.#roll(), `replace ${path.basename(this.#older)}`, done);
+    settle(this.#roll(), `replace ${path.basename(this.#older)}`, done);
   }
 
   async #append(bytes: Uint8Array): Promise<void> {
@@ -50,14 +50,6 @@ export class RollingFiles implements RollingFile {
       await fs.promises.rm(this.#older, { force: true });
     }
   }
-}
-
-/** Calls `done` outside the promise chain, so that an exception in it is not swallowed. */
-function report(work: Promise<void>, doing: string, done: DiskDone): void {
-  work.then(
-    () => process.nextTick(done, null),
-    (error: unknown) => process.nextTick(done, diskFailure(error, doing)),
-  );
 }
 
 function contentsOf(file: string): Uint8Array {

@@ -7,10 +7,10 @@
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import { type ConclaveError } from '@conclave/base';
+import type { ConclaveError } from '@conclave/base';
 import { type StorageCode, storageError } from '../storage-error.js';
 import { makeDirectory } from '../files/make-directory.js';
-import { type RocksDatabase, openRocks } from '../rocksdb/binding.js';
+import { type RocksDatabase, isLockError, openRocks } from '../rocksdb/binding.js';
 
 const LOCK_DIRECTORY = 'lock';
 
@@ -64,7 +64,7 @@ function lockError(error: unknown, member: string, file: string): ConclaveError<
   const text = error instanceof Error ? error.message : String(error);
   const code = (error as { readonly code?: unknown } | null)?.code;
   if (code === 'missing-library') return error as ConclaveError<StorageCode>;
-  if (/lock/i.test(text) && /temporarily unavailable|No locks available/.test(text)) {
+  if (isLockError(text)) {
     const pid = holderOf(file);
     return storageError(
       'locked',

@@ -34,7 +34,7 @@ import {
   hexId,
 } from '@conclave/base';
 import { DirectoryLock } from './directory-lock.js';
-import { storageError } from '../storage-error.js';
+import { settle, storageError } from '../storage-error.js';
 import { FileBlobStore } from '../files/file-blob-store.js';
 import { FileLogDisk } from '../log/file-log-disk.js';
 import { NODE_FS, syncDirectorySync } from '../files/file-system.js';
@@ -63,7 +63,7 @@ import {
 } from './member-files.js';
 import type { StateOptions } from '../rocksdb/open-database.js';
 import { RocksEngine } from '../rocksdb/rocks-engine.js';
-import { IncomingDirectory, createCheckpoint, settle } from './state-files.js';
+import { IncomingDirectory, createCheckpoint } from './state-files.js';
 
 /** Reports whether the directory contains a bootstrapped member. */
 export function holdsMember(directory: string): boolean {

@@ -17,31 +17,16 @@ import {
   type StateFile,
   assert,
 } from '@conclave/base';
-import { NODE_FS, syncDirectory, writeAll } from '../files/file-system.js';
+import { NODE_FS, syncDirectoryLater, writeAll } from '../files/file-system.js';
 import { DIRECTORY_MODE } from '../files/make-directory.js';
 import type { StateOptions } from '../rocksdb/open-database.js';
 import { RocksEngine } from '../rocksdb/rocks-engine.js';
-import { diskFailure } from '../storage-error.js';
+import { settle } from '../storage-error.js';
 
 /** RocksDB's lock, info logs and write-ahead logs, which are not part of a state. */
 const LOCAL_FILE = /^(LOCK|LOG(\.old\..*)?|.*\.log)$/;
 const PROGRESS_FILE = 'progress';
 const FILE_MODE = 0o600;
-
-const syncEntries = (directory: string): Promise<void> =>
-  promisify(syncDirectory)(NODE_FS, directory);
-
-/** Passes the result of `work` to `done` outside the promise chain, which would swallow errors. */
-export function settle<T>(
-  work: Promise<T>,
-  doing: string,
-  done: (failure: DiskFailure | null, value: T | null) => void,
-): void {
-  work.then(
-    (value) => process.nextTick(done, null, value),
-    (error: unknown) => process.nextTick(done, diskFailure(error, doing), null),
-  );
-}
 
 /** Keeps the most recently used file of a directory open, because access is sequential. */
 class OpenFile {
@@ -178,7 +163,7 @@ export class IncomingDirectory implements IncomingFiles {
     options: StateOptions,
   ): Promise<IncomingDirectory> {
     await fs.mkdir(path.join(directory, 'state'), { recursive: true, mode: DIRECTORY_MODE });
-    await syncEntries(path.dirname(directory));
+    await syncDirectoryLater(path.dirname(directory));
     const hasProgress = (await fs.readdir(directory)).includes(PROGRESS_FILE);
     const progress = hasProgress ? await fs.readFile(path.join(directory, PROGRESS_FILE)) : null;
     return new IncomingDirectory(directory, target, options, progress && new Uint8Array(progress));
@@ -199,7 +184,7 @@ export class IncomingDirectory implements IncomingFiles {
   }
 
   sync(done: DiskDone): void {
-    const synced = this.#writer.close().then(() => syncEntries(this.#staged));
+    const synced = this.#writer.close().then(() => syncDirectoryLater(this.#staged));
     settle(synced, `sync ${this.#staged}`, done);
   }
 
@@ -208,7 +193,7 @@ export class IncomingDirectory implements IncomingFiles {
     const save = async (): Promise<void> => {
       await fs.writeFile(`${file}.tmp`, record, { mode: FILE_MODE, flush: true });
       await fs.rename(`${file}.tmp`, file);
-      await syncEntries(this.#directory);
+      await syncDirectoryLater(this.#directory);
     };
     settle(save(), `replace ${file}`, done);
   }
@@ -217,7 +202,7 @@ export class IncomingDirectory implements IncomingFiles {
     const publish = async (): Promise<Engine> => {
       await this.#close();
       await fs.rename(this.#staged, this.#target);
-      await syncEntries(path.dirname(this.#target));
+      await syncDirectoryLater(path.dirname(this.#target));
       await fs.rm(this.#directory, { recursive: true });
       return RocksEngine.open(this.#target, undefined, this.#options);
     };

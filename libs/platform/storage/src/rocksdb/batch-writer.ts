@@ -1,5 +1,13 @@
 /** Compresses, encodes and writes one batch at a time. */
-import { type EngineOp, type EngineRow, assert, compareBytes } from '@conclave/base';
+import {
+  type EngineInsert,
+  type EngineOp,
+  type EngineRow,
+  assert,
+  compareBytes,
+  encodeUtf8,
+  toHex,
+} from '@conclave/base';
 import type { RocksDatabase, RocksSession, RocksWriteBatch } from './binding.js';
 import { COMPRESSED_BYTES_MIN, type CompressedValue, type Compression } from './compression.js';
 import {
@@ -10,9 +18,9 @@ import {
   skipSavingsKey,
   trackAdded,
 } from './compression-savings.js';
-import { UNDO_KEY, encodeUndo } from './partial-batch.js';
 import { CRC_BYTES, RowEncoder } from './row-format.js';
 import type { TableSizes } from './table-sizes.js';
+import type { RowReader } from './row-reader.js';
 
 /** A batch that accumulated behind a slow one may be large, so it is prepared in slices. */
 const SLICE_OPS = 8_192;
@@ -141,4 +149,33 @@ export class BatchWriter {
 
 function isLargePut(op: EngineOp): boolean {
   return op.type === 'put' && op.value.length >= COMPRESSED_BYTES_MIN;
+}
+
+/** No package uses this namespace. */
+const UNDO_KEY = Uint8Array.of(0xff, ...encodeUtf8('undo'));
+
+/** Returns the value of the undo row. */
+function encodeUndo(inserts: readonly EngineInsert[]): Uint8Array {
+  return Buffer.from(JSON.stringify(inserts.map(({ lo, hi }) => [toHex(lo), toHex(hi)])));
+}
+
+/**
+ * Keeps a batch atomic although its inserts are written as several RocksDB batches. The binding
+ * converts a whole batch on the event loop, which is too slow for hundreds of thousands of rows.
+ *
+ * The first part includes an undo row that lists the inserted ranges, and the last part deletes it.
+ * RocksDB flushes parts in order, so a state that has the undo row has an incomplete batch. Opening
+ * it deletes those ranges. Until the last part, snapshots show the state before the first.
+ *
+ * Removes the rows of an incomplete batch, if there is one.
+ */
+export async function undoPartialBatch(database: RocksDatabase, reader: RowReader): Promise<void> {
+  const [row] = (await reader.get([UNDO_KEY])) as (Uint8Array | null)[];
+  if (!row) return;
+  const batch = database.write({ autoDestroy: true });
+  for (const [lo, hi] of JSON.parse(Buffer.from(row).toString()) as [string, string][]) {
+    batch.tryDeleteRange(Buffer.from(lo, 'hex'), Buffer.from(hi, 'hex'));
+  }
+  batch.tryDelete(UNDO_KEY);
+  await batch.flush();
 }

@@ -177,3 +177,8 @@ export function loadRocks<T>(load: () => T): T {
     throw storageError('missing-library', `cannot load RocksDB: ${reason}`, error);
   }
 }
+
+/** Reports whether RocksDB's message means that another process has the database open. */
+export function isLockError(text: string): boolean {
+  return /lock/i.test(text) && /temporarily unavailable|No locks available/.test(text);
+}

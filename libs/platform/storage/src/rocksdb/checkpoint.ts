@@ -8,11 +8,10 @@
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import { promisify } from 'node:util';
-import { NODE_FS, syncDirectory } from '../files/file-system.js';
 import { storageError } from '../storage-error.js';
 import { type RocksOptions, openRocks } from './binding.js';
 import { writeCurrentFormat } from './state-format.js';
+import { syncDirectoryLater } from '../files/file-system.js';
 
 const ATTEMPTS_MAX = 100;
 const DATA_FILE = /^\d+\.(sst|blob)$/;
@@ -34,7 +33,7 @@ export async function createCheckpoint(
       if (!DATA_FILE.test(name) && !METADATA_FILE.test(name)) await rm(path.join(target, name));
     }
     await writeCurrentFormat(target);
-    await promisify(syncDirectory)(NODE_FS, path.dirname(target));
+    await syncDirectoryLater(path.dirname(target));
   } catch (error) {
     await rm(target, { recursive: true, force: true });
     throw error;

@@ -1,15 +1,14 @@
 /** Opens the RocksDB database of a state directory, repairing a torn manifest if necessary. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import { promisify } from 'node:util';
 import { ConclaveError } from '@conclave/base';
 import { storageError } from '../storage-error.js';
-import { NODE_FS, syncDirectory } from '../files/file-system.js';
 import { makeDirectory } from '../files/make-directory.js';
-import { type RocksDatabase, type RocksOptions, openRocks } from './binding.js';
+import { type RocksDatabase, type RocksOptions, isLockError, openRocks } from './binding.js';
 import { checkBlobFiles } from './blob-files.js';
 import { FORMAT_FILE, hasCurrentFormat, writeCurrentFormat } from './state-format.js';
 import { repairTornManifest } from './torn-manifest.js';
+import { syncDirectoryLater } from '../files/file-system.js';
 
 const MIB = 1024 * 1024;
 const BLOCK_CACHE_BYTES = 32 * MIB;
@@ -101,13 +100,13 @@ async function prepareDirectory(directory: string): Promise<boolean> {
   for (const name of names) {
     if (name.endsWith('.log') || name.startsWith('LOG.old')) await rm(path.join(directory, name));
   }
-  await promisify(syncDirectory)(NODE_FS, directory);
+  await syncDirectoryLater(directory);
   return isCurrentFormat;
 }
 
 export function openError(error: unknown, directory: string): unknown {
   const text = error instanceof Error ? error.message : String(error);
-  if (/lock/i.test(text) && /temporarily unavailable|No locks available/.test(text)) {
+  if (isLockError(text)) {
     return storageError('locked', `state ${directory} is in use by another process`, error);
   }
   if (/Corruption|checksum|corrupt|No such file|magic|truncated/i.test(text)) {

@@ -24,16 +24,14 @@ import {
   compareBytes,
 } from '@conclave/base';
 import { diskFailure, storageError } from '../storage-error.js';
-import { BatchWriter } from './batch-writer.js';
+import { BatchWriter, undoPartialBatch } from './batch-writer.js';
 import type { RocksDatabase } from './binding.js';
 import { createCheckpoint } from './checkpoint.js';
 import { Compression, type StoredValue } from './compression.js';
 import { CompressionSavings, skipSavingsKey } from './compression-savings.js';
 import { GarbageCollector } from './garbage-collector.js';
 import { type StateOptions, openError, openStateDatabase, rocksOptions } from './open-database.js';
-import { undoPartialBatch } from './partial-batch.js';
-import type { RowCursor } from './row-cursor.js';
-import { RowReader } from './row-reader.js';
+import { type RowCursor, RowReader } from './row-reader.js';
 import { writeCurrentFormat } from './state-format.js';
 import { TableSizes } from './table-sizes.js';
 

@@ -5,9 +5,8 @@
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import { promisify } from 'node:util';
 import { decodeChecksummed, encodeChecksummed } from '../files/checksummed-text.js';
-import { NODE_FS, syncDirectory } from '../files/file-system.js';
+import { syncDirectoryLater } from '../files/file-system.js';
 
 export const FORMAT_FILE = 'CONCLAVE-FORMAT';
 const FORMAT = 2;
@@ -33,5 +32,5 @@ export async function writeCurrentFormat(directory: string): Promise<void> {
     await temporary.close();
   }
   await fs.promises.rename(`${file}.tmp`, file);
-  await promisify(syncDirectory)(NODE_FS, directory);
+  await syncDirectoryLater(directory);
 }

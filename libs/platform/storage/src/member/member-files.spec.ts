@@ -1,4 +1,4 @@
-import { clusterId, memberId } from './member-ids.js';
+import { clusterId, memberId } from './member-files.js';
 
 test("the default configuration yields etcd's default IDs", () => {
   const id = memberId(['http://localhost:2380'], 'etcd-cluster');
