@@ -22,7 +22,6 @@ import {
   httpGet,
   run,
   tool,
-  tool,
   until,
 } from '../testing/process.js';
 import { RawCallError, RawClient } from '../testing/clients/raw-client.js';
