@@ -28,7 +28,8 @@ COPY --from=manifests /src/tools/ensure-deps.mjs tools/
 RUN --mount=type=cache,target=/root/.npm node tools/ensure-deps.mjs
 COPY . .
 RUN node tools/run.cjs tools/build/bundle.ts \
-  && node tools/release/image-files.mjs /image && node tools/release/code-cache.mjs /image/dist \
+  && node tools/run.cjs tools/release/image-files.ts /image \
+  && node tools/run.cjs tools/release/code-cache.ts /image/dist \
   && cp deploy/start-node.sh /image && chmod -R a+rX /image
 
 FROM node:${NODE_TAG}

@@ -3,8 +3,9 @@
 // before anything is installed.
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
+import { createRequire } from 'node:module';
 import path from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { fileURLToPath } from 'node:url';
 import './ensure-deps.mjs';
 
 const root = path.dirname(path.dirname(fileURLToPath(import.meta.url)));
@@ -27,7 +28,9 @@ const shell = process.ppid;
 setInterval(() => process.ppid === shell || process.kill(process.pid, 'SIGTERM'), 200).unref();
 const file = path.join(root, program);
 process.argv.splice(1, process.argv.length, file, ...args);
-await import(pathToFileURL(file).href);
+const require = createRequire(import.meta.url);
+if (file.endsWith('.ts')) require('./run.cjs');
+require(file);
 
 function build() {
   console.error('Building the programs ...');

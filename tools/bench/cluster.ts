@@ -11,7 +11,7 @@ import {
   TestCluster,
 } from '../../apps/e2e/src/testing/cluster/cluster.js';
 import { type TestProcess, bundle, httpGet, run } from '../../apps/e2e/src/testing/process.js';
-import { type Options, UsageError, log, messageOf } from './command.js';
+import { type Options, UsageError, log, messageOf } from '../command.js';
 import { Connection } from './connection.js';
 import { residentMib } from './resource-usage.js';
 import { OURS } from './results.js';

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KvService } from '@conclave/wire';
-import { type Command, UsageError, defineCommand } from './command.js';
+import { type Command, UsageError, defineCommand } from '../command.js';
 import { Connection, type KeyRange, withConnections } from './connection.js';
 import { Load, type LoadShape } from './load.js';
 import { figuresText } from './page.js';

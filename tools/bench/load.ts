@@ -7,7 +7,7 @@
  */
 import { createHistogram } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf } from './command.js';
+import { messageOf } from '../command.js';
 
 export interface LoadShape {
   readonly clients: number;

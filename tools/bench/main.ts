@@ -4,7 +4,7 @@
  * Exit codes: 0 on success, 1 if a measurement failed, and 2 for a usage error.
  */
 import { backup } from './backup/main.js';
-import { type Command, UsageError, messageOf } from './command.js';
+import { type Command, UsageError, exitAfter } from '../command.js';
 import { isolation } from './isolation/main.js';
 import { loadCommand } from './key-load.js';
 import { kubernetes } from './kubernetes/main.js';
@@ -32,17 +32,12 @@ COMMAND --help lists its flags.`;
 
 async function main([name = '--help', ...args]: string[]): Promise<void> {
   if (name === '--help' || name === '-h') console.log(USAGE);
-  else if (Object.hasOwn(COMMANDS, name)) await COMMANDS[name]!.run(name, args);
+  else if (Object.hasOwn(COMMANDS, name))
+    await COMMANDS[name]!.run(`npm run bench -- ${name}`, args);
   else throw new UsageError(`unknown command ${name}\n${USAGE}`);
 }
 
 // Exit handlers kill the servers and remove their data.
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(130));
 process.stdout.on('error', () => process.exit());
-main(process.argv.slice(2)).then(
-  () => process.exit(),
-  (error: unknown) => {
-    console.error(`bench: ${messageOf(error)}`);
-    process.exit(error instanceof UsageError ? 2 : 1);
-  },
-);
+exitAfter(main(process.argv.slice(2)));

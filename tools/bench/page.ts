@@ -3,7 +3,7 @@ import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
 import { ROOT } from '../workspace/files.js';
-import { type Options, UsageError } from './command.js';
+import { type Options, UsageError } from '../command.js';
 import {
   type Figures,
   type Point,

@@ -1,6 +1,6 @@
 /** The `backup` command: measures the cost of continuous backup, its replay and its loss window. */
 import { SERVER_FLAGS, conclaveProgram } from '../cluster.js';
-import { type Options, UsageError, defineCommand, log, selection } from '../command.js';
+import { type Options, UsageError, defineCommand, log, selection } from '../../command.js';
 import {
   type Publication,
   RESULT_FLAGS,

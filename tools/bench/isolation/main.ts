@@ -1,6 +1,6 @@
 /** The `isolation` command: measures a well-behaved client while the cluster is under stress. */
 import { SERVER_FLAGS, conclaveProgram, etcdProgram } from '../cluster.js';
-import { type Options, defineCommand, log, selection } from '../command.js';
+import { type Options, defineCommand, log, selection } from '../../command.js';
 import { RESULT_FLAGS, figuresText, measureOrPublish } from '../page.js';
 import { GATEWAY, OURS, type ResultsFile } from '../results.js';
 import { ISOLATION, type IsolationPoint, SCENARIOS, table } from './report.js';

@@ -7,7 +7,7 @@ import { LeaseService } from '@conclave/wire';
 import type { MemberSlot } from '../../../apps/e2e/src/testing/cluster/cluster.js';
 import { tool } from '../../../apps/e2e/src/testing/process.js';
 import { Cluster, type Program } from '../cluster.js';
-import { log, messageOf } from '../command.js';
+import { log, messageOf } from '../../command.js';
 import { type Connection, withConnections } from '../connection.js';
 import { KeySpace } from '../key-load.js';
 import { Load } from '../load.js';

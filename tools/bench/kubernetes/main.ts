@@ -3,7 +3,14 @@
  * systems take turns.
  */
 import { Cluster, SERVER_FLAGS, conclaveProgram, etcdProgram, peakMib } from '../cluster.js';
-import { type Options, UsageError, defineCommand, log, messageOf, selection } from '../command.js';
+import {
+  type Options,
+  UsageError,
+  defineCommand,
+  log,
+  messageOf,
+  selection,
+} from '../../command.js';
 import { RESULT_FLAGS, figuresText, measureOrPublish } from '../page.js';
 import { diskMb } from '../resource-usage.js';
 import type { Figures, ResultsFile } from '../results.js';

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { MaintenanceService } from '@conclave/wire';
 import { httpGet } from '../../../apps/e2e/src/testing/process.js';
 import type { Cluster, Member } from '../cluster.js';
-import { log } from '../command.js';
+import { log } from '../../command.js';
 import { download } from '../connection.js';
 import { elapsedMs } from '../load.js';
 import { cpuMeter, diskMb } from '../resource-usage.js';

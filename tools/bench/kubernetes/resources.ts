@@ -1,6 +1,6 @@
 /** The objects of a Kubernetes cluster, and the requests with which kube-apiserver writes and lists them. */
 import { type KeyValue, KvService, PutRequest, type TxnRequest } from '@conclave/wire';
-import { UsageError } from '../command.js';
+import { UsageError } from '../../command.js';
 import { type Connection, type KeyRange, ifUnchanged, prefixRange } from '../connection.js';
 
 export interface ClusterSize {

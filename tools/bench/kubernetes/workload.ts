@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { GrpcCallError } from '@conclave/grpc';
 import { type KeyValue, KvService, type TxnResponse } from '@conclave/wire';
 import { until } from '../../../apps/e2e/src/testing/process.js';
-import { messageOf } from '../command.js';
+import { messageOf } from '../../command.js';
 import { Connection } from '../connection.js';
 import { Load, elapsedMs, holdsWithin } from '../load.js';
 import { sum } from '../results.js';

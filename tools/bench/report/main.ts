@@ -1,7 +1,7 @@
 /** The `report` and `features` commands. The systems alternate, so that machine noise affects all. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SERVER_FLAGS, conclaveProgram, etcdProgram } from '../cluster.js';
-import { type Options, defineCommand, log, messageOf, selection } from '../command.js';
+import { type Options, defineCommand, log, messageOf, selection } from '../../command.js';
 import { KeySpace } from '../key-load.js';
 import { type Publication, RESULT_FLAGS, figuresText, measureOrPublish, publish } from '../page.js';
 import { OURS, type Point, type ResultsFile } from '../results.js';

@@ -5,7 +5,7 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { Cluster, SERVER_FLAGS, type Setup, conclaveProgram } from '../cluster.js';
-import { type Options, defineCommand } from '../command.js';
+import { type Options, defineCommand } from '../../command.js';
 import { newResources } from '../kubernetes/resources.js';
 import { Soak } from './soak.js';
 

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MaintenanceService } from '@conclave/wire';
 import type { Cluster } from '../cluster.js';
-import { log, messageOf } from '../command.js';
+import { log, messageOf } from '../../command.js';
 import type { Resources } from '../kubernetes/resources.js';
 import { API_SERVERS, POD_HEAVY, type Updates, Workload } from '../kubernetes/workload.js';
 import { elapsedMs } from '../load.js';

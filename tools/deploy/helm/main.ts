@@ -4,21 +4,23 @@ import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
-import { until } from '../engine.mjs';
+import { defineCommand, messageOf } from '../../command.js';
+import { seconds, until } from '../engine.js';
 import { Namespace } from './namespace.js';
-import { type Options, type Profile, parseOptions, usage } from './options.js';
+import { FLAGS, type HelmOptions, checkOptions } from './options.js';
 import { Release, WAIT_S } from './release.js';
 import { SCENARIOS, type Scenario } from './scenarios.js';
 
 const results: string[] = [];
 
-function report(profile: Profile, step: string, text: string): void {
+function report(profile: string, step: string, text: string): void {
   results.push(`${profile.padEnd(7)} ${step.padEnd(20)} ${text}`);
   console.log(`  ${text}`);
 }
 
 async function install(release: Release): Promise<string> {
-  const seconds = await release.install();
+  const time = await seconds(() => release.install());
+  await release.connect();
   await release.whole();
   await release.ledger.more(100, WAIT_S);
   if (release.isSecure) {
@@ -26,10 +28,10 @@ async function install(release: Release): Promise<string> {
     assert.match(await release.conclavectl('auth', 'status'), /Authentication Status: true/);
   }
   await release.checkNoRestarts();
-  return `ready after ${seconds.toFixed(1)} s`;
+  return `ready after ${time} s`;
 }
 
-async function runScenario(release: Release, name: string, scenario: Scenario): Promise<string> {
+async function runScenario(release: Release, scenario: Scenario): Promise<string> {
   const reason = scenario.skips?.(release);
   if (reason) return `skipped: ${reason}`;
   const { ledger } = release;
@@ -38,19 +40,16 @@ async function runScenario(release: Release, name: string, scenario: Scenario): 
   const text = await scenario.run(release);
   await ledger.more(100, WAIT_S);
   const failures = ledger.failures - failuresBefore;
-  const pause = (ledger.longestGap / 1000).toFixed(1);
+  const pause = (ledger.longestGapMs / 1000).toFixed(1);
   const writes = `${failures} failed writes, longest pause ${pause} s`;
   assert.ok(failures === 0 || !scenario.failsNoWrite, `${writes}: ${ledger.lastFailure}`);
   // A connection can still be recovering. A lost write fails every attempt.
-  await until('all acknowledged writes are readable', 30, async () => {
-    await ledger.check(name);
-    return true;
-  });
+  await until('all acknowledged writes are readable', 30, () => ledger.check());
   await release.checkNoRestarts();
   return `${text}; ${writes}`;
 }
 
-async function runProfile(profile: Profile, options: Options): Promise<void> {
+async function runProfile(profile: string, options: HelmOptions): Promise<void> {
   const name = `conclave-test-${randomBytes(4).toString('hex')}`;
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), `${name}-`));
   const namespace = new Namespace(name, directory, options);
@@ -62,12 +61,12 @@ async function runProfile(profile: Profile, options: Options): Promise<void> {
     report(profile, step, await install(release));
     for (step of options.scenarios) {
       console.log(`* ${profile}: ${step}`);
-      report(profile, step, await runScenario(release, step, SCENARIOS[step] as Scenario));
+      report(profile, step, await runScenario(release, SCENARIOS[step] as Scenario));
     }
     fs.rmSync(directory, { recursive: true });
   } catch (error) {
     process.exitCode = 1;
-    report(profile, step, `FAILED: ${(error as Error).message} (logs: ${directory})`);
+    report(profile, step, `FAILED: ${messageOf(error)} (logs: ${directory})`);
     await namespace.saveLogs();
   } finally {
     // Closing the relay first ends any write that is still waiting.
@@ -77,15 +76,12 @@ async function runProfile(profile: Profile, options: Options): Promise<void> {
   }
 }
 
-async function main(args: string[]): Promise<void> {
-  const scenarios = Object.keys(SCENARIOS);
-  if (args.includes('--help')) return console.log(usage(scenarios));
-  const options = parseOptions(args, scenarios);
-  for (const profile of options.profiles) await runProfile(profile, options);
-  console.log(`\n${results.join('\n')}`);
-}
-
-main(process.argv.slice(2)).catch((error: Error) => {
-  console.error(`${error.message}\nFor the options, run: npm run deploy:test -- --helm --help`);
-  process.exitCode = 2;
-});
+export const helmTest = defineCommand(
+  'Install deploy/helm in a new namespace of a cluster, and test it under continuous writes',
+  FLAGS,
+  async (flags) => {
+    const options = checkOptions(flags);
+    for (const profile of options.profiles) await runProfile(profile, options);
+    console.log(`\n${results.join('\n')}`);
+  },
+);

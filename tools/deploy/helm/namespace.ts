@@ -2,8 +2,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import { run } from '../engine.mjs';
-import type { Options } from './options.js';
+import { run } from '../engine.js';
+import type { HelmOptions } from './options.js';
 
 export interface Pod {
   readonly metadata: { name: string; uid: string; deletionTimestamp?: string };
@@ -18,15 +18,15 @@ export interface Pod {
 }
 
 export class Namespace {
-  readonly name: string;
-  /** For manifests, values and logs. */
-  readonly directory: string;
   readonly #kubectlFlags: readonly string[];
   readonly #helmFlags: readonly string[];
 
-  constructor(name: string, directory: string, { kubeconfig, context }: Options) {
-    this.name = name;
-    this.directory = directory;
+  /** `directory` is for manifests, values and logs. */
+  constructor(
+    readonly name: string,
+    readonly directory: string,
+    { kubeconfig, context }: HelmOptions,
+  ) {
     const shared = [`--namespace=${name}`, ...(kubeconfig ? [`--kubeconfig=${kubeconfig}`] : [])];
     this.#kubectlFlags = [...shared, ...(context ? [`--context=${context}`] : [])];
     this.#helmFlags = [...shared, ...(context ? [`--kube-context=${context}`] : [])];

@@ -2,8 +2,7 @@
  * Connects this machine to the chart's client Service. `kubectl port-forward` to a Service stays with one
  * pod, so it leads to a relay pod instead, whose connections are routed like those of any other client.
  */
-import type { ChildProcess } from 'node:child_process';
-import { until } from '../engine.mjs';
+import { until } from '../engine.js';
 import type { Namespace } from './namespace.js';
 
 const POD = 'relay';
@@ -28,53 +27,35 @@ for (const address of process.argv.slice(1)) {
   });
 }`;
 
-export class Relay {
-  /** On 127.0.0.1. */
-  readonly port: number;
-  readonly #namespace: Namespace;
-  readonly #forwarder: ChildProcess;
+/** Runs the relay with the image and the security settings of the pod `model`. `port` is on 127.0.0.1. */
+export async function startRelay(namespace: Namespace, service: string, model: string) {
+  const spec = JSON.parse(await namespace.kubectl('get', 'pod', model, '-o', 'jsonpath={.spec}'));
+  const { image, imagePullPolicy, securityContext } = spec.containers[0];
+  const command = ['node', '-e', RELAY_PROGRAM, service];
+  await namespace.createObject('Pod', POD, {
+    spec: {
+      securityContext: spec.securityContext,
+      imagePullSecrets: spec.imagePullSecrets,
+      containers: [{ name: POD, image, imagePullPolicy, securityContext, command }],
+    },
+  });
+  await namespace.kubectl('wait', '--for=condition=Ready', `pod/${POD}`, '--timeout=5m');
+  const isListening = `require('node:net').connect(2379, '127.0.0.1', () => process.exit(0))`;
+  await until('the relay listens', 60, () =>
+    namespace.kubectl('exec', POD, '--', 'node', '-e', isListening),
+  );
+  const forwarder = namespace.spawnKubectl('port-forward', '--address=127.0.0.1', POD, ':2379');
+  process.once('exit', () => forwarder.kill());
+  let port = 0;
+  forwarder.stdout?.on('data', (chunk) => {
+    port ||= Number(/127\.0\.0\.1:(\d+)/.exec(String(chunk))?.[1] ?? 0);
+  });
+  await until('kubectl port-forward listens', 60, () => port !== 0);
+  return { port, close: () => forwarder.kill() };
+}
 
-  private constructor(namespace: Namespace, forwarder: ChildProcess, port: number) {
-    this.#namespace = namespace;
-    this.#forwarder = forwarder;
-    this.port = port;
-  }
-
-  /** Runs the relay with the image and the security settings of the pod `model`. */
-  static async start(namespace: Namespace, service: string, model: string): Promise<Relay> {
-    const spec = JSON.parse(await namespace.kubectl('get', 'pod', model, '-o', 'jsonpath={.spec}'));
-    const { image, imagePullPolicy, securityContext } = spec.containers[0];
-    const command = ['node', '-e', RELAY_PROGRAM, service];
-    await namespace.createObject('Pod', POD, {
-      spec: {
-        securityContext: spec.securityContext,
-        imagePullSecrets: spec.imagePullSecrets,
-        containers: [{ name: POD, image, imagePullPolicy, securityContext, command }],
-      },
-    });
-    await namespace.kubectl('wait', '--for=condition=Ready', `pod/${POD}`, '--timeout=5m');
-    const isListening = `require('node:net').connect(2379, '127.0.0.1', () => process.exit(0))`;
-    await until('the relay listens', 60, async () => {
-      await namespace.kubectl('exec', POD, '--', 'node', '-e', isListening);
-      return true;
-    });
-    const forwarder = namespace.spawnKubectl('port-forward', '--address=127.0.0.1', POD, ':2379');
-    process.once('exit', () => forwarder.kill());
-    let port = 0;
-    forwarder.stdout?.on('data', (chunk) => {
-      port ||= Number(/127\.0\.0\.1:(\d+)/.exec(String(chunk))?.[1] ?? 0);
-    });
-    await until('kubectl port-forward listens', 60, () => port !== 0);
-    return new Relay(namespace, forwarder, port);
-  }
-
-  /** Returns the serial numbers of the certificates that the addresses (IP:PORT) present. */
-  async certificateSerials(addresses: readonly string[]): Promise<string[]> {
-    const command = ['node', '-e', SERIALS_PROGRAM, ...addresses];
-    return (await this.#namespace.kubectl('exec', POD, '--', ...command)).split('\n');
-  }
-
-  close(): void {
-    this.#forwarder.kill();
-  }
+/** Returns the serial numbers of the certificates that the addresses (IP:PORT) present. */
+export async function certificateSerials(namespace: Namespace, addresses: readonly string[]) {
+  const command = ['node', '-e', SERIALS_PROGRAM, ...addresses];
+  return (await namespace.kubectl('exec', POD, '--', ...command)).split('\n');
 }

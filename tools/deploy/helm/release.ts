@@ -5,11 +5,11 @@ import * as path from 'node:path';
 import { Client } from '@conclave/sdk';
 import { ClusterService, type Member } from '@conclave/wire';
 import { ROOT } from '../../workspace/files.js';
-import { until } from '../engine.mjs';
-import { type ClientSecrets, Ledger } from '../ledger.mjs';
+import { until } from '../engine.js';
+import { type ClientSecrets, Ledger } from '../ledger.js';
 import type { Namespace, Pod } from './namespace.js';
-import type { Options, Profile } from './options.js';
-import { Relay } from './relay.js';
+import type { HelmOptions } from './options.js';
+import { startRelay } from './relay.js';
 
 export const NAME = 'conclave';
 export const MEMBERS = 'app.kubernetes.io/component=member';
@@ -30,39 +30,33 @@ const SECURE_VALUES = {
 };
 
 export class Release {
-  readonly namespace: Namespace;
-  readonly options: Options;
   readonly isSecure: boolean;
-  /** Set by `install`. */
-  relay!: Relay;
+  /** Set by `connect`. */
+  relay: Awaited<ReturnType<typeof startRelay>> | undefined;
   ledger!: Ledger;
   client!: Client;
   /** The values that `apply` has set so far. */
   readonly #sets = new Map<string, string | number>();
 
-  constructor(namespace: Namespace, profile: Profile, options: Options) {
-    this.namespace = namespace;
-    this.options = options;
+  constructor(
+    readonly namespace: Namespace,
+    profile: string,
+    readonly options: HelmOptions,
+  ) {
     this.isSecure = profile === 'secure';
   }
 
   /** Where this release stores its continuous backup, or ''. */
   get backupUrl(): string {
-    if (this.options.backupUrl === undefined) return '';
+    if (this.options.backupUrl === '') return '';
     const url = new URL(this.options.backupUrl);
     url.pathname = path.posix.join('/', url.pathname, this.namespace.name);
     return url.href;
   }
 
-  /** Installs the chart and starts the writers. Returns the seconds that Helm took. */
-  async install(): Promise<number> {
+  async install(): Promise<void> {
     await this.#createSecrets();
-    const startMs = Date.now();
     await this.apply(imageValues(this.options.image));
-    const seconds = (Date.now() - startMs) / 1000;
-    this.relay = await Relay.start(this.namespace, NAME, `${NAME}-0`);
-    await this.connect();
-    return seconds;
   }
 
   async #createSecrets(): Promise<void> {
@@ -88,7 +82,7 @@ export class Release {
     });
     const sets = [
       ...[...this.#sets].map(([key, value]) => `--set-json=${key}=${JSON.stringify(value)}`),
-      ...this.options.sets.map((set) => `--set=${set}`),
+      ...this.options.set.map((set) => `--set=${set}`),
     ];
     const wait = ['--wait', `--timeout=${2 * WAIT_S}s`];
     await this.namespace.helm('upgrade', '--install', NAME, CHART, '-f', file, ...sets, ...wait);
@@ -97,19 +91,18 @@ export class Release {
   /** Connects with the current client certificate, and starts or restarts the writers. */
   async connect(): Promise<void> {
     await this.disconnect();
+    this.relay ??= await startRelay(this.namespace, NAME, `${NAME}-0`);
     const secrets = this.isSecure ? await this.#clientSecrets() : null;
     // gRPC does not accept an IP address as a TLS server name.
     const url = `${this.isSecure ? 'https://localhost' : 'http://127.0.0.1'}:${this.relay.port}`;
     this.client = new Client({ endpoints: [url], ...(secrets && { tls: secrets }) });
     // Each entry is one connection, which the Service routes to any gateway.
-    this.ledger ??= new Ledger([url, url], secrets, { retries: false });
-    this.ledger.connect(secrets);
-    this.ledger.start();
+    this.ledger ??= new Ledger([url, url], false);
+    this.ledger.start(secrets);
   }
 
   async disconnect(): Promise<void> {
     await this.ledger?.stop();
-    this.ledger?.close();
     this.client?.close();
   }
 

@@ -5,7 +5,8 @@
 import * as assert from 'node:assert/strict';
 import { X509Certificate, randomBytes } from 'node:crypto';
 import { KvService, MaintenanceService, type Member, PutRequest } from '@conclave/wire';
-import { until } from '../engine.mjs';
+import { seconds, until } from '../engine.js';
+import { certificateSerials } from './relay.js';
 import { GATEWAYS, MEMBERS, NAME, type Release, WAIT_S, imageValues, isReady } from './release.js';
 
 export interface Scenario {
@@ -35,12 +36,6 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   restore: { run: restore, skips: ({ backupUrl }) => backupUrl === '' && 'requires --backup-url' },
   'wipe-large': { run: wipeLarge },
 };
-
-async function seconds(action: () => Promise<unknown>): Promise<number> {
-  const startMs = Date.now();
-  await action();
-  return Math.round((Date.now() - startMs) / 100) / 10;
-}
 
 async function leader(release: Release): Promise<Member> {
   const status = await release.client.request(MaintenanceService.status, {});
@@ -80,7 +75,7 @@ async function wipe(release: Release, secondsMax: number): Promise<string> {
   });
   await release.whole();
   const result = `the wiped leader votes again after ${time} s (limit ${secondsMax} s)`;
-  assert.ok(time <= secondsMax || !release.options.checksTimes, result);
+  assert.ok(time <= secondsMax || release.options.ignoreTimeLimits, result);
   return result;
 }
 
@@ -97,10 +92,9 @@ async function wipeLarge(release: Release): Promise<string> {
         };
         return { request: { $case: 'requestPut', requestPut: PutRequest.create(fields) } } as const;
       });
-      await until(`megabyte ${megabyte} is written`, WAIT_S, async () => {
-        await release.client.request(KvService.txn, { success });
-        return true;
-      });
+      await until(`megabyte ${megabyte} is written`, WAIT_S, () =>
+        release.client.request(KvService.txn, { success }),
+      );
     }
   };
   await Promise.all([fill(), fill()]);
@@ -136,7 +130,8 @@ async function scale(release: Release): Promise<string> {
       await release.whole(size);
     });
   const up = await resize(5);
-  await release.conclavectl('move-leader', `${NAME}-4`, '--endpoints', await leaderUrl(release));
+  const { clientURLs } = await leader(release);
+  await release.conclavectl('move-leader', `${NAME}-4`, '--endpoints', clientURLs.join());
   const down = await resize(3);
   const again = await resize(5);
   const rollback = await seconds(async () => {
@@ -146,10 +141,6 @@ async function scale(release: Release): Promise<string> {
   await release.apply({ 'members.replicas': 3 });
   assert.deepEqual(await podUids(release, MEMBERS), pods, 'scaling must not restart members');
   return `3 to 5 in ${up} s, to 3 in ${down} s, to 5 in ${again} s, rollback to 3 in ${rollback} s`;
-}
-
-async function leaderUrl(release: Release): Promise<string> {
-  return (await leader(release)).clientURLs.join(',');
 }
 
 async function upgrade(release: Release): Promise<string> {
@@ -172,7 +163,7 @@ async function upgrade(release: Release): Promise<string> {
 }
 
 async function rotateCertificates(release: Release): Promise<string> {
-  const { namespace, relay } = release;
+  const { namespace } = release;
   const serial = async (): Promise<bigint> => {
     const pem = (await namespace.secret(`${NAME}-tls`)).get('tls.crt') ?? '';
     return BigInt(`0x${new X509Certificate(pem).serialNumber}`);
@@ -190,7 +181,7 @@ async function rotateCertificates(release: Release): Promise<string> {
     const renewed = await serial();
     assert.notEqual(renewed, old, 'the certificate must be renewed');
     await until('all listeners present the new certificate', WAIT_S, async () => {
-      const serials = await relay.certificateSerials(listeners);
+      const serials = await certificateSerials(namespace, listeners);
       return serials.filter((one) => BigInt(`0x${one}`) === renewed).length === listeners.length;
     });
   });

@@ -5,9 +5,8 @@ import { get } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { etcdctl } from '../testing/cluster/cluster.js';
-import { REPO_ROOT } from '../testing/paths.js';
 import { freeBasePort } from '../testing/ports.js';
-import { TestProcess, httpGet, until } from '../testing/process.js';
+import { TestProcess, httpGet, tool, until } from '../testing/process.js';
 
 jest.setTimeout(60_000);
 
@@ -26,7 +25,7 @@ interface ClusterFile {
 async function startCluster(data: string, ...flags: string[]): Promise<TestProcess> {
   const base = await freeBasePort();
   const process_ = new TestProcess(process.execPath, [
-    join(REPO_ROOT, 'tools/cluster/main.mjs'),
+    ...tool('cluster/main.ts'),
     '--members=3',
     '--gateways=2',
     `--data=${data}`,
@@ -83,7 +82,7 @@ test('starts a cluster, restarts failed processes, lists their addresses, and st
 
     const last = read();
     const again = (...flags: string[]): [number | null, string] => {
-      const args = [join(REPO_ROOT, 'tools/cluster/main.mjs'), '--data', data, ...flags];
+      const args = [...tool('cluster/main.ts'), '--data', data, ...flags];
       const result = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 20_000 });
       return [result.status, result.stderr];
     };
@@ -175,8 +174,10 @@ test.each([
   [['--base-port', '70000'], '--base-port must be between 1 and 65354'],
   [['--data'], '--data requires a directory'],
 ])('%j prints a one-line error and the usage', (args, fault) => {
-  const script = join(REPO_ROOT, 'tools/cluster/main.mjs');
-  const { status, stderr } = spawnSync(process.execPath, [script, ...args], { encoding: 'utf8' });
+  const script = tool('cluster/main.ts');
+  const { status, stderr } = spawnSync(process.execPath, [...script, ...args], {
+    encoding: 'utf8',
+  });
   expect(status).toBe(2);
   expect(stderr).toBe(
     `${fault}\nusage: npm run cluster -- [--members 3] [--gateways 2] [--data DIR] ` +

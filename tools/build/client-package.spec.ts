@@ -1,9 +1,9 @@
 /** Tests the published package: its browser bundle, its types, and each way to load it. */
-const { spawnSync } = require('node:child_process');
-const fs = require('node:fs');
-const { tmpdir } = require('node:os');
-const { join } = require('node:path');
-const { buildSync } = require('esbuild');
+import { spawnSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { buildSync } from 'esbuild';
 
 const ROOT = join(__dirname, '../..');
 const PROGRAM = `
@@ -20,9 +20,9 @@ export async function main(): Promise<string> {
 }
 `;
 
-let home;
-let folder;
-let output;
+let home: string;
+let folder: string;
+let output: string;
 
 beforeAll(() => {
   home = fs.mkdtempSync(join(tmpdir(), 'conclave-client-'));
@@ -40,13 +40,13 @@ beforeAll(() => {
 
 afterAll(() => fs.rmSync(home, { recursive: true, force: true }));
 
-function run(command, args) {
+function run(command: string, args: string[]) {
   const done = spawnSync(command, args, { cwd: home, encoding: 'utf8' });
   return { status: done.status, output: `${done.stdout}${done.stderr}` };
 }
 
 test('the browser bundle is at most 40 kB and uses no Node API', () => {
-  const [, bytes] = /: (\d+) bytes for browsers/.exec(output);
+  const [, bytes] = /: (\d+) bytes for browsers/.exec(output)!;
   expect(Number(bytes)).toBeLessThanOrEqual(40_000);
   const text = fs.readFileSync(join(folder, 'esm/browser.js'), 'utf8');
   expect(text).not.toMatch(/node:|\brequire\(|\bprocess\.|\bBuffer\./);
@@ -61,8 +61,14 @@ test.each([
   fs.writeFileSync(join(home, file), PROGRAM);
   const kind = how === 'bundler' ? 'esnext' : how;
   const options = {
-    ...{ strict: true, noEmit: true, target: 'es2022', lib: ['es2022', 'dom'], types: [] },
-    ...{ module: kind, moduleResolution: how, exactOptionalPropertyTypes: true },
+    strict: true,
+    noEmit: true,
+    target: 'es2022',
+    lib: ['es2022', 'dom'],
+    types: [],
+    module: kind,
+    moduleResolution: how,
+    exactOptionalPropertyTypes: true,
   };
   const config = join(home, 'tsconfig.json');
   fs.writeFileSync(config, JSON.stringify({ compilerOptions: options, files: [file] }));
@@ -85,7 +91,7 @@ test.each([
 test.each([
   ['cjs', 'bundle.cjs'],
   ['esm', 'bundle.mjs'],
-])('an application that esbuild bundles as %s can use both transports', (format, file) => {
+] as const)('an application that esbuild bundles as %s can use both transports', (format, file) => {
   // Each server drops the connection, so reaching it shows that the transport's code has loaded.
   const contents = `
     import { createServer } from 'node:net';
@@ -113,8 +119,8 @@ test.each([
 });
 
 test('--pack writes a tarball that includes the license and the README', () => {
-  const [, tarball] = /npm install (.+\.tgz)$/m.exec(output);
-  const names = run('tar', ['-tzf', tarball]).output.split('\n');
+  const [, tarball] = /npm install (.+\.tgz)$/m.exec(output)!;
+  const names = run('tar', ['-tzf', tarball!]).output.split('\n');
   for (const wanted of ['LICENSE', 'README.md', 'THIRD-PARTY-NOTICES.txt', 'cjs/index.js']) {
     expect(names).toContain(`package/${wanted}`);
   }

@@ -1,8 +1,8 @@
 // Runs the launcher with a small program named conclavectl, so that it writes its cache on exit.
-const { spawnSync } = require('node:child_process');
-const fs = require('node:fs');
-const os = require('node:os');
-const path = require('node:path');
+import { spawnSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import * as os from 'node:os';
+import * as path from 'node:path';
 
 const PROGRAM = `const { basename } = require('node:path');
 console.log('one', basename(__filename), process.argv[2]);
@@ -10,7 +10,7 @@ if (process.argv[2] === 'fail') throw new Error('requested failure');
 `;
 
 let folder = '';
-const file = (name) => path.join(folder, name);
+const file = (name: string) => path.join(folder, name);
 
 beforeEach(() => {
   folder = fs.mkdtempSync(path.join(os.tmpdir(), 'launcher-'));
@@ -19,7 +19,7 @@ beforeEach(() => {
 });
 afterEach(() => fs.rmSync(folder, { recursive: true, force: true }));
 
-function run(argument, env = {}, flags = []) {
+function run(argument: string, env = {}, flags: string[] = []) {
   return spawnSync(process.execPath, [...flags, file('conclavectl.js'), argument], {
     encoding: 'utf8',
     env: { ...process.env, ...env },
@@ -54,7 +54,7 @@ test('ignores and replaces a corrupt cache', () => {
   run('go');
   const intact = fs.readFileSync(file('conclavectl.cache'));
   const damaged = Buffer.from(intact);
-  damaged[damaged.length >> 1] ^= 1;
+  damaged[damaged.length >> 1]! ^= 1;
   for (const bytes of [damaged, intact.subarray(0, 40), Buffer.alloc(0)]) {
     fs.writeFileSync(file('conclavectl.cache'), bytes);
     expect(run('go')).toMatchObject({ stdout: OUTPUT, stderr: '' });

@@ -1,0 +1,117 @@
+/**
+ * Writes through all gateways with the npm client `etcd3`, records each acknowledged put, and verifies that
+ * none of them is lost.
+ */
+import * as assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Etcd3, type IOptions } from 'etcd3';
+import { messageOf } from '../command.js';
+import { until } from './engine.js';
+
+/** The CA, the certificate and the key in PEM format. */
+export type ClientSecrets = Readonly<Record<'ca' | 'cert' | 'key', Buffer>>;
+
+const WRITERS_PER_GATEWAY = 4;
+const PAUSE_MS = 10;
+const FAILURE_PAUSE_MS = 100;
+const PAGE = 1000;
+/** A fault-handling policy for `etcd3` that neither retries nor opens a circuit breaker. */
+const ONE_ATTEMPT = { execute: async (call: (context: object) => unknown) => call({}) } as never;
+
+export class Ledger {
+  failures = 0;
+  lastFailure = '';
+  /** The longest time between two responses since `mark`. */
+  longestGapMs = 0;
+  /** Values by key, of acknowledged puts only. */
+  readonly #acknowledged = new Map<string, string>();
+  #clients: Etcd3[] = [];
+  #writers: Promise<void>[] = [];
+  #isStopping = false;
+  #next = 0;
+  #lastResponseMs = 0;
+
+  /** With `retries`, a put counts as failed only after the client's own retries. */
+  constructor(
+    readonly endpoints: readonly string[],
+    readonly retries: boolean,
+  ) {}
+
+  /** Starts the writers on new connections. They must not be running. */
+  start(tls: ClientSecrets | null): void {
+    const options: Omit<IOptions, 'hosts'> = {
+      dialTimeout: 2000,
+      faultHandling: this.retries ? {} : { global: ONE_ATTEMPT, host: () => ONE_ATTEMPT },
+      ...(tls && {
+        credentials: { rootCertificate: tls.ca, certChain: tls.cert, privateKey: tls.key },
+      }),
+    };
+    for (const client of this.#clients) client.close();
+    this.#clients = this.endpoints.map((hosts) => new Etcd3({ hosts, ...options }));
+    this.#isStopping = false;
+    this.mark();
+    this.#writers = this.#clients.flatMap((client, gateway) =>
+      Array.from({ length: WRITERS_PER_GATEWAY }, () => this.#write(client, gateway)),
+    );
+  }
+
+  /** Begins a new measurement of the longest gap. */
+  mark(): void {
+    this.longestGapMs = 0;
+    this.#lastResponseMs = Date.now();
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopping = true;
+    await Promise.all(this.#writers);
+  }
+
+  /** Resolves when `count` more puts have been acknowledged. */
+  async more(count: number, seconds = 60): Promise<void> {
+    const goal = this.#acknowledged.size + count;
+    await until(`${count} acknowledged writes`, seconds, () => this.#acknowledged.size >= goal);
+  }
+
+  /** Throws unless every gateway returns every acknowledged key with its value. */
+  async check(): Promise<void> {
+    // The writers continue. The next check covers the puts that are acknowledged during this one.
+    const expected = [...this.#acknowledged];
+    for (const client of this.#clients) {
+      const stored = await readAll(client);
+      const lost = expected.filter(([key, value]) => stored.get(key) !== value);
+      assert.ok(
+        lost.length === 0,
+        `${lost.length} acknowledged writes are lost, first ${lost[0]?.[0]}`,
+      );
+    }
+    console.log(`  all ${expected.length} acknowledged writes are stored`);
+  }
+
+  async #write(client: Etcd3, gateway: number): Promise<void> {
+    for (; !this.#isStopping; await sleep(PAUSE_MS)) {
+      const n = this.#next++;
+      const [key, value] = [`deploy/${gateway}/${String(n).padStart(8, '0')}`, `value ${n}`];
+      try {
+        await client.put(key).value(value);
+        this.#acknowledged.set(key, value);
+        this.longestGapMs = Math.max(this.longestGapMs, Date.now() - this.#lastResponseMs);
+        this.#lastResponseMs = Date.now();
+      } catch (error) {
+        this.failures++;
+        this.lastFailure = messageOf(error);
+        await sleep(FAILURE_PAUSE_MS);
+      }
+    }
+  }
+}
+
+/** Reads all keys with the prefix `deploy/`, one page at a time. */
+async function readAll(client: Etcd3): Promise<Map<string, string>> {
+  const stored = new Map<string, string>();
+  for (let start = 'deploy/'; ;) {
+    const page = await client.getAll().inRange({ start, end: 'deploy0' }).limit(PAGE).exec();
+    for (const { key, value } of page.kvs) stored.set(key.toString(), value.toString());
+    if (!page.more) return stored;
+    start = `${page.kvs.at(-1)!.key.toString()}\0`;
+  }
+}
