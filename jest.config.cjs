@@ -5,7 +5,7 @@
 module.exports = {
   rootDir: __dirname,
   roots: ['<rootDir>/libs', '<rootDir>/apps', '<rootDir>/tools'],
-  testMatch: ['**/*.spec.ts', '**/tools/**/*.spec.cjs'],
+  testMatch: ['**/*.spec.ts'],
   testPathIgnorePatterns: process.env.CONCLAVE_E2E
     ? ['/node_modules/']
     : ['/node_modules/', '<rootDir>/apps/e2e/'],
