@@ -102,7 +102,8 @@ function ctlPage(): string {
   }: Command): string[] => [
     `.SS "${escapeRoff(name)}"`,
     `\\fBconclavectl ${escapeRoff(name)}\\fR ${escapeRoff(usage)}`.trimEnd(),
-    ...['.PP', escapeRoff(`${summary}.`)],
+    '.PP',
+    escapeRoff(`${summary}.`),
     ...(about === undefined ? [] : paragraphs(about)),
     ...flags.flatMap(flag),
     ...(examples.length === 0 ? [] : ['.PP', '.nf', '.RS 4']),

@@ -77,10 +77,11 @@ async function runProfile(profile: string, options: HelmOptions): Promise<void> 
 }
 
 export const helmTest = defineCommand(
-  'Install deploy/helm in a new namespace of a cluster, and test it under continuous writes',
+  'Install deploy/helm in a new namespace of a cluster, and test it under continuous writes.\n' +
+    `Scenarios: ${Object.keys(SCENARIOS).join(', ')}`,
   FLAGS,
   async (flags) => {
-    const options = checkOptions(flags);
+    const options = checkOptions(flags, Object.keys(SCENARIOS));
     for (const profile of options.profiles) await runProfile(profile, options);
     console.log(`\n${results.join('\n')}`);
   },

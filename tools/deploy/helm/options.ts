@@ -1,6 +1,5 @@
 /** The command line of the Helm deployment test. */
 import { type Options, UsageError, selection } from '../../command.js';
-import { SCENARIOS } from './scenarios.js';
 
 export const FLAGS = {
   helm: [false, 'Selects this test'],
@@ -9,7 +8,7 @@ export const FLAGS = {
   image: ['', 'The Conclave image as NAME:TAG, which the cluster must be able to run'],
   upgradeImage: ['', 'The image after the rolling upgrade; defaults to --image'],
   profiles: ['plain,secure', 'secure adds TLS, authentication and discovery'],
-  scenarios: ['', `Scenarios to run: ${Object.keys(SCENARIOS).join(', ')}`],
+  scenarios: ['', 'Comma-separated scenarios to run instead of all'],
   set: [[], 'A chart value, such as image.pullPolicy=Never; can be repeated'],
   largeMegabytes: [1_000, 'The data size of wipe-large'],
   backupUrl: ['', 'An s3:// URL for restore; needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY'],
@@ -19,7 +18,7 @@ export const FLAGS = {
 
 export type HelmOptions = ReturnType<typeof checkOptions>;
 
-export function checkOptions(flags: Options<typeof FLAGS>) {
+export function checkOptions(flags: Options<typeof FLAGS>, known: readonly string[]) {
   if (!flags.kubeconfig && !flags.context) {
     throw new UsageError('set --context or --kubeconfig; this test never uses the default cluster');
   }
@@ -29,6 +28,6 @@ export function checkOptions(flags: Options<typeof FLAGS>) {
       throw new UsageError(`an image must be NAME:TAG, got "${name}"`);
   }
   const profiles = selection('profiles', flags.profiles, ['plain', 'secure']);
-  const scenarios = selection('scenarios', flags.scenarios, Object.keys(SCENARIOS));
+  const scenarios = selection('scenarios', flags.scenarios, known);
   return { ...flags, upgradeImage, profiles, scenarios };
 }
