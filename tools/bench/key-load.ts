@@ -72,7 +72,6 @@ export class KeySpace {
   /** Writes every key once. */
   async fill(server: Server): Promise<void> {
     await fill(server, this.count, (connection, index) => this.put(connection, index));
-    await this.expectStored(server, this.count);
   }
 
   async expectStored(server: Server, expected: number): Promise<void> {

@@ -1,5 +1,6 @@
 /** The load that the API servers of a Kubernetes cluster put on its store. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { GrpcCallError } from '@conclave/grpc';
 import { type KeyValue, KvService, type TxnResponse } from '@conclave/wire';
 import { until } from '../../../apps/e2e/src/testing/process.js';
 import { messageOf } from '../../command.js';
@@ -103,7 +104,7 @@ export class Workload {
           response = KvService.txn.response.decode(bytes);
         } catch (error) {
           // If a member is down, try the other connections first.
-          const isDown = (error as { origin?: string }).origin === 'unsent';
+          const isDown = error instanceof GrpcCallError && error.origin === 'unsent';
           if (isDown && attempt % CONNECTIONS !== 0) continue;
           this.recordError(error);
           await sleep(RETRY_MS);
