@@ -1,8 +1,9 @@
 /** `conclavectl backup list|verify|restore`. They read an archive and never contact a cluster. */
 import { ObjectError } from '@conclave/backup/store';
-import { jsonText } from '@conclave/base';
+import { formatBytes, formatCount, jsonText } from '@conclave/base';
 import { type NewMember, createRestoredMember } from '@conclave/migration';
 import {
+  type ArchivePoint,
   type ArchiveReader,
   ArchiveState,
   RestoreError,
@@ -27,13 +28,19 @@ import {
   RESTORE,
 } from '../flags/flag-table.js';
 import { type Flags, readFlags } from '../flags/parse-flags.js';
+import { tableLines } from '../print/table.js';
 import { newMemberLines, readRestoredMember } from '../snapshot/new-member-flags.js';
-import { EXIT_ERROR, ExitError, UsageError, orUsageError } from '../subcommand/errors.js';
+import {
+  EXIT_ERROR,
+  ExitError,
+  UsageError,
+  describeFileError,
+  orUsageError,
+  withFileErrors,
+} from '../subcommand/errors.js';
 import { interruptible } from '../subcommand/interruptible.js';
-import { describeFileError, withFileErrors } from '../subcommand/report-errors.js';
 import { progressBar } from '../terminal/progress-bar.js';
 import { readArchiveSource, readReplayTarget } from './archive-flags.js';
-import { pointJson, timelineJson, timelineLines } from './backup-text.js';
 
 interface BackupContext extends Outputs {
   readonly archive: ArchiveReader;
@@ -170,4 +177,41 @@ function errorJson(error: unknown): object {
   const { problem, lastPoint } = error;
   const lastRestorable = lastPoint && pointJson(lastPoint);
   return { ...message, object: problem.object, code: problem.code, lastRestorable };
+}
+
+// The text and JSON output of the `backup` subcommands.
+
+const HEADERS = ['TIMELINE', 'FIRST REVISION', 'FIRST TIME', 'LAST REVISION', 'LAST TIME'];
+
+export function timelineLines(summaries: readonly TimelineSummary[]): readonly string[] {
+  const rows = summaries.flatMap(({ timeline, ranges }) =>
+    ranges.map(({ first, last }) => [String(timeline.number), ...cells(first), ...cells(last)]),
+  );
+  const notes = summaries.flatMap(({ timeline, parent, fullBackups, bytes, gaps }) => {
+    const count = `${formatCount(fullBackups)} full backup${fullBackups === 1 ? '' : 's'}`;
+    const origin = parent === null ? '' : `, restored from timeline ${parent}`;
+    return [
+      `timeline ${timeline.number}: ${count}, ${formatBytes(bytes)}${origin}`,
+      ...gaps.map((after) => `timeline ${timeline.number}: gap after ${pointText(after)}`),
+    ];
+  });
+  return [...(rows.length === 0 ? [] : tableLines(HEADERS, rows)), ...notes];
+}
+
+export function timelineJson({ timeline, ranges, gaps, ...rest }: TimelineSummary): object {
+  return {
+    timeline: timeline.number,
+    id: timeline.id,
+    ...rest,
+    ranges: ranges.map(({ first, last }) => ({ first: pointJson(first), last: pointJson(last) })),
+    gaps: gaps.map((after) => ({ after: pointJson(after) })),
+  };
+}
+
+export function pointJson({ revision, timeMs }: ArchivePoint | RestoredPoint): object {
+  return { revision, time: new Date(timeMs).toISOString() };
+}
+
+function cells({ revision, timeMs }: ArchivePoint): string[] {
+  return [String(revision), new Date(timeMs).toISOString()];
 }

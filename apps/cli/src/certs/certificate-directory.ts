@@ -4,24 +4,28 @@
  * and users, so they can be renewed without further input.
  *
  *     ca.crt ca.key member.crt member.key gateway.crt ... discovery.crt ... user-root.crt ...
- *     revoked.crl, after the first revocation (`revocations.ts`)
+ *     revoked.crl, after the first revocation
  *
  * Only user certificates have a common name, so a server cannot authenticate as a user. Only member
  * and gateway certificates have the hostname `PEER_NAME`. Members require it on the peer port,
  * because that port grants full access and user certificates come from the same CA.
  */
 import { X509Certificate, createPrivateKey } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, readdirSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import {
   type CertificatePair,
   type CertificateSpec,
   type PairFiles,
+  type Revocation,
   createCa,
   createCertificate,
+  createRevocationList,
   readCertificate,
   readPair,
+  readRevocationList,
+  writeFileAtomically,
   writePair,
 } from '@conclave/certs';
 
@@ -93,15 +97,19 @@ export async function initCertificates(options: CertificateOptions): Promise<Iss
 /** Reissues all certificates with new keys and the existing CA, and adds `options.users`. */
 export async function renewCertificates(options: CertificateOptions): Promise<IssuedCertificates> {
   const { directory } = options;
-  const files = filesOf(directory, 'ca');
-  for (const file of [files.certFile, files.keyFile]) {
-    if (!existsSync(file))
-      throw new CertificateError(`${file} not found; the CA is required to sign certificates`);
-  }
+  const files = requireCa(directory, 'certificates');
   const existing = readdirSync(directory).flatMap((name) => USER.exec(name)?.[1] ?? []);
   const users = [...new Set([...existing, ...options.users])].sort();
   const hosts = options.hosts ?? hostsIn(filesOf(directory, 'member').certFile);
   return sign(readCa(files), { ...options, users }, hosts);
+}
+
+/** Returns the files of the CA, which is needed to sign `what`. Throws if one is missing. */
+export function requireCa(directory: string, what: string): PairFiles {
+  const files = filesOf(directory, 'ca');
+  const missing = [files.certFile, files.keyFile].find((file) => !existsSync(file));
+  if (missing === undefined) return files;
+  throw new CertificateError(`${missing} not found; the CA is required to sign ${what}`);
 }
 
 /** During a CA rotation the file has two certificates. Returns the one that matches the key. */
@@ -142,4 +150,102 @@ async function sign(
   }
   const member = readFileSync(filesOf(directory, 'member').certFile, 'utf8');
   return { directory, users, validTo: readCertificate(member).validTo };
+}
+
+// `certs revoke`: maintains the certificate revocation list in the certificate directory. Members
+// and gateways look up serial numbers in it, and reload it when it changes.
+
+export interface RevocationOptions {
+  readonly directory: string;
+  /** User names, or paths of certificates that are no longer in the directory. */
+  readonly names: readonly string[];
+  readonly days: number;
+}
+
+/** The revocation list's path and its total number of entries. */
+export interface RevocationSummary {
+  readonly file: string;
+  readonly count: number;
+}
+
+/** Also deletes each revoked user's certificate and key. `certs renew --users` issues new ones. */
+export async function revokeCertificates(options: RevocationOptions): Promise<RevocationSummary> {
+  const { directory, names, days } = options;
+  const ca = readCa(requireCa(directory, 'the revocation list'));
+  const known = await revocationsIn(directory);
+  const all = new Map(known.map((one) => [one.serial, one]));
+  const since = new Date();
+  for (const name of names) {
+    const serial = serialOf(directory, name);
+    if (!all.has(serial)) all.set(serial, { serial, since });
+  }
+  await write(directory, [...all.values()], ca, days);
+  for (const name of names) {
+    const { certFile, keyFile } = filesOf(directory, `user-${name}`);
+    for (const file of [certFile, keyFile]) rmSync(file, { force: true });
+  }
+  return { file: listIn(directory), count: all.size };
+}
+
+/** Signs the revocation list again, if there is one. */
+export async function renewRevocations(directory: string, days: number): Promise<void> {
+  if (!existsSync(listIn(directory))) return;
+  const ca = readCa(filesOf(directory, 'ca'));
+  await write(directory, await revocationsIn(directory), ca, days);
+}
+
+function listIn(directory: string): string {
+  return join(directory, 'revoked.crl');
+}
+
+async function revocationsIn(directory: string): Promise<readonly Revocation[]> {
+  const file = listIn(directory);
+  if (!existsSync(file)) return [];
+  try {
+    return await readRevocationList(readFileSync(file, 'utf8'));
+  } catch (error) {
+    const advice = 'restore the revocation list that the members use';
+    throw new CertificateError(`${file}: ${(error as Error).message}; ${advice}`);
+  }
+}
+
+async function write(
+  directory: string,
+  revoked: readonly Revocation[],
+  ca: CertificatePair,
+  days: number,
+): Promise<void> {
+  writeFileAtomically(listIn(directory), await createRevocationList(revoked, ca, days));
+}
+
+function serialOf(directory: string, name: string): string {
+  const own = filesOf(directory, `user-${name}`).certFile;
+  const file = existsSync(own) ? own : name;
+  if (!existsSync(file)) {
+    const advice = 'pass the name of an existing user or the path of a certificate file';
+    throw new CertificateError(`${name} has no certificate in ${directory}; ${advice}`);
+  }
+  const certificate = certificateIn(file);
+  const caBundle = readFileSync(filesOf(directory, 'ca').certFile, 'utf8');
+  const isOurs = (caBundle.match(CERTIFICATES) ?? []).some((pem) =>
+    certificate.checkIssued(new X509Certificate(pem)),
+  );
+  if (!isOurs) throw new CertificateError(`${file} was not issued by the CA in ${directory}`);
+  for (const server of Object.keys(SERVERS)) {
+    const used = filesOf(directory, server).certFile;
+    if (!existsSync(used) || certificateIn(used).serialNumber !== certificate.serialNumber)
+      continue;
+    const advice =
+      'copy it, run `conclavectl certs renew`, deploy the new certificate, then revoke the copy';
+    throw new CertificateError(`${file} is the current ${server} certificate; ${advice}`);
+  }
+  return certificate.serialNumber.toLowerCase();
+}
+
+function certificateIn(file: string): X509Certificate {
+  try {
+    return new X509Certificate(readFileSync(file));
+  } catch (error) {
+    throw new CertificateError(`${file}: ${(error as Error).message}`);
+  }
 }

@@ -9,9 +9,10 @@ import {
   PEER_NAME,
   initCertificates,
   renewCertificates,
+  renewRevocations,
+  revokeCertificates,
 } from './certificate-directory.js';
 import { readCerts } from './certs-command.js';
-import { renewRevocations, revokeCertificates } from './revocations.js';
 
 test('parses the directory, hosts, users and validity', () => {
   const args = ['init', '/x/certs', '--hosts', 'a.example.org, 10.0.0.1,::1', '--users=ann,bob'];

@@ -1,27 +1,24 @@
 /** `conclavectl certs init|renew|revoke`. Each prints the flags that use the resulting files. */
 import { resolve } from 'node:path';
 import { formatCount } from '@conclave/base';
-import { failureText, orUsageError } from '../subcommand/errors.js';
 import type { CommandCall } from '../commands/command.js';
-import { withFileErrors } from '../subcommand/report-errors.js';
 import { CERTS } from '../flags/flag-table.js';
 import { type Flags, readFlags } from '../flags/parse-flags.js';
+import { failureText, orUsageError, withFileErrors } from '../subcommand/errors.js';
 import {
   type CertificateOptions,
   type IssuedCertificates,
   PEER_NAME,
-  filesOf,
-  validateHost,
-  initCertificates,
-  renewCertificates,
-  validateUserName,
-} from './certificate-directory.js';
-import {
   type RevocationOptions,
   type RevocationSummary,
+  filesOf,
+  initCertificates,
+  renewCertificates,
   renewRevocations,
   revokeCertificates,
-} from './revocations.js';
+  validateHost,
+  validateUserName,
+} from './certificate-directory.js';
 
 const DAYS_MAX = 3_650;
 

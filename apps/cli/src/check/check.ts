@@ -2,33 +2,39 @@
  * `check perf` tests whether a cluster sustains a write load. `check datascale` measures the memory
  * that its data needs.
  */
+import * as http from 'node:http';
+import * as https from 'node:https';
 import { encodeUtf8, prefixRangeEnd } from '@conclave/base';
+import { httpDialOptions } from '@conclave/sockets';
 import { KvService, MaintenanceService } from '@conclave/wire';
+import type { ConnectionSettings } from '../connection/connection-settings.js';
+import { CHECK_DATASCALE, CHECK_PERF } from '../flags/flag-table.js';
+import type { KeyRange } from '../keys/key-selection.js';
+import { goQuote } from '../print/go-format.js';
 import {
   EXIT_BAD_FEATURE,
   EXIT_INVALID_INPUT,
   ExitError,
   failureText,
 } from '../subcommand/errors.js';
-import { CHECK_DATASCALE, CHECK_PERF } from '../flags/flag-table.js';
-import type { KeyRange } from '../keys/key-range.js';
-import { goQuote } from '../print/go-quote.js';
-import { progressBar } from '../terminal/progress-bar.js';
 import {
   type CommandArguments,
   type EtcdctlContext,
   etcdctlCommand,
 } from '../subcommand/etcdctl-command.js';
-import { PutLoad, type LoadResult } from './load.js';
-import { residentBytes } from './resident-bytes.js';
+import { progressBar } from '../terminal/progress-bar.js';
+import { type LoadResult, PutLoad } from './load.js';
 
 const SECONDS = 60;
 const CLEANUP_TIMEOUT_MS = 30_000;
 const SLOWEST_SECONDS = 0.5;
 const DEVIATION_SECONDS = 0.1;
 
-const ALIASES: Readonly<Record<string, 's' | 'm' | 'l' | 'xl'>> = {
-  ...{ s: 's', small: 's', m: 'm', medium: 'm', l: 'l', large: 'l', xl: 'xl', xLarge: 'xl' },
+const LONG_NAMES: Readonly<Record<string, string>> = {
+  small: 's',
+  medium: 'm',
+  large: 'l',
+  xLarge: 'xl',
 };
 const CLIENTS = { s: 50, m: 200, l: 500, xl: 1_000 } as const;
 const PUTS_PER_SECOND = { s: 150, m: 1_000, l: 8_000, xl: 15_000 } as const;
@@ -43,7 +49,9 @@ interface CheckOptions {
 
 function readCheck({ flags }: CommandArguments): CheckOptions {
   const load = flags.text('load');
-  const model = ALIASES[load];
+  const model = (['s', 'm', 'l', 'xl'] as const).find(
+    (name) => name === (LONG_NAMES[load] ?? load),
+  );
   if (model === undefined) throw new ExitError(`unknown load option ${load}`, EXIT_BAD_FEATURE);
   return {
     model,
@@ -55,16 +63,14 @@ function readCheck({ flags }: CommandArguments): CheckOptions {
 
 export const perfCommand = etcdctlCommand<CheckOptions>({
   flags: CHECK_PERF,
-  responseType: null,
+
   read: readCheck,
   run: async (options, context) => {
     const { model, prefix } = options;
     await requireEmptyPrefix(prefix, "'etcdctl del --prefix %s'", context);
     const rate = PUTS_PER_SECOND[model];
-    const sizes = { keyBytes: 256, valueBytes: 1_024 };
-    const load = new PutLoad(context.connection, {
-      ...{ prefix: encodeUtf8(prefix), clients: CLIENTS[model], rate, ...sizes },
-    });
+    const puts = { prefix: encodeUtf8(prefix), keyBytes: 256, valueBytes: 1_024 };
+    const load = new PutLoad(context.connection, { ...puts, clients: CLIENTS[model], rate });
     const result = await runWithProgress(load, rate * SECONDS, SECONDS * 1_000, context);
     if (result === null) {
       await cleanUp({ ...options, compacts: false, defragments: false }, context);
@@ -103,7 +109,7 @@ function printVerdict(result: LoadResult, rate: number, { out }: EtcdctlContext)
 
 export const datascaleCommand = etcdctlCommand<CheckOptions>({
   flags: CHECK_DATASCALE,
-  responseType: null,
+
   read: readCheck,
   run: async (options, context) => {
     const { model, prefix } = options;
@@ -115,10 +121,8 @@ export const datascaleCommand = etcdctlCommand<CheckOptions>({
       `Start data scale check for work load [${total} key-value pairs, 1024 bytes per key-value, ` +
         `${clients} concurrent clients].`,
     );
-    const sizes = { keyBytes: 512, valueBytes: 512 };
-    const load = new PutLoad(connection, {
-      ...{ prefix: encodeUtf8(prefix), clients, rate: Infinity, ...sizes },
-    });
+    const puts = { prefix: encodeUtf8(prefix), keyBytes: 512, valueBytes: 512 };
+    const load = new PutLoad(connection, { ...puts, clients, rate: Infinity });
     const result = await runWithProgress(load, total, null, context);
     const after = result === null ? 0 : await residentBytes(connection);
     await cleanUp(options, context);
@@ -217,4 +221,47 @@ async function cleanUp(options: CheckOptions, { endpoints, out }: EtcdctlContext
     await endpoints.requestAt(url, MaintenanceService.defragment, {}, timeout);
     out.print(`Defragmented ${name}`);
   }
+}
+
+// Reads a server's resident memory from its metrics.
+
+const METRIC = 'process_resident_memory_bytes';
+const BODY_BYTES_MAX = 16 * 1024 * 1024;
+
+/** Queries the first endpoint. */
+export async function residentBytes({
+  endpoints,
+  tls,
+  dialTimeoutMs,
+}: ConnectionSettings): Promise<number> {
+  const url = new URL('/metrics', endpoints[0]);
+  const body = await new Promise<string>((resolve, reject) => {
+    const onResponse = (response: http.IncomingMessage): void => {
+      let text = '';
+      response.setEncoding('utf8');
+      response.on('data', (chunk: string) => {
+        text += chunk;
+        if (text.length > BODY_BYTES_MAX)
+          response.destroy(new Error('the response exceeds 16 MiB'));
+      });
+      response.on('error', reject).on('end', () => resolve(text));
+    };
+    const options = { timeout: dialTimeoutMs };
+    const host = url.hostname.replace(/^\[|\]$/g, '');
+    const request =
+      url.protocol === 'https:'
+        ? https.get(
+            url,
+            { ...options, ...httpDialOptions(url, tls?.dialOptions(host)) },
+            onResponse,
+          )
+        : http.get(url, options, onResponse);
+    request.on('timeout', () => request.destroy(new Error('request timed out')));
+    request.on('error', reject);
+  }).catch((error: Error) => {
+    throw new ExitError(`could not read ${url.href}: ${error.message}`, 1);
+  });
+  const value = Number(new RegExp(`^${METRIC}(?:\\{.*\\})? (\\S+)`, 'm').exec(body)?.[1]);
+  if (value > 0) return value;
+  throw new ExitError(`${url.href} does not report ${METRIC}`, 1);
 }

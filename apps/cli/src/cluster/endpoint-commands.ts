@@ -4,28 +4,65 @@
  */
 import { Status, encodeUtf8 } from '@conclave/base';
 import { ClientError } from '@conclave/sdk';
-import { AlarmAction, KvService, MaintenanceService } from '@conclave/wire';
-import { EXIT_ERROR, ExitError, failureText } from '../subcommand/errors.js';
+import { AlarmAction, ClusterService, KvService, MaintenanceService } from '@conclave/wire';
+import type { CommandCall } from '../commands/command.js';
+import { endpointNames, settingOf } from '../connection/connection-settings.js';
 import { DEFRAG, ENDPOINTS, HASHKV } from '../flags/flag-table.js';
-import { goDuration } from '../print/go-duration.js';
-import { enumName } from '../print/enum-name.js';
-import { unsupportedFormat } from '../print/printer.js';
-import { type EtcdctlContext, etcdctlCommand } from '../subcommand/etcdctl-command.js';
 import { numberOf } from '../flags/parse-flags.js';
+import { enumName, goDuration } from '../print/go-format.js';
+import { unsupportedFormat } from '../print/printer.js';
+import { EXIT_ERROR, ExitError, failureText } from '../subcommand/errors.js';
 import {
+  type CommandArguments,
+  type EtcdctlContext,
+  etcdctlCommand,
+} from '../subcommand/etcdctl-command.js';
+import {
+  type EndpointHealth,
   type EndpointResponse,
   HASH_LIST,
-  type EndpointHealth,
   STATUS_LIST,
   showHealth,
   showList,
 } from './endpoint-lists.js';
-import {
-  type EndpointSelection,
-  type NamedEndpoint,
-  endpointsOf,
-  readEndpoints,
-} from './endpoint-selection.js';
+
+// Selects the endpoints to query one by one: those in `--endpoints`, or with `--cluster` the client
+// URLs of all members.
+
+export interface EndpointSelection {
+  /** The endpoints as the user wrote them, which is how they are printed. */
+  readonly names: readonly string[];
+  readonly ofCluster: boolean;
+}
+
+export interface NamedEndpoint {
+  readonly name: string;
+  readonly url: string;
+}
+
+export function readEndpoints(
+  { flags }: CommandArguments,
+  { environment }: CommandCall,
+): EndpointSelection {
+  const names = endpointNames(settingOf(flags, environment, 'endpoints'));
+  return { names, ofCluster: flags.bool('cluster') };
+}
+
+export async function endpointsOf(
+  { names, ofCluster }: EndpointSelection,
+  { endpoints }: EtcdctlContext,
+): Promise<readonly NamedEndpoint[]> {
+  if (!ofCluster) return endpoints.urls.map((url, i) => ({ name: names[i] ?? url, url }));
+  try {
+    const { members } = await endpoints.request(ClusterService.memberList, { linearizable: true });
+    return members.flatMap(({ clientURLs }) =>
+      clientURLs.map((name) => ({ name, url: name.replace(/\/$/, '') })),
+    );
+  } catch (error) {
+    const text = failureText(error);
+    throw new Error(`failed to fetch endpoints from etcd cluster member list: ${text}`);
+  }
+}
 
 /** The key is arbitrary: any linearizable read needs a quorum. */
 const KEY = encodeUtf8('health');
@@ -64,7 +101,7 @@ async function queryEach<T>(
 
 export const statusCommand = etcdctlCommand({
   flags: ENDPOINTS,
-  responseType: null,
+
   read: readEndpoints,
   run: async (options, context) => {
     const { responses, failure } = await queryEach(options, context, 'status', (url) =>
@@ -77,7 +114,7 @@ export const statusCommand = etcdctlCommand({
 
 export const hashKvCommand = etcdctlCommand({
   flags: HASHKV,
-  responseType: null,
+
   read: (line, call) => ({ ...readEndpoints(line, call), revision: numberOf(line.flags, 'rev') }),
   run: async ({ revision, ...options }, context) => {
     const { responses, failure } = await queryEach(options, context, 'hash', (url) =>
@@ -90,7 +127,7 @@ export const hashKvCommand = etcdctlCommand({
 
 export const healthCommand = etcdctlCommand<EndpointSelection>({
   flags: ENDPOINTS,
-  responseType: null,
+
   read: readEndpoints,
   run: async (options, context) => {
     const rows = await Promise.all(
@@ -132,14 +169,9 @@ async function healthOf(
   }
 }
 
-interface DefragOptions extends EndpointSelection {
-  /** The data directory of a stopped etcd, or null to defragment the endpoints. */
-  readonly dataDir: string | null;
-}
-
-export const defragCommand = etcdctlCommand<DefragOptions>({
+export const defragCommand = etcdctlCommand({
   flags: DEFRAG,
-  responseType: null,
+
   read: (line, call) => {
     const dataDir = line.flags.given('data-dir') || null;
     if (dataDir === null && call.program === 'etcdutl') {

@@ -5,11 +5,10 @@
 import { formatBytes, hexId } from '@conclave/base';
 import { HashKVResponse, StatusResponse } from '@conclave/wire';
 import { headerFields } from '../print/fields.js';
-import { goQuote } from '../print/go-quote.js';
+import { goQuote } from '../print/go-format.js';
 import { messageJson } from '../print/json.js';
 import { PrintBuffer } from '../print/print-buffer.js';
-import type { OutputFormat } from '../print/printer.js';
-import { tableLines } from '../print/table.js';
+import { rowLines } from '../print/table.js';
 import type { EtcdctlContext } from '../subcommand/etcdctl-command.js';
 
 export interface EndpointHealth {
@@ -33,47 +32,43 @@ interface ListFormats<T> {
   fields(row: T, page: PrintBuffer): void;
 }
 
-function write<T>(
-  formats: ListFormats<T>,
-  rows: readonly T[],
-  format: OutputFormat,
-  page: PrintBuffer,
-): void {
-  switch (format) {
-    case 'json':
-      // Go encodes an empty (nil) slice as null.
-      return page.line(rows.length === 0 ? 'null' : `[${rows.map(formats.json).join(',')}]`);
-    case 'table':
-      for (const line of tableLines(formats.headers, rows.map(formats.cells))) page.line(line);
-      return;
-    case 'fields':
-      for (const row of rows) {
-        formats.fields(row, page);
-        page.line('');
-      }
-      return;
-    default:
-      for (const row of rows) page.line(formats.cells(row).join(', '));
-  }
-}
-
 export const STATUS_LIST: ListFormats<EndpointResponse<StatusResponse>> = {
   headers: [
-    ...['ENDPOINT', 'ID', 'VERSION', 'STORAGE VERSION', 'DB SIZE', 'IN USE'],
-    ...['PERCENTAGE NOT IN USE', 'QUOTA', 'IS LEADER', 'IS LEARNER', 'RAFT TERM', 'RAFT INDEX'],
-    ...['RAFT APPLIED INDEX', 'ERRORS', 'DOWNGRADE TARGET VERSION', 'DOWNGRADE ENABLED'],
+    'ENDPOINT',
+    'ID',
+    'VERSION',
+    'STORAGE VERSION',
+    'DB SIZE',
+    'IN USE',
+    'PERCENTAGE NOT IN USE',
+    'QUOTA',
+    'IS LEADER',
+    'IS LEARNER',
+    'RAFT TERM',
+    'RAFT INDEX',
+    'RAFT APPLIED INDEX',
+    'ERRORS',
+    'DOWNGRADE TARGET VERSION',
+    'DOWNGRADE ENABLED',
   ],
   cells: ({ endpoint, response }) => {
     const { dbSize, dbSizeInUse, header, downgradeInfo } = response;
     const inUse = dbSize === 0 ? 100 : Math.trunc((dbSizeInUse * 100) / dbSize);
     return [
-      ...[endpoint, hexId(header?.memberId ?? 0n), response.version, response.storageVersion],
-      ...[formatBytes(dbSize), formatBytes(dbSizeInUse), `${100 - inUse}%`],
-      ...[formatBytes(response.dbSizeQuota), String(response.leader === header?.memberId)],
+      endpoint,
+      hexId(header?.memberId ?? 0n),
+      response.version,
+      response.storageVersion,
+      formatBytes(dbSize),
+      formatBytes(dbSizeInUse),
+      `${100 - inUse}%`,
+      formatBytes(response.dbSizeQuota),
+      String(response.leader === header?.memberId),
       ...[response.isLearner, response.raftTerm, response.raftIndex, response.raftAppliedIndex].map(
         String,
       ),
-      ...[response.errors.join(', '), downgradeInfo?.targetVersion ?? ''],
+      response.errors.join(', '),
+      downgradeInfo?.targetVersion ?? '',
       String(downgradeInfo?.enabled ?? false),
     ];
   },
@@ -81,7 +76,7 @@ export const STATUS_LIST: ListFormats<EndpointResponse<StatusResponse>> = {
     `{"Endpoint":${JSON.stringify(endpoint)},"Status":${messageJson(StatusResponse.typeName, response)}}`,
   fields: ({ endpoint, response }, page) => {
     headerFields(response.header, page);
-    const rows: readonly (readonly [string, string | number | bigint | boolean])[] = [
+    const rows = [
       ['Version', goQuote(response.version)],
       ['StorageVersion', goQuote(response.storageVersion)],
       ['DBSize', response.dbSize],
@@ -135,7 +130,18 @@ export function showList<T>(
   { printer, out }: EtcdctlContext,
 ): void {
   const page = new PrintBuffer(printer.hex, out);
-  write(formats, rows, printer.format, page);
+  if (printer.format === 'json') {
+    // Go encodes an empty (nil) slice as null.
+    page.line(rows.length === 0 ? 'null' : `[${rows.map(formats.json).join(',')}]`);
+  } else if (printer.format === 'fields') {
+    for (const row of rows) {
+      formats.fields(row, page);
+      page.line('');
+    }
+  } else {
+    for (const line of rowLines(printer.format, formats.headers, rows.map(formats.cells)))
+      page.line(line);
+  }
   page.end();
 }
 

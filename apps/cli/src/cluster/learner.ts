@@ -3,26 +3,24 @@
  * printed only when it changes.
  */
 import { hexId } from '@conclave/base';
-import { learnerProgress } from '@conclave/diagnostics';
+import { type MemberStatusFacts, learnerProgress } from '@conclave/diagnostics';
 import {
   ClusterService,
   EtcdError,
+  MaintenanceService,
+  type Member,
   type MemberAddResponse,
   type MemberListResponse,
   type MemberPromoteResponse,
   type ResponseHeader,
+  type StatusResponse,
 } from '@conclave/wire';
-import { type Endpoints, isUnavailable } from '../connection/endpoints.js';
-import { fetchStatuses } from './member-status.js';
+import { type Endpoints, isRefused, isUnavailable, retry } from '../connection/endpoints.js';
+import { LoginError, failureText } from '../subcommand/errors.js';
+import { listMembers } from './member-id.js';
 
 const POLL_MS = 500;
 const UNHEALTHY_MS = 12_000;
-
-export interface PromotionOptions {
-  readonly id: bigint;
-  readonly waitMs: number;
-  log(line: string): void;
-}
 
 /**
  * Returns the header of the response that shows the member as a voter. Rejects on a permanent error
@@ -30,7 +28,9 @@ export interface PromotionOptions {
  */
 export async function promoteWhenReady(
   endpoints: Endpoints,
-  { id, waitMs, log }: PromotionOptions,
+  id: bigint,
+  waitMs: number,
+  log: (line: string) => void,
 ): Promise<ResponseHeader | null> {
   const deadlineMs = performance.now() + waitMs;
   let lastMessage = '';
@@ -66,21 +66,17 @@ export async function addLearner(
   log: (line: string) => void,
 ): Promise<MemberAddResponse> {
   const deadlineMs = performance.now() + UNHEALTHY_MS;
-  for (let lastMessage = false; ; lastMessage = true) {
-    try {
-      const request = { peerURLs: [...peerURLs], isLearner: true };
-      return await endpoints.request(ClusterService.memberAdd, request);
-    } catch (error) {
-      const isTransient = (error as Error).message === EtcdError.UNHEALTHY_CLUSTER;
-      if (!isTransient || performance.now() > deadlineMs) throw error;
-      if (!lastMessage) {
-        log('the cluster is unhealthy; waiting until all members have been connected for 5s');
-        const unreachable = await unreachableMembers(endpoints);
-        if (unreachable !== '') log(`no response from ${unreachable}`);
-      }
-      await new Promise((done) => setTimeout(done, POLL_MS));
-    }
-  }
+  const request = { peerURLs: [...peerURLs], isLearner: true };
+  const add = () => endpoints.request(ClusterService.memberAdd, request);
+  return retry(add, POLL_MS, async (error, tries) => {
+    const isTransient = failureText(error) === EtcdError.UNHEALTHY_CLUSTER;
+    if (!isTransient || performance.now() > deadlineMs) return false;
+    if (tries > 1) return true;
+    log('the cluster is unhealthy; waiting until all members have been connected for 5s');
+    const unreachable = await unreachableMembers(endpoints);
+    if (unreachable !== '') log(`no response from ${unreachable}`);
+    return true;
+  });
 }
 
 /**
@@ -89,7 +85,7 @@ export async function addLearner(
  */
 async function unreachableMembers(endpoints: Endpoints): Promise<string> {
   try {
-    const { members } = await endpoints.request(ClusterService.memberList, { linearizable: false });
+    const members = await listMembers(endpoints, false);
     const seen = await fetchStatuses(endpoints, members);
     const unreachable = seen.filter(({ status }) => status === null);
     return unreachable.map(({ member }) => `${member.name} (${hexId(member.ID)})`).join(', ');
@@ -132,4 +128,33 @@ async function tryPromote(
     progress(`${hexId(id)}: ${message}`);
     return null;
   }
+}
+
+// Requests the status of all members concurrently, at their client URLs.
+
+const STATUS_MS = 2_000;
+export function fetchStatuses(
+  endpoints: Endpoints,
+  members: readonly Member[],
+): Promise<MemberStatusFacts[]> {
+  return Promise.all(
+    members.map(async (member) => ({ member, status: await statusOf(endpoints, member) })),
+  );
+}
+
+async function statusOf(endpoints: Endpoints, member: Member): Promise<StatusResponse | null> {
+  for (const url of member.clientURLs) {
+    if (!/^https?:\/\/[^/?#\s]+\/?$/.test(url)) continue;
+    try {
+      const options = { timeoutMs: STATUS_MS };
+      const at = url.replace(/\/$/, '');
+      const status = await endpoints.requestAt(at, MaintenanceService.status, {}, options);
+      // Another process may be using the member's address.
+      if (status.header?.memberId === member.ID) return status;
+    } catch (error) {
+      // A member that rejects the request is alive, and must not be replaced as unreachable.
+      if (error instanceof LoginError || isRefused(error)) throw error;
+    }
+  }
+  return null;
 }

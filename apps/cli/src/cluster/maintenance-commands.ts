@@ -7,13 +7,14 @@ import {
   KvService,
   MaintenanceService,
 } from '@conclave/wire';
-import { EXIT_ERROR, ExitError, ArgumentError } from '../subcommand/errors.js';
 import type { CommandRunner } from '../commands/command.js';
 import { COMPACTION } from '../flags/flag-table.js';
-import { parseGoInt } from '../flags/go-int.js';
+import { parseGoInt } from '../flags/parse-flags.js';
+import { ArgumentError, EXIT_ERROR, ExitError } from '../subcommand/errors.js';
 import {
   type CommandArguments,
   etcdctlCommand,
+  onlyWord,
   rpcCommand,
 } from '../subcommand/etcdctl-command.js';
 
@@ -28,7 +29,6 @@ export const alarmListCommand = rpcCommand(MaintenanceService.alarm, [], (line) 
 
 /** Disarms each active alarm, and prints the ones that were disarmed. */
 export const alarmDisarmCommand = etcdctlCommand({
-  flags: [],
   responseType: AlarmResponse,
   read: (line) => noArguments(line, 'alarm disarm'),
   run: async (_options, { endpoints, printer }) => {
@@ -36,12 +36,7 @@ export const alarmDisarmCommand = etcdctlCommand({
     const raised = await endpoints.request(alarm, { action: AlarmAction.GET });
     const disarmed: AlarmResponse = AlarmResponse.create();
     for (const one of raised.alarms) {
-      const action = AlarmAction.DEACTIVATE;
-      const response = await endpoints.request(alarm, {
-        action,
-        memberID: one.memberID,
-        alarm: one.alarm,
-      });
+      const response = await endpoints.request(alarm, { ...one, action: AlarmAction.DEACTIVATE });
       disarmed.alarms.push(...response.alarms);
     }
     printer.show(AlarmResponse, disarmed);
@@ -50,13 +45,9 @@ export const alarmDisarmCommand = etcdctlCommand({
 
 export const compactionCommand = etcdctlCommand({
   flags: COMPACTION,
-  responseType: null,
+
   read: ({ words, flags }) => {
-    const [word, ...more] = words;
-    if (word === undefined || more.length > 0) {
-      throw new ArgumentError('compaction command needs 1 argument');
-    }
-    const revision = parseGoInt(decodeUtf8(word), 10);
+    const revision = parseGoInt(onlyWord(words, 'compaction command needs 1 argument'), 10);
     if (typeof revision === 'string') throw new ExitError(revision, EXIT_ERROR);
     return { revision: Number(revision), physical: flags.bool('physical') };
   },

@@ -21,6 +21,7 @@ import {
   type CommandArguments,
   type EtcdctlContext,
   etcdctlCommand,
+  onlyWord,
   rpcCommand,
 } from '../subcommand/etcdctl-command.js';
 import { addLearner, promoteWhenReady } from './learner.js';
@@ -49,16 +50,7 @@ function waitMsOf({ flags }: CommandArguments): number {
   return waitMs;
 }
 
-interface MemberAddOptions {
-  readonly name: string;
-  readonly peerURLs: readonly string[];
-  readonly learner: boolean;
-  readonly waitMs: number;
-  /** Behaves like etcdctl: adds a voter unless `--learner` is set, and does not wait. */
-  readonly plain: boolean;
-}
-
-export const memberAddCommand = etcdctlCommand<MemberAddOptions>({
+export const memberAddCommand = etcdctlCommand({
   flags: MEMBER,
   responseType: MemberAddResponse,
   read: (line, { program }) => {
@@ -70,15 +62,15 @@ export const memberAddCommand = etcdctlCommand<MemberAddOptions>({
       throw new ArgumentError(`too many arguments${hints.join('')}`);
     }
     const learner = line.flags.bool('learner');
+    // Like etcdctl, adds a voter unless `--learner` is set, and does not wait.
     const plain = program === 'etcdctl';
     return { name, peerURLs: peerURLsOf(line), learner, waitMs: waitMsOf(line), plain };
   },
-  run: async ({ name, peerURLs, learner, waitMs, plain }, context) => {
-    const { endpoints, printer, out } = context;
+  run: async ({ name, peerURLs, learner, waitMs, plain }, { endpoints, printer, out, err }) => {
     const request = { peerURLs: [...peerURLs], isLearner: learner };
     const response = await (plain
       ? endpoints.request(ClusterService.memberAdd, request)
-      : addLearner(endpoints, peerURLs, context.err.print));
+      : addLearner(endpoints, peerURLs, err.print));
     const { member } = response;
     if (member === null) throw new Error('the MemberAdd response contains no member');
     printer.show(MemberAddResponse, response);
@@ -86,22 +78,16 @@ export const memberAddCommand = etcdctlCommand<MemberAddOptions>({
       out.print(`\n${joinEnvironment(name, member, response.members)}`);
     }
     if (learner || plain) return;
-    context.err.print(
+    err.print(
       'Start the new member with these settings and its listen URLs. It will be promoted once it has caught up.',
     );
-    const promoted = await promoteWhenReady(endpoints, {
-      id: member.ID,
-      waitMs,
-      log: context.err.print,
-    });
-    context.err.print(memberChangeText(member.ID, 'promoted in', promoted));
+    const promoted = await promoteWhenReady(endpoints, member.ID, waitMs, err.print);
+    err.print(memberChangeText(member.ID, 'promoted in', promoted));
   },
 });
 
 function memberOf({ words }: CommandArguments, call: CommandCall): MemberArgument {
-  const [word, ...more] = words.map((one) => decodeUtf8(one));
-  if (word === undefined || more.length > 0) throw new ArgumentError('member ID is not provided');
-  return readMemberArgument(word, call);
+  return readMemberArgument(onlyWord(words, 'member ID is not provided'), call);
 }
 
 /** Defines a subcommand that sends one request about one member. */
@@ -169,7 +155,7 @@ export const memberRemoveCommand = etcdctlCommand({
 
 export const memberReplaceCommand = etcdctlCommand<MemberReplaceOptions>({
   flags: MEMBER,
-  responseType: null,
+
   read: (line, call) => ({
     member: memberOf(line, call),
     name: line.flags.text('name'),

@@ -83,8 +83,11 @@ export function argumentText({ id, name }: MemberArgument): string {
   return name === null ? hexId(id ?? 0n) : escapeText(name);
 }
 
-export async function listMembers(endpoints: Endpoints): Promise<readonly Member[]> {
-  return (await endpoints.request(ClusterService.memberList, { linearizable: true })).members;
+export async function listMembers(
+  endpoints: Endpoints,
+  linearizable = true,
+): Promise<readonly Member[]> {
+  return (await endpoints.request(ClusterService.memberList, { linearizable })).members;
 }
 
 function memberLines(members: readonly Member[]): string {

@@ -1,6 +1,6 @@
 /** `member remove --ignore-missing`: an idempotent removal for unattended use. */
 import { ClusterService, EtcdError, type MemberRemoveResponse } from '@conclave/wire';
-import { type Endpoints, isUnavailable } from '../connection/endpoints.js';
+import { type Endpoints, isUnavailable, retry } from '../connection/endpoints.js';
 import { failureText } from '../subcommand/errors.js';
 import { type MemberArgument, argumentText, findMember, listMembers } from './member-id.js';
 
@@ -24,23 +24,22 @@ export async function removeIfPresent(
   const deadlineMs = performance.now() + RETRY_MS;
   let target = argument;
   let lastError = '';
-  for (;;) {
-    try {
-      const id = findMember(target, await listMembers(endpoints))?.ID;
-      if (id === undefined) {
-        log(`${argumentText(argument)} is not a member of the cluster; nothing to do`);
-        return null;
-      }
-      // A retry must not remove a new member that has taken over the name.
-      target = { id, name: null };
-      return { id, response: await endpoints.request(ClusterService.memberRemove, { ID: id }) };
-    } catch (error) {
-      const text = failureText(error);
-      const isTransient = isUnavailable(error) || TRANSIENT_ERRORS.includes(text);
-      if (!isTransient || performance.now() > deadlineMs) throw error;
-      if (text !== lastError) log(`${text}; retrying`);
-      lastError = text;
-      await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+  const remove = async () => {
+    const id = findMember(target, await listMembers(endpoints))?.ID;
+    if (id === undefined) {
+      log(`${argumentText(argument)} is not a member of the cluster; nothing to do`);
+      return null;
     }
-  }
+    // A retry must not remove a new member that has taken over the name.
+    target = { id, name: null };
+    return { id, response: await endpoints.request(ClusterService.memberRemove, { ID: id }) };
+  };
+  return retry(remove, PAUSE_MS, (error) => {
+    const text = failureText(error);
+    const isTransient = isUnavailable(error) || TRANSIENT_ERRORS.includes(text);
+    if (!isTransient || performance.now() > deadlineMs) return false;
+    if (text !== lastError) log(`${text}; retrying`);
+    lastError = text;
+    return true;
+  });
 }

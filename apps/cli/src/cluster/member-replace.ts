@@ -12,12 +12,12 @@
  * shows which steps are complete, so the same command resumes after an interruption.
  */
 import { hexId } from '@conclave/base';
-import { findReplacement, replacementBlocker } from '@conclave/diagnostics';
+import { findReplacement, replacementBlocker, startCommandLines } from '@conclave/diagnostics';
 import { ClientError } from '@conclave/sdk';
 import { ClusterService, EtcdError, type Member } from '@conclave/wire';
-import type { Endpoints } from '../connection/endpoints.js';
+import { type Endpoints, retry } from '../connection/endpoints.js';
 import { memberChangeText } from '../print/simple.js';
-import { addLearner, promoteWhenReady } from './learner.js';
+import { addLearner, fetchStatuses, promoteWhenReady } from './learner.js';
 import {
   type MemberArgument,
   argumentText,
@@ -25,8 +25,6 @@ import {
   listMembers,
   unknownName,
 } from './member-id.js';
-import { fetchStatuses } from './member-status.js';
-import { type MemberOutput, startingText } from './member-text.js';
 
 export interface MemberReplaceOptions {
   readonly member: MemberArgument;
@@ -64,16 +62,13 @@ export async function replaceMember(
   printer: MemberOutput,
 ): Promise<void> {
   const progress: Progress = { id: null, removalRequested: false, oldName: '' };
-  for (let tries = 1; ; tries++) {
-    try {
-      return await replaceOnce(options, endpoints, printer, progress);
-    } catch (error) {
-      const isTransient = error instanceof ClientError && TRANSIENT_ERRORS.includes(error.message);
-      if (!isTransient || tries === TRIES_MAX) throw error;
-      printer.log(`${error.message}; retrying`);
-      await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
-    }
-  }
+  const replace = () => replaceOnce(options, endpoints, printer, progress);
+  return retry(replace, PAUSE_MS, (error, tries) => {
+    const isTransient = error instanceof ClientError && TRANSIENT_ERRORS.includes(error.message);
+    if (!isTransient || tries === TRIES_MAX) return false;
+    printer.log(`${error.message}; retrying`);
+    return true;
+  });
 }
 
 async function replaceOnce(
@@ -118,11 +113,7 @@ async function replaceOnce(
     printer.print(startingText(name || 'NAME', learner, await listMembers(endpoints)));
     if (name === '') log('the name of the old member is unknown; replace NAME, or pass --name');
   }
-  const promoted = await promoteWhenReady(endpoints, {
-    id: learner.ID,
-    waitMs: options.waitMs,
-    log,
-  });
+  const promoted = await promoteWhenReady(endpoints, learner.ID, options.waitMs, log);
   printer.print(memberChangeText(learner.ID, 'promoted in', promoted));
 }
 
@@ -144,4 +135,23 @@ async function failedMemberId(
   if (found !== replacement || !found.isLearner) return found.ID;
   const [seen] = await fetchStatuses(endpoints, [found]);
   return seen?.status ? REMOVED_ID : found.ID;
+}
+
+export interface MemberOutput {
+  /** Prints a result to standard output. */
+  readonly print: (text: string) => void;
+  /** Prints a progress message to standard error. */
+  readonly log: (text: string) => void;
+}
+
+/**
+ * The command line that starts a new member, with placeholders for its data directory and client
+ * URLs.
+ */
+export function startingText(name: string, added: Member, members: readonly Member[]): string {
+  const start = { name, dataDirectory: 'DIR', clientURLs: 'CLIENT_URL' };
+  return [
+    'Start the new member with an empty data directory and its own client URLs:',
+    ...startCommandLines(start, added, members).map((line) => `  ${line}`),
+  ].join('\n');
 }

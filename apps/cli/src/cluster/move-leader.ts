@@ -1,9 +1,9 @@
 /** `move-leader`. Only the leader can transfer leadership, so it must be among the endpoints. */
-import { decodeUtf8, escapeText, hexId } from '@conclave/base';
+import { escapeText, hexId } from '@conclave/base';
 import { ClusterService, MaintenanceService, MoveLeaderResponse } from '@conclave/wire';
 import type { Endpoints } from '../connection/endpoints.js';
 import { ArgumentError } from '../subcommand/errors.js';
-import { etcdctlCommand } from '../subcommand/etcdctl-command.js';
+import { etcdctlCommand, onlyWord } from '../subcommand/etcdctl-command.js';
 import { readMemberArgument, resolveMemberId } from './member-id.js';
 
 /** An endpoint that is not the leader, and the leader that it reported, or 0 for none. */
@@ -13,13 +13,9 @@ interface Follower {
 }
 
 export const moveLeaderCommand = etcdctlCommand({
-  flags: [],
   responseType: MoveLeaderResponse,
   read: ({ words }, call) => {
-    const [word, ...more] = words.map((one) => decodeUtf8(one));
-    if (word === undefined || more.length > 0) {
-      throw new ArgumentError('move-leader command needs 1 argument');
-    }
+    const word = onlyWord(words, 'move-leader command needs 1 argument');
     return readMemberArgument(word, call, (reason) => reason);
   },
   run: async (member, { endpoints, printer }) => {

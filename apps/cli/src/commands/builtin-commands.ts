@@ -1,14 +1,18 @@
 /** `help`, `options`, `completion` and `version`. */
 import { CONCLAVE_VERSION, ETCD_VERSION } from '@conclave/process';
-import { coloursFor } from '../terminal/colour.js';
-import { EXIT_USAGE } from '../subcommand/errors.js';
 import { SCRIPTS, completionScript } from '../completion/scripts.js';
-import { CONNECTION, CONNECTION_SWITCHES } from '../flags/flag-table.js';
+import { CONNECTION, CONNECTION_SWITCHES, linesOf } from '../flags/flag-table.js';
 import { readFlags } from '../flags/parse-flags.js';
-import type { CommandCall, CommandRunner } from './command.js';
-import { findCommand } from './find-command.js';
-import { Help } from './help.js';
-import { unknownCommand } from './unknown-command.js';
+import { EXIT_USAGE } from '../subcommand/errors.js';
+import { type Colours, coloursFor } from '../terminal/output.js';
+import {
+  type Command,
+  type CommandCall,
+  type CommandRunner,
+  GROUPS,
+  type Program,
+} from './command.js';
+import { findCommand, unknownCommand } from './find-command.js';
 
 /** etcdctl prints the API version without the patch number. */
 const API_VERSION = ETCD_VERSION.replace(/\.\d+$/, '');
@@ -70,3 +74,111 @@ export const runVersion: CommandRunner = async (call) => {
   const version = program === 'conclavectl' ? CONCLAVE_VERSION : ETCD_VERSION;
   return print(call, `${program} version: ${version}\nAPI version: ${API_VERSION}`);
 };
+
+// Generates the help texts from the command table, in etcdctl's layout.
+
+const ABOUT: Readonly<Record<Program, string>> = {
+  conclavectl: 'conclavectl: the command-line client for Conclave and etcd.',
+  etcdctl: 'etcdctl: a command-line client for etcd v3, provided by conclavectl.',
+  etcdutl: 'etcdutl: an administration tool for etcd v3 data files, provided by conclavectl.',
+};
+
+const EXIT_CODES = `Exit codes: 0 success, 1 error, 2 invalid usage. Commands shared with etcdctl use its codes:
+2 login failed, 3 invalid input, 4 unsupported output format, 5 watch canceled by the server,
+128 invalid arguments.`;
+
+export class Help {
+  readonly #program: Program;
+  readonly #commands: readonly Command[];
+  readonly #colours: Colours;
+
+  constructor(program: Program, commands: readonly Command[], colours: Colours) {
+    this.#program = program;
+    this.#commands = commands.filter(({ hidden }) => !hidden);
+    this.#colours = colours;
+  }
+
+  /** The help for the whole program. */
+  all(): string {
+    const groups = Object.entries(GROUPS).flatMap(([group, title]) => {
+      const some = this.#commands.filter((command) => command.group === group);
+      return some.length === 0 ? [] : [this.#part(title, this.#list(some))];
+    });
+    const name = this.#program;
+    return [
+      ABOUT[name],
+      this.#part('Usage', `  ${name} [command]`),
+      ...groups,
+      EXIT_CODES,
+      `Use "${name} [command] --help" for more information about a command.\n${this.#optionsLine()}`,
+    ].join('\n\n');
+  }
+
+  /** The help for the subcommands that share a prefix, such as `member`. */
+  family(path: string): string {
+    const some = this.#commands.filter((command) => command.path.startsWith(`${path} `));
+    const called = `${this.#program} ${path}`;
+    return [
+      this.#part('Usage', `  ${called} [command]`),
+      this.#part('Available commands', this.#list(some)),
+      `Use "${called} [command] --help" for more information about a command.`,
+    ].join('\n\n');
+  }
+
+  /** The help for one subcommand. */
+  one({ path, usage, summary, about, examples = [], flags = [], connects }: Command): string {
+    const called = `${this.#program} ${path}`;
+    const more = this.#commands.filter((command) => command.path.startsWith(`${path} `));
+    return [
+      summary,
+      this.#part('Usage', `  ${called} ${usage}`.trimEnd()),
+      ...(about === undefined ? [] : [wrapParagraphs(about)]),
+      ...(examples.length === 0
+        ? []
+        : [
+            this.#part('Examples', examples.map((line) => `  ${this.#program} ${line}`).join('\n')),
+          ]),
+      ...(flags.length === 0 ? [] : [this.#part('Flags', linesOf(flags))]),
+      ...(more.length === 0 ? [] : [this.#part('Available commands', this.#list(more))]),
+      ...(connects ? [this.#optionsLine()] : []),
+    ].join('\n\n');
+  }
+
+  options(): string {
+    return `Global flags apply to every command that connects to a cluster. To set one in the environment, use
+CONCLAVECTL_<FLAG> or ETCDCTL_<FLAG>, for example ETCDCTL_ENDPOINTS.
+
+${linesOf(CONNECTION)}`;
+  }
+
+  #optionsLine(): string {
+    return `Use "${this.#program} options" for global flags such as --endpoints, --user and --write-out.`;
+  }
+
+  #part(title: string, text: string): string {
+    return `${this.#colours.strong(`${title}:`)}\n${text}`;
+  }
+
+  #list(commands: readonly Command[]): string {
+    const width = Math.max(...commands.map(({ path }) => path.length));
+    return commands.map(({ path, summary }) => `  ${path.padEnd(width)}  ${summary}`).join('\n');
+  }
+}
+
+const COLUMNS = 100;
+
+/** Wraps each paragraph to the terminal width. An indented paragraph is an example and stays as it is. */
+function wrapParagraphs(text: string): string {
+  const fill = (paragraph: string): string => {
+    if (paragraph.startsWith(' ')) return paragraph;
+    const lines = [''];
+    for (const word of paragraph.split(/\s+/)) {
+      const last = lines.at(-1) as string;
+      if (last === '') lines[lines.length - 1] = word;
+      else if (last.length + word.length < COLUMNS) lines[lines.length - 1] = `${last} ${word}`;
+      else lines.push(word);
+    }
+    return lines.join('\n');
+  };
+  return text.split('\n\n').map(fill).join('\n\n');
+}

@@ -1,7 +1,7 @@
+import { coloursFor } from '../terminal/output.js';
+import { Help } from './builtin-commands.js';
 import { COMMANDS } from './command-table.js';
 import { GROUPS } from './command.js';
-import { Help } from './help.js';
-import { coloursFor } from '../terminal/colour.js';
 
 const help = new Help('conclavectl', COMMANDS, coloursFor(false, {}));
 

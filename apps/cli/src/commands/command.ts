@@ -99,3 +99,19 @@ export type ArgumentKind =
   | 'role'
   | 'quota'
   | readonly string[];
+
+/** Rows by synopsis, such as `member add NAME`. The leading lowercase words are the path. */
+type Rows = Readonly<Record<string, Omit<Command, 'path' | 'usage' | 'group'> & Partial<Command>>>;
+
+/** Returns the subcommands of `rows`. A row may override `group`. */
+export function localCommands(group: Command['group'], rows: Rows): readonly Command[] {
+  return Object.entries(rows).map(([synopsis, row]) => {
+    const [, path = '', usage = ''] = /^((?: ?[a-z_][a-z-_]*(?= |$))+) ?(.*)$/.exec(synopsis) ?? [];
+    return { path, usage, group, ...row };
+  });
+}
+
+/** Like `localCommands`, for subcommands that accept the connection flags. */
+export function clusterCommands(group: Command['group'], rows: Rows): readonly Command[] {
+  return localCommands(group, rows).map((command) => ({ connects: true, ...command }));
+}

@@ -1,11 +1,10 @@
 /** Runs the subcommand that the command line names, or prints its help. */
-import { EXIT_USAGE } from '../subcommand/errors.js';
 import { CONNECTION_SWITCHES } from '../flags/flag-table.js';
-import { printHint } from '../hints/print-hint.js';
-import { type CommandCall, type Command, type Invocation, programOf } from './command.js';
+import { EXIT_USAGE } from '../subcommand/errors.js';
+import { printHint } from '../terminal/output.js';
 import { COMMANDS } from './command-table.js';
-import { findCommand } from './find-command.js';
-import { unknownCommand } from './unknown-command.js';
+import { type Command, type CommandCall, type Invocation, programOf } from './command.js';
+import { findCommand, unknownCommand } from './find-command.js';
 
 const HELP = ['--help', '-help', '-h'];
 const VERSION = ['--version', '-version'];

@@ -3,7 +3,9 @@
  * between its words, and a unique prefix selects a word: `mem li` is `member list`.
  */
 import { nearest } from '@conclave/process';
-import type { Command } from './command.js';
+import { EXIT_ERROR, EXIT_USAGE } from '../subcommand/errors.js';
+import { printHint } from '../terminal/output.js';
+import type { Command, CommandCall } from './command.js';
 
 export type CommandMatch =
   | { readonly type: 'command'; readonly command: Command; readonly args: readonly string[] }
@@ -117,4 +119,24 @@ function unknown(
     nearest(path, names(remaining)) ??
     nearest(path, known);
   return { type: 'unknown', path, meant };
+}
+
+/** Reports an unknown subcommand, with a suggestion, and returns the exit code. */
+export function unknownCommand(
+  { program, err }: Pick<CommandCall, 'program' | 'err'>,
+  { path, meant }: { readonly path: string; readonly meant: string | null },
+): number {
+  const isOwn = program === 'conclavectl';
+  err.line(
+    isOwn
+      ? `${program}: unknown command: ${path}`
+      : `Error: unknown command "${path}" for "${program}"`,
+  );
+  printHint(
+    err,
+    meant === null
+      ? `run \`${program} help\` for a list of commands.`
+      : `did you mean \`${program} ${meant}\`?`,
+  );
+  return isOwn ? EXIT_USAGE : EXIT_ERROR;
 }

@@ -9,10 +9,11 @@ import {
   escapeText,
   fromByteString,
   hexId,
-  toByteString,
   prefixEnd,
+  toByteString,
 } from '@conclave/base';
-import { AuthService, ClusterService, KvService, type Member, QuotaService } from '@conclave/wire';
+import { AuthService, KvService, type Member, QuotaService } from '@conclave/wire';
+import { listMembers } from '../cluster/member-id.js';
 import type { Environment } from '../commands/command.js';
 import { readConnection } from '../connection/connection-settings.js';
 import { Endpoints } from '../connection/endpoints.js';
@@ -97,9 +98,7 @@ async function found(
     case 'member':
     case 'member-id':
     case 'endpoint': {
-      const { members } = await endpoints.request(ClusterService.memberList, {
-        linearizable: false,
-      });
+      const members = await listMembers(endpoints, false);
       if (kind !== 'endpoint') return memberCandidates(members, typed, kind === 'member');
       const before = typed.replace(/[^,]*$/, '');
       return named(members.flatMap((m) => m.clientURLs.map((url) => before + url)));

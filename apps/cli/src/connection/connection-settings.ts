@@ -7,7 +7,7 @@ import { FlagReader, parseBool, parseWaitMs } from '@conclave/process';
 import { Tls } from '@conclave/sockets';
 import type { Environment } from '../commands/command.js';
 import { CONNECTION, type ConnectionFlagName, type KnownFlag } from '../flags/flag-table.js';
-import { parseGoInt } from '../flags/go-int.js';
+import { parseGoInt } from '../flags/parse-flags.js';
 import type { HintContext } from '../hints/failure-log.js';
 
 export interface Login {
@@ -98,7 +98,11 @@ export function readConnection(
   const token = of('auth-jwt-token');
   const login = token === '' ? loginOf(of('user'), of('password')) : null;
   return {
-    ...{ endpoints, commandTimeoutMs, dialTimeoutMs, tls, login },
+    endpoints,
+    commandTimeoutMs,
+    dialTimeoutMs,
+    tls,
+    login,
     ...(token === '' ? {} : { token }),
     ...(of('cert') === '' ? {} : { hasClientCertificate: true }),
     ...(responseBytesMax <= 0n ? {} : { responseBytesMax: Number(responseBytesMax) }),

@@ -8,9 +8,9 @@ import {
   MaintenanceService,
   Member,
 } from '@conclave/wire';
+import { fetchStatuses } from '../cluster/learner.js';
 import { LoginError } from '../subcommand/errors.js';
 import { Endpoints } from './endpoints.js';
-import { fetchStatuses } from '../cluster/member-status.js';
 
 const OLD_AUTH_REVISION = 'etcdserver: revision of auth store is old';
 const USER_EMPTY = 'etcdserver: user name is empty';

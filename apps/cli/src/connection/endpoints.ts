@@ -11,20 +11,40 @@ import type { GrpcChannel, GrpcStream } from '@conclave/grpc';
 import type { ClusterConnection } from '@conclave/migration/online';
 import { Client, ClientError, type RequestOptions } from '@conclave/sdk';
 import type { MethodDescriptor } from '@conclave/wire';
-import { LoginError, failureText } from '../subcommand/errors.js';
-import type { ConnectionSettings } from './connection-settings.js';
 import { ObservedChannel } from '../hints/failure-log.js';
-import { promptSecret } from '../terminal/secret-input.js';
+import { LoginError, failureText } from '../subcommand/errors.js';
+import { promptSecret } from '../terminal/standard-input.js';
+import type { ConnectionSettings } from './connection-settings.js';
+
+export function hasCode(error: unknown, code: ClientError['code']): error is ClientError {
+  return error instanceof ClientError && error.code === code;
+}
 
 /** Returns true if the request may succeed at another endpoint or at a later time. */
 export function isUnavailable(error: unknown): boolean {
-  return error instanceof ClientError && (error.code === 'unavailable' || error.code === 'timeout');
+  return hasCode(error, 'unavailable') || hasCode(error, 'timeout');
 }
 
 /** Returns true if a member rejected the caller's credentials or permissions. */
 export function isRefused(error: unknown): boolean {
   if (!(error instanceof ClientError) || error.origin !== 'handler') return false;
   return ['invalid-argument', 'unauthenticated', 'permission-denied'].includes(error.code);
+}
+
+/** Repeats `send` after `pauseMs` while `mayRetry` accepts its error. `tries` counts from 1. */
+export async function retry<T>(
+  send: () => Promise<T>,
+  pauseMs: number,
+  mayRetry: (error: unknown, tries: number) => boolean | Promise<boolean>,
+): Promise<T> {
+  for (let tries = 1; ; tries++) {
+    try {
+      return await send();
+    } catch (error) {
+      if (!(await mayRetry(error, tries))) throw error;
+      await new Promise((resolve) => setTimeout(resolve, pauseMs));
+    }
+  }
 }
 
 export class Endpoints implements ClusterConnection {

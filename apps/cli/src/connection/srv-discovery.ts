@@ -2,13 +2,12 @@
  * `--discovery-srv DOMAIN`: looks up the SRV records of `_etcd-client-ssl._tcp` and
  * `_etcd-client._tcp`, and adds them to the command line as `--endpoints`.
  */
-import { ExitError } from '../subcommand/errors.js';
-import type { Environment, CommandRunner } from '../commands/command.js';
-import { withEtcdctlErrors } from '../subcommand/report-errors.js';
-import { settingOf } from './connection-settings.js';
+import type { CommandRunner, Environment } from '../commands/command.js';
 import { CONNECTION } from '../flags/flag-table.js';
-import type { Output } from '../terminal/output.js';
 import { readEtcdctlFlags } from '../flags/parse-flags.js';
+import { ExitError, withEtcdctlErrors } from '../subcommand/errors.js';
+import type { Output } from '../terminal/output.js';
+import { settingOf } from './connection-settings.js';
 
 export interface SrvRecord {
   readonly name: string;

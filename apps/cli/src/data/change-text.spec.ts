@@ -1,6 +1,6 @@
 import { encodeUtf8 } from '@conclave/base';
 import { KeyValue } from '@conclave/wire';
-import { coloursFor } from '../terminal/colour.js';
+import { coloursFor } from '../terminal/output.js';
 import { changeJson, changeText } from './change-text.js';
 
 test('escapes terminal control characters in both text and JSON', async () => {

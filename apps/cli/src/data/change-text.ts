@@ -1,17 +1,17 @@
 /** Formats a change to a key, as a unified diff or as one line of JSON. */
 import { assertDefined, escapeBytes } from '@conclave/base';
-import type { KeyValue } from '@conclave/wire';
 import {
-  bytesFields,
   type KeyDifference,
-  differenceKind,
   type ViewOptions,
+  bytesFields,
+  differenceKind,
   readableDiff,
   safeJson,
   valueFields,
 } from '@conclave/diff-export';
+import type { KeyValue } from '@conclave/wire';
 import type { NativeContext } from '../subcommand/native-command.js';
-import type { Colours } from '../terminal/colour.js';
+import type { Colours } from '../terminal/output.js';
 
 export interface DiffStyle extends ViewOptions {
   readonly colours: Colours;

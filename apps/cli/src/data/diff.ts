@@ -7,13 +7,11 @@
  */
 import { changesBetween, differenceKind } from '@conclave/diff-export';
 import type { KeyValue } from '@conclave/wire';
-import { UsageError } from '../subcommand/errors.js';
 import { DIFF } from '../flags/flag-table.js';
-import { suggestPrefix } from '../hints/prefix-hint.js';
-import { mapConcurrently } from './map-concurrently.js';
-import { changeJson, changeText, diffStyle } from './change-text.js';
-import { keyAt, keysOf, newestRevision } from './key-pages.js';
+import { UsageError } from '../subcommand/errors.js';
 import { nativeCommand, readKeyRange, readRevision } from '../subcommand/native-command.js';
+import { changeJson, changeText, diffStyle } from './change-text.js';
+import { keyAt, keysOf, newestRevision, suggestPrefix } from './key-pages.js';
 
 /** The number of keys whose values are fetched concurrently. */
 const CONCURRENCY = 16;
@@ -53,3 +51,23 @@ export const diffCommand = nativeCommand(DIFF, async (context) => {
   err.print(`revision ${from} to ${to}: ${added} added, ${changed} changed, ${deleted} deleted`);
   if (added + changed + deleted === 0) await suggestPrefix(endpoints, range, err);
 });
+
+/**
+ * Maps items concurrently and yields the results in order. At most `width` are running or buffered.
+ */
+export async function* mapConcurrently<T, R>(
+  items: AsyncIterable<T>,
+  width: number,
+  work: (item: T) => Promise<R>,
+): AsyncGenerator<R, void> {
+  const begun: Promise<R>[] = [];
+  const next = (): Promise<R> => begun.shift() as Promise<R>;
+  for await (const item of items) {
+    const result = work(item);
+    // It is awaited below. Until then, a failure must not count as an unhandled rejection.
+    result.catch(() => undefined);
+    begun.push(result);
+    if (begun.length >= width) yield await next();
+  }
+  while (begun.length > 0) yield await next();
+}

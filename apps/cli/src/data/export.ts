@@ -5,11 +5,10 @@
 import { formatCount } from '@conclave/base';
 import { entryLine, exportHeaderLine } from '@conclave/diff-export';
 import { EXPORT } from '../flags/flag-table.js';
-import { suggestPrefix } from '../hints/prefix-hint.js';
-import { ALL_KEYS, type KeyRange } from '../keys/key-range.js';
-import { ProgressBar } from '../terminal/progress-bar.js';
-import { keyPages } from './key-pages.js';
+import { ALL_KEYS, type KeyRange } from '../keys/key-selection.js';
 import { nativeCommand, readKeyRange, readRevision } from '../subcommand/native-command.js';
+import { ProgressBar } from '../terminal/progress-bar.js';
+import { keyPages, suggestPrefix } from './key-pages.js';
 
 export const exportCommand = nativeCommand(EXPORT, async ({ flags, endpoints, out, err }) => {
   const range = readKeyRange(flags);

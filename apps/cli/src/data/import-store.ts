@@ -2,7 +2,6 @@
  * The cluster that `import` and `rollback` write to. Requests are retried while members are
  * unavailable.
  */
-import { setTimeout as pause } from 'node:timers/promises';
 import { compareBytes, equalBytes, escapeBytes } from '@conclave/base';
 import type { FileEntry, RollbackStore } from '@conclave/diff-export';
 import { isTransient } from '@conclave/migration/online';
@@ -14,9 +13,9 @@ import {
   TxnRequest,
   type TxnResponse,
 } from '@conclave/wire';
-import type { Endpoints } from '../connection/endpoints.js';
+import { type Endpoints, retry } from '../connection/endpoints.js';
 import type { Flags } from '../flags/parse-flags.js';
-import type { KeyRange } from '../keys/key-range.js';
+import type { KeyRange } from '../keys/key-selection.js';
 import { UsageError } from '../subcommand/errors.js';
 import { keyAt, keysOf } from './key-pages.js';
 
@@ -70,15 +69,8 @@ export class RetryingImportStore implements RollbackStore {
     await this.commit(TxnRequest.create({ success }), []);
   }
 
-  async #withRetries<R>(send: () => Promise<R>): Promise<R> {
-    for (let attempt = 1; ; attempt++) {
-      try {
-        return await send();
-      } catch (error) {
-        if (!isTransient(error) || attempt === TRIES) throw error;
-        await pause(RETRY_MS);
-      }
-    }
+  #withRetries<R>(send: () => Promise<R>): Promise<R> {
+    return retry(send, RETRY_MS, (error, tries) => isTransient(error) && tries < TRIES);
   }
 }
 

@@ -3,8 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
 import type { PrefixMapping } from '@conclave/diff-export';
-import { entriesOf, fileFacts } from './import-file.js';
-import { rangeOfFile } from './import.js';
+import { entriesOf, fileFacts, rangeOfFile } from './import.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-import-'));
 const path = join(directory, 'file');

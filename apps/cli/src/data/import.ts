@@ -4,25 +4,28 @@
  * A file is validated completely first, so a damaged or truncated one changes nothing. Only keys
  * that differ are written, so running the command again resumes an interrupted import.
  */
-import { formatCount, encodeUtf8, prefixRangeEnd, escapeBytes } from '@conclave/base';
+import { createReadStream } from 'node:fs';
+import { encodeUtf8, escapeBytes, formatCount, prefixRangeEnd } from '@conclave/base';
 import {
+  type ImportEntry,
+  type ImportFileSummary,
   type ImportRules,
   Importer,
-  type ImportFileSummary,
   type PrefixMapping,
   beginsWith,
   bytesFields,
   mapKey,
+  readImportFile,
   safeJson,
+  validateImportFile,
 } from '@conclave/diff-export';
-import { UsageError } from '../subcommand/errors.js';
 import { IMPORT } from '../flags/flag-table.js';
-import { ALL_KEYS, type KeyRange } from '../keys/key-range.js';
-import { ProgressBar } from '../terminal/progress-bar.js';
 import type { Flags } from '../flags/parse-flags.js';
-import { entriesOf, fileFacts } from './import-file.js';
-import { RetryingImportStore, keysNotIn, readTxnOps } from './import-store.js';
+import { ALL_KEYS, type KeyRange } from '../keys/key-selection.js';
+import { UsageError, describeFileError } from '../subcommand/errors.js';
 import { nativeCommand } from '../subcommand/native-command.js';
+import { ProgressBar } from '../terminal/progress-bar.js';
+import { RetryingImportStore, keysNotIn, readTxnOps } from './import-store.js';
 
 interface ImportOptions {
   /** Null means standard input. */
@@ -144,4 +147,38 @@ export function rangeOfFile(facts: ImportFileSummary | null, renaming: PrefixMap
   if (common === null) throw error('--prefix does not overlap the prefix of the file');
   const key = mapKey(common, renaming) ?? common;
   return key.length === 0 ? ALL_KEYS : { key, rangeEnd: prefixRangeEnd(key) };
+}
+
+// The input of `import`. A file is read twice: first to validate it, so that a damaged or truncated
+// file changes nothing, and then to write its keys. Standard input can be read only once.
+
+const CHUNK_BYTES = 256 * 1024;
+
+export function fileFacts(path: string): Promise<ImportFileSummary> {
+  return validateImportFile(path, chunksOf(path));
+}
+
+/** Yields the selected keys under their new names. A null `path` means standard input. */
+export async function* entriesOf(
+  path: string | null,
+  renaming: PrefixMapping,
+): AsyncGenerator<ImportEntry, void> {
+  const chunks = path === null ? process.stdin : chunksOf(path);
+  for await (const entry of readImportFile(path ?? 'standard input', chunks)) {
+    const key = mapKey(entry.key, renaming);
+    if (key === null) continue;
+    if (key.length === 0) {
+      const name = escapeBytes(entry.key);
+      throw new Error(`line ${entry.line}: removing --prefix from ${name} leaves an empty key`);
+    }
+    yield { ...entry, key };
+  }
+}
+
+async function* chunksOf(path: string): AsyncGenerator<Uint8Array, void> {
+  try {
+    yield* createReadStream(path, { highWaterMark: CHUNK_BYTES });
+  } catch (error) {
+    throw new Error(describeFileError(error), { cause: error });
+  }
 }

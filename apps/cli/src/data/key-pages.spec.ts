@@ -2,7 +2,7 @@ import { decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { ClientError } from '@conclave/sdk';
 import { KeyValue, RangeRequest, RangeResponse, RangeStreamResponse } from '@conclave/wire';
 import type { Endpoints } from '../connection/endpoints.js';
-import { ALL_KEYS } from '../keys/key-range.js';
+import { ALL_KEYS } from '../keys/key-selection.js';
 import { keysOf } from './key-pages.js';
 
 const KEYS = 1_000;

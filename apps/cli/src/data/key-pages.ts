@@ -4,12 +4,20 @@
  * The first page is a Range request. The rest is streamed if the server supports RangeStream
  * (Conclave, and etcd from 3.7). Otherwise, or if the stream fails, it is read page by page.
  */
-import { EMPTY_BYTES, Status, concatBytes } from '@conclave/base';
+import {
+  EMPTY_BYTES,
+  Status,
+  concatBytes,
+  escapeBytes,
+  formatCount,
+  prefixRangeEnd,
+} from '@conclave/base';
 import { PageLimit } from '@conclave/diff-export';
 import { ClientError } from '@conclave/sdk';
 import { type KeyValue, KvService, type RangeRequest, type RangeResponse } from '@conclave/wire';
 import type { Endpoints } from '../connection/endpoints.js';
-import { type KeyRange, ZERO } from '../keys/key-range.js';
+import { type KeyRange, ZERO } from '../keys/key-selection.js';
+import { type Output, printHint } from '../terminal/output.js';
 
 export interface PageOptions {
   /** 0 reads all pages at the revision of the first one. */
@@ -131,4 +139,20 @@ async function withRevisionErrors(
     if (error.message.includes('compacted')) throw new CompactedError(revision);
     throw new Error(`revision ${revision} is a future revision`, { cause: error });
   }
+}
+
+/** Suggests `--prefix` if `range` is a single key that does not exist but is a prefix of other keys. */
+export async function suggestPrefix(
+  endpoints: Endpoints,
+  { key, rangeEnd }: KeyRange,
+  err: Output,
+): Promise<void> {
+  if (rangeEnd.length > 0) return;
+  const request = { key, rangeEnd: prefixRangeEnd(key), limit: 1, keysOnly: true };
+  // The user may have permission for the key but not for the prefix.
+  const response = await endpoints.request(KvService.range, request).catch(() => null);
+  const first = response?.kvs[0];
+  if (response === null || first === undefined || first.key.length === key.length) return;
+  const keys = formatCount(response.count, 'key');
+  printHint(err, `${escapeBytes(key)} is not a key. Add --prefix to select the ${keys} under it.`);
 }

@@ -7,19 +7,19 @@ import {
   type ClusterFacts,
   type EndpointFacts,
   type Finding,
-  LEVELS,
   type FindingLevel,
+  LEVELS,
+  describeWriteOutage,
   diagnoseCluster,
   levelLabel,
   plural,
-  describeWriteOutage,
 } from '@conclave/diagnostics';
 import { safeJson } from '@conclave/diff-export';
-import type { Colours } from '../terminal/colour.js';
-import { UsageError } from '../subcommand/errors.js';
 import { DOCTOR } from '../flags/flag-table.js';
-import { inspectCluster } from './inspect-cluster.js';
+import { UsageError } from '../subcommand/errors.js';
 import { type NativeContext, nativeCommand } from '../subcommand/native-command.js';
+import type { Colours } from '../terminal/output.js';
+import { inspectCluster } from './inspect-cluster.js';
 
 const EXIT_UNKNOWN = 3;
 

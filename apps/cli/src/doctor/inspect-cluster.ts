@@ -17,7 +17,6 @@ import { ClientError } from '@conclave/sdk';
 import {
   AlarmAction,
   AuthService,
-  ClusterService,
   KvService,
   LeaseService,
   MaintenanceService,
@@ -26,10 +25,11 @@ import {
   QuotaService,
   type StatusResponse,
 } from '@conclave/wire';
+import { listMembers } from '../cluster/member-id.js';
 import type { ConnectionSettings } from '../connection/connection-settings.js';
 import { type Endpoints, isRefused } from '../connection/endpoints.js';
 import { LoginError, failureText } from '../subcommand/errors.js';
-import { inspectMember, httpGet, statusAt } from './inspect-member.js';
+import { httpGet, inspectMember, statusAt } from './inspect-member.js';
 
 const READ_MS = 3_000;
 const HASH_MS = 60_000;
@@ -39,16 +39,11 @@ const HASH_BYTES_MAX = 256 * 1024 * 1024;
 const ELECTION_TRIES = 4;
 const ELECTION_MS = 750;
 
-export interface InspectOptions {
-  /** Compares hashes regardless of the database size. */
-  readonly hashes: boolean;
-}
-
-/** Returns `EndpointFacts` if no endpoint returns its status. Rejects with a `LoginError`. */
+/** Returns `EndpointFacts` if no endpoint returns its status. Rejects with a `LoginError`. `hashes` compares hashes at any database size. */
 export async function inspectCluster(
   endpoints: Endpoints,
   connection: ConnectionSettings,
-  { hashes }: InspectOptions,
+  { hashes }: { readonly hashes: boolean },
 ): Promise<ClusterFacts | EndpointFacts> {
   try {
     await endpoints.client();
@@ -64,9 +59,7 @@ export async function inspectCluster(
   }
   endpoints.use([...statuses.keys()]);
   // A serializable read also works without a quorum.
-  const { members: listed } = await endpoints.request(ClusterService.memberList, {
-    linearizable: false,
-  });
+  const listed = await listMembers(endpoints, false);
   const seen = await inspectMembers(endpoints, connection, listed, statuses);
   const [readFault, { alarms, writeFault }, authEnabled, leases, members] = await Promise.all([
     probeRead(endpoints),

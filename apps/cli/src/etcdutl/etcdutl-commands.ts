@@ -12,14 +12,19 @@ import {
   hashSnapshotFile,
   migrateStorage,
 } from '@conclave/migration/offline';
-import { EXIT_ERROR, ExitError, ArgumentError, failureText } from '../subcommand/errors.js';
-import { withEtcdctlErrors } from '../subcommand/report-errors.js';
 import { FILE_HASH, MIGRATE_STORAGE, WRITE_OUT } from '../flags/flag-table.js';
-import type { Output } from '../terminal/output.js';
-import { type OutputFormat, readFormat, unsupportedFormat } from '../print/printer.js';
-import { tableLines } from '../print/table.js';
-import { progressBar } from '../terminal/progress-bar.js';
 import { numberOf, readEtcdctlFlags } from '../flags/parse-flags.js';
+import { type OutputFormat, readFormat, unsupportedFormat } from '../print/printer.js';
+import { rowLines } from '../print/table.js';
+import {
+  ArgumentError,
+  EXIT_ERROR,
+  ExitError,
+  failureText,
+  withEtcdctlErrors,
+} from '../subcommand/errors.js';
+import type { Output } from '../terminal/output.js';
+import { progressBar } from '../terminal/progress-bar.js';
 
 export const runFileHash = withEtcdctlErrors(async (call) => {
   const flags = readEtcdctlFlags(call.args, [...FILE_HASH, ...WRITE_OUT]);
@@ -50,10 +55,8 @@ function hashLines(found: FileHash, form: OutputFormat): readonly string[] {
         `"Hash revision" : ${hashRevision}`,
         `"Compact revision" : ${compactRevision}`,
       ];
-    case 'table':
-      return tableLines(['HASH', 'HASH REVISION', 'COMPACT REVISION'], [cells]);
     default:
-      return [cells.join(', ')];
+      return rowLines(form, ['HASH', 'HASH REVISION', 'COMPACT REVISION'], [cells]);
   }
 }
 

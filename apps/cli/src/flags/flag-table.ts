@@ -91,10 +91,11 @@ export const ENDPOINTS = flagsOf([
   ['cluster', '', '', 'use all endpoints from the cluster member list'],
 ]);
 
-export const HASHKV = [
-  ...ENDPOINTS,
-  ...flagsOf([['rev', 'N', '0', 'highest revision to hash; 0 means the latest']]),
-];
+export const FILE_HASH = flagsOf([
+  ['rev', 'N', '0', 'highest revision to hash; 0 means the latest'],
+]);
+
+export const HASHKV = [...ENDPOINTS, ...FILE_HASH];
 
 export const DEFRAG = [
   ...ENDPOINTS,
@@ -111,10 +112,6 @@ export const MIGRATE_STORAGE = flagsOf([
 /** For subcommands that inspect a file. */
 export const WRITE_OUT = flagsOf([
   ['write-out', 'FORMAT', 'simple', 'output format: simple, json, fields or table', 'w'],
-]);
-
-export const FILE_HASH = flagsOf([
-  ['rev', 'N', '0', 'highest revision to hash; 0 means the latest'],
 ]);
 
 export const COMPACTION = flagsOf([
@@ -142,10 +139,11 @@ export const ROLE = flagsOf([
   ['from-key', '', '', 'apply to all keys greater than or equal to KEY'],
 ]);
 
+const PREFIX = ['prefix', '', '', 'select all keys with the prefix KEY'] as const;
 const GLOB = 'treat KEY as a glob pattern';
 
 export const GET = flagsOf([
-  ['prefix', '', '', 'select all keys with the prefix KEY'],
+  PREFIX,
   ['from-key', '', '', 'select all keys greater than or equal to KEY'],
   ['glob', '', '', GLOB],
   ['rev', 'N', '0', 'revision to read; 0 means the latest'],
@@ -182,7 +180,7 @@ export const PUT = flagsOf([
 ]);
 
 export const DEL = flagsOf([
-  ['prefix', '', '', 'select all keys with the prefix KEY'],
+  PREFIX,
   ['from-key', '', '', 'select all keys greater than or equal to KEY'],
   ['range', '', '', 'delete the range [KEY, END) without the warning and delay'],
   ['prev-kv', '', '', 'also print the previous key-value pair'],
@@ -194,7 +192,7 @@ export const TXN = flagsOf([
 
 export const WATCH = flagsOf([
   ['interactive', '', '', 'read watch and progress commands from standard input', 'i'],
-  ['prefix', '', '', 'select all keys with the prefix KEY'],
+  PREFIX,
   ['glob', '', { computed: 'true if KEY contains *' }, GLOB],
   ['rev', 'N', '0', 'revision to start from; 0 means new events only'],
   ['prev-kv', '', '', 'also print the previous key-value pair'],
@@ -337,8 +335,6 @@ export const CERTS = flagsOf([
   ['users', 'LIST', 'root', 'comma-separated users to issue client certificates for'],
   ['days', 'N', '365', 'validity of certificates and revocation lists, in days'],
 ]);
-
-const PREFIX = ['prefix', '', '', 'select all keys with the prefix KEY'] as const;
 
 export const DIFF = [
   ...flagsOf([

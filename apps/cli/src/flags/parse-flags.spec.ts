@@ -1,6 +1,8 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { CONNECTION, EXPORT, GET, LOCK, USER } from './flag-table.js';
-import { parseGoInt } from './go-int.js';
-import { numberOf, readFlags, readEtcdctlFlags } from './parse-flags.js';
+import { argumentBytes, numberOf, parseGoInt, readEtcdctlFlags, readFlags } from './parse-flags.js';
 
 const read = (line: string) => readEtcdctlFlags(line.split(' '), [...CONNECTION, ...GET]);
 
@@ -88,4 +90,20 @@ describe('subcommands that etcdctl does not have', () => {
   ])('reject %s', (arg, message) => {
     expect(() => parse(arg)).toThrow(new Error(message));
   });
+});
+
+const directory = mkdtempSync(join(tmpdir(), 'conclave-words-'));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+test('recovers arguments that are not valid UTF-8, or rejects them', () => {
+  const file = join(directory, 'cmdline');
+  writeFileSync(file, Buffer.from('node\0get\0a\xff\0\xfeb\0\xffb\0', 'latin1'));
+  expect(argumentBytes(['a\ufffd', 'ä'], file)).toEqual([
+    Buffer.from([0x61, 0xff]),
+    new Uint8Array([0xc3, 0xa4]),
+  ]);
+  // Two different arguments decode to this text.
+  expect(() => argumentBytes(['\ufffdb'], file)).toThrow('is not valid UTF-8');
+  expect(() => argumentBytes(['c\ufffd'], file)).toThrow('is not valid UTF-8');
+  expect(() => argumentBytes(['a\ufffd'], join(directory, 'none'))).toThrow('is not valid UTF-8');
 });

@@ -3,6 +3,8 @@
  * pflag does, because scripts match on them. The other subcommands have shorter messages, and
  * validate their own values.
  */
+import { readFileSync } from 'node:fs';
+import { encodeUtf8 } from '@conclave/base';
 import {
   CommandLine,
   type FlagName,
@@ -12,9 +14,8 @@ import {
   parseBool,
   parseDurationMs,
 } from '@conclave/process';
-import { EXIT_BAD_FEATURE, EXIT_ERROR, ExitError } from '../subcommand/errors.js';
+import { ArgumentError, EXIT_BAD_FEATURE, EXIT_ERROR, ExitError } from '../subcommand/errors.js';
 import type { CliFlag, KnownFlag } from './flag-table.js';
-import { parseGoInt } from './go-int.js';
 
 export type Flags = CommandLine<KnownFlag>;
 
@@ -110,4 +111,59 @@ export function isSerializable(flags: Flags): boolean {
   const consistency = flags.text('consistency');
   if (consistency === 'l' || consistency === 's') return consistency === 's';
   throw new ExitError(`unknown consistency flag ${JSON.stringify(consistency)}`, EXIT_BAD_FEATURE);
+}
+
+// Parses integers like Go's `strconv.ParseInt`, with the same error messages.
+
+const MIN = -(2n ** 63n);
+const MAX = 2n ** 63n - 1n;
+/** In base 0, the prefix selects the base, and `_` may separate digits. */
+const PATTERNS: Readonly<Record<number, RegExp>> = {
+  0: /^(0[xX](_?[\da-fA-F])+|0[oO]?(_?[0-7])+|0[bB](_?[01])+|[1-9](_?\d)*|0)$/,
+  10: /^\d+$/,
+  16: /^[\da-fA-F]+$/,
+};
+
+/** Returns a 64-bit integer, or Go's error message. */
+export function parseGoInt(text: string, base: 0 | 10 | 16): bigint | string {
+  const [, sign = '', digits = ''] = /^([+-]?)([\s\S]*)$/.exec(text) ?? [];
+  const errorText = (reason: string): string => {
+    return `strconv.ParseInt: parsing ${JSON.stringify(text)}: ${reason}`;
+  };
+  if (PATTERNS[base]?.test(digits) !== true) return errorText('invalid syntax');
+  const plain = digits.replaceAll('_', '');
+  const isOctal = base === 0 && /^0\d/.test(plain);
+  const size = BigInt(isOctal ? `0o${plain.slice(1)}` : base === 16 ? `0x${plain}` : plain);
+  const value = sign === '-' ? -size : size;
+  return value < MIN || value > MAX ? errorText('value out of range') : value;
+}
+
+// Recovers the raw bytes of command-line arguments. Node decodes arguments as UTF-8 and replaces
+// invalid bytes, which would turn a binary key into a different key. Linux still has the original
+// bytes in /proc.
+
+const LOST = '\ufffd';
+
+/** Throws an `ArgumentError` if the original bytes of an argument cannot be determined. */
+export function argumentBytes(words: readonly string[], file = '/proc/self/cmdline'): Uint8Array[] {
+  if (!words.some((word) => word.includes(LOST))) return words.map(encodeUtf8);
+  const given = linesOf(file);
+  return words.map((word) => {
+    if (!word.includes(LOST)) return encodeUtf8(word);
+    const [bytes, ...more] = given.filter((one) => one.toString() === word);
+    if (bytes !== undefined && more.every((one) => one.equals(bytes))) return bytes;
+    throw new ArgumentError(
+      `${JSON.stringify(word)} is not valid UTF-8; use the txn command, which accepts escapes such as "\\xff"`,
+    );
+  });
+}
+
+function linesOf(file: string): readonly Buffer[] {
+  let text: string;
+  try {
+    text = readFileSync(file, 'latin1');
+  } catch {
+    return [];
+  }
+  return text.split('\0').map((word) => Buffer.from(word, 'latin1'));
 }

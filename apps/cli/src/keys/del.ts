@@ -1,8 +1,8 @@
 /** `del`: deletes a key or a range. */
 import { DeleteRangeRequest, DeleteRangeResponse, KvService } from '@conclave/wire';
-import { ArgumentError } from '../subcommand/errors.js';
 import { DEL } from '../flags/flag-table.js';
-import { goQuote } from '../print/go-quote.js';
+import { goQuote } from '../print/go-format.js';
+import { ArgumentError } from '../subcommand/errors.js';
 import { type CommandArguments, etcdctlCommand } from '../subcommand/etcdctl-command.js';
 import { readKeys } from './key-selection.js';
 

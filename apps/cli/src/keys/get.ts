@@ -4,19 +4,26 @@
  * A glob pattern is sent as metadata, so that the member returns only matching keys. The response
  * is filtered again, because etcd and older members ignore the pattern and return the whole range.
  */
-import { EMPTY_METADATA, ExtensionMetadata, type Metadata, toByteString } from '@conclave/base';
+import {
+  EMPTY_METADATA,
+  ExtensionMetadata,
+  type Metadata,
+  Status,
+  toByteString,
+} from '@conclave/base';
+import { ClientError } from '@conclave/sdk';
 import { KvService, RangeRequest, RangeResponse, SortOrder, SortTarget } from '@conclave/wire';
-import { EXIT_BAD_FEATURE, ExitError, ArgumentError } from '../subcommand/errors.js';
+import type { Endpoints } from '../connection/endpoints.js';
 import { GET_COMMAND } from '../flags/flag-table.js';
-import { printHint } from '../hints/print-hint.js';
+import { isSerializable, numberOf } from '../flags/parse-flags.js';
+import { ArgumentError, EXIT_BAD_FEATURE, ExitError } from '../subcommand/errors.js';
 import {
   type CommandArguments,
   type EtcdctlContext,
   etcdctlCommand,
 } from '../subcommand/etcdctl-command.js';
-import { isSerializable, numberOf } from '../flags/parse-flags.js';
+import { printHint } from '../terminal/output.js';
 import { type KeySelection, readKeys } from './key-selection.js';
-import { streamedRange } from './streamed-range.js';
 
 interface GetOptions {
   readonly keys: KeySelection;
@@ -101,10 +108,15 @@ export function readRange(line: CommandArguments, keys: KeySelection): RangeRequ
   // with a limit of one.
   const isSorted = sortTarget === SortTarget.KEY && sortOrder === SortOrder.ASCEND;
   return RangeRequest.create({
-    ...{ key: keys.key, rangeEnd: keys.rangeEnd, keysOnly },
-    ...{ countOnly, serializable },
-    ...{ limit: numberOf(flags, 'limit'), revision: Math.max(0, numberOf(flags, 'rev')) },
-    ...{ sortOrder: isSorted ? SortOrder.NONE : sortOrder, sortTarget },
+    key: keys.key,
+    rangeEnd: keys.rangeEnd,
+    keysOnly,
+    countOnly,
+    serializable,
+    limit: numberOf(flags, 'limit'),
+    revision: Math.max(0, numberOf(flags, 'rev')),
+    sortOrder: isSorted ? SortOrder.NONE : sortOrder,
+    sortTarget,
     ...bounds(line, 'create'),
     ...bounds(line, 'mod'),
   });
@@ -155,4 +167,44 @@ async function getKeys(options: GetOptions, { endpoints }: EtcdctlContext): Prom
 
 function mayBePattern({ key, rangeEnd, glob }: KeySelection): boolean {
   return glob === null && rangeEnd.length === 0 && toByteString(key).includes('*');
+}
+
+// Reads a range with RangeStream and merges the chunks, so that the member never holds the whole
+// response.
+
+/** Uses the first available endpoint. Rejects with the last `ClientError`. */
+export async function streamedRange(
+  endpoints: Endpoints,
+  request: RangeRequest,
+  metadata: Metadata,
+): Promise<RangeResponse> {
+  for (const [i, url] of endpoints.urls.entries()) {
+    try {
+      return await rangeAt(endpoints, url, request, metadata);
+    } catch (error) {
+      const isLost = error instanceof ClientError && error.status === Status.UNAVAILABLE;
+      if (!isLost || i === endpoints.urls.length - 1) throw error;
+    }
+  }
+  throw new Error('no endpoints available');
+}
+
+async function rangeAt(
+  endpoints: Endpoints,
+  url: string,
+  request: RangeRequest,
+  metadata: Metadata,
+): Promise<RangeResponse> {
+  const merged = RangeResponse.create();
+  const options = { endpoint: url, metadata };
+  const responses = endpoints.requestStream(KvService.rangeStream, request, options);
+  for await (const { rangeResponse: chunk } of responses) {
+    if (chunk === null) continue;
+    // A chunk may have more keys than `push(...)` accepts as arguments.
+    for (const kv of chunk.kvs) merged.kvs.push(kv);
+    merged.header = chunk.header ?? merged.header;
+    merged.more ||= chunk.more;
+    merged.count = chunk.count || merged.count;
+  }
+  return merged;
 }

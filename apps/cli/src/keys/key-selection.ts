@@ -6,7 +6,17 @@ import { EMPTY_BYTES, fromByteString, prefixRangeEnd, toByteString } from '@conc
 import { KeyGlob } from '@conclave/mvcc';
 import { ArgumentError } from '../subcommand/errors.js';
 import type { CommandArguments } from '../subcommand/etcdctl-command.js';
-import { type KeyRange, ZERO } from './key-range.js';
+
+/** A key range as a request expresses it. */
+export interface KeyRange {
+  readonly key: Uint8Array;
+  /** Empty for a single key. */
+  readonly rangeEnd: Uint8Array;
+}
+
+/** As a key, the lowest possible key. As a range end, no upper bound. */
+export const ZERO = Uint8Array.of(0);
+export const ALL_KEYS: KeyRange = { key: ZERO, rangeEnd: ZERO };
 
 export interface KeySelection extends KeyRange {
   /** If set, only the keys in the range that match are selected. */
@@ -45,7 +55,7 @@ export function selectKeys(
   if (end !== undefined) return { key, rangeEnd: end, glob: null };
   if (reach === 'one') return { key, rangeEnd: EMPTY_BYTES, glob: null };
   // The empty key is invalid, so here it selects all keys.
-  if (key.length === 0) return { key: ZERO, rangeEnd: ZERO, glob: null };
+  if (key.length === 0) return { ...ALL_KEYS, glob: null };
   return { key, rangeEnd: reach === 'open' ? ZERO : prefixRangeEnd(key), glob: null };
 }
 

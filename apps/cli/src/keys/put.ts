@@ -1,11 +1,11 @@
 /** `put`: writes a value from the command line or, unmodified, from standard input. */
 import { EMPTY_BYTES } from '@conclave/base';
 import { KvService, PutRequest } from '@conclave/wire';
-import { ArgumentError } from '../subcommand/errors.js';
 import { PUT } from '../flags/flag-table.js';
-import { parseGoInt } from '../flags/go-int.js';
-import { readAllInput } from '../terminal/standard-input.js';
+import { parseGoInt } from '../flags/parse-flags.js';
+import { ArgumentError } from '../subcommand/errors.js';
 import { type CommandArguments, rpcCommand } from '../subcommand/etcdctl-command.js';
+import { readAllInput } from '../terminal/standard-input.js';
 
 /** Far above the largest request that any member accepts. */
 const VALUE_BYTES_MAX = 512 * 1024 * 1024;

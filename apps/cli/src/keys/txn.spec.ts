@@ -1,9 +1,8 @@
 /** The expectations are etcdctl's behavior, which `etcdctl-keys.spec.ts` compares directly. */
 import { toByteString } from '@conclave/base';
 import { CompareResult, CompareTarget } from '@conclave/wire';
-import { readCompare } from './compare-text.js';
-import { unquote, splitWords } from './split-input-line.js';
-import { readOperation } from './txn.js';
+import { splitWords, unquote } from './split-input-line.js';
+import { readCompare, readOperation } from './txn.js';
 
 test('parses the key, target, operator and operand of a comparison', () => {
   const mod = readCompare('mod("a\\x00b") > "7"');

@@ -2,39 +2,41 @@
  * `txn`: reads comparisons, success requests and failure requests from standard input. An empty
  * line ends each section.
  */
-import { decodeUtf8, fromByteString } from '@conclave/base';
-import { KvService, type RequestOp, TxnRequest, TxnResponse } from '@conclave/wire';
+import { EMPTY_BYTES, decodeUtf8, fromByteString } from '@conclave/base';
+import {
+  Compare,
+  CompareResult,
+  CompareTarget,
+  KvService,
+  type RequestOp,
+  TxnRequest,
+  TxnResponse,
+} from '@conclave/wire';
+import { type CliFlag, DEL, GET, PUT, TXN } from '../flags/flag-table.js';
+import { type Flags, parseGoInt, readEtcdctlFlags } from '../flags/parse-flags.js';
+import { goQuote } from '../print/go-format.js';
 import { ArgumentError } from '../subcommand/errors.js';
-import { DEL, GET, PUT, TXN } from '../flags/flag-table.js';
-import { InputLines } from '../terminal/standard-input.js';
 import { type CommandArguments, etcdctlCommand } from '../subcommand/etcdctl-command.js';
-import { type Flags, readEtcdctlFlags } from '../flags/parse-flags.js';
-import { readKeys } from './key-selection.js';
-import { readCompare } from './compare-text.js';
+import { InputLines } from '../terminal/standard-input.js';
 import { readDel } from './del.js';
 import { readRange } from './get.js';
-import { inputError, splitWords } from './split-input-line.js';
+import { readKeys } from './key-selection.js';
 import { readPut } from './put.js';
+import { inputError, splitWords, unquote } from './split-input-line.js';
 
 const LINE_BYTES_MAX = 512 * 1024 * 1024;
 
-const OPERATIONS = {
-  get: [
-    GET,
-    (line: CommandArguments) => ({ $case: 'requestRange', requestRange: readGet(line) }) as const,
-  ],
-  put: [
-    PUT,
-    // Standard input holds the transaction, so it cannot also supply a value.
-    (line: CommandArguments) =>
-      ({ $case: 'requestPut', requestPut: readPut(line, () => new Uint8Array(0)) }) as const,
-  ],
+const OPERATIONS: Readonly<
+  Record<string, readonly [readonly CliFlag[], (line: CommandArguments) => RequestOp['request']]>
+> = {
+  get: [GET, (line) => ({ $case: 'requestRange', requestRange: readGet(line) })],
+  // Standard input holds the transaction, so it cannot also supply a value.
+  put: [PUT, (line) => ({ $case: 'requestPut', requestPut: readPut(line, () => EMPTY_BYTES) })],
   del: [
     DEL,
-    (line: CommandArguments) =>
-      ({ $case: 'requestDeleteRange', requestDeleteRange: readDel(line).request }) as const,
+    (line) => ({ $case: 'requestDeleteRange', requestDeleteRange: readDel(line).request }),
   ],
-} as const;
+};
 
 function readGet(line: CommandArguments): ReturnType<typeof readRange> {
   const keys = readKeys(line);
@@ -93,4 +95,74 @@ export function readOperation(line: string): RequestOp {
 
 function shown(line: string): string {
   return decodeUtf8(fromByteString(line));
+}
+
+// Parses a comparison of `txn`, such as `mod("key") > "0"`. All strings here are byte strings.
+
+const RESULTS: Readonly<Record<string, CompareResult>> = {
+  '=': CompareResult.EQUAL,
+  '!=': CompareResult.NOT_EQUAL,
+  '>': CompareResult.GREATER,
+  '<': CompareResult.LESS,
+};
+
+const VERSION = [CompareTarget.VERSION, 'version'] as const;
+const CREATE = [CompareTarget.CREATE, 'createRevision'] as const;
+const MOD = [CompareTarget.MOD, 'modRevision'] as const;
+/** The numeric targets, with their field in `Compare`. */
+const NUMBERS: Readonly<Record<string, readonly [CompareTarget, string]>> = {
+  ver: VERSION,
+  version: VERSION,
+  c: CREATE,
+  create: CREATE,
+  m: MOD,
+  mod: MOD,
+  lease: [CompareTarget.LEASE, 'lease'],
+};
+
+export function readCompare(line: string): Compare {
+  const open = line.indexOf('(');
+  if (open < 0) throw inputError(`malformed comparison: ${line}`);
+  const target = line.slice(0, open);
+  const [key, sign, value] = scanned(line.slice(open + 1));
+  if (key === null || sign === null || value === null) {
+    const got = `${target}(${goQuote(fromByteString(key ?? ''))}) ${sign ?? ''} ""`;
+    throw inputError(`malformed comparison: ${line}; got ${got}`);
+  }
+  const compare = { key: fromByteString(key), result: RESULTS[sign] ?? -1 };
+  const of = NUMBERS[target];
+  const isValue = target === 'val' || target === 'value';
+  if (of === undefined && !isValue) {
+    throw inputError(`malformed comparison: ${line} (unknown target ${target})`);
+  }
+  if (compare.result < 0) {
+    throw inputError(
+      `malformed comparison: ${line} (unknown operator ${sign}; expected =, !=, < or >)`,
+    );
+  }
+  if (of === undefined) {
+    const targetUnion = { $case: 'value' as const, value: fromByteString(value) };
+    return Compare.create({ ...compare, target: CompareTarget.VALUE, targetUnion });
+  }
+  const [kind, $case] = of;
+  const isLease = kind === CompareTarget.LEASE;
+  const operand = parseGoInt(value, isLease ? 16 : 10);
+  if (typeof operand === 'string') throw inputError(`invalid txn compare request: ${line}`);
+  const targetUnion = { $case, [$case]: isLease ? operand : Number(operand) };
+  return Compare.create({ ...compare, target: kind, targetUnion } as Partial<Compare>);
+}
+
+/**
+ * Scans like Go's `%q) %s %q`. Returns the parts before the first mismatch, and ignores trailing
+ * text.
+ */
+function scanned(text: string): readonly [string | null, string | null, string | null] {
+  const first = /^[\t\n\v\f\r ]*("(?:[^"\\]|\\[\s\S])*"|`[^`]*`)/.exec(text);
+  const key = first === null ? null : unquote(first[1] as string);
+  if (first === null || key === null) return [null, null, null];
+  const second = /^\)[\t\v\f\r ]+([^\t\n\v\f\r ]+)/.exec(text.slice(first[0].length));
+  if (second === null) return [key, null, null];
+  const rest = text.slice(first[0].length + second[0].length);
+  const third = /^[\t\v\f\r ]+("(?:[^"\\]|\\[\s\S])*"|`[^`]*`)/.exec(rest);
+  return [key, second[1] as string, third === null ? null : unquote(third[1] as string)];
 }

@@ -1,86 +1,69 @@
 /** The `lease` subcommands. */
 import { once } from 'node:events';
-import { decodeUtf8 } from '@conclave/base';
 import type { Client, Lease } from '@conclave/sdk';
-import {
-  EtcdError,
-  LeaseGrantRequest,
-  LeaseGrantResponse,
-  LeaseKeepAliveResponse,
-  LeaseLeasesResponse,
-  LeaseRevokeResponse,
-  LeaseService,
-  LeaseTimeToLiveResponse,
-} from '@conclave/wire';
-import { EXIT_BAD_CONNECTION, ArgumentError, failureText, orElse } from '../subcommand/errors.js';
+import { EtcdError, LeaseKeepAliveResponse, LeaseService } from '@conclave/wire';
 import { isUnavailable } from '../connection/endpoints.js';
 import { LEASE_KEEP_ALIVE, LEASE_TTL } from '../flags/flag-table.js';
-import { parseGoInt } from '../flags/go-int.js';
+import { parseGoInt } from '../flags/parse-flags.js';
 import { leaseText } from '../print/simple.js';
-import { type CommandArguments, etcdctlCommand } from '../subcommand/etcdctl-command.js';
+import {
+  ArgumentError,
+  EXIT_BAD_CONNECTION,
+  EXIT_ERROR,
+  failureText,
+  orElse,
+} from '../subcommand/errors.js';
+import {
+  type CommandArguments,
+  etcdctlCommand,
+  onlyWord,
+  rpcCommand,
+} from '../subcommand/etcdctl-command.js';
 
 /** etcd's client assumes this TTL until it has received the first response. */
 const FIRST_RENEWAL_TIMEOUT_MS = 5_000;
 
-function onlyWord({ words }: CommandArguments, otherwise: string): string {
-  const [first, ...more] = words;
-  if (first === undefined || more.length > 0) throw new ArgumentError(otherwise);
-  return decodeUtf8(first);
-}
-
 function leaseOf(line: CommandArguments, otherwise: string): bigint {
-  const id = parseGoInt(onlyWord(line, otherwise), 16);
+  const id = parseGoInt(onlyWord(line.words, otherwise), 16);
   if (typeof id === 'bigint') return id;
   throw new ArgumentError(`bad lease ID arg (${id}), expecting ID in Hex`);
 }
 
-export const grantCommand = etcdctlCommand<LeaseGrantRequest>({
-  flags: [],
-  responseType: LeaseGrantResponse,
-  read: (line) => {
-    const ttl = parseGoInt(onlyWord(line, 'lease grant command needs TTL argument'), 10);
+export const grantCommand = rpcCommand(
+  LeaseService.leaseGrant,
+  [],
+  ({ words }) => {
+    const ttl = parseGoInt(onlyWord(words, 'lease grant command needs TTL argument'), 10);
     if (typeof ttl === 'string') throw new ArgumentError(`bad TTL (${ttl})`);
-    return LeaseGrantRequest.create({ TTL: Number(ttl) });
+    return [{ TTL: Number(ttl) }];
   },
-  run: async (request, { endpoints, printer }) => {
-    const pending = endpoints.request(LeaseService.leaseGrant, request);
-    printer.show(LeaseGrantResponse, await orElse(pending, 1, 'failed to grant lease'));
-  },
-});
+  [EXIT_ERROR, 'failed to grant lease'],
+);
 
-export const revokeCommand = etcdctlCommand({
-  flags: [],
-  responseType: LeaseRevokeResponse,
-  read: (line) => leaseOf(line, 'lease revoke command needs 1 argument'),
-  run: async (id, { endpoints, printer }) => {
-    const pending = endpoints.request(LeaseService.leaseRevoke, { ID: id });
-    printer.show(LeaseRevokeResponse, await orElse(pending, 1, 'failed to revoke lease'), { id });
+export const revokeCommand = rpcCommand(
+  LeaseService.leaseRevoke,
+  [],
+  (line) => {
+    const id = leaseOf(line, 'lease revoke command needs 1 argument');
+    return [{ ID: id }, { id }];
   },
-});
+  [EXIT_ERROR, 'failed to revoke lease'],
+);
 
-export const timeToLiveCommand = etcdctlCommand({
-  flags: LEASE_TTL,
-  responseType: LeaseTimeToLiveResponse,
-  read: (line) => ({
-    ID: leaseOf(line, 'lease timetolive command needs lease ID as argument'),
-    keys: line.flags.bool('keys'),
-  }),
-  run: async (request, { endpoints, printer }) => {
-    const pending = endpoints.request(LeaseService.leaseTimeToLive, request);
-    const response = await orElse(pending, EXIT_BAD_CONNECTION);
-    printer.show(LeaseTimeToLiveResponse, response, { withKeys: request.keys });
+export const timeToLiveCommand = rpcCommand(
+  LeaseService.leaseTimeToLive,
+  LEASE_TTL,
+  (line) => {
+    const ID = leaseOf(line, 'lease timetolive command needs lease ID as argument');
+    const keys = line.flags.bool('keys');
+    return [{ ID, keys }, { withKeys: keys }];
   },
-});
+  [EXIT_BAD_CONNECTION],
+);
 
-export const listCommand = etcdctlCommand({
-  flags: [],
-  responseType: LeaseLeasesResponse,
-  read: () => null,
-  run: async (_options, { endpoints, printer }) => {
-    const pending = endpoints.request(LeaseService.leaseLeases, {});
-    printer.show(LeaseLeasesResponse, await orElse(pending, EXIT_BAD_CONNECTION));
-  },
-});
+export const listCommand = rpcCommand(LeaseService.leaseLeases, [], () => [{}], [
+  EXIT_BAD_CONNECTION,
+]);
 
 export const keepAliveCommand = etcdctlCommand({
   flags: LEASE_KEEP_ALIVE,

@@ -2,20 +2,14 @@
 import { Status, assertDefined } from '@conclave/base';
 import { ClientError } from '@conclave/sdk';
 import { ElectionService, KvService, RangeResponse } from '@conclave/wire';
-import { ArgumentError } from '../subcommand/errors.js';
 import { ELECT } from '../flags/flag-table.js';
+import { ArgumentError } from '../subcommand/errors.js';
 import { type EtcdctlContext, etcdctlCommand } from '../subcommand/etcdctl-command.js';
 import { DEFAULT_TTL_SECONDS, withSession } from './session.js';
 
 const RETRY_MS = 500;
 
-interface ElectOptions {
-  readonly name: Uint8Array;
-  /** Null only observes. */
-  readonly proposal: Uint8Array | null;
-}
-
-export const electCommand = etcdctlCommand<ElectOptions>({
+export const electCommand = etcdctlCommand({
   flags: ELECT,
   responseType: RangeResponse,
   read: ({ flags, words }) => {

@@ -1,21 +1,14 @@
 /** `lock`: holds a lock while a command runs, or until interrupted. */
 import { decodeUtf8 } from '@conclave/base';
 import { KvService, LockService, RangeResponse } from '@conclave/wire';
-import { ExitError, ArgumentError } from '../subcommand/errors.js';
 import { LOCK } from '../flags/flag-table.js';
-import { runCommand } from '../terminal/child-process.js';
-import { type EtcdctlContext, etcdctlCommand } from '../subcommand/etcdctl-command.js';
 import { numberOf } from '../flags/parse-flags.js';
+import { ArgumentError, ExitError } from '../subcommand/errors.js';
+import { type EtcdctlContext, etcdctlCommand } from '../subcommand/etcdctl-command.js';
+import { runCommand } from '../terminal/child-process.js';
 import { DEFAULT_TTL_SECONDS, type Session, withSession } from './session.js';
 
-interface LockOptions {
-  readonly name: Uint8Array;
-  readonly ttlSeconds: number;
-  /** Empty if there is no command. */
-  readonly command: readonly string[];
-}
-
-export const lockCommand = etcdctlCommand<LockOptions>({
+export const lockCommand = etcdctlCommand({
   flags: LOCK,
   responseType: RangeResponse,
   read: ({ flags, words }) => {

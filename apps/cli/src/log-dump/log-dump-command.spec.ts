@@ -13,8 +13,11 @@ describe('the arguments of log dump', () => {
 
   it('selects the whole log by default, and uses the last value of a repeated flag', () => {
     expect(read('--data-dir a --data-dir b --decode --decode=false')).toEqual({
-      ...{ dataDir: 'b', from: 0, to: Number.MAX_SAFE_INTEGER },
-      ...{ decode: false, all: false },
+      dataDir: 'b',
+      from: 0,
+      to: Number.MAX_SAFE_INTEGER,
+      decode: false,
+      all: false,
     });
   });
 

@@ -1,12 +1,19 @@
 /** `conclavectl log dump`. */
-import { dumpLine } from '@conclave/log';
+import { hexId } from '@conclave/base';
+import { type DumpedEntry, dumpLine } from '@conclave/log';
 import { type MemberLogOptions, readMemberLog } from '@conclave/migration/offline';
-import { failureText, orUsageError } from '../subcommand/errors.js';
-import { withFileErrors } from '../subcommand/report-errors.js';
-import { decodedLine } from './entry-text.js';
+import {
+  ConfChangeType,
+  DecodeError,
+  EntryType,
+  RequestField,
+  decodeConfChange,
+  decodeInternalRaftRequest,
+} from '@conclave/wire';
 import { LOG_DUMP } from '../flags/flag-table.js';
-import type { Output } from '../terminal/output.js';
 import { type Flags, readFlags } from '../flags/parse-flags.js';
+import { failureText, orUsageError, withFileErrors } from '../subcommand/errors.js';
+import type { Output } from '../terminal/output.js';
 
 export const logDumpCommand = withFileErrors(
   'log dump',
@@ -52,4 +59,43 @@ function readIndex(flags: Flags, name: 'from' | 'to', initial: number): number |
   if (text === undefined) return initial;
   const index = /^\d{1,16}$/.test(text) ? Number(text) : NaN;
   return Number.isSafeInteger(index) ? index : null;
+}
+
+// Formats log entries for `conclavectl log dump --decode`.
+
+const FIELD_NAMES = new Map<number, string>(
+  Object.entries(RequestField).map(([name, field]) => [field, name.toLowerCase()]),
+);
+const CHANGE_NAMES = new Map<number, string>(
+  Object.entries(ConfChangeType).map(([name, type]) => [type, name.toLowerCase()]),
+);
+
+/**
+ * Returns `index term norm <field of InternalRaftRequest> <header ID in hex>` or `index term conf
+ * <change>:<member ID in hex>,...`. The description is `empty` for a new leader's first entry,
+ * `leave_joint` for the end of a joint configuration, and `unreadable` with a reason if decoding
+ * fails.
+ */
+export function decodedLine(entry: DumpedEntry): string {
+  const conf = entry.type === EntryType.CONF_CHANGE;
+  const head = `${entry.index} ${entry.term} ${conf ? 'conf' : 'norm'}`;
+  try {
+    return `${head} ${conf ? confText(entry.data) : requestText(entry.data)}`;
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    return `${head} unreadable ${error.message}`;
+  }
+}
+
+function requestText(data: Uint8Array): string {
+  if (data.length === 0) return 'empty';
+  const { header, field } = decodeInternalRaftRequest(data);
+  const name = field === 0 ? 'none' : (FIELD_NAMES.get(field) ?? `field_${field}`);
+  return `${name} ${hexId(header.ID)}`;
+}
+
+function confText(data: Uint8Array): string {
+  const { changes } = decodeConfChange(data);
+  if (changes.length === 0) return 'leave_joint';
+  return changes.map(({ type, id }) => `${CHANGE_NAMES.get(type) ?? type}:${hexId(id)}`).join(',');
 }

@@ -140,7 +140,10 @@ describe('conclavectl log dump', () => {
     const transition = ConfChangeTransition.AUTO;
     const conf = encodeConfChange({ transition, changes, context: new Uint8Array(0) });
     const more = [conf, new Uint8Array(0)].map((data, i) => ({
-      ...{ index: i + 5, term: 1, type: EntryType.CONF_CHANGE, data },
+      index: i + 5,
+      term: 1,
+      type: EntryType.CONF_CHANGE,
+      data,
     }));
     await member.append(...requests, ...more);
     await member.close();

@@ -1,13 +1,14 @@
 /** `conclavectl migrate --from LIST --to LIST`, `migrate switch` and `migrate abort`. */
 import {
   type MigrationOptions,
+  type MigrationReporter,
   RemoteCluster,
   abortMigration,
   migrate,
   switchWithoutSource,
 } from '@conclave/migration/online';
+import { ImportService } from '@conclave/wire';
 import type { Environment } from '../commands/command.js';
-import { describeFileError } from '../subcommand/report-errors.js';
 import {
   type ConnectionSettings,
   prefixedFlags,
@@ -15,10 +16,10 @@ import {
 } from '../connection/connection-settings.js';
 import { Endpoints } from '../connection/endpoints.js';
 import { CONNECTION, type CliFlag, MIGRATE_LIVE } from '../flags/flag-table.js';
-import type { Output } from '../terminal/output.js';
 import { type Flags, readFlags } from '../flags/parse-flags.js';
-import { interruptedText, recoveryText } from './recovery-text.js';
-import { ConsoleReporter } from './console-reporter.js';
+import { describeFileError } from '../subcommand/errors.js';
+import type { Output } from '../terminal/output.js';
+import { ProgressBar } from '../terminal/progress-bar.js';
 
 /** How long the migration may take to stop after a signal. */
 const STOP_TIMEOUT_MS = 3_000;
@@ -133,5 +134,98 @@ export async function migrateLive(
     for (const name of SIGNALS) process.off(name, stop);
     report.end();
     for (const side of [source, target]) side?.endpoints.close();
+  }
+}
+
+// Advice after a live migration has failed or was interrupted. The target rejects writes until the
+// migration is completed or aborted, so every failure names both options.
+
+/** The target may be the reason for the failure, so it gets one short attempt. */
+const STATE_TIMEOUT_MS = 2_000;
+
+export function interruptedText(target: RemoteCluster): string {
+  return `interrupted\n${commandsText(target, 'run the same command again')}`;
+}
+
+/** Lines to append to an error; empty if the target is unreachable or has no migration. */
+export async function recoveryText(target: RemoteCluster): Promise<string> {
+  const state = await target.endpoints
+    .request(ImportService.state, {}, { timeoutMs: STATE_TIMEOUT_MS })
+    .catch(() => null);
+  if (state === null || state.id === '') return '';
+  const rejected = state.copying ? 'reads and writes' : 'writes';
+  return (
+    `\nThe migration is incomplete, and --to rejects ${rejected}.\n` +
+    commandsText(target, 'fix the cause and run the same command again')
+  );
+}
+
+function commandsText(target: RemoteCluster, resume: string): string {
+  return (
+    `To resume the migration, ${resume}.\n` +
+    `To abandon it, run: conclavectl migrate abort --to ${target.endpoints.urls.join(',')}`
+  );
+}
+
+// Prints the messages of a live migration and, on a terminal, a status line with the replication
+// lag.
+
+/** The number of samples over which the rate is averaged. */
+const SAMPLES_MAX = 10;
+
+interface Sample {
+  readonly ms: number;
+  readonly sourceRevision: number;
+  readonly targetRevision: number;
+}
+
+export class ConsoleReporter implements MigrationReporter {
+  readonly #out: Output;
+  /** Null if standard error is not a terminal. */
+  readonly #terminal: Output | null;
+  #samples: Sample[] = [];
+  #drawn = false;
+
+  constructor(out: Output, terminal: Output | null) {
+    this.#out = out;
+    this.#terminal = terminal;
+  }
+
+  bar(label: string): ProgressBar {
+    this.end();
+    return new ProgressBar(label, this.#terminal);
+  }
+
+  log(text: string): void {
+    this.end();
+    this.#out.print(text);
+  }
+
+  lag(targetRevision: number, sourceRevision: number): void {
+    if (this.#terminal === null) return;
+    const ms = performance.now();
+    const behind = Math.max(0, sourceRevision - targetRevision);
+    // The time lag is the age of the first sample in which the source was ahead of the target's
+    // current revision.
+    const since = this.#samples.find((sample) => sample.sourceRevision > targetRevision);
+    const late = behind === 0 ? 0 : (ms - (since?.ms ?? ms)) / 1_000;
+    this.#samples.push({ ms, sourceRevision, targetRevision });
+    if (this.#samples.length > 1_000) this.#samples = this.#samples.slice(-500);
+    const first = this.#samples.at(-SAMPLES_MAX) ?? this.#samples[0];
+    const seconds = (ms - (first?.ms ?? ms)) / 1_000;
+    const rate =
+      seconds > 0
+        ? Math.round((targetRevision - (first?.targetRevision ?? targetRevision)) / seconds)
+        : 0;
+    this.#terminal.text(
+      `\r\x1b[Kreplicated to revision ${targetRevision}, lag ${behind} (${late.toFixed(1)} s), ${rate} revisions/s`,
+    );
+    this.#drawn = true;
+  }
+
+  /** Ends the status line. */
+  end(): void {
+    if (this.#drawn) this.#terminal?.text('\n');
+    this.#drawn = false;
   }
 }

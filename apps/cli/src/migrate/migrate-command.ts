@@ -1,13 +1,12 @@
 /** `conclavectl migrate`: converts an etcd data directory, or runs a live migration (`live.ts`). */
 import { EtcdDirectoryState, createRestoredMember, parseRelease } from '@conclave/migration';
-import { UsageError, orUsageError } from '../subcommand/errors.js';
 import type { CommandCall, CommandRunner } from '../commands/command.js';
-import { withFileErrors } from '../subcommand/report-errors.js';
 import { runStorageMigration } from '../etcdutl/etcdutl-commands.js';
 import { MIGRATE_FILES } from '../flags/flag-table.js';
-import { newMemberLines, readNewMember } from '../snapshot/new-member-flags.js';
-import { progressBar } from '../terminal/progress-bar.js';
 import { readFlags } from '../flags/parse-flags.js';
+import { newMemberLines, readNewMember } from '../snapshot/new-member-flags.js';
+import { UsageError, orUsageError, withFileErrors } from '../subcommand/errors.js';
+import { progressBar } from '../terminal/progress-bar.js';
 import { migrateLive, readLiveMigration } from './live.js';
 
 /** Which of three operations `migrate` performs depends on its flags. */

@@ -2,9 +2,8 @@
  * `make-mirror`: parses its flags and prints its progress. The mirror itself is in
  * @conclave/migration.
  */
-import { decodeUtf8, encodeUtf8 } from '@conclave/base';
+import { encodeUtf8 } from '@conclave/base';
 import { Mirror, type MirrorOptions, RemoteCluster } from '@conclave/migration/online';
-import { ExitError, ArgumentError } from '../subcommand/errors.js';
 import {
   type ConnectionSettings,
   prefixedFlags,
@@ -12,9 +11,10 @@ import {
 } from '../connection/connection-settings.js';
 import { Endpoints } from '../connection/endpoints.js';
 import { MIRROR } from '../flags/flag-table.js';
-import { promptSecret } from '../terminal/secret-input.js';
-import { type EtcdctlContext, etcdctlCommand } from '../subcommand/etcdctl-command.js';
 import { type Flags, numberOf } from '../flags/parse-flags.js';
+import { ArgumentError, ExitError } from '../subcommand/errors.js';
+import { type EtcdctlContext, etcdctlCommand, onlyWord } from '../subcommand/etcdctl-command.js';
+import { promptSecret } from '../terminal/standard-input.js';
 
 const REPORT_MS = 30_000;
 
@@ -25,12 +25,9 @@ interface MakeMirrorOptions {
 
 export const mirrorCommand = etcdctlCommand<MakeMirrorOptions>({
   flags: MIRROR,
-  responseType: null,
+
   read: ({ flags, words }) => {
-    const [destination, ...more] = words;
-    if (destination === undefined || more.length > 0) {
-      throw new ArgumentError('make-mirror takes one destination argument');
-    }
+    const destination = onlyWord(words, 'make-mirror takes one destination argument');
     const isBare = flags.bool('no-dest-prefix');
     const prefix = encodeUtf8(flags.text('prefix'));
     const destPrefix = encodeUtf8(flags.text('dest-prefix'));
@@ -43,10 +40,12 @@ export const mirrorCommand = etcdctlCommand<MakeMirrorOptions>({
     if (txnOpsMax < 1)
       throw new ArgumentError(`--max-txn-ops must be at least 1, got ${txnOpsMax}`);
     const options = {
-      ...{ prefix, revision: numberOf(flags, 'rev'), txnOpsMax },
+      prefix,
+      revision: numberOf(flags, 'rev'),
+      txnOpsMax,
       destPrefix: isBare || destPrefix.length > 0 ? destPrefix : prefix,
     };
-    return { to: destinationOf(decodeUtf8(destination), flags), options };
+    return { to: destinationOf(destination, flags), options };
   },
   run: mirror,
 });

@@ -29,8 +29,7 @@ import {
   TxnResponse,
   WatchResponse,
 } from '@conclave/wire';
-import { enumName } from './enum-name.js';
-import { goQuote } from './go-quote.js';
+import { enumName, goQuote } from './go-format.js';
 import { type PrintBuffer, type Writer, type Writers, on, writeOperation } from './print-buffer.js';
 import { leaseText } from './simple.js';
 
@@ -136,9 +135,7 @@ const role: Writer<AuthRoleGetResponse> = ({ header, perm }, buffer) => {
 };
 
 /** For responses that have only a header. */
-function headers(
-  ...codecs: readonly Codec<{ header: ResponseHeader | null }>[]
-): readonly (readonly [string, Writer<never>])[] {
+function headers(...codecs: readonly Codec<{ header: ResponseHeader | null }>[]) {
   return codecs.map((codec) => on(codec, ({ header }, buffer) => headerFields(header, buffer)));
 }
 

@@ -17,7 +17,7 @@ import {
   WatchResponse,
 } from '@conclave/wire';
 import { Output } from '../terminal/output.js';
-import { goQuote } from './go-quote.js';
+import { goQuote } from './go-format.js';
 import type { PrintDetails } from './print-buffer.js';
 import { type OutputFormat, Printer, requireFormat } from './printer.js';
 
@@ -38,12 +38,18 @@ function printed<T extends object>(
 }
 
 const header = ResponseHeader.create({
-  ...{ clusterId: 2755613793311995676n, memberId: 9829954754940738069n },
-  ...{ revision: 14, raftTerm: 2 },
+  clusterId: 2755613793311995676n,
+  memberId: 9829954754940738069n,
+  revision: 14,
+  raftTerm: 2,
 });
 const kv = KeyValue.create({
-  ...{ key: encodeUtf8('k1'), value: encodeUtf8('v') },
-  ...{ createRevision: 14, modRevision: 14, version: 1, lease: 1879587256843570516n },
+  key: encodeUtf8('k1'),
+  value: encodeUtf8('v'),
+  createRevision: 14,
+  modRevision: 14,
+  version: 1,
+  lease: 1879587256843570516n,
 });
 const HEAD =
   '"cluster_id":2755613793311995676,"member_id":9829954754940738069,"revision":14,"raft_term":2';

@@ -1,11 +1,19 @@
 /** Prints responses in the format that `--write-out` selects, byte for byte as etcdctl does. */
-import { type Codec, LeaseRevokeResponse } from '@conclave/wire';
+import {
+  type Codec,
+  LeaseGrantResponse,
+  LeaseKeepAliveResponse,
+  LeaseLeasesResponse,
+  LeaseRevokeResponse,
+  LeaseTimeToLiveResponse,
+  ResponseHeader,
+  WatchResponse,
+} from '@conclave/wire';
 import { EXIT_BAD_FEATURE, ExitError } from '../subcommand/errors.js';
 import type { Output } from '../terminal/output.js';
 import { FIELDS } from './fields.js';
 import { writeJson } from './json.js';
-import { type PrintDetails, PrintBuffer, type Writer, type Writers } from './print-buffer.js';
-import { writeProtobuf } from './protobuf.js';
+import { PrintBuffer, type PrintDetails, type Writer, type Writers, on } from './print-buffer.js';
 import { SIMPLE } from './simple.js';
 import { TABLES } from './table.js';
 
@@ -66,4 +74,28 @@ export class Printer {
     }
     buffer.end();
   }
+}
+
+// `-w protobuf`: the encoded message, without a newline.
+
+/** For lease responses, etcdctl writes only the header. */
+const header: Writer<{ readonly header: ResponseHeader | null }> = (response, buffer) =>
+  buffer.raw(ResponseHeader.encode(response.header ?? ResponseHeader.create()));
+
+const CUSTOM_WRITERS: Writers = new Map([
+  on(LeaseGrantResponse, header),
+  on(LeaseKeepAliveResponse, header),
+  on(LeaseTimeToLiveResponse, header),
+  on(LeaseLeasesResponse, header),
+  on(WatchResponse, (response, buffer) => {
+    // etcd's client library does not expose these fields, so etcdctl omits them.
+    const shown = { ...response, watchId: 0, cancelReason: '', fragment: false };
+    buffer.raw(WatchResponse.encode(shown));
+  }),
+]);
+
+export function writeProtobuf<T>(codec: Codec<T>, message: T, buffer: PrintBuffer): void {
+  const own = CUSTOM_WRITERS.get(codec.typeName) as Writer<T> | undefined;
+  if (own !== undefined) own(message, buffer);
+  else buffer.raw(codec.encode(message));
 }

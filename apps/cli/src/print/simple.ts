@@ -17,6 +17,7 @@ import {
   AuthUserGrantRoleResponse,
   AuthUserListResponse,
   AuthUserRevokeRoleResponse,
+  type Codec,
   DeleteRangeResponse,
   DowngradeResponse,
   EventType,
@@ -39,9 +40,16 @@ import {
   TxnResponse,
   WatchResponse,
 } from '@conclave/wire';
-import { enumName } from './enum-name.js';
-import { memberCells } from './member-cells.js';
-import { type PrintBuffer, type Writer, type Writers, on, writeOperation } from './print-buffer.js';
+import { enumName } from './go-format.js';
+import {
+  type PrintBuffer,
+  type PrintDetails,
+  type Writer,
+  type Writers,
+  on,
+  writeOperation,
+} from './print-buffer.js';
+import { memberCells } from './table.js';
 
 /** Pads a lease ID as etcdctl does. */
 export function leaseText(id: bigint): string {
@@ -103,7 +111,7 @@ function memberLine(what: string): Writer<{ readonly header: ResponseHeader | nu
     buffer.line(memberChangeText(buffer.details.id ?? 0n, what, header));
 }
 
-const role: Writer<AuthRoleGetResponse> = ({ perm }, buffer) => {
+const rolePermissions: Writer<AuthRoleGetResponse> = ({ perm }, buffer) => {
   const { role: name = '' } = buffer.details;
   // The root role has full access without any permissions.
   const isAll = name === 'root' && perm.length === 0;
@@ -134,8 +142,9 @@ function alarmText({ memberID, alarm }: AlarmMember): string {
   return alarm === 0 ? id : `${id}alarm:${enumName('etcdserverpb.AlarmType', alarm)} `;
 }
 
-function fixedLine(text: (details: PrintBuffer['details']) => string): Writer<unknown> {
-  return (_response, buffer) => buffer.line(text(buffer.details));
+/** For a response whose output is one line about the request. */
+function line<T>(codec: Codec<T>, text: (details: PrintDetails) => string) {
+  return on(codec, (_response, buffer) => buffer.line(text(buffer.details)));
 }
 
 function names(of: readonly string[], buffer: PrintBuffer): void {
@@ -151,10 +160,7 @@ export const SIMPLE: Writers = new Map([
   on(LeaseGrantResponse, ({ ID, TTL }, buffer) =>
     buffer.line(`lease ${leaseText(ID)} granted with TTL(${TTL}s)`),
   ),
-  on(
-    LeaseRevokeResponse,
-    fixedLine(({ id = 0n }) => `lease ${leaseText(id)} revoked`),
-  ),
+  line(LeaseRevokeResponse, ({ id = 0n }) => `lease ${leaseText(id)} revoked`),
   on(LeaseKeepAliveResponse, ({ ID, TTL }, buffer) =>
     buffer.line(`lease ${leaseText(ID)} keepalived with TTL(${TTL})`),
   ),
@@ -173,11 +179,9 @@ export const SIMPLE: Writers = new Map([
   on(MemberRemoveResponse, memberLine('removed from')),
   on(MemberUpdateResponse, memberLine('updated in')),
   on(MemberPromoteResponse, memberLine('promoted in')),
-  on(
+  line(
     MoveLeaderResponse,
-    fixedLine(
-      ({ leader = 0n, id = 0n }) => `Leadership transferred from ${hexId(leader)} to ${hexId(id)}`,
-    ),
+    ({ leader = 0n, id = 0n }) => `Leadership transferred from ${hexId(leader)} to ${hexId(id)}`,
   ),
   on(AlarmResponse, ({ alarms }, buffer) => names(alarms.map(alarmText), buffer)),
   on(DowngradeResponse, ({ version }, buffer) => {
@@ -188,47 +192,23 @@ export const SIMPLE: Writers = new Map([
     buffer.line(`Authentication Status: ${enabled}`);
     buffer.line(`AuthRevision: ${authRevision}`);
   }),
-  on(
-    AuthRoleAddResponse,
-    fixedLine((details) => `Role ${details.role} created`),
-  ),
-  on(
-    AuthRoleDeleteResponse,
-    fixedLine((details) => `Role ${details.role} deleted`),
-  ),
-  on(AuthRoleGetResponse, role),
+  line(AuthRoleAddResponse, ({ role }) => `Role ${role} created`),
+  line(AuthRoleDeleteResponse, ({ role }) => `Role ${role} deleted`),
+  on(AuthRoleGetResponse, rolePermissions),
   on(AuthRoleListResponse, ({ roles }, buffer) => names(roles, buffer)),
-  on(
-    AuthRoleGrantPermissionResponse,
-    fixedLine((details) => `Role ${details.role} updated`),
-  ),
-  on(
+  line(AuthRoleGrantPermissionResponse, ({ role }) => `Role ${role} updated`),
+  line(
     AuthRoleRevokePermissionResponse,
-    fixedLine((details) => `Permission of ${details.keys} is revoked from role ${details.role}`),
+    ({ keys, role }) => `Permission of ${keys} is revoked from role ${role}`,
   ),
-  on(
-    AuthUserAddResponse,
-    fixedLine(({ user }) => `User ${user} created`),
-  ),
-  on(
-    AuthUserDeleteResponse,
-    fixedLine(({ user }) => `User ${user} deleted`),
-  ),
+  line(AuthUserAddResponse, ({ user }) => `User ${user} created`),
+  line(AuthUserDeleteResponse, ({ user }) => `User ${user} deleted`),
   on(AuthUserGetResponse, ({ roles }, buffer) => {
     buffer.line(`User: ${buffer.details.user}`);
     buffer.line(['Roles:', ...roles].join(' '));
   }),
   on(AuthUserListResponse, ({ users }, buffer) => names(users, buffer)),
-  on(
-    AuthUserChangePasswordResponse,
-    fixedLine(() => 'Password updated'),
-  ),
-  on(
-    AuthUserGrantRoleResponse,
-    fixedLine((details) => `Role ${details.role} is granted to user ${details.user}`),
-  ),
-  on(
-    AuthUserRevokeRoleResponse,
-    fixedLine((details) => `Role ${details.role} is revoked from user ${details.user}`),
-  ),
+  line(AuthUserChangePasswordResponse, () => 'Password updated'),
+  line(AuthUserGrantRoleResponse, ({ role, user }) => `Role ${role} is granted to user ${user}`),
+  line(AuthUserRevokeRoleResponse, ({ role, user }) => `Role ${role} is revoked from user ${user}`),
 ]);

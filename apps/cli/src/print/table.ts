@@ -1,7 +1,22 @@
 /** `-w table`. */
-import { MemberListResponse } from '@conclave/wire';
-import { MEMBER_HEADERS, memberCells } from './member-cells.js';
+import { hexId } from '@conclave/base';
+import { type Member, MemberListResponse } from '@conclave/wire';
 import { type Writers, on } from './print-buffer.js';
+
+// The columns of a member, in a table or separated by commas.
+
+export const MEMBER_HEADERS = ['ID', 'STATUS', 'NAME', 'PEER ADDRS', 'CLIENT ADDRS', 'IS LEARNER'];
+
+export function memberCells(member: Member): readonly string[] {
+  return [
+    hexId(member.ID),
+    member.name === '' ? 'unstarted' : 'started',
+    member.name,
+    member.peerURLs.join(','),
+    member.clientURLs.join(','),
+    String(member.isLearner),
+  ];
+}
 
 /** Headers are centered and cells are right-aligned. */
 export function tableLines(
@@ -20,6 +35,15 @@ export function tableLines(
   });
   const cells = rows.map((row) => line(row.map((text, i) => ' '.repeat(padding(text, i)) + text)));
   return [rule, line(centred), rule, ...cells, rule];
+}
+
+/** Returns a table for `-w table`, and otherwise one line of comma-separated cells per row. */
+export function rowLines(
+  format: string,
+  headers: readonly string[],
+  rows: readonly (readonly string[])[],
+): readonly string[] {
+  return format === 'table' ? tableLines(headers, rows) : rows.map((cells) => cells.join(', '));
 }
 
 /** Counts code points, which approximates the width on a terminal. */

@@ -1,16 +1,31 @@
 /** `quota set`, `quota list` and `quota remove`. */
 import { equalBytes, escapeBytes } from '@conclave/base';
-import { mergeQuotas, meterText } from '@conclave/diagnostics';
+import {
+  type PrefixQuota,
+  formatBinaryBytes,
+  mergeQuotas,
+  meterText,
+  plural,
+  priorityName,
+  quotaWarnings,
+} from '@conclave/diagnostics';
 import { bytesFields, safeJson } from '@conclave/diff-export';
+import { parseBytes } from '@conclave/process';
 import { ClientError } from '@conclave/sdk';
-import { QuotaLimits, QuotaService } from '@conclave/wire';
+import {
+  QUOTA_PREFIX_BYTES_MAX,
+  QuotaLimits,
+  QuotaPriority,
+  QuotaService,
+  type QuotaSetRequest,
+  type QuotaSetResponse,
+} from '@conclave/wire';
+import { type Endpoints, hasCode, retry } from '../connection/endpoints.js';
 import { QUOTA_LIST, QUOTA_SET } from '../flags/flag-table.js';
-import { isSerializable } from '../flags/parse-flags.js';
+import { type Flags, argumentBytes, isSerializable } from '../flags/parse-flags.js';
+import { tableLines } from '../print/table.js';
 import { UsageError } from '../subcommand/errors.js';
 import { type NativeContext, nativeCommand } from '../subcommand/native-command.js';
-import { readPrefix, readSetRequest } from './quota-arguments.js';
-import { limitsFields, limitsText, quotaFields, quotaLines } from './quota-output.js';
-import { sendSetRequest } from './send-set-request.js';
 
 /** `set` and `remove` print their simple output for `table`, which may be set in the environment. */
 const OPTIONS = { formats: ['simple', 'json', 'table'] };
@@ -73,5 +88,151 @@ function explainUnimplemented(error: unknown): never {
   throw new Error(
     `${error.endpoint ?? 'the endpoint'} does not support quotas by prefix; ` +
       'they require Conclave instead of etcd, with every member and gateway upgraded',
+  );
+}
+
+const TRIES_MAX = 6;
+const PAUSE_MS = 500;
+
+/**
+ * Retries a failed precondition briefly. A new or just upgraded cluster reports ready about a second
+ * before it enables quotas, and provisioning scripts set them at that moment.
+ */
+export async function sendSetRequest(
+  endpoints: Endpoints,
+  request: QuotaSetRequest,
+): Promise<QuotaSetResponse> {
+  const send = () => endpoints.request(QuotaService.set, request);
+  return retry(send, PAUSE_MS, (error, tries) => {
+    return hasCode(error, 'failed-precondition') && tries < TRIES_MAX;
+  });
+}
+
+// Parses the arguments of the quota subcommands. Throws a `UsageError` if they are invalid.
+
+const PRIORITIES = new Map<string, QuotaPriority>([
+  ['high', QuotaPriority.HIGH],
+  ['normal', QuotaPriority.NORMAL],
+  ['low', QuotaPriority.LOW],
+  ['none', QuotaPriority.INHERIT],
+]);
+
+export function readPrefix({ words }: Flags): Uint8Array {
+  const [prefix, more] = argumentBytes(words);
+  if (prefix === undefined || more !== undefined) {
+    throw new UsageError(`expected one PREFIX argument, got ${words.length}`);
+  }
+  if (prefix.length === 0) {
+    throw new UsageError(
+      'PREFIX must not be empty; --quota-backend-bytes limits the whole database',
+    );
+  }
+  if (prefix.length > QUOTA_PREFIX_BYTES_MAX) {
+    throw new UsageError(
+      `PREFIX must be at most ${QUOTA_PREFIX_BYTES_MAX} bytes, got ${prefix.length}`,
+    );
+  }
+  return prefix;
+}
+
+export function readSetRequest(flags: Flags): QuotaSetRequest {
+  const prefix = readPrefix(flags);
+  const bytes = readLimit(flags, 'bytes');
+  const keys = readLimit(flags, 'keys');
+  const rate = readLimit(flags, 'writes-per-second');
+  const priority = readPriority(flags);
+  return {
+    prefix,
+    maxBytes: bytes ?? 0,
+    maxKeys: keys ?? 0,
+    writesPerSecond: rate ?? 0,
+    priority: priority ?? QuotaPriority.INHERIT,
+    clearMaxBytes: bytes === 0,
+    clearMaxKeys: keys === 0,
+    clearWritesPerSecond: rate === 0,
+    clearPriority: priority === QuotaPriority.INHERIT,
+  };
+}
+
+/**
+ * Returns null if the flag is omitted, and 0 for `none`. A literal 0 is rejected, because it could
+ * mean either no limit or no writes.
+ */
+function readLimit(flags: Flags, name: 'bytes' | 'keys' | 'writes-per-second'): number | null {
+  const text = flags.all(name).at(-1);
+  if (text === undefined) return null;
+  if (text === 'none') return 0;
+  const limit = name === 'bytes' ? parseBytes(text) : /^\d{1,15}$/.test(text) ? Number(text) : null;
+  if (limit !== null && limit > 0) return limit;
+  const expected = name === 'bytes' ? 'a size such as 4096, 512MiB or 2GiB' : 'a positive integer';
+  throw new UsageError(
+    `--${name} must be ${expected}, or none to remove the limit, got ${JSON.stringify(text)}`,
+  );
+}
+
+function readPriority(flags: Flags): QuotaPriority | null {
+  const text = flags.all('priority').at(-1);
+  if (text === undefined) return null;
+  const priority = PRIORITIES.get(text);
+  if (priority !== undefined) return priority;
+  throw new UsageError(`--priority must be high, normal, low or none, got ${JSON.stringify(text)}`);
+}
+
+// The output of the quota subcommands.
+
+const HEADERS = ['PREFIX', 'BYTES', 'KEYS', 'MAX WRITES/S', 'PRIORITY', 'HISTORY', 'STATUS'];
+
+export function limitsText({ maxBytes, maxKeys, writesPerSecond, priority }: QuotaLimits): string {
+  const name = priorityName(priority);
+  const settings = [
+    maxBytes > 0 && formatBinaryBytes(maxBytes),
+    maxKeys > 0 && plural(maxKeys, 'key'),
+    writesPerSecond > 0 && `${plural(writesPerSecond, 'write')} per second`,
+    name !== null && `${name} priority`,
+  ];
+  return settings.filter(Boolean).join(', ') || 'no limits';
+}
+
+/** A setting that is not set is null. */
+export function limitsFields(limits: QuotaLimits): Record<string, unknown> {
+  return {
+    ...bytesFields('prefix', limits.prefix),
+    max_bytes: limits.maxBytes || null,
+    max_keys: limits.maxKeys || null,
+    writes_per_second: limits.writesPerSecond || null,
+    priority: priorityName(limits.priority),
+  };
+}
+
+export function quotaFields(quota: PrefixQuota): Record<string, unknown> {
+  return {
+    ...limitsFields(quota.limits),
+    used_bytes: quota.bytes.used,
+    used_keys: quota.keys.used,
+    history_bytes: quota.historyBytes,
+    warnings: quotaWarnings(quota),
+  };
+}
+
+/** Returns aligned columns, with borders if `isTable` is set. */
+export function quotaLines(quotas: readonly PrefixQuota[], isTable: boolean): readonly string[] {
+  const rows = quotas.map((quota) => [
+    escapeBytes(quota.limits.prefix),
+    meterText(quota.bytes),
+    meterText(quota.keys),
+    String(quota.limits.writesPerSecond || '-'),
+    priorityName(quota.limits.priority) ?? '-',
+    formatBinaryBytes(quota.historyBytes),
+    quotaWarnings(quota).join(', ') || 'ok',
+  ]);
+  if (isTable) return tableLines(HEADERS, rows);
+  if (rows.length === 0) return [];
+  const all = [HEADERS, ...rows];
+  const widths = HEADERS.map((_, i) => Math.max(...all.map((row) => row[i]?.length ?? 0)));
+  return all.map((row) =>
+    row
+      .map((cell, i) => cell.padEnd(widths[i] ?? 0))
+      .join('  ')
+      .trimEnd(),
   );
 }

@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { formatBytes } from '@conclave/base';
 import { dispatch } from '../commands/dispatch.js';
-import { describeFileError } from '../subcommand/report-errors.js';
 import { RESTORE } from '../flags/flag-table.js';
-import { Output } from '../terminal/output.js';
 import { readFlags } from '../flags/parse-flags.js';
+import { describeFileError } from '../subcommand/errors.js';
+import { Output } from '../terminal/output.js';
 import { restoreOptions } from './snapshot-commands.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-snapshot-'));
@@ -34,8 +34,13 @@ test('accepts several URLs per member, and ignores a trailing slash', () => {
   const cluster = 'a=http://h:1/,b=http://h:2,a=http://h:3';
   const advertised = 'http://h:3/,http://h:1';
   const options = read(
-    ...['f', '--name', 'a', '--initial-cluster', cluster],
-    ...['--initial-advertise-peer-urls', advertised],
+    'f',
+    '--name',
+    'a',
+    '--initial-cluster',
+    cluster,
+    '--initial-advertise-peer-urls',
+    advertised,
   );
   expect(options).toMatchObject({
     initialCluster: [

@@ -1,16 +1,17 @@
 /** `conclavectl snapshot save|status|restore`, with the flags of etcdctl and etcdutl. */
+import { formatBytes } from '@conclave/base';
 import { type RestoreOptions, restoreSnapshot } from '@conclave/migration';
-import { readSnapshotStatus } from '@conclave/migration/offline';
+import { type DatabaseStatus, readSnapshotStatus } from '@conclave/migration/offline';
 import { downloadSnapshot } from '@conclave/migration/online';
-import { UsageError, orUsageError } from '../subcommand/errors.js';
-import { withFileErrors } from '../subcommand/report-errors.js';
+import type { CheckedBackup } from '@conclave/storage';
 import { readConnection, settingOf } from '../connection/connection-settings.js';
 import { Endpoints } from '../connection/endpoints.js';
 import { CONNECTION, RESTORE } from '../flags/flag-table.js';
 import { type Flags, readFlags } from '../flags/parse-flags.js';
-import { newMemberLines, readRestoredMember } from './new-member-flags.js';
+import { rowLines } from '../print/table.js';
+import { UsageError, orUsageError, withFileErrors } from '../subcommand/errors.js';
 import { progressBar } from '../terminal/progress-bar.js';
-import { STATUS_FORMATS, etcdLines, statusLines } from './status-text.js';
+import { newMemberLines, readRestoredMember } from './new-member-flags.js';
 
 export const snapshotSave = withFileErrors('snapshot', async ({ args, environment, out, err }) => {
   const flags = orUsageError(readFlags(args, CONNECTION));
@@ -66,4 +67,66 @@ function fileArgument(flags: Flags, subcommand: string): string {
   const [file = '', ...more] = flags.words;
   if (file !== '' && more.length === 0) return file;
   throw new UsageError(`snapshot ${subcommand} requires exactly one FILE argument`);
+}
+
+// The output of `snapshot status`.
+
+export const STATUS_FORMATS = ['simple', 'json', 'table', 'fields'] as const;
+type StatusFormat = (typeof STATUS_FORMATS)[number];
+
+/** For an etcd snapshot, as etcdutl prints it. */
+export function etcdLines(status: DatabaseStatus, format: StatusFormat): readonly string[] {
+  const { hash, revision, totalKey, totalSize, version } = status;
+  switch (format) {
+    case 'json':
+      return [JSON.stringify(status)];
+    case 'fields':
+      return [
+        `"Hash" : ${hash}`,
+        `"Revision" : ${revision}`,
+        `"Keys" : ${totalKey}`,
+        `"Size" : ${totalSize}`,
+        `"Version" : ${version}`,
+      ];
+    default:
+      return rowLines(format, HEADERS, [cellsOf(status)]);
+  }
+}
+
+const HEADERS = ['HASH', 'REVISION', 'TOTAL KEYS', 'TOTAL SIZE', 'VERSION'];
+
+function cellsOf({ hash, revision, totalKey, totalSize, version }: DatabaseStatus): string[] {
+  return [hash.toString(16), String(revision), String(totalKey), formatBytes(totalSize), version];
+}
+
+/**
+ * For a Conclave backup: etcdctl's fields, followed by Conclave's own in JSON and fields. The hash
+ * is that of `endpoint hashkv`.
+ */
+export function statusLines(info: CheckedBackup, format: StatusFormat): readonly string[] {
+  const { head, end, bytes, sha256 } = info;
+  const { revision, version } = head;
+  const totals = { revision, totalKey: end.versions, totalSize: bytes, version };
+  const more = {
+    compactRevision: head.compactRevision,
+    clusterId: head.clusterId,
+    memberId: head.memberId,
+    raftIndex: head.index,
+    raftTerm: head.term,
+    created: new Date(head.createdMs).toISOString(),
+    sha256,
+  };
+  const hash = end.hash ?? 0;
+
+  switch (format) {
+    case 'json':
+      return [JSON.stringify({ hash, ...totals, ...more })];
+    case 'fields':
+      return Object.entries({ hash, ...totals, ...more }).map(
+        ([name, value]) =>
+          `"${name[0]?.toUpperCase()}${name.slice(1)}" : ${typeof value === 'string' ? JSON.stringify(value) : value}`,
+      );
+    default:
+      return rowLines(format, HEADERS, [cellsOf({ hash, ...totals })]);
+  }
 }

@@ -1,5 +1,8 @@
 /** Errors and exit codes. The codes are etcdctl's, except for `EXIT_USAGE`. */
 
+import type { CommandCall, CommandRunner } from '../commands/command.js';
+import { coloursFor, printHint } from '../terminal/output.js';
+
 export const EXIT_ERROR = 1;
 export const EXIT_BAD_CONNECTION = 2;
 /** Invalid arguments to a subcommand that etcdctl does not have. */
@@ -62,4 +65,61 @@ export async function orElse<T>(response: Promise<T>, exitCode: number, prefix =
     const text = failureText(error);
     throw new ExitError(prefix === '' ? text : `${prefix} (${text})`, exitCode);
   }
+}
+
+// The two formats in which a subcommand reports a failure.
+
+/** Resolves with the exit code, or with nothing for 0. */
+type Action = (call: CommandCall) => Promise<number | void>;
+
+/** Reports a failure as etcdctl does. `failureCode` overrides the error's own exit code. */
+export function withEtcdctlErrors(action: Action, failureCode?: number): CommandRunner {
+  return async (call) => {
+    try {
+      return (await action(call)) ?? 0;
+    } catch (error) {
+      const { bad } = coloursFor(process.stderr.isTTY, process.env);
+      call.err.print(`${bad('Error:')} ${failureText(error)}`);
+      if (error instanceof ExitError && error.hint !== null) printHint(call.err, error.hint);
+      return failureCode ?? (error instanceof ExitError ? error.exitCode : EXIT_ERROR);
+    }
+  };
+}
+
+/** Reports a failure after the program's name. A `UsageError` refers to the help on `topic`. */
+export function withFileErrors(
+  topic: string,
+  action: Action,
+  describe = describeFileError,
+): CommandRunner {
+  return async (call) => {
+    try {
+      return (await action(call)) ?? 0;
+    } catch (error) {
+      const isUsage = error instanceof UsageError;
+      const text = isUsage
+        ? `${error.message}; see \`conclavectl help ${topic}\``
+        : describe(error);
+      call.err.line(`conclavectl: ${text}`);
+      return isUsage ? EXIT_USAGE : EXIT_ERROR;
+    } finally {
+      call.out.flush();
+      call.err.flush();
+    }
+  };
+}
+
+/** Node's format for file system errors. Libraries pass such messages on in their own errors. */
+const FILE_ERROR = /^([A-Z]+): ([^,]+), (\w+) '([^']+)'/;
+
+/**
+ * Rewords a file system error to name the operation, the file and the reason. Other messages are
+ * unchanged.
+ */
+export function describeFileError(error: unknown): string {
+  const { message } = error as Error;
+  const [, code, reason, operation, file] = FILE_ERROR.exec(message) ?? [];
+  if (code === undefined) return message;
+  const advice = code === 'ENOENT' ? '; check the path' : '';
+  return `cannot ${operation} ${file}: ${reason}${advice}`;
 }

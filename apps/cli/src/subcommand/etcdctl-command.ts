@@ -2,11 +2,10 @@
  * Defines the subcommands that etcdctl also has. The arguments and the output format are validated
  * before any request is sent. Errors have etcdctl's messages and exit codes.
  */
+import { decodeUtf8 } from '@conclave/base';
 import { parseBool } from '@conclave/process';
 import type { Codec, MethodDescriptor } from '@conclave/wire';
-import { ArgumentError } from './errors.js';
 import type { CommandCall, CommandRunner } from '../commands/command.js';
-import { withEtcdctlErrors } from './report-errors.js';
 import {
   type ConnectionSettings,
   readConnection,
@@ -14,11 +13,11 @@ import {
 } from '../connection/connection-settings.js';
 import { Endpoints } from '../connection/endpoints.js';
 import { CONNECTION, type CliFlag } from '../flags/flag-table.js';
-import type { Output } from '../terminal/output.js';
+import { type Flags, argumentBytes, readEtcdctlFlags } from '../flags/parse-flags.js';
 import type { PrintDetails } from '../print/print-buffer.js';
 import { Printer, readFormat, requireFormat } from '../print/printer.js';
-import { type Flags, readEtcdctlFlags } from '../flags/parse-flags.js';
-import { argumentBytes } from '../flags/argument-bytes.js';
+import type { Output } from '../terminal/output.js';
+import { ArgumentError, orElse, withEtcdctlErrors } from './errors.js';
 
 export interface CommandArguments {
   readonly flags: Flags;
@@ -36,9 +35,9 @@ export interface EtcdctlContext {
 
 export interface EtcdctlCommand<T> {
   /** Its own flags, excluding the connection flags. */
-  readonly flags: readonly CliFlag[];
-  /** The type of response that it prints, to validate `--write-out`. Null skips that validation. */
-  readonly responseType: Pick<Codec<unknown>, 'typeName'> | null;
+  readonly flags?: readonly CliFlag[];
+  /** The type of response that it prints, to validate `--write-out`. */
+  readonly responseType?: Pick<Codec<unknown>, 'typeName'>;
   /** Validates the arguments. Throws an `ExitError`. */
   read(line: CommandArguments, call: CommandCall): T;
   /** If it returns true, the command succeeds without reading the connection settings. */
@@ -49,45 +48,46 @@ export interface EtcdctlCommand<T> {
 
 export function etcdctlCommand<T>(command: EtcdctlCommand<T>): CommandRunner {
   return withEtcdctlErrors(async (call) => {
-    const flags = readEtcdctlFlags(call.args, [...CONNECTION, ...command.flags]);
+    const flags = readEtcdctlFlags(call.args, [...CONNECTION, ...(command.flags ?? [])]);
     const options = command.read({ flags, words: argumentBytes(flags.words) }, call);
     if (command.hasNothingToDo?.(options) === true) return 0;
-    const context = createContext(flags, call, command.responseType);
+    const { out, err, environment } = call;
+    const connection = readConnection(flags, environment);
+    if (typeof connection === 'string') throw new ArgumentError(connection);
+    const format = readFormat(settingOf(flags, environment, 'write-out'));
+    if (command.responseType !== undefined) requireFormat(format, command.responseType);
+    const hex = parseBool(settingOf(flags, environment, 'hex')) === true;
+    const printer = new Printer(format, hex, out);
+    const endpoints = new Endpoints(connection);
     try {
-      return await command.run(options, context);
+      return await command.run(options, { endpoints, connection, printer, out, err });
     } finally {
-      context.endpoints.close();
+      endpoints.close();
     }
   });
 }
 
-/** Defines a subcommand that sends one request and prints the response. */
+/** Defines a subcommand that sends one request and prints the response. See `orElse` for `failure`. */
 export function rpcCommand<Q, R extends object>(
   method: MethodDescriptor<Q, R>,
   flags: readonly CliFlag[],
   read: (line: CommandArguments) => readonly [request: Partial<Q>, details?: PrintDetails],
+  failure?: readonly [exitCode: number, prefix?: string],
 ): CommandRunner {
   return etcdctlCommand({
     flags,
     responseType: method.response,
     read,
     run: async ([request, details], { endpoints, printer }) => {
-      printer.show(method.response, await endpoints.request(method, request), details);
+      const pending = endpoints.request(method, request);
+      const response = await (failure === undefined ? pending : orElse(pending, ...failure));
+      printer.show(method.response, response, details);
     },
   });
 }
 
-function createContext(
-  flags: Flags,
-  call: CommandCall,
-  responseType: EtcdctlCommand<unknown>['responseType'],
-): EtcdctlContext {
-  const { out, err, environment } = call;
-  const connection = readConnection(flags, environment);
-  if (typeof connection === 'string') throw new ArgumentError(connection);
-  const form = readFormat(settingOf(flags, environment, 'write-out'));
-  if (responseType !== null) requireFormat(form, responseType);
-  const hex = parseBool(settingOf(flags, environment, 'hex')) === true;
-  const printer = new Printer(form, hex, out);
-  return { endpoints: new Endpoints(connection), connection, printer, out, err };
+/** Returns the single positional argument as text, or throws an `ArgumentError` with `otherwise`. */
+export function onlyWord([first, ...more]: CommandArguments['words'], otherwise: string): string {
+  if (first === undefined || more.length > 0) throw new ArgumentError(otherwise);
+  return decodeUtf8(first);
 }

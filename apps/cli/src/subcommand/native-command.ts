@@ -1,9 +1,6 @@
 /** The common part of the subcommands that use a cluster and that etcdctl does not have. */
 import { EMPTY_BYTES, encodeUtf8, prefixRangeEnd } from '@conclave/base';
-import { type Colours, coloursFor } from '../terminal/colour.js';
-import { UsageError, orUsageError } from './errors.js';
 import type { CommandCall, CommandRunner } from '../commands/command.js';
-import { withEtcdctlErrors } from './report-errors.js';
 import {
   type ConnectionSettings,
   readConnection,
@@ -11,8 +8,10 @@ import {
 } from '../connection/connection-settings.js';
 import { Endpoints } from '../connection/endpoints.js';
 import { CONNECTION, type CliFlag } from '../flags/flag-table.js';
-import { ALL_KEYS, type KeyRange } from '../keys/key-range.js';
 import { type Flags, readFlags } from '../flags/parse-flags.js';
+import { ALL_KEYS, type KeyRange } from '../keys/key-selection.js';
+import { type Colours, coloursFor } from '../terminal/output.js';
+import { UsageError, orUsageError, withEtcdctlErrors } from './errors.js';
 
 export interface NativeContext extends CommandCall {
   readonly flags: Flags;

@@ -5,9 +5,14 @@ import { spawn } from 'node:child_process';
 
 /** Go's descriptions of signals. Other signals are reported by name. */
 const SIGNALS: Readonly<Record<string, string>> = {
-  ...{ SIGHUP: 'hangup', SIGINT: 'interrupt', SIGQUIT: 'quit', SIGABRT: 'aborted' },
-  ...{ SIGKILL: 'killed', SIGSEGV: 'segmentation fault', SIGPIPE: 'broken pipe' },
-  ...{ SIGTERM: 'terminated' },
+  SIGHUP: 'hangup',
+  SIGINT: 'interrupt',
+  SIGQUIT: 'quit',
+  SIGABRT: 'aborted',
+  SIGKILL: 'killed',
+  SIGSEGV: 'segmentation fault',
+  SIGPIPE: 'broken pipe',
+  SIGTERM: 'terminated',
 };
 /** etcdctl's exit code if the command was killed by a signal. */
 const EXIT_KILLED = 255;

@@ -5,7 +5,11 @@ import { type TopSample, viewOf } from './top-sample.js';
 /** Returns a sample with the metrics of one member. */
 function sampleAt(atMs: number, metrics: string): TopSample {
   const one: MemberFacts = {
-    ...{ url: 'http://10.0.0.1:2379', faults: [], clockMs: 0, certificateEndMs: null, hash: null },
+    url: 'http://10.0.0.1:2379',
+    faults: [],
+    clockMs: 0,
+    certificateEndMs: null,
+    hash: null,
     status: StatusResponse.create({}),
     member: Member.create({ ID: 1n, name: 'n1' }),
     metrics: new MetricsText(metrics),

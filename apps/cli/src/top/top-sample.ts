@@ -2,8 +2,8 @@
 import { Status, hexId } from '@conclave/base';
 import {
   type MemberFacts,
-  type MetricsText,
   type MemberTopSample,
+  type MetricsText,
   type TopPage,
   busiestClients,
   busiestPrefixes,
@@ -13,11 +13,12 @@ import {
   roundToTenth,
 } from '@conclave/diagnostics';
 import { ClientError } from '@conclave/sdk';
-import { ClusterService, InsightService } from '@conclave/wire';
+import { InsightService } from '@conclave/wire';
+import { listMembers } from '../cluster/member-id.js';
 import type { ConnectionSettings } from '../connection/connection-settings.js';
 import { type Endpoints, isRefused } from '../connection/endpoints.js';
-import { inspectMember, httpGet } from '../doctor/inspect-member.js';
-import type { MemberRow, TopView } from './top-view.js';
+import { httpGet, inspectMember } from '../doctor/inspect-member.js';
+import type { MemberRow, TopView } from './top.js';
 
 export interface TopSample {
   /** Taken before the metrics are requested, so that a slow member does not distort the rates. */
@@ -37,9 +38,7 @@ export async function takeSample(
   endpoints: Endpoints,
   connection: ConnectionSettings,
 ): Promise<TopSample> {
-  const { members: listed } = await endpoints.request(ClusterService.memberList, {
-    linearizable: false,
-  });
+  const listed = await listMembers(endpoints, false);
   const atMs = performance.now();
   const members = await Promise.all(
     listed.map((member) => inspectMember(endpoints, connection, member, new Map())),

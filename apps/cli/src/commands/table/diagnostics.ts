@@ -8,58 +8,40 @@ import {
   SHOW_SECRETS,
   TOP,
 } from '../../flags/flag-table.js';
-import type { Command } from '../command.js';
+import { clusterCommands } from '../command.js';
 
-export const DIAGNOSTIC_COMMANDS: readonly Command[] = [
-  {
-    path: 'doctor',
-    usage: '',
+export const DIAGNOSTIC_COMMANDS = clusterCommands('insight', {
+  doctor: {
     summary: 'Diagnoses cluster problems and recommends fixes',
-    group: 'insight',
     flags: DOCTOR,
-    connects: true,
     about: `Checks the given endpoints and every member in the member list, without changing any
 data. Each finding describes the problem, its impact and the recommended action.
 
 Exit codes follow the Nagios convention: 0 healthy, 1 warning, 2 critical, 3 the check could not
 run.`,
     examples: ['doctor --endpoints 10.0.0.1:2379', 'doctor -w json'],
-    words: ['none'],
     load: async () => (await import('../../doctor/doctor.js')).doctorCommand,
   },
-  {
-    path: 'top',
-    usage: '[--interval DURATION]',
+  'top [--interval DURATION]': {
     summary: 'Shows the busiest prefixes, clients and watches in real time',
-    group: 'insight',
     flags: TOP,
-    connects: true,
     about: `Press q to quit. If standard output is not a terminal, one sample is printed. With
 authentication enabled, prefixes, clients and watches require the root role.`,
     examples: ['top', 'top -w json'],
-    words: ['none'],
     load: async () => (await import('../../top/top.js')).topCommand,
   },
-  {
-    path: 'diff',
-    usage: '--rev A [--rev B] [KEY [--prefix]]',
+  'diff --rev A [--rev B] [KEY [--prefix]]': {
     summary: 'Shows the keys that were added, changed or deleted between two revisions',
-    group: 'insight',
     flags: DIFF,
-    connects: true,
     about:
       'If KEY is omitted, compares all keys. If B is omitted, compares A with the latest revision.',
     examples: ['diff --rev 120 --rev 135 app/ --prefix', 'diff --rev 120 --keys-only'],
     words: ['key', 'none'],
     load: async () => (await import('../../data/diff.js')).diffCommand,
   },
-  {
-    path: 'history',
-    usage: 'KEY',
+  'history KEY': {
     summary: 'Shows the changes to a key, with their author and time',
-    group: 'insight',
     flags: SHOW_SECRETS,
-    connects: true,
     about: `Lists changes oldest first, including deletions, back to the last compaction. Each
 change shows its time, user and client address if a member still has them in its audit log. etcd
 does not record these.`,
@@ -67,13 +49,10 @@ does not record these.`,
     words: ['key', 'none'],
     load: async () => (await import('../../data/history.js')).historyCommand,
   },
-  {
-    path: 'rollback',
-    usage: 'PREFIX --to-revision N | --to-time TIME [--from URL]',
+  'rollback PREFIX --to-revision N | --to-time TIME [--from URL]': {
     summary: 'Returns the keys with a prefix to an earlier state',
     group: 'files',
     flags: ROLLBACK,
-    connects: true,
     about: `Shows the changes, asks for confirmation, and writes them as new revisions. It uses the
 cluster's history or, if that has been compacted, the continuous backup at --from.
 
@@ -88,12 +67,9 @@ reported, and the exit code is 3.`,
     words: ['key', 'none'],
     load: async () => (await import('../../rollback/rollback.js')).rollbackCommand,
   },
-  {
-    path: 'edit',
-    usage: 'KEY',
+  'edit KEY': {
     summary: 'Edits the value of a key in your editor',
     group: 'keys',
-    connects: true,
     about: `Opens the value in $VISUAL, $EDITOR or vi, and saves it only if the key has not changed
 in the meantime. On a conflict, shows the other change and lets you edit again or overwrite it.
 Unsaved edits are kept in a temporary file. Use --hex to edit a binary value.`,
@@ -101,26 +77,20 @@ Unsaved edits are kept in a temporary file. Use --hex to edit a binary value.`,
     words: ['key', 'none'],
     load: async () => (await import('../../data/edit.js')).editCommand,
   },
-  {
-    path: 'export',
-    usage: '[KEY [--prefix]]',
+  'export [KEY [--prefix]]': {
     summary: 'Exports keys and values as JSON Lines',
     group: 'files',
     flags: EXPORT,
-    connects: true,
     about:
       'Writes the keys to standard output, as of a single revision. If KEY is omitted, exports all keys.',
     examples: ['export app/ --prefix > app.jsonl'],
     words: ['key', 'none'],
     load: async () => (await import('../../data/export.js')).exportCommand,
   },
-  {
-    path: 'import',
-    usage: 'FILE|-',
+  'import FILE|-': {
     summary: 'Imports keys from a Conclave, etcdctl or Consul export',
     group: 'files',
     flags: IMPORT,
-    connects: true,
     about: `Reads the output of conclavectl export, etcdctl get -w json or consul kv export, in
 UTF-8 or UTF-16. Use - to read standard input. Keys that already have the same value are skipped, so
 you can run the command again to resume an interrupted import. Leases are not imported.`,
@@ -132,4 +102,4 @@ you can run the command again to resume an interrupted import. Leases are not im
     words: ['file', 'none'],
     load: async () => (await import('../../data/import.js')).importCommand,
   },
-];
+});

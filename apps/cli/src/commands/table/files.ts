@@ -12,7 +12,7 @@ import {
   RESTORE,
   WRITE_OUT,
 } from '../../flags/flag-table.js';
-import { type Command, loaderFor } from '../command.js';
+import { type Command, loaderFor, localCommands } from '../command.js';
 
 const snapshot = loaderFor(() => import('../../snapshot/snapshot-commands.js'));
 const backup = loaderFor(() => import('../../backup/backup-commands.js'));
@@ -21,12 +21,9 @@ const migrate: Command['load'] = async () =>
 const certs: Command['load'] = async () =>
   (await import('../../certs/certs-command.js')).certsCommand;
 
-export const FILE_COMMANDS: readonly Command[] = [
-  {
-    path: 'snapshot save',
-    usage: 'FILE',
+export const FILE_COMMANDS = localCommands('files', {
+  'snapshot save FILE': {
     summary: 'Saves a backup of the cluster to a file',
-    group: 'files',
     connects: true,
     about: `Downloads a snapshot from one member to FILE.part, verifies its SHA-256 checksum, syncs
 it to disk and renames it to FILE. If the download is interrupted, run the command again to resume
@@ -35,11 +32,8 @@ it.`,
     words: ['file', 'none'],
     load: snapshot('snapshotSave'),
   },
-  {
-    path: 'snapshot status',
-    usage: 'FILE',
+  'snapshot status FILE': {
     summary: 'Verifies a backup and prints a summary',
-    group: 'files',
     flags: WRITE_OUT,
     about: `Prints the hash, revision, total keys, total size and version of a Conclave backup or
 etcd snapshot.`,
@@ -47,22 +41,16 @@ etcd snapshot.`,
     words: ['file', 'none'],
     load: snapshot('snapshotStatus'),
   },
-  {
-    path: 'snapshot restore',
-    usage: 'FILE --data-dir DIR',
+  'snapshot restore FILE --data-dir DIR': {
     summary: 'Restores a backup into a new data directory',
-    group: 'files',
     flags: RESTORE,
     about: 'Creates one member of a new cluster. Restore every member from the same file.',
     examples: ['snapshot restore backup.db --data-dir /var/lib/conclave'],
     words: ['file', 'none'],
     load: snapshot('snapshotRestore'),
   },
-  {
-    path: 'backup list',
-    usage: '--from URL',
+  'backup list --from URL': {
     summary: 'Lists the points that a continuous backup can restore',
-    group: 'files',
     flags: BACKUP_LIST,
     about: `Prints the restorable ranges of each timeline. Exits with code 1 if an object is missing.
 URL is the --backup-url of the members. For S3, the standard AWS_* variables provide the
@@ -70,11 +58,8 @@ credentials, the region and the endpoint. To save a single backup file instead, 
     examples: ['backup list --from s3://backups/prod'],
     load: backup('backupList'),
   },
-  {
-    path: 'backup verify',
-    usage: '--from URL [--latest]',
+  'backup verify --from URL [--latest]': {
     summary: 'Verifies a continuous backup by restoring it',
-    group: 'files',
     flags: BACKUP_VERIFY,
     about: `Restores every full backup under $TMPDIR, replays the changes after it, and compares the
 results with the hashes that the cluster recorded. Prints the ranges that were restored. Exits with
@@ -82,11 +67,8 @@ code 1 if an object is missing or damaged.`,
     examples: ['backup verify --from s3://backups/prod --backup-key-file backup.key'],
     load: backup('backupVerify'),
   },
-  {
-    path: 'backup restore',
-    usage: '--from URL [--to-revision N | --to-time TIME] --data-dir DIR',
+  'backup restore --from URL [--to-revision N | --to-time TIME] --data-dir DIR': {
     summary: 'Restores a point of a continuous backup',
-    group: 'files',
     flags: BACKUP_RESTORE,
     about: `Creates one member of a new cluster, or with --snapshot an etcd snapshot file. The default
 point is the latest. Restore every member to the same point before you start any of them. A restore
@@ -97,11 +79,8 @@ that fails or is interrupted leaves nothing behind.`,
     ],
     load: backup('backupRestore'),
   },
-  {
-    path: 'hashkv',
-    usage: 'FILE',
+  'hashkv FILE': {
     summary: 'Prints the hash of the key-value history in a snapshot file',
-    group: 'files',
     flags: [...FILE_HASH, ...WRITE_OUT],
     about: `FILE is a snapshot or a copy of etcd's member/snap/db. Prints the hash, the hash
 revision and the compact revision. The hash matches the output of endpoint hashkv if both revisions
@@ -110,11 +89,8 @@ are the same.`,
     words: ['file', 'none'],
     load: async () => (await import('../../etcdutl/etcdutl-commands.js')).runFileHash,
   },
-  {
-    path: 'migrate',
-    usage: '--from-data-dir DIR --data-dir DIR | --from LIST --to LIST',
+  'migrate --from-data-dir DIR --data-dir DIR | --from LIST --to LIST': {
     summary: 'Migrates an etcd cluster to Conclave, offline or live',
-    group: 'files',
     flags: [...MIGRATE_FILES, ...MIGRATE_LIVE, ...MIGRATE_STORAGE.slice(1)],
     about: `Offline: --from-data-dir converts the data directory of a stopped etcd member into the
 data directory of one member of a new Conclave cluster. The source is not modified.
@@ -134,22 +110,16 @@ given by --data-dir.`,
     words: [['switch', 'abort'], 'none'],
     load: migrate,
   },
-  {
-    path: 'migrate switch',
-    usage: '--from LIST --to LIST',
+  'migrate switch --from LIST --to LIST': {
     summary: 'Completes a live migration and enables writes on the target',
-    group: 'files',
     flags: MIGRATE_LIVE,
     about: `Waits until writes to the source have stopped, verifies that both clusters have the same
 data, and then enables client writes on the target. Accepts the same connection flags as migrate.`,
     examples: ['migrate switch --from 10.0.0.1:2379 --to 10.0.0.2:2379 --stop-writes'],
     load: migrate,
   },
-  {
-    path: 'migrate abort',
-    usage: '--to LIST',
+  'migrate abort --to LIST': {
     summary: 'Abandons a live migration and empties its target',
-    group: 'files',
     flags: MIGRATE_LIVE.filter(({ name }) => name === 'to'),
     about: `Deletes the keys, leases, users and roles that the migration has copied to --to, which
 then accepts writes again. It takes the connection flags of migrate, does not contact the source,
@@ -157,11 +127,8 @@ and changes nothing if no migration is in progress.`,
     examples: ['migrate abort --to 10.0.0.2:2379'],
     load: migrate,
   },
-  {
-    path: 'log dump',
-    usage: '--data-dir DIR [--from N] [--to N] [--decode] [--all]',
+  'log dump --data-dir DIR [--from N] [--to N] [--decode] [--all]': {
     summary: "Prints the entries of a member's Raft log",
-    group: 'files',
     flags: LOG_DUMP,
     about: `Prints one line per entry: index, term, type and base64 data. The type is norm (an
 InternalRaftRequest) or conf (a membership change). The command is read-only and takes no lock, so
@@ -169,11 +136,8 @@ the member can be running.`,
     examples: ['log dump --data-dir /var/lib/conclave --decode'],
     load: async () => (await import('../../log-dump/log-dump-command.js')).logDumpCommand,
   },
-  {
-    path: 'certs init',
-    usage: 'DIR --hosts LIST [--users LIST]',
+  'certs init DIR --hosts LIST [--users LIST]': {
     summary: 'Creates a CA and certificates for members, gateways and users',
-    group: 'files',
     flags: CERTS,
     about:
       'Prints the flags that configure each program to use the files. The CA is valid for 10 years.',
@@ -181,26 +145,20 @@ the member can be running.`,
     words: ['dir', 'none'],
     load: certs,
   },
-  {
-    path: 'certs renew',
-    usage: 'DIR [--hosts LIST] [--users LIST]',
+  'certs renew DIR [--hosts LIST] [--users LIST]': {
     summary: 'Reissues all certificates with the existing CA',
-    group: 'files',
     flags: CERTS,
     about:
       '--hosts replaces the list of hosts, and --users adds users. Members and gateways load the new files without a restart.',
     words: ['dir', 'none'],
     load: certs,
   },
-  {
-    path: 'certs revoke',
-    usage: 'DIR USER...',
+  'certs revoke DIR USER...': {
     summary: 'Revokes the client certificates of users',
-    group: 'files',
     flags: CERTS.filter(({ name }) => name === 'days'),
     about:
       'Adds each certificate to DIR/revoked.crl. USER can also be the path of a certificate file.',
     words: ['dir', 'file'],
     load: certs,
   },
-];
+});

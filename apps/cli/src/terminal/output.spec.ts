@@ -1,4 +1,4 @@
-import { coloursFor } from './colour.js';
+import { coloursFor } from './output.js';
 
 test('uses colors only on a terminal, and respects NO_COLOR', () => {
   expect(coloursFor(true, { TERM: 'xterm' }).bad('no')).toBe('\x1b[31mno\x1b[0m');

@@ -1,9 +1,30 @@
 import { encodeUtf8 } from '@conclave/base';
+import { ClientError, type ClientErrorCode } from '@conclave/sdk';
 import { QuotaPriority, QuotaSetRequest } from '@conclave/wire';
+import type { Endpoints } from '../connection/endpoints.js';
 import { QUOTA_SET } from '../flags/flag-table.js';
 import { readFlags } from '../flags/parse-flags.js';
 import { UsageError, orUsageError } from '../subcommand/errors.js';
-import { readSetRequest } from './quota-arguments.js';
+import { readSetRequest, sendSetRequest } from './quota-commands.js';
+
+beforeEach(() => void jest.useFakeTimers());
+afterEach(() => void jest.useRealTimers());
+
+test.each<[ClientErrorCode, number, string]>([
+  ['failed-precondition', 2, 'set'],
+  ['failed-precondition', Infinity, 'failed-precondition'],
+  ['permission-denied', 1, 'permission-denied'],
+])('after %s is returned %d times, the result is %s', async (code, failures, expected) => {
+  let calls = 0;
+  const request = async (): Promise<string> => {
+    if (calls++ < failures) throw new ClientError(code, 'rejected');
+    return 'set';
+  };
+  const sent = sendSetRequest({ request } as unknown as Endpoints, QuotaSetRequest.create());
+  const result = sent.catch((error: ClientError) => error.code);
+  await jest.runAllTimersAsync();
+  expect(await result).toBe(expected);
+});
 
 const read = (line: string): QuotaSetRequest =>
   readSetRequest(orUsageError(readFlags(line.split(' '), QUOTA_SET)));

@@ -1,12 +1,17 @@
-import { coloursFor } from '../terminal/colour.js';
-import { type TopView, topLines } from './top-view.js';
+import { coloursFor } from '../terminal/output.js';
+import { type TopView, topLines } from './top.js';
 
 const plain = coloursFor(false, {});
 const view: TopView = {
   members: [
     {
-      ...{ name: 'n1', isLeader: true, puts: 12.34, reads: null },
-      ...{ sentBytes: 1_500, watches: 3, sizeBytes: 2e9 },
+      name: 'n1',
+      isLeader: true,
+      puts: 12.34,
+      reads: null,
+      sentBytes: 1_500,
+      watches: 3,
+      sizeBytes: 2e9,
     },
   ],
   prefixes: Array.from({ length: 30 }, (_, i) => {

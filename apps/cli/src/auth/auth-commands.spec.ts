@@ -1,8 +1,8 @@
-import { readNewUser, readPermissionRange, revokedKeysText } from './auth-arguments.js';
 import { dispatch } from '../commands/dispatch.js';
 import { ROLE, USER } from '../flags/flag-table.js';
-import type { Output } from '../terminal/output.js';
 import { type Flags, readEtcdctlFlags } from '../flags/parse-flags.js';
+import type { Output } from '../terminal/output.js';
+import { readNewUser, readPermissionRange, revokedKeysText } from './auth-commands.js';
 
 /** Splits at spaces; `''` is an empty argument. */
 function parse(line: string): Flags {

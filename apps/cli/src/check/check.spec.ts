@@ -1,5 +1,5 @@
 import type { Tls } from '@conclave/sockets';
-import { residentBytes } from './resident-bytes.js';
+import { residentBytes } from './check.js';
 
 test('verifies the certificate of an IPv6 endpoint against the address without brackets', async () => {
   const hosts: string[] = [];
@@ -8,8 +8,11 @@ test('verifies the certificate of an IPv6 endpoint against the address without b
     throw new Error('stop before connecting');
   };
   const options = residentBytes({
-    ...{ endpoints: ['https://[::1]:2379'], commandTimeoutMs: 1_000, dialTimeoutMs: 1_000 },
-    ...{ tls: { dialOptions } as unknown as Tls, login: null },
+    endpoints: ['https://[::1]:2379'],
+    commandTimeoutMs: 1_000,
+    dialTimeoutMs: 1_000,
+    tls: { dialOptions } as unknown as Tls,
+    login: null,
   });
   await expect(options).rejects.toThrow('stop before connecting');
   expect(hosts).toEqual(['::1']);

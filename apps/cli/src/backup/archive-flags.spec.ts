@@ -1,4 +1,4 @@
-import { parseTime } from './parse-time.js';
+import { parseTime } from './archive-flags.js';
 
 const NOW_MS = Date.UTC(2026, 2, 10, 12);
 

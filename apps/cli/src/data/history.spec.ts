@@ -2,8 +2,7 @@ import { Status, type StatusCode } from '@conclave/base';
 import { ClientError } from '@conclave/sdk';
 import { Author, type AuthorsRequest } from '@conclave/wire';
 import type { Endpoints } from '../connection/endpoints.js';
-import { authorFields, authorText, withAuthors } from './key-authors.js';
-import type { KeyEvent } from './key-events.js';
+import { type KeyEvent, authorFields, authorText, withAuthors } from './history.js';
 
 const EVENTS = 200;
 const timeMs = Date.UTC(2026, 2, 1, 9, 30);
