@@ -5,8 +5,7 @@
  */
 import { type VNode, render } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { Command } from './components/command.js';
-import { Card, Notice, Tag } from './components/layout.js';
+import { Card, Command, Notice, Tag } from './components/layout.js';
 import { timeText } from './format/units.js';
 import './style/discovery.css';
 

@@ -2,7 +2,7 @@
  * Encodes keys as URL parameters. Valid UTF-8 is left as it is, other bytes are written as `%ff`,
  * and `%` is written as `%25`.
  */
-import { encodeUtf8, decodeStrictUtf8 } from '@conclave/base';
+import { decodeStrictUtf8, encodeUtf8, escapeBytes } from '@conclave/base';
 
 const HEX = /%([0-9a-f]{2})/gi;
 
@@ -39,4 +39,9 @@ export function paramToField(param: string): string {
 export function fieldToParam(text: string, before = ''): string {
   const isText = decodeStrictUtf8(paramToKey(before)) !== null;
   return keyToParam(isText ? encodeUtf8(text) : paramToKey(text));
+}
+
+/** Returns `with prefix app/`, or `in the cluster` for the empty prefix. */
+export function describePrefix(at: string): string {
+  return at === '' ? 'in the cluster' : `with prefix ${escapeBytes(paramToKey(at))}`;
 }

@@ -1,6 +1,6 @@
 /** The console's pages. Each is loaded on its first visit. */
 import type { ComponentType } from 'preact';
-import type { IconName } from './components/icons.js';
+import type { IconName } from './components/layout.js';
 import type { Route } from './route.js';
 
 export interface PageEntry {

@@ -6,14 +6,15 @@
  * result stays visible during a reload and after a failure, unless permission was denied. A query
  * without an interval is retried if the cluster was unavailable.
  */
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { type Client, ClientError } from '@conclave/sdk';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import {
   currentClient,
   isLoginRequired,
   isUnavailableError,
-  requireNewLogin,
   permissionsVersion,
+  requireNewLogin,
+  useClientEffect,
 } from './session.js';
 
 export interface QueryState<T> {
@@ -44,33 +45,32 @@ export function useQuery<T>(
   const wake = useRef<() => void>(() => undefined);
   const latestFetcher = useRef(fetcher);
   latestFetcher.current = fetcher;
-  const client = currentClient();
-  const queryId = useMemo(() => ({}), [client, ...dependencies]);
+  const queryId = useMemo(() => ({}), [currentClient(), ...dependencies]);
   const [last, setResult] = useState<QueryResult<T>>({ ...INITIAL_STATE, queryId });
   // The component renders once before the effect runs, and must not show the previous query's
   // result.
   const { value, failure, isLoading } = last.queryId === queryId ? last : INITIAL_STATE;
-  useEffect(() => {
-    if (client === null) return undefined;
-    const end = new AbortController();
-    setResult({ ...INITIAL_STATE, queryId });
-    void pollLoop(end.signal, intervalMs, wake, async () => {
-      setResult((before) => ({ ...before, isLoading: true }));
-      const next = await settle(() => latestFetcher.current(client, end.signal));
-      if (end.signal.aborted) return false;
-      // Hide data that the user may no longer read.
-      const isDenied = next.failure?.code === 'permission-denied';
-      const retained = (old: T | null): T | null => (isDenied ? null : old);
-      setResult((before) => ({
-        queryId,
-        value: retained(before.value),
-        ...next,
-        isLoading: false,
-      }));
-      return next.failure !== null && isUnavailableError(next.failure);
-    });
-    return () => end.abort();
-  }, [queryId, intervalMs]);
+  useClientEffect(
+    (client, signal) => {
+      setResult({ ...INITIAL_STATE, queryId });
+      void pollLoop(signal, intervalMs, wake, async () => {
+        setResult((before) => ({ ...before, isLoading: true }));
+        const next = await settle(() => latestFetcher.current(client, signal));
+        if (signal.aborted) return false;
+        // Hide data that the user may no longer read.
+        const isDenied = next.failure?.code === 'permission-denied';
+        const retained = (old: T | null): T | null => (isDenied ? null : old);
+        setResult((before) => ({
+          queryId,
+          value: retained(before.value),
+          ...next,
+          isLoading: false,
+        }));
+        return next.failure !== null && isUnavailableError(next.failure);
+      });
+    },
+    [queryId, intervalMs],
+  );
   const { value: permissions } = permissionsVersion;
   const seenPermissions = useRef(permissions);
   useEffect(() => {

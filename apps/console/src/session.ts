@@ -5,9 +5,10 @@
  * Credentials are held only in memory. They are never written to cookies, browser storage or the
  * URL.
  */
-import { type ReadonlySignal, signal } from '@preact/signals';
 import { Client, ClientError, type User } from '@conclave/sdk';
 import { EtcdError, InsightService } from '@conclave/wire';
+import { type ReadonlySignal, signal } from '@preact/signals';
+import { useAbortableEffect } from './components/hooks.js';
 
 export type Session =
   | { readonly type: 'connecting' }
@@ -186,4 +187,16 @@ async function fetchIdentity(client: Client): Promise<Identity> {
 export function errorMessage(error: unknown): string {
   const text = error instanceof Error ? error.message : String(error);
   return text.replace(/^(etcdserver|conclave): /, '');
+}
+
+/** Like `useAbortableEffect`, with the client of the open session. It runs again if that changes. */
+export function useClientEffect(
+  effect: (client: Client, signal: AbortSignal) => void,
+  dependencies: readonly unknown[],
+): void {
+  const client = currentClient();
+  useAbortableEffect(
+    (ended) => client !== null && effect(client, ended),
+    [client, ...dependencies],
+  );
 }

@@ -1,19 +1,27 @@
 /** The frame around the pages: navigation, the user menu and the connection status. */
+import { AuthService, type Client, ClientError } from '@conclave/sdk';
 import type { ComponentType, VNode } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
-import { useHeartbeat } from './heartbeat.js';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { isTyping } from './components/controls.js';
+import { Dialog } from './components/dialog.js';
+import { Fact, Icon, Notice } from './components/layout.js';
 import { PAGES, type PageEntry, findPage } from './pages.js';
-import { Icon } from './components/icons.js';
-import { Notice } from './components/layout.js';
-import { type Params, route, routeHref } from './route.js';
-import { endSession, isDisconnected, session } from './session.js';
-import { ShortcutList, useShortcuts } from './shortcuts.js';
+import { type Params, navigate, route, routeHref } from './route.js';
+import {
+  endSession,
+  isDisconnected,
+  isUnavailableError,
+  refreshIdentity,
+  session,
+  useClientEffect,
+} from './session.js';
 import { nextTheme, theme } from './theme.js';
 
 const THEME_NAMES = { auto: 'system', light: 'light', dark: 'dark' } as const;
 
 export function Shell(): VNode {
-  const help = useShortcuts();
+  const [showsHelp, setShowHelp] = useState(false);
+  useShortcuts(() => setShowHelp(true));
   const { params } = route.value;
   const entry = findPage(route.value);
   useEffect(() => {
@@ -50,7 +58,7 @@ export function Shell(): VNode {
             </li>
           ))}
         </ul>
-        <UserMenu onHelp={help.open} />
+        <UserMenu onHelp={() => setShowHelp(true)} />
       </nav>
       <main id="content" tabIndex={-1}>
         {isDisconnected.value && (
@@ -60,7 +68,7 @@ export function Shell(): VNode {
         )}
         {entry === undefined ? <NotFound /> : <LazyPage key={entry.name} entry={entry} />}
       </main>
-      {help.isOpen && <ShortcutList onClose={help.close} />}
+      {showsHelp && <ShortcutList onClose={() => setShowHelp(false)} />}
     </div>
   );
 }
@@ -139,5 +147,89 @@ function NotFound(): VNode {
     <Notice tone="quiet" title="Page not found">
       <a href={routeHref('overview')}>Go to Overview</a>
     </Notice>
+  );
+}
+
+// Polls the cluster's authentication status, so that even a page without queries detects a lost
+// connection or a change of permissions.
+
+const POLL_INTERVAL_MS = 2_000;
+/** Longer than a leader election. */
+const REQUEST_TIMEOUT_MS = 3_000;
+
+export function useHeartbeat(): void {
+  useClientEffect((client, signal) => void runHeartbeat(client, signal), []);
+}
+
+async function runHeartbeat(client: Client, signal: AbortSignal): Promise<void> {
+  let known = '';
+  while (!signal.aborted) {
+    const authState = document.hidden ? known : await fetchAuthState(client, signal);
+    if (signal.aborted) return;
+    isDisconnected.value = authState === null;
+    if (authState !== null && known !== '' && authState !== known) await refreshIdentity();
+    known = authState ?? known;
+    await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
+  }
+}
+
+/** Returns a string that changes with users and roles, or null if the cluster did not respond. */
+async function fetchAuthState(client: Client, signal: AbortSignal): Promise<string | null> {
+  try {
+    const options = { signal, timeoutMs: REQUEST_TIMEOUT_MS };
+    const { enabled, authRevision } = await client.request(AuthService.authStatus, {}, options);
+    return `${enabled} ${authRevision}`;
+  } catch (error) {
+    // Any other error shows that the cluster is reachable.
+    const isUnavailable = error instanceof ClientError && isUnavailableError(error);
+    return isUnavailable ? null : '';
+  }
+}
+
+// Global keyboard shortcuts: `g` and a letter opens a page, and `?` lists the shortcuts.
+
+/** The time allowed between `g` and the second key. */
+const SEQUENCE_TIMEOUT_MS = 1_500;
+const OTHER_SHORTCUTS: readonly (readonly [keys: string, what: string])[] = [
+  ['/', 'Search keys'],
+  ['?', 'Show keyboard shortcuts'],
+  ['Esc', 'Close the dialog'],
+  ['Esc Tab', 'Move focus out of the editor'],
+];
+
+function useShortcuts(onHelp: () => void): void {
+  // Register before the first paint, so that no early keystroke is missed.
+  useLayoutEffect(() => {
+    let prefixPressedMs = Number.NEGATIVE_INFINITY;
+    const onKeyDown = (event: KeyboardEvent): void => {
+      if (event.ctrlKey || event.metaKey || event.altKey || isTyping(event)) return;
+      if (document.querySelector('dialog[open]') !== null) return;
+      const page = PAGES.find(({ key }) => key === event.key);
+      if (event.key === 'g') prefixPressedMs = event.timeStamp;
+      else if (event.key === '?') onHelp();
+      else if (page !== undefined && event.timeStamp - prefixPressedMs < SEQUENCE_TIMEOUT_MS)
+        navigate(page.name, { view: page.view ?? '' });
+      if (event.key !== 'g') prefixPressedMs = Number.NEGATIVE_INFINITY;
+    };
+    addEventListener('keydown', onKeyDown);
+    return () => removeEventListener('keydown', onKeyDown);
+  }, []);
+}
+
+export function ShortcutList({ onClose }: { readonly onClose: () => void }): VNode {
+  const rows = [
+    ...PAGES.map(({ key, title }) => [`g ${key}`, `Go to ${title}`] as const),
+    ...OTHER_SHORTCUTS,
+  ];
+  return (
+    <Dialog title="Keyboard shortcuts" onClose={onClose}>
+      <dl class="facts">
+        {rows.map(([keys, what]) => (
+          <Fact key={keys} name={<kbd>{keys}</kbd>}>
+            {what}
+          </Fact>
+        ))}
+      </dl>
+    </Dialog>
   );
 }

@@ -4,14 +4,13 @@ import { signal } from '@preact/signals';
 export type Theme = 'auto' | 'light' | 'dark';
 
 const NAME = 'conclave-theme';
+
 const ORDER: readonly Theme[] = ['auto', 'light', 'dark'];
 
-function stored(): Theme {
-  const found = ORDER.find((theme) => theme === localStorage.getItem(NAME));
-  return found ?? 'auto';
-}
+export const theme = signal<Theme>(
+  ORDER.find((one) => one === localStorage.getItem(NAME)) ?? 'auto',
+);
 
-export const theme = signal<Theme>(stored());
 theme.subscribe((value) => {
   document.documentElement.dataset['theme'] = value;
 });

@@ -1,7 +1,5 @@
-/** Dialogs that add and change users and roles. */
-import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
-import type { AuthChange } from '@conclave/auth';
+/** The context of the Access page, and the dialogs that add and change users and roles. */
+import type { AuthChange, AuthErrorCode } from '@conclave/auth';
 import { AuthService, ClientError } from '@conclave/sdk';
 import {
   AuthRoleAddRequest,
@@ -11,51 +9,124 @@ import {
   AuthUserGrantRoleRequest,
   PermissionType,
 } from '@conclave/wire';
-import { Select, type SelectProps } from '../components/controls.js';
+import { type ComponentChildren, type VNode, createContext } from 'preact';
+import { useContext, useState } from 'preact/hooks';
+import { Field, LabeledSelect, type SelectProps } from '../components/controls.js';
+import { Dialog, type DialogAction } from '../components/dialog.js';
+import { Notice } from '../components/layout.js';
 import { updateParams } from '../route.js';
 import { openSession, session } from '../session.js';
-import { AuthChangeDialog, useAccess } from './shared.js';
-import { parseRangeInput } from './key-ranges.js';
-import { findUser } from './permissions.js';
+import {
+  type AccessState,
+  type KeySelection,
+  describeRange,
+  findUser,
+  parseRangeInput,
+  previewChanges,
+} from './permissions.js';
+import { applyAuthChanges } from './requests.js';
 
-interface FieldProps {
-  readonly label: string;
-  readonly value: string;
-  readonly onInput: (value: string) => void;
-  readonly isSecret?: boolean;
-}
-
-/** An input for a name, key or password, with the browser's automatic corrections disabled. */
-export function Field({ label, value, onInput, isSecret = false }: FieldProps): VNode {
-  const all = {
-    value,
-    autocapitalize: 'none',
-    spellcheck: false,
-    onInput: (event: { readonly currentTarget: HTMLInputElement }) => {
-      onInput(event.currentTarget.value);
-    },
-  } as const;
+/** The context and components that the Access page's lists and dialogs share. */
+export function RangeName({ of }: { readonly of: KeySelection }): VNode {
+  const words = describeRange(of);
   return (
-    <label>
-      {label}
-      {isSecret ? (
-        <input type="password" autocomplete="new-password" {...all} />
-      ) : (
-        <input autocomplete="off" {...all} />
+    <span class="range">
+      {words.map((part, i) =>
+        typeof part === 'string' ? part : <code key={i}>{part.key === '' ? '""' : part.key}</code>,
       )}
-    </label>
+    </span>
   );
 }
 
-export function LabeledSelect<T extends string>({
-  label,
-  ...props
-}: Required<SelectProps<T>>): VNode {
+export interface AccessPageContext {
+  readonly state: AccessState;
+  /** The current user. Empty if authentication is disabled. */
+  readonly me: string;
+  /** Opens a dialog, replacing the current one. */
+  open(dialog: VNode): void;
+  /** Reloads users and roles. */
+  refresh(): void;
+  close(): void;
+}
+
+export const AccessContext = createContext<AccessPageContext | null>(null);
+
+export function useAccess(): AccessPageContext {
+  const access = useContext(AccessContext);
+  if (access === null) throw new Error('useAccess must be called within the Access page');
+  return access;
+}
+
+const REJECTION_MESSAGES: Partial<Readonly<Record<AuthErrorCode, string>>> = {
+  'user-exists': 'A user with this name already exists.',
+  'role-exists': 'A role with this name already exists.',
+  'user-not-found': 'This user no longer exists.',
+  'role-not-found': 'This role no longer exists.',
+  'role-not-granted': 'The user no longer has this role.',
+  'permission-not-granted': 'The role no longer has this permission.',
+  'bad-auth-management':
+    'The root user and its root role cannot be removed while authentication is enabled.',
+};
+const LOSSES_MAX = 6;
+
+interface AuthChangeDialogProps {
+  readonly title: string;
+  readonly button: string;
+  /** Null while the form is incomplete. */
+  readonly changes: readonly AuthChange[] | null;
+  readonly children?: ComponentChildren;
+  /** Called after the changes succeed. */
+  readonly then?: () => Promise<void> | void;
+}
+
+/** Previews the access that a change removes, or the reason why the cluster would reject it. */
+export function AuthChangeDialog(props: AuthChangeDialogProps): VNode {
+  const { title, button, changes, children, then } = props;
+  const { state, refresh, close } = useAccess();
+  const [isRunning, setRunning] = useState(false);
+  const found = isRunning || changes === null ? null : previewChanges(state, changes);
+  const { rejection = null, losses = [] } = found ?? {};
+  const run: DialogAction = async (client) => {
+    if (changes === null) return;
+
+    setRunning(true);
+    try {
+      await applyAuthChanges(client, changes);
+      await then?.();
+    } finally {
+      setRunning(false);
+      refresh();
+    }
+  };
+  const isReady = changes !== null && rejection === null;
+  const isDestructive = losses.length > 0;
   return (
-    <label>
-      {label}
-      <Select {...props} />
-    </label>
+    <Dialog
+      title={title}
+      onClose={close}
+      isReady={isReady}
+      action={{ name: button, isDestructive, run }}
+    >
+      {children}
+      {rejection !== null && (
+        <Notice tone="warn" title={REJECTION_MESSAGES[rejection] ?? rejection} />
+      )}
+      {losses.length > 0 && <Losses of={losses} />}
+    </Dialog>
+  );
+}
+
+function Losses({ of }: { readonly of: readonly string[] }): VNode {
+  const rest = of.length - LOSSES_MAX;
+  return (
+    <Notice tone="warn" title="This change removes access">
+      <ul class="losses">
+        {of.slice(0, LOSSES_MAX).map((loss) => (
+          <li key={loss}>{loss}</li>
+        ))}
+        {rest > 0 && <li>and {rest} more</li>}
+      </ul>
+    </Notice>
   );
 }
 
@@ -179,7 +250,7 @@ function RoleChoice({ held, ...props }: RoleChoiceProps): VNode {
   return <LabeledSelect label="Role" {...props} options={[['', 'None'], ...roles]} />;
 }
 
-type RangeKind = 'below' | 'one' | 'between' | 'all';
+type RangeKind = Parameters<typeof parseRangeInput>[0];
 
 const KEY_LABELS: Readonly<Record<RangeKind, string>> = {
   below: 'Prefix',

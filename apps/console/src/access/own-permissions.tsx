@@ -2,22 +2,17 @@
  * Disables buttons for changes that the user may not make. This is only a convenience: the cluster
  * enforces permissions.
  */
-import { type ComponentChildren, type VNode, createContext } from 'preact';
+import { type RenderableProps, type VNode, createContext } from 'preact';
 import { useContext } from 'preact/hooks';
 import { useQuery } from '../query.js';
 import { session } from '../session.js';
+import { type AccessState, type KeySelection, writeDenialReason } from './permissions.js';
 import { fetchOwnAccess } from './requests.js';
-import type { KeySelection } from './key-ranges.js';
-import { type AccessState, writeDenialReason } from './permissions.js';
 
 /** Null if the permissions are unknown or unrestricted. */
 const OwnAccessContext = createContext<AccessState | null>(null);
 
-export function OwnPermissionsProvider({
-  children,
-}: {
-  readonly children: ComponentChildren;
-}): VNode {
+export function OwnPermissionsProvider({ children }: RenderableProps<object>): VNode {
   const { value: now } = session;
   const me = now.type === 'open' && !now.isAdmin ? now.user : '';
   const { value } = useQuery(

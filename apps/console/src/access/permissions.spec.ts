@@ -8,16 +8,14 @@ import {
   PermissionType,
 } from '@conclave/wire';
 import {
-  type KeySelection,
-  prefixSelection,
-  keySelection,
-  rangeText,
-  parseRangeInput,
-} from './key-ranges.js';
-import {
   type AccessState,
-  previewChanges,
+  type KeySelection,
   checkPermission,
+  keySelection,
+  parseRangeInput,
+  prefixSelection,
+  previewChanges,
+  rangeText,
   writeDenialReason,
 } from './permissions.js';
 
@@ -33,7 +31,9 @@ const role = (name: string, ...given: (readonly [PermissionType, KeySelection])[
 };
 
 const STATE: AccessState = {
-  ...{ enabled: true, isComplete: true, unread: 0 },
+  enabled: true,
+  isComplete: true,
+  unread: 0,
   users: [
     user('ann', 'app'),
     user('bob', 'app', 'web'),

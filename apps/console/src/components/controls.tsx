@@ -1,5 +1,8 @@
-/** Form controls that pass their new value, instead of an event, to `onChange`. */
+/** Form controls, which pass their new value instead of an event to their callbacks, and form helpers. */
 import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { route, updateParams } from '../route.js';
+import { useDebounced } from './hooks.js';
 
 export interface SelectProps<T extends string> {
   readonly value: T;
@@ -47,5 +50,118 @@ export function Checkbox({ onChange, children, ...rest }: CheckboxProps): VNode 
       />
       {children}
     </label>
+  );
+}
+
+export function LabeledSelect<T extends string>({
+  label,
+  ...props
+}: Required<SelectProps<T>>): VNode {
+  return (
+    <label>
+      {' '}
+      {label} <Select {...props} />
+    </label>
+  );
+}
+
+interface FieldProps {
+  readonly label: string;
+  readonly value: string;
+  readonly onInput: (value: string) => void;
+  readonly isSecret?: boolean;
+  /** Shown below the input. */
+  readonly hint?: string;
+  readonly class?: string;
+  readonly placeholder?: string;
+  readonly inputMode?: 'numeric' | 'url';
+  readonly required?: boolean;
+  readonly autofocus?: boolean;
+}
+
+/** A labeled input, with the browser's automatic corrections disabled. */
+export function Field({ label, onInput, isSecret = false, hint, ...rest }: FieldProps): VNode {
+  const all = {
+    ...rest,
+    autocapitalize: 'none',
+    spellcheck: false,
+    onInput: (event: { readonly currentTarget: HTMLInputElement }) =>
+      onInput(event.currentTarget.value),
+  } as const;
+  return (
+    <label>
+      {label}
+      {isSecret ? (
+        <input type="password" autocomplete="new-password" {...all} />
+      ) : (
+        <input autocomplete="off" {...all} />
+      )}
+      {hint !== undefined && <span class="muted">{hint}</span>}
+    </label>
+  );
+}
+
+// An input that commits its value on blur or Enter. Uncommitted text survives rendering.
+
+interface CommitInputProps {
+  readonly type: 'search' | 'number';
+  readonly value: string;
+  readonly onCommit: (text: string) => void;
+  readonly placeholder?: string;
+  /** Only for number inputs. */
+  readonly min?: number;
+  readonly max?: number;
+}
+
+export function CommitInput({ type, value, onCommit, ...rest }: CommitInputProps): VNode {
+  const [typed, setTyped] = useState<string | null>(null);
+  const all = {
+    ...rest,
+    value: typed ?? value,
+    onInput: (event: { readonly currentTarget: HTMLInputElement }) => {
+      setTyped(event.currentTarget.value);
+    },
+    onChange: (event: { readonly currentTarget: HTMLInputElement }) => {
+      setTyped(null);
+      onCommit(event.currentTarget.value);
+    },
+  };
+  if (type === 'number') return <input type="number" {...all} />;
+  return <input type="search" autocapitalize="none" spellcheck={false} {...all} />;
+}
+
+// A debounced search field, bound to the `find` URL parameter.
+
+const DEBOUNCE_MS = 250;
+
+export function SearchField({ label }: { readonly label: string }): VNode {
+  const [typed, setTyped] = useDebounced(DEBOUNCE_MS, (find: string) =>
+    updateParams({ find }, 'replace'),
+  );
+  return (
+    <input
+      type="search"
+      class="find"
+      aria-label={label}
+      placeholder={label}
+      value={typed ?? route.value.params['find'] ?? ''}
+      onInput={({ currentTarget }) => setTyped(currentTarget.value)}
+    />
+  );
+}
+
+/** Returns the value of the form field `name`. */
+export function formText(form: HTMLFormElement, name: string): string {
+  const value = new FormData(form).get(name);
+  return typeof value === 'string' ? value : '';
+}
+
+/** Reports whether a keyboard event comes from a form field or the editor. */
+export function isTyping(event: Event): boolean {
+  // The editor is in a shadow root, so `event.target` would be its host element.
+  const [target] = event.composedPath();
+  return (
+    target instanceof HTMLElement &&
+    (target.isContentEditable || /^(INPUT|TEXTAREA|SELECT)$/.test(target.tagName))
   );
 }

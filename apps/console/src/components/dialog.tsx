@@ -1,11 +1,14 @@
 /**
  * A modal confirmation dialog. The native `<dialog>` element traps the focus and closes on Escape.
  */
+import { Client, type ClientError } from '@conclave/sdk';
 import type { ComponentChildren, VNode } from 'preact';
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { ClientError } from '@conclave/sdk';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { toClientError } from '../query.js';
+import { requireClient } from '../session.js';
 import { ErrorNotice } from './query-view.js';
+
+export type DialogAction = (client: Client, signal: AbortSignal) => Promise<unknown>;
 
 interface DialogProps {
   readonly title: string;
@@ -15,7 +18,8 @@ interface DialogProps {
   readonly action?: {
     readonly name: string;
     readonly isDestructive?: boolean;
-    run(): Promise<unknown>;
+    /** `signal` aborts when the dialog closes. */
+    readonly run: DialogAction;
   };
   /** If false, the submit button is disabled. */
   readonly isReady?: boolean;
@@ -29,6 +33,8 @@ export function Dialog(props: DialogProps): VNode {
   const [isBusy, setBusy] = useState(false);
   // Open before the next paint, so that the next click or keystroke goes to the dialog.
   useLayoutEffect(() => element.current?.showModal(), []);
+  const stop = useRef(new AbortController()).current;
+  useEffect(() => () => stop.abort(), []);
   const isClosed = useRef(false);
   // The close event is asynchronous, and must not close a dialog that was opened in the meantime.
   const notifyClosed = (): void => {
@@ -46,7 +52,7 @@ export function Dialog(props: DialogProps): VNode {
     setBusy(true);
     setFailure(null);
     try {
-      await action.run();
+      await action.run(requireClient(), stop.signal);
       close();
     } catch (error) {
       setFailure(toClientError(error));

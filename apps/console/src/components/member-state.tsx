@@ -1,15 +1,18 @@
 /** Shows a member's role, lag and restart safety consistently on all pages. */
-import type { VNode } from 'preact';
 import {
   type MemberFacts,
   type RestartEvidence,
-  isMemberUp,
   applyLag,
-  reportsLeadership,
   assessRestart,
+  isMemberUp,
+  reportsLeadership,
 } from '@conclave/diagnostics';
-import { Tag } from './layout.js';
+import type { VNode } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
 import { countOf } from '../format/units.js';
+import { type ClusterSnapshot, restartEvidence } from '../overview/cluster-snapshot.js';
+import { isDisconnected } from '../session.js';
+import { Tag } from './layout.js';
 
 /** A smaller lag is normal, because entries are always in flight. */
 const LAG_SHOWN_MIN = 100;
@@ -50,4 +53,21 @@ export function RestartSafety({
 export function lagText(of: MemberFacts, all: readonly MemberFacts[]): string {
   const lag = applyLag(of, all);
   return lag < LAG_SHOWN_MIN ? 'up to date' : `${countOf(lag, 'entry', 'entries')} behind`;
+}
+
+const CHECK_MS = 500;
+
+/**
+ * Renders again when `snapshot` becomes stale, even if no poll completes. The age is checked on an interval
+ * because a single timeout would not account for the time that a computer spends asleep.
+ */
+export function useEvidence(snapshot: ClusterSnapshot, hasPollFailed: boolean): RestartEvidence {
+  const [, setExpired] = useState<ClusterSnapshot | null>(null);
+  useEffect(() => {
+    const timer = setInterval(() => {
+      if (!restartEvidence(snapshot, false, Date.now()).isFresh) setExpired(snapshot);
+    }, CHECK_MS);
+    return () => clearInterval(timer);
+  }, [snapshot]);
+  return restartEvidence(snapshot, hasPollFailed || isDisconnected.value, Date.now());
 }

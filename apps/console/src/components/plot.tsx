@@ -108,7 +108,11 @@ function plotOptions(
   onCursor: (index: number | null) => void,
 ): uPlot.Options {
   const styles = getComputedStyle(element);
-  const colour = (name: string): string => styles.getPropertyValue(name);
+  // A canvas needs a resolved color, and the value of a variable is still `light-dark(...)`.
+  const colour = (name: string): string => {
+    element.style.color = `var(${name})`;
+    return styles.color;
+  };
   const axis = {
     stroke: colour('--muted'),
     font: `11px ${styles.fontFamily}`,

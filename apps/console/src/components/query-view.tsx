@@ -1,17 +1,16 @@
 /** Shows errors and loading states in place of missing data. */
-import type { ComponentChildren, VNode } from 'preact';
 import type { ClientError } from '@conclave/sdk';
+import type { ComponentChildren, VNode } from 'preact';
 import type { QueryState } from '../query.js';
 import { currentUser, errorMessage } from '../session.js';
 import { Notice } from './layout.js';
 
-export function ErrorNotice({
-  error,
-  refresh,
-}: {
+export interface ErrorNoticeProps {
   readonly error: ClientError;
   readonly refresh?: () => void;
-}): VNode {
+}
+
+export function ErrorNotice({ error, refresh }: ErrorNoticeProps): VNode {
   const [tone, title, text] = describeError(error, refresh !== undefined);
   const button = refresh === undefined ? undefined : <button onClick={refresh}>Try again</button>;
   return (

@@ -1,20 +1,20 @@
 /** Selects the revision at which keys are shown, and stores it in the `rev` URL parameter. */
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { InsightService, type MomentsResponse } from '@conclave/wire';
 import type { VNode } from 'preact';
-import { type MomentsResponse, InsightService } from '@conclave/wire';
+import { agoText, countText, timeText } from '../format/units.js';
 import { type QueryState, useQuery } from '../query.js';
-import { updateParams, routeRevision } from '../route.js';
+import { routeRevision, updateParams } from '../route.js';
+import { CommitInput } from './controls.js';
+import { useDebounced } from './hooks.js';
+import { Icon } from './layout.js';
 import {
   type Moment,
   type Timeline,
-  sliderMarks,
-  shortTime,
-  stepOf,
   buildTimeline,
+  shortTime,
+  sliderMarks,
+  stepOf,
 } from './timeline.js';
-import { Icon } from './icons.js';
-import { CommitInput } from './commit-input.js';
-import { agoText, countText, timeText } from '../format/units.js';
 
 const STEPS = 200;
 const REFRESH_MS = 15_000;
@@ -75,13 +75,8 @@ function SelectedRevision({ timeline, revision }: TimelineProps): VNode {
 
 /** Fetches the exact time of the revision, which may lie between two slider steps. */
 function RevisionTime({ revision }: { readonly revision: number }): VNode {
-  const query = useQuery(
-    (client) => {
-      const range = { minRevision: revision, maxRevision: revision };
-      return client.request(InsightService.moments, range);
-    },
-    [revision],
-  );
+  const range = { minRevision: revision, maxRevision: revision };
+  const query = useQuery((client) => client.request(InsightService.moments, range), [revision]);
   const timeMs = query.value?.moments[0]?.timeMs ?? 0;
   if (timeMs === 0) return <strong>Revision {countText(revision)}</strong>;
   return (
@@ -94,18 +89,11 @@ function RevisionTime({ revision }: { readonly revision: number }): VNode {
 function Slider({ timeline, revision }: TimelineProps): VNode {
   const { moments } = timeline;
   const last = moments.length - 1;
-  const [moved, setMoved] = useState<number | null>(null);
-  const timer = useRef<ReturnType<typeof setTimeout>>(undefined);
-  useEffect(() => () => clearTimeout(timer.current), []);
+  const [moved, move] = useDebounced(DEBOUNCE_MS, (to: number) => {
+    updateParams({ rev: to === last ? '' : String(moments[to]?.revision ?? '') }, 'replace');
+  });
   const step = moved ?? (revision === 0 ? last : stepOf(timeline, revision));
-  const move = (to: number): void => {
-    setMoved(to);
-    clearTimeout(timer.current);
-    timer.current = setTimeout(() => {
-      updateParams({ rev: to === last ? '' : String(moments[to]?.revision ?? '') }, 'replace');
-      setMoved(null);
-    }, DEBOUNCE_MS);
-  };
+
   const { timeMs = 0, revision: at = 0 } = moments[step] ?? {};
   const label = timeMs === 0 ? `revision ${at}` : shortTime(timeMs, Date.now());
   return (

@@ -1,9 +1,9 @@
 /** Shows a line diff of two values. JSON is indented first, and Kubernetes objects become YAML. */
+import { type ViewOptions, kubernetesFormat, readableDiff, valueDiff } from '@conclave/diff-export';
+import type { ComponentChildren, VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import type { VNode } from 'preact';
-import { kubernetesFormat, readableDiff, valueDiff } from '@conclave/diff-export';
 import { toDiffLines } from '../format/diff-lines.js';
-import { DecodedObject } from './decoded-object.js';
+import { useAbortableEffect } from './hooks.js';
 
 /** The remaining lines are shown on request. */
 const LINES = 60;
@@ -62,4 +62,50 @@ function DiffLines({ diff, emptyText }: DiffLinesProps): VNode {
 
 function sameText(before: Uint8Array | null, after: Uint8Array | null): string {
   return (before ?? after ?? []).length === 0 ? 'The value is empty.' : 'The value is unchanged.';
+}
+
+// Renders the result of decoding Kubernetes objects. Secret values are hidden until requested.
+
+interface DecodedObjectProps<T> {
+  /** The inputs of `decode`, which runs again when they change. */
+  readonly values: readonly (Uint8Array | null)[];
+  readonly isSecret: boolean;
+  /** Rejects if the decoder cannot be downloaded. */
+  readonly decode: (options: ViewOptions) => Promise<T>;
+  readonly children: (decoded: T) => ComponentChildren;
+}
+
+export function DecodedObject<T>(props: DecodedObjectProps<T>): VNode {
+  const { values, isSecret, decode, children } = props;
+  const [showSecrets, setShowSecrets] = useState(false);
+  const [result, setResult] = useState<{ readonly decoded: T } | 'loading' | 'failed'>('loading');
+  useAbortableEffect(
+    (signal) => {
+      decode({ showSecrets }).then(
+        (decoded) => signal.aborted || setResult({ decoded }),
+        () => signal.aborted || setResult('failed'),
+      );
+    },
+    [...values, showSecrets],
+  );
+  if (result === 'loading') return <p class="muted">Loading the Kubernetes schema…</p>;
+  if (result === 'failed') {
+    return (
+      <p class="fault" role="alert">
+        Failed to load the Kubernetes schema. Reload the page to try again.
+      </p>
+    );
+  }
+  return (
+    <>
+      {children(result.decoded)}
+      {isSecret && (
+        <p class="row">
+          <button type="button" class="small" onClick={() => setShowSecrets(!showSecrets)}>
+            {showSecrets ? 'Hide secret values' : 'Show secret values'}
+          </button>
+        </p>
+      )}
+    </>
+  );
 }

@@ -1,4 +1,4 @@
-import { agoText, countOf, durationText, spanText } from './units.js';
+import { agoText, countOf, countdownText, durationText, spanText } from './units.js';
 
 test('formats durations with a unit and at most three digits', () => {
   expect([0.26, 12.4, 1_240, 43_000, 180_000].map(durationText)).toEqual([
@@ -19,4 +19,18 @@ test('uses singular and plural forms', () => {
   expect(spanText(3_600_000)).toBe('1 hour');
   expect(agoText(1_000, 1_500)).toBe('just now');
   expect(agoText(0, 172_800_000)).toBe('2 days ago');
+});
+
+test('formats a countdown in its two largest units', () => {
+  expect([-3, 0, 59, 60, 252, 3_600, 5_999, 90_000, 9e9].map(countdownText)).toEqual([
+    '0 s',
+    '0 s',
+    '59 s',
+    '1 min',
+    '4 min 12 s',
+    '1 h',
+    '1 h 39 min',
+    '1 d 1 h',
+    '104166 d 16 h',
+  ]);
 });

@@ -1,7 +1,7 @@
 /** Pages through the keys that differ between two revisions. */
 import type { Client } from '@conclave/sdk';
 import { InsightService, type KeyChange } from '@conclave/wire';
-import type { ChangeTone } from '../authors/author-text.js';
+import type { ChangeTone } from '../authors/authors.js';
 
 const PAGE = 1_000;
 /** Each request scans about 20,000 keys, so this bounds the time that a comparison takes. */

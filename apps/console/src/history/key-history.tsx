@@ -1,20 +1,20 @@
 /** Lists the retained changes to a key, with their authors and diffs. */
-import { useState } from 'preact/hooks';
-import type { VNode } from 'preact';
-import type { Entry } from '@conclave/sdk';
+import { escapeBytes } from '@conclave/base';
+import { type Client, ClientError, type Entry, put, when } from '@conclave/sdk';
 import { type Author, type AuthorsResponse, InsightService } from '@conclave/wire';
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
 import { useWriteButton } from '../access/own-permissions.js';
-import { keySelection } from '../access/key-ranges.js';
-import { useQuery } from '../query.js';
-import { keyToParam } from '../key-param.js';
+import { keySelection } from '../access/permissions.js';
+import { authorAddress, authorName, describeChange } from '../authors/authors.js';
+import { Dialog, type DialogAction } from '../components/dialog.js';
+import { Card, Icon, Notice, Tag } from '../components/layout.js';
 import { QueryView } from '../components/query-view.js';
-import { Icon } from '../components/icons.js';
-import { Card, Notice, Tag } from '../components/layout.js';
-import { agoText, countText, timeText } from '../format/units.js';
-import { updateParams, keyHref, routeRevision } from '../route.js';
-import { describeChange, authorName, authorAddress } from '../authors/author-text.js';
-import { RestoreDialog } from './restore.js';
 import { ValueDiff } from '../components/value-diff.js';
+import { agoText, countText, timeText } from '../format/units.js';
+import { keyToParam } from '../key-param.js';
+import { useQuery } from '../query.js';
+import { keyHref, routeRevision, updateParams } from '../route.js';
 
 const ROWS = 50;
 const ROWS_MAX = 1_000;
@@ -187,4 +187,59 @@ function HistoryLimitNote({ response }: { readonly response: AuthorsResponse }):
     notes.push(`Authors and times are available only for changes after ${timeText(sinceMs)}.`);
   }
   return notes.length === 0 ? null : <p class="muted">{notes.join(' ')}</p>;
+}
+
+// Restores a previous value, unless the key changes after the preview.
+
+interface RestoreProps {
+  /** The version to restore. */
+  readonly entry: Entry;
+  readonly onClose: () => void;
+  readonly onDone: () => void;
+}
+
+export function RestoreDialog({ entry, onClose, onDone }: RestoreProps): VNode {
+  const [tries, setTries] = useState(0);
+  const now = useQuery(
+    async (client) => ({ entry: await client.kv.get(entry.keyBytes) }),
+    [escapeBytes(entry.keyBytes), tries],
+  );
+  const run: DialogAction = async (client) => {
+    if (now.value === null) return;
+    if (await tryRestore(client, entry, now.value.entry)) return onDone();
+    setTries(tries + 1);
+    const text = 'Another client modified the key. Review the updated diff and try again.';
+    throw new ClientError('conflict', text);
+  };
+  const isDeleted = now.value?.entry === null;
+  return (
+    <Dialog
+      title={isDeleted ? 'Restore deleted key' : 'Restore previous value'}
+      isWide
+      isReady={now.value !== null}
+      action={{ name: 'Restore', run }}
+      onClose={onClose}
+    >
+      <p>
+        This sets <code>{escapeBytes(entry.keyBytes)}</code> to its value at revision{' '}
+        {countText(entry.revision)}.
+        {isDeleted &&
+          entry.lease !== 0n &&
+          ' The key is restored without its lease, so it will not expire.'}
+      </p>
+      <QueryView query={now}>
+        {({ entry: current }) => <ValueDiff before={current?.value ?? null} after={entry.value} />}
+      </QueryView>
+    </Dialog>
+  );
+}
+
+/** Returns false if the key has changed since `seen` was read. */
+async function tryRestore(client: Client, entry: Entry, seen: Entry | null): Promise<boolean> {
+  const key = entry.keyBytes;
+  const result = await client.kv.txn({
+    if: [when(key).revision.is(seen?.revision ?? 0)],
+    do: [put(key, entry.value, seen === null ? {} : { keepLease: true })],
+  });
+  return result.succeeded;
 }

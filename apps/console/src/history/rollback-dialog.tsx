@@ -1,26 +1,19 @@
 /** Previews the rollback of a prefix to an earlier revision, and applies it. */
+import { decodeUtf8, shellWord } from '@conclave/base';
+import { type PlannedChange, SKIP_REASON_TEXTS, differenceKind } from '@conclave/diff-export';
 import type { VNode } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
-import { escapeBytes, decodeUtf8, shellWord } from '@conclave/base';
-import {
-  type PlannedChange,
-  type RollbackRules,
-  SKIP_REASON_TEXTS,
-  differenceKind,
-} from '@conclave/diff-export';
-import { Command } from '../components/command.js';
+import { useState } from 'preact/hooks';
+import { useWriteButton } from '../access/own-permissions.js';
+import { prefixSelection } from '../access/permissions.js';
 import { Checkbox } from '../components/controls.js';
-import { Dialog } from '../components/dialog.js';
-import { Icon } from '../components/icons.js';
-import { KeyNames } from '../components/key-names.js';
-import { Notice, Tag } from '../components/layout.js';
+import { Dialog, type DialogAction } from '../components/dialog.js';
+import { ChangedKey, KeyNames } from '../components/key-names.js';
+import { Command, Notice } from '../components/layout.js';
 import { QueryView } from '../components/query-view.js';
 import { ValueDiff } from '../components/value-diff.js';
 import { countOf, countText } from '../format/units.js';
-import { keyToParam, paramToKey } from '../key-param.js';
-import { describePrefix } from '../keys/changes/folder-dialog.js';
+import { describePrefix, keyToParam, paramToKey } from '../key-param.js';
 import { useQuery } from '../query.js';
-import { requireClient } from '../session.js';
 import {
   type RollbackPreview,
   type RollbackResult,
@@ -28,6 +21,45 @@ import {
   previewRollback,
   rollBack,
 } from './rollback-prefix.js';
+
+// Opens the rollback dialog, and reports its result.
+
+interface RollbackButtonProps {
+  /** The prefix, as a URL parameter. */
+  readonly at: string;
+  readonly revision: number;
+  readonly onDone: () => void;
+}
+
+export function RollbackButton({ at, revision, onDone }: RollbackButtonProps): VNode {
+  /** The dialog stays bound to the revision that it was opened for. */
+  const [target, setTarget] = useState<number | null>(null);
+  const [report, setReport] = useState<RollbackReport | null>(null);
+  const permission = useWriteButton(prefixSelection(paramToKey(at)));
+  // The page opens without a prefix, where a rollback would affect every key.
+  const attributes = at === '' ? { disabled: true, title: 'Enter a key prefix first' } : permission;
+  return (
+    <>
+      <div class="actions">
+        <button type="button" {...attributes} onClick={() => setTarget(revision)}>
+          Roll back to revision {countText(revision)}…
+        </button>
+      </div>
+      {report !== null && <RollbackNotice report={report} />}
+      {target !== null && (
+        <RollbackDialog
+          at={at}
+          revision={target}
+          onClose={() => setTarget(null)}
+          onDone={(result) => {
+            setReport(result);
+            onDone();
+          }}
+        />
+      )}
+    </>
+  );
+}
 
 const ACTIONS = {
   added: ['restore', 'good'],
@@ -53,22 +85,23 @@ interface RollbackDialogProps extends RollbackTarget {
 }
 
 export function RollbackDialog({ at, revision, onClose, onDone }: RollbackDialogProps): VNode {
-  const [rules, setRules] = useState<RollbackRules>({ keepNew: false, restoreExpired: false });
+  const [keepNew, setKeepNew] = useState(false);
+  const [restoreExpired, setRestoreExpired] = useState(false);
+  const rules = { keepNew, restoreExpired };
   const [done, setDone] = useState<number | null>(null);
-  const stop = useRef(new AbortController());
-  useEffect(() => () => stop.current.abort(), []);
+
   const query = useQuery(
     (client, signal) =>
       previewRollback(client, { prefix: paramToKey(at), revision }, rules, signal),
-    [at, revision, rules.keepNew, rules.restoreExpired],
+    [at, revision, keepNew, restoreExpired],
   );
   const preview = typeof query.value === 'string' ? null : query.value;
   const count = preview?.steps.length ?? 0;
-  const run = async (): Promise<void> => {
+  const run: DialogAction = async (client, signal) => {
     if (preview === null) return;
-    const { signal } = stop.current;
+
     setDone(0);
-    const result = await rollBack(requireClient(), preview, setDone, signal);
+    const result = await rollBack(client, preview, setDone, signal);
     onDone({ ...result, revision: preview.revision, isCanceled: signal.aborted });
   };
   const name = count === 0 ? 'Roll back' : `Roll back ${countOf(count, 'key')}`;
@@ -85,7 +118,14 @@ export function RollbackDialog({ at, revision, onClose, onDone }: RollbackDialog
         Keys that change after this preview are not overwritten.
       </p>
       {done === null ? (
-        <RuleChoices rules={rules} onChange={setRules} />
+        <>
+          <Checkbox checked={keepNew} onChange={setKeepNew}>
+            Keep keys that were created later
+          </Checkbox>
+          <Checkbox checked={restoreExpired} onChange={setRestoreExpired}>
+            Restore keys whose lease has expired, without a lease
+          </Checkbox>
+        </>
       ) : (
         <progress aria-label="Rollback progress" value={done} max={count} />
       )}
@@ -99,27 +139,6 @@ export function RollbackDialog({ at, revision, onClose, onDone }: RollbackDialog
         }
       </QueryView>
     </Dialog>
-  );
-}
-
-interface RuleChoicesProps {
-  readonly rules: RollbackRules;
-  readonly onChange: (rules: RollbackRules) => void;
-}
-
-function RuleChoices({ rules, onChange }: RuleChoicesProps): VNode {
-  return (
-    <>
-      <Checkbox checked={rules.keepNew} onChange={(keepNew) => onChange({ ...rules, keepNew })}>
-        Keep keys that were created later
-      </Checkbox>
-      <Checkbox
-        checked={rules.restoreExpired}
-        onChange={(restoreExpired) => onChange({ ...rules, restoreExpired })}
-      >
-        Restore keys whose lease has expired, without a lease
-      </Checkbox>
-    </>
   );
 }
 
@@ -152,18 +171,14 @@ function Preview({ of: { changes, skipped } }: { readonly of: RollbackPreview })
           ? 'Nothing to roll back.'
           : `${countOf(changes.count, 'key')} will change:`}
       </p>
-      <ChangeList of={changes} />
+      <ChangeList {...changes} />
       {skipped.count > 0 && <p>{countOf(skipped.count, 'key')} will be skipped:</p>}
-      <ChangeList of={skipped} />
+      <ChangeList {...skipped} />
     </div>
   );
 }
 
-function ChangeList({
-  of: { first, count },
-}: {
-  readonly of: Sample<PlannedChange>;
-}): VNode | null {
+function ChangeList({ first, count }: Sample<PlannedChange>): VNode | null {
   if (count === 0) return null;
   return (
     <>
@@ -178,25 +193,15 @@ function ChangeList({
 }
 
 function ChangeRow({ change }: { readonly change: PlannedChange }): VNode {
-  const [isOpen, setOpen] = useState(false);
   const { key, before, after, skipReason } = change;
-  const [word, tone] =
-    skipReason === null ? ACTIONS[differenceKind(change)] : (['skip', 'warn'] as const);
+  const label = skipReason === null ? ACTIONS[differenceKind(change)] : (['skip', 'warn'] as const);
+  const note = skipReason === null ? undefined : SKIP_REASON_TEXTS[skipReason];
   return (
-    <li>
-      <details onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
-        <summary>
-          <Icon name="open" />
-          <Tag tone={tone}>{word}</Tag> <code>{escapeBytes(key)}</code>
-          {skipReason !== null && <span class="muted">{SKIP_REASON_TEXTS[skipReason]}</span>}
-        </summary>
-        {isOpen && (
-          <div class="stack">
-            <ValueDiff before={before?.value ?? null} after={after?.value ?? null} />
-          </div>
-        )}
-      </details>
-    </li>
+    <ChangedKey name={key} label={label} note={note}>
+      <div class="stack">
+        <ValueDiff before={before?.value ?? null} after={after?.value ?? null} />
+      </div>
+    </ChangedKey>
   );
 }
 

@@ -11,8 +11,7 @@ import {
 } from '@conclave/diff-export';
 import { type Client, ClientError, KvService, LeaseService } from '@conclave/sdk';
 import type { KeyValue } from '@conclave/wire';
-import { importStore } from '../keys/changes/import-keys.js';
-import { type PrefixAtRevision, keyPages } from '../keys/changes/key-pages.js';
+import { type PrefixAtRevision, importStore, keyPages } from '../keys/changes/prefix-operations.js';
 
 /** The plan is held in the browser's memory. */
 export const PLAN_KEYS_MAX = 100_000;

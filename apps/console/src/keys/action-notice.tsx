@@ -2,9 +2,8 @@
 import { type ReadonlySignal, signal } from '@preact/signals';
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { Icon } from '../components/icons.js';
-import { Notice } from '../components/layout.js';
-import { type Route, route, parseRoute } from '../route.js';
+import { Icon, Notice } from '../components/layout.js';
+import { type Route, parseRoute, route } from '../route.js';
 
 interface ActionMessage {
   readonly text: string;

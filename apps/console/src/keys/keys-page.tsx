@@ -1,11 +1,15 @@
 /** The Keys page: the key tree and the selected key. Small screens show one at a time. */
 import type { VNode } from 'preact';
-import { OwnPermissionsProvider } from '../access/own-permissions.js';
+import { useState } from 'preact/hooks';
+import { OwnPermissionsProvider, useWriteButton } from '../access/own-permissions.js';
+import { prefixSelection } from '../access/permissions.js';
 import { Page } from '../components/layout.js';
 import { TimeBar } from '../components/time-bar.js';
-import { route } from '../route.js';
-import { FolderActions } from './changes/folder-actions.js';
+import { paramToKey } from '../key-param.js';
+import { route, routeRevision } from '../route.js';
 import { ActionNotice } from './action-notice.js';
+import { DeletePrefix, ExportKeys, ImportKeys } from './changes/folder-dialogs.js';
+import { NewKey } from './changes/key-dialogs.js';
 import { KeyTree } from './tree/key-tree.js';
 import { KeyView } from './value/key-view.js';
 
@@ -22,5 +26,29 @@ export function KeysPage(): VNode {
         </div>
       </Page>
     </OwnPermissionsProvider>
+  );
+}
+
+/** The actions for the current folder: create a key, import, export and delete. */
+export function FolderActions(): VNode {
+  /** The dialog stays bound to its folder, even if the URL changes. */
+  const [dialog, setDialog] = useState<VNode | null>(null);
+  const { at = '' } = route.value.params;
+  const isLatest = routeRevision() === 0;
+  const writeButtonProps = useWriteButton(prefixSelection(paramToKey(at)));
+  const props = { at, onClose: () => setDialog(null) };
+  const button = (label: string, opened: VNode, attributes: object = writeButtonProps): VNode => (
+    <button type="button" {...attributes} onClick={() => setDialog(opened)}>
+      {label}
+    </button>
+  );
+  return (
+    <>
+      {isLatest && button('New key', <NewKey {...props} />)}
+      {isLatest && button('Import', <ImportKeys {...props} />)}
+      {button('Export', <ExportKeys {...props} />, {})}
+      {isLatest && button('Delete all', <DeletePrefix {...props} />)}
+      {dialog}
+    </>
   );
 }

@@ -1,8 +1,7 @@
 import { encodeUtf8 } from '@conclave/base';
 import type { WatchBatch } from '@conclave/sdk';
-import { ChangeFeed, type ChangeSource } from './change-feed.js';
+import { ChangeFeed, type ChangeSource, RevisionTimes } from './change-feed.js';
 import { ROWS_MAX } from './change-log.js';
-import { RevisionTimes } from './revision-times.js';
 
 const NOW = 99_000;
 

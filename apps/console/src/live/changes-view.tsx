@@ -1,21 +1,34 @@
 /** The live feed of changes, filtered by prefix or glob, from any start revision. */
-import { useEffect, useState } from 'preact/hooks';
-import type { VNode } from 'preact';
 import { escapeBytes } from '@conclave/base';
-import type { ClientError } from '@conclave/sdk';
-import { fieldToParam, paramToField, paramToKey } from '../key-param.js';
-import { ErrorNotice } from '../components/query-view.js';
-import { CommitInput } from '../components/commit-input.js';
-import { Card, Notice } from '../components/layout.js';
-import { countOf, countText } from '../format/units.js';
-import { updateParams, route, routeHref, routeRevision } from '../route.js';
+import type { VNode } from 'preact';
+import { useEffect, useMemo, useState } from 'preact/hooks';
+import { authorAddress, authorName } from '../authors/authors.js';
+import { useAuthor } from '../authors/use-author.js';
+import { CommitInput, LabeledSelect } from '../components/controls.js';
+import { useTick } from '../components/hooks.js';
+import { Card, Notice, Tag, type Tone } from '../components/layout.js';
+import { ErrorNotice, type ErrorNoticeProps } from '../components/query-view.js';
+import { ValueDiff } from '../components/value-diff.js';
+import { countOf, countText, formatBytes, timeText } from '../format/units.js';
+import { fieldToParam, keyToParam, paramToField, paramToKey } from '../key-param.js';
+import { keyHref, route, routeHref, routeRevision, updateParams } from '../route.js';
 import type { ChangeFeed } from './change-feed.js';
-import { ROWS_MAX } from './change-log.js';
-import { ChangeRow } from './change-row.js';
-import { Rate } from './rate.js';
+import {
+  type ChangeLog,
+  type LoggedChange,
+  RATE_SECONDS,
+  ROWS_MAX,
+  VALUE_BYTES_MAX,
+} from './change-log.js';
+import { summarizeChange, summarizeValue } from './change-summary.js';
 import { type ChangeFeedState, type WatchFilter, useFeed } from './use-feed.js';
 
 const ROWS = 100;
+const EVENT_TYPES = [
+  ['', 'All'],
+  ['put', 'Put'],
+  ['delete', 'Delete'],
+] as const;
 
 export function ChangesView(): VNode {
   const filter = filterFromParams(route.value.params);
@@ -23,7 +36,7 @@ export function ChangesView(): VNode {
   return (
     <>
       <FilterForm of={filter} />
-      {state?.failure != null && <WatchFailure by={state.failure} refresh={state.refresh} />}
+      {state?.failure != null && <WatchFailure error={state.failure} refresh={state.refresh} />}
       {state !== null && hasRows(state) && <Rows of={state} where={describeFilter(filter)} />}
     </>
   );
@@ -67,17 +80,12 @@ function FilterForm({ of: { at, pattern, only, revision } }: { readonly of: Watc
           onCommit={(text) => applyFilterText(text, at)}
         />
       </label>
-      <label>
-        Event type
-        <select
-          value={only ?? ''}
-          onChange={({ currentTarget: { value } }) => updateParams({ only: value })}
-        >
-          <option value="">All</option>
-          <option value="put">Put</option>
-          <option value="delete">Delete</option>
-        </select>
-      </label>
+      <LabeledSelect
+        label="Event type"
+        value={only ?? ''}
+        options={EVENT_TYPES}
+        onChange={(value) => updateParams({ only: value })}
+      />
       <label>
         Start revision
         <CommitInput
@@ -92,14 +100,8 @@ function FilterForm({ of: { at, pattern, only, revision } }: { readonly of: Watc
   );
 }
 
-function WatchFailure({
-  by,
-  refresh,
-}: {
-  readonly by: ClientError;
-  readonly refresh: () => void;
-}): VNode {
-  if (by.code === 'permission-denied') {
+function WatchFailure({ error, refresh }: Required<ErrorNoticeProps>): VNode {
+  if (error.code === 'permission-denied') {
     return (
       <Notice tone="quiet" title="Permission denied for some of these keys">
         Enter a prefix that you have permission to read.{' '}
@@ -107,8 +109,8 @@ function WatchFailure({
       </Notice>
     );
   }
-  if (by.code !== 'compacted') return <ErrorNotice error={by} refresh={refresh} />;
-  const oldest = by.compactRevision ?? 1;
+  if (error.code !== 'compacted') return <ErrorNotice error={error} refresh={refresh} />;
+  const oldest = error.compactRevision ?? 1;
   return (
     <Notice
       tone="warn"
@@ -202,6 +204,149 @@ function WatchStatus({ feed, isStarted, hasEnded }: WatchStatusProps): VNode {
         {countOf(bufferedCount, 'new change')}
         {isFull && '. The buffer is full; later changes load when you resume.'}
       </span>
+    </div>
+  );
+}
+
+// A row of the live feed: a one-line summary that expands to the full diff.
+
+const TONES: Readonly<Record<LoggedChange['kind'], Tone>> = {
+  created: 'good',
+  changed: 'quiet',
+  deleted: 'bad',
+};
+
+const NOTHING = { parts: [], more: false };
+
+interface RowProps {
+  readonly change: LoggedChange;
+  readonly isOpen: boolean;
+  readonly onToggle: (isOpen: boolean) => void;
+}
+
+export function ChangeRow({ change, isOpen, onToggle }: RowProps): VNode {
+  const { kind, key, timeMs, revision } = change;
+  return (
+    <li>
+      <details
+        open={isOpen}
+        onToggle={({ currentTarget: { open } }) => open !== isOpen && onToggle(open)}
+      >
+        <summary>
+          <time title={timeMs === 0 ? 'Time unknown' : timeText(timeMs)}>{clockText(timeMs)}</time>
+          <Tag tone={TONES[kind]}>{kind}</Tag>
+          <code class="key">{escapeBytes(key)}</code>
+          <ChangeSummary change={change} />
+          <span class="muted revision" title="Revision">
+            {countText(revision)}
+          </span>
+        </summary>
+        {isOpen && <Detail change={change} />}
+      </details>
+    </li>
+  );
+}
+
+/** Returns `14:03:05`, or the date and time for another day. */
+function clockText(timeMs: number): string {
+  if (timeMs === 0) return '–';
+  const time = new Date(timeMs);
+  const isToday = time.toDateString() === new Date().toDateString();
+  return isToday
+    ? time.toLocaleTimeString(undefined, { hourCycle: 'h23' })
+    : time.toLocaleString(undefined, { dateStyle: 'short', timeStyle: 'short', hourCycle: 'h23' });
+}
+
+function ChangeSummary({ change }: { readonly change: LoggedChange }): VNode {
+  const { before, after } = change;
+  const { parts, more } = useMemo(
+    () => (before === null || after === null ? NOTHING : summarizeChange(before, after)),
+    [before, after],
+  );
+  if (after === null) return <del class="short">{before !== null && summarizeValue(before)}</del>;
+  if (before === null) return <span class="short">{summarizeValue(after)}</span>;
+  if (parts.length === 0) return <span class="short muted">value unchanged</span>;
+  return (
+    <span class="short">
+      {parts.map((part, at) => (
+        <span key={at}>
+          {part.where !== '' && <span class="muted">{part.where} </span>}
+          {part.before !== null && <del>{part.before}</del>}
+          {part.before !== null && part.after !== null && ' → '}
+          {part.after !== null && <ins>{part.after}</ins>}
+        </span>
+      ))}
+      {more && <span class="muted">and more</span>}
+    </span>
+  );
+}
+
+function Detail({ change }: { readonly change: LoggedChange }): VNode {
+  const { key, before, after, isTruncated, kind, revision } = change;
+  const name = keyToParam(key);
+  const rev = String(revision);
+  return (
+    <div class="stack">
+      <ChangeAuthor of={change} />
+      {kind !== 'created' && before === null ? (
+        <p class="muted">The previous value has been compacted.</p>
+      ) : (
+        <ValueDiff before={before} after={after} />
+      )}
+      {isTruncated && (
+        <p class="muted">Only the first {formatBytes(VALUE_BYTES_MAX)} are compared.</p>
+      )}
+      <div class="actions">
+        <a class="button" href={keyHref(key)}>
+          View key
+        </a>
+        <a class="button" href={routeHref('history', { key: name, rev })}>
+          View history
+        </a>
+      </div>
+    </div>
+  );
+}
+
+/** Renders nothing if no member has a record of the change. */
+function ChangeAuthor({ of: { key, revision } }: { readonly of: LoggedChange }): VNode | null {
+  const author = useAuthor(key, revision);
+  if (author === null || author.timeMs === 0) return null;
+  return (
+    <p>
+      Changed by <strong>{authorName(author)}</strong>{' '}
+      <span class="muted">{authorAddress(author)}</span>
+    </p>
+  );
+}
+
+// A sparkline of the changes per second over the last minute.
+
+const HEIGHT = 24;
+const BAR = 3;
+
+export function Rate({ log }: { readonly log: ChangeLog }): VNode {
+  useTick();
+  const rates = log.rates(Date.now());
+  const most = Math.max(...rates);
+  const bars = rates.map((rate, at) => {
+    const height = rate === 0 ? 0 : Math.max(1.5, (rate / most) * HEIGHT);
+    return `M${at * BAR + 1} ${HEIGHT}v-${height.toFixed(1)}`;
+  });
+  const last = rates.at(-1) ?? 0;
+  return (
+    <div class="rate">
+      {most > 0 && (
+        <svg
+          viewBox={`0 0 ${RATE_SECONDS * BAR} ${HEIGHT}`}
+          role="img"
+          aria-label={`Changes per second over the last minute (peak: ${countText(most)})`}
+        >
+          <path d={bars.join('')} />
+        </svg>
+      )}
+      <span title="Changes in the last second">{countText(last)}/s</span>
+      <span class="muted">{countText(log.count)} total</span>
     </div>
   );
 }

@@ -1,18 +1,18 @@
 /** Lists leases with their remaining TTLs and attached keys. */
-import { useState } from 'preact/hooks';
-import type { VNode } from 'preact';
-import { encodeUtf8, hexId, escapeBytes } from '@conclave/base';
+import { encodeUtf8, escapeBytes, hexId } from '@conclave/base';
+import type { LeaseInfo } from '@conclave/sdk';
 import { InsightService, type LeaseRow, type LeasesResponse } from '@conclave/wire';
-import { useQuery } from '../query.js';
-import { QueryView } from '../components/query-view.js';
-import { SearchField } from '../components/search-field.js';
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { SearchField } from '../components/controls.js';
+import { Dialog, type DialogAction } from '../components/dialog.js';
+import { useTick } from '../components/hooks.js';
+import { KeyNames } from '../components/key-names.js';
 import { Card, Notice } from '../components/layout.js';
-import { countOf, countText } from '../format/units.js';
+import { QueryView } from '../components/query-view.js';
+import { countOf, countText, countdownText, spanText } from '../format/units.js';
+import { useQuery } from '../query.js';
 import { keyHref, route } from '../route.js';
-import { countdownText } from '../format/countdown.js';
-import { PollIntervalNote, useLeasePolling } from './lease-polling.js';
-import { useTick } from './rate.js';
-import { RevokeLeaseDialog } from './revoke.js';
 
 const REFRESH_MS = 2_000;
 
@@ -38,7 +38,7 @@ export function LeasesView(): VNode {
   return (
     <>
       <SearchField label="Search by lease ID or key" />
-      {find !== '' && <PollIntervalNote of={polling} refresh={query.refresh} />}
+      {find !== '' && <PollIntervalNote {...polling} refresh={query.refresh} />}
       <QueryView query={query}>
         {(listing) => <Leases listing={listing} find={find} onRevoke={setRevoking} />}
       </QueryView>
@@ -60,7 +60,7 @@ interface LeasesProps {
 }
 
 function Leases({ listing, find, onRevoke }: LeasesProps): VNode {
-  useTick(1_000);
+  useTick();
   const { leases, more, leaseCount, hidesSome, receivedMs } = listing;
   const elapsed = Math.floor((performance.now() - receivedMs) / 1_000);
   if (leases.length === 0) {
@@ -156,5 +156,93 @@ function Keys({ keys, keyCount }: Pick<LeaseRow, 'keys' | 'keyCount'>): VNode {
         </details>
       )}
     </>
+  );
+}
+
+// Revokes a lease after previewing the keys that will be deleted.
+
+const KEYS_MAX = 50;
+
+interface RevokeProps {
+  readonly lease: bigint;
+  /** The lease's owner, if known. */
+  readonly owner?: string;
+  readonly onClose: () => void;
+  readonly onDone: () => void;
+}
+
+export function RevokeLeaseDialog({ lease, owner, onClose, onDone }: RevokeProps): VNode {
+  const query = useQuery((client) => client.leases.info(lease), [lease]);
+  const run: DialogAction = async (client) => {
+    await client.leases.revoke(lease);
+    onDone();
+  };
+  return (
+    <Dialog
+      title={
+        owner === undefined ? `Revoke lease ${hexId(lease)}?` : `Revoke the lease of ${owner}?`
+      }
+      onClose={onClose}
+      isReady={query.value !== null}
+      action={{ name: 'Revoke lease', isDestructive: true, run }}
+    >
+      <p>
+        The lease {owner !== undefined && <code>{hexId(lease)}</code>} is revoked immediately. Its
+        client may continue to run, and may not detect the revocation until its next keepalive.
+      </p>
+      {query.value === null && query.failure === null && !query.isLoading ? (
+        <Notice tone="quiet" title="This lease has already expired or been revoked" />
+      ) : (
+        <QueryView query={query}>{(info) => info !== null && <AttachedKeys of={info} />}</QueryView>
+      )}
+    </Dialog>
+  );
+}
+
+function AttachedKeys({ of: { keys } }: { readonly of: LeaseInfo }): VNode {
+  if (keys.length === 0) return <p>No keys are attached to this lease.</p>;
+  return (
+    <div>
+      <p>
+        <strong>{countOf(keys.length, 'key')}</strong> will be deleted:
+      </p>
+      <KeyNames of={keys.slice(0, KEYS_MAX)} count={keys.length} />
+    </div>
+  );
+}
+
+// Finding locks scans all leases, so the polling interval grows with their number.
+
+/** A scan takes about 1 µs per lease, so these steps use at most 2% of a member's time. */
+const STEPS: readonly (readonly [leases: number, everyMs: number])[] = [
+  [40_000, 2_000],
+  [200_000, 10_000],
+];
+const SLOWEST_MS = 60_000;
+
+export interface LeasePolling {
+  readonly intervalMs: number;
+  readonly leaseCount: number;
+  /** Call this with each response. */
+  setLeaseCount(leaseCount: number): void;
+}
+
+export function useLeasePolling(): LeasePolling {
+  const [leaseCount, setLeaseCount] = useState(0);
+  const step = STEPS.find(([leases]) => leaseCount <= leases);
+  return { intervalMs: step?.[1] ?? SLOWEST_MS, leaseCount, setLeaseCount };
+}
+
+export function PollIntervalNote(props: LeasePolling & { readonly refresh: () => void }): VNode {
+  const { intervalMs, leaseCount, refresh } = props;
+  if (intervalMs === STEPS[0]?.[1]) return <></>;
+  return (
+    <p class="row muted pace">
+      The cluster has {countOf(leaseCount, 'lease')}, so the refresh interval is{' '}
+      {spanText(intervalMs)}.
+      <button class="small" onClick={refresh}>
+        Refresh
+      </button>
+    </p>
   );
 }

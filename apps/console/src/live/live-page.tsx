@@ -1,26 +1,18 @@
 /** The Live page, with views for changes, locks and leases. */
-import type { ComponentType, VNode } from 'preact';
+import type { VNode } from 'preact';
 import { Page } from '../components/layout.js';
 import { route, routeHref } from '../route.js';
 import { ChangesView } from './changes-view.js';
 import { LeasesView } from './leases-view.js';
 import { LocksView } from './locks-view.js';
 
-interface View {
-  readonly name: string;
-  readonly title: string;
-  readonly about: string;
-  readonly Component: ComponentType;
-}
-
-const CHANGES: View = {
-  name: 'changes',
-  title: 'Changes',
-  about: 'Watch key changes in real time.',
-  Component: ChangesView,
-};
-const VIEWS: readonly View[] = [
-  CHANGES,
+const VIEWS = [
+  {
+    name: 'changes',
+    title: 'Changes',
+    about: 'Watch key changes in real time.',
+    Component: ChangesView,
+  },
   {
     name: 'locks',
     title: 'Locks',
@@ -33,10 +25,10 @@ const VIEWS: readonly View[] = [
     about: 'Active leases. When a lease expires, its attached keys are deleted.',
     Component: LeasesView,
   },
-];
+] as const;
 
 export function LivePage(): VNode {
-  const view = VIEWS.find(({ name }) => name === route.value.params['view']) ?? CHANGES;
+  const view = VIEWS.find(({ name }) => name === route.value.params['view']) ?? VIEWS[0];
   const links = VIEWS.map(({ name, title }) => (
     <a
       key={name}
@@ -48,7 +40,7 @@ export function LivePage(): VNode {
   ));
   return (
     <Page
-      title={view === CHANGES ? 'Live changes' : view.title}
+      title={view === VIEWS[0] ? 'Live changes' : view.title}
       description={view.about}
       actions={
         <nav class="views" aria-label="Views">

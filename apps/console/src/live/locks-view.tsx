@@ -1,28 +1,25 @@
 /** Lists the holders and waiters of each lock. An election is a lock whose holder is the leader. */
-import { useMemo, useRef, useState } from 'preact/hooks';
-import type { VNode } from 'preact';
-import { encodeUtf8, hexId, escapeBytes } from '@conclave/base';
+import { encodeUtf8, escapeBytes, hexId } from '@conclave/base';
 import { InsightService, type LockPlace, type LockQueue, type LocksResponse } from '@conclave/wire';
-import { useQuery } from '../query.js';
-import { Command } from '../components/command.js';
+import type { VNode } from 'preact';
+import { useMemo, useRef, useState } from 'preact/hooks';
+import { type AuthorLookup, useAuthors } from '../authors/use-author.js';
+import { SearchField } from '../components/controls.js';
+import { Card, Command, Notice, Tag } from '../components/layout.js';
 import { QueryView } from '../components/query-view.js';
-import { SearchField } from '../components/search-field.js';
-import { Card, Notice, Tag } from '../components/layout.js';
-import { countdownText } from '../format/countdown.js';
-import { agoText, countOf, countText, timeText } from '../format/units.js';
-import { route as here, keyHref, routeHref } from '../route.js';
+import { agoText, countOf, countText, countdownText, timeText } from '../format/units.js';
+import { useQuery } from '../query.js';
+import { keyHref, route as here, routeHref } from '../route.js';
+import { PollIntervalNote, RevokeLeaseDialog, useLeasePolling } from './leases-view.js';
 import {
+  HolderTracker,
   type QueueEntryState,
-  isLeaseOverdue,
-  isForeignKey,
   describeOwner,
+  isForeignKey,
+  isLeaseOverdue,
   queueEntryState,
   queueSummary,
-  HolderTracker,
 } from './lock-state.js';
-import { PollIntervalNote, useLeasePolling } from './lease-polling.js';
-import { RevokeLeaseDialog } from './revoke.js';
-import { type AuthorLookup, useAuthors } from './use-authors.js';
 
 interface RevokeTarget {
   readonly lease: bigint;
@@ -45,7 +42,7 @@ export function LocksView(): VNode {
   return (
     <>
       <SearchField label="Search by lock name" />
-      <PollIntervalNote of={polling} refresh={query.refresh} />
+      <PollIntervalNote {...polling} refresh={query.refresh} />
       <QueryView query={query}>
         {(response) => <Locks response={response} find={find} onRevoke={setRevoking} />}
       </QueryView>

@@ -1,13 +1,12 @@
 /** Watches keys while the component is mounted, and renders at most a few times per second. */
-import { useEffect, useState } from 'preact/hooks';
-import { encodeUtf8, ExtensionMetadata, toByteString } from '@conclave/base';
-import { type Client, type ClientError, prefix, type Watch } from '@conclave/sdk';
+import { ExtensionMetadata, encodeUtf8, toByteString } from '@conclave/base';
+import { type Client, type ClientError, type Watch, prefix } from '@conclave/sdk';
 import { InsightService } from '@conclave/wire';
-import { toClientError } from '../query.js';
+import { useState } from 'preact/hooks';
 import { paramToKey } from '../key-param.js';
-import { currentClient } from '../session.js';
-import { ChangeFeed, type ChangeSource } from './change-feed.js';
-import { RevisionTimes } from './revision-times.js';
+import { toClientError } from '../query.js';
+import { useClientEffect } from '../session.js';
+import { ChangeFeed, type ChangeSource, RevisionTimes } from './change-feed.js';
 
 export interface WatchFilter {
   /** A prefix, encoded as a URL parameter. */
@@ -40,41 +39,39 @@ const MOMENTS = 1_000;
 export function useFeed({ at, pattern, only, revision }: WatchFilter): ChangeFeedState | null {
   const [state, setState] = useState<Omit<ChangeFeedState, 'refresh'> | null>(null);
   const [tries, setTries] = useState(0);
-  const client = currentClient();
-  useEffect(() => {
-    if (client === null) return undefined;
-    let timer: ReturnType<typeof setTimeout> | null = null;
-    let shown = { isStarted: false, failure: null as ClientError | null };
-    let renderMs = RENDER_MS;
-    let count = 0;
-    const render = (): void => {
-      timer = null;
-      renderMs = feed.log.count - count > FLOOD_CHANGES ? FLOOD_RENDER_MS : RENDER_MS;
-      ({ count } = feed.log);
+  useClientEffect(
+    (client, signal) => {
+      let timer: ReturnType<typeof setTimeout> | null = null;
+      let shown = { isStarted: false, failure: null as ClientError | null };
+      let renderMs = RENDER_MS;
+      let count = 0;
+      const render = (): void => {
+        timer = null;
+        renderMs = feed.log.count - count > FLOOD_CHANGES ? FLOOD_RENDER_MS : RENDER_MS;
+        ({ count } = feed.log);
+        setState({ feed, ...shown });
+      };
+      const show = (change: Partial<typeof shown> = {}): void => {
+        shown = { ...shown, ...change };
+        timer ??= setTimeout(render, renderMs);
+      };
+
+      const feed = new ChangeFeed({
+        changed: () => show(),
+        failed: (error) => !signal.aborted && show({ failure: toClientError(error) }),
+      });
       setState({ feed, ...shown });
-    };
-    const show = (change: Partial<typeof shown> = {}): void => {
-      shown = { ...shown, ...change };
-      timer ??= setTimeout(render, renderMs);
-    };
-    const end = new AbortController();
-    const feed = new ChangeFeed({
-      changed: () => show(),
-      failed: (error) => !end.signal.aborted && show({ failure: toClientError(error) }),
-    });
-    setState({ feed, ...shown });
-    const watch = openWatch(client, { at, pattern, only, revision }, end.signal);
-    watch.started.then(
-      () => show({ isStarted: true }),
-      // `feed.read` reports the same error.
-      () => undefined,
-    );
-    void feed.read(createSource(client, watch, revision));
-    return () => {
-      end.abort();
-      if (timer !== null) clearTimeout(timer);
-    };
-  }, [client, at, pattern, only, revision, tries]);
+      const watch = openWatch(client, { at, pattern, only, revision }, signal);
+      watch.started.then(
+        () => show({ isStarted: true }),
+        // `feed.read` reports the same error.
+        () => undefined,
+      );
+      void feed.read(createSource(client, watch, revision));
+      signal.addEventListener('abort', () => clearTimeout(timer ?? undefined));
+    },
+    [at, pattern, only, revision, tries],
+  );
   return state === null ? null : { ...state, refresh: () => setTries(tries + 1) };
 }
 

@@ -1,30 +1,34 @@
 /** Lists, takes, verifies and downloads backups, and explains how to restore one. */
-import { memberDisplayName } from '@conclave/diagnostics';
+import { escapeText, hexId } from '@conclave/base';
+import { memberDisplayName, restoreCommandLines } from '@conclave/diagnostics';
+import { type Client, ClientError } from '@conclave/sdk';
+import { InsightService, type Member } from '@conclave/wire';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { hexId, escapeText } from '@conclave/base';
-import { ClientError, type Client } from '@conclave/sdk';
-import { InsightService, type Member } from '@conclave/wire';
-import { toClientError, useQuery } from '../query.js';
 import { Select } from '../components/controls.js';
+import { Card, Command, Notice, Tag } from '../components/layout.js';
 import { ErrorNotice, QueryView } from '../components/query-view.js';
-import { Card, Notice, Tag } from '../components/layout.js';
-import { agoText, formatBytes, countOf, countText, spanText, timeText } from '../format/units.js';
-import { session } from '../session.js';
+import { agoText, countOf, countText, formatBytes, spanText, timeText } from '../format/units.js';
+import { toClientError, useQuery } from '../query.js';
+import { requireClient } from '../session.js';
+import { backupChunks } from './backup-chunks.js';
 import {
   type BackupRow,
-  type MemberBackups,
   type BackupSchedule,
   type BackupTask,
+  type MemberBackups,
   backupRows,
-  configuredBackups,
   backupSchedule,
+  configuredBackups,
   tasksInProgress,
 } from './backup-rows.js';
-import { download, startDownload } from './download.js';
-import { backupChunks } from './backup-chunks.js';
-import { HowToRestore } from './restore-help.js';
-import { DownloadStatus, Progress, DownloadSnapshotButton } from './download-status.js';
+import {
+  DownloadSnapshotButton,
+  DownloadStatus,
+  Progress,
+  download,
+  startDownload,
+} from './download.js';
 
 const POLL_INTERVAL_MS = 2_000;
 const REQUEST_TIMEOUT_MS = 4_000;
@@ -50,10 +54,10 @@ export function BackupsCard({ members, isAdmin, isContinuous }: CardProps): VNod
   const [failure, setFailure] = useState<ClientError | null>(null);
   /** Starts an operation, whose progress appears in the next poll. */
   const start = (send: (client: Client) => Promise<unknown>): void => {
-    const { value: now } = session;
-    if (now.type !== 'open') return;
     setFailure(null);
-    send(now.client).then(listings.refresh, (error: unknown) => setFailure(toClientError(error)));
+    send(requireClient()).then(listings.refresh, (error: unknown) =>
+      setFailure(toClientError(error)),
+    );
   };
   return (
     <Card title="Backups" actions={isAdmin && <DownloadSnapshotButton />}>
@@ -112,7 +116,7 @@ function Backups({ of, members, start }: BackupsProps): VNode {
     <>
       <div class="backup-head">
         <p class="muted">{scheduleText(schedule)}</p>
-        <BackUpNow schedule={schedule} isTaking={taking.length > 0} start={start} />
+        <BackUpNow members={schedule.configured} isTaking={taking.length > 0} start={start} />
       </div>
       <BackupFailures of={of} />
       <ul class="safety-rows">
@@ -171,15 +175,12 @@ function BackupFailures({ of }: { readonly of: readonly MemberBackups[] }): VNod
   );
 }
 
-function BackUpNow({
-  schedule: { configured },
-  isTaking,
-  start,
-}: {
-  readonly schedule: BackupSchedule;
+interface BackUpNowProps extends Pick<BackupsProps, 'start' | 'members'> {
   readonly isTaking: boolean;
-  readonly start: BackupsProps['start'];
-}): VNode {
+}
+
+/** `members` have a backup directory. */
+function BackUpNow({ members: configured, isTaking, start }: BackUpNowProps): VNode {
   const [selected, setChosen] = useState('');
   const member = configured.find(({ ID }) => hexId(ID) === selected) ?? configured[0];
   return (
@@ -244,11 +245,9 @@ function Row({ of, checking, start }: RowProps): VNode {
           class="small"
           aria-label={`Download the backup from ${when}`}
           disabled={isDownloading}
-          onClick={() => {
-            const { value: now } = session;
-            if (now.type !== 'open') return;
-            void startDownload(of.name, (signal) => backupChunks(now.client, request, signal));
-          }}
+          onClick={() =>
+            void startDownload(of.name, (signal) => backupChunks(requireClient(), request, signal))
+          }
         >
           Download
         </button>
@@ -277,5 +276,34 @@ function NoDirectory({ members }: { readonly members: readonly Member[] }): VNod
       </Notice>
       <HowToRestore file="FILE" members={members} />
     </>
+  );
+}
+
+/** Shows the commands that restore a backup. */
+function HowToRestore({
+  file,
+  members,
+}: Pick<CardProps, 'members'> & { readonly file: string }): VNode {
+  const voters = members.filter(({ isLearner, name }) => !isLearner && name !== '');
+  const token = `restored-${new Date().toISOString().slice(0, 10)}`;
+  return (
+    <details class="restoring">
+      <summary>How to restore a backup</summary>
+      <div class="stack">
+        <p>
+          Restoring creates a new cluster with the keys, users and leases in the backup. Stop all
+          members, copy the backup file to their hosts, and run the matching command on each host:
+        </p>
+        {voters.map((member) => (
+          <Command key={member.ID}>
+            {restoreCommandLines({ file, token, members: voters }, member).join('\n')}
+          </Command>
+        ))}
+        <p>
+          Then start each member with its previous flags and the new data directory. The original
+          data directories are not modified.
+        </p>
+      </div>
+    </details>
   );
 }

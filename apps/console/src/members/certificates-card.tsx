@@ -1,11 +1,11 @@
 /** Shows when the TLS certificates of members and gateways expire, and how to renew them. */
-import type { VNode } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
 import { MetricsText, memberDisplayName } from '@conclave/diagnostics';
-import type { ClusterSnapshot } from '../overview/cluster-snapshot.js';
-import { Command } from '../components/command.js';
-import { Card, Tag } from '../components/layout.js';
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { useAbortableEffect } from '../components/hooks.js';
+import { Card, Command, Tag } from '../components/layout.js';
 import { timeText } from '../format/units.js';
+import type { ClusterSnapshot } from '../overview/cluster-snapshot.js';
 import { type CertificateExpiry, certificateExpiries } from './certificates.js';
 
 interface CertificateHolder {
@@ -47,39 +47,30 @@ export function CertificatesCard({ of: { cluster } }: { readonly of: ClusterSnap
         <summary>
           {secured.length === 0 ? 'How to create certificates' : 'How to renew certificates'}
         </summary>
-        <div class="stack">{secured.length === 0 ? <CreateHelp /> : <RenewHelp />}</div>
+        {secured.length === 0 ? (
+          <div class="stack">
+            <Command>conclavectl certs init certs --hosts HOST1,HOST2,HOST3 --users root</Command>
+            <p>This command also prints the TLS flags for members and clients.</p>
+          </div>
+        ) : (
+          <div class="stack">
+            <Command>conclavectl certs renew certs</Command>
+            <p>
+              Run this command where you created the certificates, then replace the old files on
+              each host. Members and gateways reload them without a restart.
+            </p>
+          </div>
+        )}
       </details>
     </Card>
-  );
-}
-
-function RenewHelp(): VNode {
-  return (
-    <>
-      <Command>conclavectl certs renew certs</Command>
-      <p>
-        Run this command where you created the certificates, then replace the old files on each
-        host. Members and gateways reload them without a restart.
-      </p>
-    </>
-  );
-}
-
-function CreateHelp(): VNode {
-  return (
-    <>
-      <Command>conclavectl certs init certs --hosts HOST1,HOST2,HOST3 --users root</Command>
-      <p>This command also prints the TLS flags for members and clients.</p>
-    </>
   );
 }
 
 /** Gateways are not in the member list, so only the one that serves this page can be checked. */
 function useGatewayMetrics(): MetricsText | null {
   const [metrics, setMetrics] = useState<MetricsText | null>(null);
-  useEffect(() => {
-    const end = new AbortController();
-    fetch(new URL('../metrics', document.baseURI), { signal: end.signal })
+  useAbortableEffect((signal) => {
+    fetch(new URL('../metrics', document.baseURI), { signal })
       .then(async (response) => {
         const found = new MetricsText(response.ok ? await response.text() : '');
         const isMember = found.all('etcd_server_id').length > 0;
@@ -87,7 +78,6 @@ function useGatewayMetrics(): MetricsText | null {
       })
       // Metrics may be served on a separate port.
       .catch(() => undefined);
-    return () => end.abort();
   }, []);
   return metrics;
 }

@@ -1,23 +1,31 @@
 /** Dialogs that confirm membership changes and describe their risks. */
-import type { VNode } from 'preact';
-import { useRef, useState } from 'preact/hooks';
-import { hexId, parsePeerUrls, escapeText } from '@conclave/base';
+import { escapeText, hexId, parsePeerUrls } from '@conclave/base';
 import {
+  type LearnerProgress,
   type MemberFacts,
   type MembershipRisk,
-  membershipChangeBlocker,
+  faultTolerance,
+  learnerProgress,
   memberDisplayName,
+  membershipChangeBlocker,
+  promotionRisk,
   removalRisk,
   replacementBlocker,
+  startCommandLines,
 } from '@conclave/diagnostics';
+import type { ClientError } from '@conclave/sdk';
 import { InsightService } from '@conclave/wire';
+import type { RenderableProps, VNode } from 'preact';
+import { useRef, useState } from 'preact/hooks';
+import { Checkbox, Field } from '../components/controls.js';
+import { Dialog, type DialogAction } from '../components/dialog.js';
+import { Card, Command, Notice } from '../components/layout.js';
+import { ErrorNotice } from '../components/query-view.js';
 import type { ClusterSnapshot } from '../overview/cluster-snapshot.js';
-import { Checkbox } from '../components/controls.js';
-import { Dialog } from '../components/dialog.js';
-import { Notice } from '../components/layout.js';
-import { updateParams, route } from '../route.js';
-import { requireClient } from '../session.js';
-import { addLearner, clientUrlFor, removeMember } from './changes.js';
+import { toClientError } from '../query.js';
+import { route, updateParams } from '../route.js';
+import { useClientEffect } from '../session.js';
+import { addLearner, clientUrlFor, promoteMember, removeMember } from './changes.js';
 
 export type MembershipChange =
   | { readonly what: 'add' }
@@ -36,28 +44,17 @@ export function MembershipDialog({
 }: ChangeProps & { readonly change: MembershipChange }): VNode {
   // Evaluated only on opening, so that a change in progress does not replace its own dialog.
   const [problem] = useState(() => membershipChangeBlocker(props.snapshot.cluster.members));
-  if (problem !== null) return <NoQuorum problem={problem} onClose={props.onClose} />;
+  if (problem !== null) return <NoQuorum {...props} problem={problem} />;
   if (change.what === 'add') return <AddDialog {...props} />;
   const { ID } = change.of.member;
   // Use the latest facts, because polling continues while the dialog is open.
   const of = props.snapshot.cluster.members.find(({ member }) => member.ID === ID) ?? change.of;
-  switch (change.what) {
-    case 'lead':
-      return <TransferLeadershipDialog {...props} of={of} />;
-    case 'replace':
-      return <ReplaceDialog {...props} of={of} />;
-    case 'remove':
-      return <RemoveDialog {...props} of={of} />;
-  }
+  const dialogs = { lead: TransferLeadershipDialog, replace: ReplaceDialog, remove: RemoveDialog };
+  const MemberDialog = dialogs[change.what];
+  return <MemberDialog {...props} of={of} />;
 }
 
-function NoQuorum({
-  problem,
-  onClose,
-}: {
-  readonly problem: string;
-  readonly onClose: () => void;
-}): VNode {
+function NoQuorum({ problem, onClose }: ChangeProps & { readonly problem: string }): VNode {
   return (
     <Dialog title="Cannot change membership" onClose={onClose}>
       <Notice tone="bad" title="Quorum is lost">
@@ -100,21 +97,12 @@ function AddDialog({ snapshot, onClose }: ChangeProps): VNode {
   const [newMember, setNewMember] = useState<NewMember>({ name: '', peer: '', client: '' });
   const [stays, setStays] = useState(false);
   const other = snapshot.cluster.members.find(({ member }) => member.isLearner);
+  const run: DialogAction = async (client) => {
+    showJoinProgress(await addLearner(client, [newMember.peer.trim()]), newMember, stays);
+  };
+  const isReady = isComplete(newMember);
   return (
-    <Dialog
-      title="Add member"
-      onClose={onClose}
-      isReady={isComplete(newMember)}
-      action={{
-        name: 'Add',
-        run: async () =>
-          showJoinProgress(
-            await addLearner(requireClient(), [newMember.peer.trim()]),
-            newMember,
-            stays,
-          ),
-      }}
-    >
+    <Dialog title="Add member" onClose={onClose} isReady={isReady} action={{ name: 'Add', run }}>
       <p>
         The new member joins as a learner, which replicates data but does not vote, so quorum is not
         affected. The next step shows the command to start it.
@@ -132,49 +120,34 @@ function AddDialog({ snapshot, onClose }: ChangeProps): VNode {
   );
 }
 
-function NewMemberFields({
-  of,
-  onInput,
-}: {
+interface NewMemberFieldsProps {
   readonly of: NewMember;
   readonly onInput: (newMember: NewMember) => void;
-}): VNode {
+}
+
+function NewMemberFields({ of, onInput }: NewMemberFieldsProps): VNode {
+  const bind = (field: keyof NewMember) => ({
+    value: of[field],
+    onInput: (value: string) => onInput({ ...of, [field]: value }),
+  });
   return (
     <>
-      <label>
-        Name
-        <input
-          required
-          autofocus
-          autocomplete="off"
-          value={of.name}
-          placeholder="n4"
-          onInput={(event) => onInput({ ...of, name: event.currentTarget.value })}
-        />
-      </label>
-      <label>
-        Peer URL
-        <input
-          required
-          autocomplete="off"
-          inputMode="url"
-          value={of.peer}
-          placeholder="http://10.0.0.4:2380"
-          onInput={(event) => onInput({ ...of, peer: event.currentTarget.value })}
-        />
-        <span class="muted">The URL that other members connect to.</span>
-      </label>
-      <label>
-        Client URL
-        <input
-          autocomplete="off"
-          inputMode="url"
-          value={of.client}
-          placeholder={clientUrlFor(of.peer) || 'http://10.0.0.4:2379'}
-          onInput={(event) => onInput({ ...of, client: event.currentTarget.value })}
-        />
-        <span class="muted">The URL that clients connect to. Used only in the start command.</span>
-      </label>
+      <Field label="Name" required autofocus placeholder="n4" {...bind('name')} />
+      <Field
+        label="Peer URL"
+        required
+        inputMode="url"
+        placeholder="http://10.0.0.4:2380"
+        hint="The URL that other members connect to."
+        {...bind('peer')}
+      />
+      <Field
+        label="Client URL"
+        inputMode="url"
+        placeholder={clientUrlFor(of.peer) || 'http://10.0.0.4:2379'}
+        hint="The URL that clients connect to. Used only in the start command."
+        {...bind('client')}
+      />
     </>
   );
 }
@@ -189,8 +162,8 @@ function TransferLeadershipDialog({ of, onClose, onDone }: MemberChangeProps): V
       onClose={onClose}
       action={{
         name: 'Transfer leadership',
-        run: async () => {
-          await requireClient().request(InsightService.moveLeader, { targetID: of.member.ID });
+        run: async (client) => {
+          await client.request(InsightService.moveLeader, { targetID: of.member.ID });
           onDone(`${name} is now the leader`);
         },
       }}
@@ -202,11 +175,8 @@ function TransferLeadershipDialog({ of, onClose, onDone }: MemberChangeProps): V
 
 function ReplaceDialog({ of, snapshot, onClose }: MemberChangeProps): VNode {
   const { member } = of;
-  const start = { name: member.name, peer: member.peerURLs[0] ?? '', client: '' };
-  const [newMember, setNewMember] = useState<NewMember>({
-    ...start,
-    client: member.clientURLs[0] ?? '',
-  });
+  const [peer = '', url = ''] = [member.peerURLs[0], member.clientURLs[0]];
+  const [newMember, setNewMember] = useState<NewMember>({ name: member.name, peer, client: url });
   // Once the member is removed, a retry skips the removal and its preconditions.
   const removed = useRef(false);
   const peerURLs = [newMember.peer.trim()];
@@ -220,10 +190,10 @@ function ReplaceDialog({ of, snapshot, onClose }: MemberChangeProps): VNode {
       action={{
         name: 'Replace',
         isDestructive: true,
-        run: async () => {
-          if (!removed.current) await removeMember(requireClient(), member.ID);
+        run: async (client) => {
+          if (!removed.current) await removeMember(client, member.ID);
           removed.current = true;
-          showJoinProgress(await addLearner(requireClient(), peerURLs), newMember);
+          showJoinProgress(await addLearner(client, peerURLs), newMember);
         },
       }}
     >
@@ -254,8 +224,8 @@ function RemoveDialog({ of, snapshot, onClose, onDone }: MemberChangeProps): VNo
       action={{
         name: 'Remove',
         isDestructive: true,
-        run: async () => {
-          await removeMember(requireClient(), of.member.ID);
+        run: async (client) => {
+          await removeMember(client, of.member.ID);
           if (route.value.params['join'] === hexId(of.member.ID)) hideJoinProgress();
           onDone(`${name} was removed. If its process is running, it exits automatically.`);
         },
@@ -287,5 +257,134 @@ function RiskNotice({ of: { level, text } }: { readonly of: MembershipRisk }): V
     <Notice tone={tone} title={title}>
       {text}
     </Notice>
+  );
+}
+
+// Follows a new member from learner to voter. The state is in the URL (`join`, `name` and
+// `client`), so the flow survives a reload and can be shared.
+
+interface JoinProgressProps {
+  /** The member ID in hex. */
+  readonly id: string;
+  readonly snapshot: ClusterSnapshot;
+  readonly mayPromote: boolean;
+}
+
+export function JoinProgress({ id, snapshot, mayPromote }: JoinProgressProps): VNode {
+  const { params } = route.value;
+  const all = snapshot.cluster.members;
+  const one = all.find(({ member }) => hexId(member.ID) === id);
+  const state: LearnerProgress =
+    one === undefined ? { type: 'removed' } : learnerProgress(one.member.ID, all);
+  const stays = params['stays'] === 'learner';
+  const failure = usePromotion(
+    mayPromote && !stays && state.type === 'ready' ? one : undefined,
+    snapshot,
+  );
+  const name = escapeText(one?.member.name || params['name'] || 'new member');
+  const close = <button onClick={hideJoinProgress}>Close</button>;
+  if (one === undefined || state.type === 'removed') {
+    return <Notice tone="quiet" title="This member is not in the cluster" action={close} />;
+  }
+  if (state.type === 'voter') {
+    return (
+      <Notice tone="good" title={`${name} is now a voting member`} action={close}>
+        {faultTolerance(all).text}.
+      </Notice>
+    );
+  }
+  const isStarted = one.member.name !== '';
+  return (
+    <Card title={`Adding ${name}`} actions={close}>
+      <ol class="steps">
+        <Step state="done">Added as a learner. Quorum is not affected.</Step>
+        <Step state={isStarted ? 'done' : 'now'}>
+          {isStarted ? 'Started.' : <StartCommand one={one} snapshot={snapshot} />}
+        </Step>
+        <Step state={isStarted ? 'now' : 'next'}>
+          {isStarted ? (
+            <CatchUpProgress state={state} />
+          ) : (
+            'The learner catches up with the leader.'
+          )}
+        </Step>
+        {!stays && (
+          <Step state="next">
+            {mayPromote
+              ? 'The learner is promoted automatically if you keep this page open.'
+              : 'A user with the root role must promote the learner.'}{' '}
+            {promotionRisk({ ...one, member: { ...one.member, name } }, all).text}
+          </Step>
+        )}
+      </ol>
+      {failure !== null && <ErrorNotice error={failure} />}
+    </Card>
+  );
+}
+
+/** Attempts the promotion after each poll. Returns the error of the last attempt, if any. */
+function usePromotion(one: MemberFacts | undefined, { atMs }: ClusterSnapshot): ClientError | null {
+  const [failure, setFailure] = useState<ClientError | null>(null);
+  const isLoading = useRef(false);
+  useClientEffect(
+    (client) => {
+      if (one === undefined || isLoading.current) return;
+      isLoading.current = true;
+      promoteMember(client, one.member.ID)
+        .then(
+          () => setFailure(null),
+          (error: unknown) => setFailure(toClientError(error)),
+        )
+        .finally(() => (isLoading.current = false));
+    },
+    [atMs, one === undefined],
+  );
+  return failure;
+}
+
+function StartCommand({
+  one,
+  snapshot,
+}: Pick<JoinProgressProps, 'snapshot'> & { readonly one: MemberFacts }): VNode {
+  const { params } = route.value;
+  const name = params['name'] || 'NAME';
+  const start = {
+    name,
+    dataDirectory: `${name}.etcd`,
+    clientURLs: params['client'] || 'CLIENT_URL',
+  };
+  const members = snapshot.cluster.members.map(({ member }) => member);
+  const isSecure = one.member.peerURLs.some((url) => url.startsWith('https'));
+  return (
+    <div class="stack">
+      <p>
+        Start the member on its host with an empty data directory
+        {isSecure && ' and the same TLS flags as the other members'}:
+      </p>
+      <Command>{startCommandLines(start, one.member, members).join('\n')}</Command>
+      <p class="muted">Waiting for the member to start…</p>
+    </div>
+  );
+}
+
+function CatchUpProgress({ state }: { readonly state: LearnerProgress }): VNode {
+  const percent = 'percent' in state ? state.percent : null;
+  const text = 'text' in state ? state.text : '';
+  return (
+    <div class="stack">
+      <p>Catching up with the leader: {text}.</p>
+      {percent !== null && <progress max={100} value={percent} aria-label="Replication progress" />}
+    </div>
+  );
+}
+
+function Step({
+  state,
+  children,
+}: RenderableProps<{ readonly state: 'done' | 'now' | 'next' }>): VNode {
+  return (
+    <li class={state} aria-current={state === 'now' ? 'step' : undefined}>
+      {children}
+    </li>
   );
 }

@@ -1,8 +1,6 @@
 import { ClientError } from '@conclave/sdk';
 import { ClusterEvent, ClusterEventType, GatewayLink, Member } from '@conclave/wire';
-import { timelineRows } from './cluster-events.js';
-import { gatewayRows } from './gateways.js';
-import { requestFromMembers } from './member-requests.js';
+import { gatewayRows, requestFromMembers, timelineRows } from './cluster-activity.js';
 
 const { LEADER_ELECTED, MEMBER_ADDED, STARTED } = ClusterEventType;
 const MEMBERS = [1, 2, 3].map((i) =>

@@ -1,6 +1,6 @@
 /** The state of the continuous backup. */
-import type { VNode } from 'preact';
 import type { ContinuousBackup } from '@conclave/diagnostics';
+import type { VNode } from 'preact';
 import { Card, Facts, Tag, type Tone } from '../components/layout.js';
 import { agoText, countText, spanText } from '../format/units.js';
 
@@ -18,12 +18,12 @@ export function continuousBackupText({ state, lagSeconds }: ContinuousBackup): s
   return STATES[state][0] + (hasLag ? `, ${spanText(lagSeconds * 1_000)} behind` : '');
 }
 
-interface CardProps {
+interface ContinuousProps {
   readonly of: ContinuousBackup;
   readonly nowMs: number;
 }
 
-export function ContinuousBackupCard({ of: backup, nowMs }: CardProps): VNode {
+export function ContinuousBackupCard({ of: backup, nowMs }: ContinuousProps): VNode {
   const { state, revision, fullBackupMs, gaps } = backup;
   return (
     <Card title="Continuous backup">

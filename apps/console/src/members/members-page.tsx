@@ -1,27 +1,36 @@
 /** The Members page: membership, gateways, the timeline, backups and certificates. */
-import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
+import { escapeText, hexId } from '@conclave/base';
 import {
+  type MemberFacts,
+  type RestartEvidence,
   continuousBackup,
+  describeWriteOutage,
   diagnoseCluster,
   faultTolerance,
-  describeWriteOutage,
+  isMemberUp,
+  leadershipBlocker,
+  memberDisplayName,
+  reportsLeadership,
 } from '@conclave/diagnostics';
-import { useQuery } from '../query.js';
-import { fetchSnapshot } from '../overview/requests.js';
-import { POLL_INTERVAL_MS, type ClusterSnapshot } from '../overview/cluster-snapshot.js';
+import type { VNode } from 'preact';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { Card, Notice, Page } from '../components/layout.js';
+import { MemberRole, RestartSafety, lagText, useEvidence } from '../components/member-state.js';
 import { QueryView } from '../components/query-view.js';
-import { Notice, Page } from '../components/layout.js';
-import { countOf } from '../format/units.js';
-import { route } from '../route.js';
+import { countOf, spanText } from '../format/units.js';
+import {
+  type ClusterSnapshot,
+  type MemberSnapshot,
+  POLL_INTERVAL_MS,
+} from '../overview/cluster-snapshot.js';
+import { fetchSnapshot } from '../overview/requests.js';
+import { useQuery } from '../query.js';
+import { route, updateParams } from '../route.js';
+import { GatewaysCard, TimelineCard } from './activity-cards.js';
 import { BackupsCard } from './backups-card.js';
 import { CertificatesCard } from './certificates-card.js';
-import { type MembershipChange, MembershipDialog } from './change-dialogs.js';
+import { JoinProgress, type MembershipChange, MembershipDialog } from './change-dialogs.js';
 import { ContinuousBackupCard } from './continuous-backup.js';
-import { GatewaysCard } from './gateways-card.js';
-import { JoinProgress } from './join-progress.js';
-import { MemberList } from './member-list.js';
-import { TimelineCard } from './timeline-card.js';
 
 export function MembersPage(): VNode {
   const snapshot = useQuery(fetchSnapshot, [], POLL_INTERVAL_MS);
@@ -106,5 +115,117 @@ function aboutText({ cluster, lacksReports }: ClusterSnapshot): string {
 function isAdmin({ members }: ClusterSnapshot): boolean {
   return members.some(
     ({ report, isOlderRelease }) => isOlderRelease || report?.callerIsAdmin === true,
+  );
+}
+
+// Lists each member with its role, restart safety and actions.
+
+interface ListProps {
+  readonly of: ClusterSnapshot;
+  readonly hasPollFailed: boolean;
+  /** Null if the user may not change membership. */
+  readonly onChange: ((change: MembershipChange) => void) | null;
+}
+
+export function MemberList({ of, hasPollFailed, onChange }: ListProps): VNode {
+  const { members, cluster } = of;
+  const evidence = useEvidence(of, hasPollFailed);
+  return (
+    <Card>
+      <ul class="safety-rows">
+        {members.map((one) => (
+          <Row
+            key={one.facts.member.ID}
+            one={one}
+            all={cluster.members}
+            evidence={evidence}
+            onChange={onChange}
+            isHighlighted={route.value.params['member'] === hexId(one.facts.member.ID)}
+          />
+        ))}
+      </ul>
+      <p class="muted safety-foot">
+        For a rolling restart, restart one member at a time with the same flags, and wait until it
+        is up to date before you continue.
+        {onChange === null && ' Membership changes require the root role.'}
+      </p>
+    </Card>
+  );
+}
+
+interface RowProps {
+  readonly one: MemberSnapshot;
+  readonly all: readonly MemberFacts[];
+  readonly evidence: RestartEvidence;
+  readonly onChange: ListProps['onChange'];
+  /** The URL names this member. */
+  readonly isHighlighted: boolean;
+}
+
+function Row({ one, all, evidence, onChange, isHighlighted }: RowProps): VNode {
+  const { facts } = one;
+  const row = useRef<HTMLLIElement>(null);
+  useEffect(() => {
+    if (isHighlighted) row.current?.scrollIntoView({ block: 'nearest' });
+  }, [isHighlighted]);
+  return (
+    <li ref={row} class={isHighlighted ? 'meant' : ''}>
+      <div>
+        <h2>
+          {memberDisplayName(facts)} <MemberRole of={facts} all={all} />
+        </h2>
+        <p class="muted">{stateText(one, all)}</p>
+      </div>
+      <RestartSafety of={facts} all={all} evidence={evidence} />
+      {onChange !== null && <Actions of={facts} all={all} onChange={onChange} />}
+    </li>
+  );
+}
+
+function stateText({ facts, report }: MemberSnapshot, all: RowProps['all']): string {
+  const { member, faults } = facts;
+  const url = member.clientURLs[0] ?? member.peerURLs[0] ?? '';
+  const parts = [escapeText(url)];
+  if (member.name === '') parts.push('not started yet');
+  else if (report === null) parts.push(...faults.map(escapeText));
+  else {
+    parts.push(lagText(facts, all));
+    parts.push(`up for ${spanText(report.nowMs - report.startedMs)}`);
+  }
+  return parts.filter((part) => part !== '').join(' · ');
+}
+
+interface ActionsProps {
+  readonly of: MemberFacts;
+  readonly all: RowProps['all'];
+  readonly onChange: (change: MembershipChange) => void;
+}
+
+function Actions({ of, all, onChange }: ActionsProps): VNode {
+  const { member } = of;
+  const name = memberDisplayName(of);
+  const isDown = !isMemberUp(of, all) && !member.isLearner;
+  const actionButton = (what: 'lead' | 'replace' | 'remove', text: string): VNode => (
+    <button class="small" aria-label={`${text} ${name}`} onClick={() => onChange({ what, of })}>
+      {text}
+    </button>
+  );
+  return (
+    <div class="actions">
+      {leadershipBlocker(of, all) === null &&
+        !reportsLeadership(of) &&
+        actionButton('lead', 'Make leader')}
+      {member.isLearner && (
+        <button
+          class="small"
+          aria-label={`Promote ${name}`}
+          onClick={() => updateParams({ join: hexId(member.ID), stays: '' })}
+        >
+          Promote
+        </button>
+      )}
+      {isDown && actionButton('replace', 'Replace')}
+      {actionButton('remove', 'Remove')}
+    </div>
   );
 }

@@ -1,8 +1,14 @@
-import { diagnoseCluster, assessRestart, faultTolerance } from '@conclave/diagnostics';
+import { assessRestart, diagnoseCluster, faultTolerance } from '@conclave/diagnostics';
 import { ClientError } from '@conclave/sdk';
 import { AlarmType, Member, ReportResponse, ResponseHeader, StatusResponse } from '@conclave/wire';
-import { healthHeadline } from './headline.js';
-import { type ReportResult, restartEvidence, buildSnapshot } from './cluster-snapshot.js';
+import {
+  type ReportResult,
+  WriteProbe,
+  buildSnapshot,
+  parseKeyspaceUsage,
+  restartEvidence,
+} from './cluster-snapshot.js';
+import { healthHeadline } from './health.js';
 
 const NOW_MS = Date.parse('2026-06-01T12:00:00Z');
 
@@ -89,4 +95,34 @@ test('the headline is healthy only if the facts are fresh and writes are accepte
   const migrating = ['conclave: this cluster follows another one (conclavectl migrate)'];
   expect(titleOf(migrating, true)).toBe('Critical: the cluster rejects writes.');
   expect(titleOf(migrating, false)).toBe('Critical: the cluster rejects writes.');
+});
+
+test('the write path is tested only while proposals are pending, or until it works again', async () => {
+  const probe = new WriteProbe();
+  const poll = (pending: number, problem: string): Promise<string | null> => {
+    const report = ReportResponse.create({ metrics: `etcd_server_proposals_pending ${pending}` });
+    return probe.run([report], () => Promise.resolve(problem));
+  };
+  expect(await poll(0, '')).toBeNull();
+  expect(await poll(3, 'timed out')).toBe('timed out');
+  expect(await poll(0, 'timed out')).toBe('timed out');
+  expect(await poll(0, '')).toBe('');
+  expect(await poll(0, '')).toBeNull();
+});
+
+test('sorts prefixes by size, including their history', () => {
+  const prefixes = [
+    { prefix: 'many/', keys: 1_000, versions: 1_000, bytesEstimate: 10_000 },
+    { prefix: 'large/', keys: 10, versions: 10, bytesEstimate: 30_000 },
+    { prefix: 'changed/', keys: 10, versions: 110, bytesEstimate: 5_000 },
+    { prefix: 'unknown/', keys: 1, versions: 1, bytesEstimate: null },
+  ];
+  const usage = parseKeyspaceUsage(JSON.stringify({ keys: 1_021, prefixes }));
+  expect(usage.prefixes.map(({ prefix }) => prefix)).toEqual([
+    'changed/',
+    'large/',
+    'many/',
+    'unknown/',
+  ]);
+  expect(usage).toMatchObject({ keys: 1_021, historyBytes: 50_000 });
 });

@@ -6,6 +6,7 @@ import {
   type ClusterFacts,
   type MemberFacts,
   MetricsText,
+  type PrefixFacts,
   type RestartEvidence,
   compareMemberNames,
 } from '@conclave/diagnostics';
@@ -135,7 +136,9 @@ function memberSnapshot(
   if (!(response instanceof Error)) {
     const { status, header, metrics, nowMs } = response;
     const facts: MemberFacts = {
-      ...{ ...nothing, member, url },
+      ...nothing,
+      member,
+      url,
       status: status === null ? null : { ...status, header },
       metrics: new MetricsText(metrics),
       clockMs: nowMs - receivedMs,
@@ -158,4 +161,73 @@ function shortReason(message: string, name: string): string {
   const text = message.replace(/^\w+: /, '');
   const start = `member ${name} `;
   return text.startsWith(start) ? text.slice(start.length).replace(/^is /, '') : text;
+}
+
+/**
+ * Decides when to test the write path: only while proposals are pending or after a failed test, so that
+ * an open console leaves an idle cluster idle.
+ */
+export class WriteProbe {
+  #didFail = false;
+
+  /** `write` returns why it failed, or '' on success. Returns null if no test was needed. */
+  async run(
+    reports: readonly ReportResult[],
+    write: () => Promise<string>,
+  ): Promise<string | null> {
+    if (!this.#didFail && !reports.some(hasPendingProposals)) return null;
+    const problem = await write();
+    this.#didFail = problem !== '';
+    return problem;
+  }
+}
+
+function hasPendingProposals(report: ReportResult): boolean {
+  if (report instanceof Error) return false;
+  return (new MetricsText(report.metrics).value('etcd_server_proposals_pending') ?? 0) > 0;
+}
+
+// Computes storage usage by prefix from an `Insight.Top` response.
+
+export interface PrefixUsage extends PrefixFacts {
+  /** The estimated size of old key versions. */
+  readonly historyBytes: number;
+}
+
+export interface KeyspaceUsage {
+  /** Sorted by descending size. */
+  readonly prefixes: readonly PrefixUsage[];
+  readonly keys: number;
+  /** An estimate of the space that a compaction would free. */
+  readonly historyBytes: number;
+}
+
+interface TopPage {
+  readonly keys?: number;
+  readonly prefixes?: readonly {
+    readonly prefix: string;
+    readonly keys: number;
+    readonly versions: number;
+    readonly bytesEstimate: number | null;
+  }[];
+}
+
+export function parseKeyspaceUsage(json: string): KeyspaceUsage {
+  const { keys = 0, prefixes = [] } = JSON.parse(json) as TopPage;
+  const sized = prefixes.map((one): PrefixUsage => {
+    const bytesEstimate = one.bytesEstimate ?? 0;
+    // Assume that old versions are as large as current ones.
+    const each = one.keys === 0 ? 0 : bytesEstimate / one.keys;
+    const historyBytes = Math.max(0, one.versions - one.keys) * each;
+    return { prefix: one.prefix, keys: one.keys, bytesEstimate, historyBytes };
+  });
+  return {
+    keys,
+    prefixes: sized.toSorted((a, b) => totalBytes(b) - totalBytes(a)),
+    historyBytes: sized.reduce((sum, one) => sum + one.historyBytes, 0),
+  };
+}
+
+export function totalBytes({ bytesEstimate, historyBytes }: PrefixUsage): number {
+  return bytesEstimate + historyBytes;
 }

@@ -1,17 +1,16 @@
 /** Shows health findings, each with a command, button or link that resolves it. */
-import type { VNode } from 'preact';
 import {
   type ClusterFacts,
   type Finding,
-  splitAdvice,
   levelLabel,
   memberDisplayName,
+  splitAdvice,
 } from '@conclave/diagnostics';
-import { CopyButton } from '../components/command.js';
-import { Tag, type Tone } from '../components/layout.js';
+import type { VNode } from 'preact';
+import { CopyButton, Tag, type Tone } from '../components/layout.js';
 import { routeHref } from '../route.js';
-import { type FindingGroup, groupFindings } from './finding-groups.js';
-import { SpaceButton } from './space-dialog.js';
+import { type FindingGroup, groupFindings } from './health.js';
+import { SpaceButton } from './storage.js';
 
 const TONES: Readonly<Record<Finding['level'], Tone>> = {
   trouble: 'bad',

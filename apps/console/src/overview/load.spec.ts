@@ -7,7 +7,11 @@ const HOUR_MS = 3_600_000;
 function response(startMs: number, endMs: number, ...samples: Partial<LoadSample>[]) {
   const bounds = [1_000, 10_000, 100_000];
   return MemberHistory.create({
-    ...{ intervalMs: 5_000, startMs, endMs, requestBoundsUs: bounds, syncBoundsUs: bounds },
+    intervalMs: 5_000,
+    startMs,
+    endMs,
+    requestBoundsUs: bounds,
+    syncBoundsUs: bounds,
     samples: samples.map((sample) => LoadSample.create({ durationMs: 5_000, ...sample })),
   });
 }

@@ -1,26 +1,53 @@
 /** Cluster health, restart safety, load and quota usage on one page. */
-import type { VNode } from 'preact';
-import { type Finding, diagnoseCluster, faultTolerance } from '@conclave/diagnostics';
-import { useQuery } from '../query.js';
-import { QueryView } from '../components/query-view.js';
-import { Notice, Page } from '../components/layout.js';
-import { countOf, timeText } from '../format/units.js';
+import { hexId } from '@conclave/base';
 import {
-  fetchLatestBackup,
+  type ClusterFacts,
+  type Finding,
+  type MemberFacts,
+  type RestartEvidence,
+  continuousBackup,
+  diagnoseCluster,
+  faultTolerance,
+  latestBackup,
+  memberDisplayName,
+} from '@conclave/diagnostics';
+import type { ReportResponse } from '@conclave/wire';
+import type { ComponentChildren, VNode } from 'preact';
+import { useMemo } from 'preact/hooks';
+import { Card, Facts, Notice, Page } from '../components/layout.js';
+import { MemberRole, RestartSafety, lagText, useEvidence } from '../components/member-state.js';
+import { Plot } from '../components/plot.js';
+import { QueryView } from '../components/query-view.js';
+import {
+  agoText,
+  countOf,
+  countText,
+  durationText,
+  formatBytes,
+  spanText,
+  timeText,
+} from '../format/units.js';
+import { continuousBackupText } from '../members/continuous-backup.js';
+import { useQuery } from '../query.js';
+import { routeHref } from '../route.js';
+import {
+  type ClusterSnapshot,
+  type KeyspaceUsage,
+  type MemberSnapshot,
+  POLL_INTERVAL_MS,
+} from './cluster-snapshot.js';
+import { Findings } from './findings.js';
+import { healthHeadline } from './health.js';
+import { LoadHistory, type LoadPoint } from './load.js';
+import {
   fetchKeyspaceUsage,
+  fetchLatestBackup,
   fetchLeaseCount,
+  fetchLoad,
   fetchQuotas,
   fetchSnapshot,
 } from './requests.js';
-import { ClusterCard } from './cluster-card.js';
-import { Findings } from './findings.js';
-import { healthHeadline } from './headline.js';
-import { LoadCard } from './load-card.js';
-import { MemberCards } from './members.js';
-import { PrefixQuotasCard } from './prefix-quotas-card.js';
-import { QuotaCard } from './quota-card.js';
-import { POLL_INTERVAL_MS, type ClusterSnapshot } from './cluster-snapshot.js';
-import { useEvidence } from './use-evidence.js';
+import { PrefixQuotasCard, QuotaCard } from './storage.js';
 
 const QUOTAS_POLL_MS = 5_000;
 const USAGE_POLL_MS = 20_000;
@@ -81,7 +108,11 @@ function Overview({ snapshot, hasPollFailed, refresh }: OverviewProps): VNode {
     <>
       <Headline snapshot={snapshot} findings={findings} isFresh={evidence.isFresh} />
       <Findings of={findings} facts={facts} isAdmin={snapshot.isAdmin} done={refresh} />
-      <MemberCards of={snapshot.members} evidence={evidence} />
+      <ul class="members" aria-label="Members">
+        {snapshot.members.map((one) => (
+          <MemberCard key={one.facts.member.ID} one={one} all={facts.members} evidence={evidence} />
+        ))}
+      </ul>
       <LoadCard members={facts.members} />
       <PrefixQuotasCard facts={facts} />
       <div class="halves">
@@ -99,15 +130,13 @@ function chooseScanMember({ members }: ClusterSnapshot): bigint {
   return (follower ?? candidates[0])?.member.ID ?? 0n;
 }
 
-function Headline({
-  snapshot,
-  findings,
-  isFresh,
-}: {
+interface HeadlineProps {
   readonly snapshot: ClusterSnapshot;
   readonly findings: readonly Finding[];
   readonly isFresh: boolean;
-}): VNode {
+}
+
+function Headline({ snapshot, findings, isFresh }: HeadlineProps): VNode {
   if (snapshot.lacksReports) {
     return (
       <Notice tone="quiet" title="This member runs an older release that does not report status">
@@ -122,5 +151,156 @@ function Headline({
       {available} of {countOf(voters, 'voting member')} available; quorum requires {quorum}.
       {!isFresh && ` Last updated ${timeText(snapshot.atMs)}.`}
     </Notice>
+  );
+}
+
+// One card per member, with its status and restart safety.
+
+interface MemberCardProps {
+  readonly one: MemberSnapshot;
+  readonly all: readonly MemberFacts[];
+  readonly evidence: RestartEvidence;
+}
+
+function MemberCard({ one, all, evidence }: MemberCardProps): VNode {
+  const { facts, report } = one;
+  const name = memberDisplayName(facts);
+  return (
+    <li class="card">
+      <header>
+        <h2>
+          <a href={routeHref('members', { member: hexId(facts.member.ID) })}>{name}</a>
+        </h2>
+        <MemberRole of={facts} all={all} />
+      </header>
+      {report === null ? (
+        <p class="muted">
+          {one.isOlderRelease
+            ? 'This member runs an older release that does not report status.'
+            : facts.faults.join('; ')}
+        </p>
+      ) : (
+        <Facts
+          of={[
+            ['Raft log', lagText(facts, all)],
+            ['Disk', diskText(report.diskFreeBytes, report.diskTotalBytes)],
+            ['Version', report.version],
+            ['Uptime', spanText(report.nowMs - report.startedMs)],
+          ]}
+        />
+      )}
+      <div class="restart">
+        <RestartSafety of={facts} all={all} evidence={evidence} />
+      </div>
+    </li>
+  );
+}
+
+function diskText(free: number, total: number): string {
+  return total === 0 ? 'unknown' : `${formatBytes(free)} free of ${formatBytes(total)}`;
+}
+
+/** Cluster-wide statistics. */
+interface ClusterCardProps {
+  readonly facts: ClusterFacts;
+  readonly reports: readonly ReportResponse[];
+  readonly usage: KeyspaceUsage | null;
+}
+
+function ClusterCard({ facts, reports, usage }: ClusterCardProps): VNode {
+  const revision = Math.max(0, ...reports.map(({ header }) => header?.revision ?? 0));
+  const watches = facts.members.reduce((sum, { metrics }) => {
+    return sum + (metrics?.value('etcd_debugging_mvcc_watcher_total') ?? 0);
+  }, 0);
+  const keys = usage?.keys ?? keysOf(facts.members);
+  const known = (value: number | null): string => (value === null ? 'unknown' : countText(value));
+  return (
+    <Card title="Cluster">
+      <Facts
+        of={[
+          backupFact(facts),
+          ['Keys', <a href={routeHref('keys')}>{known(keys)}</a>],
+          ['Revision', <a href={routeHref('history')}>{countText(revision)}</a>],
+          ['Leases', <a href={routeHref('live', { view: 'leases' })}>{known(facts.leases)}</a>],
+          ['Watches', countText(watches)],
+          ['Authentication', accessText(facts.authEnabled)],
+          ['etcd API version', reports[0]?.status?.version ?? 'unknown'],
+        ]}
+      />
+    </Card>
+  );
+}
+
+function keysOf(members: ClusterFacts['members']): number | null {
+  const counts = members.flatMap(
+    ({ metrics }) => metrics?.value('etcd_debugging_mvcc_keys_total') ?? [],
+  );
+  return counts.length === 0 ? null : Math.max(...counts);
+}
+
+function backupFact(facts: ClusterFacts): readonly [string, ComponentChildren] {
+  const link = (text: string): VNode => <a href={routeHref('members')}>{text}</a>;
+  const continuous = continuousBackup(facts.members);
+  if (continuous !== null) return ['Continuous backup', link(continuousBackupText(continuous))];
+  const last = latestBackup(facts);
+  const words =
+    last === null
+      ? 'none recorded'
+      : `${agoText(last.atMs, facts.nowMs)}, ${formatBytes(last.bytes)}`;
+  return ['Last backup', link(words)];
+}
+
+function accessText(isOn: boolean | null): ComponentChildren {
+  if (isOn === null) return 'unknown';
+  return <a href={routeHref('access')}>{isOn ? 'enabled' : 'disabled'}</a>;
+}
+
+const POLL_MS = 5_000;
+
+/** Request rates and latencies over the last hour. */
+export function LoadCard({ members }: { readonly members: readonly MemberFacts[] }): VNode {
+  const ids = members.map(({ member }) => member.ID);
+  const history = useMemo(() => new LoadHistory(), []);
+  const { value: load } = useQuery(
+    async (client, signal) => {
+      await fetchLoad(client, signal, ids, history);
+      return history.merge(ids);
+    },
+    [ids.join()],
+    POLL_MS,
+  );
+  const points = load?.points ?? [];
+  const incomplete = members.filter(({ member }) => load?.incomplete.includes(member.ID));
+  const times = points.map(({ atMs }) => atMs);
+  const line = (name: string, key: Exclude<keyof LoadPoint, 'atMs'>) => {
+    return { name, values: points.map((point) => point[key]) };
+  };
+  return (
+    <section class="card plots" aria-label="Load">
+      <Plot
+        title="Request rate"
+        times={times}
+        lines={[line('reads', 'reads'), line('writes', 'writes')]}
+        format={(value) => `${countText(value)}/s`}
+      />
+      <Plot
+        title="Request latency (p99)"
+        times={times}
+        lines={[line('reads', 'readMs'), line('writes', 'writeMs')]}
+        format={durationText}
+      />
+      <Plot
+        title="WAL fsync latency (p99)"
+        times={times}
+        lines={[line('slowest member', 'diskMs')]}
+        format={durationText}
+      />
+      {incomplete.length > 0 && (
+        <p class="muted">
+          History is incomplete for {incomplete.map(memberDisplayName).join(', ')} (unreachable,
+          recently started, or running an older release), so rates may be too low.
+        </p>
+      )}
+    </section>
   );
 }

@@ -1,6 +1,6 @@
 /** The requests of the Overview page. */
 import type { BackupFacts } from '@conclave/diagnostics';
-import { type Client, ClientError } from '@conclave/sdk';
+import { type Client, ClientError, type RequestOptions } from '@conclave/sdk';
 import {
   AlarmAction,
   AuthService,
@@ -14,14 +14,15 @@ import {
 import { toClientError } from '../query.js';
 import { errorMessage } from '../session.js';
 import {
-  METRICS_READ,
   type ClusterSnapshot,
-  buildSnapshot,
+  type KeyspaceUsage,
+  METRICS_READ,
   type ReportResult,
+  WriteProbe,
+  buildSnapshot,
+  parseKeyspaceUsage,
 } from './cluster-snapshot.js';
 import type { LoadHistory } from './load.js';
-import { type KeyspaceUsage, parseKeyspaceUsage } from './keyspace-usage.js';
-import { WriteProbe } from './write-probe.js';
 
 const REQUEST_TIMEOUT_MS = 4_000;
 const USAGE_TIMEOUT_MS = 30_000;
@@ -33,11 +34,7 @@ export async function fetchSnapshot(client: Client, signal: AbortSignal): Promis
   const startedMs = Date.now();
   const options = { signal, timeoutMs: REQUEST_TIMEOUT_MS };
   // A serializable request, so that it succeeds without a quorum.
-  const { members } = await client.request(
-    ClusterService.memberList,
-    { linearizable: false },
-    options,
-  );
+  const { members } = await client.request(ClusterService.memberList, {}, options);
   const reports = Promise.all(
     members.map(async (member) => {
       const request = { memberID: member.ID, metrics: [...METRICS_READ] };
@@ -49,26 +46,17 @@ export async function fetchSnapshot(client: Client, signal: AbortSignal): Promis
   );
   const [results, writeFault, readFault, authEnabled] = await Promise.all([
     reports,
-    reports.then((all) =>
-      probeWrites(
-        client,
-        signal,
-        all.map(({ response }) => response),
-      ),
-    ),
-    probeReads(client, signal),
+    reports.then((all) => {
+      const responses = all.map(({ response }) => response);
+      return writeProbe.run(responses, () => probeWrites(client, options));
+    }),
+    probeReads(client, options),
     resultOrNull(
       client.request(AuthService.authStatus, {}, options).then(({ enabled }) => enabled),
     ),
   ]);
-  return buildSnapshot({
-    startedMs,
-    atMs: Date.now(),
-    results,
-    readFault,
-    writeFault,
-    authEnabled,
-  });
+  const atMs = Date.now();
+  return buildSnapshot({ startedMs, atMs, results, readFault, writeFault, authEnabled });
 }
 
 async function resultOrError<T>(pending: Promise<T>): Promise<T | ClientError> {
@@ -89,8 +77,7 @@ async function resultOrNull<T>(request: Promise<T>): Promise<T | null> {
  * Tests a linearizable read. It lists members, which needs a quorum but is not counted as a key
  * read. Returns the error, '' on success, or null if permission is denied.
  */
-async function probeReads(client: Client, signal: AbortSignal): Promise<string | null> {
-  const options = { signal, timeoutMs: REQUEST_TIMEOUT_MS };
+async function probeReads(client: Client, options: RequestOptions): Promise<string | null> {
   const request = { linearizable: true };
   const response = await resultOrError(client.request(ClusterService.memberList, request, options));
   if (!(response instanceof ClientError)) return '';
@@ -100,22 +87,11 @@ async function probeReads(client: Client, signal: AbortSignal): Promise<string |
 const writeProbe = new WriteProbe();
 
 /** Listing alarms goes through the Raft log but changes no data. */
-function probeWrites(
-  client: Client,
-  signal: AbortSignal,
-  responses: readonly ReportResult[],
-): Promise<string | null> {
-  return writeProbe.run(responses, async () => {
-    const [request, options] = [
-      { action: AlarmAction.GET },
-      { signal, timeoutMs: REQUEST_TIMEOUT_MS },
-    ];
-    const response = await resultOrError(
-      client.request(MaintenanceService.alarm, request, options),
-    );
-    const isFailure = response instanceof ClientError && response.code !== 'permission-denied';
-    return isFailure ? errorMessage(response) : '';
-  });
+async function probeWrites(client: Client, options: RequestOptions): Promise<string> {
+  const request = { action: AlarmAction.GET };
+  const response = await resultOrError(client.request(MaintenanceService.alarm, request, options));
+  const isFailure = response instanceof ClientError && response.code !== 'permission-denied';
+  return isFailure ? errorMessage(response) : '';
 }
 
 /** Adds the samples that each member has recorded since the previous call to `history`. */

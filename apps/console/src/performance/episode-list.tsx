@@ -2,11 +2,10 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { Card, Facts } from '../components/layout.js';
-import { agoText, formatBytes, durationText, timeText } from '../format/units.js';
-import { updateParams, route, routeHref } from '../route.js';
+import { agoText, durationText, formatBytes, timeText } from '../format/units.js';
 import { keyToParam } from '../key-param.js';
-import type { SlowEpisode } from './episodes.js';
-import { type SlowRequest, causeText } from './slow-request.js';
+import { route, routeHref, updateParams } from '../route.js';
+import { type SlowEpisode, type SlowRequest, causeText } from './slow-request.js';
 
 const SHOWN_FIRST = 10;
 /** Latencies from this value up are highlighted. */
@@ -60,7 +59,7 @@ function Row({ of: { slowest, others }, longestUs }: RowProps): VNode {
           <time class="muted" dateTime={new Date(call.timeMs).toISOString()}>
             {agoText(call.timeMs)}
           </time>
-          <Bar of={slowest} longestUs={longestUs} />
+          <Bar of={{ slowest, others }} longestUs={longestUs} />
           <span class="why">
             The request {why.reason}
             {partText(why.us, call.tookUs)}.
@@ -102,7 +101,8 @@ function keyLink({ call, keys }: SlowRequest): [string, VNode][] {
 }
 
 /** A bar with one segment per phase. */
-function Bar({ of: { why, call }, longestUs }: BarProps): VNode {
+function Bar({ of, longestUs }: RowProps): VNode {
+  const { why, call } = of.slowest;
   const width = `${((100 * call.tookUs) / longestUs).toFixed(2)}%`;
   return (
     <span class="bar" aria-hidden="true">
@@ -117,11 +117,6 @@ function Bar({ of: { why, call }, longestUs }: BarProps): VNode {
       </span>
     </span>
   );
-}
-
-interface BarProps {
-  readonly of: SlowRequest;
-  readonly longestUs: number;
 }
 
 function PhaseTable({ of: { why, call, member } }: { readonly of: SlowRequest }): VNode {

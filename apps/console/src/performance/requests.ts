@@ -2,15 +2,15 @@
 import { hexId } from '@conclave/base';
 import {
   type ClientRow,
-  type PrefixRow,
   type MemberTopSample,
+  type PrefixRow,
   type TopPage,
   type WatchRow,
   busiestClients,
   busiestPrefixes,
   busiestWatches,
 } from '@conclave/diagnostics';
-import { type Client, ClientError } from '@conclave/sdk';
+import { type Client, ClientError, type RequestOptions } from '@conclave/sdk';
 import { ClusterService, InsightService } from '@conclave/wire';
 import { toClientError } from '../query.js';
 import { errorMessage } from '../session.js';
@@ -89,17 +89,12 @@ export async function fetchTopUsage(
   };
 }
 
-interface Options {
-  readonly signal: AbortSignal;
-  readonly timeoutMs: number;
-}
-
 /** Queries one member, or all if `member` is ''. Throws only if every request fails. */
 async function fetchFromMembers<T>(
   client: Client,
   signal: AbortSignal,
   member: string,
-  fetchOne: (member: MemberName, options: Options) => Promise<T>,
+  fetchOne: (member: MemberName, options: RequestOptions) => Promise<T>,
 ): Promise<{
   readonly members: readonly MemberName[];
   readonly responses: readonly T[];

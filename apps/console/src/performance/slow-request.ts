@@ -2,9 +2,9 @@
 import {
   STATUS_NAMES,
   Status,
-  prefixEnd,
   escapeBytes,
   escapeText,
+  prefixEnd,
   toByteString,
 } from '@conclave/base';
 import {
@@ -99,26 +99,69 @@ function failureText(code: number): string {
 
 /** Returns the label of a phase. */
 export function causeText(cause: LatencyCause, member: string): string {
-  switch (cause) {
-    case 'propose':
-      return 'Proposal';
-    case 'log write':
-      return `WAL write on ${member}`;
-    case 'replicate':
-      return 'Replication';
-    case 'apply':
-      return 'Apply';
-    case 'read index':
-      return 'Read index';
-    case 'apply wait':
-      return `Apply wait on ${member}`;
-    case 'engine read':
-      return 'Storage read';
-    case 'ask leader':
-      return 'Request to the leader';
-    case 'stalled':
-      return `Event-loop stall on ${member}`;
-    case 'work':
-      return 'Processing';
+  const texts: Record<LatencyCause, string> = {
+    propose: 'Proposal',
+    'log write': `WAL write on ${member}`,
+    replicate: 'Replication',
+    apply: 'Apply',
+    'read index': 'Read index',
+    'apply wait': `Apply wait on ${member}`,
+    'engine read': 'Storage read',
+    'ask leader': 'Request to the leader',
+    stalled: `Event-loop stall on ${member}`,
+    work: 'Processing',
+  };
+  return texts[cause];
+}
+
+// Groups requests that were slow on the same member, for the same cause and at the same time. One
+// stall usually delays many requests.
+
+/** A request joins an episode if it starts within this time of the episode's end. */
+const GAP_MS_MAX = 5_000;
+
+export interface SlowEpisode {
+  readonly slowest: SlowRequest;
+  /** Sorted by descending latency. */
+  readonly others: readonly SlowRequest[];
+}
+
+/** Returns the episodes by descending latency. */
+export function groupEpisodes(calls: readonly SlowRequest[]): readonly SlowEpisode[] {
+  const open = new Map<string, { endMs: number; readonly calls: SlowRequest[] }>();
+  const all: SlowRequest[][] = [];
+  for (const one of calls.toSorted((a, b) => a.call.timeMs - b.call.timeMs)) {
+    const name = `${one.why.cause} ${one.member}`;
+    const last = open.get(name);
+    const endMs = one.call.timeMs + one.call.tookUs / 1_000;
+    if (last !== undefined && one.call.timeMs <= last.endMs + GAP_MS_MAX) {
+      last.calls.push(one);
+      last.endMs = Math.max(last.endMs, endMs);
+    } else {
+      const begun = { endMs, calls: [one] };
+      open.set(name, begun);
+      all.push(begun.calls);
+    }
   }
+  const episodes = all.map((group): SlowEpisode => {
+    const [slowest, ...others] = group.toSorted((a, b) => b.call.tookUs - a.call.tookUs);
+    return { slowest: slowest as SlowRequest, others };
+  });
+  return episodes.toSorted((a, b) => b.slowest.call.tookUs - a.slowest.call.tookUs);
+}
+
+/** Returns the requests whose operation, keys, client or method contain every word. */
+export function filterRequests(
+  calls: readonly SlowRequest[],
+  words: string,
+): readonly SlowRequest[] {
+  const wanted = words
+    .toLowerCase()
+    .split(/\s+/)
+    .filter((word) => word !== '');
+  if (wanted.length === 0) return calls;
+  return calls.filter((one) => {
+    const text = `${one.operation} ${one.keys} ${one.client} ${one.call.method}`.toLowerCase();
+    return wanted.every((word) => text.includes(word));
+  });
 }

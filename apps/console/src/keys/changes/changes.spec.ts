@@ -1,10 +1,8 @@
 import { decodeUtf8, encodeUtf8, equalBytes } from '@conclave/base';
 import { Client, prefix } from '@conclave/sdk';
 import { MemoryMember } from '../../../../../libs/sdk/src/testing/memory-member.js';
-import { exportKeys } from './export-keys.js';
-import { importKeys, validateFile } from './import-keys.js';
 import { changeLease, copyKey, deleteKey, moveKey, saveKey } from './key-changes.js';
-import { deletePrefix } from './prefix-deletion.js';
+import { deletePrefix, exportKeys, importKeys, validateFile } from './prefix-operations.js';
 
 let member: MemoryMember;
 let client: Client;

@@ -23,7 +23,10 @@ export function Code(props: CodeProps): VNode {
       if (isUnmounted || element === null) return;
       const root = element.shadowRoot ?? element.attachShadow({ mode: 'open' });
       editor.current = openEditor(root, {
-        ...{ text: newest.current.text, language, label, wraps },
+        text: newest.current.text,
+        language,
+        label,
+        wraps,
         hasFocus,
         ...(onSave === undefined ? {} : { onSave: () => newest.current.onSave?.() }),
         onChange: onChange === undefined ? null : (next) => newest.current.onChange?.(next),

@@ -8,8 +8,18 @@ function edited(text: string, change: (text: string) => string): string {
 }
 
 test.each([
-  ...['', 'a', 'a\n', 'a\r\nb\r\n', 'a\r\nb\n', 'old\rMac', '\0\x1b', '{"a":1,"b":[1,2]}'],
-  ...['{"a": 1, "b": [1, 2]}\n', '{ "a":1}', '{\n  "a": 1\n}\n', '{"n":12345678901234567890}\r\n'],
+  '',
+  'a',
+  'a\n',
+  'a\r\nb\r\n',
+  'a\r\nb\n',
+  'old\rMac',
+  '\0\x1b',
+  '{"a":1,"b":[1,2]}',
+  '{"a": 1, "b": [1, 2]}\n',
+  '{ "a":1}',
+  '{\n  "a": 1\n}\n',
+  '{"n":12345678901234567890}\r\n',
 ])('preserves the unedited value %j', (text) => {
   expect(edited(text, (same) => same)).toBe(text);
 });
@@ -40,9 +50,14 @@ test('reports syntax errors', async () => {
 
 test('detects the language from the key name or the start of the value', () => {
   expect(['a.json', 'a.yml', 'a'].map((name) => detectLanguage(name, 'x'))).toEqual([
-    ...['json', 'yaml', 'text'],
+    'json',
+    'yaml',
+    'text',
   ]);
   expect(['{"a', '[1', '{{ a }}', '[info] up'].map((text) => detectLanguage('a', text))).toEqual([
-    ...['json', 'json', 'text', 'text'],
+    'json',
+    'json',
+    'text',
+    'text',
   ]);
 });

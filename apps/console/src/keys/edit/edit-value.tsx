@@ -1,18 +1,20 @@
 /** Edits a key's value, and shows a conflict if another client changed it in the meantime. */
+import { equalBytes } from '@conclave/base';
+import { mergeEdits } from '@conclave/diff-export';
+import type { ClientError, Entry } from '@conclave/sdk';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { equalBytes } from '@conclave/base';
-import type { ClientError, Entry } from '@conclave/sdk';
-import { toClientError } from '../../query.js';
-import { ErrorNotice } from '../../components/query-view.js';
+import { useAuthor } from '../../authors/use-author.js';
 import { Notice } from '../../components/layout.js';
-import { countText } from '../../format/units.js';
-import { saveKey } from '../changes/key-changes.js';
+import { ErrorNotice } from '../../components/query-view.js';
+import { ValueDiff } from '../../components/value-diff.js';
+import { agoText, countText } from '../../format/units.js';
+import { toClientError } from '../../query.js';
 import { requireClient } from '../../session.js';
 import { notifySuccess } from '../action-notice.js';
+import { saveKey } from '../changes/key-changes.js';
 import { Code } from './code.js';
-import { Conflict } from './conflict.js';
-import { findSyntaxError, draftToValue } from './draft.js';
+import { draftToValue, findSyntaxError, textInForm } from './draft.js';
 import { type OpenDraft, setDraft } from './open-drafts.js';
 
 interface EditValueProps {
@@ -39,11 +41,18 @@ export function EditValue({ name, draft }: EditValueProps): VNode {
     setSaveState({ type: 'busy' });
     setSaveState(await saveDraft(name, draft, skipsValidation));
   };
+  const saveAnyway = <button onClick={() => void save(true)}>Save anyway</button>;
   const { form, language } = draft;
   return (
     <div class="stack editing">
       {saveState.type === 'invalid' && (
-        <InvalidValueNotice of={saveState} save={() => void save(true)} />
+        <Notice
+          tone="warn"
+          title="Value not saved"
+          action={saveState.mayBeSaved ? saveAnyway : undefined}
+        >
+          {saveState.text}
+        </Notice>
       )}
       {saveState.type === 'failure' && <ErrorNotice error={saveState.error} />}
       {saveState.type === 'conflict' && (
@@ -123,20 +132,83 @@ async function saveDraft(
   }
 }
 
-interface InvalidValueProps {
-  readonly of: { readonly text: string; readonly mayBeSaved: boolean };
-  readonly save: () => void;
+// Shows both sides of an edit conflict and updates the draft. It does not write to the cluster.
+
+interface ConflictProps {
+  readonly name: Uint8Array;
+  readonly draft: OpenDraft;
+  /** Null if the other client deleted the key. */
+  readonly theirs: Entry | null;
+  readonly mine: Uint8Array;
+  readonly onResolved: () => void;
 }
 
-function InvalidValueNotice({ of: { text, mayBeSaved }, save }: InvalidValueProps): VNode {
-  const button = (
-    <button type="button" onClick={save}>
-      Save anyway
-    </button>
-  );
+export function Conflict({ name, draft, theirs, mine, onResolved }: ConflictProps): VNode {
+  const { base, baseText, form } = draft;
+  const theirText = theirs === null ? null : textInForm(theirs.value, form);
+  const merged =
+    theirText === null || form.isHex ? null : mergeEdits(baseText, draft.text, theirText);
+  const continueWith = (text: string): void => {
+    setDraft(name, { ...draft, base: theirs, baseText: theirText ?? '', text });
+    onResolved();
+  };
   return (
-    <Notice tone="warn" title="Value not saved" action={mayBeSaved ? button : undefined}>
-      {text}
-    </Notice>
+    <section class="conflict" aria-label="Edit conflict" role="alert">
+      <h3>
+        {theirs === null
+          ? 'Another client deleted this key while you were editing it'
+          : 'Another client modified this key while you were editing it'}
+      </h3>
+      <p>Your changes have not been saved. Choose how to resolve the conflict.</p>
+      <div class="both">
+        <div>
+          <h4>{theirs === null ? 'Their changes' : <Theirs entry={theirs} />}</h4>
+          <ValueDiff before={base?.value ?? null} after={theirs?.value ?? null} />
+        </div>
+        <div>
+          <h4>Your changes</h4>
+          <ValueDiff before={base?.value ?? null} after={mine} />
+        </div>
+      </div>
+      <div class="actions">
+        {merged !== null && (
+          <button type="button" class="main" onClick={() => continueWith(merged)}>
+            Merge changes
+          </button>
+        )}
+        <button type="button" onClick={() => continueWith(draft.text)}>
+          Keep my version
+        </button>
+        <button
+          type="button"
+          onClick={() => {
+            setDraft(name, null);
+            notifySuccess('Your changes were discarded');
+          }}
+        >
+          Discard my changes
+        </button>
+      </div>
+      {theirs !== null && merged === null && !form.isHex && (
+        <p class="muted">
+          The changes affect the same lines, so they cannot be merged automatically.
+        </p>
+      )}
+    </section>
+  );
+}
+
+function Theirs({ entry }: { readonly entry: Entry }): VNode {
+  const { keyBytes, revision } = entry;
+  const value = useAuthor(keyBytes, revision);
+  const title = value === null || value.user === '' ? 'Their changes' : `Changes by ${value.user}`;
+  const when = value === null || value.timeMs === 0 ? '' : `, ${agoText(value.timeMs)}`;
+  return (
+    <>
+      {title}
+      <span class="muted">
+        {when}, revision {countText(revision)}
+      </span>
+    </>
   );
 }

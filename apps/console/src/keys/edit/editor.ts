@@ -69,14 +69,8 @@ export function openEditor(root: ShadowRoot, options: EditorOptions): Editor {
   };
 }
 
-function buildExtensions({
-  text,
-  language,
-  label,
-  wraps,
-  onChange,
-  onSave,
-}: EditorOptions): Extension[] {
+function buildExtensions(options: EditorOptions): Extension[] {
+  const { text, language, label, wraps, onChange, onSave } = options;
   const hasLines = onChange !== null || text.trimEnd().includes('\n');
   const isHighlighted = language !== 'text' && text.length <= HIGHLIGHT_CHARS_MAX;
   return [
@@ -135,7 +129,8 @@ function insertText(event: InputEvent, view: EditorView): boolean {
   if (inputType !== 'insertText' || data === null || isComposing) return false;
   event.preventDefault();
   view.dispatch(view.state.replaceSelection(data), {
-    ...{ userEvent: 'input.type', scrollIntoView: true },
+    userEvent: 'input.type',
+    scrollIntoView: true,
   });
   return true;
 }

@@ -2,31 +2,25 @@
  * The virtualized list of the key tree, which renders only the visible rows. Because rows are
  * removed while scrolling, the container holds the focus and sets `aria-activedescendant`.
  */
+import { equalBytes } from '@conclave/base';
 import type { RefObject, VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { equalBytes } from '@conclave/base';
-import { keyToParam, paramToKey } from '../../key-param.js';
+import { Icon } from '../../components/layout.js';
 import { ErrorNotice } from '../../components/query-view.js';
-import { navigate, updateParams, route, routeHref } from '../../route.js';
-import { KeyCount } from './key-count.js';
-import { KeyRow, rowId } from './key-row.js';
-import type { RecentRevisions } from './recent-revisions.js';
-import { type VisibleTreeRow, type TreeRows, rowKey } from './tree-rows.js';
-import type { TreeFollower } from './tree-follower.js';
-import { parentPrefix } from './tree-query.js';
-import { type LongList, useLongScroll } from './use-long-scroll.js';
-import { useTree } from './use-tree.js';
+import { countOf, countText } from '../../format/units.js';
+import { keyToParam, paramToKey } from '../../key-param.js';
+import { navigate, route, routeHref, routeRevision, updateParams } from '../../route.js';
+import type { RecentRevisions, TreeFollower } from './tree-follower.js';
+import { parentPrefix, rowLabel } from './tree-query.js';
+import { type TreeRows, type VisibleTreeRow, rowKey } from './tree-rows.js';
+import { type LongList, useLongScroll, useTree } from './use-tree.js';
 
 /** Touch screens need taller rows. */
 const ROW_PX = matchMedia('(pointer: coarse)').matches ? 42 : 32;
 /** Rows rendered beyond each edge of the viewport. */
 const OVERSCAN_ROWS = 8;
 
-interface KeyListProps {
-  readonly list: RefObject<HTMLDivElement | null>;
-}
-
-export function KeyList({ list }: KeyListProps): VNode {
+export function KeyList({ list }: Pick<RowsProps, 'list'>): VNode {
   const [cursor, setCursor] = useState(0);
   const { follower, recent, isLoading } = useTree((rows) => {
     scrolling.scroll.resize((follower?.shown?.total ?? 0) * ROW_PX, scrolling.viewPx);
@@ -48,13 +42,7 @@ export function KeyList({ list }: KeyListProps): VNode {
   const { shown, failure } = follower;
   return (
     <>
-      <KeyCount
-        keys={shown.root.keyCount}
-        isLoading={isLoading}
-        isCounting={shown.isCounting}
-        revision={shown.revision}
-        hidesSome={shown.hidesSome}
-      />
+      <KeyCount of={shown} isLoading={isLoading} />
       {failure !== null && <ErrorNotice error={failure} refresh={() => follower.retry()} />}
       {shown.total === 0 && failure === null && !isLoading && <EmptyTree />}
       <Rows {...{ list, scrolling, shown, follower, recent, isLoading, cursor, setCursor }} />
@@ -103,7 +91,7 @@ function Rows(props: RowsProps): VNode {
             of={row}
             folder={shown.query.folder}
             top={index * ROW_PX - scroll.shift}
-            height={ROW_PX}
+
             isCursor={index === cursor}
             isNew={row.row !== null && recent.isNew(row.row.modRevision)}
             onToggle={() => follower.toggle(row)}
@@ -210,4 +198,111 @@ function parentRowIndex(shown: TreeRows, { level }: VisibleTreeRow): number {
     return -1;
   };
   return Math.max(0, find(shown.root));
+}
+
+/** The status line above the key tree. */
+function KeyCount({
+  of,
+  isLoading,
+}: {
+  readonly of: TreeRows;
+  readonly isLoading: boolean;
+}): VNode {
+  const { isCounting, revision, hidesSome } = of;
+  const keys = of.root.keyCount;
+  if (isLoading) {
+    return (
+      <div class="key-count" role="status">
+        Loading…
+      </div>
+    );
+  }
+  return (
+    <div class="key-count" role="status">
+      <span>
+        {isCounting ? `more than ${countOf(keys, 'key')} (counting…)` : countOf(keys, 'key')}
+      </span>
+      {routeRevision() !== 0 && <span class="warn-text">as of revision {countText(revision)}</span>}
+      {hidesSome && <span>filtered by your permissions</span>}
+    </div>
+  );
+}
+
+// A row of the key tree: a key, or a folder with its key count.
+
+export const rowId = (index: number): string => `key-row-${index}`;
+
+interface KeyRowProps {
+  readonly index: number;
+  readonly of: VisibleTreeRow;
+  /** The prefix that all rows share. */
+  readonly folder: Uint8Array;
+  readonly top: number;
+
+  readonly isCursor: boolean;
+  readonly isNew: boolean;
+  readonly onToggle: () => void;
+  readonly onSelect: () => void;
+}
+
+export function KeyRow(props: KeyRowProps): VNode {
+  const { index, of, folder, top, isCursor, isNew, onToggle, onSelect } = props;
+  const { row, level, number } = of;
+  const { params } = route.value;
+  const name = row === null ? '' : keyToParam(row.name);
+  const isFolder = row !== null && row.keys > 0;
+  const isOpen = level.open.some((one) => one.number === number);
+  const isSelected = !isFolder && name !== '' && params['key'] === name;
+  const classes = ['key-row', isCursor && 'cursor', isSelected && 'chosen', isNew && 'new'];
+  const style = {
+    transform: `translateY(${top}px)`,
+    height: `${ROW_PX}px`,
+    '--depth': level.depth,
+  };
+  const at = {
+    id: rowId(index),
+    class: classes.filter(Boolean).join(' '),
+    role: 'treeitem',
+    style,
+    'aria-level': level.depth + 1,
+    'aria-posinset': number + 1,
+    'aria-setsize': level.rowCount,
+    'aria-selected': isSelected,
+  } as const;
+  if (row === null) return <div {...at} aria-label="Loading" aria-busy="true" />;
+  const { rev = '', at: here = '' } = params;
+  const href = isFolder
+    ? routeHref('keys', { at: name, rev })
+    : routeHref('keys', { at: here, key: name, rev });
+  return (
+    <div {...at} aria-expanded={isFolder ? isOpen : undefined} title={rowTooltip(of)}>
+      <span
+        class={isFolder ? 'twist' : 'twist none'}
+        aria-hidden="true"
+        onClick={isFolder ? onToggle : undefined}
+      >
+        {isFolder && <Icon name="open" />}
+      </span>
+      <a
+        href={href}
+        tabIndex={-1}
+        onClick={(event) => {
+          // Let the browser open the link in a new tab or window.
+          if (event.ctrlKey || event.metaKey || event.shiftKey) return;
+          event.preventDefault();
+          onSelect();
+        }}
+      >
+        {rowLabel(row.name, level.depth === 0 ? folder : level.prefix)}
+      </a>
+      {isNew && <span class="dot" role="img" aria-label="Modified in the last minute" />}
+      {isFolder && <span class="count">{countOf(row.keys, 'key')}</span>}
+    </div>
+  );
+}
+
+function rowTooltip({ row }: VisibleTreeRow): string {
+  if (row === null) return '';
+  const changed = `Last modified at revision ${countText(row.modRevision)}`;
+  return row.keys > 0 ? changed : `${changed}, version ${countText(row.version)}`;
 }

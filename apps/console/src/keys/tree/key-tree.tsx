@@ -1,12 +1,12 @@
 /** The key browser: a search field, breadcrumbs and the list of keys. */
 import type { RefObject, VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
+import { isTyping } from '../../components/controls.js';
+import { Icon } from '../../components/layout.js';
 import { paramToKey } from '../../key-param.js';
-import { Icon } from '../../components/icons.js';
-import { updateParams, route, routeHref } from '../../route.js';
-import { isTyping } from '../../components/is-typing.js';
+import { route, routeHref, updateParams } from '../../route.js';
 import { KeyList } from './key-list.js';
-import { type Crumb, breadcrumbs } from './tree-query.js';
+import { breadcrumbs } from './tree-query.js';
 
 export function KeyTree(): VNode {
   const { at = '', find = '', rev = '' } = route.value.params;
@@ -82,24 +82,15 @@ function Search({ at, find, onDown }: SearchProps): VNode {
 }
 
 function Breadcrumbs({ at, rev }: { readonly at: string; readonly rev: string }): VNode {
-  const crumbs = breadcrumbs(paramToKey(at));
+  const crumbs = [{ text: 'All keys', at: '' }, ...breadcrumbs(paramToKey(at))];
   return (
     <nav class="crumbs" aria-label="Breadcrumb">
-      <Breadcrumb crumb={{ text: 'All keys', at: '' }} rev={rev} isCurrent={crumbs.length === 0} />
-      {crumbs.map((crumb, i) => (
-        <Breadcrumb key={crumb.at} crumb={crumb} rev={rev} isCurrent={i === crumbs.length - 1} />
+      {crumbs.slice(0, -1).map((crumb) => (
+        <a key={crumb.at} href={routeHref('keys', { at: crumb.at, rev })}>
+          {crumb.text}
+        </a>
       ))}
+      <strong aria-current="location">{crumbs.at(-1)?.text}</strong>
     </nav>
   );
-}
-
-interface BreadcrumbProps {
-  readonly crumb: Crumb;
-  readonly rev: string;
-  readonly isCurrent: boolean;
-}
-
-function Breadcrumb({ crumb, rev, isCurrent }: BreadcrumbProps): VNode {
-  if (isCurrent) return <strong aria-current="location">{crumb.text}</strong>;
-  return <a href={routeHref('keys', { at: crumb.at, rev })}>{crumb.text}</a>;
 }

@@ -1,8 +1,7 @@
 import { decodeUtf8 } from '@conclave/base';
 import { ClientError } from '@conclave/sdk';
-import { RecentRevisions } from './recent-revisions.js';
 import { FakeTreeServer, ROOT_QUERY } from './testing/fake-tree-server.js';
-import { TreeFollower } from './tree-follower.js';
+import { RecentRevisions, TreeFollower } from './tree-follower.js';
 
 const MINUTE = 60_000;
 

@@ -5,8 +5,7 @@
  * refresh interval grows with the response time, which bounds the load on the cluster.
  */
 import { ClientError } from '@conclave/sdk';
-import type { RecentRevisions } from './recent-revisions.js';
-import { type FetchTree, type VisibleTreeRow, TreeRows, type TreeQuery } from './tree-rows.js';
+import { type FetchTree, type TreeQuery, TreeRows, type VisibleTreeRow } from './tree-rows.js';
 
 const REFRESH_MS = 2_000;
 /** The pause after a refresh is at least this multiple of its duration. */
@@ -186,4 +185,23 @@ async function translateIndex(next: TreeRows, before: TreeRows, index: number): 
 
 function isTransient({ code }: ClientError): boolean {
   return code === 'unavailable' || code === 'timeout';
+}
+
+/** Identifies revisions from the last minute, as far as the page has observed them. */
+const RECENT_MS = 60_000;
+
+export class RecentRevisions {
+  /** The observations of the last minute, and the one before them. */
+  #seen: { readonly revision: number; readonly ms: number }[] = [];
+
+  /** Records that `revision` was the latest one at time `ms`. */
+  record(revision: number, ms: number): void {
+    if (this.#seen.at(-1)?.revision !== revision) this.#seen.push({ revision, ms });
+    while ((this.#seen[1]?.ms ?? ms) < ms - RECENT_MS) this.#seen.shift();
+  }
+
+  isNew(revision: number): boolean {
+    const first = this.#seen[0];
+    return first !== undefined && revision > first.revision;
+  }
 }

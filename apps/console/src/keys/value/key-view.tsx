@@ -1,19 +1,30 @@
 /** The selected key's value and metadata, at the selected revision. */
-import type { VNode } from 'preact';
-import { useEffect, useMemo } from 'preact/hooks';
-import { escapeBytes } from '@conclave/base';
+import { escapeBytes, hexId } from '@conclave/base';
 import type { Entry } from '@conclave/sdk';
-import { useQuery } from '../../query.js';
-import { keyToParam, paramToKey } from '../../key-param.js';
+import { LeaseService } from '@conclave/wire';
+import type { VNode } from 'preact';
+import { useMemo, useState } from 'preact/hooks';
+import { useWriteButton } from '../../access/own-permissions.js';
+import { keySelection } from '../../access/permissions.js';
+import { useAuthor } from '../../authors/use-author.js';
+import { useTick } from '../../components/hooks.js';
+import { Fact, Notice } from '../../components/layout.js';
 import { QueryView } from '../../components/query-view.js';
-import { Notice } from '../../components/layout.js';
-import { countText } from '../../format/units.js';
-import { updateParams, route, routeHref, routeRevision } from '../../route.js';
-import { currentClient } from '../../session.js';
-import { drafts } from '../edit/open-drafts.js';
+import {
+  agoText,
+  countOf,
+  countText,
+  countdownText,
+  formatBytes,
+  timeText,
+} from '../../format/units.js';
+import { keyToParam, paramToKey } from '../../key-param.js';
+import { useQuery } from '../../query.js';
+import { route, routeHref, routeRevision, updateParams } from '../../route.js';
+import { useClientEffect } from '../../session.js';
+import { ChangeLease, CopyOrMoveKey, DeleteKey } from '../changes/key-dialogs.js';
 import { EditValue } from '../edit/edit-value.js';
-import { KeyActions } from './key-actions.js';
-import { KeyMetadata } from './key-metadata.js';
+import { beginDraft, drafts } from '../edit/open-drafts.js';
 import { ValueView } from './value-view.js';
 
 export function KeyView(): VNode {
@@ -105,21 +116,126 @@ function Missing(): VNode {
 
 /** Watches the key, and calls `refresh` on every change. */
 function useKeyWatch(key: Uint8Array, isLatest: boolean, refresh: () => void): void {
-  const client = currentClient();
-  useEffect(() => {
-    if (client === null || !isLatest) return undefined;
-    const end = new AbortController();
-    // Keep reconnecting for as long as the cluster is unavailable.
-    const options = { signal: end.signal, timeoutMs: Infinity };
-    const follow = async (): Promise<void> => {
-      const watch = client.watch(key, options);
-      // The key may have changed between the first read and the start of the watch.
-      await watch.started;
-      refresh();
-      for await (const _ of watch) refresh();
-    };
-    // The query for the value reports errors, such as a denied permission.
-    follow().catch(() => undefined);
-    return () => end.abort();
-  }, [client, key, isLatest]);
+  useClientEffect(
+    (client, signal) => {
+      if (!isLatest) return;
+      // Keep reconnecting for as long as the cluster is unavailable.
+      const options = { signal, timeoutMs: Infinity };
+      const follow = async (): Promise<void> => {
+        const watch = client.watch(key, options);
+        // The key may have changed between the first read and the start of the watch.
+        await watch.started;
+        refresh();
+        for await (const _ of watch) refresh();
+      };
+      // The query for the value reports errors, such as a denied permission.
+      follow().catch(() => undefined);
+    },
+    [key, isLatest],
+  );
+}
+
+/** The actions for the selected key. */
+export function KeyActions({ entry }: { readonly entry: Entry }): VNode {
+  /** The dialog keeps the entry that it was opened with, even if the key changes. */
+  const [dialog, setDialog] = useState<VNode | null>(null);
+  const props = { entry, onClose: () => setDialog(null) };
+  const writeButtonProps = useWriteButton(keySelection(entry.keyBytes));
+  const button = (label: string, opened: VNode, attributes: object = writeButtonProps): VNode => (
+    <button type="button" class="small" {...attributes} onClick={() => setDialog(opened)}>
+      {label}
+    </button>
+  );
+  return (
+    <div class="actions">
+      <button
+        type="button"
+        class="small main"
+        {...writeButtonProps}
+        onClick={() => beginDraft(entry)}
+      >
+        Edit
+      </button>
+      <a
+        class="button small"
+        href={routeHref('history', { key: keyToParam(entry.keyBytes) })}
+        title="View the change history of this key"
+      >
+        History
+      </a>
+      {button('Copy', <CopyOrMoveKey verb="Copy" {...props} />, {})}
+      {button('Move', <CopyOrMoveKey verb="Move" {...props} />)}
+      {button('Lease', <ChangeLease {...props} />)}
+      {button('Delete', <DeleteKey {...props} />)}
+      {dialog}
+    </div>
+  );
+}
+
+// A key's size, revision, version, author and lease.
+
+const LEASE_REFRESH_MS = 10_000;
+
+export function KeyMetadata({ entry }: { readonly entry: Entry }): VNode {
+  const { value, revision, createRevision, version, lease } = entry;
+  const key = keyToParam(entry.keyBytes);
+  return (
+    <dl class="key-facts">
+      <Fact name="Size">
+        <span title={countOf(value.length, 'byte')}>{formatBytes(value.length)}</span>
+      </Fact>
+      <Fact name="Revision">
+        <a
+          href={routeHref('history', { key })}
+          title={`Created at revision ${countText(createRevision)}. Click to view the history.`}
+        >
+          {countText(revision)}
+        </a>
+      </Fact>
+      <Fact name="Version">{countText(version)}</Fact>
+      <LastModified key={revision} entry={entry} />
+      {lease !== 0n && (
+        <Fact name="Lease">
+          <LeaseCountdown id={lease} />
+        </Fact>
+      )}
+    </dl>
+  );
+}
+
+/** Renders nothing if no member has a record of the change. */
+function LastModified({ entry: { keyBytes, revision } }: { readonly entry: Entry }): VNode | null {
+  const value = useAuthor(keyBytes, revision);
+  if (value === null || value.timeMs === 0) return null;
+  const { timeMs, user, address } = value;
+  return (
+    <Fact name="Modified">
+      <span title={`${timeText(timeMs)}${address === '' ? '' : `, from ${address}`}`}>
+        {agoText(timeMs)}
+        {user !== '' && ` by ${user}`}
+      </span>
+    </Fact>
+  );
+}
+
+/** Counts down locally, and polls the TTL to detect renewals. */
+function LeaseCountdown({ id }: { readonly id: bigint }): VNode {
+  const query = useQuery(
+    async (client) => {
+      const { TTL } = await client.request(LeaseService.leaseTimeToLive, { ID: id });
+      return { endMs: Date.now() + 1_000 * TTL, isExpired: TTL < 0 };
+    },
+    [id],
+    LEASE_REFRESH_MS,
+  );
+  useTick();
+  const { value } = query;
+  const name = hexId(id);
+  if (value === null) return <code>{name}</code>;
+  const leftMs = Math.max(0, value.endMs - Date.now());
+  return (
+    <span title={`Lease ${name}. The key is deleted when the lease expires.`}>
+      {value.isExpired ? 'expired' : `${countdownText(leftMs / 1_000)} left`}
+    </span>
+  );
 }

@@ -1,8 +1,6 @@
 import { concatBytes, encodeUtf8 } from '@conclave/base';
 import { kubernetesValue } from '@conclave/diff-export';
-import { hexDump } from './hex-dump.js';
-import { rawMessageText } from './protobuf-fields.js';
-import { detectValueKind } from './value-kind.js';
+import { detectValueKind, hexDump, rawMessageText } from './value-kind.js';
 
 /** Encodes a length-delimited protobuf field. */
 function field(number: number, content: Uint8Array | string): Uint8Array {
@@ -42,7 +40,10 @@ test('detects protobuf only if the entire value parses', () => {
 
 test('parses the kind and payload of a Kubernetes object', () => {
   expect(kubernetesValue(OBJECT)).toEqual({
-    ...{ apiVersion: 'apps/v1', kind: 'Deployment', raw: POD, contentType: '' },
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    raw: POD,
+    contentType: '',
   });
   expect(kubernetesValue(OBJECT.subarray(0, OBJECT.length - 1))).toBeNull();
   expect(kubernetesValue(POD)).toBeNull();

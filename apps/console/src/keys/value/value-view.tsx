@@ -1,19 +1,32 @@
 /** Displays a value in its detected format. The `as` URL parameter overrides the format. */
+import { decodeStrictUtf8, decodeUtf8, escapeBytes } from '@conclave/base';
+import {
+  indentedJson,
+  kubernetesFormat,
+  kubernetesValue,
+  readableValue,
+} from '@conclave/diff-export';
+import { signal } from '@preact/signals';
 import type { ComponentChildren, VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { decodeUtf8, escapeBytes, decodeStrictUtf8 } from '@conclave/base';
-import { indentedJson, kubernetesFormat } from '@conclave/diff-export';
 import { Select } from '../../components/controls.js';
 import { bytesBlob, downloadAs } from '../../components/download.js';
-import { formatBytes } from '../../format/units.js';
-import { updateParams, route } from '../../route.js';
-import { Certificates } from './certificates.js';
+import { Facts, Tag, type Tone } from '../../components/layout.js';
+import { DecodedObject } from '../../components/value-diff.js';
+import { countOf, formatBytes, timeText } from '../../format/units.js';
+import { route, updateParams } from '../../route.js';
 import { Code } from '../edit/code.js';
 import type { Language } from '../edit/draft.js';
-import { hexDump } from './hex-dump.js';
-import { KubernetesView } from './kubernetes-view.js';
-import { ProtobufView } from './protobuf-view.js';
-import { KINDS, KIND_NAMES, type ValueKind, detectValueKind } from './value-kind.js';
+import { type ParsedCertificate, parseCertificates } from './certificate.js';
+import type { MessageTypes } from './protobuf-types.js';
+import {
+  KINDS,
+  KIND_NAMES,
+  type ValueKind,
+  detectValueKind,
+  hexDump,
+  rawMessageText,
+} from './value-kind.js';
 
 interface ValueViewProps {
   /** The key. */
@@ -146,6 +159,160 @@ function Truncated({ value, max, children }: TruncatedProps): VNode {
           <button type="button" class="small" onClick={() => setShowAll(true)}>
             Show all
           </button>
+        </p>
+      )}
+    </>
+  );
+}
+
+/** Shows a Kubernetes object as YAML. */
+export function KubernetesView({ value }: { readonly value: Uint8Array }): VNode {
+  const isSecret = useMemo(() => kubernetesFormat(value)?.isSecret === true, [value]);
+  return (
+    <DecodedObject
+      values={[value]}
+      isSecret={isSecret}
+      decode={(options) => readableValue(value, options)}
+    >
+      {(text) =>
+        text === null ? (
+          <p class="muted">
+            The value cannot be shown as a Kubernetes object. Select another view.
+          </p>
+        ) : (
+          <Code text={text.replace(/\n$/, '')} language="yaml" label="Kubernetes object" />
+        )
+      }
+    </DecodedObject>
+  );
+}
+
+// Shows the subject, issuer and expiry of each certificate in a value.
+
+const DAY_MS = 86_400_000;
+const SOON_DAYS = 30;
+
+export function Certificates({ text }: { readonly text: string }): VNode {
+  return (
+    <ol class="certificates">
+      {parseCertificates(text).map((one, at) => (
+        <li key={at}>
+          {one === null ? (
+            <p class="muted">This certificate could not be parsed.</p>
+          ) : (
+            <CertificateDetails of={one} />
+          )}
+        </li>
+      ))}
+    </ol>
+  );
+}
+
+function CertificateDetails({ of: one }: { readonly of: ParsedCertificate }): VNode {
+  const [tone, left] = validityStatus(one, Date.now());
+  const isSelfSigned = one.issuer === one.subject;
+  return (
+    <Facts
+      of={[
+        ['Subject', one.subject],
+        ...(one.names.length === 0 ? [] : [['Alternative names', one.names.join(', ')] as const]),
+        ['Issuer', isSelfSigned ? 'Self-signed' : one.issuer],
+        [
+          'Expires',
+          <>
+            {timeText(one.untilMs)} <Tag tone={tone}>{left}</Tag>
+          </>,
+        ],
+      ]}
+    />
+  );
+}
+
+function validityStatus(
+  { fromMs, untilMs }: ParsedCertificate,
+  nowMs: number,
+): readonly [Tone, string] {
+  if (nowMs < fromMs) return ['warn', 'not yet valid'];
+  const days = Math.floor((untilMs - nowMs) / DAY_MS);
+  if (nowMs > untilMs) return ['bad', 'expired'];
+  return [days < SOON_DAYS ? 'warn' : 'good', `${countOf(days, 'day')} left`];
+}
+
+// Shows a protobuf value with field numbers, or with names from a user-supplied descriptor set.
+
+/** The loaded descriptor set applies to all values until the page is closed. */
+const types = signal<MessageTypes | null>(null);
+
+export function ProtobufView({ value }: { readonly value: Uint8Array }): VNode {
+  const object = useMemo(() => kubernetesValue(value), [value]);
+  const bytes = object?.raw ?? value;
+  const known = types.value;
+  const guess = useMemo(() => {
+    if (known === null) return null;
+    return (object === null ? null : known.typeOfObject(object)) ?? known.guess(bytes);
+  }, [known, object, bytes]);
+  const name = route.value.params['type'] ?? guess ?? '';
+  const [text, isJson] = useMemo(() => {
+    const typed = known === null || name === '' ? null : known.toJsonText(name, bytes);
+    return [typed ?? rawMessageText(bytes) ?? hexDump(bytes), typed !== null];
+  }, [known, name, bytes]);
+  return (
+    <>
+      {object !== null && (
+        <Facts
+          of={[
+            ['Kubernetes kind', `${object.kind} (${object.apiVersion})`],
+            ['Object size', formatBytes(bytes.length)],
+          ]}
+        />
+      )}
+      <div class="row">
+        {known !== null && (
+          <label class="check">
+            Message type
+            <Select
+              value={name}
+              options={[['', 'Unknown'], ...known.names.map((one) => [one, one] as const)]}
+              onChange={(type) => updateParams({ type }, 'replace')}
+            />
+          </label>
+        )}
+        <DescriptorSetPicker isFirst={known === null} />
+      </div>
+      {known !== null && name !== '' && !isJson && (
+        <p class="muted">The value does not match this message type. Showing raw field numbers.</p>
+      )}
+      <Code text={text} language={isJson ? 'json' : 'text'} label="Decoded message" />
+    </>
+  );
+}
+
+function DescriptorSetPicker({ isFirst }: { readonly isFirst: boolean }): VNode {
+  const [problem, setProblem] = useState('');
+  const load = async (file: File): Promise<void> => {
+    try {
+      const { MessageTypes: Types } = await import('./protobuf-types.js');
+      types.value = new Types(new Uint8Array(await file.arrayBuffer()));
+      setProblem('');
+    } catch (error) {
+      setProblem((error as Error).message);
+    }
+  };
+  return (
+    <>
+      <label class="file" title="A file generated by protoc --descriptor_set_out --include_imports">
+        {isFirst ? 'Load a descriptor set to show field names' : 'Load another descriptor set'}
+        <input
+          type="file"
+          onChange={(event) => {
+            const file = event.currentTarget.files?.[0];
+            if (file !== undefined) void load(file);
+          }}
+        />
+      </label>
+      {problem !== '' && (
+        <p class="fault" role="alert">
+          {problem}
         </p>
       )}
     </>

@@ -1,0 +1,154 @@
+/** Collects gateway connections and events from all members, and merges them. */
+import { escapeText, hexId } from '@conclave/base';
+import type { ClientError } from '@conclave/sdk';
+import { type ClusterEvent, ClusterEventType, type GatewayLink, type Member } from '@conclave/wire';
+
+export interface MemberResponses<T> {
+  readonly responses: readonly { readonly name: string; readonly response: T }[];
+  /** Names the members that did not respond or run an older release. Empty if there are none. */
+  readonly gaps: string;
+}
+
+export const REQUEST_TIMEOUT_MS = 4_000;
+
+/** Sends one request to every member that has ever started. Rejects only if none responds. */
+export async function requestFromMembers<T>(
+  members: readonly Member[],
+  request: (memberID: bigint) => Promise<T>,
+): Promise<MemberResponses<T>> {
+  const started = members.filter(({ clientURLs }) => clientURLs.length > 0);
+  const results = await Promise.allSettled(started.map(({ ID }) => request(ID)));
+  const responses: { name: string; response: T }[] = [];
+  const failures: { name: string; error: ClientError }[] = [];
+  for (const [i, result] of results.entries()) {
+    const member = started[i] as Member;
+    const name = escapeText(member.name) || hexId(member.ID);
+    if (result.status === 'fulfilled') responses.push({ name, response: result.value });
+    else failures.push({ name, error: result.reason as ClientError });
+  }
+  const older = failures.filter(({ error }) => error.code === 'unimplemented');
+  const silent = failures.filter(({ error }) => error.code !== 'unimplemented');
+  const cause =
+    silent.find(({ error }) => error.code === 'permission-denied') ?? older[0] ?? silent[0];
+  if (responses.length === 0 && cause !== undefined) throw cause.error;
+  const list = (label: string, of: typeof failures): string =>
+    of.length === 0 ? '' : `${label} ${of.map(({ name }) => name).join(', ')}. `;
+  const gaps =
+    list('No response from', silent) + list('Not reported by the older release on', older);
+  return { responses, gaps: gaps.trimEnd() };
+}
+
+// Merges the members' lists of gateway connections into one row per gateway.
+
+export interface GatewayRow {
+  readonly key: string;
+  readonly name: string;
+  /** Several, if the gateway reaches members from different addresses. */
+  readonly addresses: readonly string[];
+  /** The names of the members that it is connected to. */
+  readonly members: readonly string[];
+  /** The age of its oldest connection. */
+  readonly connectedMs: number;
+}
+
+export function gatewayRows(
+  reports: readonly {
+    readonly name: string;
+    readonly response: { readonly gateways: readonly GatewayLink[] };
+  }[],
+): GatewayRow[] {
+  const rows = new Map<string, GatewayRow>();
+  for (const { name: member, response } of reports) {
+    const counts = new Map<string, number>();
+    for (const { instance, name, address, connectedMs } of response.gateways) {
+      // Older gateways have no instance ID, so those that share a name and a host are counted.
+      const origin = `${name} ${address}`;
+      if (instance === 0n) counts.set(origin, (counts.get(origin) ?? 0) + 1);
+      const key = instance === 0n ? `${origin} ${counts.get(origin)}` : String(instance);
+      const known = rows.get(key);
+      rows.set(key, {
+        key,
+        name,
+        addresses: [...new Set([...(known?.addresses ?? []), address])],
+        members: [...new Set([...(known?.members ?? []), member])],
+        connectedMs: Math.max(known?.connectedMs ?? 0, connectedMs),
+      });
+    }
+  }
+  const label = ({ name, addresses, key }: GatewayRow): string => `${name} ${addresses[0]} ${key}`;
+  return [...rows.values()].sort((a, b) =>
+    label(a).localeCompare(label(b), 'en', { numeric: true }),
+  );
+}
+
+// Merges the members' event histories into one timeline. Several members observe each election and
+// membership change. The earliest observation counts, because a partitioned member observes it late.
+
+export interface TimelineRow {
+  readonly key: string;
+  readonly timeMs: number;
+  readonly kind: 'Election' | 'Start' | 'Stop' | 'Membership';
+  readonly text: string;
+  readonly isWarning: boolean;
+}
+
+/** Returns the newest event first. Types from later releases are omitted. */
+export function timelineRows(
+  histories: readonly (readonly ClusterEvent[])[],
+  members: readonly Member[],
+): TimelineRow[] {
+  const events = histories.flat().toSorted((a, b) => a.timeMs - b.timeMs);
+  // A member has no name yet when it is added.
+  const names = new Map<bigint, string>();
+  for (const { memberID, name } of events) if (name !== '') names.set(memberID, name);
+  for (const { ID, name } of members) if (name !== '') names.set(ID, name);
+  const rows = new Map<string, TimelineRow>();
+  for (const event of events) {
+    const key = keyOf(event);
+    const description = describe(event, escapeText(names.get(event.memberID) ?? ''));
+    if (description === null || rows.has(key)) continue;
+    const [kind, text] = description;
+    rows.set(key, { key, timeMs: event.timeMs, kind, text, isWarning: event.unclean });
+  }
+  return [...rows.values()].toReversed();
+}
+
+function keyOf({ type, memberID, timeMs, term, peerURLs }: ClusterEvent): string {
+  if (type === ClusterEventType.STARTED || type === ClusterEventType.STOPPED)
+    return `${type} ${memberID} ${timeMs}`;
+  return `${type} ${memberID} ${term} ${type === ClusterEventType.MEMBER_UPDATED ? peerURLs.join() : ''}`;
+}
+
+function describe(
+  event: ClusterEvent,
+  name: string,
+): readonly [TimelineRow['kind'], string] | null {
+  const id = hexId(event.memberID);
+  const short = name || id;
+  // A replacement has the name of its predecessor, so membership changes also show the ID.
+  const full = name === '' ? id : `${name} (${id})`;
+  const urls = escapeText(event.peerURLs.join(', '));
+  switch (event.type) {
+    case ClusterEventType.STARTED: {
+      const verb = event.unclean ? 'restarted after an unclean shutdown' : 'started';
+      return ['Start', `${short} ${verb} (version ${escapeText(event.version)})`];
+    }
+    case ClusterEventType.STOPPED:
+      return ['Stop', `${short} stopped`];
+    case ClusterEventType.LEADER_ELECTED:
+      return ['Election', `${short} was elected leader in term ${event.term}`];
+    case ClusterEventType.MEMBER_ADDED:
+      return [
+        'Membership',
+        `${full} was added as a ${event.isLearner ? 'learner' : 'voting member'} at ${urls}`,
+      ];
+    case ClusterEventType.MEMBER_PROMOTED:
+      return ['Membership', `${full} was promoted to a voting member`];
+    case ClusterEventType.MEMBER_UPDATED:
+      return ['Membership', `${full} moved to ${urls}`];
+    case ClusterEventType.MEMBER_REMOVED:
+      return ['Membership', `${full} was removed`];
+    default:
+      return null;
+  }
+}

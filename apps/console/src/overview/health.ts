@@ -1,0 +1,49 @@
+/** Summarizes health findings. */
+import {
+  type Finding,
+  type MemberFacts,
+  describeWriteOutage,
+  faultTolerance,
+} from '@conclave/diagnostics';
+
+/** Groups findings with the same code, so that three slow disks take one row. */
+export interface FindingGroup {
+  readonly first: Finding;
+  readonly similar: readonly Finding[];
+}
+
+/**
+ * Groups findings with the same code, so that three slow disks take one row. Preserves the order.
+ * Critical findings are not grouped, because each has its own advice.
+ */
+export function groupFindings(findings: readonly Finding[]): readonly FindingGroup[] {
+  const groups = new Map<string, { first: Finding; similar: Finding[] }>();
+  for (const one of findings) {
+    const kind = one.level === 'trouble' ? one.what : one.code;
+    const known = groups.get(kind);
+    if (known === undefined) groups.set(kind, { first: one, similar: [] });
+    else known.similar.push(one);
+  }
+  return [...groups.values()];
+}
+
+export interface HealthHeadline {
+  readonly tone: 'good' | 'warn' | 'bad';
+  readonly title: string;
+}
+
+/** The one-line cluster status. Stale facts can still show a failure, but never health. */
+export function healthHeadline(
+  members: readonly MemberFacts[],
+  findings: readonly Finding[],
+  isFresh: boolean,
+): HealthHeadline {
+  const { text, spare } = faultTolerance(members);
+  const outage = describeWriteOutage(findings);
+  if (outage !== null) return { tone: 'bad', title: `Critical: ${outage}.` };
+  const worst = findings[0]?.level ?? 'note';
+  if (spare < 0 || worst === 'trouble') return { tone: 'bad', title: `Critical. ${text}.` };
+  if (!isFresh) return { tone: 'warn', title: 'Status is out of date. Waiting for the cluster.' };
+  if (worst === 'warning') return { tone: 'warn', title: `Healthy, with warnings. ${text}.` };
+  return { tone: 'good', title: `Healthy. ${text}.` };
+}

@@ -1,0 +1,279 @@
+/** Storage usage: the database quota, the largest prefixes, quotas by prefix, and reclaiming space. */
+import { escapeBytes, toHex } from '@conclave/base';
+import {
+  type ClusterFacts,
+  type PrefixQuota,
+  type QuotaMeter,
+  formatBinaryBytes,
+  highestQuotaUsage,
+  isLowOnSpace,
+  memberDisplayName,
+  mergeQuotas,
+  meterText,
+  priorityName,
+  quotaWarnings,
+} from '@conclave/diagnostics';
+import { type Client, ClientError } from '@conclave/sdk';
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { Dialog, type DialogAction } from '../components/dialog.js';
+import { PrefixLink } from '../components/key-names.js';
+import { Card, Tag, UsageMeter } from '../components/layout.js';
+import { QueryView } from '../components/query-view.js';
+import { countOf, countText, formatBytes } from '../format/units.js';
+import type { QueryState } from '../query.js';
+import { type KeyspaceUsage, type PrefixUsage, totalBytes } from './cluster-snapshot.js';
+
+const ROWS = 8;
+/** The card offers a compaction if history exceeds this fraction of the usage. */
+const HISTORY_FRACTION_MIN = 0.2;
+
+interface QuotaCardProps {
+  readonly facts: ClusterFacts;
+  readonly usage: QueryState<KeyspaceUsage>;
+}
+
+export function QuotaCard({ facts, usage }: QuotaCardProps): VNode {
+  const space = highestQuotaUsage(facts.members);
+  return (
+    <Card title="Storage usage">
+      {space !== null && (
+        <p class="used">
+          <UsageMeter label="Quota usage" used={space.used} limit={space.quota} />
+          <strong>{formatBytes(space.used)}</strong> of {formatBytes(space.quota)} quota (
+          {percentText(space.used / space.quota)}) on {memberDisplayName(space.one)}
+        </p>
+      )}
+      <QueryView query={usage}>
+        {(value) => (
+          <>
+            <Prefixes of={value} />
+            {value.historyBytes > HISTORY_FRACTION_MIN * usedBytes(value) && (
+              <div class="row">
+                <p class="muted">Key history uses about {formatBytes(value.historyBytes)}.</p>
+                <ReclaimSpaceButton facts={facts} done={usage.refresh} />
+              </div>
+            )}
+          </>
+        )}
+      </QueryView>
+    </Card>
+  );
+}
+
+function Prefixes({ of }: { readonly of: KeyspaceUsage }): VNode {
+  if (of.keys === 0) return <p class="muted">The cluster has no keys.</p>;
+  const shown = of.prefixes.slice(0, ROWS);
+  const all = usedBytes(of);
+  const rest = of.prefixes.slice(ROWS);
+  return (
+    <>
+      <ol class="prefixes">
+        {shown.map((one) => (
+          <PrefixRow key={one.prefix} one={one} all={all} />
+        ))}
+      </ol>
+      {rest.length > 0 && (
+        <p class="muted">
+          {countOf(rest.length, 'more prefix', 'more prefixes')}:{' '}
+          {formatBytes(rest.reduce((sum, one) => sum + totalBytes(one), 0))}.
+        </p>
+      )}
+    </>
+  );
+}
+
+function usedBytes({ prefixes }: KeyspaceUsage): number {
+  return prefixes.reduce((sum, one) => sum + totalBytes(one), 0);
+}
+
+function PrefixRow({ one, all }: { readonly one: PrefixUsage; readonly all: number }): VNode {
+  const fraction = all === 0 ? 0 : totalBytes(one) / all;
+  return (
+    <li>
+      <PrefixLink of={one.prefix} />
+      <span class="size">
+        {formatBytes(totalBytes(one))} <span class="muted">in {countOf(one.keys, 'key')}</span>
+      </span>
+      <span class="bar" aria-hidden="true">
+        <span style={{ width: percentText(fraction) }} />
+      </span>
+    </li>
+  );
+}
+
+function percentText(fraction: number): string {
+  return `${(fraction * 100).toFixed(fraction < 0.0995 ? 1 : 0)}%`;
+}
+
+// Shows the limits and usage of quotas by prefix. The card is hidden if there are none.
+
+const TITLE = 'Quotas by prefix';
+const COLUMNS = ['Prefix', 'Status', 'Size', 'Keys', 'Write limit', 'Priority', 'History'];
+
+export function PrefixQuotasCard({ facts }: { readonly facts: ClusterFacts }): VNode | null {
+  const quotas = mergeQuotas(facts.quotas);
+  if (quotas.length === 0) return null;
+  return (
+    <Card title={TITLE} class="prefix-quotas">
+      <div class="scroll" tabIndex={0} role="region" aria-label={TITLE}>
+        <table>
+          <thead>
+            <tr>
+              {COLUMNS.map((column) => (
+                <th key={column}>{column}</th>
+              ))}
+            </tr>
+          </thead>
+          <tbody>
+            {quotas.map((quota) => (
+              <QuotaRow key={toHex(quota.limits.prefix)} quota={quota} />
+            ))}
+          </tbody>
+        </table>
+      </div>
+    </Card>
+  );
+}
+
+function QuotaRow({ quota }: { readonly quota: PrefixQuota }): VNode {
+  const { prefix, writesPerSecond, priority } = quota.limits;
+  const warnings = quotaWarnings(quota);
+  // `PrefixLink` displays text with escapes as it is, without a link.
+  const name = escapeBytes(prefix);
+  return (
+    <tr>
+      <td>
+        <PrefixLink of={name} />
+      </td>
+      <td>
+        {warnings.length === 0 && <Tag tone="good">ok</Tag>}
+        {warnings.map((warning) => (
+          <Tag key={warning} tone={warning === 'full' ? 'bad' : 'warn'}>
+            {warning}
+          </Tag>
+        ))}
+      </td>
+      <MeterCell meter={quota.bytes} />
+      <MeterCell meter={quota.keys} />
+      <td>{writesPerSecond === 0 ? '–' : `${countText(writesPerSecond)}/s`}</td>
+      <td>{priorityName(priority) ?? '–'}</td>
+      <td>{formatBinaryBytes(quota.historyBytes)}</td>
+    </tr>
+  );
+}
+
+function MeterCell({ meter }: { readonly meter: QuotaMeter }): VNode {
+  const { unit, used, limit } = meter;
+  return (
+    <td>
+      {meterText(meter)}
+      {limit > 0 && (
+        <UsageMeter label={`Usage of the limit on ${unit}`} used={used} limit={limit} />
+      )}
+    </td>
+  );
+}
+
+// Dialogs that reclaim storage space and disarm the NOSPACE alarm.
+
+interface SpaceProps {
+  readonly facts: ClusterFacts;
+  /** Called when the dialog closes, whether or not the action ran. */
+  readonly done: () => void;
+}
+
+/**
+ * The alarm stays active after space is freed. Offers to disarm it, or to reclaim space if that is
+ * still needed.
+ */
+export function SpaceButton({ facts, done }: SpaceProps): VNode {
+  const [isOpen, open, close] = useOpen(done);
+  if (!isOpen && isLowOnSpace(facts.members, []))
+    return <ReclaimSpaceButton facts={facts} done={done} />;
+  return (
+    <>
+      <button class="small main" onClick={open}>
+        Disarm alarm
+      </button>
+      {isOpen && <AlarmDialog done={close} />}
+    </>
+  );
+}
+
+export function ReclaimSpaceButton({ facts, done }: SpaceProps): VNode {
+  const [isOpen, open, close] = useOpen(done);
+  return (
+    <>
+      <button class="small" onClick={open}>
+        Reclaim space
+      </button>
+      {isOpen && <ReclaimSpaceDialog facts={facts} done={close} />}
+    </>
+  );
+}
+
+function useOpen(done: () => void): [isOpen: boolean, open: () => void, close: () => void] {
+  const [isOpen, setOpen] = useState(false);
+  const close = (): void => {
+    setOpen(false);
+    done();
+  };
+  return [isOpen, () => setOpen(true), close];
+}
+
+function AlarmDialog({ done }: Pick<SpaceProps, 'done'>): VNode {
+  return (
+    <Dialog
+      title="Disarm the NOSPACE alarm"
+      onClose={done}
+      action={{ name: 'Disarm alarm', run: disarm }}
+    >
+      <p>
+        Storage usage is below the quota. Disarm the alarm so that the cluster accepts writes again.
+      </p>
+    </Dialog>
+  );
+}
+
+function ReclaimSpaceDialog({ facts, done }: SpaceProps): VNode {
+  const revision = Math.max(...facts.members.map(({ status }) => status?.header?.revision ?? 0));
+  const run: DialogAction = (client) => reclaimSpace(client, revision);
+  return (
+    <Dialog
+      title="Compact and defragment"
+      onClose={done}
+      action={{ name: 'Compact and defragment', isDestructive: true, run }}
+    >
+      <p>
+        This compacts the keyspace to the current revision ({countText(revision)}), defragments
+        storage, and disarms any NOSPACE alarm.
+      </p>
+      <p>
+        Compaction keeps current values and permanently deletes history. Clients that watch from an
+        earlier revision must resynchronize.
+      </p>
+      <p class="muted">
+        If you need more space, delete unused keys or restart the members with a larger{' '}
+        <code>--quota-backend-bytes</code>.
+      </p>
+    </Dialog>
+  );
+}
+
+async function reclaimSpace(client: Client, revision: number): Promise<void> {
+  try {
+    await client.kv.compact(revision, { physical: true, timeoutMs: 60_000 });
+  } catch (error) {
+    // Another client has already compacted this revision.
+    if (!(error instanceof ClientError) || error.code !== 'compacted') throw error;
+  }
+  await client.maintenance.defragment({ timeoutMs: 60_000 });
+  await disarm(client);
+}
+
+async function disarm(client: Client): Promise<void> {
+  for (const alarm of await client.maintenance.alarms()) {
+    if (alarm.type === 'no-space') await client.maintenance.disarm(alarm);
+  }
+}
