@@ -1,37 +1,44 @@
 export type { Access, Auth, RolePermission } from './admin/auth.js';
 export type { Cluster, ClusterMember } from './admin/cluster.js';
 export type { Alarm, Maintenance, MemberStatus, StoreHash } from './admin/maintenance.js';
-export { type ClosableChannel, type Dial } from './calls/channels.js';
+export type { ClosableChannel, Dial } from './calls/channels.js';
 export type { RequestOptions } from './calls/request-options.js';
 export type { User } from './calls/credentials.js';
 export { Client, type ClientOptions } from './client.js';
 export { ClientError, type ClientErrorCode } from './client-error.js';
 export type { TlsOptions } from './dial/dial-options.js';
 export type { Entry } from './entry.js';
-export { between, from, type Key, type KeyRange, prefix, type Value } from './key-space.js';
+export { type Key, type KeyRange, type Value, between, from, prefix } from './key-space.js';
 export type { Kv } from './kv.js';
 export {
-  del,
   type DeleteOptions,
   type DeleteResult,
-  get,
   type GetOptions,
-  list,
   type ListOptions,
   type ListResult,
   type Operation,
-  put,
   type PutOptions,
   type PutResult,
   type SortBy,
+  del,
+  get,
+  list,
+  put,
 } from './operations.js';
-export { bytes, type Codec, json, text } from './recipes/codec.js';
+export {
+  type Codec,
+  type SchemaIssue,
+  type SchemaResult,
+  type StandardSchema,
+  bytes,
+  json,
+  text,
+} from './recipes/codec.js';
 export type { CampaignOptions, Election, ElectionOptions, Leadership } from './recipes/election.js';
 export type { StreamOptions, TypedFollowOptions } from './recipes/follow.js';
 export type { Lock, LockOptions } from './recipes/lock.js';
 export type { WaitOptions } from './recipes/pause.js';
 export type { RegisterOptions, Registration, TypedRegisterOptions } from './recipes/register.js';
-export type { SchemaIssue, SchemaResult, StandardSchema } from './recipes/standard-schema.js';
 export type { Tx } from './recipes/transact.js';
 export type { FollowOptions, TypedKey } from './recipes/typed-key.js';
 export {

@@ -1,16 +1,16 @@
 /**
  * Tests WebSocket calls on real ports, against an in-memory member and against misbehaving servers.
  */
-import { createServer, type Server } from 'node:http';
+import { type Server, createServer } from 'node:http';
 import * as net from 'node:net';
-import { NO_PROBE, EMPTY_METADATA, type EndOrigin, type ServerCall, Status } from '@conclave/base';
+import { EMPTY_METADATA, type EndOrigin, NO_PROBE, type ServerCall, Status } from '@conclave/base';
 import { ClientEndpoints } from '@conclave/client-endpoints';
 import { freePorts } from '@conclave/testkit/ports';
 import { KvService, WatchService } from '@conclave/wire';
 import { WebSocketServer } from 'ws';
 import { Client, prefix } from '../index.js';
 import { MemoryMember } from '../testing/memory-member.js';
-import { openWebSocket } from './node-web-socket.js';
+import { openWebSocket } from './platform.js';
 import { SocketChannel, socketUrl } from './socket-channel.js';
 import type { WebSocketLike } from './web-socket.js';
 

@@ -13,10 +13,9 @@ import {
   Status,
   timerMs,
 } from '@conclave/base';
-import { MuxClient, type CallsOptions, type CallsPorts } from '@conclave/call-mux';
+import { type CallsOptions, type CallsPorts, MuxClient } from '@conclave/call-mux';
 import { CallFrames, DecodeError, decodeLinkFrames, encodeLinkFrames } from '@conclave/wire';
 import type { ClosableChannel } from '../calls/channels.js';
-import { createImmediateScheduler } from './immediate-scheduler.js';
 import { type OpenWebSocket, WebSocketAdapter } from './web-socket.js';
 
 /** The path on the client port at which members and gateways accept WebSocket clients. */
@@ -215,4 +214,22 @@ class ClientLink {
     this.#stopPings();
     this.opener.closed(reason);
   }
+}
+
+/**
+ * Returns a function that runs a task in the next event-loop iteration: `setImmediate` in Node, and
+ * elsewhere a `MessageChannel`, because browsers delay `setTimeout` by up to 4 ms.
+ */
+export function createImmediateScheduler(): (task: () => void) => void {
+  const { setImmediate: immediate } = globalThis as {
+    setImmediate?: (task: () => void) => unknown;
+  };
+  if (immediate !== undefined) return (task) => void immediate(task);
+  const tasks: (() => void)[] = [];
+  const { port1, port2 } = new MessageChannel();
+  (port1 as unknown as { onmessage: () => void }).onmessage = () => tasks.shift()?.();
+  return (task) => {
+    tasks.push(task);
+    port2.postMessage(0);
+  };
 }

@@ -1,10 +1,8 @@
 import { hexId, timerMs } from '@conclave/base';
 import { type LeaseKeepAliveResponse, LeaseService } from '@conclave/wire';
-import type { Caller } from '../calls/caller.js';
-import { backoffMs } from '../calls/unary-request.js';
+import { type Caller, backoffMs } from '../calls/caller.js';
 import { ClientError, closedError } from '../client-error.js';
 import { asyncDispose } from '../disposal.js';
-import { Stopwatch } from './stopwatch.js';
 
 /** The number of renewals per TTL. */
 const RENEWALS_PER_TTL = 3;
@@ -171,4 +169,17 @@ export function wholeSeconds(ttl: number): number {
   if (ttl > 0 && Number.isFinite(ttl)) return Math.ceil(ttl);
   const got = typeof ttl === 'string' ? `the string "${ttl}"` : ttl;
   throw new ClientError('invalid-argument', `ttl must be a positive number of seconds, got ${got}`);
+}
+
+/**
+ * Measures elapsed time conservatively. The wall clock keeps running while the machine is suspended,
+ * and the monotonic clock never goes back, so the larger of the two is used.
+ */
+export class Stopwatch {
+  readonly #mono = performance.now();
+  readonly #wall = Date.now();
+
+  get ms(): number {
+    return Math.max(performance.now() - this.#mono, Date.now() - this.#wall);
+  }
 }

@@ -5,8 +5,7 @@ import type { RequestOptions } from '../calls/request-options.js';
 import { errorFromStatus } from '../client-error.js';
 import type { KeySpace } from '../key-space.js';
 import { REQUEST_OPTIONS, warnAboutUnknownOptions } from '../option-names.js';
-import { Lease, revokeLease, wholeSeconds } from './lease.js';
-import { Stopwatch } from './stopwatch.js';
+import { Lease, Stopwatch, revokeLease, wholeSeconds } from './lease.js';
 
 /** Options for `client.lease()`. */
 export interface LeaseOptions extends RequestOptions {

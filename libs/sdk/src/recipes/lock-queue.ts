@@ -9,15 +9,14 @@
 import { hexId } from '@conclave/base';
 import { ClientError } from '../client-error.js';
 import type { Entry } from '../entry.js';
-import { type Key, prefix, type Value } from '../key-space.js';
+import { type Key, type Value, prefix } from '../key-space.js';
 import type { Lease } from '../lease/lease.js';
-import { list, type ListOptions, put } from '../operations.js';
+import { type ListOptions, list, put } from '../operations.js';
 import { when } from '../transaction.js';
-import type { RecipeClient } from './recipe-client.js';
 import { isCompacted } from './follow.js';
 import { LinkedAbortController, type WaitOptions } from './pause.js';
+import { type RecipeClient, revokeQuietly } from './recipe-client.js';
 import { isTransient, retryTransient } from './retry.js';
-import { revokeQuietly } from './lease-pool.js';
 
 export interface TicketOptions {
   /** TTL of the ticket's lease, in seconds. */

@@ -1,8 +1,10 @@
+import { timerMs } from '@conclave/base';
 import type { Caller } from '../calls/caller.js';
 import type { Key, KeyRange } from '../key-space.js';
 import type { Kv } from '../kv.js';
+import type { Lease } from '../lease/lease.js';
+import type { Leases } from '../lease/leases.js';
 import type { Watch, WatchOptions } from '../watch/watch.js';
-import type { LeasePool } from './lease-pool.js';
 
 /** The parts of a client that recipes use. A namespace has them too, so recipes work under a prefix. */
 export interface RecipeClient {
@@ -12,4 +14,61 @@ export interface RecipeClient {
   readonly leasePool: LeasePool;
   /** @internal */
   readonly caller: Pick<Caller, 'settings' | 'lastFailure'>;
+}
+
+// A pool of leases from released locks. Reusing one saves a grant and a revoke, so a lock costs the
+// same two writes as with etcd's `concurrency` package.
+//
+// A lease is in use by one lock at a time, and returns to the pool only if no key is attached to it and
+// no put is in flight.
+
+/** Bounds the leases that a burst of locks leaves behind. */
+const MAX_IDLE_LEASES = 16;
+
+interface PooledLease {
+  /** The requested TTL, which may differ from the granted one. */
+  readonly ttl: number;
+  readonly timer: ReturnType<typeof setTimeout>;
+}
+
+export class LeasePool {
+  readonly #leases: Leases;
+  readonly #idle = new Map<Lease, PooledLease>();
+
+  constructor(leases: Leases) {
+    this.#leases = leases;
+  }
+
+  /** Returns a lease without keys. `ttl` is in seconds. */
+  take(ttl: number, signal: AbortSignal): Promise<Lease> {
+    for (const [lease, pooled] of this.#idle) {
+      const isLost = lease.signal.aborted;
+      if (!isLost && pooled.ttl !== ttl) continue;
+      clearTimeout(pooled.timer);
+      this.#idle.delete(lease);
+      if (!isLost) return Promise.resolve(lease);
+    }
+    return this.#leases.grant({ ttl, signal });
+  }
+
+  /** Keeps a lease without keys for one more TTL. */
+  release(lease: Lease, ttl: number): void {
+    if (lease.signal.aborted) return;
+    if (this.#idle.size >= MAX_IDLE_LEASES) {
+      void revokeQuietly(lease);
+      return;
+    }
+    const end = (): void => {
+      this.#idle.delete(lease);
+      void revokeQuietly(lease);
+    };
+    const timer = setTimeout(end, timerMs(ttl * 1_000));
+    (timer as { unref?: () => void }).unref?.();
+    this.#idle.set(lease, { ttl, timer });
+  }
+}
+
+/** Revokes a lease. Never rejects: if the cluster is unreachable, the lease expires after its TTL. */
+export async function revokeQuietly(lease: Lease): Promise<void> {
+  await lease.revoke().catch(() => {});
 }

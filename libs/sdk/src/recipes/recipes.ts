@@ -4,14 +4,13 @@ import type { Entry } from '../entry.js';
 import type { Key, KeyRange, Value } from '../key-space.js';
 import type { Kv } from '../kv.js';
 import type { Watch, WatchOptions } from '../watch/watch.js';
-import type { RecipeClient } from './recipe-client.js';
-import { checkCodec, type Codec, text } from './codec.js';
+import { type Codec, checkCodec, text } from './codec.js';
 import { Election, type ElectionOptions } from './election.js';
-import { follow, type StreamOptions, type TypedFollowOptions } from './follow.js';
-import { acquire, type Lock, type LockOptions, withLock } from './lock.js';
+import { type StreamOptions, type TypedFollowOptions, follow } from './follow.js';
+import { type Lock, type LockOptions, acquire, withLock } from './lock.js';
+import type { LeasePool, RecipeClient } from './recipe-client.js';
 import { type RegisterOptions, Registration, type TypedRegisterOptions } from './register.js';
-import type { LeasePool } from './lease-pool.js';
-import { transact, type Tx } from './transact.js';
+import { type Tx, transact } from './transact.js';
 import { TypedKey } from './typed-key.js';
 
 export abstract class Recipes implements RecipeClient {

@@ -1,17 +1,16 @@
 /** Service registration: a key on a lease that is created again whenever the lease is lost. */
 import { offAbort, onAbort } from '../calls/abort.js';
-import { backoffMs } from '../calls/unary-request.js';
+import { backoffMs } from '../calls/caller.js';
 import { ClientError } from '../client-error.js';
 import { asyncDispose } from '../disposal.js';
 import type { Value } from '../key-space.js';
 import type { Lease } from '../lease/lease.js';
 import { warnAboutUnknownOptions } from '../option-names.js';
-import type { RecipeClient } from './recipe-client.js';
-import { checkCodec, type Codec, encodeValue } from './codec.js';
+import { type Codec, checkCodec, encodeValue } from './codec.js';
 import { TTL_DEFAULT } from './lock.js';
 import { LinkedAbortController, pause } from './pause.js';
+import { type RecipeClient, revokeQuietly } from './recipe-client.js';
 import { retryTransient } from './retry.js';
-import { revokeQuietly } from './lease-pool.js';
 
 /** Options for `client.register()`. */
 export interface RegisterOptions {

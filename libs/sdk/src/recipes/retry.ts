@@ -1,8 +1,8 @@
 /** Retries for recipes: after transient failures, and after conflicts with other writers. */
-import { backoffMs } from '../calls/unary-request.js';
+import { backoffMs } from '../calls/caller.js';
 import { ClientError } from '../client-error.js';
+import { LinkedAbortController, type WaitOptions, pause } from './pause.js';
 import type { RecipeClient } from './recipe-client.js';
-import { LinkedAbortController, pause, type WaitOptions } from './pause.js';
 
 /** Long enough for a leader election or a restart, even if the client's request timeout is shorter. */
 const MIN_RETRY_MS = 5_000;

@@ -9,9 +9,8 @@
  */
 import { Status, type StatusCode, timerMs } from '@conclave/base';
 import type { WatchResponse } from '@conclave/wire';
-import type { Caller } from '../calls/caller.js';
+import { type Caller, backoffMs } from '../calls/caller.js';
 import { isTokenRejected } from '../calls/credentials.js';
-import { backoffMs } from '../calls/unary-request.js';
 import { ClientError, closedError, errorFromStatus } from '../client-error.js';
 import { WatchStream, type WatchStreamEvents } from './watch-stream.js';
 import type { Watcher } from './watcher.js';
