@@ -1,7 +1,8 @@
 /** Assembles the discovery service: the registry, its HTTP API and the expiry of tokens. */
 import { join } from 'node:path';
-import type { Tracer } from '@conclave/base';
+import type { Probe, Tracer } from '@conclave/base';
 import {
+  ClusterStore,
   DEFAULT_HTTP_OPTIONS,
   DiscoveryHttp,
   LocalStore,
@@ -9,11 +10,17 @@ import {
   StoreError,
   type StoreLimits,
 } from '@conclave/discovery';
+import {
+  CONCLAVE_VERSION,
+  SYSTEM_CLOCK,
+  logListening,
+  parseCredentials,
+  readDialSecrets,
+} from '@conclave/process';
+import { Client } from '@conclave/sdk';
 import { Http1Server, PortListener, Tls } from '@conclave/sockets';
-import { CONCLAVE_VERSION, SYSTEM_CLOCK, logListening } from '@conclave/process';
 import { RocksEngine, makeDataDirectory } from '@conclave/storage';
 import { PROCESS_FILES, type Telemetry } from '@conclave/telemetry';
-import { openBackend } from './backend.js';
 import type { DiscoveryConfig } from './config.js';
 
 const SWEEP_MS = 60_000;
@@ -45,27 +52,10 @@ export class DiscoveryService {
     this.#config = config;
     this.#telemetry = telemetry;
     this.#store = store;
-    this.#http = new DiscoveryHttp(
-      {
-        ...DEFAULT_HTTP_OPTIONS,
-        advertiseUrl: config.advertiseUrl,
-        clusterSizeMax: config.membersMax,
-        bodyBytesMax: config.bodyBytesMax,
-        valueBytesMax: config.valueBytesMax,
-        waitingMax: config.waitingMax,
-        waitMs: config.waitMs,
-        requestsPerSecond: config.requestsPerSecond,
-        tokensPerMinute: config.tokensPerMinute,
-        version: CONCLAVE_VERSION,
-      },
-      {
-        store,
-        clock: SYSTEM_CLOCK,
-        probe: telemetry,
-        exposition: () => this.#exposition(),
-        tracer,
-      },
-    );
+    const options = { ...DEFAULT_HTTP_OPTIONS, ...config, clusterSizeMax: config.membersMax };
+    const exposition = (): string => this.#exposition();
+    const ports = { store, clock: SYSTEM_CLOCK, probe: telemetry, exposition, tracer };
+    this.#http = new DiscoveryHttp({ ...options, version: CONCLAVE_VERSION }, ports);
     this.#server = new Http1Server({ handler: (req, res) => this.#http.handle(req, res) });
     this.#metricsServer = new Http1Server({
       handler: (req, res) => this.#http.handleMetrics(req, res),
@@ -221,4 +211,18 @@ function listenerFor(server: Http1Server, probe: Telemetry, tls: Tls | null): Po
     tls,
     probe,
   });
+}
+
+// Stores the registry in a Conclave or etcd cluster (`--backend`).
+
+/** Throws if a TLS file cannot be used. The cluster does not have to be available yet. */
+export function openBackend(
+  config: DiscoveryConfig,
+  limits: StoreLimits,
+  probe: Probe,
+): ClusterStore {
+  const user = parseCredentials(config.backendUser);
+  const tls = readDialSecrets(config.backendFiles, 'backend-');
+  const client = new Client({ endpoints: config.backend, tls, user, roundsMax: 1 });
+  return new ClusterStore(config.backendPrefix, limits, { client, clock: SYSTEM_CLOCK, probe });
 }

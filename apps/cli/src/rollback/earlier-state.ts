@@ -4,7 +4,12 @@
  */
 import { MetricsText } from '@conclave/diagnostics';
 import { revisionAtTime } from '@conclave/diff-export';
-import { type ArchiveSource, withArchive, withArchivedRange } from '@conclave/migration/archive';
+import {
+  type ArchiveSource,
+  type ArchivedRange,
+  withArchive,
+  withArchivedRange,
+} from '@conclave/migration/archive';
 import { ClientError } from '@conclave/sdk';
 import { InsightService, type KeyValue } from '@conclave/wire';
 import type { Endpoints } from '../connection/endpoints.js';
@@ -33,19 +38,19 @@ export async function withEarlierState<T>(
   const fromBackup = (source: ArchiveSource, target: RollbackPoint): Promise<T> =>
     interruptible(async (signal) => {
       const warn = (text: string): void => err.print(`Warning: ${text}`);
-      const options = { bar: progressBar('reading the backup', err) };
+      const bar = progressBar('reading the backup', err);
+      const compare = ({ revision, timeline, kvs }: ArchivedRange): Promise<T> => {
+        err.print(
+          `Comparing with revision ${revision} from the backup, timeline ${timeline.number}`,
+        );
+        return use({ source: 'backup', revision, kvs: untilAborted(kvs, signal) });
+      };
       const result = await withArchivedRange(
         { ...source, signal, warn },
         target,
         range,
-        options,
-        (found) => {
-          const { revision, timeline, kvs } = found;
-          err.print(
-            `Comparing with revision ${revision} from the backup, timeline ${timeline.number}`,
-          );
-          return use({ source: 'backup', revision, kvs: untilAborted(kvs, signal) });
-        },
+        bar,
+        compare,
       );
       signal.throwIfAborted();
       return result;

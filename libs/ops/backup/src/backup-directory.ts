@@ -52,13 +52,10 @@ const LISTED_MAX = 1_000;
 
 const OPEN_FLAGS = fs.constants.O_RDONLY | (fs.constants.O_NOFOLLOW ?? 0);
 
-/** An error that is returned to the client with its code. */
-class BackupRequestError extends Error {
-  constructor(
-    readonly code: 'busy' | 'missing',
-    text: string,
-  ) {
-    super(text);
+/** The client receives this error with the code `missing`. */
+class MissingBackupError extends Error {
+  constructor(name: string) {
+    super(`backup ${JSON.stringify(name.slice(0, 200))} not found`);
   }
 }
 
@@ -94,11 +91,7 @@ export class BackupDirectory implements BackupFiles {
   }
 
   take(done: BackupFilesDone<BackupsResponse>): void {
-    if (this.isTaking)
-      return respondWithError(
-        done,
-        new BackupRequestError('busy', 'a backup is already in progress'),
-      );
+    if (this.isTaking) return respondBusy(done, 'a backup is already in progress');
     this.takeNow('saved backup').catch((error: unknown) => {
       this.recordFailure(error);
       const fields = { directory: this.path, error: errorMessage(error) };
@@ -110,10 +103,7 @@ export class BackupDirectory implements BackupFiles {
   check(name: string, done: BackupFilesDone<BackupsResponse>): void {
     const checking = this.#checking;
     if (checking !== null) {
-      return respondWithError(
-        done,
-        new BackupRequestError('busy', `verification of ${checking.name} is already in progress`),
-      );
+      return respondBusy(done, `verification of ${checking.name} is already in progress`);
     }
     const work = BackupWork.create({ name, startedMs: this.#ports.clock.wallMs() });
     this.#checking = work;
@@ -134,7 +124,7 @@ export class BackupDirectory implements BackupFiles {
   read(name: string, offset: number, done: BackupFilesDone<BackupPiece>): void {
     if (this.#reads >= READS_MAX) {
       const text = `too many concurrent backup reads (limit ${READS_MAX}); try again later`;
-      return respondWithError(done, new BackupRequestError('busy', text));
+      return respondBusy(done, text);
     }
     this.#reads++;
     const chunk = this.#readChunk(name, offset).finally(() => this.#reads--);
@@ -323,23 +313,16 @@ export class BackupDirectory implements BackupFiles {
 
   async #sizeOf(name: string): Promise<number> {
     const stat = await fs.promises.lstat(this.#fileOf(name)).catch((error: unknown) => {
-      throw isMissing(error) ? missing(name) : error;
+      throw isMissing(error) ? new MissingBackupError(name) : error;
     });
-    if (!stat.isFile()) throw missing(name);
+    if (!stat.isFile()) throw new MissingBackupError(name);
     return stat.size;
   }
 
   #fileOf(name: string): string {
-    if (!this.#namePattern.test(name)) throw missing(name);
+    if (!this.#namePattern.test(name)) throw new MissingBackupError(name);
     return path.join(this.path, name);
   }
-}
-
-function missing(name: string): BackupRequestError {
-  return new BackupRequestError(
-    'missing',
-    `backup ${JSON.stringify(name.slice(0, 200))} not found`,
-  );
 }
 
 function isMissing(error: unknown): boolean {
@@ -353,16 +336,15 @@ function errorMessage(error: unknown): string {
 function respond<T>(result: Promise<T>, done: BackupFilesDone<T>): void {
   result.then(
     (value) => done({ ok: true, value }),
-    (error: unknown) => respondWithError(done, error),
+    (error: unknown) => {
+      const code = error instanceof MissingBackupError ? 'missing' : 'failed';
+      done({ ok: false, code, text: errorMessage(error) });
+    },
   );
 }
 
-function respondWithError<T>(done: BackupFilesDone<T>, error: unknown): void {
-  done({
-    ok: false,
-    code: error instanceof BackupRequestError ? error.code : 'failed',
-    text: errorMessage(error),
-  });
+function respondBusy<T>(done: BackupFilesDone<T>, text: string): void {
+  done({ ok: false, code: 'busy', text });
 }
 
 /** Formats a time as `20260102T030405Z`. */

@@ -1,13 +1,8 @@
 /** Adapts an `ObjectStore` and the object envelope to the uploader's port. */
 import type { ArchiveStore, StoreDone } from '@conclave/archive';
 import type { Probe } from '@conclave/base';
-import {
-  type BackupKey,
-  ObjectError,
-  type ObjectStore,
-  readObject,
-  sealStream,
-} from './store/index.js';
+import { sealObject } from './store/envelope.js';
+import { type BackupKey, ObjectError, type ObjectStore, readObject } from './store/index.js';
 
 const OPERATIONS = ['create', 'read', 'list', 'delete'] as const;
 const CONCURRENT_DELETES = 4;
@@ -58,9 +53,7 @@ export class SealedStore implements ArchiveStore {
 
   /** Seals the whole object first, so that it is sent in one request. */
   async #create(name: string, chunks: readonly Uint8Array[]): Promise<void> {
-    const frames: Uint8Array[] = [];
-    for await (const frame of sealStream(name, streamOf(chunks), this.#key)) frames.push(frame);
-    const body = Buffer.concat(frames);
+    const body = await sealObject(name, streamOf(chunks), this.#key);
     await this.#counted('create', this.#store.create(name, body));
     this.#probe.count('conclave_archive_uploaded_bytes_total', body.length);
   }

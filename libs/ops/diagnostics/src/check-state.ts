@@ -1,9 +1,9 @@
 /** Checks the storage quota, data consistency, backups, leases and watches. */
+import { escapeText, formatBytes, hexId } from '@conclave/base';
 import { AlarmType } from '@conclave/wire';
-import { hexId, escapeText, formatBytes } from '@conclave/base';
 import { checkBackups } from './check-backups.js';
 import { type ClusterFacts, type Finding, type MemberFacts, memberDisplayName } from './facts.js';
-import { mostCurrent, parseStatusErrors } from './status-errors.js';
+import { mostCurrent, parseStatusErrors } from './member-state.js';
 import { plural } from './wording.js';
 
 const QUOTA_WARNING_FRACTION = 0.8;

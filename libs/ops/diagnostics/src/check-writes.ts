@@ -1,8 +1,7 @@
 /** Checks for causes of failing writes other than quorum, leadership and alarms. */
 import { escapeText } from '@conclave/base';
 import { type ClusterFacts, type Finding, memberDisplayName } from './facts.js';
-import { quorumSize } from './member-state.js';
-import { mostCurrent, parseStatusErrors } from './status-errors.js';
+import { mostCurrent, parseStatusErrors, quorumSize } from './member-state.js';
 
 const MIGRATING: Finding = {
   level: 'trouble',

@@ -1,7 +1,13 @@
 /** Computes a cluster's fault tolerance, and whether a member can be restarted safely. */
 import { type MemberFacts, memberDisplayName } from './facts.js';
-import { LAG_MAX, isMemberUp, applyLag, reportsLeadership, quorumSize } from './member-state.js';
-import { parseStatusErrors } from './status-errors.js';
+import {
+  LAG_MAX,
+  applyLag,
+  isMemberUp,
+  parseStatusErrors,
+  quorumSize,
+  reportsLeadership,
+} from './member-state.js';
 import { plural } from './wording.js';
 
 export interface FaultTolerance {

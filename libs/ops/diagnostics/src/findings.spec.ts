@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AlarmType, HashKVResponse, type StatusResponse } from '@conclave/wire';
 import { CODES, type ClusterFacts, type Finding, type MemberFacts } from './facts.js';
-import { diagnoseCluster, describeWriteOutage } from './findings.js';
-import { DAY_MS, NOW_MS, type MemberOverrides, clusterOf, memberOf } from './testing/members.js';
+import { describeWriteOutage, diagnoseCluster, splitAdvice } from './findings.js';
+import { DAY_MS, type MemberOverrides, NOW_MS, clusterOf, memberOf } from './testing/members.js';
 
 function diagnose(
   members: readonly MemberFacts[],
@@ -224,4 +224,26 @@ test('each finding is explained in docs/guides/operators/troubleshooting.md', ()
     'utf8',
   );
   expect(CODES.filter((code) => !page.includes(`\`${code}\``))).toEqual([]);
+});
+
+test.each([
+  ['conclavectl alarm disarm', ['conclavectl alarm disarm']],
+  [
+    'conclavectl compaction 9 && conclavectl defrag --cluster; if that gives no room, delete keys',
+    ['conclavectl compaction 9 && conclavectl defrag --cluster'],
+  ],
+  [
+    'add one (conclavectl member add) or remove one (conclavectl member remove)',
+    ['conclavectl member add', 'conclavectl member remove'],
+  ],
+  ['give it more CPU; conclavectl top shows the busiest clients', ['conclavectl top']],
+  [
+    'replace it: conclavectl member replace 5 --peer-urls URL; then run: conclavectl alarm disarm',
+    ['conclavectl member replace 5 --peer-urls URL', 'conclavectl alarm disarm'],
+  ],
+  ['give the log a faster disk: --wal-dir', []],
+])('extracts from %j the commands %j', (cure, commands) => {
+  const parts = splitAdvice(cure);
+  expect(parts.filter(({ isCommand }) => isCommand).map(({ text }) => text)).toEqual(commands);
+  expect(parts.map(({ text }) => text).join('')).toBe(cure);
 });

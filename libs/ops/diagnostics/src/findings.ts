@@ -1,10 +1,10 @@
 /** Runs every health check. `conclavectl doctor` and the console both use this. */
 import { checkMachines } from './check-hosts.js';
 import { checkMembers } from './check-members.js';
-import { checkQuotas } from './check-quotas.js';
 import { checkState } from './check-state.js';
 import { checkProbes, checkStatusErrors } from './check-writes.js';
 import type { ClusterFacts, EndpointFacts, Finding, FindingLevel } from './facts.js';
+import { checkQuotas } from './prefix-quotas.js';
 
 /** In ascending order of severity. */
 export const LEVELS: readonly FindingLevel[] = ['note', 'warning', 'trouble'];
@@ -67,4 +67,27 @@ export function describeWriteOutage(findings: readonly Finding[]): string | null
 function isMemberUrl(url: string, facts: ClusterFacts | EndpointFacts): boolean {
   if (!('members' in facts)) return false;
   return facts.members.some(({ member }) => member.clientURLs.includes(url));
+}
+
+// Splits a finding's advice into prose and commands.
+
+export interface AdvicePart {
+  readonly text: string;
+  /** The text can be pasted into a terminal. */
+  readonly isCommand: boolean;
+}
+
+/** A command extends to the end of its clause. */
+const COMMAND = /(?:conclavectl|timedatectl) (?:(?! shows )[^;,()])+/g;
+
+export function splitAdvice(cure: string): readonly AdvicePart[] {
+  const parts: AdvicePart[] = [];
+  let at = 0;
+  for (const { index, 0: text } of cure.matchAll(COMMAND)) {
+    if (index > at) parts.push({ text: cure.slice(at, index), isCommand: false });
+    parts.push({ text, isCommand: true });
+    at = index + text.length;
+  }
+  if (at < cure.length) parts.push({ text: cure.slice(at), isCommand: false });
+  return parts;
 }

@@ -1,8 +1,8 @@
 /** Health checks and operational advice. See README.md. */
 export {
   type ClientRow,
-  type PrefixRow,
   type MemberTopSample,
+  type PrefixRow,
   type TopPage,
   type WatchRow,
   busiestClients,
@@ -12,14 +12,22 @@ export {
 } from './busiest.js';
 export {
   type MembershipRisk,
-  membershipChangeBlocker,
+  findReplacement,
   leadershipBlocker,
+  membershipChangeBlocker,
   promotionRisk,
   removalRisk,
+  replacementBlocker,
 } from './change-risk.js';
 export { type ContinuousBackup, continuousBackup, latestBackup } from './check-backups.js';
-export { type QuotaUsage, isLowOnSpace, highestQuotaUsage } from './check-state.js';
-export { splitAdvice } from './advice-parts.js';
+export { highestQuotaUsage, isLowOnSpace } from './check-state.js';
+export {
+  LEVELS,
+  describeWriteOutage,
+  diagnoseCluster,
+  levelLabel,
+  splitAdvice,
+} from './findings.js';
 export {
   type BackupFacts,
   type ClusterFacts,
@@ -27,40 +35,28 @@ export {
   type Finding,
   type FindingLevel,
   type MemberFacts,
-  type PrefixFacts,
   type MemberStatusFacts,
+  type PrefixFacts,
   compareMemberNames,
   memberDisplayName,
 } from './facts.js';
-export { LEVELS, diagnoseCluster, levelLabel, describeWriteOutage } from './findings.js';
 export { MetricsText } from './metrics-text.js';
-export { type LearnerProgress, learnerProgress } from './learner-progress.js';
+export {
+  type LearnerProgress,
+  applyLag,
+  isMemberUp,
+  learnerProgress,
+  reportsLeadership,
+} from './member-state.js';
 export {
   type PrefixQuota,
   type QuotaMeter,
   mergeQuotas,
+  meterText,
   priorityName,
   quotaWarnings,
-  meterText,
 } from './prefix-quotas.js';
-export { findReplacement, replacementBlocker } from './replace-check.js';
-export { isMemberUp, applyLag, reportsLeadership } from './member-state.js';
-export {
-  type MemberStartOptions,
-  joinEnvironment,
-  restoreCommandLines,
-  startCommandLines,
-} from './start-commands.js';
-export {
-  type RestartVerdict,
-  type RestartEvidence,
-  assessRestart,
-  faultTolerance,
-} from './fault-tolerance.js';
-export {
-  type LatencyCause,
-  type LatencyPhase,
-  type SlowCallExplanation,
-  explainSlowCall,
-} from './slow-call.js';
+export { joinEnvironment, restoreCommandLines, startCommandLines } from './start-commands.js';
+export { type RestartEvidence, assessRestart, faultTolerance } from './fault-tolerance.js';
+export { type LatencyCause, type SlowCallExplanation, explainSlowCall } from './slow-call.js';
 export { formatBinaryBytes, listOf, plural } from './wording.js';

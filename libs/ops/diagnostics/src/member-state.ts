@@ -1,6 +1,7 @@
 /** Derives each member's availability, role and lag from its facts. */
 import { hexId } from '@conclave/base';
-import type { MemberFacts } from './facts.js';
+import { type AlarmMember, AlarmType, EtcdError } from '@conclave/wire';
+import type { MemberFacts, MemberStatusFacts } from './facts.js';
 
 /** The apply backlog, in entries, above which a member rejects requests. */
 export const LAG_MAX = 5_000;
@@ -28,4 +29,86 @@ export function reportsLeadership({ status, member }: MemberFacts): boolean {
 export function applyLag({ status }: MemberFacts, all: readonly MemberFacts[]): number {
   const last = Math.max(...all.map((other) => other.status?.raftIndex ?? 0));
   return status === null ? 0 : last - status.raftAppliedIndex;
+}
+
+// Parses the `errors` field of Maintenance.Status, which a member returns even without a quorum.
+
+/** etcd omits a member ID of zero. */
+const ALARM = /^(?:memberID:\s*(\d+)\s+)?alarm:\s*(\w+)/;
+const MIGRATION = /^conclave: .*migrat/;
+const DISK_STALLED = 'conclave: the disk has stalled';
+const ALARM_TYPES = new Map([
+  ['NOSPACE', AlarmType.NOSPACE],
+  ['CORRUPT', AlarmType.CORRUPT],
+]);
+
+export interface StatusErrors {
+  readonly alarms: readonly AlarmMember[];
+  /** The member belongs to the target cluster of a live migration. */
+  readonly isMigrating: boolean;
+  readonly isDiskStalled: boolean;
+  /** Errors that no other check covers, such as those of a newer release. */
+  readonly unrecognized: readonly string[];
+}
+
+export function parseStatusErrors({ status }: MemberFacts): StatusErrors {
+  const alarms: AlarmMember[] = [];
+  const unrecognized: string[] = [];
+  let isMigrating = false;
+  let isDiskStalled = false;
+  for (const error of status?.errors ?? []) {
+    const [, id = '0', name = ''] = ALARM.exec(error) ?? [];
+    const alarm = ALARM_TYPES.get(name);
+    if (alarm !== undefined) alarms.push({ memberID: BigInt(id), alarm });
+    else if (MIGRATION.test(error)) isMigrating = true;
+    else if (error === DISK_STALLED) isDiskStalled = true;
+    else if (error !== EtcdError.NO_LEADER) unrecognized.push(error);
+  }
+  return { alarms, isMigrating, isDiskStalled, unrecognized };
+}
+
+/** Returns the member that has applied the most entries. A lagging member may report outdated errors. */
+export function mostCurrent(members: readonly MemberFacts[]): MemberFacts | undefined {
+  const applied = ({ status }: MemberFacts): number => status?.raftAppliedIndex ?? -1;
+  return members.toSorted((a, b) => applied(b) - applied(a))[0];
+}
+
+// Tracks a learner's progress toward promotion.
+
+/** A learner makes up a lag of this many entries while its promotion commits. */
+const PROMOTION_LAG_MAX = 1_000;
+
+export type LearnerProgress =
+  | {
+      /** `ready` means that promotion can be attempted. The leader makes the final decision. */
+      readonly type: 'waiting' | 'ready';
+      readonly text: string;
+      /** The percentage of the log that the learner has applied, or null if unknown. */
+      readonly percent: number | null;
+    }
+  | { readonly type: 'voter' }
+  | { readonly type: 'removed' };
+
+export function learnerProgress(
+  id: bigint,
+  members: readonly MemberStatusFacts[],
+): LearnerProgress {
+  const own = members.find(({ member }) => member.ID === id);
+  if (own === undefined) return { type: 'removed' };
+  const { member, status } = own;
+  if (!member.isLearner) return { type: 'voter' };
+  if (member.name === '') {
+    return { type: 'waiting', text: 'waiting for the member to start', percent: null };
+  }
+  // The learner has published its name through the log but is unreachable from here, so leave the
+  // decision to the leader.
+  if (status === null) {
+    const text = 'started; waiting for the leader to confirm that it has caught up';
+    return { type: 'ready', text, percent: null };
+  }
+  const lastIndex = Math.max(0, ...members.map((one) => one.status?.raftIndex ?? 0));
+  const { raftAppliedIndex: at } = status;
+  const percent = lastIndex === 0 ? 0 : Math.floor((100 * at) / lastIndex);
+  const text = `replicated ${percent}% of the log (${at} of ${lastIndex} entries)`;
+  return { type: lastIndex - at <= PROMOTION_LAG_MAX ? 'ready' : 'waiting', text, percent };
 }

@@ -49,7 +49,9 @@ export function fromEditorText(text: string, { hex, addsLineEnd }: EditForm): Ui
 /** Applies the changes from `base` to `mine` to `theirs`. Returns null if they conflict. */
 export function mergeEdits(base: string, mine: string, theirs: string): string | null {
   const patch = structuredPatch('', '', base, mine, undefined, undefined, {
-    ...{ context: 1, maxEditLength: 2_000, timeout: 1_000 },
+    context: 1,
+    maxEditLength: 2_000,
+    timeout: 1_000,
   });
   const text = patch === undefined ? false : applyPatch(theirs, patch);
   return text === false ? null : text;

@@ -25,8 +25,12 @@ test.each([
 
 test('matches the documented format', () => {
   const kv = KeyValue.create({
-    ...{ key: encodeUtf8('app/b'), value: Uint8Array.of(255), lease: 0x694dn },
-    ...{ createRevision: 8, modRevision: 8, version: 1 },
+    key: encodeUtf8('app/b'),
+    value: Uint8Array.of(255),
+    lease: 0x694dn,
+    createRevision: 8,
+    modRevision: 8,
+    version: 1,
   });
   expect(entryLine(kv)).toBe(
     '{"key":"app/b","value_base64":"/w==","create_revision":8,"mod_revision":8,"version":1,"lease":"694d"}',

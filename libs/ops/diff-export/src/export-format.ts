@@ -9,15 +9,9 @@
  * with a lease also has `"lease"`, the ID in hex. An import needs only the key and value, and the
  * header is optional. The format is stable: any change that breaks readers increments `version`.
  */
-import { truncateText } from '@conclave/base';
+import { decodeStrictUtf8, encodeUtf8, hexId, truncateText } from '@conclave/base';
 import type { KeyValue } from '@conclave/wire';
-import {
-  type JsonFields,
-  bytesFields,
-  bytesOfFields,
-  entryFields,
-  isJsonObject,
-} from './entry-json.js';
+import { decodeBase64, encodeBase64 } from './base64.js';
 
 const FORMAT = 'conclave-keys';
 const VERSION = 1;
@@ -95,4 +89,46 @@ const UNSAFE = /[\x7f-\x9f\u061c\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff\uf
 export function safeJson(value: unknown): string {
   const escaped = (c: string): string => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`;
   return JSON.stringify(value).replace(UNSAFE, escaped);
+}
+
+// Encodes keys and values as JSON without loss. UTF-8 is written as a string, and other bytes as
+// base64 in a field such as `value_base64`. Lease IDs are strings, because JavaScript and jq would
+// round them.
+
+export type JsonFields = Readonly<Record<string, unknown>>;
+
+const BASE64 = '_base64';
+
+export function isJsonObject(value: unknown): value is JsonFields {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+export function bytesFields(name: string, bytes: Uint8Array): Record<string, string> {
+  const text = decodeStrictUtf8(bytes);
+  if (text !== null) return { [name]: text };
+  return { [name + BASE64]: encodeBase64(bytes) };
+}
+
+/** Returns the bytes of the field `name`, or null if it is missing or invalid. */
+export function bytesOfFields(fields: JsonFields, name: string): Uint8Array | null {
+  const text = fields[name];
+  const encoded = fields[name + BASE64];
+  if (typeof text === 'string') return encoded === undefined ? encodeUtf8(text) : null;
+  if (text !== undefined || typeof encoded !== 'string') return null;
+  return decodeBase64(encoded);
+}
+
+/** Returns all fields except the key. */
+export function valueFields(kv: KeyValue): Record<string, unknown> {
+  return {
+    ...bytesFields('value', kv.value),
+    create_revision: kv.createRevision,
+    mod_revision: kv.modRevision,
+    version: kv.version,
+    ...(kv.lease === 0n ? {} : { lease: hexId(kv.lease) }),
+  };
+}
+
+export function entryFields(kv: KeyValue): Record<string, unknown> {
+  return { ...bytesFields('key', kv.key), ...valueFields(kv) };
 }

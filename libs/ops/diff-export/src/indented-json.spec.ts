@@ -32,6 +32,10 @@ test('restores and detects both single-line styles', () => {
   const lines = indentedJson(dense) ?? '';
   expect([oneLineJson(lines, 'dense'), oneLineJson(lines, 'spaced')]).toEqual([dense, spaced]);
   expect([dense, spaced, lines, '{ }', '7'].map(oneLineFormOf)).toEqual([
-    ...['dense', 'spaced', null, null, null],
+    'dense',
+    'spaced',
+    null,
+    null,
+    null,
   ]);
 });

@@ -1,18 +1,30 @@
 export { decodeBase64, encodeBase64 } from './base64.js';
 export { type KeyDifference, changesBetween, differenceKind } from './changes.js';
 export { type EditForm, fromEditorText, mergeEdits, toEditorText } from './edited-value.js';
-export { bytesFields, valueFields } from './entry-json.js';
-export { type FileEntry, entryLine, exportHeaderLine, safeJson } from './export-format.js';
+export {
+  type FileEntry,
+  bytesFields,
+  entryLine,
+  exportHeaderLine,
+  safeJson,
+  valueFields,
+} from './export-format.js';
 export {
   type ImportEntry,
   type ImportFileSummary,
   type PrefixMapping,
   beginsWith,
-  readImportFile,
   mapKey,
+  readImportFile,
   validateImportFile,
 } from './import-file.js';
-export { type ImportRules, isLarge, unchangedSince } from './import-batch.js';
+export {
+  type ImportRules,
+  type ImportStore,
+  Importer,
+  isLarge,
+  unchangedSince,
+} from './importer.js';
 export {
   type OneLineForm,
   indentedJson,
@@ -21,7 +33,6 @@ export {
   oneLineJson,
 } from './indented-json.js';
 export {
-  type KubernetesFormat,
   type KubernetesValue,
   isKubernetes,
   kubernetesFormat,
@@ -30,10 +41,7 @@ export {
 export { type FieldContent, RawMessageReader } from './protobuf-reader.js';
 export { type ViewOptions, readableDiff, readableValue } from './readable-value.js';
 export { valueDiff } from './value-diff.js';
-export { type ImportStore, Importer } from './importer.js';
 export { PageLimit } from './page-limit.js';
-export { type StepResult, applyRollback } from './rollback/apply-rollback.js';
-export { revisionAtTime } from './rollback/revision-at-time.js';
 export {
   type PlannedChange,
   type RollbackRules,
@@ -41,7 +49,9 @@ export {
   type RollbackStore,
   SKIP_REASON_TEXTS,
   type SkipReason,
+  applyRollback,
   planRollback,
+  revisionAtTime,
   stepOf,
-} from './rollback/rollback-plan.js';
+} from './rollback.js';
 export { TXN_OPS_DEFAULT } from './txn-batch.js';

@@ -221,7 +221,11 @@ test(`writes YAML that parses to the same strings and cannot control a terminal 
   const random = new Random(SEED);
   const parts = [
     ...'\n\n\n  \t\r-?:#"\'\\|>[]{},&*!%@`~._+01eaé😀\x1b\x9b\u202e',
-    ...['null', 'True', '0x', '---', '\ud800'],
+    'null',
+    'True',
+    '0x',
+    '---',
+    '\ud800',
   ];
   const text = (): string =>
     Array.from({ length: random.below(6) }, () => parts[random.below(parts.length)]).join('');

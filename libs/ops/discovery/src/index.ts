@@ -2,10 +2,9 @@ export { ClusterStore } from './registry/cluster-store.js';
 export { DEFAULT_HTTP_OPTIONS, DiscoveryHttp } from './server/discovery-http.js';
 export { DiscoveryError, type TokenClient, joinCluster, registerIfNeeded } from './client/join.js';
 export { LocalStore } from './registry/local-store.js';
-export { MemberFinder } from './client/member-finder.js';
+export { MemberFinder, tokenMembers } from './client/member-finder.js';
 export { MembershipPublisher } from './client/membership-publisher.js';
 export type { ClusterMembership } from './published-cluster.js';
-export { tokenMembers } from './client/token-members.js';
 export { isToken, registrationOf } from './names.js';
 export {
   DEFAULT_STORE_LIMITS,

@@ -11,11 +11,10 @@
  * from a damaged key ID.
  */
 import { createCipheriv, createDecipheriv, createHash, hkdfSync, randomBytes } from 'node:crypto';
+import { brotliCompress, brotliDecompress, constants } from 'node:zlib';
 import { crc32c } from '@conclave/base';
 import { type BackupKey, KEY_ID_BYTES, type Secret } from './backup-key.js';
-import { ByteReader } from './byte-reader.js';
-import { compress, decompress } from './compression.js';
-import { type ObjectBody, ObjectError, type ObjectStore } from './object-store.js';
+import { ByteReader, type ObjectBody, ObjectError, type ObjectStore } from './object-store.js';
 
 const MAGIC = 0x434c564f;
 const VERSION = 1;
@@ -105,7 +104,7 @@ export async function* sealStream(
 
 export function sealObject(
   name: string,
-  data: Uint8Array,
+  data: ObjectBody,
   key: BackupKey | null,
 ): Promise<Uint8Array> {
   return concatenate(sealStream(name, data, key));
@@ -196,4 +195,32 @@ async function concatenate(body: AsyncIterable<Uint8Array>): Promise<Uint8Array>
   const chunks: Uint8Array[] = [];
   for await (const chunk of body) chunks.push(chunk);
   return chunks.length === 1 ? (chunks[0] as Uint8Array) : Buffer.concat(chunks);
+}
+
+// Brotli on the thread pool. At a low quality it is several times as fast as Deflate.
+
+const QUALITY = 1;
+/** Each output chunk costs a round trip to the thread pool. */
+const CHUNK_BYTES_MAX = 256 * 1024;
+
+export function compress(data: Uint8Array): Promise<Buffer> {
+  const options = {
+    chunkSize: chunkBytes(data.length),
+    params: { [constants.BROTLI_PARAM_QUALITY]: QUALITY },
+  };
+  return new Promise((resolve, reject) => {
+    brotliCompress(data, options, (error, result) => (error ? reject(error) : resolve(result)));
+  });
+}
+
+/** Returns null if the data is invalid or expands to more than `bytesMax`. */
+export function decompress(data: Uint8Array, bytesMax: number): Promise<Buffer | null> {
+  const options = { chunkSize: chunkBytes(8 * data.length), maxOutputLength: bytesMax };
+  return new Promise((resolve) => {
+    brotliDecompress(data, options, (error, result) => resolve(error ? null : result));
+  });
+}
+
+function chunkBytes(expected: number): number {
+  return Math.min(expected + constants.Z_MIN_CHUNK, CHUNK_BYTES_MAX);
 }

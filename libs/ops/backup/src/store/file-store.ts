@@ -18,9 +18,9 @@ import {
   type ObjectStore,
   StoreError,
   type StoredObject,
+  withTimeout,
 } from './object-store.js';
 import type { FileLocation } from './store-url.js';
-import { withTimeout } from './with-timeout.js';
 
 const TEMPORARY = '.tmp';
 const READ_BYTES = 256 * 1024;

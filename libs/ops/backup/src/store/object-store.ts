@@ -73,3 +73,67 @@ export class ObjectError extends Error {
 export function byName(a: StoredObject, b: StoredObject): number {
   return a.name < b.name ? -1 : 1;
 }
+
+/** Reads a body in blocks of a chosen size. Blocks are copies, so the source may reuse its buffer. */
+export class ByteReader {
+  readonly #source: AsyncIterator<Uint8Array> | Iterator<Uint8Array>;
+  #pending: Uint8Array = new Uint8Array(0);
+
+  constructor(body: ObjectBody) {
+    this.#source = body instanceof Uint8Array ? [body].values() : body[Symbol.asyncIterator]();
+  }
+
+  async isAtEnd(): Promise<boolean> {
+    while (this.#pending.length === 0) {
+      const next = await this.#source.next();
+      if (next.done === true) return true;
+      this.#pending = next.value;
+    }
+    return false;
+  }
+
+  /** Returns fewer than `bytes` bytes only at the end of the body. */
+  async read(bytes: number): Promise<Buffer> {
+    const block = Buffer.allocUnsafe(bytes);
+    let used = 0;
+    while (used < bytes && !(await this.isAtEnd())) {
+      const chunk = this.#pending.subarray(0, bytes - used);
+      block.set(chunk, used);
+      used += chunk.length;
+      this.#pending = this.#pending.subarray(chunk.length);
+    }
+    return block.subarray(0, used);
+  }
+
+  /** Releases the source, for example the connection of an unfinished download. */
+  async close(): Promise<void> {
+    await this.#source.return?.();
+  }
+}
+
+/**
+ * Rejects if `run` takes longer than `timeoutMs` or `signal` is aborted, even if `run` ignores the signal
+ * that it receives, as a call to an unresponsive network file system does.
+ */
+export async function withTimeout<T>(
+  timeoutMs: number,
+  signal: AbortSignal | undefined,
+  run: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  signal?.throwIfAborted();
+  const controller = new AbortController();
+  const aborted = new Promise<never>((_, reject) => {
+    controller.signal.addEventListener('abort', () => reject(controller.signal.reason as Error));
+  });
+  const abort = (): void => controller.abort(signal?.reason);
+  const expire = (): void =>
+    controller.abort(new Error(`no response within ${Math.round(timeoutMs / 1000)} s`));
+  const timer = setTimeout(expire, timeoutMs);
+  signal?.addEventListener('abort', abort);
+  try {
+    return await Promise.race([aborted, run(controller.signal)]);
+  } finally {
+    clearTimeout(timer);
+    signal?.removeEventListener('abort', abort);
+  }
+}

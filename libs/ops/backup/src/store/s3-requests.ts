@@ -1,10 +1,8 @@
 /** Sends S3 requests with timeouts and retries, and explains their errors. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { StoreError } from './object-store.js';
+import { StoreError, withTimeout } from './object-store.js';
 import type * as Sdk from './s3-client.js';
-import { type S3Endpoint, connectionAdvice, findEndpoint } from './s3-endpoint.js';
 import type { S3Location } from './store-url.js';
-import { withTimeout } from './with-timeout.js';
 
 export const TIMEOUT_MS = 20_000;
 /** An upload gets additional time for its body, at this rate. */
@@ -98,4 +96,33 @@ function isTransient(error: unknown): boolean {
   const status = statusOf(error);
   // A server can report an error in the body of a response with status 200.
   return status === undefined || status >= 500 || [200, 408, 409, 429].includes(status);
+}
+
+// Finds the setting that selects the S3 server, so that a connection error can name it.
+
+/** In the SDK's order of precedence. */
+const VARIABLES = ['AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL'];
+
+export interface S3Endpoint {
+  readonly url: string;
+  readonly setting: string;
+}
+
+/** Returns null if the SDK chooses the server, from a profile or the region. */
+export function findEndpoint({ endpoint }: S3Location): S3Endpoint | null {
+  if (endpoint !== null) return { url: endpoint, setting: "the backup URL's endpoint option" };
+  for (const setting of VARIABLES) {
+    const url = process.env[setting];
+    if (url) return { url, setting };
+  }
+  return null;
+}
+
+export function connectionAdvice(endpoint: S3Endpoint | null): string {
+  if (endpoint === null || !URL.canParse(endpoint.url)) {
+    return 'check that the S3 server is reachable, or set its URL in AWS_ENDPOINT_URL_S3';
+  }
+  // The origin omits any credentials in the URL.
+  const { origin } = new URL(endpoint.url);
+  return `check that the S3 server at ${origin} is running, or correct ${endpoint.setting}`;
 }

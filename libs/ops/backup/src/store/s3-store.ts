@@ -1,17 +1,17 @@
 /** An object store in an S3 bucket. `create` relies on conditional writes (`If-None-Match: *`). */
 import type { Readable } from 'node:stream';
-import { ByteReader } from './byte-reader.js';
 import {
+  ByteReader,
   type ListOptions,
   type ObjectBody,
   ObjectError,
   type ObjectStore,
   type StoredObject,
   byName,
+  withTimeout,
 } from './object-store.js';
 import { ATTEMPTS_MAX, type S3Request, S3Requests, TIMEOUT_MS, statusOf } from './s3-requests.js';
 import type { S3Location } from './store-url.js';
-import { withTimeout } from './with-timeout.js';
 
 /** S3 allows 10,000 parts. Doubling their size every 2,000 parts allows objects of 484 GiB. */
 const FIRST_PART_BYTES = 8 * 1024 * 1024;

@@ -21,7 +21,11 @@ export function memberOf(n: number, overrides: MemberOverrides = {}): MemberFact
   const header = ResponseHeader.create({ memberId: ID, revision: 9 });
   const known = { version: '3.7.0', leader: 1n, raftIndex: 100, raftAppliedIndex: 100 };
   return {
-    ...{ url, faults: [], clockMs: 0, certificateEndMs: null, hash: null },
+    url,
+    faults: [],
+    clockMs: 0,
+    certificateEndMs: null,
+    hash: null,
     status: StatusResponse.create({ ...known, header, dbSizeInUse: 10, dbSizeQuota: 1_000 }),
     ...overrides,
     member: Member.create({ ID, name: `n${n}`, clientURLs, peerURLs, ...overrides.member }),

@@ -10,7 +10,7 @@ import {
   escapeText,
   truncateText,
 } from '@conclave/base';
-import { isJsonObject } from '../entry-json.js';
+import { isJsonObject } from '../export-format.js';
 import { RawMessageReader } from '../protobuf-reader.js';
 
 export interface KubernetesFormat {

@@ -7,9 +7,10 @@
  * and retried.
  */
 import type { Probe } from '@conclave/base';
-import { DiscoveryError, DiscoveryUnavailable, type TokenClient } from './join.js';
+import { type NamedUrls, parseRegistration } from '../names.js';
+import { parsePublishedCluster } from '../published-cluster.js';
 import { Sleeper } from '../sleeper.js';
-import { tokenMembers } from './token-members.js';
+import { DiscoveryError, DiscoveryUnavailable, type TokenClient, type TokenState } from './join.js';
 
 export interface MemberFinderPorts {
   readonly probe: Probe;
@@ -88,4 +89,20 @@ export class MemberFinder {
     this.#lastLogged = line;
     this.#ports.probe.log(level, message, { [level === 'warn' ? 'error' : 'peer-urls']: detail });
   }
+}
+
+export interface TokenMembers {
+  readonly members: readonly NamedUrls[];
+  /** Null unless the members are those that a leader published. */
+  readonly clusterId: bigint | null;
+}
+
+/** Returns the members that the leader last published, or else the initial members so far. */
+export function tokenMembers({ size, members, publication }: TokenState): TokenMembers {
+  const published = parsePublishedCluster(publication);
+  if (published !== null) {
+    return { members: published.members, clusterId: BigInt(`0x${published.clusterId}`) };
+  }
+  const registered = members.slice(0, size).flatMap(({ value }) => parseRegistration(value) ?? []);
+  return { members: registered, clusterId: null };
 }

@@ -6,7 +6,7 @@
  * Each record becomes `name=scheme://target:port`. The record that matches one of this member's
  * peer URLs gets its name. The other names are unknown, so they are numbered from 0.
  */
-import { addressOf } from './token-request.js';
+import { addressOf } from './v2-client.js';
 export interface SrvRecord {
   /** A host name, with or without a trailing dot. */
   readonly target: string;

@@ -16,32 +16,33 @@
  * Unlike in `LocalStore`, `set` keeps `createdIndex`, because v3 cannot delete and recreate a key
  * in one transaction. Concurrent requests can also exceed the count limits.
  */
-import { type Clock, type Probe } from '@conclave/base';
+import type { Clock, Probe } from '@conclave/base';
 import {
   type Client,
   ClientError,
   type Condition,
-  del,
   type Operation,
+  del,
   prefix,
   put,
   when,
 } from '@conclave/sdk';
 import { LeaseService } from '@conclave/wire';
 import { type Publication, parsePublishedCluster } from '../published-cluster.js';
-import { ChangeHub } from './change-hub.js';
+import { Sleeper } from '../sleeper.js';
 import { publicationOf, swapPublication } from './publication-key.js';
 import {
-  type RegistryChange,
+  ChangeHub,
   type MemberRecord,
   type PutMode,
+  type RegistryChange,
   type RegistryStore,
   StoreError,
   type StoreLimits,
   type TokenRecord,
   type TokenView,
+  putRejection,
 } from './registry-store.js';
-import { Sleeper } from '../sleeper.js';
 
 export interface ClusterStorePorts {
   /** The store closes this client. */
@@ -98,9 +99,8 @@ export class ClusterStore implements RegistryStore {
     );
   }
 
-  async read(token: string): Promise<TokenView> {
-    const { index, record } = await this.#load(token);
-    return { index, record };
+  read(token: string): Promise<TokenView> {
+    return this.#load(token);
   }
 
   async createToken(token: string, size: number): Promise<RegistryChange> {
@@ -139,11 +139,8 @@ export class ClusterStore implements RegistryStore {
       const { index, record, lease } = await this.#load(token);
       if (record === null) return { ok: false, code: 'no-token', index };
       const before = record.members.find((m) => m.id === id) ?? null;
-      if (mode === 'create' && before !== null) return { ok: false, code: 'member-exists', index };
-      if (mode === 'update' && before === null) return { ok: false, code: 'no-member', index };
-      if (before === null && record.members.length >= this.#limits.membersPerTokenMax) {
-        return { ok: false, code: 'too-many-members', index };
-      }
+      const code = putRejection(mode, before !== null, record.members.length, this.#limits);
+      if (code !== null) return { ok: false, code, index };
       const key = this.#key(token, `members/${id}`);
       const response = await this.#commit(
         [
@@ -335,10 +332,7 @@ function parseTimes(json: string): Times {
   const numberOf = (value: unknown): number | null => (typeof value === 'number' ? value : null);
   try {
     const parsed = JSON.parse(json) as { createdMs?: unknown; expiresMs?: unknown } | null;
-    return {
-      createdMs: numberOf(parsed?.createdMs),
-      expiresMs: numberOf(parsed?.expiresMs),
-    };
+    return { createdMs: numberOf(parsed?.createdMs), expiresMs: numberOf(parsed?.expiresMs) };
   } catch {
     return { createdMs: null, expiresMs: null };
   }

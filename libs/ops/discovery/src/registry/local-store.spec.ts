@@ -75,8 +75,18 @@ test('rejects invalid changes with a code, without using an index', async () => 
   await code(store.removeMember('token-one', 'a'));
   await code(store.removeToken('token-two'));
   expect(codes).toEqual([
-    ...['no-token', 2, 'token-exists', 'too-many-tokens', 'no-member', 'registry-full'],
-    ...[3, 'member-exists', 'too-many-members', 'no-member', 4, 'no-token'],
+    'no-token',
+    2,
+    'token-exists',
+    'too-many-tokens',
+    'no-member',
+    'registry-full',
+    3,
+    'member-exists',
+    'too-many-members',
+    'no-member',
+    4,
+    'no-token',
   ]);
 });
 

@@ -16,7 +16,6 @@ import {
   decodeUtf8,
   encodeUtf8,
 } from '@conclave/base';
-import { ChangeHub } from './change-hub.js';
 import {
   META_KEY,
   REGISTRY_FORMAT,
@@ -30,14 +29,16 @@ import {
   tokenKey,
 } from './local-rows.js';
 import {
-  type RegistryChange,
+  ChangeHub,
   type MemberRecord,
   type PutMode,
+  type RegistryChange,
+  type RegistryRejection,
   type RegistryStore,
   StoreError,
   type StoreLimits,
-  type RegistryRejection,
   type TokenView,
+  putRejection,
 } from './registry-store.js';
 
 const QUEUE_MAX = 4_096;
@@ -60,8 +61,9 @@ interface Token {
 /** The writes of a change, and the function that updates memory once they are durable. */
 interface PlannedChange {
   readonly ops: readonly EngineOp[];
-  readonly token: string;
-  apply(): RegistryChange;
+  readonly member?: MemberRecord;
+  readonly before?: MemberRecord | null;
+  apply(): void;
 }
 
 export class LocalStore implements RegistryStore {
@@ -127,7 +129,7 @@ export class LocalStore implements RegistryStore {
   }
 
   createToken(token: string, size: number): Promise<RegistryChange> {
-    return this.#change(() => {
+    return this.#change(token, () => {
       if (this.#find(token) !== null) return 'token-exists';
       if (this.#tokens.size >= this.#limits.tokensMax) return 'too-many-tokens';
       const index = this.#index + 1;
@@ -140,26 +142,21 @@ export class LocalStore implements RegistryStore {
       if (this.#tokens.has(token)) ops.unshift({ type: 'delete-range', lo, hi });
       return {
         ops,
-        token,
         apply: () => {
           this.#dropToken(token);
           this.#tokens.set(token, { row, members: new Map() });
-          return { ok: true, index, member: null, before: null };
         },
       };
     });
   }
 
   putMember(token: string, id: string, value: string, mode: PutMode): Promise<RegistryChange> {
-    return this.#change(() => {
+    return this.#change(token, () => {
       const found = this.#find(token);
       if (found === null) return 'no-token';
       const before = found.members.get(id) ?? null;
-      if (mode === 'create' && before !== null) return 'member-exists';
-      if (mode === 'update' && before === null) return 'no-member';
-      if (before === null && found.members.size >= this.#limits.membersPerTokenMax) {
-        return 'too-many-members';
-      }
+      const rejection = putRejection(mode, before !== null, found.members.size, this.#limits);
+      if (rejection !== null) return rejection;
       const grows = value.length - (before?.value.length ?? -id.length);
       if (this.#bytes + grows > this.#limits.bytesMax) return 'registry-full';
       const index = this.#index + 1;
@@ -169,18 +166,18 @@ export class LocalStore implements RegistryStore {
       const member = { id, ...row };
       return {
         ops: [{ type: 'put', key: memberKey(token, id), value: encodeRow(row) }],
-        token,
+        member,
+        before,
         apply: () => {
           found.members.set(id, member);
           this.#bytes += grows;
-          return { ok: true, index, member, before };
         },
       };
     });
   }
 
   removeMember(token: string, id: string): Promise<RegistryChange> {
-    return this.#change(() => {
+    return this.#change(token, () => {
       const found = this.#find(token);
       if (found === null) return 'no-token';
       const before = found.members.get(id);
@@ -192,19 +189,18 @@ export class LocalStore implements RegistryStore {
           { type: 'delete', key: memberKey(token, id) },
           { type: 'put', key: tokenKey(token), value: encodeRow(row) },
         ],
-        token,
+        before,
         apply: () => {
           found.members.delete(id);
           found.row = row;
           this.#bytes -= id.length + before.value.length;
-          return { ok: true, index, member: null, before };
         },
       };
     });
   }
 
   publish(token: string, value: string, modifiedIndex: number): Promise<RegistryChange> {
-    return this.#change(() => {
+    return this.#change(token, () => {
       const found = this.#find(token);
       if (found === null) return 'no-token';
       const { row } = found;
@@ -219,7 +215,7 @@ export class LocalStore implements RegistryStore {
   }
 
   removePublication(token: string): Promise<RegistryChange> {
-    return this.#change(() => {
+    return this.#change(token, () => {
       const found = this.#find(token);
       if (found === null) return 'no-token';
       return this.#planRow(token, found, { ...found.row, publication: undefined });
@@ -227,7 +223,7 @@ export class LocalStore implements RegistryStore {
   }
 
   removeToken(token: string): Promise<RegistryChange> {
-    return this.#change(() => {
+    return this.#change(token, () => {
       if (this.#find(token) === null) return 'no-token';
       return this.#planRemoval(token);
     });
@@ -241,7 +237,7 @@ export class LocalStore implements RegistryStore {
       if (over.length >= SWEEP_TOKENS_MAX) break;
     }
     for (const token of over) {
-      await this.#change(() => {
+      await this.#change(token, () => {
         // The token may have been recreated in the meantime.
         const found = this.#tokens.get(token);
         if (found === undefined || !this.#isExpired(found.row)) return 'no-token';
@@ -265,31 +261,23 @@ export class LocalStore implements RegistryStore {
   }
 
   #planRow(token: string, found: Token, row: TokenRow): PlannedChange {
-    const index = this.#index + 1;
     return {
       ops: [{ type: 'put', key: tokenKey(token), value: encodeRow(row) }],
-      token,
       apply: () => {
         this.#bytes += publicationBytes(row) - publicationBytes(found.row);
         found.row = row;
-        return { ok: true, index, member: null, before: null };
       },
     };
   }
 
   #planRemoval(token: string): PlannedChange {
-    const index = this.#index + 1;
     const { lo, hi } = memberRange(token);
     return {
       ops: [
         { type: 'delete', key: tokenKey(token) },
         { type: 'delete-range', lo, hi },
       ],
-      token,
-      apply: () => {
-        this.#dropToken(token);
-        return { ok: true, index, member: null, before: null };
-      },
+      apply: () => this.#dropToken(token),
     };
   }
 
@@ -316,7 +304,7 @@ export class LocalStore implements RegistryStore {
    * Queues a change. It is planned when it reaches the front, and applied to memory after the
    * flush.
    */
-  #change(plan: () => PlannedChange | RegistryRejection): Promise<RegistryChange> {
+  #change(token: string, plan: () => PlannedChange | RegistryRejection): Promise<RegistryChange> {
     if (this.#queued >= QUEUE_MAX) {
       return Promise.reject(new StoreError('too many pending writes'));
     }
@@ -328,9 +316,10 @@ export class LocalStore implements RegistryStore {
       const meta = encodeRow({ format: REGISTRY_FORMAT, index: this.#index + 1 });
       await this.#write([...planned.ops, { type: 'put', key: META_KEY, value: meta }]);
       this.#index++;
-      const changed = planned.apply();
-      this.#hub.notify(planned.token);
-      return changed;
+      planned.apply();
+      this.#hub.notify(token);
+      const { member = null, before = null } = planned;
+      return { ok: true, index: this.#index, member, before };
     });
     const over = (): void => {
       this.#queued--;
@@ -348,10 +337,7 @@ export class LocalStore implements RegistryStore {
   #done(start: (done: (failure: DiskFailure | null) => void) => void): Promise<void> {
     return new Promise((resolve, reject) => {
       start((failure) => {
-        if (failure === null) {
-          resolve();
-          return;
-        }
+        if (failure === null) return resolve();
         this.#failure = `failed to write to the registry: ${failure.message}`;
         this.#ports.failed(this.#failure);
         reject(new StoreError(this.#failure));

@@ -110,3 +110,40 @@ export interface RegistryStore {
 export class StoreError extends Error {
   override readonly name = 'StoreError';
 }
+
+/** Returns why a member cannot be put into a token that has `count` members, or null. */
+export function putRejection(
+  mode: PutMode,
+  exists: boolean,
+  count: number,
+  limits: StoreLimits,
+): RegistryRejection | null {
+  if (exists) return mode === 'create' ? 'member-exists' : null;
+  if (mode === 'update') return 'no-member';
+  return count >= limits.membersPerTokenMax ? 'too-many-members' : null;
+}
+
+/** Notifies listeners of changes to a token. Callers bound the number of listeners. */
+export class ChangeHub {
+  readonly #waiting = new Map<string, Set<() => void>>();
+
+  watch(token: string, changed: () => void): () => void {
+    const waiting = this.#waiting.get(token) ?? new Set();
+    this.#waiting.set(token, waiting);
+    waiting.add(changed);
+    return () => {
+      waiting.delete(changed);
+      if (waiting.size === 0 && this.#waiting.get(token) === waiting) this.#waiting.delete(token);
+    };
+  }
+
+  /** Iterates over a copy, because a listener may subscribe or unsubscribe. */
+  notify(token: string): void {
+    for (const changed of [...(this.#waiting.get(token) ?? [])]) changed();
+  }
+
+  /** Call this if changes may have been missed. */
+  notifyAll(): void {
+    for (const token of [...this.#waiting.keys()]) this.notify(token);
+  }
+}

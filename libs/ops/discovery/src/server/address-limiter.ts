@@ -32,10 +32,8 @@ export class AddressLimiter {
     this.#buckets.delete(address);
     this.#buckets.set(address, bucket);
     if (this.#buckets.size > ADDRESSES_MAX) {
-      for (const [oldest] of this.#buckets) {
-        this.#buckets.delete(oldest);
-        break;
-      }
+      const [oldest = address] = this.#buckets.keys();
+      this.#buckets.delete(oldest);
     }
     if (bucket.tokens < 1) return false;
     bucket.tokens--;

@@ -13,8 +13,8 @@ import {
   type Clock,
   EMPTY_METADATA,
   type Probe,
-  type Tracer,
   type TraceSpan,
+  type Tracer,
   peerAt,
 } from '@conclave/base';
 import {
@@ -23,19 +23,17 @@ import {
   KeyErrorCode,
   KeysHttp,
   PageFiles,
-  sendKeyError,
   onlyMethods,
+  sendKeyError,
   v2Limits,
 } from '@conclave/client-endpoints';
-import { AddressLimiter } from './address-limiter.js';
-import { type HttpRequest, readRequest } from './http-request.js';
-import { JsonApi, sendJsonError } from './json-api.js';
 import { isToken } from '../names.js';
-import { pageFileAt } from './page.js';
 import { type RegistryStore, StoreError } from '../registry/registry-store.js';
-import { RegistryKeys, pathOf, v2Target } from './registry-keys.js';
-import { beginSpan, endSpan } from './request-span.js';
+import { AddressLimiter } from './address-limiter.js';
+import { type HttpRequest, beginSpan, endSpan, readRequest } from './http-request.js';
+import { JsonApi, sendJsonError } from './json-api.js';
 import { PendingWaits } from './pending-waits.js';
+import { RegistryKeys, pathOf, v2Target } from './registry-keys.js';
 
 export interface DiscoveryHttpOptions {
   /** Such as `https://discovery.example.org`. If null, the request's Host header is used. */
@@ -342,4 +340,24 @@ function sendText(response: ServerResponse, status: number, text: string, end = 
     'X-Content-Type-Options': 'nosniff',
   });
   response.end(`${text}${end}`);
+}
+
+/**
+ * Maps request paths to the files of the discovery web page, which is built with the console and
+ * served from the same directory.
+ */
+const PAGE = 'discovery.html';
+/** The page loads its assets by relative URL. */
+const ASSET = /^[\w-]+\.(js|css|svg)$/;
+
+/**
+ * Returns the file for `/`, `/ui/TOKEN` or an asset beside either. Returns null for any other path.
+ */
+export function pageFileAt(path: string): string | null {
+  const [, first = '', ...rest] = path.split('/');
+  if (first === '' && rest.length === 0) return PAGE;
+  const last = rest.at(-1) ?? first;
+  if (first !== 'ui' && rest.length > 0) return null;
+  if (ASSET.test(last)) return last;
+  return first === 'ui' && rest.length <= 2 ? PAGE : null;
 }

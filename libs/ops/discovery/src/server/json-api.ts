@@ -10,10 +10,10 @@
  * Tokens cannot be listed, because knowing a token grants access to it.
  */
 import type { ServerResponse } from 'node:http';
-import type { HttpRequest } from './http-request.js';
 import { isMemberId, isToken, parseRegistration } from '../names.js';
 import { type Publication, parsePublishedCluster } from '../published-cluster.js';
-import type { RegistryStore, RegistryRejection, TokenView } from '../registry/registry-store.js';
+import type { RegistryRejection, RegistryStore, TokenView } from '../registry/registry-store.js';
+import type { HttpRequest } from './http-request.js';
 import type { PendingWaits } from './pending-waits.js';
 
 export interface JsonApiOptions {
@@ -25,26 +25,15 @@ export interface JsonApiOptions {
   readonly mayCreate: (request: HttpRequest) => boolean;
 }
 
-interface ErrorResponse {
-  readonly status: number;
-  readonly text: string;
-}
-
-const REJECTIONS: Readonly<Record<RegistryRejection, ErrorResponse>> = {
-  'token-exists': { status: 409, text: 'a cluster with this token already exists' },
-  'no-token': { status: 404, text: 'token not found; it may have expired' },
-  'too-many-tokens': {
-    status: 503,
-    text: 'the service has reached its token limit (--max-tokens)',
-  },
-  'member-exists': { status: 409, text: 'a member with this ID is already registered' },
-  'no-member': { status: 404, text: 'no member with this ID is registered' },
-  'too-many-members': {
-    status: 409,
-    text: 'the token has reached its registration limit (--max-members)',
-  },
-  'publication-changed': { status: 409, text: 'the published membership has changed' },
-  'registry-full': { status: 503, text: 'the registry is full (--max-registry-bytes)' },
+const REJECTIONS: Readonly<Record<RegistryRejection, readonly [status: number, text: string]>> = {
+  'token-exists': [409, 'a cluster with this token already exists'],
+  'no-token': [404, 'token not found; it may have expired'],
+  'too-many-tokens': [503, 'the service has reached its token limit (--max-tokens)'],
+  'member-exists': [409, 'a member with this ID is already registered'],
+  'no-member': [404, 'no member with this ID is registered'],
+  'too-many-members': [409, 'the token has reached its registration limit (--max-members)'],
+  'publication-changed': [409, 'the published membership has changed'],
+  'registry-full': [503, 'the registry is full (--max-registry-bytes)'],
 };
 
 function sendJson(response: ServerResponse, status: number, body: unknown): void {
@@ -162,12 +151,8 @@ export class JsonApi {
     }
     if (!this.#options.mayCreate(request)) {
       response.setHeader('Retry-After', '60');
-      sendJsonError(
-        response,
-        429,
-        'too-many-requests',
-        'too many tokens created from this address',
-      );
+      const text = 'too many tokens created from this address';
+      sendJsonError(response, 429, 'too-many-requests', text);
       return;
     }
     const token = wanted.token ?? this.#options.newToken();
@@ -192,12 +177,8 @@ export class JsonApi {
       id === null
         ? await this.#store.removeToken(token)
         : await this.#store.removeMember(token, id);
-    if (changed.ok) {
-      response.writeHead(204);
-      response.end();
-      return;
-    }
-    sendRejection(response, changed.code);
+    if (changed.ok) response.writeHead(204).end();
+    else sendRejection(response, changed.code);
   }
 
   /** Sends an event immediately and after each change, until the token is deleted or expires. */
@@ -242,7 +223,8 @@ export class JsonApi {
 }
 
 function sendRejection(response: ServerResponse, code: RegistryRejection): void {
-  sendJsonError(response, REJECTIONS[code].status, code, REJECTIONS[code].text);
+  const [status, text] = REJECTIONS[code];
+  sendJsonError(response, status, code, text);
 }
 
 function notAllowed(response: ServerResponse, allow: string): void {

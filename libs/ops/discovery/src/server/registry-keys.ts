@@ -11,8 +11,8 @@
  * - `_config/cluster`, the published membership, accepts only conditional writes.
  */
 import {
-  EMPTY_BYTES,
   type CallHandler,
+  EMPTY_BYTES,
   type ServerCall,
   type ServerCallEvents,
   Status,
@@ -27,6 +27,7 @@ import {
   StoreError,
   type TokenView,
 } from '../registry/registry-store.js';
+import type { PendingWaits } from './pending-waits.js';
 import {
   type V2Event,
   earliest,
@@ -39,14 +40,10 @@ import {
   tokenNode,
   tokenPath,
 } from './registry-nodes.js';
-import type { PendingWaits } from './pending-waits.js';
 
 /** The resource that a registry path refers to. */
 export type V2Target =
-  | { readonly type: 'token'; readonly token: string }
-  | { readonly type: 'config'; readonly token: string }
-  | { readonly type: 'size'; readonly token: string }
-  | { readonly type: 'publication'; readonly token: string }
+  | { readonly type: 'token' | 'config' | 'size' | 'publication'; readonly token: string }
   | { readonly type: 'member'; readonly token: string; readonly id: string };
 
 export interface RegistryKeysLimits {
@@ -90,19 +87,20 @@ export function v2Target(path: string): V2Target | null {
   return second === undefined && isMemberId(first) ? { type: 'member', token, id: first } : null;
 }
 
+const PATHS = {
+  token: '',
+  config: '/_config',
+  size: '/_config/size',
+  publication: '/_config/cluster',
+};
+
+/** Returns the path of `target` below its token. */
+export function pathInToken(target: V2Target): string {
+  return target.type === 'member' ? `/${target.id}` : PATHS[target.type];
+}
+
 export function pathOf(target: V2Target): string {
-  switch (target.type) {
-    case 'token':
-      return tokenPath(target.token);
-    case 'config':
-      return `${tokenPath(target.token)}/_config`;
-    case 'size':
-      return sizePath(target.token);
-    case 'publication':
-      return publicationPath(target.token);
-    case 'member':
-      return memberPath(target.token, target.id);
-  }
+  return tokenPath(target.token) + pathInToken(target);
 }
 
 interface KeyResult {

@@ -1,6 +1,7 @@
 /** Read-only access to the objects of an archive. */
 import {
   ARCHIVE_MARKER,
+  type ArchivePoint,
   TIMELINES_PREFIX,
   type TimelineName,
   decodeMarker,
@@ -11,14 +12,14 @@ import {
   type BackupKey,
   type ListOptions,
   ObjectError,
+  type ObjectErrorCode,
   type ObjectStore,
+  type StoredObject,
   openObject,
   openObjectStore,
   readBackupKey,
   readObject,
 } from '@conclave/backup/store';
-import { prefetch } from './prefetch.js';
-import { type ArchiveProblem, isDamage, objectErrorOf, problemOf } from './restore-error.js';
 
 export interface ArchiveSource {
   readonly url: string;
@@ -169,4 +170,94 @@ export async function withArchive<T>(
 function decoded<T>(name: string, value: T | string): T {
   if (typeof value === 'string') throw new ObjectError(name, 'damaged', value);
   return value;
+}
+
+// Downloads objects ahead of their consumer. A restore reads many small objects, so latency dominates.
+
+const OBJECTS_MAX = 32;
+const BYTES_MAX = 32 * 1024 * 1024;
+
+export type ListedObject = Pick<StoredObject, 'name' | 'bytes'>;
+
+/** Yields each object's name and bytes, in order. A failure is thrown when its object is reached. */
+export async function* prefetch(
+  store: ObjectStore,
+  objects: readonly ListedObject[],
+  signal: AbortSignal | undefined,
+): AsyncIterable<readonly [object: ListedObject, sealed: Uint8Array]> {
+  const downloads: { readonly body: Promise<Uint8Array>; readonly abort: () => void }[] = [];
+  const abortAll = (): void => downloads.forEach(({ abort }) => abort());
+  let started = 0;
+  let bytes = 0;
+  signal?.addEventListener('abort', abortAll);
+  try {
+    for (const object of objects) {
+      signal?.throwIfAborted();
+      while (started < objects.length && downloads.length < OBJECTS_MAX && bytes < BYTES_MAX) {
+        const next = objects[started++] as ListedObject;
+        const controller = new AbortController();
+        const body = download(store.read(next.name, controller.signal));
+        body.catch(() => undefined);
+        downloads.push({ body, abort: () => controller.abort(signal?.reason) });
+        bytes += next.bytes;
+      }
+      const sealed = await (downloads[0]?.body as Promise<Uint8Array>);
+      downloads.shift();
+      bytes -= object.bytes;
+      yield [object, sealed];
+    }
+  } finally {
+    signal?.removeEventListener('abort', abortAll);
+    abortAll();
+  }
+}
+
+async function download(body: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of body) chunks.push(chunk);
+  return Buffer.concat(chunks);
+}
+
+// Describes the objects that keep a point from being restored.
+
+export interface ArchiveProblem {
+  readonly object: string;
+  readonly code: ObjectErrorCode;
+  readonly message: string;
+}
+
+export function problemOf({ object, code, message }: ObjectError): ArchiveProblem {
+  return { object, code, message };
+}
+
+/** False if the object is intact, but needs another key or a newer release. */
+export function isDamage({ code }: ArchiveProblem): boolean {
+  return code === 'missing' || code === 'truncated' || code === 'damaged';
+}
+
+/** Returns an `ObjectError`, and throws any other error. */
+export function objectErrorOf(error: unknown): ObjectError {
+  if (error instanceof ObjectError) return error;
+  throw error;
+}
+
+export class RestoreError extends Error {
+  readonly problem: ArchiveProblem;
+  /** The last point before the target that does not need the object. */
+  readonly lastPoint: ArchivePoint | null;
+
+  constructor(problem: ArchiveProblem, lastPoint: ArchivePoint | null, timeline: number) {
+    const advice =
+      lastPoint === null
+        ? `No earlier point of timeline ${timeline} can be restored`
+        : `The last point before it that can be restored is ${pointText(lastPoint)}; ` +
+          `use --timeline ${timeline} --to-revision ${lastPoint.revision}`;
+    super(`${problem.message}. ${advice}`);
+    this.problem = problem;
+    this.lastPoint = lastPoint;
+  }
+}
+
+export function pointText({ revision, timeMs }: Pick<ArchivePoint, 'revision' | 'timeMs'>): string {
+  return `revision ${revision} (${new Date(timeMs).toISOString()})`;
 }

@@ -2,6 +2,7 @@
 import {
   type ArchivePoint,
   type FullBackup,
+  type Hole,
   type Named,
   type RestorePlan,
   type RestoreTarget,
@@ -9,22 +10,23 @@ import {
   type TimelineCatalog,
   type TimelineName,
   buildCatalog,
+  decodeSegment,
   isComplete,
   parseSegment,
   planRestore,
   segmentsFrom,
   timelinePrefix,
 } from '@conclave/archive';
+import { ObjectError } from '@conclave/backup/store';
 import type { Index } from '@conclave/base';
-import type { ArchiveReader } from './archive-reader.js';
-import { type ArchiveProblem, RestoreError, pointText } from './restore-error.js';
 import {
-  listFullBackups,
-  listObjects,
-  missingParts,
-  missingSegment,
-  readCatalog,
-} from './timeline-objects.js';
+  type ArchiveProblem,
+  type ArchiveReader,
+  RestoreError,
+  objectErrorOf,
+  pointText,
+  problemOf,
+} from './archive-reader.js';
 
 const PAGE_OBJECTS = 1_000;
 const LATEST = { type: 'latest' } as const;
@@ -217,4 +219,57 @@ function targetText(target: RestoreTarget): string {
   if (target.type === 'latest') return 'the latest change';
   if (target.type === 'revision') return `revision ${target.revision}`;
   return new Date(target.timeMs).toISOString();
+}
+
+// Builds the catalog of a timeline from a listing, and names the objects that are missing from it.
+
+/**
+ * Lists every object except the segments, which can number a million. Parts are listed after manifests
+ * because they are written before them.
+ */
+export async function listFullBackups(
+  archive: ArchiveReader,
+  timeline: TimelineName,
+): Promise<string[]> {
+  const manifests = await archive.list(timelinePrefix(timeline, 'full'));
+  const parts = await archive.list(timelinePrefix(timeline, 'parts'));
+  return manifests.concat(parts, await archive.list(timelinePrefix(timeline, 'gaps')));
+}
+
+export async function listObjects(
+  archive: ArchiveReader,
+  timeline: TimelineName,
+): Promise<string[]> {
+  const names = await listFullBackups(archive, timeline);
+  return names.concat(await archive.list(timelinePrefix(timeline, 'changes')));
+}
+
+export async function readCatalog(
+  archive: ArchiveReader,
+  timeline: TimelineName,
+): Promise<TimelineCatalog> {
+  return buildCatalog(timeline, await listObjects(archive, timeline));
+}
+
+export function missingParts({ missingParts: names }: FullBackup): ArchiveProblem[] {
+  return names.map((name) => problemOf(new ObjectError(name, 'missing')));
+}
+
+/** The segment after a hole records the name of its predecessor. Otherwise only a pattern is known. */
+export async function missingSegment(
+  archive: ArchiveReader,
+  timeline: TimelineName,
+  { after, lastIndex, next }: Hole,
+): Promise<ArchiveProblem> {
+  let name = '';
+  try {
+    if (next?.firstIndex === lastIndex + 1) {
+      name = (await archive.read(next.name, decodeSegment)).previous;
+    }
+  } catch (error) {
+    objectErrorOf(error);
+  }
+  const detail = `no object holds log entries ${after.index + 1} to ${lastIndex}`;
+  const pattern = `${timelinePrefix(timeline, 'changes')}*`;
+  return problemOf(new ObjectError(name || pattern, 'missing', detail));
 }

@@ -3,6 +3,9 @@
  * it. The full backup is checked against its HashKV, and the entries against the revisions and checksums that
  * the cluster recorded when it applied them.
  */
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import * as path from 'node:path';
 import {
   type FullBackupManifest,
   type Segment,
@@ -14,13 +17,19 @@ import {
 } from '@conclave/archive';
 import { ObjectError } from '@conclave/backup/store';
 import type { Engine, Index, Revision } from '@conclave/base';
+import { RocksEngine } from '@conclave/storage';
 import type { ProgressReporter } from '../progress-reporter.js';
-import { rejectNewerBackup } from '../restore/backup-state.js';
-import { RowWriter } from '../restore/engine-writes.js';
-import type { ArchiveReader } from './archive-reader.js';
+import { rejectNewerBackup } from '../restore/restore-snapshot.js';
+import { RowWriter } from '../restore/state-rows.js';
+import {
+  type ArchiveProblem,
+  type ArchiveReader,
+  isDamage,
+  objectErrorOf,
+  problemOf,
+} from './archive-reader.js';
 import { OfflineMachine } from './offline-machine.js';
 import { type ReplayPlan, planWithout } from './plan-restore.js';
-import { type ArchiveProblem, isDamage, objectErrorOf, problemOf } from './restore-error.js';
 
 export interface RestoredPoint {
   readonly timeline: TimelineName;
@@ -178,4 +187,24 @@ async function applySegment(
     return machine.store.revision < revision;
   });
   return segment.marks.find(({ index }) => index >= machine.appliedIndex)?.timeMs ?? null;
+}
+
+/** Rebuilds a point in a private directory under TMPDIR, which is removed when `use` ends. */
+export async function withScratchState<T>(
+  archive: ArchiveReader,
+  plan: ReplayPlan,
+  bar: ProgressReporter,
+  use: (state: ReplayedState) => Promise<T>,
+): Promise<T> {
+  const directory = fs.mkdtempSync(path.join(tmpdir(), 'conclave-restore-'));
+  try {
+    const engine = await RocksEngine.open(path.join(directory, 'state'));
+    try {
+      return await withReplayedState(archive, plan, engine, bar, use);
+    } finally {
+      await new Promise((resolve) => engine.close(resolve));
+    }
+  } finally {
+    fs.rmSync(directory, { recursive: true, force: true });
+  }
 }

@@ -20,12 +20,10 @@ import { assertDefined, decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { MemoryEngine } from '@conclave/testkit';
 import { NO_PROGRESS } from '../progress-reporter.js';
 import { type ArchiveSource, withArchive } from './archive-reader.js';
-import { ArchiveState } from './archive-state.js';
-import { withArchivedRange } from './archived-range.js';
-import { listTimelines } from './list-timelines.js';
 import { planPinnedRestore, planRestoreTo } from './plan-restore.js';
 import { type RestoredPoint, withReplayedState } from './replay-archive.js';
-import { verifyTimelines } from './verify-timelines.js';
+import { ArchiveState, withArchivedRange } from './restore-point.js';
+import { listTimelines, verifyTimelines } from './timeline-summary.js';
 
 interface SavedArchive {
   readonly key: string;
@@ -214,7 +212,7 @@ test('reports a wrong key, and restores without the marker', async () => {
 test('reads a prefix as it was before its deletion', async () => {
   const range = { key: encodeUtf8('a/'), rangeEnd: encodeUtf8('a0') };
   const keys: unknown[] = [];
-  await withArchivedRange(source, at(6), range, {}, async ({ kvs }) => {
+  await withArchivedRange(source, at(6), range, NO_PROGRESS, async ({ kvs }) => {
     for await (const { key, lease } of kvs) keys.push([decodeUtf8(key), lease !== 0n]);
   });
   expect(keys).toEqual([

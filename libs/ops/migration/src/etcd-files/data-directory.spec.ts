@@ -94,12 +94,17 @@ test('v2 keys come from the latest intact snapshot and the entries after it', as
     .state(1, 3)
     .write();
   const node = (path: string, value: string, children: object | null): object => ({
-    ...{ Path: path, CreatedIndex: 2, ModifiedIndex: 2, ExpireTime: '0001-01-01T00:00:00Z' },
-    ...{ Value: value, Children: children },
+    Path: path,
+    CreatedIndex: 2,
+    ModifiedIndex: 2,
+    ExpireTime: '0001-01-01T00:00:00Z',
+    Value: value,
+    Children: children,
   });
   const store = {
     Root: node('/', '', { 1: node('/1', '', { a: node('/1/a', 'saved', null) }) }),
-    ...{ CurrentIndex: 2, Stats: {} },
+    CurrentIndex: 2,
+    Stats: {},
     WatcherHub: { EventHistory: { StartIndex: 2, Queue: { Events: [] } } },
   };
   saved(2, JSON.stringify(store));

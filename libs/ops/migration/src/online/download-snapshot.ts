@@ -17,7 +17,7 @@ import { ClientError } from '@conclave/sdk';
 import { NODE_FS, readBackupHead, syncDirectorySync, writeAllSync } from '@conclave/storage';
 import { MaintenanceService, SnapshotResponse } from '@conclave/wire';
 import type { ProgressReporter } from '../progress-reporter.js';
-import type { ClusterConnection } from './cluster-connection.js';
+import type { ClusterConnection } from './remote-cluster.js';
 
 /** The number of consecutive attempts without progress after which the download fails. */
 const FAILED_ATTEMPTS_MAX = 6;

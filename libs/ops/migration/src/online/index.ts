@@ -1,8 +1,7 @@
 /** Operations on running clusters. They have their own entry point, so that a member does not load them. */
-export type { ClusterConnection } from './cluster-connection.js';
+export { type ClusterConnection, RemoteCluster, isTransient } from './remote-cluster.js';
 export { downloadSnapshot } from './download-snapshot.js';
-export type { MigrationReporter } from './live/migration-reporter.js';
+export type { MigrationReporter } from '../progress-reporter.js';
 export { type MigrationOptions, abortMigration, migrate } from './live/migration.js';
 export { switchWithoutSource } from './live/switch.js';
 export { Mirror, type MirrorOptions } from './mirror.js';
-export { RemoteCluster, isTransient } from './remote-cluster.js';

@@ -17,8 +17,7 @@ import {
   type RequestOp,
   TxnRequest,
 } from '@conclave/wire';
-import type { ClusterConnection } from './cluster-connection.js';
-import type { RemoteCluster } from './remote-cluster.js';
+import type { ClusterConnection, RemoteCluster } from './remote-cluster.js';
 
 const PAGE_KEYS = 1_000;
 /** The target size of a page. The next limit is estimated from the previous page. */

@@ -7,7 +7,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { Status, toByteString } from '@conclave/base';
-import { ClientError } from '@conclave/sdk';
+import { type Client, ClientError, type RequestOptions } from '@conclave/sdk';
 import {
   AlarmAction,
   AlarmType,
@@ -20,7 +20,35 @@ import {
   type MethodDescriptor,
   WatchResponse,
 } from '@conclave/wire';
-import type { ClusterConnection } from './cluster-connection.js';
+
+/**
+ * A connection to a running etcd or Conclave cluster, owned by the caller. Every call logs in first
+ * if necessary. A failed call rejects with a `ClientError`; a failed login rejects with any other error,
+ * so that it is never retried.
+ */
+export interface ClusterConnection {
+  readonly urls: readonly string[];
+  /** Sends a unary request, and tries each endpoint at most once. */
+  request<Q, R>(
+    method: MethodDescriptor<Q, R>,
+    request: Partial<Q>,
+    options?: RequestOptions,
+  ): Promise<R>;
+  requestStream<Q, R>(
+    method: MethodDescriptor<Q, R>,
+    request: Partial<Q>,
+    options: RequestOptions,
+  ): AsyncIterable<R>;
+  openStream(url: string, method: string): Promise<BidirectionalStream>;
+  client(): Promise<Client>;
+  close(): void;
+}
+
+export interface BidirectionalStream extends AsyncIterable<Uint8Array> {
+  /** Resolves when the stream can accept the next message. */
+  send(message: Uint8Array): Promise<void>;
+  cancel(): void;
+}
 
 const RETRY_MS = 500;
 /** The retry limit for a cluster that has never responded, whose address is probably wrong. */
@@ -66,6 +94,18 @@ export class RemoteCluster {
     }
   }
 
+  /** Like `request`, but returns null if `isExpected` accepts the error. */
+  requestOrNull<Q, R>(
+    method: MethodDescriptor<Q, R>,
+    request: Partial<Q>,
+    isExpected: (error: ClientError) => boolean,
+  ): Promise<R | null> {
+    return this.request(method, request).catch((error: unknown) => {
+      if (error instanceof ClientError && isExpected(error)) return null;
+      throw error;
+    });
+  }
+
   /** Waits before a retry, or rethrows `error` if a retry would not help. */
   async backOff(error: unknown, attempt: number): Promise<void> {
     if (!isTransient(error)) throw error;
@@ -90,13 +130,9 @@ export class RemoteCluster {
 
   /** Whether a revision, at most the current one, can no longer be read. */
   async isCompacted(revision: number): Promise<boolean> {
-    try {
-      await this.request(KvService.range, { key: FIRST_KEY, countOnly: true, revision });
-      return false;
-    } catch (error) {
-      if (error instanceof ClientError && error.status === Status.OUT_OF_RANGE) return true;
-      throw error;
-    }
+    const request = { key: FIRST_KEY, countOnly: true, revision };
+    const isOutOfRange = ({ status }: ClientError): boolean => status === Status.OUT_OF_RANGE;
+    return (await this.requestOrNull(KvService.range, request, isOutOfRange)) === null;
   }
 
   /** Returns HashKV at a revision that has not been compacted. 0 means the current revision. */
@@ -163,13 +199,8 @@ export class RemoteCluster {
    * 3.5, which lacks AuthStatus.
    */
   async authState(): Promise<{ readonly enabled: boolean; readonly revision: number } | null> {
-    try {
-      const { enabled, authRevision } = await this.request(AuthService.authStatus, {});
-      return { enabled, revision: Math.max(1, authRevision) };
-    } catch (error) {
-      if (error instanceof ClientError && error.status === Status.UNIMPLEMENTED) return null;
-      throw error;
-    }
+    const state = await this.requestOrNull(AuthService.authStatus, {}, isUnimplemented);
+    return state && { enabled: state.enabled, revision: Math.max(1, state.authRevision) };
   }
 
   /**
@@ -235,4 +266,8 @@ export function isTransient(error: unknown): boolean {
   if (!(error instanceof ClientError) || isTooLarge(error)) return false;
   if (error.status === Status.UNAVAILABLE || error.status === Status.DEADLINE_EXCEEDED) return true;
   return error.origin !== 'handler' || error.message === EtcdError.TOO_MANY_REQUESTS;
+}
+
+export function isUnimplemented({ status }: ClientError): boolean {
+  return status === Status.UNIMPLEMENTED;
 }

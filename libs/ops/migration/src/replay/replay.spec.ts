@@ -10,11 +10,10 @@ import { StateMachine, restoredRows } from '@conclave/statemachine';
 import { MemoryEngine } from '@conclave/testkit';
 import * as wire from '@conclave/wire';
 import { AlarmAction, AlarmType, RequestField as Field } from '@conclave/wire';
-import { EtcdDirectoryState } from '../restore/directory-state.js';
-import { writeRows } from '../restore/engine-writes.js';
-import { parseRelease } from '../etcd-files/etcd-release.js';
-import { findInstalledEtcd } from '../etcd-files/installed-etcd.js';
+import { findInstalledEtcd, parseRelease } from '../etcd-files/etcd-release.js';
 import { NO_PROGRESS } from '../progress-reporter.js';
+import { EtcdDirectoryState } from '../restore/directory-state.js';
+import { writeRows } from '../restore/state-rows.js';
 import { WalWriter } from '../testing/wal-writer.js';
 import { numberBytes, textRow, writeDatabase } from '../testing/write-database.js';
 
@@ -225,12 +224,21 @@ test.each(['3.4', '3.5', '3.6', '3.7', '3.8'])(
   async (version) => {
     const checkpoints = [{ ID: 7n, remainingTTL: 12 }];
     const { machine, revision, notices } = await migrate(version, [
-      ...[grant(ETCD, 7n), grant(APP, 8n), revoke(ETCD, 8n)],
+      grant(ETCD, 7n),
+      grant(APP, 8n),
+      revoke(ETCD, 8n),
       entry(ETCD, Field.LEASE_CHECKPOINT, wire.LeaseCheckpointRequest, { checkpoints }),
-      ...[put(APP, 'app/a'), put(APP, 'app/a'), compact(ETCD, 2), compact(APP, 3)],
-      ...[put(APP, 'other'), put(APP, 'other'), put(APP, 'app/a', 8n)],
-      ...[alarm(AlarmType.NOSPACE), put(ROOT, 'full')],
-      ...[alarm(AlarmType.NOSPACE, AlarmAction.DEACTIVATE), put(APP, 'app/b')],
+      put(APP, 'app/a'),
+      put(APP, 'app/a'),
+      compact(ETCD, 2),
+      compact(APP, 3),
+      put(APP, 'other'),
+      put(APP, 'other'),
+      put(APP, 'app/a', 8n),
+      alarm(AlarmType.NOSPACE),
+      put(ROOT, 'full'),
+      alarm(AlarmType.NOSPACE, AlarmAction.DEACTIVATE),
+      put(APP, 'app/b'),
     ]);
     expect([revision, machine.store.compactRevision]).toEqual([4, 3]);
     expect([...machine.leases.ids()]).toEqual([7n]);

@@ -59,7 +59,9 @@ function database(
   const record = KeyValue.encode(KeyValue.create({ ...fields, value: encodeUtf8(value) }));
   const revision = Buffer.concat([numberBytes(2), Buffer.from('_'), numberBytes(0)]);
   writeDatabase(file, {
-    ...{ key: [{ key: revision, value: record }], members: [member], alarm },
+    key: [{ key: revision, value: record }],
+    members: [member],
+    alarm,
     meta: [textRow('consistent_index', numberBytes(index))],
   });
 }

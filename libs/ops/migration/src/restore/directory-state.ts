@@ -1,15 +1,13 @@
 /** The state in an etcd data directory: its database, plus the WAL entries after it. */
 import type { Engine, Revision } from '@conclave/base';
 import { FEATURE_SUPPORTED, v2Rows } from '@conclave/statemachine';
-import { RowWriter } from './engine-writes.js';
-import type { FilledState, StateSource } from './new-member.js';
-import type { ProgressReporter } from '../progress-reporter.js';
 import { EtcdDirectory, type EtcdPaths } from '../etcd-files/data-directory.js';
-import type { EtcdRelease } from '../etcd-files/etcd-release.js';
-import { findInstalledEtcd } from '../etcd-files/installed-etcd.js';
+import { type EtcdRelease, findInstalledEtcd } from '../etcd-files/etcd-release.js';
+import type { ProgressReporter } from '../progress-reporter.js';
 import { replay } from '../replay/replay.js';
-import { copyEtcdState } from './copy-etcd-state.js';
 import { readV2Keys } from '../replay/v2-keys.js';
+import type { FilledState, StateSource } from './new-member.js';
+import { RowWriter, copyEtcdState } from './state-rows.js';
 
 /** The revision of an empty store. */
 const FIRST_REVISION = 1;
@@ -33,7 +31,7 @@ export class EtcdDirectoryState implements StateSource {
   }
 
   static async open(source: EtcdSource, bar: ProgressReporter): Promise<EtcdDirectoryState> {
-    const show = (bytes: number, of: number): void => bar.show(bytes, of);
+    const { show } = bar;
     return new EtcdDirectoryState(await EtcdDirectory.open(source, show), source);
   }
 
@@ -59,7 +57,7 @@ export class EtcdDirectoryState implements StateSource {
     const writer = new RowWriter(engine);
     let revision: Revision = FIRST_REVISION;
     if (database !== null) {
-      revision = await copyEtcdState(database, writer, (bytes, of) => bar.show(bytes, of));
+      revision = await copyEtcdState(database, writer, bar.show);
     }
     const v2 = readV2Keys(saved, wal, committed);
     if (v2 !== null) await writer.add(v2Rows(v2));

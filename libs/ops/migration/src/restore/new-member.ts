@@ -35,7 +35,7 @@ import {
   syncDirectorySync,
 } from '@conclave/storage';
 import type { ProgressReporter } from '../progress-reporter.js';
-import { whenWritten, writeRows } from './engine-writes.js';
+import { whenWritten, writeRows } from './state-rows.js';
 
 /**
  * The size of the initial, empty segment. A running member allocates segments according to its

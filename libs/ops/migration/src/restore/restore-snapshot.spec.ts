@@ -18,8 +18,14 @@ afterAll(() => fs.rmSync(root, { recursive: true }));
 function restore(file: string, more: object = {}): Promise<NewMemberReport> {
   const peerURLs = ['http://127.0.0.1:2380'];
   const options = {
-    ...{ file, dataDir: at('restored'), name: 'a', initialCluster: [{ name: 'a', peerURLs }] },
-    ...{ token: 't', bumpRevision: 0, skipHashCheck: false, ...more },
+    file,
+    dataDir: at('restored'),
+    name: 'a',
+    initialCluster: [{ name: 'a', peerURLs }],
+    token: 't',
+    bumpRevision: 0,
+    skipHashCheck: false,
+    ...more,
   };
   return restoreSnapshot(options, NO_PROGRESS);
 }

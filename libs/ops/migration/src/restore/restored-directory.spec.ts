@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { encodeUtf8 } from '@conclave/base';
 import { holdsMember } from '@conclave/storage';
 import { KeyValue, WalConfChange } from '@conclave/wire';
-import { lockDirectory } from '../etcd-files/file-lock.js';
-import { convertRestoredDirectory } from './restored-directory.js';
+import { lockDirectory } from '../etcd-files/open-database.js';
 import { WalWriter } from '../testing/wal-writer.js';
 import { numberBytes, writeDatabase } from '../testing/write-database.js';
+import { convertRestoredDirectory } from './restored-directory.js';
 
 const CONF_CHANGE = 1;
 const root = fs.mkdtempSync(join(tmpdir(), 'etcd-restored-'));

@@ -23,12 +23,12 @@ import {
 } from '@conclave/storage';
 import { WalConfChange } from '@conclave/wire';
 import { ConfChangeType, type EtcdPaths } from '../etcd-files/data-directory.js';
-import { lockDirectory } from '../etcd-files/file-lock.js';
 import { EtcdEntryType } from '../etcd-files/logged-request.js';
+import { lockDirectory } from '../etcd-files/open-database.js';
 import { EtcdWal } from '../etcd-files/wal.js';
 import { NO_PROGRESS } from '../progress-reporter.js';
 import { type NewCluster, type NewMemberReport, fillMember } from './new-member.js';
-import { EtcdSnapshot } from './snapshot-state.js';
+import { EtcdSnapshot } from './restore-snapshot.js';
 
 const CONVERTING = 'member.etcd-converting';
 const RETAINED = 'member.etcd';

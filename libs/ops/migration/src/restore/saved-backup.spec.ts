@@ -11,8 +11,8 @@ import { restoredLog } from '@conclave/member';
 import { StateMachine, restoredRows } from '@conclave/statemachine';
 import { MemoryEngine } from '@conclave/testkit';
 import { NO_PROGRESS } from '../progress-reporter.js';
-import { writeRows } from './engine-writes.js';
-import { EtcdSnapshot } from './snapshot-state.js';
+import { EtcdSnapshot } from './restore-snapshot.js';
+import { writeRows } from './state-rows.js';
 
 const SCHEDULER = { yieldTo: (task: () => void): void => void setImmediate(task) };
 const LEASE = 0x79d7ac838a267af7n;

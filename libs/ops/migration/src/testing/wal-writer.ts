@@ -3,7 +3,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { crc32c } from '@conclave/base';
 import { WalEntry, WalHardState, WalMetadata, WalRecord, WalSnapshot } from '@conclave/wire';
-import { WalRecordType } from '../etcd-files/wal-file.js';
+import { WalRecordType } from '../etcd-files/wal.js';
 
 export class WalWriter {
   readonly directory: string;

@@ -18,9 +18,8 @@ import {
   type RequestOp,
 } from '@conclave/wire';
 import type { RemoteCluster } from '../remote-cluster.js';
-import { type RevisionChanges, leasesIn } from './history.js';
 import { LeaseKeeper } from './lease-keeper.js';
-import { ORPHAN_TTL, type MigrationTarget } from './target.js';
+import { type MigrationTarget, ORPHAN_TTL, type RevisionChanges, leasesIn } from './target.js';
 
 /** etcd's default of --max-txn-ops. */
 const OPS_MAX = 128;
@@ -31,26 +30,21 @@ export class EtcdTarget implements MigrationTarget {
   readonly #keeper: LeaseKeeper;
   readonly recopyAdvice =
     'Restore --to from a snapshot of --from, and do not let clients write to it; see docs/guides/operators/migrate-from-etcd.md';
-  revision: number;
-  compactRevision: number;
+  revision = 0;
+  compactRevision = 0;
 
-  private constructor(
-    source: RemoteCluster,
-    target: RemoteCluster,
-    revision: number,
-    compactRevision: number,
-  ) {
+  private constructor(source: RemoteCluster, target: RemoteCluster) {
     this.#source = source;
     this.#target = target;
     this.#keeper = new LeaseKeeper(target);
-    this.revision = revision;
-    this.compactRevision = compactRevision;
   }
 
   static async open(source: RemoteCluster, target: RemoteCluster): Promise<EtcdTarget> {
     const revision = await target.revision();
     const compacted = await target.compactRevision(0);
-    const opened = new EtcdTarget(source, target, revision, compacted);
+    const opened = new EtcdTarget(source, target);
+    opened.revision = revision;
+    opened.compactRevision = compacted;
     await opened.#keeper.follow();
     return opened;
   }
@@ -63,11 +57,7 @@ export class EtcdTarget implements MigrationTarget {
   }
 
   async compact(revision: number): Promise<void> {
-    try {
-      await this.#target.request(KvService.compact, { revision });
-    } catch (error) {
-      if (!(error instanceof Error) || !error.message.includes('has been compacted')) throw error;
-    }
+    await this.#target.requestOrNull(KvService.compact, { revision }, mentions('been compacted'));
     this.compactRevision = revision;
   }
 
@@ -182,9 +172,9 @@ export class EtcdTarget implements MigrationTarget {
     const half = run.length >> 1;
     const lower = half === 1 ? [deletion(key)] : await this.#ranges(run.slice(0, half), max);
     if (lower.length > max) return lower;
-    const backOff = run.slice(half);
-    if (backOff.length === 1) return [...lower, deletion((backOff[0] as KeyValue).key)];
-    return [...lower, ...(await this.#ranges(backOff, max - lower.length))];
+    const upper = run.slice(half);
+    if (upper.length === 1) return [...lower, deletion((upper[0] as KeyValue).key)];
+    return [...lower, ...(await this.#ranges(upper, max - lower.length))];
   }
 
   /**
@@ -213,23 +203,23 @@ export class EtcdTarget implements MigrationTarget {
     const ttls = await this.#source.ttlsOf(lacking);
     for (const ID of lacking) {
       const TTL = ttls.get(ID) ?? ORPHAN_TTL;
-      try {
-        await this.#target.request(LeaseService.leaseGrant, { ID, TTL });
-      } catch (error) {
-        if (!(error instanceof Error) || !error.message.includes('already exists')) throw error;
-      }
+      await this.#target.requestOrNull(
+        LeaseService.leaseGrant,
+        { ID, TTL },
+        mentions('already exists'),
+      );
       this.#keeper.keep(ID, TTL);
     }
   }
 
   async #revoke(ID: bigint): Promise<void> {
     this.#keeper.forget(ID);
-    try {
-      await this.#target.request(LeaseService.leaseRevoke, { ID });
-    } catch (error) {
-      if (!(error instanceof Error) || !error.message.includes('not found')) throw error;
-    }
+    await this.#target.requestOrNull(LeaseService.leaseRevoke, { ID }, mentions('not found'));
   }
+}
+
+function mentions(text: string): (error: Error) => boolean {
+  return ({ message }) => message.includes(text);
 }
 
 function isDeletion(kv: KeyValue | undefined): boolean {

@@ -7,8 +7,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { LeaseKeepAliveRequest, LeaseService } from '@conclave/wire';
-import type { BidirectionalStream } from '../cluster-connection.js';
-import type { RemoteCluster } from '../remote-cluster.js';
+import type { BidirectionalStream, RemoteCluster } from '../remote-cluster.js';
 
 const PERIOD_MS = 250;
 

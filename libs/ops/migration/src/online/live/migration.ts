@@ -6,14 +6,18 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { formatCount } from '@conclave/base';
+import type { MigrationReporter } from '../../progress-reporter.js';
 import type { RemoteCluster } from '../remote-cluster.js';
-import { ConclaveTarget } from './conclave-target.js';
+import { ConclaveTarget, SourceSnapshot } from './conclave-target.js';
 import { EtcdTarget } from './etcd-target.js';
-import { SourceCompactedError, revisionsOf } from './history.js';
-import type { MigrationReporter } from './migration-reporter.js';
-import { SourceSnapshot } from './source-snapshot.js';
 import { switchOver } from './switch.js';
-import { StaleTargetError, type MigrationTarget, areComparable } from './target.js';
+import {
+  type MigrationTarget,
+  SourceCompactedError,
+  StaleTargetError,
+  areComparable,
+  revisionsOf,
+} from './target.js';
 
 const NEW_CLUSTER_ADVICE =
   '--to must be a new, empty cluster or a cluster restored from a snapshot of --from; see docs/guides/operators/migrate-from-etcd.md';
@@ -47,7 +51,7 @@ export async function migrate(
   for (;;) {
     const filled = await prepare(source, target, { ...options, startsOver }, report);
     try {
-      return await new Follower(source, filled, options, report).run();
+      return await replicate(source, filled, options, report);
     } catch (error) {
       const isStale = error instanceof SourceCompactedError || error instanceof StaleTargetError;
       if (!isStale) throw error;
@@ -170,82 +174,76 @@ function sourceBehindText(sourceRevision: number, targetRevision: number): strin
   );
 }
 
-class Follower {
-  readonly #source: RemoteCluster;
-  readonly #target: MigrationTarget;
-  readonly #options: MigrationOptions;
-  readonly #report: MigrationReporter;
-
-  constructor(
-    source: RemoteCluster,
-    target: MigrationTarget,
-    options: MigrationOptions,
-    report: MigrationReporter,
-  ) {
-    this.#source = source;
-    this.#target = target;
-    this.#options = options;
-    this.#report = report;
+async function replicate(
+  source: RemoteCluster,
+  target: MigrationTarget,
+  { switches, stopsWrites, signal }: MigrationOptions,
+  report: MigrationReporter,
+): Promise<void> {
+  signal.throwIfAborted();
+  const stops = new AbortController();
+  const stop = (): void => stops.abort();
+  signal.addEventListener('abort', stop);
+  const running = [
+    follow(source, target, stops.signal),
+    monitor(source, target, report, stops.signal),
+  ];
+  if (switches) running.push(switchOver({ source, target, stopsWrites }, report, stops.signal));
+  try {
+    await Promise.race(running);
+    // The other tasks end once the target is open, but the switch may still report late writes.
+    if (switches) await running[2];
+    else if (!signal.aborted) report.log(OPENED_ELSEWHERE);
+  } catch (error) {
+    if (!signal.aborted) throw error;
+  } finally {
+    signal.removeEventListener('abort', stop);
+    stops.abort();
+    report.end();
+    await Promise.allSettled(running);
   }
+  signal.throwIfAborted();
+}
 
-  async run(): Promise<void> {
-    const { switches, stopsWrites, signal } = this.#options;
-    signal.throwIfAborted();
-    const stops = new AbortController();
-    const stop = (): void => stops.abort();
-    signal.addEventListener('abort', stop);
-    const running = [this.#follow(stops.signal), this.#monitor(stops.signal)];
-    const parts = { source: this.#source, target: this.#target, stopsWrites };
-    if (switches) running.push(switchOver(parts, this.#report, stops.signal));
+/** Replicates the source's changes until the target accepts client writes. */
+async function follow(
+  source: RemoteCluster,
+  target: MigrationTarget,
+  signal: AbortSignal,
+): Promise<void> {
+  for (let attempt = 0; ; attempt++) {
+    const before = target.revision;
     try {
-      await Promise.race(running);
-      // The other tasks end once the target is open, but the switch may still report late writes.
-      if (switches) await running[2];
-      else if (!signal.aborted) this.#report.log(OPENED_ELSEWHERE);
+      // This waits for an unavailable source, whereas a new watch would fail.
+      await source.revision();
+      const responses = source.watch(before + 1, signal);
+      for await (const revisions of revisionsOf(responses)) await target.write(revisions);
     } catch (error) {
-      if (!signal.aborted) throw error;
-    } finally {
-      signal.removeEventListener('abort', stop);
-      stops.abort();
-      this.#report.end();
-      await Promise.allSettled(running);
-    }
-    signal.throwIfAborted();
-  }
-
-  /** Replicates the source's changes until the target accepts client writes. */
-  async #follow(signal: AbortSignal): Promise<void> {
-    for (let attempt = 0; ; attempt++) {
-      const before = this.#target.revision;
-      try {
-        // This waits for an unavailable source, whereas a new watch would fail.
-        await this.#source.revision();
-        const responses = this.#source.watch(before + 1, signal);
-        for await (const revisions of revisionsOf(responses)) await this.#target.write(revisions);
-      } catch (error) {
-        if (signal.aborted || (await this.#target.isOpen())) return;
-        if (this.#target.revision > before) attempt = 0;
-        await this.#source.backOff(error, attempt);
-      }
+      if (signal.aborted || (await target.isOpen())) return;
+      if (target.revision > before) attempt = 0;
+      await source.backOff(error, attempt);
     }
   }
+}
 
-  /**
-   * Reports the lag, and repeats the source's compactions on the target, until the target accepts
-   * client writes.
-   */
-  async #monitor(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted) {
-      const [held, newest] = [this.#target.revision, await this.#source.revision()];
-      if (newest < held) throw new Error(sourceBehindText(newest, held));
-      this.#report.lag(held, newest);
-      const { compactRevision, revision } = this.#target;
-      const compacted = await this.#source.compactRevision(compactRevision);
-      if (signal.aborted || (await this.#target.isOpen())) return;
-      if (compacted > compactRevision && compacted <= revision) {
-        await this.#target.compact(compacted);
-      }
-      await pause(POLL_MS, undefined, { signal }).catch(() => undefined);
-    }
+/**
+ * Reports the lag, and repeats the source's compactions on the target, until the target accepts
+ * client writes.
+ */
+async function monitor(
+  source: RemoteCluster,
+  target: MigrationTarget,
+  report: MigrationReporter,
+  signal: AbortSignal,
+): Promise<void> {
+  while (!signal.aborted) {
+    const [held, newest] = [target.revision, await source.revision()];
+    if (newest < held) throw new Error(sourceBehindText(newest, held));
+    report.lag(held, newest);
+    const { compactRevision, revision } = target;
+    const compacted = await source.compactRevision(compactRevision);
+    if (signal.aborted || (await target.isOpen())) return;
+    if (compacted > compactRevision && compacted <= revision) await target.compact(compacted);
+    await pause(POLL_MS, undefined, { signal }).catch(() => undefined);
   }
 }

@@ -1,6 +1,6 @@
 import { HashKVResponse } from '@conclave/wire';
+import type { MigrationReporter } from '../../progress-reporter.js';
 import type { RemoteCluster } from '../remote-cluster.js';
-import type { MigrationReporter } from './migration-reporter.js';
 import { switchOver } from './switch.js';
 import type { MigrationTarget } from './target.js';
 

@@ -9,11 +9,11 @@
  * 4. Enable client writes on the target.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { formatCount, escapeBytes } from '@conclave/base';
+import { escapeBytes, formatCount } from '@conclave/base';
 import { EventType, ImportService, ImportStep } from '@conclave/wire';
+import type { MigrationReporter } from '../../progress-reporter.js';
 import type { RemoteCluster } from '../remote-cluster.js';
 import { LeaseKeeper } from './lease-keeper.js';
-import type { MigrationReporter } from './migration-reporter.js';
 import { type MigrationTarget, areComparable } from './target.js';
 
 /** The source counts as idle after this long without a new revision. */
@@ -46,7 +46,7 @@ export async function switchOver(
     await keeper.follow();
     while (revision === null) {
       const quiet = await quietRevision(source, target, report, signal);
-      if (await makeEqual({ source, target, keeper }, quiet, report)) revision = quiet;
+      if (await makeEqual(source, target, keeper, quiet, report)) revision = quiet;
     }
     await target.open(revision);
   } finally {
@@ -122,11 +122,9 @@ async function quietRevision(
  * throws if they differ.
  */
 async function makeEqual(
-  {
-    source,
-    target,
-    keeper,
-  }: { source: RemoteCluster; target: MigrationTarget; keeper: LeaseKeeper },
+  source: RemoteCluster,
+  target: MigrationTarget,
+  keeper: LeaseKeeper,
   revision: number,
   report: MigrationReporter,
 ): Promise<boolean> {

@@ -2,8 +2,14 @@
  * The target of a live migration: a Conclave cluster, or any etcd-compatible server that has the
  * source's history.
  */
-import type { HashKVResponse } from '@conclave/wire';
-import type { RevisionChanges } from './history.js';
+import {
+  type Event,
+  EventType,
+  type HashKVResponse,
+  ImportVersion,
+  type KeyValue,
+  type WatchResponse,
+} from '@conclave/wire';
 
 /**
  * The TTL, in seconds, for a lease that no longer exists on the source. Later revisions delete its
@@ -46,3 +52,66 @@ export function areComparable(a: HashKVResponse, b: HashKVResponse): boolean {
 
 /** Replication cannot continue, and the target needs a new initial copy. */
 export class StaleTargetError extends Error {}
+
+// Groups watch events into complete revisions. Their changes keep their order, so that they get the
+// same sub-revisions on the target.
+
+/** All changes of one revision, ordered by sub-revision. */
+export interface RevisionChanges {
+  readonly main: number;
+  readonly versions: readonly ImportVersion[];
+}
+
+/** The source has compacted revisions that were not yet replicated. */
+export class SourceCompactedError extends Error {}
+
+/**
+ * Yields the revisions of each response, or an empty list for a progress notification. Fragments
+ * must already be merged.
+ */
+export async function* revisionsOf(
+  responses: AsyncIterable<WatchResponse>,
+): AsyncGenerator<readonly RevisionChanges[]> {
+  for await (const response of responses) {
+    if (response.canceled) {
+      if (response.compactRevision > 0) {
+        throw new SourceCompactedError(
+          `--from was compacted at revision ${response.compactRevision} before --to caught up`,
+        );
+      }
+      return;
+    }
+    yield byRevision(response.events);
+  }
+}
+
+function byRevision(events: readonly Event[]): RevisionChanges[] {
+  const revisions: { readonly main: number; readonly versions: ImportVersion[] }[] = [];
+  for (const { type, kv } of events) {
+    if (kv === null) continue;
+    const { modRevision: main } = kv;
+    let last = revisions.at(-1);
+    if (last?.main !== main) revisions.push((last = { main, versions: [] }));
+    const version = type === EventType.DELETE ? deleted(kv) : kv;
+    last.versions.push({ kv: version, sub: last.versions.length });
+  }
+  return revisions;
+}
+
+function deleted(kv: KeyValue): KeyValue {
+  return { ...kv, createRevision: 0, version: 0, lease: 0n };
+}
+
+/** Returns the approximate size of a version in a request. */
+export function bytesOf({ kv }: ImportVersion): number {
+  return kv === null ? 0 : kv.key.length + kv.value.length + 64;
+}
+
+/** Returns the IDs of the leases that the keys in `revisions` are attached to. */
+export function leasesIn(revisions: readonly RevisionChanges[]): Set<bigint> {
+  const ids = new Set<bigint>();
+  for (const { versions } of revisions) {
+    for (const { kv } of versions) if (kv !== null && kv.lease !== 0n) ids.add(kv.lease);
+  }
+  return ids;
+}

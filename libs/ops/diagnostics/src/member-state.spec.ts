@@ -1,4 +1,4 @@
-import { learnerProgress } from './learner-progress.js';
+import { learnerProgress } from './member-state.js';
 import { type MemberOverrides, memberOf } from './testing/members.js';
 
 function learner(overrides: MemberOverrides, applied = 0): ReturnType<typeof memberOf> {

@@ -1,8 +1,8 @@
 import { encodeUtf8 } from '@conclave/base';
 import { QuotaLimits, QuotaListResponse, QuotaStatus, ResponseHeader } from '@conclave/wire';
-import { splitAdvice } from './advice-parts.js';
-import { checkQuotas } from './check-quotas.js';
 import type { ClusterFacts, Finding } from './facts.js';
+import { splitAdvice } from './findings.js';
+import { checkQuotas } from './prefix-quotas.js';
 import { clusterOf } from './testing/members.js';
 
 type Figures = Partial<Omit<QuotaLimits & QuotaStatus, 'prefix'>>;

@@ -1,26 +1,74 @@
-/**
- * Proves that an archive restores. Each full backup is loaded, and the log after it is replayed up
- * to the next intact full backup, whose hash the result must have. Full backups are visited newest
- * first, so that the next intact one is already known.
- */
+/** Describes what an archive can restore, from the names of its objects or by restoring it. */
 import {
   type ArchivePoint,
   type FullBackup,
   type FullBackupManifest,
   type RestorableRange,
   type TimelineCatalog,
+  type TimelineName,
   isComplete,
   planRestore,
   timelineName,
 } from '@conclave/archive';
 import type { ProgressReporter } from '../progress-reporter.js';
-import type { ArchiveReader } from './archive-reader.js';
-import { type TimelineSummary, summarize } from './list-timelines.js';
-import { type ReplayPlan, trimmed } from './plan-restore.js';
-import { checkFullBackup } from './replay-archive.js';
-import { type ArchiveProblem, objectErrorOf, problemOf } from './restore-error.js';
-import { withScratchState } from './scratch-state.js';
-import { readCatalog } from './timeline-objects.js';
+import {
+  type ArchiveProblem,
+  type ArchiveReader,
+  objectErrorOf,
+  problemOf,
+} from './archive-reader.js';
+import {
+  type ReplayPlan,
+  missingParts,
+  missingSegment,
+  readCatalog,
+  trimmed,
+} from './plan-restore.js';
+import { checkFullBackup, withScratchState } from './replay-archive.js';
+
+export interface TimelineSummary {
+  readonly timeline: TimelineName;
+  /** The number of the timeline that this one was restored from, if that still exists. */
+  readonly parent: number | null;
+  readonly fullBackups: number;
+  readonly bytes: number;
+  readonly ranges: readonly RestorableRange[];
+  /** The last point before each gap that the cluster recorded. */
+  readonly gaps: readonly ArchivePoint[];
+  readonly problems: readonly ArchiveProblem[];
+}
+
+export async function listTimelines(archive: ArchiveReader): Promise<TimelineSummary[]> {
+  const summaries: TimelineSummary[] = [];
+  for (const timeline of archive.timelines) {
+    summaries.push(await summarize(archive, await readCatalog(archive, timeline)));
+  }
+  return summaries;
+}
+
+export async function summarize(
+  archive: ArchiveReader,
+  { timeline, fullBackups, segments, ranges, holes }: TimelineCatalog,
+): Promise<TimelineSummary> {
+  const problems = fullBackups.flatMap(missingParts);
+  for (const hole of holes.filter(({ isRecorded }) => !isRecorded)) {
+    problems.push(await missingSegment(archive, timeline, hole));
+  }
+  const parts = fullBackups.flatMap(({ partNames }) => partNames);
+  return {
+    timeline,
+    parent: archive.timelines.find(({ id }) => id === timeline.parentId)?.number ?? null,
+    fullBackups: fullBackups.filter(isComplete).length,
+    bytes: archive.bytesOf(parts) + archive.bytesOf(segments.map(({ name }) => name)),
+    ranges,
+    gaps: holes.filter(({ isRecorded }) => isRecorded).map(({ after }) => after),
+    problems,
+  };
+}
+
+// Proves that an archive restores. Each full backup is loaded, and the log after it is replayed up
+// to the next intact full backup, whose hash the result must have. Full backups are visited newest
+// first, so that the next intact one is already known.
 
 const LATEST = { type: 'latest' } as const;
 

@@ -1,15 +1,57 @@
-/**
- * Converts an etcd database into the rows of a member's state: all stored key versions, the
- * compacted revision, leases, users, roles, and whether authentication is enabled.
- */
-import type { EngineRow, Revision } from '@conclave/base';
+/** Writes the rows of a state to an engine that has no readers yet. */
+import type { DiskDone, Engine, EngineOp, EngineRow, Revision } from '@conclave/base';
 import { EtcdBucket } from '@conclave/bbolt';
 import { MAX_TTL_SECONDS } from '@conclave/lease';
 import { EtcdVersionConverter } from '@conclave/mvcc';
 import { CONVERTED_BUCKETS, authStatusRow, convertBucketRow } from '@conclave/statemachine';
 import type { EtcdDatabase, Progress } from '@conclave/storage';
 import { Lease } from '@conclave/wire';
-import type { RowWriter } from './engine-writes.js';
+
+/** Writes one batch while the caller reads the next. `add` waits for the previous batch. */
+export class RowWriter {
+  readonly #engine: Engine;
+  #written = Promise.resolve();
+
+  constructor(engine: Engine) {
+    this.#engine = engine;
+  }
+
+  async add(rows: readonly EngineRow[]): Promise<void> {
+    await this.#written;
+    this.#written = writeRows(this.#engine, rows);
+    // The next call awaits it. If there is none, the engine retains its first failure.
+    this.#written.catch(() => undefined);
+  }
+
+  async end(): Promise<void> {
+    await this.#written;
+  }
+}
+
+export function writeRows(engine: Engine, rows: readonly EngineRow[]): Promise<void> {
+  return writeOps(
+    engine,
+    rows.map(({ key, value }) => ({ type: 'put', key, value })),
+  );
+}
+
+export function writeOps(engine: Engine, ops: readonly EngineOp[]): Promise<void> {
+  return ops.length === 0 ? Promise.resolve() : whenWritten((done) => engine.write(ops, done));
+}
+
+/** Adapts a write that takes a `DiskDone` callback to a promise. */
+export function whenWritten(begin: (done: DiskDone) => void): Promise<void> {
+  return new Promise((resolve, reject) =>
+    begin((failure) =>
+      failure === null
+        ? resolve()
+        : reject(new Error(`cannot write the state: ${failure.message}`)),
+    ),
+  );
+}
+
+// Converts an etcd database into the rows of a member's state: all stored key versions, the
+// compacted revision, leases, users, roles, and whether authentication is enabled.
 
 /** Writes all rows, and returns the state's revision. */
 export async function copyEtcdState(

@@ -1,6 +1,6 @@
 import { encodeUtf8 } from '@conclave/base';
 import { Event, EventType, KeyValue, WatchResponse } from '@conclave/wire';
-import { SourceCompactedError, revisionsOf } from './history.js';
+import { SourceCompactedError, revisionsOf } from './target.js';
 
 function change(type: EventType, key: string, modRevision: number): Event {
   const version = type === EventType.PUT ? 1 : 0;

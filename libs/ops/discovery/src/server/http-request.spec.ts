@@ -1,6 +1,6 @@
-import { type RequestHeaders, type TraceSpan, type Tracer } from '@conclave/base';
-import { routeOf } from './request-span.js';
+import type { RequestHeaders, TraceSpan, Tracer } from '@conclave/base';
 import { TestDiscoveryServer } from '../testing/test-server.js';
+import { routeOf } from './http-request.js';
 
 const TOKEN = '0123456789abcdef';
 

@@ -1,5 +1,5 @@
 import { encodeUtf8 } from '@conclave/base';
-import { ImportBatch, isLarge } from './import-batch.js';
+import { ImportBatch, isLarge } from './importer.js';
 
 const rules = { onlyAbsent: false, dryRun: false };
 const entry = (key: string, bytes = 1): { key: Uint8Array; value: Uint8Array } => {

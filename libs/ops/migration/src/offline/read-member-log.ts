@@ -1,17 +1,87 @@
 /**
- * A read-only, point-in-time view of a member's log directory, safe to take while the member is
- * running.
- *
- * A running member appends groups one after another, with at most one in flight. Reading the active
- * segment from its end to its start therefore sees, at every offset, all data that was durable
- * before any data seen at a higher offset. So the copy is a prefix of the log with at most one torn
- * group, as after a crash. The durability mark, which trails the log, is read first. Segments
- * before the active one no longer change, so they are only held open, which keeps them readable if
- * the member deletes them.
+ * Reads the entries of a member's Raft log for `conclavectl log dump`. It takes no lock and
+ * modifies nothing, so the member can be running.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import { ConclaveError, type DiskDone, type LogDisk, assert } from '@conclave/base';
+import { ConclaveError, type DiskDone, EMPTY_BYTES, type LogDisk, assert } from '@conclave/base';
+import { type DumpedEntry, dumpLog } from '@conclave/log';
+import { readMemberFilesSync } from '@conclave/storage';
+
+/** A running member may replace its log between two reads. */
+const ATTEMPTS = 3;
+
+export interface MemberLogOptions {
+  readonly dataDir: string;
+  /** The first and the last index to visit, inclusive. */
+  readonly from: number;
+  readonly to: number;
+  /** Includes entries that a later leader overwrote. */
+  readonly all: boolean;
+}
+
+/** Visits the entries up to the first error. Returns that error's message, or null. */
+export function readMemberLog(
+  options: MemberLogOptions,
+  visit: (entry: DumpedEntry) => void,
+): string | null {
+  for (let left = ATTEMPTS - 1; ; left--) {
+    let disk: FrozenLogDisk;
+    let files: ReturnType<typeof readMemberFilesSync>;
+    try {
+      files = readMemberFilesSync(options.dataDir);
+      disk = new FrozenLogDisk(files.logDirectory);
+    } catch (error) {
+      // Both a `ConclaveError` and a file system error have a code.
+      if ((error as NodeJS.ErrnoException).code === undefined) throw error;
+      return (error as Error).message;
+    }
+    const dump = (each: typeof visit) =>
+      dumpLog(disk, files.identity, files.current.firstSegment, each);
+    try {
+      const survivors = new Survivors();
+      const verified = dump((entry) => survivors.add(entry.index));
+      if (!verified.ok && left > 0) continue;
+      let ordinal = 0;
+      const printed = dump((entry) => {
+        const shown = survivors.has(entry.index, ordinal++) || options.all;
+        if (shown && entry.index >= options.from && entry.index <= options.to) visit(entry);
+      });
+      return printed.ok ? null : printed.message;
+    } finally {
+      disk.closeSync();
+    }
+  }
+}
+
+/** Tracks which of the entries with the same index was written last. */
+class Survivors {
+  #first = 0;
+  readonly #ordinals: number[] = [];
+  #count = 0;
+
+  add(index: number): void {
+    if (this.#ordinals.length === 0) this.#first = index;
+    // An entry replaces all earlier entries from its index on.
+    this.#ordinals.length = Math.max(0, index - this.#first);
+    if (index < this.#first) this.#first = index;
+    this.#ordinals.push(this.#count++);
+  }
+
+  has(index: number, ordinal: number): boolean {
+    return this.#ordinals[index - this.#first] === ordinal;
+  }
+}
+
+// A read-only, point-in-time view of a member's log directory, safe to take while the member is
+// running.
+//
+// A running member appends groups one after another, with at most one in flight. Reading the active
+// segment from its end to its start therefore sees, at every offset, all data that was durable
+// before any data seen at a higher offset. So the copy is a prefix of the log with at most one torn
+// group, as after a crash. The durability mark, which trails the log, is read first. Segments
+// before the active one no longer change, so they are only held open, which keeps them readable if
+// the member deletes them.
 
 const CHUNK_BYTES = 1024 * 1024;
 const HEAD_BYTES = 4096;
@@ -67,46 +137,15 @@ export class FrozenLogDisk implements LogDisk {
     this.#open.clear();
   }
 
-  createSync(): void {
-    throw readOnly();
-  }
-
-  writeSync(): void {
-    throw readOnly();
-  }
-
-  syncSync(): void {
-    throw readOnly();
-  }
-
-  truncateSync(): void {
-    throw readOnly();
-  }
-
-  removeSync(): void {
-    throw readOnly();
-  }
-
-  create(_name: string, _bytes: number, done: DiskDone): void {
-    done(READ_ONLY);
-  }
-
-  write(_name: string, _offset: number, _chunks: readonly Uint8Array[], done: DiskDone): void {
-    done(READ_ONLY);
-  }
-
-  read(
-    _name: string,
-    _offset: number,
-    _length: number,
-    done: (failure: typeof READ_ONLY, bytes: Uint8Array) => void,
-  ): void {
-    done(READ_ONLY, new Uint8Array(0));
-  }
-
-  remove(_name: string, done: DiskDone): void {
-    done(READ_ONLY);
-  }
+  readonly createSync = throwReadOnly;
+  readonly writeSync = throwReadOnly;
+  readonly syncSync = throwReadOnly;
+  readonly truncateSync = throwReadOnly;
+  readonly removeSync = throwReadOnly;
+  readonly create: LogDisk['create'] = (_name, _bytes, done) => done(READ_ONLY);
+  readonly write: LogDisk['write'] = (_name, _offset, _chunks, done) => done(READ_ONLY);
+  readonly read: LogDisk['read'] = (_name, _offset, _length, done) => done(READ_ONLY, EMPTY_BYTES);
+  readonly remove: LogDisk['remove'] = (_name, done) => done(READ_ONLY);
 
   close(done: DiskDone): void {
     this.closeSync();
@@ -152,8 +191,8 @@ export class FrozenLogDisk implements LogDisk {
 
 const READ_ONLY = { code: 'EROFS', message: 'the log is open for reading only' };
 
-function readOnly(): ConclaveError {
-  return new ConclaveError(READ_ONLY.code, READ_ONLY.message);
+function throwReadOnly(): never {
+  throw new ConclaveError(READ_ONLY.code, READ_ONLY.message);
 }
 
 function filesIn(directory: string): string[] {

@@ -11,7 +11,7 @@ import {
 import { openDatabase } from '../etcd-files/open-database.js';
 import { WalWriter } from '../testing/wal-writer.js';
 import { numberBytes, textRow, writeDatabase } from '../testing/write-database.js';
-import { migrateStorage } from './storage-version.js';
+import { migrateStorage } from './rewrite-database.js';
 
 let dataDir = '';
 

@@ -1,0 +1,75 @@
+import { encodeUtf8 } from '@conclave/base';
+import { KeyValue, type Moment, type MomentsRequest, TxnResponse } from '@conclave/wire';
+import {
+  type RollbackStep,
+  type RollbackStore,
+  type StepResult,
+  applyRollback,
+  revisionAtTime,
+} from './rollback.js';
+
+const step = (key: string, bytes = 1): RollbackStep => ({
+  key: encodeUtf8(key),
+  modRevision: 0,
+  target: { value: new Uint8Array(bytes), lease: 0n },
+});
+
+/** Every comparison fails, and every key has a one-byte value. */
+const store: RollbackStore = {
+  commit: async ({ success }) => {
+    const response = { $case: 'responseTxn', responseTxn: TxnResponse.create({}) } as const;
+    return TxnResponse.create({ responses: success.map(() => ({ response })) });
+  },
+  getKey: async (key) => KeyValue.create({ key, value: new Uint8Array(1) }),
+  leaseExists: async () => true,
+};
+
+async function transactions(steps: RollbackStep[], txnOps = 4): Promise<(readonly StepResult[])[]> {
+  const all = [];
+  for await (const results of applyRollback(store, steps, txnOps)) all.push(results);
+  return all;
+}
+
+test.each([
+  ['by operations', ['a', 'b', 'c', 'd'].map((key) => step(key)), [3, 1]],
+  ['by bytes', [step('a', 700_000), step('b', 1_400_000), step('c'), step('d')], [1, 1, 2]],
+  ['for each Kubernetes object', [step('/registry/a'), step('/registry/b')], [1, 1]],
+])('splits transactions %s', async (_, steps, sizes) => {
+  expect((await transactions(steps)).map(({ length }) => length)).toEqual(sizes);
+});
+
+test('a key that an earlier attempt has written is not a conflict', async () => {
+  const results = (await transactions([step('written'), step('other', 2)])).flat();
+  expect(results.map(({ outcome }) => outcome)).toEqual(['restored', 'conflict']);
+});
+
+/** An audit log with 100 revisions per second. */
+function auditLog(...ranges: (readonly [first: number, last: number])[]) {
+  const all = ranges.flatMap(([first, last]) =>
+    Array.from({ length: last - first + 1 }, (_, i) => first + i),
+  );
+  return async ({ minRevision, maxRevision, limit }: MomentsRequest): Promise<Moment[]> => {
+    const found = all.filter((one) => one >= minRevision && one <= (maxRevision || Infinity));
+    const rows = Math.min(limit, found.length);
+    return Array.from({ length: rows }, (_, i) => {
+      const revision = found[Math.floor((i * (found.length - 1)) / Math.max(1, rows - 1))] ?? 0;
+      return { revision, timeMs: Math.floor(revision / 100) * 1_000 };
+    });
+  };
+}
+
+test('returns the last revision before the given second', async () => {
+  const log = auditLog([2, 50_000]);
+  expect(await revisionAtTime(log, 123_000)).toBe(12_299);
+  expect(await revisionAtTime(log, 123_999)).toBe(12_299);
+  expect(await revisionAtTime(log, 900_000)).toBe(50_000);
+  expect(await revisionAtTime(log, 0)).toBe(1);
+});
+
+test('returns null for a time that the audit log does not cover', async () => {
+  const log = auditLog([1_000, 5_000], [9_000, 12_000]);
+  expect(await revisionAtTime(log, 5_000)).toBeNull();
+  expect(await revisionAtTime(log, 70_000)).toBeNull();
+  expect(await revisionAtTime(log, 100_000)).toBe(9_999);
+  expect(await revisionAtTime(auditLog(), 5_000)).toBeNull();
+});
