@@ -2,17 +2,9 @@
 import { hexId } from '@conclave/base';
 import {
   AlarmResponse,
-  AuthRoleAddResponse,
-  AuthRoleDeleteResponse,
   AuthRoleGetResponse,
-  AuthRoleGrantPermissionResponse,
   AuthRoleListResponse,
-  AuthRoleRevokePermissionResponse,
-  AuthUserAddResponse,
-  AuthUserChangePasswordResponse,
-  AuthUserDeleteResponse,
-  AuthUserGrantRoleResponse,
-  AuthUserRevokeRoleResponse,
+  AuthService,
   type Codec,
   DeleteRangeResponse,
   EventType,
@@ -20,7 +12,7 @@ import {
   LeaseGrantResponse,
   LeaseKeepAliveResponse,
   LeaseLeasesResponse,
-  LeaseRevokeResponse,
+  LeaseService,
   LeaseTimeToLiveResponse,
   MemberListResponse,
   PutResponse,
@@ -135,8 +127,10 @@ const role: Writer<AuthRoleGetResponse> = ({ header, perm }, buffer) => {
 };
 
 /** For responses that have only a header. */
-function headers(...codecs: readonly Codec<{ header: ResponseHeader | null }>[]) {
-  return codecs.map((codec) => on(codec, ({ header }, buffer) => headerFields(header, buffer)));
+function headers(...methods: readonly { response: Codec<{ header: ResponseHeader | null }> }[]) {
+  return methods.map(({ response }) =>
+    on(response, ({ header }, buffer) => headerFields(header, buffer)),
+  );
 }
 
 export const FIELDS: Writers = new Map([
@@ -164,15 +158,15 @@ export const FIELDS: Writers = new Map([
     buffer.line(['"Roles" :', ...roles.map(goQuote)].join(' '));
   }),
   ...headers(
-    LeaseRevokeResponse,
-    AuthRoleAddResponse,
-    AuthRoleDeleteResponse,
-    AuthRoleGrantPermissionResponse,
-    AuthRoleRevokePermissionResponse,
-    AuthUserAddResponse,
-    AuthUserDeleteResponse,
-    AuthUserChangePasswordResponse,
-    AuthUserGrantRoleResponse,
-    AuthUserRevokeRoleResponse,
+    LeaseService.leaseRevoke,
+    AuthService.roleAdd,
+    AuthService.roleDelete,
+    AuthService.roleGrantPermission,
+    AuthService.roleRevokePermission,
+    AuthService.userAdd,
+    AuthService.userDelete,
+    AuthService.userChangePassword,
+    AuthService.userGrantRole,
+    AuthService.userRevokeRole,
   ),
 ]);

@@ -3,20 +3,12 @@ import { decodeUtf8, equalBytes, hexId, prefixRangeEnd } from '@conclave/base';
 import {
   type AlarmMember,
   AlarmResponse,
-  AuthRoleAddResponse,
-  AuthRoleDeleteResponse,
   AuthRoleGetResponse,
-  AuthRoleGrantPermissionResponse,
   AuthRoleListResponse,
-  AuthRoleRevokePermissionResponse,
+  AuthService,
   AuthStatusResponse,
-  AuthUserAddResponse,
-  AuthUserChangePasswordResponse,
-  AuthUserDeleteResponse,
   AuthUserGetResponse,
-  AuthUserGrantRoleResponse,
   AuthUserListResponse,
-  AuthUserRevokeRoleResponse,
   type Codec,
   DeleteRangeResponse,
   DowngradeResponse,
@@ -24,14 +16,14 @@ import {
   LeaseGrantResponse,
   LeaseKeepAliveResponse,
   LeaseLeasesResponse,
-  LeaseRevokeResponse,
+  LeaseService,
   LeaseTimeToLiveResponse,
+  MaintenanceService,
   MemberAddResponse,
   MemberListResponse,
   MemberPromoteResponse,
   MemberRemoveResponse,
   MemberUpdateResponse,
-  MoveLeaderResponse,
   type Permission,
   PermissionType,
   PutResponse,
@@ -143,8 +135,8 @@ function alarmText({ memberID, alarm }: AlarmMember): string {
 }
 
 /** For a response whose output is one line about the request. */
-function line<T>(codec: Codec<T>, text: (details: PrintDetails) => string) {
-  return on(codec, (_response, buffer) => buffer.line(text(buffer.details)));
+function line<T>(method: { response: Codec<T> }, text: (details: PrintDetails) => string) {
+  return on(method.response, (_response, buffer) => buffer.line(text(buffer.details)));
 }
 
 function names(of: readonly string[], buffer: PrintBuffer): void {
@@ -160,7 +152,7 @@ export const SIMPLE: Writers = new Map([
   on(LeaseGrantResponse, ({ ID, TTL }, buffer) =>
     buffer.line(`lease ${leaseText(ID)} granted with TTL(${TTL}s)`),
   ),
-  line(LeaseRevokeResponse, ({ id = 0n }) => `lease ${leaseText(id)} revoked`),
+  line(LeaseService.leaseRevoke, ({ id = 0n }) => `lease ${leaseText(id)} revoked`),
   on(LeaseKeepAliveResponse, ({ ID, TTL }, buffer) =>
     buffer.line(`lease ${leaseText(ID)} keepalived with TTL(${TTL})`),
   ),
@@ -180,7 +172,7 @@ export const SIMPLE: Writers = new Map([
   on(MemberUpdateResponse, memberLine('updated in')),
   on(MemberPromoteResponse, memberLine('promoted in')),
   line(
-    MoveLeaderResponse,
+    MaintenanceService.moveLeader,
     ({ leader = 0n, id = 0n }) => `Leadership transferred from ${hexId(leader)} to ${hexId(id)}`,
   ),
   on(AlarmResponse, ({ alarms }, buffer) => names(alarms.map(alarmText), buffer)),
@@ -192,23 +184,23 @@ export const SIMPLE: Writers = new Map([
     buffer.line(`Authentication Status: ${enabled}`);
     buffer.line(`AuthRevision: ${authRevision}`);
   }),
-  line(AuthRoleAddResponse, ({ role }) => `Role ${role} created`),
-  line(AuthRoleDeleteResponse, ({ role }) => `Role ${role} deleted`),
+  line(AuthService.roleAdd, ({ role }) => `Role ${role} created`),
+  line(AuthService.roleDelete, ({ role }) => `Role ${role} deleted`),
   on(AuthRoleGetResponse, rolePermissions),
   on(AuthRoleListResponse, ({ roles }, buffer) => names(roles, buffer)),
-  line(AuthRoleGrantPermissionResponse, ({ role }) => `Role ${role} updated`),
+  line(AuthService.roleGrantPermission, ({ role }) => `Role ${role} updated`),
   line(
-    AuthRoleRevokePermissionResponse,
+    AuthService.roleRevokePermission,
     ({ keys, role }) => `Permission of ${keys} is revoked from role ${role}`,
   ),
-  line(AuthUserAddResponse, ({ user }) => `User ${user} created`),
-  line(AuthUserDeleteResponse, ({ user }) => `User ${user} deleted`),
+  line(AuthService.userAdd, ({ user }) => `User ${user} created`),
+  line(AuthService.userDelete, ({ user }) => `User ${user} deleted`),
   on(AuthUserGetResponse, ({ roles }, buffer) => {
     buffer.line(`User: ${buffer.details.user}`);
     buffer.line(['Roles:', ...roles].join(' '));
   }),
   on(AuthUserListResponse, ({ users }, buffer) => names(users, buffer)),
-  line(AuthUserChangePasswordResponse, () => 'Password updated'),
-  line(AuthUserGrantRoleResponse, ({ role, user }) => `Role ${role} is granted to user ${user}`),
-  line(AuthUserRevokeRoleResponse, ({ role, user }) => `Role ${role} is revoked from user ${user}`),
+  line(AuthService.userChangePassword, () => 'Password updated'),
+  line(AuthService.userGrantRole, ({ role, user }) => `Role ${role} is granted to user ${user}`),
+  line(AuthService.userRevokeRole, ({ role, user }) => `Role ${role} is revoked from user ${user}`),
 ]);

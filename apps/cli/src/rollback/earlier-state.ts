@@ -17,7 +17,7 @@ import { CompactedError, keyAt, keysOf } from '../data/key-pages.js';
 import { interruptible } from '../subcommand/interruptible.js';
 import type { NativeContext } from '../subcommand/native-command.js';
 import { progressBar } from '../terminal/progress-bar.js';
-import type { RollbackOptions, RollbackPoint } from './rollback.js';
+import type { RollbackOptions, RollbackPoint } from './rollback-options.js';
 
 export interface EarlierState {
   readonly source: 'history' | 'backup';

@@ -4,17 +4,9 @@
  *
  * Standard output has one entry per key and the final counts. Everything else goes to standard error.
  */
-import {
-  encodeUtf8,
-  escapeBytes,
-  escapeText,
-  formatCount,
-  prefixRangeEnd,
-  shellWord,
-} from '@conclave/base';
+import { escapeBytes, escapeText, formatCount, shellWord } from '@conclave/base';
 import {
   type PlannedChange,
-  type RollbackRules,
   type RollbackStore,
   SKIP_REASON_TEXTS,
   type SkipReason,
@@ -25,20 +17,17 @@ import {
   safeJson,
   stepOf,
 } from '@conclave/diff-export';
-import type { ArchiveSource, RestoreTarget } from '@conclave/migration/archive';
-import { readArchiveSource, readRestoreTarget } from '../backup/archive-flags.js';
 import { changeJson, changeText, diffStyle } from '../data/change-text.js';
-import { RetryingImportStore, readTxnOps } from '../data/import-store.js';
+import { RetryingImportStore } from '../data/import-store.js';
 import { CompactedError, keysOf, newestRevision } from '../data/key-pages.js';
 import { ROLLBACK } from '../flags/flag-table.js';
-import type { Flags } from '../flags/parse-flags.js';
-import { ALL_KEYS, type KeyRange } from '../keys/key-selection.js';
-import { UsageError, failureText } from '../subcommand/errors.js';
+import { failureText } from '../subcommand/errors.js';
 import { type NativeContext, nativeCommand } from '../subcommand/native-command.js';
 import { progressBar } from '../terminal/progress-bar.js';
 import { readLine } from '../terminal/standard-input.js';
 import { type EarlierState, withEarlierState } from './earlier-state.js';
 import { PlanFile } from './plan-file.js';
+import { type RollbackOptions, readRollbackOptions } from './rollback-options.js';
 
 /** Some keys changed after the preview and were not rolled back. */
 const EXIT_CONFLICTS = 3;
@@ -211,53 +200,4 @@ function countsText({ restored, deleted, skipped, conflicts }: Counts, tense: st
     ...(skipped === 0 ? [] : [`${formatCount(skipped)} skipped`]),
     ...(conflicts === 0 ? [] : [`${formatCount(conflicts)} changed after the preview and kept`]),
   ].join(', ');
-}
-
-// Parses the arguments of `conclavectl rollback`.
-
-export type RollbackPoint = Exclude<RestoreTarget, { readonly type: 'latest' }>;
-
-export interface RollbackOptions {
-  /** Empty for all keys. */
-  readonly prefix: string;
-  readonly range: KeyRange;
-  readonly point: RollbackPoint;
-  readonly archive: ArchiveSource | null;
-  /** Accept an archive or timeline to which the cluster does not upload. */
-  readonly allowsOtherHistory: boolean;
-  readonly rules: RollbackRules;
-  readonly txnOps: number;
-}
-
-const BACKUP_FLAGS = ['backup-key-file', 'timeline', 'allow-other-history'] as const;
-
-export function readRollbackOptions(flags: Flags): RollbackOptions {
-  const [prefix = '', more] = flags.words;
-  if (more !== undefined) throw new UsageError(`unexpected argument: ${more}`);
-  // An unset shell variable must not select every key.
-  if ((prefix === '') !== flags.bool('all-keys')) {
-    throw new UsageError('rollback requires either a PREFIX that is not empty or --all-keys');
-  }
-  const hasArchive = flags.given('from') !== undefined;
-  const unused = BACKUP_FLAGS.find((name) => flags.given(name) !== undefined);
-  if (unused !== undefined && !hasArchive) {
-    throw new UsageError(`--${unused} requires --from`);
-  }
-  const key = encodeUtf8(prefix);
-  return {
-    prefix,
-    range: prefix === '' ? ALL_KEYS : { key, rangeEnd: prefixRangeEnd(key) },
-    point: readPoint(flags),
-    archive: hasArchive ? readArchiveSource(flags) : null,
-    allowsOtherHistory: flags.bool('allow-other-history'),
-    rules: { keepNew: flags.bool('keep-new'), restoreExpired: flags.bool('restore-expired') },
-    txnOps: readTxnOps(flags),
-  };
-}
-
-function readPoint(flags: Flags): RollbackPoint {
-  const target = readRestoreTarget(flags);
-  if (target.type === 'latest')
-    throw new UsageError('rollback requires --to-revision or --to-time');
-  return target;
 }

@@ -5,7 +5,6 @@
  * error.
  */
 import { writeSync } from 'node:fs';
-import type { Environment } from '../commands/command.js';
 
 const BATCH_CHARS = 64 * 1024;
 const WAIT_MS = 2;
@@ -89,12 +88,12 @@ export interface Colours {
   faint(text: string): string;
 }
 
-function hasColours(isTerminal: boolean, environment: Environment): boolean {
+function hasColours(isTerminal: boolean, environment: NodeJS.ProcessEnv): boolean {
   return isTerminal && !environment['NO_COLOR'] && environment['TERM'] !== 'dumb';
 }
 
 /** `isTerminal` refers to the stream that the text is written to. */
-export function coloursFor(isTerminal: boolean, environment: Environment): Colours {
+export function coloursFor(isTerminal: boolean, environment: NodeJS.ProcessEnv): Colours {
   const isOn = hasColours(isTerminal, environment);
   const paint = (code: number) => (text: string) => (isOn ? `\x1b[${code}m${text}\x1b[0m` : text);
   return { strong: paint(1), bad: paint(31), good: paint(32), faint: paint(2) };

@@ -42,7 +42,7 @@ IDs, users and roles by querying the cluster that the command line or environmen
   '__complete WORD...': {
     summary: 'Prints completion candidates for the last argument',
     hidden: true,
-    load: async () => (await import('../../completion/complete.js')).runComplete,
+    load: async () => (await import('../../completion/complete-command.js')).runComplete,
   },
   version: {
     summary: 'Prints the version of conclavectl',

@@ -1,7 +1,7 @@
 import { ROLLBACK } from '../flags/flag-table.js';
 import { readFlags } from '../flags/parse-flags.js';
 import { orUsageError } from '../subcommand/errors.js';
-import { readRollbackOptions } from './rollback.js';
+import { readRollbackOptions } from './rollback-options.js';
 
 const read = (...args: string[]) => readRollbackOptions(orUsageError(readFlags(args, ROLLBACK)));
 

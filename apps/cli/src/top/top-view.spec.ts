@@ -1,5 +1,7 @@
+import { type MemberFacts, MetricsText } from '@conclave/diagnostics';
+import { Member, StatusResponse } from '@conclave/wire';
 import { coloursFor } from '../terminal/output.js';
-import { type TopView, topLines } from './top.js';
+import { type TopSample, type TopView, topLines, viewOf } from './top-view.js';
 
 const plain = coloursFor(false, {});
 const view: TopView = {
@@ -46,4 +48,41 @@ test.each([
   // Given enough space, each table has at least one row.
   if (rows >= 12)
     expect(lines.filter((line) => /^registry|^10\./.test(line)).length).toBeGreaterThan(2);
+});
+
+/** Returns a sample with the metrics of one member. */
+function sampleAt(atMs: number, metrics: string): TopSample {
+  const one: MemberFacts = {
+    url: 'http://10.0.0.1:2379',
+    faults: [],
+    clockMs: 0,
+    certificateEndMs: null,
+    hash: null,
+    status: StatusResponse.create({}),
+    member: Member.create({ ID: 1n, name: 'n1' }),
+    metrics: new MetricsText(metrics),
+  };
+  return { atMs, members: [one], snapshots: [], reasons: [] };
+}
+
+const CLIENTS = 'etcd_network_client_grpc_sent_bytes_total';
+const GATEWAYS = 'conclave_gateway_sent_bytes_total';
+
+test.each([
+  [
+    'clients and gateways',
+    `${CLIENTS} 100\n${GATEWAYS} 1000`,
+    `${CLIENTS} 300\n${GATEWAYS} 9000`,
+    4_100,
+  ],
+  ['an older member without the gateway metric', `${CLIENTS} 100`, `${CLIENTS} 300`, 100],
+  [
+    'a member that has restarted',
+    `${CLIENTS} 100\n${GATEWAYS} 50`,
+    `${CLIENTS} 9\n${GATEWAYS} 0`,
+    null,
+  ],
+])('computes the sent bytes for %s', (_whom, before, now, sentBytes) => {
+  const view = viewOf(sampleAt(3_000, now), sampleAt(1_000, before));
+  expect(view.members).toEqual([expect.objectContaining({ name: 'n1', sentBytes })]);
 });
