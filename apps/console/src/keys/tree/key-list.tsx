@@ -42,12 +42,26 @@ export function KeyList({ list }: Pick<RowsProps, 'list'>): VNode {
   const { shown, failure } = follower;
   return (
     <>
-      <KeyCount of={shown} isLoading={isLoading} />
+      <KeyCount
+        keys={shown.root.keyCount}
+        isLoading={isLoading}
+        isCounting={shown.isCounting}
+        revision={shown.revision}
+        hidesSome={shown.hidesSome}
+      />
       {failure !== null && <ErrorNotice error={failure} refresh={() => follower.retry()} />}
       {shown.total === 0 && failure === null && !isLoading && <EmptyTree />}
       <Rows {...{ list, scrolling, shown, follower, recent, isLoading, cursor, setCursor }} />
     </>
   );
+}
+
+/** Values instead of the mutable `TreeRows`, because `KeyCount` renders only if a prop changes. */
+interface KeyCountProps extends Pick<TreeRows, 'isCounting' | 'revision' | 'hidesSome'> {
+  /** Only a lower bound while `isCounting` is set. */
+  readonly keys: number;
+  /** A different query is loading. */
+  readonly isLoading: boolean;
 }
 
 interface RowsProps {
@@ -201,15 +215,7 @@ function parentRowIndex(shown: TreeRows, { level }: VisibleTreeRow): number {
 }
 
 /** The status line above the key tree. */
-function KeyCount({
-  of,
-  isLoading,
-}: {
-  readonly of: TreeRows;
-  readonly isLoading: boolean;
-}): VNode {
-  const { isCounting, revision, hidesSome } = of;
-  const keys = of.root.keyCount;
+function KeyCount({ keys, isLoading, isCounting, revision, hidesSome }: KeyCountProps): VNode {
   if (isLoading) {
     return (
       <div class="key-count" role="status">
