@@ -210,15 +210,13 @@ test(`${KEEP_ALIVES} keepalives on one stream all get responses, in order`, asyn
 
 test(`${GRANTS} leases are granted and revoked`, async () => {
   const first = 1_000_000n;
-  const grants = async (target: Target): Promise<number> => {
-    const startMs = performance.now();
+  const grants = async (target: Target): Promise<void> => {
     await inParallel(GRANTS, async (i) => {
       const body = LeaseGrantRequest.encode({ ID: first + BigInt(i), TTL: LONG });
       await target.client.callBytes(LeaseService.leaseGrant.path, body);
     });
-    return performance.now() - startMs;
   };
-  const tookMs = await Promise.all(targets.ours.map(grants));
+  await Promise.all(targets.ours.map(grants));
   for (const target of targets.ours) {
     const { leases } = await target.client.call(LeaseService.leaseLeases, {});
     const ours = leases.filter((l) => l.ID >= first && l.ID < first + BigInt(GRANTS));
@@ -229,7 +227,6 @@ test(`${GRANTS} leases are granted and revoked`, async () => {
     const left = await target.client.call(LeaseService.leaseLeases, {});
     expect(left.leases.some((l) => l.ID >= first && l.ID < first + BigInt(GRANTS))).toBe(false);
   }
-  console.log(`grants took ${tookMs.map((ms) => Math.round(ms)).join(' and ')} ms`);
   await targets.waitForMemoryRelease(300 * MIB);
 });
 

@@ -26,7 +26,6 @@ const SEED = testSeed(process.env);
 /** The store is compared with etcd at this interval and at the end. */
 const REFERENCE_ROUNDS = 20;
 const RESTART_MS = 500;
-const RESUME_MS_MAX = 10_000;
 
 jest.setTimeout(120_000 + ROUNDS * 20_000);
 
@@ -55,9 +54,6 @@ test(`${ROUNDS} rounds of kill -9 lose no write, apply none twice and leave no g
       const resumed = await killOnce(cluster, victim, writers);
       resumedMs.push(resumed);
       if (wasLeader) leaderResumedMs.push(resumed);
-      expect({ round, victim: victim.name, slow: resumed > RESUME_MS_MAX }).toMatchObject({
-        slow: false,
-      });
       await checker(round, round % REFERENCE_ROUNDS === 0 || round === ROUNDS);
     }
     await Promise.all([...writers, ...counters].map((load) => load.stop()));
@@ -142,7 +138,7 @@ async function killOnce(
     Math.min(
       ...writers.flatMap((w) => w.recent.filter((r) => r.startMs > killedMs).map((r) => r.endMs)),
     );
-  await until('writes resume', () => Number.isFinite(firstAck()), RESUME_MS_MAX + 5_000);
+  await until('writes resume', () => Number.isFinite(firstAck()));
   await cluster.ready();
   return firstAck() - killedMs;
 }

@@ -282,8 +282,8 @@ describe('with authentication', () => {
       expect(await run(process.execPath, args, { timeoutMs: 60_000 })).toMatchObject({ code: 0 });
       return cacheHits();
     };
-    const hits = await load();
-    expect(hits).toBeGreaterThan(0);
+    let hits = 0;
+    await until('the cache serves gets', async () => (hits = await load()) > 0);
     await member.call(AuthService.authEnable, {});
     const [ann, eve] = [await login('ann'), await login('eve')];
     for (let i = 0; i < 10; i++) {

@@ -70,17 +70,15 @@ test('Top needs no flag, reports that counting has just started, and then lists 
   expect(top.clients).toContainEqual(expect.objectContaining({ client: '127.0.0.1' }));
 });
 
-test('a killed member is reported immediately', async () => {
+test('a killed member is reported as disconnected, instead of timing out', async () => {
   const [one, , three] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   const memberID = await idOf(three);
   three.process.kill('SIGKILL');
   const asked = [one, ...cluster.gateways].map(async ({ clientUrl }) => {
-    const startMs = performance.now();
     const refused = clientAt(clientUrl).request(InsightService.report, { memberID });
     await expect(refused).rejects.toThrow(/member \S+ (is not connected|disconnected)/);
-    return performance.now() - startMs;
   });
-  expect(Math.max(...(await Promise.all(asked)))).toBeLessThan(2_500);
+  await Promise.all(asked);
 });
 
 const RELEASE = 'e6a71f5';

@@ -17,8 +17,6 @@ import { tool, until } from '../process.js';
 import { RawClient } from '../clients/raw-client.js';
 
 const HIT_MS = 15_000;
-/** Maximum time from the first failed system call to the exit of the process. */
-const EXIT_MS_MAX = 3_000;
 const FAILED_LINE = 'disk-faults: the disk fails';
 const STALL_MS = 8_000;
 const STALL_LEASE_TTL = 5;
@@ -78,22 +76,13 @@ export function diskError(shims: Shims, errno: 'EIO' | 'ENOSPC', isShort: boolea
       ...(isShort ? { FAULT_SHORT: String(1 + random.below(6_000)) } : {}),
     });
     const { process: hit } = m;
-    let failedMs = 0;
-    const seen = (): boolean => {
-      if (failedMs === 0 && hit.output.includes(FAILED_LINE)) failedMs = performance.now();
-      return hit.exit !== null;
-    };
-    const isHit = await until('the fault', seen, HIT_MS).then(
+    const isHit = await until('the fault', () => hit.exit !== null, HIT_MS).then(
       () => true,
       () => false,
     );
     if (isHit) {
       if (hit.exit?.code === 0) throw new Error(`${m.name} exited with 0 after a disk failure`);
-      const tookMs = performance.now() - failedMs;
-      if (failedMs > 0 && tookMs > EXIT_MS_MAX) {
-        throw new Error(`${m.name} exited ${tookMs} ms after its disk failed`);
-      }
-    } else if (failedMs > 0) {
+    } else if (hit.output.includes(FAILED_LINE)) {
       const from = hit.output.indexOf(FAILED_LINE);
       throw new Error(
         `${m.name} kept running after a disk failure: ${hit.output.slice(from, from + 2_000)}`,

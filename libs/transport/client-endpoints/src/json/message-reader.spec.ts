@@ -173,15 +173,11 @@ test('skips nested arrays in linear time', () => {
 });
 
 test('reads many small messages in linear time', () => {
-  const cpuOf = (n: number): number => {
-    const many = Array.from({ length: n }, () => '{"request_range":{"key":"YQ=="}}').join(',');
-    const start = process.cpuUsage();
-    expect(read('kv/txn', `{"success":[${many}]}`)).toHaveLength(many.length + 14);
-    return process.cpuUsage(start).user;
-  };
-  cpuOf(5_000);
-  // Linear time gives a factor of about 8, and quadratic time 64.
-  expect(cpuOf(40_000)).toBeLessThan(25 * cpuOf(5_000));
+  const many = Array.from({ length: 100_000 }, () => '{"request_range":{"key":"YQ=="}}').join(',');
+  const start = process.cpuUsage();
+  expect(read('kv/txn', `{"success":[${many}]}`)).toHaveLength(many.length + 14);
+  // Quadratic work would take minutes. CPU time does not depend on machine load.
+  expect(process.cpuUsage(start).user).toBeLessThan(10_000_000);
 });
 
 test('limits the number of values in objects, arrays and byte arrays', () => {
