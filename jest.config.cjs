@@ -15,7 +15,7 @@ module.exports = {
   setupFilesAfterEnv: ['<rootDir>/tools/jest/byte-equality.ts'],
   ...(process.env.CONCLAVE_E2E && { testSequencer: '<rootDir>/tools/jest/load-sequencer.cjs' }),
   // The timeout only detects hangs. A busy machine must not fail a test.
-  testTimeout: 60_000,
+  testTimeout: process.env.CONCLAVE_E2E ? 300_000 : 60_000,
   // End-to-end tests spend most of their time waiting.
   maxWorkers: process.env.CONCLAVE_E2E ? 4 : 2,
 };

@@ -4,8 +4,6 @@ import { TestCluster } from '../testing/cluster/cluster.js';
 import { httpGet, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 
-jest.setTimeout(90_000);
-
 test('every member compacts history older than the retention period, and keeps the keys', async () => {
   const flags = ['--auto-compaction-mode', 'periodic', '--auto-compaction-retention', '2s'];
   const cluster = await TestCluster.start({ members: 3, flags });

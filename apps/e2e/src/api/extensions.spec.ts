@@ -15,8 +15,6 @@ import { normalizeVersion } from '../testing/etcd/ctl-pair.js';
 import { type CommandResult, TestProcess, runApp, startApp, until } from '../testing/process.js';
 import { RawClient, type RawWatch } from '../testing/clients/raw-client.js';
 
-jest.setTimeout(180_000);
-
 const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 const PATTERN = { 'key-glob': 'app/*/config' };
 

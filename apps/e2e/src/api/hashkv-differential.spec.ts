@@ -134,14 +134,14 @@ describe(`reference etcd (SEED=${SEED})`, () => {
     }
     for (const revision of [compacted + 1, last]) await compare(revision);
     expect(replicator.opened).toBe(1);
-  }, 60_000);
+  });
 
   it('fails and names the revision if another client writes to it', async () => {
     await reference.client.put({ key: bytes('intruder'), value: bytes('x') });
     const replicator = reference.replicateFrom(source.endpoint);
     await source.client.put({ key: bytes('a'), value: bytes('1') });
     await expect(replicator.reached(2)).rejects.toThrow('revision 2 landed on revision 3');
-  }, 30_000);
+  });
 
   it('resumes from the next endpoint if one is unavailable', async () => {
     await source.client.put({ key: bytes('a'), value: bytes('1') });
@@ -150,7 +150,7 @@ describe(`reference etcd (SEED=${SEED})`, () => {
     expect(replicator.opened).toBe(2);
     const response = await reference.client.range({ key: bytes('a') });
     expect(Buffer.from(response.kvs[0]?.value ?? []).toString()).toBe('1');
-  }, 30_000);
+  });
 
   it('fails if the source was compacted before replication', async () => {
     for (const value of ['1', '2', '3']) {
@@ -159,7 +159,7 @@ describe(`reference etcd (SEED=${SEED})`, () => {
     await source.client.compact({ revision: 3, physical: true });
     const replicator = reference.replicateFrom(source.endpoint);
     await expect(replicator.reached(4)).rejects.toThrow('the source compacted 3');
-  }, 30_000);
+  });
 
   it("raw client rejects with etcd's code and text", async () => {
     const failed = source.client.range({ key: bytes('a'), revision: 99 });
@@ -168,5 +168,5 @@ describe(`reference etcd (SEED=${SEED})`, () => {
       code: 11,
       text: 'etcdserver: mvcc: required revision is a future revision',
     });
-  }, 30_000);
+  });
 });

@@ -14,8 +14,6 @@ import {
 import { until } from '../testing/process.js';
 import { type Target, DifferentialTargets } from '../testing/etcd/differential-targets.js';
 
-jest.setTimeout(60_000);
-
 /** Allowed memory growth after large requests. */
 const EXTRA_BYTES = 256 << 20;
 

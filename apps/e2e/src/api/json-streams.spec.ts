@@ -7,8 +7,6 @@ import { until } from '../testing/process.js';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { type Target, DifferentialTargets } from '../testing/etcd/differential-targets.js';
 
-jest.setTimeout(60_000);
-
 let targets: DifferentialTargets;
 const open: JsonStream[] = [];
 

@@ -32,7 +32,7 @@ beforeAll(async () => {
     });
     await client.txn({ success });
   }
-}, 120_000);
+});
 
 afterEach(() => {
   for (const cleanup of cleanups.splice(0)) cleanup();
@@ -83,7 +83,7 @@ describe.each(['member', 'gateway'])('at a %s', (kind) => {
     await expectAllKeys(await startList(at));
     for (const stream of stalled) stream.close(8);
     await until('the memory to be freed', async () => (await reservedBytes(at)) === 0);
-  }, 120_000);
+  });
 
   test('a large transaction is returned as JSON', async () => {
     const range = { key: btoa('k'), range_end: btoa('l'), limit: 20 };
@@ -92,7 +92,7 @@ describe.each(['member', 'gateway'])('at a %s', (kind) => {
     const { kvs, more, count } = JSON.parse(result.body).responses[0].response_range;
     expect([kvs.length, more, count]).toEqual([20, true, String(KEYS)]);
     expect(kvs[19].value).toBe(valueOf(19).toString('base64'));
-  }, 120_000);
+  });
 });
 
 test('a relayed response continues at its revision when the member is killed', async () => {
@@ -100,4 +100,4 @@ test('a relayed response continues at its revision when the member is killed', a
   await client.put({ key: keyOf(KEYS - 1), value: Buffer.from('newer') });
   await (await leaderOf(cluster)).process.stop('SIGKILL');
   await expectAllKeys(stream);
-}, 120_000);
+});

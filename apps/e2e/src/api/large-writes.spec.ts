@@ -25,7 +25,7 @@ beforeAll(async () => {
   // A member that misses a few entries needs a snapshot.
   const flags = [...limits, '--snapshot-count', '1', '--snapshot-catchup-entries', '1'];
   cluster = await TestCluster.start({ members: 3, gateways: 1, flags });
-}, 120_000);
+});
 
 afterAll(async () => {
   for (const client of clients) client.close();
@@ -71,7 +71,7 @@ test('a large delete is one revision for watchers and reads, and survives a rest
   const count = async (revision: number): Promise<number> =>
     (await gateway.range({ ...ALL, revision, countOnly: true })).count;
   expect([await count(filled), await count(0)]).toEqual([KEYS, 0]);
-}, 240_000);
+});
 
 test('large responses and revisions reach clients despite a compaction, also through a gateway', async () => {
   const gateway = connect(cluster.gateways[0] as GatewaySlot);
@@ -114,7 +114,7 @@ test('large responses and revisions reach clients despite a compaction, also thr
     expect(all.filter(({ canceled }) => canceled)).toEqual([]);
     expect(eventsOf(all).filter(({ prevKv }) => prevKv !== null)).toHaveLength(2 * KEYS + 1);
   }
-}, 240_000);
+});
 
 test('a large delete is applied once if the leader crashes and then needs a snapshot', async () => {
   const gateway = connect(cluster.gateways[0] as GatewaySlot);
@@ -141,4 +141,4 @@ test('a large delete is applied once if the leader crashes and then needs a snap
   const revision = (await gateway.deleteRange(ALL)).header?.revision ?? 0;
   await cluster.ready();
   expect(new Set(await hashesAt(cluster.members.map(connect), revision, WAIT_MS)).size).toBe(1);
-}, 240_000);
+});

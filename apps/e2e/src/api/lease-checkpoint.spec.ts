@@ -9,8 +9,6 @@ import { type MemberSlot, TestCluster, etcdctl } from '../testing/cluster/cluste
 import { until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 
-jest.setTimeout(120_000);
-
 const TTL_S = 20;
 const CHANGES = 4;
 const CHANGE_EVERY_MS = 4_000;

@@ -5,8 +5,6 @@ import type { MemberSlot } from '../testing/cluster/cluster.js';
 import { httpGet, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 
-jest.setTimeout(240_000);
-
 const MIB = 1024 * 1024;
 const QUOTA = 6 * MIB;
 const VALUE = new Uint8Array(MIB / 4).fill(7);

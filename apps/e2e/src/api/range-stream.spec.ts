@@ -21,8 +21,6 @@ import { RawClient } from '../testing/clients/raw-client.js';
 import { ReferenceEtcd, STOCK_LIMITS, etcdMinor } from '../testing/etcd/reference-etcd.js';
 import { outcomeOf, plain } from '../testing/etcd/differential-targets.js';
 
-jest.setTimeout(60_000);
-
 const KEYS = 100;
 const b = encodeUtf8;
 const ALL = { key: b('k'), rangeEnd: b('l') };

@@ -348,7 +348,7 @@ describe(`KvStore against etcd ${etcdVersion()}`, () => {
 
   beforeAll(async () => {
     etcd = await ReferenceEtcd.start(STOCK_LIMITS);
-  }, 30_000);
+  });
 
   afterAll(async () => {
     await etcd.stop();
@@ -363,5 +363,5 @@ describe(`KvStore against etcd ${etcdVersion()}`, () => {
       throw new Error(`SEED=${SEED}: ${(error as Error).message}`, { cause: error });
     }
     console.log(`SEED=${SEED} ${text(run.counts)}`);
-  }, 300_000);
+  });
 });

@@ -257,7 +257,7 @@ describe(`against etcd ${etcdVersion()}`, () => {
     const bench = benchLike();
     let i = 0;
     for (const [method, fields] of SCRIPT) await compare(bench, method, fields, `call ${i++}`);
-  }, 60_000);
+  });
 
   test('random calls return the same results', async () => {
     const seed = testSeed(process.env);
@@ -268,5 +268,5 @@ describe(`against etcd ${etcdVersion()}`, () => {
       const [method, fields] = calls.next(bench.replica.machine.store.revision);
       await compare(bench, method, fields, `SEED=${seed} call ${i}`);
     }
-  }, 120_000);
+  });
 });

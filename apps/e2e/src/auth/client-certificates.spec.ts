@@ -7,8 +7,6 @@ import { request } from 'node:https';
 import { Client } from '@conclave/sdk';
 import { SecureCluster } from '../testing/tls/secure-cluster.js';
 
-jest.setTimeout(120_000);
-
 let cluster: SecureCluster;
 beforeAll(async () => {
   cluster = await SecureCluster.start(['--client-cert-auth']);

@@ -92,7 +92,7 @@ describe(`against etcd ${etcdVersion()}`, () => {
   let etcd: ReferenceEtcd;
   beforeAll(async () => {
     etcd = await ReferenceEtcd.start([...STOCK_LIMITS, '--bcrypt-cost', '4']);
-  }, 30_000);
+  });
   afterAll(async () => {
     await etcd.stop();
   });

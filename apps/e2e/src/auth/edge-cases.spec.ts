@@ -28,8 +28,6 @@ import { TestProcess, until } from '../testing/process.js';
 import { type RawCallError, RawClient } from '../testing/clients/raw-client.js';
 import { SecureCluster, isReady } from '../testing/tls/secure-cluster.js';
 
-jest.setTimeout(120_000);
-
 const OK = 'ok';
 const DENIED = '7 etcdserver: permission denied';
 const ANONYMOUS = '3 etcdserver: user name is empty';

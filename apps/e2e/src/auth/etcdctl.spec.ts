@@ -13,8 +13,6 @@ import { until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { DifferentialTargets } from '../testing/etcd/differential-targets.js';
 
-jest.setTimeout(120_000);
-
 const b = encodeUtf8;
 
 /** Masks retry log lines, which contain times and IDs. */

@@ -5,8 +5,6 @@ import { join } from 'node:path';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { healthy, runApp, until } from '../testing/process.js';
 
-jest.setTimeout(180_000);
-
 const directory = mkdtempSync(join(tmpdir(), 'conclave-root-'));
 const file = join(directory, 'password');
 let cluster: TestCluster | undefined;

@@ -8,8 +8,6 @@ import { sendHttp } from '../testing/clients/json-client.js';
 import { freePorts } from '../testing/ports.js';
 import { type TestProcess, bundle, healthy, run, startApp } from '../testing/process.js';
 
-jest.setTimeout(60_000);
-
 const directory = mkdtempSync(join(tmpdir(), 'conclave-tokens-'));
 let member: TestProcess | undefined;
 

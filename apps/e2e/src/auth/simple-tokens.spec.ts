@@ -5,8 +5,6 @@ import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { until } from '../testing/process.js';
 import { type RawCallError, RawClient } from '../testing/clients/raw-client.js';
 
-jest.setTimeout(180_000);
-
 /** No request renews a token during an election, which can take 4 s after a split vote. */
 const TTL_SECONDS = 8;
 const key = encodeUtf8('a');

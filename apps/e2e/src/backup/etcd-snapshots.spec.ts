@@ -20,8 +20,6 @@ import {
   writeSampleState,
 } from '../testing/etcd/sample-state.js';
 
-jest.setTimeout(180_000);
-
 const seed = testSeed(process.env);
 
 /** Written by a release that stored cluster version 3.7 in its backups. */

@@ -9,8 +9,6 @@ import { TestCluster } from '../testing/cluster/cluster.js';
 import { StockEtcd, etcdReleases } from '../testing/etcd/stock-etcd.js';
 import { ROOT, addUsers, observeState, writeSampleState } from '../testing/etcd/sample-state.js';
 
-jest.setTimeout(180_000);
-
 const seed = testSeed(process.env);
 
 describe.each(etcdReleases())(`a restore by etcd $name (SEED=${seed})`, (release) => {

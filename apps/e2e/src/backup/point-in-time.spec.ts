@@ -15,8 +15,6 @@ import { ROOT, addUsers, observeState, writeSampleState } from '../testing/etcd/
 import { StockEtcd, etcdReleases } from '../testing/etcd/stock-etcd.js';
 import { type CommandResult, runApp, startApp, until } from '../testing/process.js';
 
-jest.setTimeout(240_000);
-
 const SEED = testSeed(process.env);
 const WAIT_MS = 90_000;
 const directory = fs.mkdtempSync(join(tmpdir(), 'point-in-time-'));

@@ -9,8 +9,6 @@ import { TestCluster } from '../testing/cluster/cluster.js';
 import { runApp, until } from '../testing/process.js';
 import { type RawCallError, RawClient } from '../testing/clients/raw-client.js';
 
-jest.setTimeout(90_000);
-
 let cluster: TestCluster;
 let client: RawClient;
 let memberID = 0n;

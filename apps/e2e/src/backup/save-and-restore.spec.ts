@@ -12,8 +12,6 @@ import { freePorts } from '../testing/ports.js';
 import { type CommandResult, bundle, run, runApp, startApp, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 
-jest.setTimeout(120_000);
-
 const conclavectl = (...args: string[]): Promise<CommandResult> => runApp('cli', args);
 
 interface Status {

@@ -5,8 +5,6 @@ import { join } from 'node:path';
 import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { httpGet, runApp, until } from '../testing/process.js';
 
-jest.setTimeout(90_000);
-
 test('the leader takes backups and retains the configured number, and the next leader continues', async () => {
   const directory = fs.mkdtempSync(join(tmpdir(), 'conclave-backups-'));
   const flags = ['--backup-dir', directory, '--backup-interval', '1s', '--backup-retention', '2'];

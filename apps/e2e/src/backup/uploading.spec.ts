@@ -18,8 +18,6 @@ import { putOf } from '../testing/cluster/steady-client.js';
 import { httpGet, runApp, until } from '../testing/process.js';
 import { S3Server } from '../testing/s3-server.js';
 
-jest.setTimeout(300_000);
-
 const WAIT_MS = 90_000;
 const cleanups: (() => Promise<void> | void)[] = [];
 let directory: string;

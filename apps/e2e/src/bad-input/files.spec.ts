@@ -25,8 +25,6 @@ import { type TestProcess, healthy, startApp } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { ReferenceEtcd } from '../testing/etcd/reference-etcd.js';
 
-jest.setTimeout(60_000);
-
 const KEYS = 200;
 const key = encodeUtf8;
 

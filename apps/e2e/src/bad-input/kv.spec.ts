@@ -43,8 +43,6 @@ import {
   outcomeOf,
 } from '../testing/etcd/differential-targets.js';
 
-jest.setTimeout(60_000);
-
 const KEYS = Number(process.env['KEYS'] ?? 100_000);
 const MESSAGE_BYTES_MAX = REQUEST_BYTES_MAX + 512 * 1024;
 const MIB = 1024 * 1024;

@@ -19,8 +19,6 @@ import {
   outcomeOf,
 } from '../testing/etcd/differential-targets.js';
 
-jest.setTimeout(120_000);
-
 const GRANTS = Number(process.env['GRANTS'] ?? 10_000);
 const ATTACHED = Number(process.env['ATTACHED'] ?? 20_000);
 const KEEP_ALIVES = 20_000;

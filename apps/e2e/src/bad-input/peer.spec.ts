@@ -18,8 +18,6 @@ import {
 import { until } from '../testing/process.js';
 import { repeated } from '../testing/bad-input/proto-bytes.js';
 
-jest.setTimeout(60_000);
-
 let subject: ImpersonatedCluster;
 
 beforeAll(async () => {

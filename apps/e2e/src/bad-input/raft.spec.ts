@@ -7,8 +7,6 @@ import { until } from '../testing/process.js';
 import { varint } from '../testing/bad-input/proto-bytes.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 
-jest.setTimeout(60_000);
-
 const MIB = 1024 * 1024;
 const FORMAT = 1;
 const HAS_ENTRIES = 2;

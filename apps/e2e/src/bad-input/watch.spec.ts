@@ -9,8 +9,6 @@ import { bytesField, varintField } from '../testing/bad-input/proto-bytes.js';
 import { RawClient, type RawCallError, type RawWatch } from '../testing/clients/raw-client.js';
 import { type Target, DifferentialTargets, plain } from '../testing/etcd/differential-targets.js';
 
-jest.setTimeout(60_000);
-
 const WATCHES = Number(process.env['WATCHES'] ?? 100_000);
 const STORM = 10_000;
 const MIB = 1024 * 1024;

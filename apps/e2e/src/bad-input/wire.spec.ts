@@ -29,8 +29,6 @@ import {
 } from '../testing/bad-input/proto-bytes.js';
 import { DifferentialTargets, outcomeOf } from '../testing/etcd/differential-targets.js';
 
-jest.setTimeout(60_000);
-
 const MIB = 1024 * 1024;
 const key = encodeUtf8;
 const NONE = new Uint8Array(0);

@@ -70,9 +70,9 @@ beforeAll(async () => {
   console.log(`seed ${SEED}`);
   await bundleFailpoints();
   chaos = await ChaosCluster.start({ build: 'node-failpoints', flags: FLAGS }, new Random(SEED));
-}, 60_000);
+});
 
-afterAll(() => chaos?.stop(), 30_000);
+afterAll(() => chaos?.stop());
 
 /** Enables a failpoint over HTTP, as etcd's test tools do. */
 async function arm(m: MemberSlot, name: string, terms: string): Promise<void> {
@@ -138,24 +138,20 @@ async function removeLearner(): Promise<void> {
 
 const lives = wanted.filter((name) => !OF_SNAPSHOTS.includes(name));
 if (lives.length > 0) {
-  test.each(lives)(
-    'a member that panics at %s recovers without data loss',
-    async (name) => {
-      const victim = await victimOf(chaos.cluster, name);
-      await arm(victim, name, OF_MEMBERSHIP.includes(name) ? 'panic' : '3*off->panic');
-      let panicked = false;
-      const endMs = Date.now() + HIT_MS;
-      while (!panicked && Date.now() < endMs) {
-        await provoke(name);
-        panicked = await endedByPanic(victim, name, 1_500);
-      }
-      expect({ name, panicked }).toEqual({ name, panicked: true });
-      chaos.cluster.startMember(victim);
-      await chaos.settle();
-      if (learnerId !== null) await removeLearner();
-    },
-    90_000,
-  );
+  test.each(lives)('a member that panics at %s recovers without data loss', async (name) => {
+    const victim = await victimOf(chaos.cluster, name);
+    await arm(victim, name, OF_MEMBERSHIP.includes(name) ? 'panic' : '3*off->panic');
+    let panicked = false;
+    const endMs = Date.now() + HIT_MS;
+    while (!panicked && Date.now() < endMs) {
+      await provoke(name);
+      panicked = await endedByPanic(victim, name, 1_500);
+    }
+    expect({ name, panicked }).toEqual({ name, panicked: true });
+    chaos.cluster.startMember(victim);
+    await chaos.settle();
+    if (learnerId !== null) await removeLearner();
+  });
 }
 
 const ofSnapshots = wanted.filter((name) => OF_SNAPSHOTS.includes(name));
@@ -176,7 +172,6 @@ if (ofSnapshots.length > 0) {
       chaos.cluster.startMember(victim);
       await chaos.settle();
     },
-    180_000,
   );
 }
 
@@ -201,7 +196,7 @@ test('raftDropPeer cuts the links to the named members, and DELETE restores them
   const url = `http://${leader.failpoints}/raftDropPeer`;
   expect((await fetch(url, { method: 'DELETE' })).status).toBe(204);
   await chaos.settle();
-}, 60_000);
+});
 
 test('a sleep failpoint delays a member without data loss', async () => {
   const victim = await victimOf(chaos.cluster, 'raftBeforeLeaderSend');
@@ -209,9 +204,9 @@ test('a sleep failpoint delays a member without data loss', async () => {
   const url = `http://${victim.failpoints}/walBeforeSync/count`;
   await until('five sleeps', async () => Number(await (await fetch(url)).text()) >= 6);
   await chaos.settle();
-}, 60_000);
+});
 
 test('the complete history passes the checker', async () => {
   const totals = await chaos.finish();
   console.log(`${totals.writes} writes, ${totals.reads} reads checked`);
-}, 90_000);
+});

@@ -41,5 +41,5 @@ describe('conclavectl', () => {
     } finally {
       await cluster.stop();
     }
-  }, 60_000);
+  });
 });

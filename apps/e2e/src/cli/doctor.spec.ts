@@ -33,8 +33,6 @@ import { RawClient } from '../testing/clients/raw-client.js';
 import { SecurePair, startNode } from '../testing/tls/secure-server.js';
 import { StockEtcd } from '../testing/etcd/stock-etcd.js';
 
-jest.setTimeout(240_000);
-
 const MIB = 1024 * 1024;
 const [FINE, WARNINGS, TROUBLE, UNKNOWN] = [0, 1, 2, 3];
 

@@ -7,8 +7,6 @@ import { readFileSync } from 'node:fs';
 import { type CommandResult, bundle, until } from '../testing/process.js';
 import { SecurePair, startEtcd, startNode } from '../testing/tls/secure-server.js';
 
-jest.setTimeout(120_000);
-
 /** Masks IDs, etcdctl's log lines on stderr, and the prompts that only etcdctl prints to stdout. */
 function shown({ code, stdout, stderr }: CommandResult): CommandResult {
   return {

@@ -11,8 +11,6 @@ import {
 } from '../testing/etcd/ctl-pair.js';
 import { type CommandResult, run } from '../testing/process.js';
 
-jest.setTimeout(300_000);
-
 /** Features that etcdctl 3.4 to 3.6 lack are checked only if a newer one is on PATH. */
 const minor = etcdctlMinor();
 const FORMS = ['simple', 'json', 'fields', 'table', 'protobuf'];

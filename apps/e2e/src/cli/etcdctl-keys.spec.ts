@@ -10,8 +10,6 @@ import {
 } from '../testing/etcd/ctl-pair.js';
 import type { CommandResult } from '../testing/process.js';
 
-jest.setTimeout(180_000);
-
 const isNewest = etcdctlMinor() >= 7;
 const FORMS = ['simple', 'json', 'fields'];
 

@@ -3,8 +3,6 @@ import { TestCluster } from '../testing/cluster/cluster.js';
 import { CtlPair, normalizeResult } from '../testing/etcd/ctl-pair.js';
 import { type CommandResult, TestProcess, bundle, runApp, until } from '../testing/process.js';
 
-jest.setTimeout(240_000);
-
 let pair: CtlPair;
 let destinations: readonly TestCluster[];
 const running: TestProcess[] = [];

@@ -14,8 +14,6 @@ import {
 } from '../testing/etcd/ctl-pair.js';
 import { type CommandResult, type TestProcess, bundle, run, until } from '../testing/process.js';
 
-jest.setTimeout(180_000);
-
 const isNewest = etcdctlMinor() >= 7;
 
 describe.each<StoreKind>(['etcd', 'member'])('against two servers of kind %s', (kind) => {

@@ -8,8 +8,6 @@ import { type MemberSlot, TestCluster, etcdctl } from '../testing/cluster/cluste
 import { type CommandResult, bundle, healthy, run, runApp } from '../testing/process.js';
 import { StockEtcd } from '../testing/etcd/stock-etcd.js';
 
-jest.setTimeout(120_000);
-
 const conclavectl = (...args: string[]): Promise<CommandResult> =>
   runApp('cli', args, { timeoutMs: 60_000 });
 

@@ -10,8 +10,6 @@ import { type CommandResult, bundle, run, runApp } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { StockEtcd } from '../testing/etcd/stock-etcd.js';
 
-jest.setTimeout(180_000);
-
 const KEYS = 10_000;
 const PUTS_TOGETHER = 100;
 const SEED = testSeed(process.env);

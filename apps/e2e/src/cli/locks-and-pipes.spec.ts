@@ -11,8 +11,6 @@ import {
   until,
 } from '../testing/process.js';
 
-jest.setTimeout(180_000);
-
 let cluster: TestCluster;
 const running: TestProcess[] = [];
 

@@ -12,8 +12,6 @@ import { consoleSteps } from '../testing/doc-blocks.js';
 import { type CommandResult, runApp, until } from '../testing/process.js';
 import { featuresOf } from '../testing/release/features.js';
 
-jest.setTimeout(180_000);
-
 const TIMEOUT = '--command-timeout=30s';
 
 let cluster: TestCluster;

@@ -6,8 +6,6 @@ import { ArchivedCluster } from '../testing/archived-cluster.js';
 import { consoleSteps, outputPattern } from '../testing/doc-blocks.js';
 import { bundle, until } from '../testing/process.js';
 
-jest.setTimeout(300_000);
-
 let system: ArchivedCluster;
 
 beforeAll(async () => {

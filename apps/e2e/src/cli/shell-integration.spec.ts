@@ -9,8 +9,6 @@ import { TestCluster } from '../testing/cluster/cluster.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import { bundle, run, tool } from '../testing/process.js';
 
-jest.setTimeout(120_000);
-
 const SHARE = join(REPO_ROOT, 'dist/share');
 
 let directory: string;

@@ -7,8 +7,6 @@ import { TestCa, type Certificate } from '../testing/tls/certificates.js';
 import type { CommandResult } from '../testing/process.js';
 import { SecurePair, startEtcd, startNode } from '../testing/tls/secure-server.js';
 
-jest.setTimeout(120_000);
-
 describe.each([
   ['etcd', startEtcd],
   ['a Conclave member', startNode],

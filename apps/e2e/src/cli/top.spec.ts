@@ -9,8 +9,6 @@ import { type CommandResult, bundle, run } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { StockEtcd } from '../testing/etcd/stock-etcd.js';
 
-jest.setTimeout(120_000);
-
 const open: (() => unknown)[] = [];
 afterEach(async () => {
   for (const close of open.splice(0).reverse()) await close();

@@ -5,8 +5,6 @@ import { existsSync } from 'node:fs';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { healthy, until } from '../testing/process.js';
 
-jest.setTimeout(120_000);
-
 let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await TestCluster.start({ members: 1 });

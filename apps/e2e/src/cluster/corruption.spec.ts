@@ -4,8 +4,6 @@ import { type MemberSlot, type TestCluster, etcdctl } from '../testing/cluster/c
 import { startCorruptedCluster } from '../testing/cluster/corrupted-cluster.js';
 import { until } from '../testing/process.js';
 
-jest.setTimeout(180_000);
-
 const MISMATCH = 'Detected compaction hash mismatch';
 
 const wrote = (cluster: TestCluster, message: string): boolean =>

@@ -2,8 +2,6 @@ import { TestCluster } from '../testing/cluster/cluster.js';
 import { leaderOf } from '../testing/cluster/membership.js';
 import { until } from '../testing/process.js';
 
-jest.setTimeout(300_000);
-
 test('leadership moves to a follower that restarts with --leader-priority', async () => {
   const cluster = await TestCluster.start({ members: 3, failover: true });
   try {

@@ -13,8 +13,6 @@ import { freePorts } from '../testing/ports.js';
 import { type Bundle, bundle, healthy, httpGet, TestProcess, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 
-jest.setTimeout(120_000);
-
 const FILES_MAX = 512;
 const CLIENTS = 700;
 const HELLO = Buffer.concat([

@@ -11,8 +11,6 @@ import {
 import { until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 
-jest.setTimeout(120_000);
-
 test('a rolling restart of all members fails no call and applies each increment once', async () => {
   const cluster = await TestCluster.start({ members: 3, failover: true, gateways: 2 });
   const gateways = cluster.gateways.map((g) => g.clientUrl);

@@ -33,8 +33,6 @@ const CUT_MS_MAX = 60_000;
 const CATCH_UP_MS_MAX = 120_000;
 const FLAGS = ['--snapshot-count', '100', '--snapshot-catchup-entries', '50'];
 
-jest.setTimeout(240_000);
-
 interface Line {
   readonly msg: string;
   readonly [field: string]: unknown;
@@ -60,7 +58,7 @@ beforeAll(async () => {
   writers = ['w0', 'w1'].map((prefix) => new Writer(prefix, gateway).start());
   counter = new Incrementer('counter', gateway).start();
   watchers = cluster.members.map((m) => new FullWatcher(m.clientUrl, revision));
-}, 120_000);
+});
 
 afterAll(async () => {
   await Promise.all([...writers, counter].map((load) => load.stop()));

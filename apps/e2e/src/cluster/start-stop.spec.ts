@@ -25,8 +25,6 @@ import {
 } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 
-jest.setTimeout(60_000);
-
 const key = encodeUtf8;
 
 const root = mkdtempSync(join(tmpdir(), 'conclave-start-'));
@@ -164,8 +162,7 @@ describe('listeners', () => {
     const [second] = await freePorts(1);
     const socket = join(root, 'client.sock');
     const more = `http://127.0.0.1:${second}`;
-    const flags = flagsOf(at);
-    flags[flags.indexOf(at.clientUrl)] = `${at.clientUrl},${more},unix://${socket}`;
+    const flags = [...flagsOf(at), `--listen-client-urls=${at.clientUrl},${more},unix://${socket}`];
     const node = start(flags);
     await ready(node, at.clientUrl);
     expect((await httpGet(`${more}/health`)).status).toBe(200);
@@ -183,8 +180,7 @@ describe('listeners', () => {
   test('a Unix socket left by a killed node does not prevent a start', async () => {
     const at = await place();
     const socket = join(root, 'stale.sock');
-    const flags = flagsOf(at);
-    flags[flags.indexOf(at.clientUrl)] = `${at.clientUrl},unix://${socket}`;
+    const flags = [...flagsOf(at), `--listen-client-urls=${at.clientUrl},unix://${socket}`];
     const first = start(flags);
     await ready(first, at.clientUrl);
     await first.stop('SIGKILL');
@@ -209,7 +205,7 @@ describe('signals', () => {
     ['SIGTERM', 143],
     ['SIGINT', 130],
   ] as const)(
-    '%s stops a node in time with shell exit code %i, under load and with open streams',
+    '%s stops a node with shell exit code %i, under load and with open streams',
     async (signal, code) => {
       const at = await place();
       // Run under a shell, to observe the exit code that scripts see.

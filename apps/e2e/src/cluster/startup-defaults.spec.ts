@@ -7,8 +7,6 @@ import { REPO_ROOT } from '../testing/paths.js';
 import { freePorts } from '../testing/ports.js';
 import { TestProcess, bundle, httpGet, run, runApp, startApp, until } from '../testing/process.js';
 
-jest.setTimeout(90_000);
-
 const DEPLOY = join(REPO_ROOT, 'deploy');
 const READY = 'ready to serve client requests';
 

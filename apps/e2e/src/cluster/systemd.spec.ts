@@ -5,8 +5,6 @@ import { join } from 'node:path';
 import { freePorts } from '../testing/ports.js';
 import { TestProcess, httpGet, run, startApp, until } from '../testing/process.js';
 
-jest.setTimeout(60_000);
-
 let folder: string;
 let running: TestProcess[] = [];
 beforeEach(() => {

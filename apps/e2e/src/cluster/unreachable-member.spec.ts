@@ -5,8 +5,6 @@ import { type MemberSlot, TestCluster, etcdctl } from '../testing/cluster/cluste
 import { freePorts } from '../testing/ports.js';
 import { healthy, until } from '../testing/process.js';
 
-jest.setTimeout(180_000);
-
 let cluster: TestCluster;
 let blocked: MemberSlot;
 let other: MemberSlot;

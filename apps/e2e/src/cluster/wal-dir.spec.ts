@@ -6,8 +6,6 @@ import { etcdctl, memberAddressFlags } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
 import { type TestProcess, bundle, run, startApp, until } from '../testing/process.js';
 
-jest.setTimeout(240_000);
-
 test('a member stores its log in --wal-dir, finds it without the flag, and accepts a moved directory', async () => {
   const root = mkdtempSync(join(tmpdir(), 'conclave-e2e-'));
   const [data, log, moved] = [join(root, 'data'), join(root, 'log'), join(root, 'moved')];

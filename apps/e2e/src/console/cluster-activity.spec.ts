@@ -7,7 +7,6 @@ import { address, conclavectl } from '../testing/cluster/membership.js';
 import { ConsolePage } from '../testing/console/console-page.js';
 import { until } from '../testing/process.js';
 
-jest.setTimeout(300_000);
 const withBrowser = testWithPrograms('chromium');
 const WAIT_MS = 60_000;
 

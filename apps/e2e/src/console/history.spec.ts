@@ -5,7 +5,6 @@ import { freePorts } from '../testing/ports.js';
 import { until } from '../testing/process.js';
 import { SecureCluster, type SecureMember, isReady } from '../testing/tls/secure-cluster.js';
 
-jest.setTimeout(300_000);
 const withBrowser = testWithPrograms('chromium');
 
 let cluster: SecureCluster;

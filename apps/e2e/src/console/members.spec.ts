@@ -6,7 +6,6 @@ import { TestCluster } from '../testing/cluster/cluster.js';
 import { ConsolePage } from '../testing/console/console-page.js';
 import { TestProcess, bundle, runApp, until } from '../testing/process.js';
 
-jest.setTimeout(300_000);
 const withBrowser = testWithPrograms('chromium');
 
 let cluster: TestCluster;

@@ -7,7 +7,6 @@ import { Browser } from '../testing/console/browser.js';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { until } from '../testing/process.js';
 
-jest.setTimeout(300_000);
 const withBrowser = testWithPrograms('chromium');
 
 const FIRST_LOAD_BYTES_MAX = 300_000;

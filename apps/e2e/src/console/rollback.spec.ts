@@ -4,7 +4,6 @@ import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { ArchivedCluster } from '../testing/archived-cluster.js';
 import { ConsolePage } from '../testing/console/console-page.js';
 
-jest.setTimeout(300_000);
 const withBrowser = testWithPrograms('chromium');
 
 let system: ArchivedCluster | undefined;

@@ -4,7 +4,6 @@ import { ConsolePage } from '../testing/console/console-page.js';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { httpGet } from '../testing/process.js';
 
-jest.setTimeout(300_000);
 const withBrowser = testWithPrograms('chromium');
 
 let cluster: TestCluster;

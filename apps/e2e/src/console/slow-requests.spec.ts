@@ -10,7 +10,6 @@ import { ConsolePage } from '../testing/console/console-page.js';
 import { httpGet, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 
-jest.setTimeout(300_000);
 const withBrowser = testWithPrograms('chromium');
 const HELD_MS = 700;
 /**

@@ -4,7 +4,6 @@ import { TestCluster } from '../testing/cluster/cluster.js';
 import { ConsolePage } from '../testing/console/console-page.js';
 import { until } from '../testing/process.js';
 
-jest.setTimeout(300_000);
 const withBrowser = testWithPrograms('chromium');
 
 let cluster: TestCluster;

@@ -70,7 +70,7 @@ describe('Conclave members', () => {
     environment.restartMember('conclave', second, flags);
     await healthy([second]);
     expect((await etcdctl(second.clientUrl, ['get', 'key'])).stdout).toBe('key\nvalue\n');
-  }, 60_000);
+  });
 
   it('resume discovery after being stopped or killed while waiting', async () => {
     const [port = 0] = await freePorts(1);
@@ -98,7 +98,7 @@ describe('Conclave members', () => {
     environment.restartMember('conclave', wiped, ['--name', 'c1', ...flags]);
     expect(await wiped.process.ended).toMatchObject({ code: 1 });
     expect(wiped.process.output).toContain('discovery: found duplicate id');
-  }, 60_000);
+  });
 
   it('get the same IDs as etcd members', async () => {
     const [port = 0] = await freePorts(1);
@@ -115,7 +115,7 @@ describe('Conclave members', () => {
     environment.restartMember('etcd', stock, ['--discovery', url]);
     await healthy([stock]);
     expect(await memberIds(stock.clientUrl)).toEqual([id]);
-  }, 60_000);
+  });
 
   it('bootstrap through the v2 keys of etcd', async () => {
     const registry = await ReferenceEtcd.start(['--enable-v2=true']);
@@ -127,7 +127,7 @@ describe('Conclave members', () => {
     } finally {
       await registry.stop();
     }
-  }, 60_000);
+  });
 
   it('bootstrap through v3 discovery on etcd', async () => {
     const registry = await ReferenceEtcd.start();
@@ -143,7 +143,7 @@ describe('Conclave members', () => {
     } finally {
       await registry.stop();
     }
-  }, 60_000);
+  });
 
   it('bootstrap through v3 discovery on a Conclave member, and through two services backed by it', async () => {
     const [registry] = (await three([], ['conclave'])) as [JoiningMember];
@@ -184,7 +184,7 @@ describe('Conclave members', () => {
     ];
     await healthy(pair);
     await writesAndReads((pair[0] as JoiningMember).clientUrl);
-  }, 90_000);
+  });
 
   it('are found by gateways through the token, including members that are added later', async () => {
     const [port = 0, one = 0, two = 0] = await freePorts(3);
@@ -224,7 +224,7 @@ describe('Conclave members', () => {
       });
     }
     await writesAndReads(gatewayUrl(two));
-  }, 90_000);
+  });
 
   function startGateway(listen: string, flags: readonly string[]): TestProcess {
     const gateway = startApp('gateway', ['--listen-client-urls', listen, ...flags]);

@@ -18,7 +18,6 @@ import {
   until,
 } from '../testing/process.js';
 
-jest.setTimeout(300_000);
 const WAIT_MS = 60_000;
 const TOKEN = 'my-cluster';
 

@@ -59,7 +59,7 @@ describe('etcd members with conclave-discovery', () => {
     expect(await late.process.ended).toMatchObject({ code: 1 });
     expect(late.process.output).toContain('discovery: cluster is full');
     expect(await clusterOf(url)).toMatchObject({ registered: 3, isComplete: true });
-  }, 60_000);
+  });
 
   it('killing the service during bootstrap loses no registration and stops no member', async () => {
     const [port = 0] = await freePorts(1);
@@ -80,7 +80,7 @@ describe('etcd members with conclave-discovery', () => {
     members.push(await environment.startMember('etcd', 'n3', ['--discovery', url]));
     await healthy(members);
     expect(await names(members)).toEqual(['n1', 'n2', 'n3']);
-  }, 60_000);
+  });
 
   it('acknowledged registrations survive a kill at any time', async () => {
     const [port = 0] = await freePorts(1);
@@ -115,7 +115,7 @@ describe('etcd members with conclave-discovery', () => {
     expect(kept).toEqual(expect.arrayContaining(acknowledged));
     const end = await service.stop('SIGTERM');
     expect(end).toEqual({ code: null, signal: 'SIGTERM' });
-  }, 60_000);
+  });
 
   it("the service responds to the discovery protocol as etcd's v2 keys API does", async () => {
     const [port = 0] = await freePorts(1);
@@ -136,7 +136,7 @@ describe('etcd members with conclave-discovery', () => {
     } finally {
       await stock.stop();
     }
-  }, 60_000);
+  });
 });
 
 /**

@@ -97,7 +97,7 @@ describe('two services on one backend', () => {
     const second = await environment.startMember('etcd', 'n2', flags);
     expect((await waiting.response).body).toContain('n2=');
     await healthy([first, second]);
-  }, 60_000);
+  });
 
   it('concurrent registrations of one ID, or creations of one token, have one winner', async () => {
     const make = (base: string): ReturnType<typeof http> =>
@@ -119,7 +119,7 @@ describe('two services on one backend', () => {
     const left = await etcdctl(backend.endpoint, ['get', '--prefix', '/_etcd', '--keys-only']);
     expect(left.stdout.trim()).toBe('');
     expect((await etcdctl(backend.endpoint, ['lease', 'list'])).stdout).not.toMatch(/[0-9a-f]{16}/);
-  }, 60_000);
+  });
 
   it('the service logs in to a backend that has authentication enabled', async () => {
     const as = (...args: string[]): ReturnType<typeof etcdctl> => etcdctl(backend.endpoint, args);
@@ -137,7 +137,7 @@ describe('two services on one backend', () => {
       return (await http('PUT', `${url}/2`, 'value=m=http://h:2')).status < 300;
     });
     expect((await waiting.response).body).toContain('m=http://h:2');
-  }, 60_000);
+  });
 
   it('a JWT that a user change invalidated is renewed, also for the watch', async () => {
     const secret = join(environment.directory, 'secret');
@@ -168,7 +168,7 @@ describe('two services on one backend', () => {
       wire.close();
       await guarded.stop();
     }
-  }, 60_000);
+  });
 
   it('a token and all of its entries expire with its lease', async () => {
     const [port = 0] = await freePorts(1);
@@ -179,7 +179,7 @@ describe('two services on one backend', () => {
     await until('the token is gone', isGone);
     const left = await etcdctl(backend.endpoint, ['get', '--prefix', '/_etcd', '--keys-only']);
     expect(left.stdout.trim()).toBe('');
-  }, 60_000);
+  });
 
   it('a service is ready once its backend responds, and reports the reason until then', async () => {
     backend.process.kill('SIGSTOP');
@@ -193,7 +193,7 @@ describe('two services on one backend', () => {
     const ready = 'ready to serve client requests';
     await until('it is ready', () => service.output.includes(ready));
     expect(service.output.split(ready)[0]).toContain('registry is unavailable');
-  }, 60_000);
+  });
 
   it('while the backend is stalled, responses request a retry and nothing is lost', async () => {
     const path = new URL((await httpGet(`${two}/new?size=3`)).body).pathname;
@@ -207,5 +207,5 @@ describe('two services on one backend', () => {
       return (await http('PUT', `${two}${path}/1`, 'value=n=http://h:1')).status < 300;
     });
     expect((await waiting.response).body).toContain('http://h:1');
-  }, 60_000);
+  });
 });

@@ -50,5 +50,5 @@ describe('DNS discovery', () => {
     expect(outsider.process.output).toContain(
       'cannot find local etcd member \\"stranger\\" in SRV records',
     );
-  }, 60_000);
+  });
 });

@@ -7,8 +7,6 @@ import { DiscoveryEnvironment, http } from '../testing/discovery/environment.js'
 import { freePorts } from '../testing/ports.js';
 import { TestProcess, bundle, healthy, httpGet, run, startApp, until } from '../testing/process.js';
 
-jest.setTimeout(60_000);
-
 let environment: DiscoveryEnvironment;
 let authority: TestCa;
 let client: Certificate;

@@ -55,7 +55,6 @@ describe('the page of the discovery service', () => {
       expect(await browser.evaluate('document.title')).toBe('3/3 – Conclave discovery');
       expect(browser.errors).toEqual([]);
     },
-    90_000,
   );
 
   withBrowser(
@@ -80,6 +79,5 @@ describe('the page of the discovery service', () => {
       await browser.goTo(`${base}/ui/nobody-made-this`);
       await shows('trouble', 'Token not found');
     },
-    90_000,
   );
 });

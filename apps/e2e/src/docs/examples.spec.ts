@@ -6,8 +6,6 @@ import { REPO_ROOT } from '../testing/paths.js';
 import { freePorts } from '../testing/ports.js';
 import { httpGet, TestProcess, until } from '../testing/process.js';
 
-jest.setTimeout(90_000);
-
 let cluster: TestCluster;
 let client: Client;
 let started: TestProcess[] = [];

@@ -6,8 +6,6 @@ import { codeBlocks } from '../testing/doc-blocks.js';
 import { freePorts } from '../testing/ports.js';
 import { TestProcess, bundle, until } from '../testing/process.js';
 
-jest.setTimeout(120_000);
-
 /** Replaces each port with a free one. A port such as `${i}2379` becomes one free port per member. */
 async function withFreePorts(script: string): Promise<string> {
   const address = /(?<=127\.0\.0\.1:)(\$\{i\})?\d+/g;

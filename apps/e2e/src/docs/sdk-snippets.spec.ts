@@ -9,8 +9,6 @@ import { TestCluster } from '../testing/cluster/cluster.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import { until } from '../testing/process.js';
 
-jest.setTimeout(60_000);
-
 const AsyncFunction = (async () => {}).constructor as new (
   ...names: string[]
 ) => (...values: unknown[]) => Promise<void>;

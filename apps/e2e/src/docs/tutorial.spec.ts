@@ -11,8 +11,6 @@ import { REPO_ROOT } from '../testing/paths.js';
 import { freePorts } from '../testing/ports.js';
 import { TestProcess, until } from '../testing/process.js';
 
-jest.setTimeout(120_000);
-
 const LEASE_ID = /\b[\da-f]{15,16}\b/;
 
 /** The lease ID and the remaining TTL differ between runs. */

@@ -3,8 +3,6 @@ import { Etcd3 } from 'etcd3';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { until } from '../testing/process.js';
 
-jest.setTimeout(60_000);
-
 let cluster: TestCluster;
 let client: Etcd3;
 

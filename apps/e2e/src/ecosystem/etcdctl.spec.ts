@@ -8,8 +8,6 @@ import { ReferenceEtcd } from '../testing/etcd/reference-etcd.js';
 import { until } from '../testing/process.js';
 import type { CommandResult } from '../testing/process.js';
 
-jest.setTimeout(120_000);
-
 let ours: TestCluster;
 let reference: ReferenceEtcd;
 

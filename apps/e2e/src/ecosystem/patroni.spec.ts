@@ -3,8 +3,6 @@ import { TestCluster } from '../testing/cluster/cluster.js';
 import { PatroniServer, TTL_SECONDS } from '../testing/patroni.js';
 import { until } from '../testing/process.js';
 
-jest.setTimeout(300_000);
-
 const ADD = 'INSERT INTO said VALUES';
 const COUNT = 'SELECT count(*) FROM said';
 const START_MS = 60_000;

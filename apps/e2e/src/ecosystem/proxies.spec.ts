@@ -25,8 +25,6 @@ import { freePorts } from '../testing/ports.js';
 import { run, TestProcess, until } from '../testing/process.js';
 import { StockEtcd } from '../testing/etcd/stock-etcd.js';
 
-jest.setTimeout(180_000);
-
 /**
  * Sends puts, watches and watch cancellations as raw messages. Exits with 1 at the first failure.
  */

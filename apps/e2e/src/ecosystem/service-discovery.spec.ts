@@ -9,8 +9,6 @@ import { TestCluster } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
 import { TestProcess, until } from '../testing/process.js';
 
-jest.setTimeout(180_000);
-
 const SETTLE_MS = 60_000;
 
 let cluster: TestCluster;

@@ -10,8 +10,6 @@ import { REPO_ROOT } from '../testing/paths.js';
 import { TestProcess, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 
-jest.setTimeout(60_000);
-
 async function withFeed(
   nats: NatsServer,
   flags: readonly string[],

@@ -7,8 +7,6 @@ import { FeedCluster } from '../testing/feed/feed-cluster.js';
 import { until } from '../testing/process.js';
 import type { RawClient } from '../testing/clients/raw-client.js';
 
-jest.setTimeout(90_000);
-
 const SEED = testSeed(process.env);
 
 test(`a publisher that was paused for longer than its lease publishes no duplicates (SEED=${SEED})`, async () => {

@@ -8,8 +8,6 @@ import { freePorts } from '../testing/ports.js';
 import { httpGet, startApp, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 
-jest.setTimeout(60_000);
-
 interface Bench {
   readonly nats: NatsServer;
   readonly cluster: TestCluster;

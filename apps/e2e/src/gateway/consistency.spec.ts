@@ -2,8 +2,6 @@
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 
-jest.setTimeout(300_000);
-
 let cluster: TestCluster;
 const clients: RawClient[] = [];
 

@@ -28,8 +28,6 @@ import { RawCallError, RawClient } from '../testing/clients/raw-client.js';
 import { putOf } from '../testing/cluster/steady-client.js';
 import { testWithCommits } from '@conclave/testkit/prerequisites';
 
-jest.setTimeout(180_000);
-
 const BENCH = tool('bench/main.ts');
 /** Background load, whose responses are not checked. The small values are cacheable; the large are not. */
 const LOADS = [

@@ -3,8 +3,6 @@ import { Etcd3 } from 'etcd3';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { TestProcess, httpGet, until } from '../testing/process.js';
 
-jest.setTimeout(180_000);
-
 const EACH = 4;
 const WRITES = 300;
 

@@ -13,8 +13,6 @@ import { freePorts } from '../testing/ports.js';
 import { type CommandResult, bundle, run, startApp, until } from '../testing/process.js';
 import { isReady } from '../testing/tls/secure-cluster.js';
 
-jest.setTimeout(300_000);
-
 const GUIDE = readFileSync(join(REPO_ROOT, 'docs/guides/operators/kubernetes.md'), 'utf8');
 const withKubernetes = testWithPrograms('kube-apiserver', 'kubectl');
 

@@ -8,8 +8,6 @@ import { KubeStore } from '../testing/kubernetes/kube-store.js';
 import { freePorts } from '../testing/ports.js';
 import { type TestProcess, httpGet, runApp, startApp, until } from '../testing/process.js';
 
-jest.setTimeout(120_000);
-
 const directory = mkdtempSync(join(tmpdir(), 'conclave-kubeadm-'));
 const certs = join(directory, 'pki');
 const pem = (name: string): string => join(certs, name);

@@ -9,8 +9,6 @@ import { ApiServer } from '../testing/kubernetes/control-plane.js';
 import { TESTDATA_DIR } from '../testing/paths.js';
 import { type TestProcess, runApp, until } from '../testing/process.js';
 
-jest.setTimeout(300_000);
-
 const withKubernetes = testWithPrograms('kube-apiserver', 'kubectl');
 const OBJECTS = join(TESTDATA_DIR, 'kubernetes/objects.yaml');
 const SETTLE_MS = 60_000;

@@ -7,8 +7,6 @@ import { SrvDns } from '../testing/discovery/srv-dns.js';
 import { freePorts } from '../testing/ports.js';
 import { healthy, httpGet } from '../testing/process.js';
 
-jest.setTimeout(180_000);
-
 let environment: DiscoveryEnvironment;
 let dns: SrvDns | undefined;
 

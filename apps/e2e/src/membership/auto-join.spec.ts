@@ -9,8 +9,6 @@ import { address, memberIds, verifyWrites, waitForRemoval } from '../testing/clu
 import { freePorts } from '../testing/ports.js';
 import { type MemberBuild, httpGet, run, tool, until } from '../testing/process.js';
 
-jest.setTimeout(240_000);
-
 type Three = [MemberSlot, MemberSlot, MemberSlot];
 
 let cluster: TestCluster;

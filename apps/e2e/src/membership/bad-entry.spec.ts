@@ -7,8 +7,6 @@ import { archived } from '../testing/cluster/continuous-backup.js';
 import { EXISTING, address, changeMembership } from '../testing/cluster/membership.js';
 import { bundleFailpoints, healthy, runApp, until } from '../testing/process.js';
 
-jest.setTimeout(180_000);
-
 const WAIT_MS = 60_000;
 const archive = mkdtempSync(join(tmpdir(), 'bad-entry-'));
 let cluster: TestCluster;

@@ -8,8 +8,6 @@ import { freePorts } from '../testing/ports.js';
 import type { CommandResult } from '../testing/process.js';
 import { ReferenceEtcd } from '../testing/etcd/reference-etcd.js';
 
-jest.setTimeout(60_000);
-
 let ours: TestCluster;
 let reference: ReferenceEtcd;
 let ports: number[];

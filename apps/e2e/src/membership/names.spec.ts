@@ -3,8 +3,6 @@ import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { address, conclavectl, memberIds } from '../testing/cluster/membership.js';
 import { runApp, until } from '../testing/process.js';
 
-jest.setTimeout(120_000);
-
 let cluster: TestCluster;
 let member: MemberSlot;
 

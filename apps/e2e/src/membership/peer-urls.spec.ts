@@ -4,8 +4,6 @@ import { changeMembership, memberIds } from '../testing/cluster/membership.js';
 import { freePorts } from '../testing/ports.js';
 import { healthy, until } from '../testing/process.js';
 
-jest.setTimeout(120_000);
-
 let cluster: TestCluster;
 afterEach(async () => cluster?.stop());
 

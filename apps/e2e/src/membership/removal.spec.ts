@@ -8,8 +8,6 @@ import {
   waitForRemoval,
 } from '../testing/cluster/membership.js';
 
-jest.setTimeout(120_000);
-
 let cluster: TestCluster;
 afterEach(async () => cluster?.stop());
 

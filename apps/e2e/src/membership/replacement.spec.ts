@@ -13,8 +13,6 @@ import {
 } from '../testing/cluster/membership.js';
 import { healthy, until } from '../testing/process.js';
 
-jest.setTimeout(120_000);
-
 let cluster: TestCluster;
 afterEach(async () => cluster?.stop());
 

@@ -81,7 +81,7 @@ describe('a live migration', () => {
     expect((await cluster.etcdctl([...hers, 'get', 'a'])).stdout).toBe('a\nb\n');
     expect((await cluster.etcdctl([...hers, 'put', 'a', 'c'])).stderr).toContain('denied');
     expect((await cluster.etcdctl([...root, 'put', 'a', 'c'])).stdout).toBe('OK\n');
-  }, 120_000);
+  });
 
   it('leaves the target healthy but not ready until the copy is complete, across a restart', async () => {
     const member = assertDefined(cluster.members[0], 'there is a member');
@@ -123,7 +123,7 @@ describe('a live migration', () => {
     expect((await conclavectl(...lost)).stderr).toContain('no migration is in progress on --to');
     expect((await client.put({ key: kv.key })).header?.revision).toBe(10);
     client.close();
-  }, 120_000);
+  });
 
   it('fails with a reason if both sides are one cluster, the target is in use, or an address is unreachable', async () => {
     await source.client.put({ key: Buffer.from('a') });
@@ -141,7 +141,7 @@ describe('a live migration', () => {
     await cluster.etcdctl(['put', 'b', 'd']);
     expect(await refusal(source.endpoint, member)).toContain('must be a new, empty cluster');
     expect(await nobody).toContain('--to is unavailable: ');
-  }, 60_000);
+  });
 
   it('copies again if a revision is too large to follow, and watchers of the target miss nothing', async () => {
     await putMany(source.client, 'many/');
@@ -169,7 +169,7 @@ describe('a live migration', () => {
     const done = await conclavectl('migrate', 'switch', ...sides);
     expect(done.stdout).toContain('switched at revision');
     expect(await first.ended).toEqual({ code: 0, signal: null });
-  }, 180_000);
+  });
 });
 
 async function waitForOutput(process: TestProcess, text: RegExp): Promise<void> {

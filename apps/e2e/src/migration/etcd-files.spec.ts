@@ -26,8 +26,6 @@ import {
   writeSampleState,
 } from '../testing/etcd/sample-state.js';
 
-jest.setTimeout(180_000);
-
 const seed = testSeed(process.env);
 /** Makes etcd commit its database rarely, so that recent writes exist only in its WAL. */
 const LAZY = ['--backend-batch-interval', '10m', '--backend-batch-limit', '200'];

@@ -13,8 +13,6 @@ import { runApp, startApp, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { type EtcdRelease, StockEtcd, etcdReleases } from '../testing/etcd/stock-etcd.js';
 
-jest.setTimeout(180_000);
-
 /**
  * Keys a, b and c, saved by etcd 3.5 after a restore with `--bump-revision 16000000000
  * --mark-compacted`. etcd 3.4 opens this snapshot, but has no tool that bumps revisions.

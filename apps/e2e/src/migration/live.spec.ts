@@ -143,13 +143,13 @@ describe(`a live migration (SEED=${SEED})`, () => {
   beforeAll(async () => {
     source = await ReferenceEtcd.start(STOCK_LIMITS);
     cluster = await TestCluster.start({ members: 3 });
-  }, 120_000);
+  });
 
   afterAll(async () => {
     await Promise.allSettled(running.map((one) => one.stop()));
     await Promise.all([source.stop(), cluster.stop()]);
     rmSync(directory, { recursive: true, force: true });
-  }, 60_000);
+  });
 
   const members = (): string[] => cluster.members.map(({ clientUrl }) => clientUrl);
 
@@ -211,7 +211,7 @@ describe(`a live migration (SEED=${SEED})`, () => {
     expect((await client.call(AuthService.userList, {})).users).toEqual(['ann']);
     client.close();
     expect((await cluster.etcdctl(['put', 'a', 'b'])).stdout).toBe('OK\n');
-  }, 180_000);
+  });
 
   it('migrates back to an etcd that was restored from a snapshot', async () => {
     const file = join(directory, 'out.db');
@@ -254,7 +254,7 @@ describe(`a live migration (SEED=${SEED})`, () => {
     expect(await hashOf(restored.endpoint)).toBe(await hashOf(members()[0] as string));
     const lease = await restored.client.call(LeaseService.leaseTimeToLive, { ID: LASTING });
     expect(lease.grantedTTL).toBe(500);
-  }, 180_000);
+  });
 
   it('migrates from one Conclave cluster to another', async () => {
     const next = await TestCluster.start({ members: 1 });
@@ -262,7 +262,7 @@ describe(`a live migration (SEED=${SEED})`, () => {
     const sides = ['--from', members().join(','), '--to', next.endpoints];
     expect(await ended(migrate('switch', ...sides))).toMatch(/\nswitched at revision .*\nexit 0$/);
     expect(await hashOf(next.endpoints)).toBe(await hashOf(members()[0] as string));
-  }, 120_000);
+  });
 
   it('rejects a target that holds other data or is in use', async () => {
     const other = await ReferenceEtcd.start();
@@ -272,5 +272,5 @@ describe(`a live migration (SEED=${SEED})`, () => {
     const refused = await runApp('cli', ['migrate', ...sides]);
     expect(refused.stderr).toContain('Restore --to from a snapshot of --from');
     expect(refused.code).toBe(1);
-  }, 60_000);
+  });
 });

@@ -13,8 +13,6 @@ import { RawClient } from '../testing/clients/raw-client.js';
 import { StockEtcd } from '../testing/etcd/stock-etcd.js';
 import { ROOT, addUsers } from '../testing/etcd/sample-state.js';
 
-jest.setTimeout(180_000);
-
 const KEY = encodeUtf8('a');
 const LARGE_REQUESTS = ['--max-request-bytes', '4000000'];
 

@@ -21,8 +21,6 @@ import { RawClient } from '../testing/clients/raw-client.js';
 import { type EtcdSlot, StockEtcd, etcdReleases } from '../testing/etcd/stock-etcd.js';
 import { ROOT, addUsers, observeState } from '../testing/etcd/sample-state.js';
 
-jest.setTimeout(180_000);
-
 const QUOTA_BYTES = 1_000_000;
 const FLAGS = ['--auto-compaction-retention', '1s', '--quota-backend-bytes', `${QUOTA_BYTES}`];
 

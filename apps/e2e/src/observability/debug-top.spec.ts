@@ -4,8 +4,6 @@ import { TestCluster } from '../testing/cluster/cluster.js';
 import { httpGet, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 
-jest.setTimeout(60_000);
-
 interface Top {
   readonly keys: number;
   readonly prefixes: readonly { prefix: string; keys: number; bytesEstimate: number }[];

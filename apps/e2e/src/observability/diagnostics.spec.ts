@@ -9,8 +9,6 @@ import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { tool } from '../testing/process.js';
 
-jest.setTimeout(120_000);
-
 let cluster: TestCluster;
 const clients: Client[] = [];
 

@@ -11,8 +11,6 @@ import { httpGet } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { ReferenceEtcd } from '../testing/etcd/reference-etcd.js';
 
-jest.setTimeout(60_000);
-
 const EXPLAINED = readFileSync(join(REPO_ROOT, 'docs/reference/differences-from-etcd.md'), 'utf8');
 
 interface Metric {

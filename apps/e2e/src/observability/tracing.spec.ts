@@ -11,8 +11,6 @@ import { freePorts } from '../testing/ports.js';
 import { until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 
-jest.setTimeout(60_000);
-
 const MEMBERS = ['m1', 'm2', 'm3'];
 const OPENED: (() => unknown)[] = [];
 

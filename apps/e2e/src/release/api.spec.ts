@@ -20,8 +20,6 @@ import {
   waitUntilServing,
 } from '../testing/release/releases.js';
 
-jest.setTimeout(300_000);
-
 const SERVICES = ['node', 'gateway', 'discovery'] as const;
 const CLUSTER_SERVICES = ['node', 'gateway'] as const;
 type Service = (typeof SERVICES)[number];

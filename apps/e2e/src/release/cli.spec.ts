@@ -4,8 +4,6 @@ import { Output } from '../../../cli/src/terminal/output.js';
 import { runApp } from '../testing/process.js';
 import { TIMEOUT_MS, missingLines, surfaceLines } from '../testing/release/releases.js';
 
-jest.setTimeout(300_000);
-
 class CapturedOutput extends Output {
   captured = '';
 

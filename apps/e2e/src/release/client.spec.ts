@@ -15,8 +15,6 @@ import {
   waitUntilServing,
 } from '../testing/release/releases.js';
 
-jest.setTimeout(300_000);
-
 const PACKAGE = '@conclave/client';
 
 /** Type arguments for the generic types whose members the surface lists. */

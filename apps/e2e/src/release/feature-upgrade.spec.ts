@@ -29,8 +29,6 @@ import { freePorts } from '../testing/ports.js';
 import { type MemberBuild, httpGet, run, startApp, tool, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 
-jest.setTimeout(180_000);
-
 let cluster: TestCluster;
 
 /** Returns the member and cluster versions from `/version`. */

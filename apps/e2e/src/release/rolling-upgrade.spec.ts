@@ -17,8 +17,6 @@ import {
 import { RELEASES, type Release, run, tool, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 
-jest.setTimeout(240_000);
-
 let cluster: TestCluster;
 
 afterEach(() => cluster?.stop());

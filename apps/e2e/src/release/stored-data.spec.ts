@@ -41,8 +41,6 @@ import {
   waitUntilServing,
 } from '../testing/release/releases.js';
 
-jest.setTimeout(300_000);
-
 /** The fields are named as in `expected.json`. */
 interface StoredState {
   /** e6a71f5 recorded a subset of the fields, and a backup has no cluster ID or members. */

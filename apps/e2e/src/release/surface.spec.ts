@@ -18,8 +18,6 @@ import { type Bundle, type TestProcess, bundle, run, startApp } from '../testing
 import { RawClient } from '../testing/clients/raw-client.js';
 import { probeMethod, waitUntilServing } from '../testing/release/releases.js';
 
-jest.setTimeout(300_000);
-
 type Service = 'node' | 'gateway' | 'discovery';
 type Table<T> = Record<string, T>;
 

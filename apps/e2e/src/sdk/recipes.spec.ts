@@ -13,8 +13,6 @@ import { REPO_ROOT } from '../testing/paths.js';
 import { startApp, TestProcess, until } from '../testing/process.js';
 import { ReferenceEtcd } from '../testing/etcd/reference-etcd.js';
 
-jest.setTimeout(180_000);
-
 const startCluster = async (gateways: number) => {
   const cluster = await TestCluster.start({ members: 1, gateways });
   return { endpoint: cluster.endpoints, stop: () => cluster.stop() };

@@ -13,8 +13,6 @@ import { Browser } from '../testing/console/browser.js';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { tool, until } from '../testing/process.js';
 
-jest.setTimeout(300_000);
-
 const withBrowser = testWithPrograms('chromium');
 
 /** The part of the package that the test uses, both in Node.js and in the page. */

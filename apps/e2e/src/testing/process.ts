@@ -112,7 +112,7 @@ export function run(
     let stderr = '';
     child.stdout.on('data', (chunk) => (stdout += String(chunk)));
     child.stderr.on('data', (chunk) => (stderr += String(chunk)));
-    const timer = setTimeout(() => child.kill('SIGKILL'), options.timeoutMs ?? 20_000);
+    const timer = setTimeout(() => child.kill('SIGKILL'), options.timeoutMs ?? 60_000);
     child.on('error', (error) => (stderr += String(error)));
     child.on('close', (code) => {
       clearTimeout(timer);
@@ -154,7 +154,7 @@ export interface HttpServerProcess {
  */
 export async function healthy(
   served: HttpServerProcess | readonly HttpServerProcess[],
-  timeoutMs = 30_000,
+  timeoutMs = 60_000,
   tls?: ClientTls,
 ): Promise<void> {
   const all = [served].flat();

@@ -5,8 +5,6 @@ import { freePorts } from '../testing/ports.js';
 import { startApp, until } from '../testing/process.js';
 import { SecureCluster, type SecureMember } from '../testing/tls/secure-cluster.js';
 
-jest.setTimeout(180_000);
-
 let cluster: SecureCluster;
 afterEach(async () => cluster?.stop());
 

@@ -9,8 +9,6 @@ import { memberAddressFlags } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
 import { type CommandResult, TestProcess, run, runApp, until } from '../testing/process.js';
 
-jest.setTimeout(60_000);
-
 const directory = mkdtempSync(join(tmpdir(), 'conclave-certs-'));
 const certificates = join(directory, 'certificates');
 const members: TestProcess[] = [];

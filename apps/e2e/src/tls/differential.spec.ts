@@ -11,8 +11,6 @@ import { memberAddressFlags } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
 import { TestProcess, startApp, until } from '../testing/process.js';
 
-jest.setTimeout(120_000);
-
 const authority = new TestAuthority();
 const server = authority.sign('server');
 const revoked = authority.sign('revoked');

@@ -6,8 +6,6 @@ import { etcdctl, memberAddressFlags } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
 import { type TestProcess, bundle, run, startApp, until } from '../testing/process.js';
 
-jest.setTimeout(60_000);
-
 const directory = mkdtempSync(join(tmpdir(), 'conclave-tls-flags-'));
 const started: TestProcess[] = [];
 

@@ -12,8 +12,6 @@ import { memberAddressFlags } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
 import { type TestProcess, runApp, startApp, until } from '../testing/process.js';
 
-jest.setTimeout(120_000);
-
 const directory = mkdtempSync(join(tmpdir(), 'conclave-intermediate-'));
 const started: TestProcess[] = [];
 afterAll(async () => {

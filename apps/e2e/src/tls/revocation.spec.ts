@@ -9,8 +9,6 @@ import { memberAddressFlags } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
 import { type CommandResult, TestProcess, bundle, run, runApp, until } from '../testing/process.js';
 
-jest.setTimeout(120_000);
-
 const certs = (...args: string[]): Promise<CommandResult> => runApp('cli', ['certs', ...args]);
 
 /** Extracts a server's flags from the output of `certs`. */

@@ -13,8 +13,6 @@ import { type TestProcess, run, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { SecureCluster, isReady } from '../testing/tls/secure-cluster.js';
 
-jest.setTimeout(120_000);
-
 let cluster: SecureCluster;
 beforeAll(async () => {
   cluster = await SecureCluster.start();

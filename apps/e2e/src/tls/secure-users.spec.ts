@@ -1,8 +1,6 @@
 /** Runs etcdctl through a gateway with both client certificates and authentication. */
 import { SecureCluster } from '../testing/tls/secure-cluster.js';
 
-jest.setTimeout(120_000);
-
 let cluster: SecureCluster;
 beforeAll(async () => {
   cluster = await SecureCluster.start(['--client-cert-auth']);

@@ -7,8 +7,6 @@ import { ReferenceEtcd } from '../testing/etcd/reference-etcd.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import { run, tool } from '../testing/process.js';
 
-jest.setTimeout(180_000);
-
 async function bench(line: string): Promise<string> {
   const args = [...tool('bench/main.ts'), ...line.split(' ')];
   const result = await run(process.execPath, args, { timeoutMs: 150_000 });

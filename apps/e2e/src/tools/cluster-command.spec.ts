@@ -8,8 +8,6 @@ import { etcdctl } from '../testing/cluster/cluster.js';
 import { freeBasePort } from '../testing/ports.js';
 import { TestProcess, httpGet, tool, until } from '../testing/process.js';
 
-jest.setTimeout(60_000);
-
 interface Listed {
   readonly name: string;
   readonly pid: number;

@@ -107,7 +107,7 @@ test('keys with a TTL expire in order, and waits receive the expirations', async
   await targets.expectSame({ method: 'GET', path: '/v2/keys/t?recursive=true' }, 'what is left');
   all.close();
   inside.close();
-}, 60_000);
+});
 
 test('members, machines and the other endpoints match etcd', async () => {
   const json = { 'content-type': 'application/json' };
@@ -145,7 +145,7 @@ test('members, machines and the other endpoints match etcd', async () => {
     });
     expect(shapes).toEqual(shapes.map(() => shapes.at(-1)));
   }
-}, 60_000);
+});
 
 test('store statistics count the requests', async () => {
   const counts = async (): Promise<Record<string, number>[]> => {
@@ -176,4 +176,4 @@ test('store statistics count the requests', async () => {
       .map(([name, value]) => [name, value - (before[i]?.[name] ?? 0)]),
   );
   expect(counted).toEqual(counted.map(() => counted.at(-1)));
-}, 60_000);
+});

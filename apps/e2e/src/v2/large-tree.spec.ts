@@ -54,4 +54,4 @@ test(`${KEYS} keys are read as one tree`, async () => {
   expect(Number(counted.stdout)).toBe(KEYS);
   expect(scheduler.yieldTo.mock.calls.length).toBeGreaterThan(KEYS / ITERATION_KEYS_MAX);
   await new Promise<void>((done) => edge.shutdown(0, done));
-}, 120_000);
+});

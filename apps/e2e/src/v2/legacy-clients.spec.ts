@@ -10,8 +10,6 @@ import { sendHttp } from '../testing/clients/json-client.js';
 import { until } from '../testing/process.js';
 import { V2Client, V2Error, type V2Event, v2CodeOf } from '../testing/v2/client.js';
 
-jest.setTimeout(180_000);
-
 let cluster: TestCluster;
 const clients: V2Client[] = [];
 
