@@ -1,8 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createConnection } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Duplex } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { connect, TLSSocket } from 'node:tls';
 import { brotliCompressSync, deflateSync } from 'node:zlib';
@@ -10,7 +12,7 @@ import { brotliCompressSync, deflateSync } from 'node:zlib';
 import { NO_TLS_FILES } from '@conclave/base';
 
 import { dialTls } from '../dial-socket.js';
-import { buildChain, type Chain, HOST } from '../testing/chain-cases.js';
+import { buildChain, type Chain, HOST, MUTATIONS } from '../testing/chain-cases.js';
 import { dialChain, isServed, presenting } from '../testing/chain-probes.js';
 import { TestPort } from '../testing/port.js';
 import type { Purpose } from '../x509/verify-chain.js';
@@ -136,6 +138,32 @@ describe('a recorded connection', () => {
     const at = await port.open(files);
     const socket = connect({ host: '127.0.0.1', port: at, rejectUnauthorized: false }).resume();
     expect(String(await once(socket, 'error'))).toContain('certificate required');
+  });
+
+  // A forged signature leaves an error in OpenSSL, which fails the handshake at the end of that read.
+  test('that fails in the middle of a chunk does not deliver the rest of it', async () => {
+    const at = await port.open(files);
+    const forgery = MUTATIONS.filter(({ name }) => name === 'leaf: forged signature');
+    // Node splits a chunk into reads at multiples of its buffer size, so the flight's length is varied.
+    for (let padding = 0; padding < 60; padding++) {
+      const chain = buildChain('x'.repeat(1 + 8 * padding), 'client', forgery);
+      const plain = createConnection(at, '127.0.0.1').on('error', () => plain.destroy());
+      // The client's Finished message and its request leave as one chunk.
+      const coalescing = new Duplex({
+        read() {},
+        write(chunk, _encoding, done) {
+          plain.write(chunk);
+          done();
+        },
+      });
+      plain.once('data', () => plain.cork()).on('data', (chunk) => coalescing.push(chunk));
+      connect({ socket: coalescing, ...presenting(chain), rejectUnauthorized: false })
+        .on('error', () => plain.destroy())
+        .write('GET / HTTP/1.1\r\n\r\n', () => plain.uncork());
+      await new Promise((closed) => plain.once('close', closed));
+    }
+    expect(port.reasons).toHaveLength(60);
+    expect(await isServed(at, valid)).toBe(true);
   });
 
   test('reports a failure to connect', async () => {

@@ -89,6 +89,9 @@ function secureThroughStream(plain: Socket, secure: (stream: Duplex) => TLSSocke
   });
   const socket = secure(stream);
   started = socket;
+  // After a failed handshake, Node keeps reading until the next microtask, but a stream's chunk can
+  // take several reads with none in between. Data for the destroyed socket would crash the process.
+  Object.defineProperty(socket, '_closeAfterHandlingError', { get: () => false, set() {} });
   // The TLS socket ends the connection, once it has written everything.
   socket.allowHalfOpen = plain.allowHalfOpen;
   plain.allowHalfOpen = true;
