@@ -16,6 +16,6 @@ module.exports = {
   ...(process.env.CONCLAVE_E2E && { testSequencer: '<rootDir>/tools/jest/load-sequencer.cjs' }),
   // The timeout only detects hangs. A busy machine must not fail a test.
   testTimeout: process.env.CONCLAVE_E2E ? 300_000 : 60_000,
-  // End-to-end tests spend most of their time waiting.
-  maxWorkers: process.env.CONCLAVE_E2E ? 4 : 2,
+  // Some tests mostly wait, so two workers would not use two cores.
+  maxWorkers: process.env.CONCLAVE_E2E ? 4 : 3,
 };

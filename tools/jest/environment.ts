@@ -30,7 +30,7 @@ export class SharedEnvironment implements JestEnvironment {
   readonly fakeTimersModern: ModernFakeTimers;
   readonly #directory = fs.mkdtempSync(path.join(os.tmpdir(), 'conclave-'));
   readonly #variables = { ...process.env };
-  readonly #restoreStackTraces = save(Error, 'prepareStackTrace');
+  readonly #restoreStackTraces = save(Error, 'prepareStackTrace', 'stackTraceLimit');
   readonly #restore = [save(globalThis, 'console'), save(process, 'exit', 'exitCode')];
 
   constructor({ projectConfig }: JestEnvironmentConfig) {
@@ -43,6 +43,7 @@ export class SharedEnvironment implements JestEnvironment {
 
   async setup(): Promise<void> {
     // Jest replaces the formatter of stack traces with one that knows only the modules that Jest loaded.
+    // It also raises their length, which slows down every `expect`.
     this.#restoreStackTraces();
     for (const name of ['TMPDIR', 'TEMP']) process.env[name] = this.#directory;
     // Some tests start processes as another user.

@@ -56,8 +56,13 @@ function spawnJest(
   }
   args.push(...tasks.flatMap(({ paths }) => paths.map((folder) => `./${folder}/`)));
   fs.mkdirSync(path.join(root, '.nx'), { recursive: true });
-  const jest = path.join(root, 'node_modules/.bin/jest');
-  const { status } = spawnSync(jest, args, { cwd: root, env, stdio: ['ignore', output, output] });
+  // The workers inherit the larger young generation, which saves much of their garbage collection.
+  const jest = ['--max-semi-space-size=64', path.join(root, 'node_modules/.bin/jest'), ...args];
+  const { status } = spawnSync(process.execPath, jest, {
+    cwd: root,
+    env,
+    stdio: ['ignore', output, output],
+  });
   if (!fs.existsSync(path.join(root, reportFile))) return null;
   const { testResults } = readJson<{ testResults: JestFileReport[] }>(root, reportFile);
   fs.rmSync(path.join(root, reportFile));
