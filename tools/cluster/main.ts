@@ -103,7 +103,7 @@ function readOptions(args: string[]) {
   const numbers: Record<string, number> = { '--members': 3, '--gateways': 2, '--base-port': 2379 };
   const rest = { data: path.resolve('cluster-data'), tls: false, extra: [] as string[] };
   for (let arg = args.shift(); arg !== undefined; arg = args.shift()) {
-    const [name = '', inline] = arg.split('=', 2);
+    const [name = '', inline] = arg.split(/=(.*)/s);
     if (name === '--help') {
       console.log(USAGE);
       process.exit(0);
@@ -232,9 +232,11 @@ function start(server: Server): void {
   child.on('exit', (code, signal) => {
     delete server.child;
     if (isStopping) return;
-    if (code === EXIT_USAGE && !isAnnounced) {
-      log(`${name} rejected its flags; see the error above`);
-      process.exitCode = 2;
+    if (code !== null && code !== EXIT_REMOVED && !isAnnounced) {
+      log(
+        `${name} ${code === EXIT_USAGE ? 'rejected its flags' : 'failed to start'}; see the error above`,
+      );
+      process.exitCode = code;
       void stop();
     } else if (code === EXIT_REMOVED) {
       log(`${name} was removed from the cluster and will not be restarted. To add it again:`);

@@ -182,3 +182,15 @@ test.each([
       '[--base-port 2379] [--tls] [-- member flags]\n',
   );
 });
+
+test('stops instead of restarting a member that cannot start', async () => {
+  const data = mkdtempSync(join(tmpdir(), 'conclave-cluster-'));
+  const started = startCluster(
+    data,
+    '--members=1',
+    '--gateways=0',
+    '--',
+    '--heartbeat-interval=5000',
+  );
+  await expect(started).rejects.toThrow('m1 failed to start');
+});
