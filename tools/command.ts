@@ -85,13 +85,13 @@ export function selection(
   throw new UsageError(`--${flag} must be among ${known.join(', ')}, got ${list}`);
 }
 
-/** Exits when `work` settles: with code 2 after a usage error, and with code 1 after another error. */
-export function exitAfter(work: Promise<void>): void {
+/** Exits when `work` settles: with `usageCode` after a usage error, and with code 1 after another error. */
+export function exitAfter(work: Promise<void>, usageCode = 2): void {
   work.then(
     () => process.exit(),
     (error: unknown) => {
       console.error(messageOf(error));
-      process.exit(error instanceof UsageError ? 2 : 1);
+      process.exit(error instanceof UsageError ? usageCode : 1);
     },
   );
 }

@@ -56,6 +56,7 @@ function toSource(request) {
 }
 
 if (require.main === module) {
+  process.setSourceMapsEnabled(true);
   process.argv.splice(1, 2, path.resolve(process.argv[2]));
   require(process.argv[1]);
 }

@@ -33,7 +33,10 @@ export class SharedEnvironment implements JestEnvironment {
   readonly #restoreStackTraces = save(Error, 'prepareStackTrace', 'stackTraceLimit');
   readonly #restore = [save(globalThis, 'console'), save(process, 'exit', 'exitCode')];
 
-  constructor({ projectConfig }: JestEnvironmentConfig) {
+  constructor({ globalConfig, projectConfig }: JestEnvironmentConfig) {
+    if (globalConfig.collectCoverage) {
+      throw new Error('--coverage sees only modules that Jest loads; set NODE_V8_COVERAGE instead');
+    }
     this.fakeTimersModern = new ModernFakeTimers({ config: projectConfig, global: globalThis });
   }
 

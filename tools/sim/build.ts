@@ -3,6 +3,7 @@ import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
 import { type Plugin, build } from 'esbuild';
+import { UsageError } from '../command.js';
 import { ROOT } from '../workspace/files.js';
 import { type Mutant, mutate, patchesOf } from './mutants/mutant.js';
 
@@ -46,7 +47,7 @@ export async function bundleSimulator(
   mutant?: Mutant,
 ): Promise<{ file: string } & Disposable> {
   const entry = ENTRIES[level];
-  if (entry === undefined) throw new Error('--level must be 1 or 2');
+  if (entry === undefined) throw new UsageError('--level must be 1 or 2');
   const file = path.join(fs.mkdtempSync(path.join(os.tmpdir(), 'conclave-sim-')), 'sim.cjs');
   await build({
     entryPoints: [path.join(ROOT, entry)],

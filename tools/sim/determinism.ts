@@ -1,35 +1,34 @@
 /**
  * Checks that a seed gives the same trace hash with another number of workers, without the JIT compiler,
  * and on another Node.js version.
- *
- *     npm run sim:determinism -- [--from 1] [--seeds 20] [--other-node PROGRAM]
  */
-import { parseArgs } from 'node:util';
+import { type Options, defineCommand, exitAfter } from '../command.js';
 import { bundleSimulator } from './build.js';
 import { type Job, runSeeds } from './pool.js';
 
-const { values } = parseArgs({
-  options: {
-    from: { type: 'string', default: '1' },
-    seeds: { type: 'string', default: '20' },
-    'other-node': { type: 'string' },
-  },
-});
+const FLAGS = {
+  from: [1, 'First seed'],
+  seeds: [20, 'Number of seeds'],
+  otherNode: ['', 'Another Node.js program to compare with'],
+} as const;
 
-async function checkLevel(level: string, seedsWithoutJit: number): Promise<void> {
+async function checkLevel(
+  level: string,
+  seedsWithoutJit: number,
+  { from, seeds, otherNode: node }: Options<typeof FLAGS>,
+): Promise<void> {
   using bundle = await bundleSimulator(level);
   const job = {
     bundle: bundle.file,
-    from: Number(values.from),
-    seeds: Number(values.seeds),
+    from,
+    seeds,
     workers: 2,
     options: {},
   };
-  const node = values['other-node'];
   const variants: Record<string, Partial<Job>> = {
     '3 workers': { workers: 3 },
     '--jitless': { seeds: seedsWithoutJit, nodeArguments: ['--jitless'] },
-    ...(node !== undefined && { [node]: { node } }),
+    ...(node !== '' && { [node]: { node } }),
   };
   const expected = new Map<number, string | undefined>();
   await runSeeds(job, (seed, outcome) => expected.set(seed, outcome?.hash));
@@ -44,4 +43,8 @@ async function checkLevel(level: string, seedsWithoutJit: number): Promise<void>
   }
 }
 
-void checkLevel('1', 5).then(() => checkLevel('2', 1));
+const command = defineCommand('Check that simulations are repeatable', FLAGS, async (options) => {
+  await checkLevel('1', 5, options);
+  await checkLevel('2', 1, options);
+});
+exitAfter(command.run('npm run sim:determinism --', process.argv.slice(2)));

@@ -1,4 +1,5 @@
 /** All mutants, each with what must detect it: a level of the simulator, or unit tests. */
+import { UsageError } from '../../command.js';
 import { ARCHIVE } from './archive.js';
 import { AUTO_JOIN } from './auto-join.js';
 import { CALL_MUX } from './call-mux.js';
@@ -36,6 +37,6 @@ export const MUTANTS: readonly LeveledMutant[] = Object.entries(LEVELS).flatMap(
 
 export function findMutant(id: string): LeveledMutant {
   const mutant = MUTANTS.find((one) => one.id === id);
-  if (mutant === undefined) throw new Error(`no mutant has the ID "${id}"`);
+  if (mutant === undefined) throw new UsageError(`no mutant has the ID "${id}"`);
   return mutant;
 }

@@ -49,7 +49,7 @@
  * If the result of `commit` has no body, the member that has the client calls `readResponse`. Call
  * `compactionStep` once per event-loop iteration, not in a loop: it also returns true while it waits
  * for a read or a hash. To install a snapshot, call `reset`, `attach` and `load`. Reads in flight then
- * restart, and a staged write is discarded. store.ts documents each method.
+ * restart, and a staged write is discarded. store.ts and kv-store.ts document the methods.
  */
 export { type KeyChange, changesBetween, changesOf } from './key-index/key-changes.js';
 export { compactionMark } from './encoding/rows.js';
