@@ -1,7 +1,10 @@
 /** Mutants of code whose results the simulator has no model for: HashKV and the write scheduler. */
 import type { Mutant } from './mutant.js';
 
-const HASH = { file: 'libs/core/mvcc/src/read/hash-read.ts', tests: 'mvcc/src/read/hash-read' };
+const HASH = {
+  file: 'libs/core/mvcc/src/read/hash-read.ts',
+  tests: 'mvcc/src/(read/hash-read|kv-store)',
+};
 const SCHEDULER = {
   file: 'libs/server/api/src/scheduling/write-scheduler.ts',
   tests: 'api/src/scheduling/',

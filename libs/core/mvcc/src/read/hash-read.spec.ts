@@ -61,6 +61,22 @@ test(`a backup's hash equals HashKV of its snapshot (SEED=${SEED})`, () => {
   }
 });
 
+test('a compaction waits for a hash that is being computed', () => {
+  // Otherwise the compaction would wait for its own hash, which is queued behind the other.
+  const at = new StoreHarness({ retainedHashes: 0 });
+  for (let i = 0; i < 20; i++) {
+    at.write({ type: 'put', request: PutRequest.create({ key: encodeUtf8(`k${i % 7}`) }) });
+  }
+  const { revision } = at.store;
+  const expected = at.waitFor<number | null>((done) => at.store.hashAt(revision, done));
+  const hash = at.waitFor<number | null>((done) => {
+    at.store.hashAt(revision, done);
+    at.store.compact(revision);
+    for (let i = 0; i < 10; i++) at.store.compactionStep();
+  });
+  expect(hash).toBe(expected);
+});
+
 test('HashKV and compaction read no records', () => {
   const at = new StoreHarness({ cacheBytesMax: 0 });
   for (let i = 0; i < 20; i++) {

@@ -124,6 +124,20 @@ describe('WriteScheduler', () => {
       expect(small.startOrder.every((sequence, i) => sequence === i)).toBe(true);
     });
 
+    it('do not overtake their queued writes while the window has just opened', () => {
+      const { member } = withLightClient();
+      const heavy = member.add({ address: 'a:2' });
+      for (let i = 0; i < 200; i++) member.send(heavy);
+      const started = heavy.startOrder.length;
+      expect(started).toBeLessThan(200);
+      for (let write = member.log.shift(); write !== undefined; write = member.log.shift()) {
+        write.entry = ++member.appliedIndex;
+        member.scheduler.finished(write, member.nowMs);
+      }
+      member.send(heavy);
+      expect(heavy.startOrder).toHaveLength(started);
+    });
+
     it('share by priority, and do not delay their own high-priority writes', () => {
       const { member, quietMs } = withLightClient();
       const normal = member.add({ address: 'a:2', concurrency: 1_000 });
