@@ -206,7 +206,7 @@ export class ServerWatchStream implements WatchStream {
   checkPermissions(): void {
     for (const watcher of this.#watchers.values()) {
       if (this.#closed) return;
-      const cancelReason = this.#permissions.checkExisting(toKeyRange(watcher));
+      const cancelReason = this.#permissions.checkExisting(watcher.range);
       if (cancelReason !== null) this.#drop(watcher, cancelReason);
     }
   }

@@ -25,7 +25,7 @@ import type { WatchHub, WatchOptions, WatchPermissions, WatchSink, WatchStream }
 import { UnsyncedWatchers, type UnsyncedWatchersHost } from './unsynced-watchers.js';
 import { type WatchersByRange, surveyWatchers } from './watch-survey.js';
 import { WatcherIndex } from './watcher-index.js';
-import { type Watcher, toKeyRange } from './watcher.js';
+import type { Watcher } from './watcher.js';
 
 /**
  * Delivers events to all watchers on a member. Applied revisions are published here in order.
@@ -158,7 +158,7 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
     for (const stream of this.#streams) {
       for (const watcher of stream.watchers) {
         if (watcher.state !== 'synced' || watcher.next > main) continue;
-        const range = toKeyRange(watcher);
+        const range = watcher.range;
         if (changed.overlaps(range) && !narrow.add(range)) this.#fallBack(watcher, main);
       }
     }

@@ -130,7 +130,7 @@ export function writePackedInt32(values: readonly number[], out: Uint8Array, at:
   return at;
 }
 
-function sizePackedNumber(values: readonly number[]): number {
+export function sizePackedNumber(values: readonly number[]): number {
   let n = 0;
   for (let i = 0; i < values.length; i++) n += sizeNumber(values[i] as number);
   return n;
