@@ -1,6 +1,7 @@
 /**
- * Builds the member and the gateway of an earlier commit, for upgrade tests and benchmarks, as
- * dist/conclave-node-COMMIT.js and dist/conclave-gateway-COMMIT.js. It uses the installed dependencies.
+ * Builds the programs of an earlier commit, for upgrade tests and benchmarks, as
+ * dist/conclave-node-COMMIT.js, dist/conclavectl-COMMIT.js and so on. It uses the installed
+ * dependencies.
  *
  *   npm run build:release -- e6a71f5
  */
@@ -10,6 +11,8 @@ import * as os from 'node:os';
 import * as path from 'node:path';
 import { ROOT, writeAtomically } from '../workspace/files.js';
 import { readPackages } from '../workspace/packages.js';
+
+const PROGRAMS = ['conclave-node', 'conclave-gateway', 'conclave-discovery', 'conclavectl'];
 
 const commit = process.argv[2] ?? '';
 if (spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: ROOT }).status !== 0) {
@@ -29,8 +32,7 @@ try {
     ? ['tools/run.cjs', 'tools/build/bundle.ts']
     : ['tools/bundle.mjs'];
   execFileSync(process.execPath, build, { cwd: tree, stdio: 'inherit' });
-  for (const app of ['node', 'gateway']) {
-    const name = `conclave-${app}`;
+  for (const name of PROGRAMS) {
     // Older commits have no separate launcher.
     if (fs.existsSync(path.join(tree, 'dist', `${name}.program.js`)))
       copyToDist(name, '.program.js');
@@ -44,7 +46,7 @@ try {
 function isUpToDate(): boolean {
   const modifiedMs = (file: string): number =>
     fs.statSync(path.resolve(ROOT, file), { throwIfNoEntry: false })?.mtimeMs ?? 0;
-  const outputs = ['node', 'gateway'].map((app) => `dist/conclave-${app}-${commit}.js`);
+  const outputs = PROGRAMS.map((name) => `dist/${name}-${commit}.js`);
   const inputsMs = Math.max(modifiedMs('package-lock.json'), modifiedMs(__filename));
   return /^[\da-f]{7,40}$/.test(commit) && outputs.every((file) => modifiedMs(file) > inputsMs);
 }

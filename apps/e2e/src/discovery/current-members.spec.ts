@@ -9,12 +9,11 @@ import { DiscoveryEnvironment, type JoiningMember } from '../testing/discovery/e
 import { freePorts } from '../testing/ports.js';
 import {
   type GatewayBuild,
+  bundleRelease,
   healthy,
   httpGet,
-  run,
   runApp,
   startApp,
-  tool,
   until,
 } from '../testing/process.js';
 
@@ -155,8 +154,7 @@ test('a new gateway finds the cluster after its only initial member was replaced
 });
 
 test('etcd and a released gateway read a token that has a publication as before', async () => {
-  const build = [...tool('build/previous-release.ts'), '8a0dfd4'];
-  expect(await run(process.execPath, build, { timeoutMs: 120_000 })).toMatchObject({ code: 0 });
+  await bundleRelease('8a0dfd4');
   const flags = await createToken('v2', 'local');
   const first = await environment.startMember('conclave', 'first', flags);
   await waitUntilPublished('first');

@@ -17,8 +17,8 @@ import { type ClusterOptions, TestCluster } from '../testing/cluster/cluster.js'
 import { leaderOf } from '../testing/cluster/membership.js';
 import {
   RELEASES,
-  type Release,
   TestProcess,
+  bundleRelease,
   httpGet,
   run,
   tool,
@@ -51,12 +51,6 @@ afterEach(async () => {
   await Promise.all(loads.splice(0).map((load) => load.stop()));
   await cluster?.stop();
 });
-
-async function buildRelease(release: Release): Promise<void> {
-  const script = tool('build/previous-release.ts');
-  const built = await run(process.execPath, [...script, release], { timeoutMs: 120_000 });
-  if (built.code !== 0) throw new Error(`cannot build ${release}: ${built.stderr}`);
-}
 
 function connect(url: string | undefined): RawClient {
   const client = new RawClient(url as string);
@@ -141,7 +135,7 @@ describe('under load', () => {
   });
 
   testWithCommits(...RELEASES)('the cache is bypassed for members of release e6a71f5', async () => {
-    await buildRelease('e6a71f5');
+    await bundleRelease('e6a71f5');
     await start({ build: 'node-e6a71f5' });
     const { errors, moreReads } = incrementAndRead(connect(cluster.members[0]?.clientUrl));
     await moreReads(20 * READERS);
@@ -271,7 +265,7 @@ describe('with authentication', () => {
     { build: 'node-8a0dfd4', gatewayBuild: 'gateway' },
     { build: 'node', gatewayBuild: 'gateway-8a0dfd4' },
   ] as const)('$gatewayBuild bypasses its cache in front of $build', async (builds) => {
-    await buildRelease('8a0dfd4');
+    await bundleRelease('8a0dfd4');
     await start(builds);
     // The older gateway caches only requests that arrive in one piece, as those of the benchmark do.
     const load = async (...flags: string[]): Promise<number> => {

@@ -7,7 +7,7 @@ import { type MemberSlot, TestCluster, etcdctl } from '../testing/cluster/cluste
 import { Writer } from '../testing/cluster/load.js';
 import { address, memberIds, verifyWrites, waitForRemoval } from '../testing/cluster/membership.js';
 import { freePorts } from '../testing/ports.js';
-import { type MemberBuild, httpGet, run, tool, until } from '../testing/process.js';
+import { type MemberBuild, bundleRelease, httpGet, until } from '../testing/process.js';
 
 type Three = [MemberSlot, MemberSlot, MemberSlot];
 
@@ -132,8 +132,6 @@ async function expectNoAdmission(build: MemberBuild): Promise<void> {
 test('a member without the flag admits no member', () => expectNoAdmission('node'));
 
 testWithCommits('8a0dfd4')('a member of an earlier release admits no member', async () => {
-  const script = tool('build/previous-release.ts');
-  const built = await run(process.execPath, [...script, '8a0dfd4'], { timeoutMs: 150_000 });
-  if (built.code !== 0) throw new Error(`cannot build 8a0dfd4: ${built.stderr}`);
+  await bundleRelease('8a0dfd4');
   await expectNoAdmission('node-8a0dfd4');
 });

@@ -2,12 +2,11 @@
  * Insight.Report and Insight.Top, forwarded by any member or gateway, including when a member is
  * down.
  */
-import { spawnSync } from 'node:child_process';
 import { Client, type ClientError } from '@conclave/sdk';
 import { ClusterService, InsightService, type ReportResponse } from '@conclave/wire';
 import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import { tool } from '../testing/process.js';
+import { bundleRelease } from '../testing/process.js';
 
 let cluster: TestCluster;
 const clients: Client[] = [];
@@ -84,8 +83,7 @@ const RELEASE = 'e6a71f5';
 testWithCommits(RELEASE)(
   'during an upgrade, members of the first release are distinguished from failed members',
   async () => {
-    const script = tool('build/previous-release.ts');
-    expect(spawnSync(process.execPath, [...script, RELEASE]).status).toBe(0);
+    await bundleRelease(RELEASE);
     const older = await TestCluster.start({ members: 3, build: `node-${RELEASE}` });
     try {
       const [one] = older.members as [MemberSlot];

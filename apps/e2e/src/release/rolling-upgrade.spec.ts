@@ -14,7 +14,7 @@ import {
   hashesAt,
   missingWrites,
 } from '../testing/cluster/load.js';
-import { RELEASES, type Release, run, tool, until } from '../testing/process.js';
+import { RELEASES, type Release, bundleRelease, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 
 let cluster: TestCluster;
@@ -22,9 +22,7 @@ let cluster: TestCluster;
 afterEach(() => cluster?.stop());
 
 async function startRelease(release: Release): Promise<TestCluster> {
-  const script = tool('build/previous-release.ts');
-  const built = await run(process.execPath, [...script, release], { timeoutMs: 50_000 });
-  if (built.code !== 0) throw new Error(`cannot build ${release}: ${built.stderr}`);
+  await bundleRelease(release);
   const builds = { build: `node-${release}`, gatewayBuild: `gateway-${release}` } as const;
   return TestCluster.start({ members: 3, gateways: 2, ...builds });
 }

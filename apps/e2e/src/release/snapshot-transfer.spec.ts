@@ -5,7 +5,7 @@ import { RawClient } from '../testing/clients/raw-client.js';
 import { type MemberSlot, TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { hashesAt } from '../testing/cluster/load.js';
 import { memberIds } from '../testing/cluster/membership.js';
-import { type MemberBuild, RELEASES, run, tool, until } from '../testing/process.js';
+import { type MemberBuild, RELEASES, bundleRelease, until } from '../testing/process.js';
 import { TIMEOUT_MS } from '../testing/release/releases.js';
 
 jest.setTimeout(TIMEOUT_MS);
@@ -73,9 +73,7 @@ async function idOf(via: MemberSlot, name: string): Promise<string> {
 testWithCommits(...RELEASES).each(RELEASES)(
   'a member of this build joins a leader of %s, and the reverse',
   async (release) => {
-    const script = tool('build/previous-release.ts');
-    const built = await run(process.execPath, [...script, release], { timeoutMs: 50_000 });
-    if (built.code !== 0) throw new Error(`cannot build ${release}: ${built.stderr}`);
+    await bundleRelease(release);
     cluster = await TestCluster.start({ members: 1, build: `node-${release}`, flags: FLAGS });
     const [old] = cluster.members as [MemberSlot];
     await writeHistory(old, 'old', 1n);

@@ -13,17 +13,21 @@ const HTTP_TIMEOUT_MS = 10_000;
 
 /** The released commits that this build must stay compatible with. */
 export const RELEASES = ['e6a71f5', '8a0dfd4'] as const;
-export type Release = (typeof RELEASES)[number];
+/** The latest release. An upgrade from it can be rolled back until it is finalized. */
+export const PREVIOUS_RELEASE = '356e954';
+export type Release = (typeof RELEASES)[number] | typeof PREVIOUS_RELEASE;
 
 /** A member build: the current one, an older one, or one with failpoints (see `tools/build`). */
 export type MemberBuild = 'node' | 'node-feature-0' | `node-${Release}` | 'node-failpoints';
 export type GatewayBuild = 'gateway' | `gateway-${Release}`;
-export type Bundle = MemberBuild | GatewayBuild | 'cli' | 'discovery';
+export type CliBuild = 'cli' | `cli-${Release}`;
+export type DiscoveryBuild = 'discovery' | `discovery-${Release}`;
+export type Bundle = MemberBuild | GatewayBuild | CliBuild | DiscoveryBuild;
 
 /** Returns the path of an app's bundle. `E2E_DIST` overrides the directory. */
 export function bundle(app: Bundle): string {
   const directory = process.env['E2E_DIST'] ?? join(REPO_ROOT, 'dist');
-  return join(directory, app === 'cli' ? 'conclavectl.js' : `conclave-${app}.js`);
+  return join(directory, `conclave-${app}.js`.replace('conclave-cli', 'conclavectl'));
 }
 
 /** Returns the Node.js arguments that run a TypeScript tool, given its path in tools/. */
@@ -182,6 +186,12 @@ export function httpGet(url: string, tls?: ClientTls): Promise<{ status: number;
     request.on('timeout', () => request.destroy());
     request.on('error', () => resolve({ status: 0, body: '' }));
   });
+}
+
+/** Builds the programs of a release, unless they are up to date. */
+export async function bundleRelease(release: Release): Promise<void> {
+  const built = await run(process.execPath, [...tool('build/previous-release.ts'), release]);
+  if (built.code !== 0) throw new Error(`cannot build ${release}: ${built.stderr}`);
 }
 
 export async function bundleFailpoints(): Promise<void> {
