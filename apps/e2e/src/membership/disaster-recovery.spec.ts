@@ -104,3 +104,30 @@ test('a sole survivor continues with all data, rejects the old members, and acce
   await verifyWrites(cluster, [...writers, ...more]);
   expect((await memberIds(cluster.endpoints)).size).toBe(3);
 });
+
+test('the only member keeps its later writes if a copy of its running data directory is written over it', async () => {
+  cluster = await TestCluster.start({ members: 1 });
+  const [member] = cluster.members as [MemberSlot];
+  const copy = `${member.dataDir}.copy`;
+  const restart = async (whileStopped = (): void => {}): Promise<void> => {
+    await member.process.stop('SIGTERM');
+    whileStopped();
+    cluster.startMember(member);
+    await healthy(member);
+  };
+  const write = async (name: string): Promise<Writer> => {
+    const writer = new Writer(name, member.clientUrl).start();
+    await until('writes', () => writer.acknowledged.size > 20);
+    await writer.stop();
+    return writer;
+  };
+  const writers = [await write('before')];
+  cpSync(member.dataDir, copy, { recursive: true });
+  await restart();
+  writers.push(await write('after'));
+  await restart(() => cpSync(copy, member.dataDir, { recursive: true }));
+  expect(member.process.output).toContain('the data directory mixes two points in time');
+  writers.push(await write('recovered'));
+  await restart();
+  await verifyWrites(cluster, writers);
+});

@@ -29,6 +29,7 @@ import type { NodeConfig } from '../config/node-config.js';
 import { type JoinClusterPorts, type JoinedDirectory, joinCluster } from './join-cluster.js';
 import { fetchCluster } from '../peers/peer-http.js';
 import { findByPeerUrls } from './peer-url-match.js';
+import { recoverMixedDirectory } from './recover-mixed-directory.js';
 import { chooseRestorePoint, restoreMember } from './restore-from.js';
 import { DEFAULT_FLAGS } from '../config/flag-table.js';
 
@@ -99,9 +100,12 @@ export async function closeUnusedMember({ log, engine, home }: OpenedNode): Prom
 }
 
 async function openDirectory(config: NodeConfig, { probe }: OpenPorts): Promise<MemberDirectory> {
-  const home = await MemberDirectory.open(config.dataDir, config.walDir, {
-    memoryBytes: config.memory.engineBytes,
-  });
+  const home = await MemberDirectory.open(
+    config.dataDir,
+    config.walDir,
+    { memoryBytes: config.memory.engineBytes },
+    (directory) => recoverMixedDirectory(directory, config.forceNewCluster, probe),
+  );
   for (const warning of home.warnings) probe.log('warn', warning);
   return home;
 }

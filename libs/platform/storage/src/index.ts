@@ -17,6 +17,7 @@ export {
   holdsMember,
   holdsUnfinishedRestore,
 } from './member/member-directory.js';
+export type { MixedDirectory } from './member/mixed-directory.js';
 export { moveMemberAside } from './member/move-aside.js';
 export { clusterId, memberId, readMemberFilesSync } from './member/member-files.js';
 export { RollingFiles } from './files/rolling-files.js';

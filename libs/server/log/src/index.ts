@@ -9,4 +9,5 @@ export {
   openLog,
 } from './open.js';
 export { type LogIdentity } from './format/segment-header.js';
+export { type LogContinuation, MixedLog } from './recovery/mixed-log.js';
 export type { DurableLog, OpenLogResult } from './types.js';

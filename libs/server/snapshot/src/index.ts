@@ -23,6 +23,7 @@ export {
 } from './backup/backup-format-v1.js';
 export { Backups } from './backup/backups.js';
 export { RowParser, STREAM_START } from './rows/row-stream.js';
+export { PROGRESS_KEY } from './transfer/destination.js';
 export { SnapshotExchange } from './transfer/snapshot-exchange.js';
 export {
   type IncomingEvents,

@@ -61,6 +61,7 @@ import {
   encodeCurrent,
   encodeIdentity,
 } from './member-files.js';
+import { MixedDirectory } from './mixed-directory.js';
 import type { StateOptions } from '../rocksdb/open-database.js';
 import { RocksEngine } from '../rocksdb/rocks-engine.js';
 import { IncomingDirectory, createCheckpoint } from './state-files.js';
@@ -127,12 +128,14 @@ export class MemberDirectory implements DataDirectory {
 
   /**
    * Creates the directory if necessary, then locks and reads it. If `logDirectory` is null, the log
-   * stays at its recorded or default location. Throws `ConclaveError<StorageCode>`.
+   * stays at its recorded or default location. `recover` runs on an existing member's files before
+   * any are removed. Throws `ConclaveError<StorageCode>`.
    */
   static async open(
     dataDirectory: string,
     logDirectory: string | null = null,
     stateOptions: StateOptions = {},
+    recover?: (directory: MixedDirectory) => Promise<void>,
   ): Promise<MemberDirectory> {
     const directory = path.resolve(dataDirectory);
     const warnings = makeDataDirectory(directory);
@@ -146,7 +149,7 @@ export class MemberDirectory implements DataDirectory {
       const walDirFlag = logDirectory === null ? null : path.resolve(logDirectory);
       const opened = new MemberDirectory(directory, member, lock, walDirFlag, stateOptions);
       opened.warnings.push(...warnings);
-      opened.#read();
+      await opened.#read(recover);
       return opened;
     } catch (error) {
       await lock.release();
@@ -287,7 +290,7 @@ export class MemberDirectory implements DataDirectory {
     return path.join(this.#member, `state-${stateNumber}`);
   }
 
-  #read(): void {
+  async #read(recover?: (directory: MixedDirectory) => Promise<void>): Promise<void> {
     const identityFile = path.join(this.#member, 'identity');
     const identity = this.#files.readSync('identity');
     const names = this.#files.listSync();
@@ -307,17 +310,36 @@ export class MemberDirectory implements DataDirectory {
       );
     }
     this.#identity = decodeIdentity(identity, identityFile);
-    const currentFile = path.join(this.#member, 'current');
-    const current = this.#files.readSync('current');
-    if (current === null) throw storageError('missing', `file ${currentFile} is missing`);
-    this.#current = decodeCurrent(current, currentFile);
+    this.#current = this.#readCurrent();
     const state = this.#state(this.#current.stateNumber);
     if (!names.includes(path.basename(state))) {
       throw storageError('missing', `${state} is missing`);
     }
     this.#logDirectory = findLog(this.#member, this.#walDirFlag);
     if (this.#logDirectory !== recordedLogDirectory(this.#member)) this.#recordLogDirectory();
-    this.#removeLeftovers(names, this.#current.stateNumber);
+    if (recover !== undefined) {
+      const mixed = new MixedDirectory(
+        this.#member,
+        this.#logDirectory,
+        this.#files,
+        this.#identity,
+        this.#current,
+      );
+      try {
+        await recover(mixed);
+      } finally {
+        await new Promise((closed) => mixed.logDisk.close(closed));
+      }
+      this.#current = this.#readCurrent();
+    }
+    this.#removeLeftovers(this.#files.listSync(), this.#current.stateNumber);
+  }
+
+  #readCurrent(): CurrentState {
+    const file = path.join(this.#member, 'current');
+    const current = this.#files.readSync('current');
+    if (current === null) throw storageError('missing', `file ${file} is missing`);
+    return decodeCurrent(current, file);
   }
 
   /**

@@ -59,10 +59,7 @@ export function verifyLog(
   const names = disk.list();
   const mark = readMark(disk, names, identity);
   const salt = groupSalt(identity);
-  const sequences = names
-    .map(segmentSequence)
-    .filter((sequence): sequence is number => sequence !== null)
-    .sort((a, b) => a - b);
+  const sequences = listSegments(names);
   const leftovers = sequences.filter((sequence) => sequence < firstSegment).map(segmentName);
   const found: LogSegment[] = [];
   let tornBytes = 0;
@@ -103,7 +100,15 @@ export function verifyLog(
   return { recovered, finish };
 }
 
-function readMark(disk: LogDisk, names: readonly string[], identity: LogIdentity): LogMark {
+/** Returns the sequence numbers of the segments among `names`, in ascending order. */
+export function listSegments(names: readonly string[]): number[] {
+  return names
+    .map(segmentSequence)
+    .filter((sequence): sequence is number => sequence !== null)
+    .sort((a, b) => a - b);
+}
+
+export function readMark(disk: LogDisk, names: readonly string[], identity: LogIdentity): LogMark {
   if (!names.includes(MARK_NAME)) {
     const what = names.some((name) => segmentSequence(name) !== null) ? 'WAL mark file' : 'WAL';
     throw new LogRecoveryError('missing', `the ${what} of this member is missing`);
@@ -136,7 +141,7 @@ function checkIdentity(found: LogIdentity, wanted: LogIdentity, what: string): v
 }
 
 /** Returns null if the header is empty or invalid. */
-function readHeader(
+export function readHeader(
   reader: SegmentReader,
   identity: LogIdentity,
   sequence: number,
@@ -225,7 +230,7 @@ export interface LogSegment {
 }
 
 /** Replays records into an index, and checks each against the invariants of a Raft log. */
-class LogReplay {
+export class LogReplay {
   index = new EntryIndex(0, 0);
   hardState: HardState = { term: 0, vote: 0n, commit: 0 };
   cut: SnapshotMeta = {
