@@ -120,6 +120,13 @@ describe('authentication', () => {
     expect(member.received).toEqual(['Authenticate']);
   });
 
+  test('does not connect again for a stream that was waiting for its token at close', async () => {
+    await list();
+    const opening = endpoints.openStream(member.url, ClusterService.memberList.path);
+    endpoints.close();
+    await expect((await opening).next()).rejects.toThrow('the channel is closed');
+  });
+
   test('does not report a member that denies permission as unreachable', async () => {
     member.rejection = [Status.PERMISSION_DENIED, 'etcdserver: permission denied'];
     await endpoints.request(MaintenanceService.status, {});

@@ -51,6 +51,7 @@ export class Endpoints implements ClusterConnection {
   readonly #connection: ConnectionSettings;
   readonly #channels = new Map<string, GrpcChannel>();
   readonly #client: Client;
+  #isClosed = false;
 
   constructor(connection: ConnectionSettings) {
     this.#connection = connection;
@@ -97,6 +98,8 @@ export class Endpoints implements ClusterConnection {
       ...(responseBytesMax === undefined ? {} : { messageBytesMax: responseBytesMax }),
     };
     const channel = new ObservedChannel(url, options, this.#connection);
+    // A stream can be opened after `close`, and its connection would keep the process alive.
+    if (this.#isClosed) channel.close();
     this.#channels.set(url, channel);
     return channel;
   }
@@ -146,6 +149,7 @@ export class Endpoints implements ClusterConnection {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#client.close();
     for (const channel of this.#channels.values()) channel.close();
     this.#channels.clear();

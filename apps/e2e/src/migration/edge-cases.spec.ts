@@ -137,8 +137,9 @@ describe('a live migration', () => {
     const [free] = await freePorts(1);
     const nobody = refusal(source.endpoint, `127.0.0.1:${free}`);
     expect(await twice).toContain('--from and --to are the same cluster');
-    await cluster.etcdctl(['put', 'b', 'c']);
-    await cluster.etcdctl(['put', 'b', 'd']);
+    for (const value of ['c', 'd']) {
+      expect(await cluster.etcdctl(['put', 'b', value])).toMatchObject({ code: 0, stdout: 'OK\n' });
+    }
     expect(await refusal(source.endpoint, member)).toContain('must be a new, empty cluster');
     expect(await nobody).toContain('--to is unavailable: ');
   });

@@ -104,19 +104,25 @@ export interface CommandResult {
   readonly stderr: string;
 }
 
-/** Runs a command to completion, or kills it after `timeoutMs`. */
+/** Runs a command to completion, or kills it after `timeoutMs` and rejects with its output. */
 export function run(
   command: string,
   args: readonly string[],
   options: { input?: string; env?: Record<string, string>; timeoutMs?: number } = {},
 ): Promise<CommandResult> {
-  return new Promise((resolve) => {
+  const { timeoutMs = 60_000 } = options;
+  return new Promise((resolve, reject) => {
     const child = spawn(command, args, { env: { ...process.env, ...options.env } });
     let stdout = '';
     let stderr = '';
     child.stdout.on('data', (chunk) => (stdout += String(chunk)));
     child.stderr.on('data', (chunk) => (stderr += String(chunk)));
-    const timer = setTimeout(() => child.kill('SIGKILL'), options.timeoutMs ?? 60_000);
+    const timer = setTimeout(() => {
+      child.kill('SIGKILL');
+      const line = [command, ...args].join(' ');
+      const output = `stdout:\n${stdout.slice(-3_000)}\nstderr:\n${stderr.slice(-3_000)}`;
+      reject(new Error(`${line} did not exit within ${timeoutMs} ms\n${output}`));
+    }, timeoutMs);
     child.on('error', (error) => (stderr += String(error)));
     child.on('close', (code) => {
       clearTimeout(timer);

@@ -45,7 +45,10 @@ export class EtcdTarget implements MigrationTarget {
     const opened = new EtcdTarget(source, target);
     opened.revision = revision;
     opened.compactRevision = compacted;
-    await opened.#keeper.follow();
+    await opened.#keeper.follow().catch((error: unknown) => {
+      opened.close();
+      throw error;
+    });
     return opened;
   }
 

@@ -63,6 +63,7 @@ export class LeaseKeeper {
 
   async #renew(): Promise<void> {
     const url = await this.#cluster.nextEndpoint();
+    if (this.#isClosed) return;
     const stream = await this.#cluster.endpoints.openStream(url, LeaseService.leaseKeepAlive.path);
     this.#stream = stream;
     let hasEnded = false;
