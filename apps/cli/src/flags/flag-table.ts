@@ -325,6 +325,7 @@ export const MIGRATE_LIVE = flagsOf([
   ['from', 'LIST', '', 'comma-separated endpoints of the source cluster'],
   ['to', 'LIST', '', 'comma-separated endpoints of the target cluster'],
   ['stop-writes', '', '', 'with migrate switch, raise NOSPACE on the source to stop puts'],
+  ['skip-v2-keys', '', '', 'with migrate switch, do not copy the v2 keys of the source'],
   ['source-lost', '', '', 'with migrate switch, enable writes without contacting the source'],
   ['start-over', '', '', 'discard the data of an earlier migration and copy again'],
   ['temp-dir', 'DIR', { computed: '$TMPDIR' }, 'directory for a temporary snapshot of the source'],

@@ -31,6 +31,7 @@ test.each([
   [['--from', 'a:1,b:1', '--to', 'c:1,b:1'], 'http://b:1 is in both --from and --to'],
   [[...SIDES, 'back'], 'unexpected argument "back"'],
   [[...SIDES, '--stop-writes'], '--stop-writes can only be used with migrate switch'],
+  [[...SIDES, '--skip-v2-keys'], '--skip-v2-keys can only be used with migrate switch'],
   [[...SIDES, '--source-lost'], '--source-lost can only be used with migrate switch'],
   [['switch', ...SIDES, '--source-lost'], '--source-lost cannot be used with --from'],
   [['abort', ...SIDES], 'migrate abort requires --to LIST and does not accept --from'],

@@ -62,6 +62,8 @@ export function readLiveMigration(
   }
   const [stopsWrites, isLost] = [flags.bool('stop-writes'), flags.bool('source-lost')];
   if (stopsWrites && !switches) return '--stop-writes can only be used with migrate switch';
+  const skipsV2Keys = flags.bool('skip-v2-keys');
+  if (skipsV2Keys && !switches) return '--skip-v2-keys can only be used with migrate switch';
   if (isLost && !switches) return '--source-lost can only be used with migrate switch';
   if (isLost && flags.isSet('from')) return '--source-lost cannot be used with --from';
   const from = isLost || aborts ? null : readClusterFlags(flags, 'from', environment);
@@ -79,6 +81,7 @@ export function readLiveMigration(
     aborts,
     switches,
     stopsWrites,
+    skipsV2Keys,
     startsOver: flags.bool('start-over'),
     tempDir: flags.given('temp-dir') ?? null,
   };
@@ -123,8 +126,10 @@ export async function migrateLive(
   const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
   for (const name of SIGNALS) process.once(name, stop);
   try {
-    if (source === null) await (aborts ? abortMigration : switchWithoutSource)(target, report);
-    else await migrate(source, target, { ...options, signal: stops.signal }, report);
+    const all = { ...options, signal: stops.signal };
+    if (source !== null) await migrate(source, target, all, report);
+    else if (aborts) await abortMigration(target, all, report);
+    else await switchWithoutSource(target, report);
   } catch (error) {
     if (source === null) throw error;
     if (stops.signal.aborted) throw new Error(interruptedText(target));

@@ -9,7 +9,7 @@ export {
 } from './backup/to-etcd-buckets.js';
 export { FEATURE_SUPPORTED, Feature, featureTooLow } from './features.js';
 export { forgetOldCluster, restoredRows, survivesRestore } from './backup/restored-state.js';
-export { STATE_FORMAT, readSnapshotHead, readStateMeta } from './persistence/rows.js';
+export { RowKind, STATE_FORMAT, readSnapshotHead, readStateMeta } from './persistence/rows.js';
 export { StateMachine, type StateMachineOptions, type StateMachinePorts } from './state-machine.js';
 export { CONVERTED_BUCKETS, authStatusRow, convertBucketRow } from './backup/from-etcd-buckets.js';
 export { type Priority, type QuotaView, effectivePriority, isValidQuota } from './quotas/quotas.js';

@@ -114,7 +114,8 @@ given by --data-dir.`,
     summary: 'Completes a live migration and enables writes on the target',
     flags: MIGRATE_LIVE,
     about: `Waits until writes to the source have stopped, verifies that both clusters have the same
-data, and then enables client writes on the target. Accepts the same connection flags as migrate.`,
+data, and then enables client writes on the target. Between Conclave clusters, it also copies quotas
+and v2 keys. It first lists what it does not copy. Accepts the same connection flags as migrate.`,
     examples: ['migrate switch --from 10.0.0.1:2379 --to 10.0.0.2:2379 --stop-writes'],
     load: migrate,
   },

@@ -235,16 +235,16 @@ export class RemoteCluster {
   }
 
   /**
-   * Raises or clears the NOSPACE alarm. It rejects puts, but still allows deletes and lease
-   * renewals.
+   * Raises the NOSPACE alarm, which rejects puts and lease grants but no other write. Returns a
+   * function that clears it.
    */
-  async stopWrites(isStopped: boolean): Promise<void> {
+  async rejectPuts(): Promise<() => Promise<unknown>> {
     const { header } = await this.request(MaintenanceService.status, {});
-    await this.request(MaintenanceService.alarm, {
-      action: isStopped ? AlarmAction.ACTIVATE : AlarmAction.DEACTIVATE,
-      memberID: header?.memberId ?? 0n,
-      alarm: AlarmType.NOSPACE,
-    });
+    const alarm = { memberID: header?.memberId ?? 0n, alarm: AlarmType.NOSPACE };
+    const send = (action: AlarmAction): Promise<unknown> =>
+      this.request(MaintenanceService.alarm, { ...alarm, action });
+    await send(AlarmAction.ACTIVATE);
+    return () => send(AlarmAction.DEACTIVATE);
   }
 
   /** Returns the endpoint for the next stream, in round-robin order. */

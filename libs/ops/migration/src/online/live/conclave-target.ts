@@ -3,30 +3,21 @@
  * copy and each later revision, and finally enables client writes.
  */
 import { randomUUID } from 'node:crypto';
-import * as fs from 'node:fs';
-import * as os from 'node:os';
-import * as path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Status } from '@conclave/base';
 import { ClientError } from '@conclave/sdk';
-import { type EtcdDatabase, NODE_FS, writeAllSync } from '@conclave/storage';
 import {
   type HashKVResponse,
   ImportRequest,
   type ImportResponse,
   ImportService,
   ImportStep,
-  type ImportUsers,
   type ImportVersion,
-  KeyValue,
   Lease,
-  MaintenanceService,
-  Role,
-  User,
 } from '@conclave/wire';
-import { keyRevisionOf, openDatabase } from '../../etcd-files/open-database.js';
 import type { ProgressReporter } from '../../progress-reporter.js';
 import { type RemoteCluster, isTooLarge, isUnimplemented } from '../remote-cluster.js';
+import { type SnapshotTaker, readCurrent } from './source-snapshot.js';
 import {
   type MigrationTarget,
   ORPHAN_TTL,
@@ -50,8 +41,7 @@ export interface ConclaveTargetPorts {
   readonly target: RemoteCluster;
   /** Stops the initial copy. */
   readonly signal: AbortSignal;
-  /** Takes a new snapshot of the source. */
-  snapshot(): Promise<SourceSnapshot>;
+  readonly snapshot: SnapshotTaker;
 }
 
 export interface InitialCopy {
@@ -89,7 +79,7 @@ export class ConclaveTarget implements MigrationTarget {
   /** Copies a snapshot of the source, replacing the data of any earlier import. */
   static async fill(ports: ConclaveTargetPorts, bar: ProgressReporter): Promise<InitialCopy> {
     const { target } = ports;
-    const snapshot = await ports.snapshot();
+    const snapshot = await ports.snapshot(ports.source);
     try {
       ports.signal.throwIfAborted();
       const { id } = await begin(target);
@@ -118,14 +108,18 @@ export class ConclaveTarget implements MigrationTarget {
     }
   }
 
-  /** Ends the import with an empty copy, and returns the revision that the cluster is left at. */
-  static async discard(target: RemoteCluster): Promise<number> {
+  /**
+   * Ends the import with an empty copy, and returns the revision that the cluster is left at.
+   * `beforeEnd` runs while the cluster is empty and still rejects writes.
+   */
+  static async discard(target: RemoteCluster, beforeEnd: () => Promise<void>): Promise<number> {
     const { id, revision: served } = await begin(target);
     // Revisions never decrease, and clients may have read the copy. Compacting past the revision
     // that their watches expect next cancels those watches, and invalidates cached reads.
     const compactRevision = served > 1 ? served + 2 : 0;
     const open = { id, step: ImportStep.OPEN, compactRevision };
     const { revision } = await target.request(ImportService.step, open);
+    await beforeEnd();
     await end(target, id, revision, async () => (await ConclaveTarget.stateOf(target))?.id === '');
     return revision;
   }
@@ -176,12 +170,11 @@ export class ConclaveTarget implements MigrationTarget {
         return null;
     } else if ((await source.usersText()) === '' && (await target.usersText()) === '') return null;
     // No RPC returns password hashes, so they come from a snapshot.
-    const snapshot = await this.#ports.snapshot();
-    try {
-      await this.#follow({ users: await snapshot.users() });
-    } finally {
-      snapshot.close();
-    }
+    const users = await readCurrent(source, this.#ports.snapshot, async (snapshot) => {
+      const found = await snapshot.users();
+      return Math.max(1, found.revision) < (onSource?.revision ?? 0) ? null : found;
+    });
+    await this.#follow({ users });
     return null;
   }
 
@@ -295,113 +288,4 @@ async function* batchesOf(
     }
   }
   if (chunk.length > 0) yield chunk;
-}
-
-/**
- * A snapshot of the source in a temporary file, which `close` deletes. etcd's database cannot be
- * read as a stream, because any page may refer to an earlier one.
- */
-export class SourceSnapshot {
-  /** Deletes the file and its directory. */
-  readonly #remove: () => void;
-  readonly #database: EtcdDatabase;
-
-  private constructor(remove: () => void, database: EtcdDatabase) {
-    this.#remove = remove;
-    this.#database = database;
-  }
-
-  /**
-   * `parent` needs space for the source's whole database. Null selects the system's temporary
-   * directory.
-   */
-  static async take(
-    source: RemoteCluster,
-    parent: string | null,
-    bar: ProgressReporter,
-  ): Promise<SourceSnapshot> {
-    const directory = fs.mkdtempSync(path.join(parent ?? os.tmpdir(), 'conclave-migrate-'));
-    const remove = (): void => {
-      process.off('exit', remove);
-      fs.rmSync(directory, { recursive: true, force: true });
-    };
-    process.on('exit', remove);
-    try {
-      const file = path.join(directory, 'snapshot.db');
-      for (let attempt = 0; ; attempt++) {
-        try {
-          await receive(source, file, bar);
-          break;
-        } catch (error) {
-          await source.backOff(error, attempt);
-        }
-      }
-      const database = openDatabase(file);
-      await database.verifyChecksum(() => undefined);
-      return new SourceSnapshot(remove, database);
-    } catch (error) {
-      remove();
-      throw error;
-    }
-  }
-
-  async *versions(bar: ProgressReporter): AsyncGenerator<readonly ImportVersion[]> {
-    for await (const rows of this.#database.rows('key', bar.show)) {
-      yield rows.map(({ key, value }) => {
-        const { main, sub } = keyRevisionOf(this.#database, key);
-        const kv = KeyValue.decode(value);
-        // A tombstone stores only its key, so take the revision from the row.
-        return { kv: { ...kv, modRevision: main }, sub };
-      });
-    }
-  }
-
-  async *leases(): AsyncGenerator<readonly Lease[]> {
-    for await (const rows of this.#database.rows('lease')) {
-      yield rows.map(({ value }) => Lease.decode(value));
-    }
-  }
-
-  /** Returns 0 if there has been no compaction. */
-  async compactRevision(): Promise<number> {
-    const finished = await this.#database.compacted('finishedCompactRev');
-    return Math.max(0, finished, await this.#database.compacted('scheduledCompactRev'));
-  }
-
-  async users(): Promise<ImportUsers> {
-    const users: User[] = [];
-    for await (const rows of this.#database.rows('authUsers')) {
-      for (const { value } of rows) users.push(User.decode(value));
-    }
-    const roles: Role[] = [];
-    for await (const rows of this.#database.rows('authRoles')) {
-      for (const { value } of rows) roles.push(Role.decode(value));
-    }
-    const enabled = (await this.#database.value('auth', 'authEnabled'))?.[0] === 1;
-    const revision = await this.#database.number('auth', 'authRevision');
-    return { enabled, revision, users, roles };
-  }
-
-  close(): void {
-    this.#database.close();
-    this.#remove();
-  }
-}
-
-/** Downloads the snapshot from one endpoint. The caller verifies the SHA-256 at its end. */
-async function receive(source: RemoteCluster, file: string, bar: ProgressReporter): Promise<void> {
-  const options = { endpoint: await source.nextEndpoint() };
-  const responses = source.endpoints.requestStream(MaintenanceService.snapshot, {}, options);
-  const fd = fs.openSync(file, 'w', 0o600);
-  try {
-    let bytes = 0;
-    for await (const { blob, remainingBytes } of responses) {
-      writeAllSync(NODE_FS, fd, blob, bytes);
-      bytes += blob.length;
-      bar.show(bytes, bytes + remainingBytes);
-    }
-  } finally {
-    fs.closeSync(fd);
-    bar.end();
-  }
 }

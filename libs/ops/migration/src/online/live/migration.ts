@@ -8,8 +8,10 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { formatCount } from '@conclave/base';
 import type { MigrationReporter } from '../../progress-reporter.js';
 import type { RemoteCluster } from '../remote-cluster.js';
-import { ConclaveTarget, SourceSnapshot } from './conclave-target.js';
+import { ConclaveTarget } from './conclave-target.js';
 import { EtcdTarget } from './etcd-target.js';
+import { listOmissions } from './omissions.js';
+import { type SnapshotTaker, SourceSnapshot } from './source-snapshot.js';
 import { switchOver } from './switch.js';
 import {
   type MigrationTarget,
@@ -18,6 +20,7 @@ import {
   areComparable,
   revisionsOf,
 } from './target.js';
+import { V2Copier } from './v2-copier.js';
 
 const NEW_CLUSTER_ADVICE =
   '--to must be a new, empty cluster or a cluster restored from a snapshot of --from; see docs/guides/operators/migrate-from-etcd.md';
@@ -31,6 +34,7 @@ export interface MigrationOptions {
   readonly tempDir: string | null;
   readonly switches: boolean;
   readonly stopsWrites: boolean;
+  readonly skipsV2Keys: boolean;
   /** Replaces the data of an earlier migration. */
   readonly startsOver: boolean;
   /** Interrupts the migration. */
@@ -51,7 +55,8 @@ export async function migrate(
   for (;;) {
     const filled = await prepare(source, target, { ...options, startsOver }, report);
     try {
-      return await replicate(source, filled, options, report);
+      for (const line of await listOmissions(source, target, options.skipsV2Keys)) report.log(line);
+      return await replicate(source, target, filled, options, report);
     } catch (error) {
       const isStale = error instanceof SourceCompactedError || error instanceof StaleTargetError;
       if (!isStale) throw error;
@@ -71,6 +76,7 @@ export async function migrate(
 /** Discards the copy on the target, which then accepts writes again. */
 export async function abortMigration(
   target: RemoteCluster,
+  { tempDir, signal }: MigrationOptions,
   report: MigrationReporter,
 ): Promise<void> {
   const state = await ConclaveTarget.stateOf(target);
@@ -78,9 +84,18 @@ export async function abortMigration(
     throw new Error('--to is not a Conclave cluster: to discard its copy, delete its data');
   }
   if (state.id === '') throw new Error('no migration is in progress on --to; nothing was changed');
-  const revision = await ConclaveTarget.discard(target);
+  const snapshot = snapshotTaker(tempDir, report);
+  const v2 = new V2Copier({ source: null, target, snapshot, report, signal });
+  const revision = await ConclaveTarget.discard(target, async () => {
+    await v2.copy();
+    await v2.finish();
+  });
   report.log(`migration aborted: --to is empty at revision ${revision} and accepts writes`);
   if (revision > 1) report.log('to migrate again, start --to on empty data directories');
+}
+
+function snapshotTaker(tempDir: string | null, report: MigrationReporter): SnapshotTaker {
+  return (cluster) => SourceSnapshot.take(cluster, tempDir, report.bar('receiving'));
 }
 
 /** Makes or verifies the initial copy, and returns the target ready for replication. */
@@ -90,12 +105,7 @@ async function prepare(
   { tempDir, startsOver, signal }: MigrationOptions,
   report: MigrationReporter,
 ): Promise<MigrationTarget> {
-  const ports = {
-    source,
-    target,
-    signal,
-    snapshot: () => SourceSnapshot.take(source, tempDir, report.bar('receiving')),
-  };
+  const ports = { source, target, signal, snapshot: snapshotTaker(tempDir, report) };
   const state = await ConclaveTarget.stateOf(target);
   if (state !== null && state.id !== '' && !state.copying && !startsOver) {
     const resumed = await ConclaveTarget.resume(ports, state);
@@ -176,8 +186,9 @@ function sourceBehindText(sourceRevision: number, targetRevision: number): strin
 
 async function replicate(
   source: RemoteCluster,
+  targetCluster: RemoteCluster,
   target: MigrationTarget,
-  { switches, stopsWrites, signal }: MigrationOptions,
+  { switches, stopsWrites, skipsV2Keys, tempDir, signal }: MigrationOptions,
   report: MigrationReporter,
 ): Promise<void> {
   signal.throwIfAborted();
@@ -188,7 +199,17 @@ async function replicate(
     follow(source, target, stops.signal),
     monitor(source, target, report, stops.signal),
   ];
-  if (switches) running.push(switchOver({ source, target, stopsWrites }, report, stops.signal));
+  if (switches) {
+    const v2 = new V2Copier({
+      source: skipsV2Keys ? null : source,
+      target: targetCluster,
+      snapshot: snapshotTaker(tempDir, report),
+      report,
+      signal: stops.signal,
+    });
+    const options = { source, targetCluster, target, v2, stopsWrites };
+    running.push(switchOver(options, report, stops.signal));
+  }
   try {
     await Promise.race(running);
     // The other tasks end once the target is open, but the switch may still report late writes.

@@ -4,19 +4,24 @@
  *
  * The order is:
  * 1. Wait until the source is idle and the target has all of its revisions.
- * 2. Synchronize leases, users and compaction.
- * 3. Check that both have the same HashKV, and that the source is still at the same revision.
- * 4. Enable client writes on the target.
+ * 2. Synchronize leases, users and compaction, and check that both have the same HashKV.
+ * 3. Copy the v2 keys, and start over if the source has changed since step 1.
+ * 4. Copy the quotas, and enable client writes on the target.
+ * 5. Report writes that the source still receives. No request makes a cluster reject all of them:
+ *    the NOSPACE alarm allows deletes, lease revocations, and changes to users and quotas.
  */
 import { setTimeout as pause } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { escapeBytes, formatCount } from '@conclave/base';
-import { EventType, ImportService, ImportStep } from '@conclave/wire';
+import { EventType, ImportService, ImportStep, type QuotaLimits } from '@conclave/wire';
 import type { MigrationReporter } from '../../progress-reporter.js';
 import type { RemoteCluster } from '../remote-cluster.js';
 import { LeaseKeeper } from './lease-keeper.js';
+import { copyQuotas, quotasOn } from './quotas.js';
 import { type MigrationTarget, areComparable } from './target.js';
+import { type V2Copier, keepV2Keys } from './v2-copier.js';
 
-/** The source counts as idle after this long without a new revision. */
+/** The source counts as idle after this long without a new revision or a v2 write. */
 const QUIET_MS = 2_000;
 const POLL_MS = 200;
 const REMIND_MS = 10_000;
@@ -26,41 +31,93 @@ const NAMED_MAX = 10;
 
 export interface SwitchOptions {
   readonly source: RemoteCluster;
+  readonly targetCluster: RemoteCluster;
   readonly target: MigrationTarget;
+  readonly v2: V2Copier;
   readonly stopsWrites: boolean;
 }
 
+/** The parts of the source that can change without a new revision. */
+interface UnversionedState {
+  readonly auth: unknown;
+  readonly quotas: readonly QuotaLimits[];
+  readonly v2Writes: number;
+}
+
 export async function switchOver(
-  { source, target, stopsWrites }: SwitchOptions,
+  options: SwitchOptions,
   report: MigrationReporter,
   signal: AbortSignal,
 ): Promise<void> {
+  const { source, targetCluster, target, v2, stopsWrites } = options;
+  await v2.prepare();
+  const allowPuts = stopsWrites ? await source.rejectPuts() : null;
   if (stopsWrites) {
-    await source.stopWrites(true);
-    report.log('raised the NOSPACE alarm on --from, which now rejects puts');
+    report.log(
+      'raised the NOSPACE alarm on --from, which now rejects puts but not deletes: stop its clients',
+    );
   } else report.log('stop the clients of --from now; waiting for writes to stop');
   // The clients have stopped, so their leases would expire before they reconnect to the target.
   const keeper = new LeaseKeeper(source);
-  let revision: number | null = null;
+  let mayBeOpen = false;
   try {
     await keeper.follow();
-    while (revision === null) {
-      const quiet = await quietRevision(source, target, report, signal);
-      if (await makeEqual(source, target, keeper, quiet, report)) revision = quiet;
+    for (;;) {
+      const revision = await quietRevision(options, report, signal);
+      const state = await unversionedState(options);
+      if (!(await makeEqual(source, target, keeper, revision, report))) continue;
+      await v2.copy();
+      if ((await source.revision()) !== revision) continue;
+      if ((await changesSince(state, options)).length > 0) continue;
+      // Quotas come last, because they could reject replicated writes.
+      await copyQuotas(state.quotas, targetCluster, report);
+      await v2.finish();
+      mayBeOpen = true;
+      await target.open(revision);
+      report.log(`switched at revision ${revision}: clients may write to --to`);
+      // The keeper still runs, so a deletion is a client's write and not an expiry.
+      return await checkLateWrites(options, revision, state);
     }
-    await target.open(revision);
   } finally {
     keeper.close();
-    if (stopsWrites && revision === null) await source.stopWrites(false);
+    if (!mayBeOpen) await allowPuts?.();
   }
-  report.log(`switched at revision ${revision}: clients may write to --to`);
-  const late = await writtenAfter(source, revision);
-  if (late.length > 0) {
-    throw new Error(
-      `--to is missing ${formatCount(late.length, 'put')} that --from received after the switch: ${late.slice(0, NAMED_MAX).join(', ')}. ` +
-        'Stop the remaining clients of --from, then write these keys to --to',
-    );
-  }
+}
+
+async function unversionedState({ source, v2 }: SwitchOptions): Promise<UnversionedState> {
+  return {
+    auth: (await source.authState()) ?? (await source.usersText()),
+    quotas: (await quotasOn(source)) ?? [],
+    v2Writes: await v2.sourceWrites(),
+  };
+}
+
+/** Names the parts of the source that differ from `before`. */
+async function changesSince(before: UnversionedState, options: SwitchOptions): Promise<string[]> {
+  const now = await unversionedState(options);
+  const names = { auth: 'users or roles', quotas: 'quotas', v2Writes: 'v2 keys' } as const;
+  const parts = Object.keys(names) as (keyof UnversionedState)[];
+  return parts
+    .filter((part) => !isDeepStrictEqual(before[part], now[part]))
+    .map((part) => names[part]);
+}
+
+/** Throws if the source changes just after the switch. */
+async function checkLateWrites(
+  options: SwitchOptions,
+  revision: number,
+  state: UnversionedState,
+): Promise<void> {
+  await pause(LATE_WRITE_WINDOW_MS);
+  const writes = await writtenAfter(options.source, revision);
+  const late = writes.slice(0, NAMED_MAX);
+  if (writes.length > NAMED_MAX) late.push(`${formatCount(writes.length - NAMED_MAX)} more`);
+  for (const name of await changesSince(state, options)) late.push(`changes to ${name}`);
+  if (late.length === 0) return;
+  throw new Error(
+    `--to is missing writes that --from received after the switch: ${late.join(', ')}. ` +
+      'Stop the remaining clients of --from, then repeat these writes on --to',
+  );
 }
 
 /**
@@ -80,7 +137,9 @@ export async function switchWithoutSource(
         'or empty --to with `conclavectl migrate abort`',
     );
   }
+  await keepV2Keys(target);
   await target.request(ImportService.step, { id, step: ImportStep.END, revision });
+  report.log('if the source had v2 keys or quotas, they are missing or incomplete on --to');
   report.log(
     `switched at revision ${revision} without verifying against the source: clients may write to --to`,
   );
@@ -88,32 +147,32 @@ export async function switchWithoutSource(
 
 /** Waits until the source is idle and the target has caught up, and returns their revision. */
 async function quietRevision(
-  source: RemoteCluster,
-  target: MigrationTarget,
+  { source, target, v2 }: SwitchOptions,
   report: MigrationReporter,
   signal: AbortSignal,
 ): Promise<number> {
-  let revision = await source.revision();
+  let writes = (await source.revision()) + (await v2.sourceWrites());
   let sinceMs = performance.now();
   let remindedMs = sinceMs;
-  let remindedAt = revision;
+  let remindedAt = writes;
   for (;;) {
     await pause(POLL_MS, undefined, { signal });
-    const newest = await source.revision();
+    const revision = await source.revision();
+    const newest = revision + (await v2.sourceWrites());
     const nowMs = performance.now();
-    if (newest > revision) sinceMs = nowMs;
-    revision = newest;
+    if (newest > writes) sinceMs = nowMs;
+    writes = newest;
     if (nowMs - sinceMs >= QUIET_MS && target.revision === revision) return revision;
     if (nowMs - remindedMs < REMIND_MS) continue;
     if (await target.isOpen())
       throw new Error('another command has already completed the migration');
-    if (revision > remindedAt) {
+    if (writes > remindedAt) {
       report.log(
-        `--from is still receiving writes: ${formatCount(revision - remindedAt, 'revision')} in the last 10 s`,
+        `--from is still receiving writes: ${formatCount(writes - remindedAt)} in the last 10 s`,
       );
     }
     remindedMs = nowMs;
-    remindedAt = revision;
+    remindedAt = writes;
   }
 }
 
@@ -164,20 +223,20 @@ async function makeEqual(
   return true;
 }
 
-/** Returns the keys that were put on the source after `revision`. */
+/** Describes the puts and deletes on the source after `revision`. */
 async function writtenAfter(source: RemoteCluster, revision: number): Promise<string[]> {
   const keys: string[] = [];
-  await pause(LATE_WRITE_WINDOW_MS);
   if ((await source.revision()) === revision) return keys;
   const signal = AbortSignal.timeout(LATE_WRITE_WINDOW_MS);
   try {
     for await (const { events } of source.watch(revision + 1, signal)) {
       for (const { type, kv } of events) {
-        if (type === EventType.PUT && kv !== null) keys.push(`"${escapeBytes(kv.key)}"`);
+        const action = type === EventType.PUT ? 'put' : 'delete';
+        if (kv !== null) keys.push(`${action} "${escapeBytes(kv.key)}"`);
       }
     }
   } catch (error) {
     if (!signal.aborted) throw error;
   }
-  return keys;
+  return keys.length > 0 ? keys : [`the revisions after ${revision}`];
 }

@@ -1,0 +1,87 @@
+import { encodeUtf8 } from '@conclave/base';
+import { Event, EventType, HashKVResponse, KeyValue, WatchResponse } from '@conclave/wire';
+import type { MigrationReporter } from '../../progress-reporter.js';
+import type { RemoteCluster } from '../remote-cluster.js';
+import { switchOver } from './switch.js';
+import type { MigrationTarget } from './target.js';
+import type { V2Copier } from './v2-copier.js';
+
+/** Two equal, idle clusters. A test changes `state`, or replaces methods. */
+function clusters() {
+  const state = { revision: 9, authRevision: 1, v2Writes: 0, hasAlarm: false, isOpen: false };
+  const hash = () => Promise.resolve(HashKVResponse.create({ compactRevision: -1 }));
+  const source: Partial<RemoteCluster> = {
+    revision: async () => state.revision,
+    compactRevision: async (known) => known,
+    isCompacted: async () => false,
+    hash,
+    leases: async () => new Set(),
+    ttlsOf: async () => new Map(),
+    authState: async () => ({ enabled: true, revision: state.authRevision }),
+    requestOrNull: async () => null,
+    rejectPuts: async () => {
+      state.hasAlarm = true;
+      return async () => (state.hasAlarm = false);
+    },
+    nextEndpoint: () => Promise.reject(new Error('there are no leases to renew')),
+    async *watch() {
+      const kv = KeyValue.create({ key: encodeUtf8('a') });
+      yield WatchResponse.create({ events: [Event.create({ type: EventType.DELETE, kv })] });
+    },
+  };
+  const target: Partial<MigrationTarget> = {
+    revision: 9,
+    compactRevision: 0,
+    setLeases: async () => undefined,
+    setUsers: async () => null,
+    hash,
+    open: async () => void (state.isOpen = true),
+  };
+  const v2: Partial<V2Copier> = {
+    prepare: async () => undefined,
+    copy: async () => undefined,
+    finish: async () => undefined,
+    sourceWrites: async () => state.v2Writes,
+  };
+  const report: Partial<MigrationReporter> = { log: () => undefined };
+  const run = (): Promise<void> => {
+    const options = {
+      source: source as RemoteCluster,
+      targetCluster: {} as RemoteCluster,
+      target: target as MigrationTarget,
+      v2: v2 as V2Copier,
+      stopsWrites: true,
+    };
+    return switchOver(options, report as MigrationReporter, new AbortController().signal);
+  };
+  return { state, target, run };
+}
+
+test.concurrent('the switch fails and leaves the target closed if it is compacted further than the source', async () => {
+  const { state, target, run } = clusters();
+  target.hash = async () => HashKVResponse.create({ compactRevision: 5 });
+  await expect(run()).rejects.toThrow('compact --from at revision 5 and switch again');
+  expect(state).toMatchObject({ isOpen: false, hasAlarm: false });
+});
+
+test.concurrent('the switch reports the writes that the NOSPACE alarm lets through after it', async () => {
+  const { state, target, run } = clusters();
+  target.open = async () => {
+    Object.assign(state, { revision: 10, authRevision: 2, v2Writes: 1 });
+  };
+  await expect(run()).rejects.toThrow('delete "a", changes to users or roles, changes to v2 keys.');
+  expect(state.hasAlarm).toBe(true);
+});
+
+test.concurrent('the switch copies users again if they change while it compares the clusters', async () => {
+  const { state, target, run } = clusters();
+  const copied: number[] = [];
+  target.setUsers = async () => {
+    copied.push(state.authRevision);
+    state.authRevision = 2;
+    return null;
+  };
+  await run();
+  expect(copied).toEqual([1, 2]);
+  expect(state.isOpen).toBe(true);
+});
