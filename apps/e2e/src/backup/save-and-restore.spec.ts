@@ -378,7 +378,7 @@ test('after a restore with a bumped revision, old watches are canceled as compac
     const watch = await run(
       'etcdctl',
       ['--endpoints', restored.endpoints, 'watch', 'last', '--rev', String(revision)],
-      { env: { ETCDCTL_API: '3' }, timeoutMs: 5_000 },
+      { env: { ETCDCTL_API: '3' } },
     );
     expect(watch.stdout + watch.stderr).toContain('compacted');
     const put = await restored.etcdctl(['put', 'last', 'two', '-w', 'json']);
