@@ -14,7 +14,7 @@ export const ADVICE: Readonly<Record<string, string>> = {
   'unknown-request':
     'The request requires a newer release on at least one member. Finish the rolling upgrade, then retry.',
   'feature-not-supported':
-    'A member does not support the proposed feature number. Upgrade all members, including learners; the cluster then raises the number automatically.',
+    'A member does not support the proposed feature number. Upgrade all members, including learners, and retry.',
   importing:
     'Write to the source cluster until you run `conclavectl migrate switch`. To abandon the migration, run `conclavectl migrate abort`.',
   'response-memory':
@@ -32,8 +32,14 @@ export const ADVICE: Readonly<Record<string, string>> = {
   'invalid-quota': 'Correct the prefix or the priority.',
   'too-many-quotas': 'Remove a quota, or use one quota for a shorter, shared prefix.',
   'quota-not-found': 'The prefix must match exactly. Check it with `conclavectl quota list`.',
-  'quotas-not-supported':
-    'Upgrade all members, including learners; the cluster then enables quotas automatically.',
+  'upgrade-incomplete':
+    'Upgrade all members, including learners; the cluster then enables the feature automatically.',
+  'upgrade-not-finalized':
+    'Finalize the upgrade once you no longer need to [roll it back](../guides/operators/upgrade.md#roll-back-an-upgrade).',
+  'upgrade-finalized':
+    'Hold an upgrade after the first member runs the new release. To return to the previous release now, [downgrade](../guides/operators/downgrade.md).',
+  'downgrade-unsupported':
+    'See [Roll back an upgrade](../guides/operators/upgrade.md#roll-back-an-upgrade).',
   'session-unknown':
     "A gateway's write deduplication session expired, and this attempt was not applied. The gateway handles this error itself.",
   'sequence-too-low':
@@ -140,6 +146,11 @@ export const EXTENSION_ERRORS: readonly DocumentedError[] = [
     'UNAVAILABLE',
     'conclave: snapshot: <reason>',
     "Retry, or use another member. If the error persists, check the member's log.",
+  ],
+  [
+    'FAILED_PRECONDITION',
+    'conclave: cannot finalize the upgrade: <reasons>. Upgrade, start or remove these members',
+    'Every member, including learners, must run the new release and be connected.',
   ],
 ];
 

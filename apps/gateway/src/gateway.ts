@@ -10,7 +10,7 @@ import { MemberFinder } from '@conclave/discovery';
 import { CONSOLE_FOLDER, ClientEndpoints } from '@conclave/client-endpoints';
 import { Feed } from '@conclave/feed';
 import { type Beat, DEFAULT_LINK_OPTIONS, gatewayDial, startBeat } from '@conclave/peer-links';
-import { SYSTEM_CLOCK, SYSTEM_SCHEDULER, logListening } from '@conclave/process';
+import { CONCLAVE_VERSION, SYSTEM_CLOCK, SYSTEM_SCHEDULER, logListening } from '@conclave/process';
 import { PROCESS_FILES, type Telemetry } from '@conclave/telemetry';
 import { ClusterView } from './cluster-view.js';
 import { type GatewayConfig, tokenClient } from './config.js';
@@ -58,7 +58,12 @@ export class Gateway {
     };
     const { clientTls, peerTls, peerTlsAnyServer: anyServer } = config;
     const tls = peerTls ? new Tls(peerTls, { probe: telemetry, anyServer }) : null;
-    const dial = gatewayDial(DEFAULT_LINK_OPTIONS, { ...ports, tls }, config.name);
+    const dial = gatewayDial(
+      DEFAULT_LINK_OPTIONS,
+      { ...ports, tls },
+      config.name,
+      CONCLAVE_VERSION,
+    );
     const ready = (): void => this.#ready();
     const core = new GatewayCore(options, { ...ports, dial, ready }, config.endpoints);
     this.#core = core;

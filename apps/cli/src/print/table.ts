@@ -18,6 +18,18 @@ export function memberCells(member: Member): readonly string[] {
   ];
 }
 
+/** Left-aligned columns without borders. */
+export function columnLines(rows: readonly (readonly string[])[]): readonly string[] {
+  const width = (i: number): number => Math.max(...rows.map((row) => row[i]?.length ?? 0));
+  const widths = (rows[0] ?? []).map((_, i) => width(i));
+  return rows.map((row) =>
+    row
+      .map((cell, i) => cell.padEnd(widths[i] ?? 0))
+      .join('  ')
+      .trimEnd(),
+  );
+}
+
 /** Headers are centered and cells are right-aligned. */
 export function tableLines(
   headers: readonly string[],

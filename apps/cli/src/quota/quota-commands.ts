@@ -23,7 +23,7 @@ import {
 import { type Endpoints, hasCode, retry } from '../connection/endpoints.js';
 import { QUOTA_LIST, QUOTA_SET } from '../flags/flag-table.js';
 import { type Flags, argumentBytes, isSerializable } from '../flags/parse-flags.js';
-import { tableLines } from '../print/table.js';
+import { columnLines, tableLines } from '../print/table.js';
 import { UsageError } from '../subcommand/errors.js';
 import { type NativeContext, nativeCommand } from '../subcommand/native-command.js';
 
@@ -227,12 +227,5 @@ export function quotaLines(quotas: readonly PrefixQuota[], isTable: boolean): re
   ]);
   if (isTable) return tableLines(HEADERS, rows);
   if (rows.length === 0) return [];
-  const all = [HEADERS, ...rows];
-  const widths = HEADERS.map((_, i) => Math.max(...all.map((row) => row[i]?.length ?? 0)));
-  return all.map((row) =>
-    row
-      .map((cell, i) => cell.padEnd(widths[i] ?? 0))
-      .join('  ')
-      .trimEnd(),
-  );
+  return columnLines([HEADERS, ...rows]);
 }

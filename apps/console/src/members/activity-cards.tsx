@@ -1,5 +1,6 @@
 /** The cards that list the connected gateways and the timeline of the cluster. */
 import { escapeText } from '@conclave/base';
+import { type GatewayRow, gatewayRows } from '@conclave/diagnostics';
 import { type GatewaysResponse, InsightService, type Member } from '@conclave/wire';
 import type { VNode } from 'preact';
 import { Card, Tag } from '../components/layout.js';
@@ -8,11 +9,9 @@ import { countOf, spanText, timeText } from '../format/units.js';
 import { useQuery } from '../query.js';
 import { route, updateParams } from '../route.js';
 import {
-  type GatewayRow,
   type MemberResponses,
   REQUEST_TIMEOUT_MS,
   type TimelineRow,
-  gatewayRows,
   requestFromMembers,
   timelineRows,
 } from './cluster-activity.js';
@@ -77,6 +76,7 @@ function Gateway({ row, all }: { readonly row: GatewayRow; readonly all: string[
         <h3>{escapeText(row.name)}</h3>
         <p class="muted">
           {row.addresses.join(', ')} · connected for {spanText(row.connectedMs)}
+          {row.version !== '' && ` · version ${escapeText(row.version)}`}
         </p>
       </div>
       <p class="row">

@@ -1,6 +1,6 @@
 import { ClientError } from '@conclave/sdk';
-import { ClusterEvent, ClusterEventType, GatewayLink, Member } from '@conclave/wire';
-import { gatewayRows, requestFromMembers, timelineRows } from './cluster-activity.js';
+import { ClusterEvent, ClusterEventType, Member } from '@conclave/wire';
+import { requestFromMembers, timelineRows } from './cluster-activity.js';
 
 const { LEADER_ELECTED, MEMBER_ADDED, STARTED } = ClusterEventType;
 const MEMBERS = [1, 2, 3].map((i) =>
@@ -29,21 +29,6 @@ test('the timeline shows each event once, at its earliest observation, newest fi
     '20 m3 (3) was added as a learner at http://h3:2380',
     '10 m1 was elected leader in term 2',
     '5 m2 started (version 1.0)',
-  ]);
-});
-
-test('gateways with the same name stay distinct, with or without an instance ID', () => {
-  const link = (instance: bigint, address = 'h'): GatewayLink =>
-    GatewayLink.create({ instance, name: 'gateway', address });
-  const rows = gatewayRows([
-    { name: 'm1', response: { gateways: [link(7n), link(8n), link(0n), link(0n)] } },
-    { name: 'm2', response: { gateways: [link(7n, 'other'), link(0n)] } },
-  ]);
-  expect(rows.map(({ addresses, members }) => `${addresses.join()} ${members.join()}`)).toEqual([
-    'h,other m1,m2',
-    'h m1',
-    'h m1,m2',
-    'h m1',
   ]);
 });
 

@@ -1,7 +1,7 @@
-/** Collects gateway connections and events from all members, and merges them. */
+/** Sends a request to all members, and merges their events. */
 import { escapeText, hexId } from '@conclave/base';
 import type { ClientError } from '@conclave/sdk';
-import { type ClusterEvent, ClusterEventType, type GatewayLink, type Member } from '@conclave/wire';
+import { type ClusterEvent, ClusterEventType, type Member } from '@conclave/wire';
 
 export interface MemberResponses<T> {
   readonly responses: readonly { readonly name: string; readonly response: T }[];
@@ -36,49 +36,6 @@ export async function requestFromMembers<T>(
   const gaps =
     list('No response from', silent) + list('Not reported by the older release on', older);
   return { responses, gaps: gaps.trimEnd() };
-}
-
-// Merges the members' lists of gateway connections into one row per gateway.
-
-export interface GatewayRow {
-  readonly key: string;
-  readonly name: string;
-  /** Several, if the gateway reaches members from different addresses. */
-  readonly addresses: readonly string[];
-  /** The names of the members that it is connected to. */
-  readonly members: readonly string[];
-  /** The age of its oldest connection. */
-  readonly connectedMs: number;
-}
-
-export function gatewayRows(
-  reports: readonly {
-    readonly name: string;
-    readonly response: { readonly gateways: readonly GatewayLink[] };
-  }[],
-): GatewayRow[] {
-  const rows = new Map<string, GatewayRow>();
-  for (const { name: member, response } of reports) {
-    const counts = new Map<string, number>();
-    for (const { instance, name, address, connectedMs } of response.gateways) {
-      // Older gateways have no instance ID, so those that share a name and a host are counted.
-      const origin = `${name} ${address}`;
-      if (instance === 0n) counts.set(origin, (counts.get(origin) ?? 0) + 1);
-      const key = instance === 0n ? `${origin} ${counts.get(origin)}` : String(instance);
-      const known = rows.get(key);
-      rows.set(key, {
-        key,
-        name,
-        addresses: [...new Set([...(known?.addresses ?? []), address])],
-        members: [...new Set([...(known?.members ?? []), member])],
-        connectedMs: Math.max(known?.connectedMs ?? 0, connectedMs),
-      });
-    }
-  }
-  const label = ({ name, addresses, key }: GatewayRow): string => `${name} ${addresses[0]} ${key}`;
-  return [...rows.values()].sort((a, b) =>
-    label(a).localeCompare(label(b), 'en', { numeric: true }),
-  );
 }
 
 // Merges the members' event histories into one timeline. Several members observe each election and

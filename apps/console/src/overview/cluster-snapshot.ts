@@ -8,6 +8,7 @@ import {
   MetricsText,
   type PrefixFacts,
   type RestartEvidence,
+  UPGRADE_METRICS,
   compareMemberNames,
 } from '@conclave/diagnostics';
 import type { ClientError } from '@conclave/sdk';
@@ -15,12 +16,11 @@ import type { Member, ReportResponse } from '@conclave/wire';
 
 /** The names or name prefixes of all metrics that the overview and its checks read. */
 export const METRICS_READ = [
+  ...UPGRADE_METRICS,
   'conclave_archive_',
   'conclave_backup_last_',
-  'conclave_cluster_feature_number',
   'conclave_event_loop_delay_seconds',
   'conclave_recent_',
-  'conclave_supported_feature_number',
   'conclave_tls_certificate_expiry_seconds',
   'etcd_debugging_mvcc_keys_total',
   'etcd_debugging_mvcc_pending_events_total',

@@ -8,7 +8,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { ETCD_VERSION } from '@conclave/process';
-import { FEATURE_SUPPORTED } from '@conclave/statemachine';
+import { AUTOMATIC_FEATURE_MAX, FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { type GatewaySlot, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { featuresOf } from '../testing/release/features.js';
 import {
@@ -102,7 +102,7 @@ describe.each(BUILDS.slice(0, isThere ? 2 : 1))(
         expect(await featuresOf(m1)).toEqual([had, FEATURE_SUPPORTED]);
         const setQuota = ({ clientUrl }: MemberSlot) =>
           conclavectl(clientUrl, ['quota', 'set', 'a/', '--keys', '1', '--command-timeout', '30s']);
-        expect((await setQuota(m1)).stderr).toContain('quotas require every member');
+        expect((await setQuota(m1)).stderr).toContain('run conclavectl upgrade status');
         if (isMigrated) expect((await setQuota(m3)).stderr).toContain('does not support quotas');
         // A voter must be removed in the older build's way, or that build would keep it as a
         // learner.
@@ -118,13 +118,14 @@ describe.each(BUILDS.slice(0, isThere ? 2 : 1))(
         await restart(m3, 'node', FEATURE_SUPPORTED);
         await until('the number is raised on every member', async () => {
           const all = await Promise.all(cluster.members.map(featuresOf));
-          return all.every(([feature]) => feature === FEATURE_SUPPORTED);
+          return all.every(([feature]) => feature === AUTOMATIC_FEATURE_MAX);
         });
         const etcdcluster = ETCD_VERSION.replace(/\d+$/, '0');
         await until('the version of the cluster is that of the present build', async () => {
           return (await versionsOf(m3)).etcdcluster === etcdcluster;
         });
         expect(await setQuota(m1)).toMatchObject({ code: 0 });
+        expect(await conclavectl(m1.clientUrl, ['upgrade', 'finalize'])).toMatchObject({ code: 0 });
 
         await m1.process.stop('SIGTERM');
         m1.build = older;

@@ -1,6 +1,7 @@
 /**
  * Upgrades a cluster from each release under load. Members and gateways restart in mixed order, so each
- * communicates with both older and newer peers. One gateway is never upgraded.
+ * communicates with both older and newer peers. One gateway is never upgraded. The cluster
+ * finalizes the upgrade by itself.
  */
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { testWithCommits } from '@conclave/testkit/prerequisites';
@@ -31,7 +32,7 @@ async function upgrade(slot: MemberSlot | GatewaySlot): Promise<void> {
   await slot.process.stop('SIGTERM');
   if ('dataDir' in slot) {
     slot.build = 'node';
-    cluster.startMember(slot);
+    cluster.startMember(slot, ['--auto-finalize-after=1s']);
   } else {
     slot.build = 'gateway';
     cluster.startGateway(slot);

@@ -186,6 +186,8 @@ describe('flags', () => {
     ],
     [['--heartbeat-interval', 'x'], 2, 'invalid value "x" for flag -heartbeat-interval'],
     [['--leader-priority=1001'], 1, '--leader-priority must be at most 1000, got 1001'],
+    [['--auto-finalize-after=0'], 1, 'positive duration such as 72h, or never, got "0"'],
+    [['--auto-finalize-after=3d'], 1, 'positive duration such as 72h, or never, got "3d"'],
     [['--pre-vote=maybe'], 2, 'invalid boolean value "maybe" for -pre-vote: parse error'],
     [['foo'], 1, "'foo' is not a valid flag"],
     [

@@ -167,6 +167,7 @@ export function buildConfig(settings: Settings, problems: ConfigProblems): NodeC
     maxLearners: read.number('max-learners'),
     preVote: read.bool('pre-vote'),
     leaderPriority: read.number('leader-priority'),
+    autoFinalizeMs: readAutoFinalizeMs(read.text('auto-finalize-after'), errors),
     quotaBytes: quota === 0 ? SETTINGS_DEFAULT.quotaBytes : Math.max(0, quota),
     maxTxnOps: read.number('max-txn-ops'),
     ...readEndpointConfig(read),
@@ -339,4 +340,15 @@ function autoCompactionPolicy(
     return null;
   }
   return periodMs > 0 ? { mode, periodMs } : null;
+}
+
+/** Rejects 0, which disables other periodic tasks but would make an upgrade irreversible at once. */
+function readAutoFinalizeMs(text: string, errors: string[]): number {
+  const ms = text === 'never' ? Number.POSITIVE_INFINITY : Math.ceil(parseDurationMs(text) ?? 0);
+  if (ms <= 0 || (text !== 'never' && !Number.isSafeInteger(ms))) {
+    errors.push(
+      `--auto-finalize-after must be a positive duration such as 72h, or never, got "${text}"`,
+    );
+  }
+  return ms;
 }

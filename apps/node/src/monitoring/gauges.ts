@@ -3,7 +3,12 @@ import { hexId } from '@conclave/base';
 import type { NodeView } from '@conclave/client-endpoints';
 import { ALARM_NAMES } from '@conclave/member';
 import type { Replica } from '@conclave/replica';
-import type { Alarm, QuotaView } from '@conclave/statemachine';
+import {
+  type Alarm,
+  FEATURE_SUMMARIES,
+  type Machine,
+  type QuotaView,
+} from '@conclave/statemachine';
 import type { Telemetry } from '@conclave/telemetry';
 import { GATES } from '../config/feature-gates.js';
 import type { NodeConfig } from '../config/node-config.js';
@@ -60,6 +65,7 @@ export class Gauges {
     probe.gauge('etcd_debugging_auth_revision', auth.revision);
     probe.gauge('conclave_cluster_feature_number', feature);
     probe.gauge('conclave_supported_feature_number', featureSupported);
+    collectUpgrade(probe, this.#replica.machine);
     this.#collectAlarms(alarms);
     this.#collectTimeline();
     collectQuotas(probe, this.#replica.machine.quotas, this.#quotaBytes);
@@ -88,6 +94,22 @@ export class Gauges {
       const [server_id = '', alarm_type = ''] = key.split(' ');
       this.#probe.gauge('etcd_debugging_server_alarms', value, { server_id, alarm_type });
     }
+  }
+}
+
+function collectUpgrade(probe: Telemetry, { upgrade, feature }: Machine): void {
+  const { isPending, isHeld, remainingMs } = upgrade;
+  probe.gauge('conclave_upgrade_pending', Number(isPending));
+  probe.gauge('conclave_upgrade_held', Number(isHeld));
+  probe.clear('conclave_upgrade_finalize_in_seconds');
+  if (Number.isFinite(remainingMs)) {
+    const labels = { number: String(upgrade.target) };
+    probe.gauge('conclave_upgrade_finalize_in_seconds', Math.ceil(remainingMs / 1_000), labels);
+  }
+  probe.clear('conclave_upgrade_pending_feature');
+  for (const [number, summary] of isPending ? FEATURE_SUMMARIES : []) {
+    if (number <= feature) continue;
+    probe.gauge('conclave_upgrade_pending_feature', 1, { number: String(number), summary });
   }
 }
 

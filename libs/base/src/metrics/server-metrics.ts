@@ -98,6 +98,21 @@ export const SERVER_METRICS = [
     'Feature number in use by the cluster. It never decreases.',
   ),
   gauge('conclave_supported_feature_number', 'Highest feature number that this member supports.'),
+  gauge(
+    'conclave_upgrade_pending',
+    '1 while an upgrade is not finalized, and can therefore be rolled back.',
+  ),
+  gauge('conclave_upgrade_held', '1 while automatic finalization of an upgrade is held.'),
+  gauge(
+    'conclave_upgrade_finalize_in_seconds',
+    'Time until the upgrade to this feature number is finalized automatically, accurate to a minute. Absent if that is not scheduled.',
+    { number: null },
+  ),
+  gauge(
+    'conclave_upgrade_pending_feature',
+    '1 for each feature that finalizing the upgrade would enable.',
+    { number: null, summary: null },
+  ),
   counter(
     'etcd_server_client_requests_total',
     'The total number of client requests per client version.',

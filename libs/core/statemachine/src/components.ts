@@ -12,6 +12,7 @@ import { Membership } from './membership.js';
 import { LeaseRows } from './persistence/lease-rows.js';
 import { Quotas } from './quotas/quotas.js';
 import { type SessionLimits, Sessions } from './sessions.js';
+import { UpgradeProgress, type UpgradeProgressPorts } from './upgrade-progress.js';
 import { takeV2Ops, v2Rows } from './persistence/v2-rows.js';
 
 export interface ComponentOptions {
@@ -37,9 +38,13 @@ export class StateComponents {
   readonly quotas: Quotas;
   readonly sessions: Sessions;
   readonly importer: Importer;
+  readonly upgrade: UpgradeProgress;
 
-  /** `feature` returns the cluster's feature number. */
-  constructor(store: KvStore, options: ComponentOptions, feature: () => number) {
+  constructor(
+    store: KvStore,
+    options: ComponentOptions,
+    { feature, featureSupported }: Omit<UpgradeProgressPorts, 'members'>,
+  ) {
     this.store = store;
     this.tokens = new Tokens({
       ttlMs: options.tokenTtlMs ?? ETCD_DEFAULTS.tokenTtlMs,
@@ -49,6 +54,8 @@ export class StateComponents {
     this.sessions = new Sessions(options.sessions);
     const { leases, leaseRows, auth, tokens } = this;
     this.importer = new Importer({ store, leases, leaseRows, auth, tokens, feature });
+    const members = () => this.membership.members;
+    this.upgrade = new UpgradeProgress({ feature, featureSupported, members });
   }
 
   reset(): void {
@@ -63,6 +70,7 @@ export class StateComponents {
     this.sessions.reset();
     this.quotas.reset();
     this.archive.reset();
+    this.upgrade.reset();
   }
 
   /** Appends the changes since the last call to `ops`. */
@@ -76,9 +84,10 @@ export class StateComponents {
     takeV2Ops(this.v2, ops);
     this.quotas.takeOps(ops);
     this.archive.takeOps(ops);
+    this.upgrade.takeOps(ops);
   }
 
-  /** Returns all current rows in a fixed order. */
+  /** Returns the rows that are equal on all members, in a fixed order. */
   rows(): EngineRow[] {
     return this.leaseRows
       .rows(this.leases)

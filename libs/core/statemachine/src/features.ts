@@ -3,7 +3,8 @@
  *
  * A build supports features 1 to `FEATURE_SUPPORTED`. The cluster's feature number is replicated
  * state and never decreases. A log entry raises it once every member, including learners, has
- * published its support.
+ * published its support. Above `AUTOMATIC_FEATURE_MAX`, that entry is the finalization of an upgrade,
+ * which waits for an operator or a timer so that the upgrade can be rolled back until then.
  *
  * Apply may branch only on the cluster's number, never on what the build supports, so that
  * different builds produce the same result for every entry. Give a new feature the next number, and
@@ -35,16 +36,30 @@ export const Feature = {
   ISOLATION: 8,
   /** The timeline of a continuous backup. */
   TIMELINE: 9,
+  /** The first number that requires finalization. It changes no entry's result. */
+  FINALIZATION: 10,
 } as const;
 
 /** The highest feature number that this build supports. */
-export const FEATURE_SUPPORTED = 9;
+export const FEATURE_SUPPORTED = 10;
+
+/** The last number of release 356e954. Up to this one, the leader does not wait for finalization. */
+export const AUTOMATIC_FEATURE_MAX = Feature.TIMELINE;
+
+export function needsFinalization(feature: number): boolean {
+  return feature > AUTOMATIC_FEATURE_MAX;
+}
+
+/** What each feature that requires finalization enables. `conclavectl upgrade status` shows it. */
+export const FEATURE_SUMMARIES: ReadonlyMap<number, string> = new Map([
+  [Feature.FINALIZATION, 'no new functionality; it only ends compatibility with release 356e954'],
+]);
 
 /** Returns the error message for a build that is too old for the cluster. */
 export function featureTooLow(needed: number, supported: number): string {
   return (
     `this cluster uses feature number ${needed}, but this build supports up to ${supported}; ` +
-    `run a release that supports ${needed}. The feature number never decreases, so the upgrade ` +
-    'cannot be rolled back with this data directory'
+    `run a release that supports ${needed}. The upgrade is finalized, so it cannot be rolled back ` +
+    'with this data directory; see docs/guides/operators/downgrade.md'
   );
 }

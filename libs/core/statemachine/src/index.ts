@@ -7,7 +7,14 @@ export {
   type RowRange,
   readEtcdTables,
 } from './backup/to-etcd-buckets.js';
-export { FEATURE_SUPPORTED, Feature, featureTooLow } from './features.js';
+export {
+  AUTOMATIC_FEATURE_MAX,
+  FEATURE_SUMMARIES,
+  FEATURE_SUPPORTED,
+  Feature,
+  featureTooLow,
+  needsFinalization,
+} from './features.js';
 export { forgetOldCluster, restoredRows, survivesRestore } from './backup/restored-state.js';
 export { RowKind, STATE_FORMAT, readSnapshotHead, readStateMeta } from './persistence/rows.js';
 export { StateMachine, type StateMachineOptions, type StateMachinePorts } from './state-machine.js';

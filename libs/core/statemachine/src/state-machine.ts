@@ -63,6 +63,7 @@ import type {
   MemberRecord,
   ApplyEffects,
 } from './types.js';
+import type { UpgradeView } from './upgrade-progress.js';
 
 /** Local settings. They do not affect apply results. */
 export interface StateMachineOptions extends ComponentOptions {
@@ -95,6 +96,7 @@ export class StateMachine implements Machine {
   readonly tokens: Tokens;
   readonly v2: V2Store;
   readonly quotas: QuotaView;
+  readonly upgrade: UpgradeView;
   readonly featureSupported: number;
   readonly #failed: (message: string) => void;
   #engine: EngineReader;
@@ -119,17 +121,18 @@ export class StateMachine implements Machine {
     this.featureSupported = options.featureSupported ?? FEATURE_SUPPORTED;
     this.#failed = ports.failed ?? throwFailure;
     this.store = new KvStore(options.store, ports);
-    this.#parts = new StateComponents(this.store, options, () => this.#feature);
+    const features = { feature: () => this.#feature, featureSupported: this.featureSupported };
+    this.#parts = new StateComponents(this.store, options, features);
     this.leases = this.#parts.leases;
     this.auth = this.#parts.auth;
     this.tokens = this.#parts.tokens;
     this.v2 = this.#parts.v2;
     this.quotas = this.#parts.quotas;
+    this.upgrade = this.#parts.upgrade;
     this.#applier = new Applier(this.#parts, {
       probe: ports.probe,
       setClusterVersion: (version) => void (this.#clusterVersion = version),
-      featureSupported: this.featureSupported,
-      feature: () => this.#feature,
+      ...features,
       raiseFeature: (feature) => this.#useFeature(Math.max(this.#feature, feature)),
     });
   }

@@ -6,6 +6,7 @@ import type { V2Store } from '@conclave/v2';
 import type { ConfChange, ConfState, Entry, TxnRequest } from '@conclave/wire';
 import type { ArchiveTimelineView } from './archive-timeline.js';
 import type { QuotaErrorCode, QuotaView } from './quotas/quotas.js';
+import type { UpgradeView } from './upgrade-progress.js';
 
 /** The errors of a committed request. The `api` package maps them to etcd's codes and messages. */
 export type ApplyErrorCode =
@@ -146,6 +147,7 @@ export interface Machine {
   readonly feature: number;
   /** The highest feature number that this build supports. */
   readonly featureSupported: number;
+  readonly upgrade: UpgradeView;
   readonly clusterVersion: string;
   readonly importPhase: ImportPhase;
   /** The ID of the import in progress, or empty. */

@@ -123,6 +123,7 @@ export const CODES = [
   'clocks-apart',
   'certificate-ends',
   'versions-differ',
+  'upgrade-pending',
   'open-to-all',
 ] as const;
 

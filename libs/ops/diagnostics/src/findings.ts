@@ -5,6 +5,7 @@ import { checkState } from './check-state.js';
 import { checkProbes, checkStatusErrors } from './check-writes.js';
 import type { ClusterFacts, EndpointFacts, Finding, FindingLevel } from './facts.js';
 import { checkQuotas } from './prefix-quotas.js';
+import { checkUpgrade } from './upgrade.js';
 
 /** In ascending order of severity. */
 export const LEVELS: readonly FindingLevel[] = ['note', 'warning', 'trouble'];
@@ -33,6 +34,7 @@ export function diagnoseCluster(facts: ClusterFacts | EndpointFacts): readonly F
     ...checkStatusErrors(facts),
     ...checkState(facts),
     ...checkQuotas(facts),
+    ...checkUpgrade(facts.members),
   ];
   const all = [...known, ...checkProbes(facts, known), ...checkMachines(facts), ...unreachable];
   return all.toSorted((a, b) => LEVELS.indexOf(b.level) - LEVELS.indexOf(a.level));

@@ -40,6 +40,7 @@ export {
   compareMemberNames,
   memberDisplayName,
 } from './facts.js';
+export { type GatewayRow, gatewayRows } from './gateway-rows.js';
 export { MetricsText } from './metrics-text.js';
 export {
   type LearnerProgress,
@@ -59,4 +60,13 @@ export {
 export { joinEnvironment, restoreCommandLines, startCommandLines } from './start-commands.js';
 export { type RestartEvidence, assessRestart, faultTolerance } from './fault-tolerance.js';
 export { type LatencyCause, type SlowCallExplanation, explainSlowCall } from './slow-call.js';
+export {
+  UPGRADE_METRICS,
+  type UpgradeStatus,
+  enablesText,
+  finalizationText,
+  rollbackText,
+  supportedFeature,
+  upgradeStatus,
+} from './upgrade.js';
 export { formatBinaryBytes, listOf, plural } from './wording.js';

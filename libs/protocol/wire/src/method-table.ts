@@ -18,6 +18,7 @@ import type {
   QuotaService,
   SessionService,
   TokensService,
+  UpgradeService,
   V2Service,
   WatchService,
 } from './generated/services.js';
@@ -218,6 +219,10 @@ export const METHOD_TABLE: Readonly<Record<string, Readonly<Record<string, Metho
     set: [WRITE, 'admin'],
     remove: [WRITE, 'admin'],
     list: [READ, 'admin'],
+  }),
+  'conclave.Upgrade': serviceSpec<typeof UpgradeService>({
+    finalize: [WRITE_AGAIN, 'admin'],
+    hold: [WRITE_AGAIN, 'admin'],
   }),
   'conclave.Insight': serviceSpec<typeof InsightService>({
     tree: [READ, 'keys'],

@@ -20,6 +20,7 @@ import {
   QuotaService,
   SessionService,
   TokensService,
+  UpgradeService,
   V2Service,
   WatchService,
 } from './generated/services.js';
@@ -72,6 +73,7 @@ export const METHOD_ROWS: readonly MethodRow[] = [
   ChangesService,
   SessionService,
   TokensService,
+  UpgradeService,
 ].flatMap((service) =>
   Object.entries<MethodDescriptor>(service).map(([key, method]) =>
     createRow(method, METHOD_TABLE[method.service]?.[key] as MethodSpec),

@@ -232,10 +232,14 @@ describe('Maintenance', () => {
         '3 etcdserver: wrong downgrade target version format',
       );
     }
-    for (const version of ['3.5', '3.5.0', '3.4', '3.6', '9.9.9']) {
+    for (const version of ['3.5', '3.5.0', '3.4', '3.7', '3.60', '9.9.9']) {
       expect(downgrade(VALIDATE, version)).toBe('3 etcdserver: invalid downgrade target version');
       expect(downgrade(ENABLE, version)).toBe('3 etcdserver: invalid downgrade target version');
     }
+    expect(downgrade(VALIDATE, '3.6')).toMatch(
+      /^3 .*not supported; run conclavectl upgrade status/,
+    );
+    expect(downgrade(ENABLE, '3.6.0')).toBe(downgrade(VALIDATE, '3.6'));
     expect(downgrade(7, '3.5')).toBe('2 etcdserver: unknown method');
     const cancelled = bench.ok('/etcdserverpb.Maintenance/Downgrade', { action: CANCEL });
     expect(cancelled.version).toBe('3.7');

@@ -117,11 +117,15 @@ export const ERROR_TABLE = Object.freeze({
   'session-expired': row(Status.UNKNOWN, 'mutex: session is expired'),
   'downgrade-format': row(Status.INVALID_ARGUMENT, EtcdError.DOWNGRADE_FORMAT),
   'downgrade-target': row(Status.INVALID_ARGUMENT, EtcdError.DOWNGRADE_TARGET),
+  'downgrade-unsupported': row(
+    Status.INVALID_ARGUMENT,
+    "conclave: etcd's downgrade procedure is not supported; run conclavectl upgrade status to see whether the upgrade can be rolled back",
+  ),
   'cluster-version-not-found': row(Status.FAILED_PRECONDITION, EtcdError.CLUSTER_VERSION_NOT_FOUND),
   'unknown-method': row(Status.UNKNOWN, EtcdError.UNKNOWN_METHOD),
   'unknown-request': row(
     Status.UNIMPLEMENTED,
-    'conclave: this request is not supported by every member of the cluster',
+    'conclave: this request is not supported by every member of the cluster; run conclavectl upgrade status',
   ),
   'feature-not-supported': row(
     Status.FAILED_PRECONDITION,
@@ -154,9 +158,17 @@ export const ERROR_TABLE = Object.freeze({
     'conclave: the cluster already has the maximum of 256 quotas',
   ),
   'quota-not-found': row(Status.NOT_FOUND, 'conclave: no quota is set for this prefix'),
-  'quotas-not-supported': row(
+  'upgrade-incomplete': row(
     Status.FAILED_PRECONDITION,
-    'conclave: quotas require every member to support feature number 8; finish upgrading the cluster',
+    'conclave: this feature is disabled until every member is upgraded; run conclavectl upgrade status',
+  ),
+  'upgrade-not-finalized': row(
+    Status.FAILED_PRECONDITION,
+    'conclave: this feature is disabled until the upgrade is finalized; run conclavectl upgrade finalize',
+  ),
+  'upgrade-finalized': row(
+    Status.FAILED_PRECONDITION,
+    'conclave: there is no upgrade to hold; the cluster is finalized and cannot be rolled back',
   ),
   'session-unknown': row(Status.FAILED_PRECONDITION, SESSION_UNKNOWN),
   'sequence-too-low': row(Status.FAILED_PRECONDITION, SEQUENCE_BELOW_MARK),

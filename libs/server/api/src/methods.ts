@@ -16,6 +16,7 @@ import {
   QuotaService,
   SessionService,
   TokensService,
+  UpgradeService,
   V2Service,
   WatchService,
 } from '@conclave/wire';
@@ -25,6 +26,7 @@ import type { ApiContext, UnaryMethod } from './context.js';
 import * as maintenance from './maintenance/maintenance.js';
 import * as election from './concurrency/election.js';
 import { importState, importStep } from './maintenance/import.js';
+import { finalize, hold } from './maintenance/upgrade.js';
 import * as report from './diagnostics/report.js';
 import * as backups from './diagnostics/backups.js';
 import { changesSince } from './gateway/changes-since.js';
@@ -88,6 +90,7 @@ export const METHOD_IMPLEMENTATIONS: ReadonlyMap<string, MethodImplementation> =
   ...serve(ElectionService, { ...election, observe: { stream: election.ObserveCall } }),
   ...serve(ImportService, { step: importStep, state: importState }),
   ...serve(QuotaService, { set: quotaSet, remove: quotaRemove, list: quotaList }),
+  ...serve(UpgradeService, { finalize, hold }),
   ...serve(InsightService, {
     tree,
     authors,

@@ -25,6 +25,8 @@ export interface MemberSettings {
   readonly electionMs: number;
   readonly preVote: boolean;
   readonly leaderPriority: number;
+  /** Infinity disables automatic finalization. */
+  readonly autoFinalizeMs: number;
   readonly snapshotCount: number;
   readonly catchUpEntries: number;
   /** 0 means no limit. */
@@ -116,6 +118,7 @@ export function memberOptions(settings: MemberSettings, version: string): Member
       electionTicks: Math.ceil(electionMs / heartbeatMs),
       preVote: settings.preVote,
       leaderPriority: settings.leaderPriority,
+      autoFinalizeMs: settings.autoFinalizeMs,
       requestBytesMax: Math.min(maxRequestBytes, WRITE_BYTES_MAX),
       catchUpEntries: settings.catchUpEntries,
       catchUpBytes: 256 * MIB,
@@ -178,6 +181,7 @@ export const SETTINGS_DEFAULT: MemberSettings = Object.freeze({
   electionMs: ETCD_DEFAULTS.electionMs,
   preVote: true,
   leaderPriority: 0,
+  autoFinalizeMs: 72 * 3_600_000,
   snapshotCount: 10_000,
   catchUpEntries: 5_000,
   quotaBytes: QUOTA_BYTES_DEFAULT,

@@ -28,6 +28,8 @@ export interface ReplicaOptions {
   readonly preVote: boolean;
   /** Leadership moves to the healthy voter with the highest priority. */
   readonly leaderPriority: number;
+  /** How long this member must run a new release before automatic finalization. May be Infinity. */
+  readonly autoFinalizeMs: number;
   /** How long priorities are suspended after a requested transfer. Defaults to 5 minutes. */
   readonly manualLeaderHoldMs?: number;
   /** The maximum size of an entry, including its header. */

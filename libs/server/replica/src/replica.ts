@@ -16,6 +16,7 @@ import { AppliedWaiters, Timers } from './time/timers.js';
 import { ApplyEffects } from './apply/apply-effects.js';
 import { ApplyLoop } from './apply/apply-loop.js';
 import { MemberPublisher, MembershipSync } from './membership/configuration.js';
+import { UpgradeReporter } from './membership/upgrade-reporter.js';
 import { EntryTraces } from './telemetry/entry-traces.js';
 import { DiskMeter } from './leadership/disk-meter.js';
 import { LeaderRole } from './leadership/leader-role.js';
@@ -79,6 +80,7 @@ export class Replica implements ReplicaView {
   readonly #driver: RaftDriver;
   readonly #leadership: Leadership;
   readonly #publisher: MemberPublisher;
+  readonly #upgrade: UpgradeReporter;
   readonly #waiters = new AppliedWaiters(this.#timers);
   readonly #role: LeaderRole;
   readonly disk: DiskMeter;
@@ -196,6 +198,9 @@ export class Replica implements ReplicaView {
         this.#proposer.proposeInternal(p, requestTimeoutMs(this.electionMs), done),
       published: () => this.#leadership.notifyListeners(),
       refused: fatal,
+    });
+    this.#upgrade = new UpgradeReporter(options, this.machine, (p) => {
+      this.#proposer.proposeInternal(p, requestTimeoutMs(this.electionMs), () => undefined);
     });
     this.#configuration.loaded();
     campaignIfAlone(this.#raft, this.machine.confState, this.memberId);
@@ -317,6 +322,7 @@ export class Replica implements ReplicaView {
       this.#reads.pollConfirmed(nowMs);
       this.#proposer.proposeWaiting();
       this.#retention.poll(nowMs);
+      if (this.published && this.leaderId !== 0n) this.#upgrade.poll(nowMs);
       // Clients of a member with a slow disk then wait only for the quorum.
       this.#raft.applyAhead(this.disk.latencyMs >= SLOW_DISK_MS);
       reportGauges(this.#ports.probe, this, this.#proposer.size);

@@ -72,6 +72,8 @@ export interface DialerTarget {
   readonly label: string;
   readonly path: string;
   readonly payloadBytesMax: number;
+  /** Additional headers of the WebSocket upgrade request. */
+  readonly headers?: Readonly<Record<string, string>>;
   hello(): Hello;
 }
 
@@ -210,7 +212,7 @@ export class Dialer {
     this.#address = socket.remoteAddress;
     // `ws` clears this timeout once the WebSocket is open.
     socket.setTimeout(this.#options.handshakeMs);
-    const headers = { [LINK_VERSION_HEADER]: String(LINK_VERSION_MAX) };
+    const headers = { ...this.#target.headers, [LINK_VERSION_HEADER]: String(LINK_VERSION_MAX) };
     const options = clientOptions(this.#options.handshakeMs, this.#target.payloadBytesMax);
     const ws = new WebSocket(requestUrl, { ...options, headers, createConnection: () => socket });
     this.#connecting = ws;

@@ -4,17 +4,23 @@ import type { Dial } from '@conclave/router';
 import type { Hello } from '@conclave/wire';
 import { MuxClient } from '@conclave/call-mux';
 import { Dialer, type LinkPorts } from './dialer.js';
-import { LEGACY_UNARY_FEATURE, LinkVersion } from './link-version.js';
+import { LEGACY_UNARY_FEATURE, LinkVersion, RELEASE_HEADER } from './link-version.js';
 import { LINK_CALLS_PORTS, type LinkOptions } from './options.js';
 import { PeerAddresses } from './peer-addresses.js';
 
-/** `name` identifies the gateway in the members' logs. */
-export function gatewayDial(options: LinkOptions, ports: LinkPorts, name: string): Dial {
+/** `name` and `version` identify the gateway in the members' logs and reports. */
+export function gatewayDial(
+  options: LinkOptions,
+  ports: LinkPorts,
+  name: string,
+  version = '',
+): Dial {
   const { payloadBytesMax } = options;
   const feature = LEGACY_UNARY_FEATURE;
   // Lets the console recognize one gateway in the reports of several members.
   const incarnation = randomBytes(8).readBigUInt64BE() | 1n;
   const ids = { from: 0n, to: 0n, incarnation, session: 0n };
+  const headers = { [RELEASE_HEADER]: version };
   // Any linked member reports the addresses of the others.
   const shared = { ...ports, addresses: new PeerAddresses(ports.clock) };
   return (url, owner) => {
@@ -22,7 +28,7 @@ export function gatewayDial(options: LinkOptions, ports: LinkPorts, name: string
       const clusterId = owner.clusterId();
       return { type: 'hello', role: 'gateway', clusterId, ...ids, feature, name, peerURLs: [] };
     };
-    const target = { label: url, path: '/link', payloadBytesMax, hello };
+    const target = { label: url, path: '/link', payloadBytesMax, headers, hello };
     const dialer = new Dialer(options, shared, target, [url], {
       up(socket, response) {
         const link = owner.connected(response);

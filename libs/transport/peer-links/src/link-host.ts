@@ -64,7 +64,12 @@ export class LinkHost {
     const { clock } = this.#ports;
     if (hello.role === 'gateway') {
       const address = peer.replace(/^::ffff:(?=\d+\.)|:\d+$/g, '');
-      const gateway = { instance: hello.incarnation, name: hello.name, address };
+      const gateway = {
+        instance: hello.incarnation,
+        name: hello.name,
+        address,
+        version: socket.release,
+      };
       this.#gateways.set(link, { ...gateway, sinceMs: clock.monotonicMs() });
     }
     this.#beat ??= startBeat(clock, this.#options.reportMs, () => this.#heartbeat());

@@ -29,6 +29,7 @@ import { LogOnce, readHello, refusal } from './handshake.js';
 import {
   LINK_VERSION_HEADER,
   LinkVersion,
+  RELEASE_HEADER,
   legacyVersion,
   negotiatedVersion,
 } from './link-version.js';
@@ -50,6 +51,7 @@ export interface LinkServerPorts extends Pick<
   accepted(socket: FrameSocket, hello: Hello, path: LinkPath, peer: string): FrameSocketEvents;
 }
 
+const RELEASE_CHARS_MAX = 64;
 const PATHS: ReadonlySet<string> = new Set(['/raft', '/raft/snapshot', '/link']);
 
 /** The event handler of a refused connection. */
@@ -102,12 +104,13 @@ export class LinkServer {
     const peer = `${request.socket.remoteAddress ?? 'local'}:${request.socket.remotePort ?? 0}`;
     const version = negotiatedVersion(request.headers);
     server.handleUpgrade(request, socket, head, (ws) => {
-      this.#handshake(ws, path as LinkPath, peer, version);
+      const link = this.#handshake(ws, path as LinkPath, peer, version);
+      link.release = String(request.headers[RELEASE_HEADER] ?? '').slice(0, RELEASE_CHARS_MAX);
     });
     return true;
   }
 
-  #handshake(ws: WebSocket, path: LinkPath, peer: string, version: number | null): void {
+  #handshake(ws: WebSocket, path: LinkPath, peer: string, version: number | null): FrameSocket {
     let hasHello = false;
     const options = { ...this.#options, pingsOnlyWhenIdle: true };
     const socket: FrameSocket = awaitHandshake(ws, options, this.#ports, {
@@ -124,6 +127,7 @@ export class LinkServer {
       closed: (reason, end) => this.#closedBy(socket, reason, end, path, peer),
     });
     this.#sockets.add(socket);
+    return socket;
   }
 
   #hello(socket: FrameSocket, hello: Hello, path: LinkPath, peer: string): void {

@@ -30,6 +30,9 @@ export const LINK_VERSION_MAX = LinkVersion.REVERSE_CONNECTIONS;
 
 export const LINK_VERSION_HEADER = 'conclave-link-version';
 
+/** A gateway sends its Conclave version in this header, for `conclavectl upgrade status`. */
+export const RELEASE_HEADER = 'conclave-version';
+
 /**
  * Builds that predate the header enable unary frames if the other end announces at least this feature
  * number. A gateway applies no log entries, so it always announces exactly this number.

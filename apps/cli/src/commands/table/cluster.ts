@@ -1,4 +1,4 @@
-/** The rows of the membership, maintenance and quota subcommands. */
+/** The rows of the membership, maintenance, upgrade and quota subcommands. */
 import {
   COMPACTION,
   type CliFlag,
@@ -15,6 +15,7 @@ const members = loaderFor(() => import('../../cluster/member-commands.js'));
 const endpoints = loaderFor(() => import('../../cluster/endpoint-commands.js'));
 const maintenance = loaderFor(() => import('../../cluster/maintenance-commands.js'));
 const quota = loaderFor(() => import('../../quota/quota-commands.js'));
+const upgrade = loaderFor(() => import('../../cluster/upgrade-commands.js'));
 const leadership = loaderFor(() => import('../../cluster/move-leader.js'));
 
 const flags = (...names: string[]): readonly CliFlag[] =>
@@ -22,7 +23,8 @@ const flags = (...names: string[]): readonly CliFlag[] =>
 
 const NAME_OR_ID = 'MEMBER is a name or a hexadecimal ID.';
 
-const TARGETS = 'TARGET_VERSION has the form MAJOR.MINOR, for example 3.6.';
+const TARGETS = `TARGET_VERSION has the form MAJOR.MINOR, for example 3.6. Only etcd supports this
+command. For a Conclave cluster, see conclavectl upgrade status.`;
 
 export const CLUSTER_COMMANDS = clusterCommands('cluster', {
   'member list': {
@@ -143,6 +145,29 @@ Raft index, Raft applied index, errors, downgrade target version, downgrade enab
   'downgrade cancel': {
     summary: 'Cancels the cluster downgrade in progress',
     load: maintenance('downgradeCancelCommand'),
+  },
+
+  'upgrade status': {
+    summary: 'Shows the release of each member and gateway, and whether a rollback is possible',
+    about: `Until an upgrade is finalized, it can be rolled back by restarting the members with the
+previous release. The status also shows when finalization will happen, and what it enables.`,
+    examples: ['upgrade status', 'upgrade status -w json'],
+    load: upgrade('upgradeStatusCommand'),
+  },
+  'upgrade finalize': {
+    summary: 'Finalizes the upgrade, after which it cannot be rolled back',
+    about: `Every member must run the new release and be connected. Without this command, a cluster
+finalizes by itself once every member has run the new release for its --auto-finalize-after.
+
+With authentication enabled, this command requires the root role.`,
+    load: upgrade('upgradeFinalizeCommand'),
+  },
+  'upgrade hold': {
+    summary: 'Postpones the finalization of the upgrade until upgrade finalize is run',
+    about: `At least one member must already run the new release.
+
+With authentication enabled, this command requires the root role.`,
+    load: upgrade('upgradeHoldCommand'),
   },
 
   'quota set PREFIX': {

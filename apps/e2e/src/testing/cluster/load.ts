@@ -20,8 +20,8 @@ abstract class RecordedLoad extends SteadyClient {
   readonly failures: RequestFailure[] = [];
   protected abstract readonly what: string;
 
-  constructor(endpoint: string) {
-    super(endpoint, PAUSE_MS);
+  constructor(endpoint: string, pauseMs = PAUSE_MS) {
+    super(endpoint, pauseMs);
   }
 
   protected override failed(error: unknown, tookMs: number): void {
@@ -39,8 +39,8 @@ export class Writer extends RecordedLoad {
   protected what = '';
   #sequence = 0;
 
-  constructor(prefix: string, endpoint: string) {
-    super(endpoint);
+  constructor(prefix: string, endpoint: string, pauseMs?: number) {
+    super(endpoint, pauseMs);
     this.prefix = prefix;
   }
 
@@ -62,8 +62,8 @@ export class Incrementer extends RecordedLoad {
   unknown = 0;
   protected readonly what: string;
 
-  constructor(key: string, endpoint: string) {
-    super(endpoint);
+  constructor(key: string, endpoint: string, pauseMs?: number) {
+    super(endpoint, pauseMs);
     this.key = key;
     this.what = `increment ${key}`;
   }

@@ -63,8 +63,10 @@ export async function grow(
   cluster: TestCluster,
   name: string,
   at: MemberSlot,
+  build?: MemberSlot['build'],
 ): Promise<MemberSlot> {
   const slot = await cluster.newMember(name);
+  slot.build = build ?? slot.build;
   const added = conclavectl(address(at), ['member', 'add', name, '--peer-urls', slot.peerUrl]);
   await until('it is listed', async () => (await memberIds(address(at))).has(slot.peerUrl));
   cluster.startMember(slot, EXISTING);

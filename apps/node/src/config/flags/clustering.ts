@@ -143,6 +143,13 @@ export const CLUSTERING = defineFlags([
       'healthy, caught-up voting member with the highest priority.',
   ],
   [
+    'auto-finalize-after',
+    'string',
+    `${DEFAULTS.autoFinalizeMs / 3_600_000}h`,
+    'How long this member must run a new release before the cluster finalizes the upgrade by ' +
+      'itself, or never. An upgrade can be rolled back until it is finalized.',
+  ],
+  [
     'auto-compaction-mode',
     'string',
     'periodic',

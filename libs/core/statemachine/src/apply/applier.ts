@@ -23,6 +23,7 @@ import {
   AuthenticateResponse,
   type ClusterMemberAttrSetRequest,
   type Entry,
+  type FeatureSet,
   type ImportRequest,
   ImportResponse,
   type InternalAuthenticateRequest,
@@ -41,7 +42,7 @@ import { AuthApplier } from './auth-applier.js';
 import type { AuthCommand, Command } from './command.js';
 import type { StateComponents } from '../components.js';
 import type { DecodedEntry } from './decoded-entry.js';
-import { Feature } from '../features.js';
+import { Feature, needsFinalization } from '../features.js';
 import { addsV2Keys, changeV2 } from './v2-command.js';
 import type { Alarm, ApplyErrorCode, ApplyResult, ApplyEffects } from '../types.js';
 
@@ -139,7 +140,7 @@ export class Applier {
         this.#parts.sessions.close(command.request.session);
         return this.#ok();
       case 'feature':
-        return this.#raiseFeature(command.request.feature);
+        return this.#setFeature(command.request);
       case 'auth':
         return this.#changeAuth(command);
       case 'import':
@@ -267,7 +268,8 @@ export class Applier {
    * Rechecks support against the replicated membership, because a member may have joined or been
    * downgraded since the leader proposed the entry.
    */
-  #raiseFeature(feature: number): ApplyResult {
+  #setFeature({ feature, report }: FeatureSet): ApplyResult {
+    if (report !== null) this.#upgrade()?.record(report);
     if (!this.#mayRaise(feature)) return this.#fail('feature-not-supported');
     assert(feature <= this.#ports.featureSupported, 'the feature is supported here');
     const from = this.#ports.feature();
@@ -275,9 +277,15 @@ export class Applier {
       const text = 'updated cluster feature number';
       this.#ports.probe.log('info', text, { from, to: feature });
       this.#ports.raiseFeature(feature);
+      this.#upgrade()?.featureRaised();
       if (from < Feature.V2 && feature >= Feature.V2) this.#beginV2();
     }
     return this.#ok();
+  }
+
+  /** Null in a simulated older build, which must ignore the progress of an upgrade as that build does. */
+  #upgrade(): StateComponents['upgrade'] | null {
+    return needsFinalization(this.#ports.featureSupported) ? this.#parts.upgrade : null;
   }
 
   /** Starts at the index of a new etcd cluster: two changes per member, and one for the version. */
@@ -392,7 +400,10 @@ export class Applier {
     const name = memberAttributes?.name ?? '';
     const urls = memberAttributes?.clientUrls ?? [];
     const { membership } = this.#parts;
-    return this.#from(membership.publish(memberID, name, urls, incarnation, feature));
+    const before = membership.get(memberID);
+    const code = membership.publish(memberID, name, urls, incarnation, feature);
+    if (before !== null && code === null) this.#upgrade()?.memberStarted(before, feature);
+    return this.#from(code);
   }
 
   #from(code: ApplyErrorCode | null): ApplyResult {

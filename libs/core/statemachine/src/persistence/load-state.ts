@@ -2,13 +2,13 @@
  * Loads the state from the engine: first the metadata, to check the format and feature number, then
  * this package's rows, the key index, and finally the keys attached to each lease.
  */
-import type { EngineReader, EngineRow } from '@conclave/base';
+import { type EngineReader, type EngineRow, equalBytes } from '@conclave/base';
 import { DecodeError } from '@conclave/wire';
 import { restoreAuth, restoreRole, restoreUser } from './auth-rows.js';
 import type { StateComponents } from '../components.js';
 import { featureTooLow } from '../features.js';
 import { restoreLease } from './lease-rows.js';
-import { RowKind, type StateMeta, readStateMeta, scanRows } from './rows.js';
+import { MetaKey, RowKind, type StateMeta, readStateMeta, scanRows } from './rows.js';
 import { restoreV2Event, restoreV2Head, restoreV2Node } from './v2-rows.js';
 
 export function loadState(
@@ -71,7 +71,8 @@ function restoreRow(kind: number, row: EngineRow, parts: StateComponents): strin
       case RowKind.TIMELINE_OPEN:
         return parts.archive.restore(row);
       default:
-        return null; // The metadata rows have already been read.
+        // The other metadata rows have already been read.
+        return equalBytes(row.key, MetaKey.UPGRADE) ? parts.upgrade.restore(row) : null;
     }
   } catch (error) {
     if (error instanceof DecodeError) return `state: cannot decode row: ${error.message}`;

@@ -2,7 +2,7 @@
  * The format of this package's rows in the engine.
  *
  *     'M' + name                   metadata: format, applied index and term, conf state,
- *                                  cluster version, feature number
+ *                                  cluster version, feature number, conclave.UpgradeRow
  *     'm' + id(8)                  member: conclave.MemberRow
  *     'x' + id(8)                  removed member ID; empty value
  *     'a' + member(8) + alarm(8)   alarm; empty value
@@ -62,6 +62,7 @@ export const MetaKey = {
   CONF_STATE: metaKey('conf-state'),
   CLUSTER_VERSION: metaKey('cluster-version'),
   FEATURE: metaKey('feature'),
+  UPGRADE: metaKey('upgrade'),
 } as const;
 
 function metaKey(name: string): Uint8Array {

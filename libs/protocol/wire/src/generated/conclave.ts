@@ -43,6 +43,9 @@ import {
   writeResponseHeader,
 } from './rpc.js';
 import {
+  UpgradeReport,
+} from './upgrade.js';
+import {
   Lease,
   mergeLease,
   newLease,
@@ -592,8 +595,9 @@ export const SessionClose: Codec<SessionClose> = /* @__PURE__ */ tableCodec('con
 /** `conclave.FeatureSet` */
 export interface FeatureSet {
   feature: number;
+  report: UpgradeReport | null;
 }
-export const FeatureSet: Codec<FeatureSet> = /* @__PURE__ */ tableCodec('conclave.FeatureSet', 'feature:N1');
+export const FeatureSet: Codec<FeatureSet> = /* @__PURE__ */ tableCodec('conclave.FeatureSet', 'feature:N1 report:m2', () => [UpgradeReport]);
 
 /** `conclave.TimelineStart` */
 export interface TimelineStart {

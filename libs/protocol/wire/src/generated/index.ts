@@ -265,6 +265,14 @@ export {
   V2Counts,
 } from './state.js';
 export {
+  FinalizeUpgradeRequest,
+  FinalizeUpgradeResponse,
+  HoldUpgradeRequest,
+  HoldUpgradeResponse,
+  UpgradeReport,
+  UpgradeRow,
+} from './upgrade.js';
+export {
   WalRecord,
   WalMetadata,
   WalEntry,

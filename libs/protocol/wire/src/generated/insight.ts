@@ -423,8 +423,9 @@ export interface GatewayLink {
   name: string;
   address: string;
   connectedMs: number;
+  version: string;
 }
-export const GatewayLink: Codec<GatewayLink> = /* @__PURE__ */ tableCodec('conclave.GatewayLink', 'instance:L1 name:s2 address:s3 connectedMs:N4');
+export const GatewayLink: Codec<GatewayLink> = /* @__PURE__ */ tableCodec('conclave.GatewayLink', 'instance:L1 name:s2 address:s3 connectedMs:N4 version:s5');
 
 /** `conclave.GatewaysResponse` */
 export interface GatewaysResponse {

@@ -17,6 +17,7 @@ import {
   QuotaService,
   SessionService,
   TokensService,
+  UpgradeService,
   V2Service,
   WatchService,
 } from './services.js';
@@ -39,6 +40,7 @@ export const METHODS: readonly MethodDescriptor[] = [
   ...(Object.values(ClusterService) as unknown as MethodDescriptor[]),
   ...(Object.values(MaintenanceService) as unknown as MethodDescriptor[]),
   ...(Object.values(AuthService) as unknown as MethodDescriptor[]),
+  ...(Object.values(UpgradeService) as unknown as MethodDescriptor[]),
 ];
 
 /** gRPC path to method. */

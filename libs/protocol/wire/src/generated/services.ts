@@ -165,6 +165,12 @@ import {
   QuotaSetRequest,
   QuotaSetResponse,
 } from './quota.js';
+import {
+  FinalizeUpgradeRequest,
+  FinalizeUpgradeResponse,
+  HoldUpgradeRequest,
+  HoldUpgradeResponse,
+} from './upgrade.js';
 
 /** Methods of `conclave.Session`. */
 export const SessionService = {
@@ -309,4 +315,10 @@ export const AuthService = {
   roleDelete: /* @__PURE__ */ describeMethod('/etcdserverpb.Auth/RoleDelete', AuthRoleDeleteRequest, AuthRoleDeleteResponse, 'none', '/v3/auth/role/delete'),
   roleGrantPermission: /* @__PURE__ */ describeMethod('/etcdserverpb.Auth/RoleGrantPermission', AuthRoleGrantPermissionRequest, AuthRoleGrantPermissionResponse, 'none', '/v3/auth/role/grant'),
   roleRevokePermission: /* @__PURE__ */ describeMethod('/etcdserverpb.Auth/RoleRevokePermission', AuthRoleRevokePermissionRequest, AuthRoleRevokePermissionResponse, 'none', '/v3/auth/role/revoke'),
+} as const;
+
+/** Methods of `conclave.Upgrade`. */
+export const UpgradeService = {
+  finalize: /* @__PURE__ */ describeMethod('/conclave.Upgrade/Finalize', FinalizeUpgradeRequest, FinalizeUpgradeResponse, 'none'),
+  hold: /* @__PURE__ */ describeMethod('/conclave.Upgrade/Hold', HoldUpgradeRequest, HoldUpgradeResponse, 'none'),
 } as const;

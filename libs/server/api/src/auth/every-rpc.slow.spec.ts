@@ -95,6 +95,8 @@ const REQUESTS: Readonly<Record<string, object>> = {
   '/conclave.Quota/Set': { prefix: a, maxKeys: 1 },
   '/conclave.Quota/Remove': { prefix: a },
   '/conclave.Quota/List': {},
+  '/conclave.Upgrade/Finalize': {},
+  '/conclave.Upgrade/Hold': {},
   '/conclave.Insight/Tree': { prefix: a },
   '/conclave.Insight/Authors': { key: a, revisions: [2] },
   '/conclave.Insight/Changes': { prefix: a },

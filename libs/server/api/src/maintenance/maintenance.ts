@@ -129,10 +129,9 @@ export function moveLeaderFromAnywhere(api: ApiContext, call: UnaryCall, body: U
 /**
  * Maintenance/Downgrade: validates requests as etcd 3.6 does, but never starts a downgrade.
  *
- * A target that etcd would accept is rejected too, because success would promise that an older
- * version can read this data. Compatibility depends only on the feature number, which never
- * decreases (docs/internals/adr/0007). As in etcd 3.6, cancelling succeeds when no downgrade is in
- * progress.
+ * The target that etcd would accept, the previous minor version, is rejected as unsupported, because
+ * success would promise that an older version can read this data. Compatibility depends only on the
+ * feature number (ADR 7). As in etcd 3.6, cancelling succeeds when no downgrade is in progress.
  */
 export function downgrade(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { action, version } = DowngradeRequest.decode(body);
@@ -142,8 +141,11 @@ export function downgrade(api: ApiContext, call: UnaryCall, body: Uint8Array): v
   api.linearizable(call, () => {
     const { clusterVersion } = api.replica.machine;
     if (clusterVersion === '') return call.fail('cluster-version-not-found');
-    if (action !== DowngradeAction.CANCEL) return call.fail('downgrade-target');
     const [major, minor] = clusterVersion.split('.');
+    if (action !== DowngradeAction.CANCEL) {
+      const isPrevious = `${version}.`.startsWith(`${major}.${Number(minor) - 1}.`);
+      return call.fail(isPrevious ? 'downgrade-unsupported' : 'downgrade-target');
+    }
     const response = DowngradeResponse.create({ version: `${major}.${minor}` });
     api.reply(call, DowngradeResponse.encode(response));
   });

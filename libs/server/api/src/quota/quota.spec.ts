@@ -46,7 +46,9 @@ test('a cluster with an older member refuses to set a quota, and proposes nothin
   const bench = new Bench();
   bench.replica.raiseFeature(Feature.ISOLATION - 1);
   const { appliedIndex } = bench.replica;
-  expect(bench.status(SET, { prefix: encodeUtf8('a') })).toMatch(/^9 .*require every member/);
+  expect(bench.status(SET, { prefix: encodeUtf8('a') })).toMatch(
+    /^9 .*conclavectl upgrade status$/,
+  );
   expect(bench.replica.appliedIndex).toBe(appliedIndex);
 });
 

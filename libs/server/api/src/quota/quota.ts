@@ -9,6 +9,7 @@ import {
 } from '@conclave/wire';
 import type { UnaryCall } from '../call/unary-call.js';
 import type { ApiContext } from '../context.js';
+import { requireFeature } from '../maintenance/upgrade.js';
 
 export function quotaSet(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   if (!isValidQuota(QuotaSetRequest.decode(body))) return call.fail('invalid-quota');
@@ -20,14 +21,8 @@ export function quotaRemove(api: ApiContext, call: UnaryCall, body: Uint8Array):
   propose(api, call, RequestField.QUOTA_REMOVE, body);
 }
 
-/** A member may not have applied the cluster's feature number yet, so it catches up to be sure. */
 function propose(api: ApiContext, call: UnaryCall, field: number, body: Uint8Array): void {
-  const { machine } = api.replica;
-  if (machine.feature >= Feature.ISOLATION) return api.write(call, field, body);
-  api.linearizable(call, () => {
-    if (machine.feature >= Feature.ISOLATION) api.write(call, field, body);
-    else call.fail('quotas-not-supported');
-  });
+  requireFeature(api, call, Feature.ISOLATION, () => api.write(call, field, body));
 }
 
 export function quotaList(api: ApiContext, call: UnaryCall, body: Uint8Array): void {

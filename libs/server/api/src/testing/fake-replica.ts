@@ -236,7 +236,7 @@ export class FakeReplica implements ReplicaView {
         ClusterMemberAttrSetRequest.encode(publish),
       );
     }
-    this.applyNow(RequestField.FEATURE_SET, FeatureSet.encode({ feature }));
+    this.applyNow(RequestField.FEATURE_SET, FeatureSet.encode({ feature, report: null }));
   }
 
   addMember(id: bigint, name: string, isLearner = false): void {

@@ -97,7 +97,8 @@ test('waits in a new cluster until every member supports the v2 API', () => {
 test('fails immediately if a member runs an older release', () => {
   const bench = new Bench();
   bench.replica.raiseFeature(Feature.AUTH);
-  const expected = '12 conclave: this request is not supported by every member of the cluster';
+  const expected =
+    '12 conclave: this request is not supported by every member of the cluster; run conclavectl upgrade status';
   expect(bench.status(DO, { method: 'GET', path: '/' })).toBe(expected);
   expect(bench.status(WAIT, { path: '/' })).toBe(expected);
 });

@@ -3,7 +3,7 @@ import { Feature } from '@conclave/statemachine';
 import { ClusterVersionSetRequest, FeatureSet, RequestField, V2Request } from '@conclave/wire';
 import { LeaseExpiry } from '../leases/lease-expiry.js';
 import { proposal } from '../proposals/member-proposal.js';
-import type { Proposal, ProposalResult, ReplicaView } from '../types.js';
+import type { Cancel, Proposal, ProposalResult, ReplicaView } from '../types.js';
 
 /** etcd's interval between lease expiry passes. */
 const LEASE_PASS_MS = 500;
@@ -15,7 +15,7 @@ const NS_PER_MS = 1_000_000n;
 
 export interface LeaderDutiesPorts {
   readonly replica: Pick<ReplicaView, 'machine' | 'isConnected' | 'clock' | 'after'>;
-  readonly propose: (proposal: Proposal, done: (result: ProposalResult) => void) => void;
+  readonly propose: (proposal: Proposal, done: (result: ProposalResult) => void) => Cancel;
   /** Proposes the removal of a demoted member, and calls `done` when the proposal completes. */
   removeLeaving(id: bigint, done: () => void): void;
 }
@@ -31,6 +31,7 @@ export class LeaderDuties {
   readonly #leases: LeaseExpiry;
   #dueMs = 0;
   #featureProposedMs = Number.NEGATIVE_INFINITY;
+  #cancelFeature: Cancel | null = null;
   #versionProposedMs = Number.NEGATIVE_INFINITY;
   #removalProposedMs = Number.NEGATIVE_INFINITY;
   #v2InFlight = false;
@@ -60,6 +61,8 @@ export class LeaderDuties {
 
   /** Call this when the member stops leading. */
   stop(): void {
+    // If the proposal were forwarded, it could follow a hold that the next leader has acknowledged.
+    this.#cancelFeature?.();
     this.#removalProposedMs = Number.NEGATIVE_INFINITY;
   }
 
@@ -79,7 +82,7 @@ export class LeaderDuties {
   }
 
   /**
-   * Raises the feature number to the lowest one that the members have published. As for etcd's
+   * Raises the feature number as far as the members support and the upgrade allows. As for etcd's
    * cluster version, all members must be connected, because a disconnected one may be downgrading.
    * No member may be leaving, because it might not support the new number.
    */
@@ -87,13 +90,13 @@ export class LeaderDuties {
     const { machine } = this.#ports.replica;
     if (nowMs - this.#featureProposedMs < FEATURE_RETRY_MS) return;
     if (machine.leaving.length > 0) return;
-    let all = machine.featureSupported;
-    for (const { feature } of machine.members) if (feature < all) all = feature;
-    if (all <= machine.feature) return;
+    const feature = machine.upgrade.automaticFeature;
+    if (feature <= machine.feature) return;
     if (!machine.members.every(({ id }) => this.#ports.replica.isConnected(id))) return;
     this.#featureProposedMs = nowMs;
-    const body = FeatureSet.encode({ feature: all });
-    this.#ports.propose(proposal(RequestField.FEATURE_SET, body), () => undefined);
+    const entry = proposal(RequestField.FEATURE_SET, FeatureSet.encode({ feature, report: null }));
+    this.#cancelFeature?.();
+    this.#cancelFeature = this.#ports.propose(entry, () => undefined);
   }
 
   /** Removes one member at a time, and only after the joint configuration has been left. */

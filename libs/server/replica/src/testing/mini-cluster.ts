@@ -78,6 +78,7 @@ export class MiniMember {
 }
 
 type ReplicaSettings =
+  | 'autoFinalizeMs'
   | 'catchUpEntries'
   | 'catchUpBytes'
   | 'snapshotCount'

@@ -1,0 +1,46 @@
+/** Merges the members' lists of gateway connections into one row per gateway. */
+import type { GatewayLink } from '@conclave/wire';
+
+export interface GatewayRow {
+  readonly key: string;
+  readonly name: string;
+  /** Empty if the gateway, or every member that lists it, runs release 356e954 or earlier. */
+  readonly version: string;
+  /** Several, if the gateway reaches members from different addresses. */
+  readonly addresses: readonly string[];
+  /** The names of the members that it is connected to. */
+  readonly members: readonly string[];
+  /** The age of its oldest connection. */
+  readonly connectedMs: number;
+}
+
+export function gatewayRows(
+  reports: readonly {
+    readonly name: string;
+    readonly response: { readonly gateways: readonly GatewayLink[] };
+  }[],
+): GatewayRow[] {
+  const rows = new Map<string, GatewayRow>();
+  for (const { name: member, response } of reports) {
+    const counts = new Map<string, number>();
+    for (const { instance, name, address, connectedMs, version } of response.gateways) {
+      // Older gateways have no instance ID, so those that share a name and a host are counted.
+      const origin = `${name} ${address}`;
+      if (instance === 0n) counts.set(origin, (counts.get(origin) ?? 0) + 1);
+      const key = instance === 0n ? `${origin} ${counts.get(origin)}` : String(instance);
+      const known = rows.get(key);
+      rows.set(key, {
+        key,
+        name,
+        version: version || (known?.version ?? ''),
+        addresses: [...new Set([...(known?.addresses ?? []), address])],
+        members: [...new Set([...(known?.members ?? []), member])],
+        connectedMs: Math.max(known?.connectedMs ?? 0, connectedMs),
+      });
+    }
+  }
+  const label = ({ name, addresses, key }: GatewayRow): string => `${name} ${addresses[0]} ${key}`;
+  return [...rows.values()].sort((a, b) =>
+    label(a).localeCompare(label(b), 'en', { numeric: true }),
+  );
+}

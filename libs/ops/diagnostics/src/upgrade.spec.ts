@@ -1,0 +1,56 @@
+import { MetricsText } from './metrics-text.js';
+import { memberOf } from './testing/members.js';
+import { checkUpgrade, finalizationText, rollbackText, upgradeStatus } from './upgrade.js';
+
+const numbers = (cluster: number, supported: number): string =>
+  `conclave_cluster_feature_number ${cluster}\nconclave_supported_feature_number ${supported}\n`;
+const PENDING = 'conclave_upgrade_pending 1\n';
+const UPGRADED = `${numbers(9, 10)}${PENDING}conclave_upgrade_pending_feature{number="10",summary="x"} 1\n`;
+const METRICS: Readonly<Record<string, string>> = {
+  o: numbers(9, 9),
+  n: UPGRADED,
+  s: `${UPGRADED}conclave_upgrade_finalize_in_seconds{number="10"} 7500`,
+  h: `${UPGRADED}conclave_upgrade_held 1`,
+  f: `${numbers(10, 10)}conclave_upgrade_pending 0`,
+  a: numbers(6, 6),
+  m: numbers(6, 10) + PENDING,
+};
+
+/**
+ * One character per member: old, new, scheduled, held, finalized, ancient (8a0dfd4), migrated from that
+ * release, or `x` for no response.
+ */
+function membersOf(kinds: string): Parameters<typeof upgradeStatus>[0] {
+  return [...kinds].map((kind, i) => {
+    const text = METRICS[kind];
+    return { ...memberOf(i + 1), metrics: text === undefined ? null : new MetricsText(text) };
+  });
+}
+
+test.each([
+  ['noo', 'in-progress', /^possible, .* 9$/, 'not scheduled until you upgrade n2 and n3'],
+  ['maa', 'in-progress', /^possible only by replacing/, 'not scheduled until you upgrade'],
+  ['sss', 'pending', /^possible,/, 'automatic, in 2 hours 5 minutes'],
+  ['nnn', 'pending', /^possible,/, '--auto-finalize-after=never'],
+  ['shs', 'pending', /^possible,/, 'held'],
+  ['ssx', 'pending', /^possible,/, 'no response from n3, and in 2 hours 5 minutes at the earliest'],
+])('%s is %s', (kinds, state, rollback, finalization) => {
+  const status = upgradeStatus(membersOf(kinds));
+  expect(status).toMatchObject({ state });
+  expect(rollbackText(status)).toMatch(rollback);
+  expect(finalizationText(status)).toContain(finalization);
+  const [finding] = checkUpgrade(membersOf(kinds));
+  expect(finding).toMatchObject({ level: 'note', what: expect.stringContaining(finalization) });
+});
+
+test.each([
+  ['fff', 'finalized', false],
+  ['ssf', 'finalized', false],
+  ['fxx', 'finalized', false],
+  ['sxx', 'unknown', null],
+  ['ooo', 'unknown', null],
+])('%s is %s, and promises no rollback', (kinds, state, canRollBack) => {
+  const status = upgradeStatus(membersOf(kinds));
+  expect(status).toMatchObject({ state, canRollBack, finalizeInSeconds: null });
+  expect(checkUpgrade(membersOf(kinds))).toEqual([]);
+});

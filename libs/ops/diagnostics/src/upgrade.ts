@@ -1,0 +1,142 @@
+/** The status of an upgrade, for `conclavectl upgrade status`, `doctor` and the console. */
+import { escapeText } from '@conclave/base';
+import { type Finding, type MemberFacts, memberDisplayName } from './facts.js';
+import { listOf, plural } from './wording.js';
+
+/** The prefixes of the metrics from which the status is derived. */
+export const UPGRADE_METRICS = [
+  'conclave_cluster_feature_number',
+  'conclave_supported_feature_number',
+  'conclave_upgrade_',
+];
+
+/** The feature number of release 356e954, the first that can reopen a newer release's data. */
+const REVERSIBLE_FEATURE_MIN = 9;
+
+type UpgradeMember = Pick<MemberFacts, 'member' | 'metrics'>;
+
+export interface UpgradeStatus {
+  /**
+   * - `finalized`: the cluster uses every feature that its members support.
+   * - `in-progress`: some members run an older release.
+   * - `pending`: all responding members are upgraded, and the upgrade is not finalized.
+   * - `unknown`: too few members responded, or none has a release with finalization.
+   */
+  readonly state: 'finalized' | 'in-progress' | 'pending' | 'unknown';
+  /** The cluster's feature number, or null if no member reported it. */
+  readonly feature: number | null;
+  /** Whether members can be restarted with the previous release. Null if that is unknown. */
+  readonly canRollBack: boolean | null;
+  readonly isHeld: boolean;
+  /** The time until automatic finalization, or null if it is not scheduled. */
+  readonly finalizeInSeconds: number | null;
+  /** The features that finalization enables. */
+  readonly enables: readonly { readonly number: number; readonly summary: string }[];
+  /** The names of the members that prevent finalization. */
+  readonly olderMembers: readonly string[];
+  readonly silentMembers: readonly string[];
+}
+
+export function upgradeStatus(members: readonly UpgradeMember[]): UpgradeStatus {
+  const values = (name: string, of = members): number[] =>
+    of.flatMap(({ metrics }) => metrics?.value(name) ?? []);
+  const numbers = values('conclave_cluster_feature_number');
+  const feature = numbers.length === 0 ? null : Math.max(...numbers);
+  // A member that lags may still report a finalized upgrade as pending.
+  const current = members.filter((one) => {
+    return one.metrics?.value('conclave_cluster_feature_number') === feature;
+  });
+  const target = Math.max(0, ...values('conclave_supported_feature_number'));
+  const older = members.filter((one) => (supportedFeature(one) ?? target) < target);
+  const silent = members.filter((one) => supportedFeature(one) === null);
+  const voters = members.filter(({ member }) => !member.isLearner);
+  const hasQuorum = 2 * voters.filter((one) => !silent.includes(one)).length > voters.length;
+
+  const pending = values('conclave_upgrade_pending', current);
+  let state: UpgradeStatus['state'] = older.length > 0 ? 'in-progress' : 'pending';
+  if (!pending.includes(1)) state = 'finalized';
+  // The members that did not respond may have finalized the upgrade.
+  if (pending.length === 0 || (state !== 'finalized' && !hasQuorum)) state = 'unknown';
+
+  const isHeld = values('conclave_upgrade_held', current).includes(1);
+  const seconds = values('conclave_upgrade_finalize_in_seconds', current);
+  const isScheduled = state === 'pending' && !isHeld && seconds.length > 0;
+  const isReversible = state !== 'finalized' && (feature ?? 0) >= REVERSIBLE_FEATURE_MIN;
+  return {
+    state,
+    feature,
+    canRollBack: state === 'unknown' ? null : isReversible,
+    isHeld,
+    finalizeInSeconds: isScheduled ? Math.max(...seconds) : null,
+    enables: pendingFeatures(current),
+    olderMembers: older.map(memberDisplayName),
+    silentMembers: silent.map(memberDisplayName),
+  };
+}
+
+/** Returns the highest feature number that a member supports, or null if it did not report one. */
+export function supportedFeature({ metrics }: UpgradeMember): number | null {
+  return metrics?.value('conclave_supported_feature_number') ?? null;
+}
+
+function pendingFeatures(members: readonly UpgradeMember[]): UpgradeStatus['enables'] {
+  const summaries = new Map<number, string>();
+  for (const { metrics } of members) {
+    for (const { labels } of metrics?.all('conclave_upgrade_pending_feature') ?? []) {
+      summaries.set(Number(labels['number']), escapeText(labels['summary'] ?? ''));
+    }
+  }
+  return [...summaries].map(([number, summary]) => ({ number, summary }));
+}
+
+export function rollbackText({ state, canRollBack, feature }: UpgradeStatus): string {
+  if (canRollBack === null) return 'unknown';
+  if (canRollBack) return `possible, to a release that supports feature number ${feature}`;
+  return state === 'finalized'
+    ? 'not possible; see docs/guides/operators/downgrade.md'
+    : 'possible only by replacing the upgraded members; see docs/guides/operators/upgrade.md';
+}
+
+/** Describes when an upgrade that is in progress or pending will be finalized. */
+export function finalizationText(status: UpgradeStatus): string {
+  const { isHeld, finalizeInSeconds, olderMembers, silentMembers } = status;
+  if (isHeld) return 'held until an operator finalizes the upgrade';
+  if (olderMembers.length > 0) return `not scheduled until you upgrade ${listOf(olderMembers)}`;
+  if (silentMembers.length > 0) {
+    const minimum = finalizeInSeconds
+      ? `, and in ${spanText(finalizeInSeconds)} at the earliest`
+      : '';
+    return `not while there is no response from ${listOf(silentMembers)}${minimum}`;
+  }
+  if (finalizeInSeconds !== null) return `automatic, in ${spanText(finalizeInSeconds)}`;
+  return 'not scheduled; a member has --auto-finalize-after=never, or has only just started';
+}
+
+export function enablesText({ enables }: UpgradeStatus): string {
+  return enables.map(({ number, summary }) => `feature number ${number} (${summary})`).join(', ');
+}
+
+function spanText(seconds: number): string {
+  const minutes = Math.round(seconds / 60);
+  if (seconds < 60) return 'less than a minute';
+  if (minutes < 60) return plural(minutes, 'minute');
+  const hours = plural(Math.floor(minutes / 60), 'hour');
+  return minutes % 60 === 0 ? hours : `${hours} ${plural(minutes % 60, 'minute')}`;
+}
+
+export function checkUpgrade(members: readonly UpgradeMember[]): readonly Finding[] {
+  const status = upgradeStatus(members);
+  if (status.state !== 'pending' && status.state !== 'in-progress') return [];
+  const hold = status.isHeld
+    ? ''
+    : '; to postpone automatic finalization, run: conclavectl upgrade hold';
+  return [
+    {
+      level: 'note',
+      code: 'upgrade-pending',
+      what: `the upgrade is not finalized (finalization: ${finalizationText(status)})`,
+      why: `a rollback is ${rollbackText(status)}. Finalization ends that, and enables ${enablesText(status)}`,
+      cure: `check the details with: conclavectl upgrade status; once you trust the release, run: conclavectl upgrade finalize${hold}`,
+    },
+  ];
+}
