@@ -1,0 +1,301 @@
+/**
+ * Upgrades a cluster from the real build of the previous release, rolls it back, and upgrades and
+ * finalizes it, all under load and with a continuous backup.
+ *
+ * This test guards the rule that nothing is written in a new format before finalization: the previous
+ * release reopens every data directory, receives a snapshot, and restores the backups and the archive.
+ * If a change makes it fail, see "Change a stored format" in docs/internals/extending.md.
+ */
+import { randomBytes } from 'node:crypto';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { CONCLAVE_VERSION } from '@conclave/process';
+import { FEATURE_SUPPORTED } from '@conclave/statemachine';
+import { testWithCommits } from '@conclave/testkit/prerequisites';
+import { RawClient } from '../testing/clients/raw-client.js';
+import { type GatewaySlot, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
+import { FullWatcher, Incrementer, Writer, counterValue } from '../testing/cluster/load.js';
+import {
+  address,
+  changeMembership,
+  grow,
+  leaderOf,
+  memberIds,
+  verifyWrites,
+  waitForRemoval,
+} from '../testing/cluster/membership.js';
+import { freePorts } from '../testing/ports.js';
+import {
+  type CliBuild,
+  type DiscoveryBuild,
+  type MemberBuild,
+  PREVIOUS_RELEASE,
+  type TestProcess,
+  bundleRelease,
+  healthy,
+  httpGet,
+  runApp,
+  startApp,
+  until,
+} from '../testing/process.js';
+import { featuresOf } from '../testing/release/features.js';
+
+const OLD = `node-${PREVIOUS_RELEASE}` as const;
+const OLD_CLI = `cli-${PREVIOUS_RELEASE}` as const;
+const OLD_FEATURE = 9;
+/** How the previous release reports a file that it skips or replaces instead of failing. */
+const FORMAT_COMPLAINT =
+  /unsupported|cannot (read|decode)|failed to (read|load)|damaged|corrupt\b/i;
+/** Compressed, and large enough for a blob file. */
+const LARGE_VALUE = randomBytes(20_000).toString('hex');
+
+const PAUSE_MS = 40;
+
+const directory = mkdtempSync(join(tmpdir(), 'conclave-upgrade-'));
+const archive = pathToFileURL(join(directory, 'archive')).href;
+const running: Pick<TestProcess, 'stop'>[] = [];
+let cluster: TestCluster;
+
+afterAll(async () => {
+  await Promise.all(running.map((one) => one.stop()));
+  await cluster?.stop();
+  rmSync(directory, { recursive: true, force: true });
+});
+
+async function succeed(build: CliBuild, ...args: string[]): Promise<string> {
+  const { code, stdout, stderr } = await runApp(build, args, { timeoutMs: 120_000 });
+  if (code !== 0) throw new Error(`${args.join(' ')} exited with ${code}: ${stderr}`);
+  return stdout;
+}
+
+const connection = (): string[] => ['--endpoints', cluster.endpoints, '--command-timeout=30s'];
+const conclavectl = (...args: string[]): Promise<string> =>
+  succeed('cli', ...args, ...connection());
+const status = async (): Promise<unknown> =>
+  JSON.parse(await conclavectl('upgrade', 'status', '-w', 'json'));
+
+async function restart(member: MemberSlot, build: MemberBuild, signal: NodeJS.Signals = 'SIGTERM') {
+  await member.process.stop(signal);
+  member.build = build;
+  cluster.startMember(member);
+  await cluster.ready();
+  if (build === OLD) expect(member.process.output).not.toMatch(FORMAT_COMPLAINT);
+}
+
+async function restartGateway(build: GatewaySlot['build']): Promise<void> {
+  const gateway = cluster.gateways[0] as GatewaySlot;
+  await gateway.process.stop('SIGTERM');
+  gateway.build = build;
+  cluster.startGateway(gateway);
+  await cluster.ready();
+}
+
+/** Replaces a member with an empty one, which receives a snapshot because the log is cut. */
+async function replace(member: MemberSlot, name: string, build: MemberBuild): Promise<MemberSlot> {
+  const leader = cluster.members.find((other) => other !== member) as MemberSlot;
+  const id = (await memberIds(address(leader))).get(member.name) as string;
+  expect(await changeMembership(leader, ['member', 'remove', id])).toMatchObject({ code: 0 });
+  await waitForRemoval(member);
+  cluster.forget(member);
+  const added = await grow(cluster, name, leader, build);
+  expect(added.process.output).toMatch(/applied snapshot/);
+  return added;
+}
+
+/** Stores one of each kind of row. */
+async function storeEverything(name: string): Promise<void> {
+  const [, lease = ''] = (await conclavectl('lease', 'grant', '3600')).split(' ');
+  await conclavectl('put', `${name}/large`, LARGE_VALUE, '--lease', lease);
+  await conclavectl('user', 'add', name, '--no-password');
+  await conclavectl('quota', 'set', `${name}/`, '--keys', '10');
+  const url = `${cluster.members[0]?.clientUrl}/v2/keys/${name}?value=v2`;
+  expect((await fetch(url, { method: 'PUT' })).status).toBe(201);
+}
+
+async function expectEverything(member: MemberSlot, name: string): Promise<void> {
+  const ask = (...args: string[]) => succeed('cli', ...args, '--endpoints', member.clientUrl);
+  expect(await ask('get', `${name}/large`, '--print-value-only')).toBe(`${LARGE_VALUE}\n`);
+  expect(await ask('user', 'list')).toContain(name);
+  expect(await ask('quota', 'list')).toContain(`${name}/`);
+  expect((await httpGet(`${member.clientUrl}/v2/keys/${name}`)).body).toContain('"value":"v2"');
+}
+
+async function archiveMetric(name: string): Promise<number> {
+  const { body } = await httpGet(`${(await leaderOf(cluster)).clientUrl}/metrics`);
+  const line = body.split('\n').find((one) => one.startsWith(`conclave_archive_${name} `));
+  return Number(line?.split(' ')[1] ?? 0);
+}
+
+/** Restores with one release's conclavectl, and opens the result with the previous release. */
+async function expectRestorable(cli: CliBuild, args: string[], revision: number, hash: number) {
+  const restored = await TestCluster.start({
+    members: 1,
+    build: OLD,
+    flags: ['--enable-v2'],
+    before: async ({ members: [member] }) => {
+      const { name, dataDir, peerUrl } = member as MemberSlot;
+      const peers = [
+        `--initial-cluster=${name}=${peerUrl}`,
+        `--initial-advertise-peer-urls=${peerUrl}`,
+      ];
+      await succeed(cli, ...args, `--name=${name}`, `--data-dir=${dataDir}`, ...peers);
+    },
+  });
+  running.push(restored);
+  const member = restored.members[0] as MemberSlot;
+  const client = new RawClient(member.clientUrl);
+  expect((await client.hashKv(revision).finally(() => client.close())).hash).toBe(hash);
+  await expectEverything(member, 'new');
+  await restored.stop();
+}
+
+async function expectBackupsRestorable(reader: RawClient): Promise<void> {
+  const { hash, header } = await reader.hashKv();
+  const revision = header?.revision ?? 0;
+  const file = join(directory, 'new.backup');
+  await conclavectl('snapshot', 'save', file);
+  await expectRestorable(OLD_CLI, ['snapshot', 'restore', file], revision, hash);
+  await until('the archive is current', async () => (await archiveMetric('revision')) >= revision);
+  const restore = ['backup', 'restore', '--from', archive, `--to-revision=${revision}`];
+  for (const cli of [OLD_CLI, 'cli'] as const) await expectRestorable(cli, restore, revision, hash);
+}
+
+async function upgrade(): Promise<void> {
+  const [m1, m2, m3] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
+  await restart(m1, 'node');
+  expect(await status()).toMatchObject({
+    state: 'in-progress',
+    canRollBack: true,
+    finalizeInSeconds: null,
+    members: [FEATURE_SUPPORTED, OLD_FEATURE, OLD_FEATURE].map((n) => ({ supportedFeature: n })),
+  });
+  const early = await runApp('cli', ['upgrade', 'finalize', '--endpoints', m1.clientUrl]);
+  expect(early.code).toBe(1);
+  expect(early.stderr).toContain(`${m2.name} runs an older release`);
+  await restartGateway('gateway');
+  await restart(m2, 'node');
+  await restart(m3, 'node');
+}
+
+async function runUpgraded(reader: RawClient, watcher: FullWatcher): Promise<void> {
+  await until('finalization is scheduled', async () => {
+    return ((await status()) as { finalizeInSeconds: unknown }).finalizeInSeconds !== null;
+  });
+  expect(await conclavectl('upgrade', 'status')).toMatch(/automatic, in 7[12] hours/);
+  await conclavectl('upgrade', 'hold');
+  const doctor = await runApp('cli', ['doctor', ...connection()]);
+  expect(doctor.stdout).toMatch(/note upgrade-pending: .*held/);
+  await storeEverything('new');
+  // A compaction beyond the watcher's revision would cancel it.
+  await conclavectl('compaction', '--physical', String(watcher.revision));
+  await replace(cluster.members[0] as MemberSlot, 'm4', 'node');
+  await until('the new release has uploaded a full backup', async () => {
+    return (await archiveMetric('full_backups_total{result="success"}')) > 0;
+  });
+  await expectBackupsRestorable(reader);
+  expect(await status()).toMatchObject({
+    state: 'pending',
+    feature: OLD_FEATURE,
+    canRollBack: true,
+    held: true,
+    gateways: [{ name: 'g1', version: CONCLAVE_VERSION }],
+  });
+}
+
+/** One member is killed, so the previous release replays its log. Another receives a snapshot. */
+async function rollBack(): Promise<void> {
+  const [first, second, third] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
+  const replaced = await replace(first, 'm5', OLD);
+  await restart(second, OLD, 'SIGKILL');
+  await restartGateway(`gateway-${PREVIOUS_RELEASE}`);
+  await restart(third, OLD);
+  for (const member of [replaced, second, third]) await expectEverything(member, 'new');
+  await succeed(OLD_CLI, 'backup', 'verify', '--from', archive, '--latest');
+}
+
+async function finalize(): Promise<void> {
+  expect(await status()).toMatchObject({ state: 'pending', held: true });
+  expect(await conclavectl('upgrade', 'finalize')).toContain('Upgrade finalized');
+  expect(await status()).toMatchObject({ state: 'finalized', canRollBack: false });
+  const member = cluster.members[0] as MemberSlot;
+  await until('the member has applied it', async () => {
+    return (await featuresOf(member))[0] === FEATURE_SUPPORTED;
+  });
+  await member.process.stop('SIGTERM');
+  member.build = OLD;
+  cluster.startMember(member);
+  expect((await member.process.ended).code).toBe(1);
+  expect(member.process.output).toContain(`feature number ${FEATURE_SUPPORTED}`);
+  await restart(member, 'node');
+}
+
+testWithCommits(PREVIOUS_RELEASE)(
+  'an upgrade is rolled back, repeated and finalized without losing a write or a watch event',
+  async () => {
+    await bundleRelease(PREVIOUS_RELEASE);
+    cluster = await TestCluster.start({
+      members: 3,
+      gateways: 1,
+      build: OLD,
+      gatewayBuild: `gateway-${PREVIOUS_RELEASE}`,
+      flags: [
+        `--backup-url=${archive}`,
+        '--backup-interval=15s',
+        '--enable-v2',
+        '--snapshot-count=50',
+        '--snapshot-catchup-entries=10',
+      ],
+    });
+    const { clientUrl } = cluster.gateways[0] as GatewaySlot;
+    await storeEverything('old');
+    const writer = new Writer('w', clientUrl, PAUSE_MS).start();
+    const counter = new Incrementer('counter', clientUrl, PAUSE_MS).start();
+    const watcher = new FullWatcher(clientUrl);
+    const reader = new RawClient(clientUrl);
+    try {
+      await upgrade();
+      await runUpgraded(reader, watcher);
+      await rollBack();
+      await upgrade();
+      await finalize();
+
+      await counter.stop();
+      expect(await verifyWrites(cluster, [writer])).toBeGreaterThan(100);
+      const value = await counterValue(reader, counter.key);
+      expect(value).toBeGreaterThanOrEqual(counter.acknowledged);
+      expect(value).toBeLessThanOrEqual(counter.acknowledged + counter.unknown);
+      const revision = (await reader.range({ key: Uint8Array.of(1) })).header?.revision;
+      await until(
+        'the watcher is current',
+        () => !!watcher.failure || watcher.revision === revision,
+      );
+      expect(watcher.failure).toBeNull();
+      await expectEverything(cluster.members[0] as MemberSlot, 'old');
+    } finally {
+      await Promise.all([writer.stop(), counter.stop()]);
+      for (const one of [watcher, reader]) one.close();
+    }
+  },
+  900_000,
+);
+
+testWithCommits(PREVIOUS_RELEASE)('the previous release opens the discovery registry', async () => {
+  await bundleRelease(PREVIOUS_RELEASE);
+  const clientUrl = `http://127.0.0.1:${(await freePorts(1))[0]}`;
+  const flags = ['--listen-client-urls', clientUrl, '--data-dir', join(directory, 'registry')];
+  const start = async (build: DiscoveryBuild): Promise<TestProcess> => {
+    const process = startApp(build, flags);
+    running.push(process);
+    await healthy({ name: build, clientUrl, process });
+    return process;
+  };
+  const upgraded = await start('discovery');
+  const token = (await httpGet(`${clientUrl}/new?size=3`)).body.trim();
+  const registration = await fetch(`${token}/a1?value=m1=http://127.0.0.1:1`, { method: 'PUT' });
+  expect(registration.status).toBe(201);
+  await upgraded.stop();
+  await start(`discovery-${PREVIOUS_RELEASE}`);
+  expect((await httpGet(token)).body).toContain('m1=http://127.0.0.1:1');
+});
