@@ -4,6 +4,7 @@
  */
 import { CallerMetadata, Random } from '@conclave/base';
 import type { KnownPeer } from '@conclave/member';
+import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { PutRequest } from '@conclave/wire';
 import { ExitCode, Violation } from '../failure.js';
 import { SimArchive } from './archive/archive.js';
@@ -32,6 +33,7 @@ import { Method, putRequest } from './workload/requests.js';
 import type { Scenario } from './scenario.js';
 import { Timeline } from './timeline.js';
 import { Trace } from './trace.js';
+import { SimUpgrade } from './upgrade.js';
 import type { WatchClient } from './workload/watch-client.js';
 import type { PeerMember } from './network/peer-network.js';
 import { startClients } from './start-clients.js';
@@ -67,6 +69,8 @@ export class Cluster {
   readonly archive: SimArchive | null;
   /** Null unless members have `--auto-join`. */
   readonly joins: JoinSupervisor | null;
+  /** Null unless the cluster starts with the previous release. */
+  readonly upgrade: SimUpgrade | null;
   readonly members: SimMember[] = [];
   readonly gateways: SimGateway[] = [];
   readonly clients: SimClient[] = [];
@@ -119,7 +123,9 @@ export class Cluster {
       hasUnaryFrames: (host) => builds.hasUnaryFrames(host),
     };
     this.oracle = new Oracle(timeline, this.trace, () => this.stamp());
-    const { archive } = scenario.member;
+    const { archive, autoFinalizeMs } = scenario.member;
+    this.upgrade = autoFinalizeMs ? new SimUpgrade(this, autoFinalizeMs, this.random.fork()) : null;
+    this.oracle.onFirstApply = ({ feature, members }) => this.upgrade?.applied(feature, members);
     this.archive = archive ? new SimArchive(archive, this, this.random.fork()) : null;
     this.joins = scenario.autoJoin === undefined ? null : new JoinSupervisor(this, CLUSTER_ID);
     this.#hostPorts = {
@@ -274,6 +280,7 @@ export class Cluster {
       gateway.start();
     }
     startClients(this);
+    this.upgrade?.start();
   }
 
   #newClientContext(): ClientContext {
@@ -314,14 +321,18 @@ export class Cluster {
         at: (url) => this.at(url),
         knownMembers: () => this.knownMembers(),
         wasRemoved: (one) => this.oracle.configurations.removed.has(one),
+        featureSupported: (one) => this.upgrade?.featureSupported(one) ?? FEATURE_SUPPORTED,
         fatal: (one, message) => this.#fatal(one, message),
         startFailed: (one, message) => {
-          if (message.includes('simulated I/O error')) return this.#fatal(one, message);
+          if (/simulated I\/O error|feature number/.test(message)) return this.#fatal(one, message);
           this.fail(ExitCode.SAFETY, 'boot', `${one.host.name} cannot start: ${message}`);
         },
         logged: (one, message) => this.#logged(one, message),
         reported: (one) => this.#reported(one),
-        serving: (one) => this.trace.note(one.host.name, 'serves'),
+        serving: (one) => {
+          this.trace.note(one.host.name, 'serves');
+          this.upgrade?.serving(one);
+        },
       },
       id,
       initialMembers,
@@ -393,6 +404,7 @@ export class Cluster {
 
   /** Handles a member's fatal exit, which is expected only after an injected disk fault. */
   #fatal(member: SimMember, message: string): void {
+    if (this.upgrade?.refused(member, message) === true) return;
     if (member.isWiped && message.includes('wiped data directory')) {
       this.coverage.count('a wiped member found itself out');
       this.timeline.after(0, () => member.crash(false));

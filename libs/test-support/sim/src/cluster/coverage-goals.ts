@@ -105,6 +105,11 @@ export const SOMETIMES: readonly string[] = [
   'half received state resumed',
   'half received files resumed',
   'snapshot gone on with',
+  'rollback',
+  'hold ok',
+  'finalize ok',
+  'finalized automatically',
+  'old release refused',
   'archive segments overlap',
   'archive object deleted',
 ];

@@ -64,6 +64,8 @@ export class Oracle implements ApplyObserver {
   readonly effects = new EffectLog();
   readonly #quotas = new QuotaUsageChecker();
   readonly configurations = new ConfHistory();
+  /** Called with the first state machine that applies each entry. */
+  onFirstApply: ((machine: ObservedMachine) => void) | null = null;
 
   constructor(timeline: Timeline, trace: Trace, stamp: () => number) {
     this.#timeline = timeline;
@@ -107,6 +109,7 @@ export class Oracle implements ApplyObserver {
     const known = this.#entries[index];
     if (known === undefined) {
       this.#recordFirstApply(member, machine, entry, applied, digest);
+      this.onFirstApply?.(machine);
       const { revision, enabled } = machine.auth;
       const state = `${revision} ${enabled}`;
       if (state !== this.#authState) this.#recordPermissions(machine);

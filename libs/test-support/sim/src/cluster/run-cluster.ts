@@ -25,6 +25,8 @@ export function runScenario(scenario: Scenario, options: RunOptions = {}): Outco
     faults.stop();
     isHealthy = new Recovery(cluster).run();
   }
+  const refusal = isHealthy ? cluster.upgrade?.earlyRefusal : null;
+  if (refusal) cluster.fail(ExitCode.SAFETY, 'I35', refusal);
   const stuck = cluster.failure;
   if (until === undefined && (stuck === null || stuck.exitCode === ExitCode.LIVENESS)) {
     // A safety violation is more informative than the liveness failure that followed it.

@@ -223,8 +223,15 @@ export function drawScenario(seed: number, options: DrawOptions = {}): Scenario 
   if (scenario.newcomers === true) return withoutScheduledFaults(scenario);
   // A caller that chooses the faults or the settings also chooses the placement.
   return (options.kinds ?? options.member) === undefined
-    ? withArchive(withPlacement(scenario))
+    ? withUpgrade(withArchive(withPlacement(scenario)))
     : scenario;
+}
+
+/** Starts some scenarios with the previous release. */
+function withUpgrade(scenario: Scenario): Scenario {
+  const random = new Random(scenario.seed ^ 0x5eed_0035);
+  if (!random.chance(0.25)) return scenario;
+  return { ...scenario, member: { ...scenario.member, autoFinalizeMs: random.pick([1, 2_000]) } };
 }
 
 /** Adds a continuous backup to some scenarios. */

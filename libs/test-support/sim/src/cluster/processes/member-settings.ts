@@ -33,6 +33,8 @@ export interface DrawnMemberSettings {
   readonly disk: DiskLatency;
   /** By member, repeating for higher IDs. Absent: no priorities and no slow disks. */
   readonly placement?: readonly MemberPlacement[];
+  /** If set, the cluster starts with the previous release and is upgraded. */
+  readonly autoFinalizeMs?: number;
   /** Absent: no continuous backup. */
   readonly archive?: DrawnArchiveSettings;
 }
@@ -74,6 +76,7 @@ export function toMemberOptions(
     heartbeatMs: shape.tickMs,
     electionMs: shape.tickMs * shape.electionTicks,
     leaderPriority: placementOf(shape, id).priority,
+    autoFinalizeMs: shape.autoFinalizeMs ?? SETTINGS_DEFAULT.autoFinalizeMs,
     snapshotCount: shape.snapshotCount,
     catchUpEntries: shape.catchUpEntries,
     quotaBytes: shape.quotaBytes ?? 0,

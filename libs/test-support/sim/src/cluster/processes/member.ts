@@ -22,7 +22,6 @@ import {
 } from '@conclave/member';
 import type { DurableLog } from '@conclave/log';
 import type { Replica } from '@conclave/replica';
-import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import type { CrashFate } from '@conclave/testkit';
 import type { MemberArchive } from '../archive/object-store.js';
 import type { JoinContext } from '../auto-join/join-context.js';
@@ -55,6 +54,8 @@ export interface MemberContext extends PeerContext {
    */
   knownMembers(): readonly KnownPeer[] | null;
   wasRemoved(id: bigint): boolean;
+  /** Chooses the release of a process that is starting. */
+  featureSupported(member: SimMember): number;
   /** Called when the member exits with a fatal error. It may be restarted. */
   fatal(member: SimMember, message: string): void;
   /** Called when the member fails to start. */
@@ -339,7 +340,7 @@ export class SimMember {
     openMember(
       this.disk.home,
       bootstrap,
-      { logSegmentBytes, store, featureSupported: FEATURE_SUPPORTED },
+      { logSegmentBytes, store, featureSupported: this.#context.featureSupported(this) },
       {
         probe: NO_PROBE,
         scheduler: this.host.scheduler,

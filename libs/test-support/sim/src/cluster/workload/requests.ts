@@ -45,6 +45,8 @@ export const Method = {
   UNLOCK: '/v3lockpb.Lock/Unlock',
   QUOTA_SET: '/conclave.Quota/Set',
   QUOTA_REMOVE: '/conclave.Quota/Remove',
+  UPGRADE_FINALIZE: '/conclave.Upgrade/Finalize',
+  UPGRADE_HOLD: '/conclave.Upgrade/Hold',
   V2_DO: '/conclave.V2/Do',
   V2_WAIT: '/conclave.V2/Wait',
 } as const;
