@@ -16,6 +16,11 @@ import type { NodeHooks } from './node-context.js';
 import { ConclaveNode } from './node.js';
 
 const CLOSE_MS_MAX = 10_000;
+/**
+ * How long a removed member passes its liveness probe. If a scale-down has not stopped it by then, the
+ * scale-down has failed, and a restart makes it rejoin. It exceeds the deadline of the Helm chart's Job.
+ */
+const REMOVED_LIVE_MS = 300_000;
 /** A smaller cluster has no quorum without this member, and so cannot replace it. */
 const REPLACEABLE_VOTERS_MIN = 3;
 const REMOVED: UnusableData = { cause: 'removed', message: 'this member was removed' };
@@ -154,7 +159,8 @@ export class RejoinLoop {
       advice: 'with --rejoin-after-removal, it joins as a new member when it is restarted',
     });
     const tls = clientTls && new Tls(clientTls, { probe, label: 'clients' });
-    await serveWaitingProbes(this.#config, probe, tls);
+    const closeProbes = await serveWaitingProbes(this.#config, probe, tls);
+    setTimeout(closeProbes, REMOVED_LIVE_MS);
     // Keeps the process alive even if it has no listener.
     setInterval(() => undefined, 2 ** 30);
   }
