@@ -20,6 +20,11 @@ members:
   replicas: 3
   # Flags of conclave-node without the leading dashes, such as `auto-compaction-retention: 1h`.
   flags: {}
+  # How long all members run a new release before the upgrade is finalized, such as 24h, or never. A rollback
+  # is possible until then. Defaults to the member's default.
+  autoFinalizeAfter: ''
+  # Allows an upgrade that restarts a member of a cluster that has no quorum without it, such as a cluster of 2.
+  allowDowntime: false
   # A member sizes its caches from the memory limit.
   resources:
     requests: { cpu: 100m, memory: 512Mi }
@@ -40,6 +45,7 @@ members:
       whenUnsatisfiable: ScheduleAnyway
   # Fields that override those of the chart's probes, such as `liveness: { timeoutSeconds: 20 }`.
   probes: { startup: {}, liveness: {}, readiness: {} }
+  # Allows one eviction at a time, and none in a cluster of 1 or 2.
   podDisruptionBudget: true
   podAnnotations: {}
   podLabels: {}

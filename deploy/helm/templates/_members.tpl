@@ -78,10 +78,28 @@ nats-creds: {{ quote . }}
 
 {{/*
 The client port opens when the member has joined the cluster and has enabled authentication. A restore or
-a wait for quorum can come first, so the startup probe allows an hour. Liveness does not depend on quorum.
+a wait for quorum can come first, so the startup probe allows an hour. Liveness does not depend on quorum,
+and a member that fails a probe does not get the pod's long grace period.
 */}}
 {{- define "conclave.memberProbes" -}}
-startup: { tcpSocket: { port: client }, periodSeconds: 1, failureThreshold: 3600 }
-liveness: { httpGet: { path: /livez, port: metrics }, periodSeconds: 10, timeoutSeconds: 10, failureThreshold: 6 }
+startup: { tcpSocket: { port: client }, periodSeconds: 1, failureThreshold: 3600, terminationGracePeriodSeconds: 20 }
+liveness: { httpGet: { path: /livez, port: metrics }, periodSeconds: 10, timeoutSeconds: 10, failureThreshold: 6, terminationGracePeriodSeconds: 20 }
 readiness: { httpGet: { path: /readyz, port: metrics }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 3 }
+{{- end -}}
+
+{{/*
+With the Parallel policy, a rollout deletes a pod even if another member is down, and it ignores disruption
+budgets. The policy cannot change, because the members must start together. A deleted member therefore keeps
+running until the others have a quorum without it. The output of the hook goes to the member's log.
+*/}}
+{{- define "conclave.memberPreStop" -}}
+{{- $delay := ternary .Values.shutdownDelaySeconds 0 (empty .Values.gateways.replicas) -}}
+lifecycle:
+  preStop:
+    exec:
+      command:
+        - sh
+        - -c
+        - sleep {{ int $delay }}; node -e "$0" "$POD_NAME" {{ include "conclave.scheme" . }}://127.0.0.1:2380 0.0.0.0:2382 2>&1 | tee /proc/1/fd/2
+        - {{ .Files.Get "files/wait-for-quorum.js" | toJson }}
 {{- end -}}

@@ -16,7 +16,8 @@ spec:
   automountServiceAccountToken: false
   {{- /* A Service named conclave would define CONCLAVE_* variables, which the programs read as flags. */}}
   enableServiceLinks: false
-  terminationGracePeriodSeconds: {{ add 15 $.Values.shutdownDelaySeconds }}
+  {{- /* A member waits for up to a day until the others have a quorum without it: see conclave.memberPreStop. */}}
+  terminationGracePeriodSeconds: {{ ternary 86400 (add 15 $.Values.shutdownDelaySeconds) (eq (index . 1) "member") }}
   securityContext:
     {{- toYaml $.Values.podSecurityContext | nindent 4 }}
   {{- with $.Values.image.pullSecrets }}

@@ -1,9 +1,85 @@
+{{- define "conclave.memberPod" -}}
 {{- $values := .Values.members -}}
 {{- $secrets := include "conclave.memberSecrets" . | fromYaml -}}
+{{ include "conclave.pod" (list . "member" $values) }}
+  serviceAccountName: {{ include "conclave.serviceAccount" . | quote }}
+  containers:
+    - name: member
+      {{- include "conclave.container" (list . $values) | nindent 6 }}
+      {{- /* The shell forwards SIGTERM, and kills a member that hangs, long before the grace period ends. */}}
+      command:
+        - sh
+        - -c
+        - |
+          "$0" "$@" &
+          member=$!
+          trap 'kill $member; (sleep 15; kill -9 $member) & wait $member 2>/dev/null; code=$?; [ $code = 143 ] && exit 0; exit $code' TERM
+          wait $member
+        - conclave-node
+      {{- include "conclave.args" (list (include "conclave.memberFlags" . | fromYaml) $values.flags) | nindent 6 }}
+      env:
+        - name: POD_NAME
+          valueFrom:
+            fieldRef: { fieldPath: metadata.name }
+        {{- /* For recovery from a loss of quorum. Unlike a flag, an annotation applies to one pod. */}}
+        - name: CONCLAVE_FORCE_NEW_CLUSTER
+          valueFrom:
+            fieldRef: { fieldPath: "metadata.annotations['conclave/force-new-cluster']" }
+        {{- /* A release that does not have a setting ignores its variable, but would reject its flag. */}}
+        {{- with $values.autoFinalizeAfter }}
+        - { name: CONCLAVE_AUTO_FINALIZE_AFTER, value: {{ quote . }} }
+        {{- end }}
+        {{- if .Values.discovery.enabled }}
+        {{- include "conclave.discoveryTokenEnv" . | nindent 8 }}
+        {{- if .Values.tls.enabled }}
+        - { name: NODE_EXTRA_CA_CERTS, value: /etc/conclave/tls/ca.crt }
+        {{- end }}
+        {{- else }}
+        - name: INITIAL_CLUSTER
+          valueFrom:
+            configMapKeyRef: { name: {{ include "conclave.name" . }}-membership, key: initial-cluster }
+        {{- end }}
+        {{- include "conclave.clientEnv" . | indent 8 }}
+        {{- range $values.extraEnv }}
+        - {{ toJson . }}
+        {{- end }}
+      {{- with .Values.backup.credentialsSecret }}
+      envFrom:
+        - secretRef: { name: {{ quote . }} }
+      {{- end }}
+      ports:
+        - { name: client, containerPort: 2379 }
+        - { name: peer, containerPort: 2380 }
+        - { name: metrics, containerPort: 2381 }
+      {{- include "conclave.probes" (list (include "conclave.memberProbes" .) $values.probes) | indent 6 }}
+      {{- include "conclave.memberPreStop" . | nindent 6 }}
+      volumeMounts:
+        - { name: data, mountPath: /data }
+        - { name: tmp, mountPath: /tmp }
+        {{- range $name, $_ := $secrets }}
+        - { name: {{ $name }}, mountPath: /etc/conclave/{{ $name }}, readOnly: true }
+        {{- end }}
+        {{- range $values.extraVolumeMounts }}
+        - {{ toJson . }}
+        {{- end }}
+  volumes:
+    - { name: tmp, emptyDir: {} }
+    {{- range $name, $secret := $secrets }}
+    - { name: {{ $name }}, secret: { secretName: {{ quote $secret }} } }
+    {{- end }}
+    {{- range $values.extraVolumes }}
+    - {{ toJson . }}
+    {{- end }}
+{{- end -}}
+
+{{- $values := .Values.members -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   {{- include "conclave.metadata" (list . "" "member") | nindent 2 }}
+  annotations:
+    {{- /* Shows validate.yaml whether an upgrade restarts the members. */}}
+    checksum/pod: {{ include "conclave.memberPod" . | sha256sum | quote }}
 spec:
   replicas: {{ $values.replicas }}
   serviceName: {{ include "conclave.name" . }}-headless
@@ -16,64 +92,7 @@ spec:
     matchLabels:
       {{- include "conclave.selector" (list . "member") | nindent 6 }}
   template:
-    {{- include "conclave.pod" (list . "member" $values) | nindent 4 }}
-      serviceAccountName: {{ include "conclave.serviceAccount" . | quote }}
-      containers:
-        - name: member
-          {{- include "conclave.container" (list . $values) | nindent 10 }}
-          command: [conclave-node]
-          {{- include "conclave.args" (list (include "conclave.memberFlags" . | fromYaml) $values.flags) | nindent 10 }}
-          env:
-            - name: POD_NAME
-              valueFrom:
-                fieldRef: { fieldPath: metadata.name }
-            {{- /* For recovery from a loss of quorum. Unlike a flag, an annotation applies to one pod. */}}
-            - name: CONCLAVE_FORCE_NEW_CLUSTER
-              valueFrom:
-                fieldRef: { fieldPath: "metadata.annotations['conclave/force-new-cluster']" }
-            {{- if .Values.discovery.enabled }}
-            {{- include "conclave.discoveryTokenEnv" . | nindent 12 }}
-            {{- if .Values.tls.enabled }}
-            - { name: NODE_EXTRA_CA_CERTS, value: /etc/conclave/tls/ca.crt }
-            {{- end }}
-            {{- else }}
-            - name: INITIAL_CLUSTER
-              valueFrom:
-                configMapKeyRef: { name: {{ include "conclave.name" . }}-membership, key: initial-cluster }
-            {{- end }}
-            {{- include "conclave.clientEnv" . | indent 12 }}
-            {{- range $values.extraEnv }}
-            - {{ toJson . }}
-            {{- end }}
-          {{- with .Values.backup.credentialsSecret }}
-          envFrom:
-            - secretRef: { name: {{ quote . }} }
-          {{- end }}
-          ports:
-            - { name: client, containerPort: 2379 }
-            - { name: peer, containerPort: 2380 }
-            - { name: metrics, containerPort: 2381 }
-          {{- include "conclave.probes" (list (include "conclave.memberProbes" .) $values.probes) | indent 10 }}
-          {{- if not .Values.gateways.replicas }}
-          {{- include "conclave.shutdownDelay" . | nindent 10 }}
-          {{- end }}
-          volumeMounts:
-            - { name: data, mountPath: /data }
-            - { name: tmp, mountPath: /tmp }
-            {{- range $name, $_ := $secrets }}
-            - { name: {{ $name }}, mountPath: /etc/conclave/{{ $name }}, readOnly: true }
-            {{- end }}
-            {{- range $values.extraVolumeMounts }}
-            - {{ toJson . }}
-            {{- end }}
-      volumes:
-        - { name: tmp, emptyDir: {} }
-        {{- range $name, $secret := $secrets }}
-        - { name: {{ $name }}, secret: { secretName: {{ quote $secret }} } }
-        {{- end }}
-        {{- range $values.extraVolumes }}
-        - {{ toJson . }}
-        {{- end }}
+    {{- include "conclave.memberPod" . | nindent 4 }}
   {{- include "conclave.volumeClaim" $values.persistence | nindent 2 }}
 {{- if .Values.serviceAccount.create }}
 ---

@@ -10,7 +10,7 @@ spec:
       {{- include "conclave.releaseSelector" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
-    - ports: [{ port: 2379 }, { port: 2380 }, { port: 8087 }]
+    - ports: [{ port: 2379 }, { port: 2380 }, { port: 2382 }, { port: 8087 }]
       from:
         - podSelector:
             matchLabels:

@@ -2,9 +2,12 @@
 Removes members from the cluster before the StatefulSet deletes their pods, so that quorum is never at risk.
 
 A hook runs before the new objects are applied, so it reads the membership ConfigMap of the running release.
-That has an entry for the new size only if the cluster shrinks. Otherwise, conclavectl exits without
-connecting, so a cluster that is down can still be upgraded. Unlike `lookup`, this also works for
+That has an entry for the new size only if the cluster shrinks. Unlike `lookup`, this also works for
 `helm rollback` and for tools that use `helm template`, which can run the hook before the first installation.
+
+A failed upgrade can update the ConfigMap but not the StatefulSet, whose removed members then rejoin. Without
+an entry, the Job therefore looks for extra members in the member list. If the list is unavailable, it removes
+none, so a cluster that is down can still be upgraded.
 */}}
 {{- $name := include "conclave.name" . -}}
 {{- $remaining := list -}}
@@ -28,7 +31,13 @@ spec:
       containers:
         - name: remove-members
           {{- include "conclave.container" (list . .Values.scaleDownJob) | nindent 10 }}
-          command: [conclavectl, member, remove, --ignore-missing]
+          command:
+            - sh
+            - -c
+            - |
+              extra() { conclavectl member list | cut -d ' ' -f 3 | grep -x '{{ $name }}-[{{ .Values.members.replicas }}-9],' | sort -r | tr -d ,; }
+              [ -n "$CONCLAVECTL_REMOVE_MEMBERS" ] || set -- $(extra)
+              exec conclavectl member remove --ignore-missing "$@"
           env:
             - { name: CONCLAVECTL_ENDPOINTS, value: {{ join "," $remaining | quote }} }
             - { name: CONCLAVECTL_DIAL_TIMEOUT, value: 10s }

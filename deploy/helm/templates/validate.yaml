@@ -16,3 +16,23 @@
 {{- if and $running (not (contains (printf "=%s" $url) $running)) -}}
 {{- fail (printf "the members' URLs would change to %s, but the cluster has %s; tls.enabled and clusterDomain cannot change after installation. Install a new release and move the data with `conclavectl migrate`" $url $running) -}}
 {{- end -}}
+
+{{- $members := .Values.members -}}
+{{- if hasKey ($members.flags | default dict) "auto-finalize-after" -}}
+{{- fail "members.flags.auto-finalize-after would stop an earlier image from starting; set members.autoFinalizeAfter instead" -}}
+{{- end -}}
+
+{{/* The restarts that the members' preStop hook cannot make safe. */}}
+{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "conclave.name" .) -}}
+{{- $checksum := dig "metadata" "annotations" "checksum/pod" "" $set -}}
+{{- $ready := dig "status" "readyReplicas" 0 $set | int -}}
+{{- if and $ready (ne $checksum (include "conclave.memberPod" . | sha256sum)) (not $members.allowDowntime) -}}
+{{- $size := int $set.spec.replicas -}}
+{{- if eq (int $members.replicas) 2 -}}
+{{- fail "this upgrade restarts the members, and a cluster of 2 has no quorum while one restarts; set members.replicas=3, or set members.allowDowntime=true" -}}
+{{- end -}}
+{{- /* Pods of a chart that wrote no checksum do not have the hook. */ -}}
+{{- if and (not $checksum) (ge $size 3) (le (mul 2 (sub $ready 1)) $size) -}}
+{{- fail (printf "this upgrade restarts the members, but only %d of %d are ready, so the cluster could lose its quorum; repair the others first, or set members.allowDowntime=true" $ready $size) -}}
+{{- end -}}
+{{- end -}}

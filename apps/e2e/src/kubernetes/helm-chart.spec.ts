@@ -3,7 +3,7 @@
  * `npm run deploy:test -- --helm` covers that.
  */
 import { X509Certificate } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
@@ -11,7 +11,17 @@ import { parse, parseAllDocuments } from 'yaml';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { ApiServer } from '../testing/kubernetes/control-plane.js';
 import { REPO_ROOT } from '../testing/paths.js';
-import { type CommandResult, type TestProcess, run, runApp } from '../testing/process.js';
+import {
+  type Bundle,
+  type CommandResult,
+  PREVIOUS_RELEASE,
+  type TestProcess,
+  bundle,
+  bundleRelease,
+  run,
+  runApp,
+  until,
+} from '../testing/process.js';
 
 jest.setTimeout(600_000);
 
@@ -24,7 +34,11 @@ const directory = mkdtempSync(join(tmpdir(), 'conclave-helm-'));
 
 /** Every optional feature that needs no custom resource. */
 const FULL = {
-  members: { replicas: 5, flags: { 'quota-backend-bytes': 8 * 2 ** 30, 'election-timeout': 2000 } },
+  members: {
+    replicas: 5,
+    autoFinalizeAfter: 'never',
+    flags: { 'quota-backend-bytes': 8 * 2 ** 30, 'election-timeout': 2000 },
+  },
   tls: { enabled: true, extraDnsNames: ['etcd.example.org'], extraIpAddresses: ['192.0.2.1'] },
   auth: { enabled: true },
   backup: {
@@ -107,7 +121,8 @@ withHelm(
   },
 );
 
-withHelm('the programs accept every flag that the chart passes', async () => {
+withHelm('this release and the previous one accept every flag that the chart passes', async () => {
+  await bundleRelease(PREVIOUS_RELEASE);
   const programs = [
     ['StatefulSet/kv-conclave', 'node'],
     ['Deployment/kv-conclave-gateway', 'gateway'],
@@ -115,22 +130,73 @@ withHelm('the programs accept every flag that the chart passes', async () => {
   ] as const;
   const variants = [await render({}), await render(FULL), await render(OPERATORS)];
   for (const [name, program] of programs) {
-    const help = (await runApp(program, ['--help'], { timeoutMs: 60_000 })).stdout.split(/[\s,']+/);
     const args: string[] = variants.flatMap((one) =>
       one[name] ? containerOf(one[name]).args : [],
     );
     expect(args.length).toBeGreaterThan(3);
-    expect(args.filter((arg) => !help.includes(arg.split('=')[0] as string))).toEqual([]);
+    for (const build of [program, `${program}-${PREVIOUS_RELEASE}`] satisfies Bundle[]) {
+      const help = (await runApp(build, ['--help'])).stdout.split(/[\s,']+/);
+      expect(args.filter((arg) => !help.includes(arg.split('=')[0] as string))).toEqual([]);
+    }
   }
-  const job = containerOf(variants[0]?.['Job/kv-conclave-scale-down']);
-  expect(await runApp('cli', job.command.slice(1), { timeoutMs: 60_000 })).toMatchObject({
-    code: 0,
-  });
+});
+
+withHelm(
+  'the Job removes extra members that the ConfigMap omits, if it can list them',
+  async () => {
+    const job = (await render({ members: { replicas: 1 } }))['Job/kv-conclave-scale-down'];
+    const [shell, ...args] = containerOf(job).command;
+    const bin = mkdtempSync(join(directory, 'bin-'));
+    symlinkSync(bundle('cli'), join(bin, 'conclavectl'));
+    const cluster = await TestCluster.start({ members: 1, flags: ['--auto-join'] });
+    const env = {
+      PATH: `${bin}:${process.env['PATH']}`,
+      CONCLAVECTL_ENDPOINTS: cluster.endpoints,
+    };
+    const list = async (): Promise<string> =>
+      (await runApp('cli', ['member', 'list'], { env })).stdout;
+    try {
+      cluster.startMember(await cluster.newMember('kv-conclave-1'));
+      await until(
+        'the member joins',
+        async () => /kv-conclave-1,.*false/.test(await list()),
+        60_000,
+      );
+      expect(await run(shell, args, { env })).toMatchObject({ code: 0 });
+      expect(await list()).toMatch(/^\w+, started, m1, .*\n$/);
+    } finally {
+      await cluster.stop();
+    }
+    expect(await run(shell, args, { env })).toMatchObject({ code: 0 });
+  },
+);
+
+withHelm('the disruption budget keeps a quorum at every size', async () => {
+  const budgets = [];
+  for (let replicas = 1; replicas <= 9; replicas++) {
+    const objects = await render({ members: { replicas } });
+    const { spec } = objects['PodDisruptionBudget/kv-conclave-member'];
+    expect(spec.unhealthyPodEvictionPolicy).toBe('AlwaysAllow');
+    budgets.push(spec.maxUnavailable);
+  }
+  expect(budgets).toEqual([0, 0, 1, 1, 1, 1, 1, 1, 1]);
+});
+
+withHelm('a member waits for quorum before it stops, unless it failed a probe', async () => {
+  const objects = await render(FULL);
+  const set = objects['StatefulSet/kv-conclave'];
+  const { lifecycle, livenessProbe, startupProbe } = containerOf(set);
+  const [, , command, script] = lifecycle.preStop.exec.command;
+  expect(script).toBe(readFileSync(join(REPO_ROOT, 'deploy/wait-for-quorum.js'), 'utf8'));
+  expect(command).toContain('https://127.0.0.1:2380 0.0.0.0:2382');
+  expect(objects['NetworkPolicy/kv-conclave'].spec.ingress[0].ports).toContainEqual({ port: 2382 });
+  const periods = [set.spec.template.spec, livenessProbe, startupProbe];
+  expect(periods.map((one) => one.terminationGracePeriodSeconds)).toEqual([86_400, 20, 20]);
 });
 
 withHelm('values become flags, and each file that a flag names is mounted', async () => {
   const objects = await render(FULL);
-  const { args, envFrom, volumeMounts } = containerOf(objects['StatefulSet/kv-conclave']);
+  const { args, env, envFrom, volumeMounts } = containerOf(objects['StatefulSet/kv-conclave']);
   expect(args).toEqual(
     expect.arrayContaining([
       '--auto-join=true',
@@ -140,6 +206,7 @@ withHelm('values become flags, and each file that a flag names is mounted', asyn
       '--feed-nats=nats://a:4222,nats://b:4222',
     ]),
   );
+  expect(env).toContainEqual({ name: 'CONCLAVE_AUTO_FINALIZE_AFTER', value: 'never' });
   expect(envFrom).toEqual([{ secretRef: { name: 's3' } }]);
   const mounts = volumeMounts.map(({ mountPath }: Manifest) => mountPath);
   const directories = args.flatMap((arg: string) => /-file=(.*)\//.exec(arg)?.[1] ?? []);
@@ -219,6 +286,8 @@ withHelm.each([
   [{ replicaCount: 3 }, 'replicaCount'],
   [{ members: { replicas: 0 } }, 'replicas'],
   [{ members: { flags: { '--name': 'a' } } }, '--name'],
+  [{ members: { flags: { 'auto-finalize-after': '1h' } } }, 'set members.autoFinalizeAfter'],
+  [{ members: { autoFinalizeAfter: '3 days' } }, 'autoFinalizeAfter'],
   [{ backup: { url: 'bucket/prefix' } }, 'url'],
   [{ fullnameOverride: 'x'.repeat(43) }, 'is not a valid name prefix'],
   [{ tls: { existingSecret: 'a' } }, 'set tls.enabled=true'],
@@ -235,31 +304,67 @@ testWithPrograms(
   'helm',
   'kube-apiserver',
   'kubectl',
-)('an API server accepts the objects as restricted, and an upgrade keeps the Secrets', async () => {
-  const cluster = await TestCluster.start({ members: 1 });
-  const started: TestProcess[] = [];
-  try {
-    const store = `--etcd-servers=${cluster.members[0]?.clientUrl}`;
-    const server = await ApiServer.startWith({ directory, started }, 'api', [store]);
-    await server.reported('create', 'namespace', 'data');
-    await server.reported('label', 'namespace/data', 'pod-security.kubernetes.io/warn=restricted');
-    for (const values of [{}, FULL, MINIMAL]) {
-      const file = join(directory, 'objects.yaml');
-      writeFileSync(file, (await template(values)).stdout);
-      const strict = ['--dry-run=server', '--validate=strict', '--warnings-as-errors'];
-      await server.reported('create', '-f', file, ...strict);
+)(
+  'an API server accepts the objects as restricted, and upgrades keep the Secrets and the quorum',
+  async () => {
+    const cluster = await TestCluster.start({ members: 1 });
+    const started: TestProcess[] = [];
+    try {
+      const store = `--etcd-servers=${cluster.members[0]?.clientUrl}`;
+      const server = await ApiServer.startWith({ directory, started }, 'api', [store]);
+      await server.reported('create', 'namespace', 'data');
+      await server.reported(
+        'label',
+        'namespace/data',
+        'pod-security.kubernetes.io/warn=restricted',
+      );
+      for (const values of [{}, FULL, MINIMAL]) {
+        const file = join(directory, 'objects.yaml');
+        writeFileSync(file, (await template(values)).stdout);
+        const strict = ['--dry-run=server', '--validate=strict', '--warnings-as-errors'];
+        await server.reported('create', '-f', file, ...strict);
+      }
+      await checkUpgrades(server);
+      await checkUnsafeRestarts(server);
+    } finally {
+      await Promise.all(started.map((process) => process.stop()));
+      await cluster.stop();
     }
-    await checkUpgrades(server);
-  } finally {
-    await Promise.all(started.map((process) => process.stop()));
-    await cluster.stop();
-  }
-});
+  },
+);
+
+function upgrade(values: object, ...flags: string[]): Promise<CommandResult> {
+  const target = ['--kubeconfig', join(directory, 'api/kubeconfig'), '--namespace', 'data'];
+  return helm(values, 'upgrade', '--install', 'kv', CHART, '--no-hooks', ...target, ...flags);
+}
+
+/** No controller runs, so this function writes the status of the StatefulSet. */
+async function checkUnsafeRestarts(server: ApiServer): Promise<void> {
+  const set = ['-n', 'data', 'statefulset/kv-conclave'];
+  const setReady = (readyReplicas: number): Promise<string> => {
+    const status = JSON.stringify({ status: { replicas: 3, readyReplicas } });
+    return server.reported('patch', ...set, '--subresource=status', '--type=merge', '-p', status);
+  };
+  const error = async (members: object, tag = ''): Promise<string | undefined> => {
+    const values = { ...FULL, image: { tag }, members: { ...FULL.members, ...members } };
+    return /^Error: .*/ms.exec((await upgrade(values, '--dry-run=server')).stderr)?.[0];
+  };
+  expect(await upgrade({ ...FULL, members: { ...FULL.members, replicas: 3 } })).toMatchObject({
+    code: 0,
+  });
+  await setReady(2);
+  expect(await error({ replicas: 3 }, 'next')).toBeUndefined();
+  expect(await error({ replicas: 2 })).toBeUndefined();
+  expect(await error({ replicas: 2 }, 'next')).toContain('a cluster of 2 has no quorum');
+  expect(await error({ replicas: 2, allowDowntime: true }, 'next')).toBeUndefined();
+  // The chart of the previous release wrote no checksum.
+  await server.reported('annotate', ...set, 'checksum/pod-');
+  expect(await error({ replicas: 3 })).toContain('only 2 of 3 are ready');
+  await setReady(3);
+  expect(await error({ replicas: 3 })).toBeUndefined();
+}
 
 async function checkUpgrades(server: ApiServer): Promise<void> {
-  const target = ['--kubeconfig', join(directory, 'api/kubeconfig'), '--namespace', 'data'];
-  const upgrade = (values: object): Promise<CommandResult> =>
-    helm(values, 'upgrade', '--install', 'kv', CHART, '--no-hooks', ...target);
   const secretsAfter = async (values: object): Promise<Record<string, unknown>> => {
     expect(await upgrade(values)).toMatchObject({ code: 0 });
     const ours = ['-n', 'data', '-l', 'app.kubernetes.io/name=conclave'];

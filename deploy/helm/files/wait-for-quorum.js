@@ -1,0 +1,1 @@
+../../wait-for-quorum.js
