@@ -3,6 +3,7 @@
 #
 #   docker compose up -d --wait                      Clients connect to 127.0.0.1:2379 or 127.0.0.1:2389.
 #   docker compose --profile observe up -d --wait    Adds an OTLP collector, Prometheus and Grafana (127.0.0.1:3000).
+#   sh deploy/rolling-update.sh                      Applies a new image or new variables without downtime.
 #
 # To enable mutual TLS, set COMPOSE_FILE=docker-compose.yml:deploy/secure.yml
 #
@@ -13,6 +14,8 @@
 #                     Ports published on 127.0.0.1.
 #   OTEL_SDK_DISABLED, OTEL_TRACES_SAMPLER_ARG, OTEL_METRIC_EXPORT_INTERVAL
 #                     OpenTelemetry settings. Set OTEL_SDK_DISABLED=false to export traces and metrics.
+#   CONCLAVE_AUTO_FINALIZE_AFTER
+#                     How long an upgrade can be rolled back before it is finalized, such as 24h, or never.
 #   CONCLAVE_BACKUP_URL       Enables continuous backup to s3://BUCKET/PREFIX or file:///backup.
 #   CONCLAVE_RESTORE_FROM     Starts a new cluster from the backup at this URL. Ignored if the cluster exists.
 #   CONCLAVE_BACKUP_KEY_FILE  Absolute path of the file with the backup's encryption key.
@@ -62,6 +65,7 @@ x-member: &member
   CONCLAVE_BACKUP_KEY_FILE: ${CONCLAVE_BACKUP_KEY_FILE:-}
   CONCLAVE_RESTORE_FROM: ${CONCLAVE_RESTORE_FROM:-}
   # A variable without a value is passed on only if it is set.
+  CONCLAVE_AUTO_FINALIZE_AFTER:
   CONCLAVE_BACKUP_MAX_AGE:
   CONCLAVE_RESTORE_BUMP_REVISION:
   AWS_ACCESS_KEY_ID:

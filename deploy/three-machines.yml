@@ -11,7 +11,7 @@
 #   MEMBER_USER    UID:GID that runs the member. It must be able to read the certificates.
 #   CLIENT_PORT, PEER_PORT, METRICS_PORT
 #                  Ports on MEMBER_ADDRESS. The metrics port has no TLS.
-#   CONCLAVE_BACKUP_URL, CONCLAVE_RESTORE_FROM, CONCLAVE_BACKUP_KEY_FILE, AWS_*
+#   CONCLAVE_AUTO_FINALIZE_AFTER, CONCLAVE_BACKUP_URL, CONCLAVE_RESTORE_FROM, CONCLAVE_BACKUP_KEY_FILE, AWS_*
 #                  As in docker-compose.yml. The URLs must be s3:// URLs, because the machines share no directory.
 #
 # See docs/getting-started/docker-compose.md.
@@ -53,6 +53,7 @@ services:
       CONCLAVE_BACKUP_KEY_FILE: ${CONCLAVE_BACKUP_KEY_FILE:-}
       CONCLAVE_RESTORE_FROM: ${CONCLAVE_RESTORE_FROM:-}
       # A variable without a value is passed on only if it is set.
+      CONCLAVE_AUTO_FINALIZE_AFTER:
       CONCLAVE_BACKUP_MAX_AGE:
       CONCLAVE_RESTORE_BUMP_REVISION:
       AWS_ACCESS_KEY_ID:
