@@ -126,10 +126,13 @@ export class Deployment {
     }
   }
 
-  /** Sets variables, and recreates one member after another. */
+  /** Sets variables, and recreates one container after another. */
   async restartWith(variables: Record<string, string>): Promise<void> {
     Object.assign(this.project.env, variables);
-    for (const node of NODES) await this.project.up('--no-deps', node);
+    await this.project.rollingUpdate();
+    const containers = await this.project.compose('ps', '-q');
+    await this.project.up();
+    assert.equal(await this.project.compose('ps', '-q'), containers, '`up` recreated containers');
   }
 }
 
@@ -222,13 +225,19 @@ async function crashEach({ project, ledger }: Deployment): Promise<void> {
   }
 }
 
-/** A rolling restart with another image. */
+/** Changes the image, changes it back while a member is down, and changes it again. */
 async function upgrade(deployment: Deployment): Promise<void> {
-  const { folder, image, upgradeImage } = deployment;
-  const context = fs.mkdtempSync(path.join(folder, 'image-'));
-  fs.writeFileSync(path.join(context, 'Dockerfile'), `FROM ${image}\nLABEL rebuilt=1\n`);
-  await docker('build', '-q', '-t', upgradeImage, context);
-  await deployment.restartWith({ CONCLAVE_IMAGE: upgradeImage });
+  const { project, image, upgradeImage } = deployment;
+  const change = async (CONCLAVE_IMAGE: string): Promise<void> => {
+    await deployment.restartWith({ CONCLAVE_IMAGE, CONCLAVE_AUTO_FINALIZE_AFTER: 'never' });
+    for (const service of [...NODES, 'gateway1', 'gateway2', 'discovery']) {
+      assert.equal(await project.inspect(service, '{{.Config.Image}}'), CONCLAVE_IMAGE);
+    }
+  };
+  await change(upgradeImage);
+  await project.compose('stop', 'node2');
+  await change(image);
+  await change(upgradeImage);
 }
 
 async function downAndUp(deployment: Deployment): Promise<void> {

@@ -62,6 +62,11 @@ export class Project {
     await this.compose('up', '-d', '--wait', ...args);
   }
 
+  async rollingUpdate(): Promise<void> {
+    const env = { ...process.env, ...this.env, COMPOSE_PROJECT_NAME: this.name };
+    await run('sh', ['deploy/rolling-update.sh'], { cwd: ROOT, env });
+  }
+
   conclavectl(service: string, ...args: string[]): Promise<string> {
     return this.compose('exec', '-T', service, 'conclavectl', ...args);
   }

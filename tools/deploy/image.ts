@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { freePorts } from '@conclave/testkit/ports';
 import { runApp } from '../../apps/e2e/src/testing/process.js';
+import { ROOT } from '../workspace/files.js';
 import type { Deployment, Scenarios } from './deployment.js';
 import { Project, docker, until } from './engine.js';
 
@@ -83,6 +84,8 @@ async function threeMachines({ project, folder }: Deployment): Promise<string> {
     await Promise.all(machines.map((machine) => machine.up()));
     await conclavectl(0, 'put', 'greeting', 'hello');
     const result = await machines[2]!.wipe('member', 'm3');
+    const guard = fs.readFileSync(path.join(ROOT, 'deploy/wait-for-quorum.js'), 'utf8');
+    await machines[0]!.compose('exec', '-T', 'member', 'node', '-e', guard);
     // Without the first machine, the quorum depends on the replaced member.
     await machines[0]!.compose('stop');
     assert.equal(await conclavectl(2, 'get', 'greeting', '--print-value-only'), 'hello');

@@ -16,6 +16,7 @@ const SCENARIOS = Object.keys({ ...IMAGE_SCENARIOS, ...CLUSTER_SCENARIOS });
 const FLAGS = {
   only: ['', `Scenarios to run: ${SCENARIOS.join(', ')}`],
   image: ['', 'Test this image instead of building one'],
+  upgradeImage: ['', 'The image after the upgrade; defaults to the same image'],
   secure: [false, 'Use deploy/secure.yml, which enables mutual TLS'],
   observe: [false, 'Test the observe profile instead'],
   helm: [false, 'Test the Helm chart instead; see --helm --help'],
@@ -69,7 +70,8 @@ async function testObservers(deployment: Deployment): Promise<void> {
 
 const composeTest = defineCommand('Test the image and docker-compose.yml', FLAGS, testCompose);
 
-async function testCompose({ only, image, secure, observe, keep }: Options<typeof FLAGS>) {
+async function testCompose(flags: Options<typeof FLAGS>) {
+  const { only, image, upgradeImage, secure, observe, keep } = flags;
   const selected = selection('only', only, SCENARIOS);
   const engine = await docker('version', '--format', '{{.Server.Version}}');
   console.log(`engine ${engine}, compose ${await docker('compose', 'version', '--short')}`);
@@ -78,6 +80,7 @@ async function testCompose({ only, image, secure, observe, keep }: Options<typeo
   try {
     await step('build', async () => {
       await (image ? docker('tag', image, deployment.image) : project.compose('build', '--quiet'));
+      await docker('tag', upgradeImage || deployment.image, deployment.upgradeImage);
     });
     await (observe ? testObservers(deployment) : testScenarios(deployment, selected));
   } catch (error) {

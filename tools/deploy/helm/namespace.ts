@@ -7,6 +7,7 @@ import type { HelmOptions } from './options.js';
 
 export interface Pod {
   readonly metadata: { name: string; uid: string; deletionTimestamp?: string };
+  readonly spec: { containers: { image: string }[] };
   readonly status: {
     podIP?: string;
     containerStatuses?: {
@@ -74,6 +75,13 @@ export class Namespace {
   async pods(selector: string): Promise<Pod[]> {
     const list = await this.kubectl('get', 'pods', '--selector', selector, '-o', 'json');
     return (JSON.parse(list) as { items: Pod[] }).items;
+  }
+
+  /** Rejects if a disruption budget would block the eviction of this pod in a node drain. */
+  async checkEvictable(name: string): Promise<void> {
+    const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } };
+    const url = `/api/v1/namespaces/${this.name}/pods/${name}/eviction?dryRun=All`;
+    await this.kubectl('create', '--raw', url, '-f', this.writeJson('eviction', eviction));
   }
 
   async secret(name: string): Promise<Map<string, Buffer>> {

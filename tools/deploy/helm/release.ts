@@ -56,7 +56,7 @@ export class Release {
 
   async install(): Promise<void> {
     await this.#createSecrets();
-    await this.apply(imageValues(this.options.image));
+    await this.apply(imageValues(this.options.image), this.options.chart || CHART);
   }
 
   async #createSecrets(): Promise<void> {
@@ -72,7 +72,7 @@ export class Release {
   }
 
   /** Installs or upgrades the release with these additional values, and waits until it is ready. */
-  async apply(changes: Readonly<Record<string, string | number>>): Promise<void> {
+  async apply(changes: Readonly<Record<string, string | number>>, chart = CHART): Promise<void> {
     for (const [key, value] of Object.entries(changes)) this.#sets.set(key, value);
     const secrets = { credentialsSecret: 's3', encryptionSecret: 'backup-key' };
     const file = this.namespace.writeJson('values', {
@@ -85,7 +85,7 @@ export class Release {
       ...this.options.set.map((set) => `--set=${set}`),
     ];
     const wait = ['--wait', `--timeout=${2 * WAIT_S}s`];
-    await this.namespace.helm('upgrade', '--install', NAME, CHART, '-f', file, ...sets, ...wait);
+    await this.namespace.helm('upgrade', '--install', NAME, chart, '-f', file, ...sets, ...wait);
   }
 
   /** Connects with the current client certificate, and starts or restarts the writers. */

@@ -22,13 +22,19 @@ const LARGE_WIPE_S_MAX = 60;
 const VALUE_BYTES = 10_000;
 const VALUES_PER_MEGABYTE = 100;
 
-/** In the default order. The large data set comes last, because it slows down the others. */
+/**
+ * In the default order. The rollback comes first, because it returns to the chart of the installation. The
+ * large data set comes last, because it slows down the others.
+ */
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
+  rollback: { run: rollback, failsNoWrite: true },
   'delete-pod': { run: deletePod },
   wipe: { run: (release) => wipe(release, WIPE_S_MAX) },
   'restart-all': { run: restartAll },
   scale: { run: scale },
   upgrade: { run: upgrade, failsNoWrite: true },
+  'degraded-upgrade': { run: degradedUpgrade, failsNoWrite: true },
+  'failed-scale-down': { run: failedScaleDown },
   'rotate-certificates': {
     run: rotateCertificates,
     skips: ({ isSecure }) => !isSecure && 'requires TLS',
@@ -134,32 +140,102 @@ async function scale(release: Release): Promise<string> {
   await release.conclavectl('move-leader', `${NAME}-4`, '--endpoints', clientURLs.join());
   const down = await resize(3);
   const again = await resize(5);
-  const rollback = await seconds(async () => {
+  const back = await seconds(async () => {
     await release.namespace.helm('rollback', NAME, '--wait');
     await release.whole();
   });
   await release.apply({ 'members.replicas': 3 });
   assert.deepEqual(await podUids(release, MEMBERS), pods, 'scaling must not restart members');
-  return `3 to 5 in ${up} s, to 3 in ${down} s, to 5 in ${again} s, rollback to 3 in ${rollback} s`;
+  return `3 to 5 in ${up} s, to 3 in ${down} s, to 5 in ${again} s, rollback to 3 in ${back} s`;
 }
 
-async function upgrade(release: Release): Promise<string> {
+/** Removes two members and then fails, because the volume size of a StatefulSet cannot change. */
+async function failedScaleDown(release: Release): Promise<string> {
+  const { namespace } = release;
+  const size = 'members.persistence.size';
+  await release.apply({ 'members.replicas': 5 });
+  await release.whole(5);
+  await assert.rejects(release.apply({ 'members.replicas': 3, [size]: '9Gi' }), /Forbidden/);
+  assert.equal((await release.members()).length, 3);
+  await until('a removed pod can be evicted', 60, () => namespace.checkEvictable(`${NAME}-4`));
+  const time = await seconds(() =>
+    until('a member can be evicted', 2 * WAIT_S, () => namespace.checkEvictable(`${NAME}-0`)),
+  );
+  await release.whole(5);
+  await release.apply({ [size]: '8Gi' });
+  await release.whole();
+  return `the removed members rejoin after ${time} s, and a second attempt removes them`;
+}
+
+/** Values that replace the pods even if the image is the same. */
+function restartWith(image: string): Record<string, string> {
+  const upgraded = new Date().toISOString();
+  return {
+    ...imageValues(image),
+    'members.podAnnotations.upgraded': upgraded,
+    'gateways.podAnnotations.upgraded': upgraded,
+  };
+}
+
+/** Returns how long `action` takes to replace all members and gateways with pods that run `image`. */
+async function rollOut(release: Release, image: string, action: () => Promise<unknown>) {
   const selector = 'app.kubernetes.io/component in (member,gateway)';
   const old = await podUids(release, selector);
-  // The annotation replaces the pods even if the image is the same.
-  const upgraded = new Date().toISOString();
-  const time = await seconds(async () => {
-    await release.apply({
-      ...imageValues(release.options.upgradeImage),
-      'members.podAnnotations.upgraded': upgraded,
-      'gateways.podAnnotations.upgraded': upgraded,
-    });
-    await until('all pods are replaced', WAIT_S, async () =>
-      (await podUids(release, selector)).every((uid) => !old.includes(uid)),
+  return seconds(async () => {
+    await action();
+    await until(`new pods run ${image}`, WAIT_S, async () =>
+      (await release.namespace.pods(selector)).every(
+        ({ metadata, spec }) => !old.includes(metadata.uid) && spec.containers[0]?.image === image,
+      ),
     );
     await release.whole();
   });
+}
+
+function changeImage(release: Release, image: string): Promise<number> {
+  return rollOut(release, image, () => release.apply(restartWith(image)));
+}
+
+async function upgrade(release: Release): Promise<string> {
+  const time = await changeImage(release, release.options.upgradeImage);
   return `all members and gateways are replaced in ${time} s`;
+}
+
+/** Undoes one upgrade with `helm rollback`, and another by setting the image back. */
+async function rollback(release: Release): Promise<string> {
+  const { image, upgradeImage } = release.options;
+  const ids = await memberIds(release);
+  const up = await rollOut(release, upgradeImage, () =>
+    release.apply({ ...restartWith(upgradeImage), 'members.autoFinalizeAfter': 'never' }),
+  );
+  const back = await rollOut(release, image, () =>
+    release.namespace.helm('rollback', NAME, '--wait', `--timeout=${WAIT_S}s`),
+  );
+  await release.checkNoRestarts();
+  await changeImage(release, upgradeImage);
+  const tagBack = await changeImage(release, image);
+  assert.deepEqual(await memberIds(release), ids, 'members must keep their data');
+  return `upgrade in ${up} s, helm rollback in ${back} s, image set back in ${tagBack} s`;
+}
+
+/** Starts a rollout, which deletes the last pod first, while the first member is down. */
+async function degradedUpgrade(release: Release): Promise<string> {
+  const { namespace, ledger } = release;
+  const [down, needed] = [`${NAME}-0`, `${NAME}-2`];
+  const first = async () => (await namespace.pods(MEMBERS))[0]!;
+  const { image } = (await first()).spec.containers[0]!;
+  await namespace.kubectl('set', 'image', `pod/${down}`, `member=${image}-missing`);
+  await until(`${down} is down`, WAIT_S, async () => !isReady(await first()));
+  await rollOut(release, image, async () => {
+    // `helm upgrade --wait` would give up because of the failed pod.
+    await namespace.kubectl('rollout', 'restart', `sts/${NAME}`, `deployment/${NAME}-gateway`);
+    await until(`${needed} waits`, WAIT_S, async () =>
+      (await namespace.kubectl('logs', needed)).includes(`quorum: waiting for ${down}`),
+    );
+    await ledger.more(10_000, WAIT_S);
+    await namespace.kubectl('delete', 'pod', down);
+  });
+  return `${needed} serves until ${down} is repaired`;
 }
 
 async function rotateCertificates(release: Release): Promise<string> {
