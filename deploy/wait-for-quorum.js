@@ -117,4 +117,4 @@ async function main() {
   }
 }
 
-main();
+void main();
