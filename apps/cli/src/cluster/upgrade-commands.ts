@@ -33,7 +33,7 @@ export const upgradeFinalizeCommand = withoutArguments(async ({ endpoints, isJso
     previousFeature === feature
       ? `The cluster is already finalized, at feature number ${feature}`
       : `Upgrade finalized: the feature number rose from ${previousFeature} to ${feature}`;
-  out.print(isJson ? safeJson({ previousFeature, feature }) : text);
+  out.print(isJson ? safeJson({ previous_feature: previousFeature, feature }) : text);
 });
 
 export const upgradeHoldCommand = withoutArguments(async ({ endpoints, isJson, out }) => {
@@ -118,15 +118,15 @@ function statusFields(
   return {
     state,
     feature,
-    canRollBack,
+    can_roll_back: canRollBack,
     held: isHeld,
-    finalizeInSeconds,
+    finalize_in_seconds: finalizeInSeconds,
     enables,
     members: members.map((one) => ({
       id: hexId(one.member.ID),
       name: one.member.name,
       version: one.version,
-      supportedFeature: supportedFeature(one),
+      supported_feature: supportedFeature(one),
     })),
     gateways: gateways.map(({ name, addresses, version }) => {
       return { name, addresses, version: version || null };

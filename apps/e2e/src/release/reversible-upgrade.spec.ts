@@ -167,9 +167,9 @@ async function upgrade(): Promise<void> {
   await restart(m1, 'node');
   expect(await status()).toMatchObject({
     state: 'in-progress',
-    canRollBack: true,
-    finalizeInSeconds: null,
-    members: [FEATURE_SUPPORTED, OLD_FEATURE, OLD_FEATURE].map((n) => ({ supportedFeature: n })),
+    can_roll_back: true,
+    finalize_in_seconds: null,
+    members: [FEATURE_SUPPORTED, OLD_FEATURE, OLD_FEATURE].map((n) => ({ supported_feature: n })),
   });
   const early = await runApp('cli', ['upgrade', 'finalize', '--endpoints', m1.clientUrl]);
   expect(early.code).toBe(1);
@@ -181,7 +181,7 @@ async function upgrade(): Promise<void> {
 
 async function runUpgraded(reader: RawClient, watcher: FullWatcher): Promise<void> {
   await until('finalization is scheduled', async () => {
-    return ((await status()) as { finalizeInSeconds: unknown }).finalizeInSeconds !== null;
+    return ((await status()) as { finalize_in_seconds: unknown }).finalize_in_seconds !== null;
   });
   expect(await conclavectl('upgrade', 'status')).toMatch(/automatic, in 7[12] hours/);
   await conclavectl('upgrade', 'hold');
@@ -198,7 +198,7 @@ async function runUpgraded(reader: RawClient, watcher: FullWatcher): Promise<voi
   expect(await status()).toMatchObject({
     state: 'pending',
     feature: OLD_FEATURE,
-    canRollBack: true,
+    can_roll_back: true,
     held: true,
     gateways: [{ name: 'g1', version: CONCLAVE_VERSION }],
   });
@@ -218,7 +218,7 @@ async function rollBack(): Promise<void> {
 async function finalize(): Promise<void> {
   expect(await status()).toMatchObject({ state: 'pending', held: true });
   expect(await conclavectl('upgrade', 'finalize')).toContain('Upgrade finalized');
-  expect(await status()).toMatchObject({ state: 'finalized', canRollBack: false });
+  expect(await status()).toMatchObject({ state: 'finalized', can_roll_back: false });
   const member = cluster.members[0] as MemberSlot;
   await until('the member has applied it', async () => {
     return (await featuresOf(member))[0] === FEATURE_SUPPORTED;
