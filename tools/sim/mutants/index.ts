@@ -12,6 +12,7 @@ import { QUOTA_MUTANTS } from './quotas.js';
 import { READ_CACHE } from './read-cache.js';
 import { SHARED_WATCHES } from './shared-watches.js';
 import { UNIT } from './unit.js';
+import { UPGRADE } from './upgrade.js';
 
 export type LeveledMutant = Mutant & { readonly level: string };
 
@@ -27,6 +28,7 @@ const LEVELS = {
     QUOTA_MUTANTS,
     ARCHIVE,
     AUTO_JOIN,
+    UPGRADE,
   ],
   unit: [UNIT],
 };

@@ -55,7 +55,7 @@ const PAUSE_MS = 40;
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-upgrade-'));
 const archive = pathToFileURL(join(directory, 'archive')).href;
-const running: Pick<TestProcess, 'stop'>[] = [];
+const running: { stop(): Promise<unknown> }[] = [];
 let cluster: TestCluster;
 
 afterAll(async () => {
