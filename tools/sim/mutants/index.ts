@@ -12,7 +12,7 @@ import { QUOTA_MUTANTS } from './quotas.js';
 import { READ_CACHE } from './read-cache.js';
 import { SHARED_WATCHES } from './shared-watches.js';
 import { UNIT } from './unit.js';
-import { UPGRADE } from './upgrade.js';
+import { UPGRADE, UPGRADE_UNIT } from './upgrade.js';
 
 export type LeveledMutant = Mutant & { readonly level: string };
 
@@ -30,7 +30,7 @@ const LEVELS = {
     AUTO_JOIN,
     UPGRADE,
   ],
-  unit: [UNIT],
+  unit: [UNIT, UPGRADE_UNIT],
 };
 
 export const MUTANTS: readonly LeveledMutant[] = Object.entries(LEVELS).flatMap(([level, lists]) =>

@@ -1,0 +1,55 @@
+/** Mutants of the finalization of an upgrade. */
+import type { Mutant } from './mutant.js';
+
+const file = 'libs/core/statemachine/src/upgrade-progress.ts';
+const override = { members: 3, newcomers: false, workers: 1, changesMembers: false, bulkBytes: 0 };
+const draw = { override, kinds: ['kill'], member: { autoFinalizeMs: 2_000 } };
+
+export const UPGRADE: Mutant[] = [
+  {
+    id: '220',
+    what: 'an upgrade is finalized as soon as its last member restarts',
+    limit: 10,
+    draw,
+    file,
+    find: 'return isDue ? common :',
+    replace: 'return true ? common :',
+  },
+  {
+    id: '221',
+    what: 'automatic finalization ignores a hold',
+    limit: 30,
+    draw,
+    file,
+    find: 'if (this.isHeld || !this.isPending)',
+    replace: 'if (!this.isPending)',
+  },
+];
+
+/** The simulator rarely reaches these. */
+export const UPGRADE_UNIT: Mutant[] = [
+  {
+    id: '222',
+    what: 'a rollback does not restart the delay',
+    tests: 'membership/finalization',
+    file,
+    find: 'if (feature !== before.feature) this.#reports.delete(before.id);',
+    replace: '',
+  },
+  {
+    id: '223',
+    what: 'a member does not repeat a hold to a leader that missed it',
+    tests: 'membership/finalization',
+    file: 'libs/server/replica/src/membership/upgrade-reporter.ts',
+    find: 'held: upgrade.isHeld',
+    replace: 'held: false',
+  },
+  {
+    id: '224',
+    what: 'a hold is acknowledged although finalization was already proposed',
+    tests: 'maintenance/upgrade',
+    file: 'libs/server/api/src/maintenance/upgrade.ts',
+    find: 'write(() => write(reply))',
+    replace: 'write(reply)',
+  },
+];
