@@ -83,10 +83,14 @@ x-gateway: &gateway
   # Used while the discovery service is down or does not know the members.
   CONCLAVE_GATEWAY_ENDPOINTS: http://node1:2380,http://node2:2380,http://node3:2380
 
+# No service may depend on a member, because `docker compose up SERVICE` also recreates the dependencies that have
+# changed. The gateways wait for the members by themselves.
+x-needs-discovery: &needs-discovery
+  discovery: { condition: service_healthy }
+
 x-node: &node
   <<: *conclave
-  depends_on:
-    discovery: { condition: service_healthy }
+  depends_on: *needs-discovery
   secrets: [nats-token]
   healthcheck:
     <<: *health
@@ -159,10 +163,7 @@ services:
 
   gateway1:
     <<: *conclave
-    depends_on: &gateway-needs
-      node1: { condition: service_healthy }
-      node2: { condition: service_healthy }
-      node3: { condition: service_healthy }
+    depends_on: *needs-discovery
     command: &gateway-command
       - conclave-gateway
       - --metrics=extensive
@@ -175,7 +176,7 @@ services:
 
   gateway2:
     <<: *conclave
-    depends_on: *gateway-needs
+    depends_on: *needs-discovery
     command: *gateway-command
     environment:
       <<: *gateway

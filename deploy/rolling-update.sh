@@ -2,8 +2,8 @@
 # Applies a new image or new variables to the cluster of docker-compose.yml, one container at a time. Run it where
 # you run `docker compose`. It stops at the first container that does not become healthy, and can be run again.
 #
-# A plain `docker compose up` recreates all members at once. Some versions of Compose also recreate the services
-# that depend on a recreated one, so every command here has --no-deps.
+# Do not add --no-deps. In some versions of Compose, such as 2.26, it changes a container's configuration hash, so
+# the next plain `docker compose up` would recreate all members at once. Dependencies are updated first instead.
 set -eu
 
 wait_for_quorum=$(cat "$(dirname "$0")/wait-for-quorum.js")
@@ -11,7 +11,7 @@ services=$(docker compose config --services)
 
 matching() { echo "$services" | grep -x -E "$1" | sort; }
 # Without --no-build, Compose would build a missing image of an earlier release from the current sources.
-update() { docker compose up --detach --no-deps --no-build --wait "$1"; }
+update() { docker compose up --detach --no-build --wait "$1"; }
 
 # Members that are down come first, because the others may have to wait for them.
 down='' healthy=''
@@ -28,7 +28,7 @@ if [ -z "$healthy" ]; then
 fi
 
 for service in $(matching certs); do
-  docker compose up --no-deps --no-build --exit-code-from "$service" "$service"
+  docker compose up --no-build --exit-code-from "$service" "$service"
 done
 for service in $(matching discovery); do update "$service"; done
 for member in $down $healthy; do

@@ -226,7 +226,7 @@ async function crashEach({ project, ledger }: Deployment): Promise<void> {
 }
 
 /** Changes the image, changes it back while a member is down, and changes it again. */
-async function upgrade(deployment: Deployment): Promise<void> {
+async function upgrade(deployment: Deployment): Promise<string> {
   const { project, image, upgradeImage } = deployment;
   const change = async (CONCLAVE_IMAGE: string): Promise<void> => {
     await deployment.restartWith({ CONCLAVE_IMAGE, CONCLAVE_AUTO_FINALIZE_AFTER: 'never' });
@@ -235,9 +235,16 @@ async function upgrade(deployment: Deployment): Promise<void> {
     }
   };
   await change(upgradeImage);
+  const status = await project.conclavectl('node1', 'upgrade', 'status');
+  console.log(status.replaceAll(/^(?=.)/gm, '  '));
+  // The cluster is already finalized if both images support the same feature number.
+  const state = /^Upgrade: +(finalized|not finalized)$/m.exec(status)?.[1];
+  assert.ok(state, 'the rollout is incomplete');
+  if (state !== 'finalized') assert.match(status, /^Rollback: +possible, /m);
   await project.compose('stop', 'node2');
   await change(image);
   await change(upgradeImage);
+  return `rolled back while ${state}`;
 }
 
 async function downAndUp(deployment: Deployment): Promise<void> {
