@@ -16,13 +16,12 @@ import {
 } from '@conclave/diagnostics';
 import { safeJson } from '@conclave/diff-export';
 import { InsightService, type Member, type MethodDescriptor, UpgradeService } from '@conclave/wire';
-import { type Endpoints, hasCode } from '../connection/endpoints.js';
+import { type Endpoints, hasCode, isUnavailable } from '../connection/endpoints.js';
 import { columnLines } from '../print/table.js';
-import { LoginError, UsageError } from '../subcommand/errors.js';
+import { LoginError, UsageError, failureText } from '../subcommand/errors.js';
 import { type NativeContext, nativeCommand } from '../subcommand/native-command.js';
 import { listMembers } from './member-id.js';
 
-const REPORT_OPTIONS = { timeoutMs: 3_000 };
 const HEADERS = ['NAME', 'KIND', 'VERSION', 'SUPPORTED FEATURE NUMBER'];
 
 export const upgradeStatusCommand = withoutArguments(printStatus);
@@ -63,7 +62,10 @@ async function requestUpgraded<R>(
     try {
       return await endpoints.request(method, {});
     } catch (error) {
-      if (!hasCode(error, 'unimplemented')) throw error;
+      if (hasCode(error, 'unimplemented')) continue;
+      if (!isUnavailable(error)) throw error;
+      const advice = 'this command requires a quorum; check the cluster with "conclavectl doctor"';
+      throw new Error(`${failureText(error)}; ${advice}`);
     }
   }
   throw new Error(
@@ -82,8 +84,8 @@ async function inspect(endpoints: Endpoints, member: Member) {
   };
   const request = { memberID, metrics: UPGRADE_METRICS };
   const [report, links] = await Promise.all([
-    endpoints.request(InsightService.report, request, REPORT_OPTIONS).catch(orNull),
-    endpoints.request(InsightService.gateways, { memberID }, REPORT_OPTIONS).catch(orNull),
+    endpoints.request(InsightService.report, request).catch(orNull),
+    endpoints.request(InsightService.gateways, { memberID }).catch(orNull),
   ]);
   const metrics = report === null ? null : new MetricsText(report.metrics);
   return { member, metrics, version: report?.version ?? null, links };
@@ -153,10 +155,14 @@ function statusLines(
     escapeText(one.version ?? 'no response'),
     String(supportedFeature(one) ?? '-'),
   ]);
-  const gatewayCells = gateways.map(({ name, addresses, version }) => [
-    `${escapeText(name)} (${addresses.join(', ')})`,
+  // Only an upgraded member records a gateway's version.
+  const upgraded = members.filter(({ metrics }) => metrics?.all('conclave_upgrade_pending').length);
+  const isOlder = (row: GatewayRow): boolean =>
+    upgraded.some(({ member }) => row.members.includes(member.name));
+  const gatewayCells = gateways.map((row) => [
+    `${escapeText(row.name)} (${row.addresses.join(', ')})`,
     'gateway',
-    escapeText(version) || 'older release',
+    escapeText(row.version) || (isOlder(row) ? 'older release' : 'unknown'),
     '-',
   ]);
   return [...columnLines(summary), '', ...columnLines([HEADERS, ...memberRows, ...gatewayCells])];
@@ -168,5 +174,5 @@ function stateText({ state, silentMembers }: UpgradeStatus): string {
   if (state === 'in-progress') return 'in progress, not finalized';
   return silentMembers.length > 0
     ? `unknown, because there is no response from ${silentMembers.join(', ')}`
-    : 'not started; every member runs release 356e954 or earlier';
+    : 'none in progress; every member runs release 356e954 or earlier';
 }

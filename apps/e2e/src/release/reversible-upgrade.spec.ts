@@ -73,8 +73,20 @@ async function succeed(build: CliBuild, ...args: string[]): Promise<string> {
 const connection = (): string[] => ['--endpoints', cluster.endpoints, '--command-timeout=30s'];
 const conclavectl = (...args: string[]): Promise<string> =>
   succeed('cli', ...args, ...connection());
-const status = async (): Promise<unknown> =>
-  JSON.parse(await conclavectl('upgrade', 'status', '-w', 'json'));
+
+/** Returns the first output of `upgrade status` to which every member has contributed. */
+async function statusOutput(...args: string[]): Promise<string> {
+  let output = '';
+  await until('every member responds', async () => {
+    output = await conclavectl('upgrade', 'status', ...args);
+    return !/no response|"supported_feature":null/.test(output);
+  });
+  return output;
+}
+
+async function expectStatus(expected: object): Promise<void> {
+  expect(JSON.parse(await statusOutput('-w', 'json'))).toMatchObject(expected);
+}
 
 async function restart(member: MemberSlot, build: MemberBuild, signal: NodeJS.Signals = 'SIGTERM') {
   await member.process.stop(signal);
@@ -99,8 +111,11 @@ async function replace(member: MemberSlot, name: string, build: MemberBuild): Pr
   expect(await changeMembership(leader, ['member', 'remove', id])).toMatchObject({ code: 0 });
   await waitForRemoval(member);
   cluster.forget(member);
+  await until('every log is cut', () => {
+    return cluster.members.every(({ process }) => process.output.includes('compacted Raft logs'));
+  });
   const added = await grow(cluster, name, leader, build);
-  expect(added.process.output).toMatch(/applied snapshot/);
+  await until('it has a snapshot', () => added.process.output.includes('applied snapshot'));
   return added;
 }
 
@@ -165,7 +180,7 @@ async function expectBackupsRestorable(reader: RawClient): Promise<void> {
 async function upgrade(): Promise<void> {
   const [m1, m2, m3] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   await restart(m1, 'node');
-  expect(await status()).toMatchObject({
+  await expectStatus({
     state: 'in-progress',
     can_roll_back: true,
     finalize_in_seconds: null,
@@ -181,12 +196,13 @@ async function upgrade(): Promise<void> {
 
 async function runUpgraded(reader: RawClient, watcher: FullWatcher): Promise<void> {
   await until('finalization is scheduled', async () => {
-    return ((await status()) as { finalize_in_seconds: unknown }).finalize_in_seconds !== null;
+    return /automatic, in 7[12] hours/.test(await statusOutput());
   });
-  expect(await conclavectl('upgrade', 'status')).toMatch(/automatic, in 7[12] hours/);
   await conclavectl('upgrade', 'hold');
-  const doctor = await runApp('cli', ['doctor', ...connection()]);
-  expect(doctor.stdout).toMatch(/note upgrade-pending: .*held/);
+  await until('doctor reports the hold', async () => {
+    const { stdout } = await runApp('cli', ['doctor', ...connection()]);
+    return /note upgrade-pending: .*held/.test(stdout);
+  });
   await storeEverything('new');
   // A compaction beyond the watcher's revision would cancel it.
   await conclavectl('compaction', '--physical', String(watcher.revision));
@@ -195,7 +211,7 @@ async function runUpgraded(reader: RawClient, watcher: FullWatcher): Promise<voi
     return (await archiveMetric('full_backups_total{result="success"}')) > 0;
   });
   await expectBackupsRestorable(reader);
-  expect(await status()).toMatchObject({
+  await expectStatus({
     state: 'pending',
     feature: OLD_FEATURE,
     can_roll_back: true,
@@ -209,16 +225,17 @@ async function rollBack(): Promise<void> {
   const [first, second, third] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   const replaced = await replace(first, 'm5', OLD);
   await restart(second, OLD, 'SIGKILL');
-  await restartGateway(`gateway-${PREVIOUS_RELEASE}`);
   await restart(third, OLD);
+  expect(await statusOutput()).toMatch(/none in progress[^]*gateway +unknown/);
+  await restartGateway(`gateway-${PREVIOUS_RELEASE}`);
   for (const member of [replaced, second, third]) await expectEverything(member, 'new');
   await succeed(OLD_CLI, 'backup', 'verify', '--from', archive, '--latest');
 }
 
 async function finalize(): Promise<void> {
-  expect(await status()).toMatchObject({ state: 'pending', held: true });
+  await expectStatus({ state: 'pending', held: true });
   expect(await conclavectl('upgrade', 'finalize')).toContain('Upgrade finalized');
-  expect(await status()).toMatchObject({ state: 'finalized', can_roll_back: false });
+  await expectStatus({ state: 'finalized', can_roll_back: false });
   const member = cluster.members[0] as MemberSlot;
   await until('the member has applied it', async () => {
     return (await featuresOf(member))[0] === FEATURE_SUPPORTED;
