@@ -21,7 +21,7 @@ import { join } from 'node:path';
 import { crc32c, encodeUtf8 } from '@conclave/base';
 import { memberAddressFlags } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
-import { type TestProcess, healthy, startApp } from '../testing/process.js';
+import { type TestProcess, healthy, startApp, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { ReferenceEtcd } from '../testing/etcd/reference-etcd.js';
 
@@ -449,7 +449,8 @@ describe('the state', () => {
     const dir = copy('leftover');
     cpSync(state(dir), inMember(dir, 'state-7'), { recursive: true });
     await expectStartsIntact(dir);
-    expect(existsSync(inMember(dir, 'state-7'))).toBe(false);
+    // The member removes it in the background, after finding that it is not a partial snapshot.
+    await until('it is removed', () => !existsSync(inMember(dir, 'state-7')));
   });
 });
 
