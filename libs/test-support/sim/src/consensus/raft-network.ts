@@ -37,6 +37,8 @@ export class RaftNetwork {
   readonly #random: Random;
   readonly #size: number;
   options: NetworkOptions;
+  /** When the last replayed copy arrives. */
+  lastReplayAt = 0;
   /** By link, the number of active cuts. */
   readonly #cuts: Int32Array;
   /** By link, a bit mask of the message types to drop. */
@@ -145,7 +147,9 @@ export class RaftNetwork {
       arrive(this.#arrival(link, now), epoch);
     }
     if (replay > 0 && this.#random.chance(replay)) {
-      arrive(now + this.#random.below(REPLAY_MAX), epoch);
+      const at = now + this.#random.below(REPLAY_MAX);
+      this.lastReplayAt = Math.max(this.lastReplayAt, at);
+      arrive(at, epoch);
     }
   }
 

@@ -54,7 +54,8 @@ export class RecoveryPhase {
     const { knobs } = simulation.scenario;
     this.#simulation = simulation;
     this.#timeoutUs = 2 * knobs.electionTicks * knobs.tickMs * MS;
-    this.#begun = simulation.now;
+    // Replayed messages of a former leader are a fault too: they keep resetting the election timers.
+    this.#begun = Math.max(simulation.now, simulation.network.lastReplayAt);
     this.#appliedBefore = simulation.oracle.applied;
     plan.stop();
     simulation.isRecovering = true;
