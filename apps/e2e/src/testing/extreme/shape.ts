@@ -161,3 +161,17 @@ export interface Measurement {
   /** The gRPC paths that the measured requests called. */
   readonly called: ReadonlySet<string>;
 }
+
+export type Step = (t: Target, n: number) => Promise<unknown>;
+
+/** `setup` is not measured. */
+export function shape(name: string, size: number, setup: Step | null, measured: Step): Shape {
+  return {
+    name,
+    size,
+    prepare: async (t, n) => {
+      await setup?.(t, n);
+      return () => measured(t, n);
+    },
+  };
+}

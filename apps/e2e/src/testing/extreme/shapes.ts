@@ -26,10 +26,12 @@ import {
   SortOrder,
   SortTarget,
   TokensService,
+  UpgradeService,
   V2Service,
   WatchCreateRequest,
   WatchService,
 } from '@conclave/wire';
+import { HTTP } from './http-shapes.js';
 import {
   ALL_KEYS,
   TTL,
@@ -49,24 +51,9 @@ import {
   role,
   times,
   user,
-  v2,
   watch,
 } from './shape-data.js';
-import { type Shape, type Target, orRejected } from './shape.js';
-
-type Step = (t: Target, n: number) => Promise<unknown>;
-
-/** `setup` is not measured. */
-function shape(name: string, size: number, setup: Step | null, measured: Step): Shape {
-  return {
-    name,
-    size,
-    prepare: async (t, n) => {
-      await setup?.(t, n);
-      return () => measured(t, n);
-    },
-  };
-}
+import { type Shape, type Step, type Target, orRejected, shape } from './shape.js';
 
 /** The error for a response that exceeds a member's budget. */
 const TOO_LARGE = /response.*too large/;
@@ -430,6 +417,8 @@ const OPERATIONS: Shape[] = [
     t.each(n, async () => {
       await t.call(Insight.backups);
       await t.call(Insight.gateways);
+      await t.call(UpgradeService.finalize);
+      await orRejected(/no upgrade to hold/, t.call(UpgradeService.hold));
       await t.call(Health.list);
       let isServing = false;
       const stream = t.stream(Health.watch, () => (isServing = true));
@@ -456,72 +445,6 @@ const INTERNAL: Shape[] = [
     await t.call(TokensService.fetch, { tokens });
   }),
 ].map((one) => ({ ...one, isInternal: true }));
-
-const FORM = { 'content-type': 'application/x-www-form-urlencoded' };
-const fillV2: Step = (t, n) => t.each(n, (i) => v2(t, 'PUT', { path: `/d/${i}`, val: 'v' }));
-
-const HTTP: Shape[] = [
-  shape('v2-escaped-value', 300_000, null, async (t, n) => {
-    const text = times(n, () => t.random.pick(['<', '"', ' ', '\n', 'é', 'a'])).join('');
-    const body = `value=${encodeURIComponent(text)}`;
-    for (const status of [201, 200]) {
-      await t.http({ method: 'PUT', path: '/v2/keys/k', headers: FORM, body }, status);
-    }
-    await t.http({ method: 'GET', path: '/v2/keys/k' });
-  }),
-  shape(
-    'v2-failed-compares',
-    100_000,
-    (t, n) => v2(t, 'PUT', { path: '/k', val: 'v'.repeat(n) }),
-    (t) => t.each(50, () => orRejected(/error 101/, v2(t, 'PUT', { path: '/k', prevValue: 'w' }))),
-  ),
-  shape('v2-many-large-values', 10, null, async (t, n) => {
-    const val = t.bytes(250_000).toString('hex');
-    for (let i = 0; i < n; i++) await v2(t, 'POST', { path: '/d', val });
-    await t.http({ method: 'GET', path: '/v2/keys/d' });
-  }),
-  shape('v2-deep-path', 500, null, (t, n) =>
-    orRejected(/v2 error 210/, v2(t, 'PUT', { path: `/${'d'.repeat(n)}`.repeat(256) })),
-  ),
-  shape('v2-large-directory', 5_000, fillV2, async (t) => {
-    await t.http({ method: 'GET', path: '/v2/keys/?recursive=true&sorted=true&quorum=true' });
-    await t.http({ method: 'DELETE', path: '/v2/keys/d?recursive=true' });
-  }),
-  shape('v2-large-listings', 100, null, async (t, n) => {
-    const path = `/${'d'.repeat(15_000)}`;
-    await t.each(n, () => v2(t, 'POST', { path }));
-    await Promise.all(times(8, () => t.http({ method: 'GET', path: `/v2/keys${path}` })));
-  }),
-  shape('v2-many-waits', 1_000, fillV2, async (t, n) => {
-    const wait = async (i: number): Promise<() => Promise<void>> => {
-      let responses = 0;
-      const stream = t.stream(V2Service.wait, () => responses++);
-      stream.send({ method: 'GET', path: `/d/${i}`, wait: true });
-      await stream.until(() => responses === 1);
-      return () => stream.until(() => responses === 2);
-    };
-    const waits = await Promise.all(t.shuffled(n).map(wait));
-    await v2(t, 'DELETE', { path: '/d', recursive: true });
-    for (const notified of waits) await notified();
-  }),
-  shape('json-large-value', 1_000_000, null, async (t, n) => {
-    // Some JSON encoders escape every slash.
-    const value = t.bytes(n).toString('base64').replaceAll('/', '\\/');
-    await t.http({ path: '/v3/kv/put', body: `{"key":"aw==","value":"${value}"}` });
-    await t.http({ path: '/v3/kv/range', body: '{"key":"aw=="}' });
-  }),
-  shape('json-wide-txn', 5_000, null, async (t, n) => {
-    const success = t
-      .shuffled(n)
-      .map((i) => ({ requestPut: { key: keyAt(i).toString('base64') } }));
-    await t.http({ path: '/v3/kv/txn', body: JSON.stringify({ success }) });
-    await t.http({ path: '/v3/kv/range', body: '{"key":"AA==","range_end":"AA=="}' });
-  }),
-  shape('json-deep-txn', 50, null, (t, n) => {
-    const level = `{"success":[${'{"request_range":{"key":"aw=="}},'.repeat(20)}{"request_txn":`;
-    return t.http({ path: '/v3/kv/txn', body: `${level.repeat(n)}{}${'}]}'.repeat(n)}` });
-  }),
-];
 
 export const SHAPES: readonly Shape[] = [
   ...KEYS,
