@@ -7,6 +7,7 @@ import { V2Store } from '@conclave/v2';
 import { Alarms } from './alarms.js';
 import { ArchiveTimeline } from './archive-timeline.js';
 import { authRows, takeAuthOps } from './persistence/auth-rows.js';
+import { History } from './history.js';
 import { Importer } from './apply/importer.js';
 import { Membership } from './membership.js';
 import { LeaseRows } from './persistence/lease-rows.js';
@@ -35,6 +36,7 @@ export class StateComponents {
   readonly membership = new Membership();
   readonly alarms = new Alarms();
   readonly archive = new ArchiveTimeline();
+  readonly history = new History();
   readonly quotas: Quotas;
   readonly sessions: Sessions;
   readonly importer: Importer;
@@ -70,6 +72,7 @@ export class StateComponents {
     this.sessions.reset();
     this.quotas.reset();
     this.archive.reset();
+    this.history.reset();
     this.upgrade.reset();
   }
 
@@ -84,6 +87,7 @@ export class StateComponents {
     takeV2Ops(this.v2, ops);
     this.quotas.takeOps(ops);
     this.archive.takeOps(ops);
+    this.history.takeOps(ops);
     this.upgrade.takeOps(ops);
   }
 
@@ -100,6 +104,7 @@ export class StateComponents {
         v2Rows(this.v2),
         this.quotas.rows(),
         this.archive.rows(),
+        this.history.rows(),
       );
   }
 }

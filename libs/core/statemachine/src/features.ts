@@ -36,8 +36,8 @@ export const Feature = {
   ISOLATION: 8,
   /** The timeline of a continuous backup. */
   TIMELINE: 9,
-  /** The first number that requires finalization. It changes no entry's result. */
-  FINALIZATION: 10,
+  /** Leaders start epochs, which identify the history. The first number that needs finalization. */
+  HISTORY: 10,
 } as const;
 
 /** The highest feature number that this build supports. */
@@ -52,7 +52,7 @@ export function needsFinalization(feature: number): boolean {
 
 /** What each feature that requires finalization enables. `conclavectl upgrade status` shows it. */
 export const FEATURE_SUMMARIES: ReadonlyMap<number, string> = new Map([
-  [Feature.FINALIZATION, 'no new functionality; it only ends compatibility with release 356e954'],
+  [Feature.HISTORY, 'detection of forked histories, for example after disks were rolled back'],
 ]);
 
 /** Returns the error message for a build that is too old for the cluster. */

@@ -15,6 +15,15 @@ export {
   featureTooLow,
   needsFinalization,
 } from './features.js';
+export {
+  type Epoch,
+  type HistoryView,
+  type LogHistory,
+  epochEntryData,
+  epochIdAt,
+  epochOf,
+  lastCommonIndex,
+} from './history.js';
 export { forgetOldCluster, restoredRows, survivesRestore } from './backup/restored-state.js';
 export { RowKind, STATE_FORMAT, readSnapshotHead, readStateMeta } from './persistence/rows.js';
 export { StateMachine, type StateMachineOptions, type StateMachinePorts } from './state-machine.js';

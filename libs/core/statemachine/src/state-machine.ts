@@ -46,6 +46,7 @@ import {
 } from '@conclave/wire';
 import { Applier } from './apply/applier.js';
 import type { ArchiveTimelineView } from './archive-timeline.js';
+import { type HistoryView, epochOf } from './history.js';
 import { type ComponentOptions, StateComponents } from './components.js';
 import { FEATURE_SUPPORTED, Feature, featureTooLow } from './features.js';
 import { loadState } from './persistence/load-state.js';
@@ -169,6 +170,10 @@ export class StateMachine implements Machine {
     return this.#parts.archive.view;
   }
 
+  get history(): HistoryView {
+    return this.#parts.history;
+  }
+
   get feature(): number {
     return this.#feature;
   }
@@ -267,7 +272,11 @@ export class StateMachine implements Machine {
     this.#dirty = true;
     if (entry.type === EntryType.CONF_CHANGE) return this.#applyConfChange(entry);
     const effects: ApplyEffects = noEffects();
-    if (entry.data.length === 0) return this.#applied(NO_HEADER, '', this.#done(), effects, null);
+    const epoch = epochOf(entry);
+    if (epoch !== null) this.#parts.history.start(epoch);
+    if (epoch !== null || entry.data.length === 0) {
+      return this.#applied(NO_HEADER, '', this.#done(), effects, null);
+    }
     const decoded = this.#decode(entry);
     this.#decoded = null;
     const result = this.#applyOnce(decoded, entry, nowMs, effects);

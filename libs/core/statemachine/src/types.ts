@@ -5,6 +5,7 @@ import type { Leases } from '@conclave/lease';
 import type { V2Store } from '@conclave/v2';
 import type { ConfChange, ConfState, Entry, TxnRequest } from '@conclave/wire';
 import type { ArchiveTimelineView } from './archive-timeline.js';
+import type { HistoryView } from './history.js';
 import type { QuotaErrorCode, QuotaView } from './quotas/quotas.js';
 import type { UpgradeView } from './upgrade-progress.js';
 
@@ -131,6 +132,7 @@ export interface Machine {
   readonly v2: V2Store;
   readonly quotas: QuotaView;
   readonly archive: ArchiveTimelineView;
+  readonly history: HistoryView;
   readonly appliedIndex: Index;
   readonly appliedTerm: Term;
   readonly confState: ConfState;

@@ -62,6 +62,7 @@ export const RequestField = {
   QUOTA_SET: 20006,
   QUOTA_REMOVE: 20007,
   TIMELINE_START: 20008,
+  EPOCH_START: 20009,
 } as const;
 
 const HEADER_FIELD = 100;

@@ -82,6 +82,7 @@ const OPERATIONS: ReadonlyMap<number, string> = new Map([
   [RequestField.QUOTA_SET, 'QuotaSet'],
   [RequestField.QUOTA_REMOVE, 'QuotaRemove'],
   [RequestField.TIMELINE_START, 'TimelineStart'],
+  [RequestField.EPOCH_START, 'EpochStart'],
   [RequestField.V2, 'V2'],
   [RequestField.AUTH_ENABLE, 'AuthEnable'],
   [RequestField.AUTH_DISABLE, 'AuthDisable'],

@@ -2,7 +2,7 @@
  * Determines which rows survive when a backup is restored into a new cluster.
  *
  * Keys and their history, leases, users, roles, quotas and v2 keys are retained. Members, removed
- * IDs, alarms and sessions belong to the old cluster and are dropped. A write that is retried in an
+ * IDs, alarms, epochs and sessions belong to the old cluster and are dropped. A write that is retried in an
  * old session is therefore rejected, not applied twice. An import in progress is dropped too, and
  * the data copied so far becomes writable. The timeline of a continuous backup is closed.
  */
@@ -19,6 +19,7 @@ const OLD_CLUSTER: ReadonlySet<number> = new Set([
   RowKind.SESSION,
   RowKind.IMPORT,
   RowKind.TIMELINE_OPEN,
+  RowKind.EPOCH,
 ]);
 
 /** Reports whether a backup row is copied unchanged into the restored state. */

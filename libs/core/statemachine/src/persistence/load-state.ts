@@ -70,6 +70,8 @@ function restoreRow(kind: number, row: EngineRow, parts: StateComponents): strin
       case RowKind.TIMELINE:
       case RowKind.TIMELINE_OPEN:
         return parts.archive.restore(row);
+      case RowKind.EPOCH:
+        return parts.history.restore(row);
       default:
         // The other metadata rows have already been read.
         return equalBytes(row.key, MetaKey.UPGRADE) ? parts.upgrade.restore(row) : null;

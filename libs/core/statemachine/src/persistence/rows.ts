@@ -18,6 +18,7 @@
  *     'q' + prefix                 quota: conclave.QuotaLimits
  *     'B'                          timeline of the continuous backup: conclave.TimelineStart
  *     'T'                          present while the log continues that timeline; empty value
+ *     'E' + index(8)               epoch: term(8) and ID(8); ID 0 marks forgotten epochs
  *
  * Numbers are big-endian, so the rows of a kind sort by ID. The `mvcc` package has its own rows and
  * format version. The engine adds a checksum to each row.
@@ -54,6 +55,7 @@ export const RowKind = {
   QUOTA: 0x71,
   TIMELINE: 0x42,
   TIMELINE_OPEN: 0x54,
+  EPOCH: 0x45,
 } as const;
 
 export const MetaKey = {

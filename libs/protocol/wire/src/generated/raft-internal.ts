@@ -336,6 +336,7 @@ export interface InternalRaftRequest {
   quotaSet: QuotaSetRequest | null;
   quotaRemove: QuotaRemoveRequest | null;
   timelineStart: TimelineStart | null;
+  epochStart: Uint8Array;
 }
 
 const InternalRaftRequestFields: FieldNames = new Map([
@@ -381,6 +382,7 @@ const InternalRaftRequestFields: FieldNames = new Map([
   [20006, 'QuotaSet'],
   [20007, 'QuotaRemove'],
   [20008, 'TimelineStart'],
+  [20009, 'EpochStart'],
 ]);
 
 export function newInternalRaftRequest(): InternalRaftRequest {
@@ -427,6 +429,7 @@ export function newInternalRaftRequest(): InternalRaftRequest {
     quotaSet: null,
     quotaRemove: null,
     timelineStart: null,
+    epochStart: EMPTY_BYTES,
   };
 }
 
@@ -642,6 +645,9 @@ export function sizeInternalRaftRequest(m: InternalRaftRequest, sizes: Sizes): n
     const size = TimelineStart.sizeOf(m.timelineStart);
     sizes.add(size);
     n += 3 + sizeUint32(size) + size;
+  }
+  if (m.epochStart.length !== 0) {
+    n += 3 + sizeBytes(m.epochStart);
   }
   return n;
 }
@@ -896,6 +902,12 @@ export function writeInternalRaftRequest(m: InternalRaftRequest, out: Uint8Array
     out[at++] = 9;
     at = writeUint32(sizes.next(), out, at);
     at = TimelineStart.write(m.timelineStart, out, at);
+  }
+  if (m.epochStart.length !== 0) {
+    out[at++] = 202;
+    out[at++] = 226;
+    out[at++] = 9;
+    at = writeBytes(m.epochStart, out, at);
   }
   return at;
 }
@@ -1193,6 +1205,10 @@ export function mergeInternalRaftRequest(r: Reader, m: InternalRaftRequest): voi
         const outer = r.enter();
         TimelineStart.merge(r, v);
         r.leave(outer);
+        break;
+      }
+      case 160074: {
+        m.epochStart = r.view();
         break;
       }
       default:
