@@ -221,13 +221,14 @@ export async function checkPortsFree(config: NodeConfig, tls: Tls | null): Promi
 /** Serves etcd's plain HTTP routes and `/join`, and passes WebSocket upgrades to the network. */
 export function memberPeerServer(
   context: NodeContext,
-  { member: { autoJoin }, network, view }: MemberParts,
+  { member: { autoJoin, replica }, network, view }: MemberParts,
 ): PeerServer {
   const { config, opened, addresses } = context;
   const routes = peerHttp(
     () => opened.clusterId,
     () => opened.machine,
     () => versionsJson(view),
+    () => replica.leaderId !== 0n,
   );
   const server = new PeerServer(
     context,

@@ -10,6 +10,7 @@ import { type UnusableData, damageOf, markUnusable } from '@conclave/member';
 import { Tls } from '@conclave/sockets';
 import { holdsUnfinishedRestore } from '@conclave/storage';
 import type { Telemetry } from '@conclave/telemetry';
+import { isForcing } from './bootstrap/force-new-cluster.js';
 import { serveWaitingProbes } from './bootstrap/join-cluster.js';
 import type { NodeConfig } from './config/node-config.js';
 import type { NodeHooks } from './node-context.js';
@@ -144,8 +145,7 @@ export class RejoinLoop {
       this.#hooks.removed(0);
       return null;
     }
-    const { dataDir, forceNewCluster } = this.#config;
-    const isRecovering = forceNewCluster || holdsUnfinishedRestore(dataDir);
+    const isRecovering = isForcing(this.#config) || holdsUnfinishedRestore(this.#config.dataDir);
     const damage = isFirst && !isRecovering ? damageOf(error) : null;
     if (damage === null) throw error;
     return damage;

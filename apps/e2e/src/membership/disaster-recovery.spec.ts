@@ -95,14 +95,26 @@ test('a sole survivor continues with all data, rejects the old members, and acce
     cluster.startMember(one);
     await waitForRemoval(one);
   }
-  await survivor.process.stop('SIGTERM');
-  cluster.startMember(survivor);
-  await healthy(survivor);
   const more = [new Writer('after', survivor.clientUrl).start()];
   await grow(cluster, 'm4', survivor);
   await grow(cluster, 'm5', survivor);
   await verifyWrites(cluster, [...writers, ...more]);
+
+  // The flag stays set, and the survivor starts before the others.
+  await Promise.all(cluster.members.map((m) => m.process.stop('SIGKILL')));
+  cluster.startMember(survivor, ['--force-new-cluster']);
+  await until('a warning', () => survivor.process.output.includes('ignoring --force-new-cluster'));
+  for (const other of cluster.members) if (other !== survivor) cluster.startMember(other);
+  await cluster.ready();
   expect((await memberIds(cluster.endpoints)).size).toBe(3);
+
+  const joined = cluster.members.at(-1) as MemberSlot;
+  await joined.process.stop('SIGKILL');
+  cluster.startMember(joined, ['--force-new-cluster']);
+  expect(await joined.process.ended).toEqual({ code: 1, signal: null });
+  expect(joined.process.output).toContain(
+    'refusing --force-new-cluster: the cluster can form a quorum',
+  );
 });
 
 test('the only member keeps its later writes if a copy of its running data directory is written over it', async () => {

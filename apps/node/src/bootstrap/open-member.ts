@@ -24,6 +24,7 @@ import { type MemberRecord, featureTooLow } from '@conclave/statemachine';
 import { MemberDirectory, clusterId, holdsEtcd, holdsMember, memberId } from '@conclave/storage';
 import { convertRestoredDirectory } from '@conclave/migration';
 import { discoverInitialMembers } from './discover-members.js';
+import { forcePorts, isForcing, mayForce } from './force-new-cluster.js';
 import type { InitialMember } from '../config/bootstrap-config.js';
 import type { NodeConfig } from '../config/node-config.js';
 import { type JoinClusterPorts, type JoinedDirectory, joinCluster } from './join-cluster.js';
@@ -76,20 +77,22 @@ export async function openMember(
   if (!holdsMember(given.dataDir)) await checkAdvertised(given);
   const home = await open();
   const marked = readUnusable(home.joinFile);
-  if (autoJoin === null || given.forceNewCluster) {
-    // The operator has chosen to use the data.
-    if (marked !== null) markUnusable(home.joinFile, null);
-  } else if (home.identity === null) {
+  // Without `--auto-join`, or by forcing, the operator has chosen to use the data.
+  const mayJoin = autoJoin !== null && !isForcing(given);
+  if (mayJoin && home.identity === null) {
     const start = { type: 'empty', home } as const;
     return openJoined(await joinCluster(given, autoJoin, start, joinPorts), given, ports);
-  } else if (marked !== null) {
+  }
+  if (mayJoin && marked !== null) {
     await home.close();
     throw new ConclaveError(marked.cause, marked.message);
   }
-  return openAsConfigured(home, given, ports).catch(async (error: unknown) => {
+  const opened = await openAsConfigured(home, given, ports).catch(async (error: unknown) => {
     await home.close();
     throw error;
   });
+  if (marked !== null) markUnusable(home.joinFile, null);
+  return opened;
 }
 
 /** Closes a member that was opened but never assembled. */
@@ -99,12 +102,20 @@ export async function closeUnusedMember({ log, engine, home }: OpenedNode): Prom
   await home.close();
 }
 
-async function openDirectory(config: NodeConfig, { probe }: OpenPorts): Promise<MemberDirectory> {
+async function openDirectory(
+  config: NodeConfig,
+  { probe, peerTls }: OpenPorts,
+): Promise<MemberDirectory> {
   const home = await MemberDirectory.open(
     config.dataDir,
     config.walDir,
     { memoryBytes: config.memory.engineBytes },
-    (directory) => recoverMixedDirectory(directory, config.forceNewCluster, probe),
+    (directory) =>
+      recoverMixedDirectory(
+        directory,
+        (urls) => mayForce(config, directory.identity, urls, peerTls),
+        probe,
+      ),
   );
   for (const warning of home.warnings) probe.log('warn', warning);
   return home;
@@ -147,7 +158,7 @@ async function openAsConfigured(
   const initialMembers =
     identity === null ? await discoverInitialMembers(given, ports.probe) : given.initialCluster;
   const config = { ...given, initialCluster: initialMembers };
-  if (given.forceNewCluster) rejectSwappedDirectory(home, config, []);
+  if (isForcing(given)) rejectSwappedDirectory(home, config, []);
   const plan = identity === null ? await planBootstrap(config, ports) : null;
   const member =
     plan === null
@@ -202,7 +213,8 @@ function openMemberData(
     skipEntry: config.skipEntry,
   };
   return new Promise((resolve, reject) => {
-    openData(home, plan, options, ports, (failure, member) => {
+    const force = forcePorts(config, ports.peerTls);
+    openData(home, plan, options, { ...ports, force }, (failure, member) => {
       if (member === null) reject(failure);
       else resolve(member);
     });

@@ -36,7 +36,7 @@ function addPeer(): void {
 async function run(count: number, forceNewCluster = false): Promise<number> {
   const probe = { ...NO_PROBE, log: (_level: string, text: string) => void warnings.push(text) };
   const home = await MemberDirectory.open(data, walDir, {}, (directory) =>
-    recoverMixedDirectory(directory, forceNewCluster, probe),
+    recoverMixedDirectory(directory, async () => forceNewCluster, probe),
   );
   if (home.identity === null) {
     home.beginBootstrapSync();

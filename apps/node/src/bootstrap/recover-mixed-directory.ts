@@ -8,7 +8,7 @@
 import { ConclaveError, type Probe } from '@conclave/base';
 import { type LogContinuation, MixedLog } from '@conclave/log';
 import { PROGRESS_KEY } from '@conclave/snapshot';
-import { readStateMeta } from '@conclave/statemachine';
+import { readStateSummary } from '@conclave/statemachine';
 import { type MixedDirectory, RocksEngine } from '@conclave/storage';
 import type { SnapshotMeta } from '@conclave/wire';
 
@@ -17,14 +17,14 @@ const REPLACE = 'remove this member and add it again with an empty data director
 
 interface RecoveryPoint {
   readonly staged: string;
-  readonly state: SnapshotMeta;
+  readonly state: SnapshotMeta & { readonly peerURLs: readonly string[] };
   readonly log: LogContinuation;
 }
 
 /** Does nothing unless the directory is mixed. Throws `rolled-back` if the member must not start. */
 export async function recoverMixedDirectory(
   directory: MixedDirectory,
-  forceNewCluster: boolean,
+  mayForce: (peerURLs: readonly string[]) => Promise<boolean>,
   probe: Probe,
 ): Promise<void> {
   const evidence = directory.evidence ?? logEvidence(directory);
@@ -46,7 +46,7 @@ export async function recoverMixedDirectory(
     }
     const { staged, state, log } = point;
     const isLost = log.loss === 'certain' || (log.loss === 'unknown' && directory.isLogOverwritten);
-    if (isLost && !forceNewCluster && hasPeers(directory, state)) {
+    if (isLost && hasPeers(directory, state) && !(await mayForce(state.peerURLs))) {
       throw rejection(
         `this member may have lost votes and acknowledged entries, so it cannot safely rejoin; move the directory aside, then ${REPLACE}, ` +
           'or, if no other members can form a quorum, start it with --force-new-cluster',
@@ -125,17 +125,17 @@ function damage(error: unknown): string {
   throw error;
 }
 
-async function readPosition(staged: string): Promise<SnapshotMeta> {
+async function readPosition(staged: string): Promise<RecoveryPoint['state']> {
   const engine = await RocksEngine.open(staged, undefined, { memoryBytes: 0 });
   try {
     return await new Promise((resolve, reject) => {
       engine.get([PROGRESS_KEY], (failure, [progress]) => {
         if (failure !== null) return reject(new ConclaveError(failure.code, failure.message));
         if (progress) return reject(new ConclaveError('missing', 'the snapshot is incomplete'));
-        readStateMeta(engine, (error, meta) => {
-          if (meta !== null)
-            resolve({ index: meta.index, term: meta.term, confState: meta.confState });
-          else reject(new Error(`cannot load the state: ${error}`));
+        readStateSummary(engine, (error, meta) => {
+          if (meta === null) return reject(new Error(`cannot load the state: ${error}`));
+          const peerURLs = meta.members.flatMap((member) => member.peerURLs);
+          resolve({ index: meta.index, term: meta.term, confState: meta.confState, peerURLs });
         });
       });
     });

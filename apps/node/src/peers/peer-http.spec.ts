@@ -27,6 +27,7 @@ test('tries the next URL if one fails', async () => {
     expect(await fetchCluster(['unix://x', `http://127.0.0.1:${port}`])).toEqual({
       clusterId: 0xffn,
       feature: 3,
+      hasLeader: false,
       members: [{ id: 0xffff_ffff_ffff_ffffn, name: 'm', peerURLs: ['http://h:1'] }],
     });
   } finally {

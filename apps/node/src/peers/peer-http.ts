@@ -1,5 +1,5 @@
 import type { Http1Handler, Tls } from '@conclave/sockets';
-import type { KnownPeer, RemoteCluster } from '@conclave/member';
+import type { RemoteCluster } from '@conclave/member';
 import type { PeerAddresses } from '@conclave/peer-links';
 import type { Machine, MemberRecord } from '@conclave/statemachine';
 import { type Probe, type Revision, hexId } from '@conclave/base';
@@ -13,6 +13,7 @@ const FETCH_MS = 5_000;
 const CLUSTER_ID_HEADER = 'x-etcd-cluster-id';
 /** Conclave's own header: the cluster's feature number, which a joining member must support. */
 const FEATURE_HEADER = 'x-conclave-feature';
+const LEADER_HEADER = 'x-conclave-has-leader';
 
 /**
  * Serves the plain HTTP routes of the peer port: the member list for joining members, the state
@@ -22,6 +23,7 @@ export function peerHttp(
   clusterId: () => bigint,
   machine: () => Pick<Machine, 'members' | 'feature' | 'store'>,
   versions: () => string,
+  hasLeader: () => boolean = () => false,
 ): Http1Handler {
   const pages = new Map<string | undefined, () => [type: string, body: string]>([
     ['/members', () => ['application/json', membersJson(machine().members)]],
@@ -34,6 +36,7 @@ export function peerHttp(
     const send = (status: number, type: string, body: string): void => {
       response.setHeader('X-Etcd-Cluster-ID', clusterId().toString(16));
       response.setHeader('X-Conclave-Feature', String(machine().feature));
+      response.setHeader(LEADER_HEADER, String(hasLeader()));
       sendBody(response, status, type, body);
     };
     if (request.method === 'GET' && path === PEER_HASH_PATH) {
@@ -102,22 +105,24 @@ async function fetchFrom(
     throw new Error(`unexpected response (HTTP status ${status})`);
   const header = String(headers[FEATURE_HEADER] ?? '');
   const feature = /^\d{1,9}$/.test(header) ? Number(header) : 0;
-  return { clusterId: BigInt(`0x${id}`), members: parseMembers(body), feature };
+  const hasLeader = headers[LEADER_HEADER] === 'true';
+  return { clusterId: BigInt(`0x${id}`), members: parseMembers(body), feature, hasLeader };
 }
 
-function parseMembers(body: string): KnownPeer[] {
+function parseMembers(body: string): RemoteCluster['members'] {
   // Quote the IDs first, because they do not fit in a number.
   const rows: unknown = JSON.parse(body.replace(/("id":)(\d+)/g, '$1"$2"'));
   if (!Array.isArray(rows)) throw new Error('the response is not a valid member list');
-  return rows.map((row: { id?: unknown; name?: unknown; peerURLs?: unknown } | null) => {
-    const urls: unknown = row?.peerURLs;
-    if (!/^\d{1,20}$/.test(String(row?.id)) || !Array.isArray(urls)) {
+  return rows.map((row: Readonly<Record<string, unknown>> | null) => {
+    const urls: unknown = row?.['peerURLs'];
+    if (!/^\d{1,20}$/.test(String(row?.['id'])) || !Array.isArray(urls)) {
       throw new Error('the response is not a valid member list');
     }
     if (!urls.every((url) => typeof url === 'string'))
       throw new Error('the member list contains a peer URL that is not a string');
-    const id = BigInt.asUintN(64, BigInt(String(row?.id)));
-    return { id, name: typeof row?.name === 'string' ? row.name : '', peerURLs: urls };
+    const id = BigInt.asUintN(64, BigInt(String(row?.['id'])));
+    const name = typeof row?.['name'] === 'string' ? row['name'] : '';
+    return { id, name, peerURLs: urls, ...(row?.['isLearner'] === true && { isLearner: true }) };
   });
 }
 

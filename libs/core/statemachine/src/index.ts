@@ -26,6 +26,7 @@ export {
 } from './history.js';
 export { forgetOldCluster, restoredRows, survivesRestore } from './backup/restored-state.js';
 export { RowKind, STATE_FORMAT, readSnapshotHead, readStateMeta } from './persistence/rows.js';
+export { type StateSummary, readStateSummary } from './persistence/state-summary.js';
 export { StateMachine, type StateMachineOptions, type StateMachinePorts } from './state-machine.js';
 export { CONVERTED_BUCKETS, authStatusRow, convertBucketRow } from './backup/from-etcd-buckets.js';
 export { type Priority, type QuotaView, effectivePriority, isValidQuota } from './quotas/quotas.js';

@@ -10,6 +10,12 @@ export {
   restoredLog,
   detectSwappedDirectory,
 } from './startup/initial-log.js';
+export {
+  FORCE_RECORD,
+  type ForcePorts,
+  forceOutcome,
+  refuseIfQuorum,
+} from './startup/force-new-cluster.js';
 export type { AutoJoinHostPorts } from './join/auto-join.js';
 export {
   type JoinStore,

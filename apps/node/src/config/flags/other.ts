@@ -55,7 +55,7 @@ export const OTHER = defineFlags([
     'force-new-cluster',
     'bool',
     false,
-    'Start a single-member cluster from the existing data, removing all other members.',
+    'Start a single-member cluster from the existing data, removing all other members. Acts once, and not if a quorum is running.',
   ],
   [
     'unsafe-skip-entry',

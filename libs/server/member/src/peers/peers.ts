@@ -66,7 +66,9 @@ export interface PeerNetworkEvents {
 /** The member list as another member reports it. */
 export interface RemoteCluster {
   readonly clusterId: bigint;
-  readonly members: readonly KnownPeer[];
+  readonly members: readonly (KnownPeer & { readonly isLearner?: boolean })[];
+  /** Earlier releases do not report this. */
+  readonly hasLeader?: boolean;
 }
 
 /** The ports for reaching peers, which the host of a member provides. */

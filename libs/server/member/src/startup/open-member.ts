@@ -3,21 +3,21 @@
  * determines what a new member starts with.
  */
 import {
+  assert,
   ConclaveError,
   type CurrentState,
   type DataDirectory,
   type DiskFailure,
   type Engine,
-  hexId,
   type LogDisk,
   type Probe,
   type Scheduler,
 } from '@conclave/base';
 import { createLogSync, type DurableLog, FIRST_SEGMENT, openLog } from '@conclave/log';
 import { KV_OPTIONS } from '@conclave/mvcc';
-import { soleVoterEntry } from '@conclave/replica';
 import { StateMachine, describeEntry, entryId } from '@conclave/statemachine';
 import { type Entry, EntryType, type HardState } from '@conclave/wire';
+import { type ForcePorts, applyForceFlag } from './force-new-cluster.js';
 import type { InitialLog, MemberIdentity } from './initial-log.js';
 
 /** Bounds the size that a log file may declare. Larger than any reasonable request limit. */
@@ -48,7 +48,7 @@ export interface OpenMemberOptions {
   readonly featureSupported: number;
   /** How long an unused simple token stays valid. Defaults to etcd's value. */
   readonly tokenTtlMs?: number;
-  /** Makes this member the only voter, for disaster recovery. */
+  /** Makes this member the only voter, for disaster recovery. It requires the `force` ports. */
   readonly forceNewCluster?: boolean;
   /** The ID of an entry that cannot be applied. It requires `forceNewCluster`. */
   readonly skipEntry?: string;
@@ -58,6 +58,8 @@ export interface OpenMemberPorts {
   readonly probe: Probe;
   readonly scheduler: Scheduler;
   readonly fatal: (message: string) => void;
+  /** A host that supports `forceNewCluster` passes these on every start, also without the flag. */
+  readonly force?: ForcePorts;
   /** For tests: creates an instrumented state machine. */
   readonly newMachine?: (...parts: ConstructorParameters<typeof StateMachine>) => StateMachine;
 }
@@ -84,6 +86,7 @@ export function openMember(
   ports: OpenMemberPorts,
   done: OpenMemberDone,
 ): void {
+  assert(!options.forceNewCluster || ports.force !== undefined, 'forcing has its ports');
   const loaded = (failure: Error | null, log: DurableLog | null, engine: Engine | null): void => {
     if (log === null) return done(failure, null);
     // The process may go on to replace the data, so nothing stays open after a failure.
@@ -91,8 +94,10 @@ export function openMember(
     if (engine === null) return fail(failure);
     const parts = { log, engine, bootstrapped: bootstrap !== null };
     loadState(home, parts, options, ports, (error, member) => {
-      if (member === null) engine.close(() => fail(error));
-      else done(null, member);
+      const finish = (refusal: Error | null): void =>
+        refusal === null ? done(null, member) : engine.close(() => fail(refusal));
+      if (member === null || ports.force === undefined) finish(error);
+      else applyForceFlag(member, options, ports.force, ports.probe, finish);
     });
   };
   if (bootstrap === null) reopen(home, options, ports, loaded);
@@ -146,7 +151,7 @@ export function bootstrapMember(
 
 function reopen(
   home: MemberDirectory,
-  { logSegmentBytes, forceNewCluster = false, skipEntry = '' }: OpenMemberOptions,
+  { logSegmentBytes, skipEntry = '' }: OpenMemberOptions,
   { probe }: OpenMemberPorts,
   done: PartsDone,
 ): void {
@@ -180,19 +185,16 @@ function reopen(
     const message = 'truncated an incomplete, unacknowledged write at the end of the WAL';
     probe.log('info', message, { bytes: tornBytes });
   }
-  const ready = (failure: Error | null): void => {
-    logError = failure;
-    log = opened.log;
-    finishIfReady();
-  };
   const refusal = skipEntry === '' ? null : checkSkippedEntry(opened.log, skipEntry, probe);
   if (refusal !== null)
     opened.log.close(() => {
       logError = new ConclaveError('missing', `--unsafe-skip-entry ${skipEntry}: ${refusal}`);
       finishIfReady();
     });
-  else if (forceNewCluster) becomeSoleVoter(opened.log, identity, probe, ready);
-  else ready(null);
+  else {
+    log = opened.log;
+    finishIfReady();
+  }
 }
 
 /** Returns the reason why the entry cannot be skipped, or null. */
@@ -208,30 +210,6 @@ function checkSkippedEntry(log: DurableLog, id: string, probe: Probe): string | 
   if (entry.type !== EntryType.NORMAL) return 'a membership change cannot be skipped';
   probe.log('warn', `skipping ${describeEntry(entry)}`);
   return null;
-}
-
-/**
- * Appends an entry that makes this member the only voter, and commits the whole log with it,
- * because no other member can confirm which entries were acknowledged. The entry has a new term, so
- * that it cannot be confused with another member's entry.
- */
-function becomeSoleVoter(
-  log: DurableLog,
-  identity: MemberIdentity,
-  probe: Probe,
-  done: (failure: Error | null) => void,
-): void {
-  const term = log.hardState.term + 1;
-  const index = log.lastIndex + 1;
-  probe.log('warn', 'forcing restart member', {
-    'cluster-id': hexId(identity.clusterId),
-    'local-member-id': hexId(identity.memberId),
-    'commit-index': log.hardState.commit,
-    'last-index': index,
-    advice: 'all other members were removed; remove --force-new-cluster before the next start',
-  });
-  const entries = [soleVoterEntry(identity.memberId, term, index)];
-  appendNow(log, { hardState: { term, vote: 0n, commit: index }, entries }, done);
 }
 
 function loadState(
