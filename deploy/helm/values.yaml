@@ -140,7 +140,8 @@ auth:
   passwordKey: password
 
 backup:
-  # Enables continuous backup, as in s3://bucket/prefix.
+  # Enables continuous backup, as in s3://bucket/prefix. If it holds a backup and all volumes are empty, the members
+  # wait until restoreFrom is set to the same URL.
   url: ''
   # A new cluster starts from the latest point of the backup at this URL. An existing cluster ignores it.
   restoreFrom: ''

@@ -1,5 +1,6 @@
 /** A cluster with or without a continuous backup, and the measurements that it supports. */
 import { randomBytes } from 'node:crypto';
+import { mkdirSync } from 'node:fs';
 import * as path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
@@ -146,6 +147,7 @@ export class BackupCluster {
 function newArchiveUrl(base: string, directory: string): string {
   const url = base === '' ? pathToFileURL(directory) : new URL(base);
   url.pathname = path.posix.join('/', url.pathname, `archive-${randomBytes(6).toString('hex')}`);
+  if (url.protocol === 'file:') mkdirSync(url, { recursive: true });
   return url.href;
 }
 

@@ -58,6 +58,7 @@ function lastSegment(archive: string): string {
 }
 
 beforeAll(async () => {
+  fs.mkdirSync(original);
   fs.writeFileSync(keyFile, randomBytes(32).toString('base64'));
   const cluster = await start({
     members: 1,
@@ -177,6 +178,7 @@ describe(`conclavectl backup (SEED=${SEED})`, () => {
 describe('conclave-node --restore-from', () => {
   test('restores one point on all members, and a wiped member rejoins instead', async () => {
     const archive = join(directory, 'reused');
+    fs.mkdirSync(archive);
     const url = `file://${archive}`;
     const flags = ['--backup-url', url, '--restore-from', url, '--restore-bump-revision', '1000'];
     const write = async (cluster: TestCluster, key: string): Promise<number> => {

@@ -26,6 +26,7 @@ let fileUrl: string;
 beforeEach(() => {
   directory = fs.mkdtempSync(join(tmpdir(), 'uploading-'));
   fileUrl = `file://${directory}/archive`;
+  fs.mkdirSync(join(directory, 'archive'));
 });
 
 afterEach(async () => {
@@ -176,6 +177,8 @@ test('a new cluster with the same flags and cluster ID is refused, and keeps ser
   await first(cluster).process.stop('SIGKILL');
   const before = await names(fileUrl);
   fs.rmSync(first(cluster).dataDir, { recursive: true });
+  await restart(cluster, ['--backup-url', '']);
+  await first(cluster).process.stop('SIGKILL');
   await restart(cluster);
   await put(first(cluster));
   await untilState(cluster, 'refused');

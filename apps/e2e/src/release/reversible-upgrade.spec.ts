@@ -54,7 +54,7 @@ const LARGE_VALUE = randomBytes(20_000).toString('hex');
 const PAUSE_MS = 40;
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-upgrade-'));
-const archive = pathToFileURL(join(directory, 'archive')).href;
+const archive = pathToFileURL(mkdtempSync(join(directory, 'archive-'))).href;
 const running: { stop(): Promise<unknown> }[] = [];
 let cluster: TestCluster;
 

@@ -40,8 +40,8 @@ export interface JoinCandidates {
   readonly members: readonly InitialMember[];
   /** False while registrations or DNS records may be missing. */
   readonly isComplete: boolean;
-  /** True if a leader has published to the token, which shows that a cluster was bootstrapped. */
-  readonly exists: boolean;
+  /** The cluster that has published to the token, if any. */
+  readonly publishedId?: bigint | null;
 }
 
 export interface JoinCandidateSource {
@@ -77,7 +77,7 @@ export async function discoverInitialMembers(
 export function joinCandidates(config: NodeConfig, probe: Probe): JoinCandidateSource {
   const { bootstrap } = config;
   if (bootstrap.type === 'static') {
-    const candidates = { members: config.initialCluster, isComplete: true, exists: false };
+    const candidates = { members: config.initialCluster, isComplete: true };
     return { resolve: () => Promise.resolve(candidates), close() {} };
   }
   if (bootstrap.type === 'srv') {
@@ -95,7 +95,7 @@ export function joinCandidates(config: NodeConfig, probe: Probe): JoinCandidateS
       const exists = state.publication !== null;
       // If the publication is unreadable, the registrations may be outdated.
       const isComplete = exists ? clusterId !== null : state.members.length >= state.size;
-      return { members, isComplete, exists };
+      return { members, isComplete, publishedId: clusterId };
     } catch (error) {
       if (error instanceof DiscoveryError && !hasAdvised) {
         hasAdvised = true;
@@ -185,7 +185,7 @@ async function srvCandidates(config: NodeConfig, name: SrvName): Promise<JoinCan
   const query = { ...srvQuery(config, name), includeUnresolved: true };
   const { cluster, errors, isComplete } = await srvCluster(query, DNS);
   if (cluster === '') throw new Error(errors.join('; ') || 'no SRV records');
-  return { members: parseDiscoveredCluster(cluster), isComplete, exists: false };
+  return { members: parseDiscoveredCluster(cluster), isComplete };
 }
 
 async function discoverBySrv(

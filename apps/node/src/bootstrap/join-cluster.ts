@@ -13,6 +13,7 @@ import type { NodeConfig } from '../config/node-config.js';
 import { joinHttp, joinTransport } from '../peers/join-http.js';
 import { PeerServer } from '../peers/peer-server.js';
 import { joinCandidates } from './discover-members.js';
+import { chooseRestorePoint } from './restore-from.js';
 
 export interface JoinClusterPorts {
   readonly probe: Telemetry;
@@ -21,8 +22,6 @@ export interface JoinClusterPorts {
   readonly peerTls: Tls | null;
   readonly addresses: PeerAddresses;
   readonly fatal: (message: string) => void;
-  /** Returns the backup that a new cluster starts from. Absent without `--restore-from`. */
-  readonly chooseRestorePoint?: (() => Promise<string | null>) | undefined;
 }
 
 export interface JoinedDirectory {
@@ -58,7 +57,7 @@ export async function joinCluster(
       peerURLs: config.advertisePeerURLs,
       feature: ports.featureSupported,
       mayBootstrap: config.initialClusterState === 'new',
-      restores: ports.chooseRestorePoint !== undefined,
+      restores: config.restore !== null,
       unusable: start.type === 'empty' ? null : start.data,
     },
     {
@@ -109,8 +108,8 @@ const WAITING: Http1Handler = (request, response) => {
 };
 
 function hostPorts(
-  { initialClusterToken }: NodeConfig,
-  { probe, peerTls, addresses, chooseRestorePoint }: JoinClusterPorts,
+  config: NodeConfig,
+  { probe, peerTls, addresses }: JoinClusterPorts,
 ): Omit<JoinerPorts, 'store' | 'resolve' | 'moveAside'> {
   return {
     clock: SYSTEM_CLOCK,
@@ -118,9 +117,9 @@ function hostPorts(
     later: (task, ms) => void setTimeout(task, ms),
     transport: joinTransport(peerTls, addresses),
     newIncarnation: () => randomBytes(8).readBigUInt64BE() | 1n,
-    deriveMemberId: (urls) => memberId(urls, initialClusterToken),
+    deriveMemberId: (urls) => memberId(urls, config.initialClusterToken),
     deriveClusterId: clusterId,
-    chooseRestorePoint: (done) => settle(chooseRestorePoint?.() ?? Promise.resolve(null), done),
+    chooseRestorePoint: (done) => settle(chooseRestorePoint(config, probe), done),
   };
 }
 

@@ -23,6 +23,7 @@ import {
 import { type MemberRecord, featureTooLow } from '@conclave/statemachine';
 import { MemberDirectory, clusterId, holdsEtcd, holdsMember, memberId } from '@conclave/storage';
 import { convertRestoredDirectory } from '@conclave/migration';
+import { checkNewCluster } from './check-new-cluster.js';
 import { discoverInitialMembers } from './discover-members.js';
 import { forcePorts, isForcing, mayForce } from './force-new-cluster.js';
 import type { InitialMember } from '../config/bootstrap-config.js';
@@ -31,7 +32,7 @@ import { type JoinClusterPorts, type JoinedDirectory, joinCluster } from './join
 import { fetchCluster } from '../peers/peer-http.js';
 import { findByPeerUrls } from './peer-url-match.js';
 import { recoverMixedDirectory } from './recover-mixed-directory.js';
-import { chooseRestorePoint, restoreMember } from './restore-from.js';
+import { restoreMember } from './restore-from.js';
 import { DEFAULT_FLAGS } from '../config/flag-table.js';
 
 export interface OpenedNode extends OpenedMember {
@@ -65,13 +66,11 @@ export async function openMember(
   ports: OpenPorts,
   unusable: UnusableData | null = null,
 ): Promise<OpenedNode> {
-  const { autoJoin, restore } = given;
-  const choose = restore === null ? undefined : () => chooseRestorePoint(restore, ports.probe);
-  const joinPorts = { ...ports, chooseRestorePoint: choose };
+  const { autoJoin } = given;
   const open = (): Promise<MemberDirectory> => openDirectory(given, ports);
   if (autoJoin !== null && unusable !== null) {
     const start = { type: 'unusable', data: unusable, open } as const;
-    return openJoined(await joinCluster(given, autoJoin, start, joinPorts), given, ports);
+    return openJoined(await joinCluster(given, autoJoin, start, ports), given, ports);
   }
   await convertOrRejectEtcdData(given, ports.probe);
   if (!holdsMember(given.dataDir)) await checkAdvertised(given);
@@ -81,7 +80,7 @@ export async function openMember(
   const mayJoin = autoJoin !== null && !isForcing(given);
   if (mayJoin && home.identity === null) {
     const start = { type: 'empty', home } as const;
-    return openJoined(await joinCluster(given, autoJoin, start, joinPorts), given, ports);
+    return openJoined(await joinCluster(given, autoJoin, start, ports), given, ports);
   }
   if (mayJoin && marked !== null) {
     await home.close();
@@ -163,20 +162,10 @@ async function openAsConfigured(
   const member =
     plan === null
       ? await openMemberData(home, null, config, ports)
-      : await openNewMember(home, plan, await ownRestorePoint(config, ports), config, ports);
+      : await openNewMember(home, plan, await checkNewCluster(config, ports), config, ports);
   if (plan === null) rejectSwappedDirectory(home, config, member.machine.members);
   const seeds = seedsOf(initialMembers, config.name);
   return { ...member, home, known: plan?.known ?? [], initialMembers, seeds };
-}
-
-/** Without `--auto-join`, members cannot agree on a point or detect a cluster that already runs. */
-async function ownRestorePoint(config: NodeConfig, { probe }: OpenPorts): Promise<string | null> {
-  if (config.restore === null || config.initialClusterState === 'existing') return null;
-  if (config.initialCluster.length === 1) return chooseRestorePoint(config.restore, probe);
-  throw new Error(
-    '--restore-from requires --auto-join if the cluster has several members; alternatively, ' +
-      'create each data directory with `conclavectl backup restore`',
-  );
 }
 
 async function openNewMember(
@@ -186,7 +175,12 @@ async function openNewMember(
   config: NodeConfig,
   ports: OpenPorts,
 ): Promise<OpenedMember> {
-  if (restorePoint === null) return openMemberData(home, plan, config, ports);
+  if (restorePoint === null) {
+    if (config.restore !== null && plan.initialLog !== JOINING_LOG) {
+      ports.probe.log('warn', 'there is no backup to restore; starting an empty cluster');
+    }
+    return openMemberData(home, plan, config, ports);
+  }
   if (config.restore === null) {
     throw new Error('the other members start from a backup; set the same --restore-from');
   }

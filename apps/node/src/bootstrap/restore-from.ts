@@ -2,6 +2,10 @@
  * Starts a new cluster from the latest point of a continuous backup. One member chooses the point, and every
  * member restores exactly that point, even if the archive has grown since.
  */
+import { access } from 'node:fs/promises';
+import { isDeepStrictEqual } from 'node:util';
+import { type ArchiveLocation, chooseStartSource } from '@conclave/archive';
+import { StoreError, parseStoreUrl } from '@conclave/backup/store';
 import type { Probe } from '@conclave/base';
 import type { KnownPeer, MemberIdentity } from '@conclave/member';
 import { type ProgressReporter, fillMember } from '@conclave/migration';
@@ -16,6 +20,7 @@ import {
 } from '@conclave/migration/archive';
 import type { MemberDirectory } from '@conclave/storage';
 import type { RestoreConfig } from '../config/bootstrap-config.js';
+import type { NodeConfig } from '../config/node-config.js';
 
 const PROGRESS_INTERVAL_MS = 10_000;
 
@@ -24,34 +29,55 @@ interface RestorePoint extends PinnedPoint {
   readonly bumpRevision: number;
 }
 
-/** Returns an encoded point, or null if the cluster starts empty. */
+/**
+ * Returns an encoded point, or null if the cluster starts empty. Throws if the configured backups
+ * forbid a new cluster, and `StoreError` if one of them is unreachable.
+ */
 export async function chooseRestorePoint(
-  config: RestoreConfig,
+  { backupUrl, backupKeyFile, restore }: NodeConfig,
   probe: Probe,
 ): Promise<string | null> {
-  const archive = await ArchiveReader.open(sourceOf(config, probe));
-  try {
-    if (archive.timelines.length === 0 && archive.markerProblem?.code === 'missing') {
-      if (!config.mayBeEmpty) {
-        throw new Error(
-          `there is no backup at ${archive.url}; correct --restore-from, or omit it to start an empty cluster`,
-        );
-      }
-      probe.log('warn', 'there is no backup to restore; starting an empty cluster', {
-        url: archive.url,
-      });
-      return null;
-    }
-    const { timeline, lastIndex: index } = await planRestoreTo(archive, { type: 'latest' });
-    const point: RestorePoint = {
-      timelineId: timeline.id,
-      index,
-      bumpRevision: config.bumpRevision,
-    };
-    return JSON.stringify(point);
-  } finally {
-    archive.close();
-  }
+  const keyFile = backupKeyFile || null;
+  const backup = backupUrl === '' ? null : await inspect({ url: backupUrl, keyFile });
+  if (backup?.isUsed === false) await requireDirectory(backupUrl);
+  const isShared = backup !== null && restore !== null && isSameLocation(restore.url, backupUrl);
+  const source = chooseStartSource(backup, isShared ? backup : restore && (await inspect(restore)));
+  if (source.type === 'wait') throw new Error(source.reason);
+  if (source.type === 'empty' || restore === null) return null;
+  const { timeline, lastIndex: index } = await withArchive(sourceOf(restore, probe), (archive) =>
+    planRestoreTo(archive, { type: 'latest' }),
+  );
+  const point: RestorePoint = {
+    timelineId: timeline.id,
+    index,
+    bumpRevision: restore.bumpRevision,
+  };
+  return JSON.stringify(point);
+}
+
+async function inspect({
+  url,
+  keyFile,
+}: Pick<ArchiveSource, 'url' | 'keyFile'>): Promise<ArchiveLocation> {
+  const archive = await ArchiveReader.open({ url, keyFile });
+  archive.close();
+  const isUsed = archive.timelines.length > 0 || archive.markerProblem?.code !== 'missing';
+  return { url: archive.url, isUsed };
+}
+
+/** A missing directory lists as empty, but may be on a volume that is not mounted. */
+async function requireDirectory(url: string): Promise<void> {
+  const location = parseStoreUrl(url);
+  if (location.type !== 'file') return;
+  await access(location.directory).catch((error: unknown) => {
+    const reason =
+      'the directory does not exist. Mount its volume or, for a new cluster, create it';
+    throw new StoreError('read', location.url, reason, error);
+  });
+}
+
+function isSameLocation(a: string, b: string): boolean {
+  return isDeepStrictEqual(parseStoreUrl(a), parseStoreUrl(b));
 }
 
 /** Creates the member in an empty directory. A failure or a crash leaves no member there. */

@@ -212,8 +212,6 @@ export interface RestoreConfig {
   readonly url: string;
   readonly keyFile: string | null;
   readonly bumpRevision: number;
-  /** True if the cluster also uploads to `url`, so that its very first start finds no archive there. */
-  readonly mayBeEmpty: boolean;
 }
 
 /** Returns null if `--restore-from` is not set. */
@@ -229,6 +227,5 @@ export function readRestoreConfig(read: NodeFlags, errors: string[]): RestoreCon
     url,
     keyFile: read.text('backup-key-file') || null,
     bumpRevision: read.number('restore-bump-revision'),
-    mayBeEmpty: url === read.text('backup-url'),
   };
 }

@@ -122,7 +122,14 @@ function parseMembers(body: string): RemoteCluster['members'] {
       throw new Error('the member list contains a peer URL that is not a string');
     const id = BigInt.asUintN(64, BigInt(String(row?.['id'])));
     const name = typeof row?.['name'] === 'string' ? row['name'] : '';
-    return { id, name, peerURLs: urls, ...(row?.['isLearner'] === true && { isLearner: true }) };
+    const hasStarted = Array.isArray(row?.['clientURLs']) && row['clientURLs'].length > 0;
+    return {
+      id,
+      name,
+      peerURLs: urls,
+      ...(row?.['isLearner'] === true && { isLearner: true }),
+      ...(hasStarted && { hasStarted }),
+    };
   });
 }
 

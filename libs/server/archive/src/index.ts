@@ -40,6 +40,7 @@ export {
   encodeEntries,
   encodeSegmentHeader,
 } from './format/segment.js';
+export { type ArchiveLocation, chooseStartSource } from './start-rule.js';
 export { ArchiveUploader } from './upload/archive-uploader.js';
 export {
   ARCHIVE_DEFAULTS,

@@ -5,6 +5,7 @@
  * vote or entry from before that moment survives on them, and a directory that is wiped later has
  * another incarnation.
  */
+import { hexId } from '@conclave/base';
 import type { KnownPeer } from '../peers/known-peers.js';
 import {
   type BootstrapDecision,
@@ -46,6 +47,15 @@ function mismatch(own: EmptyStatus, id: bigint, other: EmptyStatus): string | nu
     return 'it has a different --initial-cluster';
   }
   return other.restores === own.restores ? null : 'only one of the two has --restore-from';
+}
+
+/** A token that a cluster has published to permits a restore, but no empty cluster. */
+export function tokenIsUsed(clusterId: bigint): string {
+  return (
+    `the discovery token belongs to the existing cluster ${hexId(clusterId)}. If this member's ` +
+    'volume is missing, mount it and restart the member. If the data of all members is lost, set ' +
+    '--restore-from. To create a different cluster, use a new token'
+  );
 }
 
 /** Only this member decides, so that all initial members have the same restore point. */

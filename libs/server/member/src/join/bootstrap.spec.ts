@@ -115,6 +115,36 @@ test('all members start from the restore point of the coordinator', () => {
   for (const { outcome } of hosts) expect(outcome).toMatchObject({ restorePoint: 'p1' });
 });
 
+test('every member reports a backup that forbids an empty cluster, until it no longer does', () => {
+  const cluster = new JoinCluster(2);
+  let result: Error | null = new Error('the archive holds data');
+  const hosts = [1, 2].map((n) => cluster.start(n, { readBackups: (done) => done(result) }));
+  expectNoBootstrap(cluster, 1, 2);
+  for (const { reason } of hosts) expect(reason).toContain('the archive holds data');
+  result = null;
+  cluster.untilVoting(1, 2);
+});
+
+test('the coordinator reads the backups again before it decides', () => {
+  const cluster = new JoinCluster(1);
+  let reads = 0;
+  cluster.start(1, { readBackups: (done) => done(reads++ === 0 ? null : new Error('used')) });
+  expectNoBootstrap(cluster, 1);
+});
+
+test('an unresponsive backup store does not keep a member from joining', () => {
+  const cluster = JoinCluster.running(3);
+  cluster.wipe(3);
+  cluster.start(3, { readBackups: () => undefined });
+  cluster.untilVoting(3);
+});
+
+test('the members of a used discovery token may restore a backup', () => {
+  const cluster = new JoinCluster(1);
+  cluster.start(1, { restorePoint: 'p', configured: { publishedId: 0xabn } });
+  cluster.untilVoting(1);
+});
+
 test('a delayed decision is not adopted after its coordinator was wiped and decided again', () => {
   const cluster = new JoinCluster(2);
   cluster.route = (from) => (from.number === 2 ? null : 1);
@@ -140,9 +170,11 @@ test.each([
   [{ initial: [1, 2, 3] }, 'different --initial-cluster'],
   [{ token: 'b' }, 'different --initial-cluster-token'],
   [{ restorePoint: 'p' }, '--restore-from'],
+  [{ readBackups: () => undefined }, 'the backup store has not responded'],
+  [{ configured: { publishedId: 0xabn } }, 'belongs to the existing cluster ab'],
   [{ mayBootstrap: false }, '--initial-cluster-state existing'],
   [{ unusable: { cause: 'corrupt', message: '' } }, 'unusable (corrupt)'],
-] as const)('a member with %j prevents a bootstrap', (options, reason) => {
+] as const)('a member with %p prevents a bootstrap', (options, reason) => {
   const cluster = new JoinCluster(2);
   cluster.start(1);
   cluster.start(2, options);

@@ -5,7 +5,7 @@
  * Invariants: the incarnation is durable before it is reported, and a decision before it is
  * reported or acted on. Unusable data stays in place until the leader has added the replacement.
  */
-import { type Clock, type Probe, hexId } from '@conclave/base';
+import { type Probe, hexId } from '@conclave/base';
 import type { KnownPeer } from '../peers/known-peers.js';
 import {
   type InitialLog,
@@ -14,6 +14,7 @@ import {
   newClusterLog,
   resolveInitialMembers,
 } from '../startup/initial-log.js';
+import { BackupCheck, type BackupCheckPorts } from './backup-check.js';
 import {
   type ContactReply,
   collectEmptyMembers,
@@ -22,6 +23,7 @@ import {
   findDecision,
   hasRun,
   isConfirmed,
+  tokenIsUsed,
 } from './bootstrap-rule.js';
 import { Contacts, checkMembers, findLeader, sharesUrl, statusesOf } from './join-rule.js';
 import {
@@ -73,10 +75,11 @@ export interface ConfiguredMembers {
   readonly members: readonly Omit<KnownPeer, 'id'>[];
   /** False if `members` serves only to find a cluster, and must not become a new one. */
   readonly isComplete: boolean;
+  /** The cluster that has published `members` to the discovery token, if any. */
+  readonly publishedId?: bigint | null;
 }
 
-export interface JoinerPorts {
-  readonly clock: Clock;
+export interface JoinerPorts extends BackupCheckPorts {
   readonly probe: Probe;
   later(task: () => void, ms: number): void;
   readonly transport: JoinTransport;
@@ -88,8 +91,6 @@ export interface JoinerPorts {
   resolve(done: (result: ConfiguredMembers | Error) => void): void;
   deriveMemberId(peerURLs: readonly string[]): bigint;
   deriveClusterId(memberIds: readonly bigint[]): bigint;
-  /** Called only if `restores` is set. Null starts an empty cluster. */
-  chooseRestorePoint(done: (point: string | null | Error) => void): void;
   /** Preserves the unusable data elsewhere, and leaves the directory and `store` empty. */
   moveAside(done: () => void): void;
 }
@@ -112,9 +113,11 @@ export class Joiner {
   readonly #ports: JoinerPorts;
   readonly #contacts: Contacts;
   readonly #log: WaitLog;
+  readonly #backups: BackupCheck;
   #record: JoinRecord | null = null;
   /** The members of a new cluster, or null if the configuration does not define one. */
   #initialMembers: readonly KnownPeer[] | null = null;
+  #publishedId: bigint | null = null;
   /** How often this member has responded to the coordinator's last round. */
   #confirmations = 0;
   #startMs = 0;
@@ -128,6 +131,7 @@ export class Joiner {
     this.#ports = ports;
     this.#contacts = new Contacts(options.peerURLs);
     this.#log = new WaitLog('waiting to join the cluster', ports.clock, ports.probe);
+    this.#backups = new BackupCheck(ports);
   }
 
   /** Call this once the peer port passes requests to `handle`. */
@@ -185,6 +189,9 @@ export class Joiner {
       const names = this.#initialMembers.map((member) => member.name).join(', ');
       return `"${name}" is not one of the initial members (${names})`;
     }
+    const point = this.#backups.result;
+    if (point instanceof Error) return point.message;
+    if (point === null && this.#publishedId !== null) return tokenIsUsed(this.#publishedId);
     const clusterId = this.#ports.deriveClusterId(this.#initialMembers.map(({ id }) => id));
     const incarnation = this.#incarnation;
     return { type: 'empty', clusterId, memberId: self.id, incarnation, restores };
@@ -209,7 +216,8 @@ export class Joiner {
   #configure(configured: ConfiguredMembers | null): void {
     this.#initialMembers = null;
     if (configured === null) return;
-    const { members, isComplete } = configured;
+    const { members, isComplete, publishedId = null } = configured;
+    this.#publishedId = publishedId;
     this.#contacts.configure(members.map(({ peerURLs }) => peerURLs));
     if (!isComplete) return;
     const deriveId = (urls: readonly string[]): bigint => this.#ports.deriveMemberId(urls);
@@ -239,6 +247,7 @@ export class Joiner {
     for (const { members } of statuses) for (const m of members) this.#contacts.learn(m.peerURLs);
     if (statuses.length > 0) return this.#join(replies);
     if (resolveFailure !== null) return this.#retry(`discovery failed: ${resolveFailure}`);
+    this.#backups.poll();
     const consent = this.#consent();
     if (typeof consent !== 'string') return this.#tryBootstrap(consent, replies);
     this.#retry(`cannot bootstrap, because ${consent}; ${findLeader(replies) as string}`);
@@ -256,20 +265,12 @@ export class Joiner {
     if (this.#ports.clock.monotonicMs() - this.#startMs < ANNOUNCEMENT_WAIT_MS) {
       return this.#retry('all initial members are empty; checking that no other member has data');
     }
-    if (!own.restores) return this.#confirm(own, members, null);
-    this.#ports.chooseRestorePoint(
-      this.#whileRunning((point) => {
-        if (point instanceof Error) this.#retry(`cannot read the backups: ${point.message}`);
-        else this.#confirm(own, members, point);
-      }),
-    );
+    this.#backups.read(this.#whileRunning<void>(() => this.#confirm(own, members)));
   }
 
-  #confirm(
-    own: EmptyStatus,
-    members: readonly InitialIncarnation[],
-    restorePoint: string | null,
-  ): void {
+  #confirm(own: EmptyStatus, members: readonly InitialIncarnation[]): void {
+    const restorePoint = this.#backups.result;
+    if (restorePoint instanceof Error) return this.#retry(null);
     this.#query(true, (replies) => {
       const again = collectEmptyMembers(own, this.#initialMembers ?? [], replies);
       const isUnchanged = typeof again !== 'string' && isConfirmed(members, again);

@@ -66,7 +66,10 @@ export interface PeerNetworkEvents {
 /** The member list as another member reports it. */
 export interface RemoteCluster {
   readonly clusterId: bigint;
-  readonly members: readonly (KnownPeer & { readonly isLearner?: boolean })[];
+  readonly members: readonly (KnownPeer & {
+    readonly isLearner?: boolean;
+    readonly hasStarted?: boolean;
+  })[];
   /** Earlier releases do not report this. */
   readonly hasLeader?: boolean;
 }

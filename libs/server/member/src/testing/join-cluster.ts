@@ -3,7 +3,13 @@ import { NO_PROBE, type Probe, Random, assertDefined } from '@conclave/base';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { LocalNetwork, MemoryHome, TaskQueue, VirtualClock, localPorts } from '@conclave/testkit';
 import type { JoinStore } from '../join/join-record.js';
-import { type JoinOutcome, Joiner, type JoinerOptions } from '../join/joiner.js';
+import {
+  type ConfiguredMembers,
+  type JoinOutcome,
+  Joiner,
+  type JoinerOptions,
+  type JoinerPorts,
+} from '../join/joiner.js';
 import { encodeJson } from '../join/json-schema.js';
 import {
   type JoinReply,
@@ -24,6 +30,9 @@ export interface HostOptions extends Partial<JoinerOptions> {
   /** The host numbers in `--initial-cluster`. */
   readonly initial?: readonly number[];
   readonly restorePoint?: string;
+  /** Replaces the result of reading the backups. */
+  readonly readBackups?: JoinerPorts['chooseRestorePoint'];
+  readonly configured?: Partial<ConfiguredMembers>;
   /** If false, the running member has no `--auto-join`. */
   readonly hasFlag?: boolean;
   readonly settings?: Partial<MemberSettings>;
@@ -179,10 +188,10 @@ export class JoinCluster {
         transport: this.#transport(host),
         store: host.store,
         newIncarnation: () => ++this.#incarnation,
-        resolve: (done) => done({ members, isComplete: true }),
+        resolve: (done) => done({ members, isComplete: true, ...options.configured }),
         deriveMemberId: ([url = '']) => BigInt(url.slice(url.lastIndexOf(':') + 1)),
         deriveClusterId: (ids) => ids.reduce((sum, id) => sum + (1n << id), 0n),
-        chooseRestorePoint: (done) => done(restorePoint),
+        chooseRestorePoint: options.readBackups ?? ((done) => done(restorePoint)),
         moveAside: (done) => {
           host.movedAside++;
           host.home.wipe();

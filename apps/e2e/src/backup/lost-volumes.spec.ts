@@ -1,0 +1,71 @@
+/** Members that start without their data, while the continuous backup holds it. */
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Client } from '@conclave/sdk';
+import { AUTO_JOIN, logged, wipe } from '../testing/cluster/auto-join.js';
+import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
+import { archived } from '../testing/cluster/continuous-backup.js';
+
+const WAIT_MS = 90_000;
+const EXISTS = 'holds the backup of an existing cluster';
+
+let archive: string;
+let url: string;
+let cluster: TestCluster;
+
+beforeEach(() => {
+  archive = fs.mkdtempSync(join(tmpdir(), 'lost-volumes-'));
+  url = `file://${archive}`;
+});
+
+afterEach(async () => {
+  await cluster.stop();
+  fs.rmSync(archive, { recursive: true, force: true });
+});
+
+function withClient<T>(use: (client: Client) => Promise<T>): Promise<T> {
+  const client = new Client({ endpoints: cluster.endpoints, timeoutMs: WAIT_MS });
+  return use(client).finally(() => client.close());
+}
+
+async function putAndArchive(key: string): Promise<void> {
+  await archived(cluster, (await withClient(({ kv }) => kv.put(key, 'value'))).revision);
+}
+
+const has = (key: string): Promise<boolean> =>
+  withClient(async ({ kv }) => (await kv.get(key)) !== null);
+
+async function restart(flags: readonly string[] = []): Promise<void> {
+  await Promise.all(cluster.members.map(({ process }) => process.stop('SIGKILL')));
+  for (const member of cluster.members) cluster.startMember(member, flags);
+}
+
+test('members with --auto-join wait beside their backup, and restore it on request', async () => {
+  cluster = await TestCluster.start({ members: 2, flags: [...AUTO_JOIN, '--backup-url', url] });
+  await putAndArchive('key');
+  await Promise.all(cluster.members.map(wipe));
+  await restart();
+  for (const member of cluster.members) await logged(member, EXISTS);
+
+  await restart(['--restore-from', url]);
+  await cluster.ready(WAIT_MS);
+  expect(await has('key')).toBe(true);
+});
+
+test('a member without --auto-join starts empty only beside an unused, reachable location', async () => {
+  cluster = await TestCluster.start({ members: 1, flags: ['--backup-url', url] });
+  const [member] = cluster.members as [MemberSlot];
+  await putAndArchive('key');
+  await wipe(member);
+  await restart();
+  expect(await member.process.ended).toMatchObject({ code: 1 });
+  expect(member.process.output).toContain(EXISTS);
+
+  const unmounted = ['--backup-url', `${url}/new`, '--restore-from', `${url}/new/`];
+  await restart(unmounted);
+  await logged(member, 'the directory does not exist');
+  fs.mkdirSync(join(archive, 'new'));
+  await cluster.ready(WAIT_MS);
+  expect(await has('key')).toBe(false);
+});
