@@ -32,6 +32,7 @@ const PAGES: Partial<Record<Finding['code'], readonly [page: string, words: stri
   'backup-failing': ['members', 'View backups'],
   'backup-behind': ['members', 'View backups'],
   'backup-gap': ['members', 'View backups'],
+  'backup-forked': ['members', 'View backups'],
   'open-to-all': ['access', 'Manage access'],
   'slow-disk': ['slow', 'View slow requests'],
   'slow-cpu': ['slow', 'View top clients'],

@@ -69,3 +69,42 @@ test('a member without --auto-join starts empty only beside an unused, reachable
   await cluster.ready(WAIT_MS);
   expect(await has('key')).toBe(false);
 });
+
+test('a restore follows the volume that returned, and asks if both timelines have writes', async () => {
+  const flags = ['--backup-url', url, '--restore-from', url];
+  cluster = await TestCluster.start({ members: 1, flags });
+  const [member] = cluster.members as [MemberSlot];
+  /** Replaces the data directory with the named one, or with an empty one. */
+  const mount = async (name: string, unmountAs: string): Promise<void> => {
+    await member.process.stop('SIGKILL');
+    fs.renameSync(member.dataDir, join(cluster.directory, unmountAs));
+    if (name !== '') fs.renameSync(join(cluster.directory, name), member.dataDir);
+    cluster.startMember(member);
+  };
+  await putAndArchive('first');
+  await mount('', 'original');
+  await archived(cluster, 2);
+  await mount('original', 'second');
+  await logged(member, 'the backup has a newer timeline than this cluster');
+  await putAndArchive('later');
+
+  await mount('', 'original');
+  await cluster.ready(WAIT_MS);
+  expect(await has('later')).toBe(true);
+  await putAndArchive('third');
+  await mount('original', 'third');
+  await cluster.ready(WAIT_MS);
+  await putAndArchive('last');
+
+  await mount('', 'original');
+  await logged(member, '--restore-timeline 1-of-3 or --restore-timeline 3-of-3');
+  member.flags = ['--restore-timeline', '1-of-3'];
+  await restart();
+  await cluster.ready(WAIT_MS);
+  expect([await has('last'), await has('third')]).toEqual([true, false]);
+
+  await putAndArchive('chosen');
+  await mount('', 'fourth');
+  await cluster.ready(WAIT_MS);
+  expect(await has('chosen')).toBe(true);
+});

@@ -10,6 +10,7 @@ import type { Probe } from '@conclave/base';
 import type { KnownPeer, MemberIdentity } from '@conclave/member';
 import { type ProgressReporter, fillMember } from '@conclave/migration';
 import {
+  AmbiguousTimelines,
   ArchiveReader,
   type ArchiveSource,
   ArchiveState,
@@ -44,15 +45,25 @@ export async function chooseRestorePoint(
   const source = chooseStartSource(backup, isShared ? backup : restore && (await inspect(restore)));
   if (source.type === 'wait') throw new Error(source.reason);
   if (source.type === 'empty' || restore === null) return null;
-  const { timeline, lastIndex: index } = await withArchive(sourceOf(restore, probe), (archive) =>
-    planRestoreTo(archive, { type: 'latest' }),
-  );
-  const point: RestorePoint = {
-    timelineId: timeline.id,
-    index,
-    bumpRevision: restore.bumpRevision,
-  };
-  return JSON.stringify(point);
+  return JSON.stringify(await pinLatest(restore, probe));
+}
+
+async function pinLatest(config: RestoreConfig, probe: Probe): Promise<RestorePoint> {
+  const source = { url: config.url, keyFile: config.keyFile };
+  const newest = await withArchive(source, async ({ timelines }) => timelines.at(-1)?.number);
+  // The restored cluster adds a timeline, so a choice that stays in the configuration acts once.
+  const chosen = config.timeline?.newest === newest ? config.timeline : null;
+  try {
+    const { timeline, lastIndex: index } = await withArchive(
+      { ...sourceOf(config, probe), ...(chosen && { timeline: chosen.number }) },
+      (archive) => planRestoreTo(archive, { type: 'latest' }),
+    );
+    return { timelineId: timeline.id, index, bumpRevision: config.bumpRevision };
+  } catch (error) {
+    if (!(error instanceof AmbiguousTimelines)) throw error;
+    const flags = error.numbers.map((number) => `--restore-timeline ${number}-of-${newest}`);
+    throw new Error(`${error.finding}. Choose one with ${flags.join(' or ')}`, { cause: error });
+  }
 }
 
 async function inspect({

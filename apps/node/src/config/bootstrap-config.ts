@@ -212,6 +212,8 @@ export interface RestoreConfig {
   readonly url: string;
   readonly keyFile: string | null;
   readonly bumpRevision: number;
+  /** The operator's choice, which holds only while `newest` is the number of the newest timeline. */
+  readonly timeline: { readonly number: number; readonly newest: number } | null;
 }
 
 /** Returns null if `--restore-from` is not set. */
@@ -223,8 +225,16 @@ export function readRestoreConfig(read: NodeFlags, errors: string[]): RestoreCon
   } catch (error) {
     errors.push(`--restore-from: ${(error as Error).message}`);
   }
+  const timeline = read.text('restore-timeline');
+  const choice = /^([1-9]\d{0,5})-of-([1-9]\d{0,5})$/.exec(timeline);
+  if (timeline !== '' && choice === null) {
+    errors.push(
+      `--restore-timeline must name a timeline and the newest one, as in 1-of-2, got "${timeline}"`,
+    );
+  }
   return {
     url,
+    timeline: choice && { number: Number(choice[1]), newest: Number(choice[2]) },
     keyFile: read.text('backup-key-file') || null,
     bumpRevision: read.number('restore-bump-revision'),
   };

@@ -20,6 +20,10 @@ export const ARCHIVE_METRICS = [
     timeline_id: null,
   }),
   gauge(
+    'conclave_archive_newer_timelines',
+    'Number of timelines in the archive that started after the one of this cluster. 0 on followers.',
+  ),
+  gauge(
     'conclave_archive_last_upload_timestamp_seconds',
     'Unix time at which this member last uploaded changes.',
   ),

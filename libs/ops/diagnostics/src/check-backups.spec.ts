@@ -28,6 +28,7 @@ test.each([
   ['streaming', 'conclave_archive_lag_seconds 61', /^backup-behind: .* 61 seconds behind/],
   ['failing', 'conclave_archive_lag_seconds 5', /^backup-failing: .* 5 seconds behind/],
   ['refused', '', /^backup-failing: continuous backup is stopped/],
+  ['streaming', 'conclave_archive_newer_timelines 1', /^backup-forked: /],
   ['streaming', 'conclave_archive_gaps_total 2', /^backup-gap: .* 2 gaps/],
 ])('reports a leader that is %s with "%s"', (state, more, finding) => {
   expect(findings(STANDBY, inState(state, more))).toEqual([expect.stringMatching(finding)]);

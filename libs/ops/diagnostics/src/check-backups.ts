@@ -65,7 +65,12 @@ export function latestBackup({
 export function checkBackups(facts: ClusterFacts): readonly Finding[] {
   const backup = continuousBackup(facts.members);
   if (backup === null) return checkFullBackups(facts);
-  return [...checkUploads(backup), ...checkConfiguration(facts.members), ...checkGaps(backup)];
+  return [
+    ...checkUploads(backup),
+    ...checkConfiguration(facts.members),
+    ...checkGaps(backup),
+    ...checkTimelines(facts.members),
+  ];
 }
 
 function checkUploads({ state, lagSeconds }: ContinuousBackup): readonly Finding[] {
@@ -108,6 +113,19 @@ function checkGaps({ gaps }: ContinuousBackup): readonly Finding[] {
       what: `continuous backup recorded ${plural(gaps, 'gap')} since the members started`,
       why: 'the revisions in a gap cannot be restored',
       cure: 'list the restorable ranges: conclavectl backup list --from URL',
+    },
+  ];
+}
+
+function checkTimelines(members: readonly MemberFacts[]): readonly Finding[] {
+  if (!members.some(({ metrics }) => metrics?.value('conclave_archive_newer_timelines'))) return [];
+  return [
+    {
+      level: 'warning',
+      code: 'backup-forked',
+      what: 'the continuous backup has a newer timeline than this cluster',
+      why: 'another cluster was restored from it, and may hold writes that this one lacks',
+      cure: 'compare the timelines: conclavectl backup list --from URL',
     },
   ];
 }

@@ -114,6 +114,7 @@ export const CODES = [
   'backup-behind',
   'backup-partial',
   'backup-gap',
+  'backup-forked',
   'many-leases',
   'many-watches',
   'slow-watches',

@@ -40,6 +40,11 @@ export {
   encodeEntries,
   encodeSegmentHeader,
 } from './format/segment.js';
+export {
+  type LatestTimeline,
+  type TimelineCandidate,
+  findLatestTimeline,
+} from './latest-timeline.js';
 export { type ArchiveLocation, chooseStartSource } from './start-rule.js';
 export { ArchiveUploader } from './upload/archive-uploader.js';
 export {
@@ -48,3 +53,4 @@ export {
   type ArchiveStore,
   type StoreDone,
 } from './upload/ports.js';
+export { type ReadContext, TaskSlot } from './upload/task.js';

@@ -61,6 +61,13 @@ export const MEMBER = defineFlags([
       'the member has data or the cluster exists. Several members also need --auto-join.',
   ],
   [
+    'restore-timeline',
+    'string',
+    '',
+    'With --restore-from, the timeline to restore if none is the latest, as in 1-of-2. The second ' +
+      'number is the newest timeline; once the backup has another, the flag is ignored.',
+  ],
+  [
     'restore-bump-revision',
     'uint',
     '0',

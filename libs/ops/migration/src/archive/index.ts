@@ -14,5 +14,6 @@ export {
   writeArchivedSnapshot,
 } from './restore-point.js';
 export { type TimelineSummary, listTimelines, verifyTimelines } from './timeline-summary.js';
+export { AmbiguousTimelines } from './latest-timeline.js';
 export { type PinnedPoint, planPinnedRestore, planRestoreTo } from './plan-restore.js';
 export type { RestoredPoint } from './replay-archive.js';

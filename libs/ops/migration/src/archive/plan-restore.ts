@@ -27,6 +27,7 @@ import {
   pointText,
   problemOf,
 } from './archive-reader.js';
+import { timelinesUpToLatest } from './latest-timeline.js';
 
 const PAGE_OBJECTS = 1_000;
 const LATEST = { type: 'latest' } as const;
@@ -47,8 +48,8 @@ export interface ReplayPlan {
 }
 
 /**
- * Uses the newest timeline that starts at or before the target. Revisions repeat across timelines, so
- * a revision is looked up only in the ancestors of the newest one.
+ * Uses the newest timeline that starts at or before the target, and ignores those after the latest one.
+ * Revisions repeat across timelines, so a revision is looked up only in the ancestors of the latest one.
  */
 export async function planRestoreTo(
   archive: ArchiveReader,
@@ -57,7 +58,7 @@ export async function planRestoreTo(
   if (archive.markerProblem !== null) archive.source.warn?.(archive.markerProblem.message);
   let child: TimelineName | null = null;
   let oldest: ArchivePoint | undefined;
-  for (const timeline of archive.timelines.toReversed()) {
+  for (const timeline of (await timelinesUpToLatest(archive)).toReversed()) {
     if (target.type === 'revision' && child?.parentId && child.parentId !== timeline.id) continue;
     child = timeline;
     const names = await listFullBackups(archive, timeline);

@@ -1,5 +1,5 @@
 /** The JSON objects of an archive, and the parts of a full backup. */
-import { type EngineRow, encodeUtf8 } from '@conclave/base';
+import { type EngineRow, type Index, encodeUtf8 } from '@conclave/base';
 import {
   type BackupHeader,
   RowParser,
@@ -25,7 +25,19 @@ export interface FullBackupManifest {
   readonly rows: number;
 }
 
-/** Encodes a marker or a manifest. Timelines and gaps have records too, for operators to read. */
+/** How a timeline started. Earlier releases wrote only `createdMs`, and ignore the other fields. */
+export interface TimelineRecord {
+  /** Unix time. */
+  readonly createdMs: number | null;
+  /** The log entry that started the timeline, or 0. */
+  readonly startIndex: Index;
+  /** True if no client had changed the state since it was restored from the parent. */
+  readonly isCopy: boolean;
+  /** For each timeline that a restore left behind, by ID, the last entry that the archive held. */
+  readonly supersedes: Readonly<Record<string, Index>> | null;
+}
+
+/** Encodes a marker, a manifest or a timeline. Gaps have records too, for operators to read. */
 export function encodeRecord(fields: object): Uint8Array {
   return encodeUtf8(JSON.stringify({ format: ARCHIVE_FORMAT, ...fields }));
 }
@@ -45,6 +57,21 @@ export function decodeManifest(bytes: Uint8Array): FullBackupManifest | string {
   const head = validateHeader({ ...(fields['head'] as object) });
   if (head === null || typeof rows !== 'number') return 'invalid manifest';
   return { head, hash: typeof hash === 'number' ? hash : null, rows };
+}
+
+/** A record that is missing or invalid has default values, because a restore can do without it. */
+export function decodeTimelineRecord(bytes: Uint8Array | null): TimelineRecord {
+  const fields = bytes === null ? 'missing' : decodeRecord(bytes);
+  const { createdMs, startIndex, isCopy, supersedes } =
+    typeof fields === 'string' ? ({} as Record<string, unknown>) : fields;
+  const hasIndexes =
+    supersedes instanceof Object && Object.values(supersedes).every(Number.isSafeInteger);
+  return {
+    createdMs: typeof createdMs === 'number' ? createdMs : null,
+    startIndex: typeof startIndex === 'number' ? startIndex : 0,
+    isCopy: isCopy === true,
+    supersedes: hasIndexes ? (supersedes as Record<string, Index>) : null,
+  };
 }
 
 /** Returns views of a part's rows. Together, the parts hold every row of the engine in key order. */

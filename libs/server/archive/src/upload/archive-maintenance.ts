@@ -1,6 +1,7 @@
 /** Schedules the leader's full backups and retention passes, independently of the change stream. */
 import type { Index } from '@conclave/base';
 import type { BackupRowReader } from '@conclave/snapshot';
+import { NewerTimelineCheck } from './newer-timeline-check.js';
 import type { UploadContext } from './ports.js';
 import { applyRetention } from './retention.js';
 import { type Steps, TaskBackoff, TaskFailure, TaskSlot, readObject, sleep, wait } from './task.js';
@@ -24,12 +25,14 @@ export class ArchiveMaintenance {
   readonly #fullBackupBackoff: TaskBackoff;
   readonly #retention = new TaskSlot();
   readonly #retentionBackoff: TaskBackoff;
+  readonly #newerTimelines: NewerTimelineCheck;
   /** The Unix time of the next retention pass. */
   #retentionMs = 0;
 
   constructor(context: UploadContext, events: MaintenanceEvents) {
     this.#context = context;
     this.#events = events;
+    this.#newerTimelines = new NewerTimelineCheck(context);
     for (const result of ['success', 'failure']) {
       context.probe.count('conclave_archive_full_backups_total', 0, { result });
     }
@@ -48,6 +51,7 @@ export class ArchiveMaintenance {
     const { clock, options } = this.#context;
     const wallMs = clock.wallMs();
     const { full } = cursor;
+    this.#newerTimelines.poll(nowMs, cursor.timeline, lastChangeIndex);
     // A backup that is dated in the future must not postpone the next one indefinitely.
     const isOld = full === null || Math.abs(wallMs - full.timeMs) >= options.fullBackupIntervalMs;
     const isDue = !cursor.isRestorable || (isOld && lastChangeIndex > (full?.index ?? 0));
@@ -62,6 +66,7 @@ export class ArchiveMaintenance {
   reset(): void {
     this.#fullBackup.cancel();
     this.#retention.cancel();
+    this.#newerTimelines.reset();
     this.#fullBackupBackoff.reset();
     this.#retentionMs = 0;
   }

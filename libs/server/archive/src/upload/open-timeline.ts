@@ -2,7 +2,7 @@
 import { type Index, type Revision, type Term, assertDefined, crc32c } from '@conclave/base';
 import { memberProposal } from '@conclave/replica';
 import { Feature } from '@conclave/statemachine';
-import { RequestField, TimelineStart } from '@conclave/wire';
+import { type Entry, EntryType, RequestField, TimelineStart, requestFieldOf } from '@conclave/wire';
 import {
   ARCHIVE_MARKER,
   type FullBackupName,
@@ -17,7 +17,8 @@ import {
   timelineName,
   timelinePrefix,
 } from '../format/object-names.js';
-import { decodeMarker } from '../format/records.js';
+import { isClientChange } from '../format/client-changes.js';
+import { type TimelineRecord, decodeMarker } from '../format/records.js';
 import type { UploadContext } from './ports.js';
 import {
   type Steps,
@@ -99,7 +100,7 @@ export class TimelineCursor {
 const RAFT_TIMEOUT_MS = 5_000;
 /** A new cluster raises its feature number within a second of its last member's start. */
 const FEATURE_WAIT_MS = 10_000;
-const FEATURE_POLL_MS = 50;
+const POLL_MS = 50;
 
 /** The URL holds the archive of an unrelated cluster. */
 export class ForeignArchive extends TaskFailure {
@@ -121,13 +122,14 @@ export function* openTimeline(
   const archiveId = yield* readArchiveId(context);
   yield* catchUp(context);
   if (archiveId !== null) requireOwn(context, archiveId);
-  if (!machine.archive.isOpen) yield* startTimeline(context);
+  const isRestored = !machine.archive.isOpen;
+  if (isRestored) yield* startTimeline(context);
   if (archiveId === null) {
     yield* createRecord(context, ARCHIVE_MARKER, { id: formatId(machine.archive.archiveId) });
     // Another cluster may have created it first.
     requireOwn(context, (yield* readArchiveId(context)) ?? 'unknown');
   }
-  const cursor = yield* findOrCreate(context, known);
+  const cursor = yield* findOrCreate(context, known, isRestored);
   yield* cursor.refresh(context);
   yield* catchUp(context);
   if (yield* isInLog(context, cursor.tail)) return cursor;
@@ -137,7 +139,7 @@ export function* openTimeline(
     advice: 'this is expected if the data directories were replaced with older copies',
   });
   yield* startTimeline(context);
-  return yield* findOrCreate(context, null);
+  return yield* findOrCreate(context, null, false);
 }
 
 /** Returns a follower's cursor, or null if the leader has not created the timeline yet. */
@@ -164,14 +166,14 @@ export function* listTimelines(context: UploadContext): Steps<Named<TimelineName
 }
 
 function* awaitFeature(context: UploadContext): Steps {
-  for (let ms = 0; context.machine.feature < Feature.TIMELINE; ms += FEATURE_POLL_MS) {
+  for (let ms = 0; context.machine.feature < Feature.TIMELINE; ms += POLL_MS) {
     if (ms >= FEATURE_WAIT_MS) {
       throw new TaskFailure(
         `continuous backup requires every member to support feature number ${Feature.TIMELINE}; ` +
           'start all members, and finish upgrading the cluster',
       );
     }
-    yield* sleep(context, FEATURE_POLL_MS);
+    yield* sleep(context, POLL_MS);
   }
 }
 
@@ -212,9 +214,11 @@ function* startTimeline(context: UploadContext): Steps {
   if (machine.archive.timelineId === parentId) throw new TaskFailure('cannot start a timeline');
 }
 
+/** `isRestored` is true if a restore or `--force-new-cluster` is known to have closed the parent. */
 function* findOrCreate(
   context: UploadContext,
   known: TimelineCursor | null,
+  isRestored: boolean,
 ): Steps<TimelineCursor> {
   const { timelineId, parentId, index } = context.machine.archive;
   const id = formatId(timelineId);
@@ -226,9 +230,57 @@ function* findOrCreate(
   const number = (timelines.at(-1)?.number ?? 0) + 1;
   const name = timelineName({ number, id, parentId: parentId === 0n ? null : formatId(parentId) });
   const clusterId = formatId(context.replica().clusterId);
-  yield* createRecord(context, name, { clusterId, createdMs: Math.floor(context.clock.wallMs()) });
+  const origin = formatId(BigInt(context.machine.history.origin));
+  const record = yield* describeStart(context, timelines, isRestored);
+  yield* createRecord(context, name, { clusterId, origin, ...record });
   context.probe.log('info', 'started a backup timeline', { timeline: number, 'timeline-id': id });
   return new TimelineCursor(assertDefined(parseTimeline(name), 'a valid timeline name'), index);
+}
+
+/** A cluster whose disks went back in time supersedes nothing, because no operator chose its state. */
+function* describeStart(
+  context: UploadContext,
+  others: readonly Named<TimelineName>[],
+  isRestored: boolean,
+): Steps<TimelineRecord> {
+  const { index: startIndex, parentId } = context.machine.archive;
+  const since = yield* readSinceRestore(context, startIndex);
+  const isCopy = parentId !== 0n && since?.hasChanges === false;
+  const supersedes: Record<string, Index> = {};
+  // An earlier attempt may have started the timeline, and failed before it wrote the record.
+  for (const other of isRestored || since?.timelines === 1 ? others : []) {
+    const cursor = new TimelineCursor(other, 0);
+    yield* cursor.refresh(context);
+    supersedes[other.id] = cursor.tail.index;
+  }
+  return { createdMs: Math.floor(context.clock.wallMs()), startIndex, isCopy, supersedes };
+}
+
+/** Describes the entries from a restore up to `last`. Null unless the log still holds all of them. */
+function* readSinceRestore(
+  context: UploadContext,
+  last: Index,
+): Steps<{ hasChanges: boolean; timelines: number } | null> {
+  // A restored log starts in term 1, and its first leader has term 2.
+  const { index, term } = context.log.cut;
+  if (term !== 1) return null;
+  for (let ms = 0; committedInLog(context) < last; ms += POLL_MS) {
+    if (ms >= RAFT_TIMEOUT_MS) return null;
+    yield* sleep(context, POLL_MS);
+  }
+  const since = { hasChanges: false, timelines: 0 };
+  for (let next = index + 1; next <= last;) {
+    const entries = yield* readEntries(context, next, last);
+    if (entries.length === 0) return null;
+    since.hasChanges ||= entries.some(isClientChange);
+    since.timelines += entries.filter(isTimelineStart).length;
+    next += entries.length;
+  }
+  return since;
+}
+
+function isTimelineStart({ type, data }: Entry): boolean {
+  return type === EntryType.NORMAL && requestFieldOf(data) === RequestField.TIMELINE_START;
 }
 
 /**

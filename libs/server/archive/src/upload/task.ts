@@ -5,7 +5,7 @@
  */
 import { Backoff, EMPTY_BYTES, type Index, type LogLevel, type Probe } from '@conclave/base';
 import { type Entry, EntryType, RequestField, requestFieldOf } from '@conclave/wire';
-import type { StoreDone, UploadContext } from './ports.js';
+import type { ArchiveOptions, ArchiveStore, StoreDone, UploadContext } from './ports.js';
 import { encodeRecord } from '../format/records.js';
 import {
   type Named,
@@ -16,6 +16,12 @@ import {
   segmentsFrom,
   timelinePrefix,
 } from '../format/object-names.js';
+
+/** Suffices for steps that only read the archive. */
+export interface ReadContext {
+  readonly store: Pick<ArchiveStore, 'read' | 'list'>;
+  readonly options: Pick<ArchiveOptions, 'pageSize'>;
+}
 
 type Operation<T> = (done: StoreDone<T>) => void;
 
@@ -108,20 +114,20 @@ export function createRecord({ store }: UploadContext, name: string, fields: obj
   return wait((done) => store.create(name, [encodeRecord(fields)], done));
 }
 
-export function readObject({ store }: UploadContext, name: string): Steps<Uint8Array | null> {
+export function readObject({ store }: ReadContext, name: string): Steps<Uint8Array | null> {
   return wait<Uint8Array | null>((done) => store.read(name, done));
 }
 
 /** Returns the next names after `after`. A page shorter than `pageSize` is the last one. */
 export function listPage(
-  { store, options }: UploadContext,
+  { store, options }: ReadContext,
   prefix: string,
   after: string,
 ): Steps<readonly string[]> {
   return wait<readonly string[]>((done) => store.list(prefix, after, options.pageSize, done));
 }
 
-export function* listAll(context: UploadContext, prefix: string): Steps<string[]> {
+export function* listAll(context: ReadContext, prefix: string): Steps<string[]> {
   const names: string[] = [];
   for (;;) {
     const page = yield* listPage(context, prefix, names.at(-1) ?? '');
@@ -156,7 +162,7 @@ function withoutToken(entry: Entry): Entry {
 
 /** Visits the segments that end at or after `index`, in order. */
 export function* forEachSegment(
-  context: UploadContext,
+  context: ReadContext,
   timeline: TimelineName,
   index: Index,
   visit: (segment: Named<SegmentName>) => void,

@@ -1,0 +1,153 @@
+/**
+ * Determines which timeline holds the latest state (ADR 21).
+ *
+ * The newest timeline need not be that one: after one start without volumes, the original cluster can
+ * return and continue its own. A timeline is the latest only if every client change in the others was
+ * superseded, which means that it was already in the archive when a restore left it behind. A change
+ * that cannot be ruled out, for example because an object is missing, counts as a change.
+ */
+import type { Index } from '@conclave/base';
+import { isClientChange } from './format/client-changes.js';
+import {
+  type ArchivePoint,
+  type FullBackupName,
+  type Named,
+  type TimelineName,
+  parseAll,
+  parseFullBackup,
+  parseSegment,
+  segmentsFrom,
+  timelineName,
+  timelinePrefix,
+} from './format/object-names.js';
+import { type TimelineRecord, decodeTimelineRecord } from './format/records.js';
+import { decodeSegment } from './format/segment.js';
+import {
+  type ReadContext,
+  type Steps,
+  forEachSegment,
+  listAll,
+  listPage,
+  readObject,
+} from './upload/task.js';
+
+export interface TimelineCandidate {
+  readonly timeline: TimelineName;
+  /** The last point in the archive, or null if the timeline has no full backup. */
+  readonly last: ArchivePoint | null;
+}
+
+export type LatestTimeline =
+  | { readonly type: 'found'; readonly timeline: TimelineName }
+  /** No timeline has a full backup. */
+  | { readonly type: 'none' }
+  /** Each candidate may hold changes that the others lack. Oldest first. */
+  | { readonly type: 'ambiguous'; readonly candidates: readonly TimelineCandidate[] };
+
+interface Timeline extends TimelineName, TimelineRecord {
+  readonly fullBackups: readonly Named<FullBackupName>[];
+}
+
+/** The entries up to `index`, and the segments up to `timeMs`, are accounted for. */
+interface Boundary {
+  readonly index: Index;
+  readonly timeMs: number;
+}
+
+/** `names` are all timelines of the archive, oldest first. */
+export function* findLatestTimeline(
+  context: ReadContext,
+  names: readonly TimelineName[],
+): Steps<LatestTimeline> {
+  const all: Timeline[] = [];
+  for (const name of names) all.push(yield* readTimeline(context, name));
+  let conflicting: Timeline[] | null = null;
+  for (const candidate of all.toReversed()) {
+    if (candidate.fullBackups.length === 0) continue;
+    const lacking: Timeline[] = [];
+    for (const other of all) {
+      if (other !== candidate && (yield* lacks(context, all, candidate, other)))
+        lacking.push(other);
+    }
+    if (lacking.length === 0) return { type: 'found', timeline: candidate };
+    conflicting ??= all.filter((one) => one === candidate || lacking.includes(one));
+  }
+  if (conflicting === null) return { type: 'none' };
+  const candidates: TimelineCandidate[] = [];
+  for (const timeline of conflicting) {
+    candidates.push({ timeline, last: yield* lastPoint(context, timeline) });
+  }
+  return { type: 'ambiguous', candidates };
+}
+
+function* readTimeline(context: ReadContext, name: TimelineName): Steps<Timeline> {
+  const record = decodeTimelineRecord(yield* readObject(context, timelineName(name)));
+  const manifests = yield* listAll(context, timelinePrefix(name, 'full'));
+  return { ...name, ...record, fullBackups: parseAll(manifests, parseFullBackup) };
+}
+
+/** Whether restoring `candidate` could lose a client change that `other` holds. */
+function* lacks(
+  context: ReadContext,
+  all: readonly Timeline[],
+  candidate: Timeline,
+  other: Timeline,
+): Steps<boolean> {
+  const boundary = supersededUpTo(all, candidate, other);
+  if (boundary !== null) return yield* hasChangesAfter(context, other, boundary);
+  // The state that a timeline starts with is accounted for only if its parent holds it.
+  const isCopy = other.isCopy && all.some(({ id }) => id === other.parentId);
+  if (!isCopy && other.fullBackups.length > 0) return true;
+  return yield* hasChangesAfter(context, other, { index: other.startIndex, timeMs: 0 });
+}
+
+/** Returns how much of `other` was superseded by `timeline` or by one of its ancestors. */
+function supersededUpTo(
+  all: readonly Timeline[],
+  timeline: Timeline,
+  other: Timeline,
+): Boundary | null {
+  const earlier = all.slice(0, all.indexOf(timeline));
+  const index = timeline.supersedes?.[other.id];
+  if (index !== undefined) return { index, timeMs: 0 };
+  // Earlier releases recorded no positions, which leaves only the clocks.
+  if (timeline.supersedes === null && earlier.includes(other)) {
+    const timeMs = timeline.createdMs ?? timeline.fullBackups[0]?.timeMs ?? 0;
+    const full = other.fullBackups.findLast((one) => one.timeMs <= timeMs);
+    return { index: full?.index ?? 0, timeMs };
+  }
+  const parent = earlier.find(({ id }) => id === timeline.parentId);
+  return parent === undefined ? null : supersededUpTo(all, parent, other);
+}
+
+/** Reads segments up to the first client change. A restart, for example, uploads one without any. */
+function* hasChangesAfter(
+  context: ReadContext,
+  timeline: Timeline,
+  boundary: Boundary,
+): Steps<boolean> {
+  let reached = boundary.index;
+  for (let after = segmentsFrom(timeline, reached + 1); ;) {
+    const page = yield* listPage(context, timelinePrefix(timeline, 'changes'), after);
+    for (const { name, firstIndex, index, timeMs } of parseAll(page, parseSegment)) {
+      if (timeMs > boundary.timeMs) {
+        if (firstIndex > reached + 1) return true;
+        const bytes = yield* readObject(context, name);
+        const segment = bytes === null ? 'missing' : decodeSegment(bytes);
+        if (typeof segment === 'string') return true;
+        if (segment.entries.some((one) => one.index > reached && isClientChange(one))) return true;
+      }
+      reached = index;
+    }
+    if (page.length < context.options.pageSize) break;
+    after = page.at(-1) as string;
+  }
+  return timeline.fullBackups.some(({ index }) => index > reached);
+}
+
+function* lastPoint(context: ReadContext, timeline: Timeline): Steps<ArchivePoint | null> {
+  let last: ArchivePoint | undefined = timeline.fullBackups.at(-1);
+  if (last === undefined) return null;
+  yield* forEachSegment(context, timeline, last.index + 1, (segment) => void (last = segment));
+  return last;
+}

@@ -1,0 +1,59 @@
+/** Reports that another cluster has branched from this one, and uploads to the same archive. */
+import type { Index } from '@conclave/base';
+import type { TimelineName } from '../format/object-names.js';
+import { listTimelines } from './open-timeline.js';
+import type { UploadContext } from './ports.js';
+import { type Steps, TaskSlot } from './task.js';
+
+const INTERVAL_MS = 60_000;
+
+export class NewerTimelineCheck {
+  readonly #context: UploadContext;
+  readonly #task = new TaskSlot();
+  #nextMs = 0;
+  /** The last change before the last check. An idle cluster makes no further requests. */
+  #checkedIndex: Index = -1;
+  #count = 0;
+
+  constructor(context: UploadContext) {
+    this.#context = context;
+    this.reset();
+  }
+
+  /** Call this while the stream is working. A failed check is repeated after the interval. */
+  poll(nowMs: number, own: TimelineName, lastChangeIndex: Index): void {
+    if (nowMs < this.#nextMs || this.#task.isBusy) return;
+    if (this.#count === 0 && lastChangeIndex === this.#checkedIndex) return;
+    this.#nextMs = nowMs + INTERVAL_MS;
+    this.#task.start(this.#check(own), (failure) => {
+      if (failure === null) this.#checkedIndex = lastChangeIndex;
+    });
+  }
+
+  reset(): void {
+    this.#task.cancel();
+    this.#nextMs = 0;
+    this.#checkedIndex = -1;
+    this.#setCount(0);
+  }
+
+  *#check(own: TimelineName): Steps {
+    const timelines = yield* listTimelines(this.#context);
+    const newer = timelines.filter(({ id, number }) => id !== own.id && number >= own.number);
+    if (newer.length > this.#count) {
+      this.#context.probe.log('error', 'the backup has a newer timeline than this cluster', {
+        timeline: own.number,
+        'newer-timelines': newer.map(({ number }) => number).join(),
+        advice:
+          'another cluster was restored from this backup, and may hold writes that this one lacks; ' +
+          'compare the timelines with `conclavectl backup list`',
+      });
+    }
+    this.#setCount(newer.length);
+  }
+
+  #setCount(count: number): void {
+    this.#count = count;
+    this.#context.probe.gauge('conclave_archive_newer_timelines', count);
+  }
+}
