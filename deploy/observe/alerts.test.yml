@@ -85,6 +85,23 @@ tests:
               summary: 'A member has no leader.'
               description: 'node1:2379 has had no leader for 1 minute. Check connectivity between the members on the peer port.'
 
+  - name: the history of a member has forked
+    interval: 1m
+    input_series:
+      - {
+          series: 'conclave_server_forked_peers{job="conclave-etcd",instance="node1:2379"}',
+          values: '0 0 1 1',
+        }
+    alert_rule_test:
+      - { alertname: conclaveHistoryForked, eval_time: 1m, exp_alerts: [] }
+      - alertname: conclaveHistoryForked
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: conclave-etcd, instance: 'node1:2379' }
+            exp_annotations:
+              summary: 'Members have different histories.'
+              description: 'node1:2379 and a peer may each hold writes that the other lacks. Delete no data directory, and run conclavectl doctor.'
+
   - name: one of three members is down
     interval: 1m
     input_series:

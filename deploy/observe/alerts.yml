@@ -155,6 +155,12 @@ groups:
         annotations:
           summary: 'The cluster rejects writes.'
           description: 'The {{ $labels.alarm_type }} alarm is active on {{ $labels.job }}. Run conclavectl doctor for recovery steps.'
+      - alert: conclaveHistoryForked
+        expr: conclave_server_forked_peers > 0
+        labels: { severity: critical }
+        annotations:
+          summary: 'Members have different histories.'
+          description: '{{ $labels.instance }} and a peer may each hold writes that the other lacks. Delete no data directory, and run conclavectl doctor.'
       - alert: conclaveApplyBehind
         expr: etcd_server_proposals_committed_total - etcd_server_proposals_applied_total > 4000
         for: 5m

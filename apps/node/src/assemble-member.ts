@@ -14,6 +14,7 @@ import { Member, type MemberPorts, type PollLoop, memberOptions } from '@conclav
 import { SharedBeats, persistAddresses } from '@conclave/peer-links';
 import { ETCD_VERSION, SYSTEM_CLOCK as clock, SYSTEM_SCHEDULER } from '@conclave/process';
 import type { Sha256 } from '@conclave/snapshot';
+import { historySummaryOf } from '@conclave/statemachine';
 import { FileBlobStore, RollingFiles, memberId } from '@conclave/storage';
 import { PortListener, type Tls } from '@conclave/sockets';
 import { PROCESS_FILES, pprofPage } from '@conclave/telemetry';
@@ -129,7 +130,8 @@ function hostPorts(context: NodeContext): Omit<MemberPorts, 'network' | 'process
     requestHashes: (revision, done) => {
       const others = opened.machine.members.filter(({ id }) => id !== opened.memberId);
       const request = { clusterId: opened.clusterId, revision, timeoutMs: HASH_TIMEOUT_MS, tls };
-      void fetchHashes(others, { ...request, addresses }, probe).then(done);
+      const history = historySummaryOf(opened.machine);
+      void fetchHashes(others, { ...request, history, addresses }, probe).then(done);
     },
     sha256,
     newBackupId: () => randomBytes(8).toString('hex'),

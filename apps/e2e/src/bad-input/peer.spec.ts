@@ -72,7 +72,7 @@ describe('a hello', () => {
       '/raft',
       { incarnation: 5n },
       'other-incarnation',
-      /^member [0-9a-f]+ has a wiped data directory; remove the member and add it again$/,
+      /^member [0-9a-f]+ has a wiped data directory, or one from another history$/,
     ],
     [
       'of a wiped member, with a snapshot',

@@ -385,9 +385,7 @@ describe('three members', () => {
     rmSync(victim.dataDir, { recursive: true });
     cluster.startMember(victim);
     await until('the condition is logged', () =>
-      victim.process.output.includes(
-        'has a wiped data directory; remove the member and add it again',
-      ),
+      victim.process.output.includes('has a wiped data directory, or one from another history'),
     );
     const others = cluster.members.slice(0, 2);
     const client = new RawClient((others[0] as MemberSlot).clientUrl);

@@ -1,13 +1,15 @@
 import type { Http1Handler, Tls } from '@conclave/sockets';
 import type { RemoteCluster } from '@conclave/member';
 import type { PeerAddresses } from '@conclave/peer-links';
-import type { Machine, MemberRecord } from '@conclave/statemachine';
+import { type Machine, type MemberRecord, historySummaryOf } from '@conclave/statemachine';
 import { type Probe, type Revision, hexId } from '@conclave/base';
-import type { HashResult, MvccStore } from '@conclave/mvcc';
+import type { HashResult } from '@conclave/mvcc';
 import type { MemberHash, StateHash } from '@conclave/replica';
-import { EtcdError } from '@conclave/wire';
+import { EtcdError, type HistorySummary, haveForked } from '@conclave/wire';
 import { PLAIN_TEXT, sendBody } from '@conclave/client-endpoints';
 import { readBody, requestPeer } from './peer-request.js';
+
+type HashedState = Pick<Machine, 'store' | 'history' | 'appliedIndex'>;
 
 const FETCH_MS = 5_000;
 const CLUSTER_ID_HEADER = 'x-etcd-cluster-id';
@@ -21,7 +23,7 @@ const LEADER_HEADER = 'x-conclave-has-leader';
  */
 export function peerHttp(
   clusterId: () => bigint,
-  machine: () => Pick<Machine, 'members' | 'feature' | 'store'>,
+  machine: () => Pick<Machine, 'members' | 'feature'> & HashedState,
   versions: () => string,
   hasLeader: () => boolean = () => false,
 ): Http1Handler {
@@ -30,7 +32,7 @@ export function peerHttp(
     ['/version', () => ['application/json', versions()]],
     ['/downgrade/enabled', () => ['text/plain', 'false']],
   ]);
-  const hash = peerHashHttp(clusterId, () => machine().store);
+  const hash = peerHashHttp(clusterId, machine);
   return (request, response) => {
     const path = (request.url ?? '').split('?', 1)[0];
     const send = (status: number, type: string, body: string): void => {
@@ -134,6 +136,7 @@ function parseMembers(body: string): RemoteCluster['members'] {
 }
 
 const PEER_HASH_PATH = '/members/hashkv';
+const HISTORY_HEADER = 'x-conclave-history';
 const REQUEST_BYTES_MAX = 4_096;
 /** etcd sends the store's own message here, without the `etcdserver: ` prefix. */
 const ERROR_MESSAGES: Readonly<Record<string, string>> = {
@@ -145,9 +148,9 @@ const ERROR_MESSAGES: Readonly<Record<string, string>> = {
  * etcd's HashKV protocol on the peer port: `GET /members/hashkv` with a JSON body. It needs no
  * link, so a member can compare its state with the others before it joins Raft.
  *
- * Serves the hash of `store`.
+ * The response includes the history, so that a fork is not mistaken for corruption.
  */
-export function peerHashHttp(clusterId: () => bigint, store: () => MvccStore): Http1Handler {
+export function peerHashHttp(clusterId: () => bigint, machine: () => HashedState): Http1Handler {
   return (request, response) => {
     const send = (status: number, body: string): void => {
       const type = status === 200 ? 'application/json' : PLAIN_TEXT;
@@ -163,7 +166,8 @@ export function peerHashHttp(clusterId: () => bigint, store: () => MvccStore): H
     readBody(request, REQUEST_BYTES_MAX, (body) => {
       const revision = parseRevision(body);
       if (revision === null) return send(400, 'error unmarshalling request\n');
-      store().hashKv(revision, (result) => {
+      machine().store.hashKv(revision, (result) => {
+        response.setHeader(HISTORY_HEADER, JSON.stringify(historySummaryOf(machine())));
         if (result.ok) send(200, responseJson(result));
         else send(400, `${ERROR_MESSAGES[result.code] ?? result.code}\n`);
       });
@@ -191,6 +195,8 @@ function responseJson(result: Extract<HashResult, { ok: true }>): string {
 
 export interface PeerHashRequest {
   readonly clusterId: bigint;
+  /** The caller's. The hash of a member with another history is not comparable. */
+  readonly history: HistorySummary;
   readonly revision: Revision;
   readonly timeoutMs: number;
   readonly tls?: Tls | null;
@@ -227,7 +233,7 @@ export function fetchHashes(
 
 async function fetchHash(url: string, request: PeerHashRequest): Promise<StateHash> {
   const { clusterId, revision, timeoutMs, tls = null, addresses } = request;
-  const { status, body } = await requestPeer(url, {
+  const { status, headers, body } = await requestPeer(url, {
     path: PEER_HASH_PATH,
     headers: {
       'Content-Type': 'application/json',
@@ -240,6 +246,10 @@ async function fetchHash(url: string, request: PeerHashRequest): Promise<StateHa
     addresses: { fallbacks: () => addresses?.tunnels(url) ?? [] },
   });
   if (status !== 200) throw new Error(body.trim() || `unexpected HTTP status ${status}`);
+  const history = JSON.parse(String(headers[HISTORY_HEADER] ?? null)) as HistorySummary | null;
+  if (history !== null && haveForked(history, request.history)) {
+    throw new Error('the histories have forked');
+  }
   const parsed = JSON.parse(body) as {
     header?: { revision?: unknown };
     hash?: unknown;

@@ -11,6 +11,10 @@ const CHECKS = { name: null, type: ['livez', 'readyz'] };
 export const SERVER_METRICS = [
   gauge('etcd_server_has_leader', 'Whether or not a leader exists. 1 is existence, 0 is not.'),
   gauge('etcd_server_is_leader', 'Whether or not this member is a leader. 1 if is, 0 otherwise.'),
+  gauge(
+    'conclave_server_forked_peers',
+    "The number of peers whose history has forked from this member's.",
+  ),
   gauge('etcd_server_is_learner', 'Whether or not this member is a learner. 1 if is, 0 otherwise.'),
   counter('etcd_server_leader_changes_seen_total', 'The number of leader changes seen.'),
   gauge(

@@ -64,6 +64,7 @@ export {
   type RaftAppend,
   type EntriesRequest,
   type PeerWatermark,
+  type LogObserver,
   type PeerProgress,
   type ProposedEntry,
   type ProposeResult,

@@ -130,7 +130,9 @@ export class Raft {
     const { hardState, cut, applied, entries } = initial;
     // The commit index is persisted only along with other writes, so `applied` may be ahead of it.
     const commit = Math.max(hardState.commit, applied, cut.index);
-    this.log = new RaftLog(cut.index, cut.term, applied, commit, entries, memoryBytesMax(config));
+    const { observer } = config;
+    const bytesMax = memoryBytesMax(config);
+    this.log = new RaftLog(cut.index, cut.term, applied, commit, entries, bytesMax, observer);
     this.unstable = new Unstable(hardState, this.log.lastIndex);
     this.tracker = new Tracker(config.inflightMessagesMax, config.inflightBytesMax);
     this.tracker.change(initial.confState, this.log.lastIndex + 1);

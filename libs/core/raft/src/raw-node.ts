@@ -21,6 +21,7 @@ import {
   recordApplied,
   takeCommitted,
 } from './log/apply.js';
+import { UNKNOWN_TERM } from './log/raft-log.js';
 import { maybeCommit } from './replication/commit.js';
 import {
   changeConf,
@@ -100,6 +101,12 @@ export class RawNode {
 
   get applied(): Index {
     return this.#raft.log.applied;
+  }
+
+  /** Returns 0 for an entry that is not in the log, and null for one that is only on disk. */
+  termAt(index: Index): Term | null {
+    const term = this.#raft.log.term(index);
+    return term === UNKNOWN_TERM ? null : term;
   }
 
   get lastIndex(): Index {

@@ -171,6 +171,15 @@ export interface RaftConfig {
   readonly confChangeValidation?: boolean;
   /** Seeds the randomized election timeouts. */
   readonly seed: number;
+  readonly observer?: LogObserver;
+}
+
+/** Lets the caller identify entries by more than their term and index. */
+export interface LogObserver {
+  /** Returns the data of a new leader's first entry. Without an observer, it is empty. */
+  firstEntry(): Uint8Array;
+  /** Called for each entry that is loaded or appended. It replaces any entries from its index on. */
+  appended(entry: Entry): void;
 }
 
 /** A lower bound on a member's durable state: its term, and the committed entries up to `index`. */

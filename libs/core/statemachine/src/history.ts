@@ -9,6 +9,8 @@ import type { EngineOp, EngineRow, Index, Term } from '@conclave/base';
 import {
   type Entry,
   EntryType,
+  type HistorySummary,
+  SUMMARY_EPOCHS_MAX,
   RequestField,
   RequestHeader,
   encodeInternalRaftRequest,
@@ -55,6 +57,15 @@ export function epochOf({ index, term, type, data }: Entry): Epoch | null {
 export function epochIdAt(epochs: readonly Epoch[], index: Index): number | null {
   const id = epochs.findLast((epoch) => epoch.index <= index)?.id ?? 0;
   return id === FORGOTTEN ? null : id;
+}
+
+export function historySummaryOf(machine: {
+  readonly history: HistoryView;
+  readonly appliedIndex: Index;
+}): HistorySummary {
+  const { history, appliedIndex } = machine;
+  const epochs = history.epochs.slice(-SUMMARY_EPOCHS_MAX).map(({ index, id }) => ({ index, id }));
+  return { origin: history.origin, appliedIndex, epochs };
 }
 
 export interface LogHistory {

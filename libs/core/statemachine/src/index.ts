@@ -22,6 +22,7 @@ export {
   epochEntryData,
   epochIdAt,
   epochOf,
+  historySummaryOf,
   lastCommonIndex,
 } from './history.js';
 export { forgetOldCluster, restoredRows, survivesRestore } from './backup/restored-state.js';

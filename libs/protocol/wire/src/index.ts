@@ -100,6 +100,14 @@ export {
   encodeRaftFrames,
 } from './raft/frame.js';
 export {
+  type EpochId,
+  type HistoryPosition,
+  type HistoryStamp,
+  type HistorySummary,
+  SUMMARY_EPOCHS_MAX,
+  haveForked,
+} from './raft/history.js';
+export {
   CONF_CHANGES_MAX,
   CONF_CONTEXT_BYTES_MAX,
   CONF_IDS_MAX,

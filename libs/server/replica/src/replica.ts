@@ -18,13 +18,15 @@ import { ApplyLoop } from './apply/apply-loop.js';
 import { MemberPublisher, MembershipSync } from './membership/configuration.js';
 import { UpgradeReporter } from './membership/upgrade-reporter.js';
 import { EntryTraces } from './telemetry/entry-traces.js';
+import { ForkGuard } from './history/fork-guard.js';
+import { LogEpochs } from './history/log-epochs.js';
 import { DiskMeter } from './leadership/disk-meter.js';
 import { LeaderRole } from './leadership/leader-role.js';
 import { Leadership, timeoutReason } from './leadership/leadership.js';
 import { LogRetention } from './snapshots/log-retention.js';
 import { requestTimeoutMs } from './proposals/member-proposal.js';
 import type { ReplicaOptions, ReplicaPorts } from './options.js';
-import { saveWatermarks } from './raft/watermarks.js';
+import { rollbackMessage, saveWatermarks } from './raft/watermarks.js';
 import { PhysicalCompaction } from './maintenance/physical-compaction.js';
 import { Proposer } from './proposals/proposer.js';
 import { RaftDriver } from './raft/raft-driver.js';
@@ -84,7 +86,8 @@ export class Replica implements ReplicaView {
   readonly #waiters = new AppliedWaiters(this.#timers);
   readonly #role: LeaderRole;
   readonly disk: DiskMeter;
-
+  readonly #epochs: LogEpochs;
+  readonly history: ForkGuard;
   readonly #configuration: MembershipSync;
   #stopped = false;
   #failed = false;
@@ -101,7 +104,9 @@ export class Replica implements ReplicaView {
     this.clock = ports.clock;
     this.disk = new DiskMeter(ports.log);
     this.#leadership = new Leadership(options.memberId, ports.probe);
-    this.#raft = newRaft(options, ports, this.slots, (text) => this.#fatal(text, 'rolled-back'));
+    const rolledBack = (text: string): void => this.#fatal(text, 'rolled-back');
+    this.#epochs = new LogEpochs(ports, options.seed, () => this.#raft);
+    this.#raft = newRaft(options, ports, this.slots, this.#epochs, rolledBack);
     this.#pollScheduler = new PollScheduler(options.tickMs, this.#raft, this.timeline, this.nowMs);
     const shared = {
       raft: this.#raft,
@@ -112,6 +117,11 @@ export class Replica implements ReplicaView {
       stopped: () => this.#stopped,
       wake: () => this.#driver.wake(),
     };
+    this.history = new ForkGuard(this.#epochs, {
+      ...ports,
+      ...shared,
+      rolledBack: (from, index) => rolledBack(rollbackMessage(from, index, this.commitIndex)),
+    });
     this.#configuration = new MembershipSync({ ...ports, ...shared, memberId: options.memberId });
     this.#proposer = new Proposer(
       {
@@ -186,8 +196,12 @@ export class Replica implements ReplicaView {
       {
         softState: (state) => this.#role.update(state),
         written: () => this.disk.appended(),
-        outgoing: (message) => this.#role.placement.outgoing(message),
-        installed: () => effects.snapshotInstalled(),
+        outgoing: (m) =>
+          this.history.outgoing(this.slots.idOf(m.to), this.#role.placement.outgoing(m)),
+        installed: () => {
+          this.#epochs.reset();
+          effects.snapshotInstalled();
+        },
         fatal,
       },
     );
@@ -272,7 +286,7 @@ export class Replica implements ReplicaView {
     if (this.#stopped || this.machine.isRemoved(from)) return;
     this.#pollScheduler.beforeMessages(messages, this.nowMs);
     for (const message of messages) {
-      if (this.#role.relay.take(message)) continue;
+      if (!this.history.admits(from, message) || this.#role.relay.take(message)) continue;
       this.#raft.step(message, this.slots.snapshotOf(message));
       this.#role.placement.incoming(from, message);
     }
@@ -283,6 +297,7 @@ export class Replica implements ReplicaView {
   peerState(id: bigint, isReachable: boolean): void {
     if (this.#stopped) return;
     const slot = this.slots.slotOf(id);
+    if (isReachable) this.history.reconnected(id);
     if (isReachable) this.#raft.reportReachable(slot);
     else this.#raft.reportUnreachable(slot);
     this.#pollScheduler.markActive(this.nowMs);
@@ -327,6 +342,8 @@ export class Replica implements ReplicaView {
       this.#raft.applyAhead(this.disk.latencyMs >= SLOW_DISK_MS);
       reportGauges(this.#ports.probe, this, this.#proposer.size);
     }
+    this.#epochs.poll();
+    this.history.poll(nowMs);
     this.#role.poll(nowMs);
     this.#driver.drain();
   }

@@ -3,6 +3,7 @@ import type { Channel, Clock, Index, StatusCode, Term, TraceSpan } from '@concla
 import type { ApplyResult, Machine } from '@conclave/statemachine';
 import type { WatchHub } from '@conclave/watch';
 import type { ConfChange } from '@conclave/wire';
+import type { ReplicaHistory } from './history/fork-guard.js';
 import type { LatencyTimeline } from './telemetry/timeline.js';
 
 /** Why a proposal or read failed. `api` maps these codes to etcd's errors. */
@@ -73,6 +74,7 @@ export interface ReplicaView {
   readonly memberId: bigint;
   readonly machine: Machine;
   readonly watches: WatchHub;
+  readonly history: ReplicaHistory;
   readonly term: Term;
   /** 0n if the leader is unknown. */
   readonly leaderId: bigint;

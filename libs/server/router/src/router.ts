@@ -169,6 +169,12 @@ export class Router implements CallHandler {
     if (members.linkCount === 0) floor.markUnconfirmed();
   }
 
+  /** Discards everything that refers to revisions of the previous history. */
+  historyChanged(): void {
+    this.#context.cache.clear();
+    this.#context.floor.reset();
+  }
+
   /**
    * Ends all streams, because watchers would skip the revisions that are written again. Clients
    * choose where to resume.

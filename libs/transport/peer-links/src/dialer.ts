@@ -19,6 +19,7 @@ import {
 import {
   type Hello,
   type HelloResponse,
+  type HistoryStamp,
   type Refusal,
   type RefusalCode,
   encodeLinkFrames,
@@ -39,6 +40,7 @@ import {
   LinkVersion,
   legacyVersion,
   negotiatedVersion,
+  withHistoryIfSupported,
 } from './link-version.js';
 import type { LinkOptions } from './options.js';
 import type { PeerAddresses } from './peer-addresses.js';
@@ -81,7 +83,7 @@ export interface DialerEvents {
   /** The handshake succeeded. Returns the socket's event handler, or a reason to reject it. */
   up(socket: FrameSocket, response: HelloResponse, url: string): FrameSocketEvents | string;
   /** The peer refused the handshake. The dialer retries, because the peer's state may change. */
-  refused(code: RefusalCode, text: string): void;
+  refused(code: RefusalCode, text: string, history?: HistoryStamp): void;
   /** The connection attempt failed. */
   failed(text: string): void;
 }
@@ -247,7 +249,7 @@ export class Dialer {
         attempt.race.next(new Error(reason));
       },
     });
-    socket.send(encodeLinkFrames([this.#target.hello()]));
+    socket.send(encodeLinkFrames([withHistoryIfSupported(this.#target.hello(), version)]));
   }
 
   #onHelloResponse(
@@ -309,7 +311,7 @@ export class Dialer {
       return this.#failed(`${url}: ${error.message}${adviceFor(error)}`);
     }
     if (error.refusal !== null) {
-      const { code, text } = error.refusal;
+      const { code, text, history } = error.refusal;
       this.#logOnce.log(`refused ${code}`, 'warn', 'connection rejected by member', {
         to: this.#target.label,
         url,
@@ -317,7 +319,7 @@ export class Dialer {
         code,
         error: text,
       });
-      this.#events.refused(code, text);
+      this.#events.refused(code, text, history);
     }
     this.#wait(this.#nextDelayMs());
   }

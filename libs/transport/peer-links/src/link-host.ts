@@ -10,7 +10,7 @@ import { type Beat, startBeat } from './beat.js';
 import { MuxServer } from '@conclave/call-mux';
 import type { LinkPorts } from './dialer.js';
 import type { FrameSocket, FrameSocketEvents } from './frame-socket.js';
-import { LinkVersion } from './link-version.js';
+import { LinkVersion, withHistoryIfSupported } from './link-version.js';
 import { LINK_CALLS_PORTS, type LinkOptions } from './options.js';
 
 export interface LinkHostPorts extends LinkPorts {
@@ -107,5 +107,6 @@ export class LinkHost {
 }
 
 function forVersion(frame: MembersFrame, version: number): MembersFrame {
-  return version >= LinkVersion.STATE_FILES ? frame : { ...frame, diskLatencyMs: 0 };
+  const known = withHistoryIfSupported(frame, version);
+  return version >= LinkVersion.STATE_FILES ? known : { ...known, diskLatencyMs: 0 };
 }

@@ -25,7 +25,7 @@ import {
   type SocketEnd,
   awaitHandshake,
 } from './frame-socket.js';
-import { LogOnce, readHello, refusal } from './handshake.js';
+import { LogOnce, readHello } from './handshake.js';
 import {
   LINK_VERSION_HEADER,
   LinkVersion,
@@ -195,7 +195,7 @@ export class LinkServer {
     const cause = `${reason.code} ${path} ${hostOf(peer)}`;
     const fields = { 'remote-peer': peer, path, code: reason.code, error: reason.text };
     this.#logOnce.log(cause, 'warn', 'rejected peer or gateway connection', fields);
-    socket.send(encodeLinkFrames([refusal(reason.code, reason.text)]));
+    socket.send(encodeLinkFrames([{ ...reason, type: 'refusal' }]));
     this.#sockets.delete(socket);
     socket.setEvents(IGNORED);
     socket.close(reason.code);

@@ -24,9 +24,11 @@ export const LinkVersion = {
   RAFT_FRAGMENTS: 4,
   /** The listener of `/raft` may request reverse connections. */
   REVERSE_CONNECTIONS: 5,
+  /** Raft messages, handshakes and `members` frames may carry positions in the history. */
+  HISTORY: 6,
 } as const;
 
-export const LINK_VERSION_MAX = LinkVersion.REVERSE_CONNECTIONS;
+export const LINK_VERSION_MAX = LinkVersion.HISTORY;
 
 export const LINK_VERSION_HEADER = 'conclave-link-version';
 
@@ -49,4 +51,12 @@ export function negotiatedVersion(headers: IncomingHttpHeaders): number | null {
 /** Returns the version of a build that sends no header, given the feature number in its handshake. */
 export function legacyVersion(feature: number): number {
   return feature >= LEGACY_UNARY_FEATURE ? LinkVersion.UNARY_FRAMES : LinkVersion.BASE;
+}
+
+/** Returns the frame or message without its `history` field if the link's version lacks it. */
+export function withHistoryIfSupported<T extends { readonly history?: unknown }>(
+  value: T,
+  version: number | null,
+): T {
+  return (version ?? 0) >= LinkVersion.HISTORY ? value : { ...value, history: undefined };
 }

@@ -15,6 +15,7 @@ import {
   DecodeError,
   type Hello,
   type HelloResponse,
+  type HistoryStamp,
   type LinkIdentity,
   type RaftMessage,
   type RefusalCode,
@@ -44,7 +45,7 @@ export interface PeerEvents {
   unreachable(to: bigint): void;
   /** The outgoing connection was established or lost. */
   connected(to: bigint, isUp: boolean): void;
-  refused(to: bigint, code: RefusalCode, text: string): void;
+  refused(to: bigint, code: RefusalCode, text: string, history?: HistoryStamp): void;
 }
 
 /** The target for dialing another member. */
@@ -124,7 +125,7 @@ export class PeerLinks {
     const label = name === '' ? target.label : `${name} (${target.label})`;
     const dialer = new Dialer(this.#options, this.#ports, { ...target, label }, urls, {
       up: (socket, response, url) => this.#up(peer, socket, response, url),
-      refused: (code, text) => this.#events.refused(id, code, text),
+      refused: (...reason) => this.#events.refused(id, ...reason),
       failed() {},
     });
     const peer: Peer = {

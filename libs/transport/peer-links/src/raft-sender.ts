@@ -16,7 +16,7 @@ import {
   encodeRaftFrameChunks,
   encodeRaftFrames,
 } from '@conclave/wire';
-import { LinkVersion } from './link-version.js';
+import { LinkVersion, withHistoryIfSupported } from './link-version.js';
 import type { LinkOptions } from './options.js';
 
 /** The limit on fragments that the operating system has not yet accepted. */
@@ -46,9 +46,10 @@ export class RaftSender {
   }
 
   /** Returns the number of messages that were dropped. Entries must not be modified afterwards. */
-  send(messages: readonly RaftMessage[]): number {
+  send(given: readonly RaftMessage[]): number {
     const { peerBufferedBytesMax, peerMessagesMax } = this.#options;
     const { bufferedBytes, linkVersion } = this.socket;
+    const messages = given.map((m) => withHistoryIfSupported(m, linkVersion));
     if (bufferedBytes > peerBufferedBytesMax || messages.length > peerMessagesMax) {
       return messages.length;
     }

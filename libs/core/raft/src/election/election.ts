@@ -76,7 +76,7 @@ function becomeCandidate(r: Raft): void {
   emitRole(r);
 }
 
-/** The new leader appends an empty entry, which allows the entries of earlier terms to commit. */
+/** The new leader appends an entry at once, which allows the entries of earlier terms to commit. */
 function becomeLeader(r: Raft): void {
   assert(r.role === Role.CANDIDATE, 'only a candidate becomes leader');
   reset(r, r.term, r.slot);
@@ -91,7 +91,7 @@ function becomeLeader(r: Raft): void {
     r.uncommittedBytes += r.log.entry(i).data.length;
   }
   emitRole(r);
-  appendAsLeader(r, EntryType.NORMAL, EMPTY);
+  appendAsLeader(r, EntryType.NORMAL, r.config.observer?.firstEntry() ?? EMPTY);
   r.termFirstIndex = r.log.lastIndex;
   // The uncommitted entries may include a previous leader's configuration change, so new changes
   // wait until the first entry of this term is applied. This also ensures that the leader has

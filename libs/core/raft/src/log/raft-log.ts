@@ -11,6 +11,7 @@
 import { assert, assertEq, assertLe, assertLt, type Index, type Term } from '@conclave/base';
 import { type Entry, EntryType } from '@conclave/wire';
 import { NO_ENTRIES } from '../message.js';
+import type { LogObserver } from '../types.js';
 import { TermRuns } from './term-runs.js';
 
 /** The term of an entry that is only on disk. */
@@ -32,6 +33,7 @@ export class RaftLog {
   /** The last index that was returned in a Ready to be applied. */
   applying: Index;
   applied: Index;
+  readonly #observer: LogObserver | null;
   readonly #runs = new TermRuns();
   /** Evicted positions are cleared, so that their data can be freed. */
   #entries: (Entry | null)[] = [];
@@ -53,7 +55,9 @@ export class RaftLog {
     commit: Index,
     tail: Iterable<Entry>,
     bytesMax = Number.POSITIVE_INFINITY,
+    observer: LogObserver | null = null,
   ) {
+    this.#observer = observer;
     this.cutIndex = cutIndex;
     this.cutTerm = cutTerm;
     this.memoryFirst = cutIndex + 1;
@@ -179,6 +183,7 @@ export class RaftLog {
     );
     this.#runs.append(entry.index, entry.term);
     this.#entries.push(entry);
+    this.#observer?.appended(entry);
     this.lastIndex = entry.index;
     this.#bytes += entryBytes(entry);
     if (entry.type === EntryType.CONF_CHANGE && entry.index > this.applied) {

@@ -47,6 +47,12 @@ const FRAMES: LinkFrame[] = [
     name: '',
   },
   { type: 'refusal', code: 'stopping', text: 'the member stops' },
+  {
+    type: 'refusal',
+    code: 'removed',
+    text: '',
+    history: { committed: { index: 9, term: 2, id: 2 ** 52 - 1 }, matchId: null, isForked: false },
+  },
   OPEN,
   { ...OPEN, callId: 1, timeoutMs: null, metadata: new Map() },
   { type: 'data', callId: 1, fragment: new Uint8Array(0), last: true },
@@ -104,6 +110,7 @@ const FRAMES: LinkFrame[] = [
     appliedIndex: 9,
     members: [],
     diskLatencyMs: 200,
+    history: { origin: 5, appliedIndex: 9, epochs: [{ index: 4, id: 5 }] },
   },
   {
     type: 'snapshot-begin',

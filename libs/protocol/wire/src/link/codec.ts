@@ -86,7 +86,7 @@ export function sizeOfLinkFrame(frame: LinkFrame): number {
     case 'end':
       return 16 + frame.message.length;
     case 'members':
-      return 32 + frame.members.length * 96;
+      return 32 + frame.members.length * 96 + (frame.history?.epochs.length ?? 0) * 12;
     default:
       return 64;
   }
@@ -258,6 +258,7 @@ function readFrame(r: ByteReader): LinkFrame {
     case FrameType.MEMBERS:
     case FrameType.MEMBERS_DATED:
     case FrameType.DISK_LATENCY:
+    case FrameType.HISTORY_SUMMARY:
       return readMembers(r, type);
     case FrameType.SNAPSHOT_BEGIN:
       return readSnapshotBegin(r);

@@ -35,6 +35,10 @@ export const FrameType = {
   /** A prefix of a `members` frame. */
   DISK_LATENCY: 25,
   LENGTH: 26,
+  /** A prefix of a `hello` or `refusal` frame. */
+  HISTORY_STAMP: 27,
+  /** A prefix of a `members` frame, before `DISK_LATENCY`. */
+  HISTORY_SUMMARY: 28,
 } as const;
 
 /** Truncates `text` to a length that the decoder accepts. */

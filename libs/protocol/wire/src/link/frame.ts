@@ -1,4 +1,5 @@
 import type { Index, Metadata, StatusCode, Term, WriteSequence } from '@conclave/base';
+import type { HistoryStamp, HistorySummary } from '../raft/history.js';
 import type { SnapshotMeta } from '../raft/message.js';
 
 /**
@@ -42,6 +43,8 @@ export interface Hello {
   readonly name: string;
   /** Lets a member that does not recognize the dialer fetch its membership. Empty for a gateway. */
   readonly peerURLs: readonly string[];
+  /** Absent for a gateway, and below link version 6. */
+  readonly history?: HistoryStamp | undefined;
 }
 
 /** The identity that a member presents in a handshake. */
@@ -54,6 +57,8 @@ export interface LinkIdentity {
   readonly name: string;
   /** The advertised peer URLs. Absent for a gateway. */
   readonly peerURLs?: readonly string[];
+  /** Returns the stamp for a handshake with member `to`. */
+  readonly stampFor?: (to: bigint) => HistoryStamp | undefined;
 }
 
 export interface HelloResponse {
@@ -81,6 +86,8 @@ export type RefusalCode =
 export interface RefusalReason {
   readonly code: RefusalCode;
   readonly text: string;
+  /** Only in response to a `hello` that has one. */
+  readonly history?: HistoryStamp | undefined;
 }
 
 /** Rejects a `hello`. The connection is then closed. */
@@ -245,6 +252,8 @@ export interface MembersFrame {
    * values require link protocol version 3.
    */
   readonly diskLatencyMs?: number;
+  /** Requires link protocol version 6. */
+  readonly history?: HistorySummary | undefined;
 }
 
 /** Offers a snapshot. The `snapshot-ack` reply selects the first chunk to send. */

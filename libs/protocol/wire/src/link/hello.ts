@@ -4,5 +4,6 @@ import type { Hello, LinkIdentity } from './frame.js';
 export function memberHello(identity: LinkIdentity, to: bigint): Hello {
   const { clusterId, memberId: from, incarnation, feature, name, peerURLs = [] } = identity;
   const ids = { clusterId, from, to, incarnation, session: 0n };
-  return { type: 'hello', role: 'member', ...ids, feature, name, peerURLs };
+  const history = identity.stampFor?.(to);
+  return { type: 'hello', role: 'member', ...ids, feature, name, peerURLs, history };
 }

@@ -2,6 +2,7 @@
 import { assertLe } from '@conclave/base';
 import type { ByteReader } from '../format/byte-reader.js';
 import type { ByteWriter } from '../format/byte-writer.js';
+import { putSummary, readSummary } from '../raft/history.js';
 import { FrameType, NAME_BYTES_MAX, putUrls, truncate } from './fields-codec.js';
 import type { LinkMember, MembersFrame } from './frame.js';
 
@@ -10,7 +11,11 @@ const URLS_MAX = 64;
 
 export function putMembers(frame: MembersFrame, w: ByteWriter): void {
   assertLe(frame.members.length, MEMBERS_MAX, 'members in a frame');
-  const { diskLatencyMs = 0 } = frame;
+  const { diskLatencyMs = 0, history } = frame;
+  if (history !== undefined) {
+    w.u8(FrameType.HISTORY_SUMMARY);
+    putSummary(history, w);
+  }
   if (diskLatencyMs > 0) {
     w.u8(FrameType.DISK_LATENCY);
     w.number(diskLatencyMs);
@@ -33,6 +38,12 @@ export function putMembers(frame: MembersFrame, w: ByteWriter): void {
 
 /** `type` is the frame's first byte. */
 export function readMembers(r: ByteReader, type: number): MembersFrame {
+  if (type !== FrameType.HISTORY_SUMMARY) return readWithLatency(r, type);
+  const history = readSummary(r);
+  return { ...readWithLatency(r, r.u8()), history };
+}
+
+function readWithLatency(r: ByteReader, type: number): MembersFrame {
   if (type !== FrameType.DISK_LATENCY) return readMemberList(r, type);
   const diskLatencyMs = r.number();
   if (diskLatencyMs === 0) r.fail('the disk latency must not be 0');

@@ -72,6 +72,7 @@ function refusal(bytes: Uint8Array): string {
 const EVERY_TYPE = Object.values(MessageType).map((type) =>
   message({
     type,
+    history: { committed: { index: MAX, term: MAX, id: 0 }, matchId: null, isForked: true },
     term: MAX,
     logTerm: 1,
     index: 2 ** 32,
@@ -171,7 +172,7 @@ describe('Raft frames', () => {
     };
     expect(change(HEAD_BYTES + 1, 0)).toMatch(/unknown message type 0/);
     expect(change(HEAD_BYTES + 1, 15)).toMatch(/unknown message type 15/);
-    expect(change(HEAD_BYTES + 2, 8)).toMatch(/unknown message flags 8/);
+    expect(change(HEAD_BYTES + 2, 16)).toMatch(/unknown message flags 16/);
     expect(change(HEAD_BYTES + 2, 6)).toMatch(/the snapshot flag does not match the message type/);
     expect(change(HEAD_BYTES + 10, 2)).toMatch(/unknown entry type 2/);
   });

@@ -9,6 +9,7 @@ import {
   writeEntry,
   writeEntryHeader,
 } from './entry.js';
+import { STAMP_BYTES_MAX, putStamp, readStamp } from './history.js';
 import { type Entry, MessageType, type RaftMessage } from './message.js';
 import { putSnapshotMeta, readSnapshotMeta } from './state.js';
 
@@ -17,7 +18,7 @@ import { putSnapshotMeta, readSnapshotMeta } from './state.js';
  *
  *   format (1 byte) | cluster ID | from | to (8 bytes each) | count | count x message
  *   message: type (1) | flags (1) | term logTerm index commit rejectHint context (varints)
- *            [entry count, entries] [snapshot metadata]
+ *            [history stamp] [entry count, entries] [snapshot metadata]
  *
  * Member IDs appear once, in the header. The `raft` package identifies members by local slot
  * numbers, so the caller passes the two slots to the decoder. The caller must also translate a slot
@@ -35,14 +36,15 @@ const RAFT_MESSAGE_ENTRIES_MAX = 1_048_576;
 
 const RAFT_FRAME_FORMAT = 1;
 const HEADER_BYTES = 25 + 3;
-/** Type, flags, six varints of up to eight bytes, and the entry count. */
-const MESSAGE_BYTES_MAX = 2 + 6 * 8 + 4;
+/** Type, flags, six varints of up to eight bytes, the stamp and the entry count. */
+const MESSAGE_BYTES_MAX = 2 + 6 * 8 + STAMP_BYTES_MAX + 4;
 const MESSAGE_BYTES_MIN = 8;
 
 const HAS_REJECT = 1;
 const HAS_ENTRIES = 2;
 const HAS_SNAPSHOT = 4;
-const FLAGS_END = 8;
+const HAS_HISTORY = 8;
+const FLAGS_END = 16;
 
 export interface RaftFrameHeader {
   readonly clusterId: bigint;
@@ -148,7 +150,8 @@ function putFields(m: RaftMessage, w: ByteWriter): void {
   w.u8(
     (m.reject ? HAS_REJECT : 0) |
       (entries.length > 0 ? HAS_ENTRIES : 0) |
-      (snapshot === null ? 0 : HAS_SNAPSHOT),
+      (snapshot === null ? 0 : HAS_SNAPSHOT) |
+      (m.history === undefined ? 0 : HAS_HISTORY),
   );
   w.number(m.term);
   w.number(m.logTerm);
@@ -156,6 +159,7 @@ function putFields(m: RaftMessage, w: ByteWriter): void {
   w.number(m.commit);
   w.number(m.rejectHint);
   w.number(m.context);
+  if (m.history !== undefined) putStamp(m.history, w);
   if (entries.length > 0) w.number(entries.length);
 }
 
@@ -194,6 +198,7 @@ function readMessage(r: ByteReader, from: number, to: number): RaftMessage {
   const commit = r.number();
   const rejectHint = r.number();
   const context = r.number();
+  const history = (flags & HAS_HISTORY) === 0 ? undefined : readStamp(r);
   const entries = (flags & HAS_ENTRIES) === 0 ? NO_ENTRIES : readEntries(r, type, term, index);
   const hasSnapshot = (flags & HAS_SNAPSHOT) !== 0;
   if (hasSnapshot !== (type === MessageType.SNAPSHOT))
@@ -213,6 +218,7 @@ function readMessage(r: ByteReader, from: number, to: number): RaftMessage {
     context,
     entries,
     snapshot,
+    history,
   };
 }
 

@@ -1,4 +1,5 @@
 import type { Index, Term } from '@conclave/base';
+import type { HistoryStamp } from './history.js';
 
 /**
  * The types of Raft's messages and persistent state.
@@ -8,7 +9,7 @@ import type { Index, Term } from '@conclave/base';
  */
 
 export const EntryType = {
-  /** An InternalRaftRequest, or no data for the entry that starts a leader's term. */
+  /** An InternalRaftRequest, or no data for the first entry of a term without an epoch. */
   NORMAL: 0,
   /** An encoded `ConfChange`, or no data to leave a joint configuration. */
   CONF_CHANGE: 1,
@@ -119,4 +120,6 @@ export interface RaftMessage {
   readonly context: number;
   readonly entries: readonly Entry[];
   readonly snapshot: SnapshotMeta | null;
+  /** Added and checked by the replica; Raft ignores it. Released builds neither send nor accept it. */
+  readonly history?: HistoryStamp | undefined;
 }

@@ -16,6 +16,7 @@ import {
   StatusRequest,
   StatusResponse,
 } from '@conclave/wire';
+import { describeFork } from '@conclave/replica';
 import type { Alarm } from '@conclave/statemachine';
 import { type ApiContext, wireBytes } from '../context.js';
 import { failureOf } from '../error-table.js';
@@ -35,6 +36,7 @@ export function statusOf(api: ApiContext): StatusResponse {
   const errors = replica.machine.alarms.map(alarmText);
   if (replica.machine.importPhase !== 'none') errors.push(failureOf('importing').message);
   if (replica.isDiskStalled) errors.push('conclave: the disk has stalled');
+  errors.push(...replica.history.forks.map(describeFork));
   if (replica.leaderId === 0n) errors.unshift(failureOf('no-leader').message);
   return StatusResponse.create({
     version: options.reportedVersion,

@@ -39,6 +39,11 @@ export const CLUSTER_ID = 77n;
 export const BOOTSTRAP_MS = 1_700_000_000_000;
 
 export class FakeReplica implements ReplicaView {
+  history: ReplicaView['history'] = {
+    epochs: [],
+    committed: { index: 0, term: 0, id: 0 },
+    forks: [],
+  };
   readonly tasks = new TaskQueue();
   readonly clock = new VirtualClock();
   readonly trail = new AuditLog({

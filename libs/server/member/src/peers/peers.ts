@@ -11,10 +11,11 @@ import type {
   OutgoingEvents,
   OutgoingStream,
 } from '@conclave/snapshot';
-import type { MemberRecord } from '@conclave/statemachine';
+import { type MemberRecord, historySummaryOf } from '@conclave/statemachine';
 import type {
   Hello,
   HelloResponse,
+  HistoryStamp,
   LinkIdentity,
   MembersFrame,
   RaftMessage,
@@ -57,7 +58,7 @@ export interface PeerNetworkEvents {
   messages(from: bigint, messages: readonly RaftMessage[]): void;
   unreachable(to: bigint): void;
   connected(to: bigint, isUp: boolean): void;
-  refused(to: bigint, code: RefusalCode, text: string): void;
+  refused(to: bigint, code: RefusalCode, text: string, history?: HistoryStamp): void;
   /** This member has opened a connection on behalf of a peer that cannot reach it. */
   dialedInReverse(): void;
   acceptSnapshot(from: bigint, stream: IncomingStream): IncomingEvents;
@@ -110,6 +111,7 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
   readonly handler: CallHandler;
   readonly acceptSnapshot: PeerNetworkEvents['acceptSnapshot'];
   readonly #ports: PeersPorts;
+  readonly #identity: LinkIdentity;
   readonly #network: PeerNetwork;
   readonly #known: KnownPeers;
   /** The URLs that each member advertised in its handshake. */
@@ -125,6 +127,7 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
 
   constructor(ports: PeersPorts, known: readonly KnownPeer[]) {
     this.#ports = ports;
+    this.#identity = { ...ports.identity, stampFor: (to) => ports.replica()?.history.stampFor(to) };
     this.handler = ports.handler;
     this.acceptSnapshot = ports.acceptSnapshot;
     this.#network = ports.network(this);
@@ -137,7 +140,7 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
   }
 
   identity(): LinkIdentity {
-    return this.#ports.identity;
+    return this.#identity;
   }
 
   send(to: bigint, messages: readonly RaftMessage[]): void {
@@ -145,6 +148,7 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
   }
 
   connectedSinceMs(id: bigint): number | null {
+    if (this.#ports.replica()?.history.isForked(id) === true) return null;
     return this.#connectedSinceMs.get(id) ?? null;
   }
 
@@ -178,9 +182,21 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
     const feature = this.#ports.replica()?.machine.feature ?? 0;
     const reason = validateHello(hello, identity, path, (id) => this.#lookup(id), feature);
     if (reason?.code === 'unknown-member') this.#fetchMembers(hello.peerURLs);
-    if (reason !== null || hello.role !== 'member') return done(reason);
+    if (reason !== null) return done(this.#withHistory(reason, hello));
+    if (hello.role !== 'member') return done(null);
     this.#recordAdvertisedUrls(hello.from, hello.peerURLs);
     incarnations.learn(hello.from, hello.incarnation, () => done(null));
+  }
+
+  /** Lets the dialer distinguish a fork from a reason to exit. */
+  #withHistory(reason: RefusalReason, hello: Hello): RefusalReason {
+    const history = this.#ports.replica()?.history;
+    if (history === undefined || hello.history === undefined || !endsMember(reason.code)) {
+      return reason;
+    }
+    const isForked = history.explainsRejection(hello.from, hello.history, null);
+    const text = isForked ? `the history of member ${hexId(hello.from)} has forked` : reason.text;
+    return { code: reason.code, text, history: { ...history.stampFor(hello.from), isForked } };
   }
 
   validateHelloResponse(response: HelloResponse, id: bigint): string | null {
@@ -201,13 +217,15 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
     this.#ports.replica()?.peerState(to, isUp);
   }
 
-  refused(to: bigint, code: RefusalCode, text: string): void {
+  refused(to: bigint, code: RefusalCode, text: string, stamp?: HistoryStamp): void {
     if (code === 'feature-too-low') {
       return this.#ports.fatal(`a peer rejected this member: ${text}`);
     }
     if (code === 'other-cluster') return this.#warnOtherCluster(to, text);
+    if (!endsMember(code)) return;
+    if (this.#ports.replica()?.history.explainsRejection(to, stamp, code) === true) return;
     // Every peer repeats the rejection on every attempt, so only the first is handled.
-    if (this.#wasRefused || (code !== 'removed' && code !== 'other-incarnation')) return;
+    if (this.#wasRefused) return;
     this.#wasRefused = true;
     const fields = { 'remote-peer-id': hexId(to), code, error: text };
     this.#ports.probe.log('warn', 'peer rejected this member', fields);
@@ -249,6 +267,7 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
       appliedIndex: replica?.machine.appliedIndex ?? 0,
       members,
       diskLatencyMs: replica?.disk.latencyMs ?? 0,
+      history: replica === null ? undefined : historySummaryOf(replica.machine),
     };
   }
 
@@ -346,7 +365,7 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
         'remote-peer-id': hexId(to),
         error: text,
         advice:
-          'to join their cluster, run `conclavectl member add`, then start this member with an empty data directory and ' +
+          'to join their cluster, run `conclavectl member add`, move the data directory of this member aside, and start it with ' +
           '--initial-cluster-state existing',
       },
     );
@@ -362,6 +381,10 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
     const incarnation = replicated === 0n ? this.#ports.incarnations.of(id) : replicated;
     return { state: 'member', incarnation };
   }
+}
+
+function endsMember(code: RefusalCode): code is 'removed' | 'other-incarnation' {
+  return code === 'removed' || code === 'other-incarnation';
 }
 
 export interface PeerProberPorts {

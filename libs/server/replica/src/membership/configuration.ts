@@ -16,6 +16,7 @@ import {
 } from '@conclave/wire';
 import type { PeerTransport, ReplicaOptions } from '../options.js';
 import type { SlotTable } from '../raft/slot-table.js';
+import { REPLACE_ADVICE } from '../raft/watermarks.js';
 import { proposal } from '../proposals/member-proposal.js';
 import type { Proposal, ProposalResult } from '../types.js';
 
@@ -228,10 +229,7 @@ export class MemberPublisher {
       }
       if (!result.result.ok) {
         const wiped = result.result.code === 'member-exists';
-        if (wiped)
-          this.#ports.refused(
-            'this member has a wiped data directory; remove the member and add it again',
-          );
+        if (wiped) this.#ports.refused(`this member has a wiped data directory: ${REPLACE_ADVICE}`);
         return;
       }
       this.#done = true;

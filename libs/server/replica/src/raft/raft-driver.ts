@@ -33,8 +33,8 @@ export interface RaftDriverEvents {
   softState(state: SoftState): void;
   /** Called when an append became durable. */
   written(): void;
-  /** Returns the message to send in place of `message`. */
-  outgoing(message: RaftMessage): RaftMessage;
+  /** Returns the message to send in place of `message`, or null to drop it. */
+  outgoing(message: RaftMessage): RaftMessage | null;
   /** Called after a snapshot replaced the state. */
   installed(): void;
   fatal(message: string): void;
@@ -120,6 +120,7 @@ export class RaftDriver {
   #queue(messages: readonly RaftMessage[]): void {
     for (const original of messages) {
       const message = this.#events.outgoing(original);
+      if (message === null) continue;
       const queue = this.#outbox.get(message.to);
       if (queue) queue.push(message);
       else this.#outbox.set(message.to, [message]);

@@ -1,6 +1,7 @@
 import { type Probe, assert, assertLe, hexId } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
 import {
+  type LogObserver,
   type RaftConfig,
   type RaftEvent,
   type RaftInitialState,
@@ -22,6 +23,7 @@ export function newRaft(
   options: ReplicaOptions,
   ports: ReplicaPorts,
   slots: SlotTable,
+  observer: LogObserver,
   rolledBack: (message: string) => void,
 ): RawNode {
   const initial: RaftInitialState = {
@@ -30,7 +32,7 @@ export function newRaft(
     watermarks: loadWatermarks(ports.watermarks, slots),
   };
   const events = raftEvents(options.memberId, slots, ports.probe, rolledBack);
-  return new RawNode(raftConfig(options, slots), initial, events);
+  return new RawNode({ ...raftConfig(options, slots), observer }, initial, events);
 }
 
 /**

@@ -41,8 +41,9 @@ export function saveWatermarks(
 /** Advice for the operator of a member that has lost durable state. */
 export const REPLACE_ADVICE =
   'this member may have lost votes, so it cannot safely rejoin. ' +
-  'Run `conclavectl member remove` and `conclavectl member add`, then start it with ' +
-  '--initial-cluster-state existing and an empty data directory';
+  'If the other members have a quorum, run `conclavectl member remove` and `conclavectl member add`, ' +
+  'move its data directory aside, and start it with --initial-cluster-state existing. ' +
+  'Otherwise keep the data and run `conclavectl doctor`';
 
 export function rollbackMessage(from: bigint, held: number, last: number): string {
   return (

@@ -31,7 +31,7 @@ const CLUSTER = 77n;
 /** One member's durable storage and its running process. */
 export class MiniMember {
   readonly id: bigint;
-  readonly home: MemoryHome;
+  home: MemoryHome;
   /** Null after a crash. */
   process: Member | null = null;
   snapshots: SnapshotTransfer | null = null;

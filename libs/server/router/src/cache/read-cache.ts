@@ -160,14 +160,14 @@ export class ReadCache {
     const { revision, response } = result;
     if (revision < validation.floor) {
       this.#floor.markUnconfirmed();
-      this.#clear();
+      this.clear();
       return this.#abandon(validation);
     }
     this.#floor.record(validation.leader, revision);
     this.#isAuthEnabled = response.authVersion > 0;
     // Neither is set during an import, or by release 8a0dfd4 while authentication is enabled.
     if (!response.isOpen && !this.#isAuthEnabled) this.#suspend();
-    else if (!response.isComplete) this.#clear();
+    else if (!response.isComplete) this.clear();
     else return this.#serve(validation, result);
     this.#abandon(validation);
   }
@@ -224,7 +224,7 @@ export class ReadCache {
     if (leader === null) return null;
     if (leader !== this.#leader) {
       this.#leader = leader;
-      this.#clear();
+      this.clear();
       return null;
     }
     const readers = this.#isAuthEnabled ? new BatchReaders(this.#permissions) : null;
@@ -264,11 +264,11 @@ export class ReadCache {
     this.#isSuspended = true;
     this.#suspendedUntilMs = this.#ports.clock.monotonicMs() + SUSPEND_MS;
     this.#credit = CREDIT_INITIAL;
-    this.#clear();
+    this.clear();
   }
 
   /** Starts a new generation. */
-  #clear(): void {
+  clear(): void {
     this.#generation++;
     if (this.#validAt !== NONE) this.#entries.clear();
     this.#permissions.clear();

@@ -30,6 +30,7 @@ class PoolFixture {
     this.pool = new LinkPool({ orphanMs: ORPHAN_MS }, ports, seeds, {
       linkUp: ({ linkId }) => void this.routed.add(linkId),
       linkDown: (linkId) => expect(this.routed.delete(linkId)).toBe(true),
+      historyChanged() {},
       memberReport: (linkId, { members }) => {
         expect(this.routed.has(linkId)).toBe(true);
         this.list = members;

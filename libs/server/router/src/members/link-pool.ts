@@ -14,6 +14,9 @@ import { type Channel, type Clock, type Probe, hexId } from '@conclave/base';
 import type { HelloResponse, MembersFrame, RefusalCode } from '@conclave/wire';
 import type { RouterOptions } from '../options.js';
 import type { Router } from '../router.js';
+import { ServedHistory } from './served-history.js';
+
+type LinkRouter = Pick<Router, 'linkUp' | 'linkDown' | 'memberReport' | 'historyChanged'>;
 
 /** Dials `url` immediately, and again after each failure or disconnect, until it is closed. */
 export type Dial = (url: string, owner: DialOwner) => DialHandle;
@@ -70,7 +73,8 @@ const LIST_TRUSTED_MS = 60_000;
 export class LinkPool {
   readonly #options: Pick<RouterOptions, 'orphanMs'>;
   readonly #ports: LinkPoolPorts;
-  readonly #router: Pick<Router, 'linkUp' | 'linkDown' | 'memberReport'>;
+  readonly #router: LinkRouter;
+  readonly #history = new ServedHistory();
   readonly #endpoints = new Map<string, PeerEndpoint>();
   readonly #linked = new Set<bigint>();
   /** The links whose member has reported a nonzero applied index. */
@@ -91,7 +95,7 @@ export class LinkPool {
     options: Pick<RouterOptions, 'orphanMs'>,
     ports: LinkPoolPorts,
     seeds: readonly string[],
-    router: Pick<Router, 'linkUp' | 'linkDown' | 'memberReport'>,
+    router: LinkRouter,
   ) {
     this.#options = options;
     this.#ports = ports;
@@ -188,9 +192,19 @@ export class LinkPool {
     const linkId = this.#nextLinkId++;
     const id = hexId(memberId);
     probe.log('info', 'connected to member', { 'member-id': id, name, url });
+    let wasServed = true;
     return {
       up: (channel) => this.#router.linkUp({ linkId, memberId, channel }),
       members: (frame) => {
+        const isServed = this.#isServed(linkId, id, frame);
+        if (wasServed && !isServed) {
+          probe.log('error', 'ignoring a member whose history has diverged', {
+            'member-id': id,
+            url,
+          });
+        }
+        wasServed = isServed;
+        if (!isServed) return;
         const isCurrent = this.#isCurrentList(linkId, frame);
         if (isCurrent) this.#applyList(frame);
         this.#router.memberReport(linkId, isCurrent ? frame : { ...frame, members: [] });
@@ -199,6 +213,7 @@ export class LinkPool {
         this.#linked.delete(memberId);
         this.#linklessSinceMs = this.#ports.clock.monotonicMs();
         this.#linksWithIndex.delete(linkId);
+        this.#history.linkClosed(linkId);
         endpoint.memberId = 0n;
         const level = this.#closed ? 'info' : 'warn';
         probe.log(level, 'lost connection to member', { 'member-id': id, url, error });
@@ -207,6 +222,19 @@ export class LinkPool {
         this.#unpark(memberId);
       },
     };
+  }
+
+  #isServed(linkId: number, memberId: string, frame: MembersFrame): boolean {
+    const result = this.#history.check(linkId, frame, this.#ports.clock.monotonicMs());
+    if (result !== 'changed') return result === 'same';
+    this.#ports.probe.log('warn', 'the cluster has continued with another history', {
+      'member-id': memberId,
+      advice: 'this is expected after a restore; otherwise run `conclavectl doctor`',
+    });
+    this.#listTerm = 0;
+    this.#listIndex = 0;
+    this.#router.historyChanged();
+    return true;
   }
 
   /**

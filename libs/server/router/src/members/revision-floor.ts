@@ -7,7 +7,7 @@
  * authoritative, so a lower revision in its response replaces the floor. Such a read is sent after
  * all links were lost, because replacing the store requires a restart of every member.
  *
- * Invariants: only that read can lower `revision`. A waiter is notified once, unless it stops
+ * Invariants: only that read and `reset` can lower `revision`. A waiter is notified once, unless it stops
  * waiting.
  */
 import {
@@ -144,6 +144,14 @@ export class RevisionFloor {
    */
   markUnconfirmed(): void {
     this.#isConfirmed = this.#revision === 0;
+  }
+
+  /** Called if the cluster has another history, in which the revisions mean something else. */
+  reset(): void {
+    this.#table.forgetRevisions();
+    this.#revision = 0;
+    this.#isConfirmed = true;
+    this.#lowered();
   }
 
   /** Finds a member that is up to date as of now or later, and passes it to `waiter`. */

@@ -1,0 +1,120 @@
+/** Members whose histories have forked keep their data, report the fork, and serve only with a quorum. */
+import { cpSync, renameSync, rmSync } from 'node:fs';
+import { decodeUtf8 } from '@conclave/base';
+import { Client } from '@conclave/sdk';
+import type { RangeResponse } from '@conclave/wire';
+import { RawClient } from '../testing/clients/raw-client.js';
+import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
+import { healthy, httpGet, until } from '../testing/process.js';
+
+const DIVERGED = 'the history of this member has diverged from a peer';
+
+let cluster: TestCluster;
+afterEach(async () => cluster?.stop());
+
+async function start(members: readonly MemberSlot[], flags: string[] = []): Promise<void> {
+  for (const member of members) cluster.startMember(member, flags);
+  for (const member of members) await healthy(member);
+}
+
+async function stop(members: readonly MemberSlot[]): Promise<void> {
+  await Promise.all(members.map(({ process }) => process.stop('SIGTERM')));
+}
+
+/** Resolves when each of `members` has applied the write. */
+async function put(members: readonly MemberSlot[], key: string): Promise<void> {
+  for (const [i, { clientUrl }] of members.entries()) {
+    const client = new Client(clientUrl);
+    // The leader may change at any time, and both requests are idempotent.
+    const send = () => (i === 0 ? client.kv.put(key, 'v') : client.kv.get(key));
+    await until(`${key} is written`, () =>
+      send().then(
+        () => true,
+        () => false,
+      ),
+    );
+    client.close();
+  }
+}
+
+/** Returns the keys of the first read that succeeds. */
+async function keysAt(url: string): Promise<string> {
+  const client = new RawClient(url);
+  let response = null as RangeResponse | null;
+  const all = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
+  await until(
+    'a read',
+    async () => (response = await client.range(all).catch(() => null)) !== null,
+  );
+  client.close();
+  return (response?.kvs ?? []).map(({ key }) => decodeUtf8(key)).join(' ');
+}
+
+function forkedPeers({ clientUrl }: MemberSlot, count: number): Promise<void> {
+  return until(`${count} forked peers`, async () => {
+    const { body } = await httpGet(`${clientUrl}/metrics`);
+    return body.includes(`\nconclave_server_forked_peers ${count}\n`);
+  });
+}
+
+function logged({ process }: MemberSlot, text: string): Promise<void> {
+  return until(`"${text}" is logged`, () => process.output.includes(text));
+}
+
+function putBack({ dataDir }: MemberSlot): void {
+  rmSync(dataDir, { recursive: true });
+  renameSync(`${dataDir}.old`, dataDir);
+}
+
+test('a rolled-back majority reports the intact member, whose writes can be recovered', async () => {
+  cluster = await TestCluster.start({ members: 3, gateways: 1, failover: true });
+  const [a, b, c] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
+  const gateway = cluster.gateways[0]?.clientUrl ?? '';
+  await stop([a, b, c]);
+  for (const { dataDir } of [a, b]) cpSync(dataDir, `${dataDir}.old`, { recursive: true });
+  await start([a, b, c]);
+  await put([a, b, c], 'lost');
+  await stop([a, b, c]);
+  [a, b].forEach(putBack);
+  await start([a, b]);
+  for (const key of ['new1', 'new2']) await put([a], key);
+  cluster.startMember(c);
+  await logged(c, DIVERGED);
+  await forkedPeers(a, 1);
+  const raw = new RawClient(a.clientUrl);
+  expect((await raw.status()).errors.join()).toMatch(/the history has forked from that of member/);
+  raw.close();
+  expect(await keysAt(gateway)).toBe('new1 new2');
+
+  await stop([a, b, c]);
+  await start([c], ['--force-new-cluster']);
+  expect(await keysAt(gateway)).toBe('lost');
+  // The old majority must not form a second cluster, although it has a quorum of the old members.
+  for (const member of [a, b]) cluster.startMember(member);
+  for (const member of [a, b]) await logged(member, 'elections are suspended');
+  await forkedPeers(c, 2);
+  expect([a.process.exit, b.process.exit]).toEqual([null, null]);
+});
+
+test('an old volume that returns to a rebuilt cluster does not stop the other members', async () => {
+  cluster = await TestCluster.start({ members: 3, failover: true, flags: ['--auto-join'] });
+  const [a, b, c] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
+  await stop([a, b, c]);
+  for (const { dataDir } of [a, b, c]) renameSync(dataDir, `${dataDir}.old`);
+  await start([a, b, c]);
+  await put([a, b, c], 'rebuilt');
+  await stop([a, b, c]);
+  putBack(c);
+  cluster.startMember(c);
+  await logged(c, 'restarting local member');
+  await start([a, b]);
+  await logged(c, DIVERGED);
+  for (const member of [a, b]) await forkedPeers(member, 1);
+  expect(await keysAt(a.clientUrl)).toBe('rebuilt');
+
+  await stop([c]);
+  renameSync(c.dataDir, `${c.dataDir}.old`);
+  await start([c]);
+  await forkedPeers(a, 0);
+  expect(await keysAt(c.clientUrl)).toBe('rebuilt');
+});

@@ -1,0 +1,94 @@
+import { type Index, Random, type Term } from '@conclave/base';
+import type { LogObserver, RawNode } from '@conclave/raft';
+import { type Epoch, Feature, epochEntryData, epochIdAt, epochOf } from '@conclave/statemachine';
+import { type Entry, EntryType, type EpochId, type HistoryPosition } from '@conclave/wire';
+import type { ReplicaPorts } from '../options.js';
+
+const ID_END = 2 ** 52;
+const NO_DATA = new Uint8Array(0);
+
+/**
+ * The epochs of the whole log: those of the applied state, and those of the entries after it. Raft
+ * reports each entry as it enters the log, so the list is current between any two messages.
+ */
+export class LogEpochs implements LogObserver {
+  readonly #ports: Pick<ReplicaPorts, 'machine' | 'log' | 'clock'>;
+  readonly #random: Random;
+  readonly #raft: () => RawNode;
+  #epochs: Epoch[] = [];
+
+  constructor(
+    ports: Pick<ReplicaPorts, 'machine' | 'log' | 'clock'>,
+    seed: number,
+    raft: () => RawNode,
+  ) {
+    this.#ports = ports;
+    this.#random = new Random(~seed);
+    this.#raft = raft;
+    this.reset();
+  }
+
+  get epochs(): readonly Epoch[] {
+    return this.#epochs;
+  }
+
+  get committed(): HistoryPosition {
+    const index = this.#raft().commit;
+    return { index, term: this.termAt(index), id: this.idAt(index) };
+  }
+
+  /** Call this when a snapshot has replaced the log. */
+  reset(): void {
+    this.#epochs = [...this.#ports.machine.history.epochs];
+  }
+
+  appended(entry: Entry): void {
+    const { appliedIndex, history } = this.#ports.machine;
+    if (entry.index <= appliedIndex) return;
+    // The entry replaces any entries from its index on.
+    while ((this.#epochs.at(-1)?.index ?? 0) >= entry.index) this.#epochs.pop();
+    const epoch = epochOf(entry);
+    if (epoch === null) return;
+    const unapplied = this.#epochs.filter(({ index }) => index > appliedIndex);
+    this.#epochs = [...history.epochs, ...unapplied, epoch];
+  }
+
+  firstEntry(): Uint8Array {
+    if (this.#ports.machine.feature < Feature.HISTORY) return NO_DATA;
+    // A process that is resumed from a memory snapshot repeats its random numbers, but not the time.
+    const random = Number(this.#random.uint64() % BigInt(ID_END));
+    return epochEntryData((random + Math.floor(this.#ports.clock.wallMs())) % ID_END || 1);
+  }
+
+  /** Starts the epoch of a leader that was elected before it applied the feature number. */
+  poll(): void {
+    const raft = this.#raft();
+    if (!raft.isLeader || this.#epochs.at(-1)?.term === raft.term) return;
+    const data = this.firstEntry();
+    if (data.length > 0) raft.propose([{ type: EntryType.NORMAL, data }]);
+  }
+
+  idAt(index: Index): EpochId {
+    return epochIdAt(this.#epochs, index);
+  }
+
+  /** Returns 0 if the entry is not in the log. */
+  termAt(index: Index): Term {
+    return this.#raft().termAt(index) ?? this.#ports.log.term(index) ?? 0;
+  }
+
+  /**
+   * Reports whether an entry of another log proves that the two have forked. The entry must be
+   * committed, or come from a leader whose term is not below this member's.
+   */
+  conflictsWith({ index, term, id }: HistoryPosition): boolean {
+    const { lastIndex, commit } = this.#raft();
+    if (index > lastIndex) return false;
+    const ownId = this.idAt(index);
+    const ownTerm = this.termAt(index);
+    const isOtherEpoch = id !== null && ownId !== null && id !== ownId;
+    // Raft replaces an uncommitted entry of another term, but takes one of the same term for equal.
+    if (index > commit) return isOtherEpoch && term === ownTerm;
+    return isOtherEpoch || (term !== 0 && ownTerm !== 0 && term !== ownTerm);
+  }
+}
