@@ -16,7 +16,7 @@ import { ETCD_VERSION, SYSTEM_CLOCK as clock, SYSTEM_SCHEDULER } from '@conclave
 import type { Sha256 } from '@conclave/snapshot';
 import { historySummaryOf } from '@conclave/statemachine';
 import { FileBlobStore, RollingFiles, memberId } from '@conclave/storage';
-import { PortListener, type Tls } from '@conclave/sockets';
+import { type Http1Handler, PortListener, type Tls } from '@conclave/sockets';
 import { PROCESS_FILES, pprofPage } from '@conclave/telemetry';
 import { Gauges } from './monitoring/gauges.js';
 import { heartbeat } from './heartbeat.js';
@@ -25,6 +25,7 @@ import { nodeView, processView } from './monitoring/node-view.js';
 import { joinHttp, joinTransport } from './peers/join-http.js';
 import { fetchCluster, fetchHashes, peerHttp } from './peers/peer-http.js';
 import { LinkNetwork } from './peers/peer-network.js';
+import { recoveryPage, recoveryStatus } from './monitoring/recovery-page.js';
 import { DEPTH_DEFAULT, TopReporter, topPage } from './monitoring/top.js';
 import { TrafficCounter } from './monitoring/traffic.js';
 import type { NodeConfig } from './config/node-config.js';
@@ -185,6 +186,7 @@ export function createClientEndpoints(
   { config, telemetry, tracer, clientTls }: NodeContext,
   { member, view, traffic, top, exposition }: MemberParts,
 ): ClientEndpoints {
+  const recovery = recoveryPage(() => recoveryStatus(config.name, member, 'client'));
   const pages = [topPage(config.debugTop ? top : null), ...(config.pprof ? [pprofPage()] : [])];
   return new ClientEndpoints(
     {
@@ -201,7 +203,8 @@ export function createClientEndpoints(
       files: PROCESS_FILES,
       tls: clientTls,
       exposition,
-      extension: (...request) => pages.some((page) => page(...request)),
+      extension: (request, response, path) =>
+        recovery(request, response) || pages.some((page) => page(request, response, path)),
     },
   );
 }
@@ -223,15 +226,18 @@ export async function checkPortsFree(config: NodeConfig, tls: Tls | null): Promi
 /** Serves etcd's plain HTTP routes and `/join`, and passes WebSocket upgrades to the network. */
 export function memberPeerServer(
   context: NodeContext,
-  { member: { autoJoin, replica }, network, view }: MemberParts,
+  { member, network, view }: MemberParts,
 ): PeerServer {
   const { config, opened, addresses } = context;
-  const routes = peerHttp(
+  const { autoJoin, replica } = member;
+  const recovery = recoveryPage(() => recoveryStatus(config.name, member, 'peer'));
+  const etcdRoutes = peerHttp(
     () => opened.clusterId,
     () => opened.machine,
     () => versionsJson(view),
     () => replica.leaderId !== 0n,
   );
+  const routes: Http1Handler = (...call) => void (recovery(...call) || etcdRoutes(...call));
   const server = new PeerServer(
     context,
     {

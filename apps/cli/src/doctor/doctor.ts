@@ -11,15 +11,32 @@ import {
   LEVELS,
   describeWriteOutage,
   diagnoseCluster,
+  lacksQuorum,
   levelLabel,
   plural,
 } from '@conclave/diagnostics';
 import { safeJson } from '@conclave/diff-export';
+import { readArchiveSource } from '../backup/archive-flags.js';
+import {
+  type ConnectionSettings,
+  endpointNames,
+  prefixedFlags,
+  readConnection,
+} from '../connection/connection-settings.js';
 import { DOCTOR } from '../flags/flag-table.js';
-import { UsageError } from '../subcommand/errors.js';
+import { UsageError, failureText, orUsageError } from '../subcommand/errors.js';
 import { type NativeContext, nativeCommand } from '../subcommand/native-command.js';
 import type { Colours } from '../terminal/output.js';
+import type { Survey } from './copies.js';
+import { type CopySources, findCopies } from './find-copies.js';
 import { inspectCluster } from './inspect-cluster.js';
+import { httpGet } from './inspect-member.js';
+import {
+  type RecoveryPlan,
+  formatRecoveryPlan,
+  planRecovery,
+  surveyFindings,
+} from './recovery-plan.js';
 
 const EXIT_UNKNOWN = 3;
 
@@ -29,13 +46,52 @@ async function runDoctor(context: NativeContext): Promise<number> {
   const { flags, endpoints, connection, isJson, colours, out } = context;
   const [word] = flags.words;
   if (word !== undefined) throw new UsageError(`unexpected argument ${word}`);
-  const facts = await inspectCluster(endpoints, connection, { hashes: flags.bool('hash') });
-  const findings = diagnoseCluster(facts);
+  const sources = readCopySources(context);
+  const hashes = flags.bool('hash');
+  const inspected = await inspectCluster(endpoints, connection, { hashes }).catch(
+    (error: unknown) => error as Error,
+  );
+  const isListed = !(inspected instanceof Error) && 'members' in inspected;
+  const survey = await findCopies(sources, isListed ? inspected.members : []);
+  const facts =
+    inspected instanceof Error ? await factsAfter(inspected, survey, connection) : inspected;
+  const findings = diagnoseCluster(facts, surveyFindings(survey));
+  const recovery = planRecovery(survey, isListed && !lacksQuorum(findings), !isListed);
   const writesRejected = describeWriteOutage(findings) !== null;
-  if (isJson) out.line(safeJson({ status: worstOf(findings), writesRejected, findings }));
-  else out.line(reportOf(facts, findings, colours));
+  const result = { status: worstOf(findings), writesRejected, findings };
+  if (isJson) out.line(safeJson({ ...result, ...(recovery && { recovery }) }));
+  else out.line(reportOf(facts, findings, recovery, colours));
   out.flush();
   return Math.max(0, LEVELS.indexOf(worstOf(findings) ?? 'note'));
+}
+
+/** A login needs a quorum, so its failure is expected during a recovery. Otherwise, this rethrows it. */
+async function factsAfter(
+  error: Error,
+  survey: Survey,
+  connection: ConnectionSettings,
+): Promise<EndpointFacts> {
+  if (surveyFindings(survey).length > 0) return { silent: [] };
+  const { endpoints: urls } = connection;
+  if (survey.copies.length + survey.notes.length === 0) throw error;
+  const pages = await Promise.all(urls.map((url) => httpGet(`${url}/version`, connection)));
+  if (pages.some((page) => page !== null)) throw error;
+  return { silent: urls.map((url) => ({ url, fault: failureText(error) })) };
+}
+
+function readCopySources({ flags, environment, connection }: NativeContext): CopySources {
+  const peerURLs = flags.all('peer-urls').flatMap(endpointNames);
+  const invalid = peerURLs.find((url) => !/^https?:\/\//.test(url) || !URL.canParse(url));
+  if (invalid !== undefined)
+    throw new UsageError(`--peer-urls: ${invalid} is not a valid http(s) URL`);
+  const peerFlags = prefixedFlags(flags, 'peer-', connection.endpoints.join(), true);
+  return {
+    connection,
+    peerConnection: orUsageError(readConnection(peerFlags, environment)),
+    peerURLs,
+    dataDirs: flags.all('data-dir'),
+    archive: flags.given('from') === undefined ? null : readArchiveSource(flags),
+  };
 }
 
 function worstOf(findings: readonly Finding[]): FindingLevel | null {
@@ -45,6 +101,7 @@ function worstOf(findings: readonly Finding[]): FindingLevel | null {
 function reportOf(
   facts: ClusterFacts | EndpointFacts,
   findings: readonly Finding[],
+  recovery: RecoveryPlan | null,
   colours: Colours,
 ): string {
   const paint = { trouble: colours.bad, warning: colours.strong, note: colours.faint };
@@ -52,6 +109,7 @@ function reportOf(
     const label = paint[level](`${levelLabel(level)} ${code}:`);
     return `${label} ${what}\n  impact: ${why}\n  action: ${cure}\n`;
   });
+  if (recovery !== null) parts.push(formatRecoveryPlan(recovery));
   return [...parts, summaryOf(facts, findings, colours)].join('\n');
 }
 

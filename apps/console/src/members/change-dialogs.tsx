@@ -61,9 +61,9 @@ function NoQuorum({ problem, onClose }: ChangeProps & { readonly problem: string
         {problem}
       </Notice>
       <p>
-        If a majority of members is permanently lost, restart one surviving member with{' '}
-        <code>--force-new-cluster</code>. Do not do this if the other members might return, because
-        it would cause a split brain.
+        If they are permanently lost, keep every data directory and run{' '}
+        <code>conclavectl doctor</code>. It compares the remaining copies, and shows what each
+        choice would lose.
       </p>
     </Dialog>
   );

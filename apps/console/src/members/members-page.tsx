@@ -8,6 +8,7 @@ import {
   diagnoseCluster,
   faultTolerance,
   isMemberUp,
+  lacksQuorum,
   leadershipBlocker,
   memberDisplayName,
   reportsLeadership,
@@ -39,6 +40,7 @@ export function MembersPage(): VNode {
   const { params } = route.value;
   const joins = params['join'] ?? '';
   const canChange = snapshot.value !== null && isAdmin(snapshot.value);
+  const blocker = snapshot.value && changeBlocker(snapshot.value);
   const members = snapshot.value?.cluster.members.map(({ member }) => member) ?? [];
   return (
     <Page
@@ -46,7 +48,11 @@ export function MembersPage(): VNode {
       description={snapshot.value === null ? undefined : aboutText(snapshot.value)}
       actions={
         canChange && (
-          <button class="main" onClick={() => setChange({ what: 'add' })}>
+          <button
+            class="main"
+            disabled={blocker !== null}
+            onClick={() => setChange({ what: 'add' })}
+          >
             Add member
           </button>
         )
@@ -55,11 +61,17 @@ export function MembersPage(): VNode {
       {done !== '' && (
         <Notice tone="good" title={done} action={<button onClick={() => setDone('')}>OK</button>} />
       )}
+      {blocker !== null && <ChangesDisabled reason={blocker} />}
       <QueryView query={snapshot}>
         {(value) => (
           <>
             {joins !== '' && (
-              <JoinProgress key={joins} id={joins} snapshot={value} mayPromote={canChange} />
+              <JoinProgress
+                key={joins}
+                id={joins}
+                snapshot={value}
+                mayPromote={canChange && blocker === null}
+              />
             )}
             <MemberList
               of={value}
@@ -88,6 +100,15 @@ export function MembersPage(): VNode {
   );
 }
 
+function ChangesDisabled({ reason }: { readonly reason: string }): VNode {
+  return (
+    <Notice tone="bad" title="Membership changes are disabled">
+      {reason} Keep every data directory, and run <code>conclavectl doctor</code> to see the choices
+      for a recovery.
+    </Notice>
+  );
+}
+
 function BackupCards({ of: snapshot }: { readonly of: ClusterSnapshot }): VNode {
   const { members, nowMs } = snapshot.cluster;
   const continuous = continuousBackup(members);
@@ -111,6 +132,13 @@ function aboutText({ cluster, lacksReports }: ClusterSnapshot): string {
   return `${outage === null ? text : `Critical: ${outage}`}. ${size}`;
 }
 
+/** Returns why no membership change can work or is safe, or null. */
+function changeBlocker({ cluster, lacksReports }: ClusterSnapshot): string | null {
+  const findings = lacksReports ? [] : diagnoseCluster(cluster);
+  if (findings.some(({ code }) => code === 'forked')) return "The members' histories have forked.";
+  return lacksQuorum(findings) ? 'The cluster has no quorum.' : null;
+}
+
 /** Only a hint for showing buttons. The cluster authorizes each change. */
 function isAdmin({ members }: ClusterSnapshot): boolean {
   return members.some(
@@ -130,6 +158,7 @@ interface ListProps {
 export function MemberList({ of, hasPollFailed, onChange }: ListProps): VNode {
   const { members, cluster } = of;
   const evidence = useEvidence(of, hasPollFailed);
+  const isDisabled = changeBlocker(of) !== null;
   return (
     <Card>
       <ul class="safety-rows">
@@ -140,6 +169,7 @@ export function MemberList({ of, hasPollFailed, onChange }: ListProps): VNode {
             all={cluster.members}
             evidence={evidence}
             onChange={onChange}
+            isDisabled={isDisabled}
             isHighlighted={route.value.params['member'] === hexId(one.facts.member.ID)}
           />
         ))}
@@ -158,11 +188,12 @@ interface RowProps {
   readonly all: readonly MemberFacts[];
   readonly evidence: RestartEvidence;
   readonly onChange: ListProps['onChange'];
+  readonly isDisabled: boolean;
   /** The URL names this member. */
   readonly isHighlighted: boolean;
 }
 
-function Row({ one, all, evidence, onChange, isHighlighted }: RowProps): VNode {
+function Row({ one, all, evidence, onChange, isDisabled, isHighlighted }: RowProps): VNode {
   const { facts } = one;
   const row = useRef<HTMLLIElement>(null);
   useEffect(() => {
@@ -177,7 +208,9 @@ function Row({ one, all, evidence, onChange, isHighlighted }: RowProps): VNode {
         <p class="muted">{stateText(one, all)}</p>
       </div>
       <RestartSafety of={facts} all={all} evidence={evidence} />
-      {onChange !== null && <Actions of={facts} all={all} onChange={onChange} />}
+      {onChange !== null && (
+        <Actions of={facts} all={all} onChange={onChange} isDisabled={isDisabled} />
+      )}
     </li>
   );
 }
@@ -199,14 +232,20 @@ interface ActionsProps {
   readonly of: MemberFacts;
   readonly all: RowProps['all'];
   readonly onChange: (change: MembershipChange) => void;
+  readonly isDisabled: boolean;
 }
 
-function Actions({ of, all, onChange }: ActionsProps): VNode {
+function Actions({ of, all, onChange, isDisabled }: ActionsProps): VNode {
   const { member } = of;
   const name = memberDisplayName(of);
   const isDown = !isMemberUp(of, all) && !member.isLearner;
   const actionButton = (what: 'lead' | 'replace' | 'remove', text: string): VNode => (
-    <button class="small" aria-label={`${text} ${name}`} onClick={() => onChange({ what, of })}>
+    <button
+      class="small"
+      disabled={isDisabled}
+      aria-label={`${text} ${name}`}
+      onClick={() => onChange({ what, of })}
+    >
       {text}
     </button>
   );
@@ -218,6 +257,7 @@ function Actions({ of, all, onChange }: ActionsProps): VNode {
       {member.isLearner && (
         <button
           class="small"
+          disabled={isDisabled}
           aria-label={`Promote ${name}`}
           onClick={() => updateParams({ join: hexId(member.ID), stays: '' })}
         >

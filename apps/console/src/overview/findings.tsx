@@ -76,7 +76,7 @@ function FindingRow({ of, facts, isAdmin, done }: FindingsProps<FindingGroup>): 
   const { first: one, similar } = of;
   const parts = splitAdvice(one.cure);
   const command = parts.find(({ isCommand }) => isCommand)?.text;
-  const page = PAGES[one.code];
+  const page = one.isBlocked ? undefined : PAGES[one.code];
   const isAboutSpace = one.code === 'no-space' || one.code === 'quota-near';
   return (
     <li>
@@ -99,7 +99,7 @@ function FindingRow({ of, facts, isAdmin, done }: FindingsProps<FindingGroup>): 
         {command !== undefined && <CopyButton text={command} />}
       </details>
       <div class="actions">
-        {isAboutSpace && isAdmin && <SpaceButton facts={facts} done={done} />}
+        {isAboutSpace && isAdmin && !one.isBlocked && <SpaceButton facts={facts} done={done} />}
         {page !== undefined && (
           <a class="button" href={routeHref(page[0])}>
             {page[1]}

@@ -1,5 +1,6 @@
 /** Creates each condition that `conclavectl doctor` detects, and checks that it is reported. */
-import { rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Random, encodeUtf8 } from '@conclave/base';
 import {
@@ -135,6 +136,52 @@ test('reports failed members and frequent leader changes', async () => {
   await first.process.stop('SIGKILL');
   const none = await runDoctor(address(first));
   expect(none).toMatchObject({ code: TROUBLE, found: [{ code: 'no-answer' }] });
+});
+
+test('without a quorum, compares a restarted member, a data directory and the backup', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'doctor-'));
+  open.push(() => rmSync(directory, { recursive: true }));
+  mkdirSync(join(directory, 'archive'));
+  const url = `file://${directory}/archive`;
+  const cluster = await start({ members: 3, flags: ['--auto-join', '--backup-url', url] });
+  const [survivor, wiped, stale] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
+  const succeeds = (args: string[]) => async () =>
+    (await conclavectl(address(survivor), args)).code === 0;
+  await until('a full backup', succeeds(['backup', 'verify', '--from', url]));
+  await stale.process.stop('SIGTERM');
+  await until('a write', succeeds(['put', 'secret-key', 'v']));
+  await Promise.all([survivor, wiped].map((one) => one.process.stop('SIGKILL')));
+  rmSync(wiped.dataDir, { recursive: true });
+  for (const one of [survivor, wiped]) cluster.startMember(one);
+  const files = (): unknown[] =>
+    readdirSync(stale.dataDir, { recursive: true, encoding: 'utf8' })
+      .sort()
+      .map((name) => [name, statSync(join(stale.dataDir, name)).ctimeMs]);
+  const before = files();
+
+  let result!: CommandResult;
+  await until('both processes are found', async () => {
+    result = await conclavectl(address(survivor), [
+      'doctor',
+      '--data-dir',
+      stale.dataDir,
+      '--from',
+      url,
+    ]);
+    return (
+      /m2 is waiting to join, and has no data/.test(result.stdout) &&
+      /no-quorum/.test(result.stdout)
+    );
+  });
+  expect(result.code).toBe(TROUBLE);
+  expect(result.stdout).toMatch(/m1: term \d+, index \d+, newest \(running without a leader\)/);
+  expect(result.stdout).toMatch(/the backup: term \d+, index \d+/);
+  expect(result.stdout).toMatch(/\d \(data directory of m3\)/);
+  expect(result.stdout).toContain(
+    `conclave-node --data-dir ${survivor.dataDir} --force-new-cluster`,
+  );
+  expect(result.stdout).not.toMatch(/member replace|secret-key/);
+  expect(files()).toEqual(before);
 });
 
 test('reports an unstarted member, a leftover learner and an even number of voters', async () => {
@@ -312,6 +359,10 @@ test('reports a member without a leader although the login fails', async () => {
       `critical no-leader: endpoint ${survivor.clientUrl} is running`,
     ),
   });
+  expect(result.stdout).toContain('continue from m1');
+  const { body } = await httpGet(`${survivor.clientUrl}/debug/recovery`);
+  expect(body).toContain('"lastIndex"');
+  expect(body).not.toContain('/');
 });
 
 test('reports an expiring certificate and missing permissions', async () => {

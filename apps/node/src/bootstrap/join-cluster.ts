@@ -4,12 +4,13 @@ import { ConclaveError } from '@conclave/base';
 import { type JoinOutcome, Joiner, type JoinerPorts, type UnusableData } from '@conclave/member';
 import type { PeerAddresses } from '@conclave/peer-links';
 import { SYSTEM_CLOCK, logListening } from '@conclave/process';
-import { type Http1Handler, Http1Server, PortListener, type Tls } from '@conclave/sockets';
+import { Http1Server, PortListener, type Tls } from '@conclave/sockets';
 import { type MemberDirectory, clusterId, memberId, moveMemberAside } from '@conclave/storage';
 import type { Telemetry } from '@conclave/telemetry';
 import { PLAIN_TEXT, sendBody } from '@conclave/client-endpoints';
 import type { AutoJoinConfig, InitialMember } from '../config/bootstrap-config.js';
 import type { NodeConfig } from '../config/node-config.js';
+import { waitingHttp } from '../monitoring/recovery-page.js';
 import { joinHttp, joinTransport } from '../peers/join-http.js';
 import { PeerServer } from '../peers/peer-server.js';
 import { joinCandidates } from './discover-members.js';
@@ -82,7 +83,8 @@ export async function joinCluster(
       },
     },
   );
-  const handler = joinHttp(config, ports.addresses, joiner.handle.bind(joiner), WAITING);
+  const waiting = waitingHttp(config.name, () => home === null);
+  const handler = joinHttp(config, ports.addresses, joiner.handle.bind(joiner), waiting);
   const peers = new PeerServer({ config, telemetry, peerTls }, { handler }, () => configured);
   for (const url of config.listenPeerURLs) {
     await peers.listen(url);
@@ -100,12 +102,6 @@ export async function joinCluster(
   };
   return { home: home as MemberDirectory, plan, configured, close };
 }
-
-const WAITING: Http1Handler = (request, response) => {
-  request.resume();
-  response.writeHead(503, { 'Content-Type': 'text/plain; charset=utf-8' });
-  response.end('this member is waiting to join a cluster\n');
-};
 
 function hostPorts(
   config: NodeConfig,

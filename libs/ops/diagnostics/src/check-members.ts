@@ -1,5 +1,6 @@
 /** Checks quorum, member reachability, leadership and replication lag. */
 import { hexId } from '@conclave/base';
+import { noQuorumFinding } from './check-quorum.js';
 import { type ClusterFacts, type Finding, type MemberFacts, memberDisplayName } from './facts.js';
 import type { MetricsText } from './metrics-text.js';
 import { LAG_MAX, isConnectedToPeer, isMemberUp, applyLag, quorumSize } from './member-state.js';
@@ -19,7 +20,7 @@ export function checkMembers(facts: ClusterFacts): readonly Finding[] {
   const isHidden = (one: MemberFacts): boolean =>
     hasQuorum && !reachesQuorum && !isMemberUp(one, members);
   return [
-    ...(hasQuorum ? [] : [noQuorum(voters, unreachable)]),
+    ...(hasQuorum ? [] : [noQuorumFinding(voters.length, unreachable.map(memberDisplayName))]),
     ...members.flatMap((one) =>
       isHidden(one)
         ? [hidden(one)]
@@ -30,20 +31,6 @@ export function checkMembers(facts: ClusterFacts): readonly Finding[] {
     ...members.flatMap((one) => checkLag(one, members)),
     ...checkCount(voters.length),
   ];
-}
-
-function noQuorum(voters: readonly MemberFacts[], unreachable: readonly MemberFacts[]): Finding {
-  const alive = voters.length - unreachable.length;
-  return {
-    level: 'trouble',
-    code: 'no-quorum',
-    rejectsWrites: 'cluster',
-    what: `quorum is lost: ${alive} of ${voters.length} voting members available, ${quorumSize(voters.length)} required`,
-    why: 'writes and linearizable reads fail; only serializable reads succeed',
-    cure:
-      `restart the unreachable members (${unreachable.map(memberDisplayName).join(', ')}) with their existing data directories; ` +
-      'if they are permanently lost, restart one surviving member with --force-new-cluster (see docs/guides/operators/membership.md)',
-  };
 }
 
 function hidden(one: MemberFacts): Finding {

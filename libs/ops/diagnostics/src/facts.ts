@@ -81,6 +81,7 @@ export type FindingLevel = 'trouble' | 'warning' | 'note';
 export const CODES = [
   'no-answer',
   'no-quorum',
+  'forked',
   'no-leader',
   'no-reads',
   'no-writes',
@@ -137,6 +138,8 @@ export interface Finding {
   readonly cure: string;
   /** Set if writes fail right now, either on every member or on some members. */
   readonly rejectsWrites?: 'cluster' | 'member';
+  /** Set if the usual action must wait until the quorum is restored or a fork is resolved. */
+  readonly isBlocked?: true;
 }
 
 /** Sorts naturally: n2 before n10. */

@@ -117,6 +117,24 @@ test('counts a member that its peers can reach toward the quorum', () => {
   expect(codesOf(diagnose(dead, failing))).toEqual(['no-quorum', 'member-down', 'member-down']);
 });
 
+test('without a quorum, no finding advises a command that needs one', () => {
+  const alarms = [{ memberID: 1n, alarm: AlarmType.CORRUPT }];
+  const findings = diagnose(clusterOf('oxxxl'), { readFault: 'x', writeFault: 'x', alarms });
+  expect(codesOf(findings)).toEqual(expect.arrayContaining(['corrupt', 'learner', 'even-members']));
+  const commands = findings.flatMap(({ cure }) => cure.match(/conclavectl \w+/g) ?? []);
+  expect(commands).toEqual(['conclavectl doctor']);
+});
+
+test('a fork is critical, and no finding advises replacing the forked member', () => {
+  const errors = ['conclave: the history has forked from that of member 3'];
+  const status = { ...(memberOf(1).status as StatusResponse), errors };
+  const findings = diagnose([memberOf(1, { status }), ...clusterOf('oox').slice(1)]);
+  expect(findings).toMatchObject([
+    { code: 'forked', level: 'trouble', what: expect.stringContaining('history of n3') },
+    { code: 'member-down', cure: 'resolve the fork first, then repeat the check', isBlocked: true },
+  ]);
+});
+
 test.each([
   { readFault: '', writeFault: null },
   { readFault: null, writeFault: '' },

@@ -1,6 +1,7 @@
 /** Runs every health check. `conclavectl doctor` and the console both use this. */
 import { checkMachines } from './check-hosts.js';
 import { checkMembers } from './check-members.js';
+import { RECOVERY_ADVICE, checkForks, withholdUnsafeAdvice } from './check-quorum.js';
 import { checkState } from './check-state.js';
 import { checkProbes, checkStatusErrors } from './check-writes.js';
 import type { ClusterFacts, EndpointFacts, Finding, FindingLevel } from './facts.js';
@@ -10,8 +11,21 @@ import { checkUpgrade } from './upgrade.js';
 /** In ascending order of severity. */
 export const LEVELS: readonly FindingLevel[] = ['note', 'warning', 'trouble'];
 
-/** Returns the findings in descending order of severity. */
-export function diagnoseCluster(facts: ClusterFacts | EndpointFacts): readonly Finding[] {
+/**
+ * Returns the findings in descending order of severity. `surveyed` has the findings from the members'
+ * log positions, which are added unless the facts show the same.
+ */
+export function diagnoseCluster(
+  facts: ClusterFacts | EndpointFacts,
+  surveyed: readonly Finding[] = [],
+): readonly Finding[] {
+  const found = checkFacts(facts, surveyed.length > 0);
+  const added = surveyed.filter(({ code }) => !found.some((one) => one.code === code));
+  const all = withholdUnsafeAdvice([...added, ...found]);
+  return all.toSorted((a, b) => LEVELS.indexOf(b.level) - LEVELS.indexOf(a.level));
+}
+
+function checkFacts(facts: ClusterFacts | EndpointFacts, isExplained: boolean): readonly Finding[] {
   const unreachable = facts.silent
     .filter(({ url }) => !isMemberUrl(url, facts))
     .map(({ url, fault }): Finding => {
@@ -26,18 +40,25 @@ export function diagnoseCluster(facts: ClusterFacts | EndpointFacts): readonly F
   if (!('members' in facts)) {
     return [
       ...(facts.leaderless ?? []).map(leaderlessEndpoint),
-      ...unreachable.map((one): Finding => ({ ...one, level: 'trouble', code: 'no-answer' })),
+      ...(isExplained ? [] : unreachable.map(noAnswer)),
     ];
   }
   const known = [
+    ...checkForks(facts.members),
     ...checkMembers(facts),
     ...checkStatusErrors(facts),
     ...checkState(facts),
     ...checkQuotas(facts),
     ...checkUpgrade(facts.members),
   ];
-  const all = [...known, ...checkProbes(facts, known), ...checkMachines(facts), ...unreachable];
-  return all.toSorted((a, b) => LEVELS.indexOf(b.level) - LEVELS.indexOf(a.level));
+  return [...known, ...checkProbes(facts, known), ...checkMachines(facts), ...unreachable];
+}
+
+function noAnswer(silent: Finding): Finding {
+  const cure =
+    `${silent.cure}; a member that has started without a quorum listens only on its peer URL, ` +
+    'so try: conclavectl doctor --peer-urls URLS';
+  return { ...silent, level: 'trouble', code: 'no-answer', cure };
 }
 
 function leaderlessEndpoint(url: string): Finding {
@@ -47,9 +68,7 @@ function leaderlessEndpoint(url: string): Finding {
     rejectsWrites: 'member',
     what: `endpoint ${url} is running, but has no leader`,
     why: 'writes, linearizable reads and logins fail there, so the other checks could not run',
-    cure:
-      'restart the failed members with their existing data directories, or repair the network; ' +
-      'if a majority is permanently lost, see "Loss of quorum" in docs/guides/operators/troubleshooting.md',
+    cure: `repair the network, or restart the failed members with their existing data directories; ${RECOVERY_ADVICE}`,
   };
 }
 

@@ -48,6 +48,7 @@ export {
   isMemberUp,
   learnerProgress,
   reportsLeadership,
+  quorumSize,
 } from './member-state.js';
 export {
   type PrefixQuota,
@@ -70,3 +71,4 @@ export {
   upgradeStatus,
 } from './upgrade.js';
 export { formatBinaryBytes, listOf, plural } from './wording.js';
+export { RECOVERY_ADVICE, forkFinding, lacksQuorum, noQuorumFinding } from './check-quorum.js';

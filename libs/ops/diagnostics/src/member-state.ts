@@ -37,6 +37,7 @@ export function applyLag({ status }: MemberFacts, all: readonly MemberFacts[]): 
 const ALARM = /^(?:memberID:\s*(\d+)\s+)?alarm:\s*(\w+)/;
 const MIGRATION = /^conclave: .*migrat/;
 const DISK_STALLED = 'conclave: the disk has stalled';
+const FORKED = /^conclave: the history has forked from that of member ([\da-f]{1,16})\b/;
 const ALARM_TYPES = new Map([
   ['NOSPACE', AlarmType.NOSPACE],
   ['CORRUPT', AlarmType.CORRUPT],
@@ -47,6 +48,7 @@ export interface StatusErrors {
   /** The member belongs to the target cluster of a live migration. */
   readonly isMigrating: boolean;
   readonly isDiskStalled: boolean;
+  readonly forkedPeers: readonly bigint[];
   /** Errors that no other check covers, such as those of a newer release. */
   readonly unrecognized: readonly string[];
 }
@@ -54,17 +56,20 @@ export interface StatusErrors {
 export function parseStatusErrors({ status }: MemberFacts): StatusErrors {
   const alarms: AlarmMember[] = [];
   const unrecognized: string[] = [];
+  const forkedPeers: bigint[] = [];
   let isMigrating = false;
   let isDiskStalled = false;
   for (const error of status?.errors ?? []) {
     const [, id = '0', name = ''] = ALARM.exec(error) ?? [];
     const alarm = ALARM_TYPES.get(name);
+    const forked = FORKED.exec(error)?.[1];
     if (alarm !== undefined) alarms.push({ memberID: BigInt(id), alarm });
+    else if (forked !== undefined) forkedPeers.push(BigInt(`0x${forked}`));
     else if (MIGRATION.test(error)) isMigrating = true;
     else if (error === DISK_STALLED) isDiskStalled = true;
     else if (error !== EtcdError.NO_LEADER) unrecognized.push(error);
   }
-  return { alarms, isMigrating, isDiskStalled, unrecognized };
+  return { alarms, isMigrating, isDiskStalled, forkedPeers, unrecognized };
 }
 
 /** Returns the member that has applied the most entries. A lagging member may report outdated errors. */

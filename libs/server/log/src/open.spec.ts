@@ -10,7 +10,7 @@ test('prints the index, term, kind and base64 data of each entry in write order'
   const before = h.disk.readSync(h.segments()[0] as string, 0, 16 * 1024);
   const lines: string[] = [];
   const result = dumpLog(h.disk, OPTIONS, 1, (found) => lines.push(dumpLine(found)));
-  expect(result).toEqual({ ok: true, tornBytes: 0 });
+  expect(result).toMatchObject({ ok: true, tornBytes: 0 });
   expect(lines).toEqual([
     '1 1 norm ',
     '2 1 norm YQ==',

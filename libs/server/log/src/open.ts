@@ -109,7 +109,7 @@ export interface DumpedEntry {
 }
 
 export type DumpResult =
-  | { readonly ok: true; readonly tornBytes: number }
+  | { readonly ok: true; readonly tornBytes: number; readonly commit: Index }
   | { readonly ok: false; readonly code: LogErrorCode; readonly message: string };
 
 /**
@@ -129,7 +129,7 @@ export function dumpLog(
     const { recovered } = verifyLog(disk, identity, firstSegment, {
       entry: (term, index, type, data) => entry({ index, term, type: type as EntryType, data }),
     });
-    return { ok: true, tornBytes: recovered.tornBytes };
+    return { ok: true, tornBytes: recovered.tornBytes, commit: recovered.hardState.commit };
   } catch (error) {
     return { ok: false, ...toLogError(error) };
   }

@@ -51,6 +51,12 @@ export {
   bootstrapMember,
   openMember,
 } from './startup/open-member.js';
+export {
+  type DataSummary,
+  RECOVERY_PATH,
+  type RecoveryStatus,
+  decodeRecoveryStatus,
+} from './recovery-status.js';
 export { PollLoop, type PollableMember } from './poll-loop.js';
 export type { PeerNetwork, PeerNetworkEvents, RemoteCluster } from './peers/peers.js';
 export { createBackups } from './snapshots/backup-service.js';

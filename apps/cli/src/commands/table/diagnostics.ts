@@ -17,9 +17,17 @@ export const DIAGNOSTIC_COMMANDS = clusterCommands('insight', {
     about: `Checks the given endpoints and every member in the member list, without changing any
 data. Each finding describes the problem, its impact and the recommended action.
 
+If the cluster has no quorum or its history has forked, compares the running members, each
+--data-dir and the continuous backup at --from. It shows the newest copy, what each choice would
+lose, and the commands to run.
+
 Exit codes follow the Nagios convention: 0 healthy, 1 warning, 2 critical, 3 the check could not
 run.`,
-    examples: ['doctor --endpoints 10.0.0.1:2379', 'doctor -w json'],
+    examples: [
+      'doctor --endpoints 10.0.0.1:2379',
+      'doctor -w json',
+      'doctor --data-dir /var/lib/conclave --from s3://backups/production',
+    ],
     load: async () => (await import('../../doctor/doctor.js')).doctorCommand,
   },
   'top [--interval DURATION]': {

@@ -1,7 +1,7 @@
 /** Reads the position, members and epochs of a state, without loading its key index. */
 import type { EngineReader, EngineRow } from '@conclave/base';
-import { DecodeError } from '@conclave/wire';
-import { type Epoch, History } from '../history.js';
+import { DecodeError, type Entry, EntryType, MemberChange, decodeConfChange } from '@conclave/wire';
+import { type Epoch, History, epochOf } from '../history.js';
 import { Membership } from '../membership.js';
 import type { MemberRecord } from '../types.js';
 import { RowKind, type StateMeta, readStateMeta, scanRows } from './rows.js';
@@ -9,6 +9,8 @@ import { RowKind, type StateMeta, readStateMeta, scanRows } from './rows.js';
 export interface StateSummary extends StateMeta {
   readonly members: readonly MemberRecord[];
   readonly epochs: readonly Epoch[];
+  /** Updates `members` and `epochs` with the next log entry. Names and client URLs are not updated. */
+  follow(entry: Entry): void;
 }
 
 export function readStateSummary(
@@ -25,11 +27,25 @@ export function readStateSummary(
       throw error;
     }
   };
+  const follow = (entry: Entry): void => {
+    const epoch = epochOf(entry);
+    if (epoch !== null) history.start(epoch);
+    if (entry.type !== EntryType.CONF_CHANGE) return;
+    const change = decodeConfChange(entry.data);
+    membership.change(change, MemberChange.decode(change.context));
+  };
   readStateMeta(reader, (failure, meta) => {
     if (meta === null) return done(failure, null);
     scanRows(reader, [RowKind.MEMBER, RowKind.EPOCH], visit, (error) => {
       if (error !== null) return done(error, null);
-      done(null, { ...meta, members: membership.members, epochs: history.epochs });
+      done(null, {
+        ...meta,
+        follow,
+        epochs: history.epochs,
+        get members() {
+          return membership.members;
+        },
+      });
     });
   });
 }

@@ -7,3 +7,4 @@ export {
   readSnapshotStatus,
 } from './database-status.js';
 export { STORAGE_MINOR_MIN, defragmentDataDirectory, migrateStorage } from './rewrite-database.js';
+export { summarizeDirectory } from './summarize-directory.js';

@@ -42,9 +42,9 @@ export function nullable<T>(schema: Schema<T>): Schema<T | null> {
   return (value) => (value === null ? null : schema(value));
 }
 
-export function list<T>(item: Schema<T>): Schema<readonly T[]> {
+export function list<T>(item: Schema<T>, lengthMax = LIST_LENGTH_MAX): Schema<readonly T[]> {
   return (value) => {
-    check(Array.isArray(value) && value.length <= LIST_LENGTH_MAX);
+    check(Array.isArray(value) && value.length <= lengthMax);
     return (value as unknown[]).map(item);
   };
 }

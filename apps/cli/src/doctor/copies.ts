@@ -1,0 +1,73 @@
+/** Compares copies of a cluster's data by their Raft logs. */
+import type { Index } from '@conclave/base';
+import type { DataSummary } from '@conclave/member';
+import type { ArchiveSource } from '@conclave/migration/archive';
+import { lastCommonIndex } from '@conclave/statemachine';
+
+export interface MemberCopy extends DataSummary {
+  readonly type: 'running' | 'directory';
+  readonly label: string;
+  readonly hasLeader: boolean;
+}
+
+export interface ArchiveCopy extends Pick<
+  DataSummary,
+  'clusterId' | 'lastIndex' | 'lastTerm' | 'commitIndex'
+> {
+  readonly type: 'archive';
+  readonly label: string;
+  readonly source: ArchiveSource;
+  readonly timeline: number;
+  readonly revision: number;
+  readonly timeMs: number;
+}
+
+export type Copy = MemberCopy | ArchiveCopy;
+
+export interface Survey {
+  /** All are of one cluster. Running members come first, and the backup last. */
+  readonly copies: readonly Copy[];
+  /** Running members that do not report their log position, such as those of an earlier release. */
+  readonly uncompared: readonly string[];
+  /** Sources that were not usable, and processes that are waiting to join. */
+  readonly notes: readonly string[];
+}
+
+/** Sorts the most up-to-date log first (Raft paper, section 5.4.1). */
+export function newestFirst(a: Copy, b: Copy): number {
+  return b.lastTerm - a.lastTerm || b.lastIndex - a.lastIndex;
+}
+
+/** Returns the last index up to which `choice` has every entry of `other` that may be committed. */
+export function retainedIndex(choice: Copy, other: Copy): Index {
+  if (choice.type === 'archive' || other.type === 'archive') {
+    return fits(choice, other) && fits(other, choice) ? retainedByTerm(choice, other) : 0;
+  }
+  const hasEpochs = choice.epochs.length > 0 && other.epochs.length > 0;
+  return hasEpochs ? lastCommonIndex(choice, other) : retainedByTerm(choice, other);
+}
+
+/** Without epochs, this relies on Raft: a log with a later term has all earlier committed entries. */
+function retainedByTerm(choice: Copy, other: Copy): Index {
+  const certain = choice.lastTerm >= other.lastTerm ? choice.lastIndex : choice.commitIndex;
+  return Math.min(certain, other.lastIndex);
+}
+
+/** False if `copy` is the backup, and its last entry cannot belong to the history of `member`. */
+function fits(copy: Copy, member: Copy): boolean {
+  if (copy.type !== 'archive' || member.type === 'archive') return true;
+  const { lastIndex: index, lastTerm: term } = copy;
+  const known = [...member.epochs, { index: member.lastIndex, term: member.lastTerm }];
+  // Terms never decrease along a log. Only a committed entry is evidence.
+  return known
+    .filter((entry) => entry.index <= member.commitIndex)
+    .every(
+      (entry) =>
+        (entry.index > index || entry.term <= term) && (entry.index < index || entry.term >= term),
+    );
+}
+
+/** Reports whether each copy has committed entries that the other lacks. */
+export function areForked(a: Copy, b: Copy): boolean {
+  return retainedIndex(a, b) < b.commitIndex && retainedIndex(b, a) < a.commitIndex;
+}

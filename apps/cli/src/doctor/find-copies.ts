@@ -1,0 +1,172 @@
+/** Finds the copies of a cluster's data: running members, data directories and the continuous backup. */
+import { escapeText, hexId } from '@conclave/base';
+import { type MemberFacts, memberDisplayName } from '@conclave/diagnostics';
+import { RECOVERY_PATH, type RecoveryStatus, decodeRecoveryStatus } from '@conclave/member';
+import type { ArchiveSource } from '@conclave/migration/archive';
+import type { ConnectionSettings } from '../connection/connection-settings.js';
+import { failureText } from '../subcommand/errors.js';
+import type { ArchiveCopy, Copy, MemberCopy, Survey } from './copies.js';
+import { httpGet } from './inspect-member.js';
+
+/** Far more than a cluster has. */
+const URLS_MAX = 200;
+
+export interface CopySources {
+  readonly connection: ConnectionSettings;
+  /** Has the TLS settings for peer ports. */
+  readonly peerConnection: ConnectionSettings;
+  readonly peerURLs: readonly string[];
+  readonly dataDirs: readonly string[];
+  readonly archive: ArchiveSource | null;
+}
+
+/** `known` is empty if no endpoint has returned the member list. */
+export async function findCopies(
+  sources: CopySources,
+  known: readonly MemberFacts[],
+): Promise<Survey> {
+  const notes: string[] = [];
+  const stored = await readStoredCopies(sources, notes);
+  const scan = new MemberScan(sources);
+  const served = known.find(({ status }) => status !== null)?.status?.header?.clusterId;
+  await scan.query([...sources.connection.endpoints, ...known.flatMap(({ url }) => url ?? [])]);
+  await scan.query(sources.peerURLs, true);
+  if (known.length === 0 && scan.running.length === 0 && sources.peerURLs.length === 0) {
+    await scan.query(sources.connection.endpoints.flatMap(defaultPeerUrl), true);
+  }
+  const given = [...scan.running, ...stored];
+  const clusterId = served ?? given[0]?.clusterId;
+  const isOurs = (copy: Copy): boolean => copy.clusterId === clusterId;
+  const listed = known.flatMap(({ member, url }) =>
+    url === null ? [{ ...member, id: member.ID }] : [],
+  );
+  await scan.follow([...listed, ...stored.filter(isOurs).flatMap(membersOf)], isOurs);
+  for (const copy of given.filter((one) => !isOurs(one))) {
+    notes.push(`${copy.label} belongs to another cluster, ${hexId(copy.clusterId)}`);
+  }
+  const running = scan.running.filter(isOurs);
+  const isListed = (copy: Copy): boolean =>
+    copy.type === 'directory' &&
+    running.some(({ memberId, dataDir }) => memberId === copy.memberId && dataDir === copy.dataDir);
+  const uncompared = known.filter(
+    ({ url, member }) => url !== null && !running.some(({ memberId }) => memberId === member.ID),
+  );
+  return {
+    copies: [...running, ...stored.filter((copy) => isOurs(copy) && !isListed(copy))],
+    uncompared: uncompared.map(memberDisplayName),
+    notes: [...notes, ...scan.waiting, ...sources.peerURLs.flatMap((url) => scan.silence(url))],
+  };
+}
+
+/** A member that has restarted without a quorum listens only on its peer port. */
+export function defaultPeerUrl(endpoint: string): string[] {
+  return endpoint.endsWith(':2379') ? [endpoint.replace(/2379$/, '2380')] : [];
+}
+
+function membersOf(copy: Copy): MemberCopy['members'] {
+  return copy.type === 'archive' ? [] : copy.members;
+}
+
+class MemberScan {
+  readonly running: MemberCopy[] = [];
+  readonly waiting = new Set<string>();
+  readonly #sources: CopySources;
+  readonly #statuses = new Map<string, RecoveryStatus | null>();
+
+  constructor(sources: CopySources) {
+    this.#sources = sources;
+  }
+
+  async query(urls: readonly string[], isPeer = false): Promise<void> {
+    const connection = isPeer ? this.#sources.peerConnection : this.#sources.connection;
+    const fresh = [...new Set(urls)]
+      .filter((url) => /^https?:/.test(url) && URL.canParse(url) && !this.#statuses.has(url))
+      .slice(0, URLS_MAX - this.#statuses.size);
+    const pages = await Promise.all(
+      fresh.map((url) => httpGet(url.replace(/\/$/, '') + RECOVERY_PATH, connection)),
+    );
+    for (const [i, url] of fresh.entries()) {
+      const status = decodeRecoveryStatus(pages[i]?.body ?? '');
+      this.#statuses.set(url, status);
+      if (status !== null) this.#add(status);
+    }
+  }
+
+  /** Queries the members that have not responded yet, and those that they list. */
+  async follow(
+    listed: readonly Pick<MemberCopy['members'][number], 'id' | 'clientURLs' | 'peerURLs'>[],
+    isOurs: (copy: Copy) => boolean,
+  ): Promise<void> {
+    for (let before = -1; before < this.#statuses.size;) {
+      before = this.#statuses.size;
+      const found = this.running.filter(isOurs);
+      const missing = [...listed, ...found.flatMap(membersOf)].filter(
+        ({ id }) => !found.some(({ memberId }) => memberId === id),
+      );
+      await Promise.all([
+        this.query(missing.flatMap(({ clientURLs }) => clientURLs)),
+        this.query(
+          missing.flatMap(({ peerURLs }) => peerURLs),
+          true,
+        ),
+      ]);
+    }
+  }
+
+  /** Returns a note if `url` has not responded. */
+  silence(url: string): string[] {
+    if (this.#statuses.get(url)) return [];
+    return [
+      `${url} did not respond; if it uses TLS, check --peer-cacert, --peer-cert and --peer-key`,
+    ];
+  }
+
+  #add(status: RecoveryStatus): void {
+    const label = escapeText(status.name);
+    if (status.type === 'waiting') {
+      const data = status.hasData ? 'data that it cannot use; keep that data' : 'no data';
+      this.waiting.add(`${label} is waiting to join, and has ${data}; its log gives the reason`);
+      return;
+    }
+    // A member can respond on two ports, and its peer port withholds nothing.
+    const at = this.running.findIndex(
+      ({ clusterId, memberId, epochs }) =>
+        clusterId === status.clusterId &&
+        memberId === status.memberId &&
+        epochs[0]?.id === status.epochs[0]?.id,
+    );
+    if (at < 0) this.running.push({ ...status, type: 'running', label });
+    else if (status.dataDir !== '') this.running[at] = { ...status, type: 'running', label };
+  }
+}
+
+/** The modules that read files load RocksDB, so they are imported only if they are needed. */
+async function readStoredCopies(
+  { dataDirs, archive }: CopySources,
+  notes: string[],
+): Promise<Copy[]> {
+  const copies: Copy[] = [];
+  const add = (what: string, copy: Promise<Copy>): Promise<unknown> =>
+    copy.then(
+      (found) => copies.push(found),
+      (error: unknown) =>
+        notes.push(`cannot read ${what}, which may still hold data: ${failureText(error)}`),
+    );
+  for (const directory of dataDirs) await add(directory, readDirectory(directory));
+  if (archive !== null)
+    await add('the backup', readArchive({ ...archive, warn: (text) => notes.push(text) }));
+  return copies;
+}
+
+async function readDirectory(directory: string): Promise<MemberCopy> {
+  const { summarizeDirectory } = await import('@conclave/migration/offline');
+  const summary = await summarizeDirectory(directory);
+  return { ...summary, type: 'directory', label: summary.dataDir, hasLeader: false };
+}
+
+async function readArchive(source: ArchiveSource): Promise<ArchiveCopy> {
+  const { readLatestPoint, withArchive } = await import('@conclave/migration/archive');
+  const { index, term, ...rest } = await withArchive(source, readLatestPoint);
+  const position = { lastIndex: index, lastTerm: term, commitIndex: index };
+  return { ...rest, ...position, type: 'archive', label: 'the backup', source };
+}

@@ -1,0 +1,64 @@
+/** Serves `/debug/recovery` on the client and peer ports. Only the latter is open without a quorum. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { PLAIN_TEXT, sendBody } from '@conclave/client-endpoints';
+import {
+  FORCE_RECORD,
+  type Member,
+  RECOVERY_PATH,
+  type RecoveryStatus,
+  encodeJoinMessage,
+} from '@conclave/member';
+import type { Http1Handler } from '@conclave/sockets';
+
+/** Returns a function that serves the page, or returns false for any other request. */
+export function recoveryPage(
+  status: () => RecoveryStatus,
+): (...call: Parameters<Http1Handler>) => boolean {
+  return (request, response) => {
+    if (request.method !== 'GET' || request.url !== RECOVERY_PATH) return false;
+    request.resume();
+    sendBody(response, 200, 'application/json', encodeJoinMessage(status()));
+    return true;
+  };
+}
+
+/** With authentication, anonymous clients receive no addresses or paths. Peers already have them. */
+export function recoveryStatus(
+  name: string,
+  { replica, opened: { log, home } }: Member,
+  port: 'client' | 'peer',
+): RecoveryStatus {
+  const { machine, clusterId, memberId, commitIndex } = replica;
+  const isWithheld = port === 'client' && machine.auth.enabled;
+  return {
+    type: 'member',
+    name,
+    hasLeader: replica.leaderId !== 0n,
+    clusterId,
+    memberId,
+    dataDir: isWithheld ? '' : home.path,
+    lastIndex: log.lastIndex,
+    lastTerm: log.term(log.lastIndex) ?? log.cut.term,
+    commitIndex: Math.min(commitIndex, log.lastIndex),
+    epochs: machine.history.epochs,
+    members: machine.members.map((member) => ({
+      id: member.id,
+      name: member.name,
+      isLearner: member.isLearner,
+      peerURLs: isWithheld ? [] : member.peerURLs,
+      clientURLs: isWithheld ? [] : member.clientURLs,
+    })),
+    hasForceRecord: existsSync(join(home.path, 'member', FORCE_RECORD)),
+  };
+}
+
+/** The plain HTTP routes of a process that is waiting to join. */
+export function waitingHttp(name: string, hasData: () => boolean): Http1Handler {
+  const recovery = recoveryPage(() => ({ type: 'waiting', name, hasData: hasData() }));
+  return (request, response) => {
+    if (recovery(request, response)) return;
+    request.resume();
+    sendBody(response, 503, PLAIN_TEXT, 'this member is waiting to join a cluster\n');
+  };
+}

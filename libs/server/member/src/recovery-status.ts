@@ -1,0 +1,64 @@
+/**
+ * What a process reports to `conclavectl doctor` without a quorum or a login (ADR 24): log positions
+ * and members, but never keys or values.
+ */
+import type { Index, Term } from '@conclave/base';
+import type { Epoch, MemberRecord } from '@conclave/statemachine';
+import { count, decodeJson, flag, id, list, object, text, union } from './join/json-schema.js';
+
+export const RECOVERY_PATH = '/debug/recovery';
+/** The state's limit, and room for the entries that are not applied yet. */
+const EPOCHS_MAX = 20_000;
+
+type ListedMember = Pick<MemberRecord, 'id' | 'name' | 'isLearner' | 'peerURLs' | 'clientURLs'>;
+
+/** Describes the data of one member. */
+export interface DataSummary {
+  readonly clusterId: bigint;
+  readonly memberId: bigint;
+  /** Empty if it is withheld. */
+  readonly dataDir: string;
+  readonly lastIndex: Index;
+  readonly lastTerm: Term;
+  /** A lower bound. */
+  readonly commitIndex: Index;
+  /** Of the whole log. Empty before the upgrade is finalized. */
+  readonly epochs: readonly Epoch[];
+  readonly members: readonly ListedMember[];
+  /** Whether `--force-new-cluster` would be ignored or refused because of an earlier start. */
+  readonly hasForceRecord: boolean;
+}
+
+export type RecoveryStatus =
+  | (DataSummary & { readonly type: 'member'; readonly name: string; readonly hasLeader: boolean })
+  /** The process is waiting to join. With `hasData`, it has data that it cannot use. */
+  | { readonly type: 'waiting'; readonly name: string; readonly hasData: boolean };
+
+const MEMBER = { id, name: text, isLearner: flag, peerURLs: list(text), clientURLs: list(text) };
+
+const SCHEMA = union<RecoveryStatus>({
+  member: object({
+    name: text,
+    hasLeader: flag,
+    clusterId: id,
+    memberId: id,
+    dataDir: text,
+    lastIndex: count,
+    lastTerm: count,
+    commitIndex: count,
+    epochs: list(object<Epoch>({ index: count, term: count, id: integer }), EPOCHS_MAX),
+    members: list(object<ListedMember>(MEMBER)),
+    hasForceRecord: flag,
+  }),
+  waiting: object({ name: text, hasData: flag }),
+});
+
+/** The marker for dropped epochs has a negative ID. */
+function integer(value: unknown): number {
+  return typeof value === 'number' && value < 0 ? -count(-value) : count(value);
+}
+
+/** Returns null if the response is invalid. */
+export function decodeRecoveryStatus(json: string): RecoveryStatus | null {
+  return decodeJson(SCHEMA, json);
+}
