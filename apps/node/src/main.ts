@@ -40,7 +40,7 @@ function removed(lifecycle: ProcessLifecycle, delayMs: number): void {
   if (!lifecycle.scheduleExit(0, delayMs)) return;
   lifecycle.telemetry.log('error', 'the member has been permanently removed from the cluster', {
     advice:
-      'the member is shutting down; delete its data directory before adding it to a cluster again',
+      'the member is shutting down; to add it again, check that the cluster has a quorum, and move its data aside',
   });
 }
 

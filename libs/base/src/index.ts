@@ -161,3 +161,4 @@ export {
 export { type Tracer, withTraceSpan } from './ports/tracer.js';
 export { prefixEnd, prefixRangeEnd } from './prefix.js';
 export { ETCD_DEFAULTS } from './defaults.js';
+export { REPLACE_MEMBER_ADVICE } from './text/replace-advice.js';

@@ -238,8 +238,8 @@ function RemoveDialog({ of, snapshot, onClose, onDone }: MemberChangeProps): VNo
         </Checkbox>
       )}
       <p>
-        A removed member cannot rejoin with its existing data. Empty its data directory before you
-        reuse it.
+        A removed member cannot rejoin with its existing data. Move its data aside before you reuse
+        the directory.
         {isServing &&
           ` ${name} serves this console, so you will need to reopen the console on another member.`}
       </p>

@@ -274,7 +274,7 @@ describe('side files', () => {
     [
       'identity gone',
       (d) => rmSync(inMember(d, 'identity')),
-      /identity .*\/member\/identity is missing, but the directory contains .*; restore the file, or remove this member and add it again /,
+      /identity .*\/member\/identity is missing, but the directory contains .*; restore the file if you can; if the other members have a quorum, /,
     ],
     [
       'identity of an older format',

@@ -1,4 +1,4 @@
-import { ConclaveError, type Probe, hexId } from '@conclave/base';
+import { ConclaveError, type Probe, hexId, REPLACE_MEMBER_ADVICE } from '@conclave/base';
 import type { OpenedMember } from '@conclave/member';
 import type { Tls } from '@conclave/sockets';
 import type { HashResult, ScrubSlice, VersionPosition } from '@conclave/mvcc';
@@ -53,8 +53,10 @@ export async function checkInitialHash(
   if (mismatched.includes(memberId) || mismatched.includes(0n)) {
     throw new ConclaveError(
       mismatched.includes(memberId) ? 'corrupt' : 'inconsistent',
-      `checkInitialHashKV failed: ${hexId(memberId)} found data inconsistency with peers; if the others agree ` +
-        'with each other, remove this member and add it again with an empty data directory',
+      `checkInitialHashKV failed: ${hexId(memberId)} found data inconsistency with peers; ` +
+        (mismatched.includes(memberId)
+          ? REPLACE_MEMBER_ADVICE
+          : 'no majority agrees, so keep every data directory and run `conclavectl doctor`'),
     );
   }
   probe.log('info', 'initial corruption checking passed; no corruption', {
@@ -77,7 +79,7 @@ async function verifyValues({
       throw new ConclaveError(
         'corrupt',
         `checkInitialHashKV failed: ${hexId(memberId)} found data inconsistency: the value of revision ` +
-          `${damaged.main} is missing or altered; remove this member and add it again with an empty data directory`,
+          `${damaged.main} is missing or altered; ${REPLACE_MEMBER_ADVICE}`,
       );
     }
     from = slice?.next ?? null;

@@ -5,7 +5,7 @@
  * Invariants: a member with peers never continues if it is known to have lost entries or votes. A
  * directory that is rejected stays unchanged, and all files of one that is recovered are preserved.
  */
-import { ConclaveError, type Probe } from '@conclave/base';
+import { ConclaveError, type Probe, REPLACE_MEMBER_ADVICE } from '@conclave/base';
 import { type LogContinuation, MixedLog } from '@conclave/log';
 import { PROGRESS_KEY } from '@conclave/snapshot';
 import { readStateSummary } from '@conclave/statemachine';
@@ -13,7 +13,6 @@ import { type MixedDirectory, RocksEngine } from '@conclave/storage';
 import type { SnapshotMeta } from '@conclave/wire';
 
 const DAMAGE_CODES: readonly unknown[] = ['corrupt', 'ECORRUPT', 'missing', 'other-member'];
-const REPLACE = 'remove this member and add it again with an empty data directory';
 
 interface RecoveryPoint {
   readonly staged: string;
@@ -40,16 +39,16 @@ export async function recoverMixedDirectory(
     const point = await findLatestPoint(directory, problems);
     if (point === null) {
       throw rejection(
-        `neither is complete (${[...problems].join('; ')}); move the directory aside, then ${REPLACE}, ` +
-          'or, if it is the only member, restore a backup or put the copy into an empty directory',
+        `neither is complete (${[...problems].join('; ')}); ${REPLACE_MEMBER_ADVICE}; ` +
+          'if it is the only member, move the directory aside, then restore a backup or put the copy into an empty directory',
       );
     }
     const { staged, state, log } = point;
     const isLost = log.loss === 'certain' || (log.loss === 'unknown' && directory.isLogOverwritten);
     if (isLost && hasPeers(directory, state) && !(await mayForce(state.peerURLs))) {
       throw rejection(
-        `this member may have lost votes and acknowledged entries, so it cannot safely rejoin; move the directory aside, then ${REPLACE}, ` +
-          'or, if no other members can form a quorum, start it with --force-new-cluster',
+        `this member may have lost votes and acknowledged entries, so it cannot safely rejoin; ${REPLACE_MEMBER_ADVICE}; ` +
+          'if it is the newest copy, start it with --force-new-cluster',
       );
     }
     const preserved = directory.preserve(`mixed-${new Date().toISOString().replace(/[-:.]/g, '')}`);

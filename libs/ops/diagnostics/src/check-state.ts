@@ -122,7 +122,7 @@ function spaceAdvice(members: readonly MemberFacts[], isFull: boolean, isNear: b
 function checkCorruption({ members, alarms }: ClusterFacts): readonly Finding[] {
   const corrupt = (alarms ?? []).filter(({ alarm }) => alarm === AlarmType.CORRUPT);
   const cure = (id: string): string =>
-    `stop the member and replace it: conclavectl member replace ${id} --peer-urls URL; then run: conclavectl alarm disarm`;
+    `stop the member, move its data aside and replace it: conclavectl member replace ${id} --peer-urls URL; then run: conclavectl alarm disarm`;
   const alarmFindings = corrupt.map(({ memberID }): Finding => {
     const one = members.find(({ member }) => member.ID === memberID);
     return {

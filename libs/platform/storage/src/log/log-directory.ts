@@ -8,6 +8,7 @@
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
+import { REPLACE_MEMBER_ADVICE } from '@conclave/base';
 import { storageError } from '../storage-error.js';
 import { NODE_FS, syncDirectorySync } from '../files/file-system.js';
 import {
@@ -95,7 +96,7 @@ export function checkNewLogDirectory(member: string, directory: string): void {
   throw storageError(
     'foreign',
     `${directory} contains a WAL, but ${path.dirname(member)} has no member data; set --data-dir to the ` +
-      'matching directory, or, if it is lost, empty both directories, then remove and re-add this member',
+      `matching directory. If it is lost, the WAL is this member's only data: ${REPLACE_MEMBER_ADVICE}`,
   );
 }
 

@@ -32,6 +32,7 @@ import {
   type LogDisk,
   assert,
   hexId,
+  REPLACE_MEMBER_ADVICE,
 } from '@conclave/base';
 import { DirectoryLock } from './directory-lock.js';
 import { settle, storageError } from '../storage-error.js';
@@ -306,7 +307,7 @@ export class MemberDirectory implements DataDirectory {
         'missing',
         `identity ${identityFile} is missing, but the directory contains ` +
           `${names.filter((n) => n !== 'lock').join(', ')}; ` +
-          'restore the file, or remove this member and add it again with an empty data directory',
+          `restore the file if you can; ${REPLACE_MEMBER_ADVICE}`,
       );
     }
     this.#identity = decodeIdentity(identity, identityFile);

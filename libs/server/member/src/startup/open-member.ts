@@ -12,6 +12,7 @@ import {
   type LogDisk,
   type Probe,
   type Scheduler,
+  REPLACE_MEMBER_ADVICE,
 } from '@conclave/base';
 import { createLogSync, type DurableLog, FIRST_SEGMENT, openLog } from '@conclave/log';
 import { KV_OPTIONS } from '@conclave/mvcc';
@@ -235,7 +236,7 @@ function loadState(
     if (appliedIndex > log.lastIndex || appliedIndex < log.cut.index) {
       const text =
         `the state and the WAL of ${home.path} do not match: applied index ${appliedIndex}, WAL range ` +
-        `(${log.cut.index}, ${log.lastIndex}]; remove this member and add it again with an empty data directory`;
+        `(${log.cut.index}, ${log.lastIndex}]; ${REPLACE_MEMBER_ADVICE}`;
       return done(new ConclaveError('corrupt', text), null);
     }
     const { identity } = home;

@@ -81,7 +81,9 @@ export async function abortMigration(
 ): Promise<void> {
   const state = await ConclaveTarget.stateOf(target);
   if (state === null) {
-    throw new Error('--to is not a Conclave cluster: to discard its copy, delete its data');
+    throw new Error(
+      '--to is not a Conclave cluster: to discard its copy, move its data directories aside',
+    );
   }
   if (state.id === '') throw new Error('no migration is in progress on --to; nothing was changed');
   const snapshot = snapshotTaker(tempDir, report);
@@ -91,7 +93,7 @@ export async function abortMigration(
     await v2.finish();
   });
   report.log(`migration aborted: --to is empty at revision ${revision} and accepts writes`);
-  if (revision > 1) report.log('to migrate again, start --to on empty data directories');
+  if (revision > 1) report.log('to migrate again, start --to on new data directories');
 }
 
 function snapshotTaker(tempDir: string | null, report: MigrationReporter): SnapshotTaker {
@@ -180,7 +182,7 @@ function sourceBehindText(sourceRevision: number, targetRevision: number): strin
   return (
     `--from is at revision ${sourceRevision}, below revision ${targetRevision} of --to: it is a ` +
     'different cluster, or was restored from an older snapshot. Revisions cannot decrease, so ' +
-    'to migrate this source, start --to on empty data directories'
+    'to migrate this source, start --to on new data directories'
   );
 }
 
