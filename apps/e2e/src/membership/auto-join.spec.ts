@@ -7,7 +7,7 @@ import { type MemberSlot, TestCluster, etcdctl } from '../testing/cluster/cluste
 import { Writer } from '../testing/cluster/load.js';
 import { address, memberIds, verifyWrites, waitForRemoval } from '../testing/cluster/membership.js';
 import { freePorts } from '../testing/ports.js';
-import { type MemberBuild, bundleRelease, httpGet, until } from '../testing/process.js';
+import { type MemberBuild, bundleRelease, healthy, httpGet, until } from '../testing/process.js';
 
 type Three = [MemberSlot, MemberSlot, MemberSlot];
 
@@ -134,4 +134,15 @@ test('a member without the flag admits no member', () => expectNoAdmission('node
 testWithCommits('8a0dfd4')('a member of an earlier release admits no member', async () => {
   await bundleRelease('8a0dfd4');
   await expectNoAdmission('node-8a0dfd4');
+});
+
+test('a new member at the address of a dead one forms its own cluster, with the same token', async () => {
+  cluster = await TestCluster.start({ members: 2, flags: AUTO_JOIN });
+  const [, dead] = cluster.members as Three;
+  await wipe(dead);
+  const other = { ...dead, name: 'other' };
+  // The first member keeps announcing its cluster to this address.
+  cluster.startMember(other, [`--initial-cluster=other=${dead.peerUrl}`]);
+  await healthy(other, 60_000);
+  expect([...(await memberIds(address(other))).keys()]).toEqual(['other']);
 });

@@ -20,6 +20,7 @@ import {
   srvCluster,
   tokenMembers,
 } from '@conclave/discovery';
+import type { ConfiguredMembers } from '@conclave/member';
 import { clusterId, memberId } from '@conclave/storage';
 import { readDialSecrets } from '@conclave/process';
 import { Client } from '@conclave/sdk';
@@ -32,21 +33,12 @@ import {
 } from '../config/bootstrap-config.js';
 import type { NodeConfig } from '../config/node-config.js';
 
-export interface JoinCandidates {
-  /**
-   * The members that the leader last published to the token, or else the initial cluster. It need
-   * not include this member. A member that was added but has never started has an empty name.
-   */
-  readonly members: readonly InitialMember[];
-  /** False while registrations or DNS records may be missing. */
-  readonly isComplete: boolean;
-  /** The cluster that has published to the token, if any. */
-  readonly publishedId?: bigint | null;
-}
-
 export interface JoinCandidateSource {
-  /** Makes one attempt, and never waits for other members. Rejects if the source is unavailable. */
-  resolve(): Promise<JoinCandidates>;
+  /**
+   * Returns the members that the leader last published to the token, or else the initial cluster. Makes
+   * one attempt, and never waits for other members. Rejects if the source is unavailable.
+   */
+  resolve(): Promise<ConfiguredMembers>;
   close(): void;
 }
 
@@ -86,7 +78,7 @@ export function joinCandidates(config: NodeConfig, probe: Probe): JoinCandidateS
   const client = tokenClient(bootstrap);
   const self = ownRegistration(config);
   let hasAdvised = false;
-  const resolve = async (): Promise<JoinCandidates> => {
+  const resolve = async (): Promise<ConfiguredMembers> => {
     try {
       // A member that may only join must not take the place of an initial member.
       const mayRegister = config.initialClusterState === 'new';
@@ -95,7 +87,7 @@ export function joinCandidates(config: NodeConfig, probe: Probe): JoinCandidateS
       const exists = state.publication !== null;
       // If the publication is unreadable, the registrations may be outdated.
       const isComplete = exists ? clusterId !== null : state.members.length >= state.size;
-      return { members, isComplete, publishedId: clusterId };
+      return { members, isComplete, source: 'token', publishedId: clusterId };
     } catch (error) {
       if (error instanceof DiscoveryError && !hasAdvised) {
         hasAdvised = true;
@@ -181,11 +173,11 @@ function srvQuery(config: NodeConfig, { domain, serviceName }: SrvName): SrvQuer
 }
 
 /** Includes targets that do not resolve, because omitting a member could start a second cluster. */
-async function srvCandidates(config: NodeConfig, name: SrvName): Promise<JoinCandidates> {
+async function srvCandidates(config: NodeConfig, name: SrvName): Promise<ConfiguredMembers> {
   const query = { ...srvQuery(config, name), includeUnresolved: true };
   const { cluster, errors, isComplete } = await srvCluster(query, DNS);
   if (cluster === '') throw new Error(errors.join('; ') || 'no SRV records');
-  return { members: parseDiscoveredCluster(cluster), isComplete };
+  return { members: parseDiscoveredCluster(cluster), isComplete, source: 'dns' };
 }
 
 async function discoverBySrv(

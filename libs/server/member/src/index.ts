@@ -35,6 +35,7 @@ export {
   decodeJoinRequest,
   decodeJoinResponse,
 } from './join/messages.js';
+export type { ConfiguredMembers } from './join/named-clusters.js';
 export { WaitLog } from './join/wait-log.js';
 export { type KnownMember, validateHelloResponse, validateHello } from './peers/handshake.js';
 export type { KnownPeer } from './peers/known-peers.js';

@@ -92,7 +92,7 @@ export class Contacts {
   readonly #own: Urls;
   #configured: readonly Urls[] = [];
   /** Members of a running cluster, oldest report first. */
-  readonly #learned = new Map<string, Urls>();
+  readonly #learned = new Map<string, { readonly urls: Urls; isUnrelated: boolean }>();
 
   constructor(ownPeerURLs: Urls) {
     this.#own = ownPeerURLs;
@@ -100,13 +100,24 @@ export class Contacts {
 
   /** The URLs of each contact. This member is not a contact. */
   get all(): readonly Urls[] {
-    return [...this.#configured, ...this.unlisted].filter((urls) => !sharesUrl(urls, this.#own));
+    return [...this.#configured, ...this.#unlisted].filter((urls) => !sharesUrl(urls, this.#own));
   }
 
   /** The members that the configuration omits. Their data could survive a wipe of all others. */
-  get unlisted(): readonly Urls[] {
+  get survivors(): readonly Urls[] {
+    return this.#unlisted.filter((urls) => !this.#learned.get(urls.join())?.isUnrelated);
+  }
+
+  get #unlisted(): readonly Urls[] {
     const listed = [...this.#own, ...this.#configured.flat()];
-    return [...this.#learned.values()].filter((urls) => !sharesUrl(urls, listed));
+    const learned = [...this.#learned.values()].map(({ urls }) => urls);
+    return learned.filter((urls) => !sharesUrl(urls, listed));
+  }
+
+  /** Records whether a learned contact belongs to an unrelated cluster. It is still queried. */
+  mark(urls: Urls, isUnrelated: boolean): void {
+    const contact = this.#learned.get(urls.join());
+    if (contact !== undefined) contact.isUnrelated = isUnrelated;
   }
 
   configure(members: readonly Urls[]): void {
@@ -114,8 +125,8 @@ export class Contacts {
   }
 
   learn(urls: Urls): void {
-    if (urls.length === 0) return;
-    this.#learned.set(urls.join(), urls);
+    if (urls.length === 0 || this.#learned.has(urls.join())) return;
+    this.#learned.set(urls.join(), { urls, isUnrelated: false });
     const [oldest] = this.#learned.keys();
     if (this.#learned.size > LEARNED_MAX) this.#learned.delete(oldest as string);
   }

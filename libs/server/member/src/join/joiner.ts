@@ -48,6 +48,7 @@ import {
   describeReply,
   wait,
 } from './messages.js';
+import { type ConfiguredMembers, NamedClusters } from './named-clusters.js';
 import { WaitLog } from './wait-log.js';
 
 const RETRY_MS = 300;
@@ -69,14 +70,6 @@ export interface JoinerOptions {
   readonly unusable: UnusableData | null;
   /** Whether a removed member joins again even if it has no successor in the cluster. */
   readonly rejoinsAfterRemoval?: boolean;
-}
-
-export interface ConfiguredMembers {
-  readonly members: readonly Omit<KnownPeer, 'id'>[];
-  /** False if `members` serves only to find a cluster, and must not become a new one. */
-  readonly isComplete: boolean;
-  /** The cluster that has published `members` to the discovery token, if any. */
-  readonly publishedId?: bigint | null;
 }
 
 export interface JoinerPorts extends BackupCheckPorts {
@@ -112,6 +105,7 @@ export class Joiner {
   readonly #options: JoinerOptions;
   readonly #ports: JoinerPorts;
   readonly #contacts: Contacts;
+  readonly #named: NamedClusters;
   readonly #log: WaitLog;
   readonly #backups: BackupCheck;
   #record: JoinRecord | null = null;
@@ -130,6 +124,7 @@ export class Joiner {
     this.#options = options;
     this.#ports = ports;
     this.#contacts = new Contacts(options.peerURLs);
+    this.#named = new NamedClusters(options);
     this.#log = new WaitLog('waiting to join the cluster', ports.clock, ports.probe);
     this.#backups = new BackupCheck(ports);
   }
@@ -177,7 +172,7 @@ export class Joiner {
     if (unusable !== null) return `"${name}" has data that is unusable (${unusable.cause})`;
     if (!mayBootstrap) return `"${name}" has --initial-cluster-state existing`;
     if (this.#hasFinished) return `"${name}" is joining a cluster`;
-    const [unlisted] = this.#contacts.unlisted;
+    const [unlisted] = this.#contacts.survivors;
     if (unlisted !== undefined) {
       return `"${name}" found a cluster that includes ${unlisted.join()}, which is not an initial member`;
     }
@@ -219,9 +214,12 @@ export class Joiner {
     const { members, isComplete, publishedId = null } = configured;
     this.#publishedId = publishedId;
     this.#contacts.configure(members.map(({ peerURLs }) => peerURLs));
-    if (!isComplete) return;
     const deriveId = (urls: readonly string[]): bigint => this.#ports.deriveMemberId(urls);
-    this.#initialMembers = resolveInitialMembers({ initialCluster: members }, deriveId);
+    if (isComplete) {
+      this.#initialMembers = resolveInitialMembers({ initialCluster: members }, deriveId);
+    }
+    const ids = this.#initialMembers?.map(({ id }) => id);
+    this.#named.configure(configured, ids === undefined ? null : this.#ports.deriveClusterId(ids));
   }
 
   #query(confirms: boolean, done: (replies: readonly ContactReply[]) => void): void {
@@ -243,6 +241,14 @@ export class Joiner {
     if (hasRun(replies, this.#incarnation)) this.#renewIncarnation();
     const decision = this.#record?.decision ?? findDecision(replies, this.#incarnation);
     if (decision !== null) return this.#bootstrap(decision);
+    const screened = this.#named.screen(replies);
+    for (const { peerURLs, reply } of replies) {
+      if (reply.type === 'member') this.#contacts.mark(peerURLs, this.#named.isUnrelated(reply));
+    }
+    this.#joinOrBootstrap(screened, resolveFailure);
+  }
+
+  #joinOrBootstrap(replies: readonly ContactReply[], resolveFailure: string | null): void {
     const statuses = statusesOf(replies);
     for (const { members } of statuses) for (const m of members) this.#contacts.learn(m.peerURLs);
     if (statuses.length > 0) return this.#join(replies);

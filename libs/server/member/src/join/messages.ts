@@ -1,4 +1,5 @@
 /** The messages of automatic joining (ADR 20). Every request is idempotent. */
+import { Feature } from '@conclave/statemachine';
 import type { KnownPeer } from '../peers/known-peers.js';
 import { count, decodeJson, flag, id, list, nullable, object, text, union } from './json-schema.js';
 
@@ -118,9 +119,12 @@ export function wait(reason: string): JoinResponse {
 }
 
 /** Returns the response to a request that is meant for another cluster, or null. */
-export function checkToken({ token }: JoinRequest, own: string): JoinResponse | null {
-  if (token === own || token === '' || own === '') return null;
-  return wait('it has a different --initial-cluster-token');
+export function checkToken(request: JoinRequest, own: string): JoinResponse | null {
+  if (request.token === own || own === '') return null;
+  if (request.token !== '') return wait('it has a different --initial-cluster-token');
+  // An earlier release joins any cluster that reaches it, whatever its discovery token names.
+  const isUnchecked = request.type === 'add' && request.feature < Feature.HISTORY;
+  return isUnchecked ? wait('it has no discovery token; upgrade this member to join it') : null;
 }
 
 /** Describes a reply that is not the expected one, for the log. */

@@ -3,13 +3,7 @@ import { NO_PROBE, type Probe, Random, assertDefined } from '@conclave/base';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { LocalNetwork, MemoryHome, TaskQueue, VirtualClock, localPorts } from '@conclave/testkit';
 import type { JoinStore } from '../join/join-record.js';
-import {
-  type ConfiguredMembers,
-  type JoinOutcome,
-  Joiner,
-  type JoinerOptions,
-  type JoinerPorts,
-} from '../join/joiner.js';
+import { type JoinOutcome, Joiner, type JoinerOptions, type JoinerPorts } from '../join/joiner.js';
 import { encodeJson } from '../join/json-schema.js';
 import {
   type JoinReply,
@@ -18,6 +12,7 @@ import {
   decodeJoinRequest,
   decodeJoinResponse,
 } from '../join/messages.js';
+import type { ConfiguredMembers } from '../join/named-clusters.js';
 import { type MemberSettings, SETTINGS_DEFAULT, memberOptions } from '../member-options.js';
 import { Member, type MemberPorts } from '../member.js';
 import { openMember } from '../startup/open-member.js';
