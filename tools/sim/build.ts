@@ -11,6 +11,7 @@ import { type Mutant, mutate, patchesOf } from './mutants/mutant.js';
 const ENTRIES: Readonly<Record<string, string>> = {
   1: 'libs/test-support/sim/src/consensus/index.ts',
   2: 'libs/test-support/sim/src/cluster/index.ts',
+  accidents: 'libs/test-support/sim/src/cluster/accidents/index.ts',
 };
 
 export interface Scenario {

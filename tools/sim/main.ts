@@ -11,6 +11,7 @@ import { runSeeds } from './pool.js';
 const FLAGS = {
   level: [1, '1 simulates Raft and the log, and 2 simulates whole clusters'],
   autoJoin: [false, 'Draw level 2 scenarios in which the members have --auto-join'],
+  accidents: [false, 'Draw scenarios with accidents to disks, addresses, flags and backups'],
   mutant: ['', 'Apply the mutant with this ID from tools/sim/mutants'],
   realLogPercent: [null, 'Share of the level 1 scenarios that use the real log'],
   durationMs: [null, 'Longest virtual duration of a scenario'],
@@ -20,7 +21,7 @@ const FLAGS = {
   workers: [2, 'Number of seeds that run in parallel'],
   coverage: [false, 'Report how often each event occurred'],
   seed: [null, 'Run only this seed'],
-  script: ['', 'Replay a script; a name that starts with l2- selects level 2'],
+  script: ['', 'Replay a script; a name that starts with l2- or accidents- selects that mode'],
   trace: [false, 'With --seed or --script: print a trace'],
   until: [null, 'With --seed or --script: stop after this many events'],
   hash: [false, 'With --seed or --script: print only the hash of the trace'],
@@ -44,11 +45,13 @@ async function main(flags: Values): Promise<void> {
     ...(flags.realLogPercent !== null && { realLogShare: flags.realLogPercent / 100 }),
     ...(flags.durationMs !== null && { durationMsMax: flags.durationMs }),
   };
-  const isLevel2 = drawOptions.autoJoin ?? path.basename(flags.script).startsWith('l2-');
-  const level = isLevel2 ? '2' : (mutant?.level ?? String(flags.level));
+  const script = path.basename(flags.script);
+  let level = mutant?.level ?? String(flags.level);
+  if (drawOptions.autoJoin ?? script.startsWith('l2-')) level = '2';
+  if (flags.accidents || script.startsWith('accidents-')) level = 'accidents';
   using bundle = await bundleSimulator(level, mutant);
   const simulator = require(bundle.file) as Simulator;
-  const values = { ...flags, level: Number(level) };
+  const values = { ...flags, level: Number(level), accidents: level === 'accidents' };
   process.exitCode =
     flags.script !== '' || flags.seed !== null
       ? runOne(simulator, values, drawOptions)
@@ -75,7 +78,7 @@ function shrink(simulator: Simulator, scenario: Scenario, values: Values): numbe
   const { scenario: small, outcome, runs } = simulator.shrinkScenario(scenario);
   console.log(describe(`after ${runs} runs, ${small.faults.length} faults`, outcome));
   if (outcome.exitCode === 0) return 0;
-  const prefix = values.level === 2 ? 'l2-' : '';
+  const prefix = values.accidents ? 'accidents-' : values.level === 2 ? 'l2-' : '';
   const name = values.name || `${prefix}seed-${scenario.seed}-${outcome.rule.toLowerCase()}`;
   const file = `libs/test-support/sim/testdata/regressions/${name}.json`;
   fs.writeFileSync(path.join(ROOT, file), `${JSON.stringify({ name, ...small }, null, 2)}\n`);

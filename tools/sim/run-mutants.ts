@@ -10,7 +10,7 @@ import { runSeeds } from './pool.js';
 
 const FLAGS = {
   only: ['', 'Comma-separated IDs of mutants'],
-  level: ['', 'Only the mutants of this level: 1, 2 or unit'],
+  level: ['', 'Only the mutants of this level: 1, 2, accidents or unit'],
   sample: [null, 'Run this many mutants, which FRESH_SEED selects'],
   from: [1, 'First seed'],
   workers: [2, 'Number of seeds that run in parallel'],

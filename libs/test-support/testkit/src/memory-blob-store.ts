@@ -45,8 +45,8 @@ export class MemoryBlobStore implements BlobStore {
   }
 
   /** Returns a copy of the durable contents. */
-  copy(): MemoryBlobStore {
-    const copy = new MemoryBlobStore(this.#scheduler);
+  copy(scheduler = this.#scheduler): MemoryBlobStore {
+    const copy = new MemoryBlobStore(scheduler);
     copy.#blobs = new Map(this.#blobs);
     return copy;
   }

@@ -159,11 +159,11 @@ export class MemoryDataDirectory implements DataDirectory {
   }
 
   /** Returns a copy of the durable contents. */
-  copy(): MemoryDataDirectory {
-    const copy = new MemoryDataDirectory(this.#scheduler, this.#current);
+  copy(scheduler = this.#scheduler): MemoryDataDirectory {
+    const copy = new MemoryDataDirectory(scheduler, this.#current);
     const { stateNumber } = this.#current;
     const engine = this.#engines.get(stateNumber);
-    if (engine !== undefined) copy.#engines.set(stateNumber, engine.copy());
+    if (engine !== undefined) copy.#engines.set(stateNumber, engine.copy(scheduler));
     return copy;
   }
 

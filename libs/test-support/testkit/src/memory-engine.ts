@@ -254,8 +254,8 @@ export class MemoryEngine implements Engine {
   }
 
   /** Returns a copy of the durable contents. */
-  copy(): MemoryEngine {
-    const copy = new MemoryEngine(this.#scheduler);
+  copy(scheduler = this.#scheduler): MemoryEngine {
+    const copy = new MemoryEngine(scheduler);
     copy.#durable = this.#durable.copy();
     copy.crash();
     return copy;

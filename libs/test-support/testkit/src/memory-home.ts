@@ -86,13 +86,14 @@ export class MemoryHome implements MemberDirectory {
     this.peerFiles = new MemoryBlobStore(state);
   }
 
-  /** Returns a copy of the durable contents. */
-  copy(): MemoryHome {
-    const copy = new MemoryHome(this.#ports);
+  /** Returns a copy of the durable contents. With `machine`, it uses the ports of that directory. */
+  copy(machine: MemoryHome = this): MemoryHome {
+    const { log, state } = machine.#ports;
+    const copy = new MemoryHome(machine.#ports);
     copy.#identity = this.#identity;
-    copy.logDisk = this.logDisk.copy();
-    copy.states = this.states.copy();
-    copy.peerFiles = this.peerFiles.copy();
+    copy.logDisk = this.logDisk.copy(log);
+    copy.states = this.states.copy(state);
+    copy.peerFiles = this.peerFiles.copy(state);
     return copy;
   }
 

@@ -155,8 +155,8 @@ export class MemoryLogDisk implements LogDisk {
   }
 
   /** Returns a copy of the durable contents. */
-  copy(): MemoryLogDisk {
-    const copy = new MemoryLogDisk(this.#scheduler, this.#random);
+  copy(scheduler = this.#scheduler): MemoryLogDisk {
+    const copy = new MemoryLogDisk(scheduler, this.#random);
     for (const [name, { durable }] of this.#files) {
       copy.#files.set(name, { readable: durable.slice(), durable: durable.slice() });
     }

@@ -76,7 +76,11 @@ function replayEntry(
   return oracle.hasResult(entry, applied) ? null : `entry ${entry.index} has a different result`;
 }
 
-function decoded<T>(objects: Objects, name: string, decode: (bytes: Uint8Array) => T | string): T {
+export function decoded<T>(
+  objects: Objects,
+  name: string,
+  decode: (bytes: Uint8Array) => T | string,
+): T {
   const result = decode(assertDefined(objects.get(name), 'a listed object exists'));
   if (typeof result === 'string') throw new Error(`${name}: ${result}`);
   return result;

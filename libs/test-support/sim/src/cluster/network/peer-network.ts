@@ -35,7 +35,6 @@ export interface PeerMember {
 }
 
 export interface PeerContext extends LinkContext {
-  readonly clusterId: bigint;
   readonly trace: Trace;
   /** Called when a member acknowledges that its log is durable up to `index`. */
   acknowledged(member: PeerMember, index: number): void;
@@ -127,8 +126,10 @@ export class SimPeerNetwork implements PeerNetwork {
     return member.network?.acceptsFramesFrom(this.#self) === true;
   }
 
-  acceptsFramesFrom({ id, host }: PeerMember): boolean {
-    return this.#incoming.get(id)?.generation === host.generation;
+  /** A clone has the ID of its original, so the machine is compared too. */
+  acceptsFramesFrom(member: PeerMember, generation = member.host.generation): boolean {
+    const session = this.#incoming.get(member.id);
+    return session?.member === member && session.generation === generation;
   }
 
   #dial(id: bigint, peer: Peer): void {
@@ -140,7 +141,7 @@ export class SimPeerNetwork implements PeerNetwork {
     this.#exchangeHellos(id, target, '/raft', (reason) => {
       if (this.#peers.get(id) !== peer) return;
       peer.helloSentMs = Number.NEGATIVE_INFINITY;
-      if (reason !== null) return this.#side.refused(id, reason.code, reason.text);
+      if (reason !== null) return this.#side.refused(id, reason.code, reason.text, reason.history);
       peer.session = { member: target, generation: target.host.generation };
       this.#side.connected(id, true);
     });
@@ -189,7 +190,8 @@ export class SimPeerNetwork implements PeerNetwork {
   }
 
   send(to: bigint, all: readonly RaftMessage[]): void {
-    const { trace, clusterId, links } = this.#context;
+    const { trace, links } = this.#context;
+    const { clusterId } = this.#side.identity();
     const { network, timeline } = links;
     const { mutedType } = network;
     const messages = mutedType < 0 ? all : all.filter((m) => m.type !== mutedType);
@@ -217,15 +219,16 @@ export class SimPeerNetwork implements PeerNetwork {
       // proposal would be applied twice.
       const mayRepeat = messages.every((m) => m.type !== MessageType.PROPOSE);
       network.send(host, session.member.host, atMs - timeline.nowMs, mayRepeat, () =>
-        session.member.network?.receive(from, generation, frame),
+        session.member.network?.receive(this.#self, generation, frame),
       );
     }
   }
 
   /** Receives a frame, if the hello of that member and `generation` was accepted. */
-  receive(from: bigint, generation: number, frame: Uint8Array): void {
+  receive(sender: PeerMember, generation: number, frame: Uint8Array): void {
+    const from = sender.id;
     const slot = this.#side.slotOf(from);
-    if (slot === 0 || this.#incoming.get(from)?.generation !== generation) return;
+    if (slot === 0 || !this.acceptsFramesFrom(sender, generation)) return;
     this.#side.messages(from, decodeRaftFrame(frame, slot, this.#side.slotOf(this.#self.id)));
   }
 
@@ -246,8 +249,9 @@ export class SimPeerNetwork implements PeerNetwork {
     const target = this.#firstReachable(urls);
     this.#self.host.after(2 * network.latencyMs(), () => {
       const members = target?.machine?.members;
-      if (members === undefined) done('no member responded', null);
-      else done(null, { clusterId: this.#context.clusterId, members });
+      const side = target?.network?.side;
+      if (members === undefined || side === undefined) done('no member responded', null);
+      else done(null, { clusterId: side.identity().clusterId, members });
     });
   };
 

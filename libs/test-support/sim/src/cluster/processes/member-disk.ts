@@ -61,6 +61,11 @@ export class MemberDisk {
     return { home: this.home.copy(), joinRecord: this.joinRecord };
   }
 
+  /** Replaces the contents with a copy of another machine's image. */
+  clone(image: DiskImage): void {
+    this.restore({ ...image, home: image.home.copy(this.home) });
+  }
+
   /** Replaces the contents with an earlier image. */
   restore(image: DiskImage): void {
     this.home = image.home;

@@ -41,6 +41,7 @@ import { ObservedMachine, type ApplyObserver } from './observed-machine.js';
 import { type PeerContext, SimPeerNetwork } from '../network/peer-network.js';
 
 export interface MemberContext extends PeerContext {
+  readonly clusterId: bigint;
   readonly hostPorts: HostPorts;
   readonly shape: DrawnMemberSettings;
   /** Whether the workload includes large values. */
@@ -455,7 +456,7 @@ export class SimMember {
 const idOf = (peerURLs: readonly string[]): bigint => memberOfURL(peerURLs[0] ?? '');
 
 /** A cheap substitute for SHA-256 that is good enough to detect a changed backup. */
-function checksum(): ReturnType<MemberPorts['sha256']> {
+export function checksum(): ReturnType<MemberPorts['sha256']> {
   let crc = 0;
   return {
     update: (bytes) => void (crc = crc32c(bytes, crc)),

@@ -1,0 +1,303 @@
+/**
+ * Checks from outside the protocol that a cluster either continues with every acknowledged write, or
+ * reports what it found (I51 to I57; `HistoryTree` checks I50).
+ *
+ * A member cannot know about a write of which it can reach no committed copy. Such a loss is only
+ * counted. A member reaches the peers that it lists or that list it, but only one process per ID. A
+ * leader reaches the objects that the archive held when it was elected.
+ */
+import { parseSegment } from '@conclave/archive';
+import type { Member } from '@conclave/member';
+import type { Coverage } from '../../coverage.js';
+import { failSafety } from '../../failure.js';
+import type { StartPlan } from '../auto-join/join-startup.js';
+import type { Timeline } from '../timeline.js';
+import type { Deployment } from './deployment.js';
+import type { HistoryNode, HistoryTree } from './history-tree.js';
+import type { Server, ServerEvents } from './server.js';
+
+/** How long evidence may be available, without any fault, before it must have been reported. */
+const REPORT_MS = 5_000;
+/** A member that has served a linearizable read this recently is part of a working quorum. */
+const SERVING_MS = 700;
+/** Longer than a query of a peer takes. */
+const QUERY_MS = 2;
+
+/** The log lines that report a loss, apart from forks between peers. */
+const REPORTS = [
+  'the archive holds changes that this cluster lacks; starting a new timeline',
+  'the backup has a newer timeline than this cluster',
+  'continuous backup failed',
+];
+
+/** The operator has learned that `node` and its descendants lack the writes of other histories. */
+interface Report {
+  readonly node: HistoryNode;
+  readonly atMs: number;
+  readonly kind: 'reported' | 'forced' | 'restored';
+}
+
+/** A peer or an object of the archive. */
+interface Copy {
+  readonly name: string;
+  readonly node: HistoryNode;
+}
+
+export interface CheckedWorld {
+  readonly timeline: Timeline;
+  readonly coverage: Coverage;
+  readonly tree: HistoryTree;
+  readonly servers: readonly Server[];
+  /** The machines of the cluster to which the accidents happen. */
+  readonly members: readonly Server[];
+}
+
+export class AccidentChecker implements ServerEvents {
+  hasReportedFork = false;
+  elections = 0;
+  readonly #world: CheckedWorld;
+  readonly #reports: Report[] = [];
+  readonly #clusters = new Map<bigint, Deployment>();
+  /** The member IDs that have had a data directory. */
+  readonly #created = new Set<bigint>();
+  /** The IDs that have had several directories, or several processes at once. */
+  readonly #ambiguous = new Set<bigint>();
+  readonly #acknowledged = new Map<HistoryNode, Deployment>();
+  readonly #uploaded: Copy[] = [];
+  /** By leader or by restore point: what the archive held when it was chosen. */
+  readonly #archivedAt = new Map<Member | string, readonly Copy[]>();
+  /** When each member last served a linearizable read. */
+  readonly #servedMs = new Map<Member, number>();
+  /** By process and copy: since when the copy has been evidence that is not reported. */
+  readonly #unreportedMs = new Map<string, number>();
+  /** The servers on which `--force-new-cluster` may act. */
+  readonly #forcing = new Set<Server>();
+  #disturbedMs = 0;
+
+  constructor(world: CheckedWorld) {
+    this.#world = world;
+  }
+
+  /** Whether the cluster has applied entries of more than one history. */
+  get hasForked(): boolean {
+    const { tree, members } = this.#world;
+    const isOwn = (node: HistoryNode): boolean => members.some((one) => one.node.includes(node));
+    return tree.nodes.some((node) => node !== tree.root && node.children.size > 1 && isOwn(node));
+  }
+
+  /** Call this whenever a fault begins or ends. */
+  disturbed(): void {
+    this.#unreportedMs.clear();
+    this.#disturbedMs = this.#nowMs;
+  }
+
+  /** The flag is new to the server's data directory, which is what records that it has acted. */
+  forcing(server: Server): void {
+    this.#forcing.add(server);
+  }
+
+  isServing({ member }: Server): boolean {
+    const servedMs = member === null ? undefined : this.#servedMs.get(member);
+    return servedMs !== undefined && this.#nowMs - servedMs <= SERVING_MS;
+  }
+
+  acknowledged({ deployment }: Server, key: string): void {
+    const node = this.#world.tree.writes.get(key);
+    if (node === undefined) failSafety('I12', `${key} was acknowledged, but never applied`);
+    node.acknowledgedMs = this.#nowMs;
+    this.#acknowledged.set(node, deployment);
+  }
+
+  uploaded(server: Server, name: string): void {
+    const index = parseSegment(name)?.index ?? Number(/\/full\/(\d+)/.exec(name)?.[1]);
+    if (!Number.isNaN(index)) this.#uploaded.push({ name, node: server.node.at(index) });
+  }
+
+  choosing({ deployment }: Server): (point: string | null) => void {
+    const archived = this.#archived(deployment);
+    return (point) => this.#archivedAt.set(`${deployment.token} ${point}`, archived);
+  }
+
+  creating({ host, deployment }: Server, plan: StartPlan, restored: HistoryNode | null): void {
+    const { coverage, tree } = this.#world;
+    const { clusterId, memberId } = plan.identity;
+    if ((this.#clusters.get(clusterId) ?? deployment) !== deployment) {
+      failSafety('I55', `${host.name} joins another cluster`);
+    }
+    this.#clusters.set(clusterId, deployment);
+    (this.#created.has(memberId) ? this.#ambiguous : this.#created).add(memberId);
+    if (plan.initialLog.entries.length === 0) return coverage.count('member joined');
+    coverage.count(restored === null ? 'member bootstrapped' : 'member restored');
+    const state = restored ?? tree.root;
+    const archived = this.#archivedAt.get(`${deployment.token} ${plan.restorePoint}`);
+    for (const { name, node } of archived ?? this.#archived(deployment)) {
+      const write = node.lastAcknowledged();
+      if (write === null || state.includes(write)) continue;
+      const isGivenUp = ({ kind, atMs }: Report): boolean =>
+        kind === 'forced' && atMs > write.acknowledgedMs - REPORT_MS;
+      if (this.#reportsOf(state, write).some(isGivenUp)) continue;
+      failSafety('I52', `${host.name} starts without ${write.write}, which ${name} holds`);
+    }
+    if (restored !== null) this.#reports.push({ node: state, atMs: this.#nowMs, kind: 'restored' });
+  }
+
+  replaced(server: Server, node: HistoryNode): void {
+    const write = node.lastAcknowledged();
+    const { servers, coverage } = this.#world;
+    coverage.count('state replaced');
+    if (write === null || servers.some((one) => one.node.includes(write))) return;
+    failSafety('I53', `${server.host.name} replaces the last copy of ${write.write}`);
+  }
+
+  exiting(server: Server, reason: string): void {
+    this.#world.coverage.count(`exit: ${reason.replace(/[:;,(].*| \w*\d\w*/g, '')}`);
+    const voters = server.machine?.confState.voters ?? [];
+    const term = server.member?.replica.term;
+    const working = [server, ...this.#peersOf(server)].filter(
+      (one) =>
+        this.isServing(one) && one.member?.replica.term === term && !one.node.isForkOf(server.node),
+    );
+    const votes = voters.filter((id) => working.some((one) => one.id === id)).length;
+    if (working[0] !== server || 2 * votes <= voters.length) return;
+    failSafety('I54', `${server.host.name} is part of a working quorum, and exits: ${reason}`);
+  }
+
+  logged(server: Server, message: string): void {
+    if (REPORTS.includes(message)) this.#report(server, 'reported');
+    else if (message === 'forcing restart member') this.#forced(server);
+    else if (server.member !== null && message.includes(' became leader ')) {
+      this.elections++;
+      this.#archivedAt.set(server.member, this.#archived(server.deployment));
+    }
+  }
+
+  /** The member has completed a linearizable read that began at `startMs`. */
+  served(server: Server, member: Member, startMs: number): void {
+    const { host, node, context, deployment } = server;
+    const { leaderId, term, isLeader, history } = member.replica;
+    this.#servedMs.set(member, this.#nowMs);
+    this.#forcing.delete(server);
+    if (history.forks.length > 0) this.#report(server, 'reported');
+    const leaders = this.#world.servers.filter(
+      (one) => one.context === context && one.id === leaderId && one.member?.replica.term === term,
+    );
+    if (leaders.length > 0 && leaders.every((leader) => leader.node.isForkOf(node))) {
+      failSafety('I51', `${host.name} serves another history than its leader`);
+    }
+    const peers = this.#peersOf(server).filter(
+      (one) => this.#isUnique(one) && this.#isUnique(server),
+    );
+    for (const peer of peers) {
+      this.#requireReport(server, { name: peer.host.name, node: peer.node }, startMs, true);
+    }
+    for (const copy of (isLeader && this.#archivedAt.get(member)) || []) {
+      if (deployment.archive?.objects.has(copy.name))
+        this.#requireReport(server, copy, startMs, false);
+    }
+  }
+
+  /** Call this periodically. */
+  poll(): void {
+    for (const server of this.#world.servers) {
+      this.hasReportedFork ||= forkedPeers(server).length > 0;
+      if (server.member !== null && !this.#isUnique(server)) this.#ambiguous.add(server.id);
+    }
+  }
+
+  /** Call this when there has been no fault for a while. */
+  finish(): void {
+    const { servers, members, coverage } = this.#world;
+    for (const server of servers) {
+      for (const id of forkedPeers(server)) {
+        if (this.#ambiguous.has(id) || this.#ambiguous.has(server.id)) continue;
+        const peers = servers.filter((one) => one.id === id);
+        const isFork = (peer: Server): boolean =>
+          peer.member === null || peer.node.isForkOf(server.node);
+        if (peers.length === 0 || peers.some(isFork)) continue;
+        failSafety('I57', `${server.host.name} reports a fork from member ${id}, but has none`);
+      }
+    }
+    if (this.hasReportedFork) coverage.count('fork reported');
+    const serving = members.filter((one) => this.isServing(one));
+    const ends = new Set<string>(serving.length === 0 ? ['no member serves'] : []);
+    for (const { node, deployment } of serving) {
+      for (const [write, owner] of this.#acknowledged) {
+        if (owner !== deployment || !write.isForkOf(node) || node.includes(write)) continue;
+        ends.add(`lacks writes (${this.#reportsOf(node, write)[0]?.kind ?? 'cannot know'})`);
+      }
+    }
+    for (const end of ends.size === 0 ? ['has every write'] : ends) coverage.count(`end: ${end}`);
+  }
+
+  get #nowMs(): number {
+    return this.#world.timeline.nowMs;
+  }
+
+  /** A fork from a peer must be reported for as long as it lasts, but one in the archive only once. */
+  #requireReport({ host, node }: Server, copy: Copy, startMs: number, isPeer: boolean): void {
+    const write = copy.node.lastAcknowledged(startMs);
+    const key = `${host.name} ${host.generation} ${copy.name}`;
+    const counts = ({ kind, atMs }: Report): boolean =>
+      !isPeer || (kind === 'reported' && atMs >= startMs - REPORT_MS);
+    if (write === null || node.includes(write) || this.#reportsOf(node, write).some(counts)) {
+      return void this.#unreportedMs.delete(key);
+    }
+    const sinceMs = this.#unreportedMs.get(key) ?? startMs;
+    this.#unreportedMs.set(key, sinceMs);
+    if (startMs - sinceMs <= REPORT_MS) return;
+    const text = `${host.name} serves without ${write.write}, which ${copy.name} holds`;
+    failSafety('I52', `${text}, and does not report it`);
+  }
+
+  #forced(server: Server): void {
+    const { name } = server.host;
+    if (!this.#forcing.has(server)) {
+      failSafety('I56', `a leftover --force-new-cluster acts again on ${name}`);
+    }
+    const isWorking = (one: Server): boolean =>
+      this.isServing(one) && one.member?.replica.leaderId !== 0n && !one.node.isForkOf(server.node);
+    if (this.#nowMs - this.#disturbedMs > QUERY_MS && this.#peersOf(server).some(isWorking)) {
+      failSafety('I56', `--force-new-cluster acts on ${name}, which can reach a quorum`);
+    }
+    this.#report(server, 'forced');
+  }
+
+  #report({ node }: Server, kind: Report['kind']): void {
+    this.#reports.push({ node, atMs: this.#nowMs, kind });
+  }
+
+  #reportsOf(state: HistoryNode, write: HistoryNode): Report[] {
+    return this.#reports.filter(({ node }) => state.includes(node) && !node.includes(write));
+  }
+
+  /** Returns the objects that no later one extends. */
+  #archived({ archive }: Deployment): Copy[] {
+    const tips: Copy[] = [];
+    for (const copy of this.#uploaded.toReversed()) {
+      if (!archive?.objects.has(copy.name) || tips.some(({ node }) => node.includes(copy.node)))
+        continue;
+      tips.push(copy);
+    }
+    return tips;
+  }
+
+  #peersOf(server: Server): Server[] {
+    const lists = (a: Server, b: Server): boolean =>
+      a.machine?.members.some(({ id, peerURLs }) => id !== a.id && peerURLs.includes(b.url)) ===
+      true;
+    return this.#world.servers.filter(
+      (one) =>
+        one.deployment === server.deployment &&
+        server.reaches(one) &&
+        (lists(server, one) || lists(one, server)),
+    );
+  }
+
+  #isUnique(server: Server): boolean {
+    return !this.#world.servers.some((one) => one.id === server.id && server.reaches(one));
+  }
+}
+
+function forkedPeers({ member }: Server): bigint[] {
+  return member?.replica.history.forks.map(({ peerId }) => peerId) ?? [];
+}

@@ -1,0 +1,53 @@
+/** What the members of one intended cluster share: their flags, discovery token and archive. */
+import type { BootstrapFlags } from '@conclave/member';
+import type { SimObjectStore } from '../archive/object-store.js';
+import { memberOfURL } from '../processes/member-settings.js';
+import type { AccidentScenario } from './accident-scenario.js';
+
+type Members = BootstrapFlags['initialCluster'];
+
+export class Deployment {
+  readonly number: number;
+  readonly bootstrap: AccidentScenario['bootstrap'];
+  readonly initialCluster: Members;
+  readonly archive: SimObjectStore | null;
+  readonly restores: boolean;
+  /** The discovery token, which is a model: its client needs promises. */
+  registered: Members = [];
+  published: { readonly members: Members; readonly publishedId: bigint } | null = null;
+
+  constructor(
+    number: number,
+    { bootstrap, backup }: Pick<AccidentScenario, 'bootstrap' | 'backup'>,
+    initialCluster: Members,
+    archive: SimObjectStore | null,
+  ) {
+    this.number = number;
+    this.bootstrap = bootstrap;
+    this.initialCluster = initialCluster;
+    this.archive = archive;
+    this.restores = backup === 'restore-from';
+  }
+
+  get token(): string {
+    return `cluster-${this.number}`;
+  }
+
+  /** As in production, it depends on the URLs and the token. */
+  readonly memberIdOf = (peerURLs: readonly string[]): bigint =>
+    1_000n * BigInt(this.number) + memberOfURL(peerURLs[0] ?? '');
+
+  readonly clusterIdOf = (ids: readonly bigint[]): bigint =>
+    ids.reduce((sum, id) => sum + id ** 3n, 0n);
+
+  /** Returns the members that a `Joiner` contacts, and registers it if the token has room. */
+  resolve({ name, advertisePeerURLs: peerURLs }: BootstrapFlags) {
+    if (this.bootstrap !== 'discovery') return { members: this.initialCluster, isComplete: true };
+    if (this.published !== null) return { ...this.published, isComplete: true };
+    const size = this.initialCluster.length;
+    if (this.registered.length < size && !this.registered.some((one) => one.name === name)) {
+      this.registered = [...this.registered, { name, peerURLs }];
+    }
+    return { members: this.registered, isComplete: this.registered.length === size };
+  }
+}

@@ -1,0 +1,110 @@
+/** `--restore-from` in memory. The production code for it needs promises and RocksDB. */
+import {
+  SegmentCheck,
+  TaskSlot,
+  type TimelineCatalog,
+  type TimelineName,
+  buildCatalog,
+  chooseStartSource,
+  decodePart,
+  decodeSegment,
+  findLatestTimeline,
+  parseAll,
+  parseTimeline,
+  planRestore,
+  timelinePrefix,
+} from '@conclave/archive';
+import { type EngineRow, NO_PROBE, assert } from '@conclave/base';
+import { restoredLog } from '@conclave/member';
+import { restoredRows, survivesRestore } from '@conclave/statemachine';
+import { MemoryEngine, TaskQueue } from '@conclave/testkit';
+import { decoded } from '../archive/replay.js';
+import type { StartPlan } from '../auto-join/join-startup.js';
+import type { Host } from '../processes/host.js';
+import { ARCHIVE_SETTINGS } from './accident-scenario.js';
+import type { Deployment } from './deployment.js';
+import { type HistoryNode, type HistoryTree, TaggedMachine, tagOf } from './history-tree.js';
+
+type Objects = ReadonlyMap<string, Uint8Array>;
+
+function catalogOf(objects: Objects, timeline: TimelineName): TimelineCatalog {
+  const names = [...objects.keys()].filter((name) => name.startsWith(timelinePrefix(timeline)));
+  return buildCatalog(timeline, names);
+}
+
+function timelinesOf(objects: Objects): TimelineName[] {
+  return parseAll([...objects.keys()], parseTimeline);
+}
+
+export function startSourceOf({
+  archive,
+  restores,
+}: Deployment): ReturnType<typeof chooseStartSource> {
+  const location = archive && { url: 'memory', isUsed: archive.objects.size > 0 };
+  return chooseStartSource(location, restores ? location : null);
+}
+
+/** Passes the point from which a new cluster starts, null if it starts empty, or why it must wait. */
+export function chooseRestorePoint(
+  deployment: Deployment,
+  host: Host,
+  done: (point: string | null | Error) => void,
+): void {
+  const { archive } = deployment;
+  const source = startSourceOf(deployment);
+  if (source.type !== 'restore' || archive === null) {
+    return host.after(1, () => done(source.type === 'wait' ? new Error(source.reason) : null));
+  }
+  const { objects } = archive;
+  const context = { store: archive.connect(host), options: ARCHIVE_SETTINGS };
+  let point: string | Error = new Error('cannot read the archive');
+  function* choose() {
+    const latest = yield* findLatestTimeline(context, timelinesOf(objects));
+    if (latest.type !== 'found') return void (point = new Error(`latest timeline: ${latest.type}`));
+    const last = catalogOf(objects, latest.timeline).ranges.at(-1)?.last;
+    if (last !== undefined) point = `${latest.timeline.id} ${last.index}`;
+  }
+  new TaskSlot().start(choose(), () => host.after(1, () => done(point)));
+}
+
+/** Returns the state of a member that starts from a backup, or the reason why the restore fails. */
+export function restoredState(
+  tree: HistoryTree,
+  objects: Objects,
+  { restorePoint, identity, known: members }: StartPlan,
+): { readonly node: HistoryNode; readonly rows: readonly EngineRow[] } | string {
+  const [id, last] = (restorePoint ?? '').split(' ');
+  const timeline = timelinesOf(objects).find((one) => one.id === id);
+  const catalog = timeline && catalogOf(objects, timeline);
+  const fullBackups = catalog?.fullBackups.filter(({ index }) => index <= Number(last)) ?? [];
+  const plan = catalog && planRestore({ ...catalog, fullBackups }, { type: 'latest' });
+  if (!plan) return 'the point is not in the archive';
+  const scheduler = new TaskQueue();
+  const full = plan.full.partNames.flatMap((name) => decoded(objects, name, decodePart));
+  const engine = MemoryEngine.of(scheduler, full);
+  const ports = { engine, scheduler, probe: NO_PROBE };
+  const machine = new TaggedMachine(tree, null, { store: {} }, ports);
+  machine.load((failure) => assert(failure === null, 'a full backup can be loaded'));
+  scheduler.run();
+  for (const { name } of plan.segments) {
+    const segment = decoded(objects, name, decodeSegment);
+    const check = new SegmentCheck(segment, machine);
+    for (const entry of segment.entries) {
+      if (entry.index <= machine.appliedIndex || entry.index > Number(last)) continue;
+      while (!machine.prefetch(entry, () => undefined)) scheduler.run();
+      if (machine.apply(entry, 0).confChange?.change) machine.confStateChanged(machine.confState);
+      const mismatch = check.applied();
+      if (mismatch !== null) return mismatch;
+    }
+  }
+  engine.write(machine.takeBatch().ops, () => undefined);
+  scheduler.run();
+  const { cut } = restoredLog(members.map((member) => member.id));
+  const node = tree.restored(machine.node, identity.clusterId, cut.index);
+  const rows = [
+    ...engine.dump().filter(survivesRestore),
+    ...restoredRows({ ...cut, feature: machine.feature, members }),
+    tagOf(node),
+  ];
+  return { node, rows };
+}
