@@ -6,7 +6,7 @@ export const RESULTS_FOLDER = 'dist/test-results';
 
 export interface TestResults {
   passed: number;
-  /** Test names. */
+  /** Test names, each with the start of its error on a second line. */
   readonly failed: string[];
   readonly skipped: string[];
 }

@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
 import type { TaskResult } from 'nx/src/config/misc-interfaces';
 import { type TestResults, formatCounts, writeResults } from '../ci/test-results.js';
 import { readJson } from '../workspace/files.js';
@@ -11,7 +12,7 @@ import type { BatchTask } from './batch.js';
 interface JestFileReport {
   readonly name: string;
   readonly status: string;
-  readonly assertionResults: readonly { readonly status: string; readonly fullName: string }[];
+  readonly assertionResults: readonly { readonly status: string; readonly fullName: string; readonly failureMessages?: readonly string[] }[];
 }
 
 type Output = 'inherit' | 'ignore';
@@ -70,12 +71,22 @@ function spawnJest(
   return testResults.map((file) => ({ ...file, name: path.relative(root, file.name) }));
 }
 
+const EXCERPT_CHARS = 400;
+
+/** The summary includes the reason for a failure, because a long log may be truncated. */
+function excerpt([message = '']: readonly string[]): string {
+  const text = stripVTControlCharacters(message).replace(/\s+/g, ' ').slice(0, EXCERPT_CHARS);
+  return text === '' ? '' : `\n    ${text}`;
+}
+
 function summarize(files: readonly JestFileReport[]): TestResults {
   const results: TestResults = { passed: 0, failed: [], skipped: [] };
   for (const file of files) {
-    for (const { status, fullName } of file.assertionResults) {
+    for (const { status, fullName, failureMessages = [] } of file.assertionResults) {
+      const name = `${file.name}: ${fullName}`;
       if (status === 'passed') results.passed++;
-      else results[status === 'failed' ? 'failed' : 'skipped'].push(`${file.name}: ${fullName}`);
+      else if (status === 'failed') results.failed.push(name + excerpt(failureMessages));
+      else results.skipped.push(name);
     }
     const hasFailedTest = file.assertionResults.some(({ status }) => status === 'failed');
     if (file.status === 'failed' && !hasFailedTest) {

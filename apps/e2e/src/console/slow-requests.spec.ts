@@ -12,6 +12,8 @@ import { RawClient } from '../testing/clients/raw-client.js';
 
 const withBrowser = testWithPrograms('chromium');
 const HELD_MS = 700;
+/** Distinguishes the write from the entries that a new cluster proposes by itself. */
+const VALUE_BYTES = 100_000;
 /**
  * A long election timeout, so that the leader does not step down while the followers are paused.
  */
@@ -37,22 +39,20 @@ afterAll(async () => {
   await cluster?.stop();
 });
 
-function pendingOnLeader(proposals: number): Promise<void> {
-  return until(`the leader has ${proposals} pending proposals`, async () => {
-    const { body } = await httpGet(`${leader.clientUrl}/metrics`);
-    return body.includes(`\netcd_server_proposals_pending ${proposals}\n`);
-  });
+async function leaderLogBytes(): Promise<number> {
+  const { body } = await httpGet(`${leader.clientUrl}/metrics`);
+  return Number(/^etcd_disk_wal_write_bytes_total (.*)$/m.exec(body)?.[1]);
 }
 
 /** Writes through the gateway while the followers are paused. */
 async function lateQuorum(followers: readonly MemberSlot[]): Promise<void> {
   const client = new RawClient(cluster.gateways[0]?.clientUrl ?? '');
   await client.put({ key: encodeUtf8('app/quick'), value: encodeUtf8('1') });
-  await pendingOnLeader(0);
+  const before = await leaderLogBytes();
   for (const { process } of followers) process.kill('SIGSTOP');
-  const written = client.put({ key: encodeUtf8('app/slow'), value: encodeUtf8('1') });
+  const written = client.put({ key: encodeUtf8('app/slow'), value: new Uint8Array(VALUE_BYTES) });
   // The leader measures the latency, so the delay starts when it has received the write.
-  await pendingOnLeader(1);
+  await until('the leader logs it', async () => (await leaderLogBytes()) >= before + VALUE_BYTES);
   await pause(HELD_MS);
   for (const { process } of followers) process.kill('SIGCONT');
   await written;

@@ -17,7 +17,9 @@ import { tool, until } from '../process.js';
 import { RawClient } from '../clients/raw-client.js';
 
 const HIT_MS = 15_000;
-const FAILED_LINE = 'disk-faults: the disk fails';
+const FAILED_LINE = /disk-faults: the disk fails.*(?=\n)/;
+/** These hold none of the member's data, so it may continue if it cannot write them. */
+const OPTIONAL_FILE = /\/member\/(trail|lock|peers$|peers\/(events|addresses))/;
 const STALL_MS = 8_000;
 const STALL_LEASE_TTL = 5;
 const KIB = 1024;
@@ -76,18 +78,15 @@ export function diskError(shims: Shims, errno: 'EIO' | 'ENOSPC', isShort: boolea
       ...(isShort ? { FAULT_SHORT: String(1 + random.below(6_000)) } : {}),
     });
     const { process: hit } = m;
-    const isHit = await until('the fault', () => hit.exit !== null, HIT_MS).then(
-      () => true,
-      () => false,
-    );
-    if (isHit) {
+    const failure = (): string | undefined => FAILED_LINE.exec(hit.output)?.[0];
+    // On a busy machine, the member may not reach the failing call in time.
+    await until('the fault', () => failure() !== undefined, HIT_MS).catch(() => undefined);
+    const line = failure();
+    if (line === undefined || OPTIONAL_FILE.test(line)) await hit.stop('SIGKILL');
+    else {
+      await until(`${m.name} exits after "${line}"`, () => hit.exit !== null);
       if (hit.exit?.code === 0) throw new Error(`${m.name} exited with 0 after a disk failure`);
-    } else if (hit.output.includes(FAILED_LINE)) {
-      const from = hit.output.indexOf(FAILED_LINE);
-      throw new Error(
-        `${m.name} kept running after a disk failure: ${hit.output.slice(from, from + 2_000)}`,
-      );
-    } else await hit.stop('SIGKILL');
+    }
     chaos.cluster.startMember(m);
     await chaos.waitForWrites(sinceMs, `disk ${errno}`);
   };
