@@ -4,11 +4,17 @@
  */
 import { join } from 'node:path';
 import { Client } from '@conclave/sdk';
+import { logged } from '../testing/cluster/auto-join.js';
 import { conclavectl } from '../testing/cluster/membership.js';
-import { DiscoveryEnvironment, type JoiningMember } from '../testing/discovery/environment.js';
+import {
+  DiscoveryEnvironment,
+  type JoiningMember,
+  http,
+} from '../testing/discovery/environment.js';
 import { freePorts } from '../testing/ports.js';
 import {
   type GatewayBuild,
+  type TestProcess,
   bundleRelease,
   healthy,
   httpGet,
@@ -22,6 +28,7 @@ const TOKEN = 'my-cluster';
 
 let environment: DiscoveryEnvironment;
 let serviceUrl: string;
+let service: TestProcess;
 
 beforeEach(() => {
   environment = new DiscoveryEnvironment();
@@ -37,7 +44,11 @@ async function createToken(protocol: 'v2' | 'v3', store: 'local' | 'cluster'): P
   const [port = 0] = await freePorts(1);
   serviceUrl = `http://127.0.0.1:${port}`;
   const backendFlags = backend === null ? [] : ['--backend', backend.clientUrl];
-  await environment.startDiscovery(port, ['--initial-tokens', `${TOKEN}=1`, ...backendFlags]);
+  service = await environment.startDiscovery(port, [
+    '--initial-tokens',
+    `${TOKEN}=1`,
+    ...backendFlags,
+  ]);
   await until(
     'the token exists',
     async () => (await httpGet(`${serviceUrl}/${TOKEN}`)).status === 200,
@@ -52,6 +63,10 @@ async function publishedNames(): Promise<string> {
   if (status !== 200) return '';
   const { current } = JSON.parse(body) as { current: { members: { name: string }[] } | null };
   return current?.members.map(({ name }) => name).join() ?? '';
+}
+
+async function resetToken(): Promise<void> {
+  expect((await http('DELETE', `${serviceUrl}/${TOKEN}/_config/cluster`)).status).toBe(200);
 }
 
 function waitUntilPublished(name: string): Promise<void> {
@@ -116,7 +131,11 @@ test.each([
   const first = await environment.startMember('conclave', 'first', flags);
   await waitUntilPublished('first');
   await withClient(first.clientUrl, ({ kv }) => kv.put('key', 'value'));
-  await restore(first, flags);
+  const restored = await restore(first, flags);
+  // At other peer URLs, the restored cluster could run beside the first one.
+  await logged(restored, 'another cluster uses the token');
+  expect(await publishedNames()).toBe('first');
+  await resetToken();
   await waitUntilPublished('restored');
   expect(await valueAt(await startGateway(flags))).toBe('value');
 
@@ -151,6 +170,29 @@ test('a new gateway finds the cluster after its only initial member was replaced
   expect(await valueAt(await startGateway(flags.slice(0, -1)))).toBe('value');
   // A further member can only find the cluster through the publication.
   await healthy(await environment.startMember('conclave', 'third', flags), WAIT_MS);
+});
+
+test('a cluster repairs a token that the service has lost, and reports a second cluster in it', async () => {
+  const flags = [...(await createToken('v2', 'local')), '--auto-join'];
+  const loseData = async (folder: string): Promise<void> => {
+    await service.stop('SIGKILL');
+    const port = Number(new URL(serviceUrl).port);
+    service = await environment.startDiscovery(port, ['--initial-tokens', `${TOKEN}=1`], folder);
+  };
+  const first = await environment.startMember('conclave', 'first', flags);
+  await waitUntilPublished('first');
+  await loseData('empty');
+  await waitUntilPublished('first');
+
+  // While no member of the first cluster runs, nothing shows that it exists.
+  await first.process.stop('SIGKILL');
+  await loseData('empty-again');
+  await environment.startMember('conclave', 'second', flags);
+  await waitUntilPublished('second');
+  environment.restartMember('conclave', first, flags);
+  await logged(first, 'another cluster uses the token');
+  expect((await conclavectl(first.clientUrl, ['doctor'])).stdout).toContain('discovery token');
+  expect(await publishedNames()).toBe('second');
 });
 
 test('etcd and a released gateway read a token that has a publication as before', async () => {

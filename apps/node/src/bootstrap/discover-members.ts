@@ -253,7 +253,19 @@ export function startDiscoveryPublisher(
     probe,
     connect: () => tokenClient(bootstrap),
     leadership: () =>
-      replica.isLeader ? { term: replica.term, members: replica.machine.members } : null,
+      replica.isLeader
+        ? {
+            term: replica.term,
+            origin: replica.machine.history.origin,
+            members: replica.machine.members,
+          }
+        : null,
+    leaderlessMembership: () => {
+      // A member that has never run in its cluster, or has been removed, does not speak for it.
+      const self = replica.machine.members.find(({ id }) => id === replica.memberId);
+      const hasRun = self !== undefined && self.clientURLs.length > 0;
+      return hasRun && replica.leaderId === 0n ? membershipOf(replica) : null;
+    },
     readMembership: () =>
       new Promise((resolve) => {
         replica.linearizableRead(READ_TIMEOUT_MS, (failure) => {
@@ -273,5 +285,6 @@ function membershipOf(replica: Replica): ClusterMembership {
     isLearner: member.isLearner,
     incarnation: hexId(member.incarnation),
   }));
-  return { clusterId: hexId(replica.clusterId), members };
+  const origin = replica.machine.history.origin.toString(16);
+  return { clusterId: hexId(replica.clusterId), origin, members };
 }

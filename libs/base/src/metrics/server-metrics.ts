@@ -16,6 +16,10 @@ export const SERVER_METRICS = [
     "The number of peers whose history has forked from this member's.",
   ),
   gauge('etcd_server_is_learner', 'Whether or not this member is a learner. 1 if is, 0 otherwise.'),
+  gauge(
+    'conclave_server_discovery_token_conflict',
+    'Whether another cluster has published to the discovery token of this one. 0 on followers.',
+  ),
   counter('etcd_server_leader_changes_seen_total', 'The number of leader changes seen.'),
   gauge(
     'etcd_server_proposals_committed_total',

@@ -2,6 +2,7 @@
 import { escapeText, formatBytes, hexId } from '@conclave/base';
 import { AlarmType } from '@conclave/wire';
 import { checkBackups } from './check-backups.js';
+import { checkDiscovery } from './check-discovery.js';
 import { type ClusterFacts, type Finding, type MemberFacts, memberDisplayName } from './facts.js';
 import { mostCurrent, parseStatusErrors } from './member-state.js';
 import { plural } from './wording.js';
@@ -23,6 +24,7 @@ export function checkState(given: ClusterFacts): readonly Finding[] {
     ...checkSpace(facts),
     ...checkCorruption(facts),
     ...checkBackups(facts),
+    ...checkDiscovery(facts),
     ...checkCounts(facts),
   ];
 }

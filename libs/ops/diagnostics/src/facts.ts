@@ -116,6 +116,7 @@ export const CODES = [
   'backup-partial',
   'backup-gap',
   'backup-forked',
+  'token-conflict',
   'many-leases',
   'many-watches',
   'slow-watches',

@@ -18,6 +18,11 @@ export interface PublishedMember {
 
 export interface ClusterMembership {
   readonly clusterId: string;
+  /**
+   * The random ID of the cluster's history. It is '0' until an upgrade is finalized, and earlier releases
+   * omit it.
+   */
+  readonly origin: string;
   readonly members: readonly PublishedMember[];
 }
 
@@ -50,16 +55,19 @@ export function parsePublishedCluster(publication: Publication | null): Publishe
   } catch {
     return null;
   }
-  const { version, clusterId, members, publishedMs, formerClusterIds, formerIncarnations } =
-    fieldsOf(parsed);
+  const { version, origin = '0', ...fields } = fieldsOf(parsed);
+  const { clusterId, members, publishedMs, formerClusterIds, formerIncarnations } = fields;
   const isValid =
     version === PUBLICATION_VERSION &&
     isHexId(clusterId) &&
+    isHexId(origin) &&
     isListOf(members, isMember) &&
     isTime(publishedMs) &&
     isListOf(formerClusterIds, isHexId) &&
     isListOf(formerIncarnations, isHexId);
-  return isValid ? { clusterId, members, publishedMs, formerClusterIds, formerIncarnations } : null;
+  return isValid
+    ? { clusterId, origin, members, publishedMs, formerClusterIds, formerIncarnations }
+    : null;
 }
 
 export function isHexId(value: unknown): value is string {

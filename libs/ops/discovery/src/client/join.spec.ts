@@ -127,13 +127,14 @@ test('backs off from 2 to 256 s, and resets after a success', async () => {
   token.errors.push(...Array.from({ length: 10 }, () => unavailable), null, unavailable);
   const slept: number[] = [];
   await join(token, slept);
-  expect(slept).toEqual([2, 4, 8, 16, 32, 64, 128, 256, 256, 256, 2]);
+  expect(slept).toEqual([2, 4, 8, 16, 32, 64, 128, 256, 256, 256, 2, 3]);
 });
 
 describe('once a leader has published', () => {
   function publication(id: string, clientURLs: string[]): Publication {
     const value = encodePublishedCluster({
       clusterId: 'c1',
+      origin: '0',
       members: [{ id, name: 'a', peerURLs: [], clientURLs, isLearner: false, incarnation: '0' }],
       publishedMs: 0,
       formerClusterIds: [],
@@ -176,7 +177,7 @@ describe('once a leader has published', () => {
     expect(await join(token)).toContain('a=http://a:1');
   });
 
-  test.each([0, 2])('a recreated token starts no second cluster (read %i)', async (at) => {
+  test.each([0, 2, 3, 4])('a recreated token starts no second cluster (read %i)', async (at) => {
     const token = new FakeToken();
     token.beforeRead = (read) => {
       if (read === at) token.publication = publication('9', ['http://a:2']);

@@ -85,6 +85,9 @@ export interface JoiningMember {
   readonly value: string;
 }
 
+/** Long enough for a running cluster to publish to a token that was recreated. */
+const PUBLICATION_WAIT_MS = 3_000;
+
 /** Repeats `attempt` while the registry is unreachable. */
 async function retry<T>(ports: JoinPorts, what: string, attempt: () => Promise<T>): Promise<T> {
   for (let retries = 0; ; retries++) {
@@ -117,20 +120,29 @@ export async function joinCluster(
   if (first.publication !== null && !isAwaited(first, self)) rejectAsBootstrapped(first, self);
   await register(client, self, ports);
   let logged = -1;
+  let hasWaited = false;
   for (;;) {
     const state = await read();
     rejectIfFull(state, self);
     const { size, members, index, publication } = state;
     // The token was recreated for a cluster that already exists.
-    if (publication !== null && members.length < size) rejectAsBootstrapped(state, self);
+    if (publication !== null && (members.length < size || !isAwaited(state, self))) {
+      rejectAsBootstrapped(state, self);
+    }
     const found = Math.min(size, members.length);
     if (found !== logged) {
       const fields = { 'found-peers': found, needed: size - found };
       ports.probe.log('info', 'discovery: peers found', fields);
       logged = found;
     }
-    if (members.length >= size) return initialCluster(state);
-    await retry(ports, 'wait for more members', () => client.waitAfter(index));
+    if (members.length < size) {
+      await retry(ports, 'wait for more members', () => client.waitAfter(index));
+      continue;
+    }
+    const cluster = initialCluster(state);
+    if (publication !== null || hasWaited) return cluster;
+    await ports.sleep(PUBLICATION_WAIT_MS);
+    hasWaited = true;
   }
 }
 

@@ -1,15 +1,17 @@
 import { NO_PROBE } from '@conclave/base';
-import type { Publication } from '../published-cluster.js';
+import type { ClusterMembership, Publication } from '../published-cluster.js';
 import { DiscoveryUnavailable, type TokenClient } from './join.js';
 import { MembershipPublisher } from './membership-publisher.js';
 
 /** A member and its token, on fake timers. */
 class Fixture {
   leadership: { term: number; members: string[] } | null = null;
+  local: ClusterMembership | null = null;
   publication: Publication | null = null;
   failure: Error | null = null;
   attempts = 0;
   writes = 0;
+  quorumReads = 0;
   readonly warnings: string[] = [];
   readonly publisher = new MembershipPublisher({
     clock: { monotonicMs: () => Date.now(), wallMs: () => Date.now() },
@@ -18,11 +20,13 @@ class Fixture {
       log: (level, text) => void (level === 'warn' && this.warnings.push(text)),
     },
     connect: () => this.#connect(),
-    leadership: () => this.leadership,
+    leadership: () => this.leadership && { ...this.leadership, origin: 0 },
+    leaderlessMembership: () => this.local,
     readMembership: async () => {
+      this.quorumReads++;
       const rest = { name: '', peerURLs: [], clientURLs: [], isLearner: false, incarnation: '0' };
       const members = this.leadership?.members.map((id) => ({ id, ...rest })) ?? [];
-      return { clusterId: 'a', members };
+      return { clusterId: 'a', origin: '0', members };
     },
     clusterIdOf: () => 'a',
   });
@@ -66,28 +70,34 @@ test('only the leader contacts the service, and it publishes each change promptl
   expect(fixture.writes).toBe(2);
 });
 
-test('repairs a recreated token within 30 s, and renews it every 10 minutes', async () => {
+test('repairs a recreated token within 2 s, and renews it every 10 minutes', async () => {
   fixture.leadership = { term: 2, members: ['1'] };
   await pass(1);
   fixture.publication = null;
-  await pass(30);
+  await pass(2);
   expect(fixture.writes).toBe(2);
   await pass(590);
-  expect(fixture.writes).toBe(2);
+  expect(fixture).toMatchObject({ writes: 2, quorumReads: 3 });
   await pass(40);
   expect(fixture.writes).toBe(3);
 });
 
-test.each([new DiscoveryUnavailable('refused'), new Error('cannot read the certificate')])(
-  'warns once about %s, backs off, and recovers',
-  async (failure) => {
-    fixture.failure = failure;
-    fixture.leadership = { term: 2, members: ['1'] };
-    await pass(100);
-    expect(fixture.warnings).toHaveLength(1);
-    expect(fixture.attempts).toBeLessThan(10);
-    fixture.failure = null;
-    await pass(30);
-    expect(fixture.writes).toBe(1);
-  },
-);
+test('a member without a leader writes only to a token without a publication', async () => {
+  fixture.local = { clusterId: 'a', origin: '0', members: [] };
+  await pass(5);
+  expect(fixture.writes).toBe(1);
+});
+
+test.each([
+  [new DiscoveryUnavailable('refused'), 2],
+  [new Error('cannot read the certificate'), 31],
+])('warns once about %s, and recovers within %i s', async (failure, seconds) => {
+  fixture.failure = failure;
+  fixture.leadership = { term: 2, members: ['1'] };
+  await pass(100);
+  expect(fixture.warnings).toHaveLength(1);
+  expect(fixture.attempts).toBeLessThan(300 / seconds);
+  fixture.failure = null;
+  await pass(seconds);
+  expect(fixture.writes).toBe(1);
+});

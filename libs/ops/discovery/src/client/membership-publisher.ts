@@ -1,42 +1,62 @@
 /**
  * Keeps a token current while this member is the leader. It publishes after an election and after
- * each membership change, repairs a token that was recreated, and renews the token's expiry.
+ * each membership change, repairs a token that was recreated, and renews the token's expiry. While the
+ * cluster has no leader, every member repairs the token.
  *
  * It runs in the background, and the member never waits for it. Failures are logged once and retried.
  */
 import type { Clock, Probe } from '@conclave/base';
 import { Sleeper } from '../sleeper.js';
-import { DiscoveryError, type TokenClient } from './join.js';
-import { type PublishPorts, publishMembership } from './publish-membership.js';
+import type { ClusterMembership } from '../published-cluster.js';
+import { DiscoveryError, DiscoveryUnavailable, type TokenClient } from './join.js';
+import {
+  type PublishOutcome,
+  type PublishPorts,
+  claimToken,
+  publishMembership,
+} from './publish-membership.js';
 
 export interface MembershipPublisherPorts extends Omit<PublishPorts, 'wallMs'> {
   readonly clock: Clock;
   readonly probe: Probe;
-  /** Creates a client for one attempt. It may throw. */
+  /** Creates a client, which is used until a request fails. It may throw. */
   connect(): TokenClient;
   /**
    * Returns null unless this member is the leader. The member list must be a new object after each
    * change.
    */
-  leadership(): { readonly term: number; readonly members: object } | null;
+  leadership(): { readonly term: number; readonly origin: number; readonly members: object } | null;
+  /** Returns the applied membership of a member that has no leader, and otherwise null. */
+  leaderlessMembership(): ClusterMembership | null;
 }
 
-const POLL_MS = 500;
-/** The interval between reads of the token, and the longest delay between retries. */
-const VERIFY_MS = 30_000;
+const POLL_MS = 250;
+/** A recreated token must be repaired before new members bootstrap from it, which takes 3 s. */
+const VERIFY_MS = 1_000;
+const RETRY_MS_MAX = 30_000;
 const RENEW_MS = 10 * 60_000;
 
 const FAILED = 'failed to publish the membership to the discovery token';
-const RESET_ADVICE = "if this cluster should use the token, delete the token's key _config/cluster";
+const RESET_ADVICE =
+  "if this cluster should use the token, stop the other one and delete the token's key _config/cluster";
+
+const CONFLICTS: Partial<Record<PublishOutcome, string>> = {
+  superseded: 'a newer cluster uses the token',
+  foreign: 'another cluster uses the token',
+  unreadable: 'unknown format in the token',
+};
 
 export class MembershipPublisher {
   readonly #ports: MembershipPublisherPorts;
   readonly #sleeper = new Sleeper();
+  #client: TokenClient | null = null;
   /** The leadership at the last attempt. */
   #seen: ReturnType<MembershipPublisherPorts['leadership']> = null;
+  /** The publication that was last found to need no write. Only a change of it needs a quorum read. */
+  #verified: string | null = null;
   #attemptAtMs = 0;
   #renewAtMs = 0;
-  #retryMs = POLL_MS;
+  #retryMs = VERIFY_MS;
   #lastWarning = '';
 
   /** Starts immediately. */
@@ -47,48 +67,77 @@ export class MembershipPublisher {
 
   close(): void {
     this.#sleeper.close();
+    this.#disconnect();
   }
 
   async #run(): Promise<void> {
-    const { clock } = this.#ports;
+    const { clock, probe } = this.#ports;
     while (!this.#sleeper.isClosed) {
-      const now = this.#ports.leadership();
-      const hasChanged = now?.term !== this.#seen?.term || now?.members !== this.#seen?.members;
-      this.#seen = now;
-      if (now !== null && (hasChanged || clock.monotonicMs() >= this.#attemptAtMs)) {
-        const isDone = await this.#attempt();
-        this.#retryMs = isDone ? POLL_MS : Math.min(2 * this.#retryMs, VERIFY_MS);
-        this.#attemptAtMs = clock.monotonicMs() + (isDone ? VERIFY_MS : this.#retryMs);
+      const [now, seen] = [this.#ports.leadership(), this.#seen];
+      if (
+        now?.term !== seen?.term ||
+        now?.origin !== seen?.origin ||
+        now?.members !== seen?.members
+      ) {
+        this.#seen = now;
+        this.#verified = null;
+        this.#attemptAtMs = 0;
+      }
+      if (now === null) probe.gauge('conclave_server_discovery_token_conflict', 0);
+      const local = now === null ? this.#ports.leaderlessMembership() : null;
+      if (now === null && local === null) this.#disconnect();
+      else if (clock.monotonicMs() >= this.#attemptAtMs) {
+        const backsOff = await this.#attempt(local);
+        this.#retryMs = backsOff ? Math.min(2 * this.#retryMs, RETRY_MS_MAX) : VERIFY_MS;
+        this.#attemptAtMs = clock.monotonicMs() + this.#retryMs;
       }
       await this.#sleeper.sleep(POLL_MS);
     }
   }
 
-  /** Returns false if the attempt should be repeated soon. */
-  async #attempt(): Promise<boolean> {
+  /** Returns true after a failure that a restart of the service would not end. */
+  async #attempt(local: ClusterMembership | null): Promise<boolean> {
     const { clock, probe } = this.#ports;
-    let client: TokenClient | null = null;
+    const ports = { ...this.#ports, wallMs: () => clock.wallMs() };
     try {
-      client = this.#ports.connect();
-      const renew = clock.monotonicMs() >= this.#renewAtMs;
-      const ports = { ...this.#ports, wallMs: () => clock.wallMs() };
-      const outcome = await publishMembership(client, renew, ports);
-      if (outcome === 'retry') return false;
-      if (outcome === 'superseded') this.#warn('a newer cluster uses the token', RESET_ADVICE);
-      else if (outcome === 'unreadable') this.#warn('unknown format in the token', RESET_ADVICE);
-      else this.#lastWarning = '';
+      const client = (this.#client ??= this.#ports.connect());
+      const outcome = await (local === null
+        ? this.#publish(client, ports)
+        : claimToken(client, local, ports));
       if (outcome === 'published') {
         this.#renewAtMs = clock.monotonicMs() + RENEW_MS;
         probe.log('info', 'published the membership to the discovery token');
       }
-      return true;
+      return false;
     } catch (error) {
       // No discovery failure, not even an unreadable certificate, may stop the member.
       this.#warn((error as Error).message, adviceFor(error));
-      return false;
-    } finally {
-      client?.close();
+      this.#disconnect();
+      this.#verified = null;
+      const isMissing = error instanceof DiscoveryError && error.code === 'size-not-found';
+      return !isMissing && !(error instanceof DiscoveryUnavailable);
     }
+  }
+
+  async #publish(client: TokenClient, ports: PublishPorts): Promise<PublishOutcome> {
+    const renew = this.#ports.clock.monotonicMs() >= this.#renewAtMs;
+    const state = await client.read();
+    const value = state.publication?.value;
+    // A cluster in conflict has nothing to renew.
+    if (value === this.#verified && (!renew || this.#lastWarning !== '')) return 'unchanged';
+    const outcome = await publishMembership(client, state, renew, ports);
+    if (outcome === 'retry') return outcome;
+    this.#verified = outcome === 'published' ? null : (value ?? null);
+    const conflict = CONFLICTS[outcome];
+    this.#ports.probe.gauge('conclave_server_discovery_token_conflict', conflict ? 1 : 0);
+    if (conflict === undefined) this.#lastWarning = '';
+    else this.#warn(conflict, RESET_ADVICE);
+    return outcome;
+  }
+
+  #disconnect(): void {
+    this.#client?.close();
+    this.#client = null;
   }
 
   #warn(error: string, advice: string): void {

@@ -24,14 +24,20 @@ function cluster(clusterId: string, ...incarnations: string[]): ClusterMembershi
     const urls = { peerURLs: [`http://h${id}:2380`], clientURLs: [`http://h${id}:2379`] };
     return { id, name: `n${id}`, ...urls, isLearner: false, incarnation: id };
   });
-  return { clusterId, members };
+  return { clusterId, origin: '0', members };
 }
 
-function publish(
+/** A new cluster at the peer URLs of `old`. */
+function restored(old: ClusterMembership, clusterId: string, origin: string): ClusterMembership {
+  const members = old.members.map((m) => ({ ...m, incarnation: `${origin}${m.id}` }));
+  return { clusterId, origin, members };
+}
+
+async function publish(
   membership: ClusterMembership | null,
   { renew = false, meanwhile = async (): Promise<unknown> => null } = {},
 ): Promise<PublishOutcome> {
-  return publishMembership(client, renew, {
+  return publishMembership(client, await client.read(), renew, {
     readMembership: () => meanwhile().then(() => membership),
     clusterIdOf: (ids) => `c${ids.join('')}`,
     wallMs: () => 1_000,
@@ -67,10 +73,29 @@ test.each([false, true])(
 );
 
 test('a restored cluster takes over, and the old clusters cannot take the token back', async () => {
-  for (const [id, member] of ['a1', 'b2', 'c3']) await publish(cluster(`${id}`, `${member}`));
-  expect(await publish(cluster('a', '8'))).toBe('superseded');
+  const first = cluster('a', '1');
+  for (const id of 'abc') await publish(restored(first, id, id));
+  expect(await publish(restored(first, 'a', 'a'))).toBe('superseded');
   expect(await publish(cluster('b', '9'))).toBe('superseded');
-  expect(await published()).toBe('c: n3');
+  expect(await published()).toBe('c: n1');
+});
+
+test.each([
+  ['another ID, before finalization', '0', cluster('b', '3')],
+  ['the same ID and another origin', 'f1', { ...cluster('a', '3'), origin: 'f2' }],
+  ['only some of its peer URLs', 'f1', restored(cluster('b', '1'), 'b', 'f2')],
+])('a cluster with %s does not overwrite the token until it is reset', async (_, origin, other) => {
+  await publish({ ...cluster('a', '1', '2'), origin });
+  expect(await publish(other)).toBe('foreign');
+  expect(await published()).toBe('a: n1,n2');
+  await service.request('DELETE', `${T}/_config/cluster`);
+  expect(await publish(other)).toBe('published');
+});
+
+test('a finalized cluster binds the token to its origin', async () => {
+  await publish(cluster('a', '1'));
+  expect(await publish({ ...cluster('a', '1'), origin: 'f1' })).toBe('published');
+  expect(await publish({ ...cluster('a', '2'), origin: 'f1' })).toBe('published');
 });
 
 test('the initial cluster is superseded even if it never published', async () => {
@@ -86,8 +111,8 @@ test('the members that --force-new-cluster removed cannot take the token back', 
 });
 
 test('a restore that keeps the cluster ID takes over', async () => {
-  await publish(cluster('a', '1'));
-  expect(await publish(cluster('a', '2'))).toBe('published');
+  await publish({ ...cluster('a', '1'), origin: 'f1' });
+  expect(await publish(restored(cluster('a', '1'), 'a', 'f2'))).toBe('published');
 });
 
 test('a publication of a later version is left alone until it is deleted', async () => {

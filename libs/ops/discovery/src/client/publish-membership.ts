@@ -7,8 +7,9 @@
  * as any that the token held, and the swap fails if the token has changed since. Terms and indexes
  * cannot serve this purpose, because a restore resets them and may keep the cluster ID.
  *
- * A cluster that the token has not seen before takes it over, as after a restore. The publication
- * lists the clusters and data directories that were replaced, and those never publish again.
+ * A token is bound to the origin of the cluster that has published to it. Another cluster takes it over
+ * only at the same peer URLs, as after a restore, because the two cannot both have a quorum there. The
+ * publication lists the clusters and data directories that were replaced, and those never publish again.
  */
 import {
   type ClusterMembership,
@@ -33,23 +34,54 @@ export interface PublishPorts {
 /**
  * - `retry`: there is no quorum, or another leader wrote first.
  * - `superseded`: a newer cluster uses the token.
+ * - `foreign`: another cluster uses the token, and may be running.
  * - `unreadable`: the token holds a publication that this version cannot parse.
  */
-export type PublishOutcome = 'published' | 'unchanged' | 'retry' | 'superseded' | 'unreadable';
+export type PublishOutcome =
+  | 'published'
+  | 'unchanged'
+  | 'retry'
+  | 'superseded'
+  | 'foreign'
+  | 'unreadable';
 
-/** With `renew`, it also writes an unchanged membership. Rejects as `client` does. */
+/** `state` is the token as just read. With `renew`, it also writes an unchanged membership. */
 export async function publishMembership(
   client: TokenClient,
+  state: TokenState,
   renew: boolean,
   ports: PublishPorts,
 ): Promise<PublishOutcome> {
-  const state = await client.read();
   const previous = parsePublishedCluster(state.publication);
   if (previous === null && state.publication !== null) return 'unreadable';
   const current = await ports.readMembership();
   if (current === null) return 'retry';
   if (previous !== null && isSuperseded(current, previous)) return 'superseded';
+  if (previous !== null && !mayReplace(current, previous)) return 'foreign';
   if (previous !== null && !renew && isSame(current, previous)) return 'unchanged';
+  return write(client, state, current, ports);
+}
+
+/**
+ * For a member without a leader, whose membership may be outdated. It only marks a token as used, so
+ * that no second cluster bootstraps from it while this one has no quorum.
+ */
+export async function claimToken(
+  client: TokenClient,
+  local: ClusterMembership,
+  ports: PublishPorts,
+): Promise<PublishOutcome> {
+  const state = await client.read();
+  return state.publication === null ? write(client, state, local, ports) : 'unchanged';
+}
+
+async function write(
+  client: TokenClient,
+  state: TokenState,
+  current: ClusterMembership,
+  ports: PublishPorts,
+): Promise<PublishOutcome> {
+  const previous = parsePublishedCluster(state.publication);
   const value = encodePublishedCluster({
     ...current,
     publishedMs: Math.floor(ports.wallMs()),
@@ -67,8 +99,26 @@ function isSuperseded(current: ClusterMembership, published: PublishedCluster): 
   );
 }
 
+function mayReplace(current: ClusterMembership, published: ClusterMembership): boolean {
+  const isOwn =
+    published.origin === '0'
+      ? current.clusterId === published.clusterId
+      : current.origin === published.origin;
+  return isOwn || (hasVotersOf(current, published) && hasVotersOf(published, current));
+}
+
+/** Whether every voter of `other` has the peer URL of one of the cluster's members. */
+function hasVotersOf({ members }: ClusterMembership, other: ClusterMembership): boolean {
+  const urls = members.flatMap(({ peerURLs }) => peerURLs);
+  return other.members.every((m) => m.isLearner || m.peerURLs.some((url) => urls.includes(url)));
+}
+
 function isSame(a: ClusterMembership, b: ClusterMembership): boolean {
-  return a.clusterId === b.clusterId && JSON.stringify(a.members) === JSON.stringify(b.members);
+  return (
+    a.clusterId === b.clusterId &&
+    a.origin === b.origin &&
+    JSON.stringify(a.members) === JSON.stringify(b.members)
+  );
 }
 
 type FormerIds = Pick<PublishedCluster, 'formerClusterIds' | 'formerIncarnations'>;
@@ -97,5 +147,5 @@ function initialPublication(
   const ids = members.slice(0, size).map(({ id }) => id);
   if (ids.length < size || !ids.every(isHexId)) return null;
   const clusterId = ports.clusterIdOf(ids);
-  return { clusterId, members: [], formerClusterIds: [], formerIncarnations: [] };
+  return { clusterId, origin: '0', members: [], formerClusterIds: [], formerIncarnations: [] };
 }

@@ -145,6 +145,17 @@ test('the members of a used discovery token may restore a backup', () => {
   cluster.untilVoting(1);
 });
 
+test('members that have waited for a token give a running cluster time to publish to it', () => {
+  const cluster = new JoinCluster(1);
+  const configured = { isComplete: false, publishedId: null as bigint | null };
+  cluster.start(1, { configured });
+  cluster.advance(10_000);
+  configured.isComplete = true;
+  cluster.advance(2_500);
+  configured.publishedId = 0xabn;
+  expectNoBootstrap(cluster, 1);
+});
+
 test('a delayed decision is not adopted after its coordinator was wiped and decided again', () => {
   const cluster = new JoinCluster(2);
   cluster.route = (from) => (from.number === 2 ? null : 1);

@@ -52,7 +52,10 @@ import { type ConfiguredMembers, NamedClusters } from './named-clusters.js';
 import { WaitLog } from './wait-log.js';
 
 const RETRY_MS = 300;
-/** Long enough to receive the announcement of a member that the configuration omits. */
+/**
+ * Long enough to receive the announcement of a member that the configuration omits, and for a running
+ * cluster to publish to a discovery token that was recreated.
+ */
 const ANNOUNCEMENT_WAIT_MS = 3_000;
 
 export interface JoinerOptions {
@@ -114,7 +117,8 @@ export class Joiner {
   #publishedId: bigint | null = null;
   /** How often this member has responded to the coordinator's last round. */
   #confirmations = 0;
-  #startMs = 0;
+  /** When the initial members became known. */
+  #completeMs = 0;
   #hasRequestedAdmission = false;
   #hasFinished = false;
   /** Null before `start` and after `stop`. */
@@ -132,7 +136,6 @@ export class Joiner {
   /** Call this once the peer port passes requests to `handle`. */
   start(done: (outcome: JoinOutcome) => void): void {
     this.#done = done;
-    this.#startMs = this.#ports.clock.monotonicMs();
     this.#record = this.#options.unusable === null ? readJoinRecord(this.#ports.store) : null;
     if (this.#record === null || this.#record.incarnation === 0n) this.#renewIncarnation();
     this.#round();
@@ -209,6 +212,7 @@ export class Joiner {
 
   /** After a failure to resolve, the previous contacts still serve to find a cluster. */
   #configure(configured: ConfiguredMembers | null): void {
+    if (this.#initialMembers === null) this.#completeMs = this.#ports.clock.monotonicMs();
     this.#initialMembers = null;
     if (configured === null) return;
     const { members, isComplete, publishedId = null } = configured;
@@ -268,7 +272,7 @@ export class Joiner {
       const urls = coordinator.peerURLs.join();
       return this.#retry(`all initial members are empty; the member at ${urls} will bootstrap`);
     }
-    if (this.#ports.clock.monotonicMs() - this.#startMs < ANNOUNCEMENT_WAIT_MS) {
+    if (this.#ports.clock.monotonicMs() - this.#completeMs < ANNOUNCEMENT_WAIT_MS) {
       return this.#retry('all initial members are empty; checking that no other member has data');
     }
     this.#backups.read(this.#whileRunning<void>(() => this.#confirm(own, members)));
