@@ -223,7 +223,11 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
     }
     if (code === 'other-cluster') return this.#warnOtherCluster(to, text);
     if (!endsMember(code)) return;
-    if (this.#ports.replica()?.history.explainsRejection(to, stamp, code) === true) return;
+    const replica = this.#ports.replica();
+    if (replica?.history.explainsRejection(to, stamp, code) === true) return;
+    if (code === 'removed' && replica !== null && ![0n, to].includes(replica.leaderId)) {
+      return this.#verifyRemoval(replica, to, stamp);
+    }
     // Every peer repeats the rejection on every attempt, so only the first is handled.
     if (this.#wasRefused) return;
     this.#wasRefused = true;
@@ -269,6 +273,18 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
       diskLatencyMs: replica?.disk.latencyMs ?? 0,
       history: replica === null ? undefined : historySummaryOf(replica.machine),
     };
+  }
+
+  /**
+   * A peer that was forced into a new cluster must not stop a working quorum. In one history, a read
+   * that starts after the rejection sees the removal. If the read fails, this member loses its leader
+   * or applies the removal, and the peer repeats its rejection.
+   */
+  #verifyRemoval(replica: Replica, peer: bigint, stamp: HistoryStamp | undefined): void {
+    replica.linearizableRead(replica.electionMs, (error) => {
+      if (error !== null || replica.machine.isRemoved(replica.memberId)) return;
+      replica.history.removalDisproved(peer, stamp);
+    });
   }
 
   #urlsOf(id: bigint): readonly string[] {
