@@ -12,7 +12,11 @@ import type { BatchTask } from './batch.js';
 interface JestFileReport {
   readonly name: string;
   readonly status: string;
-  readonly assertionResults: readonly { readonly status: string; readonly fullName: string; readonly failureMessages?: readonly string[] }[];
+  readonly assertionResults: readonly {
+    readonly status: string;
+    readonly fullName: string;
+    readonly failureMessages?: readonly string[];
+  }[];
 }
 
 type Output = 'inherit' | 'ignore';

@@ -109,7 +109,7 @@ export function assembleMember(context: NodeContext): MemberParts {
 /** The ports that do not refer back to the member. */
 function hostPorts(context: NodeContext): Omit<MemberPorts, 'network' | 'process' | 'backupFiles'> {
   const { telemetry: probe, opened, hooks, addresses, peerTls: tls } = context;
-  const token = context.config.autoJoin?.token;
+  const { autoJoin } = context.config;
   return {
     clock,
     scheduler: SYSTEM_SCHEDULER,
@@ -139,9 +139,9 @@ function hostPorts(context: NodeContext): Omit<MemberPorts, 'network' | 'process
     newMemberId: (urls) => memberId(urls, String(Math.floor(clock.wallMs() / 1_000))),
     auth: context.auth,
     autoJoin:
-      token === undefined
+      autoJoin === null
         ? undefined
-        : { token, transport: joinTransport(tls, addresses), store: opened.home.joinFile },
+        : { ...autoJoin, transport: joinTransport(tls, addresses), store: opened.home.joinFile },
     fatal: hooks.fatal,
     removed: hooks.removed,
   };

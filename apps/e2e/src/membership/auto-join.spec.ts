@@ -22,7 +22,7 @@ function movedAside({ dataDir }: MemberSlot): string[] {
 async function succeeds(at: MemberSlot, args: readonly string[]): Promise<void> {
   const isDone = async (): Promise<boolean> => {
     const { code, stderr } = await etcdctl(address(at), args);
-    return code === 0 || stderr.includes('member not found');
+    return code === 0 || /member not found|Peer URLs already exists/.test(stderr);
   };
   await until(args.join(' '), isDone);
 }
@@ -145,4 +145,31 @@ test('a new member at the address of a dead one forms its own cluster, with the 
   cluster.startMember(other, [`--initial-cluster=other=${dead.peerUrl}`]);
   await healthy(other, 60_000);
   expect([...(await memberIds(address(other))).keys()]).toEqual(['other']);
+});
+
+test('a repaired learner stays a learner, and a dead voter is replaced under a new name', async () => {
+  const flags = [...AUTO_JOIN, '--replace-dead-after=1s', '--max-learners=2'];
+  cluster = await TestCluster.start({ members: 3, failover: true, flags });
+  const [first, , dead] = cluster.members as Three;
+  const learner = await cluster.newMember('learner');
+  await succeeds(first, ['member', 'add', 'learner', '--learner', '--peer-urls', learner.peerUrl]);
+  const READY = 'ready to serve client requests';
+  cluster.startMember(learner);
+  await logged(learner, READY);
+  await wipe(learner);
+  cluster.startMember(learner);
+  await logged(learner, READY);
+
+  await dead.process.stop('SIGKILL');
+  const replacement = await cluster.newMember('m4');
+  cluster.startMember(replacement);
+  await logged(replacement, PROMOTED);
+  const { stdout } = await etcdctl(address(replacement), ['member', 'list']);
+  const roles = [...stdout.matchAll(/started, (\w+), .*, (true|false)$/gm)];
+  expect(roles.map(([, name, isLearner]) => `${name} ${isLearner}`).sort()).toEqual([
+    'learner true',
+    'm1 false',
+    'm2 false',
+    'm4 false',
+  ]);
 });

@@ -185,12 +185,17 @@ export interface AutoJoinConfig {
   /** Members with different tokens do not join each other. Empty with a discovery token. */
   readonly token: string;
   readonly rejoinsAfterRemoval: boolean;
+  /** 0 if a member is replaced only by one of the same name. */
+  readonly replaceDeadMs: number;
 }
 
 /** Returns null without `--auto-join`. */
 export function readAutoJoin(read: NodeFlags, errors: string[]): AutoJoinConfig | null {
   const rejoinsAfterRemoval = read.bool('rejoin-after-removal');
+  const replaceDeadMs = read.durationMs('replace-dead-after');
+  if (replaceDeadMs < 0) errors.push('--replace-dead-after must not be negative');
   if (!read.bool('auto-join')) {
+    if (replaceDeadMs > 0) errors.push('--replace-dead-after requires --auto-join');
     if (rejoinsAfterRemoval) errors.push('--rejoin-after-removal requires --auto-join');
     return null;
   }
@@ -201,7 +206,11 @@ export function readAutoJoin(read: NodeFlags, errors: string[]): AutoJoinConfig 
     );
   }
   const usesDiscovery = read.text('discovery') !== '' || read.text('discovery-token') !== '';
-  return { token: usesDiscovery ? '' : read.text('initial-cluster-token'), rejoinsAfterRemoval };
+  return {
+    token: usesDiscovery ? '' : read.text('initial-cluster-token'),
+    rejoinsAfterRemoval,
+    replaceDeadMs,
+  };
 }
 
 export function hasTlsListener(urls: readonly string[]): boolean {

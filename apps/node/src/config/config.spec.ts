@@ -63,6 +63,7 @@ describe('--auto-join', () => {
 
   test.each([
     [['--rejoin-after-removal'], 'requires --auto-join'],
+    [['--replace-dead-after=5m'], 'requires --auto-join'],
     [
       ['--auto-join', '--peer-auto-tls', '--listen-peer-urls=https://127.0.0.1:2380'],
       'requires --peer-trusted-ca-file',

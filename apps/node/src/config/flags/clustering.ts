@@ -45,6 +45,13 @@ export const CLUSTERING = defineFlags([
       'it moves its data aside and joins as a new member.',
   ],
   [
+    'replace-dead-after',
+    'duration',
+    '0s',
+    'With --auto-join, remove a voting member that has been unreachable for this long once a new ' +
+      'member of any name has caught up. 0 disables it. Set it on every member.',
+  ],
+  [
     'advertise-client-urls',
     'urls',
     DEFAULTS.advertiseClientURLs.join(),

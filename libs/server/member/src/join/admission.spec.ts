@@ -59,7 +59,14 @@ test('a member that is partitioned only from the leader is not replaced', () => 
 
 test('the leader itself refuses to replace a connected member', () => {
   const { clusterId } = replica();
-  const base = { type: 'add', token: '', clusterId, memberId: 99n, feature: 99 } as const;
+  const base = {
+    type: 'add',
+    staysLearner: false,
+    token: '',
+    clusterId,
+    memberId: 99n,
+    feature: 99,
+  } as const;
   const respond = jest.fn();
   const request = { ...base, name: `m${follower()}`, peerURLs: ['http://host:9'] };
   cluster.leader.member?.autoJoin?.handle(request, respond);
@@ -98,6 +105,67 @@ test("an operator's learner keeps its ID and role, and counts toward the learner
   expect(cluster.host(4).id).toBe(44n);
   expect(cluster.names).toEqual([...THREE, 'm4*']);
   expect(host.reason).toContain('--max-learners is 1; learner 2c');
+});
+
+test('a permanent learner stays one through repeated repairs', () => {
+  change(addition(44n, ['http://host:4'], true));
+  const host = cluster.start(4);
+  const ids = new Set<bigint | undefined>();
+  for (const options of [{}, CORRUPT, {}]) {
+    cluster.until(() => host.member?.replica.published === true);
+    ids.add(host.id);
+    cluster[options === CORRUPT ? 'crash' : 'wipe'](4);
+    cluster.start(4, options);
+  }
+  cluster.advance(10_000);
+  expect(cluster.names).toEqual([...THREE, 'm4*']);
+  expect(ids.add(host.id).size).toBe(4);
+});
+
+describe('with --replace-dead-after', () => {
+  const without = (number: number): string[] => THREE.filter((name) => name !== `m${number}`);
+  beforeEach(() => void (cluster = JoinCluster.running(3, 20_000)));
+
+  test('a dead member is removed only when its replacement is ready', () => {
+    const dead = follower();
+    cluster.crash(dead);
+    cluster.advance(25_000);
+    expect(cluster.names).toEqual(THREE);
+    cluster.start(4);
+    cluster.untilVoting(4);
+    expect(cluster.names).toEqual([...without(dead), 'm4']);
+  });
+
+  test('a member that returns in time stays', () => {
+    const dead = follower();
+    cluster.crash(dead);
+    const host = cluster.start(4);
+    cluster.advance(15_000);
+    expect(cluster.names).toEqual([...THREE, 'm4*']);
+    expect(host.reason).toContain('unless it returns');
+    cluster.start(dead);
+    cluster.untilVoting(4, dead);
+    expect(cluster.names).toEqual([...THREE, 'm4']);
+  });
+
+  test('a replacement that dies as a learner is replaced too', () => {
+    const dead = follower();
+    cluster.crash(dead);
+    cluster.start(4);
+    cluster.advance(5_000);
+    cluster.crash(4);
+    const host = cluster.start(5);
+    cluster.until(() => host.votes, 30_000);
+    expect(cluster.names).toEqual([...without(dead), 'm5']);
+  });
+
+  test('one new member replaces one dead member', () => {
+    cluster = JoinCluster.running(5, 20_000);
+    for (const number of [1, 2]) cluster.crash(number);
+    const host = cluster.start(6);
+    cluster.until(() => host.votes, 40_000);
+    expect(cluster.names).toHaveLength(5);
+  });
 });
 
 test('nothing changes while a member runs without the flag', () => {

@@ -23,7 +23,7 @@ import { type Probe, hexId, parsePeerUrls } from '@conclave/base';
 import { type ProposalResult, memberProposal } from '@conclave/replica';
 import { type MemberRecord, featureTooLow } from '@conclave/statemachine';
 import { AlarmAction, AlarmRequest, AlarmType, RequestField } from '@conclave/wire';
-import { findPredecessor, stillRunning } from './join-rule.js';
+import { findPredecessor, isPermanentLearner, stillRunning } from './join-rule.js';
 import {
   type AddRequest,
   CHANGE_TIMEOUT_MS,
@@ -36,12 +36,16 @@ import {
 const DEAD_ELECTIONS = 5;
 const STEP_TIMEOUT_MS = CHANGE_TIMEOUT_MS / 2;
 
+const REMOVING = wait('it is removing a member');
+
 type Respond = (response: JoinResponse) => void;
 
 export interface AdmissionPorts extends MembershipContext {
   readonly probe: Probe;
   /** The incarnation that has connected to this member under that ID, or null if none has. */
   incarnationOf(id: bigint): bigint | null;
+  /** If positive, a new member of any name replaces one that has been dead for this long. */
+  readonly replaceDeadMs?: number | undefined;
 }
 
 export class Admission {
@@ -49,6 +53,8 @@ export class Admission {
   /** When each member was last connected, or else when it was first seen in the member list. */
   #aliveMs = new Map<bigint, number>();
   #isBusy = false;
+  /** The last learner for which a dead voter of another name was removed. */
+  #replacementId = 0n;
 
   constructor(ports: AdmissionPorts) {
     this.#ports = ports;
@@ -83,7 +89,9 @@ export class Admission {
 
   #admit(request: AddRequest, respond: Respond): void {
     const { machine } = this.#ports.replica;
-    const { memberId, name, feature } = request;
+    const { name, feature, staysLearner } = request;
+    // The ID of a permanent learner differs from its incarnation. See `isPermanentLearner`.
+    const memberId = staysLearner ? BigInt.asUintN(64, ~request.memberId) : request.memberId;
     const peerURLs = parsePeerUrls(request.peerURLs);
     if (peerURLs === null || name === '' || memberId === 0n) {
       return respond({ type: 'rejected', reason: 'the name, ID or peer URLs are invalid' });
@@ -93,19 +101,47 @@ export class Admission {
     }
     const own = machine.members.find(({ id }) => id === memberId);
     if (own !== undefined && this.#isUnusedLearner(own)) {
-      return respond({ type: 'added', memberId, promotes: true });
+      return respond({ type: 'added', memberId, promotes: !staysLearner });
     }
     if (own !== undefined || machine.isRemoved(memberId)) return respond({ type: 'id-used' });
-    if (machine.leaving.length > 0) return respond(wait('it is removing a member'));
+    if (machine.leaving.length > 0) return respond(REMOVING);
     const predecessor = findPredecessor(machine.members, { name, peerURLs });
     if (typeof predecessor === 'string') return respond(wait(predecessor));
     if (predecessor?.name === '' && this.#isUnusedLearner(predecessor)) {
       return respond({ type: 'added', memberId: predecessor.id, promotes: false });
     }
-    const obstacle = this.#checkDead(predecessor) ?? this.#checkLearnerLimit(predecessor);
+    // A new member that died before its promotion would otherwise block all later ones.
+    const replaced =
+      predecessor ?? this.#replaceable().find((m) => m.isLearner && this.#isExpired(m));
+    const obstacle = this.#checkDead(predecessor) ?? this.#checkLearnerLimit(replaced);
     if (obstacle !== null) respond(wait(obstacle));
-    else if (predecessor !== null) this.#remove(predecessor, respond);
-    else this.#add({ ...request, peerURLs }, respond);
+    else if (replaced === undefined) this.#add({ ...request, memberId, peerURLs }, respond);
+    // Continues at once, so that the role is not lost if the applicant crashes.
+    else if (staysLearner) this.#remove(replaced, respond, () => this.#admit(request, respond));
+    else this.#remove(replaced, respond);
+  }
+
+  /**
+   * The disconnected members that one of another name may replace, longest dead first. A forked member
+   * is not among them, because it may hold the only copy of some writes.
+   */
+  #replaceable(): MemberRecord[] {
+    const { replica, replaceDeadMs = 0 } = this.#ports;
+    if (replaceDeadMs <= 0) return [];
+    return replica.machine.members
+      .filter((member) => !replica.isConnected(member.id) && !isPermanentLearner(member))
+      .filter(({ id }) => !replica.history.forks.some(({ peerId }) => peerId === id))
+      .sort((a, b) => this.#deadForMs(b) - this.#deadForMs(a));
+  }
+
+  #isExpired(member: MemberRecord): boolean {
+    const { replaceDeadMs = 0 } = this.#ports;
+    return this.#checkDead(member) === null && this.#deadForMs(member) >= replaceDeadMs;
+  }
+
+  #deadForMs({ id }: MemberRecord): number {
+    const { nowMs } = this.#ports.replica;
+    return nowMs - (this.#aliveMs.get(id) ?? nowMs);
   }
 
   #isUnusedLearner({ id, isLearner, incarnation }: MemberRecord): boolean {
@@ -116,14 +152,13 @@ export class Admission {
     if (member === null) return null;
     const { replica } = this.#ports;
     if (replica.isConnected(member.id)) return stillRunning(member);
-    const { nowMs, electionMs } = replica;
-    const deadMs = DEAD_ELECTIONS * electionMs;
-    if (nowMs - (this.#aliveMs.get(member.id) ?? nowMs) >= deadMs) return null;
+    const deadMs = DEAD_ELECTIONS * replica.electionMs;
+    if (this.#deadForMs(member) >= deadMs) return null;
     return `member ${hexId(member.id)} will be replaced once it has been disconnected for ${deadMs} ms`;
   }
 
   /** Checked before the removal too, so that a member is not removed without a replacement. */
-  #checkLearnerLimit(predecessor: MemberRecord | null): string | null {
+  #checkLearnerLimit(predecessor: MemberRecord | undefined): string | null {
     const { options, replica } = this.#ports;
     const learners = replica.machine.members.filter((m) => m.isLearner && m !== predecessor);
     if (options.maxLearners <= 0 || learners.length < options.maxLearners) return null;
@@ -131,7 +166,11 @@ export class Admission {
     return `--max-learners is ${options.maxLearners}; learner ${ids} must first be promoted or removed`;
   }
 
-  #remove({ id, name }: MemberRecord, respond: Respond): void {
+  #remove(
+    { id, name }: MemberRecord,
+    respond: Respond,
+    removed = (): void => respond(REMOVING),
+  ): void {
     const { replica, probe } = this.#ports;
     const change = removal(replica.machine, id);
     this.#change(change, mayRemove(this.#ports, id), respond, () => {
@@ -139,15 +178,20 @@ export class Admission {
         'remote-peer-id': hexId(id),
         name,
       });
-      respond(wait('it is removing a member'));
+      removed();
     });
   }
 
-  /** The learner has its name from the start, so that it can itself be replaced by name. */
-  #add({ memberId, name, peerURLs }: AddRequest, respond: Respond): void {
-    const change = addition(memberId, peerURLs, true, name);
-    this.#change(change, mayAdd(this.#ports, true), respond, () => {
-      respond({ type: 'added', memberId, promotes: true });
+  /**
+   * The learner has its name from the start, so that it can itself be replaced by name. A permanent one
+   * is added as an operator would add it, which is how `isPermanentLearner` recognizes it.
+   */
+  #add({ memberId, name, peerURLs, staysLearner }: AddRequest, respond: Respond): void {
+    const change = addition(memberId, peerURLs, true, staysLearner ? '' : name);
+    // That check expects the number of voters to grow, which a replacement does not cause.
+    const rejection = this.#replaceable().length > 0 ? null : mayAdd(this.#ports, true);
+    this.#change(change, rejection, respond, () => {
+      respond({ type: 'added', memberId, promotes: !staysLearner });
     });
   }
 
@@ -159,10 +203,31 @@ export class Admission {
     if (member === undefined || member.incarnation === 0n || !replica.isConnected(memberId)) {
       return respond(wait('the learner is not connected, or has not caught up'));
     }
+    if (replica.machine.leaving.length > 0) return respond(REMOVING);
+    const rejection = mayPromote(this.#ports, memberId);
+    const dead = this.#replaceable().find(({ isLearner }) => !isLearner);
+    if (rejection === null && dead !== undefined && this.#replacementId !== memberId) {
+      return this.#replace(dead, memberId, respond);
+    }
     this.#disarmRemovedMembers();
-    this.#change(promotion(memberId), mayPromote(this.#ports, memberId), respond, () => {
+    this.#change(promotion(memberId), rejection, respond, () => {
       probe.count('etcd_server_learner_promote_successes');
       respond({ type: 'ok' });
+    });
+  }
+
+  /** The learner is ready. It waits until the voter has returned or is removed, which costs no tolerance. */
+  #replace(dead: MemberRecord, learnerId: bigint, respond: Respond): void {
+    if (!this.#isExpired(dead)) {
+      return respond(
+        wait(
+          `member ${hexId(dead.id)} will be replaced unless it returns within --replace-dead-after`,
+        ),
+      );
+    }
+    this.#remove(dead, respond, () => {
+      this.#replacementId = learnerId;
+      respond(REMOVING);
     });
   }
 

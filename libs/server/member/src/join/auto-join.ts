@@ -8,6 +8,7 @@ import type { Replica } from '@conclave/replica';
 import { AlarmType } from '@conclave/wire';
 import { Admission, type AdmissionPorts } from './admission.js';
 import { type JoinRecord, type JoinStore, readJoinRecord, writeJoinRecord } from './join-record.js';
+import { isPermanentLearner } from './join-rule.js';
 import {
   CHANGE_TIMEOUT_MS,
   type JoinRequest,
@@ -29,6 +30,8 @@ export interface AutoJoinHostPorts {
   readonly token: string;
   readonly transport: JoinTransport;
   readonly store: JoinStore;
+  /** See `AdmissionPorts`. */
+  readonly replaceDeadMs?: number | undefined;
 }
 
 export interface AutoJoinPorts extends AutoJoinHostPorts, AdmissionPorts {
@@ -85,9 +88,13 @@ export class AutoJoin {
   #status(): MemberStatus {
     const { replica } = this.#ports;
     const { clusterId, memberId, term, isLeader } = replica;
-    const members = (replica.published ? replica.machine.members : []).map(
-      ({ id, name, peerURLs }) => ({ id, name, peerURLs, isConnected: replica.isConnected(id) }),
-    );
+    const members = (replica.published ? replica.machine.members : []).map((member) => ({
+      id: member.id,
+      name: member.name,
+      peerURLs: member.peerURLs,
+      isConnected: replica.isConnected(member.id),
+      isPermanentLearner: isPermanentLearner(member),
+    }));
     const incarnations = replica.machine.members
       .map(({ id, incarnation }) => this.#ports.incarnationOf(id) ?? incarnation)
       .filter((incarnation) => incarnation !== 0n);

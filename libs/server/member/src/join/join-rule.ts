@@ -1,5 +1,6 @@
 /** When a member without usable data may request its admission to an existing cluster. */
 import { hexId } from '@conclave/base';
+import type { MemberRecord } from '@conclave/statemachine';
 import type { KnownPeer } from '../peers/known-peers.js';
 import type { ContactReply } from './bootstrap-rule.js';
 import { type MemberStatus, describeReply } from './messages.js';
@@ -27,6 +28,14 @@ export function findPredecessor<T extends KnownPeer>(
   if (matches.length <= 1) return matches[0] ?? null;
   const ids = matches.map((member) => hexId(member.id)).join(', ');
   return `members ${ids} all match the name "${name}" or its peer URLs; remove the dead one`;
+}
+
+/**
+ * A learner that promotes itself is added with its name, and its incarnation is its ID. Any other was
+ * added by an operator, or replaces one that was.
+ */
+export function isPermanentLearner({ id, name, isLearner, incarnation }: MemberRecord): boolean {
+  return isLearner && (incarnation === 0n ? name === '' : incarnation !== id);
 }
 
 export function stillRunning({ id, peerURLs }: KnownPeer): string {

@@ -25,7 +25,14 @@ import {
   isConfirmed,
   tokenIsUsed,
 } from './bootstrap-rule.js';
-import { Contacts, checkMembers, findLeader, sharesUrl, statusesOf } from './join-rule.js';
+import {
+  Contacts,
+  checkMembers,
+  findLeader,
+  findPredecessor,
+  sharesUrl,
+  statusesOf,
+} from './join-rule.js';
 import {
   type JoinRecord,
   type JoinStore,
@@ -120,6 +127,8 @@ export class Joiner {
   /** When the initial members became known. */
   #completeMs = 0;
   #hasRequestedAdmission = false;
+  /** The role of the predecessor, which the cluster forgets when it removes that member. */
+  #staysLearner = false;
   #hasFinished = false;
   /** Null before `start` and after `stop`. */
   #done: ((outcome: JoinOutcome) => void) | null = null;
@@ -320,14 +329,19 @@ export class Joiner {
       return this.#finish({ type: 'removed' });
     }
     const obstacle = checkMembers(leader, replies, { name, peerURLs });
-    if (obstacle !== null) this.#retry(obstacle);
-    else this.#requestAdmission(leader);
+    if (obstacle !== null) return this.#retry(obstacle);
+    const predecessor = findPredecessor(leader.members, { name, peerURLs });
+    if (predecessor !== null && typeof predecessor !== 'string') {
+      this.#staysLearner = predecessor.isPermanentLearner;
+    }
+    this.#requestAdmission(leader);
   }
 
   #requestAdmission({ clusterId, memberId: leaderId, members }: MemberStatus): void {
     const { name, token, peerURLs, feature } = this.#options;
     const memberId = this.#incarnation;
-    const request = { type: 'add', token, peerURLs, clusterId, memberId, name, feature } as const;
+    const own = { memberId, name, feature, staysLearner: this.#staysLearner };
+    const request = { type: 'add', token, peerURLs, clusterId, ...own } as const;
     const urls = members.find(({ id }) => id === leaderId)?.peerURLs ?? [];
     this.#hasRequestedAdmission = true;
     this.#ports.transport.send(

@@ -21,6 +21,9 @@ export const flag: Schema<boolean> = (value) => {
   return value as boolean;
 };
 
+/** A flag that earlier releases omit. */
+export const optionalFlag: Schema<boolean> = (value) => flag(value ?? false);
+
 export const count: Schema<number> = (value) => {
   check(Number.isSafeInteger(value) && (value as number) >= 0);
   return value as number;

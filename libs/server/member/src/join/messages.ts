@@ -1,7 +1,18 @@
 /** The messages of automatic joining (ADR 20). Every request is idempotent. */
 import { Feature } from '@conclave/statemachine';
 import type { KnownPeer } from '../peers/known-peers.js';
-import { count, decodeJson, flag, id, list, nullable, object, text, union } from './json-schema.js';
+import {
+  count,
+  decodeJson,
+  flag,
+  id,
+  list,
+  nullable,
+  object,
+  optionalFlag,
+  text,
+  union,
+} from './json-schema.js';
 
 interface RequestBase {
   /** The cluster token, which guards against a reused address. Empty if the sender has none. */
@@ -18,6 +29,8 @@ export interface AddRequest extends RequestBase {
   readonly name: string;
   /** The highest feature number that the sender supports. */
   readonly feature: number;
+  /** The sender replaces a permanent learner. */
+  readonly staysLearner: boolean;
 }
 
 export interface PromoteRequest extends RequestBase {
@@ -51,6 +64,7 @@ export interface BootstrapDecision {
 export interface ReportedMember extends KnownPeer {
   /** Whether the reporting member has a Raft connection to it. */
   readonly isConnected: boolean;
+  readonly isPermanentLearner: boolean;
 }
 
 /** The sender has no data, and consents to a bootstrap with these IDs. */
@@ -156,7 +170,14 @@ export const DECISION_SCHEMA = object<BootstrapDecision>({
 const REQUEST_SCHEMA = union<JoinRequest>({
   status: object({ ...BASE, confirms: flag }),
   announce: object(BASE),
-  add: object({ ...BASE, clusterId: id, memberId: id, name: text, feature: count }),
+  add: object({
+    ...BASE,
+    clusterId: id,
+    memberId: id,
+    name: text,
+    feature: count,
+    staysLearner: optionalFlag,
+  }),
   promote: object({ ...BASE, clusterId: id, memberId: id }),
 });
 
@@ -167,7 +188,14 @@ const RESPONSE_SCHEMA = union<JoinResponse>({
     memberId: id,
     term: count,
     isLeader: flag,
-    members: list(object<ReportedMember>({ ...PEER, name: text, isConnected: flag })),
+    members: list(
+      object<ReportedMember>({
+        ...PEER,
+        name: text,
+        isConnected: flag,
+        isPermanentLearner: optionalFlag,
+      }),
+    ),
     incarnations: list(id),
     decision: nullable(DECISION_SCHEMA),
   }),

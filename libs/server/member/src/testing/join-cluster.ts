@@ -86,6 +86,8 @@ export class JoinCluster {
   readonly #hosts = new Map<number, JoinHost>();
   readonly #initial: readonly number[];
   #incarnation = 1_000n;
+  /** For the members that start from now on. */
+  replaceDeadMs = 0;
   /** Returns the delay of a reply in ms, or null if the request is lost. */
   route: (from: JoinHost, to: JoinHost, request: JoinRequest) => number | null = () => 1;
 
@@ -94,8 +96,9 @@ export class JoinCluster {
   }
 
   /** Returns a cluster whose members have been connected long enough to change the membership. */
-  static running(size: number): JoinCluster {
+  static running(size: number, replaceDeadMs = 0): JoinCluster {
     const cluster = new JoinCluster(size);
+    cluster.replaceDeadMs = replaceDeadMs;
     for (const number of cluster.#initial) cluster.start(number);
     cluster.untilVoting(...cluster.#initial);
     cluster.advance(5_000);
@@ -232,7 +235,7 @@ export class JoinCluster {
         known: plan?.known ?? known,
       });
       const autoJoin = hasFlag
-        ? { token: 'a', transport: this.#transport(host), store }
+        ? { token: 'a', transport: this.#transport(host), store, replaceDeadMs: this.replaceDeadMs }
         : undefined;
       host.member = new Member(opened, memberOptions(settings, '3.7.1'), {
         ...ports,
