@@ -101,13 +101,14 @@ test('an uncommitted tail is not a fork, and neither is a log without epochs', (
 test('a fork has two choices, and each saves the other side first', () => {
   const copies = [copyOf(1, 30, { epochs: LATER, hasLeader: true }), copyOf(3, 20)];
   expect(codes(...copies)).toEqual(['forked']);
+  expect(codes(copies[0] as Copy, copyOf(3, 20, { type: 'directory' }))).toEqual(['forked']);
   const { choices } = plan(...copies);
   expect(choices.map(({ loses }) => loses)).toEqual([
     ['up to 10 log entries (index 11 to 20) of m3'],
     ['up to 20 log entries (index 11 to 30) of m1'],
   ]);
   expect(choices.map(({ steps }) => steps[0]?.commands[0])).toEqual([
-    'conclavectl log dump --data-dir /data/m3 --from 11 > m3-forked.log',
+    'conclavectl log dump --data-dir /data/m3 --from 11 > forked-3.log',
     'conclavectl snapshot save majority.backup --endpoints http://m1:2379',
   ]);
   expect(recommended(plan(...copies))).toEqual([]);

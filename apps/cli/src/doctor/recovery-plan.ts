@@ -68,6 +68,7 @@ interface Situation {
 const DOCS = 'docs/guides/operators/membership.md';
 const step = (text: string, ...commands: string[]): RecoveryStep => ({ text, commands });
 const nameOf = ({ id, name }: Member): string => escapeText(name) || hexId(id);
+const flagNameOf = ({ id, name }: Member): string => name || `NAME-OF-${hexId(id)}`;
 const isMemberCopy = (copy: Copy): copy is MemberCopy => copy.type !== 'archive';
 
 function situationOf(survey: Survey): Situation {
@@ -90,11 +91,19 @@ function situationOf(survey: Survey): Situation {
   return { copies, members, voters, missing: without(held), stopped, serving };
 }
 
-/** Returns the running members whose history has forked from that of the serving or newest one. */
-function forkedMembers({ copies, serving }: Situation): Copy[] {
-  const running = copies.filter(({ type }) => type === 'running');
-  const reference = serving ?? running[0];
-  return running.filter((copy) => reference !== undefined && areForked(reference, copy));
+/**
+ * Returns the copies whose history has forked from that of the serving or newest running member. A
+ * directory counts only if it belongs to a stopped voter of a cluster that serves.
+ */
+function forkedMembers({ copies, serving, stopped }: Situation): MemberCopy[] {
+  const candidates = copies
+    .filter(isMemberCopy)
+    .filter(
+      ({ type, memberId }) =>
+        type === 'running' || (serving && stopped.some(({ id }) => id === memberId)),
+    );
+  const reference = serving ?? candidates[0];
+  return candidates.filter((copy) => reference !== undefined && areForked(reference, copy));
 }
 
 function hasQuorumWithout({ voters }: Situation, absent: readonly Member[]): boolean {
@@ -210,38 +219,33 @@ function outageChoices(situation: Situation, notes: string[]): RecoveryChoice[] 
 function forkChoices(
   situation: Situation,
   serving: MemberCopy,
-  forked: readonly Copy[],
+  others: readonly MemberCopy[],
 ): RecoveryChoice[] {
-  const others = forked.filter(isMemberCopy);
-  const names = listOf(others.map(({ label }) => label));
+  const names = listOf(
+    others.map(({ type, label }) => (type === 'running' ? label : `the member in ${label}`)),
+  );
   const keep: RecoveryChoice = {
-    title: `Keep the history of the majority (${serving.label})`,
+    title: `Keep the history of ${serving.label}, which has a quorum`,
     isRecommended: false,
     loses: lossesOf(serving, situation),
     steps: [
       step(
-        `Stop ${names}. Save the log entries that the majority lacks, and move the data aside, including any --wal-dir.`,
+        `Stop ${names}. Save the log entries that the other side lacks, and move the data aside, including any --wal-dir.`,
         ...others.flatMap((copy) => [
-          `conclavectl log dump --data-dir ${directoryOf(copy)} --from ${retainedIndex(serving, copy) + 1} > ${shellWord(`${copy.label}-forked.log`)}`,
+          `conclavectl log dump --data-dir ${directoryOf(copy)} --from ${retainedIndex(serving, copy) + 1} > ${shellWord(`forked-${hexId(copy.memberId)}.log`)}`,
           moveAside(copy),
         ]),
       ),
       step(
         `Replace ${names}, and start with the printed flags. With --auto-join, only start the member.`,
-        ...others.flatMap(({ memberId }) =>
-          situation.members
-            .filter(({ id }) => id === memberId)
-            .map(
-              (one) => `conclavectl member replace ${hexId(one.id)} --peer-urls ${peerUrlsOf(one)}`,
-            ),
-        ),
+        ...others.flatMap((copy) => rejoinCommands(copy, situation)),
       ),
     ],
   };
   const [endpoint = 'CLIENT-URL'] =
     situation.members.find(({ id }) => id === serving.memberId)?.clientURLs ?? [];
   const save = step(
-    "Stop the clients, and save the majority's data.",
+    'Stop the clients, and save the data of the side that has the quorum.',
     `conclavectl snapshot save majority.backup --endpoints ${word(endpoint)}`,
   );
   const sides = others.filter((copy, i) =>
@@ -291,12 +295,7 @@ function forceSteps(copy: MemberCopy, { copies, members }: Situation): RecoveryS
   const directory = directoryOf(copy);
   const others = copies.filter(isMemberCopy).filter((other) => other !== copy);
   const rearm = copy.hasForceRecord ? [`rm ${directory}/member/${FORCE_RECORD}`] : [];
-  const additions = members
-    .filter(({ id }) => id !== copy.memberId)
-    .map(
-      (one) =>
-        `conclavectl member add ${word(nameOf(one))} --peer-urls ${peerUrlsOf(one)}${one.isLearner ? ' --learner' : ''}`,
-    );
+  const additions = members.filter(({ id }) => id !== copy.memberId).map(addCommand);
   return [
     step(
       'Copy its data, then start that member with its usual flags and --force-new-cluster.',
@@ -309,17 +308,28 @@ function forceSteps(copy: MemberCopy, { copies, members }: Situation): RecoveryS
       ...others.map(moveAside),
     ),
     step(
-      `Add and start the others, one at a time (${DOCS}). With --auto-join, only start them.`,
+      `Add, start and promote the others, one at a time (${DOCS}). With --auto-join, only start them.`,
       ...additions,
     ),
   ];
+}
+
+/** The serving side has removed the member if it was started with `--force-new-cluster`. */
+function rejoinCommands({ memberId, members: own }: MemberCopy, { members }: Situation): string[] {
+  const current = members.find(({ id }) => id === memberId);
+  if (current === undefined) return own.filter(({ id }) => id === memberId).map(addCommand);
+  return [`conclavectl member replace ${hexId(memberId)} --peer-urls ${peerUrlsOf(current)}`];
+}
+
+function addCommand(member: Member): string {
+  return `conclavectl member add ${word(flagNameOf(member))} --peer-urls ${peerUrlsOf(member)} --learner`;
 }
 
 function restoreSteps({ source, timeline }: ArchiveCopy, { voters }: Situation): RecoveryStep[] {
   const key = source.keyFile === null ? '' : ` --backup-key-file ${shellWord(source.keyFile)}`;
   const from = `conclavectl backup restore --from ${shellWord(source.url)}${key} --timeline ${timeline}`;
   const listed = voters.map((one) => ({
-    name: nameOf(one),
+    name: flagNameOf(one),
     urls: one.peerURLs.length > 0 ? one.peerURLs : ['PEER-URL'],
   }));
   const all = listed.length > 0 ? listed : [{ name: 'NAME', urls: ['PEER-URL'] }];

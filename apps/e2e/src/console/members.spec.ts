@@ -175,3 +175,21 @@ withBrowser(
     await page.saveScreenshots('members-ann');
   },
 );
+
+withBrowser('without a quorum, membership changes are disabled', async () => {
+  const pair = await TestCluster.start({ members: 2 });
+  const own = await ConsolePage.open(pair.members[0]?.clientUrl ?? '', 'members');
+  try {
+    await own.waitForText('Add member');
+    await pair.members[1]?.process.stop('SIGKILL');
+    await own.waitForText('Membership changes are disabled');
+    const buttons = `[...document.querySelectorAll('.safety-rows .actions button, button.main')]`;
+    const enabled = `${buttons}.filter((one) => !one.disabled).map((one) => one.textContent)`;
+    expect(await own.browser.evaluate<string[]>(enabled)).not.toContainEqual(
+      expect.stringMatching(/Add member|Replace|Remove|Make leader/),
+    );
+  } finally {
+    await own.close();
+    await pair.stop();
+  }
+});

@@ -5,6 +5,7 @@ import { Client } from '@conclave/sdk';
 import type { RangeResponse } from '@conclave/wire';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
+import { conclavectl } from '../testing/cluster/membership.js';
 import { healthy, httpGet, until } from '../testing/process.js';
 
 const DIVERGED = 'the history of this member has diverged from a peer';
@@ -85,6 +86,12 @@ test('a rolled-back majority reports the intact member, whose writes can be reco
   expect((await raw.status()).errors.join()).toMatch(/the history has forked from that of member/);
   raw.close();
   expect(await keysAt(gateway)).toBe('new1 new2');
+  await until('doctor explains both choices', async () => {
+    const { stdout } = await conclavectl(a.clientUrl, ['doctor']);
+    return /^critical forked: the history of m3 [^]*Keep the history of m[12][^]*Continue from m3/m.test(
+      stdout,
+    );
+  });
 
   await stop([a, b, c]);
   await start([c], ['--force-new-cluster']);

@@ -52,6 +52,8 @@ export function checkForks(members: readonly MemberFacts[]): readonly Finding[] 
 const NEEDS_QUORUM = /conclavectl (?!doctor|member list|certs|backup list|top|upgrade status)[a-z]/;
 const DISCARDS_DATA = /conclavectl (member (remove|replace)|snapshot restore|compaction)/;
 
+const FORK_SYMPTOMS: readonly Finding['code'][] = ['not-from-here', 'cut-off', 'behind'];
+
 /** Reports whether the findings show that no request can be committed. */
 export function lacksQuorum(findings: readonly Finding[]): boolean {
   return findings.some(
@@ -67,7 +69,8 @@ export function withholdUnsafeAdvice(findings: readonly Finding[]): readonly Fin
   const first = isForked ? 'resolve the fork first' : 'restore the quorum first';
   return findings.map((one) => {
     const isBlocked =
-      (isStopped && NEEDS_QUORUM.test(one.cure)) || (isForked && DISCARDS_DATA.test(one.cure));
+      (isStopped && NEEDS_QUORUM.test(one.cure)) ||
+      (isForked && (DISCARDS_DATA.test(one.cure) || FORK_SYMPTOMS.includes(one.code)));
     if (!isBlocked) return one;
     const cure =
       one.code === 'member-down' && !isForked
