@@ -75,7 +75,7 @@ export {
 } from './maintenance/corruption-check.js';
 export { bootstrapLog, soleVoterEntry } from './membership/configuration.js';
 export { proposal as memberProposal } from './proposals/member-proposal.js';
-export { type Fork, type ReplicaHistory, describeFork } from './history/fork-guard.js';
+export { describeFork } from './history/fork-guard.js';
 export { lockNameOf } from './audit/lock-capacities.js';
 export { type WatermarkStore, REPLACE_ADVICE } from './raft/watermarks.js';
 export { PROPOSAL_GROUP_MAX } from './proposals/proposer.js';
@@ -87,6 +87,7 @@ export { LatencyMeter, LatencyTimeline, type ReadRound } from './telemetry/timel
 export {
   type CallFailure,
   type Cancel,
+  type Fork,
   type GroupCancel,
   type GroupDone,
   NO_ORIGIN,

@@ -1,9 +1,8 @@
 import type { Caller } from '@conclave/auth';
 import type { Channel, Clock, Index, StatusCode, Term, TraceSpan } from '@conclave/base';
-import type { ApplyResult, Machine } from '@conclave/statemachine';
+import type { ApplyResult, Epoch, Machine } from '@conclave/statemachine';
 import type { WatchHub } from '@conclave/watch';
-import type { ConfChange } from '@conclave/wire';
-import type { ReplicaHistory } from './history/fork-guard.js';
+import type { ConfChange, HistoryPosition } from '@conclave/wire';
 import type { LatencyTimeline } from './telemetry/timeline.js';
 
 /** Why a proposal or read failed. `api` maps these codes to etcd's errors. */
@@ -67,6 +66,22 @@ export type GroupDone = (result: ProposalResult, at: number) => void;
 
 /** Cancels the proposal at this position. */
 export type GroupCancel = (at: number) => void;
+
+/** A peer whose history has forked from this member's. */
+export interface Fork {
+  readonly peerId: bigint;
+  /** The peer's commit index when the fork was last observed, or 0 if it is unknown. */
+  readonly peerCommit: Index;
+  /** The peer's side has removed this member, as `--force-new-cluster` does. */
+  readonly hasRemovedUs: boolean;
+}
+
+export interface ReplicaHistory {
+  /** The epochs of the whole log. */
+  readonly epochs: readonly Epoch[];
+  readonly committed: HistoryPosition;
+  readonly forks: readonly Fork[];
+}
 
 /** The replica as `api` uses it. Completion callbacks run at most once, possibly synchronously. */
 export interface ReplicaView {

@@ -3,6 +3,8 @@ import { assertDefined } from '@conclave/base';
 import { memberProposal } from '@conclave/replica';
 import { AlarmAction, AlarmRequest, AlarmType, RequestField } from '@conclave/wire';
 import { JoinCluster } from '../testing/join-cluster.js';
+import type { ContactReply } from './bootstrap-rule.js';
+import { findLeader } from './join-rule.js';
 
 const CORRUPT = { unusable: { cause: 'corrupt', message: '' } } as const;
 const REMOVED = { unusable: { cause: 'removed', message: '' } } as const;
@@ -105,6 +107,25 @@ test("an operator's learner keeps its ID and role, and counts toward the learner
   expect(cluster.host(4).id).toBe(44n);
   expect(cluster.names).toEqual([...THREE, 'm4*']);
   expect(host.reason).toContain('--max-learners is 1; learner 2c');
+});
+
+test('a new member joins neither of two leaders', () => {
+  const status = (memberId: bigint): ContactReply => {
+    const peer = {
+      id: memberId,
+      name: '',
+      peerURLs: [],
+      isConnected: true,
+      isPermanentLearner: false,
+    };
+    const rest = { term: Number(memberId), incarnations: [], decision: null, members: [peer] };
+    return {
+      peerURLs: [],
+      reply: { type: 'member', clusterId: 1n, memberId, isLeader: true, ...rest },
+    };
+  };
+  expect(findLeader([status(2n), status(2n)])).toMatchObject({ memberId: 2n });
+  expect(findLeader([status(2n), status(3n)])).toContain('several members are leaders');
 });
 
 test('a permanent learner stays one through repeated repairs', () => {

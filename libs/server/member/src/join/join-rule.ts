@@ -54,7 +54,11 @@ export function findLeader(replies: readonly ContactReply[]): MemberStatus | str
     return `the peers belong to different clusters (${clusters.join(', ')}); stop the members of the wrong one`;
   }
   const leaders = statuses.filter(({ isLeader, members }) => isLeader && members.length > 0);
-  const [leader] = leaders.sort((a, b) => b.term - a.term);
+  const [leader] = leaders;
+  // A deposed leader steps down soon. Otherwise, the cluster has forked.
+  if (leaders.some(({ memberId }) => memberId !== leader?.memberId)) {
+    return 'several members are leaders; if this persists, run `conclavectl doctor` with all endpoints';
+  }
   if (leader !== undefined) return leader;
   const details = replies.flatMap(({ peerURLs, reply }) => {
     if (reply.type === 'member') return [];

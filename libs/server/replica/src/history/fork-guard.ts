@@ -18,6 +18,7 @@ import {
   type RaftMessage,
 } from '@conclave/wire';
 import type { PeerTransport } from '../options.js';
+import type { Fork, ReplicaHistory } from '../types.js';
 import type { LogEpochs } from './log-epochs.js';
 
 const NOTICE_MS = 1_000;
@@ -26,21 +27,6 @@ const LOG_MS = 30_000;
 const CONTACT_MS = 10_000;
 /** Bounds the records of processes that are not members. */
 const FORKS_MAX = 100;
-
-export interface Fork {
-  readonly peerId: bigint;
-  /** The peer's commit index when the fork was last observed, or 0 if it is unknown. */
-  readonly peerCommit: Index;
-  /** The peer's side has removed this member, as `--force-new-cluster` does. */
-  readonly hasRemovedUs: boolean;
-}
-
-export interface ReplicaHistory {
-  /** The epochs of the whole log. */
-  readonly epochs: readonly Epoch[];
-  readonly committed: HistoryPosition;
-  readonly forks: readonly Fork[];
-}
 
 interface ForkRecord extends Fork {
   /** False if only the peer has seen the evidence. It then withholds its messages itself. */

@@ -1,4 +1,4 @@
-import { type Probe, type Revision, hexId } from '@conclave/base';
+import { type Probe, type Revision, REPLACE_MEMBER_ADVICE, hexId } from '@conclave/base';
 import { AlarmAction, AlarmRequest, AlarmType, RequestField } from '@conclave/wire';
 import type { ScrubSlice, VersionPosition } from '@conclave/mvcc';
 import type { ReplicaView } from '../types.js';
@@ -169,7 +169,7 @@ export class CorruptionCheck {
       advice:
         id === 0n
           ? 'no majority of members has the same hash; compare each member with a backup'
-          : 'remove that member, add it again with an empty data directory, then run `conclavectl alarm disarm`',
+          : 'move the data of that member aside and replace the member, then run `conclavectl alarm disarm`',
     });
     proposeCorruptAlarm(replica, id);
   }
@@ -269,8 +269,7 @@ export class Scrub {
       probe.log('error', 'scrub found a missing or altered value', {
         'local-member-id': hexId(replica.memberId),
         revision: first.main,
-        advice:
-          'remove this member, add it again with an empty data directory, then run `conclavectl alarm disarm`',
+        advice: `${REPLACE_MEMBER_ADVICE}. Then run \`conclavectl alarm disarm\``,
       });
     }
     pass.next = next;
