@@ -39,7 +39,10 @@ export class NewerTimelineCheck {
 
   *#check(own: TimelineName): Steps {
     const timelines = yield* listTimelines(this.#context);
-    const newer = timelines.filter(({ id, number }) => id !== own.id && number >= own.number);
+    // After the archive was emptied, a branch of this timeline can have a lower number.
+    const newer = timelines.filter(
+      ({ id, number, parentId }) => id !== own.id && (number >= own.number || parentId === own.id),
+    );
     if (newer.length > this.#count) {
       this.#context.probe.log('error', 'the backup has a newer timeline than this cluster', {
         timeline: own.number,
