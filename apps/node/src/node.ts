@@ -97,6 +97,10 @@ export class ConclaveNode {
     return this.#parts.member.replica.published;
   }
 
+  get committed(): Replica['history']['committed'] {
+    return this.#parts.member.replica.history.committed;
+  }
+
   /** Starts to take part in the cluster. */
   async listenForPeers(): Promise<void> {
     const { config, telemetry, opened } = this.#context;

@@ -116,7 +116,8 @@ export class RejoinLoop {
     return {
       ...hooks,
       fatal: (message, cause) => {
-        if (cause !== undefined) return interrupt({ cause, message });
+        if (cause !== undefined)
+          return interrupt({ cause, message, committed: current()?.committed });
         // After a failed read, requests are stuck, so only the next process can rejoin.
         const damage = damageOf({ message });
         const opened = current()?.opened;

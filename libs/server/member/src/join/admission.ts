@@ -21,7 +21,7 @@ import {
 } from '@conclave/api';
 import { type Probe, hexId, parsePeerUrls } from '@conclave/base';
 import { type ProposalResult, memberProposal } from '@conclave/replica';
-import { type MemberRecord, featureTooLow } from '@conclave/statemachine';
+import { type MemberRecord, epochIdAt, featureTooLow } from '@conclave/statemachine';
 import { AlarmAction, AlarmRequest, AlarmType, RequestField } from '@conclave/wire';
 import { findPredecessor, isPermanentLearner, stillRunning } from './join-rule.js';
 import {
@@ -37,6 +37,10 @@ const DEAD_ELECTIONS = 5;
 const STEP_TIMEOUT_MS = CHANGE_TIMEOUT_MS / 2;
 
 const REMOVING = wait('it is removing a member');
+const OTHER_HISTORY = wait(
+  "this member's data has committed entries that the cluster lacks, so it is not replaced " +
+    'automatically; do not delete it, and run `conclavectl doctor` with its data directory',
+);
 
 type Respond = (response: JoinResponse) => void;
 
@@ -99,6 +103,7 @@ export class Admission {
     if (feature < machine.feature) {
       return respond({ type: 'rejected', reason: featureTooLow(machine.feature, feature) });
     }
+    if (this.#lacksEntriesOf(request)) return respond(OTHER_HISTORY);
     const own = machine.members.find(({ id }) => id === memberId);
     if (own !== undefined && this.#isUnusedLearner(own)) {
       return respond({ type: 'added', memberId, promotes: !staysLearner });
@@ -142,6 +147,15 @@ export class Admission {
   #deadForMs({ id }: MemberRecord): number {
     const { nowMs } = this.#ports.replica;
     return nowMs - (this.#aliveMs.get(id) ?? nowMs);
+  }
+
+  /** The applicant's data may then be the only copy of acknowledged writes. */
+  #lacksEntriesOf({ committed }: AddRequest): boolean {
+    if (committed === undefined) return false;
+    const { commitIndex, history } = this.#ports.replica;
+    const id = epochIdAt(history.epochs, committed.index);
+    const isOtherEpoch = id !== null && committed.id !== null && id !== committed.id;
+    return committed.index > commitIndex || isOtherEpoch;
   }
 
   #isUnusedLearner({ id, isLearner, incarnation }: MemberRecord): boolean {

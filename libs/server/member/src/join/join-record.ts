@@ -6,8 +6,9 @@
  * bootstrap decision.
  */
 import { crc32c, decodeUtf8, encodeUtf8 } from '@conclave/base';
+import type { HistoryPosition } from '@conclave/wire';
 import { decodeJson, encodeJson, flag, id, nullable, object, oneOf, text } from './json-schema.js';
-import { type BootstrapDecision, DECISION_SCHEMA } from './messages.js';
+import { type BootstrapDecision, COMMITTED_SCHEMA, DECISION_SCHEMA } from './messages.js';
 
 const HEADER = 'conclave-join 1';
 const DAMAGE_CODES: readonly unknown[] = ['corrupt', 'missing', 'shorter-than-mark'];
@@ -23,6 +24,8 @@ export interface JoinStore {
 export interface UnusableData {
   readonly cause: 'corrupt' | 'rolled-back' | 'removed';
   readonly message: string;
+  /** Only a cluster that has this entry may replace the data. Absent if it is unknown. */
+  readonly committed?: HistoryPosition | undefined;
 }
 
 export interface JoinRecord {
@@ -39,7 +42,11 @@ const SCHEMA = object<JoinRecord>({
   decision: nullable(DECISION_SCHEMA),
   promotes: flag,
   unusable: nullable(
-    object<UnusableData>({ cause: oneOf('corrupt', 'rolled-back', 'removed'), message: text }),
+    object<UnusableData>({
+      cause: oneOf('corrupt', 'rolled-back', 'removed'),
+      message: text,
+      committed: COMMITTED_SCHEMA,
+    }),
   ),
 });
 

@@ -338,9 +338,15 @@ export class Joiner {
   }
 
   #requestAdmission({ clusterId, memberId: leaderId, members }: MemberStatus): void {
-    const { name, token, peerURLs, feature } = this.#options;
+    const { name, token, peerURLs, feature, unusable } = this.#options;
     const memberId = this.#incarnation;
-    const own = { memberId, name, feature, staysLearner: this.#staysLearner };
+    const own = {
+      memberId,
+      name,
+      feature,
+      staysLearner: this.#staysLearner,
+      committed: unusable?.committed,
+    };
     const request = { type: 'add', token, peerURLs, clusterId, ...own } as const;
     const urls = members.find(({ id }) => id === leaderId)?.peerURLs ?? [];
     this.#hasRequestedAdmission = true;

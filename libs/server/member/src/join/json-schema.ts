@@ -45,6 +45,11 @@ export function nullable<T>(schema: Schema<T>): Schema<T | null> {
   return (value) => (value === null ? null : schema(value));
 }
 
+/** For a field that earlier releases do not write. */
+export function optional<T>(schema: Schema<T>): Schema<T | undefined> {
+  return (value) => (value === undefined ? undefined : schema(value));
+}
+
 export function list<T>(item: Schema<T>, lengthMax = LIST_LENGTH_MAX): Schema<readonly T[]> {
   return (value) => {
     check(Array.isArray(value) && value.length <= lengthMax);
@@ -53,7 +58,7 @@ export function list<T>(item: Schema<T>, lengthMax = LIST_LENGTH_MAX): Schema<re
 }
 
 /** Ignores unknown fields, so that later releases can add some. */
-export function object<T>(fields: { readonly [K in keyof T]: Schema<T[K]> }): Schema<T> {
+export function object<T>(fields: { readonly [K in keyof T]-?: Schema<T[K]> }): Schema<T> {
   return (value) => {
     const source = value as Record<string, unknown>;
     const entries = Object.entries<Schema<unknown>>(fields);

@@ -1,5 +1,6 @@
 /** The messages of automatic joining (ADR 20). Every request is idempotent. */
 import { Feature } from '@conclave/statemachine';
+import type { HistoryPosition } from '@conclave/wire';
 import type { KnownPeer } from '../peers/known-peers.js';
 import {
   count,
@@ -9,6 +10,7 @@ import {
   list,
   nullable,
   object,
+  optional,
   optionalFlag,
   text,
   union,
@@ -31,6 +33,8 @@ export interface AddRequest extends RequestBase {
   readonly feature: number;
   /** The sender replaces a permanent learner. */
   readonly staysLearner: boolean;
+  /** See `UnusableData`. */
+  readonly committed?: HistoryPosition | undefined;
 }
 
 export interface PromoteRequest extends RequestBase {
@@ -167,6 +171,10 @@ export const DECISION_SCHEMA = object<BootstrapDecision>({
   restorePoint: nullable(text),
 });
 
+export const COMMITTED_SCHEMA = optional(
+  object<HistoryPosition>({ index: count, term: count, id: nullable(count) }),
+);
+
 const REQUEST_SCHEMA = union<JoinRequest>({
   status: object({ ...BASE, confirms: flag }),
   announce: object(BASE),
@@ -177,6 +185,7 @@ const REQUEST_SCHEMA = union<JoinRequest>({
     name: text,
     feature: count,
     staysLearner: optionalFlag,
+    committed: COMMITTED_SCHEMA,
   }),
   promote: object({ ...BASE, clusterId: id, memberId: id }),
 });

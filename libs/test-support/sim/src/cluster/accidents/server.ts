@@ -199,7 +199,8 @@ export class Server {
     trace.note(this.host.name, `exits: ${reason}`);
     events.exiting(this, reason);
     const rejoins = this.deployment.bootstrap !== 'static' && cause !== undefined;
-    const unusable = rejoins ? { cause, message: reason } : null;
+    const committed = cause === 'removed' ? undefined : this.member?.replica.history.committed;
+    const unusable = rejoins ? { cause, message: reason, committed } : null;
     if (unusable !== null && cause !== 'removed') markUnusable(this.#store, unusable);
     // The member's code is still on the stack, so kill the process in a separate event.
     this.host.after(0, () => {
