@@ -20,6 +20,8 @@ import type { Server, ServerEvents } from './server.js';
 const REPORT_MS = 5_000;
 /** A member that has served a linearizable read this recently is part of a working quorum. */
 const SERVING_MS = 700;
+/** A cluster that has served for this long has published to its discovery token. */
+const PUBLISH_MS = 2_000;
 /** Longer than a query of a peer takes. */
 const QUERY_MS = 2;
 
@@ -66,8 +68,8 @@ export class AccidentChecker implements ServerEvents {
   readonly #uploaded: Copy[] = [];
   /** By leader or by restore point: what the archive held when it was chosen. */
   readonly #archivedAt = new Map<Member | string, readonly Copy[]>();
-  /** When each member last served a linearizable read. */
-  readonly #servedMs = new Map<Member, number>();
+  /** When each member first and last served a linearizable read. */
+  readonly #served = new Map<Member, { readonly firstMs: number; readonly lastMs: number }>();
   /** By process and copy: since when the copy has been evidence that is not reported. */
   readonly #unreportedMs = new Map<string, number>();
   /** The servers on which `--force-new-cluster` may act. */
@@ -96,9 +98,11 @@ export class AccidentChecker implements ServerEvents {
     this.#forcing.add(server);
   }
 
-  isServing({ member }: Server): boolean {
-    const servedMs = member === null ? undefined : this.#servedMs.get(member);
-    return servedMs !== undefined && this.#nowMs - servedMs <= SERVING_MS;
+  /** With `forMs`, the member must also have begun to serve that long ago. */
+  isServing({ member }: Server, forMs = 0): boolean {
+    const served = member === null ? undefined : this.#served.get(member);
+    if (served === undefined) return false;
+    return this.#nowMs - served.lastMs <= SERVING_MS && this.#nowMs - served.firstMs >= forMs;
   }
 
   acknowledged({ deployment }: Server, key: string): void {
@@ -115,21 +119,33 @@ export class AccidentChecker implements ServerEvents {
 
   choosing({ deployment }: Server): (point: string | null) => void {
     const archived = this.#archived(deployment);
-    return (point) => this.#archivedAt.set(`${deployment.token} ${point}`, archived);
+    return (point) => this.#archivedAt.set(`${deployment.number} ${point}`, archived);
   }
 
   creating({ host, deployment }: Server, plan: StartPlan, restored: HistoryNode | null): void {
-    const { coverage, tree } = this.#world;
+    const { coverage, tree, members } = this.#world;
     const { clusterId, memberId } = plan.identity;
     if ((this.#clusters.get(clusterId) ?? deployment) !== deployment) {
       failSafety('I55', `${host.name} joins another cluster`);
+    }
+    const isUsed = (one: Server): boolean =>
+      one.deployment === deployment && this.isServing(one, PUBLISH_MS);
+    if (
+      deployment.bootstrap === 'discovery' &&
+      !this.#clusters.has(clusterId) &&
+      members.some(isUsed)
+    ) {
+      failSafety(
+        'I55',
+        `${host.name} bootstraps a second cluster under the token of a running one`,
+      );
     }
     this.#clusters.set(clusterId, deployment);
     (this.#created.has(memberId) ? this.#ambiguous : this.#created).add(memberId);
     if (plan.initialLog.entries.length === 0) return coverage.count('member joined');
     coverage.count(restored === null ? 'member bootstrapped' : 'member restored');
     const state = restored ?? tree.root;
-    const archived = this.#archivedAt.get(`${deployment.token} ${plan.restorePoint}`);
+    const archived = this.#archivedAt.get(`${deployment.number} ${plan.restorePoint}`);
     for (const { name, node } of archived ?? this.#archived(deployment)) {
       const write = node.lastAcknowledged();
       if (write === null || state.includes(write)) continue;
@@ -175,7 +191,8 @@ export class AccidentChecker implements ServerEvents {
   served(server: Server, member: Member, startMs: number): void {
     const { host, node, context, deployment } = server;
     const { leaderId, term, isLeader, history } = member.replica;
-    this.#servedMs.set(member, this.#nowMs);
+    const firstMs = this.#served.get(member)?.firstMs ?? this.#nowMs;
+    this.#served.set(member, { firstMs, lastMs: this.#nowMs });
     this.#forcing.delete(server);
     if (history.forks.length > 0) this.#report(server, 'reported');
     const leaders = this.#world.servers.filter(
@@ -256,7 +273,9 @@ export class AccidentChecker implements ServerEvents {
     }
     const isWorking = (one: Server): boolean =>
       this.isServing(one) && one.member?.replica.leaderId !== 0n && !one.node.isForkOf(server.node);
-    if (this.#nowMs - this.#disturbedMs > QUERY_MS && this.#peersOf(server).some(isWorking)) {
+    const urls = server.flags.initialCluster.flatMap(({ peerURLs }) => peerURLs);
+    const queried = this.#peersOf(server).filter(({ url }) => urls.includes(url));
+    if (this.#nowMs - this.#disturbedMs > QUERY_MS && queried.some(isWorking)) {
       failSafety('I56', `--force-new-cluster acts on ${name}, which can reach a quorum`);
     }
     this.#report(server, 'forced');

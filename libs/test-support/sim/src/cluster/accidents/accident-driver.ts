@@ -92,9 +92,7 @@ export class AccidentDriver {
       case 'reset-archive':
         return deployment.archive?.objects.clear();
       case 'reset-discovery':
-        deployment.registered = [];
-        deployment.published = null;
-        return;
+        return this.#resetDiscovery(!scenario.isMild && random.chance(0.7), STEP_MS + stepMs());
       default:
         return unreachable(kind);
     }
@@ -165,9 +163,7 @@ export class AccidentDriver {
     const name = `n${servers.length}`;
     const advertisePeerURLs = [victim.url];
     if (servers.some((one) => one.url === victim.url && one.deployment.number > 0)) return;
-    const initialCluster = [
-      { name: random.pick([name, victim.flags.name]), peerURLs: advertisePeerURLs },
-    ];
+    const initialCluster = [{ name, peerURLs: advertisePeerURLs }];
     const bootstrap = random.pick(['auto-join', 'discovery'] as const);
     const other = new Deployment(
       servers.length,
@@ -175,7 +171,7 @@ export class AccidentDriver {
       initialCluster,
       null,
     );
-    const flags = { name: initialCluster[0]?.name ?? name, advertisePeerURLs, initialCluster };
+    const flags = { name, advertisePeerURLs, initialCluster };
     const moves = scenario.bootstrap !== 'static' && random.chance(0.5);
     if (moves) {
       this.#replaceDisks([victim], () => null);
@@ -188,6 +184,23 @@ export class AccidentDriver {
       neighbor.hold();
       release();
     });
+  }
+
+  /** Empties the token. With `hasNewMembers`, enough machines for a cluster register at once. */
+  #resetDiscovery(hasNewMembers: boolean, forMs: number): void {
+    const world = this.#world;
+    const { deployment, servers } = world;
+    deployment.registered = [];
+    deployment.published = null;
+    if (!hasNewMembers) return;
+    this.isHarmless = false;
+    for (let left = world.members.length; left > 0; left--) {
+      const name = `a${servers.length}`;
+      const flags = { name, advertisePeerURLs: [world.newAddress()], initialCluster: [] };
+      const server = world.add(name, deployment, flags);
+      server.start();
+      this.#after(forMs, () => server.hold());
+    }
   }
 
   /** An operator restarts `survivor` with `--force-new-cluster`, and never removes the flag. */

@@ -1,5 +1,6 @@
 /** What the members of one intended cluster share: their flags, discovery token and archive. */
-import type { BootstrapFlags } from '@conclave/member';
+import type { BootstrapFlags, ConfiguredMembers } from '@conclave/member';
+import type { Replica } from '@conclave/replica';
 import type { SimObjectStore } from '../archive/object-store.js';
 import { memberOfURL } from '../processes/member-settings.js';
 import type { AccidentScenario } from './accident-scenario.js';
@@ -29,11 +30,12 @@ export class Deployment {
     this.restores = backup === 'restore-from';
   }
 
+  /** Most clusters keep the default cluster token, and those that use discovery have none. */
   get token(): string {
-    return `cluster-${this.number}`;
+    return this.bootstrap === 'discovery' ? '' : 'etcd-cluster';
   }
 
-  /** As in production, it depends on the URLs and the token. */
+  /** Two deployments get different IDs at one address, as they would under different host names. */
   readonly memberIdOf = (peerURLs: readonly string[]): bigint =>
     1_000n * BigInt(this.number) + memberOfURL(peerURLs[0] ?? '');
 
@@ -41,13 +43,24 @@ export class Deployment {
     ids.reduce((sum, id) => sum + id ** 3n, 0n);
 
   /** Returns the members that a `Joiner` contacts, and registers it if the token has room. */
-  resolve({ name, advertisePeerURLs: peerURLs }: BootstrapFlags) {
+  resolve({ name, advertisePeerURLs: peerURLs }: BootstrapFlags): ConfiguredMembers {
     if (this.bootstrap !== 'discovery') return { members: this.initialCluster, isComplete: true };
-    if (this.published !== null) return { ...this.published, isComplete: true };
+    if (this.published !== null) return { ...this.published, isComplete: true, source: 'token' };
     const size = this.initialCluster.length;
     if (this.registered.length < size && !this.registered.some((one) => one.name === name)) {
       this.registered = [...this.registered, { name, peerURLs }];
     }
-    return { members: this.registered, isComplete: this.registered.length === size };
+    return {
+      members: this.registered,
+      isComplete: this.registered.length === size,
+      source: 'token',
+    };
+  }
+
+  /** A leader updates the publication of its cluster. A member without one only fills an empty token. */
+  publish({ clusterId, machine, isLeader, leaderId }: Replica): void {
+    const isOwn = isLeader && this.published?.publishedId === clusterId;
+    const claims = this.published === null && (isLeader || leaderId === 0n);
+    if (isOwn || claims) this.published = { members: machine.members, publishedId: clusterId };
   }
 }

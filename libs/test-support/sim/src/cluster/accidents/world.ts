@@ -108,6 +108,7 @@ export class World {
     this.checker.poll();
     for (const server of this.servers) {
       if (server.member?.replica.published !== true) continue;
+      if (server.context === this.#context) server.deployment.publish(server.member.replica);
       server.host.after(this.#random.below(100), () => this.#use(server));
     }
     this.timeline.after(SWEEP_MS, () => this.#sweep());
@@ -115,7 +116,7 @@ export class World {
 
   /** A client reads from the member, and sometimes writes to it. */
   #use(server: Server): void {
-    const { member, deployment } = server;
+    const { member } = server;
     if (member === null) return;
     const { replica } = member;
     const startMs = this.timeline.nowMs;
@@ -124,8 +125,6 @@ export class World {
       this.counts.reads++;
       this.checker.served(server, member, startMs);
       if (!replica.isLeader) return;
-      const publication = { members: replica.machine.members, publishedId: replica.clusterId };
-      if (server.context === this.#context) deployment.published = publication;
       if (!this.#random.chance(this.scenario.writeChance)) return;
       const key = `write-${++this.counts.writes}.`;
       const put = memberProposal(RequestField.PUT, PutRequest.encode(putRequest(key, '')));
