@@ -2,6 +2,7 @@
  * The cluster that `import` and `rollback` write to. Requests are retried while members are
  * unavailable.
  */
+import { setTimeout } from 'node:timers/promises';
 import { compareBytes, equalBytes, escapeBytes } from '@conclave/base';
 import type { FileEntry, RollbackStore } from '@conclave/diff-export';
 import { isTransient } from '@conclave/migration/online';
@@ -44,6 +45,10 @@ export class RetryingImportStore implements RollbackStore {
   async leaseExists(ID: bigint): Promise<boolean> {
     const send = () => this.#endpoints.request(LeaseService.leaseTimeToLive, { ID });
     return (await this.#withRetries(send)).TTL >= 0;
+  }
+
+  pause(ms: number): Promise<void> {
+    return setTimeout(ms);
   }
 
   async commit(request: TxnRequest, entries: readonly FileEntry[]): Promise<TxnResponse> {

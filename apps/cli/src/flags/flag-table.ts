@@ -376,6 +376,12 @@ export const ROLLBACK = [
   ...flagsOf([
     ['all-keys', '', '', 'roll back every key, instead of a PREFIX'],
     ['keep-new', '', '', 'do not delete keys that were created after the point'],
+    [
+      'delete-leased',
+      'IDS',
+      '',
+      'also delete later keys that are attached to these leases, or to all',
+    ],
     ['restore-expired', '', '', 'restore keys whose lease has expired, without a lease'],
     ['yes', '', '', 'do not ask for confirmation', 'y'],
     ['keys-only', '', '', 'print only the keys'],

@@ -2,18 +2,28 @@ import { encodeUtf8, toHex } from '@conclave/base';
 import type { RollbackStep } from '@conclave/diff-export';
 import { PlanFile } from './plan-file.js';
 
-function comparable({ key, modRevision, target }: RollbackStep): unknown {
-  return [toHex(key), modRevision, target && [toHex(target.value), target.lease]];
+function comparable({ key, modRevision, target, grows }: RollbackStep): unknown {
+  return [toHex(key), modRevision, grows, target && [toHex(target.value), target.lease]];
 }
 
 test('returns its steps in order, and distinguishes an empty value from a deletion', () => {
   const steps: RollbackStep[] = [
-    { key: encodeUtf8('a'), modRevision: 0, target: { value: new Uint8Array(0), lease: 0n } },
-    { key: encodeUtf8('b'), modRevision: 7, target: null },
-    { key: Uint8Array.of(255), modRevision: 9, target: { value: Uint8Array.of(0, 1), lease: -5n } },
+    {
+      key: encodeUtf8('a'),
+      modRevision: 0,
+      grows: true,
+      target: { value: new Uint8Array(0), lease: 0n },
+    },
+    { key: encodeUtf8('b'), modRevision: 7, grows: false, target: null },
+    {
+      key: Uint8Array.of(255),
+      modRevision: 9,
+      grows: false,
+      target: { value: Uint8Array.of(0, 1), lease: -5n },
+    },
   ];
   const file = new PlanFile();
   for (const step of steps) file.add(step);
-  expect([...file.steps()].map(comparable)).toEqual(steps.map(comparable));
+  expect([...file].map(comparable)).toEqual(steps.map(comparable));
   file.close();
 });

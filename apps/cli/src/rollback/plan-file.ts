@@ -3,7 +3,7 @@
  * depend on their number and a compaction in between does no harm.
  *
  * The file contains values, so it is deleted as soon as it is open. Each record is a 32-bit length and
- * a `KeyValue`, whose version is 0 for a deletion.
+ * a `KeyValue`, whose version is 0 for a deletion, and 2 for a step that grows.
  */
 import { randomUUID } from 'node:crypto';
 import { closeSync, openSync, readSync, unlinkSync, writeFileSync } from 'node:fs';
@@ -30,8 +30,9 @@ export class PlanFile {
     return this.#count;
   }
 
-  add({ key, modRevision, target }: RollbackStep): void {
-    const content = target === null ? {} : { value: target.value, lease: target.lease, version: 1 };
+  add({ key, modRevision, target, grows }: RollbackStep): void {
+    const content =
+      target === null ? {} : { value: target.value, lease: target.lease, version: grows ? 2 : 1 };
     const record = KeyValue.encode(KeyValue.create({ key, modRevision, ...content }));
     const length = Buffer.alloc(LENGTH_BYTES);
     length.writeUInt32LE(record.length);
@@ -39,7 +40,7 @@ export class PlanFile {
     this.#count++;
   }
 
-  *steps(): Generator<RollbackStep, void> {
+  *[Symbol.iterator](): Generator<RollbackStep, void> {
     let offset = 0;
     const read = (bytes: number): Buffer => {
       const into = Buffer.allocUnsafe(bytes);
@@ -49,7 +50,8 @@ export class PlanFile {
     };
     for (let left = this.#count; left > 0; left--) {
       const kv = KeyValue.decode(read(read(LENGTH_BYTES).readUInt32LE()));
-      yield { key: kv.key, modRevision: kv.modRevision, target: kv.version === 0 ? null : kv };
+      const { key, modRevision, version } = kv;
+      yield { key, modRevision, target: version === 0 ? null : kv, grows: version === 2 };
     }
   }
 

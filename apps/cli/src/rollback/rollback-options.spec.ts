@@ -16,6 +16,7 @@ test.each([
   [['a/', 'b/', '--to-revision=7'], 'unexpected argument: b/'],
   [['a/'], 'requires --to-revision or --to-time'],
   [['a/', '--to-revision=7', '--to-time=1m'], 'cannot be used together'],
+  [['a/', '--to-revision=7', '--delete-leased=1f,x'], 'lease IDs in hexadecimal, got "x"'],
   [['a/', '--to-revision=0'], '--to-revision must be a positive integer'],
   [['a/', '--to-revision=7', '--timeline=1'], '--timeline requires --from'],
 ])('rejects %j', (args, message) => {

@@ -43,9 +43,21 @@ export function readRollbackOptions(flags: Flags): RollbackOptions {
     point: readPoint(flags),
     archive: hasArchive ? readArchiveSource(flags) : null,
     allowsOtherHistory: flags.bool('allow-other-history'),
-    rules: { keepNew: flags.bool('keep-new'), restoreExpired: flags.bool('restore-expired') },
+    rules: {
+      keepNew: flags.bool('keep-new'),
+      restoreExpired: flags.bool('restore-expired'),
+      deleteLeased: readLeases(flags.text('delete-leased')),
+    },
     txnOps: readTxnOps(flags),
   };
+}
+
+function readLeases(text: string): readonly bigint[] | 'all' {
+  if (text === 'all') return text;
+  return (text === '' ? [] : text.split(',')).map((id) => {
+    if (/^[\da-f]{1,16}$/i.test(id)) return BigInt.asIntN(64, BigInt(`0x${id}`));
+    throw new UsageError(`--delete-leased takes "all" or lease IDs in hexadecimal, got "${id}"`);
+  });
 }
 
 function readPoint(flags: Flags): RollbackPoint {

@@ -4,7 +4,7 @@
  *
  * Standard output has one entry per key and the final counts. Everything else goes to standard error.
  */
-import { escapeBytes, escapeText, formatCount, shellWord } from '@conclave/base';
+import { escapeBytes, escapeText, formatCount, hexId, shellWord } from '@conclave/base';
 import {
   type PlannedChange,
   type RollbackStore,
@@ -13,10 +13,12 @@ import {
   applyRollback,
   bytesFields,
   kubernetesFormat,
+  leaseToUndo,
   planRollback,
   safeJson,
   stepOf,
 } from '@conclave/diff-export';
+import { EtcdError } from '@conclave/wire';
 import { changeJson, changeText, diffStyle } from '../data/change-text.js';
 import { RetryingImportStore } from '../data/import-store.js';
 import { CompactedError, keysOf, newestRevision } from '../data/key-pages.js';
@@ -31,6 +33,8 @@ import { type RollbackOptions, readRollbackOptions } from './rollback-options.js
 
 /** Some keys changed after the preview and were not rolled back. */
 const EXIT_CONFLICTS = 3;
+/** The undo command names at most this many leases, and otherwise applies to all. */
+const UNDO_LEASES_MAX = 100;
 
 interface Counts {
   restored: number;
@@ -52,6 +56,12 @@ export const rollbackCommand = nativeCommand(ROLLBACK, async (context) => {
   const rollback = new Rollback(context, options);
   try {
     return await rollback.run();
+  } catch (error) {
+    if (!(error instanceof Error) || error.message !== EtcdError.PERMISSION_DENIED) throw error;
+    const keys = options.prefix === '' ? 'all keys' : `the prefix ${escapeText(options.prefix)}`;
+    throw new Error(`${error.message}: the preview requires read permission for ${keys}`, {
+      cause: error,
+    });
   } finally {
     rollback.close();
   }
@@ -79,10 +89,8 @@ class Rollback {
       return 0;
     }
     if (!flags.bool('yes')) this.#confirm(preview);
-    const { prefix } = this.#options;
-    const keys = prefix === '' ? '--all-keys' : escapeText(shellWord(prefix));
     // This is printed first, because the command may be interrupted.
-    err.print(`To undo: conclavectl rollback ${keys} --to-revision ${preview.revision}`);
+    err.print(`To undo: ${this.#undoCommand(preview)}`);
     const counts = await this.#apply(preview);
     this.#printSummary(preview, counts);
     return counts.conflicts > 0 ? EXIT_CONFLICTS : 0;
@@ -91,6 +99,25 @@ class Rollback {
   close(): void {
     this.#context.out.flush();
     this.#plan.close();
+  }
+
+  #undoCommand({ revision }: Preview): string {
+    const { prefix } = this.#options;
+    const words = [
+      prefix === '' ? '--all-keys' : escapeText(shellWord(prefix)),
+      '--to-revision',
+      revision,
+    ];
+    const leases = new Set<bigint>();
+    for (const step of this.#plan) {
+      const lease = leaseToUndo(step);
+      if (lease !== 0n && leases.add(lease).size > UNDO_LEASES_MAX) break;
+    }
+    const listed = leases.size > UNDO_LEASES_MAX ? 'all' : [...leases].map(hexId).join();
+    if (listed !== '') words.push('--delete-leased', listed);
+    const txnOps = this.#context.flags.given('max-txn-ops');
+    if (txnOps !== undefined) words.push('--max-txn-ops', this.#options.txnOps);
+    return `conclavectl rollback ${words.join(' ')}`;
   }
 
   async #preview({ source, revision: targetRevision, kvs }: EarlierState): Promise<Preview> {
@@ -136,7 +163,7 @@ class Rollback {
     const { out, err } = this.#context;
     const counts = { ...preview.counts, restored: 0, deleted: 0 };
     const bar = progressBar('rolling back', err, (keys) => formatCount(keys, 'key'));
-    const transactions = applyRollback(this.#store, this.#plan.steps(), this.#options.txnOps);
+    const transactions = applyRollback(this.#store, this.#plan, this.#options.txnOps);
     let done = 0;
     try {
       for await (const results of transactions) {

@@ -1,6 +1,11 @@
 /** Previews the rollback of a prefix to an earlier revision, and applies it. */
 import { decodeUtf8, shellWord } from '@conclave/base';
-import { type PlannedChange, SKIP_REASON_TEXTS, differenceKind } from '@conclave/diff-export';
+import {
+  type PlannedChange,
+  SKIP_REASON_TEXTS,
+  differenceKind,
+  leaseToUndo,
+} from '@conclave/diff-export';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { useWriteButton } from '../access/own-permissions.js';
@@ -71,6 +76,7 @@ export interface RollbackReport extends RollbackResult {
   /** The revision before the rollback. */
   readonly revision: number;
   readonly isCanceled: boolean;
+  readonly restoresLeased: boolean;
 }
 
 interface RollbackTarget {
@@ -78,6 +84,8 @@ interface RollbackTarget {
   readonly at: string;
   readonly revision: number;
 }
+
+const DELETE_LEASED = 'Also delete later keys that are attached to a lease';
 
 interface RollbackDialogProps extends RollbackTarget {
   readonly onClose: () => void;
@@ -87,13 +95,14 @@ interface RollbackDialogProps extends RollbackTarget {
 export function RollbackDialog({ at, revision, onClose, onDone }: RollbackDialogProps): VNode {
   const [keepNew, setKeepNew] = useState(false);
   const [restoreExpired, setRestoreExpired] = useState(false);
-  const rules = { keepNew, restoreExpired };
+  const [deletesLeased, setDeletesLeased] = useState(false);
+  const rules = { keepNew, restoreExpired, deleteLeased: deletesLeased ? ('all' as const) : [] };
   const [done, setDone] = useState<number | null>(null);
 
   const query = useQuery(
     (client, signal) =>
       previewRollback(client, { prefix: paramToKey(at), revision }, rules, signal),
-    [at, revision, keepNew, restoreExpired],
+    [at, revision, keepNew, restoreExpired, deletesLeased],
   );
   const preview = typeof query.value === 'string' ? null : query.value;
   const count = preview?.steps.length ?? 0;
@@ -102,7 +111,8 @@ export function RollbackDialog({ at, revision, onClose, onDone }: RollbackDialog
 
     setDone(0);
     const result = await rollBack(client, preview, setDone, signal);
-    onDone({ ...result, revision: preview.revision, isCanceled: signal.aborted });
+    const restoresLeased = preview.steps.some((step) => leaseToUndo(step) !== 0n);
+    onDone({ ...result, restoresLeased, revision: preview.revision, isCanceled: signal.aborted });
   };
   const name = count === 0 ? 'Roll back' : `Roll back ${countOf(count, 'key')}`;
   return (
@@ -121,6 +131,9 @@ export function RollbackDialog({ at, revision, onClose, onDone }: RollbackDialog
         <>
           <Checkbox checked={keepNew} onChange={setKeepNew}>
             Keep keys that were created later
+          </Checkbox>
+          <Checkbox checked={deletesLeased} onChange={setDeletesLeased}>
+            {DELETE_LEASED}
           </Checkbox>
           <Checkbox checked={restoreExpired} onChange={setRestoreExpired}>
             Restore keys whose lease has expired, without a lease
@@ -214,7 +227,10 @@ export function RollbackNotice({ report }: { readonly report: RollbackReport }):
       tone={isCanceled || reasons.length > 0 ? 'warn' : 'good'}
       title={`${state}: ${countOf(restored, 'key')} restored, ${countText(deleted)} deleted`}
     >
-      <p>To undo this, roll back to revision {countText(revision)}.</p>
+      <p>
+        To undo this, roll back to revision {countText(revision)}
+        {report.restoresLeased && ` and select “${DELETE_LEASED}”`}.
+      </p>
       {reasons.map((reason) => (
         <div key={reason}>
           <p>

@@ -65,7 +65,8 @@ test('keeps and reports the keys that change after the preview, even across a co
   await client.request(KvService.compact, { revision: await currentRevision() });
   const { restored, conflict } = await apply(plan);
   expect(restored).toBe(297);
-  expect(conflict.first.map((key) => decodeUtf8(key))).toEqual([...keys.slice(0, 3), 'app/new']);
+  const conflicts = conflict.first.map((key) => decodeUtf8(key)).sort();
+  expect(conflicts).toEqual([...keys.slice(0, 3), 'app/new']);
   expect((await contents()).filter((entry) => !entry.endsWith('=old'))).toEqual([
     'app/1000=theirs',
     'app/1001=theirs',

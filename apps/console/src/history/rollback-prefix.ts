@@ -58,7 +58,7 @@ export async function previewRollback(
   const [changes, skipped] = [emptySample<PlannedChange>(), emptySample<PlannedChange>()];
   let bytes = 0;
   try {
-    for await (const change of planRollback(rollbackStore(client), states, rules)) {
+    for await (const change of planRollback(rollbackStore(client, signal), states, rules)) {
       signal.throwIfAborted();
       addTo(change.skipReason === null ? changes : skipped, change);
       if (change.skipReason !== null) continue;
@@ -86,20 +86,29 @@ export async function rollBack(
     'lease-expired': emptySample(),
   };
   let done = 0;
-  for await (const results of applyRollback(rollbackStore(client), steps, TXN_OPS_DEFAULT)) {
-    for (const { key, outcome } of results) {
-      if (outcome === 'restored' || outcome === 'deleted') result[outcome]++;
-      else addTo(result[outcome], key);
+  const store = rollbackStore(client, signal);
+  try {
+    for await (const results of applyRollback(store, steps, TXN_OPS_DEFAULT)) {
+      for (const { key, outcome } of results) {
+        if (outcome === 'restored' || outcome === 'deleted') result[outcome]++;
+        else addTo(result[outcome], key);
+      }
+      onProgress((done += results.length));
+      if (signal.aborted) break;
     }
-    onProgress((done += results.length));
-    if (signal.aborted) break;
+  } catch (error) {
+    if (error !== signal.reason) throw error;
   }
   return result;
 }
 
-function rollbackStore(client: Client): RollbackStore {
+function rollbackStore(client: Client, signal: AbortSignal): RollbackStore {
   return {
     ...importStore(client),
+    pause: async (ms) => {
+      await new Promise((resolve) => setTimeout(resolve, ms));
+      signal.throwIfAborted();
+    },
     leaseExists: async (ID) =>
       (await client.request(LeaseService.leaseTimeToLive, { ID })).TTL >= 0,
   };

@@ -124,17 +124,57 @@ test('uses the backup after a compaction, and only on request that of another cl
   }
 });
 
-test('diff and rollback need permission only for the prefix', async () => {
+test('finishes in a full, rate-limited prefix', async () => {
+  const { kv } = system.client;
+  const fill = (name: string) =>
+    Promise.all([1, 2, 3, 4].map((i) => kv.put(`full/${name}${i}`, name)));
+  await fill('a');
+  const [before, revision] = [await contents('full/'), await system.revision()];
+  await kv.delete(prefix('full/'));
+  await fill('z');
+  const quota = await system.conclavectl(
+    'quota set full/ --keys 4 --writes-per-second 3'.split(' '),
+  );
+  expect(quota).toMatchObject({ code: 0 });
+  const result = await rollback(`full/ --to-revision ${revision} --yes --max-txn-ops 2`);
+  expect(result).toMatchObject({ code: 0 });
+  expect(await contents('full/')).toEqual(before);
+});
+
+test('the undo command deletes a restored leased key, but no later registration', async () => {
+  const { client } = system;
+  const [own, other] = [
+    await client.leases.grant({ ttl: 600 }),
+    await client.leases.grant({ ttl: 600 }),
+  ];
+  await client.kv.put('leased/drained', 'v', { lease: own });
+  const revision = await system.revision();
+  await client.kv.delete('leased/drained');
+  const { stderr } = await rollback(`leased/ --to-revision ${revision} --yes`);
+  await client.kv.put('leased/later', 'v', { lease: other });
+  expect(await contents('leased/')).toHaveLength(2);
+  const undo = /To undo: conclavectl rollback (.*)/.exec(stderr)?.[1];
+  expect(await rollback(`${undo} --yes`)).toMatchObject({ code: 0 });
+  expect(await contents('leased/')).toEqual(['leased/later=v']);
+});
+
+test('diff and rollback need permission only for the prefix, and errors name what is denied', async () => {
   const { kv } = system.client;
   await kv.put('team/a', '1');
   const revision = await system.revision();
+  const lease = await system.client.leases.grant({ ttl: 600 });
+  for (const key of ['team/leased', 'shared/a']) await kv.put(key, '1', { lease });
+  const later = await system.revision();
   await kv.delete(prefix('team/'));
+  await kv.delete('shared/a');
+  await kv.put('secret', '1', { lease });
   const run = (words: string) => system.conclavectl(words.split(' '));
   for (const words of [
     'user add root:secret',
     'user grant-role root root',
     'role add team',
     'role grant-permission team readwrite --prefix team/',
+    'role grant-permission team read --prefix shared/',
     'user add ann:secret',
     'user grant-role ann team',
     'auth enable',
@@ -146,6 +186,11 @@ test('diff and rollback need permission only for the prefix', async () => {
     expect(diff).toMatchObject({ code: 0, stdout: expect.stringContaining('deleted team/a') });
     const restored = await rollback(`team/ --to-revision ${revision} --yes --user ann:secret`);
     expect(restored).toMatchObject({ code: 0, stdout: expect.stringContaining('1 key restored') });
+    const denied = async (keys: string): Promise<string> =>
+      (await rollback(`${keys} --to-revision ${later} --yes --user ann:secret`)).stderr;
+    expect(await denied('team/')).toMatch(/attaching key team\/leased to lease [\da-f]+ requires/);
+    expect(await denied('shared/')).toContain('key shared/a requires read and write permission');
+    expect(await denied('secret')).toContain('read permission for the prefix secret');
   } finally {
     await run('auth disable --user root:secret');
   }

@@ -41,6 +41,7 @@ export {
 export { type FieldContent, RawMessageReader } from './protobuf-reader.js';
 export { type ViewOptions, readableDiff, readableValue } from './readable-value.js';
 export { valueDiff } from './value-diff.js';
+export { applyRollback } from './apply-rollback.js';
 export { PageLimit } from './page-limit.js';
 export {
   type PlannedChange,
@@ -49,7 +50,7 @@ export {
   type RollbackStore,
   SKIP_REASON_TEXTS,
   type SkipReason,
-  applyRollback,
+  leaseToUndo,
   planRollback,
   revisionAtTime,
   stepOf,

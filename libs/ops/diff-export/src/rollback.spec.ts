@@ -1,16 +1,12 @@
 import { encodeUtf8 } from '@conclave/base';
 import { KeyValue, type Moment, type MomentsRequest, TxnResponse } from '@conclave/wire';
-import {
-  type RollbackStep,
-  type RollbackStore,
-  type StepResult,
-  applyRollback,
-  revisionAtTime,
-} from './rollback.js';
+import { type StepResult, applyRollback } from './apply-rollback.js';
+import { type RollbackStep, type RollbackStore, revisionAtTime } from './rollback.js';
 
 const step = (key: string, bytes = 1): RollbackStep => ({
   key: encodeUtf8(key),
   modRevision: 0,
+  grows: true,
   target: { value: new Uint8Array(bytes), lease: 0n },
 });
 
@@ -22,6 +18,7 @@ const store: RollbackStore = {
   },
   getKey: async (key) => KeyValue.create({ key, value: new Uint8Array(1) }),
   leaseExists: async () => true,
+  pause: async () => undefined,
 };
 
 async function transactions(steps: RollbackStep[], txnOps = 4): Promise<(readonly StepResult[])[]> {

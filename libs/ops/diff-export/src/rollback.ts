@@ -4,25 +4,15 @@
  * Keys are compared by value and lease. Revisions are not comparable if the earlier state comes
  * from another cluster, and they also differ after a rollback, which would then never converge.
  */
-import { assertDefined, encodeUtf8, equalBytes } from '@conclave/base';
-import {
-  DeleteRangeRequest,
-  EtcdError,
-  type KeyValue,
-  type Moment,
-  type MomentsRequest,
-  PutRequest,
-  type RequestOp,
-  TxnRequest,
-  type TxnResponse,
-} from '@conclave/wire';
+import { assertDefined, equalBytes } from '@conclave/base';
+import type { KeyValue, Moment, MomentsRequest } from '@conclave/wire';
 import { type KeyDifference, changesBetween } from './changes.js';
-import { beginsWith } from './import-file.js';
-import { type ImportStore, unchangedSince } from './importer.js';
-import { OP_BYTES, TxnBatch } from './txn-batch.js';
+import type { ImportStore } from './importer.js';
 
 export interface RollbackStore extends ImportStore {
   leaseExists(id: bigint): Promise<boolean>;
+  /** Waits before a retry. A rejection stops the rollback. */
+  pause(ms: number): Promise<void>;
 }
 
 export interface RollbackRules {
@@ -30,6 +20,8 @@ export interface RollbackRules {
   readonly keepNew: boolean;
   /** Restore keys whose lease has expired, without a lease. */
   readonly restoreExpired: boolean;
+  /** The leases whose keys are deleted like any other if they were created after the target. */
+  readonly deleteLeased?: readonly bigint[] | 'all';
 }
 
 /**
@@ -62,6 +54,8 @@ export interface RollbackStep {
   readonly modRevision: number;
   /** Null deletes the key. */
   readonly target: KeyContent | null;
+  /** Whether the step adds a key or enlarges a value. */
+  readonly grows: boolean;
 }
 
 type KeyContent = Pick<KeyValue, 'value' | 'lease'>;
@@ -72,14 +66,15 @@ const CACHED_LEASES_MAX = 10_000;
 export async function* planRollback(
   store: Pick<RollbackStore, 'leaseExists'>,
   states: { readonly current: AsyncIterable<KeyValue>; readonly target: AsyncIterable<KeyValue> },
-  { keepNew, restoreExpired }: RollbackRules,
+  { keepNew, restoreExpired, deleteLeased = [] }: RollbackRules,
 ): AsyncGenerator<PlannedChange, void> {
   const leaseExists = cachedLeaseLookup(store);
   for await (const change of changesBetween(states.current, states.target, hasSameContent)) {
     const { before, after } = change;
     const { key, lease } = assertDefined(after ?? before, 'a change has a key');
     if (after === null) {
-      const skipReason = keepNew ? 'new' : lease === 0n ? null : 'new-with-lease';
+      const mayDelete = lease === 0n || deleteLeased === 'all' || deleteLeased.includes(lease);
+      const skipReason = keepNew ? 'new' : mayDelete ? null : 'new-with-lease';
       yield { key, before, after, skipReason };
     } else if (await leaseExists(lease)) {
       yield { key, before, after, skipReason: null };
@@ -93,7 +88,13 @@ export async function* planRollback(
 }
 
 export function stepOf({ key, before, after }: PlannedChange): RollbackStep {
-  return { key, modRevision: before?.modRevision ?? 0, target: after };
+  const grows = (after?.value.length ?? -1) > (before?.value.length ?? -1);
+  return { key, modRevision: before?.modRevision ?? 0, target: after, grows };
+}
+
+/** Returns the lease that an undo of this step must name in `deleteLeased`, or 0n. */
+export function leaseToUndo({ modRevision, target }: RollbackStep): bigint {
+  return modRevision === 0 ? (target?.lease ?? 0n) : 0n;
 }
 
 /** Null means that the key does not exist. */
@@ -114,95 +115,6 @@ export function cachedLeaseLookup(
     cache.set(id, exists);
     return exists;
   };
-}
-
-// Writes the steps of a rollback, one transaction at a time. Each key has its own comparison, so a
-// conflict skips only that key, and the store may repeat a request after a failover.
-
-export interface StepResult {
-  readonly key: Uint8Array;
-  readonly outcome: 'restored' | 'deleted' | 'conflict' | 'lease-expired';
-}
-
-/**
- * Kubernetes uses the revision as an object's resource version, and its clients resume a watch after
- * the last version that they received. If objects shared a revision, a client could miss some.
- */
-const KUBERNETES_PREFIX = encodeUtf8('/registry/');
-
-/**
- * Yields the results of each transaction. If the caller stops iterating, the remaining steps are not
- * written. `txnOps` is the cluster's limit on operations per transaction.
- */
-export async function* applyRollback(
-  store: RollbackStore,
-  steps: AsyncIterable<RollbackStep> | Iterable<RollbackStep>,
-  txnOps: number,
-): AsyncGenerator<readonly StepResult[], void> {
-  let batch = new TxnBatch(txnOps, sizeOf);
-  for await (const step of steps) {
-    const needsOwnRevision = batch.entries.length > 0 && beginsWith(step.key, KUBERNETES_PREFIX);
-    if (!needsOwnRevision && batch.add(step)) continue;
-    yield await write(store, batch.entries);
-    batch = new TxnBatch(txnOps, sizeOf);
-    batch.add(step);
-  }
-  if (batch.entries.length > 0) yield await write(store, batch.entries);
-}
-
-async function write(store: RollbackStore, steps: readonly RollbackStep[]): Promise<StepResult[]> {
-  const request = TxnRequest.create({ success: steps.map(toOperation) });
-  const puts = steps.flatMap(({ key, target }) => (target ? [{ key, value: target.value }] : []));
-  let response: TxnResponse;
-  try {
-    response = await store.commit(request, puts);
-  } catch (error) {
-    if (!(error instanceof Error) || error.message !== EtcdError.LEASE_NOT_FOUND) throw error;
-    return writeWithoutExpired(store, steps, error);
-  }
-  const results: StepResult[] = [];
-  for (const [at, { key, target }] of steps.entries()) {
-    const nested = response.responses[at]?.response;
-    const succeeded = nested?.$case === 'responseTxn' && nested.responseTxn.succeeded;
-    // The comparison also fails if an earlier attempt succeeded and its response was lost.
-    const isDone = succeeded || hasSameContent(await store.getKey(key), target);
-    results.push({ key, outcome: !isDone ? 'conflict' : target === null ? 'deleted' : 'restored' });
-  }
-  return results;
-}
-
-/** A lease that expired after the preview fails the whole transaction. */
-async function writeWithoutExpired(
-  store: RollbackStore,
-  steps: readonly RollbackStep[],
-  failure: Error,
-): Promise<StepResult[]> {
-  const leaseExists = cachedLeaseLookup(store);
-  const expired: StepResult[] = [];
-  const remaining: RollbackStep[] = [];
-  for (const step of steps) {
-    if (await leaseExists(step.target?.lease ?? 0n)) remaining.push(step);
-    else expired.push({ key: step.key, outcome: 'lease-expired' });
-  }
-  if (expired.length === 0) throw failure;
-  return remaining.length === 0 ? expired : [...expired, ...(await write(store, remaining))];
-}
-
-function sizeOf({ key, target }: RollbackStep): number {
-  return 2 * key.length + (target?.value.length ?? 0) + OP_BYTES;
-}
-
-function toOperation({ key, modRevision, target }: RollbackStep): RequestOp {
-  const request: RequestOp['request'] =
-    target === null
-      ? { $case: 'requestDeleteRange', requestDeleteRange: DeleteRangeRequest.create({ key }) }
-      : {
-          $case: 'requestPut',
-          requestPut: PutRequest.create({ key, value: target.value, lease: target.lease }),
-        };
-  const compare = [unchangedSince(key, modRevision)];
-  const requestTxn = TxnRequest.create({ compare, success: [{ request }] });
-  return { request: { $case: 'requestTxn', requestTxn } };
 }
 
 // Finds the revision that was current at a given time, from the members' audit logs.
