@@ -83,6 +83,7 @@ test('a restored cluster takes over, and the old clusters cannot take the token 
 test.each([
   ['another ID, before finalization', '0', cluster('b', '3')],
   ['the same ID and another origin', 'f1', { ...cluster('a', '3'), origin: 'f2' }],
+  ['further voters', 'f1', restored(cluster('b', '1', '2', '3'), 'b', 'f2')],
   ['only some of its peer URLs', 'f1', restored(cluster('b', '1'), 'b', 'f2')],
 ])('a cluster with %s does not overwrite the token until it is reset', async (_, origin, other) => {
   await publish({ ...cluster('a', '1', '2'), origin });
