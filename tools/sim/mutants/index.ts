@@ -1,5 +1,6 @@
 /** All mutants, each with what must detect it: a level of the simulator, or unit tests. */
 import { UsageError } from '../../command.js';
+import { ACCIDENTS, ACCIDENTS_UNIT } from './accidents.js';
 import { ARCHIVE } from './archive.js';
 import { AUTO_JOIN } from './auto-join.js';
 import { CALL_MUX } from './call-mux.js';
@@ -30,7 +31,8 @@ const LEVELS = {
     AUTO_JOIN,
     UPGRADE,
   ],
-  unit: [UNIT, UPGRADE_UNIT],
+  accidents: [ACCIDENTS],
+  unit: [UNIT, UPGRADE_UNIT, ACCIDENTS_UNIT],
 };
 
 export const MUTANTS: readonly LeveledMutant[] = Object.entries(LEVELS).flatMap(([level, lists]) =>

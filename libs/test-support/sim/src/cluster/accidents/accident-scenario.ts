@@ -43,6 +43,8 @@ export interface AccidentScenario {
   readonly writeChance: number;
   /** Whether each accident has one victim, and leaves time for its repair. */
   readonly isMild: boolean;
+  /** `--replace-dead-after`. Absent or 0: only a member of the same name is replaced. */
+  readonly replaceDeadMs?: number;
   readonly faults: readonly Accident[];
 }
 
@@ -66,6 +68,7 @@ export function drawScenario(seed: number, options: AccidentDrawOptions = {}): A
     logEntries: random.pick([3, 5_000]),
     writeChance: random.pick([1, 1, 0.2]),
     isMild: random.chance(0.15),
+    replaceDeadMs: random.pick([0, 0, 5_000]),
     ...options.override,
   };
   const applies = (kind: Accident['kind']): boolean =>

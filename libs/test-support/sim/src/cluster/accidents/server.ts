@@ -54,6 +54,7 @@ export interface ServerEvents {
 export interface ServerContext extends PeerContext {
   readonly hostPorts: HostPorts;
   readonly settings: DrawnMemberSettings;
+  readonly replaceDeadMs: number | undefined;
   readonly tree: HistoryTree;
   readonly events: ServerEvents;
   at(url: string): Server | undefined;
@@ -329,6 +330,7 @@ export class Server {
     let network: SimPeerNetwork | null = null;
     const autoJoin = {
       token: deployment.token,
+      replaceDeadMs: context.replaceDeadMs,
       transport: this.#joinTransport(),
       store: this.#store,
     };

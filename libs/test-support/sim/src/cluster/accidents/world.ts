@@ -1,7 +1,7 @@
 /** The machines, the network and the clients of an accident scenario. */
 import { Random } from '@conclave/base';
 import type { BootstrapFlags } from '@conclave/member';
-import { memberProposal } from '@conclave/replica';
+import { type Replica, memberProposal } from '@conclave/replica';
 import { PutRequest, RequestField } from '@conclave/wire';
 import { Coverage } from '../../coverage.js';
 import { SimObjectStore } from '../archive/object-store.js';
@@ -75,6 +75,7 @@ export class World {
       linkOptions: linkOptions(256 * 1024),
       hostPorts: { timeline, trace, crashed },
       settings: memberSettings(this.scenario),
+      replaceDeadMs: this.scenario.replaceDeadMs,
       events: this.checker,
       trace,
       coverage,
@@ -120,19 +121,24 @@ export class World {
     if (member === null) return;
     const { replica } = member;
     const startMs = this.timeline.nowMs;
+    // A leader that has lost its quorum collects entries that are never committed.
+    if (replica.isLeader && !this.checker.isServing(server)) this.#write(server, replica);
     replica.linearizableRead(TIMEOUT_MS, (error) => {
       if (error !== null) return;
       this.counts.reads++;
       this.checker.served(server, member, startMs);
-      if (!replica.isLeader) return;
-      if (!this.#random.chance(this.scenario.writeChance)) return;
-      const key = `write-${++this.counts.writes}.`;
-      const put = memberProposal(RequestField.PUT, PutRequest.encode(putRequest(key, '')));
-      replica.propose(put, TIMEOUT_MS, (outcome) => {
-        if (!outcome.ok || !outcome.result.ok) return;
-        this.trace.note(server.host.name, `acknowledges ${key}`);
-        this.checker.acknowledged(server, key);
-      });
+      if (replica.isLeader && this.#random.chance(this.scenario.writeChance))
+        this.#write(server, replica);
+    });
+  }
+
+  #write(server: Server, replica: Replica): void {
+    const key = `write-${++this.counts.writes}.`;
+    const put = memberProposal(RequestField.PUT, PutRequest.encode(putRequest(key, '')));
+    replica.propose(put, TIMEOUT_MS, (outcome) => {
+      if (!outcome.ok || !outcome.result.ok) return;
+      this.trace.note(server.host.name, `acknowledges ${key}`);
+      this.checker.acknowledged(server, key);
     });
   }
 }

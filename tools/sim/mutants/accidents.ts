@@ -1,0 +1,122 @@
+/** Mutants of the protections against forks and empty starts. The accident scenarios detect them. */
+import type { Mutant } from './mutant.js';
+
+const HISTORY = 'libs/server/replica/src/history';
+const MEMBER = 'libs/server/member/src';
+const ARCHIVE = 'libs/server/archive/src';
+
+function draw(kinds: string[], override = {}): object {
+  return { kinds, override: { members: 3, isMild: false, writeChance: 1, ...override } };
+}
+
+export const ACCIDENTS: Mutant[] = [
+  {
+    id: '230',
+    what: 'a member processes the messages of a peer whose history has forked',
+    limit: 150,
+    draw: draw(['roll-back'], { backup: 'none' }),
+    file: `${HISTORY}/fork-guard.ts`,
+    find: 'this.#log.conflictsWith(stamp.committed) || this.#differs(message, stamp);',
+    replace: 'false;',
+  },
+  {
+    id: '231',
+    what: 'an old volume that rejects the members of a restored cluster makes them exit',
+    limit: 150,
+    draw: draw(['unmount'], { bootstrap: 'auto-join', backup: 'restore-from' }),
+    file: `${MEMBER}/peers/peers.ts`,
+    find: 'replica?.history.explainsRejection(to, stamp, code) === true',
+    replace: 'false',
+  },
+  {
+    id: '232',
+    what: 'an uncommitted entry of an earlier term counts as a fork',
+    limit: 150,
+    draw: draw(['partition', 'crash'], { backup: 'none' }),
+    file: `${HISTORY}/log-epochs.ts`,
+    find: 'if (index > commit) return isOtherEpoch && term === ownTerm;',
+    replace: '',
+  },
+  {
+    id: '233',
+    what: 'an empty cluster starts beside its backup',
+    limit: 60,
+    draw: draw(['wipe'], { bootstrap: 'auto-join', backup: 'backup-url' }),
+    file: `${ARCHIVE}/start-rule.ts`,
+    find: 'backup?.isUsed === true && backup !== restore',
+    replace: 'false',
+  },
+  {
+    id: '234',
+    what: 'a restore uses the newest timeline, although an older one has continued',
+    limit: 150,
+    draw: draw(['unmount'], { members: 1, bootstrap: 'auto-join', backup: 'restore-from' }),
+    file: `${ARCHIVE}/latest-timeline.ts`,
+    find: 'if (lacking.length === 0) return',
+    replace: 'return',
+  },
+  {
+    id: '235',
+    what: 'a member joins any cluster that reaches its address',
+    limit: 60,
+    draw: draw(['reuse-address'], { bootstrap: 'auto-join', backup: 'none' }),
+    file: `${MEMBER}/join/named-clusters.ts`,
+    find: "reply.type !== 'member' || this.#ids.has(reply.clusterId)",
+    replace: 'true',
+  },
+  {
+    id: '236',
+    what: '--force-new-cluster acts at every start',
+    limit: 30,
+    draw: draw(['force'], { backup: 'none' }),
+    file: `${MEMBER}/startup/force-new-cluster.ts`,
+    find: "if (failure === null) record(ports, 'done', skipEntry);",
+    replace: '',
+  },
+  {
+    id: '237',
+    what: '--force-new-cluster acts against a quorum that it can reach',
+    limit: 60,
+    draw: draw(['force'], { backup: 'none' }),
+    file: `${MEMBER}/startup/force-new-cluster.ts`,
+    find: '!hasQuorum(self.memberId, running)',
+    replace: 'true',
+  },
+  {
+    id: '238',
+    what: 'new members bootstrap before the cluster can publish to its recreated token',
+    limit: 60,
+    draw: draw(['reset-discovery'], { members: 1, bootstrap: 'discovery', backup: 'none' }),
+    file: `${MEMBER}/join/joiner.ts`,
+    find: 'this.#completeMs < ANNOUNCEMENT_WAIT_MS',
+    replace: 'this.#completeMs < 0',
+  },
+];
+
+/** These need rare timing, which the regression scripts have. */
+export const ACCIDENTS_UNIT: Mutant[] = [
+  {
+    id: '239',
+    what: 'a member with a working quorum exits when a forced peer rejects it as removed',
+    tests: 'sim/src/regressions',
+    file: `${MEMBER}/peers/peers.ts`,
+    find: '![0n, to].includes(replica.leaderId)',
+    replace: 'false',
+  },
+  {
+    id: '240',
+    what: 'a cluster with another history replaces abandoned data',
+    tests: 'sim/src/regressions',
+    file: `${MEMBER}/join/admission.ts`,
+    find: 'committed.index > commitIndex || isOtherEpoch',
+    replace: 'false',
+  },
+  {
+    id: '241',
+    what: 'a branch of the timeline is ignored if it has a lower number',
+    tests: 'sim/src/regressions',
+    file: `${ARCHIVE}/upload/newer-timeline-check.ts`,
+    find: ' || parentId === own.id',
+    replace: '',
+  },
+];
