@@ -14,7 +14,7 @@ const DELAYS = { delayMsMin: 1_000, delayMsMax: 60_000 } as const;
 export interface MaintenanceEvents {
   /** The stream must reach `index`, even if the entries before it changed nothing. */
   flush(index: Index): void;
-  /** The timeline was deleted from the store. */
+  /** The timeline was deleted from the store, or another cluster has continued it. */
   timelineLost(): void;
 }
 
@@ -32,7 +32,7 @@ export class ArchiveMaintenance {
   constructor(context: UploadContext, events: MaintenanceEvents) {
     this.#context = context;
     this.#events = events;
-    this.#newerTimelines = new NewerTimelineCheck(context);
+    this.#newerTimelines = new NewerTimelineCheck(context, () => events.timelineLost());
     for (const result of ['success', 'failure']) {
       context.probe.count('conclave_archive_full_backups_total', 0, { result });
     }

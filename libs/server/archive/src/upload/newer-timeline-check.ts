@@ -3,20 +3,24 @@ import type { Index } from '@conclave/base';
 import type { TimelineName } from '../format/object-names.js';
 import { listTimelines } from './open-timeline.js';
 import type { UploadContext } from './ports.js';
-import { type Steps, TaskSlot } from './task.js';
+import { type Steps, TaskSlot, forEachSegment } from './task.js';
 
 const INTERVAL_MS = 60_000;
 
 export class NewerTimelineCheck {
   readonly #context: UploadContext;
+  readonly #overtaken: () => void;
   readonly #task = new TaskSlot();
+  #isOvertaken = false;
   #nextMs = 0;
   /** The last change before the last check. An idle cluster makes no further requests. */
   #checkedIndex: Index = -1;
   #count = 0;
 
-  constructor(context: UploadContext) {
+  /** `overtaken` is called if the timeline has entries that this member has not applied. */
+  constructor(context: UploadContext, overtaken: () => void) {
     this.#context = context;
+    this.#overtaken = overtaken;
     this.reset();
   }
 
@@ -27,11 +31,13 @@ export class NewerTimelineCheck {
     this.#nextMs = nowMs + INTERVAL_MS;
     this.#task.start(this.#check(own), (failure) => {
       if (failure === null) this.#checkedIndex = lastChangeIndex;
+      if (this.#isOvertaken) this.#overtaken();
     });
   }
 
   reset(): void {
     this.#task.cancel();
+    this.#isOvertaken = false;
     this.#nextMs = 0;
     this.#checkedIndex = -1;
     this.#setCount(0);
@@ -53,6 +59,11 @@ export class NewerTimelineCheck {
       });
     }
     this.#setCount(newer.length);
+    // A clone of an idle cluster finds nothing amiss when it starts, and continues the same timeline.
+    const { machine } = this.#context;
+    yield* forEachSegment(this.#context, own, machine.appliedIndex + 1, ({ index }) => {
+      this.#isOvertaken ||= index > machine.appliedIndex;
+    });
   }
 
   #setCount(count: number): void {

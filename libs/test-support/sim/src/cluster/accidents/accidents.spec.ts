@@ -1,0 +1,36 @@
+import { parseAll, parseTimeline } from '@conclave/archive';
+import { assertDefined } from '@conclave/base';
+import { drawScenario, runScenario } from './index.js';
+import { World } from './world.js';
+
+const SEED = Number(process.env['SEED'] ?? 36);
+
+test(`seed ${SEED} always gives the same run`, () => {
+  const scenario = drawScenario(SEED, { override: { members: 3 } });
+  expect(runScenario(scenario).hash).toBe(runScenario(scenario).hash);
+});
+
+test(`the slower of two clones leaves the timeline that they share (seed ${SEED})`, () => {
+  const override = { members: 1, backup: 'backup-url', writeChance: 1 } as const;
+  const world = new World(drawScenario(SEED, { override }), null);
+  const runUntil = (endMs: number): void => {
+    while (world.timeline.step(endMs));
+  };
+  const { objects } = assertDefined(world.deployment.archive, 'the scenario has an archive');
+  const timelines = (): number => parseAll([...objects.keys()], parseTimeline).length;
+  const original = assertDefined(world.members[0], 'the cluster has a member');
+  runUntil(6_000);
+  const release = original.hold();
+  const clone = world.add('clone', world.deployment, original.flags, world.newNetwork());
+  clone.mount(original.image());
+  clone.start();
+  release();
+  runUntil(6_400);
+  original.host.pause();
+  runUntil(20_000);
+  original.host.resume();
+  runUntil(30_000);
+  expect(timelines()).toBe(1);
+  runUntil(70_000);
+  expect(timelines()).toBe(2);
+});
