@@ -5,6 +5,9 @@ const HISTORY = 'libs/server/replica/src/history';
 const MEMBER = 'libs/server/member/src';
 const ARCHIVE = 'libs/server/archive/src';
 
+/** With this salt, all volumes are missing, and one returns after the restore. */
+const ONE_VOLUME_RETURNS = [{ atMs: 6_000, kind: 'unmount', salt: 18 }];
+
 function draw(kinds: string[], override = {}): object {
   return { kinds, override: { members: 3, isMild: false, writeChance: 1, ...override } };
 }
@@ -22,8 +25,12 @@ export const ACCIDENTS: Mutant[] = [
   {
     id: '231',
     what: 'an old volume that rejects the members of a restored cluster makes them exit',
-    limit: 150,
-    draw: draw(['unmount'], { bootstrap: 'auto-join', backup: 'restore-from' }),
+    limit: 200,
+    draw: draw(['unmount'], {
+      bootstrap: 'auto-join',
+      backup: 'restore-from',
+      faults: ONE_VOLUME_RETURNS,
+    }),
     file: `${MEMBER}/peers/peers.ts`,
     find: 'replica?.history.explainsRejection(to, stamp, code) === true',
     replace: 'false',
@@ -93,7 +100,7 @@ export const ACCIDENTS: Mutant[] = [
   },
 ];
 
-/** These need rare timing, which the regression scripts have. */
+/** These need rare timing, which directed tests and regression scripts have. */
 export const ACCIDENTS_UNIT: Mutant[] = [
   {
     id: '239',
@@ -117,6 +124,14 @@ export const ACCIDENTS_UNIT: Mutant[] = [
     tests: 'sim/src/regressions',
     file: `${ARCHIVE}/upload/newer-timeline-check.ts`,
     find: ' || parentId === own.id',
+    replace: '',
+  },
+  {
+    id: '242',
+    what: 'a leader keeps uploading to a timeline that its clone has continued',
+    tests: 'sim/src/cluster/accidents',
+    file: `${ARCHIVE}/upload/newer-timeline-check.ts`,
+    find: 'if (this.#isOvertaken) this.#overtaken();',
     replace: '',
   },
 ];

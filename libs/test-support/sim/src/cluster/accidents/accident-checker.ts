@@ -75,6 +75,7 @@ export class AccidentChecker implements ServerEvents {
   /** The servers on which `--force-new-cluster` may act. */
   readonly #forcing = new Set<Server>();
   #disturbedMs = 0;
+  #hasSharedTimeline = false;
 
   constructor(world: CheckedWorld) {
     this.#world = world;
@@ -175,6 +176,9 @@ export class AccidentChecker implements ServerEvents {
     );
     const votes = voters.filter((id) => working.some((one) => one.id === id)).length;
     if (working[0] !== server || 2 * votes <= voters.length) return;
+    // An old disk has lost votes, and a peer's report of that can arrive after it has caught up.
+    const isDispensable = 2 * (votes - 1) > voters.length || !this.isServing(server, SERVING_MS);
+    if (isDispensable && reason.includes('was rolled back')) return;
     failSafety('I54', `${server.host.name} is part of a working quorum, and exits: ${reason}`);
   }
 
@@ -234,6 +238,7 @@ export class AccidentChecker implements ServerEvents {
         failSafety('I57', `${server.host.name} reports a fork from member ${id}, but has none`);
       }
     }
+    if (this.#hasSharedTimeline) coverage.count('timeline shared by clones');
     if (this.hasReportedFork) coverage.count('fork reported');
     const serving = members.filter((one) => this.isServing(one));
     const ends = new Set<string>(serving.length === 0 ? ['no member serves'] : []);
@@ -289,15 +294,18 @@ export class AccidentChecker implements ServerEvents {
     return this.#reports.filter(({ node }) => state.includes(node) && !node.includes(write));
   }
 
-  /** Returns the objects that no later one extends. */
+  /** Returns the last object of each timeline, unless two clones have continued that timeline. */
   #archived({ archive }: Deployment): Copy[] {
-    const tips: Copy[] = [];
-    for (const copy of this.#uploaded.toReversed()) {
-      if (!archive?.objects.has(copy.name) || tips.some(({ node }) => node.includes(copy.node)))
+    const tips = new Map<string, Copy | null>();
+    for (const copy of this.#uploaded) {
+      const [timeline = ''] = copy.name.split('/');
+      const tip = tips.get(timeline);
+      if (tip === null || !archive?.objects.has(copy.name) || tip?.node.includes(copy.node))
         continue;
-      tips.push(copy);
+      tips.set(timeline, tip?.node.isForkOf(copy.node) ? null : copy);
     }
-    return tips;
+    this.#hasSharedTimeline ||= [...tips.values()].includes(null);
+    return [...tips.values()].filter((tip) => tip !== null);
   }
 
   #peersOf(server: Server): Server[] {

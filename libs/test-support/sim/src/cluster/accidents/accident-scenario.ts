@@ -90,7 +90,7 @@ export function drawScenario(seed: number, options: AccidentDrawOptions = {}): A
       salt: random.uint32(),
     });
   }
-  return { ...settings, faults: faults.sort((a, b) => a.atMs - b.atMs) };
+  return { faults: faults.sort((a, b) => a.atMs - b.atMs), ...settings };
 }
 
 export const ARCHIVE_SETTINGS: DrawnArchiveSettings = {
