@@ -97,6 +97,9 @@ export class ForkGuard implements ReplicaHistory {
       return false;
     }
     if (this.#forks.get(from)?.isVerified === false) this.#forks.delete(from);
+    if (this.#isUnverifiable(from, message, stamp)) {
+      this.#ports.transport.send(from, [notice(this.stampFor(from))]);
+    }
     return !this.#isWithheld(from, message) && !this.#reportsRollback(from, message, stamp);
   }
 
@@ -187,6 +190,16 @@ export class ForkGuard implements ReplicaHistory {
     return isVote && this.forks.some((fork) => fork.hasRemovedUs);
   }
 
+  /**
+   * A candidate that was added in another history gets no heartbeats, and a member with a leader ignores
+   * its requests. If it is ahead, only it can compare the two logs, and it needs a position for that.
+   */
+  #isUnverifiable(from: bigint, { type }: RaftMessage, { committed }: HistoryStamp): boolean {
+    const { raft, machine } = this.#ports;
+    if (type !== MessageType.PRE_VOTE && type !== MessageType.VOTE) return false;
+    return committed.index > raft.lastIndex && !machine.members.some(({ id }) => id === from);
+  }
+
   /** Reports whether Raft would wrongly conclude from the message that the two logs match. */
   #differs(m: RaftMessage, { matchId }: HistoryStamp): boolean {
     const { raft } = this.#ports;
@@ -228,7 +241,7 @@ function matchIndexOf(m: RaftMessage): Index | null {
   return isMatch ? m.index : (m.snapshot?.index ?? null);
 }
 
-/** The receiver's guard consumes it, so the other fields do not matter. */
+/** Without a fork, it reaches Raft as a request for a watermark, which is harmless. */
 function notice(history: HistoryStamp): RaftMessage {
   const zeros = { to: 0, from: 0, term: 0, logTerm: 0, index: 0, commit: 0, rejectHint: 0 };
   const empty = { context: 0, reject: false, entries: [], snapshot: null };
