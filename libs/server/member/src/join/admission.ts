@@ -209,7 +209,7 @@ export class Admission {
     });
   }
 
-  #promote({ memberId }: PromoteRequest, respond: Respond): void {
+  #promote({ memberId, isSuccessor }: PromoteRequest, respond: Respond): void {
     const { replica, probe } = this.#ports;
     const member = replica.machine.members.find(({ id }) => id === memberId);
     if (member?.isLearner === false) return respond({ type: 'ok' });
@@ -220,7 +220,8 @@ export class Admission {
     if (replica.machine.leaving.length > 0) return respond(REMOVING);
     const rejection = mayPromote(this.#ports, memberId);
     const dead = this.#replaceable().find(({ isLearner }) => !isLearner);
-    if (rejection === null && dead !== undefined && this.#replacementId !== memberId) {
+    const hasReplaced = isSuccessor === true || this.#replacementId === memberId;
+    if (rejection === null && dead !== undefined && !hasReplaced) {
       return this.#replace(dead, memberId, respond);
     }
     this.#disarmRemovedMembers();

@@ -128,7 +128,8 @@ export class AutoJoin {
     const leader = replica.machine.members.find(({ id }) => id === leaderId);
     if (leader === undefined) return this.#log.report('the cluster has no leader');
     this.#isPromoting = true;
-    const request = { type: 'promote', token, peerURLs, clusterId, memberId } as const;
+    const { isSuccessor } = this.#record;
+    const request = { type: 'promote', token, peerURLs, clusterId, memberId, isSuccessor } as const;
     transport.send(leader.peerURLs, request, CHANGE_TIMEOUT_MS, (reply) => {
       this.#isPromoting = false;
       if (reply.type === 'ok') return;

@@ -7,7 +7,17 @@
  */
 import { crc32c, decodeUtf8, encodeUtf8 } from '@conclave/base';
 import type { HistoryPosition } from '@conclave/wire';
-import { decodeJson, encodeJson, flag, id, nullable, object, oneOf, text } from './json-schema.js';
+import {
+  decodeJson,
+  encodeJson,
+  flag,
+  id,
+  nullable,
+  object,
+  oneOf,
+  optional,
+  text,
+} from './json-schema.js';
 import { type BootstrapDecision, COMMITTED_SCHEMA, DECISION_SCHEMA } from './messages.js';
 
 const HEADER = 'conclave-join 1';
@@ -34,6 +44,8 @@ export interface JoinRecord {
   readonly decision: BootstrapDecision | null;
   /** Whether this member requests its own promotion while it is a learner. */
   readonly promotes: boolean;
+  /** Whether a member of the same name was removed for this one, which then replaces no other. */
+  readonly isSuccessor?: boolean | undefined;
   readonly unusable: UnusableData | null;
 }
 
@@ -41,6 +53,7 @@ const SCHEMA = object<JoinRecord>({
   incarnation: id,
   decision: nullable(DECISION_SCHEMA),
   promotes: flag,
+  isSuccessor: optional(flag),
   unusable: nullable(
     object<UnusableData>({
       cause: oneOf('corrupt', 'rolled-back', 'removed'),

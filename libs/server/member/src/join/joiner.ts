@@ -129,6 +129,7 @@ export class Joiner {
   #hasRequestedAdmission = false;
   /** The role of the predecessor, which the cluster forgets when it removes that member. */
   #staysLearner = false;
+  #isSuccessor = false;
   #hasFinished = false;
   /** Null before `start` and after `stop`. */
   #done: ((outcome: JoinOutcome) => void) | null = null;
@@ -333,6 +334,7 @@ export class Joiner {
     const predecessor = findPredecessor(leader.members, { name, peerURLs });
     if (predecessor !== null && typeof predecessor !== 'string') {
       this.#staysLearner = predecessor.isPermanentLearner;
+      this.#isSuccessor = true;
     }
     this.#requestAdmission(leader);
   }
@@ -375,7 +377,8 @@ export class Joiner {
     const { store, probe } = this.#ports;
     const identity = { clusterId, memberId, incarnation: this.#incarnation };
     const start = this.#whileRunning<void>(() => {
-      writeJoinRecord(store, { ...newJoinRecord(identity.incarnation), promotes });
+      const role = { promotes, isSuccessor: this.#isSuccessor };
+      writeJoinRecord(store, { ...newJoinRecord(identity.incarnation), ...role });
       probe.log('info', 'joining the cluster as a learner', identityFields(identity));
       this.#finish({ type: 'start', identity, initialLog: JOINING_LOG, known, restorePoint: null });
     });

@@ -41,6 +41,8 @@ export interface PromoteRequest extends RequestBase {
   readonly type: 'promote';
   readonly clusterId: bigint;
   readonly memberId: bigint;
+  /** See `JoinRecord`. */
+  readonly isSuccessor?: boolean | undefined;
 }
 
 export type JoinRequest =
@@ -187,7 +189,7 @@ const REQUEST_SCHEMA = union<JoinRequest>({
     staysLearner: optionalFlag,
     committed: COMMITTED_SCHEMA,
   }),
-  promote: object({ ...BASE, clusterId: id, memberId: id }),
+  promote: object({ ...BASE, clusterId: id, memberId: id, isSuccessor: optional(flag) }),
 });
 
 const RESPONSE_SCHEMA = union<JoinResponse>({
