@@ -105,7 +105,7 @@ export const ACCIDENTS_UNIT: Mutant[] = [
   {
     id: '239',
     what: 'a member with a working quorum exits when a forced peer rejects it as removed',
-    tests: 'sim/src/regressions',
+    tests: 'sim/src/cluster/accidents',
     file: `${MEMBER}/peers/peers.ts`,
     find: '![0n, to].includes(replica.leaderId)',
     replace: 'false',
@@ -113,7 +113,7 @@ export const ACCIDENTS_UNIT: Mutant[] = [
   {
     id: '240',
     what: 'a cluster with another history replaces abandoned data',
-    tests: 'sim/src/regressions',
+    tests: 'sim/src/cluster/accidents',
     file: `${MEMBER}/join/admission.ts`,
     find: 'committed.index > commitIndex || isOtherEpoch',
     replace: 'false',
@@ -121,7 +121,7 @@ export const ACCIDENTS_UNIT: Mutant[] = [
   {
     id: '241',
     what: 'a branch of the timeline is ignored if it has a lower number',
-    tests: 'sim/src/regressions',
+    tests: 'sim/src/cluster/accidents',
     file: `${ARCHIVE}/upload/newer-timeline-check.ts`,
     find: ' || parentId === own.id',
     replace: '',

@@ -1,9 +1,18 @@
+import fs from 'node:fs';
+import path from 'node:path';
 import { parseAll, parseTimeline } from '@conclave/archive';
 import { assertDefined } from '@conclave/base';
 import { drawScenario, runScenario } from './index.js';
 import { World } from './world.js';
 
 const SEED = Number(process.env['SEED'] ?? 36);
+const DIRECTORY = path.join(__dirname, '../../../testdata/regressions');
+const SCRIPTS = fs.readdirSync(DIRECTORY).filter((name) => name.startsWith('accidents-'));
+
+test.each(SCRIPTS.sort())('%s passes', (name) => {
+  const scenario = JSON.parse(fs.readFileSync(path.join(DIRECTORY, name), 'utf8'));
+  expect(runScenario(scenario).message).toBe('');
+});
 
 test(`seed ${SEED} always gives the same run`, () => {
   const scenario = drawScenario(SEED, { override: { members: 3 } });
