@@ -5,6 +5,7 @@ import { type NewMember, createRestoredMember } from '@conclave/migration';
 import {
   type ArchivePoint,
   type ArchiveReader,
+  type ArchiveSource,
   ArchiveState,
   RestoreError,
   type RestoreTarget,
@@ -42,12 +43,16 @@ import { interruptible } from '../subcommand/interruptible.js';
 import { progressBar } from '../terminal/progress-bar.js';
 import { readArchiveSource, readReplayTarget } from './archive-flags.js';
 
-interface BackupContext extends Outputs {
-  readonly archive: ArchiveReader;
+interface StoreContext extends Outputs {
+  readonly source: ArchiveSource & { readonly signal: AbortSignal };
   readonly isJson: boolean;
 }
 
-type BackupAction = (context: BackupContext) => Promise<number | void>;
+interface BackupContext extends StoreContext {
+  readonly archive: ArchiveReader;
+}
+
+type Action<Context> = (context: Context) => Promise<number | void>;
 
 export const backupList = backupCommand(BACKUP_LIST, () => async (context) => {
   return printTimelines(context, await listTimelines(context.archive)) > 0 ? EXIT_ERROR : 0;
@@ -137,10 +142,20 @@ function printTimelines(
   return problems.length;
 }
 
-/** `prepare` validates the flags before the store is contacted. A signal stops the action, which cleans up. */
 function backupCommand(
   table: readonly CliFlag[],
-  prepare: (flags: Flags) => BackupAction,
+  prepare: (flags: Flags) => Action<BackupContext>,
+): CommandRunner {
+  return storeCommand(table, (flags) => {
+    const action = prepare(flags);
+    return (context) => withArchive(context.source, (archive) => action({ ...context, archive }));
+  });
+}
+
+/** `prepare` validates the flags before the store is contacted. A signal stops the action, which cleans up. */
+export function storeCommand(
+  table: readonly CliFlag[],
+  prepare: (flags: Flags) => Action<StoreContext>,
 ): CommandRunner {
   return withFileErrors('backup', async ({ args, environment, out, err }) => {
     // Scripts pass the connection flags to every subcommand.
@@ -157,9 +172,7 @@ function backupCommand(
     const warn = (text: string): void => err.print(`warning: ${text}`);
     try {
       return await interruptible((signal) =>
-        withArchive({ ...source, signal, warn }, (archive) =>
-          action({ archive, isJson, out, err }),
-        ),
+        action({ source: { ...source, signal, warn }, isJson, out, err }),
       );
     } catch (error) {
       if (isJson) out.line(jsonText(errorJson(error)));

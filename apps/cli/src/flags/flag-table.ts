@@ -288,6 +288,13 @@ export const BACKUP_LIST = [
   ...flagsOf([['write-out', 'FORMAT', 'simple', 'output format: simple or json', 'w']]),
 ];
 
+export const BACKUP_CHECK = [
+  ...BACKUP_LIST,
+  ...flagsOf([['read-only', '', '', 'check only what a restore needs, and write nothing']]),
+];
+
+export const BACKUP_REKEY = BACKUP_LIST.filter(({ name }) => name !== 'timeline');
+
 export const BACKUP_VERIFY = [
   ...BACKUP_LIST,
   ...flagsOf([['latest', '', '', 'verify only the newest full backup and the changes after it']]),

@@ -63,9 +63,10 @@ test('a member without --auto-join starts empty only beside an unused, reachable
   expect(member.process.output).toContain(EXISTS);
 
   const unmounted = ['--backup-url', `${url}/new`, '--restore-from', `${url}/new/`];
+  fs.symlinkSync(join(cluster.directory, 'volume'), join(archive, 'new'));
   await restart(unmounted);
-  await logged(member, 'the directory does not exist');
-  fs.mkdirSync(join(archive, 'new'));
+  await logged(member, 'mount its volume');
+  fs.mkdirSync(join(cluster.directory, 'volume'));
   await cluster.ready(WAIT_MS);
   expect(await has('key')).toBe(false);
 });

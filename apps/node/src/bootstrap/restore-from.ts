@@ -2,7 +2,6 @@
  * Starts a new cluster from the latest point of a continuous backup. One member chooses the point, and every
  * member restores exactly that point, even if the archive has grown since.
  */
-import { access } from 'node:fs/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { type ArchiveLocation, chooseStartSource } from '@conclave/archive';
 import { StoreError, parseStoreUrl } from '@conclave/backup/store';
@@ -22,6 +21,7 @@ import {
 import type { MemberDirectory } from '@conclave/storage';
 import type { RestoreConfig } from '../config/bootstrap-config.js';
 import type { NodeConfig } from '../config/node-config.js';
+import { missingVolume } from './missing-volume.js';
 
 const PROGRESS_INTERVAL_MS = 10_000;
 
@@ -40,7 +40,7 @@ export async function chooseRestorePoint(
 ): Promise<string | null> {
   const keyFile = backupKeyFile || null;
   const backup = backupUrl === '' ? null : await inspect({ url: backupUrl, keyFile });
-  if (backup?.isUsed === false) await requireDirectory(backupUrl);
+  if (backup?.isUsed === false) requireVolume(backupUrl);
   const isShared = backup !== null && restore !== null && isSameLocation(restore.url, backupUrl);
   const source = chooseStartSource(backup, isShared ? backup : restore && (await inspect(restore)));
   if (source.type === 'wait') throw new Error(source.reason);
@@ -76,15 +76,12 @@ async function inspect({
   return { url: archive.url, isUsed };
 }
 
-/** A missing directory lists as empty, but may be on a volume that is not mounted. */
-async function requireDirectory(url: string): Promise<void> {
+/** A directory on a volume that is not mounted lists as empty. */
+function requireVolume(url: string): void {
   const location = parseStoreUrl(url);
-  if (location.type !== 'file') return;
-  await access(location.directory).catch((error: unknown) => {
-    const reason =
-      'the directory does not exist. Mount its volume or, for a new cluster, create it';
-    throw new StoreError('read', location.url, reason, error);
-  });
+  const evidence = location.type === 'file' ? missingVolume(location.directory) : null;
+  if (evidence !== null)
+    throw new StoreError('read', location.url, `${evidence}; mount its volume`);
 }
 
 function isSameLocation(a: string, b: string): boolean {

@@ -18,6 +18,7 @@ export {
   TIMELINES_PREFIX,
   type TimelineName,
   formatId,
+  isArchiveObject,
   parseAll,
   parseGap,
   parseSegment,

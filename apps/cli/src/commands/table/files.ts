@@ -1,6 +1,8 @@
 /** The rows of the backup, migration, log and certificate subcommands. */
 import {
+  BACKUP_CHECK,
   BACKUP_LIST,
+  BACKUP_REKEY,
   BACKUP_RESTORE,
   BACKUP_VERIFY,
   CERTS,
@@ -14,6 +16,7 @@ import {
 } from '../../flags/flag-table.js';
 import { type Command, loaderFor, localCommands } from '../command.js';
 
+const backupStore = loaderFor(() => import('../../backup/store-commands.js'));
 const snapshot = loaderFor(() => import('../../snapshot/snapshot-commands.js'));
 const backup = loaderFor(() => import('../../backup/backup-commands.js'));
 const migrate: Command['load'] = async () =>
@@ -57,6 +60,22 @@ URL is the --backup-url of the members. For S3, the standard AWS_* variables pro
 credentials, the region and the endpoint. To save a single backup file instead, use snapshot save.`,
     examples: ['backup list --from s3://backups/prod'],
     load: backup('backupList'),
+  },
+  'backup check --from URL [--read-only]': {
+    summary: 'Checks the permissions, listings and keys of a backup URL',
+    flags: BACKUP_CHECK,
+    about: `Writes, reads, lists and deletes small objects under checks/, and decrypts the latest point.
+Exits with code 1 if a check fails.`,
+    examples: ['backup check --from s3://backups/prod --backup-key-file backup.key'],
+    load: backupStore('backupCheck'),
+  },
+  'backup rekey --from URL --backup-key-file FILE': {
+    summary: 'Encrypts a continuous backup again with the first key of the file',
+    flags: BACKUP_REKEY,
+    about: `Replaces each object that uses another key of the file. Once a run replaces no object, the
+other keys can be removed. The members must already encrypt with the first key.`,
+    examples: ['backup rekey --from s3://backups/prod --backup-key-file backup.key'],
+    load: backupStore('backupRekey'),
   },
   'backup verify --from URL [--latest]': {
     summary: 'Verifies a continuous backup by restoring it',

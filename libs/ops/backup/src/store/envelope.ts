@@ -161,6 +161,18 @@ export function readObject(
   return openObject(name, store.read(name, signal), key);
 }
 
+/** Reads only the header. Throws `ObjectError` if none of the keys opens the object. */
+export async function usesFirstKey(
+  name: string,
+  sealed: ObjectBody,
+  key: BackupKey,
+): Promise<boolean> {
+  const reader = new ByteReader(sealed);
+  const header = await reader.read(HEADER_BYTES).finally(() => reader.close());
+  if (header.length < HEADER_BYTES) throw new ObjectError(name, 'truncated');
+  return checkHeader(name, header, key) === key[0];
+}
+
 function encodeHeader(secret: Secret | null): Buffer {
   const header = Buffer.alloc(HEADER_BYTES);
   header.writeUInt32BE(MAGIC);

@@ -42,7 +42,23 @@ export class FileStore implements ObjectStore {
     this.#root = directory;
   }
 
-  async create(name: string, body: ObjectBody, signal?: AbortSignal): Promise<boolean> {
+  create(name: string, body: ObjectBody, signal?: AbortSignal): Promise<boolean> {
+    return this.#write(name, body, signal, link);
+  }
+
+  replace(name: string, body: Uint8Array, signal?: AbortSignal): Promise<void> {
+    return this.#write(name, body, signal, async (temporary, target) => {
+      await fs.promises.rename(temporary, target);
+      await syncDirectory(path.dirname(target));
+    });
+  }
+
+  async #write<T>(
+    name: string,
+    body: ObjectBody,
+    signal: AbortSignal | undefined,
+    publish: (temporary: string, target: string) => Promise<T>,
+  ): Promise<T> {
     const io = this.#operation('write', name, signal);
     const temporary = path.join(this.#root, TEMPORARY, randomUUID());
     await io(() => makeDirectories(path.dirname(temporary)));
@@ -58,7 +74,7 @@ export class FileStore implements ObjectStore {
       } finally {
         await this.#cleanUp(() => handle.close());
       }
-      return await io(() => link(temporary, path.join(this.#root, name)));
+      return await io(() => publish(temporary, path.join(this.#root, name)));
     } finally {
       await this.#cleanUp(() => fs.promises.unlink(temporary));
     }

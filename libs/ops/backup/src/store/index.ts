@@ -1,5 +1,6 @@
 /** Object stores for continuous backups, and the envelope of the objects in them. */
 export { type BackupKey, readBackupKey } from './backup-key.js';
+export { type CheckResult, checkStore, runCheck } from './check-store.js';
 export { openObject, openStream, readObject, sealObject } from './envelope.js';
 export {
   type ListOptions,
@@ -10,4 +11,5 @@ export {
   type StoredObject,
 } from './object-store.js';
 export { openObjectStore } from './open-store.js';
+export { rekey } from './rekey.js';
 export { parseStoreUrl } from './store-url.js';

@@ -14,6 +14,8 @@ export interface ListOptions {
   readonly after?: string;
   /** Only the first so many names are returned. */
   readonly limit?: number;
+  /** The number of names per request, for stores that list in pages. */
+  readonly pageSize?: number;
   readonly signal?: AbortSignal;
 }
 
@@ -28,6 +30,8 @@ export interface ObjectStore {
    * of an earlier call that reported an error.
    */
   create(name: string, body: ObjectBody, signal?: AbortSignal): Promise<boolean>;
+  /** Replaces an object atomically, with one that has the same content once it is decrypted. */
+  replace(name: string, body: Uint8Array, signal?: AbortSignal): Promise<void>;
   /** Throws `ObjectError` if the object does not exist. */
   read(name: string, signal?: AbortSignal): AsyncIterable<Uint8Array>;
   /** Returns the objects whose names start with `prefix`, at any depth, sorted by name. */

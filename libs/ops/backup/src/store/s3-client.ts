@@ -11,7 +11,9 @@ export {
   CreateMultipartUploadCommand,
   DeleteObjectCommand,
   GetObjectCommand,
+  ListObjectsCommand,
   ListObjectsV2Command,
+  type ListObjectsV2CommandOutput,
   PutObjectCommand,
   type S3Client,
   UploadPartCommand,
@@ -37,6 +39,8 @@ export async function createClient(options: ClientOptions): Promise<S3Client> {
     ...(options.endpoint !== null && { endpoint: options.endpoint }),
     forcePathStyle: options.pathStyle,
     maxAttempts: 1,
+    // The client passes this to its credential providers, so that a refresh reads their files again.
+    ...({ ignoreCache: true } as object),
     // Objects have their own checksums, and many S3-compatible servers reject the SDK's.
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',

@@ -9,6 +9,7 @@ export const TIMEOUT_MS = 20_000;
 const UPLOAD_BYTES_PER_MS_MIN = 128;
 export const ATTEMPTS_MAX = 5;
 const FIRST_RETRY_MS = 200;
+export const NOT_IMPLEMENTED = 501;
 
 const CHECK_CREDENTIALS = 'check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY';
 const ADVICE: Readonly<Record<string, string>> = {
@@ -55,7 +56,7 @@ export class S3Requests {
   async send<T>(request: S3Request, send: Send<T>): Promise<T> {
     const { signal, bodyBytes = 0, attempts = ATTEMPTS_MAX } = request;
     const timeoutMs = TIMEOUT_MS + bodyBytes / UPLOAD_BYTES_PER_MS_MIN;
-    for (let attempt = 1; ; attempt++) {
+    for (let attempt = 1, isRefreshed = false; ; attempt++) {
       try {
         return await withTimeout(timeoutMs, signal, async (abortSignal) => {
           const { sdk, client } = await this.#loaded;
@@ -63,10 +64,27 @@ export class S3Requests {
         });
       } catch (error) {
         signal?.throwIfAborted();
+        if (!isRefreshed && isRejectedLogin(error)) {
+          isRefreshed = true;
+          if (await this.#refreshCredentials(signal)) continue;
+        }
         if (attempt >= attempts || !isTransient(error)) throw this.error(request, error);
         await sleep(FIRST_RETRY_MS * 2 ** (attempt - 1));
       }
     }
+  }
+
+  /** The SDK retains credentials without an expiry for ever. Returns whether they have changed. */
+  #refreshCredentials(signal: AbortSignal | undefined): Promise<boolean> {
+    return withTimeout(TIMEOUT_MS, signal, async () => {
+      const { config } = (await this.#loaded).client;
+      const before = await config.credentials();
+      const after = await config.credentials({ forceRefresh: true });
+      return (
+        before.secretAccessKey !== after.secretAccessKey ||
+        before.sessionToken !== after.sessionToken
+      );
+    }).catch(() => false);
   }
 
   error({ action, name }: S3Request, cause: unknown): StoreError {
@@ -88,12 +106,17 @@ export function statusOf(error: unknown): number | undefined {
   return (error as { $metadata?: { httpStatusCode?: number } }).$metadata?.httpStatusCode;
 }
 
+function isRejectedLogin(error: unknown): boolean {
+  return statusOf(error) === 403 || /^(Expired|Invalid)Token$/.test((error as Error).name);
+}
+
 function isTransient(error: unknown): boolean {
   const { name } = error as Error;
   if (name === 'CredentialsProviderError') return false;
   // After a skew error, the SDK corrects its clock.
   if (name === 'RequestTimeout' || name === 'RequestTimeTooSkewed') return true;
   const status = statusOf(error);
+  if (status === NOT_IMPLEMENTED) return false;
   // A server can report an error in the body of a response with status 200.
   return status === undefined || status >= 500 || [200, 408, 409, 429].includes(status);
 }

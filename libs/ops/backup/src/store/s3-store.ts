@@ -1,4 +1,5 @@
-/** An object store in an S3 bucket. `create` relies on conditional writes (`If-None-Match: *`). */
+/** An object store in an S3 bucket. `create` uses conditional writes if the server supports them. */
+import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import {
   ByteReader,
@@ -10,7 +11,15 @@ import {
   byName,
   withTimeout,
 } from './object-store.js';
-import { ATTEMPTS_MAX, type S3Request, S3Requests, TIMEOUT_MS, statusOf } from './s3-requests.js';
+import {
+  ATTEMPTS_MAX,
+  NOT_IMPLEMENTED,
+  type S3Request,
+  S3Requests,
+  TIMEOUT_MS,
+  statusOf,
+} from './s3-requests.js';
+import type { ListObjectsV2CommandOutput } from './s3-client.js';
 import type { S3Location } from './store-url.js';
 
 /** S3 allows 10,000 parts. Doubling their size every 2,000 parts allows objects of 484 GiB. */
@@ -24,10 +33,30 @@ interface ObjectAddress {
   readonly Key: string;
 }
 
+interface PageInput {
+  readonly Bucket: string;
+  readonly Prefix: string;
+  readonly MaxKeys: number;
+}
+
+/** A page follows the token if there is one, and otherwise the key. */
+interface PageStart {
+  readonly key: string | undefined;
+  readonly token?: string | undefined;
+}
+
+type Page = Pick<
+  ListObjectsV2CommandOutput,
+  'Contents' | 'IsTruncated' | 'NextContinuationToken'
+> & { readonly isVersion2: boolean };
+
 export class S3Store implements ObjectStore {
   readonly url: string;
   readonly #location: S3Location;
   readonly #requests: S3Requests;
+  /** Both are cleared when the server turns out to lack the feature. */
+  #hasConditions = true;
+  #hasContinuationTokens = true;
 
   constructor(location: S3Location) {
     this.url = location.url;
@@ -49,7 +78,11 @@ export class S3Store implements ObjectStore {
     }
   }
 
-  /** Objects are immutable, so a download that fails resumes at its offset. */
+  async replace(name: string, body: Uint8Array, signal?: AbortSignal): Promise<void> {
+    await this.#put({ action: 'write', name, signal }, body, false);
+  }
+
+  /** A download that fails resumes at its offset. If the object was replaced, its envelope fails to open. */
   async *read(name: string, signal?: AbortSignal): AsyncIterable<Uint8Array> {
     const request = { action: 'read', name, signal };
     let offset = 0;
@@ -73,32 +106,53 @@ export class S3Store implements ObjectStore {
     }
   }
 
+  /** Returns a complete listing or fails, because a restore would take a short one for the latest. */
   async list(prefix: string, options: ListOptions = {}): Promise<StoredObject[]> {
-    const { after = '', limit = Infinity, signal } = options;
+    const { after = '', limit = Infinity, pageSize = PAGE_OBJECTS, signal } = options;
     const { bucket, prefix: root } = this.#location;
+    const request = { action: 'list', name: prefix, signal };
     const objects: StoredObject[] = [];
-    let token: string | undefined;
-    do {
-      const input = {
-        Bucket: bucket,
-        Prefix: root + prefix,
-        StartAfter: after === '' ? undefined : root + after,
-        ContinuationToken: token,
-        MaxKeys: Math.min(limit - objects.length, PAGE_OBJECTS),
-      };
-      const page = await this.#requests.send(
-        { action: 'list', name: prefix, signal },
-        (client, sdk, abort) => client.send(new sdk.ListObjectsV2Command(input), abort),
+    let from: PageStart = { key: after === '' ? undefined : root + after };
+    for (;;) {
+      const MaxKeys = Math.min(limit - objects.length, pageSize);
+      const page = await this.#page(
+        request,
+        { Bucket: bucket, Prefix: root + prefix, MaxKeys },
+        from,
       );
-      for (const { Key = '', Size = 0, LastModified } of page.Contents ?? []) {
+      const contents = page.Contents ?? [];
+      for (const { Key = '', Size = 0, LastModified } of contents) {
         const name = Key.slice(root.length);
         if (name <= after || name.endsWith('/')) continue;
         objects.push({ name, bytes: Size, modifiedMs: LastModified?.getTime() ?? 0 });
       }
-      token = page.IsTruncated === true ? page.NextContinuationToken : undefined;
-    } while (token !== undefined && objects.length < limit);
-    // Some servers list by directory instead of by name.
-    return objects.sort(byName);
+      // Some servers list by directory instead of by name.
+      if (page.IsTruncated === false || objects.length >= limit) return objects.sort(byName);
+      const token = page.NextContinuationToken || undefined;
+      const last = contents.at(-1)?.Key;
+      const isLater = (last ?? '') > (from.key ?? '');
+      const next = { key: token === undefined && isLater ? last : from.key, token };
+      const isStuck =
+        next.key === from.key && (token === undefined ? !page.isVersion2 : token === from.token);
+      if (page.IsTruncated === undefined || isStuck) {
+        throw this.#requests.error(request, new Error('the server returned an incomplete listing'));
+      }
+      if (token === undefined) this.#hasContinuationTokens = false;
+      from = next;
+    }
+  }
+
+  #page(request: S3Request, input: PageInput, { key, token }: PageStart): Promise<Page> {
+    const isVersion2 = this.#hasContinuationTokens || token !== undefined;
+    return this.#requests.send(request, async (client, sdk, options) => {
+      const page = await (isVersion2
+        ? client.send(
+            new sdk.ListObjectsV2Command({ ...input, StartAfter: key, ContinuationToken: token }),
+            options,
+          )
+        : client.send(new sdk.ListObjectsCommand({ ...input, Marker: key }), options));
+      return { ...page, isVersion2 };
+    });
   }
 
   async delete(name: string, signal?: AbortSignal): Promise<void> {
@@ -131,24 +185,53 @@ export class S3Store implements ObjectStore {
     return body;
   }
 
-  #put(request: S3Request, body: Uint8Array): Promise<boolean> {
-    const input = { ...this.#address(request.name), Body: body, IfNoneMatch: '*' };
+  /** The fields of a request that starts an upload. */
+  #destination(name: string) {
+    const { kmsKey: SSEKMSKeyId } = this.#location;
+    const encryption = SSEKMSKeyId !== null && {
+      ServerSideEncryption: 'aws:kms' as const,
+      SSEKMSKeyId,
+    };
+    return { ...this.#address(name), ...encryption };
+  }
+
+  #put(request: S3Request, body: Uint8Array, isNew = true): Promise<boolean> {
+    const input = { ...this.#destination(request.name), ...content(body) };
     return this.#requests.send({ ...request, bodyBytes: body.length }, (client, sdk, options) =>
-      wasCreated(client.send(new sdk.PutObjectCommand(input), options)),
+      this.#wasCreated(isNew, (IfNoneMatch) =>
+        client.send(new sdk.PutObjectCommand({ ...input, IfNoneMatch }), options),
+      ),
     );
+  }
+
+  async #wasCreated(
+    isNew: boolean,
+    send: (condition?: string) => Promise<unknown>,
+  ): Promise<boolean> {
+    const isConditional = isNew && this.#hasConditions;
+    try {
+      await send(isConditional ? '*' : undefined);
+      return true;
+    } catch (error) {
+      if (statusOf(error) === PRECONDITION_FAILED) return false;
+      if (statusOf(error) !== NOT_IMPLEMENTED || !isConditional) throw error;
+      await send();
+      this.#hasConditions = false;
+      return true;
+    }
   }
 
   async #putParts(request: S3Request, first: Uint8Array, rest: ByteReader): Promise<boolean> {
     const address = this.#address(request.name);
     const { UploadId } = await this.#requests.send(request, (client, sdk, options) =>
-      client.send(new sdk.CreateMultipartUploadCommand(address), options),
+      client.send(new sdk.CreateMultipartUploadCommand(this.#destination(request.name)), options),
     );
     const upload = { ...address, UploadId };
     let isCreated = false;
     try {
       const parts: { PartNumber: number; ETag: string | undefined }[] = [];
       for (let body = first; body.length > 0;) {
-        const input = { ...upload, PartNumber: parts.length + 1, Body: body };
+        const input = { ...upload, PartNumber: parts.length + 1, ...content(body) };
         const { ETag } = await this.#requests.send(
           { ...request, bodyBytes: body.length },
           (client, sdk, options) => client.send(new sdk.UploadPartCommand(input), options),
@@ -156,11 +239,13 @@ export class S3Store implements ObjectStore {
         parts.push({ PartNumber: input.PartNumber, ETag });
         body = await rest.read(FIRST_PART_BYTES * 2 ** Math.floor(parts.length / PARTS_PER_SIZE));
       }
-      const input = { ...upload, MultipartUpload: { Parts: parts }, IfNoneMatch: '*' };
+      const input = { ...upload, MultipartUpload: { Parts: parts } };
       // Some servers take longer to assemble a large object.
       const completion = { ...request, bodyBytes: parts.length * 16 * 1024 };
       isCreated = await this.#requests.send(completion, (client, sdk, options) =>
-        wasCreated(client.send(new sdk.CompleteMultipartUploadCommand(input), options)),
+        this.#wasCreated(true, (IfNoneMatch) =>
+          client.send(new sdk.CompleteMultipartUploadCommand({ ...input, IfNoneMatch }), options),
+        ),
       );
       return isCreated;
     } finally {
@@ -175,12 +260,7 @@ export class S3Store implements ObjectStore {
   }
 }
 
-async function wasCreated(request: Promise<unknown>): Promise<boolean> {
-  try {
-    await request;
-    return true;
-  } catch (error) {
-    if (statusOf(error) === PRECONDITION_FAILED) return false;
-    throw error;
-  }
+/** A bucket with Object Lock requires a checksum. This is the one that every server accepts. */
+function content(body: Uint8Array): { Body: Uint8Array; ContentMD5: string } {
+  return { Body: body, ContentMD5: createHash('md5').update(body).digest('base64') };
 }

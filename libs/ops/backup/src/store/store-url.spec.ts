@@ -9,6 +9,7 @@ test('parses a bucket, a prefix and options', () => {
     prefix: 'x/y z/',
     endpoint: 'http://u:9',
     region: 'r',
+    kmsKey: null,
     pathStyle: false,
   });
   expect(parseStoreUrl('file:///a/b/')).toMatchObject({ url: 'file:///a/b', directory: '/a/b' });

@@ -21,11 +21,12 @@ export interface S3Location {
   readonly endpoint: string | null;
   readonly region: string | null;
   readonly pathStyle: boolean | null;
+  readonly kmsKey: string | null;
 }
 
 export type StoreLocation = FileLocation | S3Location;
 
-const S3_OPTIONS = ['endpoint', 'region', 'path-style'];
+const S3_OPTIONS = ['endpoint', 'region', 'path-style', 'sse-kms-key'];
 
 /** Throws an Error for the operator. */
 export function parseStoreUrl(text: string): StoreLocation {
@@ -79,5 +80,6 @@ function parseS3(url: URL): S3Location {
     endpoint,
     region: options.get('region') || null,
     pathStyle: pathStyle === null ? null : pathStyle === 'true',
+    kmsKey: options.get('sse-kms-key') || null,
   };
 }

@@ -20,6 +20,10 @@ export class MemoryStore implements ObjectStore {
     return true;
   }
 
+  async replace(name: string, body: Uint8Array): Promise<void> {
+    this.objects.set(name, body);
+  }
+
   async *read(name: string): AsyncIterable<Uint8Array> {
     const bytes = this.objects.get(name);
     if (bytes === undefined) throw new ObjectError(name, 'missing');

@@ -41,7 +41,16 @@ export interface TimelineSummary {
 export async function listTimelines(archive: ArchiveReader): Promise<TimelineSummary[]> {
   const summaries: TimelineSummary[] = [];
   for (const timeline of archive.timelines) {
-    summaries.push(await summarize(archive, await readCatalog(archive, timeline)));
+    const catalog = await readCatalog(archive, timeline);
+    const summary = await summarize(archive, catalog);
+    const problems = [...summary.problems];
+    // The marker has the oldest key, and these objects have the newest.
+    for (const { name } of [...catalog.fullBackups.slice(-1), ...catalog.segments.slice(-1)]) {
+      await archive
+        .read(name, (bytes) => bytes)
+        .catch((error: unknown) => problems.push(problemOf(objectErrorOf(error))));
+    }
+    summaries.push({ ...summary, problems });
   }
   return summaries;
 }

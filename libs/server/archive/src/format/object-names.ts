@@ -10,12 +10,17 @@
  *
  * Names hold everything that is needed to plan a restore, so planning downloads nothing. Indexes
  * are padded, so that names sort by index. A and B are the leading digits of LAST, which keeps the
- * directories of a file system small. Objects are immutable.
+ * directories of a file system small. The contents of an object never change.
  */
 import type { Index, Revision, Term } from '@conclave/base';
 
 export const ARCHIVE_MARKER = 'archive';
 export const TIMELINES_PREFIX = 'timelines/';
+
+/** False for other objects under the URL, such as those of an archive in a subdirectory. */
+export function isArchiveObject(name: string): boolean {
+  return /^(archive$|(timelines\/)?\d+-[\da-f]{16}[/-])/.test(name);
+}
 
 export interface TimelineName {
   /** Counts from 1, in order of creation. */

@@ -1,0 +1,141 @@
+// The ways in which S3 servers differ, with a mock on loopback.
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { type IncomingMessage, type ServerResponse, createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { checkStore } from './check-store.js';
+import type { ObjectStore } from './object-store.js';
+import { openObjectStore } from './open-store.js';
+
+type Failure = readonly [status: number, code: string];
+
+const BODY = Uint8Array.of(1);
+const directory = mkdtempSync(join(tmpdir(), 'conclave-s3-'));
+const credentials = join(directory, 'credentials');
+const objects = new Map<string, Buffer>();
+let reject: (request: IncomingMessage, body: Buffer) => Failure | false;
+let listing: 'tokens' | 'no-tokens' | 'version-1' | 'first-page' | 'empty';
+let store: ObjectStore;
+
+function listingXml(query: URLSearchParams): string {
+  if (listing === 'empty') return '';
+  const honored = {
+    tokens: ['continuation-token', 'start-after'],
+    'no-tokens': ['start-after', 'marker'],
+    'version-1': ['marker'],
+    'first-page': [],
+  }[listing];
+  const after = honored.map((name) => query.get(name)).find(Boolean) ?? '';
+  const prefix = query.get('prefix') ?? '';
+  const keys = [...objects.keys()].filter((key) => key.startsWith(prefix) && key > after).sort();
+  const page = keys.slice(0, Math.min(2, Number(query.get('max-keys'))));
+  const tag = (name: string, text: unknown): string => `<${name}>${String(text)}</${name}>`;
+  const token = listing === 'tokens' ? tag('NextContinuationToken', page.at(-1)) : '';
+  const contents = page.map((key) => tag('Contents', tag('Key', key))).join('');
+  return tag('ListBucketResult', tag('IsTruncated', keys.length > page.length) + token + contents);
+}
+
+async function serve(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
+  const body = await buffer(request);
+  const { pathname, searchParams } = new URL(request.url ?? '', 'http://localhost');
+  const key = pathname.replace(/^\/b\/?/, '');
+  const isTaken = 'if-none-match' in request.headers && objects.has(key);
+  const failure = reject(request, body) || (isTaken && [412, 'PreconditionFailed']);
+  if (failure) {
+    return response.writeHead(Number(failure[0])).end(`<Error><Code>${failure[1]}</Code></Error>`);
+  }
+  if (request.method === 'GET') return response.end(objects.get(key) ?? listingXml(searchParams));
+  if (request.method === 'PUT') objects.set(key, body);
+  else objects.delete(key);
+  return response.end();
+}
+
+const server = createServer((request, response) => void serve(request, response));
+
+function useKey(id: string): void {
+  writeFileSync(credentials, `[default]\naws_access_key_id=${id}\naws_secret_access_key=${id}\n`);
+}
+
+function open(options = ''): void {
+  const { port } = server.address() as AddressInfo;
+  store = openObjectStore(`s3://b?region=r&endpoint=http://127.0.0.1:${port}${options}`);
+}
+
+const names = async (options = {}): Promise<string> =>
+  (await store.list('', options)).map(({ name }) => name).join('');
+
+const checked = async (): Promise<string[]> =>
+  (await checkStore(store, new AbortController().signal)).map(({ result }) => result);
+
+beforeAll(() => once(server.listen(0, '127.0.0.1'), 'listening'));
+beforeEach(() => {
+  const files = { AWS_SHARED_CREDENTIALS_FILE: credentials, AWS_CONFIG_FILE: credentials };
+  jest.replaceProperty(process, 'env', { ...files, AWS_EC2_METADATA_DISABLED: 'true' });
+  useKey('first');
+  objects.clear();
+  reject = () => false;
+  listing = 'tokens';
+  open();
+});
+afterEach(() => {
+  store.close();
+  jest.restoreAllMocks();
+});
+afterAll(() => {
+  server.close();
+  rmSync(directory, { recursive: true });
+});
+
+test.each(['tokens', 'no-tokens', 'version-1'] as const)('lists all pages with %s', async (how) => {
+  listing = how;
+  for (const name of 'abcdefg') objects.set(name, Buffer.of(1));
+  expect(await names({ after: 'c' })).toBe('defg');
+  expect(await names()).toBe('abcdefg');
+  expect(await names({ after: 'a', limit: 3 })).toBe('bcd');
+  expect(await checked()).toEqual(['ok', 'ok', 'ok', 'ok', 'ok']);
+  expect(objects.size).toBe(7);
+});
+
+test.each(['first-page', 'empty'] as const)('a listing fails if it is only the %s', async (how) => {
+  listing = how;
+  for (const name of 'abc') objects.set(name, Buffer.of(1));
+  await expect(names()).rejects.toThrow('the server returned an incomplete listing');
+  expect(await checked()).toEqual(['ok', 'ok', 'failed', 'ok', 'ok']);
+});
+
+test('sends the checksum for Object Lock, and the KMS key', async () => {
+  store.close();
+  open('&sse-kms-key=alias/backups');
+  reject = ({ headers }, body) =>
+    (headers['content-md5'] !== createHash('md5').update(body).digest('base64') ||
+      headers['x-amz-server-side-encryption'] !== 'aws:kms' ||
+      headers['x-amz-server-side-encryption-aws-kms-key-id'] !== 'alias/backups') && [400, 'Bad'];
+  expect(await store.create('a', BODY)).toBe(true);
+});
+
+test('stops sending a condition that the server rejects', async () => {
+  let rejected = 0;
+  reject = ({ headers }) => 'if-none-match' in headers && ++rejected > 0 && [501, 'NotImplemented'];
+  expect(await checked()).toEqual(['ok', 'ok', 'ok', 'warning', 'ok']);
+  expect(rejected).toBe(1);
+});
+
+test('reads credentials again after they were rotated in their file', async () => {
+  await store.create('a', BODY);
+  reject = ({ headers }) => !headers.authorization?.includes('=second/') && [403, 'AccessDenied'];
+  await expect(store.create('b', BODY)).rejects.toThrow('AccessDenied');
+  useKey('second');
+  expect(await store.create('b', BODY)).toBe(true);
+});
+
+test.each([
+  ['PUT', ['failed', 'skipped', 'skipped', 'skipped', 'skipped']],
+  ['DELETE', ['ok', 'ok', 'ok', 'ok', 'failed']],
+])('the check finds that %s is denied', async (denied, expected) => {
+  reject = ({ method }) => method === denied && [403, 'AccessDenied'];
+  expect(await checked()).toEqual(expected);
+});
