@@ -456,3 +456,44 @@ tests:
             exp_annotations:
               summary: 'No member is uploading the continuous backup.'
               description: 'Check that conclave-etcd has a leader, and that every member has --backup-url.'
+
+  - name: the backup loses objects, and its verification fails until a later one succeeds
+    interval: 1m
+    input_series:
+      - { series: 'conclave_archive_losses_total{job="j",instance="a"}', values: '0 1x10' }
+      - {
+          series: 'conclave_archive_verifications_total{job="j",instance="a",result="failure"}',
+          values: '1x300',
+        }
+      - {
+          series: 'conclave_archive_verification_failed_timestamp_seconds{job="j",instance="a"}',
+          values: '60x300',
+        }
+      - {
+          series: 'conclave_archive_verified_timestamp_seconds{job="j",instance="b"}',
+          values: '_x240 14400x60',
+        }
+    alert_rule_test:
+      - alertname: conclaveBackupObjectsLost
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: j }
+            exp_annotations:
+              summary: 'Objects were missing from the continuous backup.'
+              description: 'j repairs the latest point, but earlier ones may be lost. Run conclavectl backup list, and check the store for expiration rules.'
+      - alertname: conclaveBackupVerificationFailed
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: j }
+            exp_annotations:
+              summary: 'A test restore of the continuous backup failed.'
+              description: 'The backup of j may be unusable. Take a snapshot, and run conclavectl backup verify.'
+      - alertname: conclaveBackupNotVerified
+        eval_time: 200m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: j }
+            exp_annotations:
+              summary: 'The continuous backup has not been verified recently.'
+              description: 'No member of j reports a successful test restore in the last two days. Run conclavectl doctor.'
+      - { alertname: conclaveBackupVerificationFailed, eval_time: 250m, exp_alerts: [] }
+      - { alertname: conclaveBackupNotVerified, eval_time: 250m, exp_alerts: [] }

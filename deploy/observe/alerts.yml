@@ -278,6 +278,32 @@ groups:
         annotations:
           summary: 'Full backups are failing.'
           description: 'Every full backup of {{ $labels.job }} in the last 2 hours failed, so a restore takes longer. The log of the leader has the error.'
+      - alert: conclaveBackupObjectsLost
+        expr: sum without (instance, pod) (increase(conclave_archive_losses_total[1h])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: 'Objects were missing from the continuous backup.'
+          description: '{{ $labels.job }} repairs the latest point, but earlier ones may be lost. Run conclavectl backup list, and check the store for expiration rules.'
+      - alert: conclaveBackupVerificationFailed
+        expr: |
+          max without (instance, pod) (conclave_archive_verification_failed_timestamp_seconds) > 0
+          unless
+          max without (instance, pod) (conclave_archive_verified_timestamp_seconds)
+            > max without (instance, pod) (conclave_archive_verification_failed_timestamp_seconds)
+        labels: { severity: critical }
+        annotations:
+          summary: 'A test restore of the continuous backup failed.'
+          description: 'The backup of {{ $labels.job }} may be unusable. Take a snapshot, and run conclavectl backup verify.'
+      - alert: conclaveBackupNotVerified
+        expr: |
+          sum without (instance, pod, result) (conclave_archive_verifications_total) >= 0
+          unless
+          time() - max without (instance, pod) (conclave_archive_verified_timestamp_seconds) < 2 * 86400
+        for: 3h
+        labels: { severity: warning }
+        annotations:
+          summary: 'The continuous backup has not been verified recently.'
+          description: 'No member of {{ $labels.job }} reports a successful test restore in the last two days. Run conclavectl doctor.'
       - alert: conclaveBackupGap
         expr: sum without (instance, pod) (increase(conclave_archive_gaps_total[1h])) > 0
         for: 1m

@@ -19,6 +19,10 @@ import type { NodeHooks } from './node-context.js';
 import { ConclaveNode } from './node.js';
 import { RejoinLoop } from './rejoin-loop.js';
 import { makeSelfSigned } from './config/tls-config.js';
+import {
+  isVerificationProcess,
+  runVerificationProcess,
+} from './verification/verification-process.js';
 
 /** Set by the bundler. If it is false, the failpoint code is left out of the bundle. */
 declare const CONCLAVE_FAILPOINTS: boolean;
@@ -79,7 +83,8 @@ async function start(
 }
 
 enableNativeCrc32c();
-if (isMainThread) {
+if (isVerificationProcess()) void runVerificationProcess();
+else if (isMainThread) {
   runService<NodeConfig>({
     program: 'conclave-node',
     nameOf: (config) => config.name,

@@ -10,10 +10,12 @@ import {
   type FindingLevel,
   LEVELS,
   describeWriteOutage,
+  continuousBackup,
   diagnoseCluster,
   lacksQuorum,
   levelLabel,
   plural,
+  verifiedText,
 } from '@conclave/diagnostics';
 import { safeJson } from '@conclave/diff-export';
 import { readArchiveSource } from '../backup/archive-flags.js';
@@ -110,6 +112,10 @@ function reportOf(
     return `${label} ${what}\n  impact: ${why}\n  action: ${cure}\n`;
   });
   if (recovery !== null) parts.push(formatRecoveryPlan(recovery));
+  if ('members' in facts) {
+    const backup = continuousBackup(facts.members);
+    if (backup !== null) parts.push(`backup last verified: ${verifiedText(backup, facts.nowMs)}`);
+  }
   return [...parts, summaryOf(facts, findings, colours)].join('\n');
 }
 

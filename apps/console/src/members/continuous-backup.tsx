@@ -1,5 +1,5 @@
 /** The state of the continuous backup. */
-import type { ContinuousBackup } from '@conclave/diagnostics';
+import { type ContinuousBackup, verifiedText } from '@conclave/diagnostics';
 import type { VNode } from 'preact';
 import { Card, Facts, Tag, type Tone } from '../components/layout.js';
 import { agoText, countText, spanText } from '../format/units.js';
@@ -31,6 +31,7 @@ export function ContinuousBackupCard({ of: backup, nowMs }: ContinuousProps): VN
         of={[
           ['State', <Tag tone={STATES[state][1]}>{continuousBackupText(backup)}</Tag>],
           ['Latest restorable revision', revision === 0 ? 'unknown' : countText(revision)],
+          ['Last verified', verifiedText(backup, nowMs)],
           ['Last full backup', fullBackupMs === 0 ? 'unknown' : agoText(fullBackupMs, nowMs)],
           ['Gaps since the members started', countText(gaps)],
         ]}

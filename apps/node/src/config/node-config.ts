@@ -56,6 +56,8 @@ export interface NodeConfig extends MemberSettings, EndpointConfig, LogConfig, T
   /** Empty if continuous backup is disabled. */
   readonly backupUrl: string;
   readonly backupKeyFile: string;
+  /** 0 disables scheduled test restores. */
+  readonly backupVerifyIntervalMs: number;
   /** Null without `--restore-from`. */
   readonly restore: RestoreConfig | null;
   readonly listenPeerURLs: readonly string[];
@@ -144,6 +146,7 @@ export function buildConfig(settings: Settings, problems: ConfigProblems): NodeC
     backupIntervalMs: read.durationMs('backup-interval'),
     backupRetention: read.number('backup-retention'),
     backupUrl: read.text('backup-url'),
+    backupVerifyIntervalMs: read.durationMs('backup-verify-interval'),
     backupKeyFile: read.text('backup-key-file'),
     backupMaxAgeMs: read.durationMs('backup-max-age'),
     restore: readRestoreConfig(read, errors),
@@ -273,6 +276,9 @@ function checkConfig(read: NodeFlags, config: NodeConfig, errors: string[]): voi
 
 function checkBackupConfig(config: NodeConfig, errors: string[]): void {
   if (config.backupIntervalMs < 1_000) errors.push('--backup-interval must be at least 1s');
+  if (config.backupVerifyIntervalMs !== 0 && config.backupVerifyIntervalMs < 1_000) {
+    errors.push('--backup-verify-interval must be at least 1s, or 0');
+  }
   if (config.backupRetention < 1) errors.push('--backup-retention must be at least 1');
   if (config.backupMaxAgeMs < 0) {
     errors.push('--backup-max-age must not be negative; use 0 to retain everything');

@@ -43,6 +43,25 @@ export const ARCHIVE_METRICS = [
     result: ['success', 'failure'],
   }),
   counter(
+    'conclave_archive_losses_total',
+    'Total number of times the leader found that objects of the latest point were missing.',
+  ),
+  counter('conclave_archive_verifications_total', 'Total number of scheduled test restores.', {
+    result: ['success', 'failure', 'skipped'],
+  }),
+  gauge(
+    'conclave_archive_verified_revision',
+    'Revision that this member last restored from the archive and found equal to its own state.',
+  ),
+  gauge(
+    'conclave_archive_verified_timestamp_seconds',
+    'Unix time at which that revision was current.',
+  ),
+  gauge(
+    'conclave_archive_verification_failed_timestamp_seconds',
+    'Unix time at which a test restore last failed on this member.',
+  ),
+  counter(
     'conclave_archive_gaps_total',
     'Total number of times changes were skipped because the Raft log no longer held them.',
   ),

@@ -29,6 +29,13 @@ test.each([
   ['failing', 'conclave_archive_lag_seconds 5', /^backup-failing: .* 5 seconds behind/],
   ['refused', '', /^backup-failing: continuous backup is stopped/],
   ['streaming', 'conclave_archive_newer_timelines 1', /^backup-forked: /],
+  ['streaming', 'conclave_archive_losses_total 1', /^backup-objects-lost: .* 1 time /],
+  [
+    'streaming',
+    'conclave_archive_verification_failed_timestamp_seconds 5',
+    /^backup-verification-failed: /,
+  ],
+  ['streaming', 'conclave_archive_verifications_total{result="skipped"} 1', /^backup-unverified: /],
   ['streaming', 'conclave_archive_gaps_total 2', /^backup-gap: .* 2 gaps/],
 ])('reports a leader that is %s with "%s"', (state, more, finding) => {
   expect(findings(STANDBY, inState(state, more))).toEqual([expect.stringMatching(finding)]);

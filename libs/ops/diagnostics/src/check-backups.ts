@@ -27,20 +27,37 @@ export interface ContinuousBackup {
   readonly fullBackupMs: number;
   /** Since the members started. */
   readonly gaps: number;
+  /** How often objects of the latest point were missing, since the members started. */
+  readonly losses: number;
+  /** The last revision that a member has restored and compared, or 0 if none has since it started. */
+  readonly verifiedRevision: number;
+  /** Unix time in milliseconds, or 0. */
+  readonly verifiedMs: number;
+  /** Whether a verification has failed since the last one that succeeded. */
+  readonly isVerificationFailing: boolean;
+  readonly skippedVerifications: number;
 }
 
 /** Returns null unless a member that reported its metrics has `--backup-url`. */
 export function continuousBackup(members: readonly MemberFacts[]): ContinuousBackup | null {
   const states = members.flatMap((one) => archiveState(one) ?? []);
   if (states.length === 0) return null;
-  const values = (name: string): number[] =>
-    members.map(({ metrics }) => metrics?.value(`conclave_archive_${name}`) ?? 0);
+  const values = (name: string, labels = {}): number[] =>
+    members.map(({ metrics }) => metrics?.value(`conclave_archive_${name}`, labels) ?? 0);
+  const total = (name: string, labels = {}): number =>
+    values(name, labels).reduce((sum, count) => sum + count, 0);
+  const verifiedS = Math.max(...values('verified_timestamp_seconds'));
   return {
     state: ACTIVE_STATES.find((state) => states.includes(state)) ?? 'standby',
     lagSeconds: Math.max(...values('lag_seconds')),
     revision: Math.max(...values('revision')),
     fullBackupMs: Math.max(...values('last_full_backup_timestamp_seconds')) * 1_000,
-    gaps: values('gaps_total').reduce((sum, count) => sum + count, 0),
+    gaps: total('gaps_total'),
+    losses: total('losses_total'),
+    verifiedRevision: Math.max(...values('verified_revision')),
+    verifiedMs: verifiedS * 1_000,
+    isVerificationFailing: Math.max(...values('verification_failed_timestamp_seconds')) > verifiedS,
+    skippedVerifications: total('verifications_total', { result: 'skipped' }),
   };
 }
 
@@ -69,6 +86,8 @@ export function checkBackups(facts: ClusterFacts): readonly Finding[] {
     ...checkUploads(backup),
     ...checkConfiguration(facts.members),
     ...checkGaps(backup),
+    ...checkLosses(backup),
+    ...checkVerification(backup, facts.nowMs),
     ...checkTimelines(facts.members),
   ];
 }
@@ -115,6 +134,43 @@ function checkGaps({ gaps }: ContinuousBackup): readonly Finding[] {
       cure: 'list the restorable ranges: conclavectl backup list --from URL',
     },
   ];
+}
+
+function checkLosses({ losses }: ContinuousBackup): readonly Finding[] {
+  if (losses === 0) return [];
+  return [
+    {
+      level: 'warning',
+      code: 'backup-objects-lost',
+      what: `objects were missing from the continuous backup ${plural(losses, 'time')} since the members started`,
+      why: 'the leader uploads a new full backup, but earlier points may be lost',
+      cure: 'check the store for expiration rules, and list the restorable ranges: conclavectl backup list --from URL',
+    },
+  ];
+}
+
+/** Returns for example `revision 7, 3 hours ago`. */
+export function verifiedText(
+  { verifiedRevision, verifiedMs }: ContinuousBackup,
+  nowMs: number,
+): string {
+  if (verifiedMs === 0) return 'not since the members started';
+  const minutes = Math.max(0, Math.round((nowMs - verifiedMs) / 60_000));
+  const age = minutes < 120 ? plural(minutes, 'minute') : plural(Math.round(minutes / 60), 'hour');
+  return `revision ${verifiedRevision}, ${age} ago`;
+}
+
+function checkVerification(backup: ContinuousBackup, nowMs: number): readonly Finding[] {
+  const last = `last verified: ${verifiedText(backup, nowMs)}`;
+  const why = 'only a restore proves that the backup is usable';
+  const cure = `search the members' logs for "verification of the backup", and run: conclavectl backup verify --latest --from URL`;
+  if (backup.isVerificationFailing) {
+    const what = `the test restore of the continuous backup failed (${last})`;
+    return [{ level: 'warning', code: 'backup-verification-failed', what, why, cure }];
+  }
+  if (backup.skippedVerifications === 0 || nowMs - backup.verifiedMs < 2 * DAY_S * 1_000) return [];
+  const what = `members skip the test restore of the continuous backup (${last})`;
+  return [{ level: 'note', code: 'backup-unverified', what, why, cure }];
 }
 
 function checkTimelines(members: readonly MemberFacts[]): readonly Finding[] {

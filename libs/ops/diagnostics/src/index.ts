@@ -19,7 +19,12 @@ export {
   removalRisk,
   replacementBlocker,
 } from './change-risk.js';
-export { type ContinuousBackup, continuousBackup, latestBackup } from './check-backups.js';
+export {
+  type ContinuousBackup,
+  continuousBackup,
+  latestBackup,
+  verifiedText,
+} from './check-backups.js';
 export { highestQuotaUsage, isLowOnSpace } from './check-state.js';
 export {
   LEVELS,

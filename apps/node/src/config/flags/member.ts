@@ -42,6 +42,13 @@ export const MEMBER = defineFlags([
       'member. If empty, continuous backup is disabled.',
   ],
   [
+    'backup-verify-interval',
+    'duration',
+    '24h',
+    'Interval at which a follower restores the continuous backup and compares it with its own ' +
+      'state. 0 disables it.',
+  ],
+  [
     'backup-key-file',
     'string',
     '',

@@ -1,6 +1,7 @@
 /** Schedules the leader's full backups and retention passes, independently of the change stream. */
 import type { Index } from '@conclave/base';
 import type { BackupRowReader } from '@conclave/snapshot';
+import { ArchiveAudit } from './archive-audit.js';
 import { NewerTimelineCheck } from './newer-timeline-check.js';
 import type { UploadContext } from './ports.js';
 import { applyRetention } from './retention.js';
@@ -19,6 +20,7 @@ export interface MaintenanceEvents {
 }
 
 export class ArchiveMaintenance {
+  readonly audit: ArchiveAudit;
   readonly #context: UploadContext;
   readonly #events: MaintenanceEvents;
   readonly #fullBackup = new TaskSlot();
@@ -32,6 +34,7 @@ export class ArchiveMaintenance {
   constructor(context: UploadContext, events: MaintenanceEvents) {
     this.#context = context;
     this.#events = events;
+    this.audit = new ArchiveAudit(context, () => events.timelineLost());
     this.#newerTimelines = new NewerTimelineCheck(context, () => events.timelineLost());
     for (const result of ['success', 'failure']) {
       context.probe.count('conclave_archive_full_backups_total', 0, { result });
@@ -51,6 +54,7 @@ export class ArchiveMaintenance {
     const { clock, options } = this.#context;
     const wallMs = clock.wallMs();
     const { full } = cursor;
+    this.audit.poll(nowMs, cursor);
     this.#newerTimelines.poll(nowMs, cursor.timeline, lastChangeIndex);
     // A backup that is dated in the future must not postpone the next one indefinitely.
     const isOld = full === null || Math.abs(wallMs - full.timeMs) >= options.fullBackupIntervalMs;
@@ -66,6 +70,7 @@ export class ArchiveMaintenance {
   reset(): void {
     this.#fullBackup.cancel();
     this.#retention.cancel();
+    this.audit.reset();
     this.#newerTimelines.reset();
     this.#fullBackupBackoff.reset();
     this.#retentionMs = 0;

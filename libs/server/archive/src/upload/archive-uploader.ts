@@ -80,7 +80,8 @@ export class ArchiveUploader {
   get state(): UploaderState {
     if (this.#term === 0) return 'standby';
     if (this.#isRefused) return 'refused';
-    if (this.#backoff.failures > 0) return 'failing';
+    const isLost = this.#cursor?.isLost === true || this.#maintenance.audit.isFailing;
+    if (this.#backoff.failures > 0 || isLost) return 'failing';
     return this.#isOpen && this.#cursor?.isRestorable === true ? 'streaming' : 'starting';
   }
 
@@ -113,7 +114,7 @@ export class ArchiveUploader {
     const isReplaced = this.#isOpen && this.#currentCursor() === null;
     if (term !== this.#term || isReplaced) this.#restart(term);
     if (!this.#task.isBusy && nowMs >= this.#backoff.notBeforeMs) this.#startTask(nowMs);
-    if (this.#cursor !== null && this.state !== 'failing' && this.#isOpen) {
+    if (this.#cursor !== null && this.#backoff.failures === 0 && this.#isOpen) {
       if (this.#phase === 'running') {
         this.#maintenance.poll(nowMs, this.#cursor, this.#recorder.lastChangeIndex);
       }
@@ -135,6 +136,7 @@ export class ArchiveUploader {
     if (cursor === null || cursor.full === null) return;
     const { timeMs, revision } = cursor.full;
     probe.gauge('conclave_archive_last_full_backup_timestamp_seconds', timeMs / 1_000);
+    if (cursor.isLost) probe.gauge('conclave_archive_revision', 0);
     if (!cursor.isRestorable) return;
     probe.gauge('conclave_archive_revision', Math.max(revision, cursor.tail.revision ?? 0));
   }

@@ -13,7 +13,7 @@ export class NewerTimelineCheck {
   readonly #task = new TaskSlot();
   #isOvertaken = false;
   #nextMs = 0;
-  /** The last change before the last check. An idle cluster makes no further requests. */
+  /** The last change before the last check. An idle cluster does not repeat it. */
   #checkedIndex: Index = -1;
   #count = 0;
 

@@ -57,6 +57,8 @@ export class TimelineCursor {
   full: FullBackupName | null = null;
   /** Segments cover every entry after this one, up to `tail`. */
   #startIndex: Index;
+  /** The ID of a full backup from which `tail` cannot be restored, because objects are missing. */
+  #lostBackupId = '';
 
   constructor(timeline: Named<TimelineName>, startIndex: Index) {
     this.timeline = timeline;
@@ -66,7 +68,16 @@ export class TimelineCursor {
 
   /** Whether the state at `tail` can be restored. */
   get isRestorable(): boolean {
-    return this.full !== null && this.full.index >= this.#startIndex;
+    return this.full !== null && this.full.index >= this.#startIndex && !this.isLost;
+  }
+
+  get isLost(): boolean {
+    return this.full?.backupId === this.#lostBackupId;
+  }
+
+  /** Makes the timeline need a newer full backup than `full`. */
+  markLost(full: FullBackupName): void {
+    this.#lostBackupId = full.backupId;
   }
 
   /** Records a segment that exists. Segments must be added in the order of their last entries. */

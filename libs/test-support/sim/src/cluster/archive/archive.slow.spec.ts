@@ -32,7 +32,7 @@ function start(members: number, settings: Partial<DrawnArchiveSettings> = {}) {
   };
 }
 
-test('a write is restorable within a second, and an idle cluster makes no requests', () => {
+test('a write is restorable within a second, and an idle cluster makes no requests between audits', () => {
   const { scripted, archive, store, leader, write, untilCurrent } = start(3, {
     fullBackupIntervalMs: 1_000,
     maxAgeMs: 3_600_000,
@@ -56,6 +56,40 @@ test('a write is restorable within a second, and an idle cluster makes no reques
   previous.start();
   scripted.advance(3_000);
   expect(store.objects.size).toBe(objects);
+});
+
+test.each(['', 'archive', 'timelines/', '/full/', '/parts/', '/changes/'])(
+  'an idle leader repairs the loss of the objects that match "%s" within a minute',
+  (part) => {
+    const { scripted, archive, store, leader, write, untilCurrent } = start(1);
+    untilCurrent();
+    write(3);
+    untilCurrent();
+    const lost = [...store.objects.keys()].filter((name) => name.includes(part));
+    expect(lost).not.toEqual([]);
+    for (const name of lost) store.objects.delete(name);
+    scripted.advance(60_000);
+    expect(leader().uploader?.state).toBe('streaming');
+    expect(store.objects.has(ARCHIVE_MARKER)).toBe(true);
+    expect(archive.catalog?.ranges.at(-1)?.last.revision).toBe(4);
+  },
+);
+
+test('the state is failing while a loss cannot be repaired, or the store cannot be listed', () => {
+  const { scripted, store, leader, untilCurrent } = start(1);
+  untilCurrent();
+  store.rejects = () => true;
+  scripted.advance(31_000);
+  expect(leader().uploader?.state).toBe('failing');
+  const known = [...store.objects.keys()].filter((name) => name.includes('/parts/'));
+  for (const name of known) store.objects.delete(name);
+  // Listings of the old parts succeed, and uploads of new ones fail.
+  store.rejects = (name) => name.includes('/parts/') && !known[0]?.startsWith(name);
+  scripted.advance(31_000);
+  expect(leader().uploader?.state).toBe('failing');
+  store.heal();
+  scripted.advance(61_000);
+  expect(leader().uploader?.state).toBe('streaming');
 });
 
 test('a new leader uploads what its predecessor could not, even after restarts', () => {
