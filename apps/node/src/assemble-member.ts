@@ -63,7 +63,8 @@ export function assembleMember(context: NodeContext): MemberParts {
       ...host,
       network: (side) => {
         const ports = { clock, random: newRandom(), probe, tracer, tls, addresses, traffic };
-        return (network = new LinkNetwork({ ...ports, startBeat: beats.start }, side));
+        const own = { startBeat: beats.start, fallbackHost: config.peerFallbackHost };
+        return (network = new LinkNetwork({ ...ports, ...own }, side));
       },
       process: processView({
         dataDirectory: opened.home.path,

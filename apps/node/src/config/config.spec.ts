@@ -189,6 +189,7 @@ describe('flags', () => {
     [['--leader-priority=1001'], 1, '--leader-priority must be at most 1000, got 1001'],
     [['--auto-finalize-after=0'], 1, 'positive duration such as 72h, or never, got "0"'],
     [['--auto-finalize-after=3d'], 1, 'positive duration such as 72h, or never, got "3d"'],
+    [['--peer-fallback-host=peers:2380'], 1, 'without a port, got "peers:2380"'],
     [['--pre-vote=maybe'], 2, 'invalid boolean value "maybe" for -pre-vote: parse error'],
     [['foo'], 1, "'foo' is not a valid flag"],
     [

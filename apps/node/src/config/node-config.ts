@@ -1,3 +1,4 @@
+import { isIP } from 'node:net';
 import { type FeedOptions, feedOptions } from '@conclave/feed';
 import { parseStoreUrl } from '@conclave/backup/store';
 import { canReusePort } from '@conclave/sockets';
@@ -61,6 +62,8 @@ export interface NodeConfig extends MemberSettings, EndpointConfig, LogConfig, T
   /** Null without `--restore-from`. */
   readonly restore: RestoreConfig | null;
   readonly listenPeerURLs: readonly string[];
+  /** A host that leads to any member's peer port, or ''. */
+  readonly peerFallbackHost: string;
   readonly listenClientURLs: readonly string[];
   /** These serve only HTTP/1. If there are any, `listenClientURLs` serve only gRPC. */
   readonly listenClientHttpURLs: readonly string[];
@@ -158,6 +161,7 @@ export function buildConfig(settings: Settings, problems: ConfigProblems): NodeC
     listenMetricsURLs: read.urls('listen-metrics-urls'),
     reusePort: reusePort(read, warnings),
     advertisePeerURLs,
+    peerFallbackHost: readFallbackHost(read.text('peer-fallback-host'), errors),
     advertiseClientURLs: read.urls('advertise-client-urls'),
     initialCluster,
     initialClusterState: read.text('initial-cluster-state') as 'new' | 'existing',
@@ -346,6 +350,15 @@ function autoCompactionPolicy(
     return null;
   }
   return periodMs > 0 ? { mode, periodMs } : null;
+}
+
+function readFallbackHost(text: string, errors: string[]): string {
+  if (isIP(text) === 0 && !/^[\w.-]*$/.test(text)) {
+    errors.push(
+      `--peer-fallback-host must be a host name or an IP address without a port, got "${text}"`,
+    );
+  }
+  return text;
 }
 
 /** Rejects 0, which disables other periodic tasks but would make an upgrade irreversible at once. */

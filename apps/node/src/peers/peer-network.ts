@@ -27,6 +27,7 @@ export interface PeerNetworkPorts {
   /** For `https` peer URLs. */
   readonly tls: Tls | null;
   readonly addresses: PeerAddresses;
+  readonly fallbackHost: string;
   readonly startBeat: SharedBeats['start'];
   /** Counts the requests from gateways. */
   readonly traffic: TrafficCounter;

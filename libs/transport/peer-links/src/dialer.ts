@@ -1,8 +1,8 @@
 /**
  * Maintains a link to one target: tries its URLs in rotation, performs the handshake, passes the
  * socket to the owner, and reconnects with backoff. If a URL's host does not lead to the target, the
- * same attempt continues with the addresses from which the target has connected, and then with a
- * reverse connection.
+ * same attempt continues with the addresses from which the target has connected, then with a reverse
+ * connection, and then with a host that all members share.
  *
  * There is at most one connection or attempt at a time, and none after `close`.
  */
@@ -13,6 +13,7 @@ import {
   DialRace,
   type DialRacePorts,
   type DialUrl,
+  type Fallback,
   type Tls,
   parseDialUrl,
 } from '@conclave/sockets';
@@ -47,6 +48,8 @@ import type { PeerAddresses } from './peer-addresses.js';
 
 /** The number of characters of an HTTP error body that are reported. */
 const BODY_CHARS_MAX = 300;
+/** How many listeners may refuse one attempt before it stops dialing the shared host again. */
+const WRONG_LISTENERS_MAX = 8;
 
 /** The refusals of a listener that has not confirmed that it is the target. */
 const WRONG_LISTENER: readonly RefusalCode[] = [
@@ -77,6 +80,8 @@ export interface DialerTarget {
   /** Additional headers of the WebSocket upgrade request. */
   readonly headers?: Readonly<Record<string, string>>;
   hello(): Hello;
+  /** Returns the hosts that lead each connection to a random member, which may be the target. */
+  sharedHosts?(): readonly string[];
 }
 
 export interface DialerEvents {
@@ -92,6 +97,7 @@ export interface DialerEvents {
 interface Attempt {
   readonly url: string;
   readonly race: DialRace;
+  wrongListeners: number;
 }
 
 /** The handshake was refused by the listener or, if `refusal` is null, rejected by the owner. */
@@ -153,7 +159,7 @@ export class Dialer {
 
   /** Skips the current backoff, or adds the current fallbacks to the attempt in progress. */
   dialNow(): void {
-    this.#attempt?.race.dial(this.#ports.addresses?.fallbacks(this.#attempt.url) ?? []);
+    this.#attempt?.race.dial(this.#fallbacks(this.#attempt.url));
     if (this.#timer === null || this.#closed) return;
     clearTimeout(this.#timer);
     this.#timer = null;
@@ -205,9 +211,14 @@ export class Dialer {
       connected: (socket) => this.#upgrade(attempt, socket, target.url),
       failed: (error) => this.#attemptFailed(url, error),
     });
-    const attempt: Attempt = { url, race };
+    const attempt: Attempt = { url, race, wrongListeners: 0 };
     this.#attempt = attempt;
-    race.dial(this.#ports.addresses?.fallbacks(url) ?? []);
+    race.dial(this.#fallbacks(url));
+  }
+
+  #fallbacks(url: string): Fallback[] {
+    const known = this.#ports.addresses?.fallbacks(url) ?? [];
+    return [...known, ...(this.#target.sharedHosts?.() ?? [])];
   }
 
   #upgrade(attempt: Attempt, socket: Socket, requestUrl: string): void {
@@ -255,16 +266,18 @@ export class Dialer {
   #onHelloResponse(
     socket: FrameSocket,
     bytes: Uint8Array,
-    { url, race }: Attempt,
+    attempt: Attempt,
     version: number | null,
   ): void {
+    const { url, race } = attempt;
     const response = readHelloResponse(bytes);
     this.#connecting = null;
     if (response.type === 'refusal') {
       socket.close('refused');
       const error = new HandshakeError(response);
-      if (WRONG_LISTENER.includes(response.code)) return race.next(error);
-      return this.#attemptFailed(url, error);
+      if (!WRONG_LISTENER.includes(response.code)) return this.#attemptFailed(url, error);
+      const mayRepeat = ++attempt.wrongListeners < WRONG_LISTENERS_MAX;
+      return race.next(error, mayRepeat ? this.#target.sharedHosts?.() : []);
     }
     socket.linkVersion = version ?? legacyVersion(response.feature);
     const owner = this.#events.up(socket, response, url);

@@ -32,6 +32,8 @@ import { ReverseDialer, ReverseRequests } from './reverse-connections.js';
 import type { LinkPath } from './link-server.js';
 
 export interface PeerLinksPorts extends LinkPorts {
+  /** A host that leads to any member's peer port, such as a load balancer, or ''. */
+  readonly fallbackHost?: string;
   identity(): LinkIdentity;
   /** Returns a member's Raft slot, or 0 if it has none, in which case its frames are dropped. */
   slotOf(memberId: bigint): number;
@@ -123,7 +125,8 @@ export class PeerLinks {
     const local = hexId(this.#ports.identity().memberId);
     const target = memberTarget(this.#options, this.#ports, id, '/raft');
     const label = name === '' ? target.label : `${name} (${target.label})`;
-    const dialer = new Dialer(this.#options, this.#ports, { ...target, label }, urls, {
+    const sharedHosts = (): string[] => this.#sharedHosts();
+    const dialer = new Dialer(this.#options, this.#ports, { ...target, label, sharedHosts }, urls, {
       up: (socket, response, url) => this.#up(peer, socket, response, url),
       refused: (...reason) => this.#events.refused(id, ...reason),
       failed() {},
@@ -140,6 +143,16 @@ export class PeerLinks {
     this.#peers.set(id, peer);
     this.#updateTunnel(id);
     this.#ports.probe.gauge('etcd_network_known_peers', 1, peer.pair);
+  }
+
+  /**
+   * The fallback host is dialed only until a majority is connected. Those members report the other
+   * addresses, and attempts to reach a member that is down would only disturb them.
+   */
+  #sharedHosts(): string[] {
+    const { fallbackHost } = this.#ports;
+    const connected = [...this.#peers.values()].filter(({ sender }) => sender !== null).length;
+    return fallbackHost && 2 * (connected + 1) <= this.#peers.size + 1 ? [fallbackHost] : [];
   }
 
   /** Closes both connections of a removed member. */

@@ -1,7 +1,7 @@
 // Tests that links reach a member whose DNS record is wrong, over real sockets with a fake resolver.
 // Connections on the loopback interface come from 127.0.0.1, so other hosts are at 127.0.0.2.
 import { once } from 'node:events';
-import { connect } from 'node:net';
+import { connect, createServer } from 'node:net';
 import { Worker } from 'node:worker_threads';
 import { until } from '@conclave/testkit/until';
 import { gatewayDial } from './gateway-dial.js';
@@ -22,6 +22,7 @@ import {
 import { testPorts } from './testing/loopback.js';
 
 const ELSEWHERE = '127.0.0.2';
+const BALANCER = 'peers.test';
 
 afterEach(cleanUp);
 
@@ -43,6 +44,23 @@ async function dropPackets(port: number): Promise<void> {
     cleanups.push(() => socket.destroy());
     await once(socket, 'connect');
   }
+}
+
+/** Forwards connections to `port` to the targets in rotation. Returns the targets that were chosen. */
+async function startBalancer(port: number, targets: readonly Member[]): Promise<Member[]> {
+  const chosen: Member[] = [];
+  const server = createServer((client) => {
+    const target = targets[chosen.length % targets.length] as Member;
+    chosen.push(target);
+    const upstream = connect(target.port, SOURCE);
+    for (const socket of [client, upstream]) socket.on('error', () => undefined);
+    client.pipe(upstream).pipe(client);
+    cleanups.push(() => [client.destroy(), upstream.destroy()]);
+  });
+  cleanups.push(() => server.close());
+  await once(server.listen(port, ELSEWHERE), 'listening');
+  records.set(BALANCER, ELSEWHERE);
+  return chosen;
 }
 
 const FAULTS: Readonly<Record<string, (member: Member) => unknown>> = {
@@ -98,6 +116,38 @@ const FAULTS: Readonly<Record<string, (member: Member) => unknown>> = {
     const pairs = [a, b, c].flatMap((x) => [a, b, c].filter((y) => y !== x).map((y) => link(x, y)));
     await Promise.all(pairs);
     await until(() => linked.size === 3);
+  });
+
+  test('reaches a peer through the fallback host, which first leads to other members', async () => {
+    const a = await startMember(1n, { fallbackHost: BALANCER });
+    const [b, c] = [await startMember(2n), await startMember(3n)];
+    for (const { host } of [a, b]) records.set(host, 'no response');
+    const chosen = await startBalancer(b.port, [a, c, b]);
+    await link(a, b);
+    expect([chosen.map(({ id }) => id), a.refusals]).toEqual([[1n, 3n, 2n], []]);
+    await reaches(b, a);
+  });
+
+  test('does not dial the fallback host while a majority is connected', async () => {
+    const a = await startMember(1n, { fallbackHost: BALANCER });
+    const [b, c] = [await startMember(2n), await startMember(3n)];
+    await link(a, b);
+    records.delete(c.host);
+    const chosen = await startBalancer(c.port, [b]);
+    a.peers.setPeer(c.id, '', [c.url]);
+    await until(() => a.errors.includes(`${c.url}: ENOTFOUND ${c.host}`));
+    expect(chosen.length).toBe(0);
+  });
+
+  test('verifies a peer behind the fallback host against the host name of its URL', async () => {
+    const tlsFor = await newAuthority();
+    const a = await startMember(1n, { tls: await tlsFor('m1.test'), fallbackHost: BALANCER });
+    const b = await startMember(2n, { tls: await tlsFor('m2.test') });
+    const impostor = await startMember(2n, { tls: await tlsFor(BALANCER) });
+    records.delete(b.host);
+    const chosen = await startBalancer(b.port, [impostor, b]);
+    await link(a, b);
+    expect(chosen.map(({ port }) => port)).toEqual([impostor.port, b.port]);
   });
 
   test('resolves the name again while its old address drops packets', async () => {

@@ -39,7 +39,7 @@ export interface DialRaceEvents {
  */
 export type Tunnel = (done: (result: Socket | Error) => void) => () => void;
 
-/** An IP address or a tunnel. */
+/** An IP address, a host name or a tunnel. */
 export type Fallback = string | Tunnel;
 
 /** Null stands for the URL's host. */
@@ -80,9 +80,14 @@ export class DialRace {
     if (this.#headStart === null) this.#advance();
   }
 
-  /** Continues with the remaining routes, because the connected socket led to `error`. */
-  next(error: Error): void {
-    if (this.#winner?.route === null) this.#error = error;
+  /**
+   * Continues with the remaining routes, because the connected socket led to `error`. If that socket's
+   * route is in `repeatable`, it is dialed again after them.
+   */
+  next(error: Error, repeatable: readonly Fallback[] = []): void {
+    const route = this.#winner?.route;
+    if (route === null) this.#error = error;
+    else if (route !== undefined && repeatable.includes(route)) this.#queued.push(route);
     this.#winner = null;
     this.#advance();
   }

@@ -11,6 +11,13 @@ export const CLUSTERING = defineFlags([
     'Comma-separated peer URLs of this member to advertise to the rest of the cluster.',
   ],
   [
+    'peer-fallback-host',
+    'string',
+    '',
+    'Host that forwards connections to any member, such as a load balancer. A member that cannot ' +
+      'reach a majority at their peer URLs also dials this host, on the ports of those URLs.',
+  ],
+  [
     'initial-cluster',
     'string',
     '',

@@ -49,6 +49,7 @@ interface Placement {
   readonly address?: string;
   readonly port?: number;
   readonly tls?: Tls;
+  readonly fallbackHost?: string;
   readonly options?: Partial<typeof OPTIONS>;
 }
 
@@ -71,6 +72,7 @@ export async function startMember(id: bigint, placement: Placement = {}) {
     probe,
     tls,
     lookup,
+    fallbackHost: placement.fallbackHost ?? '',
     addresses: new PeerAddresses(testPorts().clock),
     identity: () => self,
     slotOf: Number,
