@@ -26,6 +26,7 @@
           valueFrom:
             fieldRef: { fieldPath: "metadata.annotations['conclave/force-new-cluster']" }
         {{- /* A release that does not have a setting ignores its variable, but would reject its flag. */}}
+        - { name: CONCLAVE_PEER_FALLBACK_HOST, value: {{ include "conclave.host" (list . "-peers") | quote }} }
         {{- with $values.autoFinalizeAfter }}
         - { name: CONCLAVE_AUTO_FINALIZE_AFTER, value: {{ quote . }} }
         {{- end }}

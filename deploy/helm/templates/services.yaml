@@ -40,6 +40,19 @@ spec:
   ports:
     - { name: client, port: 2379, targetPort: client }
     - { name: peer, port: 2380, targetPort: peer }
+---
+# Reaches any member at a fixed address. Members use it after they have all restarted, when none is ready
+# and DNS still returns their previous addresses.
+apiVersion: v1
+kind: Service
+metadata:
+  {{- include "conclave.metadata" (list . "-peers" "member") | nindent 2 }}
+spec:
+  publishNotReadyAddresses: true
+  selector:
+    {{- include "conclave.selector" (list . "member") | nindent 4 }}
+  ports:
+    - { name: peer, port: 2380, targetPort: peer }
 {{- if .Values.gateways.replicas }}
 ---
 # Lists the gateways, for Prometheus and for client-side load balancing.

@@ -207,6 +207,9 @@ withHelm('values become flags, and each file that a flag names is mounted', asyn
     ]),
   );
   expect(env).toContainEqual({ name: 'CONCLAVE_AUTO_FINALIZE_AFTER', value: 'never' });
+  const peers = 'kv-conclave-peers.data.svc.cluster.local';
+  expect(env).toContainEqual({ name: 'CONCLAVE_PEER_FALLBACK_HOST', value: peers });
+  expect(objects['Service/kv-conclave-peers'].spec.publishNotReadyAddresses).toBe(true);
   expect(envFrom).toEqual([{ secretRef: { name: 's3' } }]);
   const mounts = volumeMounts.map(({ mountPath }: Manifest) => mountPath);
   const directories = args.flatMap((arg: string) => /-file=(.*)\//.exec(arg)?.[1] ?? []);
