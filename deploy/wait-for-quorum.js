@@ -16,8 +16,10 @@ const { setTimeout: sleep } = require('node:timers/promises');
 
 const POLL_MS = 500;
 const TIMEOUT_MS = 3000;
-/** How many consecutive checks must agree. No member is ready during an election, so a failure needs many. */
-const CHECKS = { stop: 2, wait: Infinity, fail: 30 };
+/** How many consecutive checks must agree. */
+const CHECKS = { stop: 2, wait: Infinity, fail: 5 };
+/** No member is ready during an election, so a failure must also last this long. */
+const FAILURE_MS = 15_000;
 /** A smaller cluster never has a quorum without one of its members. */
 const MEMBERS_MIN = 3;
 
@@ -105,10 +107,12 @@ async function main() {
     server.listen(Number(stopUrl.port), stopUrl.hostname);
   }
   const prefixes = { stop: 'may stop', wait: 'is needed for quorum', fail: 'cannot check quorum' };
-  for (let last = null, count = 0; ; await sleep(POLL_MS)) {
+  for (let last = null, count = 0, sinceMs = 0; ; await sleep(POLL_MS)) {
     const verdict = await check().catch((error) => ({ action: 'fail', reason: error.message }));
     count = verdict.action === last?.action ? count + 1 : 1;
-    const isFinal = count >= CHECKS[verdict.action];
+    if (count === 1) sinceMs = performance.now();
+    const isBrief = verdict.action === 'fail' && performance.now() - sinceMs < FAILURE_MS;
+    const isFinal = count >= CHECKS[verdict.action] && !isBrief;
     if (isFinal || (verdict.action === 'wait' && verdict.reason !== last?.reason)) {
       console.error(`${self} ${prefixes[verdict.action]}: ${verdict.reason}`);
     }
