@@ -12,6 +12,8 @@ import { PASSWORD } from './observe.js';
 /** A scenario may return a note for the summary. */
 export type Scenarios = Record<string, (deployment: Deployment) => Promise<string | void>>;
 
+export const BACKUP_URL = 'file:///backup';
+
 export const PORT_VARIABLES = [
   'GATEWAY1',
   'GATEWAY2',
@@ -133,6 +135,35 @@ export class Deployment {
     const containers = await this.project.compose('ps', '-q');
     await this.project.up();
     assert.equal(await this.project.compose('ps', '-q'), containers, '`up` recreated containers');
+  }
+
+  /** Enables encrypted continuous backup if necessary, stops the writers, and waits for the upload. */
+  async backUp(): Promise<void> {
+    const { project, folder, ledger } = this;
+    const [directory, keyFile] = [path.join(folder, 'archive'), path.join(folder, 'backup.key')];
+    if (!fs.existsSync(directory)) {
+      fs.mkdirSync(directory);
+      fs.writeFileSync(keyFile, randomBytes(32).toString('base64'));
+      fs.chmodSync(directory, 0o777);
+      fs.chmodSync(keyFile, 0o644);
+      await this.restartWith({
+        CONCLAVE_BACKUP_URL: BACKUP_URL,
+        CONCLAVE_BACKUP_VOLUME: directory,
+        CONCLAVE_BACKUP_KEY_FILE: keyFile,
+      });
+    }
+    await ledger.more(500);
+    await ledger.stop();
+    await this.uploaded();
+  }
+
+  async uploaded(): Promise<void> {
+    const { project } = this;
+    await until('the backup has the latest revision', 60, async () => {
+      const leader = await project.leader();
+      const revision = await project.metric(leader, 'etcd_debugging_mvcc_current_revision');
+      return (await project.metric(leader, 'conclave_archive_revision')) >= revision;
+    });
   }
 }
 
@@ -276,28 +307,11 @@ async function restoreSnapshot(deployment: Deployment): Promise<string> {
   return startRestored(deployment);
 }
 
-/** Enables encrypted continuous backup on the running cluster, and starts a new cluster from it. */
+/** Starts a new cluster from the continuous backup. */
 async function restoreBackup(deployment: Deployment): Promise<string> {
-  const { project, folder, ledger } = deployment;
-  const [directory, keyFile] = [path.join(folder, 'archive'), path.join(folder, 'backup.key')];
-  fs.mkdirSync(directory);
-  fs.writeFileSync(keyFile, randomBytes(32).toString('base64'));
-  fs.chmodSync(directory, 0o777);
-  fs.chmodSync(keyFile, 0o644);
-  await deployment.restartWith({
-    CONCLAVE_BACKUP_URL: 'file:///backup',
-    CONCLAVE_BACKUP_VOLUME: directory,
-    CONCLAVE_BACKUP_KEY_FILE: keyFile,
-  });
-  await ledger.more(500);
-  await ledger.stop();
-  await until('the backup has the latest revision', 60, async () => {
-    const leader = await project.leader();
-    const revision = await project.metric(leader, 'etcd_debugging_mvcc_current_revision');
-    return (await project.metric(leader, 'conclave_archive_revision')) >= revision;
-  });
-  await project.destroy();
-  project.env['CONCLAVE_RESTORE_FROM'] = 'file:///backup';
+  await deployment.backUp();
+  await deployment.project.destroy();
+  deployment.project.env['CONCLAVE_RESTORE_FROM'] = BACKUP_URL;
   return startRestored(deployment);
 }
 

@@ -23,6 +23,8 @@ export class Ledger {
   lastFailure = '';
   /** The longest time between two responses since `mark`. */
   longestGapMs = 0;
+  /** When that gap ended. */
+  resumedAtMs = 0;
   /** Values by key, of acknowledged puts only. */
   readonly #acknowledged = new Map<string, string>();
   #clients: Etcd3[] = [];
@@ -66,6 +68,11 @@ export class Ledger {
     await Promise.all(this.#writers);
   }
 
+  /** Call after the cluster's data was deleted on purpose. The writers must not be running. */
+  forget(): void {
+    this.#acknowledged.clear();
+  }
+
   /** Resolves when `count` more puts have been acknowledged. */
   async more(count: number, seconds = 60): Promise<void> {
     const goal = this.#acknowledged.size + count;
@@ -94,8 +101,9 @@ export class Ledger {
       try {
         await client.put(key).value(value);
         this.#acknowledged.set(key, value);
-        this.longestGapMs = Math.max(this.longestGapMs, Date.now() - this.#lastResponseMs);
-        this.#lastResponseMs = Date.now();
+        const gapMs = Date.now() - this.#lastResponseMs;
+        this.#lastResponseMs += gapMs;
+        if (gapMs > this.longestGapMs) [this.longestGapMs, this.resumedAtMs] = [gapMs, Date.now()];
       } catch (error) {
         this.failures++;
         this.lastFailure = messageOf(error);

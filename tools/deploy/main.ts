@@ -7,12 +7,14 @@ import * as path from 'node:path';
 import { freePorts } from '@conclave/testkit/ports';
 import { type Options, defineCommand, exitAfter, messageOf, selection } from '../command.js';
 import { CLUSTER_SCENARIOS, Deployment, PORT_VARIABLES } from './deployment.js';
+import { DISASTER_SCENARIOS } from './disasters.js';
 import { docker, seconds } from './engine.js';
 import { helmTest } from './helm/main.js';
 import { IMAGE_SCENARIOS } from './image.js';
 import { OBSERVERS, TELEMETRY_VARIABLES, startObservers } from './observe.js';
 
-const SCENARIOS = Object.keys({ ...IMAGE_SCENARIOS, ...CLUSTER_SCENARIOS });
+const UNDER_WRITES = { ...CLUSTER_SCENARIOS, ...DISASTER_SCENARIOS };
+const SCENARIOS = Object.keys({ ...IMAGE_SCENARIOS, ...UNDER_WRITES });
 const FLAGS = {
   only: ['', `Scenarios to run: ${SCENARIOS.join(', ')}`],
   image: ['', 'Test this image instead of building one'],
@@ -37,11 +39,11 @@ async function testScenarios(deployment: Deployment, selected: readonly string[]
   for (const [id, scenario] of Object.entries(IMAGE_SCENARIOS)) {
     if (selected.includes(id)) await step(id, () => scenario(deployment));
   }
-  if (!selected.some((id) => id in CLUSTER_SCENARIOS)) return;
+  if (!selected.some((id) => id in UNDER_WRITES)) return;
   await step('up', () => deployment.start());
   await step('bootstrap by discovery', () => deployment.checkBootstrap());
   await step('etcdctl', () => deployment.checkEtcdctl());
-  for (const [id, scenario] of Object.entries(CLUSTER_SCENARIOS)) {
+  for (const [id, scenario] of Object.entries(UNDER_WRITES)) {
     if (!selected.includes(id)) continue;
     await step(id, async () => {
       const failures = ledger.failures;

@@ -13,6 +13,7 @@ export interface Pod {
     containerStatuses?: {
       ready: boolean;
       restartCount: number;
+      state: { running?: { startedAt: string } };
       lastState: { terminated?: { reason: string; exitCode: number } };
     }[];
   };

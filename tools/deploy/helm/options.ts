@@ -12,8 +12,11 @@ export const FLAGS = {
   scenarios: ['', 'Comma-separated scenarios to run instead of all'],
   set: [[], 'A chart value, such as image.pullPolicy=Never; can be repeated'],
   largeMegabytes: [1_000, 'The data size of wipe-large'],
-  backupUrl: ['', 'An s3:// URL for restore; needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY'],
-  ignoreTimeLimits: [false, 'Report the time of a wipe without failing if it is too long'],
+  backupUrl: ['', 'An s3:// URL for the backup; needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY'],
+  ignoreTimeLimits: [
+    false,
+    'Report the time of a wipe or restart without failing if it is too long',
+  ],
   keep: [false, 'Leave the namespace in place'],
 } as const;
 

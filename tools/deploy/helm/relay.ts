@@ -7,12 +7,16 @@ import type { Namespace } from './namespace.js';
 
 const POD = 'relay';
 
-/** Closes client connections without a reset, which would end the port-forward. */
+/**
+ * Closes client connections without a reset, which would end the port-forward. Without the timeout, a
+ * connection that was routed to a deleted pod would block the client for two minutes.
+ */
 const RELAY_PROGRAM = `
 const net = require('node:net');
 process.on('SIGTERM', () => process.exit(0));
 net.createServer({ noDelay: true }, (client) => {
   const server = net.connect({ host: process.argv[1], port: 2379, noDelay: true });
+  server.setTimeout(1000, () => server.destroy()).on('connect', () => server.setTimeout(0));
   client.pipe(server).pipe(client);
   client.on('error', () => {}).on('close', () => server.destroy());
   server.on('error', () => {}).on('close', () => client.unpipe(server).resume().end());

@@ -3,7 +3,7 @@ import * as assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import * as path from 'node:path';
 import { Client } from '@conclave/sdk';
-import { ClusterService, type Member } from '@conclave/wire';
+import { ClusterService, MaintenanceService, type Member } from '@conclave/wire';
 import { ROOT } from '../../workspace/files.js';
 import { until } from '../engine.js';
 import { type ClientSecrets, Ledger } from '../ledger.js';
@@ -29,12 +29,16 @@ const SECURE_VALUES = {
   podSecurityContext: { runAsUser: OTHER_UID, runAsGroup: 0, fsGroup: OTHER_UID },
 };
 
+type Values = Readonly<Record<string, string | number>>;
+
 export class Release {
   readonly isSecure: boolean;
   /** Set by `connect`. */
   relay: Awaited<ReturnType<typeof startRelay>> | undefined;
   ledger!: Ledger;
   client!: Client;
+  /** The location of the backup below `--backup-url`. */
+  backupPath: string;
   /** The values that `apply` has set so far. */
   readonly #sets = new Map<string, string | number>();
 
@@ -44,13 +48,14 @@ export class Release {
     readonly options: HelmOptions,
   ) {
     this.isSecure = profile === 'secure';
+    this.backupPath = namespace.name;
   }
 
   /** Where this release stores its continuous backup, or ''. */
   get backupUrl(): string {
     if (this.options.backupUrl === '') return '';
     const url = new URL(this.options.backupUrl);
-    url.pathname = path.posix.join('/', url.pathname, this.namespace.name);
+    url.pathname = path.posix.join('/', url.pathname, this.backupPath);
     return url.href;
   }
 
@@ -72,7 +77,12 @@ export class Release {
   }
 
   /** Installs or upgrades the release with these additional values, and waits until it is ready. */
-  async apply(changes: Readonly<Record<string, string | number>>, chart = CHART): Promise<void> {
+  apply(changes: Values, chart = CHART): Promise<void> {
+    return this.submit(changes, chart, ['--wait', `--timeout=${2 * WAIT_S}s`]);
+  }
+
+  /** Like `apply`, but does not wait. */
+  async submit(changes: Values, chart = CHART, flags: readonly string[] = []): Promise<void> {
     for (const [key, value] of Object.entries(changes)) this.#sets.set(key, value);
     const secrets = { credentialsSecret: 's3', encryptionSecret: 'backup-key' };
     const file = this.namespace.writeJson('values', {
@@ -84,8 +94,7 @@ export class Release {
       ...[...this.#sets].map(([key, value]) => `--set-json=${key}=${JSON.stringify(value)}`),
       ...this.options.set.map((set) => `--set=${set}`),
     ];
-    const wait = ['--wait', `--timeout=${2 * WAIT_S}s`];
-    await this.namespace.helm('upgrade', '--install', NAME, chart, '-f', file, ...sets, ...wait);
+    await this.namespace.helm('upgrade', '--install', NAME, chart, '-f', file, ...sets, ...flags);
   }
 
   /** Connects with the current client certificate, and starts or restarts the writers. */
@@ -115,6 +124,13 @@ export class Release {
 
   async members(): Promise<readonly Member[]> {
     return (await this.client.request(ClusterService.memberList, { linearizable: true })).members;
+  }
+
+  async leader(): Promise<Member> {
+    const status = await this.client.request(MaintenanceService.status, {});
+    const found = (await this.members()).find(({ ID }) => ID === status.leader);
+    assert.ok(found, 'the cluster has no leader');
+    return found;
   }
 
   /** Runs conclavectl in the first member's pod, which has the credentials of root. */

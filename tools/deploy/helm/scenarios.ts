@@ -4,8 +4,9 @@
  */
 import * as assert from 'node:assert/strict';
 import { X509Certificate, randomBytes } from 'node:crypto';
-import { KvService, MaintenanceService, type Member, PutRequest } from '@conclave/wire';
+import { KvService, type Member, PutRequest } from '@conclave/wire';
 import { seconds, until } from '../engine.js';
+import { lostQuorum, missingVolumes, reinstall, restore, volumesReturn } from './disasters.js';
 import { certificateSerials } from './relay.js';
 import { GATEWAYS, MEMBERS, NAME, type Release, WAIT_S, imageValues, isReady } from './release.js';
 
@@ -18,6 +19,7 @@ export interface Scenario {
 }
 
 const WIPE_S_MAX = 20;
+const RESTART_S_MAX = 10;
 const LARGE_WIPE_S_MAX = 60;
 const VALUE_BYTES = 10_000;
 const VALUES_PER_MEGABYTE = 100;
@@ -30,7 +32,8 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   rollback: { run: rollback, failsNoWrite: true },
   'delete-pod': { run: deletePod },
   wipe: { run: (release) => wipe(release, WIPE_S_MAX) },
-  'restart-all': { run: restartAll },
+  'restart-members': { run: (release) => restartAll(release, MEMBERS) },
+  'restart-all': { run: (release) => restartAll(release, `app.kubernetes.io/instance=${NAME}`) },
   scale: { run: scale },
   upgrade: { run: upgrade, failsNoWrite: true },
   'degraded-upgrade': { run: degradedUpgrade, failsNoWrite: true },
@@ -39,15 +42,16 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     run: rotateCertificates,
     skips: ({ isSecure }) => !isSecure && 'requires TLS',
   },
-  restore: { run: restore, skips: ({ backupUrl }) => backupUrl === '' && 'requires --backup-url' },
+  'lost-quorum': { run: lostQuorum },
+  'missing-volumes': { run: missingVolumes, skips: lacksBackup },
+  restore: { run: restore, skips: lacksBackup },
+  'volumes-return': { run: volumesReturn, skips: lacksBackup },
+  reinstall: { run: reinstall },
   'wipe-large': { run: wipeLarge },
 };
 
-async function leader(release: Release): Promise<Member> {
-  const status = await release.client.request(MaintenanceService.status, {});
-  const found = (await release.members()).find(({ ID }) => ID === status.leader);
-  assert.ok(found, 'the cluster has no leader');
-  return found;
+function lacksBackup({ backupUrl }: Release): string | false {
+  return backupUrl === '' && 'requires --backup-url';
 }
 
 async function memberIds(release: Release): Promise<bigint[]> {
@@ -60,7 +64,7 @@ async function podUids({ namespace }: Release, selector: string): Promise<string
 
 async function deletePod(release: Release): Promise<string> {
   const ids = await memberIds(release);
-  const { name } = await leader(release);
+  const { name } = await release.leader();
   const time = await seconds(async () => {
     await release.namespace.kubectl('delete', 'pod', name);
     await release.whole();
@@ -71,7 +75,7 @@ async function deletePod(release: Release): Promise<string> {
 
 /** Deletes the leader's pod and volume. The time includes provisioning the new volume. */
 async function wipe(release: Release, secondsMax: number): Promise<string> {
-  const old = await leader(release);
+  const old = await release.leader();
   const votes = ({ ID, name, isLearner }: Member): boolean =>
     name === old.name && ID !== old.ID && !isLearner;
   const time = await seconds(async () => {
@@ -109,22 +113,27 @@ async function wipeLarge(release: Release): Promise<string> {
   return `with ${largeMegabytes} MB, ${await wipe(release, LARGE_WIPE_S_MAX)}`;
 }
 
-async function restartAll(release: Release): Promise<string> {
+/** Deletes the pods at once. The result assumes that the nodes' clocks agree with this machine's. */
+async function restartAll(release: Release, selector: string): Promise<string> {
   const { namespace, ledger } = release;
-  const addresses = async (): Promise<unknown[]> =>
-    (await namespace.pods(MEMBERS)).map(({ status }) => status.podIP);
-  const [ids, before] = [await memberIds(release), await addresses()];
-  const time = await seconds(async () => {
-    await namespace.kubectl('delete', 'pods', `--selector=app.kubernetes.io/instance=${NAME}`);
-    await ledger.more(10, WAIT_S);
-  });
+  const [ids, before] = [await memberIds(release), await namespace.pods(MEMBERS)];
+  await namespace.kubectl('delete', 'pods', `--selector=${selector}`);
+  await ledger.more(10, WAIT_S);
   await release.whole();
   await until('the gateways are ready', WAIT_S, async () =>
     (await namespace.pods(GATEWAYS)).every(isReady),
   );
   assert.deepEqual(await memberIds(release), ids, 'members with data must keep their IDs');
-  const changed = (await addresses()).filter((address, i) => address !== before[i]).length;
-  return `writes resume after ${time} s; ${changed} of 3 members have new addresses`;
+  const after = await namespace.pods(MEMBERS);
+  const moved = after.filter(({ status }, i) => status.podIP !== before[i]?.status.podIP).length;
+  // The second member completes the quorum. Kubernetes rounds these times down to a second.
+  const [, quorumMs = NaN] = after
+    .map(({ status }) => Date.parse(status.containerStatuses?.[0]?.state.running?.startedAt ?? ''))
+    .sort((a, b) => a - b);
+  const time = (ledger.resumedAtMs - quorumMs) / 1000;
+  const result = `writes resume ${time.toFixed(1)} s after two members run (limit ${RESTART_S_MAX} s)`;
+  assert.ok(time <= RESTART_S_MAX || release.options.ignoreTimeLimits, result);
+  return `${result}; ${moved} of 3 members have new addresses`;
 }
 
 /** The second scale-up starts on the volumes of removed members, and is undone by a rollback. */
@@ -136,7 +145,7 @@ async function scale(release: Release): Promise<string> {
       await release.whole(size);
     });
   const up = await resize(5);
-  const { clientURLs } = await leader(release);
+  const { clientURLs } = await release.leader();
   await release.conclavectl('move-leader', `${NAME}-4`, '--endpoints', clientURLs.join());
   const down = await resize(3);
   const again = await resize(5);
@@ -266,22 +275,4 @@ async function rotateCertificates(release: Release): Promise<string> {
   await release.connect();
   await deletePod(release);
   return `${listeners.length} listeners present the new certificate after ${time} s`;
-}
-
-/** Deletes the release and its volumes, and installs it again from the continuous backup. */
-async function restore(release: Release): Promise<string> {
-  const { namespace, client } = release;
-  await release.ledger.stop();
-  const revision = (await client.request(MaintenanceService.status, {})).header?.revision ?? 0;
-  await until(`revision ${revision} is in the backup`, WAIT_S, async () => {
-    const pod = `/api/v1/namespaces/${namespace.name}/pods/${(await leader(release)).name}`;
-    const metrics = await namespace.kubectl('get', '--raw', `${pod}:2381/proxy/metrics`);
-    return Number(/^conclave_archive_revision (\S+)/m.exec(metrics)?.[1]) >= revision;
-  });
-  await namespace.helm('uninstall', NAME, '--wait');
-  await namespace.kubectl('delete', 'pvc', '--all');
-  const time = await seconds(() => release.apply({ 'backup.restoreFrom': release.backupUrl }));
-  await release.connect();
-  await release.whole();
-  return `a new release starts from revision ${revision} in ${time} s`;
 }

@@ -1,0 +1,148 @@
+/** The scenarios that lose volumes. Each follows the steps in docs/guides/operators/helm.md. */
+import * as assert from 'node:assert/strict';
+import { KvService } from '@conclave/wire';
+import { messageOf } from '../../command.js';
+import { seconds, until } from '../engine.js';
+import { MEMBERS, NAME, type Release, WAIT_S, isReady } from './release.js';
+
+const PODS = [0, 1, 2].map((ordinal) => `${NAME}-${ordinal}`);
+
+async function logged({ namespace }: Release, pod: string, text: string): Promise<void> {
+  await until(`${pod} logs "${text}"`, WAIT_S, async () =>
+    (await namespace.kubectl('logs', pod)).includes(text),
+  );
+}
+
+/** Stops the writers, and returns the last revision once it is in the backup. */
+async function backUp(release: Release): Promise<number> {
+  await release.ledger.stop();
+  const { header } = await release.client.request(KvService.range, { key: Buffer.from('none') });
+  const revision = header?.revision ?? 0;
+  await uploaded(release, revision);
+  return revision;
+}
+
+async function uploaded({ namespace }: Release, revision: number): Promise<void> {
+  const revisionOf = async (pod: string): Promise<number> => {
+    const url = `/api/v1/namespaces/${namespace.name}/pods/${pod}:2381/proxy/metrics`;
+    const metrics = await namespace.kubectl('get', '--raw', url);
+    return Number(/^conclave_archive_revision (\S+)/m.exec(metrics)?.[1]);
+  };
+  await until(`revision ${revision} is in the backup`, WAIT_S, async () =>
+    (await Promise.all(PODS.map(revisionOf))).some((one) => one >= revision),
+  );
+}
+
+/** Deletes the release and all its claims. */
+async function uninstall({ namespace }: Release): Promise<void> {
+  await namespace.helm('uninstall', NAME, '--wait');
+  await namespace.kubectl('delete', 'pvc', '--all');
+}
+
+/** With the usual grace period, the members would keep their quorum and repair each other. */
+async function loseVolumes({ namespace }: Release, pods: readonly string[]): Promise<void> {
+  await namespace.kubectl('delete', '--wait=false', ...pods.map((pod) => `pvc/data-${pod}`));
+  await namespace.kubectl('delete', 'pod', '--grace-period=1', ...pods);
+}
+
+async function resume(release: Release): Promise<void> {
+  await release.connect();
+  await release.whole();
+}
+
+/** Loses two of three volumes, and continues from the third. */
+export async function lostQuorum(release: Release): Promise<string> {
+  const { namespace } = release;
+  const [survivor = '', ...lost] = PODS;
+  await release.ledger.stop();
+  // After a linearizable read, the survivor has every acknowledged write.
+  await release.conclavectl('get', 'none');
+  await loseVolumes(release, lost);
+  for (const pod of lost) await logged(release, pod, 'waiting to join the cluster');
+  const advice = await release.conclavectl('doctor').catch(messageOf);
+  assert.match(advice, new RegExp(`no-quorum[^]*${survivor}: .*newest`));
+  const time = await seconds(async () => {
+    await namespace.kubectl('annotate', 'pod', survivor, 'conclave/force-new-cluster=true');
+    await namespace.kubectl('exec', survivor, '--', 'sh', '-c', 'kill 1');
+    await logged(release, survivor, 'forcing restart member');
+    await namespace.kubectl('annotate', 'pod', survivor, 'conclave/force-new-cluster-');
+    await resume(release);
+  });
+  // A new pod has no record of the restart, which the caller would report.
+  await namespace.kubectl('delete', 'pod', survivor);
+  await release.whole();
+  return `three members vote ${time} s after the annotation`;
+}
+
+/** All members start on empty volumes. They must wait until they are told to restore the backup. */
+export async function missingVolumes(release: Release): Promise<string> {
+  const { namespace } = release;
+  const revision = await backUp(release);
+  await release.apply({ 'backup.restoreFrom': '' });
+  await loseVolumes(release, PODS);
+  for (const pod of PODS) await logged(release, pod, 'existing cluster');
+  assert.ok(!(await namespace.pods(MEMBERS)).some(isReady), 'an empty member is ready');
+  const time = await seconds(async () => {
+    await release.submit({ 'backup.restoreFrom': release.backupUrl });
+    await namespace.kubectl('delete', 'pods', `--selector=${MEMBERS}`);
+    await resume(release);
+  });
+  return `the members wait, and then restore revision ${revision} in ${time} s`;
+}
+
+/** Installs the release again from the continuous backup. */
+export async function restore(release: Release): Promise<string> {
+  const revision = await backUp(release);
+  await uninstall(release);
+  const time = await seconds(() => release.apply({ 'backup.restoreFrom': release.backupUrl }));
+  await resume(release);
+  return `a new release starts from revision ${revision} in ${time} s`;
+}
+
+/**
+ * One start without the data restores the backup as a new timeline. The data returns and takes more
+ * writes, which the next restore must include. Another data directory stands for the missing volumes.
+ */
+export async function volumesReturn(release: Release): Promise<string> {
+  const startIn = async (directory: string): Promise<void> => {
+    await release.namespace.helm('uninstall', NAME, '--wait');
+    await until('the members have stopped', WAIT_S, async () => {
+      return (await release.namespace.pods(MEMBERS)).length === 0;
+    });
+    await release.apply({
+      'members.flags.data-dir': directory,
+      'backup.restoreFrom': release.backupUrl,
+    });
+  };
+  const revision = await backUp(release);
+  await startIn('/data/empty');
+  await uploaded(release, revision);
+  await startIn('/data/conclave');
+  await resume(release);
+  await release.ledger.more(500, WAIT_S);
+  await until('doctor reports the newer timeline', WAIT_S, async () =>
+    (await release.conclavectl('doctor').catch(messageOf)).includes('backup-forked'),
+  );
+  return restore(release);
+}
+
+/** Installs an empty release under the same name. With a backup, that requires another URL. */
+export async function reinstall(release: Release): Promise<string> {
+  const { namespace, ledger, backupUrl } = release;
+  await ledger.stop();
+  await uninstall(release);
+  const time = await seconds(async () => {
+    await release.submit({ 'backup.restoreFrom': '' });
+    if (backupUrl !== '') {
+      for (const pod of PODS) await logged(release, pod, 'holds the backup of an existing cluster');
+      release.backupPath += '-new';
+      await release.submit({});
+      await namespace.kubectl('delete', 'pods', `--selector=${MEMBERS}`);
+    }
+    await release.apply({});
+  });
+  assert.equal(await release.conclavectl('get', '--prefix', 'deploy/', '--limit=1'), '');
+  ledger.forget();
+  await resume(release);
+  return `an empty release is ready after ${time} s`;
+}
