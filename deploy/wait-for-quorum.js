@@ -1,12 +1,14 @@
 // Runs in a member's container, and waits until the other members have a quorum without that member.
 //
-//   node -e "$(cat wait-for-quorum.js)" [NAME PEER_URL [HOST:PORT]]
+//   node -e "$(cat wait-for-quorum.js)" [NAME PEER_URL [HOST:PORT [SERVICE]]]
 //
 // Exits with status 0 if the member may stop, and with status 1 if no member is ready or the member list is
 // unavailable. It is passed as text and uses only routes of released members, so it works with earlier images.
 //
 // With HOST:PORT, it listens there while it runs, and treats a member that does the same as stopping. Of two such
 // members, the first by name stops and the second waits. If all are stopping, the cluster is being shut down.
+// The same is true if the DNS name SERVICE no longer exists, which also makes the other members' names disappear.
+const { lookup } = require('node:dns/promises');
 const { readFileSync } = require('node:fs');
 const net = require('node:net');
 const { setTimeout: sleep } = require('node:timers/promises');
@@ -24,8 +26,12 @@ const FAILURE_MS = 15_000;
 const MEMBERS_MIN = 3;
 
 const { env } = process;
-const [self = env.CONCLAVE_NAME, peerUrl = env.CONCLAVE_INITIAL_ADVERTISE_PEER_URLS, stopAddress] =
-  process.argv.slice(1);
+const [
+  self = env.CONCLAVE_NAME,
+  peerUrl = env.CONCLAVE_INITIAL_ADVERTISE_PEER_URLS,
+  stopAddress,
+  service,
+] = process.argv.slice(1);
 const stopUrl = stopAddress === undefined ? null : new URL(`tcp://${stopAddress}`);
 
 /** @param {'CACERT' | 'CERT' | 'KEY'} name */
@@ -59,6 +65,12 @@ async function isStopping({ clientURLs }) {
     socket.on('connect', () => resolve(true));
     socket.on('error', () => resolve(false)).on('timeout', () => resolve(false));
   }).finally(() => socket.destroy());
+}
+
+/** An unreachable DNS server causes a different error. */
+async function isServiceDeleted() {
+  if (service === undefined) return false;
+  return (await lookup(service).catch((error) => error.code)) === 'ENOTFOUND';
 }
 
 /** Returns no members if this one is not running, is waiting to join or was removed. */
@@ -96,6 +108,7 @@ async function check() {
   if (running.length > 0 && running.every(({ stopping }) => stopping)) {
     return { action: 'stop', reason: 'all members are stopping' };
   }
+  if (await isServiceDeleted()) return { action: 'stop', reason: 'its Service was deleted' };
   const names = missing.map(({ name }) => name || 'an unstarted member').join(', ');
   return { action: 'wait', reason: `waiting for ${names || 'a learner to be promoted'}` };
 }

@@ -100,6 +100,6 @@ lifecycle:
       command:
         - sh
         - -c
-        - sleep {{ int $delay }}; node -e "$0" "$POD_NAME" {{ include "conclave.scheme" . }}://127.0.0.1:2380 0.0.0.0:2382 2>&1 | tee /proc/1/fd/2
+        - sleep {{ int $delay }}; node -e "$0" "$POD_NAME" {{ include "conclave.scheme" . }}://127.0.0.1:2380 0.0.0.0:2382 {{ include "conclave.host" (list . "-headless") }} 2>&1 | tee /proc/1/fd/2
         - {{ .Files.Get "files/wait-for-quorum.js" | toJson }}
 {{- end -}}

@@ -5,6 +5,7 @@ import { messageOf } from '../../command.js';
 import { seconds, until } from '../engine.js';
 import { MEMBERS, NAME, type Release, WAIT_S, isReady } from './release.js';
 
+const STOP_S_MAX = 90;
 const PODS = [0, 1, 2].map((ordinal) => `${NAME}-${ordinal}`);
 
 async function logged({ namespace }: Release, pod: string, text: string): Promise<void> {
@@ -33,10 +34,10 @@ async function uploaded({ namespace }: Release, revision: number): Promise<void>
   );
 }
 
-/** Deletes the release and all its claims. */
-async function uninstall({ namespace }: Release): Promise<void> {
+async function uninstall({ namespace }: Release, volumes: 'keep' | 'delete'): Promise<void> {
   await namespace.helm('uninstall', NAME, '--wait');
-  await namespace.kubectl('delete', 'pvc', '--all');
+  await until('the members stop', STOP_S_MAX, async () => !(await namespace.pods(MEMBERS)).length);
+  if (volumes === 'delete') await namespace.kubectl('delete', 'pvc', '--all');
 }
 
 /** With the usual grace period, the members would keep their quorum and repair each other. */
@@ -93,7 +94,7 @@ export async function missingVolumes(release: Release): Promise<string> {
 /** Installs the release again from the continuous backup. */
 export async function restore(release: Release): Promise<string> {
   const revision = await backUp(release);
-  await uninstall(release);
+  await uninstall(release, 'delete');
   const time = await seconds(() => release.apply({ 'backup.restoreFrom': release.backupUrl }));
   await resume(release);
   return `a new release starts from revision ${revision} in ${time} s`;
@@ -105,10 +106,7 @@ export async function restore(release: Release): Promise<string> {
  */
 export async function volumesReturn(release: Release): Promise<string> {
   const startIn = async (directory: string): Promise<void> => {
-    await release.namespace.helm('uninstall', NAME, '--wait');
-    await until('the members have stopped', WAIT_S, async () => {
-      return (await release.namespace.pods(MEMBERS)).length === 0;
-    });
+    await uninstall(release, 'keep');
     await release.apply({
       'members.flags.data-dir': directory,
       'backup.restoreFrom': release.backupUrl,
@@ -130,7 +128,7 @@ export async function volumesReturn(release: Release): Promise<string> {
 export async function reinstall(release: Release): Promise<string> {
   const { namespace, ledger, backupUrl } = release;
   await ledger.stop();
-  await uninstall(release);
+  await uninstall(release, 'delete');
   const time = await seconds(async () => {
     await release.submit({ 'backup.restoreFrom': '' });
     if (backupUrl !== '') {

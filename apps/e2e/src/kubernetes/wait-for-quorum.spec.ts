@@ -60,6 +60,7 @@ onLinux.each([
   ['stopping ready ready', 'is needed for quorum: waiting for m0'],
   ['ready ready stopping', 'may stop: the other members have a quorum'],
   ['stopping ready behind', 'may stop: all members are stopping'],
+  ['uninstalled ready uninstalled', 'may stop: its Service was deleted'],
 ])('with members %s, m1 %s', async (line, expected) => {
   const [port, stopPort] = (await freePorts(2)) as [number, number];
   const members = line.split(' ').map((state, i) => {
@@ -75,6 +76,13 @@ onLinux.each([
     await listen(server, host, port);
     if (state === 'stopping') await listen(createServer(), host, stopPort);
   }
-  const script = await start(['m1', `http://127.0.0.11:${port}`, `127.0.0.11:${stopPort}`]);
+  // The resolver rejects an empty label without a query.
+  const service = line.includes('uninstalled') ? 'no..service' : 'localhost';
+  const script = await start([
+    'm1',
+    `http://127.0.0.11:${port}`,
+    `127.0.0.11:${stopPort}`,
+    service,
+  ]);
   expect(script.output).toBe(`m1 ${expected}\n`);
 });
