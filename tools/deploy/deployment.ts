@@ -139,7 +139,7 @@ export class Deployment {
 
   /** Enables encrypted continuous backup if necessary, stops the writers, and waits for the upload. */
   async backUp(): Promise<void> {
-    const { project, folder, ledger } = this;
+    const { folder, ledger } = this;
     const [directory, keyFile] = [path.join(folder, 'archive'), path.join(folder, 'backup.key')];
     if (!fs.existsSync(directory)) {
       fs.mkdirSync(directory);
