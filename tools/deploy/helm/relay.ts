@@ -16,7 +16,7 @@ const net = require('node:net');
 process.on('SIGTERM', () => process.exit(0));
 net.createServer({ noDelay: true }, (client) => {
   const server = net.connect({ host: process.argv[1], port: 2379, noDelay: true });
-  server.setTimeout(1000, () => server.destroy()).on('connect', () => server.setTimeout(0));
+  setTimeout(() => setImmediate(() => server.connecting && server.destroy()), 2000);
   client.pipe(server).pipe(client);
   client.on('error', () => {}).on('close', () => server.destroy());
   server.on('error', () => {}).on('close', () => client.unpipe(server).resume().end());
