@@ -6,7 +6,7 @@
  * counted. A member reaches the peers that it lists or that list it, but only one process per ID. A
  * leader reaches the objects that the archive held when it was elected.
  */
-import { parseSegment } from '@conclave/archive';
+import { parseSegment, timelinePrefix } from '@conclave/archive';
 import type { Member } from '@conclave/member';
 import type { Coverage } from '../../coverage.js';
 import { failSafety } from '../../failure.js';
@@ -14,6 +14,7 @@ import type { StartPlan } from '../auto-join/join-startup.js';
 import type { Timeline } from '../timeline.js';
 import type { Deployment } from './deployment.js';
 import type { HistoryNode, HistoryTree } from './history-tree.js';
+import { timelinesOf } from './restore.js';
 import type { Server, ServerEvents } from './server.js';
 
 /** How long evidence may be available, without any fault, before it must have been reported. */
@@ -298,14 +299,16 @@ export class AccidentChecker implements ServerEvents {
   #archived({ archive }: Deployment): Copy[] {
     const tips = new Map<string, Copy | null>();
     for (const copy of this.#uploaded) {
-      const [timeline = ''] = copy.name.split('/');
+      const timeline = copy.name.slice(0, copy.name.indexOf('/') + 1);
       const tip = tips.get(timeline);
       if (tip === null || !archive?.objects.has(copy.name) || tip?.node.includes(copy.node))
         continue;
       tips.set(timeline, tip?.node.isForkOf(copy.node) ? null : copy);
     }
     this.#hasSharedTimeline ||= [...tips.values()].includes(null);
-    return [...tips.values()].filter((tip) => tip !== null);
+    // After the archive was emptied, a leader uploads segments that no listed timeline leads to.
+    const listed = timelinesOf(archive?.objects ?? new Map());
+    return listed.flatMap((timeline) => tips.get(timelinePrefix(timeline)) ?? []);
   }
 
   #peersOf(server: Server): Server[] {

@@ -1,5 +1,6 @@
 /** `--restore-from` in memory. The production code for it needs promises and RocksDB. */
 import {
+  ARCHIVE_MARKER,
   SegmentCheck,
   TaskSlot,
   type TimelineCatalog,
@@ -32,7 +33,7 @@ function catalogOf(objects: Objects, timeline: TimelineName): TimelineCatalog {
   return buildCatalog(timeline, names);
 }
 
-function timelinesOf(objects: Objects): TimelineName[] {
+export function timelinesOf(objects: Objects): TimelineName[] {
   return parseAll([...objects.keys()], parseTimeline);
 }
 
@@ -40,7 +41,9 @@ export function startSourceOf({
   archive,
   restores,
 }: Deployment): ReturnType<typeof chooseStartSource> {
-  const location = archive && { url: 'memory', isUsed: archive.objects.size > 0 };
+  const objects = archive?.objects ?? new Map();
+  const isUsed = objects.has(ARCHIVE_MARKER) || timelinesOf(objects).length > 0;
+  const location = archive && { url: 'memory', isUsed };
   return chooseStartSource(location, restores ? location : null);
 }
 
