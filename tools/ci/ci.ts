@@ -24,6 +24,7 @@ const SIMULATIONS = [
   'level-1',
   'level-2',
   'auto-join',
+  'accidents',
   'crash-points',
   'regressions',
   'fuzz',
