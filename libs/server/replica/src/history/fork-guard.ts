@@ -117,15 +117,15 @@ export class ForkGuard implements ReplicaHistory {
     const isVerified =
       (ownFault === 'other-incarnation' && hasRun) ||
       (stamp !== undefined && this.#log.conflictsWith(stamp.committed));
-    const isKnown = ownFault === 'removed' && this.#forks.get(peer)?.isVerified === true;
-    if (!isVerified && !isKnown && stamp?.isForked !== true) return false;
+    if (!isVerified && stamp?.isForked !== true) return false;
     this.#record(peer, stamp, isVerified, ownFault === 'removed');
     return true;
   }
 
   /** Call this if `peer` has removed this member, but a quorum has since confirmed its membership. */
   removalDisproved(peer: bigint, stamp: HistoryStamp | undefined): void {
-    this.#record(peer, stamp, true, true);
+    // The logs need not conflict. If this member loses its leader before they do, it is just removed.
+    this.#record(peer, stamp, false, true);
   }
 
   /** The peer may have restarted with other data, so its messages are checked again. */

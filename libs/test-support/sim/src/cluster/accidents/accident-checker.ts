@@ -8,6 +8,7 @@
  */
 import { parseSegment, timelinePrefix } from '@conclave/archive';
 import type { Member } from '@conclave/member';
+import type { Replica } from '@conclave/replica';
 import type { Coverage } from '../../coverage.js';
 import { failSafety } from '../../failure.js';
 import type { StartPlan } from '../auto-join/join-startup.js';
@@ -221,7 +222,7 @@ export class AccidentChecker implements ServerEvents {
   /** Call this periodically. */
   poll(): void {
     for (const server of this.#world.servers) {
-      this.hasReportedFork ||= forkedPeers(server).length > 0;
+      this.hasReportedFork ||= forksOf(server).length > 0;
       if (server.member !== null && !this.#isUnique(server)) this.#ambiguous.add(server.id);
     }
   }
@@ -230,7 +231,9 @@ export class AccidentChecker implements ServerEvents {
   finish(): void {
     const { servers, members, coverage } = this.#world;
     for (const server of servers) {
-      for (const id of forkedPeers(server)) {
+      for (const { peerId: id, hasRemovedUs } of forksOf(server)) {
+        // Two quorums are a fork even before their logs differ.
+        if (hasRemovedUs && this.isServing(server)) continue;
         if (this.#ambiguous.has(id) || this.#ambiguous.has(server.id)) continue;
         const peers = servers.filter((one) => one.id === id);
         const isFork = (peer: Server): boolean =>
@@ -328,6 +331,6 @@ export class AccidentChecker implements ServerEvents {
   }
 }
 
-function forkedPeers({ member }: Server): bigint[] {
-  return member?.replica.history.forks.map(({ peerId }) => peerId) ?? [];
+function forksOf({ member }: Server): Replica['history']['forks'] {
+  return member?.replica.history.forks ?? [];
 }
