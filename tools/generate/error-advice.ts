@@ -107,6 +107,16 @@ export const EXTENSION_ERRORS: readonly DocumentedError[] = [
     'Restart the member with `--backup-dir`, or use `conclavectl snapshot save`.',
   ],
   [
+    'FAILED_PRECONDITION',
+    'conclave: continuous backup is not enabled on this member; start it with --backup-url URL',
+    'Restart every member with `--backup-url`.',
+  ],
+  [
+    'INVALID_ARGUMENT',
+    'conclave: a prefix and a positive revision are required',
+    'Set both in the `ReadArchive` request.',
+  ],
+  [
     'RESOURCE_EXHAUSTED',
     'conclave: a backup is already in progress',
     'Wait for that backup to finish.',

@@ -59,6 +59,13 @@ export const PAGES: readonly PageEntry[] = [
     load: async () => (await import('./members/members-page.js')).MembersPage,
   },
   {
+    name: 'backups',
+    title: 'Backups',
+    icon: 'backups',
+    key: 'b',
+    load: async () => (await import('./backups/backups-page.js')).BackupsPage,
+  },
+  {
     name: 'access',
     title: 'Access',
     icon: 'access',

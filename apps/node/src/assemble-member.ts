@@ -1,6 +1,7 @@
 /** Connects a `Member` to the real clock, files, network and monitoring, and to its listeners. */
 import { createHash, randomBytes, randomInt } from 'node:crypto';
 import { join } from 'node:path';
+import { formatId } from '@conclave/archive';
 import { BackupDirectory, BackupSchedule, verifyBackupInWorker } from '@conclave/backup';
 import { Random, hexId } from '@conclave/base';
 import {
@@ -18,6 +19,8 @@ import { historySummaryOf } from '@conclave/statemachine';
 import { FileBlobStore, RollingFiles, memberId } from '@conclave/storage';
 import { type Http1Handler, PortListener, type Tls } from '@conclave/sockets';
 import { PROCESS_FILES, pprofPage } from '@conclave/telemetry';
+import { ArchiveBrowser } from './backup/archive-browser.js';
+import { ArchiveJobs } from './backup/archive-jobs.js';
 import { Gauges } from './monitoring/gauges.js';
 import { heartbeat } from './heartbeat.js';
 import { type NodeContext, requestTimeoutMs } from './node-context.js';
@@ -42,6 +45,8 @@ export interface MemberParts {
   readonly view: NodeView;
   readonly traffic: TrafficCounter;
   readonly top: TopReporter;
+  /** Absent without `--backup-url`. */
+  readonly archiveJobs: ArchiveJobs | undefined;
   /** Returns the current metrics, optionally only those whose names have one of the prefixes. */
   readonly exposition: (prefixes?: readonly string[]) => string;
 }
@@ -52,6 +57,10 @@ export function assembleMember(context: NodeContext): MemberParts {
   const beats = new SharedBeats();
   const traffic = new TrafficCounter(clock, DEPTH_DEFAULT, config.debugTop);
   const backups = createBackups(context, () => member);
+  const archiveJobs =
+    config.backupUrl === ''
+      ? undefined
+      : new ArchiveJobs(config, () => member.replica.engine.sizeBytes().total);
   const host = hostPorts(context);
   persistAddresses(addresses, host.peerFiles, probe);
   // `Member` creates the network in its constructor.
@@ -76,6 +85,9 @@ export function assembleMember(context: NodeContext): MemberParts {
         top: (depth, limit, done) => top.get(depth, limit, done),
       }),
       backupFiles: backups?.directory,
+      archiveBrowser:
+        archiveJobs &&
+        new ArchiveBrowser(archiveJobs, () => formatId(opened.machine.archive.timelineId)),
       archiveStore: context.archiveStore ?? undefined,
     },
     context.hooks.failpoints,
@@ -104,7 +116,7 @@ export function assembleMember(context: NodeContext): MemberParts {
     },
   };
   const pulse = heartbeat(periodic, config.heartbeatMs, { clock, probe });
-  return { member, network, heartbeat: pulse, view, traffic, top, exposition };
+  return { member, network, heartbeat: pulse, view, traffic, top, exposition, archiveJobs };
 }
 
 /** The ports that do not refer back to the member. */

@@ -19,10 +19,7 @@ import type { NodeHooks } from './node-context.js';
 import { ConclaveNode } from './node.js';
 import { RejoinLoop } from './rejoin-loop.js';
 import { makeSelfSigned } from './config/tls-config.js';
-import {
-  isVerificationProcess,
-  runVerificationProcess,
-} from './verification/verification-process.js';
+import { isArchiveProcess, runArchiveProcess } from './backup/archive-process.js';
 
 /** Set by the bundler. If it is false, the failpoint code is left out of the bundle. */
 declare const CONCLAVE_FAILPOINTS: boolean;
@@ -83,7 +80,7 @@ async function start(
 }
 
 enableNativeCrc32c();
-if (isVerificationProcess()) void runVerificationProcess();
+if (isArchiveProcess()) runArchiveProcess();
 else if (isMainThread) {
   runService<NodeConfig>({
     program: 'conclave-node',

@@ -26,7 +26,7 @@ import { checkInitialHash } from './bootstrap/initial-hash-check.js';
 import { type NodeContext, type NodeHooks, requestTimeoutMs } from './node-context.js';
 import { type OpenedNode, closeUnusedMember, openMember } from './bootstrap/open-member.js';
 import type { PeerServer } from './peers/peer-server.js';
-import { BackupVerification } from './verification/backup-verification.js';
+import { verifyPeriodically } from './backup/backup-verification.js';
 import { welcomeText } from './welcome.js';
 
 const LEADER_TRANSFER_MS = 500;
@@ -46,7 +46,6 @@ export class ConclaveNode {
   readonly #peers: PeerServer;
   readonly #rootPassword: string | null;
   #feed: Feed | null = null;
-  #verification: BackupVerification | null = null;
   #publisher: MembershipPublisher | null = null;
 
   private constructor(context: NodeContext, rootPassword: string | null) {
@@ -148,8 +147,10 @@ export class ConclaveNode {
     // Scripts connect as soon as they see this line, so every listener must be bound first.
     telemetry.log('info', 'ready to serve client requests');
     this.#startFeed();
-    if (config.backupUrl !== '' && config.backupVerifyIntervalMs > 0) {
-      this.#verification = new BackupVerification(config, member.replica, telemetry);
+    const { archiveJobs: jobs } = this.#parts;
+    if (jobs !== undefined && config.backupVerifyIntervalMs > 0) {
+      const ports = { jobs, replica: member.replica, probe: telemetry };
+      void verifyPeriodically(config.backupVerifyIntervalMs, ports);
     }
     this.#publisher = startDiscoveryPublisher(config.bootstrap, member.replica, telemetry);
     if (opened.bootstrapped && config.allowsWelcome && process.stderr.isTTY) {
@@ -195,7 +196,7 @@ export class ConclaveNode {
     const { member, network, heartbeat } = this.#parts;
     const { replica } = member;
     this.#publisher?.close();
-    this.#verification?.stop();
+    this.#parts.archiveJobs?.stop();
     const feedStopped = this.#feed?.stop();
     member.uploader?.beginShutdown();
     await new Promise<void>((resolve) => replica.handOver(LEADER_TRANSFER_MS, resolve));

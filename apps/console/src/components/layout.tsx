@@ -111,6 +111,7 @@ const PATHS = {
   time: 'M12 7v5l3 2M3.5 12a8.5 8.5 0 1 0 2.5-6M3.5 4v4h4',
   live: 'M3 12h4l3-8 4 16 3-8h4',
   members: 'M12 3v6M12 9 5 15M12 9l7 6M9 3h6M2.5 15h5v5h-5zM16.5 15h5v5h-5z',
+  backups: 'M3 4h18v5H3zM5 9v11h14V9M10 13h4',
   locks: 'M6 11h12v9H6zM8.5 11V8a3.5 3.5 0 0 1 7 0v3',
   access: 'M12 4a4 4 0 1 0 0 8 4 4 0 0 0 0-8M4.5 20a7.5 7.5 0 0 1 15 0',
   slow: 'M4 18a9 9 0 1 1 16 0M12 14l4-5',

@@ -97,12 +97,13 @@ export function RollbackDialog({ at, revision, onClose, onDone }: RollbackDialog
   const [restoreExpired, setRestoreExpired] = useState(false);
   const [deletesLeased, setDeletesLeased] = useState(false);
   const rules = { keepNew, restoreExpired, deleteLeased: deletesLeased ? ('all' as const) : [] };
+  const [usesBackup, setUsesBackup] = useState(false);
   const [done, setDone] = useState<number | null>(null);
 
   const query = useQuery(
     (client, signal) =>
-      previewRollback(client, { prefix: paramToKey(at), revision }, rules, signal),
-    [at, revision, keepNew, restoreExpired, deletesLeased],
+      previewRollback(client, { prefix: paramToKey(at), revision, usesBackup }, rules, signal),
+    [at, revision, keepNew, restoreExpired, deletesLeased, usesBackup],
   );
   const preview = typeof query.value === 'string' ? null : query.value;
   const count = preview?.steps.length ?? 0;
@@ -145,7 +146,12 @@ export function RollbackDialog({ at, revision, onClose, onDone }: RollbackDialog
       <QueryView query={query}>
         {(value) =>
           typeof value === 'string' ? (
-            <CommandAdvice reason={value} at={at} revision={revision} />
+            <CommandAdvice
+              reason={value}
+              at={at}
+              revision={revision}
+              readBackup={() => setUsesBackup(true)}
+            />
           ) : (
             <Preview of={value} />
           )
@@ -155,14 +161,27 @@ export function RollbackDialog({ at, revision, onClose, onDone }: RollbackDialog
   );
 }
 
-function CommandAdvice(props: RollbackTarget & { reason: 'compacted' | 'too-large' }): VNode {
-  const { reason, at, revision } = props;
+interface AdviceProps extends RollbackTarget {
+  readonly reason: 'compacted' | 'too-large';
+  readonly readBackup: () => void;
+}
+
+function CommandAdvice({ reason, at, revision, readBackup }: AdviceProps): VNode {
   const keys = shellWord(decodeUtf8(paramToKey(at)));
   const command = `conclavectl rollback ${keys} --to-revision ${revision}`;
   return reason === 'compacted' ? (
     <div class="stack">
-      <Notice tone="warn" title="This revision has been compacted">
-        If continuous backup is enabled, roll back from the backup with this command.
+      <Notice
+        tone="warn"
+        title="This revision has been compacted"
+        action={
+          <button type="button" onClick={readBackup}>
+            Read the backup
+          </button>
+        }
+      >
+        If continuous backup is enabled, an administrator can have a member restore the revision
+        from it, which can take minutes. This command does the same on your machine.
       </Notice>
       <Command>{`${command} --from BACKUP_URL`}</Command>
     </div>

@@ -1,4 +1,5 @@
-/** Previews and applies the rollback of a prefix from the cluster's own history. */
+/** Previews and applies the rollback of a prefix from the cluster's history or its continuous backup. */
+import { concatBytes } from '@conclave/base';
 import {
   type PlannedChange,
   type RollbackRules,
@@ -10,7 +11,7 @@ import {
   stepOf,
 } from '@conclave/diff-export';
 import { type Client, ClientError, KvService, LeaseService } from '@conclave/sdk';
-import type { KeyValue } from '@conclave/wire';
+import { InsightService, type KeyValue, RangeResponse } from '@conclave/wire';
 import { type PrefixAtRevision, importStore, keyPages } from '../keys/changes/prefix-operations.js';
 
 /** The plan is held in the browser's memory. */
@@ -18,6 +19,7 @@ export const PLAN_KEYS_MAX = 100_000;
 export const PLAN_BYTES_MAX = 64 * 1024 * 1024;
 /** The number of changes, and of skipped keys, that are listed. */
 const LISTED_MAX = 100;
+const ARCHIVE_POLL_MS = 500;
 
 /** The first items of a list, and its length. */
 export interface Sample<T> {
@@ -42,7 +44,7 @@ export interface RollbackResult {
 
 export async function previewRollback(
   client: Client,
-  target: PrefixAtRevision,
+  target: PrefixAtRevision & { readonly usesBackup?: boolean },
   rules: RollbackRules,
   signal: AbortSignal,
 ): Promise<RollbackPreview | 'compacted' | 'too-large'> {
@@ -52,7 +54,7 @@ export async function previewRollback(
     (await client.request(KvService.range, latest, { signal })).header?.revision ?? 0;
   const states = {
     current: keysOf(client, { prefix, revision }, signal),
-    target: keysOf(client, target, signal),
+    target: (target.usesBackup === true ? archivedKeys : keysOf)(client, target, signal),
   };
   const steps: RollbackStep[] = [];
   const [changes, skipped] = [emptySample<PlannedChange>(), emptySample<PlannedChange>()];
@@ -123,6 +125,25 @@ async function* keysOf(
   for await (const { kvs } of keyPages(client, source, signal)) {
     for (const kv of kvs) yield { ...kv, key: kv.key.slice(), value: kv.value.slice() };
   }
+}
+
+/** Has a member restore the revision from the continuous backup, which can take minutes. */
+async function* archivedKeys(
+  client: Client,
+  { prefix, revision }: PrefixAtRevision,
+  signal: AbortSignal,
+): AsyncGenerator<KeyValue, void> {
+  const pieces: Uint8Array[] = [];
+  for (let offset = 0, memberID = 0n; ;) {
+    const request = { memberID, prefix, revision, offset };
+    const piece = await client.request(InsightService.readArchive, request, { signal });
+    if (piece.isReady && piece.bytes.length === 0) break;
+    if (piece.isReady) pieces.push(piece.bytes);
+    else await new Promise((resolve) => setTimeout(resolve, ARCHIVE_POLL_MS));
+    memberID = piece.memberID;
+    offset += piece.bytes.length;
+  }
+  yield* RangeResponse.decode(concatBytes(pieces)).kvs;
 }
 
 function emptySample<T>(): Sample<T> {

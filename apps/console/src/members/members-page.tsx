@@ -1,9 +1,8 @@
-/** The Members page: membership, gateways, the timeline, backups and certificates. */
+/** The Members page: membership, gateways, the timeline and certificates. */
 import { escapeText, hexId } from '@conclave/base';
 import {
   type MemberFacts,
   type RestartEvidence,
-  continuousBackup,
   describeWriteOutage,
   diagnoseCluster,
   faultTolerance,
@@ -23,15 +22,14 @@ import {
   type ClusterSnapshot,
   type MemberSnapshot,
   POLL_INTERVAL_MS,
+  isAdmin,
 } from '../overview/cluster-snapshot.js';
 import { fetchSnapshot } from '../overview/requests.js';
 import { useQuery } from '../query.js';
 import { route, updateParams } from '../route.js';
 import { GatewaysCard, TimelineCard } from './activity-cards.js';
-import { BackupsCard } from './backups-card.js';
 import { CertificatesCard } from './certificates-card.js';
 import { JoinProgress, type MembershipChange, MembershipDialog } from './change-dialogs.js';
-import { ContinuousBackupCard } from './continuous-backup.js';
 
 export function MembersPage(): VNode {
   const snapshot = useQuery(fetchSnapshot, [], POLL_INTERVAL_MS);
@@ -80,7 +78,6 @@ export function MembersPage(): VNode {
             />
             <GatewaysCard members={members} isAdmin={canChange} />
             <TimelineCard members={members} />
-            <BackupCards of={value} />
             <CertificatesCard of={value} />
           </>
         )}
@@ -109,21 +106,6 @@ function ChangesDisabled({ reason }: { readonly reason: string }): VNode {
   );
 }
 
-function BackupCards({ of: snapshot }: { readonly of: ClusterSnapshot }): VNode {
-  const { members, nowMs } = snapshot.cluster;
-  const continuous = continuousBackup(members);
-  return (
-    <>
-      {continuous !== null && <ContinuousBackupCard of={continuous} nowMs={nowMs} />}
-      <BackupsCard
-        members={members.map(({ member }) => member)}
-        isAdmin={isAdmin(snapshot)}
-        isContinuous={continuous !== null}
-      />
-    </>
-  );
-}
-
 function aboutText({ cluster, lacksReports }: ClusterSnapshot): string {
   const { text, voters, quorum } = faultTolerance(cluster.members);
   const size = `${countOf(voters, 'voting member')}; quorum requires ${quorum}.`;
@@ -137,13 +119,6 @@ function changeBlocker({ cluster, lacksReports }: ClusterSnapshot): string | nul
   const findings = lacksReports ? [] : diagnoseCluster(cluster);
   if (findings.some(({ code }) => code === 'forked')) return "The members' histories have forked.";
   return lacksQuorum(findings) ? 'The cluster has no quorum.' : null;
-}
-
-/** Only a hint for showing buttons. The cluster authorizes each change. */
-function isAdmin({ members }: ClusterSnapshot): boolean {
-  return members.some(
-    ({ report, isOlderRelease }) => isOlderRelease || report?.callerIsAdmin === true,
-  );
 }
 
 // Lists each member with its role, restart safety and actions.

@@ -231,3 +231,10 @@ export function parseKeyspaceUsage(json: string): KeyspaceUsage {
 export function totalBytes({ bytesEstimate, historyBytes }: PrefixUsage): number {
   return bytesEstimate + historyBytes;
 }
+
+/** Only a hint for showing buttons. The cluster authorizes each change. */
+export function isAdmin({ members }: ClusterSnapshot): boolean {
+  return members.some(
+    ({ report, isOlderRelease }) => isOlderRelease || report?.callerIsAdmin === true,
+  );
+}

@@ -27,7 +27,7 @@ import {
   spanText,
   timeText,
 } from '../format/units.js';
-import { continuousBackupText } from '../members/continuous-backup.js';
+import { continuousBackupText } from '../backups/continuous-backup.js';
 import { useQuery } from '../query.js';
 import { routeHref } from '../route.js';
 import {
@@ -239,7 +239,7 @@ function keysOf(members: ClusterFacts['members']): number | null {
 }
 
 function backupFact(facts: ClusterFacts): readonly [string, ComponentChildren] {
-  const link = (text: string): VNode => <a href={routeHref('members')}>{text}</a>;
+  const link = (text: string): VNode => <a href={routeHref('backups')}>{text}</a>;
   const continuous = continuousBackup(facts.members);
   if (continuous !== null) return ['Continuous backup', link(continuousBackupText(continuous))];
   const last = latestBackup(facts);

@@ -42,5 +42,5 @@ test('a member verifies the backup, and reports a damaged object', async () => {
 
   await member.process.stop('SIGTERM');
   cluster.startMember(member, ['--backup-verify-interval', '1h']);
-  await until('leftovers are removed', () => !existsSync(join(member.dataDir, 'verification')));
+  await until('leftovers are removed', () => !existsSync(join(member.dataDir, 'backup-scratch')));
 });

@@ -1,4 +1,4 @@
-/** The console's Members page: membership changes, leadership transfer and backups. */
+/** The console's Members and Backups pages: membership changes, leadership transfer and backup files. */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { hasProgram, testWithPrograms } from '@conclave/testkit/prerequisites';
@@ -89,6 +89,7 @@ withBrowser('a member is added, started as shown, votes, leads, and is removed',
 });
 
 withBrowser('a backup is taken, checked and downloaded, and conclavectl accepts it', async () => {
+  await page.goTo('backups');
   const downloads = join(cluster.directory, 'downloads');
   const settings = { behavior: 'allow', downloadPath: downloads };
   await page.browser.command('Page.setDownloadBehavior', settings);
@@ -131,6 +132,7 @@ withBrowser('a backup is taken, checked and downloaded, and conclavectl accepts 
 withBrowser(
   'with a member down, the page warns of risky actions and replaces the member',
   async () => {
+    await page.goTo('members');
     await cluster.members[1]?.process.stop();
     await page.waitForText(/m2 down/);
     await page.waitForText(/Safe to restart\? No, .*m2 is unreachable/);

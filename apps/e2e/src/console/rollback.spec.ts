@@ -40,10 +40,20 @@ withBrowser('rolls back a prefix, except for a key that changes after the previe
     await page.waitForText(`conclavectl rollback app/ --to-revision ${revision} --from BACKUP_URL`);
     await page.click('Cancel');
 
-    await page.goTo('members');
+    await page.goTo('backups');
     await page.waitForText(/Continuous backup\s+State\s+running, less than a second behind/);
     await page.waitForText('there are no local backup files');
+    await page.waitForText(/Timeline 1 \(this cluster\): revisions 1 to \d+/);
+    await page.fill('Key prefix', 'app/');
+    await page.fill('Revision …', String(revision));
+    expect(await page.violations()).toEqual([]);
     await page.saveScreenshots('continuous-backup');
+    await page.click(`Roll back to revision ${revision}…`);
+    await page.click('Read the backup');
+    await page.waitForText(/1 key will change:\s+revert\s+app\/raced/);
+    await page.click('Roll back 1 key');
+    await page.waitForText('Rolled back: 1 key restored, 0 deleted');
+    expect((await kv.get('app/raced'))?.text()).toBe('<good>');
     await page.goTo('overview');
     await page.waitForText(/Continuous backup\s+running/);
   } finally {

@@ -236,6 +236,8 @@ export const METHOD_TABLE: Readonly<Record<string, Readonly<Record<string, Metho
     takeBackup: [ONCE_ANY, 'admin', 'on learner'],
     checkBackup: [READ_ANY, 'admin', 'on learner'],
     readBackup: [READ_ANY, 'admin', 'on learner'],
+    archiveRanges: [READ_ANY, 'admin', 'on learner'],
+    readArchive: [READ_ANY, 'admin', 'on learner'],
     leases: [READ, 'user'],
     locks: [READ, 'user'],
     events: [READ_ANY, 'user', 'on learner'],

@@ -17,6 +17,7 @@ export {
   type ApiOptions,
   type AuthPorts,
   type ProcessView,
+  type ArchiveBrowserPort,
   type BackupFiles,
   type BackupFilesDone,
   type BackupFilesResult,

@@ -9,7 +9,10 @@ import {
 } from '@conclave/base';
 import type { ReplicaView, AuditLog } from '@conclave/replica';
 import type {
+  ArchivePiece,
+  ArchiveRangesResponse,
   BackupPiece,
+  ReadArchiveRequest,
   BackupsResponse,
   ClusterEvent,
   GatewayLink,
@@ -95,6 +98,12 @@ export interface BackupFiles {
   read(name: string, offset: number, done: BackupFilesDone<BackupPiece>): void;
 }
 
+/** Reads the continuous backup. See the RPCs `ArchiveRanges` and `ReadArchive`. */
+export interface ArchiveBrowserPort {
+  ranges(): ArchiveRangesResponse;
+  read(request: ReadArchiveRequest, done: BackupFilesDone<ArchivePiece>): void;
+}
+
 /** The ports that authentication needs. */
 export interface AuthPorts {
   readonly passwords: Passwords;
@@ -153,6 +162,8 @@ export interface ApiPorts {
   readonly backups?: BackupSource;
   /** Absent if the member has no backup directory. */
   readonly backupFiles?: BackupFiles | undefined;
+  /** Absent without `--backup-url`. */
+  readonly archiveBrowser?: ArchiveBrowserPort | undefined;
   /** Without it, passwords can be neither set nor verified. */
   readonly auth?: AuthPorts | undefined;
   /** Without it, Insight.Report and Insight.Top return UNIMPLEMENTED. */

@@ -2,7 +2,13 @@
  * Assembles one member from its storage, peers and API. The host provides the ports, polls the
  * member, and exits the process when `fatal` or `removed` is called.
  */
-import { Api, type AuthPorts, type BackupFiles, type ProcessView } from '@conclave/api';
+import {
+  Api,
+  type ArchiveBrowserPort,
+  type AuthPorts,
+  type BackupFiles,
+  type ProcessView,
+} from '@conclave/api';
 import { type ArchiveStore, ArchiveUploader } from '@conclave/archive';
 import {
   type BlobStore,
@@ -69,6 +75,7 @@ export interface MemberPorts extends PeerHostPorts {
   /** If absent, no process statistics are reported. */
   readonly process?: ProcessView;
   readonly backupFiles?: BackupFiles | undefined;
+  readonly archiveBrowser?: ArchiveBrowserPort | undefined;
   /** If absent, continuous backup is disabled. */
   readonly archiveStore?: ArchiveStore | undefined;
   /** Requests the state hash from all other members. Calls `done` once, within a bounded time. */
@@ -168,6 +175,7 @@ export class Member {
       auth: ports.auth,
       process: ports.process,
       backupFiles: ports.backupFiles,
+      archiveBrowser: ports.archiveBrowser,
     });
     this.#handler = this.api;
     // Listeners are also notified when the member has published itself, before it reports ready.

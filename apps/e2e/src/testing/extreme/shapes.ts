@@ -2,7 +2,7 @@
  * The table of extreme requests. In each shape, the requests, their effect and their responses grow
  * linearly with `n`, so the work must too.
  */
-import { SessionMetadata } from '@conclave/base';
+import { SessionMetadata, encodeUtf8 } from '@conclave/base';
 import {
   AlarmAction,
   AlarmType,
@@ -410,6 +410,8 @@ const OPERATIONS: Shape[] = [
     await rejected(t.call(Insight.takeBackup));
     await rejected(t.call(Insight.checkBackup, { name: long }));
     await rejected(t.call(Insight.readBackup, { name: long }));
+    await rejected(t.call(Insight.archiveRanges));
+    await rejected(t.call(Insight.readArchive, { prefix: encodeUtf8(long), revision: 1 }));
     await rejected(t.call(Health.check, { service: long }));
     await rejected(t.call(V2Service.stats, { name: long }));
   }),

@@ -13,7 +13,7 @@ export {
   withArchivedRange,
   writeArchivedSnapshot,
 } from './restore-point.js';
-export { type LivePoint, verifyLivePoint } from './verify-point.js';
+export { type LivePoint, onTimeline, verifyLivePoint } from './verify-point.js';
 export { readLatestPoint } from './latest-point.js';
 export { type TimelineSummary, listTimelines, verifyTimelines } from './timeline-summary.js';
 export { AmbiguousTimelines } from './latest-timeline.js';

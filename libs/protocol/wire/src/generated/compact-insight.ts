@@ -53,6 +53,10 @@ export const Backup: Codec<object> = /* @__PURE__ */ compact('name:s1 bytes:N2 t
 export const BackupWork: Codec<object> = /* @__PURE__ */ compact('name:s1 startedMs:n2 doneBytes:N3 totalBytes:N4');
 export const BackupsResponse: Codec<object> = /* @__PURE__ */ compact('directory:s1 backups:m*2 intervalMs:N3 retention:u4 taking:m5 checking:m6 fault:s7 faultMs:n8', () => [Backup, BackupWork, BackupWork]);
 export const BackupPiece: Codec<object> = /* @__PURE__ */ compact('bytes:b1 totalBytes:N2');
+export const ArchiveRange: Codec<object> = /* @__PURE__ */ compact('timeline:u1 isOwn:o2 firstRevision:n3 firstMs:n4 lastRevision:n5 lastMs:n6');
+export const ArchiveRangesResponse: Codec<object> = /* @__PURE__ */ compact('listedMs:n1 ranges:m*2 problems:s*3', () => [ArchiveRange]);
+export const ReadArchiveRequest: Codec<object> = /* @__PURE__ */ compact('memberID:L1 prefix:b2 revision:n3 offset:N4');
+export const ArchivePiece: Codec<object> = /* @__PURE__ */ compact('memberID:L1 isReady:o2 bytes:b3');
 export const LeasesRequest: Codec<object> = /* @__PURE__ */ compact('find:b1 limit:u2');
 export const LeaseRow: Codec<object> = /* @__PURE__ */ compact('lease:l1 grantedTtl:n2 ttl:n3 keys:b*4 keyCount:N5');
 export const LeasesResponse: Codec<object> = /* @__PURE__ */ compact('header:m1 leases:m*2 more:o3 leaseCount:N4 hidesSome:o5', () => [ResponseHeader, LeaseRow]);

@@ -320,6 +320,42 @@ export interface BackupPiece {
 }
 export const BackupPiece: Codec<BackupPiece> = /* @__PURE__ */ tableCodec('conclave.BackupPiece', 'bytes:b1 totalBytes:N2');
 
+/** `conclave.ArchiveRange` */
+export interface ArchiveRange {
+  timeline: number;
+  isOwn: boolean;
+  firstRevision: number;
+  firstMs: number;
+  lastRevision: number;
+  lastMs: number;
+}
+export const ArchiveRange: Codec<ArchiveRange> = /* @__PURE__ */ tableCodec('conclave.ArchiveRange', 'timeline:u1 isOwn:o2 firstRevision:n3 firstMs:n4 lastRevision:n5 lastMs:n6');
+
+/** `conclave.ArchiveRangesResponse` */
+export interface ArchiveRangesResponse {
+  listedMs: number;
+  ranges: ArchiveRange[];
+  problems: string[];
+}
+export const ArchiveRangesResponse: Codec<ArchiveRangesResponse> = /* @__PURE__ */ tableCodec('conclave.ArchiveRangesResponse', 'listedMs:n1 ranges:m*2 problems:s*3', () => [ArchiveRange]);
+
+/** `conclave.ReadArchiveRequest` */
+export interface ReadArchiveRequest {
+  memberID: bigint;
+  prefix: Uint8Array;
+  revision: number;
+  offset: number;
+}
+export const ReadArchiveRequest: Codec<ReadArchiveRequest> = /* @__PURE__ */ tableCodec('conclave.ReadArchiveRequest', 'memberID:L1 prefix:b2 revision:n3 offset:N4');
+
+/** `conclave.ArchivePiece` */
+export interface ArchivePiece {
+  memberID: bigint;
+  isReady: boolean;
+  bytes: Uint8Array;
+}
+export const ArchivePiece: Codec<ArchivePiece> = /* @__PURE__ */ tableCodec('conclave.ArchivePiece', 'memberID:L1 isReady:o2 bytes:b3');
+
 /** `conclave.LeasesRequest` */
 export interface LeasesRequest {
   find: Uint8Array;

@@ -38,6 +38,8 @@ import {
   HealthListResponse,
 } from './health.js';
 import {
+  ArchivePiece,
+  ArchiveRangesResponse,
   AuthorsRequest,
   AuthorsResponse,
   BackupPiece,
@@ -56,6 +58,7 @@ import {
   LocksResponse,
   MomentsRequest,
   MomentsResponse,
+  ReadArchiveRequest,
   ReadBackupRequest,
   ReportRequest,
   ReportResponse,
@@ -231,6 +234,8 @@ export const InsightService = {
   takeBackup: /* @__PURE__ */ describeMethod('/conclave.Insight/TakeBackup', BackupsRequest, BackupsResponse, 'none'),
   checkBackup: /* @__PURE__ */ describeMethod('/conclave.Insight/CheckBackup', BackupRequest, BackupsResponse, 'none'),
   readBackup: /* @__PURE__ */ describeMethod('/conclave.Insight/ReadBackup', ReadBackupRequest, BackupPiece, 'none'),
+  archiveRanges: /* @__PURE__ */ describeMethod('/conclave.Insight/ArchiveRanges', BackupsRequest, ArchiveRangesResponse, 'none'),
+  readArchive: /* @__PURE__ */ describeMethod('/conclave.Insight/ReadArchive', ReadArchiveRequest, ArchivePiece, 'none'),
   moveLeader: /* @__PURE__ */ describeMethod('/conclave.Insight/MoveLeader', MoveLeaderRequest, MoveLeaderResponse, 'none'),
   leases: /* @__PURE__ */ describeMethod('/conclave.Insight/Leases', LeasesRequest, LeasesResponse, 'none'),
   locks: /* @__PURE__ */ describeMethod('/conclave.Insight/Locks', LocksRequest, LocksResponse, 'none'),

@@ -110,6 +110,8 @@ const REQUESTS: Readonly<Record<string, object>> = {
   '/conclave.Insight/TakeBackup': {},
   '/conclave.Insight/CheckBackup': { name: 'x' },
   '/conclave.Insight/ReadBackup': { name: 'x' },
+  '/conclave.Insight/ArchiveRanges': {},
+  '/conclave.Insight/ReadArchive': {},
   '/conclave.Insight/Leases': {},
   '/conclave.Insight/Locks': {},
   '/conclave.Insight/MoveLeader': { targetID: 10n },

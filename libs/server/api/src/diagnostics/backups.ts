@@ -5,11 +5,14 @@
  */
 import { Status } from '@conclave/base';
 import {
+  ArchivePiece,
+  ArchiveRangesResponse,
   BackupPiece,
   BackupRequest,
   BackupsRequest,
   BackupsResponse,
   type Codec,
+  ReadArchiveRequest,
   ReadBackupRequest,
 } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
@@ -26,6 +29,10 @@ const ERROR_CODES = {
 
 const NO_DIRECTORY =
   'conclave: backups are not enabled on this member; start it with --backup-dir DIR';
+
+const NO_ARCHIVE =
+  'conclave: continuous backup is not enabled on this member; start it with --backup-url URL';
+const BAD_ARCHIVE_READ = 'conclave: a prefix and a positive revision are required';
 
 export function backups(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   serveAtMember(api, call, BackupsRequest.decode(body).memberID, body, () => {
@@ -56,6 +63,28 @@ export function readBackup(api: ApiContext, call: UnaryCall, body: Uint8Array): 
   });
 }
 
+export function archiveRanges(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+  serveAtMember(api, call, BackupsRequest.decode(body).memberID, body, () => {
+    const { archiveBrowser } = api.ports;
+    if (archiveBrowser === undefined) call.end(Status.FAILED_PRECONDITION, NO_ARCHIVE);
+    else call.reply(ArchiveRangesResponse.encode(archiveBrowser.ranges()));
+  });
+}
+
+export function readArchive(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+  const request = ReadArchiveRequest.decode(body);
+  if (request.prefix.length === 0 || request.revision <= 0) {
+    return call.end(Status.INVALID_ARGUMENT, BAD_ARCHIVE_READ);
+  }
+  serveAtMember(api, call, request.memberID, body, () => {
+    const { archiveBrowser } = api.ports;
+    if (archiveBrowser === undefined) return call.end(Status.FAILED_PRECONDITION, NO_ARCHIVE);
+    const encode = (piece: ArchivePiece): Uint8Array =>
+      ArchivePiece.encode({ ...piece, memberID: api.replica.memberId });
+    archiveBrowser.read(request, respondWith(call, { encode }));
+  });
+}
+
 function inDirectory(
   api: ApiContext,
   call: UnaryCall,
@@ -70,7 +99,7 @@ function inDirectory(
   });
 }
 
-function respondWith<T>(call: UnaryCall, codec: Codec<T>): BackupFilesDone<T> {
+function respondWith<T>(call: UnaryCall, codec: Pick<Codec<T>, 'encode'>): BackupFilesDone<T> {
   return (result) => {
     if (result.ok) call.reply(codec.encode(result.value));
     else call.end(ERROR_CODES[result.code], `conclave: ${result.text}`);

@@ -60,7 +60,7 @@ export function BackupsCard({ members, isAdmin, isContinuous }: CardProps): VNod
     );
   };
   return (
-    <Card title="Backups" actions={isAdmin && <DownloadSnapshotButton />}>
+    <Card title="Backup files" actions={isAdmin && <DownloadSnapshotButton />}>
       {failure !== null && <ErrorNotice error={failure} />}
       <DownloadStatus />
       <QueryView query={listings}>
