@@ -6,6 +6,7 @@ export {
   CONCLAVE_ROWS,
   type RowRange,
   readEtcdTables,
+  TIMELINE_META_KEY,
 } from './backup/to-etcd-buckets.js';
 export {
   AUTOMATIC_FEATURE_MAX,
@@ -29,7 +30,12 @@ export { forgetOldCluster, restoredRows, survivesRestore } from './backup/restor
 export { RowKind, STATE_FORMAT, readSnapshotHead, readStateMeta } from './persistence/rows.js';
 export { type StateSummary, readStateSummary } from './persistence/state-summary.js';
 export { StateMachine, type StateMachineOptions, type StateMachinePorts } from './state-machine.js';
-export { CONVERTED_BUCKETS, authStatusRow, convertBucketRow } from './backup/from-etcd-buckets.js';
+export {
+  CONVERTED_BUCKETS,
+  authStatusRow,
+  convertBucketRow,
+  timelineRow,
+} from './backup/from-etcd-buckets.js';
 export { type Priority, type QuotaView, effectivePriority, isValidQuota } from './quotas/quotas.js';
 export { v2Rows } from './persistence/v2-rows.js';
 export type {

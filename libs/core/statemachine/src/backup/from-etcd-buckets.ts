@@ -5,7 +5,7 @@
 import { type ByteString, type EngineRow, assertDefined } from '@conclave/base';
 import { EtcdBucket } from '@conclave/bbolt';
 import { ETCD_ROWS } from './to-etcd-buckets.js';
-import { AUTH_KEY, encodeNumbers } from '../persistence/rows.js';
+import { AUTH_KEY, RowKind, encodeNumbers } from '../persistence/rows.js';
 
 const KINDS = new Map(ETCD_ROWS.map(({ bucket, lo }) => [bucket, lo]));
 
@@ -17,6 +17,11 @@ export function convertBucketRow(bucket: ByteString, { key, value }: EngineRow):
   own[0] = assertDefined(KINDS.get(bucket), 'the bucket is converted row by row');
   own.set(key, 1);
   return { key: own, value };
+}
+
+/** Returns the row for the value of `TIMELINE_META_KEY`. The timeline is closed. */
+export function timelineRow(value: Uint8Array): EngineRow {
+  return { key: Uint8Array.of(RowKind.TIMELINE), value };
 }
 
 /** Returns the row that holds the auth enabled flag and revision. */

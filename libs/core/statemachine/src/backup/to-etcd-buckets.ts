@@ -59,6 +59,12 @@ export const CONCLAVE_ROWS: readonly RowRange[] = ownRows();
  */
 const STORAGE_VERSION = '3.5.0';
 
+/**
+ * etcd's tools drop `CONCLAVE_ROWS`, but preserve unknown keys in the `meta` bucket. This one lets a
+ * cluster that they restored continue its continuous backup.
+ */
+export const TIMELINE_META_KEY = 'conclaveTimeline';
+
 /** The sorted rows of each small bucket. */
 export type EtcdTables = ReadonlyMap<ByteString, readonly EngineRow[]>;
 
@@ -79,7 +85,7 @@ export function readEtcdTables(
         // it, the restored cluster determines its version as a new cluster does.
         [EtcdBucket.cluster, []],
       ]);
-      for (const { bucket } of TABLES) tables.set(bucket, []);
+      for (const { bucket } of TABLES) tables.set(bucket, tables.get(bucket) ?? []);
       const kinds = TABLES.map(({ kind }) => kind);
       const visit = addRow.bind(null, tables);
       scanRows(reader, kinds, visit, (error) => {
@@ -104,6 +110,11 @@ const TABLES: readonly {
   },
   { kind: RowKind.ALARM, bucket: EtcdBucket.alarm, rows: alarmRows },
   { kind: RowKind.AUTH, bucket: EtcdBucket.auth, rows: authRows },
+  {
+    kind: RowKind.TIMELINE,
+    bucket: EtcdBucket.meta,
+    rows: ({ value }) => [textRow(TIMELINE_META_KEY, value.slice())],
+  },
 ];
 
 /** Adds a row to the table for its kind. Returns an error message, or null. */

@@ -2,7 +2,13 @@
 import * as fs from 'node:fs';
 import type { Engine } from '@conclave/base';
 import type { BackupHeader } from '@conclave/snapshot';
-import { FEATURE_SUPPORTED, STATE_FORMAT, survivesRestore } from '@conclave/statemachine';
+import {
+  FEATURE_SUPPORTED,
+  STATE_FORMAT,
+  TIMELINE_META_KEY,
+  survivesRestore,
+  timelineRow,
+} from '@conclave/statemachine';
 import {
   type EtcdDatabase,
   readBackupFile,
@@ -72,6 +78,8 @@ export class EtcdSnapshot implements StateSource {
     const writer = new RowWriter(engine);
     const { show } = bar;
     const revision = await copyEtcdState(this.#database, writer, show);
+    const timeline = await this.#database.value('meta', TIMELINE_META_KEY);
+    if (timeline !== null) await writer.add([timelineRow(timeline)]);
     const sum =
       this.#head === null
         ? null
