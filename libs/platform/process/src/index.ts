@@ -33,6 +33,7 @@ export {
   nearest,
   parseBool,
   parseDurationMs,
+  parseTimestamp,
   parseWaitMs,
 } from './flags/flag-values.js';
 export { SYSTEM_CLOCK, SYSTEM_SCHEDULER, logListening } from './host.js';

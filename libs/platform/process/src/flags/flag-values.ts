@@ -35,6 +35,7 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   s: 1_000,
   m: 60_000,
   h: 3_600_000,
+  d: 86_400_000,
 };
 
 /** Parses a boolean in Go syntax. Returns null if it is invalid. */
@@ -45,8 +46,8 @@ export function parseBool(text: string): boolean | null {
 }
 
 /**
- * Parses a Go duration (`1m30s`, `1.5h`, `-5ms`, `0`) to milliseconds. Returns null if it is
- * invalid.
+ * Parses a Go duration (`1m30s`, `1.5h`, `-5ms`, `0`) to milliseconds, and also accepts days (`7d`).
+ * Returns null if it is invalid.
  */
 export function parseDurationMs(text: string): number | null {
   const negative = text.startsWith('-');
@@ -55,7 +56,7 @@ export function parseDurationMs(text: string): number | null {
   if (rest === '') return null;
   let total = 0;
   while (rest !== '') {
-    const part = /^(\d+\.?\d*|\.\d+)(ns|us|µs|μs|ms|s|m|h)/.exec(rest);
+    const part = /^(\d+\.?\d*|\.\d+)(ns|us|µs|μs|ms|s|m|h|d)/.exec(rest);
     if (!part) return null;
     total += Number(part[1]) * (UNIT_MS[part[2] as string] as number);
     rest = rest.slice(part[0].length);
@@ -68,6 +69,20 @@ export function parseWaitMs(text: string): number | null {
   const ms = parseDurationMs(text);
   return ms === null || ms < 0 ? null : ms;
 }
+
+/** The time zone is required, because the client and the members may use different ones. */
+const RFC_3339 = /^(\d{4}-\d\d-\d\d)[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:\d\d)$/i;
+
+/** Parses an RFC 3339 time to Unix milliseconds. Returns null if it is invalid. */
+export function parseTimestamp(text: string): number | null {
+  const date = RFC_3339.exec(text)?.[1];
+  const timeMs = Date.parse(text.toUpperCase().replace(' ', 'T'));
+  if (date === undefined || Number.isNaN(timeMs)) return null;
+  // Date.parse accepts February 30 as a day in March.
+  return new Date(date).toISOString().startsWith(date) ? timeMs : null;
+}
+
+const DURATION_ADVICE = 'expected a duration with a unit, such as 500ms, 30s, 5m, 1h or 7d';
 
 /** Validates a value for the flag's type. Booleans and integers are normalized. */
 export function checkValue(flag: Flag, text: string): CheckedValue {
@@ -83,7 +98,7 @@ export function checkValue(flag: Flag, text: string): CheckedValue {
         ? parseError('the value must not be negative')
         : good(String(Number(text)));
     case 'duration':
-      return parseDurationMs(text) === null ? parseError(durationAdvice(text)) : good(text);
+      return parseDurationMs(text) === null ? parseError(DURATION_ADVICE) : good(text);
     case 'urls': {
       if (text === '') return good('');
       for (const url of text.split(',')) {
@@ -124,12 +139,6 @@ function integerAdvice(name: string, text: string): string {
   // Binary multiples, as in etcd's documentation, where "8GB" is 8589934592.
   const bytes = Math.round(Number(amount) * 1024 ** ('KMGT'.indexOf(prefix.toUpperCase()) + 1));
   return `${expected}; for ${amount} ${prefix.toUpperCase()}iB, use ${bytes}`;
-}
-
-function durationAdvice(text: string): string {
-  const days = /^(\d+)d$/.exec(text)?.[1];
-  if (days !== undefined) return `the largest unit is h; for ${text}, use ${Number(days) * 24}h`;
-  return 'expected a duration with a unit, such as 500ms, 30s, 5m or 1h';
 }
 
 /** "parse error" is the text of Go's flag package. */
