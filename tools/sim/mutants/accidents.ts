@@ -129,7 +129,7 @@ export const ACCIDENTS_UNIT: Mutant[] = [
   {
     id: '242',
     what: 'a leader keeps uploading to a timeline that its clone has continued',
-    tests: 'sim/src/cluster/accidents',
+    tests: 'sim/src/cluster/archive/restores',
     file: `${ARCHIVE}/upload/newer-timeline-check.ts`,
     find: 'if (this.#isOvertaken) this.#overtaken();',
     replace: '',

@@ -1,11 +1,11 @@
 /** The flags that select an archive and a point in it. */
 import { parseStoreUrl } from '@conclave/backup/store';
 import type { ArchiveSource, RestoreTarget } from '@conclave/migration/archive';
-import { parseWaitMs } from '@conclave/process';
+import { parseTimestamp, parseWaitMs } from '@conclave/process';
 import type { Flags } from '../flags/parse-flags.js';
 import { UsageError, failureText } from '../subcommand/errors.js';
 
-export function readArchiveSource(flags: Flags): ArchiveSource {
+export function readArchiveSource(flags: Flags, branch?: string): ArchiveSource {
   const url = flags.text('from');
   if (url === '') throw new UsageError('--from URL is required');
   try {
@@ -14,11 +14,19 @@ export function readArchiveSource(flags: Flags): ArchiveSource {
     throw new UsageError(`--from: ${failureText(error)}`);
   }
   const timeline = flags.given('timeline');
+  if (branch !== undefined && branch !== '1' && branch !== '2') {
+    throw new UsageError(`--branch must be 1 or 2, got "${branch}"`);
+  }
   return {
     url,
     keyFile: flags.text('backup-key-file') || null,
-    ...(timeline !== undefined && { timeline: positiveInteger('timeline', timeline) }),
+    ...(timeline !== undefined && { timeline: parseTimeline(timeline) }),
+    ...(branch !== undefined && { branch: Number(branch) }),
   };
+}
+
+function parseTimeline(text: string): number | string {
+  return /^[\da-f]{16}$/.test(text) ? text : positiveInteger('timeline', text);
 }
 
 export function readRestoreTarget(flags: Flags): RestoreTarget {
@@ -48,11 +56,6 @@ function positiveInteger(flag: string, text: string): number {
   throw new UsageError(`--${flag} must be a positive integer, got "${text}"`);
 }
 
-// Parses the value of `--to-time`.
-
-/** The time zone is required, because the client and the members may use different ones. */
-const RFC_3339 = /^(\d{4}-\d\d-\d\d)[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:\d\d)$/i;
-
 /**
  * Returns Unix milliseconds. `text` is an RFC 3339 time, or a duration before `nowMs`. Throws a
  * `UsageError` if it is invalid or in the future.
@@ -69,12 +72,4 @@ export function parseTime(text: string, nowMs: number): number {
   if (timeMs <= nowMs) return timeMs;
   const now = new Date(nowMs).toISOString();
   throw new UsageError(`--to-time ${text} is in the future; the current time is ${now}`);
-}
-
-function parseTimestamp(text: string): number | null {
-  const date = RFC_3339.exec(text)?.[1];
-  const timeMs = Date.parse(text.toUpperCase().replace(' ', 'T'));
-  if (date === undefined || Number.isNaN(timeMs)) return null;
-  // Date.parse accepts February 30 as a day in March.
-  return new Date(date).toISOString().startsWith(date) ? timeMs : null;
 }

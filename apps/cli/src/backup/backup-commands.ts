@@ -1,4 +1,4 @@
-/** `conclavectl backup list|verify|restore`. They read an archive and never contact a cluster. */
+/** `conclavectl backup list|verify|restore|expire`. They use an archive and never contact a cluster. */
 import { ObjectError } from '@conclave/backup/store';
 import { formatBytes, formatCount, jsonText } from '@conclave/base';
 import { type NewMember, createRestoredMember } from '@conclave/migration';
@@ -11,6 +11,7 @@ import {
   type RestoreTarget,
   type RestoredPoint,
   type TimelineSummary,
+  expireTimeline,
   listTimelines,
   planRestoreTo,
   pointText,
@@ -21,6 +22,7 @@ import {
 import type { CommandRunner, Outputs } from '../commands/command.js';
 import { settingOf } from '../connection/connection-settings.js';
 import {
+  BACKUP_EXPIRE,
   BACKUP_LIST,
   BACKUP_RESTORE,
   BACKUP_VERIFY,
@@ -85,6 +87,23 @@ export const backupRestore = backupCommand(BACKUP_RESTORE, (flags) => {
     throw new UsageError(`--snapshot writes a file, and cannot be used with --${conflict.name}`);
   }
   return (context) => restoreSnapshot(context, target, file);
+});
+
+export const backupExpire = backupCommand(BACKUP_EXPIRE, (flags) => {
+  if (flags.given('timeline') === undefined) throw new UsageError('--timeline N is required');
+  return async ({ archive, out, isJson }) => {
+    const summaries = await listTimelines(archive);
+    const isDeleted = flags.bool('yes');
+    for (const { timeline } of isDeleted ? summaries : []) {
+      await expireTimeline(archive, timeline, flags.bool('force'));
+    }
+    const timelines = summaries.map(timelineJson);
+    if (isJson) return out.line(jsonText({ url: archive.url, timelines, deleted: isDeleted }));
+    for (const line of timelineLines(summaries)) out.print(line);
+    out.line(
+      isDeleted ? 'deleted this timeline' : 'to delete this timeline permanently, add --yes',
+    );
+  };
 });
 
 async function restoreMember(
@@ -167,7 +186,10 @@ export function storeCommand(
       throw new UsageError(`--write-out must be simple, table or json, got "${format}"`);
     }
     const isJson = format === 'json';
-    const source = readArchiveSource(flags);
+    const source = readArchiveSource(
+      flags,
+      table === BACKUP_RESTORE ? flags.given('branch') : undefined,
+    );
     const action = prepare(flags);
     const warn = (text: string): void => err.print(`warning: ${text}`);
     try {

@@ -270,7 +270,7 @@ export const RESTORE = [
 export const ARCHIVE_SOURCE = flagsOf([
   ['from', 'URL', '', 'location of the backup: s3://BUCKET/PREFIX or file:///PATH'],
   ['backup-key-file', 'FILE', '', 'key that the backup is encrypted with'],
-  ['timeline', 'N', '', 'use only this timeline of the backup'],
+  ['timeline', 'N', '', 'use only the timeline with this number or ID'],
 ]);
 
 export const RESTORE_TARGET = flagsOf([
@@ -300,10 +300,19 @@ export const BACKUP_VERIFY = [
   ...flagsOf([['latest', '', '', 'verify only the newest full backup and the changes after it']]),
 ];
 
+export const BACKUP_EXPIRE = [
+  ...BACKUP_LIST,
+  ...flagsOf([
+    ['yes', '', '', 'delete the timeline instead of only printing it', 'y'],
+    ['force', '', '', 'delete the timeline even if it holds the latest point'],
+  ]),
+];
+
 export const BACKUP_RESTORE = [
   ...BACKUP_LIST,
   ...RESTORE_TARGET,
   ...flagsOf([
+    ['branch', 'N', '', 'branch to restore, if two clusters uploaded to one timeline'],
     ['before-entry', 'INDEX', '', 'stop before a log entry that cannot be applied'],
     ['snapshot', 'FILE', '', 'write an etcd snapshot instead of a data directory'],
   ]),

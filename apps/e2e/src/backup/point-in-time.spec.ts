@@ -130,6 +130,26 @@ describe(`conclavectl backup (SEED=${SEED})`, () => {
     expect(await observeState(etcd.endpoints, ROOT)).toEqual(before.state);
   });
 
+  test('a cluster that etcd restored from a snapshot of the archive continues it', async () => {
+    const archive = copyArchive('continued');
+    const file = join(directory, 'continued.db');
+    await json(backup(['restore', '--snapshot', file, '-w', 'json']));
+    const etcd = await StockEtcd.start(1);
+    cleanups.push(() => etcd.remove());
+    const restore = async ({ members }: TestCluster): Promise<void> => {
+      const { name, dataDir, peerUrl } = members[0] as MemberSlot;
+      const flags = [
+        `--initial-cluster=${name}=${peerUrl}`,
+        `--initial-advertise-peer-urls=${peerUrl}`,
+      ];
+      await etcd.snapshotCommand('restore', file, '--data-dir', dataDir, '--name', name, ...flags);
+    };
+    const flags = ['--backup-url', `file://${archive}`, ...KEY];
+    await archived(await start({ members: 1, flags, before: restore }), deletion);
+    const { timelines } = await json(backup(['list', '-w', 'json'], archive));
+    expect(timelines).toMatchObject([{ timeline: 1 }, { timeline: 2, parent: 1 }]);
+  });
+
   test('names a truncated object and the last restorable point, and creates nothing', async () => {
     const archive = copyArchive('truncated');
     const object = lastSegment(archive);
@@ -225,6 +245,17 @@ describe('conclave-node --restore-from', () => {
       { timeline: 1, ranges: [{ last: { revision: lost } }] },
       { timeline: 2, parent: 1 },
     ]);
+  });
+
+  test('restores a revision, but not a second time without a confirmation', async () => {
+    const url = `file://${copyArchive('revision')}`;
+    const target = ['--restore-to-revision', `${before.revision}`];
+    const flags = ['--backup-url', url, '--restore-from', url, ...target, ...KEY];
+    const cluster = await start({ members: 1, flags });
+    expect(await observeState(cluster.endpoints, ROOT)).toEqual(before.state);
+    await archived(cluster, before.revision);
+    await cluster.stop();
+    await expect(start({ members: 1, flags })).rejects.toThrow('--restore-timeline 2-of-2');
   });
 
   test.each([

@@ -241,7 +241,7 @@ test('a restore, a forced new cluster and an older disk each start a new timelin
 });
 
 test('retention deletes old objects, and the last point stays restorable', async () => {
-  const flags = ['--backup-interval', '1s', '--backup-max-age', '1s'];
+  const flags = ['--backup-interval', '1s', '--backup-max-age', '1s', '--backup-min-count', '1'];
   const cluster = await start(fileUrl, { flags });
   await archived(cluster, 1);
   const revision = await put(first(cluster));

@@ -1,5 +1,5 @@
 /**
- * Starts a new cluster from the latest point of a continuous backup. One member chooses the point, and every
+ * Starts a new cluster from a point of a continuous backup. One member chooses the point, and every
  * member restores exactly that point, even if the archive has grown since.
  */
 import { isDeepStrictEqual } from 'node:util';
@@ -9,11 +9,11 @@ import type { Probe } from '@conclave/base';
 import type { KnownPeer, MemberIdentity } from '@conclave/member';
 import { type ProgressReporter, fillMember } from '@conclave/migration';
 import {
-  AmbiguousTimelines,
   ArchiveReader,
   type ArchiveSource,
   ArchiveState,
   type PinnedPoint,
+  type ReplayPlan,
   planPinnedRestore,
   planRestoreTo,
   withArchive,
@@ -45,25 +45,44 @@ export async function chooseRestorePoint(
   const source = chooseStartSource(backup, isShared ? backup : restore && (await inspect(restore)));
   if (source.type === 'wait') throw new Error(source.reason);
   if (source.type === 'empty' || restore === null) return null;
-  return JSON.stringify(await pinLatest(restore, probe));
+  return JSON.stringify(await pinPoint(restore, probe));
 }
 
-async function pinLatest(config: RestoreConfig, probe: Probe): Promise<RestorePoint> {
-  const source = { url: config.url, keyFile: config.keyFile };
-  const newest = await withArchive(source, async ({ timelines }) => timelines.at(-1)?.number);
+async function pinPoint(config: RestoreConfig, probe: Probe): Promise<RestorePoint> {
+  const { url, keyFile, target, bumpRevision } = config;
+  if (target.type === 'time' && target.timeMs > Date.now()) {
+    throw new Error(`--restore-to-time ${new Date(target.timeMs).toISOString()} is in the future`);
+  }
+  const newest = await withArchive({ url, keyFile }, async (all) => all.timelines.at(-1)?.number);
   // The restored cluster adds a timeline, so a choice that stays in the configuration acts once.
   const chosen = config.timeline?.newest === newest ? config.timeline : null;
+  const source = { ...sourceOf(config, probe), ...(chosen && { timeline: chosen.number }) };
   try {
-    const { timeline, lastIndex: index } = await withArchive(
-      { ...sourceOf(config, probe), ...(chosen && { timeline: chosen.number }) },
-      (archive) => planRestoreTo(archive, { type: 'latest' }),
-    );
-    return { timelineId: timeline.id, index, bumpRevision: config.bumpRevision };
+    const plan = await withArchive(source, (archive) => planRestoreTo(archive, target));
+    const point = { timelineId: plan.timeline.id, index: plan.lastIndex, bumpRevision };
+    if (target.type === 'latest') return point;
+    if (chosen === null && newest !== 1 && mayBeLeftOver(plan, newest)) {
+      throw new Error(
+        `a cluster was already restored from this backup after the point of --restore-to-${target.type}. ` +
+          'Remove the flag to restore the latest point, or confirm the point with ' +
+          `--timeline ${plan.timeline.number}`,
+      );
+    }
+    return { ...point, within: { target, fullIndex: plan.full.index } };
   } catch (error) {
-    if (!(error instanceof AmbiguousTimelines)) throw error;
-    const flags = error.numbers.map((number) => `--restore-timeline ${number}-of-${newest}`);
-    throw new Error(`${error.finding}. Choose one with ${flags.join(' or ')}`, { cause: error });
+    if (!(error instanceof Error) || error instanceof StoreError) throw error;
+    // The advice names the flags of conclavectl.
+    const message = error.message
+      .replaceAll(/--timeline (\d{1,6})\b/g, `--restore-timeline $1-of-${newest}`)
+      .replaceAll(/--timeline$/g, `--restore-timeline N-of-${newest}`)
+      .replaceAll('--to-revision', '--restore-to-revision');
+    throw new Error(message, { cause: error });
   }
+}
+
+/** A target that remains in the configuration after a restore would discard everything since then. */
+function mayBeLeftOver({ timeline, target, segments }: ReplayPlan, newest?: number): boolean {
+  return timeline.number !== newest || (target.type === 'revision' && segments.length === 0);
 }
 
 async function inspect({

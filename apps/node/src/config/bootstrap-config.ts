@@ -2,11 +2,13 @@
  * Reads how a new member finds the others: `--initial-cluster`, a v2 or v3 discovery token, or DNS.
  * At most one method may be set. The error messages are etcd's.
  */
+import type { RestoreTarget } from '@conclave/archive';
 import {
   type DialFiles,
   httpUrlErrors,
   isHttpUrl,
   parseCredentials,
+  parseTimestamp,
   readDialFiles,
 } from '@conclave/process';
 import { parseStoreUrl } from '@conclave/backup/store';
@@ -221,13 +223,32 @@ export interface RestoreConfig {
   readonly url: string;
   readonly keyFile: string | null;
   readonly bumpRevision: number;
+  readonly target: RestoreTarget;
   /** The operator's choice, which holds only while `newest` is the number of the newest timeline. */
   readonly timeline: { readonly number: number; readonly newest: number } | null;
+}
+
+function readRestoreTarget(read: NodeFlags, errors: string[]): RestoreTarget {
+  const revision = read.number('restore-to-revision');
+  const time = read.text('restore-to-time');
+  if (time === '') return revision === 0 ? { type: 'latest' } : { type: 'revision', revision };
+  if (revision > 0)
+    errors.push('--restore-to-revision and --restore-to-time cannot be used together');
+  const timeMs = parseTimestamp(time);
+  if (timeMs !== null) return { type: 'time', timeMs };
+  errors.push(
+    `--restore-to-time must be a time with a zone, such as 2026-03-01T09:30:00Z, got "${time}"`,
+  );
+  return { type: 'latest' };
 }
 
 /** Returns null if `--restore-from` is not set. */
 export function readRestoreConfig(read: NodeFlags, errors: string[]): RestoreConfig | null {
   const url = read.text('restore-from');
+  const target = readRestoreTarget(read, errors);
+  if (url === '' && target.type !== 'latest') {
+    errors.push('--restore-to-revision and --restore-to-time require --restore-from');
+  }
   if (url === '') return null;
   try {
     parseStoreUrl(url);
@@ -243,6 +264,7 @@ export function readRestoreConfig(read: NodeFlags, errors: string[]): RestoreCon
   }
   return {
     url,
+    target,
     timeline: choice && { number: Number(choice[1]), newest: Number(choice[2]) },
     keyFile: read.text('backup-key-file') || null,
     bumpRevision: read.number('restore-bump-revision'),

@@ -27,7 +27,6 @@ describe('values with units', () => {
     ['election-timeout', '2s', 'for 2s, use 2000'],
     ['auth-token-ttl', '5m', 'seconds without a unit; for 5m, use 300'],
     ['snapshot-count', '10,000', 'without a unit or separators'],
-    ['backup-interval', '7d', 'for 7d, use 168h'],
     ['grpc-keepalive-timeout', '20 seconds', 'such as 500ms, 30s'],
   ])('%s: %s names the fix as a flag, a variable and a file entry', (name, value, fix) => {
     const variable = `ETCD_${name.toUpperCase().replaceAll('-', '_')}`;
@@ -41,6 +40,9 @@ describe('values with units', () => {
 
 test.each([
   ['--backup-url=/backups', 'expected s3://BUCKET/PREFIX or file:///ABSOLUTE/PATH'],
+  ['--backup-min-count=0', '--backup-min-count must be at least 1'],
+  ['--restore-to-time=10m', '--restore-to-time must be a time with a zone'],
+  ['--restore-to-revision=5', 'require --restore-from'],
   ['--backup-max-age=-1h', '--backup-max-age must not be negative'],
 ])('%s is rejected', (flag, message) => {
   expect(loadError([flag])[1]).toContain(message);
@@ -188,7 +190,7 @@ describe('flags', () => {
     [['--heartbeat-interval', 'x'], 2, 'invalid value "x" for flag -heartbeat-interval'],
     [['--leader-priority=1001'], 1, '--leader-priority must be at most 1000, got 1001'],
     [['--auto-finalize-after=0'], 1, 'positive duration such as 72h, or never, got "0"'],
-    [['--auto-finalize-after=3d'], 1, 'positive duration such as 72h, or never, got "3d"'],
+    [['--auto-finalize-after=3w'], 1, 'positive duration such as 72h, or never, got "3w"'],
     [['--peer-fallback-host=peers:2380'], 1, 'without a port, got "peers:2380"'],
     [['--pre-vote=maybe'], 2, 'invalid boolean value "maybe" for -pre-vote: parse error'],
     [['foo'], 1, "'foo' is not a valid flag"],

@@ -152,6 +152,7 @@ export function buildConfig(settings: Settings, problems: ConfigProblems): NodeC
     backupVerifyIntervalMs: read.durationMs('backup-verify-interval'),
     backupKeyFile: read.text('backup-key-file'),
     backupMaxAgeMs: read.durationMs('backup-max-age'),
+    backupMinCount: read.number('backup-min-count'),
     restore: readRestoreConfig(read, errors),
     heartbeatMs: read.number('heartbeat-interval'),
     electionMs: read.number('election-timeout'),
@@ -284,6 +285,7 @@ function checkBackupConfig(config: NodeConfig, errors: string[]): void {
     errors.push('--backup-verify-interval must be at least 1s, or 0');
   }
   if (config.backupRetention < 1) errors.push('--backup-retention must be at least 1');
+  if (config.backupMinCount < 1) errors.push('--backup-min-count must be at least 1');
   if (config.backupMaxAgeMs < 0) {
     errors.push('--backup-max-age must not be negative; use 0 to retain everything');
   }

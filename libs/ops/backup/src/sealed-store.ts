@@ -43,6 +43,14 @@ export class SealedStore implements ArchiveStore {
     );
   }
 
+  modifiedMs(name: string, done: StoreDone<number | null>): void {
+    const listing = this.#counted('list', this.#store.list(name, { limit: 1 }));
+    respond(
+      listing.then(([object]) => (object?.name === name ? object.modifiedMs : null)),
+      done,
+    );
+  }
+
   delete(names: readonly string[], done: StoreDone<void>): void {
     respond(this.#delete(names), done);
   }

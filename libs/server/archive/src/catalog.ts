@@ -119,7 +119,7 @@ export function planRestore(catalog: TimelineCatalog, target: RestoreTarget): Re
 }
 
 /** Negative if the point precedes the target, and positive if it follows it. */
-function offset(point: ArchivePoint, target: RestoreTarget): number {
+export function offset(point: ArchivePoint, target: RestoreTarget): number {
   if (target.type === 'latest') return -1;
   return target.type === 'time' ? point.timeMs - target.timeMs : point.revision - target.revision;
 }

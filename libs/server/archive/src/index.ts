@@ -46,6 +46,16 @@ export {
   type TimelineCandidate,
   findLatestTimeline,
 } from './latest-timeline.js';
+export { chooseTimeline, findTimelines } from './restore/choose-timeline.js';
+export { type EntryIdentity, continues, findFork } from './restore/forks.js';
+export {
+  type PlanResult,
+  type ReplayPlan,
+  listFullBackups,
+  planReplay,
+  replayEnd,
+  trimmed,
+} from './restore/plan-replay.js';
 export { type ArchiveLocation, chooseStartSource } from './start-rule.js';
 export { ArchiveUploader } from './upload/archive-uploader.js';
 export {
@@ -54,4 +64,5 @@ export {
   type ArchiveStore,
   type StoreDone,
 } from './upload/ports.js';
-export { type ReadContext, TaskSlot } from './upload/task.js';
+export { deleteTimeline } from './upload/retention.js';
+export { type ReadContext, type Steps, TaskSlot, listAll } from './upload/task.js';

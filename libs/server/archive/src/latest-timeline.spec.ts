@@ -1,5 +1,6 @@
 import { EMPTY_BYTES, concatBytes } from '@conclave/base';
 import { EntryType, RequestField, RequestHeader, encodeInternalRaftRequest } from '@conclave/wire';
+import type { RestoreTarget } from './catalog.js';
 import {
   type TimelineName,
   formatId,
@@ -9,7 +10,7 @@ import {
 } from './format/object-names.js';
 import { encodeRecord } from './format/records.js';
 import { encodeEntries, encodeSegmentHeader } from './format/segment.js';
-import { findLatestTimeline } from './latest-timeline.js';
+import { chooseTimeline } from './restore/choose-timeline.js';
 import { type ReadContext, TaskSlot } from './upload/task.js';
 
 const { PUT, LEASE_GRANT, SESSION_OPEN } = RequestField;
@@ -51,13 +52,17 @@ class TestTimeline implements TimelineName {
   }
 }
 
-function restored(parent: TestTimeline | null, isCopy = true): TestTimeline {
+function restored(
+  parent: TestTimeline | null,
+  isCopy = true,
+  sharedRevision?: number,
+): TestTimeline {
   const supersedes = Object.fromEntries(timelines.map(({ id, index }) => [id, index]));
-  return new TestTimeline(parent, { startIndex: START, isCopy, supersedes });
+  return new TestTimeline(parent, { startIndex: START, isCopy, supersedes, sharedRevision });
 }
 
 /** Returns the latest timeline's number, or each candidate as `number@revision`. */
-function latest(): unknown {
+function latest(target: RestoreTarget = { type: 'latest' }): unknown {
   const store: ReadContext['store'] = {
     read: (name, done) => done(null, objects.get(name) ?? null),
     list: (prefix, after, limit, done) => {
@@ -67,7 +72,7 @@ function latest(): unknown {
   };
   let result: unknown;
   function* task() {
-    const found = yield* findLatestTimeline({ store, options: { pageSize: 2 } }, timelines);
+    const found = yield* chooseTimeline({ store, options: { pageSize: 2 } }, timelines, target);
     if (found.type === 'found') result = found.timeline.number;
     if (found.type !== 'ambiguous') return;
     result = found.candidates.map(({ timeline, last }) => `${timeline.number}@${last?.revision}`);
@@ -144,4 +149,25 @@ test('the timelines of earlier releases are compared by time', () => {
   expect(latest()).toBe(2);
   first.append(PUT);
   expect(latest()).toEqual(['1@8', '2@6']);
+});
+
+test('a timeline without a full backup still abandons the changes after its starting point', () => {
+  objects.delete(restored(first, true, START).manifest);
+  expect(latest()).toEqual(['1@6', '2@undefined']);
+});
+
+test('a time at which an abandoned timeline was the latest is ambiguous', () => {
+  const before = { type: 'time', timeMs: nowMs } as const;
+  restored(first).append(PUT);
+  const during = { type: 'time', timeMs: nowMs } as const;
+  restored(first).append(PUT);
+  expect(latest(before)).toBe(1);
+  expect(latest(during)).toEqual(['1@6', '2@6', '3@6']);
+  expect(latest({ type: 'time', timeMs: nowMs })).toBe(3);
+});
+
+test('a revision is taken from the parent only up to the point of the restore', () => {
+  restored(first, false, 3);
+  const at = (revision: number) => latest({ type: 'revision', revision });
+  expect([at(3), at(4), at(5)]).toEqual([1, ['1@6', '2@5'], 2]);
 });

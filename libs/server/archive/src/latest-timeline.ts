@@ -21,7 +21,6 @@ import {
   timelinePrefix,
 } from './format/object-names.js';
 import { type TimelineRecord, decodeTimelineRecord } from './format/records.js';
-import { decodeSegment } from './format/segment.js';
 import {
   type ReadContext,
   type Steps,
@@ -29,6 +28,7 @@ import {
   listAll,
   listPage,
   readObject,
+  readSegment,
 } from './upload/task.js';
 
 export interface TimelineCandidate {
@@ -44,7 +44,7 @@ export type LatestTimeline =
   /** Each candidate may hold changes that the others lack. Oldest first. */
   | { readonly type: 'ambiguous'; readonly candidates: readonly TimelineCandidate[] };
 
-interface Timeline extends TimelineName, TimelineRecord {
+export interface Timeline extends TimelineName, TimelineRecord {
   readonly fullBackups: readonly Named<FullBackupName>[];
 }
 
@@ -59,20 +59,29 @@ export function* findLatestTimeline(
   context: ReadContext,
   names: readonly TimelineName[],
 ): Steps<LatestTimeline> {
-  const all: Timeline[] = [];
-  for (const name of names) all.push(yield* readTimeline(context, name));
+  return yield* latestOf(context, yield* readTimelines(context, names));
+}
+
+export function* latestOf(context: ReadContext, all: readonly Timeline[]): Steps<LatestTimeline> {
   let conflicting: Timeline[] | null = null;
   for (const candidate of all.toReversed()) {
     if (candidate.fullBackups.length === 0) continue;
     const lacking: Timeline[] = [];
     for (const other of all) {
-      if (other !== candidate && (yield* lacks(context, all, candidate, other)))
-        lacking.push(other);
+      if (other === candidate) continue;
+      const isLacking = yield* lacks(context, all, candidate, other);
+      if (isLacking || (yield* wasAbandoned(context, all, candidate, other))) lacking.push(other);
     }
     if (lacking.length === 0) return { type: 'found', timeline: candidate };
     conflicting ??= all.filter((one) => one === candidate || lacking.includes(one));
   }
-  if (conflicting === null) return { type: 'none' };
+  return conflicting === null ? { type: 'none' } : yield* ambiguousBetween(context, conflicting);
+}
+
+export function* ambiguousBetween(
+  context: ReadContext,
+  conflicting: readonly Timeline[],
+): Steps<LatestTimeline> {
   const candidates: TimelineCandidate[] = [];
   for (const timeline of conflicting) {
     candidates.push({ timeline, last: yield* lastPoint(context, timeline) });
@@ -80,14 +89,21 @@ export function* findLatestTimeline(
   return { type: 'ambiguous', candidates };
 }
 
-function* readTimeline(context: ReadContext, name: TimelineName): Steps<Timeline> {
-  const record = decodeTimelineRecord(yield* readObject(context, timelineName(name)));
-  const manifests = yield* listAll(context, timelinePrefix(name, 'full'));
-  return { ...name, ...record, fullBackups: parseAll(manifests, parseFullBackup) };
+export function* readTimelines(
+  context: ReadContext,
+  names: readonly TimelineName[],
+): Steps<Timeline[]> {
+  const all: Timeline[] = [];
+  for (const name of names) {
+    const record = decodeTimelineRecord(yield* readObject(context, timelineName(name)));
+    const manifests = yield* listAll(context, timelinePrefix(name, 'full'));
+    all.push({ ...name, ...record, fullBackups: parseAll(manifests, parseFullBackup) });
+  }
+  return all;
 }
 
 /** Whether restoring `candidate` could lose a client change that `other` holds. */
-function* lacks(
+export function* lacks(
   context: ReadContext,
   all: readonly Timeline[],
   candidate: Timeline,
@@ -99,6 +115,21 @@ function* lacks(
   const isCopy = other.isCopy && all.some(({ id }) => id === other.parentId);
   if (!isCopy && other.fullBackups.length > 0) return true;
   return yield* hasChangesAfter(context, other, { index: other.startIndex, timeMs: 0 });
+}
+
+/** Whether `other` has no full backup, but was restored from a point before the end of `candidate`. */
+function* wasAbandoned(
+  context: ReadContext,
+  all: readonly Timeline[],
+  candidate: Timeline,
+  other: Timeline,
+): Steps<boolean> {
+  if (other.fullBackups.length > 0 || (yield* lacks(context, all, other, candidate))) return false;
+  if (other.sharedRevision === null) {
+    // Parts without a manifest suggest that the manifest was lost.
+    return (yield* listPage(context, timelinePrefix(other, 'parts'), '')).length > 0;
+  }
+  return other.sharedRevision < ((yield* lastPoint(context, candidate))?.revision ?? 0);
 }
 
 /** Returns how much of `other` was superseded by `timeline` or by one of its ancestors. */
@@ -132,9 +163,8 @@ function* hasChangesAfter(
     for (const { name, firstIndex, index, timeMs } of parseAll(page, parseSegment)) {
       if (timeMs > boundary.timeMs) {
         if (firstIndex > reached + 1) return true;
-        const bytes = yield* readObject(context, name);
-        const segment = bytes === null ? 'missing' : decodeSegment(bytes);
-        if (typeof segment === 'string') return true;
+        const segment = yield* readSegment(context, name);
+        if (segment === null) return true;
         if (segment.entries.some((one) => one.index > reached && isClientChange(one))) return true;
       }
       reached = index;

@@ -45,6 +45,7 @@ export interface MemberSettings {
   readonly backupIntervalMs: number;
   /** 0 retains everything. */
   readonly backupMaxAgeMs: number;
+  readonly backupMinCount: number;
   /** The replica's shares of `--memory-limit`. */
   readonly memory: {
     readonly raftCacheBytes: number;
@@ -168,6 +169,7 @@ export function memberOptions(settings: MemberSettings, version: string): Member
       ...ARCHIVE_DEFAULTS,
       fullBackupIntervalMs: settings.backupIntervalMs,
       maxAgeMs: settings.backupMaxAgeMs,
+      fullBackupsMin: settings.backupMinCount,
     },
   };
 }
@@ -198,6 +200,7 @@ export const SETTINGS_DEFAULT: MemberSettings = Object.freeze({
   scrubIntervalMs: 24 * 60 * 60_000,
   backupIntervalMs: 60 * 60_000,
   backupMaxAgeMs: 7 * 24 * 60 * 60_000,
+  backupMinCount: 3,
   memory: {
     raftCacheBytes: 16 * MIB,
     pendingProposalBytes: 256 * MIB,

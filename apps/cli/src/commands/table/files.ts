@@ -1,6 +1,7 @@
 /** The rows of the backup, migration, log and certificate subcommands. */
 import {
   BACKUP_CHECK,
+  BACKUP_EXPIRE,
   BACKUP_LIST,
   BACKUP_REKEY,
   BACKUP_RESTORE,
@@ -97,6 +98,14 @@ that fails or is interrupted leaves nothing behind.`,
       'backup restore --from file:///backups --to-revision 1200 --snapshot point.db',
     ],
     load: backup('backupRestore'),
+  },
+  'backup expire --from URL --timeline N [--yes]': {
+    summary: 'Deletes one timeline of a continuous backup',
+    flags: BACKUP_EXPIRE,
+    about: `Prints the timeline's restorable ranges, and with --yes deletes its objects. First stop any
+cluster that uploads to the timeline, or it creates the timeline again.`,
+    examples: ['backup expire --from s3://backups/prod --timeline 2 --yes'],
+    load: backup('backupExpire'),
   },
   'hashkv FILE': {
     summary: 'Prints the hash of the key-value history in a snapshot file',

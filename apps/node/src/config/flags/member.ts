@@ -61,11 +61,29 @@ export const MEMBER = defineFlags([
     'How far back the continuous backup can be restored. 0 retains everything.',
   ],
   [
+    'backup-min-count',
+    'uint',
+    '3',
+    'Number of full backups that are retained even if they are older than --backup-max-age.',
+  ],
+  [
     'restore-from',
     'string',
     '',
     'Location of a continuous backup whose latest point a new cluster starts from. Ignored once ' +
       'the member has data or the cluster exists. Several members also need --auto-join.',
+  ],
+  [
+    'restore-to-revision',
+    'uint',
+    '0',
+    'With --restore-from, restore this revision instead of the latest point.',
+  ],
+  [
+    'restore-to-time',
+    'string',
+    '',
+    'With --restore-from, restore this time, in RFC 3339 format, instead of the latest point.',
   ],
   [
     'restore-timeline',

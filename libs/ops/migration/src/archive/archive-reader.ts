@@ -1,12 +1,18 @@
-/** Read-only access to the objects of an archive. */
+/** Access to the objects of an archive. */
 import {
   ARCHIVE_MARKER,
+  ARCHIVE_DEFAULTS,
   type ArchivePoint,
+  type ArchiveStore,
+  type ReadContext,
+  type Steps,
+  type StoreDone,
   TIMELINES_PREFIX,
+  TaskSlot,
   type TimelineName,
   decodeMarker,
-  parseAll,
-  parseTimeline,
+  findTimelines,
+  timelinePrefix,
 } from '@conclave/archive';
 import {
   type BackupKey,
@@ -24,13 +30,17 @@ import {
 export interface ArchiveSource {
   readonly url: string;
   readonly keyFile: string | null;
-  /** Restricts all operations to the timeline with this number. */
-  readonly timeline?: number;
+  /** Restricts all operations to the timeline with this number or ID. */
+  readonly timeline?: number | string;
+  /** The branch to restore, 1 or 2, if two clusters have uploaded to the timeline. */
+  readonly branch?: number;
   /** Stops all operations, which then throw the signal's reason. */
   readonly signal?: AbortSignal;
   /** Receives a line for each problem that does not stop an operation. */
   readonly warn?: (text: string) => void;
 }
+
+type TaskContext = ReadContext & { readonly store: Pick<ArchiveStore, 'delete'> };
 
 /** Returns an error message for invalid input. */
 type Decoder<T> = (bytes: Uint8Array) => T | string;
@@ -42,6 +52,7 @@ export class ArchiveReader {
   /** The stored sizes of the objects that were listed. */
   readonly #sizes = new Map<string, number>();
   #timelines: readonly TimelineName[] = [];
+  #allTimelines: readonly TimelineName[] = [];
   #markerProblem: ArchiveProblem | null = null;
 
   private constructor(source: ArchiveSource) {
@@ -70,6 +81,29 @@ export class ArchiveReader {
   /** Oldest first. */
   get timelines(): readonly TimelineName[] {
     return this.#timelines;
+  }
+
+  /** Returns the value of `--timeline` for a timeline. Two that start at once can have one number. */
+  selectorOf({ number, id }: TimelineName): number | string {
+    return this.#allTimelines.some((one) => one.number === number && one.id !== id) ? id : number;
+  }
+
+  /** Runs a task of the archive package. Damaged objects read as missing. */
+  run<T>(task: (context: TaskContext) => Steps<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      // A failed request abandons the task, so that the caller receives the original error.
+      const respond = <R>(request: Promise<R>, done: StoreDone<R>): void =>
+        void request.then((value) => done(null, value)).catch(reject);
+      const store: TaskContext['store'] = {
+        read: (name, done) => respond(this.#readIfIntact(name), done),
+        list: (prefix, after, limit, done) => respond(this.list(prefix, { after, limit }), done),
+        delete: (names, done) => respond(this.#delete(names), done),
+      };
+      function* steps() {
+        resolve(yield* task({ store, options: ARCHIVE_DEFAULTS, confirmsListings: true }));
+      }
+      new TaskSlot().start(steps(), (failure) => failure && reject(failure));
+    });
   }
 
   /** A restore does not need the marker, but a cluster that uploads to the archive does. */
@@ -127,27 +161,39 @@ export class ArchiveReader {
   }
 
   async #findTimelines(): Promise<void> {
-    const all = parseAll(await this.list(TIMELINES_PREFIX), parseTimeline);
-    const { timeline: number } = this.source;
-    if (number === undefined) {
-      await this.#rejectUnlistedTimeline((all.at(-1)?.number ?? 0) + 1);
-      this.#timelines = all;
-      return;
+    const { recorded, unrecorded } = await this.run(findTimelines);
+    const all = (this.#allTimelines = [...recorded, ...unrecorded]);
+    const { timeline: selector } = this.source;
+    if (selector === undefined) {
+      this.#timelines = recorded;
+      const lost = unrecorded.at(-1);
+      if (lost === undefined) return;
+      const record = `${TIMELINES_PREFIX}${timelinePrefix(lost).slice(0, -1)}-*`;
+      const choices = all.map((one) => `--timeline ${this.selectorOf(one)}`).join(' or ');
+      const advice = `choose ${choices}, or delete the timeline with conclavectl backup expire`;
+      throw new ObjectError(record, 'missing', advice);
     }
-    this.#timelines = all.filter((timeline) => timeline.number === number);
-    if (this.#timelines.length > 0 || all.length === 0) return;
-    const numbers = all.map((timeline) => timeline.number).join(', ');
-    throw new Error(`${this.url} has no timeline ${number}; its timelines are ${numbers}`);
+    this.#timelines = all.filter(({ number, id }) => number === selector || id === selector);
+    if (this.#timelines.length === 1 || all.length === 0) return;
+    const problem = this.#timelines.length === 0 ? 'no timeline' : 'more than one timeline';
+    const selectors = all.map((one) => this.selectorOf(one)).join(', ');
+    throw new Error(`${this.url} has ${problem} ${selector}; its timelines are ${selectors}`);
   }
 
-  /** Without this check, losing the newest timeline's record would silently restore older data. */
-  async #rejectUnlistedTimeline(number: number): Promise<void> {
-    const prefix = `${String(number).padStart(6, '0')}-`;
-    const [name] = await this.list(prefix, { limit: 1 });
-    if (name === undefined) return;
-    const record = `${TIMELINES_PREFIX}${name.slice(0, name.indexOf('/'))}-`;
-    const advice = `to read the timeline, create a file named ${record}${'0'.repeat(16)}`;
-    throw new ObjectError(`${record}*`, 'missing', advice);
+  async #readIfIntact(name: string): Promise<Uint8Array | null> {
+    try {
+      return await this.read(name, (bytes) => bytes);
+    } catch (error) {
+      if (isDamage(problemOf(objectErrorOf(error)))) return null;
+      throw error;
+    }
+  }
+
+  async #delete(names: readonly string[]): Promise<void> {
+    for (let at = 0; at < names.length; at += OBJECTS_MAX) {
+      const batch = names.slice(at, at + OBJECTS_MAX);
+      await Promise.all(batch.map((name) => this.#store.delete(name, this.source.signal)));
+    }
   }
 }
 
@@ -246,7 +292,7 @@ export class RestoreError extends Error {
   /** The last point before the target that does not need the object. */
   readonly lastPoint: ArchivePoint | null;
 
-  constructor(problem: ArchiveProblem, lastPoint: ArchivePoint | null, timeline: number) {
+  constructor(problem: ArchiveProblem, lastPoint: ArchivePoint | null, timeline: number | string) {
     const advice =
       lastPoint === null
         ? `No earlier point of timeline ${timeline} can be restored`

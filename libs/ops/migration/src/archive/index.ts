@@ -16,6 +16,11 @@ export {
 export { type LivePoint, onTimeline, verifyLivePoint } from './verify-point.js';
 export { readLatestPoint } from './latest-point.js';
 export { type TimelineSummary, listTimelines, verifyTimelines } from './timeline-summary.js';
-export { AmbiguousTimelines } from './latest-timeline.js';
-export { type PinnedPoint, planPinnedRestore, planRestoreTo } from './plan-restore.js';
+export { expireTimeline } from './expire-timeline.js';
+export {
+  type PinnedPoint,
+  type ReplayPlan,
+  planPinnedRestore,
+  planRestoreTo,
+} from './plan-restore.js';
 export type { RestoredPoint } from './replay-archive.js';

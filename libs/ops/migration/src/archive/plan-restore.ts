@@ -3,19 +3,21 @@ import {
   type ArchivePoint,
   type FullBackup,
   type Hole,
-  type Named,
-  type RestorePlan,
+  type PlanResult,
+  type ReplayPlan,
   type RestoreTarget,
-  type SegmentName,
+  type TimelineCandidate,
   type TimelineCatalog,
   type TimelineName,
   buildCatalog,
+  chooseTimeline,
   decodeSegment,
-  isComplete,
-  parseSegment,
+  listAll,
+  listFullBackups,
+  planReplay,
   planRestore,
-  segmentsFrom,
   timelinePrefix,
+  trimmed,
 } from '@conclave/archive';
 import { ObjectError } from '@conclave/backup/store';
 import type { Index } from '@conclave/base';
@@ -27,106 +29,106 @@ import {
   pointText,
   problemOf,
 } from './archive-reader.js';
-import { timelinesUpToLatest } from './latest-timeline.js';
 
-const PAGE_OBJECTS = 1_000;
+export { type ReplayPlan, trimmed };
+
 const LATEST = { type: 'latest' } as const;
 
 /** A point that does not move when the archive grows. */
 export interface PinnedPoint {
   readonly timelineId: string;
   readonly index: Index;
+  /** A target within the last segment, and the full backup before it. Absent for the latest point. */
+  readonly within?: { readonly target: RestoreTarget; readonly fullIndex: Index };
 }
 
-export interface ReplayPlan {
-  readonly timeline: TimelineName;
-  readonly target: RestoreTarget;
-  readonly full: FullBackup;
-  readonly segments: readonly Named<SegmentName>[];
-  /** The replay ends at this entry, unless it reaches the target earlier. */
-  readonly lastIndex: Index;
+/** The operator must choose a timeline. */
+class AmbiguousTimelines extends Error {
+  constructor(archive: ArchiveReader, target: RestoreTarget, all: readonly TimelineCandidate[]) {
+    const ends = all.map(
+      ({ timeline, last }) =>
+        `timeline ${archive.selectorOf(timeline)} ${last === null ? 'has no full backup' : `ends at ${pointText(last)}`}`,
+    );
+    const finding =
+      target.type === 'latest'
+        ? 'no timeline holds all changes'
+        : `${targetText(target)} can refer to more than one timeline`;
+    const flags = all
+      .filter(({ last }) => last !== null)
+      .map(({ timeline }) => `--timeline ${archive.selectorOf(timeline)}`);
+    super(
+      `${finding} in ${archive.url}: ${ends.join(', ')}. Choose one with ${flags.join(' or ')}`,
+    );
+  }
 }
 
-/**
- * Uses the newest timeline that starts at or before the target, and ignores those after the latest one.
- * Revisions repeat across timelines, so a revision is looked up only in the ancestors of the latest one.
- */
+/** Throws unless the target is exactly one point of one history. */
 export async function planRestoreTo(
   archive: ArchiveReader,
   target: RestoreTarget,
 ): Promise<ReplayPlan> {
-  if (archive.markerProblem !== null) archive.source.warn?.(archive.markerProblem.message);
-  let child: TimelineName | null = null;
-  let oldest: ArchivePoint | undefined;
-  for (const timeline of (await timelinesUpToLatest(archive)).toReversed()) {
-    if (target.type === 'revision' && child?.parentId && child.parentId !== timeline.id) continue;
-    child = timeline;
-    const names = await listFullBackups(archive, timeline);
-    const { fullBackups } = buildCatalog(timeline, names);
-    const earlier = fullBackups.filter((full) => compare(full, target) <= 0);
-    if (earlier.length > 0) return planInTimeline(archive, timeline, names, earlier, target);
-    oldest = fullBackups[0] ?? oldest;
-    if (fullBackups.length === 0) {
-      archive.source.warn?.(`skipping timeline ${timeline.number}, which has no full backup`);
-    }
+  const { warn, branch } = archive.source;
+  if (archive.markerProblem !== null) warn?.(archive.markerProblem.message);
+  const choice = await archive.run((context) => chooseTimeline(context, archive.timelines, target));
+  if (choice.type === 'none') throw new Error(`${archive.url} has no complete full backup yet`);
+  if (choice.type === 'ambiguous') throw new AmbiguousTimelines(archive, target, choice.candidates);
+  const { timeline } = choice;
+  for (const { number } of target.type === 'latest' ? archive.timelines : []) {
+    if (number <= timeline.number) continue;
+    warn?.(`skipping timeline ${number}, which has no restorable changes of its own`);
   }
-  const { timeline } = archive.source;
-  const scope = timeline === undefined ? '' : ` of timeline ${timeline}`;
-  throw new Error(
-    oldest === undefined
-      ? `${archive.url} has no complete full backup yet`
-      : `${targetText(target)} is before the oldest restorable point${scope}, ${pointText(oldest)}`,
-  );
+  const result = await archive.run((context) => planReplay(context, timeline, target, branch));
+  if (result.type !== 'planned') throw await explain(archive, timeline, target, result);
+  const { plan, skipped, endsAtGap } = result;
+  if (skipped !== null)
+    warn?.(`${missingParts(skipped)[0]?.message}; using an earlier full backup`);
+  const last = plan.segments.at(-1) ?? plan.full;
+  if (endsAtGap) warn?.(`changes after ${pointText(last)} are lost in a gap of the backup`);
+  return plan;
 }
 
-async function planInTimeline(
+async function explain(
   archive: ArchiveReader,
   timeline: TimelineName,
-  names: readonly string[],
-  earlier: readonly FullBackup[],
   target: RestoreTarget,
-): Promise<ReplayPlan> {
-  const newest = earlier.at(-1) as FullBackup;
-  const [missingPart] = missingParts(newest);
-  const from = earlier.findLast(isComplete) ?? newest;
-  const segments = await listSegments(archive, timeline, from.index, target);
-  const catalog = buildCatalog(timeline, names.concat(segments));
-  const plan = planRestore(catalog, target);
-  const last = plan && (plan.segments.at(-1) ?? plan.full);
-  if (missingPart !== undefined) {
-    if (last === null || last.index < newest.index) {
+  result: Exclude<PlanResult, { type: 'planned' }>,
+): Promise<Error> {
+  const selector = archive.selectorOf(timeline);
+  switch (result.type) {
+    case 'too-early':
+      return new Error(
+        result.oldest === null
+          ? `timeline ${selector} of ${archive.url} has no complete full backup yet`
+          : `${targetText(target)} is before the oldest restorable point of timeline ${selector}, ` +
+              `${pointText(result.oldest)}${otherTimelinesText(archive)}`,
+      );
+    case 'incomplete': {
       const { ranges } = await readCatalog(archive, timeline);
-      throw new RestoreError(missingPart, lastPointBefore(ranges, newest.index), timeline.number);
+      const problem = missingParts(result.full)[0] as ArchiveProblem;
+      return new RestoreError(problem, lastPointBefore(ranges, result.full.index), selector);
     }
-    archive.source.warn?.(`${missingPart.message}; using an earlier full backup`);
+    case 'unreachable':
+      return explainUnreachable(archive, result.catalog, result.from, target);
+    case 'forked': {
+      const ends = result.ends.map((end, at) => `branch ${at + 1} ends at ${pointText(end)}`);
+      const advice =
+        ends.length === 0
+          ? '. Their changes cannot be separated; use --to-revision with a revision before the fork'
+          : `: ${ends.join(', ')}. Choose one with \`conclavectl backup restore --branch N\``;
+      return new Error(`two clusters uploaded different changes to timeline ${selector}${advice}`);
+    }
+    case 'untimed':
+      return new Error(
+        `the backup does not record which changes between ${pointText(result.before)} and ` +
+          `${pointText(result.after)} happened before ${targetText(target)}, because the leader ` +
+          'changed, restarted or had its clock set back before it uploaded them; ' +
+          `use --timeline ${selector} --to-revision N with a revision in that range`,
+      );
   }
-  if (plan === null) throw await explainUnreachable(archive, catalog, from, target);
-  const hole = catalog.holes.find(({ after }) => after.index === last?.index);
-  if (target.type === 'latest' && hole !== undefined) {
-    if (!hole.isRecorded) throw await explainUnreachable(archive, catalog, from, target);
-    archive.source.warn?.(`changes after ${pointText(hole.after)} are lost in a gap of the backup`);
-  }
-  return trimmed(timeline, target, plan, (point) => isReached(point, target));
 }
 
-/** Lists the segments after `index`, and stops soon after the target. */
-async function listSegments(
-  archive: ArchiveReader,
-  timeline: TimelineName,
-  index: Index,
-  target: RestoreTarget,
-): Promise<string[]> {
-  const names: string[] = [];
-  for (let after = segmentsFrom(timeline, index + 1), pagesAfterTarget = 0; ;) {
-    const options = { after, limit: PAGE_OBJECTS };
-    const page = await archive.list(timelinePrefix(timeline, 'changes'), options);
-    names.push(...page);
-    after = page.at(-1) ?? '';
-    const last = parseSegment(after);
-    // Names sort by their last index, so the next page can hold a long segment that covers the target.
-    if (last !== null && isReached(last, target)) pagesAfterTarget++;
-    if (page.length < PAGE_OBJECTS || pagesAfterTarget === 2) return names;
-  }
+function otherTimelinesText({ timelines }: ArchiveReader): string {
+  return timelines.length > 1 ? '. To restore a point of another timeline, use --timeline' : '';
 }
 
 async function explainUnreachable(
@@ -138,22 +140,26 @@ async function explainUnreachable(
   const last = lastPointBefore(ranges, from.index) ?? from;
   const hole = holes.find(({ after }) => after.index === last.index);
   if (hole?.isRecorded === false) {
-    return new RestoreError(await missingSegment(archive, timeline, hole), last, timeline.number);
+    const problem = await missingSegment(archive, timeline, hole);
+    return new RestoreError(problem, last, archive.selectorOf(timeline));
   }
-  const where = hole === undefined ? 'after the end of' : 'in a gap of';
+  const where = hole === undefined && target.type !== 'time' ? 'after the end of' : 'in a gap of';
   return new Error(
     `${targetText(target)} is ${where} timeline ${timeline.number}. The last point before it ` +
-      `that can be restored is ${pointText(last)}; see \`conclavectl backup list\``,
+      `that can be restored is ${pointText(last)}; use --to-revision ${last.revision}` +
+      otherTimelinesText(archive),
   );
 }
 
-/** Plans the point that an earlier plan for the latest point ended at. */
+/** Plans the point that an earlier plan ended at. */
 export async function planPinnedRestore(
   archive: ArchiveReader,
-  { timelineId, index }: PinnedPoint,
+  { timelineId, index, within }: PinnedPoint,
 ): Promise<ReplayPlan> {
   const timeline = archive.timelines.find(({ id }) => id === timelineId);
-  const plan = timeline && planToIndex(await readCatalog(archive, timeline), LATEST, index, index);
+  const { target, fullIndex } = within ?? { target: LATEST, fullIndex: index };
+  const catalog = timeline && (await readCatalog(archive, timeline));
+  const plan = catalog && planToIndex(catalog, target, fullIndex, index);
   if (plan) return plan;
   throw new Error(
     `log entry ${index} of timeline ${timelineId} cannot be restored from ${archive.url}; ` +
@@ -164,16 +170,22 @@ export async function planPinnedRestore(
 /** Plans the same point without the objects in `problems`. Throws `RestoreError` if that is impossible. */
 export async function planWithout(
   archive: ArchiveReader,
-  { timeline, target, full, lastIndex }: ReplayPlan,
+  { timeline, target, full, lastIndex, excluded = new Set() }: ReplayPlan,
   problems: readonly ArchiveProblem[],
 ): Promise<ReplayPlan> {
   const names = await listObjects(archive, timeline);
-  const usable = names.filter((name) => !problems.some(({ object }) => object === name));
+  const usable = names.filter(
+    (name) => !excluded.has(name) && !problems.some(({ object }) => object === name),
+  );
   const catalog = buildCatalog(timeline, usable);
   const plan = planToIndex(catalog, target, full.index, lastIndex);
-  if (plan !== null) return plan;
+  if (plan !== null) return { ...plan, excluded };
   const lastPoint = lastPointBefore(catalog.ranges, full.index);
-  throw new RestoreError(problems.at(-1) as ArchiveProblem, lastPoint, timeline.number);
+  throw new RestoreError(
+    problems.at(-1) as ArchiveProblem,
+    lastPoint,
+    archive.selectorOf(timeline),
+  );
 }
 
 /** Starts from the newest full backup up to `fullIndexMax`. Null if `index` cannot be reached from it. */
@@ -189,31 +201,8 @@ function planToIndex(
   return plan === null || plan.lastIndex < index ? null : { ...plan, lastIndex: index };
 }
 
-/** Drops the segments after the first point that satisfies `isEnough`. */
-export function trimmed(
-  timeline: TimelineName,
-  target: RestoreTarget,
-  { full, segments: all }: RestorePlan,
-  isEnough: (point: ArchivePoint) => boolean,
-): ReplayPlan {
-  const count = [full, ...all].findIndex(isEnough);
-  const segments = count < 0 ? all : all.slice(0, count);
-  return { timeline, target, full, segments, lastIndex: (segments.at(-1) ?? full).index };
-}
-
 function lastPointBefore(ranges: TimelineCatalog['ranges'], index: Index): ArchivePoint | null {
   return ranges.findLast(({ first }) => first.index <= index)?.last ?? null;
-}
-
-/** Negative if the point precedes the target, and positive if it follows it. */
-function compare(point: ArchivePoint, target: RestoreTarget): number {
-  if (target.type === 'latest') return -1;
-  return target.type === 'time' ? point.timeMs - target.timeMs : point.revision - target.revision;
-}
-
-/** True if no entry after the point is needed. More entries can follow within a millisecond. */
-function isReached(point: ArchivePoint, target: RestoreTarget): boolean {
-  return compare(point, target) >= (target.type === 'time' ? 1 : 0);
 }
 
 function targetText(target: RestoreTarget): string {
@@ -224,25 +213,11 @@ function targetText(target: RestoreTarget): string {
 
 // Builds the catalog of a timeline from a listing, and names the objects that are missing from it.
 
-/**
- * Lists every object except the segments, which can number a million. Parts are listed after manifests
- * because they are written before them.
- */
-export async function listFullBackups(
-  archive: ArchiveReader,
-  timeline: TimelineName,
-): Promise<string[]> {
-  const manifests = await archive.list(timelinePrefix(timeline, 'full'));
-  const parts = await archive.list(timelinePrefix(timeline, 'parts'));
-  return manifests.concat(parts, await archive.list(timelinePrefix(timeline, 'gaps')));
-}
-
-export async function listObjects(
-  archive: ArchiveReader,
-  timeline: TimelineName,
-): Promise<string[]> {
-  const names = await listFullBackups(archive, timeline);
-  return names.concat(await archive.list(timelinePrefix(timeline, 'changes')));
+export function listObjects(archive: ArchiveReader, timeline: TimelineName): Promise<string[]> {
+  return archive.run(function* (context) {
+    const names = yield* listFullBackups(context, timeline);
+    return names.concat(yield* listAll(context, timelinePrefix(timeline, 'changes')));
+  });
 }
 
 export async function readCatalog(

@@ -7,16 +7,19 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import {
+  type EntryIdentity,
   type FullBackupManifest,
   type Segment,
   SegmentCheck,
   type TimelineName,
+  continues,
   decodeManifest,
   decodePart,
   decodeSegment,
+  replayEnd,
 } from '@conclave/archive';
 import { ObjectError } from '@conclave/backup/store';
-import type { Engine, Index, Revision } from '@conclave/base';
+import type { Engine, Revision } from '@conclave/base';
 import { RocksEngine } from '@conclave/storage';
 import type { ProgressReporter } from '../progress-reporter.js';
 import { rejectNewerBackup } from '../restore/restore-snapshot.js';
@@ -74,7 +77,13 @@ export async function withReplayedState<T>(
     await offline.load();
     await checkFullBackup(offline, full.name, manifest);
     let { timeMs } = full;
+    let last: EntryIdentity = { ...full, entryCrc: manifest.entryCrc };
+    const upcoming = plan.segments.values();
     for await (const [name, segment] of archive.readAll(segmentNames, decodeSegment)) {
+      if (!continues(segment, last)) {
+        throw new ObjectError(name, 'damaged', 'a copy of the cluster uploaded it');
+      }
+      last = upcoming.next().value ?? last;
       timeMs = (await applySegment(offline, name, segment, plan)) ?? timeMs;
       finished(name);
     }
@@ -164,14 +173,11 @@ async function applySegment(
   offline: OfflineMachine,
   name: string,
   segment: Segment,
-  { target, lastIndex }: ReplayPlan,
+  plan: ReplayPlan,
 ): Promise<number | null> {
   const { machine } = offline;
-  let end: Index = lastIndex;
-  if (target.type === 'latest') end = Math.min(end, (target.beforeIndex ?? Infinity) - 1);
-  if (target.type === 'time') {
-    end = Math.min(end, segment.marks.findLast((mark) => mark.timeMs <= target.timeMs)?.index ?? 0);
-  }
+  const { target } = plan;
+  const end = replayEnd(plan, segment);
   const revision = target.type === 'revision' ? target.revision : Infinity;
   const entries = segment.entries.filter(
     ({ index }) => index > machine.appliedIndex && index <= end,

@@ -20,6 +20,7 @@ import { assertDefined, decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { MemoryEngine } from '@conclave/testkit';
 import { NO_PROGRESS } from '../progress-reporter.js';
 import { type ArchiveSource, withArchive } from './archive-reader.js';
+import { expireTimeline } from './expire-timeline.js';
 import { planPinnedRestore, planRestoreTo } from './plan-restore.js';
 import { type RestoredPoint, withReplayedState } from './replay-archive.js';
 import { ArchiveState, withArchivedRange } from './restore-point.js';
@@ -136,6 +137,25 @@ test('prefers the newest timeline that starts at or before the target', async ()
 test('does not fall back to an older timeline if the record of the newest is missing', async () => {
   remove(NAMES.findLast((name) => name.startsWith('timelines/')) as string);
   await expect(restore(LATEST, {})).rejects.toThrow(/timelines\/000002-.*" is missing/);
+});
+
+test('a timeline that lost its full backup does not expose the history that it abandoned', async () => {
+  remove(NAMES.findLast((name) => name.includes('/full/')) as string);
+  const { timeMs } = assertDefined(SAVED.points.at(-1), 'a point');
+  for (const target of [LATEST, at(8), { type: 'time', timeMs } as const]) {
+    await expect(restore(target, {})).rejects.toThrow('Choose one with --timeline 1');
+  }
+});
+
+test('expires one timeline, and the latest only if forced', async () => {
+  const expire = (timeline: number, isForced: boolean) =>
+    withArchive({ ...source, timeline }, (archive) =>
+      expireTimeline(archive, assertDefined(archive.timelines[0], 'a timeline'), isForced),
+    );
+  await expect(expire(2, false)).rejects.toThrow('--force');
+  await expire(2, true);
+  expect(fs.readdirSync(root).filter((name) => name.startsWith('000002'))).toEqual([]);
+  expect(await restore(LATEST, {})).toMatchObject({ timeline: { number: 1 }, revision: 9 });
 });
 
 test('a pinned point ignores later changes and later full backups', async () => {

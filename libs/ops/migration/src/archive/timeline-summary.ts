@@ -6,6 +6,7 @@ import {
   type RestorableRange,
   type TimelineCatalog,
   type TimelineName,
+  findFork,
   isComplete,
   planRestore,
   timelineName,
@@ -62,6 +63,11 @@ export async function summarize(
   const problems = fullBackups.flatMap(missingParts);
   for (const hole of holes.filter(({ isRecorded }) => !isRecorded)) {
     problems.push(await missingSegment(archive, timeline, hole));
+  }
+  const fork = await archive.run((context) => findFork(context, segments));
+  if (fork !== null) {
+    const message = `two clusters uploaded different changes to timeline ${timeline.number}, in "${fork[0].name}" and "${fork[1].name}"; a restore of a later point needs --branch`;
+    problems.push({ object: fork[1].name, code: 'damaged', message });
   }
   const parts = fullBackups.flatMap(({ partNames }) => partNames);
   return {

@@ -67,7 +67,7 @@ async function hasFullBackup(source: ArchiveSource, timelineId: string): Promise
 /** Restricts `source` to the timeline with this ID. Throws if the archive lacks it. */
 export function onTimeline(source: ArchiveSource, timelineId: string): Promise<ArchiveSource> {
   return withArchive(source, async ({ timelines }) => {
-    const timeline = timelines.find(({ id }) => id === timelineId)?.number;
+    const timeline = timelines.find(({ id }) => id === timelineId)?.id;
     if (timeline === undefined) throw new Error(`the backup has no timeline ${timelineId}`);
     return { ...source, timeline };
   });

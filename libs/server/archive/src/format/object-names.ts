@@ -7,8 +7,9 @@
  *     NUMBER-ID/parts/INDEX-BACKUP-PART                    the rows of a full backup
  *     NUMBER-ID/changes/A/B/LAST-FIRST-TERM-REVISION-TIME-CRC   the log entries FIRST to LAST
  *     NUMBER-ID/gaps/AFTER-RESUME                          entries that could not be uploaded
+ *     NUMBER-ID/clock                                      exists briefly, to read the store's clock
  *
- * Names hold everything that is needed to plan a restore, so planning downloads nothing. Indexes
+ * Names hold everything that is needed to plan a restore, so planning downloads little. Indexes
  * are padded, so that names sort by index. A and B are the leading digits of LAST, which keeps the
  * directories of a file system small. The contents of an object never change.
  */

@@ -1,5 +1,5 @@
 /** The JSON objects of an archive, and the parts of a full backup. */
-import { type EngineRow, type Index, encodeUtf8 } from '@conclave/base';
+import { type EngineRow, type Index, type Revision, encodeUtf8 } from '@conclave/base';
 import {
   type BackupHeader,
   RowParser,
@@ -16,6 +16,13 @@ export interface ArchiveMarker {
   readonly id: string;
 }
 
+export interface RetentionPolicy {
+  /** How far back the archive must reach. 0 retains everything. */
+  readonly maxAgeMs: number;
+  /** The number of full backups that are retained whatever their age. The default is 1. */
+  readonly fullBackupsMin?: number;
+}
+
 /** A full backup exists once its manifest does, which is written after its parts. */
 export interface FullBackupManifest {
   readonly head: BackupHeader;
@@ -23,6 +30,10 @@ export interface FullBackupManifest {
   readonly hash: number | null;
   /** The number of rows in all parts. */
   readonly rows: number;
+  /** The CRC-32C of the data of the entry at the header's index, or null if it is unknown. */
+  readonly entryCrc: number | null;
+  /** The retention settings of the cluster. Earlier releases wrote neither these nor `entryCrc`. */
+  readonly retention: RetentionPolicy | null;
 }
 
 /** How a timeline started. Earlier releases wrote only `createdMs`, and ignore the other fields. */
@@ -33,6 +44,8 @@ export interface TimelineRecord {
   readonly startIndex: Index;
   /** True if no client had changed the state since it was restored from the parent. */
   readonly isCopy: boolean;
+  /** The revisions up to this one are the same in the parent. Null if that is unknown. */
+  readonly sharedRevision: Revision | null;
   /** For each timeline that a restore left behind, by ID, the last entry that the archive held. */
   readonly supersedes: Readonly<Record<string, Index>> | null;
 }
@@ -53,22 +66,32 @@ export function decodeMarker(bytes: Uint8Array): ArchiveMarker | string {
 export function decodeManifest(bytes: Uint8Array): FullBackupManifest | string {
   const fields = decodeRecord(bytes);
   if (typeof fields === 'string') return fields;
-  const { hash, rows } = fields;
+  const { hash, rows, entryCrc } = fields;
+  const { maxAgeMs, fullBackupsMin } = { ...(fields['retention'] as Record<string, unknown>) };
   const head = validateHeader({ ...(fields['head'] as object) });
   if (head === null || typeof rows !== 'number') return 'invalid manifest';
-  return { head, hash: typeof hash === 'number' ? hash : null, rows };
+  const retention =
+    typeof maxAgeMs === 'number'
+      ? { maxAgeMs, fullBackupsMin: numberOf(fullBackupsMin) ?? 1 }
+      : null;
+  return { head, hash: numberOf(hash), rows, entryCrc: numberOf(entryCrc), retention };
+}
+
+function numberOf(field: unknown): number | null {
+  return typeof field === 'number' ? field : null;
 }
 
 /** A record that is missing or invalid has default values, because a restore can do without it. */
 export function decodeTimelineRecord(bytes: Uint8Array | null): TimelineRecord {
   const fields = bytes === null ? 'missing' : decodeRecord(bytes);
-  const { createdMs, startIndex, isCopy, supersedes } =
+  const { createdMs, startIndex, isCopy, sharedRevision, supersedes } =
     typeof fields === 'string' ? ({} as Record<string, unknown>) : fields;
   const hasIndexes =
     supersedes instanceof Object && Object.values(supersedes).every(Number.isSafeInteger);
   return {
-    createdMs: typeof createdMs === 'number' ? createdMs : null,
-    startIndex: typeof startIndex === 'number' ? startIndex : 0,
+    createdMs: numberOf(createdMs),
+    startIndex: numberOf(startIndex) ?? 0,
+    sharedRevision: numberOf(sharedRevision),
     isCopy: isCopy === true,
     supersedes: hasIndexes ? (supersedes as Record<string, Index>) : null,
   };

@@ -20,7 +20,10 @@ export interface Mark {
   readonly index: Index;
   /** Exact if there is a checksum, and otherwise a lower bound. */
   readonly revision: Revision;
-  /** Unix time. No entry up to `index` was applied later. */
+  /**
+   * Unix time. No entry up to `index` was applied later. Without a checksum, the entries of this mark
+   * and of the next marks with the same time may have been applied at any time since the previous mark.
+   */
   readonly timeMs: number;
   /**
    * The increase of the store's `writeChecksum` since the previous mark or the start of the

@@ -1,11 +1,21 @@
 /** Schedules the leader's full backups and retention passes, independently of the change stream. */
-import type { Index } from '@conclave/base';
+import { type Index, crc32c } from '@conclave/base';
 import type { BackupRowReader } from '@conclave/snapshot';
 import { ArchiveAudit } from './archive-audit.js';
 import { NewerTimelineCheck } from './newer-timeline-check.js';
 import type { UploadContext } from './ports.js';
 import { applyRetention } from './retention.js';
-import { type Steps, TaskBackoff, TaskFailure, TaskSlot, readObject, sleep, wait } from './task.js';
+import {
+  type Steps,
+  TaskBackoff,
+  TaskFailure,
+  TaskSlot,
+  committedInLog,
+  readEntries,
+  readObject,
+  sleep,
+  wait,
+} from './task.js';
 import type { TimelineCursor } from './open-timeline.js';
 import { formatId, fullBackupName, partName } from '../format/object-names.js';
 import { type FullBackupManifest, encodeRecord } from '../format/records.js';
@@ -28,13 +38,15 @@ export class ArchiveMaintenance {
   readonly #retention = new TaskSlot();
   readonly #retentionBackoff: TaskBackoff;
   readonly #newerTimelines: NewerTimelineCheck;
-  /** The Unix time of the next retention pass. */
+  readonly #wallOffsetMs: number;
+  /** The monotonic time of the next retention pass. */
   #retentionMs = 0;
 
   constructor(context: UploadContext, events: MaintenanceEvents) {
     this.#context = context;
     this.#events = events;
     this.audit = new ArchiveAudit(context, () => events.timelineLost());
+    this.#wallOffsetMs = context.clock.wallMs() - context.clock.monotonicMs();
     this.#newerTimelines = new NewerTimelineCheck(context, () => events.timelineLost());
     for (const result of ['success', 'failure']) {
       context.probe.count('conclave_archive_full_backups_total', 0, { result });
@@ -55,14 +67,14 @@ export class ArchiveMaintenance {
     const wallMs = clock.wallMs();
     const { full } = cursor;
     this.audit.poll(nowMs, cursor);
-    this.#newerTimelines.poll(nowMs, cursor.timeline, lastChangeIndex);
+    this.#newerTimelines.poll(nowMs, cursor, lastChangeIndex);
     // A backup that is dated in the future must not postpone the next one indefinitely.
     const isOld = full === null || Math.abs(wallMs - full.timeMs) >= options.fullBackupIntervalMs;
     const isDue = !cursor.isRestorable || (isOld && lastChangeIndex > (full?.index ?? 0));
     if (isDue && !this.#fullBackup.isBusy && nowMs >= this.#fullBackupBackoff.notBeforeMs) {
       this.#startFullBackup(cursor);
     }
-    if (options.maxAgeMs === 0 || wallMs < this.#retentionMs || this.#retention.isBusy) return;
+    if (options.maxAgeMs === 0 || nowMs < this.#retentionMs || this.#retention.isBusy) return;
     if (nowMs >= this.#retentionBackoff.notBeforeMs) this.#startRetention(cursor);
   }
 
@@ -107,9 +119,12 @@ export class ArchiveMaintenance {
 
   *#applyRetention({ timeline }: TimelineCursor): Steps {
     this.#retentionMs = Number.POSITIVE_INFINITY;
-    const nextMs = yield* applyRetention(this.#context, timeline);
+    const { clock } = this.#context;
+    // A jump of the wall clock since the start of the process expires nothing.
+    const nowMs = Math.min(clock.wallMs(), this.#wallOffsetMs + clock.monotonicMs());
+    const delayMs = yield* applyRetention(this.#context, timeline, nowMs);
     // A full backup that finished meanwhile has requested another pass.
-    this.#retentionMs = Math.min(this.#retentionMs, nextMs);
+    this.#retentionMs = Math.min(this.#retentionMs, clock.monotonicMs() + delayMs);
   }
 }
 
@@ -154,9 +169,14 @@ function* uploadParts(
   const reader = yield* openRows(context);
   try {
     const { head, hash } = reader.backup;
+    const { maxAgeMs, fullBackupsMin = 1 } = context.options;
+    const isInLog = head.index <= committedInLog(context);
+    const [entry] = isInLog ? yield* readEntries(context, head.index, head.index) : [];
+    const entryCrc = entry === undefined ? null : crc32c(entry.data);
+    const fields = { head, hash, entryCrc, retention: { maxAgeMs, fullBackupsMin } };
     for (let part = 0; ; part++) {
       const chunks = yield* readPart(reader, context.options.objectBytes);
-      if (chunks.length === 0) return { head, hash, rows: reader.rows, parts: part };
+      if (chunks.length === 0) return { ...fields, rows: reader.rows, parts: part };
       const name = partName(timeline, { index: head.index, backupId, part });
       yield* createWithRetries(context, name, chunks);
     }

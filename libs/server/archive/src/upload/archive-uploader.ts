@@ -54,6 +54,7 @@ export class ArchiveUploader {
   #isOpen = false;
   #isRefused = false;
   #nextTaskMs = 0;
+  #uploadMs = Number.NEGATIVE_INFINITY;
   /** A full backup is waiting for the stream to reach this index. */
   #flushIndex: Index = 0;
   /** The applied index at a follower's last two checks, the older one first. */
@@ -188,6 +189,8 @@ export class ArchiveUploader {
     this.#task.cancel();
     this.#maintenance.reset();
     this.#backoff.reset();
+    if (term !== 0 && term !== this.#term)
+      this.#recorder.untimedIndex = this.#context.log.lastIndex;
     this.#term = term;
     this.#isOpen = false;
     this.#nextTaskMs = 0;
@@ -201,8 +204,10 @@ export class ArchiveUploader {
     if (nowMs < this.#nextTaskMs && this.#flushed === null) return;
     if (this.#term !== 0) {
       if (!this.#needsUpload(this.#cursor as TimelineCursor)) return;
+      const wasIdle = nowMs - this.#uploadMs >= 2 * options.uploadIntervalMs;
+      this.#uploadMs = nowMs;
       this.#nextTaskMs = nowMs + options.uploadIntervalMs;
-      return this.#start(this.#upload(this.#cursor as TimelineCursor));
+      return this.#start(this.#upload(this.#cursor as TimelineCursor, wasIdle));
     }
     // The leader may not have uploaded the latest changes at the first check, so there are two.
     const [older, newer] = this.#followedIndexes;
@@ -237,7 +242,9 @@ export class ArchiveUploader {
     if (!this.#needsUpload(cursor)) this.#recovered();
   }
 
-  *#upload(cursor: TimelineCursor): Steps {
+  *#upload(cursor: TimelineCursor, wasIdle: boolean): Steps {
+    // A copy of this cluster may have continued the timeline in the meantime.
+    if (wasIdle && (yield* cursor.isOvertaken(this.#context))) return void (this.#isOpen = false);
     if (yield* uploadSegment(this.#context, cursor, this.#recorder)) this.#nextTaskMs = 0;
     this.#recovered();
   }

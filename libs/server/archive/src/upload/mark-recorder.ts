@@ -47,6 +47,11 @@ type RecordedMachine = Pick<Machine, 'appliedIndex'> & {
 export class MarkRecorder {
   /** The last entry that changed what a restore would produce. */
   lastChangeIndex: Index;
+  /**
+   * The last entry that this member may have applied long after it was acknowledged, because it was a
+   * follower or had restarted. The marks up to it share one time, and the first has no checksum.
+   */
+  untimedIndex: Index = 0;
   readonly #machine: RecordedMachine;
   readonly #clock: Clock;
   /** In index order, and never empty. */
@@ -106,11 +111,14 @@ export class MarkRecorder {
   marks(first: Index, last: Index, reached: Revision = 0): Mark[] {
     const [from, to] = [this.#firstAfter(first - 1), this.#firstAfter(last)];
     const marks: { -readonly [K in keyof Mark]: Mark[K] }[] = [];
-    let timeMs = 0;
+    const isUntimed = first <= this.untimedIndex;
+    const lastUntimed = this.#samples[this.#firstAfter(this.untimedIndex - 1)] ?? this.#last;
+    let timeMs = isUntimed ? lastUntimed.timeMs : 0;
     for (let at = from; at < to; at++) {
       const { index, revision, sum, epoch, ...sample } = this.#samples[at] as Sample;
       const before = this.#samples[at - 1];
-      const isKnown = before?.epoch === epoch && before.index >= first - 1;
+      const isKnown =
+        before?.epoch === epoch && before.index >= first - 1 && !(isUntimed && at === from);
       timeMs = Math.max(timeMs, sample.timeMs);
       marks.push({ index, revision, timeMs, checksum: isKnown ? (sum - before.sum) >>> 0 : null });
     }

@@ -1,7 +1,8 @@
 /** Reports that another cluster has branched from this one, and uploads to the same archive. */
 import type { Index } from '@conclave/base';
-import type { TimelineName } from '../format/object-names.js';
-import { listTimelines } from './open-timeline.js';
+import type { Named, SegmentName } from '../format/object-names.js';
+import { findFork } from '../restore/forks.js';
+import { type TimelineCursor, listTimelines } from './open-timeline.js';
 import type { UploadContext } from './ports.js';
 import { type Steps, TaskSlot, forEachSegment } from './task.js';
 
@@ -13,11 +14,14 @@ export class NewerTimelineCheck {
   readonly #task = new TaskSlot();
   #isOvertaken = false;
   #nextMs = 0;
-  /** The last change before the last check. An idle cluster does not repeat it. */
-  #checkedIndex: Index = -1;
+  /**
+   * The last change before each of the last two checks, the older one first. A copy of this cluster can
+   * upload the same indexes a little later, so they are checked twice. An idle cluster then stops checking.
+   */
+  #checkedIndexes: [Index, Index] = [-1, -1];
   #count = 0;
 
-  /** `overtaken` is called if the timeline has entries that this member has not applied. */
+  /** `overtaken` is called if the timeline has entries that are not in this member's log. */
   constructor(context: UploadContext, overtaken: () => void) {
     this.#context = context;
     this.#overtaken = overtaken;
@@ -25,12 +29,14 @@ export class NewerTimelineCheck {
   }
 
   /** Call this while the stream is working. A failed check is repeated after the interval. */
-  poll(nowMs: number, own: TimelineName, lastChangeIndex: Index): void {
+  poll(nowMs: number, cursor: TimelineCursor, lastChangeIndex: Index): void {
     if (nowMs < this.#nextMs || this.#task.isBusy) return;
-    if (this.#count === 0 && lastChangeIndex === this.#checkedIndex) return;
+    const [older, newer] = this.#checkedIndexes;
+    if (this.#count === 0 && lastChangeIndex === older) return;
     this.#nextMs = nowMs + INTERVAL_MS;
-    this.#task.start(this.#check(own), (failure) => {
-      if (failure === null) this.#checkedIndex = lastChangeIndex;
+    const from = older < 0 ? cursor.tail.index : older;
+    this.#task.start(this.#check(cursor, from), (failure) => {
+      if (failure === null) this.#checkedIndexes = [newer < 0 ? from : newer, lastChangeIndex];
       if (this.#isOvertaken) this.#overtaken();
     });
   }
@@ -39,11 +45,12 @@ export class NewerTimelineCheck {
     this.#task.cancel();
     this.#isOvertaken = false;
     this.#nextMs = 0;
-    this.#checkedIndex = -1;
+    this.#checkedIndexes = [-1, -1];
     this.#setCount(0);
   }
 
-  *#check(own: TimelineName): Steps {
+  *#check(cursor: TimelineCursor, from: Index): Steps {
+    const own = cursor.timeline;
     const timelines = yield* listTimelines(this.#context);
     // After the archive was emptied, a branch of this timeline can have a lower number.
     const newer = timelines.filter(
@@ -60,10 +67,12 @@ export class NewerTimelineCheck {
     }
     this.#setCount(newer.length);
     // A clone of an idle cluster finds nothing amiss when it starts, and continues the same timeline.
-    const { machine } = this.#context;
-    yield* forEachSegment(this.#context, own, machine.appliedIndex + 1, ({ index }) => {
-      this.#isOvertaken ||= index > machine.appliedIndex;
-    });
+    const segments: Named<SegmentName>[] = [];
+    yield* forEachSegment(this.#context, own, from, (segment) => segments.push(segment));
+    const isAhead = (segments.at(-1)?.index ?? 0) > this.#context.machine.appliedIndex;
+    segments.sort((a, b) => a.firstIndex - b.firstIndex);
+    cursor.isForked ||= (yield* findFork(this.#context, segments)) !== null;
+    this.#isOvertaken = isAhead || cursor.isForked;
   }
 
   #setCount(count: number): void {

@@ -55,6 +55,8 @@ export class TimelineCursor {
   segment = '';
   /** The newest full backup. */
   full: FullBackupName | null = null;
+  /** Whether the timeline has a segment of another cluster, so that this one must leave it. */
+  isForked = false;
   /** Segments cover every entry after this one, up to `tail`. */
   #startIndex: Index;
   /** The ID of a full backup from which `tail` cannot be restored, because objects are missing. */
@@ -93,6 +95,13 @@ export class TimelineCursor {
     this.tail = tail;
     this.segment = '';
     this.#startIndex = tail.index;
+  }
+
+  /** Whether the store has a segment that ends after `tail`. */
+  *isOvertaken(context: UploadContext): Steps<boolean> {
+    let isFound = false;
+    yield* forEachSegment(context, this.timeline, this.tail.index + 1, () => (isFound = true));
+    return isFound;
   }
 
   /** Reads what other members have uploaded since the last call. */
@@ -143,11 +152,13 @@ export function* openTimeline(
   const cursor = yield* findOrCreate(context, known, isRestored);
   yield* cursor.refresh(context);
   yield* catchUp(context);
-  if (yield* isInLog(context, cursor.tail)) return cursor;
+  if (!cursor.isForked && (yield* isInLog(context, cursor.tail))) return cursor;
   probe.log('warn', 'the archive holds changes that this cluster lacks; starting a new timeline', {
     timeline: cursor.timeline.number,
     'archived-index': cursor.tail.index,
-    advice: 'this is expected if the data directories were replaced with older copies',
+    advice:
+      'this is expected if the data directories were replaced with older copies; otherwise, a copy ' +
+      'of this cluster is running with the same --backup-url',
   });
   yield* startTimeline(context);
   return yield* findOrCreate(context, null, false);
@@ -255,7 +266,10 @@ function* describeStart(
   isRestored: boolean,
 ): Steps<TimelineRecord> {
   const { index: startIndex, parentId } = context.machine.archive;
-  const since = yield* readSinceRestore(context, startIndex);
+  const { revision } = context.machine.store;
+  const since = yield* readSinceRestore(context, startIndex, context.machine.appliedIndex);
+  // An entry creates at most one revision.
+  const sharedRevision = since?.timelines === 1 ? revision - since.changes : null;
   const isCopy = parentId !== 0n && since?.hasChanges === false;
   const supersedes: Record<string, Index> = {};
   // An earlier attempt may have started the timeline, and failed before it wrote the record.
@@ -264,14 +278,19 @@ function* describeStart(
     yield* cursor.refresh(context);
     supersedes[other.id] = cursor.tail.index;
   }
-  return { createdMs: Math.floor(context.clock.wallMs()), startIndex, isCopy, supersedes };
+  const createdMs = Math.floor(context.clock.wallMs());
+  return { createdMs, startIndex, isCopy, sharedRevision, supersedes };
 }
 
-/** Describes the entries from a restore up to `last`. Null unless the log still holds all of them. */
+/**
+ * Describes the entries from a restore up to `last`. `hasChanges` covers only those up to `startIndex`.
+ * Null unless the log still holds all of them.
+ */
 function* readSinceRestore(
   context: UploadContext,
+  startIndex: Index,
   last: Index,
-): Steps<{ hasChanges: boolean; timelines: number } | null> {
+): Steps<{ hasChanges: boolean; changes: number; timelines: number } | null> {
   // A restored log starts in term 1, and its first leader has term 2.
   const { index, term } = context.log.cut;
   if (term !== 1) return null;
@@ -279,11 +298,13 @@ function* readSinceRestore(
     if (ms >= RAFT_TIMEOUT_MS) return null;
     yield* sleep(context, POLL_MS);
   }
-  const since = { hasChanges: false, timelines: 0 };
+  const since = { hasChanges: false, changes: 0, timelines: 0 };
   for (let next = index + 1; next <= last;) {
     const entries = yield* readEntries(context, next, last);
     if (entries.length === 0) return null;
-    since.hasChanges ||= entries.some(isClientChange);
+    const changes = entries.filter(isClientChange);
+    since.hasChanges ||= changes.some((entry) => entry.index <= startIndex);
+    since.changes += changes.length;
     since.timelines += entries.filter(isTimelineStart).length;
     next += entries.length;
   }

@@ -4,11 +4,10 @@ import type { DurableLog } from '@conclave/log';
 import type { ReplicaView } from '@conclave/replica';
 import type { Backups } from '@conclave/snapshot';
 import type { Machine } from '@conclave/statemachine';
+import type { RetentionPolicy } from '../format/records.js';
 
-export interface ArchiveOptions {
+export interface ArchiveOptions extends RetentionPolicy {
   readonly fullBackupIntervalMs: number;
-  /** How far back the archive must reach. 0 retains everything. */
-  readonly maxAgeMs: number;
   /** The minimum time between the starts of two segment uploads, unless there is a backlog. */
   readonly uploadIntervalMs: number;
   /** How often a follower checks the leader's progress while there are changes. */
@@ -41,6 +40,8 @@ export interface ArchiveStore {
   read(name: string, done: StoreDone<Uint8Array | null>): void;
   /** Returns the first `limit` names that start with `prefix` and sort after `after`. */
   list(prefix: string, after: string, limit: number, done: StoreDone<readonly string[]>): void;
+  /** Returns the Unix time at which the object was written, by the store's clock. Null if it is missing. */
+  modifiedMs(name: string, done: StoreDone<number | null>): void;
   delete(names: readonly string[], done: StoreDone<void>): void;
 }
 

@@ -7,9 +7,11 @@ import { Backoff, EMPTY_BYTES, type Index, type LogLevel, type Probe } from '@co
 import { type Entry, EntryType, RequestField, requestFieldOf } from '@conclave/wire';
 import type { ArchiveOptions, ArchiveStore, StoreDone, UploadContext } from './ports.js';
 import { encodeRecord } from '../format/records.js';
+import { type Segment, decodeSegment } from '../format/segment.js';
 import {
   type Named,
   type SegmentName,
+  TIMELINES_PREFIX,
   type TimelineName,
   parseAll,
   parseSegment,
@@ -21,6 +23,8 @@ import {
 export interface ReadContext {
   readonly store: Pick<ArchiveStore, 'read' | 'list'>;
   readonly options: Pick<ArchiveOptions, 'pageSize'>;
+  /** Whether to prove the end of each listing with another request. See `listPage`. */
+  readonly confirmsListings?: boolean;
 }
 
 type Operation<T> = (done: StoreDone<T>) => void;
@@ -118,13 +122,38 @@ export function readObject({ store }: ReadContext, name: string): Steps<Uint8Arr
   return wait<Uint8Array | null>((done) => store.read(name, done));
 }
 
-/** Returns the next names after `after`. A page shorter than `pageSize` is the last one. */
-export function listPage(
-  { store, options }: ReadContext,
+/** Returns null if the segment is missing or invalid. */
+export function* readSegment(context: ReadContext, name: string): Steps<Segment | null> {
+  const bytes = yield* readObject(context, name);
+  const segment = bytes && decodeSegment(bytes);
+  return typeof segment === 'string' ? null : segment;
+}
+
+/**
+ * Returns the next names after `after`. A page shorter than `pageSize` is the last one.
+ *
+ * A store or a proxy can end a listing early without an error. The records of the timelines sort after
+ * all other objects, so any other listing is complete only if the store returns a name beyond it.
+ */
+export function* listPage(
+  { store, options, confirmsListings }: ReadContext,
   prefix: string,
   after: string,
 ): Steps<readonly string[]> {
-  return wait<readonly string[]>((done) => store.list(prefix, after, options.pageSize, done));
+  const list = (within: string, from: string, limit: number): Steps<readonly string[]> =>
+    wait<readonly string[]>((done) => store.list(within, from, limit, done));
+  const names: string[] = [];
+  while (names.length < options.pageSize) {
+    names.push(...(yield* list(prefix, names.at(-1) ?? after, options.pageSize - names.length)));
+    if (confirmsListings !== true || names.length >= options.pageSize) break;
+    const [next] = yield* list('', names.at(-1) ?? (after || prefix), 1);
+    if (next === undefined && prefix !== TIMELINES_PREFIX) {
+      throw new TaskFailure(`the store returned an incomplete listing of ${prefix}; try again`);
+    }
+    if (next === undefined || !next.startsWith(prefix)) break;
+    names.push(next);
+  }
+  return names;
 }
 
 export function* listAll(context: ReadContext, prefix: string): Steps<string[]> {

@@ -37,9 +37,8 @@ test(`the slower of two clones leaves the timeline that they share (seed ${SEED}
   runUntil(6_400);
   original.host.pause();
   runUntil(20_000);
+  expect(timelines()).toBe(1);
   original.host.resume();
   runUntil(30_000);
-  expect(timelines()).toBe(1);
-  runUntil(70_000);
   expect(timelines()).toBe(2);
 });

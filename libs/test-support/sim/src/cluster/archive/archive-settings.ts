@@ -21,5 +21,6 @@ export function drawArchiveSettings(random: Random): DrawnArchiveSettings {
     latencyMs: random.pick([1, 10, 50]),
     failureChance: random.pick([0, 0.01, 0.05]),
     outageEveryMs: random.pick([0, 4_000, 10_000]),
+    fullBackupsMin: random.pick([1, 3]),
   };
 }

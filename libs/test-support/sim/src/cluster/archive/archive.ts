@@ -23,6 +23,9 @@ import type { Trace } from '../trace.js';
 import type { DrawnArchiveSettings } from './archive-settings.js';
 import { type MemberArchive, SimObjectStore } from './object-store.js';
 import { replayFrom } from './replay.js';
+import { damagedView, isRecordedBy, restore } from './restore-check.js';
+
+const RESTORES = 4;
 
 export interface ArchiveContext {
   readonly timeline: Timeline;
@@ -33,7 +36,10 @@ export interface ArchiveContext {
 
 export class SimArchive implements MemberArchive {
   readonly store: SimObjectStore;
+  /** Whether another cluster uploads to the same store, which can cause a second timeline. */
+  isShared = false;
   readonly #context: ArchiveContext;
+  readonly #random: Random;
   /** By host: an upper bound on the index of the last snapshot that it installed. */
   readonly #installed = new Map<Host, number>();
   /** Every object that was ever uploaded, including those that have expired. */
@@ -42,6 +48,7 @@ export class SimArchive implements MemberArchive {
 
   constructor(settings: DrawnArchiveSettings, context: ArchiveContext, random: Random) {
     this.#context = context;
+    this.#random = random;
     this.store = new SimObjectStore(settings, context.timeline, random, {
       created: (host, name, bytes) => this.#created(host, name, bytes),
       deleted: () => context.coverage.count('archive object deleted'),
@@ -76,14 +83,26 @@ export class SimArchive implements MemberArchive {
       const text = replayFrom(full, this.#uploaded, catalog, this.#context.oracle);
       if (text !== null) findings.push({ rule: 'I40', text });
     }
-    return findings;
+    return findings.concat(this.#checkRestores());
+  }
+
+  #checkRestores(): Finding[] {
+    const { oracle } = this.#context;
+    return Array.from({ length: RESTORES }).flatMap(() => {
+      const revision = 1 + this.#random.below(oracle.revision);
+      const view = damagedView(this.store.objects, this.#random);
+      const result = restore(view, { target: { type: 'revision', revision } });
+      if (typeof result === 'string') return [];
+      if (result.revision === revision && isRecordedBy(oracle, result)) return [];
+      return { rule: 'I40', text: `a restore of revision ${revision} returned another state` };
+    });
   }
 
   #created(host: Host, name: string, bytes: Uint8Array): void {
     const { trace, coverage } = this.#context;
     this.#uploaded.set(name, bytes);
     trace.note(host.name, `uploads ${name}`);
-    if ((parseTimeline(name)?.number ?? 1) > 1) {
+    if (!this.isShared && (parseTimeline(name)?.number ?? 1) > 1) {
       failSafety('I40', `${host.name} started a second timeline for the same log`);
     }
     const gap = parseGap(name);

@@ -23,7 +23,8 @@ export interface MemberArchive {
 }
 
 export class SimObjectStore {
-  readonly objects = new Map<string, Uint8Array>();
+  /** A test can assign another store's objects, so that two clusters share them. */
+  objects = new Map<string, Uint8Array>();
   requests = 0;
   /** While it returns true for a name or prefix, requests for it fail. For directed tests. */
   rejects: (name: string) => boolean = () => false;
@@ -31,6 +32,7 @@ export class SimObjectStore {
   readonly #timeline: Timeline;
   readonly #random: Random;
   readonly #events: ObjectStoreEvents;
+  readonly #modifiedMs = new Map<string, number>();
   #isHealed = false;
   #downUntilMs = 0;
 
@@ -60,6 +62,7 @@ export class SimObjectStore {
           if (this.objects.has(name)) return;
           const bytes = concatBytes(chunks);
           this.objects.set(name, bytes);
+          this.#modifiedMs.set(name, this.#timeline.nowMs);
           this.#events.created(host, name, bytes);
         }),
       read: (name, done) => this.#request(host, name, done, () => this.objects.get(name) ?? null),
@@ -68,6 +71,10 @@ export class SimObjectStore {
           const names = [...this.objects.keys()].filter((n) => n.startsWith(prefix) && n > after);
           return names.sort().slice(0, limit);
         }),
+      modifiedMs: (name, done) =>
+        this.#request(host, name, done, () =>
+          this.objects.has(name) ? (this.#modifiedMs.get(name) ?? 0) : null,
+        ),
       delete: (names, done) =>
         this.#request(host, names[0] ?? '', done, () => {
           for (const name of names) if (this.objects.delete(name)) this.#events.deleted();

@@ -8,7 +8,7 @@ import {
   decodeSegment,
 } from '@conclave/archive';
 import { NO_PROBE, assert, assertDefined } from '@conclave/base';
-import { StateMachine } from '@conclave/statemachine';
+import { type Applied, StateMachine } from '@conclave/statemachine';
 import { MemoryEngine, TaskQueue } from '@conclave/testkit';
 import type { Entry } from '@conclave/wire';
 import type { Oracle } from '../oracle.js';
@@ -39,7 +39,7 @@ export function replayFrom(
   return null;
 }
 
-function loadFullBackup(
+export function loadFullBackup(
   objects: Objects,
   full: FullBackup,
   scheduler: TaskQueue,
@@ -68,12 +68,17 @@ function replayEntry(
   oracle: Oracle,
   scheduler: TaskQueue,
 ): string | null {
+  const applied = applyEntry(machine, entry, scheduler);
+  return oracle.hasResult(entry, applied) ? null : `entry ${entry.index} has a different result`;
+}
+
+export function applyEntry(machine: StateMachine, entry: Entry, scheduler: TaskQueue): Applied {
   while (!machine.prefetch(entry, () => undefined)) {
     assert(scheduler.run() > 0, 'a prefetch makes progress');
   }
   const applied = machine.apply(entry, 0);
   if (applied.confChange?.change) machine.confStateChanged(machine.confState);
-  return oracle.hasResult(entry, applied) ? null : `entry ${entry.index} has a different result`;
+  return applied;
 }
 
 export function decoded<T>(
