@@ -3,8 +3,8 @@
  * reports what it found (I51 to I57; `HistoryTree` checks I50).
  *
  * A member cannot know about a write of which it can reach no committed copy. Such a loss is only
- * counted. A member reaches the peers that it lists or that list it, but only one process per ID. A
- * leader reaches the objects that the archive held when it was elected.
+ * counted. A member reaches the peers that it lists or that list it, if they have its cluster ID,
+ * but only one process per member ID. A leader reaches the objects that the archive held when it was elected.
  */
 import { parseSegment, timelinePrefix } from '@conclave/archive';
 import type { Member } from '@conclave/member';
@@ -196,7 +196,7 @@ export class AccidentChecker implements ServerEvents {
   /** The member has completed a linearizable read that began at `startMs`. */
   served(server: Server, member: Member, startMs: number): void {
     const { host, node, context, deployment } = server;
-    const { leaderId, term, isLeader, history } = member.replica;
+    const { clusterId, leaderId, term, isLeader, history } = member.replica;
     const firstMs = this.#served.get(member)?.firstMs ?? this.#nowMs;
     this.#served.set(member, { firstMs, lastMs: this.#nowMs });
     this.#forcing.delete(server);
@@ -208,7 +208,10 @@ export class AccidentChecker implements ServerEvents {
       failSafety('I51', `${host.name} serves another history than its leader`);
     }
     const peers = this.#peersOf(server).filter(
-      (one) => this.#isUnique(one) && this.#isUnique(server),
+      (one) =>
+        one.member?.replica.clusterId === clusterId &&
+        this.#isUnique(one) &&
+        this.#isUnique(server),
     );
     for (const peer of peers) {
       this.#requireReport(server, { name: peer.host.name, node: peer.node }, startMs, true);
