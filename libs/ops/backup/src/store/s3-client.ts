@@ -4,6 +4,7 @@
  */
 import * as fs from 'node:fs';
 import { S3Client } from '@aws-sdk/client-s3';
+import { HttpsProxyAgent } from 'https-proxy-agent';
 
 export {
   AbortMultipartUploadCommand,
@@ -25,6 +26,7 @@ interface ClientOptions {
   readonly endpoint: string | null;
   readonly region: string | null;
   readonly pathStyle: boolean;
+  readonly usesProxy: boolean;
 }
 
 /** The SDK reads credentials, and the options that are null, from AWS's standard variables and files. */
@@ -33,6 +35,9 @@ export async function createClient(options: ClientOptions): Promise<S3Client> {
   // The warning is about future releases of the SDK, which an operator cannot act on.
   env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED ??= 'true';
   const region = options.region ?? (env.AWS_REGION || env.AWS_DEFAULT_REGION || null);
+  // Unlike AWS's other SDKs, this one ignores AWS_CA_BUNDLE and HTTPS_PROXY.
+  const ca = env.AWS_CA_BUNDLE ? fs.readFileSync(env.AWS_CA_BUNDLE) : undefined;
+  const proxy = options.usesProxy ? proxyAgent(ca) : null;
   return new S3Client({
     region: region ?? (await profileRegion()),
     followRegionRedirects: true,
@@ -44,11 +49,21 @@ export async function createClient(options: ClientOptions): Promise<S3Client> {
     // Objects have their own checksums, and many S3-compatible servers reject the SDK's.
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
-    // Unlike AWS's other SDKs, this one ignores AWS_CA_BUNDLE.
-    ...(env.AWS_CA_BUNDLE && {
-      requestHandler: { httpsAgent: { ca: fs.readFileSync(env.AWS_CA_BUNDLE) } },
-    }),
+    requestHandler:
+      proxy === null ? { httpsAgent: { ca } } : { httpAgent: proxy, httpsAgent: proxy },
   });
+}
+
+/** Tunnels every request with CONNECT, so that the proxy cannot alter a signed request. */
+function proxyAgent(ca: Buffer | undefined): HttpsProxyAgent<string> {
+  const url = process.env.HTTPS_PROXY || process.env.https_proxy || '';
+  if (!/^https?:\/\//.test(url))
+    throw new Error('proxy=true requires an http(s) URL in HTTPS_PROXY');
+  const agent = new HttpsProxyAgent(url, { keepAlive: true, ca });
+  // The constructor's options apply only to the connection to the proxy.
+  const connect = agent.connect.bind(agent);
+  agent.connect = (request, target) => connect(request, Object.assign(target, { ca }));
+  return agent;
 }
 
 function profileRegion(): Promise<string> {

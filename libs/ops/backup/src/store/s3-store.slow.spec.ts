@@ -3,9 +3,10 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { type IncomingMessage, type ServerResponse, createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pipeline } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { checkStore } from './check-store.js';
 import type { ObjectStore } from './object-store.js';
@@ -115,6 +116,25 @@ test('sends the checksum for Object Lock, and the KMS key', async () => {
       headers['x-amz-server-side-encryption'] !== 'aws:kms' ||
       headers['x-amz-server-side-encryption-aws-kms-key-id'] !== 'alias/backups') && [400, 'Bad'];
   expect(await store.create('a', BODY)).toBe(true);
+});
+
+test('connects through HTTPS_PROXY only with proxy=true', async () => {
+  const tunnels: string[] = [];
+  const { port } = server.address() as AddressInfo;
+  const proxy = createServer().on('connect', ({ url = '', headers }, socket) => {
+    tunnels.push(`${url} ${headers['proxy-authorization']}`);
+    socket.write('HTTP/1.1 200 OK\r\n\r\n');
+    pipeline(socket, connect(port, '127.0.0.1'), socket, () => undefined);
+  });
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  process.env['HTTPS_PROXY'] = `http://u:p@127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  for (const options of ['', '&proxy=true']) {
+    store.close();
+    open(options);
+    expect(await store.create(`a${options.length}`, BODY)).toBe(true);
+  }
+  expect(tunnels).toEqual([`127.0.0.1:${port} Basic ${btoa('u:p')}`]);
+  proxy.close();
 });
 
 test('stops sending a condition that the server rejects', async () => {

@@ -10,6 +10,7 @@ test('parses a bucket, a prefix and options', () => {
     endpoint: 'http://u:9',
     region: 'r',
     kmsKey: null,
+    usesProxy: false,
     pathStyle: false,
   });
   expect(parseStoreUrl('file:///a/b/')).toMatchObject({ url: 'file:///a/b', directory: '/a/b' });

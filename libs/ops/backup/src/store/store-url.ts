@@ -22,11 +22,13 @@ export interface S3Location {
   readonly region: string | null;
   readonly pathStyle: boolean | null;
   readonly kmsKey: string | null;
+  /** Whether to connect through `HTTPS_PROXY`. Earlier releases ignored the variable, so it is opt-in. */
+  readonly usesProxy: boolean;
 }
 
 export type StoreLocation = FileLocation | S3Location;
 
-const S3_OPTIONS = ['endpoint', 'region', 'path-style', 'sse-kms-key'];
+const S3_OPTIONS = ['endpoint', 'region', 'path-style', 'sse-kms-key', 'proxy'];
 
 /** Throws an Error for the operator. */
 export function parseStoreUrl(text: string): StoreLocation {
@@ -67,10 +69,6 @@ function parseS3(url: URL): S3Location {
   if (endpoint !== null && !(/^https?:\/\//.test(endpoint) && URL.canParse(endpoint))) {
     throw new Error('endpoint must be a URL that starts with http:// or https://');
   }
-  const pathStyle = options.get('path-style');
-  if (pathStyle !== null && pathStyle !== 'true' && pathStyle !== 'false') {
-    throw new Error('path-style must be true or false');
-  }
   const segments = decodeURIComponent(url.pathname).split('/').filter(Boolean);
   return {
     type: 's3',
@@ -79,7 +77,15 @@ function parseS3(url: URL): S3Location {
     prefix: segments.map((segment) => `${segment}/`).join(''),
     endpoint,
     region: options.get('region') || null,
-    pathStyle: pathStyle === null ? null : pathStyle === 'true',
+    pathStyle: booleanOption(options, 'path-style'),
+    usesProxy: booleanOption(options, 'proxy') ?? false,
     kmsKey: options.get('sse-kms-key') || null,
   };
+}
+
+function booleanOption(options: URLSearchParams, name: string): boolean | null {
+  const value = options.get(name);
+  if (value === null || value === 'true' || value === 'false')
+    return value === null ? null : value === 'true';
+  throw new Error(`${name} must be true or false`);
 }
