@@ -17,7 +17,8 @@ const CLIENTS = { clients: 1_000, conns: 100 };
 const LOSS_CLIENTS = 100;
 /** Uploads lag behind writes, so without a warm-up the start of a round would have none. */
 const WARM_UP_SECONDS = 0.5;
-const UPLOAD_TIMEOUT_MS = 60_000;
+const LARGE_VALUE_BYTES = 20_000;
+const UPLOAD_TIMEOUT_MS = 600_000;
 const UPLOAD_POLL_MS = 100;
 
 export interface Acknowledgment {
@@ -76,6 +77,36 @@ export class BackupCluster {
     const { seconds, revision } = await this.#killAndRestore();
     if (revision !== expected) throw new Error(`restored revision ${revision}, not ${expected}`);
     return { seconds };
+  }
+
+  /** Adds incompressible values to a cluster without a backup, and returns the same cluster with one. */
+  async fill(megabytes: number, base: string): Promise<BackupCluster> {
+    const { cluster } = this;
+    const total = (megabytes * 1_000_000) / LARGE_VALUE_BYTES;
+    await new Load({ clients: LOSS_CLIENTS, total }, (_client, index) => {
+      const put = { key: Buffer.from(`large/${index}`), value: randomBytes(LARGE_VALUE_BYTES) };
+      return cluster.first.connection.call(KvService.put, put);
+    }).checked();
+    return new BackupCluster(cluster, newArchiveUrl(base, path.dirname(cluster.first.dataDir)), []);
+  }
+
+  /** Restarts the cluster without its backup, or with the backup and one test restore after another. */
+  async restart(isBackedUp: boolean): Promise<void> {
+    const flags = isBackedUp ? [`--backup-url=${this.url}`, '--backup-verify-interval=1s'] : [];
+    for (const member of this.cluster.members) member.flags = flags;
+    await this.cluster.restartAll();
+    if (isBackedUp) await this.#uploaded();
+  }
+
+  /** Measures a closed loop, without waiting for uploads. */
+  async measureThroughput(seconds: number): Promise<Figures> {
+    return { perSecond: (await this.#put({ seconds })).perSecond };
+  }
+
+  /** Stops the cluster. */
+  async measureRestore(): Promise<Figures> {
+    await this.#uploaded();
+    return { seconds: (await this.#killAndRestore()).seconds };
   }
 
   /** Kills all members under load, and compares the acknowledged writes with the restored revision. */

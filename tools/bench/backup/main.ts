@@ -25,15 +25,16 @@ import {
 } from '../results.js';
 import { BackupCluster, STEADY_RATE } from './backup-cluster.js';
 
-const SCENARIOS = ['writes', 'replay', 'loss'];
+const SCENARIOS = ['writes', 'replay', 'large', 'loss'];
 const FLAGS = {
   only: ['', `Scenarios to run: ${SCENARIOS.join(', ')}`],
   url: ['', 'Store for the archives, where they remain; a temporary directory by default'],
   keyFile: ['', 'Encrypt the archives with this key'],
   members: [3, 'Cluster size for writes and loss'],
-  rounds: [7, 'Pairs of rounds for writes'],
+  rounds: [7, 'Pairs of rounds for writes and large'],
   seconds: [2, 'Duration of each load'],
   revisions: [1_000_000, 'Revisions to replay'],
+  megabytes: [5_000, 'Size of the database for large'],
   kills: [5, 'Rounds for loss'],
   ...SERVER_FLAGS,
   ...RESULT_FLAGS,
@@ -42,7 +43,7 @@ const FLAGS = {
 export const WITH_BACKUP = 'With backup';
 export const WITHOUT_BACKUP = 'Without backup';
 
-/** `x` is the number of revisions for a replay, and the number of members otherwise. */
+/** `x` is the number of revisions for a replay, the megabytes of a large database, and the number of members otherwise. */
 export interface BackupPoint extends Point {
   x: number;
   /** The scheme of the URL, and whether the archive is encrypted. */
@@ -57,6 +58,8 @@ const ROWS: readonly Row[] = [
   ['writes', 'steadyP99Ms', `p99 (ms), ${whole(STEADY_RATE)} puts per second`, digits],
   ['writes', 'requestsPerSecond', 'Requests per second to the store', digits],
   ['replay', 'seconds', 'Time to restore (s)', digits],
+  ['verifying', 'perSecond', 'Puts per second during a test restore', whole],
+  ['large', 'seconds', 'Time to restore (s)', digits],
   ['loss', 'windowMs', 'Loss window (ms)', whole],
   ['loss', 'lostWrites', 'Acknowledged writes lost', whole],
 ];
@@ -103,6 +106,18 @@ async function measure(options: Options<typeof FLAGS>, file: ResultsFile<BackupP
   if (scenarios.includes('replay')) {
     record('replay', revisions, await (await start(1)).measureReplay(revisions));
   }
+  if (scenarios.includes('large')) {
+    const system = await (await start(1, null)).fill(options.megabytes, url);
+    for (let round = 0; round < options.rounds; round++) {
+      for (const name of [WITHOUT_BACKUP, WITH_BACKUP]) {
+        await system.restart(name === WITH_BACKUP);
+        // The test restore starts a few seconds after the member.
+        await system.measureThroughput(2 * seconds);
+        record('verifying', options.megabytes, await system.measureThroughput(2 * seconds), name);
+      }
+    }
+    record('large', options.megabytes, await system.measureRestore());
+  }
   for (let round = 0; scenarios.includes('loss') && round < options.kills; round++) {
     record('loss', members, await (await start(members)).measureLoss(seconds));
   }
@@ -115,7 +130,9 @@ export function table({ scenarios }: Pick<Results<BackupPoint>, 'scenarios'>): s
     const point = scenarios[scenario]?.[0];
     if (point === undefined) continue;
     const unit = scenario === 'replay' ? 'revision' : 'member';
-    const setup = `${whole(point.x)} ${unit}${point.x === 1 ? '' : 's'}, ${point.store}`;
+    const isSize = scenario === 'large' || scenario === 'verifying';
+    const units = isSize ? 'MB' : `${unit}${point.x === 1 ? '' : 's'}`;
+    const setup = `${whole(point.x)} ${units}, ${point.store}`;
     const [measured, base] = [WITH_BACKUP, WITHOUT_BACKUP].map((system) => ({ system, figure }));
     const ratio = ratioOf(point, measured!, base!);
     const without = ratio === null ? '' : cell(figureOf(point, WITHOUT_BACKUP, figure), format);
