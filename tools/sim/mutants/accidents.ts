@@ -25,7 +25,7 @@ export const ACCIDENTS: Mutant[] = [
   {
     id: '231',
     what: 'an old volume that rejects the members of a restored cluster makes them exit',
-    limit: 200,
+    limit: 20,
     draw: draw(['unmount'], {
       bootstrap: 'auto-join',
       backup: 'restore-from',
@@ -33,7 +33,7 @@ export const ACCIDENTS: Mutant[] = [
     }),
     file: `${MEMBER}/peers/peers.ts`,
     find: 'replica?.history.explainsRejection(to, stamp, code) === true',
-    replace: 'false',
+    replace: 'replica?.leaderId === 0n && replica.history.explainsRejection(to, stamp, code)',
   },
   {
     id: '232',
