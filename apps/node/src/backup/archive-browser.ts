@@ -88,7 +88,11 @@ export class ArchiveBrowser implements ArchiveBrowserPort {
 
 async function readPiece(file: string, offset: number): Promise<Uint8Array> {
   const handle = await open(file);
-  const reading = handle.read(Buffer.allocUnsafe(PIECE_BYTES), 0, PIECE_BYTES, offset);
-  const { buffer, bytesRead } = await reading.finally(() => handle.close());
-  return buffer.subarray(0, bytesRead);
+  try {
+    const buffer = Buffer.allocUnsafe(PIECE_BYTES);
+    const { bytesRead } = await handle.read(buffer, 0, PIECE_BYTES, offset);
+    return buffer.subarray(0, bytesRead);
+  } finally {
+    await handle.close();
+  }
 }

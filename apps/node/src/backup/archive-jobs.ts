@@ -57,7 +57,11 @@ export class ArchiveJobs {
         await this.#requireDiskSpace();
         await mkdir(this.directory, { recursive: true, mode: 0o700 });
         const scratch = await mkdtemp(join(this.directory, 'restore-'));
-        return this.#start(name, input, scratch, signal).finally(() => remove(scratch));
+        try {
+          return await this.#start(name, input, scratch, signal);
+        } finally {
+          await remove(scratch);
+        }
       },
     );
     this.#queue = result.catch(() => undefined);

@@ -168,9 +168,13 @@ export async function usesFirstKey(
   key: BackupKey,
 ): Promise<boolean> {
   const reader = new ByteReader(sealed);
-  const header = await reader.read(HEADER_BYTES).finally(() => reader.close());
-  if (header.length < HEADER_BYTES) throw new ObjectError(name, 'truncated');
-  return checkHeader(name, header, key) === key[0];
+  try {
+    const header = await reader.read(HEADER_BYTES);
+    if (header.length < HEADER_BYTES) throw new ObjectError(name, 'truncated');
+    return checkHeader(name, header, key) === key[0];
+  } finally {
+    await reader.close();
+  }
 }
 
 function encodeHeader(secret: Secret | null): Buffer {
