@@ -134,4 +134,28 @@ export const ACCIDENTS_UNIT: Mutant[] = [
     find: 'if (this.#isOvertaken) this.#overtaken();',
     replace: '',
   },
+  {
+    id: '242a',
+    what: 'a restore applies a segment that continues another log',
+    tests: 'sim/src/cluster/archive/restores',
+    file: `${ARCHIVE}/restore/forks.ts`,
+    find: 'if (own?.index !== last.index) return true;',
+    replace: 'return true;',
+  },
+  {
+    id: '242b',
+    what: 'a restore accepts a listing that was cut short',
+    tests: 'sim/src/cluster/archive/restores',
+    file: `${ARCHIVE}/upload/task.ts`,
+    find: 'confirmsListings !== true ||',
+    replace: 'true ||',
+  },
+  {
+    id: '242c',
+    what: 'a new leader dates earlier entries by when it applied them',
+    tests: 'sim/src/cluster/archive/restores',
+    file: `${ARCHIVE}/upload/mark-recorder.ts`,
+    find: 'first <= this.untimedIndex',
+    replace: 'false',
+  },
 ];

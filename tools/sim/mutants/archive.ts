@@ -2,7 +2,6 @@
 import type { Mutant } from './mutant.js';
 
 const UPLOAD = 'libs/server/archive/src/upload';
-const RESTORES = 'sim/src/cluster/archive/restores';
 
 /** Frequent leader changes and log cuts, with a store that is slow and sometimes down. */
 function draw(kinds: string[], archive = {}): object {
@@ -71,29 +70,5 @@ export const ARCHIVE: Mutant[] = [
     file: 'libs/server/snapshot/src/backup/backup-reader.ts',
     find: 'this.#pending.push(row);',
     replace: 'if (row.key[0] === 0x73) continue;\n      this.#pending.push(row);',
-  },
-  {
-    id: '183a',
-    what: 'a restore applies a segment that continues another log',
-    tests: RESTORES,
-    file: 'libs/server/archive/src/restore/forks.ts',
-    find: 'if (own?.index !== last.index) return true;',
-    replace: 'return true;',
-  },
-  {
-    id: '183b',
-    what: 'a restore accepts a listing that was cut short',
-    tests: RESTORES,
-    file: `${UPLOAD}/task.ts`,
-    find: 'confirmsListings !== true ||',
-    replace: 'true ||',
-  },
-  {
-    id: '183c',
-    what: 'a new leader dates earlier entries by when it applied them',
-    tests: RESTORES,
-    file: `${UPLOAD}/mark-recorder.ts`,
-    find: 'first <= this.untimedIndex',
-    replace: 'false',
   },
 ];
