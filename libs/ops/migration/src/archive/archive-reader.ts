@@ -40,6 +40,9 @@ export interface ArchiveSource {
   readonly warn?: (text: string) => void;
 }
 
+/** Each request listens to the signal, and Node.js warns about more than 10 listeners. */
+const DELETES_MAX = 8;
+
 type TaskContext = ReadContext & { readonly store: Pick<ArchiveStore, 'delete'> };
 
 /** Returns an error message for invalid input. */
@@ -190,8 +193,8 @@ export class ArchiveReader {
   }
 
   async #delete(names: readonly string[]): Promise<void> {
-    for (let at = 0; at < names.length; at += OBJECTS_MAX) {
-      const batch = names.slice(at, at + OBJECTS_MAX);
+    for (let at = 0; at < names.length; at += DELETES_MAX) {
+      const batch = names.slice(at, at + DELETES_MAX);
       await Promise.all(batch.map((name) => this.#store.delete(name, this.source.signal)));
     }
   }
