@@ -175,9 +175,12 @@ function* findUntimed(
   for (const { name, index } of rest) {
     // The replay reports a segment that is unusable.
     const { marks = [], entries = [] } = (yield* readSegment(context, name)) ?? {};
+    // The mark that starts an untimed period can be in the overlap with the previous segment.
+    const untimed = new Set(marks.filter((one) => one.checksum === null).map((one) => one.timeMs));
     for (const mark of marks.filter((one) => one.index > (after ?? before).index)) {
       if (after === null && mark.timeMs <= timeMs) before = mark;
-      else if (after === null ? mark.checksum === null : mark.timeMs === after.timeMs) after = mark;
+      else if (after === null ? untimed.has(mark.timeMs) : mark.timeMs === after.timeMs)
+        after = mark;
       else break;
     }
     const [first, end] = [before.index + 1, after?.index ?? 0];

@@ -154,7 +154,8 @@ export function* uploadFullBackup(
   flush(index);
   while (cursor.tail.index < index) yield* sleep(context, STREAM_POLL_MS);
   const full = { index, term, revision, timeMs: Math.floor(createdMs), parts, backupId };
-  const record = { ...manifest, head: { ...manifest.head, createdMs: full.timeMs } };
+  const entryCrc = manifest.entryCrc ?? (yield* entryCrcAt(context, cursor, index));
+  const record = { ...manifest, entryCrc, head: { ...manifest.head, createdMs: full.timeMs } };
   yield* createWithRetries(context, fullBackupName(cursor.timeline, full), [encodeRecord(record)]);
   cursor.full = full;
   const took = `${((clock.monotonicMs() - startMs) / 1_000).toFixed(3)}s`;
@@ -163,26 +164,35 @@ export function* uploadFullBackup(
 
 function* uploadParts(
   context: UploadContext,
-  { timeline }: TimelineCursor,
+  cursor: TimelineCursor,
   backupId: string,
 ): Steps<FullBackupManifest & { readonly parts: number }> {
   const reader = yield* openRows(context);
   try {
     const { head, hash } = reader.backup;
     const { maxAgeMs, fullBackupsMin = 1 } = context.options;
-    const isInLog = head.index <= committedInLog(context);
-    const [entry] = isInLog ? yield* readEntries(context, head.index, head.index) : [];
-    const entryCrc = entry === undefined ? null : crc32c(entry.data);
+    const entryCrc = yield* entryCrcAt(context, cursor, head.index);
     const fields = { head, hash, entryCrc, retention: { maxAgeMs, fullBackupsMin } };
     for (let part = 0; ; part++) {
       const chunks = yield* readPart(reader, context.options.objectBytes);
       if (chunks.length === 0) return { ...fields, rows: reader.rows, parts: part };
-      const name = partName(timeline, { index: head.index, backupId, part });
+      const name = partName(cursor.timeline, { index: head.index, backupId, part });
       yield* createWithRetries(context, name, chunks);
     }
   } finally {
     context.backups.close(reader, false);
   }
+}
+
+/** Returns null if the entry is not durable yet, or was cut from the log and is not the last one uploaded. */
+function* entryCrcAt(
+  context: UploadContext,
+  { tail }: TimelineCursor,
+  index: Index,
+): Steps<number | null> {
+  if (tail.index === index && tail.entryCrc !== undefined) return tail.entryCrc;
+  const [entry] = index <= committedInLog(context) ? yield* readEntries(context, index, index) : [];
+  return entry === undefined ? null : crc32c(entry.data);
 }
 
 function* openRows({ backups }: UploadContext): Steps<BackupRowReader> {

@@ -21,8 +21,11 @@ const SETTINGS: DrawnArchiveSettings = {
   outageEveryMs: 0,
 };
 
-function start(members: number, settings: Partial<DrawnArchiveSettings> = {}) {
-  const scripted = new ScriptedCluster(SEED, members, { archive: { ...SETTINGS, ...settings } });
+function start(members: number, settings: Partial<DrawnArchiveSettings> = {}, snapshotCount = 5) {
+  const scripted = new ScriptedCluster(SEED, members, {
+    archive: { ...SETTINGS, ...settings },
+    snapshotCount,
+  });
   const { oracle } = scripted.cluster;
   // Stops the background clients, so that the cluster is idle between the writes of a test.
   scripted.cluster.isEnding = true;
@@ -45,8 +48,9 @@ function start(members: number, settings: Partial<DrawnArchiveSettings> = {}) {
 }
 
 /** Two runs with one seed are identical, like a cluster and a copy of its running machines. */
-function startWithCopy(settings: Partial<DrawnArchiveSettings> = {}) {
-  const [original, copy] = [start(1, settings), start(1, settings)];
+function startWithCopy() {
+  // A manifest can lack the checksum of an entry that was cut from the log at once (ADR 21).
+  const [original, copy] = [start(1, {}, 10_000), start(1, {}, 10_000)];
   for (const one of [original, copy]) {
     one.write('shared', 1_000);
     one.archive.isShared = true;
