@@ -69,7 +69,7 @@ test.each([
   [
     ['--shutdown-grace', '2x'],
     2,
-    'invalid value "2x" for flag -shutdown-grace: parse error: expected a duration with a unit, such as 500ms, 30s, 5m or 1h',
+    'invalid value "2x" for flag -shutdown-grace: parse error: expected a duration with a unit, such as 500ms, 30s, 5m, 1h or 7d',
   ],
   [
     ['--max-request-bytes=-1'],

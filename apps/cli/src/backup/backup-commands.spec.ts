@@ -11,7 +11,7 @@ const pad = (index: number): string => String(index).padStart(16, '0');
 const part = (index: number): string => `000001-${ID}/parts/${pad(index)}-${ID}-000000`;
 const manifest = (index: number): string => `000001-${ID}/full/${pad(index)}-1-${index}-0-1-${ID}`;
 const GAP = `000001-${ID}/gaps/${pad(1)}-${pad(9)}`;
-/** Two full backups with a recorded gap between them. `list` reads only their names. */
+/** Two full backups with a recorded gap between them. `list` does not check their contents. */
 const NAMES = [`timelines/000001-${ID}-${pad(0)}`, manifest(1), part(1), GAP, manifest(9), part(9)];
 
 let directory: string;

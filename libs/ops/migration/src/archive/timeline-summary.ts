@@ -15,6 +15,7 @@ import type { ProgressReporter } from '../progress-reporter.js';
 import {
   type ArchiveProblem,
   type ArchiveReader,
+  isDamage,
   objectErrorOf,
   problemOf,
 } from './archive-reader.js';
@@ -49,7 +50,10 @@ export async function listTimelines(archive: ArchiveReader): Promise<TimelineSum
     for (const { name } of [...catalog.fullBackups.slice(-1), ...catalog.segments.slice(-1)]) {
       await archive
         .read(name, (bytes) => bytes)
-        .catch((error: unknown) => problems.push(problemOf(objectErrorOf(error))));
+        .catch((error: unknown) => {
+          const problem = problemOf(objectErrorOf(error));
+          if (!isDamage(problem)) problems.push(problem);
+        });
     }
     summaries.push({ ...summary, problems });
   }

@@ -86,7 +86,7 @@ export function sizeOfLinkFrame(frame: LinkFrame): number {
     case 'end':
       return 16 + frame.message.length;
     case 'members':
-      return 32 + frame.members.length * 96 + (frame.history?.epochs.length ?? 0) * 12;
+      return 256 + frame.members.length * 96;
     default:
       return 64;
   }

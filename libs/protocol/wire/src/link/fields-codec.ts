@@ -1,5 +1,6 @@
 /** The frame types, limits and fields that the codecs of link frames share. */
 import { utf8Length } from '@conclave/base';
+import type { ByteReader } from '../format/byte-reader.js';
 import type { ByteWriter } from '../format/byte-writer.js';
 
 export const NAME_BYTES_MAX = 1_024;
@@ -52,4 +53,8 @@ export function putUrls(all: readonly string[], max: number, w: ByteWriter): voi
   const urls = all.filter((url) => utf8Length(url) <= NAME_BYTES_MAX).slice(0, max);
   w.number(urls.length);
   for (const url of urls) w.string(url);
+}
+
+export function readUrls(max: number, r: ByteReader): string[] {
+  return Array.from({ length: r.count(max, 1) }, () => r.string(NAME_BYTES_MAX));
 }

@@ -7,6 +7,7 @@ import {
   FrameType,
   NAME_BYTES_MAX,
   putUrls,
+  readUrls,
   TEXT_BYTES_MAX,
   truncate,
 } from './fields-codec.js';
@@ -82,7 +83,8 @@ export function readHandshake(
   if (type === FrameType.HISTORY_STAMP) {
     const history = readStamp(r);
     const next = r.u8();
-    if (next !== FrameType.HELLO && next !== FrameType.REFUSAL) r.fail('misplaced history stamp');
+    if (next !== FrameType.HELLO && next !== FrameType.REFUSAL)
+      r.fail(`unknown frame type ${next}`);
     return { ...(readHandshake(r, next) as Hello | Refusal), history };
   }
   if (type === FrameType.REFUSAL) {
@@ -98,8 +100,7 @@ export function readHandshake(
     const session = r.u64();
     const feature = r.number();
     const name = r.string(NAME_BYTES_MAX);
-    const peerURLs: string[] = [];
-    for (let n = r.count(HELLO_URLS_MAX, 1); n > 0; n--) peerURLs.push(r.string(NAME_BYTES_MAX));
+    const peerURLs = readUrls(HELLO_URLS_MAX, r);
     if ((role === 'member') === (from === 0n)) r.fail('the role does not match the member ID');
     const ids = { clusterId, from, to, incarnation, session };
     return { type: 'hello', role, ...ids, feature, name, peerURLs };

@@ -3,7 +3,7 @@ import { assertLe } from '@conclave/base';
 import type { ByteReader } from '../format/byte-reader.js';
 import type { ByteWriter } from '../format/byte-writer.js';
 import { putSummary, readSummary } from '../raft/history.js';
-import { FrameType, NAME_BYTES_MAX, putUrls, truncate } from './fields-codec.js';
+import { FrameType, NAME_BYTES_MAX, putUrls, readUrls, truncate } from './fields-codec.js';
 import type { LinkMember, MembersFrame } from './frame.js';
 
 const MEMBERS_MAX = 1_024;
@@ -52,7 +52,7 @@ function readWithLatency(r: ByteReader, type: number): MembersFrame {
 
 function readMemberList(r: ByteReader, type: number): MembersFrame {
   const dated = type === FrameType.MEMBERS_DATED;
-  if (!dated && type !== FrameType.MEMBERS) r.fail(`expected a members frame, got type ${type}`);
+  if (!dated && type !== FrameType.MEMBERS) r.fail(`unknown frame type ${type}`);
   const term = r.number();
   const leaderId = r.u64();
   const appliedTerm = dated ? r.number() : 0;
@@ -65,10 +65,7 @@ function readMemberList(r: ByteReader, type: number): MembersFrame {
     if (id === 0n) r.fail('member ID must not be 0');
     const learner = r.bool();
     const name = r.string(NAME_BYTES_MAX);
-    const urls = r.count(URLS_MAX, 1);
-    const linkUrls: string[] = [];
-    for (let k = 0; k < urls; k++) linkUrls.push(r.string(NAME_BYTES_MAX));
-    members.push({ id, name, linkUrls, learner });
+    members.push({ id, name, linkUrls: readUrls(URLS_MAX, r), learner });
   }
   return { type: 'members', term, leaderId, appliedTerm, appliedIndex, members };
 }
