@@ -74,7 +74,11 @@ export class ForkGuard implements ReplicaHistory {
 
   /** Returns the stamp for a handshake with `to`. */
   stampFor(to: bigint): HistoryStamp {
-    const isForked = this.#forks.get(to)?.isVerified === true;
+    const fork = this.#forks.get(to);
+    // A quorum that continues after its removal is a fork, even if the logs do not prove it.
+    const isForked =
+      fork !== undefined &&
+      (fork.isVerified || (fork.hasRemovedUs && this.#ports.raft.leader !== 0));
     return { committed: this.committed, matchId: null, isForked };
   }
 
@@ -130,7 +134,9 @@ export class ForkGuard implements ReplicaHistory {
 
   /** The peer may have restarted with other data, so its messages are checked again. */
   reconnected(id: bigint): void {
-    this.#forks.delete(id);
+    if (!this.#forks.delete(id)) return;
+    // A learner does not campaign, so the two might otherwise exchange no messages.
+    this.#ports.transport.send(id, [notice(this.stampFor(id))]);
   }
 
   poll(nowMs: number): void {

@@ -178,6 +178,8 @@ export class AccidentChecker implements ServerEvents {
     );
     const votes = voters.filter((id) => working.some((one) => one.id === id)).length;
     if (working[0] !== server || 2 * votes <= voters.length) return;
+    // The followers of a leader that has just been forced into a new cluster no longer serve.
+    if (!working.some((one) => one.id === server.member?.replica.leaderId)) return;
     // An old disk has lost votes, and a peer's report of that can arrive after it has caught up.
     const isDispensable = 2 * (votes - 1) > voters.length || !this.isServing(server, SERVING_MS);
     if (isDispensable && reason.includes('was rolled back')) return;
