@@ -1,6 +1,6 @@
 /** Finds the copies of a cluster's data: running members, data directories and the continuous backup. */
 import { escapeText, hexId } from '@conclave/base';
-import { type MemberFacts, memberDisplayName } from '@conclave/diagnostics';
+import { type MemberFacts, memberDisplayName, parseStatusErrors } from '@conclave/diagnostics';
 import { RECOVERY_PATH, type RecoveryStatus, decodeRecoveryStatus } from '@conclave/member';
 import type { ArchiveSource } from '@conclave/migration/archive';
 import type { ConnectionSettings } from '../connection/connection-settings.js';
@@ -31,7 +31,8 @@ export async function findCopies(
   const served = known.find(({ status }) => status !== null)?.status?.header?.clusterId;
   await scan.query([...sources.connection.endpoints, ...known.flatMap(({ url }) => url ?? [])]);
   await scan.query(sources.peerURLs, true);
-  if (known.length === 0 && scan.running.length === 0 && sources.peerURLs.length === 0) {
+  const isForked = known.some((one) => parseStatusErrors(one).forkedPeers.length > 0);
+  if ((isForked || known.length + scan.running.length === 0) && sources.peerURLs.length === 0) {
     await scan.query(sources.connection.endpoints.flatMap(defaultPeerUrl), true);
   }
   const given = [...scan.running, ...stored];

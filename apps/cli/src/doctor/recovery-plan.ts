@@ -224,6 +224,7 @@ function forkChoices(
   const names = listOf(
     others.map(({ type, label }) => (type === 'running' ? label : `the member in ${label}`)),
   );
+  const endpoints = endpointsFlag(serving, situation.members);
   const keep: RecoveryChoice = {
     title: `Keep the history of ${serving.label}, which has a quorum`,
     isRecommended: false,
@@ -237,16 +238,16 @@ function forkChoices(
         ]),
       ),
       step(
-        `Replace ${names}, and start with the printed flags. With --auto-join, only start the member.`,
-        ...others.flatMap((copy) => rejoinCommands(copy, situation)),
+        `Replace ${names}, and start with the printed flags while the command waits. With --auto-join, only start the member.`,
+        ...others
+          .flatMap((copy) => rejoinCommands(copy, situation))
+          .map((line) => line + endpoints),
       ),
     ],
   };
-  const [endpoint = 'CLIENT-URL'] =
-    situation.members.find(({ id }) => id === serving.memberId)?.clientURLs ?? [];
   const save = step(
     'Stop the clients, and save the data of the side that has the quorum.',
-    `conclavectl snapshot save majority.backup --endpoints ${word(endpoint)}`,
+    `conclavectl snapshot save majority.backup${endpoints}`,
   );
   const sides = others.filter((copy, i) =>
     others.slice(0, i).every((newer) => areForked(newer, copy)),
@@ -295,7 +296,9 @@ function forceSteps(copy: MemberCopy, { copies, members }: Situation): RecoveryS
   const directory = directoryOf(copy);
   const others = copies.filter(isMemberCopy).filter((other) => other !== copy);
   const rearm = copy.hasForceRecord ? [`rm ${directory}/member/${FORCE_RECORD}`] : [];
-  const additions = members.filter(({ id }) => id !== copy.memberId).map(addCommand);
+  const additions = members
+    .filter(({ id }) => id !== copy.memberId)
+    .map((one) => addCommand(one) + endpointsFlag(copy, members));
   return [
     step(
       'Copy its data, then start that member with its usual flags and --force-new-cluster.',
@@ -349,6 +352,11 @@ function restoreSteps({ source, timeline }: ArchiveCopy, { voters }: Situation):
 /** Members supply these texts, and the operator pastes them into a shell. */
 function word(text: string): string {
   return shellWord(escapeText(text));
+}
+
+function endpointsFlag({ memberId }: MemberCopy, members: readonly Member[]): string {
+  const [url = 'CLIENT-URL'] = members.find(({ id }) => id === memberId)?.clientURLs ?? [];
+  return ` --endpoints ${word(url)}`;
 }
 
 function directoryOf({ dataDir }: MemberCopy): string {

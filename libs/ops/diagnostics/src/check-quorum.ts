@@ -30,7 +30,7 @@ export function forkFinding(names: readonly string[]): Finding {
     why: 'each side may have acknowledged writes that the other lacks, and the two cannot be merged',
     cure:
       `do not delete any data directory. Either keep the other members' history and save the data of ${side} first, ` +
-      `or continue from ${side} and save the other members' data first; for what each choice loses and its commands, run: conclavectl doctor`,
+      `or continue from ${side} and save the other members' data first; for what each choice loses and its commands, run: conclavectl doctor (with --peer-urls for members that it does not find)`,
   };
 }
 

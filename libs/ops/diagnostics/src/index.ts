@@ -52,6 +52,7 @@ export {
   applyLag,
   isMemberUp,
   learnerProgress,
+  parseStatusErrors,
   reportsLeadership,
   quorumSize,
 } from './member-state.js';
