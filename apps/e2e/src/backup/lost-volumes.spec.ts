@@ -87,6 +87,9 @@ test('a restore follows the volume that returned, and asks if both timelines hav
   await archived(cluster, 2);
   await mount('original', 'second');
   await logged(member, 'the backup has a newer timeline than this cluster');
+  expect(fs.readdirSync(archive, { recursive: true })).toContainEqual(
+    expect.stringMatching(/^000001-\w+\/overlaps\/\w+$/),
+  );
   await putAndArchive('later');
 
   await mount('', 'original');

@@ -229,6 +229,9 @@ test('a restore, a forced new cluster and an older disk each start a new timelin
   for (let i = 0; i < 3; i++) await put(member);
   await member.process.stop('SIGKILL');
   await restart(cluster);
+  await until('the abandoned timeline is reported', async () =>
+    (await httpGet(`${member.clientUrl}/metrics`)).body.includes('_conflicting_timelines 1\n'),
+  );
   await writeAndStop();
 
   const all = await catalogs(fileUrl);

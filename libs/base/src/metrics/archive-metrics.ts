@@ -20,8 +20,8 @@ export const ARCHIVE_METRICS = [
     timeline_id: null,
   }),
   gauge(
-    'conclave_archive_newer_timelines',
-    'Number of timelines in the archive that started after the one of this cluster. 0 on followers.',
+    'conclave_archive_conflicting_timelines',
+    'Number of other timelines in the archive that may hold writes that this cluster lacks. 0 on followers.',
   ),
   gauge(
     'conclave_archive_last_upload_timestamp_seconds',

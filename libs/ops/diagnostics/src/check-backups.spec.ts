@@ -28,7 +28,7 @@ test.each([
   ['streaming', 'conclave_archive_lag_seconds 61', /^backup-behind: .* 61 seconds behind/],
   ['failing', 'conclave_archive_lag_seconds 5', /^backup-failing: .* 5 seconds behind/],
   ['refused', '', /^backup-failing: continuous backup is stopped/],
-  ['streaming', 'conclave_archive_newer_timelines 1', /^backup-forked: /],
+  ['streaming', 'conclave_archive_conflicting_timelines 1', /^backup-forked: /],
   ['streaming', 'conclave_archive_losses_total 1', /^backup-objects-lost: .* 1 time /],
   [
     'streaming',

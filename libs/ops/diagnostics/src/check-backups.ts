@@ -174,14 +174,15 @@ function checkVerification(backup: ContinuousBackup, nowMs: number): readonly Fi
 }
 
 function checkTimelines(members: readonly MemberFacts[]): readonly Finding[] {
-  if (!members.some(({ metrics }) => metrics?.value('conclave_archive_newer_timelines'))) return [];
+  if (!members.some(({ metrics }) => metrics?.value('conclave_archive_conflicting_timelines')))
+    return [];
   return [
     {
       level: 'warning',
       code: 'backup-forked',
-      what: 'the continuous backup has a newer timeline than this cluster',
-      why: 'another cluster was restored from it, and may hold writes that this one lacks',
-      cure: 'compare the timelines: conclavectl backup list --from URL',
+      what: 'the continuous backup has another timeline that may hold writes that this cluster lacks',
+      why: 'a restore may stop until you choose a timeline',
+      cure: 'compare the timelines: conclavectl backup list --from URL; save what you need, then delete the other one: conclavectl backup expire --from URL --timeline N',
     },
   ];
 }

@@ -5,6 +5,7 @@ import {
   type TimelineName,
   formatId,
   fullBackupName,
+  overlapName,
   segmentName,
   timelineName,
 } from './format/object-names.js';
@@ -110,6 +111,16 @@ test('changes on both sides are ambiguous until a restore chooses one', () => {
   restored(first).append(PUT);
   first.append(PUT);
   expect(latest()).toEqual(['1@7', '2@6']);
+  restored(first);
+  expect(latest()).toBe(3);
+});
+
+test('a drill does not supersede an idle cluster that keeps running', () => {
+  const drill = restored(first);
+  objects.set(overlapName(first, drill.id), EMPTY_BYTES);
+  expect(latest()).toBe(1);
+  drill.append(PUT);
+  expect(latest()).toEqual(['1@6', '2@6']);
   restored(first);
   expect(latest()).toBe(3);
 });

@@ -4,7 +4,8 @@
  * The newest timeline need not be that one: after one start without volumes, the original cluster can
  * return and continue its own. A timeline is the latest only if every client change in the others was
  * superseded, which means that it was already in the archive when a restore left it behind. A change
- * that cannot be ruled out, for example because an object is missing, counts as a change.
+ * that cannot be ruled out, for example because an object is missing, counts as a change. A restore
+ * does not supersede a cluster that keeps running, even an idle one, because it may be a drill.
  */
 import type { Index } from '@conclave/base';
 import { isClientChange } from './format/client-changes.js';
@@ -13,6 +14,7 @@ import {
   type FullBackupName,
   type Named,
   type TimelineName,
+  overlapName,
   parseAll,
   parseFullBackup,
   parseSegment,
@@ -110,7 +112,10 @@ export function* lacks(
   other: Timeline,
 ): Steps<boolean> {
   const boundary = supersededUpTo(all, candidate, other);
-  if (boundary !== null) return yield* hasChangesAfter(context, other, boundary);
+  if (boundary !== null) {
+    const hasOutlived = (yield* readObject(context, overlapName(other, boundary.byId))) !== null;
+    return hasOutlived || (yield* hasChangesAfter(context, other, boundary));
+  }
   // The state that a timeline starts with is accounted for only if its parent holds it.
   const isCopy = other.isCopy && all.some(({ id }) => id === other.parentId);
   if (!isCopy && other.fullBackups.length > 0) return true;
@@ -137,15 +142,15 @@ function supersededUpTo(
   all: readonly Timeline[],
   timeline: Timeline,
   other: Timeline,
-): Boundary | null {
+): (Boundary & { readonly byId: string }) | null {
   const earlier = all.slice(0, all.indexOf(timeline));
   const index = timeline.supersedes?.[other.id];
-  if (index !== undefined) return { index, timeMs: 0 };
+  if (index !== undefined) return { index, timeMs: 0, byId: timeline.id };
   // Earlier releases recorded no positions, which leaves only the clocks.
   if (timeline.supersedes === null && earlier.includes(other)) {
     const timeMs = timeline.createdMs ?? timeline.fullBackups[0]?.timeMs ?? 0;
     const full = other.fullBackups.findLast((one) => one.timeMs <= timeMs);
-    return { index: full?.index ?? 0, timeMs };
+    return { index: full?.index ?? 0, timeMs, byId: timeline.id };
   }
   const parent = earlier.find(({ id }) => id === timeline.parentId);
   return parent === undefined ? null : supersededUpTo(all, parent, other);

@@ -27,8 +27,9 @@ export async function verifyLivePoint(
   live: LivePoint,
   bar: ProgressReporter,
 ): Promise<string | null> {
-  // The leader reports a first full backup that is late, through its state and lag.
-  if (!(await hasFullBackup(source, live.timelineId))) return 'there is no full backup yet';
+  // The leader reports a first full backup that is late, and one that was lost.
+  if (!(await hasFullBackup(source, live.timelineId)))
+    return 'the leader has not uploaded a full backup yet, or it was lost';
   return withArchive(await onTimeline(source, live.timelineId), async (archive) => {
     const { revision } = live;
     for (let polls = 0; polls < UPLOAD_POLLS_MAX; polls++) {

@@ -7,6 +7,7 @@
  *     NUMBER-ID/parts/INDEX-BACKUP-PART                    the rows of a full backup
  *     NUMBER-ID/changes/A/B/LAST-FIRST-TERM-REVISION-TIME-CRC   the log entries FIRST to LAST
  *     NUMBER-ID/gaps/AFTER-RESUME                          entries that could not be uploaded
+ *     NUMBER-ID/overlaps/ID                                the cluster still ran after timeline ID began
  *     NUMBER-ID/clock                                      exists briefly, to read the store's clock
  *
  * Names hold everything that is needed to plan a restore, so planning downloads little. Indexes
@@ -70,7 +71,7 @@ export interface PartName {
 /** A parsed name, with the name itself. */
 export type Named<T> = T & { readonly name: string };
 
-export type ObjectKind = 'full' | 'parts' | 'changes' | 'gaps';
+export type ObjectKind = 'full' | 'parts' | 'changes' | 'gaps' | 'overlaps';
 
 const NO_PARENT = '0'.repeat(16);
 
@@ -111,6 +112,10 @@ export function segmentsFrom(timeline: TimelineName, index: Index): string {
 
 export function gapName(timeline: TimelineName, { afterIndex, resumeIndex }: GapName): string {
   return `${timelinePrefix(timeline, 'gaps')}${pad(afterIndex)}-${pad(resumeIndex)}`;
+}
+
+export function overlapName(timeline: TimelineName, newerId: string): string {
+  return timelinePrefix(timeline, 'overlaps') + newerId;
 }
 
 /** Like the other parsers, it returns null for any other name. */

@@ -2,7 +2,7 @@
 import { type Index, crc32c } from '@conclave/base';
 import type { BackupRowReader } from '@conclave/snapshot';
 import { ArchiveAudit } from './archive-audit.js';
-import { NewerTimelineCheck } from './newer-timeline-check.js';
+import { TimelineCheck } from './timeline-check.js';
 import type { UploadContext } from './ports.js';
 import { applyRetention } from './retention.js';
 import {
@@ -37,7 +37,7 @@ export class ArchiveMaintenance {
   readonly #fullBackupBackoff: TaskBackoff;
   readonly #retention = new TaskSlot();
   readonly #retentionBackoff: TaskBackoff;
-  readonly #newerTimelines: NewerTimelineCheck;
+  readonly #timelines: TimelineCheck;
   readonly #wallOffsetMs: number;
   /** The monotonic time of the next retention pass. */
   #retentionMs = 0;
@@ -47,7 +47,7 @@ export class ArchiveMaintenance {
     this.#events = events;
     this.audit = new ArchiveAudit(context, () => events.timelineLost());
     this.#wallOffsetMs = context.clock.wallMs() - context.clock.monotonicMs();
-    this.#newerTimelines = new NewerTimelineCheck(context, () => events.timelineLost());
+    this.#timelines = new TimelineCheck(context, () => events.timelineLost());
     for (const result of ['success', 'failure']) {
       context.probe.count('conclave_archive_full_backups_total', 0, { result });
     }
@@ -67,7 +67,7 @@ export class ArchiveMaintenance {
     const wallMs = clock.wallMs();
     const { full } = cursor;
     this.audit.poll(nowMs, cursor);
-    this.#newerTimelines.poll(nowMs, cursor, lastChangeIndex);
+    this.#timelines.poll(nowMs, cursor, lastChangeIndex);
     // A backup that is dated in the future must not postpone the next one indefinitely.
     const isOld = full === null || Math.abs(wallMs - full.timeMs) >= options.fullBackupIntervalMs;
     const isDue = !cursor.isRestorable || (isOld && lastChangeIndex > (full?.index ?? 0));
@@ -83,7 +83,7 @@ export class ArchiveMaintenance {
     this.#fullBackup.cancel();
     this.#retention.cancel();
     this.audit.reset();
-    this.#newerTimelines.reset();
+    this.#timelines.reset();
     this.#fullBackupBackoff.reset();
     this.#retentionMs = 0;
   }

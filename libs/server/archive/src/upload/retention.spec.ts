@@ -52,7 +52,7 @@ function run(own: TimelineName, cutoffMs: number, names: readonly string[], more
   const record = { head: HEAD, rows: 0, retention, supersedes: { [FIRST.id]: superseded } };
   const store: ArchiveStore = {
     create: (_name, _chunks, done) => done(null),
-    read: (_name, done) => done(null, encodeRecord(record)),
+    read: (name, done) => done(null, name.includes('/overlaps/') ? null : encodeRecord(record)),
     list: (prefix, after, limit, done) => {
       const found = names.filter((n) => n.startsWith(prefix) && n > after && !deleted.includes(n));
       done(null, found.sort().slice(0, limit));

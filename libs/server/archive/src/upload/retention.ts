@@ -189,7 +189,7 @@ function* deleteBefore(
 
 /** The record is deleted last, so an interrupted call can be repeated. */
 export function* deleteTimeline(context: DeleteContext, timeline: TimelineName): Steps {
-  for (const kind of ['full', 'parts', 'changes', 'gaps'] as const) {
+  for (const kind of ['full', 'parts', 'changes', 'gaps', 'overlaps'] as const) {
     yield* deleteWhile(context, timeline, kind, () => 0, 0);
   }
   const names = [`${timelinePrefix(timeline)}clock`, timelineName(timeline)];
