@@ -44,7 +44,16 @@ export function retainedIndex(choice: Copy, other: Copy): Index {
     return fits(choice, other) && fits(other, choice) ? retainedByTerm(choice, other) : 0;
   }
   const hasEpochs = choice.epochs.length > 0 && other.epochs.length > 0;
-  return hasEpochs ? lastCommonIndex(choice, other) : retainedByTerm(choice, other);
+  if (hasEpochs) return lastCommonIndex(choice, other);
+  // The point at which they diverged is then unknown.
+  return lacksEpochOf(choice, other) || lacksEpochOf(other, choice)
+    ? 0
+    : retainedByTerm(choice, other);
+}
+
+/** Whether `copy`, which has no epochs, has committed another entry where `other` has committed one. */
+function lacksEpochOf(copy: MemberCopy, other: MemberCopy): boolean {
+  return other.epochs.some(({ index }) => index <= Math.min(copy.commitIndex, other.commitIndex));
 }
 
 /** Without epochs, this relies on Raft: a log with a later term has all earlier committed entries. */

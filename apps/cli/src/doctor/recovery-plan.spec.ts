@@ -98,6 +98,15 @@ test('an uncommitted tail is not a fork, and neither is a log without epochs', (
   expect(codes(leader, copyOf(3, 3, { epochs: [], lastTerm: 1 }))).toEqual([]);
 });
 
+test('a log without epochs has forked if it has committed past the first epoch of another', () => {
+  const copies = [copyOf(1, 30, { epochs: [], hasLeader: true }), copyOf(3, 20)];
+  expect(codes(...copies)).toEqual(['forked']);
+  expect(plan(...copies).choices.map(({ loses }) => loses)).toEqual([
+    ['the separate history of m3'],
+    ['the separate history of m1'],
+  ]);
+});
+
 test('a fork has two choices, and each saves the other side first', () => {
   const copies = [copyOf(1, 30, { epochs: LATER, hasLeader: true }), copyOf(3, 20)];
   expect(codes(...copies)).toEqual(['forked']);

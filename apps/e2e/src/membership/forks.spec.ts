@@ -18,6 +18,15 @@ async function start(members: readonly MemberSlot[], flags: string[] = []): Prom
   for (const member of members) await healthy(member);
 }
 
+/** A new cluster starts its first epoch a moment after its last member is ready. */
+async function haveEpochs(members: readonly MemberSlot[]): Promise<void> {
+  for (const { peerUrl } of members) {
+    await until('the first epoch', async () =>
+      (await httpGet(`${peerUrl}/debug/recovery`)).body.includes('"epochs":[{'),
+    );
+  }
+}
+
 async function stop(members: readonly MemberSlot[]): Promise<void> {
   await Promise.all(members.map(({ process }) => process.stop('SIGTERM')));
 }
@@ -71,6 +80,7 @@ test('a rolled-back majority reports the intact member, whose writes can be reco
   cluster = await TestCluster.start({ members: 3, gateways: 1, failover: true });
   const [a, b, c] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   const gateway = cluster.gateways[0]?.clientUrl ?? '';
+  await haveEpochs([a, b, c]);
   await stop([a, b, c]);
   for (const { dataDir } of [a, b]) cpSync(dataDir, `${dataDir}.old`, { recursive: true });
   await start([a, b, c]);
@@ -106,9 +116,11 @@ test('a rolled-back majority reports the intact member, whose writes can be reco
 test('an old volume that returns to a rebuilt cluster does not stop the other members', async () => {
   cluster = await TestCluster.start({ members: 3, failover: true, flags: ['--auto-join'] });
   const [a, b, c] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
+  await haveEpochs([a, b, c]);
   await stop([a, b, c]);
   for (const { dataDir } of [a, b, c]) renameSync(dataDir, `${dataDir}.old`);
   await start([a, b, c]);
+  await haveEpochs([a, b, c]);
   await put([a, b, c], 'rebuilt');
   await stop([a, b, c]);
   putBack(c);
