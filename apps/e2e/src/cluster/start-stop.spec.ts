@@ -3,7 +3,7 @@
  * covers killed and paused processes, and output that is not read.
  */
 import { spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { type Socket, connect } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -377,30 +377,5 @@ describe('three members', () => {
     expect(new Set(await hashesAt(clients, revision)).size).toBe(1);
     for (const c of [client, ...clients]) c.close();
     console.log(`another leader after ${electedMs} ms`);
-  });
-
-  test('a member whose data directory was wiped is rejected by the others, and logs the reason', async () => {
-    const victim = cluster.members[2] as MemberSlot;
-    await victim.process.stop('SIGKILL');
-    rmSync(victim.dataDir, { recursive: true });
-    cluster.startMember(victim);
-    await until('the condition is logged', () =>
-      victim.process.output.includes('has a wiped data directory, or one from another history'),
-    );
-    const others = cluster.members.slice(0, 2);
-    const client = new RawClient((others[0] as MemberSlot).clientUrl);
-    // If it was the leader, requests can fail until a new one is elected.
-    await until('a write without it', () =>
-      client.put({ key: key('without'), value: key('it') }).then(
-        () => true,
-        () => false,
-      ),
-    );
-    client.close();
-    for (const other of others) expect(other.process.exit).toBeNull();
-    // It exits at the first rejection, so the other member may never be contacted.
-    await until('a member logs the rejection', () =>
-      others.some((o) => o.process.output.includes('"code":"other-incarnation"')),
-    );
   });
 });

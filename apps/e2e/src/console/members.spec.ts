@@ -89,6 +89,8 @@ withBrowser('a member is added, started as shown, votes, leads, and is removed',
 });
 
 withBrowser('a backup is taken, checked and downloaded, and conclavectl accepts it', async () => {
+  // The list of backups must not depend on the removed member.
+  await page.waitForText('3 voting members; quorum requires 2.');
   await page.goTo('backups');
   const downloads = join(cluster.directory, 'downloads');
   const settings = { behavior: 'allow', downloadPath: downloads };
@@ -111,8 +113,6 @@ withBrowser('a backup is taken, checked and downloaded, and conclavectl accepts 
     page.browser.evaluate(
       `document.querySelectorAll('[aria-label^="Download the backup from"]').length`,
     );
-  // The list is loaded again once the page no longer shows the removed member.
-  await page.waitForText('3 voting members; quorum requires 2.');
   let scheduled = 0;
   await until('the scheduled backup is listed', async () => (scheduled = await countBackups()) > 0);
   await page.click('Back up now');
@@ -172,9 +172,11 @@ withBrowser(
     await page.logIn('ann', 'ann');
     await page.waitForText('Safe to restart?');
     await page.waitForText('Membership changes require the root role.');
-    await page.waitForText('User ann does not have the required role');
-    expect(await page.text()).not.toMatch(/Add member|Make leader|Remove|Download/);
+    expect(await page.text()).not.toMatch(/Add member|Make leader|Remove/);
     await page.saveScreenshots('members-ann');
+    await page.goTo('backups');
+    await page.waitForText('User ann does not have the required role');
+    expect(await page.text()).not.toContain('Download');
   },
 );
 
