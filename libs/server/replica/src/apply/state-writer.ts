@@ -84,7 +84,9 @@ export class StateWriter {
 
   /** Starts a batch if enough applied bytes are pending. */
   maybeWriteBatch(): void {
-    if (this.machine.overlayBytes >= BATCH_BYTES) this.writeBatch();
+    // Applying pauses at `overlayBytesMax`, and must not wait for the next poll.
+    const bytes = Math.min(BATCH_BYTES, this.#options.overlayBytesMax);
+    if (this.machine.overlayBytes >= bytes) this.writeBatch();
   }
 
   /** Starts a batch if none is in flight and there is something to write. */
