@@ -75,7 +75,7 @@ export async function lostQuorum(release: Release): Promise<string> {
   return `three members vote ${time} s after the annotation`;
 }
 
-/** All members start on empty volumes. They must wait until they are told to restore the backup. */
+/** All members start on empty volumes, and must wait until a restore is configured. */
 export async function missingVolumes(release: Release): Promise<string> {
   const { namespace } = release;
   const revision = await backUp(release);
