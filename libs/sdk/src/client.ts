@@ -7,6 +7,7 @@ import { offAbort, onAbort } from './calls/abort.js';
 import { Caller, type CallerSettings } from './calls/caller.js';
 import { Channels, type Dial } from './calls/channels.js';
 import type { User } from './calls/credentials.js';
+import { type RequestMetadata, toMetadata } from './calls/metadata.js';
 import type { RequestOptions } from './calls/request-options.js';
 import { streamResponses } from './calls/response-stream.js';
 import { ClientError } from './client-error.js';
@@ -64,10 +65,8 @@ export interface ClientOptions {
   readonly prefix?: Key;
   /** Closes the client when it aborts. */
   readonly signal?: AbortSignal;
-  /**
-   * Returns metadata (headers) to send with a request. It is called for each one. Names are lower-case.
-   */
-  readonly metadata?: () => Readonly<Record<string, string>>;
+  /** Metadata (headers) to send with every request. A function is called for each one. */
+  readonly metadata?: RequestMetadata | (() => RequestMetadata);
 }
 
 const TIMEOUT_MS = 5_000;
@@ -123,8 +122,8 @@ export class Client extends Recipes {
   ) {
     super();
     const input: ClientOptions = isEndpoints(options) ? { endpoints: options } : options;
-    this.#caller = parent?.caller ?? createCaller(input);
     this.#space = parent?.space ?? new KeySpace().withPrefix(input.prefix ?? '');
+    this.#caller = parent?.caller ?? createCaller(input, this.#space);
     this.#hub = parent?.hub ?? new WatchHub(this.#caller);
     this.kv = new Kv(this.#caller, this.#space);
     this.leases = new Leases(this.#caller, this.#space);
@@ -134,6 +133,11 @@ export class Client extends Recipes {
     this.leasePool = parent?.leasePool ?? new LeasePool(this.leases);
     if (parent === undefined && input.signal !== undefined)
       closeOnAbort(input.signal, this.#caller);
+  }
+
+  /** @internal */
+  get space(): KeySpace {
+    return this.#space;
   }
 
   /** @internal */
@@ -274,12 +278,15 @@ function closeOnAbort(signal: AbortSignal, caller: Caller): void {
   caller.closers.add(() => offAbort(signal, closing));
 }
 
-function createCaller(options: ClientOptions): Caller {
-  const { user, token } = options;
+function createCaller(options: ClientOptions, space: KeySpace): Caller {
+  const { user, token, metadata } = options;
   const settings: CallerSettings = {
     timeoutMs: options.timeoutMs ?? TIMEOUT_MS,
     maxAttemptsPerEndpoint: options.maxAttemptsPerEndpoint ?? options.roundsMax ?? Infinity,
-    metadata: options.metadata ?? null,
+    metadata:
+      metadata == null
+        ? null
+        : () => toMetadata(typeof metadata === 'function' ? metadata() : metadata, space),
     logIn: createLogin(user, token),
   };
   const channels = createChannels(options);

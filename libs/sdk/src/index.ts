@@ -2,6 +2,7 @@ export type { Access, Auth, RolePermission } from './admin/auth.js';
 export type { Cluster, ClusterMember } from './admin/cluster.js';
 export type { Alarm, Maintenance, MemberStatus, StoreHash } from './admin/maintenance.js';
 export type { ClosableChannel, Dial } from './calls/channels.js';
+export type { RequestMetadata } from './calls/metadata.js';
 export type { RequestOptions } from './calls/request-options.js';
 export type { User } from './calls/credentials.js';
 export { Client, type ClientOptions } from './client.js';

@@ -2,10 +2,18 @@
  * Keys, ranges and namespace prefixes. Ranges are half-open, `[key, end)`, in etcd's notation: an empty
  * end selects one key, and `\0` means no upper bound.
  */
-import { concatBytes, EMPTY_BYTES, encodeUtf8, prefixRangeEnd } from '@conclave/base';
+import {
+  concatBytes,
+  EMPTY_BYTES,
+  decodeUtf8,
+  encodeUtf8,
+  prefixRangeEnd,
+  toByteString,
+} from '@conclave/base';
 import type { KeyValue } from '@conclave/wire';
 import { ClientError } from './client-error.js';
 import { Entry } from './entry.js';
+import { warnOnce } from './option-names.js';
 
 /** A key. A string is encoded as UTF-8. */
 export type Key = string | Uint8Array;
@@ -22,6 +30,8 @@ export interface KeyRange {
 }
 
 const ZERO = new Uint8Array([0]);
+/** What remains of a binary key in `Entry.key` and in the result of `textOf`. */
+const UNDECODED = /[\ufffd\udc80-\udcff]/u;
 
 /** Checks the type at run time, because JavaScript callers can pass anything. */
 export function toBytes(text: string | Uint8Array): Uint8Array {
@@ -36,6 +46,18 @@ export function toBytes(text: string | Uint8Array): Uint8Array {
     'invalid-argument',
     `a key or value must be a string or a Uint8Array, got ${kind}; to store JSON, use client.key(name, json())`,
   );
+}
+
+/**
+ * Decodes a key so that different keys give different strings. If it is not valid UTF-8, its bytes above
+ * 0x7F become lone surrogates, which no valid key contains.
+ */
+export function textOf(key: Uint8Array): string {
+  const text = decodeUtf8(key);
+  if (!text.includes('\ufffd')) return text;
+  const bytes = toByteString(key);
+  if (toByteString(encodeUtf8(text)) === bytes) return text;
+  return bytes.replace(/[\x80-\xff]/g, (byte) => String.fromCharCode(0xdc00 + byte.charCodeAt(0)));
 }
 
 /** The range of all keys that start with `start`. `prefix('')` selects every key. */
@@ -82,6 +104,11 @@ export class KeySpace {
 
   /** Adds the prefix. */
   toStoredKey(key: Key): Uint8Array {
+    if (typeof key === 'string' && UNDECODED.test(key)) {
+      warnOnce(
+        'a key looks like binary data that was decoded as UTF-8; use entry.keyBytes, not entry.key',
+      );
+    }
     const bytes = toBytes(key);
     // An empty key stays empty, so that the server rejects it.
     const isUnchanged = this.prefix.length === 0 || bytes.length === 0;

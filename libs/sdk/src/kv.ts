@@ -1,4 +1,4 @@
-import { KvService, type RangeRequest, type TxnResponse } from '@conclave/wire';
+import { KvService, type RangeRequest, type RangeResponse, type TxnResponse } from '@conclave/wire';
 import type { Caller } from './calls/caller.js';
 import type { RequestOptions } from './calls/request-options.js';
 import type { Entry } from './entry.js';
@@ -60,7 +60,7 @@ export class Kv {
   async get(key: Key, options: GetOptions & RequestOptions = NO_OPTIONS): Promise<Entry | null> {
     warnAboutUnknownOptions('kv.get()', options, SUPPORTED.read);
     const request = rangeRequest(this.#space, key, options);
-    const response = await this.#caller.call(KvService.range, request, options);
+    const response = await this.#range(request, options);
     return this.#space.toEntryOrNull(response.kvs[0]);
   }
 
@@ -99,7 +99,7 @@ export class Kv {
   ): Promise<ListResult> {
     warnAboutUnknownOptions('kv.list()', options, SUPPORTED.read);
     const request = rangeRequest(this.#space, range, options);
-    return listResult(this.#space, await this.#caller.call(KvService.range, request, options));
+    return listResult(this.#space, await this.#range(request, options));
   }
 
   /** Returns the number of keys in a range. */
@@ -109,7 +109,7 @@ export class Kv {
   ): Promise<number> {
     warnAboutUnknownOptions('kv.count()', options, SUPPORTED.read);
     const request = { ...rangeRequest(this.#space, range, options), countOnly: true };
-    return (await this.#caller.call(KvService.range, request, options)).count;
+    return (await this.#range(request, options)).count;
   }
 
   /**
@@ -126,7 +126,7 @@ export class Kv {
     const { sort: _, limit = PAGE_ENTRIES, ...filters }: ListOptions = options;
     let request: RangeRequest = rangeRequest(this.#space, range, { ...filters, limit });
     for (;;) {
-      const response = await this.#caller.call(KvService.range, request, options);
+      const response = await this.#range(request, options);
       for (const row of response.kvs) yield this.#space.toEntry(row);
       const last = response.kvs.at(-1);
       if (!response.more || last === undefined) return;
@@ -184,6 +184,10 @@ export class Kv {
     warnAboutUnknownOptions('kv.compact()', options, SUPPORTED.compact);
     const request = { revision, physical: options.physical ?? false };
     await this.#caller.call(KvService.compact, request, options);
+  }
+
+  #range(request: RangeRequest, options: RequestOptions): Promise<RangeResponse> {
+    return this.#caller.call(KvService.range, request, options, { space: this.#space });
   }
 }
 

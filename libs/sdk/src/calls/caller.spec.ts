@@ -153,7 +153,7 @@ test('shares one login between requests, and replaces a rejected token once per 
 
 test('calls the metadata callback for each request', async () => {
   let span = 0;
-  caller = createCaller({ metadata: () => ({ traceparent: `${++span}` }) });
+  caller = createCaller({ metadata: () => new Map([['traceparent', `${++span}`]]) });
   await caller.call(KvService.put, WRITE);
   await caller.call(KvService.put, WRITE, { metadata: new Map([['x', 'y']]) });
   expect(endpoints.calls.map(({ metadata }) => [...metadata])).toEqual([
@@ -173,7 +173,7 @@ test('propagates the active OpenTelemetry trace context', async () => {
     inject: (from, carrier, setter) =>
       setter.set(carrier, 'Traceparent', String(from.getValue(key))),
   } as TextMapPropagator;
-  caller = createCaller({ metadata: () => ({ x: 'y' }) });
+  caller = createCaller({ metadata: () => new Map([['x', 'y']]) });
   await caller.call(KvService.put, WRITE);
   context.setGlobalContextManager(manager);
   propagation.setGlobalPropagator(propagator);

@@ -17,12 +17,13 @@ import { ClientError, closedError, errorFromStatus } from '../client-error.js';
 import { type Abortable, offAbort, onAbort } from './abort.js';
 import type { Channels } from './channels.js';
 import { Credentials, isTokenRejected } from './credentials.js';
+import { toMetadata } from './metadata.js';
 import type { InternalRequestOptions, RequestOptions } from './request-options.js';
 
 export interface CallerSettings {
   readonly timeoutMs: number;
   readonly maxAttemptsPerEndpoint: number;
-  readonly metadata: (() => Readonly<Record<string, string>>) | null;
+  readonly metadata: (() => Metadata) | null;
   /** Obtains a token. Null for an anonymous client. */
   readonly logIn: ((caller: Caller) => Promise<string>) | null;
 }
@@ -69,8 +70,7 @@ export class Caller {
     const trace = traceContext();
     const configured = this.settings.metadata?.() ?? null;
     if (trace === null && configured === null && extra.size === 0) return extra;
-    // Copy, because the application may modify its map before the request is sent.
-    return new Map([...Object.entries({ ...trace, ...configured }), ...extra]);
+    return new Map([...Object.entries(trace ?? {}), ...(configured ?? []), ...extra]);
   }
 
   close(): void {
@@ -157,7 +157,7 @@ export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable {
       throw new ClientError('invalid-argument', 'timeoutMs must be a number, got NaN');
     }
     this.#deadline = performance.now() + this.#timeoutMs;
-    this.#metadata = caller.metadataOf(options.metadata);
+    this.#metadata = caller.metadataOf(toMetadata(options.metadata, internalOptions.space));
     this.#isAnonymous = internalOptions.isAnonymous ?? false;
     this.#isWrite = !isIdempotent(method);
     this.#isRepeatable = internalOptions.isRepeatable ?? !this.#isWrite;

@@ -1,4 +1,5 @@
-import type { Metadata } from '@conclave/base';
+import type { KeySpace } from '../key-space.js';
+import type { RequestMetadata } from './metadata.js';
 
 /** Options for a single request. */
 export interface RequestOptions {
@@ -14,12 +15,14 @@ export interface RequestOptions {
   readonly timeoutMs?: number | undefined;
   /** Sends the request only to this endpoint, a URL from `client.endpoints`. Default: any endpoint. */
   readonly endpoint?: string | undefined;
-  /** Metadata (headers) to send with the request. Names are lower-case. */
-  readonly metadata?: Metadata | undefined;
+  /** Metadata (headers) to send with the request. */
+  readonly metadata?: RequestMetadata | undefined;
 }
 
 /** Request settings that are not part of the public API. */
 export interface InternalRequestOptions {
+  /** The namespace that a key pattern in the metadata is relative to. */
+  readonly space?: KeySpace;
   /** Sends the request without a token. */
   readonly isAnonymous?: boolean;
   /** Overrides whether the method table considers the request safe to repeat. */

@@ -14,6 +14,7 @@ import type { MethodDescriptor } from '@conclave/wire';
 import { ClientError, closedError, errorFromStatus } from '../client-error.js';
 import { type Abortable, offAbort, onAbort } from './abort.js';
 import type { Caller } from './caller.js';
+import { toMetadata } from './metadata.js';
 import type { RequestOptions } from './request-options.js';
 
 /** The number of buffered responses at which the stream is paused. */
@@ -27,12 +28,13 @@ export async function* streamResponses<Q, R>(
 ): AsyncGenerator<R, void, undefined> {
   const { channels } = caller;
   const body = method.request.encode(message);
+  const extra = toMetadata(options.metadata);
   const urls = options.endpoint === undefined ? channels.urls : [options.endpoint];
   const start = options.endpoint === undefined ? channels.first : 0;
   for (let tried = 0; ; tried++) {
     if (caller.isClosed) throw closedError();
     const credentials = caller.credentials.current ?? (await caller.credentials.ensureLoggedIn());
-    const metadata = new Map([...caller.metadataOf(options.metadata), ...credentials]);
+    const metadata = new Map([...caller.metadataOf(extra), ...credentials]);
     const url = urls[(start + tried) % urls.length] as string;
     const responses = new ResponseBuffer(url, options.signal);
     try {

@@ -1,14 +1,14 @@
 /** Leader election. Candidates use the same queue as locks, and the holder is the leader. */
 import type { RequestOptions } from '../calls/request-options.js';
 import type { Entry } from '../entry.js';
-import { prefix, type Value } from '../key-space.js';
+import type { Value } from '../key-space.js';
 import type { Lease } from '../lease/lease.js';
 import { put } from '../operations.js';
 import { warnAboutUnknownOptions } from '../option-names.js';
 import type { RecipeClient } from './recipe-client.js';
 import { isCompacted, type StreamOptions } from './follow.js';
 import { acquireTicket, Lock, TTL_DEFAULT } from './lock.js';
-import { lostError, type Ticket } from './lock-queue.js';
+import { lostError, queueOf, type Ticket } from './lock-queue.js';
 import type { WaitOptions } from './pause.js';
 
 /** Options for `client.election()`. */
@@ -111,7 +111,7 @@ export class Election {
       if (yieldedRevision !== (leader?.revision ?? 0)) yield leader;
       yieldedRevision = leader?.revision ?? 0;
       timeoutMs = Infinity;
-      const range = leader === null ? prefix(`${this.name}/`) : leader.keyBytes;
+      const range = leader === null ? queueOf(this.name) : leader.keyBytes;
       const watch = this.#client.watch(range, { revision: revision + 1, signal, timeoutMs });
       try {
         let isLeaderChanged = false;
@@ -136,7 +136,7 @@ export class Election {
 
   async #read(options?: RequestOptions): Promise<{ leader: Entry | null; revision: number }> {
     const first = { limit: 1, sort: { by: 'createRevision' } } as const;
-    const queue = prefix(`${this.name}/`);
+    const queue = queueOf(this.name);
     const { entries, revision } = await this.#client.kv.list(queue, { ...options, ...first });
     return { leader: entries[0] ?? null, revision };
   }

@@ -4,7 +4,7 @@
  */
 import { ClientError } from '../client-error.js';
 import type { Entry } from '../entry.js';
-import type { Key, KeyRange } from '../key-space.js';
+import { type Key, type KeyRange, textOf } from '../key-space.js';
 import { warnAboutUnknownOptions } from '../option-names.js';
 import type { WatchEvent } from '../watch/watch-buffer.js';
 import type { RecipeClient } from './recipe-client.js';
@@ -81,9 +81,9 @@ export async function* follow(
   const updates = new UpdateSignal();
   const end = new LinkedAbortController(options.signal);
 
-  const decodeRow = async (entry: Entry): Promise<FollowedKey> => {
+  const decodeRow = async (key: string, entry: Entry): Promise<FollowedKey> => {
     if (codec === undefined) return { entry, decoded: { value: entry } };
-    const known = rows.get(entry.key);
+    const known = rows.get(key);
     if (known?.entry.revision === entry.revision) return known;
     const lastValid = known?.entry.createRevision === entry.createRevision ? known.decoded : null;
     return { entry, decoded: (await decodeOrReport(codec, entry, onInvalid)) ?? lastValid };
@@ -97,7 +97,8 @@ export async function* follow(
       // Decode first and apply afterwards, so that the consumer never sees part of a revision.
       const changed: [string, FollowedKey | null][] = [];
       for (const { type, entry } of events) {
-        changed.push([entry.key, type === 'put' ? await decodeRow(entry) : null]);
+        const key = textOf(entry.keyBytes);
+        changed.push([key, type === 'put' ? await decodeRow(key, entry) : null]);
       }
       if (change.kind === 'snapshot') rows.clear();
       for (const [key, row] of changed) {

@@ -9,10 +9,10 @@
 import { hexId } from '@conclave/base';
 import { ClientError } from '../client-error.js';
 import type { Entry } from '../entry.js';
-import { type Key, type Value, prefix } from '../key-space.js';
+import { type Key, type KeyRange, type Value, prefix, textOf } from '../key-space.js';
 import type { Lease } from '../lease/lease.js';
 import { type ListOptions, list, put } from '../operations.js';
-import { when } from '../transaction.js';
+import { type Condition, when } from '../transaction.js';
 import { isCompacted } from './follow.js';
 import { LinkedAbortController, type WaitOptions } from './pause.js';
 import { type RecipeClient, revokeQuietly } from './recipe-client.js';
@@ -39,6 +39,8 @@ export function waitInQueue(
   options: TicketOptions,
   limits: WaitOptions,
 ): Promise<Ticket> {
+  // An invalid name must fail before a lease is granted.
+  queueOf(name);
   return retryTransient(client, action, limits, async ({ signal, blocked }) => {
     const lease = await client.leasePool.take(options.ttl, signal);
     const ticket = new Ticket(client, name, options, lease);
@@ -56,6 +58,17 @@ export function waitInQueue(
       throw error;
     }
   });
+}
+
+/** The keys of a queue. JavaScript callers can pass bytes, which must convert to text without loss. */
+export function queueOf(name: string): KeyRange {
+  const given: unknown = name;
+  if (ArrayBuffer.isView(given) && textOf(given as Uint8Array) !== String(name)) {
+    const message =
+      'the name of a lock or election must be a string; for a binary name, use a namespace';
+    throw new ClientError('invalid-argument', message);
+  }
+  return prefix(`${name}/`);
 }
 
 /** One contender's key in the queue, first as a waiter and then as a holder. */
@@ -78,10 +91,16 @@ export class Ticket {
     this.lease = lease;
   }
 
+  /** Refers to the key in this ticket's namespace, whichever namespace runs the transaction. */
+  get held(): Condition {
+    const { compare } = when(this.key).createRevision.is(this.revision);
+    return { compare: () => compare(this.#client.space) };
+  }
+
   /** Creates the key. Returns null if this ticket now holds the lock, and otherwise the oldest holder. */
   async enqueue(signal: AbortSignal): Promise<Entry | null> {
     const { value, holders, wait } = this.#options;
-    const queue = prefix(`${this.name}/`);
+    const queue = queueOf(this.name);
     const listHolders = list(queue, { limit: holders, sort: { by: 'createRevision' } });
     this.#putOutcomeUnknown = true;
     const txn = await this.#client.kv.txn(
@@ -116,7 +135,7 @@ export class Ticket {
     };
     try {
       for (;;) {
-        const { entries, revision } = await kv.list(prefix(`${this.name}/`), {
+        const { entries, revision } = await kv.list(queueOf(this.name), {
           ...predecessors,
           ...options,
         });

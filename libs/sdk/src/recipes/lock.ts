@@ -3,7 +3,7 @@ import { ClientError } from '../client-error.js';
 import { asyncDispose } from '../disposal.js';
 import type { Value } from '../key-space.js';
 import { warnAboutUnknownOptions } from '../option-names.js';
-import { type Condition, when } from '../transaction.js';
+import type { Condition } from '../transaction.js';
 import type { RecipeClient } from './recipe-client.js';
 import { type Ticket, waitInQueue } from './lock-queue.js';
 import { LinkedAbortController, type WaitOptions } from './pause.js';
@@ -41,7 +41,10 @@ export class Lock {
    * external resource can reject a stale holder by refusing tokens below the highest that it has seen.
    */
   readonly token: number;
-  /** A transaction condition that is true while the lock is held: `kv.txn({ if: [lock.held], … })`. */
+  /**
+   * A transaction condition that is true while the lock is held: `kv.txn({ if: [lock.held], … })`. It
+   * works in the transactions of any namespace.
+   */
   readonly held: Condition;
   readonly #ticket: Ticket;
   readonly #end: LinkedAbortController;
@@ -55,7 +58,7 @@ export class Lock {
     this.name = ticket.name;
     this.key = ticket.key;
     this.token = ticket.revision;
-    this.held = when(ticket.key).createRevision.is(ticket.revision);
+    this.held = ticket.held;
   }
 
   /**

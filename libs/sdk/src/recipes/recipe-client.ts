@@ -1,6 +1,6 @@
 import { timerMs } from '@conclave/base';
 import type { Caller } from '../calls/caller.js';
-import type { Key, KeyRange } from '../key-space.js';
+import type { Key, KeyRange, KeySpace } from '../key-space.js';
 import type { Kv } from '../kv.js';
 import type { Lease } from '../lease/lease.js';
 import type { Leases } from '../lease/leases.js';
@@ -12,6 +12,8 @@ export interface RecipeClient {
   watch(range: Key | KeyRange, options?: WatchOptions): Watch;
   /** @internal */
   readonly leasePool: LeasePool;
+  /** @internal */
+  readonly space: KeySpace;
   /** @internal */
   readonly caller: Pick<Caller, 'settings' | 'lastFailure'>;
 }

@@ -1,7 +1,7 @@
 /** The methods of `Client` that combine keys, watches and leases into higher-level patterns. */
 import type { RequestOptions } from '../calls/request-options.js';
 import type { Entry } from '../entry.js';
-import type { Key, KeyRange, Value } from '../key-space.js';
+import type { Key, KeyRange, KeySpace, Value } from '../key-space.js';
 import type { Kv } from '../kv.js';
 import type { Watch, WatchOptions } from '../watch/watch.js';
 import { type Codec, checkCodec, text } from './codec.js';
@@ -19,6 +19,8 @@ export abstract class Recipes implements RecipeClient {
   abstract readonly leasePool: LeasePool;
   /** @internal */
   abstract readonly caller: RecipeClient['caller'];
+  /** @internal */
+  abstract readonly space: KeySpace;
   abstract watch(range: Key | KeyRange, options?: WatchOptions): Watch;
 
   /** Returns a handle for one key whose value is UTF-8 text. */
@@ -41,7 +43,8 @@ export abstract class Recipes implements RecipeClient {
   ): AsyncGenerator<ReadonlyMap<string, T>, void, undefined>;
   /**
    * Yields a map of all entries in a range, in creation order, and a new map after each change. A slow
-   * consumer skips intermediate states. The loop survives reconnects and compaction.
+   * consumer skips intermediate states. The loop survives reconnects and compaction. If a key is not
+   * valid UTF-8, its map key has the code unit 0xDC00 + byte for each byte above 0x7F.
    *
    *     for await (const entries of client.follow(prefix('service/'))) console.log([...entries.keys()]);
    */

@@ -1,7 +1,8 @@
 /** A watch that yields the server's responses unchanged, for tools that print or forward them. */
-import { EMPTY_METADATA, type Metadata, Status, type StatusCode } from '@conclave/base';
+import { type Metadata, Status, type StatusCode } from '@conclave/base';
 import type { Event, WatchCreateRequest, WatchResponse } from '@conclave/wire';
 import { type Abortable, offAbort, onAbort } from '../calls/abort.js';
+import { type RequestMetadata, toMetadata } from '../calls/metadata.js';
 import { WatchBuffer, type WatchBufferEvents } from './watch-buffer.js';
 import { eventBytes } from './event-watcher.js';
 import type { WatchHub } from './watch-hub.js';
@@ -15,8 +16,8 @@ const RESPONSE_BYTES = 200;
 export interface RawWatchOptions {
   /** Ends the watch. The loop throws the signal's reason. */
   readonly signal?: AbortSignal | undefined;
-  /** Metadata (headers) to send, with lower-case names. */
-  readonly metadata?: Metadata | undefined;
+  /** Metadata (headers) to send. */
+  readonly metadata?: RequestMetadata | undefined;
 }
 
 /**
@@ -33,12 +34,12 @@ export class RawWatch implements AsyncIterable<WatchResponse>, WatchBufferEvents
   constructor(
     hub: WatchHub,
     request: WatchCreateRequest,
-    { signal, metadata = EMPTY_METADATA }: RawWatchOptions,
+    { signal, metadata }: RawWatchOptions,
     maxAttempts: number,
   ) {
     this.#hub = hub;
     this.#signal = signal;
-    this.#watcher = new ResponseWatcher(request, metadata, this.#buffer, maxAttempts);
+    this.#watcher = new ResponseWatcher(request, toMetadata(metadata), this.#buffer, maxAttempts);
     if (signal?.aborted === true) this.aborted(signal.reason);
     else {
       if (signal !== undefined) onAbort(signal, this);

@@ -1,5 +1,6 @@
-import { EMPTY_METADATA, type Metadata, timerMs } from '@conclave/base';
+import { timerMs } from '@conclave/base';
 import { type Abortable, offAbort, onAbort } from '../calls/abort.js';
+import { type RequestMetadata, toMetadata } from '../calls/metadata.js';
 import { ClientError } from '../client-error.js';
 import { dispose } from '../disposal.js';
 import type { Key, KeyRange, KeySpace } from '../key-space.js';
@@ -38,8 +39,8 @@ export interface WatchOptions {
    * MiB.
    */
   readonly bufferBytes?: number;
-  /** Metadata (headers) to send, with lower-case names. A watch with metadata uses its own stream. */
-  readonly metadata?: Metadata | undefined;
+  /** Metadata (headers) to send. A watch with metadata uses its own stream. */
+  readonly metadata?: RequestMetadata | undefined;
 }
 
 export const BUFFER_BYTES = 1024 * 1024;
@@ -87,7 +88,7 @@ export class Watch implements AsyncIterable<WatchEvent>, WatchBufferEvents, Abor
       previous: options.previous ?? false,
       only: options.only ?? null,
       progress: options.progress ?? false,
-      metadata: options.metadata ?? EMPTY_METADATA,
+      metadata: toMetadata(options.metadata, space),
     };
     if (![null, 'put', 'delete'].includes(settings.only)) {
       warnOnce(`watch() treats only: "${settings.only}" as "delete"; use "put" or "delete"`);
