@@ -18,7 +18,7 @@ import { type Key, type KeyRange, KeySpace } from './key-space.js';
 import { Kv } from './kv.js';
 import type { Lease } from './lease/lease.js';
 import { type LeaseOptions, Leases } from './lease/leases.js';
-import { warnAboutUnknownOptions } from './option-names.js';
+import { warnAboutUnknownOptions, warnOnce } from './option-names.js';
 import { LeasePool, type RecipeClient } from './recipes/recipe-client.js';
 import { Recipes } from './recipes/recipes.js';
 import { RawWatch, type RawWatchOptions } from './watch/raw-watch.js';
@@ -111,6 +111,9 @@ export class Client extends Recipes {
   readonly #caller: Caller;
   readonly #space: KeySpace;
   readonly #hub: WatchHub;
+  readonly #isNamespace: boolean;
+  /** False for an application's own transport, which may not be able to connect again once closed. */
+  readonly #canRedial: boolean;
 
   /** Accepts options, or just the endpoints. It does not connect until the first request. */
   constructor(options?: string | readonly string[] | ClientOptions);
@@ -125,6 +128,8 @@ export class Client extends Recipes {
     this.#space = parent?.space ?? new KeySpace().withPrefix(input.prefix ?? '');
     this.#caller = parent?.caller ?? createCaller(input, this.#space);
     this.#hub = parent?.hub ?? new WatchHub(this.#caller);
+    this.#isNamespace = parent !== undefined;
+    this.#canRedial = parent?.canRedial ?? (input.channel ?? input.dial) === undefined;
     this.kv = new Kv(this.#caller, this.#space);
     this.leases = new Leases(this.#caller, this.#space);
     this.auth = new Auth(this.#caller, this.#space);
@@ -147,12 +152,18 @@ export class Client extends Recipes {
 
   /**
    * Returns a client that adds `prefix` to every key that it sends and removes it from every key that
-   * it returns. Both clients share their connections, so closing one closes the other.
+   * it returns. A namespace uses this client's connections and does not need to be closed.
    */
   namespace(prefix: Key): Client {
     const space = this.#space.withPrefix(prefix);
     const { leasePool } = this;
-    return new Client([], { caller: this.#caller, hub: this.#hub, leasePool, space });
+    return new Client([], {
+      caller: this.#caller,
+      hub: this.#hub,
+      leasePool,
+      space,
+      canRedial: this.#canRedial,
+    });
   }
 
   /**
@@ -245,15 +256,19 @@ export class Client extends Recipes {
 
   /**
    * Closes the connections, ends watches and stops renewing leases, which then expire after their TTL.
-   * New requests reject with code `closed`.
+   * New requests reject with code `closed`. On a namespace, it closes the root client and logs a warning.
    */
   close(): void {
+    if (this.#isNamespace && !this.#caller.isClosed) {
+      warnOnce('close() on a namespace also closes its root client; close only the root client');
+    }
     this.#caller.close();
   }
 
-  /** Closes the client at the end of a `using` block. */
+  /** Closes the client at the end of a `using` block. Disposing a namespace leaves the client open. */
   [dispose](): void {
-    this.close();
+    if (!this.#isNamespace) this.close();
+    else if (this.#canRedial) this.#caller.idle.schedule();
   }
 }
 
@@ -263,6 +278,7 @@ interface SharedClientState {
   readonly hub: WatchHub;
   readonly leasePool: LeasePool;
   readonly space: KeySpace;
+  readonly canRedial: boolean;
 }
 
 function isEndpoints(

@@ -43,7 +43,10 @@ export interface PutOptions {
   readonly ttl?: number | undefined;
   /** Attaches the key to a lease. The key is deleted when the lease expires or is revoked. */
   readonly lease?: bigint | { readonly id: bigint };
-  /** Keeps the key's current lease, which a put otherwise detaches. The key must exist. */
+  /**
+   * Keeps the key's current lease, which a put otherwise detaches. The key must exist. Default: false,
+   * except in `TypedKey.update()`.
+   */
   readonly keepLease?: boolean;
   /** Returns the previous entry in `PutResult.previous`. */
   readonly previous?: boolean;
@@ -264,6 +267,11 @@ export function ttlOf({ ttl, lease, keepLease }: PutOptions): number | null {
     'put() ignores "ttl" if "lease" or "keepLease" is set, because a key has only one lease',
   );
   return null;
+}
+
+/** True if the options specify what happens to the key's lease. */
+export function setsLease({ ttl, lease, keepLease }: PutOptions): boolean {
+  return (ttl ?? lease ?? keepLease) != null;
 }
 
 function leaseId(lease: PutOptions['lease']): bigint {

@@ -1,6 +1,7 @@
 import { Status } from '@conclave/base';
 import { until } from '@conclave/testkit/until';
-import { Client, json, prefix, put, when } from './index.js';
+import { dispose } from './disposal.js';
+import { Client, type PutOptions, json, prefix, put, when } from './index.js';
 import { MemoryMember } from './testing/memory-member.js';
 import { ScriptedEndpoints } from './testing/scripted-channel.js';
 
@@ -74,6 +75,51 @@ describe('ttl', () => {
       await expect(client.kv.put('a', '1', { ttl })).rejects.toThrow('ttl must be a positive');
     }
   });
+});
+
+describe('a read-modify-write of a leased key', () => {
+  test('update() keeps the lease, so unregister() still deletes the key', async () => {
+    const registration = await client.register('a', '1');
+    await client.key('a').update((value) => `${value}2`);
+    expect(await client.key('a').get()).toBe('12');
+    await registration.unregister();
+    expect(await client.kv.get('a')).toBeNull();
+  });
+
+  test.each([
+    [{ ttl: 60 }, 60],
+    [{ ttl: 0 }, undefined],
+    [{ lease: 0n }, undefined],
+    [{ keepLease: false }, undefined],
+    [{ keepLease: true }, 30],
+  ])('update() follows the option %p, and creates a missing key', async (options, ttl) => {
+    await client.kv.put('a', '1', { ttl: 30 });
+    for (const key of ['a', 'b']) await client.key(key).update(() => '2', options);
+    expect([await ttlOf('a'), await client.key('b').get()]).toEqual([ttl, '2']);
+    expect(warnings).toEqual([]);
+  });
+
+  test('transact() warns if it detaches the lease without an explicit option', async () => {
+    const rewrite = async (options?: PutOptions): Promise<void> => {
+      await client.kv.put('a', '1', { ttl: 30 });
+      await client.transact(async (tx) => tx.put('a', (await tx.get('a'))!.value, options));
+    };
+    await rewrite({ keepLease: true });
+    await rewrite({ keepLease: false });
+    expect(warnings).toEqual([]);
+    await rewrite();
+    expect(warnings).toEqual([expect.stringContaining('tx.put() detaches a key from its lease')]);
+  });
+});
+
+test('disposing a namespace leaves the client open, and close() warns that it does not', async () => {
+  const root = new Client({ channel: member.channel });
+  root.namespace('app/')[dispose]();
+  await root.kv.put('a', '1');
+  expect(warnings).toEqual([]);
+  root.namespace('app/').close();
+  expect(warnings).toEqual([expect.stringContaining('also closes its root client')]);
+  await expect(root.kv.get('a')).rejects.toMatchObject({ code: 'closed' });
 });
 
 test('an unsupported option is logged once, and the call still succeeds', async () => {

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { Browser } from '../testing/console/browser.js';
 import { TestCluster } from '../testing/cluster/cluster.js';
-import { tool, until } from '../testing/process.js';
+import { run, tool, until } from '../testing/process.js';
 
 const withBrowser = testWithPrograms('chromium');
 
@@ -97,6 +97,21 @@ test.each([
   ['WebSocket through a gateway', () => gatewayUrls().map(asSocket)],
 ])('Node.js, %s: large and small writes are read back', async (name, urls) => {
   expect(await writeAndRead(sdk, urls(), name)).toEqual(RIGHT);
+});
+
+test('disposing a namespace keeps a watch open, and lets an idle process exit', async () => {
+  const program = `
+    const { Client } = require(${JSON.stringify(join(folder, 'cjs/index.js'))});
+    const client = new Client('${memberUrl()}');
+    const app = client.namespace('disposed/');
+    app.kv.put('a', '1', { ttl: 2 }).then(async ({ revision }) => {
+      app[Symbol.dispose]();
+      for await (const { type } of client.watch('disposed/a', { revision: revision + 1 })) {
+        return console.log(type);
+      }
+    });`;
+  const result = await run(process.execPath, ['-e', program], { timeoutMs: 60_000 });
+  expect(result).toMatchObject({ code: 0, stdout: 'delete\n', stderr: '' });
 });
 
 withBrowser('a browser reads back its writes, on a member and through a gateway', async () => {

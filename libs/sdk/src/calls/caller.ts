@@ -17,6 +17,7 @@ import { ClientError, closedError, errorFromStatus } from '../client-error.js';
 import { type Abortable, offAbort, onAbort } from './abort.js';
 import type { Channels } from './channels.js';
 import { Credentials, isTokenRejected } from './credentials.js';
+import { IdleDisconnect } from './idle-disconnect.js';
 import { toMetadata } from './metadata.js';
 import type { InternalRequestOptions, RequestOptions } from './request-options.js';
 
@@ -34,6 +35,7 @@ export class Caller {
   readonly channels: Channels;
   readonly settings: CallerSettings;
   readonly credentials: Credentials;
+  readonly idle = new IdleDisconnect(() => this.channels.reset());
   /** Called when the client is closed. */
   readonly closers = new Set<() => void>();
   /** Why the latest attempt to reach the cluster failed; null once a server responds. */
@@ -172,6 +174,7 @@ export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable {
   }
 
   start(): void {
+    this.#caller.idle.retain();
     const signal = this.#signal;
     if (signal !== undefined) {
       if (signal.aborted) return this.#fail(signal.reason);
@@ -364,6 +367,7 @@ export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable {
 
   #finish(): void {
     this.#isSettled = true;
+    this.#caller.idle.release();
     if (this.#timer !== null) clearTimeout(this.#timer);
     if (this.#onClientClose !== null) this.#caller.closers.delete(this.#onClientClose);
     if (this.#signal !== undefined) offAbort(this.#signal, this);

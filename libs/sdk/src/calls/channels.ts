@@ -64,4 +64,10 @@ export class Channels {
   close(): void {
     for (const channel of this.#channels.values()) channel.close();
   }
+
+  /** Closes the channels. The next call dials a new one. */
+  reset(): void {
+    this.close();
+    this.#channels.clear();
+  }
 }

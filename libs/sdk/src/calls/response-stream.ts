@@ -37,6 +37,7 @@ export async function* streamResponses<Q, R>(
     const metadata = new Map([...caller.metadataOf(extra), ...credentials]);
     const url = urls[(start + tried) % urls.length] as string;
     const responses = new ResponseBuffer(url, options.signal);
+    caller.idle.retain();
     try {
       responses.start((events) => {
         const { timeoutMs = Infinity } = options;
@@ -50,6 +51,7 @@ export async function* streamResponses<Q, R>(
     } catch (error) {
       if (!responses.isUnsent || tried + 1 >= urls.length) throw error;
     } finally {
+      caller.idle.release();
       responses.close();
     }
   }

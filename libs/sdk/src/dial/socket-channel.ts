@@ -16,6 +16,7 @@ import {
 import { type CallsOptions, type CallsPorts, MuxClient } from '@conclave/call-mux';
 import { CallFrames, DecodeError, decodeLinkFrames, encodeLinkFrames } from '@conclave/wire';
 import type { ClosableChannel } from '../calls/channels.js';
+import { startInterval } from '../calls/interval.js';
 import { type OpenWebSocket, WebSocketAdapter } from './web-socket.js';
 
 /** The path on the client port at which members and gateways accept WebSocket clients. */
@@ -37,13 +38,6 @@ const CALL_OPTIONS: CallsOptions = Object.freeze({
   callsMax: 1_000_000,
   linkBytesMax: 1024 * 1024 * 1024,
 });
-
-/** An interval timer that does not keep the process alive. */
-function startInterval(ms: number, task: () => void): () => void {
-  const timer: unknown = setInterval(task, ms);
-  (timer as { unref?(): void }).unref?.();
-  return () => clearInterval(timer as number);
-}
 
 /** Converts an endpoint to a WebSocket URL, and adds the default path if it has none. */
 export function socketUrl(url: string): string {

@@ -49,6 +49,7 @@ export class Lease {
     this.ttl = ttl;
     this.#since = since;
     this.lost = new Promise((resolve) => (this.#resolveLost = resolve));
+    caller.idle.retain();
     // The client may have been closed since the server responded.
     if (caller.isClosed) {
       this.#close();
@@ -149,6 +150,7 @@ export class Lease {
     if (this.#renewalTimer !== null) clearTimeout(this.#renewalTimer);
     if (this.#expiry !== null) clearTimeout(this.#expiry);
     this.#caller.closers.delete(this.#close);
+    this.#caller.idle.release();
     this.#control.abort(reason);
   }
 }

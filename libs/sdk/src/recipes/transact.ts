@@ -9,8 +9,8 @@ import type { RequestOptions } from '../calls/request-options.js';
 import { ClientError } from '../client-error.js';
 import { Entry } from '../entry.js';
 import { toBytes, type Key, type Value } from '../key-space.js';
-import { del, get, type Operation, put, type PutOptions } from '../operations.js';
-import { REQUEST_OPTIONS, warnAboutUnknownOptions } from '../option-names.js';
+import { del, get, type Operation, put, type PutOptions, setsLease } from '../operations.js';
+import { REQUEST_OPTIONS, warnAboutUnknownOptions, warnOnce } from '../option-names.js';
 import { when } from '../transaction.js';
 import type { RecipeClient } from './recipe-client.js';
 import { pauseAfterConflict } from './retry.js';
@@ -25,6 +25,8 @@ interface Read {
 
 interface Write {
   readonly operation: Operation;
+  /** True for a put without a lease option, which makes a leased key permanent. */
+  readonly detachesLease?: boolean;
   /** What a later read in the same attempt returns. */
   readonly entry: Entry | null;
 }
@@ -67,12 +69,13 @@ export class Tx {
     return entry;
   }
 
-  /** Buffers a write. */
+  /** Buffers a write. Like any put, it detaches the key from its lease unless `keepLease` is set. */
   put(key: Key, value: Value, options: Omit<PutOptions, 'previous'> = {}): void {
     const name = toBytes(key);
     const row = { key: name, value: toBytes(value), createRevision: 0, modRevision: 0 };
     this.#writes.set(toByteString(name), {
       operation: put(key, value, options),
+      detachesLease: !setsLease(options),
       entry: new Entry(name, { ...row, version: 0, lease: 0n }),
     });
   }
@@ -92,6 +95,11 @@ export class Tx {
     const ids = [...this.#reads.keys()];
     const reads = [...this.#reads.values()];
     const entries = await Promise.all(reads.map(({ entry }) => entry));
+    if (ids.some((id, i) => entries[i]?.lease && this.#writes.get(id)?.detachesLease)) {
+      warnOnce(
+        'tx.put() detaches a key from its lease, so it will not expire; set keepLease to true or false',
+      );
+    }
     const { succeeded, revision, results } = await this.#client.kv.txn(
       {
         if: reads.map(({ key }, i) => when(key).revision.is(entries[i]?.revision ?? 0)),

@@ -2,7 +2,7 @@ import type { RequestOptions } from '../calls/request-options.js';
 import type { ClientError } from '../client-error.js';
 import type { Entry } from '../entry.js';
 import type { Key } from '../key-space.js';
-import { put, type PutOptions } from '../operations.js';
+import { put, type PutOptions, setsLease } from '../operations.js';
 import { warnAboutUnknownOptions } from '../option-names.js';
 import { when } from '../transaction.js';
 import type { RecipeClient } from './recipe-client.js';
@@ -54,7 +54,8 @@ export class TypedKey<Out, In = Out> {
   /**
    * Atomically replaces the value with the result of `change`, and returns the new value. If another
    * client writes the key first, `change` is called again, so it must have no side effects. After 32
-   * attempts the call rejects with code `conflict`. `timeoutMs` applies to each request.
+   * attempts the call rejects with code `conflict`. `timeoutMs` applies to each request. The key keeps its
+   * lease, unless `ttl`, `lease` or `keepLease: false` is set.
    *
    *     await client.key('visits', json<number>()).update((visits = 0) => visits + 1);
    */
@@ -64,16 +65,19 @@ export class TypedKey<Out, In = Out> {
   ): Promise<New> {
     const { signal, timeoutMs, endpoint, metadata, ...putOptions } = options;
     const requestOptions = { signal, timeoutMs, endpoint, metadata };
+    const keepsLease = options.keepLease ?? !setsLease(options);
     for (let conflicts = 1; ; conflicts++) {
       const entry = await this.#client.kv.get(this.name, requestOptions);
       const value = await change(
         entry === null ? undefined : await decodeEntry(this.#codec, entry),
       );
       const encoded = await encodeValue(this.#codec, this.name, value);
+      // Servers reject `keepLease` for a key that does not exist.
+      const keepLease = keepsLease && entry !== null;
       const { succeeded } = await this.#client.kv.txn(
         {
           if: [when(this.name).revision.is(entry?.revision ?? 0)],
-          do: [put(this.name, encoded, putOptions)],
+          do: [put(this.name, encoded, { ...putOptions, keepLease })],
         },
         requestOptions,
       );

@@ -80,6 +80,7 @@ export class WatchStream implements ClientCallEvents {
     this.#caller = caller;
     this.#events = events;
     this.#metadata = metadata;
+    caller.idle.retain();
   }
 
   get isEmpty(): boolean {
@@ -228,6 +229,7 @@ export class WatchStream implements ClientCallEvents {
   }
 
   #finish(): Watcher[] {
+    if (!this.#isOver) this.#caller.idle.release();
     this.#isOver = true;
     const watchers = [...this.#subscriptions.keys()];
     this.#subscriptions.clear();
