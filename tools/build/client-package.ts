@@ -15,7 +15,7 @@ import { thirdPartyNotices } from './notices.js';
 import { compileSdk } from './sdk-declarations.js';
 
 /** Size limit of the browser bundle after gzip. */
-const BROWSER_BYTES_MAX = 42_000;
+const BROWSER_BYTES_MAX = 43_000;
 
 const { values: options } = parseArgs({
   options: { out: { type: 'string' }, pack: { type: 'boolean' } },

@@ -6,6 +6,7 @@ import { Maintenance } from './admin/maintenance.js';
 import { offAbort, onAbort } from './calls/abort.js';
 import { Caller, type CallerSettings } from './calls/caller.js';
 import { Channels, type Dial } from './calls/channels.js';
+import type { ClientEvents, Logger } from './calls/connection-state.js';
 import type { User } from './calls/credentials.js';
 import { type RequestMetadata, toMetadata } from './calls/metadata.js';
 import type { RequestOptions } from './calls/request-options.js';
@@ -67,6 +68,11 @@ export interface ClientOptions {
   readonly signal?: AbortSignal;
   /** Metadata (headers) to send with every request. A function is called for each one. */
   readonly metadata?: RequestMetadata | (() => RequestMetadata);
+  /**
+   * Receives connection changes, lost leases and invalid values. By default, only invalid values are
+   * logged, with `console.warn`.
+   */
+  readonly logger?: Logger | undefined;
 }
 
 const TIMEOUT_MS = 5_000;
@@ -87,6 +93,7 @@ const CLIENT_OPTIONS = [
   'roundsMax',
   'signal',
   'metadata',
+  'logger',
   'channel',
   'dial',
 ];
@@ -221,6 +228,33 @@ export class Client extends Recipes {
     return new RawWatch(this.#hub, WatchCreateRequest.create(request), options, maxAttempts);
   }
 
+  /**
+   * Adds a listener for changes of the connection. A namespace shares the listeners of its root client.
+   *
+   *     client.on('disconnected', ({ error }) => console.warn(error.message));
+   */
+  on<Name extends keyof ClientEvents>(
+    name: Name,
+    listener: (event: ClientEvents[Name]) => void,
+  ): this {
+    this.#caller.state.listeners(name).add(listener);
+    return this;
+  }
+
+  /** Removes a listener. */
+  off<Name extends keyof ClientEvents>(
+    name: Name,
+    listener: (event: ClientEvents[Name]) => void,
+  ): this {
+    this.#caller.state.listeners(name).delete(listener);
+    return this;
+  }
+
+  /** True from a `connected` event until `disconnected` or `close()`. */
+  get isConnected(): boolean {
+    return this.#caller.state.isConnected;
+  }
+
   /** The URLs of all endpoints. */
   get endpoints(): readonly string[] {
     return this.#caller.channels.urls;
@@ -303,6 +337,7 @@ function createCaller(options: ClientOptions, space: KeySpace): Caller {
       metadata == null
         ? null
         : () => toMetadata(typeof metadata === 'function' ? metadata() : metadata, space),
+    logger: options.logger ?? undefined,
     logIn: createLogin(user, token),
   };
   const channels = createChannels(options);

@@ -2,6 +2,7 @@ export type { Access, Auth, RolePermission } from './admin/auth.js';
 export type { Cluster, ClusterMember } from './admin/cluster.js';
 export type { Alarm, Maintenance, MemberStatus, StoreHash } from './admin/maintenance.js';
 export type { ClosableChannel, Dial } from './calls/channels.js';
+export type { ClientEvents, Logger } from './calls/connection-state.js';
 export type { RequestMetadata } from './calls/metadata.js';
 export type { RequestOptions } from './calls/request-options.js';
 export type { User } from './calls/credentials.js';
@@ -54,6 +55,7 @@ export {
 } from './transaction.js';
 export type { WatchBatch, WatchEvent } from './watch/watch-buffer.js';
 export type { RawWatch, RawWatchOptions } from './watch/raw-watch.js';
+export type { StalenessOptions } from './watch/staleness.js';
 export type { Watch, WatchOptions } from './watch/watch.js';
 export type { Lease } from './lease/lease.js';
 export type { KeepAliveOptions, LeaseInfo, LeaseOptions, Leases } from './lease/leases.js';

@@ -142,3 +142,51 @@ test(`${KILLS} member kills lose no event or write, duplicate none, and expire n
     await cluster.stop();
   }
 });
+
+test('a followed key leaves a frozen gateway, and is stale while no member responds', async () => {
+  const cluster = await TestCluster.start({ members: 1, gateways: 2 });
+  const [member, frozen, other] = [cluster.members[0]!, cluster.gateways[0]!, cluster.gateways[1]!];
+  const followers = ['http', 'ws'].map((scheme) => {
+    const client = new Client();
+    client.setEndpoints([frozen, other].map(({ clientUrl }) => clientUrl.replace('http', scheme)));
+    const seen: string[] = [];
+    const values = client.key('config').values({
+      absent: 'absent',
+      onStale: ({ code }) => seen.push(code),
+      onResume: () => seen.push('resumed'),
+    });
+    const done = (async () => {
+      for await (const value of values) seen.push(value);
+    })();
+    return { client, seen, done };
+  });
+  const allSee = (last: string): Promise<unknown> =>
+    until(last, () => followers.every(({ seen }) => seen.at(-1) === last), 60_000);
+  const writer = new Client(member.clientUrl);
+  try {
+    await allSee('absent');
+    await writer.kv.put('config', 'one');
+    await allSee('one');
+    const reasons: string[] = [];
+    for (const { client } of followers)
+      client.on('disconnected', (e) => reasons.push(e.error.message));
+    frozen.process.kill('SIGSTOP');
+    await writer.kv.put('config', 'two');
+    await allSee('two');
+    for (const { client, seen } of followers) {
+      expect(seen).toEqual(['absent', 'one', 'unavailable', 'resumed', 'two']);
+      expect(new URL(client.endpoint).port).toBe(new URL(other.clientUrl).port);
+    }
+    expect(reasons).toEqual(followers.map(() => expect.stringContaining('is not responding')));
+    frozen.process.kill('SIGCONT');
+    member.process.kill('SIGSTOP');
+    await allSee('unavailable');
+    member.process.kill('SIGCONT');
+    await allSee('resumed');
+  } finally {
+    for (const { client } of [...followers, { client: writer }]) client.close();
+    for (const { process } of [frozen, member]) process.kill('SIGCONT');
+    await cluster.stop();
+  }
+  await Promise.all(followers.map(({ done }) => done));
+});

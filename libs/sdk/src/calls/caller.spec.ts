@@ -118,7 +118,9 @@ test('divides the timeout among the endpoints only for idempotent requests', asy
   const write = caller.call(KvService.put, WRITE).catch((error: unknown) => error);
   await jest.advanceTimersByTimeAsync(5_000);
   expect(await write).toMatchObject({ code: 'timeout', outcomeUnknown: true });
-  expect(endpoints.calls.at(-1)?.timeoutMs).toBe(5_000);
+  expect(endpoints.calls.find(({ method }) => method === KvService.put.path)?.timeoutMs).toBe(
+    5_000,
+  );
 });
 
 test('shares one login between requests, and replaces a rejected token once per request', async () => {

@@ -16,8 +16,10 @@ import { type MethodDescriptor, isIdempotent } from '@conclave/wire';
 import { ClientError, closedError, errorFromStatus } from '../client-error.js';
 import { type Abortable, offAbort, onAbort } from './abort.js';
 import type { Channels } from './channels.js';
+import { ConnectionState, type Logger } from './connection-state.js';
 import { Credentials, isTokenRejected } from './credentials.js';
 import { IdleDisconnect } from './idle-disconnect.js';
+import { Liveness } from './liveness.js';
 import { toMetadata } from './metadata.js';
 import type { InternalRequestOptions, RequestOptions } from './request-options.js';
 
@@ -25,6 +27,7 @@ export interface CallerSettings {
   readonly timeoutMs: number;
   readonly maxAttemptsPerEndpoint: number;
   readonly metadata: (() => Metadata) | null;
+  readonly logger?: Logger | undefined;
   /** Obtains a token. Null for an anonymous client. */
   readonly logIn: ((caller: Caller) => Promise<string>) | null;
 }
@@ -35,6 +38,8 @@ export class Caller {
   readonly channels: Channels;
   readonly settings: CallerSettings;
   readonly credentials: Credentials;
+  readonly state: ConnectionState;
+  readonly liveness: Liveness;
   readonly idle = new IdleDisconnect(() => this.channels.reset());
   /** Called when the client is closed. */
   readonly closers = new Set<() => void>();
@@ -45,6 +50,8 @@ export class Caller {
   constructor(channels: Channels, settings: CallerSettings) {
     this.channels = channels;
     this.settings = settings;
+    this.state = new ConnectionState(settings.logger);
+    this.liveness = new Liveness(channels, this.state, settings.timeoutMs);
     const { logIn } = settings;
     this.credentials = new Credentials(logIn === null ? null : () => logIn(this));
   }
@@ -78,6 +85,8 @@ export class Caller {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    this.state.close();
+    this.liveness.close();
     for (const close of this.closers) close();
     this.channels.close();
   }
@@ -192,6 +201,7 @@ export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable {
   ended(status: StatusCode, message: string, origin: EndOrigin = 'handler'): void {
     this.#call = null;
     if (this.#isSettled) return;
+    if (!this.#isPinned) this.#updateState(status, message, origin);
     if (status === Status.OK) this.#succeed();
     else this.#attemptFailed(status, message, origin);
   }
@@ -260,6 +270,19 @@ export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable {
     const others = this.#urls.length - this.#tried - 1;
     if (others === 0 || !this.#isRepeatable) return remainingMs;
     return Math.min(remainingMs, Math.max(MIN_ATTEMPT_MS, remainingMs / (others + 1)));
+  }
+
+  #updateState(status: StatusCode, message: string, origin: EndOrigin): void {
+    const { state, liveness, isClosed } = this.#caller;
+    const endpoint = this.#url;
+    if (isClosed) return;
+    if (status === Status.DEADLINE_EXCEEDED) liveness.suspect(endpoint);
+    else if (status === Status.UNAVAILABLE) {
+      state.failed(endpoint, errorFromStatus(status, message, { endpoint, origin }));
+    } else if (status === Status.OK || origin === 'handler') {
+      state.responded(endpoint);
+      liveness.received(endpoint);
+    }
   }
 
   #succeed(): void {

@@ -141,6 +141,7 @@ export class Lease {
     const error = new ClientError('lost', `lost lease ${hexId(this.id)}: ${reason}`, {
       cause: this.#lastError,
     });
+    this.#caller.state.log('warn', error.message);
     this.#end(error);
     this.#resolveLost(error);
   }

@@ -1,5 +1,6 @@
 /** Codecs convert between application values and the bytes that are stored under a key. */
 import { decodeUtf8 } from '@conclave/base';
+import type { Logger } from '../calls/connection-state.js';
 import { ClientError } from '../client-error.js';
 import type { Entry } from '../entry.js';
 import type { Key, Value } from '../key-space.js';
@@ -94,7 +95,7 @@ export async function decodeEntry<Out>(
 export async function decodeOrReport<Out>(
   codec: Pick<Codec<Out>, 'decode'>,
   entry: Entry,
-  onInvalid: (error: ClientError, entry: Entry) => void = logInvalidValue,
+  onInvalid: (error: ClientError, entry: Entry) => void,
 ): Promise<{ readonly value: Out } | null> {
   try {
     return { value: await decodeEntry(codec, entry) };
@@ -104,8 +105,9 @@ export async function decodeOrReport<Out>(
   }
 }
 
-function logInvalidValue({ message }: ClientError): void {
-  console.warn(`${message}; ignoring this value`);
+/** Returns the default for `onInvalid`. */
+export function logInvalidValue(logger: Logger = console): (error: ClientError) => void {
+  return ({ message }) => logger.warn(`${message}; ignoring this value`);
 }
 
 function invalidValue(location: string, cause: unknown): ClientError {

@@ -5,8 +5,9 @@ import type { Value } from '../key-space.js';
 import type { Lease } from '../lease/lease.js';
 import { put } from '../operations.js';
 import { warnAboutUnknownOptions } from '../option-names.js';
+import { Staleness } from '../watch/staleness.js';
 import type { RecipeClient } from './recipe-client.js';
-import { isCompacted, type StreamOptions } from './follow.js';
+import { isCompacted, STREAM_OPTIONS, type StreamOptions } from './follow.js';
 import { acquireTicket, Lock, TTL_DEFAULT } from './lock.js';
 import { lostError, queueOf, type Ticket } from './lock-queue.js';
 import type { WaitOptions } from './pause.js';
@@ -102,17 +103,22 @@ export class Election {
 
   /** Yields the current leader, then each change of leader or value. Null means that there is no leader. */
   async *observe(options: StreamOptions = {}): AsyncGenerator<Entry | null, void, undefined> {
-    warnAboutUnknownOptions('observe()', options, ['signal', 'timeoutMs']);
-    let { timeoutMs } = options;
-    const { signal } = options;
+    warnAboutUnknownOptions('observe()', options, STREAM_OPTIONS);
+    const { signal, timeoutMs } = options;
+    const { state } = this.#client.caller;
+    const staleness = new Staleness(options);
+    const unlimited = { signal, timeoutMs: Infinity };
     let yieldedRevision = -1;
-    for (;;) {
-      const { leader, revision } = await this.#read({ signal, timeoutMs });
+    for (
+      let read = this.#read({ signal, timeoutMs });
+      ;
+      read = staleness.during(state, this.#read(unlimited))
+    ) {
+      const { leader, revision } = await read;
       if (yieldedRevision !== (leader?.revision ?? 0)) yield leader;
       yieldedRevision = leader?.revision ?? 0;
-      timeoutMs = Infinity;
       const range = leader === null ? queueOf(this.name) : leader.keyBytes;
-      const watch = this.#client.watch(range, { revision: revision + 1, signal, timeoutMs });
+      const watch = this.#client.watch(range, { revision: revision + 1, ...unlimited, staleness });
       try {
         let isLeaderChanged = false;
         for await (const { type, entry } of watch) {

@@ -6,13 +6,14 @@ import { ClientError } from '../client-error.js';
 import type { Entry } from '../entry.js';
 import { type Key, type KeyRange, textOf } from '../key-space.js';
 import { warnAboutUnknownOptions } from '../option-names.js';
+import { STALENESS_OPTIONS, Staleness, type StalenessOptions } from '../watch/staleness.js';
 import type { WatchEvent } from '../watch/watch-buffer.js';
 import type { RecipeClient } from './recipe-client.js';
-import { checkCodec, type Codec, decodeOrReport } from './codec.js';
+import { checkCodec, type Codec, decodeOrReport, logInvalidValue } from './codec.js';
 import { LinkedAbortController } from './pause.js';
 
 /** Options for `client.follow()`, `key.values()` and `election.observe()`. */
-export interface StreamOptions {
+export interface StreamOptions extends StalenessOptions {
   /** Ends the loop, which throws the signal's reason. */
   readonly signal?: AbortSignal | undefined;
   /**
@@ -22,13 +23,15 @@ export interface StreamOptions {
   readonly timeoutMs?: number | undefined;
 }
 
+export const STREAM_OPTIONS = ['signal', 'timeoutMs', ...STALENESS_OPTIONS];
+
 /** Options for `client.follow()` with a codec. */
 export interface TypedFollowOptions<T> extends StreamOptions {
   /** Decodes each value, once per change. The map then holds decoded values instead of entries. */
   readonly codec: Pick<Codec<T>, 'decode'>;
   /**
    * Called for a value that the codec rejects. The key keeps its last valid value, or is left out if it
-   * never had one. Default: log with `console.warn`.
+   * never had one. Default: log a warning.
    */
   readonly onInvalid?: (error: ClientError, entry: Entry) => void;
 }
@@ -42,15 +45,26 @@ export type RangeUpdate =
 export async function* listAndWatch(
   client: RecipeClient,
   range: Key | KeyRange,
-  { signal, timeoutMs }: StreamOptions,
+  options: StreamOptions,
 ): AsyncGenerator<RangeUpdate, void, undefined> {
-  for (;;) {
-    const sort = { by: 'createRevision' } as const;
-    const { entries, revision } = await client.kv.list(range, { sort, signal, timeoutMs });
+  const { signal } = options;
+  const staleness = new Staleness(options);
+  const sort = { by: 'createRevision' } as const;
+  const list = (timeoutMs?: number) => client.kv.list(range, { sort, signal, timeoutMs });
+  for (
+    let read = list(options.timeoutMs);
+    ;
+    read = staleness.during(client.caller.state, list(Infinity))
+  ) {
+    const { entries, revision } = await read;
     yield { kind: 'snapshot', entries };
-    timeoutMs = Infinity;
     try {
-      const watch = client.watch(range, { revision: revision + 1, signal, timeoutMs });
+      const watch = client.watch(range, {
+        revision: revision + 1,
+        signal,
+        timeoutMs: Infinity,
+        staleness,
+      });
       for await (const { events } of watch.batches()) yield { kind: 'events', events };
       return;
     } catch (error) {
@@ -74,8 +88,8 @@ export async function* follow(
   range: Key | KeyRange,
   options: Partial<TypedFollowOptions<unknown>>,
 ): AsyncGenerator<ReadonlyMap<string, unknown>, void, undefined> {
-  warnAboutUnknownOptions('follow()', options, ['codec', 'onInvalid', 'signal', 'timeoutMs']);
-  const { codec, onInvalid, timeoutMs } = options;
+  warnAboutUnknownOptions('follow()', options, ['codec', 'onInvalid', ...STREAM_OPTIONS]);
+  const { codec, onInvalid = logInvalidValue(client.caller.settings.logger) } = options;
   if (codec !== undefined) checkCodec(codec, 'decode');
   const rows = new Map<string, FollowedKey>();
   const updates = new UpdateSignal();
@@ -89,7 +103,7 @@ export async function* follow(
     return { entry, decoded: (await decodeOrReport(codec, entry, onInvalid)) ?? lastValid };
   };
   const read = async (): Promise<void> => {
-    for await (const change of listAndWatch(client, range, { signal: end.signal, timeoutMs })) {
+    for await (const change of listAndWatch(client, range, { ...options, signal: end.signal })) {
       const events =
         change.kind === 'events'
           ? change.events

@@ -15,7 +15,7 @@ export interface RecipeClient {
   /** @internal */
   readonly space: KeySpace;
   /** @internal */
-  readonly caller: Pick<Caller, 'settings' | 'lastFailure'>;
+  readonly caller: Pick<Caller, 'settings' | 'lastFailure' | 'state'>;
 }
 
 // A pool of leases from released locks. Reusing one saves a grant and a revoke, so a lock costs the

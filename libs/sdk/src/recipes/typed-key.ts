@@ -6,15 +6,15 @@ import { put, type PutOptions, setsLease } from '../operations.js';
 import { warnAboutUnknownOptions } from '../option-names.js';
 import { when } from '../transaction.js';
 import type { RecipeClient } from './recipe-client.js';
-import { type Codec, decodeEntry, decodeOrReport, encodeValue } from './codec.js';
-import { listAndWatch, type StreamOptions } from './follow.js';
+import { type Codec, decodeEntry, decodeOrReport, encodeValue, logInvalidValue } from './codec.js';
+import { listAndWatch, STREAM_OPTIONS, type StreamOptions } from './follow.js';
 import { pauseAfterConflict } from './retry.js';
 
 /** Options for `TypedKey.values()`. */
 export interface FollowOptions<Absent> extends StreamOptions {
   /** The value to yield when the key does not exist. By default, nothing is yielded then. */
   readonly absent?: Absent;
-  /** Called for a value that the codec rejects, which is skipped. Default: log with `console.warn`. */
+  /** Called for a value that the codec rejects, which is skipped. Default: log a warning. */
   readonly onInvalid?: (error: ClientError, entry: Entry) => void;
 }
 
@@ -95,7 +95,8 @@ export class TypedKey<Out, In = Out> {
   async *values<Absent = never>(
     options: FollowOptions<Absent> = {},
   ): AsyncGenerator<Out | Absent, void, undefined> {
-    warnAboutUnknownOptions('values()', options, ['absent', 'onInvalid', 'signal', 'timeoutMs']);
+    warnAboutUnknownOptions('values()', options, ['absent', 'onInvalid', ...STREAM_OPTIONS]);
+    const { onInvalid = logInvalidValue(this.#client.caller.settings.logger) } = options;
     let lastRevision = -1;
     for await (const change of listAndWatch(this.#client, this.name, options)) {
       const [entry = null] =
@@ -106,7 +107,7 @@ export class TypedKey<Out, In = Out> {
       if (lastRevision === (entry?.revision ?? 0)) continue;
       lastRevision = entry?.revision ?? 0;
       if (entry !== null) {
-        const decoded = await decodeOrReport(this.#codec, entry, options.onInvalid);
+        const decoded = await decodeOrReport(this.#codec, entry, onInvalid);
         if (decoded !== null) yield decoded.value;
       } else if ('absent' in options) yield options.absent as Absent;
     }

@@ -132,7 +132,8 @@ export class WatchHub implements WatchStreamEvents {
       watcher.buffer.fail(new ClientError('compacted', message, { compactRevision, endpoint }));
     } else if (text === '') {
       // A cancellation without a reason is not caused by the request, so retry.
-      this.#retryLater([watcher]);
+      const error = new ClientError('unavailable', 'the server canceled the watch', { endpoint });
+      this.#retryLater([watcher], error);
     } else watcher.buffer.fail(errorFromStatus(status, text, { endpoint }));
     if (stream.isEmpty) this.#drop(stream);
   }
@@ -157,7 +158,8 @@ export class WatchHub implements WatchStreamEvents {
       else watcher.buffer.fail(failure);
     }
     if (resumable.length > 0) this.#caller.lastFailure = failure;
-    this.#retryLater(resumable);
+    if (status === Status.UNAVAILABLE) this.#caller.state.failed(stream.endpoint, failure);
+    this.#retryLater(resumable, failure);
   }
 
   loginFailed(stream: WatchStream, error: unknown, watchers: readonly Watcher[]): void {
@@ -166,7 +168,11 @@ export class WatchHub implements WatchStreamEvents {
     this.#drop(stream);
     for (const watcher of watchers) this.#streams.delete(watcher);
     if (error instanceof ClientError) this.#caller.lastFailure = error;
-    this.#retryLater(watchers);
+    const failure =
+      error instanceof ClientError
+        ? error
+        : new ClientError('unknown', `cannot log in: ${String(error)}`, { cause: error });
+    this.#retryLater(watchers, failure);
   }
 
   openFailed(stream: WatchStream, error: unknown, watchers: readonly Watcher[]): void {
@@ -200,9 +206,12 @@ export class WatchHub implements WatchStreamEvents {
   }
 
   /** Resumes all waiting watchers together after the backoff. */
-  #retryLater(watchers: readonly Watcher[]): void {
+  #retryLater(watchers: readonly Watcher[], failure: ClientError): void {
     if (watchers.length === 0 || this.#caller.isClosed) return;
-    for (const watcher of watchers) this.#waiting.add(watcher);
+    for (const watcher of watchers) {
+      this.#waiting.add(watcher);
+      watcher.staleness?.set(failure);
+    }
     if (this.#timer !== null) return;
     this.#failures++;
     this.#timer = setTimeout(

@@ -18,6 +18,8 @@ import {
 } from '@conclave/base';
 import { WatchRequest, WatchResponse, WatchService } from '@conclave/wire';
 import type { Caller } from '../calls/caller.js';
+import type { MonitoredStream } from '../calls/liveness.js';
+import type { ClientError } from '../client-error.js';
 import type { Watcher } from './watcher.js';
 
 export interface WatchStreamEvents {
@@ -50,7 +52,7 @@ const REQUIRE_LEADER: Metadata = new Map([['hasleader', 'true']]);
 /** The watch id in the response to a progress request, which covers the whole stream. */
 const ALL_WATCHERS = -1;
 
-export class WatchStream implements ClientCallEvents {
+export class WatchStream implements ClientCallEvents, MonitoredStream {
   readonly #caller: Caller;
   readonly #events: WatchStreamEvents;
   readonly #metadata: Metadata;
@@ -118,6 +120,7 @@ export class WatchStream implements ClientCallEvents {
     }
     if (this.#isOver) return;
     this.#call = call;
+    this.#caller.liveness.add(this.endpoint, this);
     this.#flush();
   }
 
@@ -157,10 +160,26 @@ export class WatchStream implements ClientCallEvents {
     this.#call?.cancel();
   }
 
+  // ---- MonitoredStream
+
+  get isEstablished(): boolean {
+    return this.#establishedAt !== null;
+  }
+
+  abandon(error: ClientError): void {
+    this.ended(Status.UNAVAILABLE, error.message);
+    this.#call?.cancel();
+  }
+
+  setStalled(error: ClientError | null): void {
+    for (const watcher of this.#subscriptions.keys()) watcher.staleness?.set(error);
+  }
+
   // ---- ClientCallEvents
 
   message(bytes: Uint8Array): void {
     if (this.#isOver) return;
+    this.#caller.liveness.received(this.endpoint);
     let response: WatchResponse;
     try {
       response = WatchResponse.decode(bytes);
@@ -196,6 +215,7 @@ export class WatchStream implements ClientCallEvents {
       this.#usesRequestedIds ??= response.watchId === requestedId;
       this.#establishedAt ??= performance.now();
       this.#caller.lastFailure = null;
+      this.#reportConnected();
       if (isRemoved) this.#idsToCancel.push(response.watchId);
       else {
         subscription.id = response.watchId;
@@ -204,6 +224,12 @@ export class WatchStream implements ClientCallEvents {
       }
     }
     this.#flush();
+  }
+
+  /** A stream can outlive the use of its endpoint for requests, which then determine the state. */
+  #reportConnected(): void {
+    const { channels, state } = this.#caller;
+    if (channels.urls[channels.first] === this.endpoint) state.responded(this.endpoint);
   }
 
   #dispatch(response: WatchResponse): void {
@@ -231,6 +257,7 @@ export class WatchStream implements ClientCallEvents {
   #finish(): Watcher[] {
     if (!this.#isOver) this.#caller.idle.release();
     this.#isOver = true;
+    this.#caller.liveness.remove(this.endpoint, this);
     const watchers = [...this.#subscriptions.keys()];
     this.#subscriptions.clear();
     this.#watchersById.clear();

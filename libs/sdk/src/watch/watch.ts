@@ -12,10 +12,11 @@ import {
   type WatchEvent,
 } from './watch-buffer.js';
 import { EventWatcher } from './event-watcher.js';
+import { STALENESS_OPTIONS, Staleness, type StalenessOptions } from './staleness.js';
 import type { WatchHub } from './watch-hub.js';
 
 /** Options for `client.watch()`. */
-export interface WatchOptions {
+export interface WatchOptions extends StalenessOptions {
   /**
    * The first revision to deliver. To continue from a `list()`, pass its `revision` + 1. Default: the
    * next change.
@@ -41,6 +42,8 @@ export interface WatchOptions {
   readonly bufferBytes?: number;
   /** Metadata (headers) to send. A watch with metadata uses its own stream. */
   readonly metadata?: RequestMetadata | undefined;
+  /** @internal Replaces `onStale` and `onResume`. */
+  readonly staleness?: Staleness;
 }
 
 export const BUFFER_BYTES = 1024 * 1024;
@@ -53,6 +56,7 @@ const WATCH_OPTIONS = [
   'timeoutMs',
   'bufferBytes',
   'metadata',
+  ...STALENESS_OPTIONS,
 ];
 
 /** A stream of changes, read with `for await`. Leaving the loop closes the watch. */
@@ -75,7 +79,7 @@ export class Watch implements AsyncIterable<WatchEvent>, WatchBufferEvents, Abor
     options: WatchOptions,
     timeoutMs: number,
   ) {
-    warnAboutUnknownOptions('watch()', options, WATCH_OPTIONS);
+    if (options.staleness === undefined) warnAboutUnknownOptions('watch()', options, WATCH_OPTIONS);
     const { revision = 0, signal, bufferBytes = BUFFER_BYTES } = options;
     if (options.revision !== undefined && !(Number.isSafeInteger(revision) && revision > 0)) {
       throw new ClientError(
@@ -111,6 +115,7 @@ export class Watch implements AsyncIterable<WatchEvent>, WatchBufferEvents, Abor
     // The loop reports the same error, so awaiting `started` is optional.
     this.started.catch(noop);
     this.#watcher = new EventWatcher(settings, space, revision, this.#buffer, resolveStarted);
+    this.#watcher.staleness = options.staleness ?? new Staleness(options);
     this.#timer =
       timeoutMs === Infinity
         ? null

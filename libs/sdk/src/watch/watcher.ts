@@ -1,12 +1,14 @@
 /** The position of one watch, and the state that the hub needs to move it between streams. */
 import type { Metadata, StatusCode } from '@conclave/base';
 import { type WatchCreateRequest, WatchRequest, type WatchResponse } from '@conclave/wire';
+import type { Staleness } from './staleness.js';
 import type { WatchBuffer } from './watch-buffer.js';
 
 export abstract class Watcher {
   abstract readonly buffer: Pick<WatchBuffer, 'fail' | 'stop'>;
   /** Metadata applies to a whole stream, so a watcher that has any cannot share one. */
   readonly metadata: Metadata;
+  staleness: Staleness | null = null;
   /** True if it has a dedicated stream, which is paused while its consumer is slow. */
   hasOwnStream: boolean;
   /** True while its buffer is full. Set by the hub. */
@@ -34,6 +36,7 @@ export abstract class Watcher {
   created(revision: number): void {
     this.hasNewToken = false;
     this.hasStarted = true;
+    this.staleness?.set(null);
     if (this.next === 0) this.next = revision + 1;
   }
 
