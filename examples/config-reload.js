@@ -36,4 +36,8 @@ function apply({ greeting, everyMs }) {
   timer = setInterval(() => console.log(greeting), everyMs);
 }
 
-for await (const config of client.key('app/config', json(schema)).values()) apply(config);
+const configs = client.key('app/config', json(schema)).values({
+  onStale: (error) => console.warn(`the configuration may be out of date: ${error.message}`),
+  onResume: () => console.warn('following the configuration again'),
+});
+for await (const config of configs) apply(config);

@@ -1,44 +1,24 @@
 // Builds the npm package @conclave/client from libs/sdk into dist/packages/client (or `--out FOLDER`): an ES
 // module and a CommonJS bundle for Node, a browser bundle, and type declarations. Fails if the browser
 // bundle exceeds its size limit. `--pack` also writes the tarball, next to the folder.
-import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { isBuiltin } from 'node:module';
 import * as path from 'node:path';
-import { parseArgs } from 'node:util';
 import { gzipSync } from 'node:zlib';
-import { type BuildOptions, type Metafile, type Plugin, build } from 'esbuild';
-import { ROOT, formatJson, readJson } from '../workspace/files.js';
-import type { Manifest } from '../workspace/packages.js';
+import { type Metafile, type Plugin, build } from 'esbuild';
+import { ROOT, formatJson } from '../workspace/files.js';
 import { BROWSER_PLUGIN } from './browser-plugin.js';
-import { thirdPartyNotices } from './notices.js';
+import { BUNDLE, NODE_BUNDLE, pack, readPackageFlags, writePackageFiles } from './npm-package.js';
 import { compileSdk } from './sdk-declarations.js';
 
 /** Size limit of the browser bundle after gzip. */
 const BROWSER_BYTES_MAX = 43_000;
 
-const { values: options } = parseArgs({
-  options: { out: { type: 'string' }, pack: { type: 'boolean' } },
-});
-const out = path.resolve(options.out ?? path.join(ROOT, 'dist/packages/client'));
+const { out, shouldPack } = readPackageFlags('client');
 const sdk = path.join(ROOT, 'libs/sdk');
 
-const SHARED = {
-  absWorkingDir: ROOT,
-  entryPoints: ['libs/sdk/src/index.ts'],
-  bundle: true,
-  metafile: true,
-  conditions: ['@conclave/source'],
-  logLevel: 'warning',
-  legalComments: 'none',
-} satisfies BuildOptions;
-const NODE = {
-  ...SHARED,
-  platform: 'node',
-  target: 'node20',
-  // Removes the `require` calls for the optional native add-ons of `ws`.
-  define: { 'process.env.WS_NO_BUFFER_UTIL': 'true', 'process.env.WS_NO_UTF_8_VALIDATE': 'true' },
-} satisfies BuildOptions;
+const entryPoints = ['libs/sdk/src/index.ts'];
+const NODE = { ...NODE_BUNDLE, entryPoints };
 
 /**
  * Turns each `require` of a Node built-in (`ws` is CommonJS) into a static import. The usual alternative,
@@ -71,7 +51,8 @@ async function bundles(): Promise<Metafile[]> {
       plugins: [BUILTINS_AS_IMPORTS],
     }),
     build({
-      ...SHARED,
+      ...BUNDLE,
+      entryPoints,
       platform: 'browser',
       target: 'es2022',
       format: 'esm',
@@ -133,19 +114,15 @@ function typesAt(file: string): string {
   return path.join(parts[dist - 1] as string, ...parts.slice(dist + 1));
 }
 
-function manifest(): object {
-  const { version, license, engines } = readJson<Manifest>(ROOT, 'package.json');
+function manifest() {
   const of = (kind: string, file = 'index'): object => ({
     types: `./${kind}/types/sdk/index.d.ts`,
     default: `./${kind}/${file}.js`,
   });
   return {
     name: '@conclave/client',
-    version,
     description: 'Client for Conclave and etcd, for Node.js and browsers',
-    license,
     keywords: ['conclave', 'etcd', 'etcd3', 'lock', 'leader election', 'service discovery'],
-    engines,
     sideEffects: false,
     main: './cjs/index.js',
     module: './esm/index.js',
@@ -172,16 +149,7 @@ async function main(): Promise<void> {
     declarations(path.join(out, kind, 'types'));
     write(`${kind}/package.json`, formatJson({ type }));
   }
-  write('package.json', formatJson(manifest()));
-  write(
-    'THIRD-PARTY-NOTICES.txt',
-    thirdPartyNotices(
-      ROOT,
-      metafiles.flatMap(({ inputs }) => Object.keys(inputs)),
-    ),
-  );
-  fs.copyFileSync(path.join(ROOT, 'LICENSE'), path.join(out, 'LICENSE'));
-  fs.copyFileSync(path.join(sdk, 'package-readme.md'), path.join(out, 'README.md'));
+  writePackageFiles(out, sdk, manifest(), metafiles);
 
   const bytes = gzipSync(fs.readFileSync(path.join(out, 'esm/browser.js')), { level: 9 }).length;
   console.log(`${path.relative(process.cwd(), out)}: ${bytes} bytes for browsers (gzip)`);
@@ -195,22 +163,7 @@ async function main(): Promise<void> {
     process.exit(1);
   }
 
-  if (options.pack) pack();
-}
-
-function pack(): void {
-  const packed = spawnSync('npm', ['pack', '--silent', '--pack-destination', '..'], {
-    cwd: out,
-    encoding: 'utf8',
-    stdio: ['ignore', 'pipe', 'inherit'],
-    shell: process.platform === 'win32',
-  });
-  if (packed.status !== 0) {
-    console.error(`npm pack failed in ${out}`);
-    process.exit(1);
-  }
-  const tarball = path.join(path.dirname(out), packed.stdout.trim());
-  console.log(`To install the client in your project, run: npm install ${tarball}`);
+  if (shouldPack) pack(out, 'npm install');
 }
 
 void main();

@@ -22,8 +22,10 @@ fs.rmSync(folder, { recursive: true, force: true });
 fs.mkdirSync(folder, { recursive: true });
 // Packing builds the programs through the `prepare` script, even if the user has disabled scripts.
 pack(ROOT);
-run('node', ['tools/run.cjs', 'tools/build/client-package.ts']);
-pack(path.join(ROOT, 'dist/packages/client'));
+for (const name of ['client', 'test-server']) {
+  run('node', ['tools/run.cjs', `tools/build/${name}-package.ts`]);
+  pack(path.join(ROOT, 'dist/packages', name));
+}
 const npmPackages = fs.readdirSync(folder).sort();
 // The name that Helm would choose is that of the server's npm package.
 const chart = `conclave-chart-${version}.tgz`;

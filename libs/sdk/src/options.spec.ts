@@ -122,6 +122,23 @@ test('disposing a namespace leaves the client open, and close() warns that it do
   await expect(root.kv.get('a')).rejects.toMatchObject({ code: 'closed' });
 });
 
+test('the logger receives invalid values and lost leases', async () => {
+  const logged: string[] = [];
+  const logger = { info() {}, warn: (message: string) => void logged.push(message) };
+  const logging = new Client({ channel: member.channel, logger });
+  await client.kv.put('a', 'not JSON');
+  await logging.follow('a', { codec: json() }).next();
+  const lease = await logging.lease({ ttl: 1 });
+  await client.leases.revoke(lease.id);
+  await lease.lost;
+  logging.close();
+  expect(logged).toEqual([
+    expect.stringContaining('invalid value in key "a"'),
+    expect.stringContaining('lost lease'),
+  ]);
+  expect(warnings).toEqual([]);
+});
+
 test('an unsupported option is logged once, and the call still succeeds', async () => {
   const options = { prefix: true, unset: undefined } as object;
   for (let i = 0; i < 2; i++) expect((await client.kv.delete('a', options)).deleted).toBe(0);

@@ -1,18 +1,19 @@
-/** Runs each program in `examples/` as its header comment describes. */
+/** Runs each program in `examples/` as its header comment describes, against the test server. */
 import { join } from 'node:path';
 import { Client, prefix } from '@conclave/sdk';
-import { TestCluster } from '../testing/cluster/cluster.js';
+import type { TestServer } from '@conclave/test-server';
+import { startTestServer } from '@conclave/test-server/from-source';
 import { REPO_ROOT } from '../testing/paths.js';
 import { freePorts } from '../testing/ports.js';
 import { httpGet, TestProcess, until } from '../testing/process.js';
 
-let cluster: TestCluster;
+let server: TestServer;
 let client: Client;
 let started: TestProcess[] = [];
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ members: 1 });
-  client = new Client(cluster.endpoints);
+  server = await startTestServer();
+  client = new Client(server.endpoint);
 });
 afterEach(async () => {
   await Promise.all(started.map((one) => one.stop('SIGKILL')));
@@ -21,12 +22,12 @@ afterEach(async () => {
 });
 afterAll(async () => {
   client?.close();
-  await cluster?.stop();
+  await server?.close();
 });
 
 function start(name: string, args: readonly string[] = [], port = 0): TestProcess {
   const file = join(REPO_ROOT, 'examples', `${name}.js`);
-  const env = { ENDPOINTS: cluster.endpoints, PORT: String(port) };
+  const env = { ENDPOINTS: server.endpoint, PORT: String(port) };
   const one = new TestProcess(process.execPath, [file, ...args], env);
   started.push(one);
   return one;
@@ -87,19 +88,21 @@ test('lock-with-fencing: the storage rejects a writer that was suspended', async
 
 test('sequencer: a request from a former holder is rejected', async () => {
   const [port] = await freePorts(1);
-  const server = start('sequencer', ['server'], port);
-  await prints(server, 'ready');
+  await prints(start('sequencer', ['server'], port), 'ready');
   const alice = start('sequencer', ['client', 'alice'], port);
   await succeeds(alice);
   expect(alice.output).toBe('alice: written\nalice: rejected: you do not hold the lock\n');
 });
 
-test('config-reload: a new value is applied, and an invalid one is logged', async () => {
+test('config-reload: an invalid value is logged, and a new one is applied after a reconnect', async () => {
   const one = start('config-reload');
   await client.kv.put('app/config', '{"greeting":"hello","everyMs":20}');
   await prints(one, 'hello\nhello\n');
   await client.kv.put('app/config', '{"greeting":7}');
   await prints(one, 'greeting must be a string; ignoring this value');
+  await server.dropConnections();
+  await server.compact();
+  await prints(one, 'the configuration may be out of date');
   await client.kv.put('app/config', '{"greeting":"good day","everyMs":20}');
   await prints(one, 'good day\ngood day\n');
 });
@@ -132,6 +135,7 @@ test('queue: every job completes, including those of a crashed worker', async ()
   const bob = start('queue', ['work', 'bob']);
   await prints(bob, 'bob started: ');
   await bob.stop('SIGKILL');
+  await server.advanceClock(60_000);
   // If the signal was late, bob has finished all other jobs.
   await succeeds(start('queue', ['add', 'six']));
   // A job stays in the queue until it is finished, so alice also runs the one that bob started.

@@ -6,5 +6,6 @@ export { type EngineOperation, MemoryEngine } from './memory-engine.js';
 export { type HomePorts, MemoryHome } from './memory-home.js';
 export { type CrashFate, type DiskOperation, MemoryLogDisk } from './memory-log-disk.js';
 export { testSeed } from './seed.js';
+export { type SoleMemberPorts, openSoleMember } from './sole-member.js';
 export { TaskQueue } from './task-queue.js';
 export { VirtualClock } from './virtual-clock.js';
