@@ -49,8 +49,8 @@ export class Liveness {
   readonly #silenceTicks: number;
   readonly #endpoints = new Map<string, MonitoredEndpoint>();
   /**
-   * How often streams were abandoned since a health check last succeeded. Each time extends the limit, because on a slow
-   * link a check waits behind a large watch response, which would otherwise never arrive.
+   * How often streams were abandoned since a health check last succeeded. Each time extends the limit,
+   * because on a slow link a check waits behind a large watch response, which would otherwise never arrive.
    */
   #abandoned = 0;
 
