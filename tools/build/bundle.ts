@@ -9,10 +9,10 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { parseArgs } from 'node:util';
-import { ROOT, readText, writeAtomically } from '../workspace/files.js';
+import { ROOT, formatJson, readText, writeAtomically } from '../workspace/files.js';
 import { bundleConsole } from './console-bundle.js';
 import { type BuildVariant, S3_CLIENT_BUNDLE, bundleForNode } from './node-bundle.js';
-import { thirdPartyNotices } from './notices.js';
+import { bundledPackages, thirdPartyNotices } from './notices.js';
 
 const DIST = path.join(ROOT, 'dist');
 
@@ -82,6 +82,7 @@ async function main(): Promise<void> {
     path.join(DIST, 'THIRD-PARTY-NOTICES.txt'),
     thirdPartyNotices(ROOT, inputs.flat()),
   );
+  writeAtomically(path.join(DIST, 'bundled.json'), formatJson(bundledPackages(inputs.flat())));
   // `npm start` skips the build if no source is newer than this file. It has the start time of the
   // build, because a later edit may be missing from the bundles.
   const stamp = path.join(DIST, 'built');

@@ -8,11 +8,15 @@ const LICENSE_FILE = /^(licen[cs]e|copying|notice)/i;
 /** Generated sources that are derived from third-party work. Each has a NOTICE.txt next to it. */
 const DERIVED_SOURCES = ['libs/ops/diff-export/src/kubernetes/generated/schema.ts'];
 
+/** `inputs`: the source files of all bundles, relative to the repository, as is the result. */
+export function bundledPackages(inputs: readonly string[]): string[] {
+  return [...new Set(inputs.map(packageFolder).filter((folder) => folder !== null))].sort();
+}
+
 /** `inputs`: the source files of all bundles, relative to `root`. */
 export function thirdPartyNotices(root: string, inputs: readonly string[]): string {
-  const folders = new Set(inputs.map(packageFolder).filter((folder) => folder !== null));
   const packagesByText = new Map<string, Set<string>>();
-  for (const { title, text } of [...folders].map((folder) =>
+  for (const { title, text } of bundledPackages(inputs).map((folder) =>
     readLicense(path.join(root, folder)),
   )) {
     packagesByText.set(text, new Set([...(packagesByText.get(text) ?? []), title]));
