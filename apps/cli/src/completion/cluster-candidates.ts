@@ -80,7 +80,9 @@ async function found(
   timeoutMs: number,
 ): Promise<readonly Candidate[]> {
   const named = (names: readonly string[]): readonly Candidate[] =>
-    names.map((text) => ({ text, about: '' })).filter(({ text }) => text.startsWith(typed));
+    names
+      .filter((name) => SHELL_SAFE.test(name) && name.startsWith(typed))
+      .map((text) => ({ text, about: '' }));
   switch (kind) {
     case 'key':
       return keysFrom(typed, endpoints, timeoutMs);
@@ -93,7 +95,7 @@ async function found(
       const prefixes = quotas.flatMap(
         ({ limits }) => (limits && decodeStrictUtf8(limits.prefix)) ?? [],
       );
-      return named(prefixes.filter((prefix) => SHELL_SAFE.test(prefix)));
+      return named(prefixes);
     }
     case 'member':
     case 'member-id':

@@ -222,9 +222,11 @@ export class ConsoleReporter implements MigrationReporter {
       seconds > 0
         ? Math.round((targetRevision - (first?.targetRevision ?? targetRevision)) / seconds)
         : 0;
-    this.#terminal.text(
-      `\r\x1b[Kreplicated to revision ${targetRevision}, lag ${behind} (${late.toFixed(1)} s), ${rate} revisions/s`,
-    );
+    this.#terminal
+      .control('\r\x1b[K')
+      .text(
+        `replicated to revision ${targetRevision}, lag ${behind} (${late.toFixed(1)} s), ${rate} revisions/s`,
+      );
     this.#drawn = true;
   }
 

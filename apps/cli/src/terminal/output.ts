@@ -3,19 +3,34 @@
  *
  * A write blocks while a pipe is full. If the reader has exited, output is discarded without an
  * error.
+ *
+ * Any text may contain keys, values or names. On a terminal, control characters and invalid UTF-8 are
+ * therefore escaped here, for all subcommands. Pipes and files receive the original bytes.
  */
 import { writeSync } from 'node:fs';
+import { isatty } from 'node:tty';
+import { decodeStrictUtf8, escapeBytes, escapeText } from '@conclave/base';
 
 const BATCH_CHARS = 64 * 1024;
 const WAIT_MS = 2;
+/** Control characters other than tab and newline, and the characters that reorder text. */
+const TERMINAL_CONTROLS = /(?![\t\n])[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu;
+/**
+ * Until it is written, a color is an unpaired surrogate: this base plus the color's code. Text that
+ * was decoded from UTF-8 cannot contain one, so user data cannot pass for a color.
+ */
+const COLOUR_BASE = 0xdc00;
+const COLOUR_MARKS = /[\udc00-\udc02\udc1f\udc20]/gu;
 
 export class Output {
   readonly #fd: number;
+  readonly #isTerminal: boolean;
   #pending = '';
   #gone = false;
 
-  constructor(fd: number) {
+  constructor(fd: number, isTerminal = isatty(fd)) {
     this.#fd = fd;
+    this.#isTerminal = isTerminal;
   }
 
   /** True once the reader has exited, so the subcommand can stop. */
@@ -24,7 +39,7 @@ export class Output {
   }
 
   line(text: string): void {
-    this.#pending += `${text}\n`;
+    this.add(`${text}\n`);
     if (this.#pending.length >= BATCH_CHARS) this.flush();
   }
 
@@ -36,23 +51,40 @@ export class Output {
 
   /** Writes text immediately, without a newline. */
   text(text: string): void {
-    this.#pending += text;
-    this.flush();
+    this.add(text).flush();
   }
 
-  /** Writes raw bytes immediately. */
+  /** Adds text to the next write. */
+  add(text: string): this {
+    this.#pending += this.#shown(text);
+    return this;
+  }
+
+  /** Adds a control sequence to the next write. It must not contain user data. */
+  control(sequence: string): this {
+    this.#pending += sequence;
+    return this;
+  }
+
+  /** Writes bytes immediately. They must not end within a character. */
   bytes(bytes: Uint8Array): void {
+    if (this.#isTerminal) return this.text(terminalText(bytes));
     this.flush();
-    this.#write(bytes);
+    this.write(bytes);
   }
 
   flush(): void {
     const bytes = Buffer.from(this.#pending);
     this.#pending = '';
-    this.#write(bytes);
+    this.write(bytes);
   }
 
-  #write(bytes: Uint8Array): void {
+  #shown(text: string): string {
+    const safe = this.#isTerminal ? text.replace(TERMINAL_CONTROLS, escapeText) : text;
+    return safe.replace(COLOUR_MARKS, (mark) => `\x1b[${mark.charCodeAt(0) - COLOUR_BASE}m`);
+  }
+
+  protected write(bytes: Uint8Array): void {
     let at = 0;
     while (at < bytes.length && !this.#gone) {
       try {
@@ -67,6 +99,20 @@ export class Output {
   }
 }
 
+/** Escapes the lines that are not valid UTF-8. */
+function terminalText(bytes: Uint8Array): string {
+  const lineText = (line: string): string => {
+    const raw = Buffer.from(line, 'latin1');
+    return decodeStrictUtf8(raw) ?? escapeBytes(raw);
+  };
+  return (
+    decodeStrictUtf8(bytes) ??
+    Buffer.from(bytes)
+      .toString('latin1')
+      .replace(/[^\n]+/g, lineText)
+  );
+}
+
 function pause(): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, WAIT_MS);
 }
@@ -76,7 +122,8 @@ export function printHint(err: Output, hint: string): void {
   err.print(`Hint: ${hint}`);
 }
 
-// Terminal colors. They are disabled in pipes and files, and by NO_COLOR.
+// Terminal colors. They are disabled in pipes and files, and by NO_COLOR. Only `Output` can
+// write colored text.
 
 export interface Colours {
   /** For headings and names. */
@@ -95,6 +142,7 @@ function hasColours(isTerminal: boolean, environment: NodeJS.ProcessEnv): boolea
 /** `isTerminal` refers to the stream that the text is written to. */
 export function coloursFor(isTerminal: boolean, environment: NodeJS.ProcessEnv): Colours {
   const isOn = hasColours(isTerminal, environment);
-  const paint = (code: number) => (text: string) => (isOn ? `\x1b[${code}m${text}\x1b[0m` : text);
+  const mark = (code: number): string => (isOn ? String.fromCharCode(COLOUR_BASE + code) : '');
+  const paint = (code: number) => (text: string) => mark(code) + text + mark(0);
   return { strong: paint(1), bad: paint(31), good: paint(32), faint: paint(2) };
 }

@@ -44,7 +44,7 @@ export class ProgressBar {
     const format = this.#format;
     const amounts = `${format(done)} of ${format(of)}, ${format(Math.round(rate))}/s`;
     const text = `${this.#label} [${bar}] ${percent}% ${amounts}`;
-    this.#out.text(`\r${text}\x1b[K`);
+    this.#out.control('\r\x1b[K').text(text);
     this.#drawn = true;
   };
 

@@ -1,5 +1,6 @@
 /** Reads standard input synchronously, as bytes. */
 import { readSync } from 'node:fs';
+import { escapeText } from '@conclave/base';
 
 const STDIN = 0;
 const CHUNK_BYTES = 64 * 1024;
@@ -82,8 +83,9 @@ const CLEAR = 21;
 const DELETE = 127;
 
 /** Returns one line without its newline, or '' at the end of the input. */
-export function promptSecret(prompt: string): string {
+export function promptSecret(text: string): string {
   const { stdin, stderr } = process;
+  const prompt = stderr.isTTY ? escapeText(text) : text;
   if (!stdin.isTTY) {
     stderr.write(prompt);
     const line = readLine();

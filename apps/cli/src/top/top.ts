@@ -72,10 +72,12 @@ async function live(first: TopSample, { sample, intervalMs, out, colours }: Scre
       truncateText(head, columns),
       ...topLines(view, { columns, rows: rows - 1 }, colours),
     ];
-    const text = lines.map((text) => text + REST_OF_LINE).join('\n');
-    out.text(HOME + text + REST_OF_SCREEN);
+    out.control(HOME);
+    for (const [at, line] of lines.entries())
+      out.add(at === 0 ? line : `\n${line}`).control(REST_OF_LINE);
+    out.control(REST_OF_SCREEN).flush();
   };
-  out.text(ENTER);
+  out.control(ENTER).flush();
   if (stdin.isTTY) stdin.setRawMode(true);
   stdin.on('data', pressed);
   stdout.on('resize', draw);
@@ -102,7 +104,7 @@ async function live(first: TopSample, { sample, intervalMs, out, colours }: Scre
     stdin.off('data', pressed);
     if (stdin.isTTY) stdin.setRawMode(false);
     stdin.pause();
-    out.text(LEAVE);
+    out.control(LEAVE).flush();
   }
 }
 

@@ -49,3 +49,28 @@ test('gives up on long texts that have nothing in common', () => {
     expect.stringContaining('(too many changes to show: '),
   ]);
 });
+
+test.each([
+  ['a\nb\n', 'a\r\nb\r\n', ['(line endings changed from LF to CRLF)']],
+  ['{\r\n"a":1}', '{\n"a":1}', ['(line endings changed from CRLF to LF)']],
+  ['a\r\n', 'b\n', ['-a', '+b', '(line endings changed from CRLF to LF)']],
+  ['a\r\n', 'b\r\n', ['-a', '+b']],
+  [
+    'a\nb\n',
+    'a\r\nb\n',
+    ['@@ -1,2 +1,2 @@', '-a', '+a\\r', ' b', '(line endings changed from LF to mixed)'],
+  ],
+  ['on', 'on\r', ['-on', '+on\\r']],
+  ['a\nb', 'a\nb\n', ['(trailing newline added)']],
+  ['a\n', 'b', ['-a', '+b', '(trailing newline removed)']],
+  ['on', 'on \t', ['-on', '+on \\t']],
+  ['a', 'b  ', ['-a', '+b\\x20\\x20']],
+  ['\ta', '    a', ['-\\ta', '+    a']],
+  ['\ta', '\tb', ['-\ta', '+\tb']],
+  ['a b', 'a\u00a0b', ['-a b', '+a\\xa0b']],
+  ['on', '\ufeffon', ['-on', '+\\ufeffon']],
+  ['caf\u00e9', 'cafe\u0301', ['-caf\u00e9', '+cafe\\u0301']],
+  ['a', 'a\u{e0041}', ['-a', '+a\\u{e0041}']],
+])('makes the change from %j to %j visible', (before, after, lines) => {
+  expect(diffOf(before, after)).toEqual(lines);
+});

@@ -1,6 +1,8 @@
 /**
  * Computes a line diff of two values in the style of `diff -u`. JSON is indented first. Binary
  * values, and texts that exceed the work limits, are described by their sizes.
+ *
+ * Two different values never look the same: invisible changes are escaped, or named in a note.
  */
 import { structuredPatch } from 'diff';
 import { equalBytes, decodeEditableText, escapeText } from '@conclave/base';
@@ -13,7 +15,6 @@ const EDITS_MAX = 2_000;
 const TIMEOUT_MS = 1_000;
 /** Limits the lines shown for an added or deleted value. */
 const LINES_MAX = 200;
-const NO_LINE_END = '\\ No newline at end of file';
 
 /** A null value means that the key did not exist. Returns no lines if the values are equal. */
 export function valueDiff(before: Uint8Array | null, after: Uint8Array | null): readonly string[] {
@@ -26,38 +27,93 @@ export function valueDiff(before: Uint8Array | null, after: Uint8Array | null): 
   const texts = [decodeEditableText(before), decodeEditableText(after)] as const;
   if (texts[0] === null || texts[1] === null) return [`(binary: ${sizes})`];
   const [from, to] = comparable(texts[0], texts[1]);
-  if (from === to) return ['(only JSON whitespace changed)'];
+  const notes = lineEndNotes(texts[0], texts[1]);
+  if (from === to) return notes.length > 0 ? notes : ['(only JSON whitespace changed)'];
   const limits = { context: CONTEXT, maxEditLength: EDITS_MAX, timeout: TIMEOUT_MS };
   const patch = structuredPatch('', '', from, to, undefined, undefined, limits);
   if (patch === undefined) return [`(too many changes to show: ${sizes})`];
   const isOneHunk = patch.hunks.length === 1;
   const isShort = !from.slice(0, -1).includes('\n') && !to.slice(0, -1).includes('\n');
-  return patch.hunks.flatMap(({ oldStart, oldLines, newStart, newLines, lines }) => {
+  const hunks = patch.hunks.flatMap(({ oldStart, oldLines, newStart, newLines, lines }) => {
     const header = `@@ -${oldStart},${oldLines} +${newStart},${newLines} @@`;
-    // Mention a trailing newline only if nothing else changed.
-    const changed = lines.filter((line) => line !== NO_LINE_END).map(shownLine);
-    const isLineEnd = changed.length === 2 && changed[0]?.slice(1) === changed[1]?.slice(1);
-    if (isLineEnd) return [`(trailing newline ${to.endsWith('\n') ? 'added' : 'removed'})`];
-    return isOneHunk && isShort ? changed : [header, ...changed];
+    return isOneHunk && isShort ? shownLines(lines) : [header, ...shownLines(lines)];
   });
+  return [...hunks, ...notes];
 }
 
+/** Removes the differences that `lineEndNotes` reports, and indents JSON. */
 function comparable(before: string, after: string): readonly [string, string] {
   const [from, to] = [indentedJson(before), indentedJson(after)];
-  return from === null || to === null ? [before, after] : [from, to];
+  return from === null || to === null ? [terminated(before), terminated(after)] : [from, to];
+}
+
+/** Returns the text with a final newline, and with LF if all its lines end with CRLF. */
+function terminated(text: string): string {
+  const lines = lineEndingOf(text) === 'CRLF' ? text.replaceAll('\r\n', '\n') : text;
+  return lines === '' || lines.endsWith('\n') ? lines : `${lines}\n`;
+}
+
+function lineEndingOf(text: string): 'LF' | 'CRLF' | 'mixed' | null {
+  if (!text.includes('\r\n')) return text.includes('\n') ? 'LF' : null;
+  return /(?<!\r)\n/.test(text) ? 'mixed' : 'CRLF';
+}
+
+function lineEndNotes(before: string, after: string): readonly string[] {
+  const notes: string[] = [];
+  const [from, to] = [lineEndingOf(before), lineEndingOf(after)];
+  if (from !== null && to !== null && from !== to) {
+    notes.push(`(line endings changed from ${from} to ${to})`);
+  }
+  if (before !== '' && after !== '' && before.endsWith('\n') !== after.endsWith('\n')) {
+    notes.push(`(trailing newline ${after.endsWith('\n') ? 'added' : 'removed'})`);
+  }
+  return notes;
 }
 
 function entireValueDiff(bytes: Uint8Array, mark: string): readonly string[] {
   const text = decodeEditableText(bytes);
   if (text === null) return [`(binary: ${sizeText(bytes)})`];
-  const lines = (indentedJson(text) ?? text).replace(/\n$/, '').split('\n');
-  const shown = lines.slice(0, LINES_MAX).map((line) => shownLine(mark + line));
+  const lines = (indentedJson(text) ?? terminated(text)).slice(0, -1).split('\n');
+  const shown = shownLines(lines.slice(0, LINES_MAX).map((line) => mark + line));
   const more = lines.length - shown.length;
   return more === 0 ? shown : [...shown, `(${more} more ${more === 1 ? 'line' : 'lines'})`];
 }
 
-function shownLine(line: string): string {
-  return escapeText(line.replace(/\r$/, ''));
+/** Spaces other than U+0020, and the soft hyphen. */
+const UNUSUAL_SPACES = /(?! )[\p{Zs}\xad]/gu;
+/** These are common in ordinary text, so they are escaped only in lines that would look the same. */
+const INVISIBLE = /[\t\p{Default_Ignorable_Code_Point}]/gu;
+
+/** Each line starts with its marker: `-`, `+` or a space. */
+function shownLines(lines: readonly string[]): readonly string[] {
+  const looks = lines.map(appearance);
+  const [removed, added] = ['-', '+'].map(
+    (mark) => new Set(looks.filter((_, at) => lines[at]?.startsWith(mark))),
+  );
+  return lines.map((line, at) => {
+    if (line.startsWith(' ')) return escapeText(line);
+    const look = looks[at] as string;
+    let text = line;
+    if (removed?.has(look) && added?.has(look)) {
+      text = text.replace(line === line.normalize() ? INVISIBLE : /[^ -~]/gu, escaped);
+    }
+    const end = text.trimEnd().length;
+    text =
+      text.slice(0, end).replace(UNUSUAL_SPACES, escaped) + text.slice(end).replace(/./gs, escaped);
+    return escapeText(text);
+  });
+}
+
+function appearance(line: string): string {
+  return line.slice(1).normalize().replace(INVISIBLE, '').replace(/\s/g, '');
+}
+
+function escaped(character: string): string {
+  if (character === '\t') return '\\t';
+  if (character === '\r') return '\\r';
+  const digits = (character.codePointAt(0) ?? 0).toString(16);
+  if (digits.length > 4) return `\\u{${digits}}`;
+  return digits.length > 2 ? `\\u${digits.padStart(4, '0')}` : `\\x${digits.padStart(2, '0')}`;
 }
 
 export function sizeText({ length }: Uint8Array): string {
