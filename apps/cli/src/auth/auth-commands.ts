@@ -1,7 +1,7 @@
 /** The `user`, `role` and `auth` subcommands. */
 import { EMPTY_BYTES, decodeUtf8, encodeUtf8, prefixRangeEnd } from '@conclave/base';
 import { AuthService, EtcdError, type MethodDescriptor, PermissionType } from '@conclave/wire';
-import type { CommandRunner } from '../commands/command.js';
+import type { CommandCall, CommandRunner } from '../commands/command.js';
 import { ROLE, USER } from '../flags/flag-table.js';
 import type { Flags } from '../flags/parse-flags.js';
 import { ALL_KEYS, type KeyRange, ZERO } from '../keys/key-selection.js';
@@ -13,6 +13,7 @@ import {
   etcdctlCommand,
   rpcCommand,
 } from '../subcommand/etcdctl-command.js';
+import { unusedHandler } from '../subcommand/unused-arguments.js';
 import { promptSecret, readLine } from '../terminal/standard-input.js';
 
 const FLAGS = [...USER, ...ROLE];
@@ -78,7 +79,13 @@ function listCommand<Q, R extends object>(
 export const userAdd = etcdctlCommand({
   flags: FLAGS,
   responseType: AuthService.userAdd.response,
-  read: (line) => readNewUser(nameArgument(line, 'user', 'add'), line.flags),
+  read: (line, call) => {
+    const { flags } = line;
+    if (flags.bool('no-password') && flags.text('new-user-password') !== '') {
+      unusedHandler(call)(['--new-user-password'], 'It cannot be combined with --no-password.');
+    }
+    return readNewUser(nameArgument(line, 'user', 'add'), flags);
+  },
   run: async ({ name, password }, { endpoints, printer }) => {
     const options = { noPassword: password.from === 'none' };
     const request = { name, password: passwordOf(name, password), options };
@@ -151,7 +158,7 @@ export const roleGet = rpcCommand(AuthService.roleGet, FLAGS, (line) => {
 export const roleGrantPermission = rpcCommand(
   AuthService.roleGrantPermission,
   FLAGS,
-  ({ flags }) => {
+  ({ flags }, call) => {
     const [role, type, key, end] = flags.words;
     if (role === undefined || type === undefined || key === undefined) {
       throw new ArgumentError(
@@ -160,6 +167,7 @@ export const roleGrantPermission = rpcCommand(
     }
     const permType = PERMISSIONS[type.toUpperCase()];
     if (permType === undefined) throw new ArgumentError(`invalid permission type: ${type}`);
+    checkRangeEnd(key, end, call);
     return [{ name: role, perm: { permType, ...readPermissionRange(key, end, flags) } }, { role }];
   },
 );
@@ -167,13 +175,14 @@ export const roleGrantPermission = rpcCommand(
 export const roleRevokePermission = rpcCommand(
   AuthService.roleRevokePermission,
   FLAGS,
-  ({ flags }) => {
+  ({ flags }, call) => {
     const [role, key, end] = flags.words;
     if (role === undefined || key === undefined) {
       throw new ArgumentError(
         'role revoke-permission command requires role name and key [endkey] as its argument',
       );
     }
+    checkRangeEnd(key, end, call);
     const range = readPermissionRange(key, end, flags);
     return [
       { role, ...range },
@@ -242,6 +251,11 @@ export function readNewUser(argument: string, flags: Flags): NewUser {
   if (colon === 0) throw new ArgumentError('empty user name is not allowed');
   const password = { from: 'arguments', text: argument.slice(colon + 1) } as const;
   return { name: argument.slice(0, colon), password };
+}
+
+function checkRangeEnd(key: string, end: string | undefined, call: CommandCall): void {
+  if (key !== '' || end === undefined) return;
+  unusedHandler(call)([end], 'An empty KEY cannot have an END. For all keys, use --prefix.');
 }
 
 /** An empty key means the lowest key, or all keys with `--prefix` or `--from-key`. */

@@ -51,7 +51,18 @@ export const runHelp: CommandRunner = async (call) => {
   }
 };
 
-export const runOptions: CommandRunner = async (call) => print(call, helpFor(call).options());
+/** Defines a subcommand that prints a text. It accepts only the connection flags, which scripts always pass. */
+function printing(text: (call: CommandCall) => string): CommandRunner {
+  return async (call) => {
+    const flags = readFlags(call.args, CONNECTION);
+    if (typeof flags !== 'string' && flags.words.length === 0) return print(call, text(call));
+    const reason = typeof flags === 'string' ? flags : `unexpected argument: ${flags.words[0]}`;
+    call.err.print(`conclavectl: ${reason}`);
+    return EXIT_USAGE;
+  };
+}
+
+export const runOptions = printing((call) => helpFor(call).options());
 
 export const runCompletion: CommandRunner = async (call) => {
   const [shell = '', ...more] = call.args;
@@ -64,16 +75,10 @@ export const runCompletion: CommandRunner = async (call) => {
   return EXIT_USAGE;
 };
 
-export const runVersion: CommandRunner = async (call) => {
-  const [more] = positionalArguments(call);
-  if (more !== undefined) {
-    call.err.print(`conclavectl: unexpected argument: ${more}`);
-    return EXIT_USAGE;
-  }
-  const { program } = call;
+export const runVersion = printing(({ program }) => {
   const version = program === 'conclavectl' ? CONCLAVE_VERSION : ETCD_VERSION;
-  return print(call, `${program} version: ${version}\nAPI version: ${API_VERSION}`);
-};
+  return `${program} version: ${version}\nAPI version: ${API_VERSION}`;
+});
 
 // Generates the help texts from the command table, in etcdctl's layout.
 

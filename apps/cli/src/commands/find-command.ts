@@ -50,7 +50,10 @@ export function findCommand(
   let remaining = commands;
   for (let at = 0; at < args.length; at++) {
     const arg = args[at] as string;
-    if (arg === '--') break;
+    if (arg === '--') {
+      others.push(...args.slice(at));
+      break;
+    }
     const match = /^--?([^=]+)(=[\s\S]*)?$/.exec(arg);
     if (match !== null) {
       others.push(arg);

@@ -23,6 +23,7 @@ import {
   failureText,
   withEtcdctlErrors,
 } from '../subcommand/errors.js';
+import { unusedHandler } from '../subcommand/unused-arguments.js';
 import type { Output } from '../terminal/output.js';
 import { progressBar } from '../terminal/progress-bar.js';
 
@@ -63,6 +64,7 @@ function hashLines(found: FileHash, form: OutputFormat): readonly string[] {
 /** `migrate --target-version`. */
 export const runStorageMigration = withEtcdctlErrors(async (call) => {
   const flags = readEtcdctlFlags(call.args, MIGRATE_STORAGE);
+  unusedHandler(call)(flags.words, 'To name the directory, use --data-dir.');
   const missing = (['data-dir', 'target-version'] as const).filter((name) => !flags.isSet(name));
   if (missing.length > 0) {
     const names = missing.map((name) => JSON.stringify(name)).join(', ');

@@ -2,7 +2,10 @@
 import { toByteString } from '@conclave/base';
 import { CompareResult, CompareTarget } from '@conclave/wire';
 import { splitWords, unquote } from './split-input-line.js';
-import { readCompare, readOperation } from './txn.js';
+import * as txn from './txn.js';
+
+const readCompare = (line: string) => txn.readCompare(line, () => undefined);
+const readOperation = (line: string) => txn.readOperation(line, () => undefined);
 
 test('parses the key, target, operator and operand of a comparison', () => {
   const mod = readCompare('mod("a\\x00b") > "7"');

@@ -17,6 +17,7 @@ import { type Flags, parseGoInt, readEtcdctlFlags } from '../flags/parse-flags.j
 import { goQuote } from '../print/go-format.js';
 import { ArgumentError } from '../subcommand/errors.js';
 import { type CommandArguments, etcdctlCommand } from '../subcommand/etcdctl-command.js';
+import { QUOTE_ADVICE, type UnusedHandler, unusedHandler } from '../subcommand/unused-arguments.js';
 import { InputLines } from '../terminal/standard-input.js';
 import { readDel } from './del.js';
 import { readRange } from './get.js';
@@ -47,16 +48,16 @@ function readGet(line: CommandArguments): ReturnType<typeof readRange> {
 export const txnCommand = etcdctlCommand({
   flags: TXN,
   responseType: TxnResponse,
-  read: ({ flags, words }) => {
+  read: ({ flags, words }, call) => {
     if (words.length > 0) throw new ArgumentError('txn command does not accept argument');
-    return flags.bool('interactive');
+    return { isInteractive: flags.bool('interactive'), onUnused: unusedHandler(call) };
   },
-  run: async (isInteractive, { endpoints, printer, out }) => {
+  run: async ({ isInteractive, onUnused }, { endpoints, printer, out }) => {
     const input = new InputLines(LINE_BYTES_MAX);
-    const part = <T>(title: string, read: (line: string) => T): T[] => {
+    const part = <T>(title: string, read: (line: string, onUnused: UnusedHandler) => T): T[] => {
       if (isInteractive) out.line(title);
       out.flush();
-      return readPart(input, read);
+      return readPart(input, (line) => read(line, onUnused));
     };
     const request = TxnRequest.create({
       compare: part('compares:', readCompare),
@@ -78,7 +79,7 @@ function readPart<T>(input: InputLines, read: (line: string) => T): T[] {
 }
 
 /** Parses one request, which has the syntax of the `get`, `put` or `del` subcommand. */
-export function readOperation(line: string): RequestOp {
+export function readOperation(line: string, onUnused: UnusedHandler): RequestOp {
   const words = splitWords(line);
   if (words.length < 2) throw inputError(`invalid txn compare request: ${shown(line)}`);
   const named = Object.entries(OPERATIONS).find(([name]) => name.startsWith(words[0] as string));
@@ -90,7 +91,10 @@ export function readOperation(line: string): RequestOp {
   } catch {
     throw inputError(`invalid txn request: ${shown(line)}`);
   }
-  return { request: read({ flags, words: flags.words.map(fromByteString) }) };
+  const given = flags.words.map(fromByteString);
+  const request = read({ flags, words: given });
+  onUnused(given.slice(2), QUOTE_ADVICE);
+  return { request };
 }
 
 function shown(line: string): string {
@@ -120,15 +124,16 @@ const NUMBERS: Readonly<Record<string, readonly [CompareTarget, string]>> = {
   lease: [CompareTarget.LEASE, 'lease'],
 };
 
-export function readCompare(line: string): Compare {
+export function readCompare(line: string, onUnused: UnusedHandler): Compare {
   const open = line.indexOf('(');
   if (open < 0) throw inputError(`malformed comparison: ${line}`);
   const target = line.slice(0, open);
-  const [key, sign, value] = scanned(line.slice(open + 1));
+  const [key, sign, value, rest = ''] = scanned(line.slice(open + 1));
   if (key === null || sign === null || value === null) {
     const got = `${target}(${goQuote(fromByteString(key ?? ''))}) ${sign ?? ''} ""`;
     throw inputError(`malformed comparison: ${line}; got ${got}`);
   }
+  onUnused(rest === '' ? [] : [fromByteString(rest)], 'Write one comparison per line.');
   const compare = { key: fromByteString(key), result: RESULTS[sign] ?? -1 };
   const of = NUMBERS[target];
   const isValue = target === 'val' || target === 'value';
@@ -153,10 +158,10 @@ export function readCompare(line: string): Compare {
 }
 
 /**
- * Scans like Go's `%q) %s %q`. Returns the parts before the first mismatch, and ignores trailing
- * text.
+ * Scans like Go's `%q) %s %q`. Returns the parts before the first mismatch, or all three and the
+ * text after them.
  */
-function scanned(text: string): readonly [string | null, string | null, string | null] {
+function scanned(text: string): readonly [string | null, string | null, string | null, string?] {
   const first = /^[\t\n\v\f\r ]*("(?:[^"\\]|\\[\s\S])*"|`[^`]*`)/.exec(text);
   const key = first === null ? null : unquote(first[1] as string);
   if (first === null || key === null) return [null, null, null];
@@ -164,5 +169,7 @@ function scanned(text: string): readonly [string | null, string | null, string |
   if (second === null) return [key, null, null];
   const rest = text.slice(first[0].length + second[0].length);
   const third = /^[\t\v\f\r ]+("(?:[^"\\]|\\[\s\S])*"|`[^`]*`)/.exec(rest);
-  return [key, second[1] as string, third === null ? null : unquote(third[1] as string)];
+  if (third === null) return [key, second[1] as string, null];
+  const trailing = rest.slice(third[0].length).replace(/^[\t ]+/, '');
+  return [key, second[1] as string, unquote(third[1] as string), trailing];
 }

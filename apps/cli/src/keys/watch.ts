@@ -15,6 +15,7 @@ import {
   type EtcdctlContext,
   etcdctlCommand,
 } from '../subcommand/etcdctl-command.js';
+import { type UnusedHandler, unusedHandler } from '../subcommand/unused-arguments.js';
 import { runCommand } from '../terminal/child-process.js';
 import { metadataOf } from './get.js';
 import { type KeySelection, globSelection, selectKeys } from './key-selection.js';
@@ -97,18 +98,26 @@ interface WatchCommandOptions {
   readonly command: readonly string[];
   readonly preset: readonly Uint8Array[];
   readonly hasPatterns: boolean;
+  readonly onUnused: UnusedHandler;
 }
 
 export const watchCommand = etcdctlCommand<WatchCommandOptions>({
   flags: WATCH,
   responseType: WatchResponse,
-  read: ({ flags, words }, { args, environment, program }) => {
+  read: ({ flags, words }, call) => {
+    const { args, environment, program } = call;
+    const onUnused = unusedHandler(call);
     const preset = keysOfEnvironment(environment);
     const hasPatterns = program !== 'etcdctl';
     const at = args.indexOf('--');
     const command = at < 0 ? null : args.slice(at + 1);
-    const rest = { preset, hasPatterns, command: command ?? [] };
-    if (flags.bool('interactive')) return { options: null, ...rest };
+    const rest = { preset, hasPatterns, onUnused, command: command ?? [] };
+    if (flags.bool('interactive')) {
+      const own = WATCH.filter(({ name }) => name !== 'interactive' && flags.isSet(name));
+      const unused = [...words, ...own.map(({ name }) => `--${name}`)];
+      onUnused(unused, 'With --interactive, each line of standard input has its own arguments.');
+      return { options: null, ...rest };
+    }
     const own = words.slice(0, words.length - rest.command.length);
     return { options: readWatch({ flags, words: own, command }, preset, hasPatterns), ...rest };
   },
@@ -235,7 +244,10 @@ function readInteractiveLine(
   const [first, ...args] = splitWords(line);
   if (first === undefined)
     return reject(`Invalid command: ${shown} (watch and progress supported)`);
-  if (first === 'progress') return first;
+  if (first === 'progress') {
+    parsed.onUnused(args.map(fromByteString), 'A progress request applies to all watches.');
+    return first;
+  }
   if (first !== 'watch') return reject(`Invalid command ${shown} (only support watch)`);
   if (args.length === 0 && parsed.preset.length === 0) {
     return reject(`Invalid command ${shown} (command type or key is not provided)`);

@@ -18,6 +18,7 @@ import type { PrintDetails } from '../print/print-buffer.js';
 import { Printer, readFormat, requireFormat } from '../print/printer.js';
 import type { Output } from '../terminal/output.js';
 import { ArgumentError, orElse, withEtcdctlErrors } from './errors.js';
+import { checkUnused } from './unused-arguments.js';
 
 export interface CommandArguments {
   readonly flags: Flags;
@@ -50,6 +51,7 @@ export function etcdctlCommand<T>(command: EtcdctlCommand<T>): CommandRunner {
   return withEtcdctlErrors(async (call) => {
     const flags = readEtcdctlFlags(call.args, [...CONNECTION, ...(command.flags ?? [])]);
     const options = command.read({ flags, words: argumentBytes(flags.words) }, call);
+    checkUnused(call, flags, command.flags ?? []);
     if (command.hasNothingToDo?.(options) === true) return 0;
     const { out, err, environment } = call;
     const connection = readConnection(flags, environment);
@@ -71,7 +73,10 @@ export function etcdctlCommand<T>(command: EtcdctlCommand<T>): CommandRunner {
 export function rpcCommand<Q, R extends object>(
   method: MethodDescriptor<Q, R>,
   flags: readonly CliFlag[],
-  read: (line: CommandArguments) => readonly [request: Partial<Q>, details?: PrintDetails],
+  read: (
+    line: CommandArguments,
+    call: CommandCall,
+  ) => readonly [request: Partial<Q>, details?: PrintDetails],
   failure?: readonly [exitCode: number, prefix?: string],
 ): CommandRunner {
   return etcdctlCommand({

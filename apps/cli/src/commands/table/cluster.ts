@@ -55,7 +55,7 @@ ${NAME_OR_ID}
 if MEMBER is not in the member list (for example, after an interruption just after the removal).`,
     examples: ['member replace n3 --peer-urls http://10.0.0.4:2380'],
   },
-  'member remove MEMBER': {
+  'member remove MEMBER...': {
     summary: 'Removes a member from the cluster',
     load: members('memberRemoveCommand'),
     words: ['member', 'none'],

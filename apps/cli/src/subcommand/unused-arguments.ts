@@ -1,0 +1,48 @@
+/**
+ * Reports arguments that a subcommand has no use for. etcdctl ignores some of them, so that
+ * `put motd hello world` stores "hello". Compatibility mode keeps that result and prints a hint.
+ */
+import type { CommandCall } from '../commands/command.js';
+import type { CliFlag } from '../flags/flag-table.js';
+import type { Flags } from '../flags/parse-flags.js';
+import { goQuote } from '../print/go-format.js';
+import { printHint } from '../terminal/output.js';
+import { ArgumentError } from './errors.js';
+
+export const QUOTE_ADVICE = 'Put quotes around an argument that contains spaces.';
+
+/** Rejects the arguments in `unused`, if there are any. */
+export type UnusedHandler = (unused: readonly (string | Uint8Array)[], advice: string) => void;
+
+export function unusedHandler(call: Pick<CommandCall, 'program' | 'err'>): UnusedHandler {
+  return (unused, advice) => {
+    if (unused.length === 0) return;
+    const what = `argument${unused.length === 1 ? '' : 's'} ${unused.map(goQuote).join(' ')}`;
+    if (call.program === 'conclavectl') throw new ArgumentError(`unexpected ${what}`, advice);
+    printHint(call.err, `ignored the ${what}, as ${call.program} does. ${advice}`);
+  };
+}
+
+/**
+ * Compares a command line with the subcommand's row in the command table. `parsed` are the flags
+ * that the subcommand parses. Those of its siblings have always been accepted, so they only warn.
+ */
+export function checkUnused(call: CommandCall, flags: Flags, parsed: readonly CliFlag[]): void {
+  const row = call.commands.find(({ path }) => path === call.path.join(' '));
+  if (row === undefined) return;
+  const max = argumentsMax(row.usage);
+  const usage = `${call.program} ${row.path} ${row.usage}`.trimEnd();
+  const advice = max > 0 ? QUOTE_ADVICE : 'To select members, use --endpoints.';
+  unusedHandler(call)(flags.words.slice(max), `${advice} Usage: ${usage}`);
+  for (const { name } of parsed) {
+    if (flags.all(name as never).length === 0 || row.flags?.some((own) => own.name === name))
+      continue;
+    call.err.print(`Warning: ${row.path} ignores --${name}`);
+  }
+}
+
+/** Counts the positional arguments in a usage such as `NAME [END] --peer-urls URLS`. */
+export function argumentsMax(usage: string): number {
+  if (usage.includes('...')) return Infinity;
+  return usage.replace(/\[?--[\w-]+( [A-Z]+)?\]*| \| /g, ' ').match(/\S+/g)?.length ?? 0;
+}
