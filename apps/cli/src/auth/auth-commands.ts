@@ -5,7 +5,6 @@ import type { CommandCall, CommandRunner } from '../commands/command.js';
 import { ROLE, USER } from '../flags/flag-table.js';
 import type { Flags } from '../flags/parse-flags.js';
 import { ALL_KEYS, type KeyRange, ZERO } from '../keys/key-selection.js';
-import { requireFormat } from '../print/printer.js';
 import { ArgumentError, failureText } from '../subcommand/errors.js';
 import {
   type CommandArguments,
@@ -110,11 +109,10 @@ export const userPasswd = etcdctlCommand({
 
 export const userGet = etcdctlCommand({
   flags: FLAGS,
-
+  responseType: AuthService.userGet.response,
   read: (line) => ({ name: nameArgument(line, 'user', 'get'), detail: line.flags.bool('detail') }),
   run: async ({ name, detail }, { endpoints, printer, out }) => {
     const { userGet, roleGet } = AuthService;
-    requireFormat(printer.format, detail ? roleGet.response : userGet.response);
     const response = await endpoints.request(userGet, { name });
     if (!detail) return printer.show(userGet.response, response, { user: name });
     out.print(`User: ${name}`);

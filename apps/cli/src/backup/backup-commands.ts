@@ -19,7 +19,7 @@ import {
   withArchive,
   writeArchivedSnapshot,
 } from '@conclave/migration/archive';
-import type { CommandRunner, Outputs } from '../commands/command.js';
+import { type CommandRunner, type Outputs, withFormats } from '../commands/command.js';
 import { settingOf } from '../connection/connection-settings.js';
 import {
   BACKUP_EXPIRE,
@@ -37,6 +37,7 @@ import {
   EXIT_ERROR,
   ExitError,
   UsageError,
+  formatAdvice,
   describeFileError,
   orUsageError,
   withFileErrors,
@@ -44,6 +45,8 @@ import {
 import { interruptible } from '../subcommand/interruptible.js';
 import { progressBar } from '../terminal/progress-bar.js';
 import { readArchiveSource, readReplayTarget } from './archive-flags.js';
+
+const FORMATS = ['simple', 'table', 'json'];
 
 interface StoreContext extends Outputs {
   readonly source: ArchiveSource & { readonly signal: AbortSignal };
@@ -176,15 +179,13 @@ export function storeCommand(
   table: readonly CliFlag[],
   prepare: (flags: Flags) => Action<StoreContext>,
 ): CommandRunner {
-  return withFileErrors('backup', async ({ args, environment, out, err }) => {
+  const runner = withFileErrors('backup', async ({ args, environment, out, err }) => {
     // Scripts pass the connection flags to every subcommand.
     const flags = orUsageError(readFlags(args, [...table, ...CONNECTION]));
     const [word] = flags.words;
     if (word !== undefined) throw new UsageError(`unexpected argument ${word}; use --from URL`);
     const format = settingOf(flags, environment, 'write-out');
-    if (!['simple', 'table', 'json'].includes(format)) {
-      throw new UsageError(`--write-out must be simple, table or json, got "${format}"`);
-    }
+    if (!FORMATS.includes(format)) throw new UsageError(formatAdvice(FORMATS, format));
     const isJson = format === 'json';
     const source = readArchiveSource(
       flags,
@@ -203,6 +204,7 @@ export function storeCommand(
       return error.exitCode;
     }
   });
+  return withFormats(FORMATS, runner);
 }
 
 function errorJson(error: unknown): object {

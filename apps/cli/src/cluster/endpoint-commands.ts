@@ -10,7 +10,7 @@ import { endpointNames, settingOf } from '../connection/connection-settings.js';
 import { DEFRAG, ENDPOINTS, HASHKV } from '../flags/flag-table.js';
 import { numberOf } from '../flags/parse-flags.js';
 import { enumName, goDuration } from '../print/go-format.js';
-import { unsupportedFormat } from '../print/printer.js';
+import { formatsExcept } from '../print/printer.js';
 import { EXIT_ERROR, ExitError, failureText } from '../subcommand/errors.js';
 import {
   type CommandArguments,
@@ -67,14 +67,8 @@ export async function endpointsOf(
 /** The key is arbitrary: any linearizable read needs a quorum. */
 const KEY = encodeUtf8('health');
 
-/** Returns the endpoints of a subcommand that prints a list, which has no protobuf encoding. */
-function listedEndpoints(
-  options: EndpointSelection,
-  context: EtcdctlContext,
-): Promise<readonly NamedEndpoint[]> {
-  if (context.printer.format === 'protobuf') throw unsupportedFormat('protobuf');
-  return endpointsOf(options, context);
-}
+/** A list of endpoints has no protobuf encoding. */
+const LIST_FORMATS = formatsExcept('protobuf');
 
 /** Queries each endpoint in turn, prints each failure, and returns the last failure's message. */
 async function queryEach<T>(
@@ -88,7 +82,7 @@ async function queryEach<T>(
 }> {
   const responses: EndpointResponse<T>[] = [];
   let failure: string | null = null;
-  for (const { name, url } of await listedEndpoints(options, context)) {
+  for (const { name, url } of await endpointsOf(options, context)) {
     try {
       responses.push({ endpoint: name, response: await send(url) });
     } catch (error) {
@@ -101,7 +95,7 @@ async function queryEach<T>(
 
 export const statusCommand = etcdctlCommand({
   flags: ENDPOINTS,
-
+  formats: LIST_FORMATS,
   read: readEndpoints,
   run: async (options, context) => {
     const { responses, failure } = await queryEach(options, context, 'status', (url) =>
@@ -114,7 +108,7 @@ export const statusCommand = etcdctlCommand({
 
 export const hashKvCommand = etcdctlCommand({
   flags: HASHKV,
-
+  formats: LIST_FORMATS,
   read: (line, call) => ({ ...readEndpoints(line, call), revision: numberOf(line.flags, 'rev') }),
   run: async ({ revision, ...options }, context) => {
     const { responses, failure } = await queryEach(options, context, 'hash', (url) =>
@@ -127,11 +121,11 @@ export const hashKvCommand = etcdctlCommand({
 
 export const healthCommand = etcdctlCommand<EndpointSelection>({
   flags: ENDPOINTS,
-
+  formats: LIST_FORMATS,
   read: readEndpoints,
   run: async (options, context) => {
     const rows = await Promise.all(
-      (await listedEndpoints(options, context)).map((endpoint) => healthOf(endpoint, context)),
+      (await endpointsOf(options, context)).map((endpoint) => healthOf(endpoint, context)),
     );
     showHealth(rows, context);
     if (rows.some(({ error }) => error !== '')) {

@@ -14,7 +14,7 @@ import {
 import type { CommandCall, CommandRunner } from '../commands/command.js';
 import { MEMBER } from '../flags/flag-table.js';
 import { isSerializable } from '../flags/parse-flags.js';
-import { unsupportedFormat } from '../print/printer.js';
+import { formatsExcept } from '../print/printer.js';
 import { memberChangeText } from '../print/simple.js';
 import { ArgumentError } from '../subcommand/errors.js';
 import {
@@ -155,7 +155,7 @@ export const memberRemoveCommand = etcdctlCommand({
 
 export const memberReplaceCommand = etcdctlCommand<MemberReplaceOptions>({
   flags: MEMBER,
-
+  formats: formatsExcept('table'),
   read: (line, call) => ({
     member: memberOf(line, call),
     name: line.flags.text('name'),
@@ -163,8 +163,6 @@ export const memberReplaceCommand = etcdctlCommand<MemberReplaceOptions>({
     force: line.flags.bool('force'),
     waitMs: waitMsOf(line),
   }),
-  run: (options, { endpoints, out, err, printer }: EtcdctlContext) => {
-    if (printer.format === 'table') throw unsupportedFormat(printer.format);
-    return replaceMember(options, endpoints, { print: out.print, log: err.print });
-  },
+  run: (options, { endpoints, out, err }: EtcdctlContext) =>
+    replaceMember(options, endpoints, { print: out.print, log: err.print }),
 });

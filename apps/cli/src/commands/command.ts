@@ -50,7 +50,15 @@ export interface CommandCall extends Invocation {
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Runs a subcommand and returns its exit code. */
-export type CommandRunner = (call: CommandCall) => Promise<number>;
+export interface CommandRunner {
+  (call: CommandCall): Promise<number>;
+  /** The values of `--write-out` that it accepts, for completion. The default is `simple`. */
+  readonly formats?: readonly string[];
+}
+
+export function withFormats(formats: readonly string[], run: CommandRunner): CommandRunner {
+  return Object.assign(run, { formats });
+}
 
 export interface Command {
   /** The name: `member add`. */

@@ -25,6 +25,11 @@ export const runComplete: CommandRunner = async (call) => {
         return [[], DIRECTORIES];
       case 'these':
         return [completion.candidates, NO_FILES];
+      case 'format': {
+        const { formats = ['simple'] } = await completion.command.load();
+        const matching = formats.filter((format) => format.startsWith(completion.typed));
+        return [matching.map((text) => ({ text, about: '' })), NO_FILES];
+      }
       default: {
         const { clusterCandidates } = await import('./cluster-candidates.js');
         const isEtcdctl = call.program === 'etcdctl' || line[0] === 'etcdctl';

@@ -1,4 +1,5 @@
 import { COMMANDS } from '../commands/command-table.js';
+import { TestCli } from '../testing/cli.js';
 import { completionAt } from './complete.js';
 
 /** `line` is the text before the cursor, without the program name. */
@@ -15,8 +16,16 @@ describe('completion', () => {
     ['role --user u:p del', 'delete'],
     ['member list --cons', '--consistency'],
     ['member list --consistency ', 'l s'],
-    ['member list -w ', 'simple json fields protobuf table'],
-    ['member list --write-out=t', 'table'],
+    ['-w ', 'simple json'],
+    ['get a b ', ''],
+    ['del --prefix a ', ''],
+    ['del --prefix ', 'key'],
+    ['watch a -- ', ''],
+    ['role grant-permission r read a b ', ''],
+    ['role revoke-permission r a --from-key ', ''],
+    ['certs --e', ''],
+    ['migrate --stop', ''],
+    ['migrate switch --st', '--stop-writes'],
     ['certs init --days 3 ', 'dir'],
     ['snapshot restore f --data-dir ', 'dir'],
     ['snapshot restore ', 'file'],
@@ -36,5 +45,34 @@ describe('completion', () => {
     ['no such ', ''],
   ])('completes %p with %p', (line, words) => {
     expect(completion(line)).toBe(words);
+  });
+});
+
+describe('the candidates are accepted by the command', () => {
+  const cli = new TestCli();
+  beforeAll(() => cli.start());
+  afterAll(() => cli.stop());
+
+  async function candidates(line: string): Promise<string[]> {
+    const { out } = await cli.run(['__complete', ...line.split(' ')]);
+    return out.split('\n').slice(0, -2);
+  }
+
+  it.each([
+    ['member list', 'simple json fields protobuf table'],
+    ['get a', 'simple json fields protobuf'],
+    ['lease revoke 1', 'simple json fields'],
+    ['endpoint status', 'simple json fields table'],
+    ['history a', 'simple json'],
+    ['quota list', 'simple json table'],
+    ['snapshot status f', 'simple json table fields'],
+    ['hashkv f', 'simple json fields table'],
+    ['backup list', 'simple table json'],
+  ])('%s offers the formats %p, and lists them for any other', async (line, formats) => {
+    expect((await candidates(`${line} -w `)).join(' ')).toBe(formats);
+    expect(await candidates(`${line} --write-out=j`)).toEqual(['json']);
+    const listed = formats.replaceAll(' ', ', ').replace(/, (\w+)$/, ' or $1');
+    const { err } = await cli.run([...line.split(' '), '-w', 'jsno']);
+    expect(err).toContain(`--write-out must be ${listed} for this command, got jsno`);
   });
 });

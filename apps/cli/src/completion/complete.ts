@@ -10,6 +10,8 @@ export interface Candidate {
 export type Completion =
   | { readonly type: 'these'; readonly candidates: readonly Candidate[] }
   | { readonly type: 'file' | 'dir' }
+  /** The subcommand has to be loaded, to find its output formats. */
+  | { readonly type: 'format'; readonly command: Command; readonly typed: string }
   /** The cluster has to be queried. */
   | { readonly type: 'key' | 'member' | 'user' | 'role' | 'quota' | 'endpoint' };
 
@@ -17,10 +19,11 @@ export type Completion =
 const VALUES: Readonly<Record<string, ArgumentKind>> = {
   FILE: 'file',
   DIR: 'dir',
-  FORMAT: ['simple', 'json', 'fields', 'protobuf', 'table'],
   ORDER: ['ASCEND', 'DESCEND'],
   FIELD: ['CREATE', 'KEY', 'MODIFY', 'VALUE', 'VERSION'],
 };
+
+const RANGE_FLAGS = ['prefix', 'from-key', 'glob'];
 
 const NOTHING: Completion = { type: 'these', candidates: [] };
 const HELP: CliFlag = {
@@ -37,11 +40,11 @@ export function completionAt(words: readonly string[], commands: readonly Comman
   const typed = words.at(-1) ?? '';
   const state = new LineState(shown);
   for (const word of words.slice(0, -1)) state.pass(word);
-  if (state.flag !== null) return ofKind(valueKind(state.flag), typed);
+  if (state.flag !== null) return valuesFor(state, state.flag, typed);
   const [, name, value] = /^--([^=]+)=([\s\S]*)$/.exec(typed) ?? [];
   if (name !== undefined && value !== undefined && !state.isLiteral) {
     const flag = state.flagOf(name);
-    return flag === null ? NOTHING : ofKind(valueKind(flag), value);
+    return flag === null ? NOTHING : valuesFor(state, flag, value);
   }
   if (typed.startsWith('-') && !state.isLiteral) return flagsFor(state, typed);
   return state.next(typed);
@@ -56,6 +59,8 @@ class LineState {
   #depth = 0;
   /** The number of positional arguments after the subcommand's name. */
   #passed = 0;
+  /** True after a flag such as `--prefix`, which excludes a range end. */
+  #hasRangeFlag = false;
   /** The flag whose value comes next. */
   flag: CliFlag | null = null;
   /** True after `--`. */
@@ -73,6 +78,7 @@ class LineState {
     else if (!word.includes('=')) {
       const flag = this.flagOf(word.replace(/^--?/, ''));
       this.flag = flag !== null && flag.value !== '' ? flag : null;
+      this.#hasRangeFlag ||= RANGE_FLAGS.includes(flag?.name ?? '');
     }
   }
 
@@ -86,13 +92,15 @@ class LineState {
   }
 
   /** The subcommand that the words so far name, if any. */
-  get #called(): Command | null {
+  get called(): Command | null {
     return this.#commands.find(({ path }) => path.split(' ').length === this.#depth) ?? null;
   }
 
   flags(): readonly CliFlag[] {
-    const called = this.#called;
-    if (called === null) return [...CONNECTION, HELP];
+    const called = this.called;
+    if (called === null) {
+      return [...(this.#commands.some(({ connects }) => connects) ? CONNECTION : []), HELP];
+    }
     return [...(called.flags ?? []), ...(called.connects ? CONNECTION : []), HELP];
   }
 
@@ -101,11 +109,15 @@ class LineState {
   }
 
   next(typed: string): Completion {
-    const called = this.#called;
+    const called = this.called;
     const candidates = this.#passed > 0 ? [] : this.#subcommands(typed);
     if (candidates.length > 0 || called === null) return { type: 'these', candidates };
     const { words = ['none'] } = called;
-    return ofKind(words[Math.min(this.#passed, words.length - 1)] ?? 'none', typed);
+    const kind = words[Math.min(this.#passed, words.length - 1)] ?? 'none';
+    // After `watch KEY --`, the words are a command.
+    const takesNoEnd = this.#hasRangeFlag || (this.isLiteral && called.usage.includes('[-- '));
+    const isEnd = kind === 'key' && words[this.#passed - 1] === 'key';
+    return isEnd && takesNoEnd ? NOTHING : ofKind(kind, typed);
   }
 
   #subcommands(typed: string): readonly Candidate[] {
@@ -138,6 +150,14 @@ function flagsFor(state: LineState, typed: string): Completion {
     .map(({ name, help }) => ({ text: `--${name}`, about: help }))
     .filter(({ text }) => text.startsWith(typed));
   return { type: 'these', candidates };
+}
+
+function valuesFor({ called }: LineState, flag: CliFlag, typed: string): Completion {
+  if (flag.name !== 'write-out') return ofKind(valueKind(flag), typed);
+  // Before the subcommand is known, these are the formats that apply to nearly all.
+  return called === null
+    ? ofKind(['simple', 'json'], typed)
+    : { type: 'format', command: called, typed };
 }
 
 function valueKind({ name, value }: CliFlag): ArgumentKind | 'endpoint' {

@@ -12,9 +12,10 @@ import {
   hashSnapshotFile,
   migrateStorage,
 } from '@conclave/migration/offline';
+import { withFormats } from '../commands/command.js';
 import { FILE_HASH, MIGRATE_STORAGE, WRITE_OUT } from '../flags/flag-table.js';
 import { numberOf, readEtcdctlFlags } from '../flags/parse-flags.js';
-import { type OutputFormat, readFormat, unsupportedFormat } from '../print/printer.js';
+import { type OutputFormat, formatsExcept, readFormat } from '../print/printer.js';
 import { rowLines } from '../print/table.js';
 import {
   ArgumentError,
@@ -27,22 +28,26 @@ import { unusedHandler } from '../subcommand/unused-arguments.js';
 import type { Output } from '../terminal/output.js';
 import { progressBar } from '../terminal/progress-bar.js';
 
-export const runFileHash = withEtcdctlErrors(async (call) => {
-  const flags = readEtcdctlFlags(call.args, [...FILE_HASH, ...WRITE_OUT]);
-  const [file, ...more] = flags.words;
-  if (file === undefined || more.length > 0) {
-    const count = flags.words.length;
-    throw new ExitError(`accepts 1 arg(s), received ${count}`, EXIT_ERROR);
-  }
-  const form = readFormat(flags.text('write-out'));
-  if (form === 'protobuf') throw unsupportedFormat(form);
-  const bar = progressBar('reading', call.err);
-  const hash = await hashSnapshotFile(file, numberOf(flags, 'rev'), bar.show).finally(() =>
-    bar.end(),
-  );
-  for (const line of hashLines(hash, form)) call.out.line(line);
-  call.out.flush();
-});
+const HASH_FORMATS = formatsExcept('protobuf');
+
+export const runFileHash = withFormats(
+  HASH_FORMATS,
+  withEtcdctlErrors(async (call) => {
+    const flags = readEtcdctlFlags(call.args, [...FILE_HASH, ...WRITE_OUT]);
+    const [file, ...more] = flags.words;
+    if (file === undefined || more.length > 0) {
+      const count = flags.words.length;
+      throw new ExitError(`accepts 1 arg(s), received ${count}`, EXIT_ERROR);
+    }
+    const form = readFormat(flags.text('write-out'), HASH_FORMATS);
+    const bar = progressBar('reading', call.err);
+    const hash = await hashSnapshotFile(file, numberOf(flags, 'rev'), bar.show).finally(() =>
+      bar.end(),
+    );
+    for (const line of hashLines(hash, form)) call.out.line(line);
+    call.out.flush();
+  }),
+);
 
 function hashLines(found: FileHash, form: OutputFormat): readonly string[] {
   const { hash, hashRevision, compactRevision } = found;

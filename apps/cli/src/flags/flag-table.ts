@@ -12,7 +12,7 @@ export interface CliFlag extends Flag {
 }
 
 /** The placeholder determines the type of a flag. All other placeholders mean a string. */
-const TYPES = { '': 'bool', N: 'int', DURATION: 'duration' } as const;
+const TYPES = { '': 'bool', N: 'int', TTL: 'int', DURATION: 'duration' } as const;
 
 type Row = readonly [
   name: string,
@@ -204,7 +204,7 @@ export const LEASE_TTL = flagsOf([['keys', '', '', 'also list the keys attached 
 export const LEASE_KEEP_ALIVE = flagsOf([['once', '', '', 'renew the lease once and exit']]);
 
 export const LOCK = flagsOf([
-  ['ttl', 'N', '10', 'session TTL in seconds; the lock is released if the session expires'],
+  ['ttl', 'TTL', '10', 'seconds, or a duration, after which an unrenewed lock is released'],
 ]);
 
 export const ELECT = flagsOf([

@@ -23,7 +23,8 @@ export type Flags = CommandLine<KnownFlag>;
 export function readEtcdctlFlags(args: readonly string[], table: readonly CliFlag[]): Flags {
   const flags = parse(args, table, {
     attachedValues: true,
-    check: (flag, value) => {
+    check: (flag, given) => {
+      const value = flag.value === 'TTL' ? inSeconds(given) : given;
       const reason = pflagValueError(flag, value);
       if (reason === null) return accept(flag, value);
       const names = flag.short === undefined ? `--${flag.name}` : `-${flag.short}, --${flag.name}`;
@@ -104,6 +105,12 @@ export function numberOf(flags: Flags, name: FlagName<KnownFlag, 'int'>): number
   if (typeof value === 'string') return 0;
   const max = BigInt(Number.MAX_SAFE_INTEGER);
   return Number(value > max ? max : value < -max ? -max : value);
+}
+
+/** Converts a TTL such as `10m` to seconds. Returns any other text unchanged, including `1.5s`. */
+export function inSeconds(ttl: string): string {
+  const ms = Math.round(parseDurationMs(ttl) ?? 0);
+  return ms > 0 && ms % 1_000 === 0 ? String(ms / 1_000) : ttl;
 }
 
 /** Reads `--consistency`. */

@@ -1,8 +1,8 @@
-/** Suggests the flag or URL that fixes a failed connection or a rejected anonymous request. */
+/** Explains a failed connection, a rejected anonymous request, or a timeout without a quorum. */
 import { connect } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { Status } from '@conclave/base';
-import { EtcdError } from '@conclave/wire';
+import { EMPTY_BYTES, Status } from '@conclave/base';
+import { EtcdError, MaintenanceService } from '@conclave/wire';
 import { type CallFailure, recentFailures } from './failure-log.js';
 
 /** The texts of OpenSSL and of Go's x509 package for a chain that ends in no trusted CA. */
@@ -11,6 +11,10 @@ const UNKNOWN_CA =
 /** The TLS alerts with which servers reject a missing or untrusted client certificate. */
 const CLIENT_CERTIFICATE_REJECTED =
   /tls: (certificate required|bad certificate|unknown ca|handshake failure)/;
+
+const NO_QUORUM =
+  'the endpoint has no leader, so the cluster has lost quorum or the endpoint is cut off from it. ' +
+  'Run `conclavectl doctor` to see which members are down.';
 
 /** Returns the hints for the calls that have failed in this process, without duplicates. */
 export async function connectionHints(): Promise<readonly string[]> {
@@ -23,6 +27,7 @@ export async function hintFor(failure: CallFailure): Promise<string | null> {
   const flag = (name: string): string => `--${flagPrefix}${name}`;
   if (message === EtcdError.USER_EMPTY)
     return `authentication is enabled. Pass ${flag('user')} NAME[:PASSWORD].`;
+  if (await lacksLeader(failure)) return NO_QUORUM;
   if (isFromServer || code !== Status.UNAVAILABLE) return null;
   if (UNKNOWN_CA.test(message)) {
     return `pass the CA certificate that signed the server's certificate with ${flag('cacert')} FILE.`;
@@ -43,6 +48,24 @@ export async function hintFor(failure: CallFailure): Promise<string | null> {
     return `this endpoint does not use TLS. Use http://${address}.`;
   }
   return tls === 'client-certificate-required' && !hasClientCertificate ? certificateHint : null;
+}
+
+/** After a timeout, checks whether the endpoint has a leader. The check needs no credentials. */
+async function lacksLeader({ code, message, reconnect }: CallFailure): Promise<boolean> {
+  if (message === EtcdError.NO_LEADER) return true;
+  const isTimeout = code === Status.DEADLINE_EXCEEDED || message.startsWith(EtcdError.TIMEOUT);
+  if (!isTimeout || reconnect === undefined) return false;
+  const channel = reconnect();
+  const options = { metadata: new Map([['hasleader', 'true']]), timeoutMs: PROBE_TIMEOUT_MS };
+  try {
+    const { path, response } = MaintenanceService.status;
+    const status = response.decode(await channel.unary(path, EMPTY_BYTES, options));
+    return status.leader === 0n;
+  } catch (error) {
+    return (error as Error).message === EtcdError.NO_LEADER;
+  } finally {
+    channel.close();
+  }
 }
 
 // Finds out how a port responds to an anonymous HTTP or HTTPS request. Probes send no credentials.

@@ -27,6 +27,8 @@ export interface CallFailure extends HintContext {
   readonly message: string;
   /** True if the server returned the error, false if the connection failed. */
   readonly isFromServer: boolean;
+  /** Opens a new channel to the endpoint, with the same TLS settings. */
+  readonly reconnect?: () => GrpcChannel;
 }
 
 /** By endpoint URL, for the endpoints whose most recent call failed. */
@@ -37,13 +39,13 @@ export function recentFailures(): readonly CallFailure[] {
 }
 
 export class ObservedChannel extends GrpcChannel {
-  readonly #context: HintContext;
+  readonly #context: HintContext & Pick<CallFailure, 'reconnect'>;
   /** Closing the channel ends its calls, which is not a failure of the endpoint. */
   #isClosed = false;
 
   constructor(url: string, options: GrpcChannelOptions, context: HintContext) {
     super(url, options);
-    this.#context = context;
+    this.#context = { ...context, reconnect: () => new GrpcChannel(url, options) };
   }
 
   override open(

@@ -4,7 +4,7 @@ import type { Client, Lease } from '@conclave/sdk';
 import { EtcdError, LeaseKeepAliveResponse, LeaseService } from '@conclave/wire';
 import { isUnavailable } from '../connection/endpoints.js';
 import { LEASE_KEEP_ALIVE, LEASE_TTL } from '../flags/flag-table.js';
-import { parseGoInt } from '../flags/parse-flags.js';
+import { inSeconds, parseGoInt } from '../flags/parse-flags.js';
 import { leaseText } from '../print/simple.js';
 import {
   ArgumentError,
@@ -33,8 +33,15 @@ export const grantCommand = rpcCommand(
   LeaseService.leaseGrant,
   [],
   ({ words }) => {
-    const ttl = parseGoInt(onlyWord(words, 'lease grant command needs TTL argument'), 10);
-    if (typeof ttl === 'string') throw new ArgumentError(`bad TTL (${ttl})`);
+    const ttl = parseGoInt(
+      inSeconds(onlyWord(words, 'lease grant command needs TTL argument')),
+      10,
+    );
+    if (typeof ttl === 'string')
+      throw new ArgumentError(
+        `bad TTL (${ttl})`,
+        'TTL must be whole seconds, such as 90, 90s or 10m.',
+      );
     return [{ TTL: Number(ttl) }];
   },
   [EXIT_ERROR, 'failed to grant lease'],

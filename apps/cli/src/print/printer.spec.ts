@@ -19,7 +19,7 @@ import {
 import { Output } from '../terminal/output.js';
 import { goQuote } from './go-format.js';
 import type { PrintDetails } from './print-buffer.js';
-import { type OutputFormat, Printer, requireFormat } from './printer.js';
+import { type OutputFormat, Printer, formatsOf, readFormat } from './printer.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-print-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -122,11 +122,11 @@ test('prints IDs in hex in the JSON of membership responses', () => {
 });
 
 test('rejects an unsupported format with the message of etcdctl', () => {
-  expect(() => requireFormat('table', RangeResponse)).toThrow(
+  expect(() => readFormat('table', formatsOf(RangeResponse))).toThrow(
     'table not supported as output format',
   );
-  expect(() => requireFormat('protobuf', LeaseRevokeResponse)).toThrow('not supported');
-  expect(() => requireFormat('table', MemberListResponse)).not.toThrow();
+  expect(() => readFormat('protobuf', formatsOf(LeaseRevokeResponse))).toThrow('not supported');
+  expect(() => readFormat('table', formatsOf(MemberListResponse))).not.toThrow();
 });
 
 test('quotes strings as Go does', () => {

@@ -9,7 +9,7 @@ import {
   ResponseHeader,
   WatchResponse,
 } from '@conclave/wire';
-import { EXIT_BAD_FEATURE, ExitError } from '../subcommand/errors.js';
+import { EXIT_BAD_FEATURE, ExitError, formatAdvice } from '../subcommand/errors.js';
 import type { Output } from '../terminal/output.js';
 import { FIELDS } from './fields.js';
 import { writeJson } from './json.js';
@@ -20,15 +20,17 @@ import { TABLES } from './table.js';
 export const OUTPUT_FORMATS = ['simple', 'json', 'fields', 'protobuf', 'table'] as const;
 export type OutputFormat = (typeof OUTPUT_FORMATS)[number];
 
-/** Parses the value of `--write-out`. */
-export function readFormat(text: string): OutputFormat {
-  const format = OUTPUT_FORMATS.find((known) => known === text);
-  if (format === undefined) throw new ExitError('unsupported output format', EXIT_BAD_FEATURE);
-  return format;
+/** Parses the value of `--write-out`, with etcdctl's errors. */
+export function readFormat(text: string, accepted: readonly OutputFormat[]): OutputFormat {
+  const format = accepted.find((known) => known === text);
+  if (format !== undefined) return format;
+  const isKnown = OUTPUT_FORMATS.some((known) => known === text);
+  const message = isKnown ? `${text} not supported as output format` : 'unsupported output format';
+  throw new ExitError(message, EXIT_BAD_FEATURE, formatAdvice(accepted, text));
 }
 
-export function unsupportedFormat(format: OutputFormat): ExitError {
-  return new ExitError(`${format} not supported as output format`, EXIT_BAD_FEATURE);
+export function formatsExcept(excluded: OutputFormat): readonly OutputFormat[] {
+  return OUTPUT_FORMATS.filter((format) => format !== excluded);
 }
 
 const BY_KIND: Readonly<Record<Exclude<OutputFormat, 'json' | 'protobuf'>, Writers>> = {
@@ -37,17 +39,12 @@ const BY_KIND: Readonly<Record<Exclude<OutputFormat, 'json' | 'protobuf'>, Write
   table: TABLES,
 };
 
-/** Throws if etcdctl cannot print this type of response in `form`. */
-export function requireFormat(
-  format: OutputFormat,
-  response: Pick<Codec<unknown>, 'typeName'>,
-): void {
-  const isSupported =
-    format === 'json' ||
-    (format === 'protobuf'
-      ? response.typeName !== LeaseRevokeResponse.typeName
-      : BY_KIND[format].has(response.typeName));
-  if (!isSupported) throw unsupportedFormat(format);
+/** Returns the formats in which etcdctl can print this type of response. */
+export function formatsOf({ typeName }: Pick<Codec<unknown>, 'typeName'>): readonly OutputFormat[] {
+  return OUTPUT_FORMATS.filter((format) => {
+    if (format === 'protobuf') return typeName !== LeaseRevokeResponse.typeName;
+    return format === 'json' || BY_KIND[format].has(typeName);
+  });
 }
 
 export class Printer {
@@ -62,15 +59,15 @@ export class Printer {
     this.#out = out;
   }
 
-  /** Prints immediately. The response must support the format; see `requireFormat`. */
+  /** Prints immediately. The response must support the format; see `formatsOf`. */
   show<T extends object>(codec: Codec<T>, message: T, details: PrintDetails = {}): void {
     const buffer = new PrintBuffer(this.hex, this.#out, details);
     if (this.format === 'json') writeJson(codec.typeName, message, buffer);
     else if (this.format === 'protobuf') writeProtobuf(codec, message, buffer);
     else {
       const write = BY_KIND[this.format].get(codec.typeName) as Writer<T> | undefined;
-      if (write === undefined) throw unsupportedFormat(this.format);
-      write(message, buffer);
+      if (write === undefined) readFormat(this.format, formatsOf(codec));
+      else write(message, buffer);
     }
     buffer.end();
   }

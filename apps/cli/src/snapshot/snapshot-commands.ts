@@ -4,12 +4,13 @@ import { type RestoreOptions, restoreSnapshot } from '@conclave/migration';
 import { type DatabaseStatus, readSnapshotStatus } from '@conclave/migration/offline';
 import { downloadSnapshot } from '@conclave/migration/online';
 import type { CheckedBackup } from '@conclave/storage';
+import { withFormats } from '../commands/command.js';
 import { readConnection, settingOf } from '../connection/connection-settings.js';
 import { Endpoints } from '../connection/endpoints.js';
 import { CONNECTION, RESTORE } from '../flags/flag-table.js';
 import { type Flags, readFlags } from '../flags/parse-flags.js';
 import { rowLines } from '../print/table.js';
-import { UsageError, orUsageError, withFileErrors } from '../subcommand/errors.js';
+import { UsageError, formatAdvice, orUsageError, withFileErrors } from '../subcommand/errors.js';
 import { progressBar } from '../terminal/progress-bar.js';
 import { newMemberLines, readRestoredMember } from './new-member-flags.js';
 
@@ -31,23 +32,21 @@ export const snapshotSave = withFileErrors('snapshot', async ({ args, environmen
   }
 });
 
-export const snapshotStatus = withFileErrors(
-  'snapshot',
-  async ({ args, environment, out, err }) => {
+export const STATUS_FORMATS = ['simple', 'json', 'table', 'fields'] as const;
+
+export const snapshotStatus = withFormats(
+  STATUS_FORMATS,
+  withFileErrors('snapshot', async ({ args, environment, out, err }) => {
     const flags = orUsageError(readFlags(args, CONNECTION));
     const file = fileArgument(flags, 'status');
     const text = settingOf(flags, environment, 'write-out');
     const format = STATUS_FORMATS.find((known) => known === text);
-    if (format === undefined) {
-      throw new UsageError(
-        `--write-out must be one of ${STATUS_FORMATS.join(', ')}, got "${text}"`,
-      );
-    }
+    if (format === undefined) throw new UsageError(formatAdvice(STATUS_FORMATS, text));
     const bar = progressBar('reading', err);
     const status = await readSnapshotStatus(file, bar.show).finally(() => bar.end());
     const lines = 'head' in status ? statusLines(status, format) : etcdLines(status, format);
     for (const line of lines) out.line(line);
-  },
+  }),
 );
 
 export const snapshotRestore = withFileErrors('snapshot', async ({ args, out, err }) => {
@@ -71,7 +70,6 @@ function fileArgument(flags: Flags, subcommand: string): string {
 
 // The output of `snapshot status`.
 
-export const STATUS_FORMATS = ['simple', 'json', 'table', 'fields'] as const;
 type StatusFormat = (typeof STATUS_FORMATS)[number];
 
 /** For an etcd snapshot, as etcdutl prints it. */

@@ -123,3 +123,9 @@ export function describeFileError(error: unknown): string {
   const advice = code === 'ENOENT' ? '; check the path' : '';
   return `cannot ${operation} ${file}: ${reason}${advice}`;
 }
+
+/** The message for a value of `--write-out` that is not one of `formats`. */
+export function formatAdvice(formats: readonly string[], given: string): string {
+  const accepted = `${formats.slice(0, -1).join(', ')} or ${formats.at(-1)}`;
+  return `--write-out must be ${accepted} for this command, got ${given}`;
+}

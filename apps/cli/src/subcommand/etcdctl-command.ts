@@ -5,7 +5,7 @@
 import { decodeUtf8 } from '@conclave/base';
 import { parseBool } from '@conclave/process';
 import type { Codec, MethodDescriptor } from '@conclave/wire';
-import type { CommandCall, CommandRunner } from '../commands/command.js';
+import { type CommandCall, type CommandRunner, withFormats } from '../commands/command.js';
 import {
   type ConnectionSettings,
   readConnection,
@@ -15,7 +15,13 @@ import { Endpoints } from '../connection/endpoints.js';
 import { CONNECTION, type CliFlag } from '../flags/flag-table.js';
 import { type Flags, argumentBytes, readEtcdctlFlags } from '../flags/parse-flags.js';
 import type { PrintDetails } from '../print/print-buffer.js';
-import { Printer, readFormat, requireFormat } from '../print/printer.js';
+import {
+  OUTPUT_FORMATS,
+  type OutputFormat,
+  Printer,
+  formatsOf,
+  readFormat,
+} from '../print/printer.js';
 import type { Output } from '../terminal/output.js';
 import { ArgumentError, orElse, withEtcdctlErrors } from './errors.js';
 import { checkUnused } from './unused-arguments.js';
@@ -39,6 +45,8 @@ export interface EtcdctlCommand<T> {
   readonly flags?: readonly CliFlag[];
   /** The type of response that it prints, to validate `--write-out`. */
   readonly responseType?: Pick<Codec<unknown>, 'typeName'>;
+  /** The accepted values of `--write-out` if there is no `responseType`. The default is all. */
+  readonly formats?: readonly OutputFormat[];
   /** Validates the arguments. Throws an `ExitError`. */
   read(line: CommandArguments, call: CommandCall): T;
   /** If it returns true, the command succeeds without reading the connection settings. */
@@ -48,7 +56,9 @@ export interface EtcdctlCommand<T> {
 }
 
 export function etcdctlCommand<T>(command: EtcdctlCommand<T>): CommandRunner {
-  return withEtcdctlErrors(async (call) => {
+  const { responseType } = command;
+  const formats = responseType ? formatsOf(responseType) : (command.formats ?? OUTPUT_FORMATS);
+  const runner = withEtcdctlErrors(async (call) => {
     const flags = readEtcdctlFlags(call.args, [...CONNECTION, ...(command.flags ?? [])]);
     const options = command.read({ flags, words: argumentBytes(flags.words) }, call);
     checkUnused(call, flags, command.flags ?? []);
@@ -56,8 +66,7 @@ export function etcdctlCommand<T>(command: EtcdctlCommand<T>): CommandRunner {
     const { out, err, environment } = call;
     const connection = readConnection(flags, environment);
     if (typeof connection === 'string') throw new ArgumentError(connection);
-    const format = readFormat(settingOf(flags, environment, 'write-out'));
-    if (command.responseType !== undefined) requireFormat(format, command.responseType);
+    const format = readFormat(settingOf(flags, environment, 'write-out'), formats);
     const hex = parseBool(settingOf(flags, environment, 'hex')) === true;
     const printer = new Printer(format, hex, out);
     const endpoints = new Endpoints(connection);
@@ -67,6 +76,7 @@ export function etcdctlCommand<T>(command: EtcdctlCommand<T>): CommandRunner {
       endpoints.close();
     }
   });
+  return withFormats(formats, runner);
 }
 
 /** Defines a subcommand that sends one request and prints the response. See `orElse` for `failure`. */

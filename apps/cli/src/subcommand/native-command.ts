@@ -1,6 +1,6 @@
 /** The common part of the subcommands that use a cluster and that etcdctl does not have. */
 import { EMPTY_BYTES, encodeUtf8, prefixRangeEnd } from '@conclave/base';
-import type { CommandCall, CommandRunner } from '../commands/command.js';
+import { type CommandCall, type CommandRunner, withFormats } from '../commands/command.js';
 import {
   type ConnectionSettings,
   readConnection,
@@ -11,7 +11,7 @@ import { CONNECTION, type CliFlag } from '../flags/flag-table.js';
 import { type Flags, readFlags } from '../flags/parse-flags.js';
 import { ALL_KEYS, type KeyRange } from '../keys/key-selection.js';
 import { type Colours, coloursFor } from '../terminal/output.js';
-import { UsageError, orUsageError, withEtcdctlErrors } from './errors.js';
+import { UsageError, formatAdvice, orUsageError, withEtcdctlErrors } from './errors.js';
 
 export interface NativeContext extends CommandCall {
   readonly flags: Flags;
@@ -38,20 +38,18 @@ export function nativeCommand(
   run: (context: NativeContext) => Promise<number | void>,
   { failureCode, formats = ['simple', 'json'] }: NativeOptions = {},
 ): CommandRunner {
-  return withEtcdctlErrors(async (call) => {
+  const runner = withEtcdctlErrors(async (call) => {
     const flags = orUsageError(readFlags(call.args, [...CONNECTION, ...ownFlags]));
     const connection = orUsageError(readConnection(flags, call.environment));
     const format = settingOf(flags, call.environment, 'write-out');
-    if (!formats.includes(format)) {
-      const accepted = `${formats.slice(0, -1).join(', ')} or ${formats.at(-1)}`;
-      throw new UsageError(`--write-out must be ${accepted} for this command, got ${format}`);
-    }
+    if (!formats.includes(format)) throw new UsageError(formatAdvice(formats, format));
     const endpoints = new Endpoints(connection);
     const colours = coloursFor(process.stdout.isTTY, call.environment);
     const isJson = format === 'json';
     const context = { ...call, flags, connection, endpoints, colours, format, isJson };
     return run(context).finally(() => endpoints.close());
   }, failureCode);
+  return withFormats(formats, runner);
 }
 
 /** Parses `KEY`, `KEY --prefix`, or no argument for all keys. */

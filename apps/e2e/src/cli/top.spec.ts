@@ -6,6 +6,7 @@ import { encodeUtf8 } from '@conclave/base';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { conclavectl } from '../testing/cluster/membership.js';
 import { type CommandResult, bundle, run } from '../testing/process.js';
+import { TERMINAL } from '../testing/terminal.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { StockEtcd } from '../testing/etcd/stock-etcd.js';
 
@@ -34,32 +35,6 @@ function busyClient(endpoint: string, key: string): void {
 function onTerminal(args: readonly string[], text: string, key: string): Promise<CommandResult> {
   return run('python3', ['-c', TERMINAL, text, key, process.execPath, bundle('cli'), ...args]);
 }
-
-const TERMINAL = `
-import fcntl, os, pty, struct, sys, termios
-text, key, command = sys.argv[1].encode(), sys.argv[2].encode(), sys.argv[3:]
-pid, terminal = pty.fork()
-if pid == 0:
-    fcntl.ioctl(0, termios.TIOCSWINSZ, struct.pack('HHHH', 20, 40, 0, 0))
-    os.execvp(command[0], command)
-seen = b''
-if not text:
-    os.write(terminal, key)
-    key = b''
-while True:
-    try:
-        piece = os.read(terminal, 4096)
-    except OSError:
-        break
-    if not piece:
-        break
-    seen += piece
-    if key and text in seen:
-        os.write(terminal, key)
-        key = b''
-sys.stdout.buffer.write(seen)
-sys.exit(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
-`;
 
 test('shows the busiest prefix and client, also through a gateway, until q is pressed', async () => {
   const cluster = await TestCluster.start({ members: 1, gateways: 1 });

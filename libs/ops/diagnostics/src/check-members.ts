@@ -100,8 +100,10 @@ function checkReachability(
       what: `${memberDisplayName(one)} is unreachable: ${reason}`,
       why: member.isLearner ? 'a learner does not affect quorum' : impactOfFailure(spare),
       cure:
-        'check the end of its log, then restart it with its existing data directory. If its host is permanently lost, run: ' +
-        `conclavectl member replace ${id} --peer-urls http://NEW-ADDRESS:2380`,
+        'check the end of its log, then restart it with its existing data directory. ' +
+        (spare < 0
+          ? 'It cannot be replaced until the cluster has a quorum'
+          : `If its host is permanently lost, run: conclavectl member replace ${id} --peer-urls http://NEW-ADDRESS:2380`),
     },
   ];
 }

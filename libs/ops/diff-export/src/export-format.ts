@@ -64,7 +64,12 @@ function fieldError(fields: JsonFields, name: string): string {
       : `"${name}_base64" must be a padded base64 string`;
   }
   if (encoded !== undefined) return `"${name}" and "${name}_base64" cannot both be set`;
-  return `"${name}" must be a string, got ${truncateText(safeJson(text), EXCERPT_LENGTH)}`;
+  return fieldTypeError(name, 'a string', text);
+}
+
+export function fieldTypeError(name: string, expected: string, value: unknown): string {
+  const got = value === undefined ? 'nothing' : truncateText(safeJson(value), EXCERPT_LENGTH);
+  return `"${name}" must be ${expected}, got ${got}`;
 }
 
 function readHeader(fields: JsonFields): FileRecord {

@@ -117,3 +117,53 @@ test.each<[Uint8Array | string, string]>([
 ])('the error names the cause: %#', async (file, message) => {
   await expect(read(file)).rejects.toThrow(`f: ${message}`);
 });
+
+const consulFile = (field: string): string =>
+  `[{"key":"a","flags":0,"value":""},\n\n{"key":"b",\n${field}\n}]`;
+
+test.each([
+  [
+    consulFile('"flags":"0"'),
+    'line 4: entry 2: "flags" must be a number in a Consul KV export, got "0"',
+  ],
+  [
+    consulFile('"Flags":null'),
+    'line 4: entry 2: "flags" must be a number in a Consul KV export, got null',
+  ],
+  [
+    consulFile('"value":""'),
+    'line 3: entry 2: "flags" must be a number in a Consul KV export, got nothing',
+  ],
+  [consulFile('"flags":0,"value":"?"'), 'line 4: entry 2: "value" must be a base64 string'],
+  [consulFile('"flags":NaN'), 'line 4: not valid JSON: expected a value, found "NaN"'],
+  [consulFile('"flags":01'), 'line 4: not valid JSON: expected a value, found "01"'],
+  [consulFile('flags:0'), 'line 4: not valid JSON: expected a field name in double quotes'],
+  [consulFile('"flags" 0'), 'line 4: not valid JSON: expected ":", found "0"'],
+  [consulFile('"flags":0\n"value":""'), 'line 4: not valid JSON: expected "," or "}"'],
+  [consulFile('"value":"C:\\dir"'), 'line 4: invalid escape at "\\dir""'],
+  [consulFile('"value":"\t"'), 'line 4: a string contains a tab or a control character'],
+  [`${RECORD}\n${RECORD.slice(0, -1)}\n${RECORD}`, 'line 2: not valid JSON: expected "," or "}"'],
+  ['{\n"key":"a",\n"value":5\n}', 'line 3: "value" must be a string, got 5'],
+  ['{"kvs":[\n{"key":"YQ==","value":""},\n{"key":1}]}', 'line 3: entry 2: "key" must be'],
+])('the error names the line within an indented value: %#', async (file, message) => {
+  await expect(read(file)).rejects.toThrow(`f: ${message}`);
+});
+
+test("the field names of Consul's HTTP API are accepted", async () => {
+  expect(await read('[{"Key":"a","Flags":0,"Value":"Yg=="}]')).toEqual(['a=b']);
+});
+
+test('after any one-character edit, the scanner and JSON.parse agree on the syntax', async () => {
+  const file = '{"key":"a\\u00e4\\n",\n"value":"","x":[-1.5e3,{},[],true,null,{"y":0}]}';
+  for (let at = 1; at < file.length - 1; at++) {
+    for (const character of ['', ...'{}[],:"\\0e. ']) {
+      const edited = file.slice(0, at) + character + file.slice(at + 1);
+      const isValid = await Promise.resolve(edited)
+        .then(JSON.parse)
+        .then(Boolean, () => false);
+      const error = await read(edited).then(() => 'f: line 0: missing "key"', String);
+      expect(error).toContain('f: line');
+      if (isValid) expect(error).toMatch(/missing "(key|value)"/);
+    }
+  }
+});

@@ -8,10 +8,11 @@ import {
   type ExportHeader,
   type FileEntry,
   type JsonFields,
+  fieldTypeError,
   isJsonObject,
   readRecord,
 } from './export-format.js';
-import { FileContentError, jsonValuesOf, linesOf } from './json-values.js';
+import { FileContentError, type JsonValue, jsonValuesOf, linesOf } from './json-values.js';
 
 /** Selects the keys to import, and their names in the cluster. */
 export interface PrefixMapping {
@@ -75,9 +76,11 @@ export async function* readImportFile(
     }
   }
   try {
-    for await (const { line, value } of jsonValuesOf(linesOf(countedChunks()))) {
+    for await (const { line, value, lineOf } of jsonValuesOf(linesOf(countedChunks()))) {
       const content = readValue(value);
-      if (typeof content === 'string') throw new FileContentError(`line ${line}: ${content}`);
+      if (typeof content === 'string' || 'reason' in content) {
+        throw rejectionError(content, lineOf);
+      }
       if ('revision' in content) {
         if (head !== null || keys > 0) {
           throw new FileContentError(
@@ -107,8 +110,21 @@ export async function* readImportFile(
   return { head, keys, isSorted, bytes: bytesRead };
 }
 
-/** A string result is the reason why the value is rejected. */
-function readValue(value: unknown): ExportHeader | readonly FileEntry[] | string {
+/**
+ * The reason why a value, or the item of its array at `index`, is rejected. If the reason starts with
+ * the name of a field, the error gives that field's line.
+ */
+type Rejection = string | { readonly index: number; readonly reason: string };
+
+function rejectionError(rejection: Rejection, lineOf: JsonValue['lineOf']): FileContentError {
+  const { index, reason } =
+    typeof rejection === 'string' ? { index: undefined, reason: rejection } : rejection;
+  const line = lineOf(/^"(\w+)"/.exec(reason)?.[1] ?? null, index);
+  const entry = index === undefined ? '' : `entry ${index + 1}: `;
+  return new FileContentError(`line ${line}: ${entry}${reason}`);
+}
+
+function readValue(value: unknown): ExportHeader | readonly FileEntry[] | Rejection {
   if (Array.isArray(value)) return readConsulExport(value);
   if (isEtcdctlResponse(value)) return readEtcdctlResponse(value);
   const record = readRecord(value);
@@ -125,7 +141,7 @@ export function isEtcdctlResponse(value: unknown): value is JsonFields {
 }
 
 /** Reads the output of `etcdctl get -w json`: keys and values are base64, and empty fields are omitted. */
-export function readEtcdctlResponse(response: JsonFields): readonly FileEntry[] | string {
+export function readEtcdctlResponse(response: JsonFields): readonly FileEntry[] | Rejection {
   const { kvs = [], more, count = 0 } = response;
   if (!Array.isArray(kvs) || !kvs.every(isJsonObject)) return '"kvs" must be an array of objects';
   if (more === true) {
@@ -146,30 +162,43 @@ export function readEtcdctlResponse(response: JsonFields): readonly FileEntry[] 
 
 /**
  * Reads the output of `consul kv export`: keys are text and values are base64. Only the "flags"
- * field distinguishes it from an array of records whose values are text.
+ * field distinguishes it from an array of records whose values are text. Consul ignores the case of
+ * field names, and its HTTP API capitalizes them.
  */
-export function readConsulExport(items: readonly unknown[]): readonly FileEntry[] | string {
-  if (items.every(isJsonObject) && items.every((item) => typeof item['flags'] === 'number')) {
-    return readEntries(items, encodeUtf8, 'a non-empty string');
+export function readConsulExport(items: readonly unknown[]): readonly FileEntry[] | Rejection {
+  const records = items.map((item) => {
+    if (!isJsonObject(item)) return null;
+    return Object.fromEntries(Object.entries(item).map(([name, v]) => [name.toLowerCase(), v]));
+  });
+  if (records.length > 0 && records.every((record) => record?.['flags'] === undefined)) {
+    return (
+      'found a JSON array that is not a Consul KV export, because no entry has "flags"; write one ' +
+      `{"key":...,"value":...} object per line, for example with jq -c '.[]'`
+    );
   }
-  return (
-    'found a JSON array that is not a Consul KV export; write one {"key":...,"value":...} object ' +
-    "per line, for example with jq -c '.[]'"
-  );
+  for (const [index, record] of records.entries()) {
+    if (record === null) return { index, reason: 'expected a JSON object' };
+    if (typeof record['flags'] === 'number') continue;
+    return {
+      index,
+      reason: fieldTypeError('flags', 'a number in a Consul KV export', record['flags']),
+    };
+  }
+  return readEntries(records as JsonFields[], encodeUtf8, 'a non-empty string');
 }
 
 function readEntries(
   items: readonly JsonFields[],
   decodeKey: (text: string) => Uint8Array | null,
   expectedKey: string,
-): readonly FileEntry[] | string {
+): readonly FileEntry[] | Rejection {
   const entries: FileEntry[] = [];
   for (const [index, item] of items.entries()) {
     const [keyText, valueText] = [item['key'], item['value'] ?? ''];
     const key = typeof keyText === 'string' && keyText !== '' ? decodeKey(keyText) : null;
-    if (key === null) return `entry ${index + 1}: "key" must be ${expectedKey}`;
+    if (key === null) return { index, reason: fieldTypeError('key', expectedKey, keyText) };
     const value = typeof valueText === 'string' ? decodeBase64(valueText) : null;
-    if (value === null) return `entry ${index + 1}: "value" must be a base64 string`;
+    if (value === null) return { index, reason: '"value" must be a base64 string' };
     entries.push({ key, value });
   }
   return entries;

@@ -1,8 +1,8 @@
 /**
  * Parses a sequence of JSON objects and arrays, each on one line or indented over several.
  *
- * `JSON.parse` does the parsing. The scanner here only finds where each value ends, and recognizes
- * the mistakes that hand-edited files have, for which JavaScript engines give unhelpful errors.
+ * `JSON.parse` does the parsing. The scanner here only finds where each value ends, and checks the
+ * grammar, because the errors of JavaScript engines do not name the line.
  */
 import {
   concatBytes,
@@ -16,6 +16,8 @@ export interface JsonValue {
   /** The line on which the value starts. */
   readonly line: number;
   readonly value: unknown;
+  /** Returns the line of a field, in the value itself or in an item of its outermost array. */
+  lineOf(field: string | null, item?: number): number;
 }
 
 const EXCERPT_LENGTH = 30;
@@ -27,35 +29,36 @@ export async function* jsonValuesOf(lines: AsyncIterable<TextLine>): AsyncGenera
   scanner.end();
 }
 
+const LITERAL = /^(true|false|null|-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?)$/;
+const WORD = /[^ \t,:[\]{}"]+/y;
+
 class JsonScanner {
-  #depth = 0;
+  /** The closing brackets of the open objects and arrays. */
+  #closers: string[] = [];
+  /** What may follow. `separator` is a comma or a closing bracket. */
+  #expected: 'value' | 'name' | 'colon' | 'separator' = 'value';
   /** The lines of the value in progress. */
-  #parts: string[] = [];
+  #lines: TextLine[] = [];
   #length = 0;
-  #startLine = 0;
-  /** The line of the previous token if that was a comma, otherwise 0. */
-  #commaLine = 0;
+  /** The lines on which the items of its outermost array start. */
+  #itemLines: number[] = [];
+  #previous = { character: '', line: 0 };
 
   *scan({ number, text }: TextLine): Generator<JsonValue> {
-    const whole = this.#depth === 0 ? tryParse(text) : undefined;
-    if (whole !== undefined) return yield { line: number, value: whole };
+    const whole = this.#closers.length === 0 ? tryParse(text) : undefined;
+    if (whole !== undefined) return yield { line: number, value: whole, lineOf: () => number };
     let start = 0;
     for (let at = 0; at < text.length; at++) {
       const character = text[at] as string;
       if (character === ' ' || character === '\t') continue;
-      this.#validate(text, at, number);
-      this.#commaLine = character === ',' ? number : 0;
-      if (character === '"') {
-        at = closingQuote(text, at);
-        if (at < 0) throw invalid(number, 'unterminated string; the file may be truncated');
-      } else if (character === '{' || character === '[') {
-        if (this.#depth++ === 0) [this.#startLine, start] = [number, at];
-      } else if ((character === '}' || character === ']') && --this.#depth === 0) {
-        yield this.#finish(text.slice(start, at + 1));
-      }
+      if (this.#closers.length === 0) start = at;
+      at = this.#readToken(text, at, number);
+      this.#previous = { character, line: number };
+      if (this.#closers.length === 0)
+        yield this.#finish({ number, text: text.slice(start, at + 1) });
     }
-    if (this.#depth === 0) return;
-    this.#parts.push(text.slice(start));
+    if (this.#closers.length === 0) return;
+    this.#lines.push({ number, text: text.slice(start) });
     this.#length += text.length - start;
     if (this.#length > LINE_BYTES_MAX) {
       throw invalid(this.#startLine, 'the JSON value is longer than the limit of 256 MiB');
@@ -63,37 +66,90 @@ class JsonScanner {
   }
 
   end(): void {
-    if (this.#depth === 0) return;
+    if (this.#closers.length === 0) return;
     throw invalid(this.#startLine, 'missing closing bracket; the file may be truncated');
   }
 
-  /** Throws if the token at `at` cannot be valid JSON. */
-  #validate(text: string, at: number, line: number): void {
+  get #startLine(): number {
+    return this.#lines[0]?.number ?? 0;
+  }
+
+  /** Returns the position of the token's last character. Throws if the token is not valid here. */
+  #readToken(text: string, at: number, line: number): number {
+    this.#checkCommonMistakes(text, at, line);
+    const character = text[at] as string;
+    const closer = this.#closers.at(-1);
+    const expected = this.#expected;
+    const unexpected = (what: string, onLine = line): FileContentError =>
+      invalid(onLine, `not valid JSON: expected ${what}, found ${excerpt(text, at)}`);
+    const isEmpty = '{['.includes(this.#previous.character);
+    if (character === closer && (expected === 'separator' || isEmpty)) {
+      this.#closers.pop();
+      this.#expected = 'separator';
+    } else if (expected === 'separator') {
+      // The missing character belongs after the previous token, which may be on an earlier line.
+      const onLine = '}]'.includes(character) ? line : this.#previous.line;
+      if (character !== ',') throw unexpected(`"," or "${closer}"`, onLine);
+      this.#expected = closer === '}' ? 'name' : 'value';
+    } else if (expected === 'colon') {
+      if (character !== ':') throw unexpected('":"');
+      this.#expected = 'value';
+    } else if (expected === 'name') {
+      if (character !== '"') throw unexpected('a field name in double quotes');
+      this.#expected = 'colon';
+      return endOfString(text, at, line);
+    } else {
+      const isItem = closer === ']' && this.#closers.length <= 2;
+      if (isItem) this.#itemLines.push(line);
+      this.#expected = character === '{' ? 'name' : character === '[' ? 'value' : 'separator';
+      if (character === '"') return endOfString(text, at, line);
+      if (character === '{' || character === '[') this.#closers.push(character === '{' ? '}' : ']');
+      else {
+        WORD.lastIndex = at;
+        const [word = ''] = WORD.exec(text) ?? [];
+        if (!LITERAL.test(word)) throw unexpected('a value');
+        return at + word.length - 1;
+      }
+    }
+    return at;
+  }
+
+  #checkCommonMistakes(text: string, at: number, line: number): void {
     const character = text[at] as string;
     if (character === '#' || text.startsWith('//', at) || text.startsWith('/*', at)) {
       throw invalid(line, 'JSON does not allow comments; remove the comment');
     }
-    const isTopLevel = this.#depth === 0;
-    if (isTopLevel ? character === ',' : this.#commaLine > 0 && '}]'.includes(character)) {
-      const commaLine = isTopLevel ? line : this.#commaLine;
+    const isTopLevel = this.#closers.length === 0;
+    const followsComma = this.#previous.character === ',';
+    if (isTopLevel ? character === ',' : followsComma && '}]'.includes(character)) {
+      const commaLine = isTopLevel ? line : this.#previous.line;
       throw invalid(commaLine, 'JSON does not allow a trailing comma; remove the comma');
     }
     if (isTopLevel && character !== '{' && character !== '[') {
-      const found = truncateText(text.slice(at, at + 2 * EXCERPT_LENGTH), EXCERPT_LENGTH);
-      throw invalid(line, `expected a JSON object, found "${escapeText(found)}"`);
+      throw invalid(line, `expected a JSON object, found ${excerpt(text, at)}`);
     }
   }
 
-  #finish(last: string): JsonValue {
-    const text = [...this.#parts, last].join('\n');
-    this.#parts = [];
-    this.#length = 0;
-    try {
-      return { line: this.#startLine, value: JSON.parse(text) };
-    } catch (error) {
-      throw invalid(this.#startLine, `not valid JSON: ${escapeText((error as Error).message)}`);
-    }
+  #finish(last: TextLine): JsonValue {
+    const [lines, itemLines] = [[...this.#lines, last], this.#itemLines];
+    [this.#lines, this.#itemLines, this.#length, this.#expected] = [[], [], 0, 'value'];
+    const line = (lines[0] as TextLine).number;
+    const lineOf = (field: string | null, item?: number): number => {
+      const [from = line, to = Infinity] =
+        item === undefined ? [] : itemLines.slice(item, item + 2);
+      if (field === null) return from;
+      const name = new RegExp(`"${field}"\\s*:`, 'i');
+      const found = lines.find(
+        ({ number, text }) => number >= from && number < to && name.test(text),
+      );
+      return found?.number ?? from;
+    };
+    return { line, lineOf, value: JSON.parse(lines.map(({ text }) => text).join('\n')) };
   }
+}
+
+function excerpt(text: string, at: number): string {
+  return `"${escapeText(truncateText(text.slice(at, at + 2 * EXCERPT_LENGTH), EXCERPT_LENGTH))}"`;
 }
 
 function tryParse(text: string): unknown {
@@ -104,13 +160,20 @@ function tryParse(text: string): unknown {
   }
 }
 
-/** Returns the position of the quote that closes the string at `start`, or -1. */
-function closingQuote(text: string, start: number): number {
+/** Returns the position of the quote that closes the string at `start`. Throws if it is invalid. */
+function endOfString(text: string, start: number, line: number): number {
   for (let at = start + 1; at < text.length; at++) {
-    if (text[at] === '"') return at;
-    if (text[at] === '\\') at++;
+    const character = text[at] as string;
+    if (character === '"') return at;
+    if (character < ' ') {
+      throw invalid(line, 'a string contains a tab or a control character; write it as an escape');
+    }
+    if (character !== '\\' || ++at === text.length) continue;
+    if (!/^(["\\/bfnrt]|u[\da-fA-F]{4})/.test(text.slice(at, at + 5))) {
+      throw invalid(line, `invalid escape at ${excerpt(text, at - 1)}; write a backslash as \\\\`);
+    }
   }
-  return -1;
+  throw invalid(line, 'unterminated string; the file may be truncated');
 }
 
 function invalid(line: number, reason: string): FileContentError {

@@ -64,13 +64,13 @@ export const AUTH_COMMANDS = clusterCommands('access', {
   'role grant-permission ROLE read|write|readwrite KEY [END]': {
     summary: 'Grants a role permission on a key or range',
     flags: ROLE,
-    words: ['role', ['read', 'write', 'readwrite'], 'key'],
+    words: ['role', ['read', 'write', 'readwrite'], 'key', 'key', 'none'],
     load: auth('roleGrantPermission'),
   },
   'role revoke-permission ROLE KEY [END]': {
     summary: "Revokes a role's permission on a key or range",
     flags: ROLE,
-    words: ['role', 'key'],
+    words: ['role', 'key', 'key', 'none'],
     load: auth('roleRevokePermission'),
   },
 });

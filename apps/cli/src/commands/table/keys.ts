@@ -28,7 +28,7 @@ export const KEY_COMMANDS = clusterCommands('keys', {
       "get --glob 'app/*/port' --print-value-only",
       'get --decode /registry/deployments/default/web',
     ],
-    words: ['key', 'key'],
+    words: ['key', 'key', 'none'],
     load: async () => (await import('../../keys/get.js')).getCommand,
   },
   'put KEY [VALUE]': {
@@ -44,7 +44,7 @@ VALUE begins with a dash, put -- before it.`,
     summary: 'Deletes a key or the range of keys [KEY, END)',
     flags: DEL,
     examples: ['del app/port', 'del --prefix app/'],
-    words: ['key', 'key'],
+    words: ['key', 'key', 'none'],
     load: async () => (await import('../../keys/del.js')).delCommand,
   },
   txn: {
@@ -72,11 +72,12 @@ it otherwise:
 COMMAND runs for each event, with ETCD_WATCH_KEY, ETCD_WATCH_VALUE, ETCD_WATCH_EVENT_TYPE and
 ETCD_WATCH_REVISION in its environment.`,
     examples: ['watch --prefix app/ --rev 100', "watch 'app/*/port'"],
-    words: ['key', 'key'],
+    words: ['key', 'key', 'none'],
     load: async () => (await import('../../keys/watch.js')).watchCommand,
   },
   'lease grant TTL': {
-    summary: 'Creates a lease with a TTL in seconds',
+    summary: 'Creates a lease',
+    about: 'TTL is a number of seconds, or a duration such as 90s or 10m.',
     load: leases('grantCommand'),
   },
   'lease revoke ID': {
