@@ -165,7 +165,7 @@ describe.each<StoreKind>(['etcd', 'member'])('against two servers of kind %s', (
       'create("t") != "0"\n\n\nget t\nget --prefix a\n\n',
       'c("t") = "0"\nm("t") < "1"\nversion("t") = "0"\n\n\nput t 1 --prev-kv\n\n',
       'value("\\x74") = "1"\n\nput x "\\u00e4\\t\\101"\nget x\n\n\n',
-      '  mod( "t") > "0" rest\n\nget t\n\n\n',
+      '  mod( "t") > "0"  \n\nget t\n\n\n',
       'val(`t`) = `1`\n\nget t --order DESCEND --limit 1\np y z\nd none\n\n\n',
       '\n\n\n',
     ];
