@@ -169,7 +169,7 @@ export const MEMBERSHIP: Mutant[] = [
     what: 'a watch catches up with one unbounded message',
     limit: 30,
     draw: small({ workers: 4, watchers: 6 }, { member: { fragmentBytesMax: 200 } }),
-    file: 'libs/core/watch/src/outbox.ts',
+    file: 'libs/core/watch/src/watch-response.ts',
     find: 'Math.min(bytesMax, SEVERAL_REVISIONS_BYTES_MAX)',
     replace: 'Number.POSITIVE_INFINITY',
   },

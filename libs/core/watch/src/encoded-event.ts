@@ -6,6 +6,7 @@ import {
   bytesFieldSize,
   writeVarint,
 } from '@conclave/mvcc';
+import type { ApplyPacer } from './apply-pacer.js';
 
 /**
  * An event encoded as field 11 of a WatchResponse. It is encoded on first use and shared by all
@@ -84,22 +85,29 @@ export class EncodedEvent {
  */
 export class PreviousRecords {
   readonly #store: MvccStore;
-  readonly #reading = new Set<EncodedEvent>();
+  readonly #pacer: ApplyPacer;
+  /** The pacer's `deliveredBytes` at the start of each pending read, oldest first. */
+  readonly #reading = new Map<EncodedEvent, number>();
   #epoch = 0;
 
-  constructor(store: MvccStore) {
+  constructor(store: MvccStore, pacer: ApplyPacer) {
     this.#store = store;
+    this.#pacer = pacer;
+  }
+
+  get oldestReadAt(): number | undefined {
+    return this.#reading.values().next().value;
   }
 
   require(encoded: EncodedEvent): void {
     if (encoded.previousKnown || this.#reading.has(encoded)) return;
-    this.#reading.add(encoded);
+    this.#reading.set(encoded, this.#pacer.deliveredBytes);
     this.#read(encoded);
   }
 
   restart(): void {
     this.#epoch++;
-    for (const encoded of this.#reading) this.#read(encoded);
+    for (const encoded of this.#reading.keys()) this.#read(encoded);
   }
 
   #read(encoded: EncodedEvent): void {
@@ -109,6 +117,7 @@ export class PreviousRecords {
     this.#store.record(previous, key, (record) => {
       if (epoch !== this.#epoch || !this.#reading.delete(encoded)) return;
       encoded.setPrevious(record);
+      this.#pacer.readFinished();
     });
   }
 }

@@ -6,27 +6,29 @@ import {
   Status,
   type StatusCode,
   assert,
-  assertLt,
 } from '@conclave/base';
-import { bytesFieldSize, writeBytesField } from '@conclave/mvcc';
-import { type WatchBatchSink, WatchResponse, type WatchResponseBatch } from '@conclave/wire';
+import type { WatchBatchSink, WatchResponseBatch } from '@conclave/wire';
 import type { EncodedEvent, EventEncoding, PreviousWaiter } from './encoded-event.js';
-import { BlockResponse, EventBlock, type QueuedEvent } from './event-block.js';
+import { BlockResponse, type EventBlock } from './event-block.js';
 import type { HistoryReader, HistoryRetention } from './history-retention.js';
 import type { WatchSink } from './types.js';
+import type { EventsResponse } from './watch-response.js';
 
 /**
  * A stream's queue of outgoing responses. They are sent strictly in order, so fragments are
  * consecutive and a progress notification follows all events queued before it.
  *
  * Sending pauses while the sink is full or the next response needs the store. Responses are
- * assembled only when they are sent, so queued events are shared between watchers.
+ * assembled only when they are sent, so queued events are shared between watchers. A watcher's
+ * consecutive responses are merged while they wait, which makes a backlog cheaper to send.
  *
  * Invariants: `#bytes` is the total size of the queued entries. Nothing is sent after `close`.
  */
 
 /** Estimated memory per entry in addition to its bytes. */
 const ENTRY_BYTES = 64;
+/** Responses are merged up to this share of the outbox. */
+const MERGED_SHARE = 1 / 32;
 
 /**
  * The hard limit on entries. Events and responses to requests may use half of it. The rest is
@@ -46,7 +48,7 @@ interface Entry {
   /** An encoded response without events, or null. */
   readonly control: ChunkedMessage | null;
   readonly events: EventsResponse | null;
-  readonly bytes: number;
+  bytes: number;
   /** Protects the history of a large revision until it has been sent. */
   readonly reader: HistoryReader | null;
 }
@@ -71,6 +73,8 @@ export class Outbox implements PreviousWaiter, WatchBatchSink {
   /** Called after each flush that leaves the queue below its low-water mark. */
   readonly #onDrain: () => void;
   readonly #queue = new BoundedQueue<Entry>(ENTRIES_MAX);
+  /** The last entry in the queue. */
+  #last: Entry | null = null;
   #bytes = 0;
   #blocked = false;
   #flushing = false;
@@ -144,6 +148,13 @@ export class Outbox implements PreviousWaiter, WatchBatchSink {
   /** Queues events and returns their estimated size. The caller must check `full` first. */
   sendEvents(events: EventsResponse): number {
     const bytes = events.estimateSize();
+    const last = this.#last;
+    const fits = last !== null && last.bytes + bytes <= this.#options.bytesMax * MERGED_SHARE;
+    if (fits && last.events?.merge(events) === true) {
+      last.bytes += ENTRY_BYTES + bytes;
+      this.#bytes += ENTRY_BYTES + bytes;
+      return bytes;
+    }
     const reader = events.hasBlocks ? { next: events.firstRevision, outbox: this } : null;
     if (reader !== null && !this.#closed) this.#host.retention.add(reader);
     this.#push({ control: null, events, bytes: ENTRY_BYTES + bytes, reader });
@@ -190,6 +201,7 @@ export class Outbox implements PreviousWaiter, WatchBatchSink {
     if (this.#closed) return;
     const taken = this.#queue.push(entry);
     assert(taken, 'the outbox is below its hard limit');
+    this.#last = entry;
     this.#bytes += entry.bytes;
     this.#flush();
   }
@@ -257,6 +269,7 @@ export class Outbox implements PreviousWaiter, WatchBatchSink {
   #drop(entry: Entry): void {
     const first = this.#queue.shift();
     assert(first === entry, 'the sent entry is first in the queue');
+    if (entry === this.#last) this.#last = null;
     this.#bytes -= entry.bytes;
     if (entry.reader !== null) this.#host.retention.remove(entry.reader);
     assert(this.#bytes >= 0, 'queued bytes are not negative');
@@ -269,183 +282,4 @@ export class Outbox implements PreviousWaiter, WatchBatchSink {
     this.#lastSent = response;
     if (this.#sink.send(response, events)) this.#blocked = false;
   }
-}
-
-/**
- * Assembles WatchResponses from an encoded header and encoded events. Fields are in field number
- * order, as in etcd.
- */
-
-/** WatchResponse field 1, length-delimited. */
-const TAG_HEADER = 0x0a;
-
-/** The encoded size of `fragment: true`. */
-const FRAGMENT_FIELD_BYTES = 2;
-
-/** The watch ID of a response that applies to no watcher, or to the whole stream. */
-export const NO_WATCHER = -1;
-
-export type ControlFields = Partial<Omit<WatchResponse, 'header' | 'events'>>;
-
-/** Encodes a response without events. `header` is an encoded ResponseHeader. */
-export function controlResponse(header: Uint8Array, fields: ControlFields): ChunkedMessage {
-  const bytes = encodeFields(header, fields);
-  return new ChunkedMessage([bytes], bytes.length);
-}
-
-function encodeFields(header: Uint8Array, fields: ControlFields): Uint8Array {
-  const head = WatchResponse.encode(WatchResponse.create(fields));
-  const out = new Uint8Array(bytesFieldSize(header.length) + head.length);
-  out.set(head, writeBytesField(out, 0, TAG_HEADER, header));
-  return out;
-}
-
-/**
- * Most gRPC clients other than Go's reject messages above 4 MiB, and would reconnect and fail
- * again. Responses with several revisions are therefore split well below that size.
- */
-const SEVERAL_REVISIONS_BYTES_MAX = 2 * 1024 * 1024;
-
-/**
- * One watcher's events, sent as one or more consecutive responses. `take` returns the next response
- * until `done` is true. Each has at least one event.
- *
- * With `fragment`, events can be split anywhere outside a block, and every response but the last is marked as a
- * fragment. Without it, events are split only between revisions, and each header has the last
- * revision that the watcher has fully received.
- *
- * Invariant: `#at` is the first event that has not been taken.
- */
-export class EventsResponse {
-  readonly revision: Revision;
-  readonly #watchId: number;
-  readonly #events: readonly QueuedEvent[];
-  readonly #withPrevious: boolean;
-  readonly #fragment: boolean;
-  #at = 0;
-  #taken = 0;
-
-  constructor(
-    watchId: number,
-    revision: Revision,
-    events: readonly QueuedEvent[],
-    withPrevious: boolean,
-    fragment: boolean,
-  ) {
-    assertLt(0, events.length, 'the response has at least one event');
-    this.revision = revision;
-    this.#watchId = watchId;
-    this.#events = events;
-    this.#withPrevious = withPrevious;
-    this.#fragment = fragment;
-  }
-
-  /** The number of events taken so far. */
-  get taken(): number {
-    return this.#taken;
-  }
-
-  /** True if it begins with a large revision. */
-  get hasBlocks(): boolean {
-    return this.#events[0] instanceof EventBlock;
-  }
-
-  get firstRevision(): Revision {
-    return this.#revisionAt(0);
-  }
-
-  get done(): boolean {
-    return this.#at === this.#events.length;
-  }
-
-  /** Returns the first event whose previous record is needed but has not been read. */
-  firstUnready(): EncodedEvent | null {
-    if (!this.#withPrevious) return null;
-    for (let i = this.#at; i < this.#events.length; i++) {
-      const encoded = this.#events[i] as QueuedEvent;
-      if (!(encoded instanceof EventBlock) && !encoded.previousKnown) return encoded;
-    }
-    return null;
-  }
-
-  estimateSize(): number {
-    let size = 0;
-    for (const encoded of this.#events) {
-      size +=
-        encoded instanceof EventBlock ? encoded.length : encoded.estimateSize(this.#withPrevious);
-    }
-    return size;
-  }
-
-  /**
-   * Returns the parts of the next response. All events must be ready. `header` encodes the
-   * ResponseHeader for a revision. A response reaches `bytesMax` only if it cannot be split.
-   */
-  take(header: (revision: Revision) => Uint8Array, bytesMax: number): (Uint8Array | EventBlock)[] {
-    assert(!this.done, 'events remain');
-    const whole = header(this.revision);
-    const last = this.#fragment
-      ? this.#cut(whole, bytesMax)
-      : this.#cutBetweenRevisions(whole, Math.min(bytesMax, SEVERAL_REVISIONS_BYTES_MAX));
-    const isLast = last === this.#events.length;
-    const front = isLast || this.#fragment ? whole : header(this.#revisionAt(last - 1));
-    const fragment = this.#fragment && !isLast;
-    const start = encodeFields(front, { watchId: this.#watchId, fragment });
-    const parts: (Uint8Array | EventBlock)[] = [start];
-    for (; this.#at < last; this.#at++) {
-      const encoding = this.#encoding(this.#at);
-      if (encoding instanceof EventBlock) parts.push(encoding);
-      else for (const chunk of encoding.chunks) parts.push(chunk);
-      this.#taken += encoding instanceof EventBlock ? encoding.count : 1;
-    }
-    return parts;
-  }
-
-  /** Returns the end of the fragment that starts at `#at`. */
-  #cut(header: Uint8Array, bytesMax: number): number {
-    const fields = { watchId: this.#watchId, fragment: this.#at > 0 };
-    const base = bytesFieldSize(header.length) + WatchResponse.sizeOf(WatchResponse.create(fields));
-    let whole = base;
-    for (let i = 0; this.#at === 0 && i < this.#events.length; i++)
-      whole += this.#encoding(i).length;
-    if (this.#at === 0 && whole < bytesMax) return this.#events.length;
-    let size = this.#at > 0 ? base : base + FRAGMENT_FIELD_BYTES;
-    let last = this.#at;
-    while (last < this.#events.length) {
-      size += this.#encoding(last).length;
-      if (size >= bytesMax && last > this.#at) break;
-      last++;
-    }
-    return last;
-  }
-
-  /** Returns the end of the last revision that fits, or of the first revision if none does. */
-  #cutBetweenRevisions(header: Uint8Array, bytesMax: number): number {
-    if (this.#at + 1 === this.#events.length) return this.#events.length;
-    const fields = WatchResponse.create({ watchId: this.#watchId });
-    let size = bytesFieldSize(header.length) + WatchResponse.sizeOf(fields);
-    let last = this.#at;
-    for (let i = this.#at; i < this.#events.length; i++) {
-      if (i > this.#at && this.#revisionAt(i) !== this.#revisionAt(i - 1)) last = i;
-      size += this.#encoding(i).length;
-      if (size >= bytesMax && last > this.#at) return last;
-    }
-    return this.#events.length;
-  }
-
-  #revisionAt(i: number): Revision {
-    return (this.#events[i] as QueuedEvent).revision;
-  }
-
-  #encoding(i: number): EventEncoding | EventBlock {
-    const event = this.#events[i] as QueuedEvent;
-    return event instanceof EventBlock ? event : event.encoding(this.#withPrevious);
-  }
-}
-
-/** Wraps an encoded ResponseHeader as field 1 of a response. */
-export function headerField(header: Uint8Array): Uint8Array {
-  const out = new Uint8Array(bytesFieldSize(header.length));
-  writeBytesField(out, 0, TAG_HEADER, header);
-  return out;
 }

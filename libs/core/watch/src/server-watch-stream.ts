@@ -8,17 +8,15 @@ import {
 } from '@conclave/wire';
 import type { EncodedEvent } from './encoded-event.js';
 import { type QueuedEvent, countEvents } from './event-block.js';
+import { Outbox, type OutboxHost, type OutboxOptions } from './outbox.js';
+import type { WatchPermissions, WatchSink, WatchStream } from './types.js';
 import {
   type ControlFields,
   EventsResponse,
   NO_WATCHER,
-  Outbox,
-  type OutboxHost,
-  type OutboxOptions,
   controlResponse,
   headerField,
-} from './outbox.js';
-import type { WatchPermissions, WatchSink, WatchStream } from './types.js';
+} from './watch-response.js';
 import { Watcher, toKeyRange, watchRange } from './watcher.js';
 
 /**

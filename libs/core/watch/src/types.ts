@@ -74,6 +74,8 @@ export interface WatchHub {
   publish(revision: Revision, events: readonly MvccEvent[]): void;
   /** Publishes a large revision. Watchers of many keys read it from history. */
   publishLarge(revision: LargeRevision): void;
+  /** If `mustWait` is true, call `wait` instead of applying the next entry. */
+  readonly pacer: { readonly mustWait: boolean; wait(resume: () => void): void };
   /** Call after the compact revision changes. */
   compacted(revision: Revision): void;
   /** Call after a snapshot is installed. Every watcher resyncs from its next revision. */

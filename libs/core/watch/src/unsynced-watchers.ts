@@ -153,6 +153,11 @@ export class UnsyncedWatchers {
     return this.#group !== null;
   }
 
+  /** True while reads are in progress that have not gained on the writes quickly enough. */
+  get isUrgent(): boolean {
+    return this.#urgentReadsLeft > 0 && (this.#scheduled || this.#group !== null);
+  }
+
   /** Cancels the queued watchers whose next revision has been compacted, and is not retained. */
   cancelCompacted(compactRevision: Revision): void {
     for (const [number, bucket] of this.#buckets) {

@@ -9,16 +9,17 @@ import {
 } from '@conclave/base';
 import {
   type KeyGlob,
-  type KeyRange,
   type LargeRevision,
   type MvccEvent,
   type MvccStore,
   RangeSet,
 } from '@conclave/mvcc';
 import { WatchResponseBatch } from '@conclave/wire';
+import { ApplyPacer } from './apply-pacer.js';
 import { EncodedEvent, PreviousRecords } from './encoded-event.js';
 import { BlockCache, EventBlock, type QueuedEvent, countEvents } from './event-block.js';
 import { HistoryRetention } from './history-retention.js';
+import { NarrowEvents } from './narrow-events.js';
 import { WATCHERS_MAX } from './outbox.js';
 import { ServerWatchStream, type StreamHost, type StreamOptions } from './server-watch-stream.js';
 import type { WatchHub, WatchOptions, WatchPermissions, WatchSink, WatchStream } from './types.js';
@@ -34,7 +35,7 @@ import type { Watcher } from './watcher.js';
  *
  * A watcher never loses an event. If its stream's outbox is full, it becomes unsynced at the first
  * revision that was not queued. A compaction cancels it only if its client has stopped reading
- * (history-retention.ts).
+ * (history-retention.ts). `pacer` slows the writers so that other outboxes do not fill.
  *
  * Invariants: revisions are published consecutively, up to `#published`. Every synced watcher has
  * been given each matching event up to that revision.
@@ -68,6 +69,7 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
   readonly #synced = new WatcherIndex();
   readonly #unsynced: UnsyncedWatchers;
   readonly #previous: PreviousRecords;
+  readonly pacer: ApplyPacer;
   readonly batch = new WatchResponseBatch();
   readonly retention: HistoryRetention;
   readonly blocks: BlockCache;
@@ -93,7 +95,11 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
     this.retention = new HistoryRetention(ports.store);
     this.blocks = new BlockCache(ports.store, options.blockCacheBytesMax);
     this.#unsynced = new UnsyncedWatchers(options, ports.store, ports.scheduler, this);
-    this.#previous = new PreviousRecords(ports.store);
+    this.pacer = new ApplyPacer(options.streamQueueBytesMax, ports.scheduler, {
+      oldestReadAt: () => this.#previous.oldestReadAt,
+      isCatchingUp: () => this.#unsynced.isUrgent,
+    });
+    this.#previous = new PreviousRecords(ports.store, this.pacer);
   }
 
   get watcherCount(): number {
@@ -305,6 +311,7 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
     const synced = this.#synced;
     const touched: Watcher[] = [];
     const recorded: EncodedEvent[] | null = this.#unsynced.listening ? [] : null;
+    let bytes = 0;
     synced.matches = 0;
     for (const event of events) {
       assertEq(event.main, revision, 'an event belongs to the revision published');
@@ -312,9 +319,11 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
       const encoded = new EncodedEvent(event);
       recorded?.push(encoded);
       synced.collect(encoded, touched);
+      if (touched.length > 0) bytes += encoded.estimateSize(true);
     }
     if (recorded !== null) this.#unsynced.record(recorded);
     this.#deliverAll(touched, revision);
+    this.pacer.published(bytes);
     this.#publishing = false;
   }
 
@@ -404,45 +413,6 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
   #firstProgress(nowMs: number): number {
     const jitter = this.#ports.random.fraction() * PROGRESS_JITTER;
     return nowMs + Math.ceil(this.#options.progressIntervalMs * (1 + jitter));
-  }
-}
-
-// Finds the events of a large revision for watchers of few keys. They come from the key index, so
-// such a watcher does not wait until the whole revision has been read from history.
-
-/** A range with more keys in the index is not narrow. */
-const RANGE_KEYS_MAX = 64;
-/** The limit on the keys that are looked up: for single keys, and again for ranges. */
-const LOOKUPS_MAX = 8_192;
-
-class NarrowEvents {
-  readonly #large: LargeRevision;
-  readonly #isNarrow = new Map<string, boolean>();
-  readonly #bySub = new Map<number, MvccEvent>();
-  #keyLookups = 0;
-  #rangeLookups = 0;
-
-  constructor(large: LargeRevision) {
-    this.#large = large;
-  }
-
-  /** Adds the events of a range. Returns false if that would take too long. */
-  add(range: KeyRange): boolean {
-    const name = `${range.key.length}:${range.key}${range.end ?? ''}`;
-    const known = this.#isNarrow.get(name);
-    if (known !== undefined) return known;
-    const isOneKey = range.end === `${range.key}\0`;
-    const lookups = isOneKey ? ++this.#keyLookups : (this.#rangeLookups += RANGE_KEYS_MAX);
-    if (lookups > LOOKUPS_MAX) return false;
-    const events = this.#large.events(range, RANGE_KEYS_MAX);
-    for (const event of events ?? []) this.#bySub.set(event.sub, event);
-    this.#isNarrow.set(name, events !== null);
-    return events !== null;
-  }
-
-  /** Returns the events of all added ranges, in order. */
-  events(): MvccEvent[] {
-    return [...this.#bySub.values()].sort((a, b) => a.sub - b.sub);
   }
 }
 

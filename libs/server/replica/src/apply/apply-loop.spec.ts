@@ -38,7 +38,8 @@ function setUp(costMs: number) {
   const log = (...line: unknown[]): void => void state.logged.push(line[2]);
   const probe = { ...NO_PROBE, count: () => void state.slow++, observe, log };
   const clock = { monotonicMs: () => state.nowMs, wallMs: () => 0 };
-  const ports = { machine, scheduler: tasks, clock, probe } as unknown as ReplicaPorts;
+  const watches = { pacer: { mustWait: false } };
+  const ports = { machine, watches, scheduler: tasks, clock, probe } as unknown as ReplicaPorts;
   const options = { overlayBytesMax: 1_000 } as unknown as ReplicaOptions;
   const loop = new ApplyLoop(
     options,

@@ -37,8 +37,8 @@ export interface ApplyEvents {
 
 /**
  * Applies committed entries in order. A write is staged by `prefetch`, one slice each time, so
- * applying it performs no I/O. The loop pauses
- * while the engine is too far behind, and while a snapshot is being installed.
+ * applying it performs no I/O. The loop pauses while the engine or the delivery of watch events is
+ * too far behind, and while a snapshot is being installed.
  *
  * Invariant: entries are applied without gaps.
  */
@@ -49,7 +49,7 @@ export class ApplyLoop {
   readonly #queue = new Fifo<Entry>();
   /** Entries up to this index have been read ahead. */
   #readAheadIndex: Index = 0;
-  #state: 'idle' | 'scheduled' | 'reading' | 'paused' = 'idle';
+  #state: 'idle' | 'scheduled' | 'waiting' | 'paused' = 'idle';
   /** Incremented by `pause`, so that prefetches for a replaced state are ignored. */
   #generation = 0;
   /** The auth version against which the watchers' permissions were last checked. */
@@ -84,7 +84,7 @@ export class ApplyLoop {
 
   /** Applies one slice. Also resumes the loop after the engine has caught up. */
   run(): void {
-    if (this.#state === 'reading' || this.#state === 'paused') return;
+    if (this.#state === 'waiting' || this.#state === 'paused') return;
     this.#state = 'idle';
     const { machine, clock } = this.#ports;
     const startMs = clock.monotonicMs();
@@ -94,6 +94,7 @@ export class ApplyLoop {
     for (let entry = this.#queue.peek(); entry !== undefined; entry = this.#queue.peek()) {
       sliceOver = count === SLICE_ENTRIES || nowMs - startMs >= SLICE_MS;
       if (sliceOver || machine.overlayBytes >= this.#options.overlayBytesMax) break;
+      if (this.#waitsForWatchers()) break;
       try {
         if (!this.#prefetched(entry, nowMs)) break;
         nowMs = this.#apply(entry, nowMs);
@@ -120,18 +121,30 @@ export class ApplyLoop {
     this.run();
   }
 
+  #waitsForWatchers(): boolean {
+    const { pacer } = this.#ports.watches;
+    if (!pacer.mustWait) return false;
+    const generation = this.#generation;
+    this.#state = 'waiting';
+    pacer.wait(() => this.#endWait(generation));
+    return true;
+  }
+
+  #endWait(generation: number): void {
+    if (generation !== this.#generation) return;
+    this.#state = 'idle';
+    this.run();
+  }
+
   #prefetched(entry: Entry, nowMs: number): boolean {
     const generation = this.#generation;
     let isSynchronous = true;
     const ready = this.#ports.machine.prefetch(entry, () => {
-      if (isSynchronous) return;
-      if (generation !== this.#generation) return;
-      this.#state = 'idle';
-      this.run();
+      if (!isSynchronous) this.#endWait(generation);
     });
     isSynchronous = false;
     if (ready) return true;
-    this.#state = 'reading';
+    this.#state = 'waiting';
     this.#reportUnfinished(entry, nowMs);
     this.#readAhead();
     return false;

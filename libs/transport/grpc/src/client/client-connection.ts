@@ -16,9 +16,8 @@ import { ControlQueue } from '../http2/control-queue.js';
 import type { DeadlineWheel } from '../deadlines.js';
 import { FrameParser } from '../http2/frame-parser.js';
 import { ERROR_NAMES, ErrorCode, Flag, PREFACE, Setting, WINDOW_DEFAULT } from '../http2/frames.js';
-import { FlushQueue, type OutBuffer } from '../http2/out-buffer.js';
+import { FlushQueue, type OutBuffer, SOCKET_BUFFER_BYTES_MAX } from '../http2/out-buffer.js';
 import type { PeerSettings } from '../http2/settings.js';
-import { SOCKET_BUFFER_BYTES_MAX } from '../http2/write-queue.js';
 import { HEADER_LIST_BYTES_MAX } from './response-header-reader.js';
 import type { Http2ClientCall } from './client-call.js';
 import {

@@ -1,5 +1,10 @@
 import { Socket } from 'node:net';
-import { OutBuffer } from './out-buffer.js';
+import {
+  LARGE_FLUSHES_MAX,
+  LARGE_FLUSH_BYTES,
+  OutBuffer,
+  SOCKET_BUFFER_BYTES_MAX,
+} from './out-buffer.js';
 
 /** A socket whose kernel accepts either every write or none. */
 class FakeSocket extends Socket {
@@ -34,6 +39,20 @@ describe('OutBuffer', () => {
     const socket = new FakeSocket(true);
     for (let i = 0; i < 10; i++) flush(out, socket, 150_000, i);
     expect(new Set(socket.writes.map((bytes) => bytes.buffer)).size).toBe(3);
+  });
+
+  it('lets only a few slow sockets hold a large flush', () => {
+    const out = new OutBuffer();
+    const fill = (socket: FakeSocket): number => {
+      out.begin(socket);
+      while (!out.isFull) out.append(new Uint8Array(16_384), 16_384);
+      return out.end();
+    };
+    const slow = Array.from({ length: LARGE_FLUSHES_MAX }, () => new FakeSocket(false));
+    expect(new Set(slow.map(fill))).toEqual(new Set([LARGE_FLUSH_BYTES]));
+    expect(fill(new FakeSocket(false))).toBe(SOCKET_BUFFER_BYTES_MAX);
+    slow[0]?.destroy();
+    expect(fill(new FakeSocket(false))).toBe(LARGE_FLUSH_BYTES);
   });
 
   it.each([100, 150_000])('never overwrites %d bytes that a slow socket holds', (length) => {

@@ -16,8 +16,17 @@ import { assert, assertLe } from '@conclave/base';
  * 'drain', which Node omits if the kernel accepts a single write completely.
  */
 const BUFFER_BYTES = 64 * 1024;
-/** Enough for a server's flush, which ends one write quantum after `SOCKET_BUFFER_BYTES_MAX`. */
-const SPARE_BUFFERS_MAX = 4;
+/** Writing pauses until the socket drains once it has this much buffered. */
+export const SOCKET_BUFFER_BYTES_MAX = 128 * 1024;
+/**
+ * The limit for a flush to an idle socket. A TLS socket completes one flush per event-loop
+ * iteration, so this must exceed the watch events of an iteration.
+ */
+export const LARGE_FLUSH_BYTES = 1024 * 1024;
+/** At most this many sockets hold a large flush, which bounds the memory for slow clients. */
+export const LARGE_FLUSHES_MAX = 16;
+/** Enough for a large flush, which ends one write quantum after its limit. */
+const SPARE_BUFFERS_MAX = LARGE_FLUSH_BYTES / BUFFER_BYTES + 2;
 
 export class OutBuffer {
   /** To write, call `reserve`, fill `bytes` from `at`, and advance `at`. */
@@ -29,6 +38,8 @@ export class OutBuffer {
   /** The socket had no buffered data at `begin`. */
   #wasIdle = false;
   #handedOver = 0;
+  /** The sockets that may still hold a large flush. */
+  readonly #backlogged = new Set<Duplex>();
   /** Buffers that only the current flush has filled, and buffers that nothing references. */
   readonly #filled: Buffer<ArrayBuffer>[] = [];
   readonly #spare: Buffer<ArrayBuffer>[] = [];
@@ -44,6 +55,22 @@ export class OutBuffer {
   /** The connection's bytes that the kernel has not yet accepted, including earlier flushes. */
   get waiting(): number {
     return (this.#socket as Duplex).writableLength + this.at - this.#from;
+  }
+
+  /** True if the connection must wait for its socket to drain. */
+  get isFull(): boolean {
+    const { waiting } = this;
+    if (waiting < SOCKET_BUFFER_BYTES_MAX) return false;
+    if (waiting >= LARGE_FLUSH_BYTES || !this.#wasIdle) return true;
+    const backlogged = this.#backlogged;
+    const socket = this.#socket as Duplex;
+    if (backlogged.has(socket)) return false;
+    for (const other of backlogged) {
+      if (other.writableLength === 0 || other.destroyed) backlogged.delete(other);
+    }
+    if (backlogged.size === LARGE_FLUSHES_MAX) return true;
+    backlogged.add(socket);
+    return false;
   }
 
   /** Ensures that `bytes` can be written at `at`. */

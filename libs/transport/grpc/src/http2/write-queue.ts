@@ -30,8 +30,6 @@ export interface StreamWriter {
 /** The bytes that one stream may write before the next stream is served. */
 export const WRITE_QUANTUM_BYTES = 4 * FRAME_BYTES_MAX;
 
-/** Writing pauses until the socket drains once it has this much buffered. */
-export const SOCKET_BUFFER_BYTES_MAX = 128 * 1024;
 /** Closed streams are pruned once the blocked list exceeds the open calls by this many. */
 const CLOSED_RETAINED_MAX = 1000;
 
@@ -61,7 +59,7 @@ export class WriteQueue {
   write(out: OutBuffer): void {
     const ready = this.#ready;
     let next = 0;
-    while (next < ready.length && out.waiting < SOCKET_BUFFER_BYTES_MAX) {
+    while (next < ready.length && !out.isFull) {
       const call = ready[next++] as StreamWriter;
       call.isQueued = false;
       const result = call.write(out);

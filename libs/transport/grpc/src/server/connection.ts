@@ -18,12 +18,11 @@ import { FloodCounters, PingPolicy } from './floods.js';
 import { FrameParser } from '../http2/frame-parser.js';
 import { ErrorCode, Flag, STREAM_ID_MAX } from '../http2/frames.js';
 import type { GrpcLimits } from '../limits.js';
-import { FlushQueue, type OutBuffer } from '../http2/out-buffer.js';
+import { FlushQueue, type OutBuffer, SOCKET_BUFFER_BYTES_MAX } from '../http2/out-buffer.js';
 import type { RequestHeaderReader } from './request-header-reader.js';
 import { queueServerSettings, type PeerSettings } from '../http2/settings.js';
 import { StreamDispatcher, type StreamOwner } from './stream-dispatcher.js';
 import { type ConnectionState, Watchdog } from './watchdog.js';
-import { SOCKET_BUFFER_BYTES_MAX } from '../http2/write-queue.js';
 
 /** The server that owns a connection. */
 export interface ConnectionHost {
