@@ -21,6 +21,9 @@ import { describeRequest, type MethodRow } from '@conclave/wire';
 
 const MS_PER_S = 1000;
 
+/** The limit on the warnings for one method. */
+const SLOW_CALLS_PER_SECOND_MAX = 100;
+
 /**
  * The metrics of one gRPC method. The series are resolved once, so a call performs no lookups. As
  * in etcd, counters start at 0, because `rate()` misses the first increment of a new series.
@@ -45,6 +48,9 @@ export class MethodMeter {
   readonly #probe: Probe;
   /** Indexed by status code. Each is created on first use, or when metrics are scraped. */
   readonly #handled: ProbeSeries[] = [];
+  #logSecond = 0;
+  #loggedCalls = 0;
+  #omittedCalls = 0;
 
   constructor(probe: Probe, method: MethodRow, options: Omit<CallMeterOptions, 'probe'>) {
     const { labels, rule } = method;
@@ -65,8 +71,11 @@ export class MethodMeter {
     this.seconds = extensive ? seriesOf(probe, 'grpc_server_handling_seconds', labels) : null;
   }
 
-  /** Logs etcd's warning. */
+  /** Logs etcd's warning. In an overload every call is slow, and logging them all would deepen it. */
   #logSlowCall(tookMs: number, address: string, request: Uint8Array, responseBytes: number): void {
+    const second = Math.floor(this.nowMs() / MS_PER_S);
+    if (second !== this.#logSecond) [this.#logSecond, this.#loggedCalls] = [second, 0];
+    if (++this.#loggedCalls > SLOW_CALLS_PER_SECOND_MAX) return void this.#omittedCalls++;
     this.#probe.log('warn', 'request stats', {
       'time spent': `${tookMs.toFixed(3)}ms`,
       remote: address,
@@ -74,7 +83,9 @@ export class MethodMeter {
       'request size': request.length,
       'response size': responseBytes,
       'request content': describeRequest(this.method.request, request),
+      ...(this.#omittedCalls > 0 && { 'omitted requests': this.#omittedCalls }),
     });
+    this.#omittedCalls = 0;
   }
 
   /** Whether call durations are needed. */

@@ -116,18 +116,17 @@ test('logs a slow unary call, but not a long stream', () => {
     slowMs: 300,
     nowMs: () => nowMs,
   };
+  const echo = new Echo();
+  const services = etcdServices(echo, echo, meter);
   const call = (method: string, tookMs: number): void => {
-    const echo = new Echo();
     const service = method.slice(1, method.lastIndexOf('/'));
-    const events = etcdServices(echo, echo, meter)
-      .get(service)
-      ?.open({
-        headers: { method, metadata: new Map(), timeoutMs: null, peer: peerAt('10.0.0.1:5') },
-        send: () => true,
-        end: () => undefined,
-        pauseInput: () => undefined,
-        resumeInput: () => undefined,
-      });
+    const events = services.get(service)?.open({
+      headers: { method, metadata: new Map(), timeoutMs: null, peer: peerAt('10.0.0.1:5') },
+      send: () => true,
+      end: () => undefined,
+      pauseInput: () => undefined,
+      resumeInput: () => undefined,
+    });
     nowMs += tookMs;
     events?.message(Uint8Array.of(0x0a, 1, 0x61));
   };
@@ -144,4 +143,11 @@ test('logs a slow unary call, but not a long stream', () => {
     'request content': 'key:"a"',
   };
   expect(warned).toEqual([['warn', 'request stats', fields]]);
+  for (let i = 0; i < 150; i++) {
+    nowMs = 20_000;
+    call(KvService.put.path, 301);
+  }
+  expect(warned).toHaveLength(101);
+  call(KvService.put.path, 1_000);
+  expect(warned.at(-1)).toMatchObject(['warn', 'request stats', { 'omitted requests': 50 }]);
 });
