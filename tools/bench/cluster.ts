@@ -118,7 +118,10 @@ export class Cluster {
       flags: [`--quota-backend-bytes=${QUOTA_BYTES}`, ...program.flags],
       before: async (cluster) => {
         running.add(cluster);
-        for (const member of cluster.members) await setup.configure?.(member);
+        for (const member of cluster.members) {
+          await setup.configure?.(member);
+          if (setup.tls && program.name.startsWith('etcd')) await separateHttp(cluster, member);
+        }
       },
     });
     return new Cluster(harness, program, setup);
@@ -270,6 +273,15 @@ export class Cluster {
     const connection = new Connection(slot.clientUrl, this.harness);
     return Object.assign(slot, { connection, isKilled: false, earlierPeakMib: 0 });
   }
+}
+
+/**
+ * If one TLS port serves both protocols, etcd passes gRPC through Go's HTTP server, which is about
+ * three times as expensive. Its documentation therefore recommends a separate port for HTTP.
+ */
+async function separateHttp(cluster: TestCluster, member: MemberSlot): Promise<void> {
+  member.httpUrl = (await cluster.reserve(member.name)).clientUrl;
+  member.flags = [...member.flags, `--listen-client-http-urls=${member.httpUrl}`];
 }
 
 /** Returns the peak resident memory over all processes of a member. */

@@ -1,6 +1,6 @@
 /** The measurements that run on a filled store, in order of execution. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { MaintenanceService } from '@conclave/wire';
+import { KvService, MaintenanceService } from '@conclave/wire';
 import { httpGet } from '../../../apps/e2e/src/testing/process.js';
 import type { Cluster, Member } from '../cluster.js';
 import { log } from '../../command.js';
@@ -44,6 +44,7 @@ const LEAD_IN_MS = 1_000;
 
 export const PHASES = {
   list: fullList,
+  stream: streamedList,
   page: pagesAndCounts,
   hash: async ({ member }) => ({
     ms: await elapsedMs(() => member.connection.call(MaintenanceService.hashKV)),
@@ -68,6 +69,16 @@ async function fullList({ member, workload, options }: PhaseContext): Promise<Fi
       }
     });
   }
+  return { seconds: ms / 1_000 };
+}
+
+/** Each resource is one RangeStream call, whose messages are received and discarded. */
+async function streamedList({ member, workload }: PhaseContext): Promise<Figures> {
+  const ms = await elapsedMs(async () => {
+    for (const { range } of workload.resources) {
+      await download(member.clientUrl, KvService.rangeStream, range);
+    }
+  });
   return { seconds: ms / 1_000 };
 }
 
@@ -106,6 +117,7 @@ async function updates(context: PhaseContext, rate: number, mix: UpdateMix): Pro
     ...writeFigures(workload, rate, done),
     ...cpu,
     missingEvents: done.missingEvents,
+    canceledWatchers: done.watchers.filter(({ compactRevision }) => compactRevision > 0).length,
     pageMs: median(done.pageLatenciesMs) || null,
     countMs: median(done.countLatenciesMs) || null,
     diskMb: diskMb(member.dataDir),

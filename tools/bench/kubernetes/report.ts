@@ -40,7 +40,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     seconds: 15,
     listPasses: 2,
     steps: [],
-    phases: ['list', 'page', 'hash', 'backup', 'steady', 'backup-load', 'update'],
+    phases: ['list', 'stream', 'page', 'hash', 'backup', 'steady', 'backup-load', 'update'],
   },
   '100k-nodes': {
     pods: 1_000_000,
@@ -72,7 +72,9 @@ const ROWS: readonly (readonly [phase: string, figure: string, title: string])[]
   ['mix', 'perSecond', 'Lease and pod updates per second, of RATE offered'],
   ['mix', 'p99Ms', 'Write latency in that run (p99, ms)'],
   ['mix', 'missingEvents', 'Missing watch events in that run'],
+  ['mix', 'canceledWatchers', 'Canceled watchers in that run'],
   ['list', 'seconds', 'Full list (s)'],
+  ['stream', 'seconds', 'Full list by RangeStream, after that list (s)'],
   ['page', 'pageMs', 'Page of 500 pods, at rest (ms)'],
   ['page', 'countMs', 'Count of all pods, at rest (ms)'],
   ['steady', 'pageMs', 'Page of 500 pods at RATE updates/s (ms)'],

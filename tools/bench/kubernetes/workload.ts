@@ -47,8 +47,9 @@ const CONNECTIONS = 9;
 const CLOSED_LOOP_CLIENTS = 128;
 const OPEN_LOOP_CLIENTS = 1_024;
 const FILL_ERRORS_MAX = 1_000;
-const PAGE_PAUSE_MS = 50;
-const COUNT_PAUSE_MS = 2_000;
+/** A fixed rate, because a faster server would otherwise be given more pages to read. */
+const PAGE_INTERVAL_MS = 100;
+const COUNT_INTERVAL_MS = 2_000;
 const RETRY_MS = 50;
 const WATCH_TIMEOUT_MS = 60_000;
 const EVENTS_TIMEOUT_MS = 30_000;
@@ -221,11 +222,11 @@ export class Updates {
     const areCreated = (): boolean => this.watchers.every(({ isCreated }) => isCreated);
     await until('the watches are created', areCreated, WATCH_TIMEOUT_MS);
     const [connection, pods] = [connections[0]!, resources[0]];
-    void this.#repeat(COUNT_PAUSE_MS, 0, async () => {
+    void this.#repeat(COUNT_INTERVAL_MS, 0, async () => {
       this.countLatenciesMs.push(await elapsedMs(() => connection.count(pods.range)));
     });
     let cursor: Cursor | null = null;
-    void this.#repeat(PAGE_PAUSE_MS, 0, async () => {
+    void this.#repeat(PAGE_INTERVAL_MS, 0, async () => {
       const startMs = performance.now();
       try {
         cursor = (await pods.page(connection, PAGE_OBJECTS, cursor)).next;
@@ -253,11 +254,13 @@ export class Updates {
     });
   }
 
-  async #repeat(pauseMs: number, delayMs: number, work: () => Promise<void>): Promise<void> {
+  async #repeat(intervalMs: number, delayMs: number, work: () => Promise<void>): Promise<void> {
     const { signal } = this.#stopped;
-    for (let ms = delayMs; ; ms = pauseMs) {
-      await sleep(ms, undefined, { signal }).catch(() => undefined);
+    for (let dueMs = performance.now() + delayMs; ;) {
+      const waitMs = Math.max(0, dueMs - performance.now());
+      await sleep(waitMs, undefined, { signal }).catch(() => undefined);
       if (signal.aborted) return;
+      dueMs = performance.now() + intervalMs;
       await work().catch((error: unknown) => this.#workload.recordError(error));
     }
   }

@@ -153,6 +153,8 @@ export interface ClientTls {
 export interface HttpServerProcess {
   readonly name: string;
   readonly clientUrl: string;
+  /** Set if `clientUrl` serves only gRPC. */
+  httpUrl?: string;
   readonly process: TestProcess;
 }
 
@@ -171,7 +173,7 @@ export async function healthy(
   for (const one of [...all, ...all.slice(0, -1)]) {
     const isHealthy = async (): Promise<boolean> => {
       if (one.process.exit !== null) throw new Error(`${one.name} ended`);
-      return (await httpGet(`${one.clientUrl}/health`, tls)).status === 200;
+      return (await httpGet(`${one.httpUrl ?? one.clientUrl}/health`, tls)).status === 200;
     };
     await until(`${one.name} is healthy`, isHealthy, timeoutMs).catch((error: Error) => {
       throw new Error(`${error.message}: ${one.process.output.slice(-3_000)}`);
