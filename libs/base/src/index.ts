@@ -98,7 +98,10 @@ export type {
   EngineRow,
   EngineSnapshot,
   EngineSize,
+  StoredValue,
+  StoredValueReader,
 } from './ports/engine.js';
+export { CompressedValue } from './ports/engine.js';
 export type { DiskDone, DiskFailure, LogDisk } from './ports/log-disk.js';
 export type { PasswordError, Passwords } from './ports/passwords.js';
 export {

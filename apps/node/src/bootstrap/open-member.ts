@@ -199,6 +199,7 @@ function openMemberData(
     store: {
       compactionBatchRows: config.compactionBatchLimit,
       cacheBytesMax: config.memory.storeCacheBytes,
+      spareBytes: config.memory.spareBytes,
       responseBytesMax: config.memory.responseBytes,
     },
     featureSupported: ports.featureSupported,

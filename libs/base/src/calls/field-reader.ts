@@ -66,7 +66,19 @@ export class FieldReader {
       this.#bytes += chunk.length;
     }
     if (this.#bytes < length) return null;
-    if ((this.#chunks[0]?.length ?? 0) < length) this.#chunks = [concatBytes(this.#chunks)];
+    if ((this.#chunks[0]?.length ?? 0) < length) this.#joinFirst(length);
     return this.#chunks[0] ?? EMPTY_BYTES;
+  }
+
+  /** Copies only the first `length` bytes, so that the fields after them remain views. */
+  #joinFirst(length: number): void {
+    const chunks = this.#chunks;
+    let count = 0;
+    let excess = -length;
+    while (excess < 0) excess += (chunks[count++] as Uint8Array).length;
+    const last = chunks[count - 1] as Uint8Array;
+    const end = last.length - excess;
+    const joined = concatBytes([...chunks.slice(0, count - 1), last.subarray(0, end)]);
+    this.#chunks = [joined, ...(excess > 0 ? [last.subarray(end)] : []), ...chunks.slice(count)];
   }
 }

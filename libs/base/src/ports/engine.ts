@@ -13,7 +13,12 @@ export type EngineOp =
       /** The value's CRC-32C, if the caller has it already. */
       readonly crc?: number;
     }
-  | { readonly type: 'delete'; readonly key: Uint8Array }
+  | {
+      readonly type: 'delete';
+      readonly key: Uint8Array;
+      /** The length of the stored value, if the caller knows it. It can save the engine a read. */
+      readonly size?: number;
+    }
   | { readonly type: 'delete-range'; readonly lo: Uint8Array; readonly hi: Uint8Array }
   | EngineInsert;
 
@@ -50,6 +55,39 @@ export interface EngineReader {
   ): void;
 }
 
+/** A value in the form in which the engine has compressed it. */
+export class CompressedValue {
+  readonly frame: Uint8Array;
+  /** The length after decompression. */
+  readonly length: number;
+
+  constructor(frame: Uint8Array, length: number) {
+    this.frame = frame;
+    this.length = length;
+  }
+}
+
+export type StoredValue = Uint8Array | CompressedValue;
+
+/** Lets a large read cache values while they are compressed, and decompress them into its response. */
+export interface StoredValueReader {
+  /** Like `get`, but does not decompress. */
+  getStored(
+    keys: readonly Uint8Array[],
+    done: (failure: DiskFailure | null, values: readonly (StoredValue | null)[]) => void,
+  ): void;
+  /** Decompresses and concatenates the parts into a buffer that the caller owns. */
+  join(
+    parts: readonly StoredValue[],
+    done: (failure: DiskFailure | null, joined: Uint8Array) => void,
+  ): void;
+  /**
+   * Returns the allocated size and the size in use. Both count values at their uncompressed length.
+   * Deleted rows may count until they are reclaimed.
+   */
+  sizeBytes(): { readonly total: number; readonly inUse: number };
+}
+
 export interface EngineSize {
   readonly rows: number;
   readonly bytes: number;
@@ -60,7 +98,7 @@ export interface EngineSnapshot extends EngineReader {
   release(): void;
 }
 
-export interface Engine extends EngineReader {
+export interface Engine extends EngineReader, StoredValueReader {
   /**
    * Applies the operations atomically and in order. They are durable only after `flush`. Only one
    * batch may be in flight.
@@ -75,11 +113,6 @@ export interface Engine extends EngineReader {
    * in use. May rewrite the whole state. Calls must not overlap.
    */
   reclaim(done: DiskDone, isComplete?: boolean): void;
-  /**
-   * Returns the allocated size and the size in use. Both count values at their uncompressed length.
-   * Deleted rows may count until they are reclaimed.
-   */
-  sizeBytes(): { readonly total: number; readonly inUse: number };
   /**
    * Returns an upper bound on the rows and uncompressed bytes in any unreleased snapshot. Deleted
    * and replaced rows may count until they are reclaimed.

@@ -33,6 +33,8 @@ interface Job {
   /** The previous compact revision. If it is unknown (null), no hash is computed. */
   readonly before: Revision | null;
   phase: 'hash' | 'hashing' | 'walk';
+  /** The last fetch that began before the reads allowed this compaction. */
+  lastFetch?: number;
   histories: Iterator<KeyHistory, void> | null;
   /** A history that has more versions to drop than fitted into the last step. */
   unfinished: KeyHistory | null;
@@ -119,8 +121,10 @@ export class Compactor {
   }
 
   #walk(job: Job): void {
-    const { index, reads, options } = this.#state;
+    const { index, reads, records, options } = this.#state;
     if (!reads.allow(job.revision)) return;
+    // The fetch of a cancelled read may still be queued, and a missing row stops the member.
+    if (!records.hasFetched((job.lastFetch ??= records.lastFetch))) return;
     job.histories ??= index.residents(job.revision);
     for (let left = options.compactionBatchRows; left > 0;) {
       const history = job.unfinished ?? job.histories.next().value;
@@ -137,7 +141,7 @@ export class Compactor {
     const { index, records, counts } = this.#state;
     for (let i = 0; i < n; i++) {
       const key = versionRow(history.mainAt(i), history.subAt(i), history.tombstoneAt(i));
-      records.overlay.addRow({ type: 'delete', key });
+      records.overlay.addRow({ type: 'delete', key, size: history.sizeAt(i) });
     }
     index.cut(history, n);
     counts.compacted += n;

@@ -19,6 +19,8 @@ import { UsageTracker } from './usage/usage-tracker.js';
 export interface KvOptions {
   /** Total size of the caches, excluding unwritten records. Default: 192 MiB. */
   readonly cacheBytesMax: number;
+  /** Memory for the key index. The range cache uses the part that the index leaves. Default: 0. */
+  readonly spareBytes: number;
   /** Keys, and dropped versions, per step of physical compaction. Default: 1,000. */
   readonly compactionBatchRows: number;
   /**
@@ -43,6 +45,7 @@ export interface KvOptions {
 
 export const KV_OPTIONS: KvOptions = Object.freeze({
   cacheBytesMax: 192 * 1024 * 1024,
+  spareBytes: 0,
   compactionBatchRows: 1_000,
   smallIndexKeys: 131_072,
   rangeSliceRows: 1_000,
@@ -54,6 +57,8 @@ export const KV_OPTIONS: KvOptions = Object.freeze({
 
 /** A waiting response holds up to `rangeSliceRows` rows outside the budget. */
 const RESPONSES_WAITING_MAX = 512;
+/** The estimated memory of one version in the key index. */
+const INDEX_VERSION_BYTES = 100;
 
 /** Returns the index leaves that a count may examine per event-loop iteration. */
 export function sliceLeaves(options: KvOptions): number {
@@ -113,12 +118,18 @@ export function createState(options: Partial<KvOptions>, ports: KvPorts): StoreS
   const { engine, scheduler } = ports;
   const answersBytes = all.cacheBytesMax / 4;
   const index = new KeyIndex(all.smallIndexKeys);
+  const spareBytes = (): number =>
+    Math.max(0, all.spareBytes - INDEX_VERSION_BYTES * index.versions);
   return {
     options: all,
     index,
     // Counting a key is much cheaper than reading its row.
     usage: new UsageTracker(index, scheduler, 8 * all.rangeSliceRows),
-    records: new RecordStore(engine, all.cacheBytesMax - answersBytes, { scheduler, failed }),
+    records: new RecordStore(engine, all.cacheBytesMax - answersBytes, {
+      scheduler,
+      failed,
+      spareBytes,
+    }),
     responseCache: new ResponseCache(answersBytes),
     changed: new ChangedKeys(),
     reads: new ActiveReads(),

@@ -7,6 +7,9 @@
  * shared on read, so readers must not modify them.
  */
 import {
+  CompressedValue,
+  type StoredValue,
+  concatBytes,
   type ByteString,
   type DiskDone,
   type DiskFailure,
@@ -136,6 +139,21 @@ export class MemoryEngine implements Engine {
   ): void {
     assertLe(keys.length, ROWS_MAX, 'keys of a get');
     this.#later('get', (failure) => done(failure, failure ? [] : this.#rows.get(keys)));
+  }
+
+  /** Values of even length count as compressed. Their frame is reversed, so that misuse shows. */
+  getStored(...[keys, done]: Parameters<Engine['getStored']>): void {
+    const compress = (value: Uint8Array | null): StoredValue | null =>
+      value !== null && value.length % 2 === 0
+        ? new CompressedValue(value.toReversed(), value.length)
+        : value;
+    this.get(keys, (failure, values) => done(failure, values.map(compress)));
+  }
+
+  join(...[parts, done]: Parameters<Engine['join']>): void {
+    const decompress = (part: StoredValue): Uint8Array =>
+      part instanceof CompressedValue ? part.frame.toReversed() : part;
+    this.#later('get', (failure) => done(failure, concatBytes(parts.map(decompress))));
   }
 
   scan(

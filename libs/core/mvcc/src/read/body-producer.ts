@@ -1,8 +1,9 @@
 /**
  * Produces the body of a response in slices, at most `windowBytes` ahead of its reader. The engine
- * reads further slices while one is being encoded, and slices are emitted in order.
+ * reads further slices while one is being encoded, and slices are emitted in order. If a slice has
+ * compressed records, the engine decompresses them directly into one chunk of the response.
  */
-import { EMPTY_BYTES, Fifo, assertEq } from '@conclave/base';
+import { CompressedValue, EMPTY_BYTES, Fifo, type StoredValue, assertEq } from '@conclave/base';
 import { type Slab, varintSize, writeVarint } from '../encoding/record.js';
 import { RowsField } from '../encoding/response.js';
 import type { StoreState } from '../state.js';
@@ -12,7 +13,7 @@ import type { RangeRows } from './range-rows.js';
 /** A body is a sequence of encoded fields and of ranges, whose rows become KeyValue fields. */
 export type BodyPart = Uint8Array | RangeRows;
 
-const SLICE_BYTES = 256 * 1024;
+const SLICE_BYTES = 512 * 1024;
 
 interface Slice {
   /** Encoded fields, `keys_only` records, and the tags of rows whose records must be fetched. */
@@ -20,7 +21,8 @@ interface Slice {
   /** One row for each tag. */
   readonly rows: RangeRow[];
   bytes: number;
-  records: readonly Uint8Array[] | null;
+  /** Null until the slice is encoded. */
+  chunks: readonly Uint8Array[] | null;
 }
 
 export interface BodyOutput {
@@ -85,17 +87,24 @@ export class BodyProducer {
     const slice = this.#nextSlice();
     this.#aheadBytes += slice.bytes;
     this.#slices.push(slice);
-    const arrived = (found: readonly Uint8Array[]): void => {
+    const encoded = (chunks: readonly Uint8Array[]): void => {
       if (holdsSlot) fetchSlots.release();
-      slice.records = found;
+      slice.chunks = chunks;
       this.#emit();
     };
-    records.fetch(slice.rows, arrived, holdsSlot);
+    const arrived = (found: readonly StoredValue[]): void => {
+      const chunks = this.#isStopped ? [] : this.#encode(slice, found);
+      if (chunks === null) return;
+      if (chunks.every((chunk) => chunk instanceof Uint8Array)) encoded(chunks);
+      else records.join(chunks, (joined) => encoded([joined]));
+    };
+    if (holdsSlot) records.fetchSlice(slice.rows, arrived);
+    else records.fetch(slice.rows, arrived);
     this.resume();
   }
 
   #nextSlice(): Slice {
-    const slice: Slice = { items: [], rows: [], bytes: 0, records: null };
+    const slice: Slice = { items: [], rows: [], bytes: 0, chunks: null };
     const bytesMax = Math.min(SLICE_BYTES, this.windowBytes - this.#aheadBytes);
     let rowsLeft = this.#state.options.rangeSliceRows;
     for (let part = this.#parts[this.#part]; part !== undefined; part = this.#parts[this.#part]) {
@@ -116,34 +125,40 @@ export class BodyProducer {
     return slice;
   }
 
-  #emit(): void {
-    for (let slice = this.#slices.peek(); slice?.records != null; slice = this.#slices.peek()) {
-      this.#slices.shift();
-      const body = new ChunkedBody(this.#state.bodies, slice.bytes);
-      let next = 0;
-      for (const item of slice.items) {
-        if (item instanceof Uint8Array) body.addFields(item);
-        else if (typeof item !== 'number') body.addRecord(RowsField.kvs, item.record);
-        else {
-          const { main, sub, size } = slice.rows[next] as RangeRow;
-          const record = slice.records[next++] as Uint8Array;
-          if (record.length !== size) {
-            return this.#state.failed(
-              `state: the record of revision ${main}.${sub} has ${record.length} bytes, expected ${size}`,
-            );
-          }
-          body.addRecord(item, record);
+  /** Returns null if a record is corrupt. */
+  #encode(slice: Slice, records: readonly StoredValue[]): StoredValue[] | null {
+    const body = new ChunkedBody(this.#state.bodies, slice.bytes);
+    let next = 0;
+    for (const item of slice.items) {
+      if (item instanceof Uint8Array) body.addFields(item);
+      else if (typeof item !== 'number') body.addRecord(RowsField.kvs, item.record);
+      else {
+        const { main, sub, size } = slice.rows[next] as RangeRow;
+        const record = records[next++] as StoredValue;
+        if (record.length !== size) {
+          this.#state.failed(
+            `state: the record of revision ${main}.${sub} has ${record.length} bytes, expected ${size}`,
+          );
+          return null;
         }
+        body.addRecord(item, record);
       }
+    }
+    return body.finish();
+  }
+
+  #emit(): void {
+    for (let slice = this.#slices.peek(); slice?.chunks != null; slice = this.#slices.peek()) {
+      this.#slices.shift();
       const isLast = this.#part === this.#parts.length && this.#slices.length === 0;
-      this.#output.emit(body.finish(), isLast);
+      this.#output.emit(slice.chunks, isLast);
     }
   }
 }
 
 // Encodes one slice of a response, whose size is known, as a list of chunks.
 //
-// Records are copied into chunks, and only a large record becomes a chunk of its own. Referencing
+// Records are copied into chunks, and only a large or compressed one becomes a chunk. Referencing
 // small records would retain cache segments or engine buffers until a slow client has read them,
 // which costs more in garbage collection than the copies do.
 
@@ -151,11 +166,11 @@ const CHUNK_BYTES = 64 * 1024;
 /** Records up to this size are cheaper to copy than to reference. */
 const COPY_BYTES_MAX = 16 * 1024;
 /** The size of a chunk that starts with the prefix of a large record. */
-const PREFIX_CHUNK_BYTES = 64;
+const PREFIX_CHUNK_BYTES = 512;
 
 class ChunkedBody {
   readonly #slab: Slab;
-  readonly #chunks: Uint8Array[] = [];
+  readonly #chunks: StoredValue[] = [];
   /** The bytes that have not been added yet. */
   #left: number;
   #chunk: Uint8Array = EMPTY_BYTES;
@@ -168,10 +183,10 @@ class ChunkedBody {
     this.#left = bytes;
   }
 
-  addRecord(tag: number, record: Uint8Array): void {
+  addRecord(tag: number, record: StoredValue): void {
     const { length } = record;
     const prefixBytes = 1 + varintSize(length);
-    const isCopied = length <= COPY_BYTES_MAX;
+    const isCopied = length <= COPY_BYTES_MAX && !(record instanceof CompressedValue);
     if (isCopied) this.#reserve(prefixBytes + length, CHUNK_BYTES);
     else this.#reserve(prefixBytes, PREFIX_CHUNK_BYTES);
     this.#chunk[this.#at] = tag;
@@ -188,7 +203,7 @@ class ChunkedBody {
     this.#copy(fields);
   }
 
-  finish(): Uint8Array[] {
+  finish(): StoredValue[] {
     assertEq(this.#left, 0, 'a slice has the measured size');
     this.#cut();
     return this.#chunks;

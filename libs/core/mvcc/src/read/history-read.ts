@@ -307,11 +307,13 @@ export class RecordRead implements ActiveRead {
       return;
     }
     this.#state.reads.add(this);
-    this.#state.records.fetch([this.#version], (records) => {
+    const found = (records: readonly Uint8Array[]): void => {
       this.#state.reads.remove(this);
       // The event may be queued for long, and a view would retain the engine's read buffer.
-      this.#done(new Uint8Array(records[0] as Uint8Array));
-    });
+      this.#done(this.#state.recordBytes.copy(records[0] as Uint8Array));
+    };
+    // This version has just been replaced, so caching it would only evict current ones.
+    this.#state.records.fetch([this.#version], found, false);
   }
 
   #readable(): boolean {

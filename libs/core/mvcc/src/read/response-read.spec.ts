@@ -104,10 +104,11 @@ test('a streamed body equals the collected one', () => {
 
 test('produces a bounded window ahead of the reader, at the original revision', () => {
   const harness = filled({});
+  for (let i = 300; i < 400; i++) put(harness, i, 20 * KIB);
   const expected = collected(harness);
   const reader = new Reader(harness);
   expect(reader.stream?.length).toBe(expected.length);
-  expect(reader.stream?.available).toBeLessThan(800 * KIB);
+  expect(reader.stream?.available).toBeLessThan(2_100 * KIB);
   put(harness, 199, 5);
   put(harness, 200, 5);
   expect(reader.readAll().equals(expected)).toBe(true);
@@ -193,4 +194,47 @@ test('replacing the state fails a stream that has begun, and restarts a waiting 
   harness.store.load(() => {});
   harness.tasks.run();
   expect(waiting?.readAll().equals(collected(harness))).toBe(true);
+});
+
+describe('a store that exceeds its cache', () => {
+  it('caches compressed records, which survive a slow reader, a disconnect and a compaction', () => {
+    const harness = filled({ spareBytes: 4_096 * KIB, streamedBytesMin: 100 });
+    const expected = collected(harness);
+    jest.spyOn(harness.engine, 'sizeBytes').mockReturnValue({ total: 2 ** 30, inUse: 2 ** 30 });
+    const [getStored, join] = (['getStored', 'join'] as const).map((name) =>
+      jest.spyOn(harness.engine, name),
+    );
+    const slow = new Reader(harness);
+    new Reader(harness).stream?.cancel();
+    expect(new Reader(harness).readAll().equals(expected)).toBe(true);
+    const readRows = (): number => getStored?.mock.calls.flatMap(([keys]) => keys).length ?? 0;
+    const before = readRows();
+    expect(new Reader(harness).readAll().equals(expected)).toBe(true);
+    // Only records of 16 KiB or more are read again.
+    expect(readRows() - before).toBeLessThan(50);
+    expect(join).toHaveBeenCalled();
+    for (let i = 0; i < 200; i++) put(harness, i, 9);
+    harness.store.compact(harness.store.revision);
+    harness.compactFully();
+    expect(slow.readAll().equals(expected)).toBe(true);
+  });
+
+  it('compacts only after the fetch of a cancelled read has finished', () => {
+    const harness = filled({ retainedHashes: 0 });
+    const get = harness.engine.get.bind(harness.engine);
+    const delayed: (() => void)[] = [];
+    jest.spyOn(harness.engine, 'get').mockImplementation((...args) => {
+      delayed.push(() => get(...args));
+    });
+    new Reader(harness).stream?.cancel();
+    for (let i = 0; i < 200; i++) put(harness, i, 9);
+    harness.store.compact(harness.store.revision);
+    for (let i = 0; i < 5; i++) harness.store.compactionStep();
+    harness.flush();
+    expect(delayed.length).toBeGreaterThan(0);
+    for (const read of delayed) read();
+    // A missing row would throw.
+    harness.tasks.run();
+    expect(harness.store.compactionStep()).toBe(false);
+  });
 });

@@ -31,7 +31,7 @@ import type { RangeRows, SortSteps } from './range-rows.js';
 
 /** How far a body is produced ahead of its reader: always, and if the budget has memory to spare. */
 const WINDOW_BYTES_MIN = 128 * 1024;
-const WINDOW_BYTES = 768 * 1024;
+const WINDOW_BYTES = 2 * 1024 * 1024;
 /** The limit of gRPC clients. */
 const BODY_BYTES_MAX = 2 ** 31 - 1024;
 /** A body that is not streamed is joined, decoded and encoded again. */

@@ -2,7 +2,8 @@ import { Random, encodeUtf8 } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
 import { PutRequest, RangeRequest } from '@conclave/wire';
 import { StoreHarness } from '../testing/store-harness.js';
-import { RangeCache, WriteCache } from './caches.js';
+import { WriteCache } from './caches.js';
+import { RangeCache } from './range-cache.js';
 
 const seed = testSeed(process.env);
 
@@ -130,7 +131,8 @@ describe('RangedRecords', () => {
       const kept = ranged.get(main, sub);
       if (kept !== null) found++;
       const reply = kept ?? ranged.add(main, sub, record);
-      if (Buffer.compare(reply, record) !== 0) throw new Error(`${name} is another record`);
+      if (Buffer.compare(reply as Uint8Array, record) !== 0)
+        throw new Error(`${name} is another record`);
       if (i % 5_000 === 0) {
         const bytesMax = random.below(4) * MIB;
         ranged.limit(bytesMax);

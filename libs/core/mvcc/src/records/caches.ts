@@ -1,6 +1,6 @@
 /**
- * The three caches of records, which `RecordStore` consults before the engine. Each suits one access
- * pattern: keys that are read often, keys that were just written, and large lists.
+ * The caches of records that are read often, and of records that were just written. Large lists have
+ * their own (range-cache.ts).
  */
 import { type Revision, assert } from '@conclave/base';
 import { Slab } from '../encoding/record.js';
@@ -23,7 +23,7 @@ const MAINS = 2 ** 40;
  * Returns a map key for (main, sub). Small numbers are the cheapest keys, so a string is used only
  * for huge transactions or revisions.
  */
-function recordId(main: Revision, sub: number): RecordId {
+export function recordId(main: Revision, sub: number): RecordId {
   if (sub === 0) return main;
   return sub < SUBS && main < MAINS ? -(main * SUBS + sub) : `${main}.${sub}`;
 }
@@ -89,13 +89,13 @@ export class RecordCache {
 // The cache exceeds `UNREAD_BYTES_MAX` only while reads continue and its oldest segment has been
 // read, so a member that serves no reads does not fill it.
 //
-// Invariants: records are added in (main, sub) order. Segments are never empty. A segment that has
-// been read is never overwritten, because the caller may still hold a view of it.
+// Invariants: records are added in (main, sub) order. Segments are never empty. No view of a segment
+// leaves the cache, because evicted segments are overwritten.
 
 const SEGMENT_BYTES_MAX = 256 * 1024;
 /** The minimum number of segments, so that one eviction drops a small share of the cache. */
 const SEGMENTS_MIN = 8;
-const UNREAD_BYTES_MAX = 32 * 1024 * 1024;
+const UNREAD_BYTES_MAX = 8 * 1024 * 1024;
 /** Reads have stopped if this many segments were written without one. */
 const IDLE_SEGMENTS = 8;
 /** Three numbers per record. */
@@ -115,6 +115,7 @@ export class WriteCache {
   readonly #bytesMax: number;
   readonly #unreadBytesMax: number;
   readonly #segmentBytes: number;
+  readonly #slab = new Slab();
   #segments: WriteSegment[] = [];
   #bytes = 0;
   #segmentsSinceRead = 0;
@@ -148,7 +149,7 @@ export class WriteCache {
     this.#bytes += POSITION_BYTES;
   }
 
-  /** Returns a view of the record. Do not retain it, because it references the whole segment. */
+  /** Returns a copy of the record. */
   get(main: Revision, sub: number): Uint8Array | null {
     const segment = this.#segmentOf(main, sub);
     if (segment === null) return null;
@@ -157,7 +158,7 @@ export class WriteCache {
     segment.isRead = true;
     this.#segmentsSinceRead = 0;
     const begin = at === 0 ? 0 : (segment.ends[at - 1] as number);
-    return new Uint8Array(segment.bytes.buffer, begin, (segment.ends[at] as number) - begin);
+    return this.#slab.copy(segment.bytes.subarray(begin, segment.ends[at]));
   }
 
   clear(): void {
@@ -175,7 +176,7 @@ export class WriteCache {
       if (this.#bytes <= (oldest.isRead && !isIdle ? this.#bytesMax : this.#unreadBytesMax)) break;
       segments.shift();
       this.#bytes -= this.#segmentBytes + oldest.ends.length * POSITION_BYTES;
-      if (!oldest.isRead) bytes = oldest.bytes;
+      bytes = oldest.bytes;
     }
     bytes ??= new Uint8Array(this.#segmentBytes);
     const segment: WriteSegment = { bytes, mains: [], subs: [], ends: [], used: 0, isRead: false };
@@ -215,144 +216,4 @@ function findRecord(segment: WriteSegment, main: Revision, sub: number): number 
     else hi = mid;
   }
   return lo < mains.length && order(segment, lo, main, sub) === 0 ? lo : -1;
-}
-
-// Caches the records that large ranges read, using memory that the other caches leave free. Clients
-// tend to repeat large lists, and an engine read costs much more than a copy.
-//
-// Records are appended to segments and indexed by a table. With LRU eviction, a range larger than
-// the cache would evict each segment just before reading it. Eviction therefore uses the CLOCK
-// algorithm: a referenced segment is retained, and the records that would replace it are not
-// cached. Most of an oversized range then hits, and a different range takes over the cache on its
-// second read.
-//
-// Invariant: the table contains exactly the records in the segments.
-
-const SEGMENT_BYTES = 256 * 1024;
-const SEGMENTS_MAX = 4_096;
-/** Larger records are not cached, because the engine's overhead per row is small for them. */
-const RECORD_BYTES_MAX = 16 * 1024;
-/** The length prefix of each record. */
-const LENGTH_BYTES = 2;
-/** Estimated memory per record in addition to its bytes. */
-const TABLE_ENTRY_BYTES = 64;
-/** The table is sharded to keep each rehash short. */
-const TABLES = 64;
-
-interface RangeSegment {
-  readonly bytes: Uint8Array;
-  readonly ids: RecordId[];
-  used: number;
-  /** Whether the segment was filled or read since the clock hand last passed it. */
-  isReferenced: boolean;
-}
-
-export class RangeCache {
-  #bytesMax = 0;
-  #count = 0;
-  /** Maps a record to its segment number * `SEGMENT_BYTES` + its offset in that segment. */
-  readonly #tables = Array.from({ length: TABLES }, () => new Map<RecordId, number>());
-  readonly #segments: RangeSegment[] = [];
-  /** The segment being filled, or -1. */
-  #last = -1;
-  /** The clock hand: the next candidate for eviction. */
-  #hand = 0;
-  /** Bytes to skip before the next eviction attempt. */
-  #skipBytes = 0;
-
-  get bytes(): number {
-    return this.#segments.length * SEGMENT_BYTES + this.#count * TABLE_ENTRY_BYTES;
-  }
-
-  /** Sets the size limit and evicts segments that exceed it. */
-  limit(bytes: number): void {
-    this.#bytesMax = bytes;
-    while (this.#segments.length > 0 && this.bytes > bytes) {
-      this.#evict(this.#segments.pop() as RangeSegment);
-      if (this.#last === this.#segments.length) this.#last = -1;
-    }
-  }
-
-  /** Returns a view of the record. Do not retain it, because it references the whole segment. */
-  get(main: Revision, sub: number): Uint8Array | null {
-    if (this.#count === 0) return null;
-    const id = recordId(main, sub);
-    const address = this.#tableOf(id).get(id);
-    if (address === undefined) return null;
-    const at = address % SEGMENT_BYTES;
-    const segment = this.#segments[(address - at) / SEGMENT_BYTES] as RangeSegment;
-    segment.isReferenced = true;
-    const { bytes } = segment;
-    const length = (bytes[at] as number) | ((bytes[at + 1] as number) << 8);
-    return new Uint8Array(bytes.buffer, at + LENGTH_BYTES, length);
-  }
-
-  /** Caches a copy of the record and returns a view of it, or returns `record` if not cached. */
-  add(main: Revision, sub: number, record: Uint8Array): Uint8Array {
-    const { length } = record;
-    if (length >= RECORD_BYTES_MAX) return record;
-    const id = recordId(main, sub);
-    const table = this.#tableOf(id);
-    if (table.has(id) || !this.#reserve(LENGTH_BYTES + length)) return record;
-    const segment = this.#segments[this.#last] as RangeSegment;
-    const { bytes, used: at } = segment;
-    bytes[at] = length & 255;
-    bytes[at + 1] = length >> 8;
-    bytes.set(record, at + LENGTH_BYTES);
-    segment.used = at + LENGTH_BYTES + length;
-    segment.ids.push(id);
-    table.set(id, this.#last * SEGMENT_BYTES + at);
-    this.#count++;
-    return new Uint8Array(bytes.buffer, at + LENGTH_BYTES, length);
-  }
-
-  clear(): void {
-    const bytesMax = this.#bytesMax;
-    this.limit(0);
-    this.#bytesMax = bytesMax;
-  }
-
-  /** Ensures that `bytes` fit in the current segment. Returns false if they are not admitted. */
-  #reserve(bytes: number): boolean {
-    const last = this.#segments[this.#last];
-    if (last !== undefined && last.used + bytes <= SEGMENT_BYTES) return true;
-    if (this.#skipBytes > 0) {
-      this.#skipBytes -= bytes;
-      return false;
-    }
-    const segments = this.#segments;
-    const isFull = this.bytes + SEGMENT_BYTES > this.#bytesMax || segments.length === SEGMENTS_MAX;
-    if (!isFull) {
-      this.#last = segments.length;
-    } else {
-      if (segments.length === 0) return false;
-      const at = this.#hand % segments.length;
-      const oldest = segments[at] as RangeSegment;
-      this.#hand = at + 1;
-      if (oldest.isReferenced) {
-        oldest.isReferenced = false;
-        this.#skipBytes = SEGMENT_BYTES;
-        return false;
-      }
-      this.#evict(oldest);
-      this.#last = at;
-    }
-    // Never reuse an evicted buffer, because responses in flight may still reference it.
-    const buffer = new Uint8Array(SEGMENT_BYTES);
-    segments[this.#last] = { bytes: buffer, ids: [], used: 0, isReferenced: true };
-    return true;
-  }
-
-  #evict(segment: RangeSegment): void {
-    for (const id of segment.ids) {
-      const isKnown = this.#tableOf(id).delete(id);
-      assert(isKnown, 'range cache: every record of a segment is in the table');
-    }
-    this.#count -= segment.ids.length;
-  }
-
-  #tableOf(id: RecordId): Map<RecordId, number> {
-    const number = typeof id === 'number' ? Math.abs(id) : 0;
-    return this.#tables[number % TABLES] as Map<RecordId, number>;
-  }
 }

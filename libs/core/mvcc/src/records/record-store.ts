@@ -3,18 +3,24 @@
  *
  * The misses of one event-loop iteration are batched, because a single-row read costs several times
  * more per row. Each engine call has at most `GET_KEYS_MAX` keys, and at most `GETS_MAX` calls are
- * in flight.
+ * in flight. The slices of large reads are batches already, and their callers limit them.
  */
 import {
+  CompressedValue,
+  type StoredValue,
+  type StoredValueReader,
+  assertDefined,
   type DiskFailure,
   type EngineReader,
   type Revision,
   type Scheduler,
   yieldToBackground,
 } from '@conclave/base';
+import { Slab } from '../encoding/record.js';
 import { versionRow } from '../encoding/rows.js';
-import { RangeCache, RecordCache, WriteCache } from './caches.js';
+import { RecordCache, WriteCache } from './caches.js';
 import { Overlay } from './overlay.js';
+import { RangeCache } from './range-cache.js';
 
 const GET_KEYS_MAX = 1_000;
 const GETS_MAX = 4;
@@ -25,6 +31,9 @@ const MEAN_SHARE = 1 / 64;
 /** Target bytes of records per event-loop iteration. */
 const SLICE_BYTES = 256 * 1024;
 const SLICE_ROWS_MIN = 4;
+/** Replaced records stay in the range cache until they are evicted, so its size follows the data. */
+const RANGE_CACHE_BYTES_MIN = 8 * 1024 * 1024;
+const RANGE_CACHE_DATA_FACTOR = 2;
 
 /** Identifies a record by its main and sub revision. */
 export interface RecordRevision {
@@ -35,8 +44,8 @@ export interface RecordRevision {
 /** A pending `fetch`. `left` is the number of records still missing. */
 interface Fetch {
   readonly records: Uint8Array[];
-  /** Whether the records go to the range cache instead of the record cache. */
-  readonly isLarge: boolean;
+  readonly isCached: boolean;
+  readonly id: number;
   left: number;
   readonly done: (records: readonly Uint8Array[]) => void;
 }
@@ -51,24 +60,34 @@ export interface RecordStorePorts {
   readonly scheduler: Scheduler;
   /** Called if a read fails or a row is missing. It must stop the process. */
   readonly failed: (message: string) => void;
+  /** Returns the memory that the range cache may use in addition to its share of the caches. */
+  readonly spareBytes: () => number;
 }
 
 export class RecordStore {
   overlay: Overlay;
-  engine: EngineReader;
+  /** A snapshot of an engine is only an `EngineReader`. */
+  engine: EngineReader & Partial<StoredValueReader>;
   /** The number of records that have been looked up. */
   lookups = 0;
+  /** The ID of the last fetch that needed the engine. */
+  lastFetch = 0;
   /** Moving average of the sizes of records read from the engine. */
   #meanBytes = INITIAL_MEAN_BYTES;
   readonly #written: WriteCache;
   readonly #cache: RecordCache;
   readonly #ranged = new RangeCache();
+  /** Whether the range cache can hold all data without compression. */
+  #fitsUncompressed = true;
+  readonly #keys = new Slab();
   readonly #cacheBytesMax: number;
   readonly #ports: RecordStorePorts;
   #queue: Miss[] = [];
   #scheduled = false;
   #gets = 0;
   #epoch = 0;
+  /** The IDs of the fetches that wait for the engine, in ascending order. */
+  readonly #pending = new Set<number>();
 
   constructor(engine: EngineReader, cacheBytesMax: number, ports: RecordStorePorts) {
     this.engine = engine;
@@ -76,7 +95,6 @@ export class RecordStore {
     this.#written = new WriteCache(cacheBytesMax / 2);
     this.#cache = new RecordCache(cacheBytesMax / 2);
     this.#cacheBytesMax = cacheBytesMax;
-    this.#resizeRangeCache();
     this.#ports = ports;
   }
 
@@ -97,24 +115,30 @@ export class RecordStore {
     });
   }
 
-  /** Returns the record if it is in memory, or null. The caller must not modify it. */
+  /** Returns the record if it is in memory and not compressed, or null. Do not modify it. */
   peek(main: Revision, sub: number): Uint8Array | null {
+    const record = this.#peekStored(main, sub);
+    return record instanceof CompressedValue ? null : record;
+  }
+
+  #peekStored(main: Revision, sub: number): StoredValue | null {
     this.lookups++;
-    const written = this.overlay.record(main, sub);
-    if (written !== null) return written;
     return (
-      this.#written.get(main, sub) ?? this.#cache.get(main, sub) ?? this.#ranged.get(main, sub)
+      this.overlay.record(main, sub) ??
+      this.#written.get(main, sub) ??
+      this.#cache.get(main, sub) ??
+      this.#ranged.get(main, sub)
     );
   }
 
   /**
-   * Calls `done` with the records in the requested order, synchronously if all are in memory. Set
-   * `isLarge` for a large read, so that it does not evict frequently used records.
+   * Calls `done` with the records in the requested order, synchronously if all are in memory. Clear
+   * `isCached` for records that are unlikely to be read again.
    */
   fetch(
     revisions: readonly RecordRevision[],
     done: (records: readonly Uint8Array[]) => void,
-    isLarge = false,
+    isCached = true,
   ): void {
     const records: Uint8Array[] = [];
     records.length = revisions.length;
@@ -126,7 +150,7 @@ export class RecordStore {
         records[slot] = record;
         continue;
       }
-      if (fetch === null) fetch = { records, isLarge, left: 0, done };
+      if (fetch === null) fetch = { records, isCached, id: this.#beginFetch(), left: 0, done };
       fetch.left++;
       this.#queue.push({ revision, slot, fetch });
     }
@@ -134,14 +158,65 @@ export class RecordStore {
     else this.#schedule();
   }
 
+  /**
+   * Like `fetch`, for one slice of a large read. It evicts no frequently used records, and may
+   * return compressed ones for `join`.
+   */
+  fetchSlice(
+    revisions: readonly RecordRevision[],
+    done: (records: readonly StoredValue[]) => void,
+  ): void {
+    const records = revisions.map(({ main, sub }) => this.#peekStored(main, sub));
+    const missing = revisions.filter((_, slot) => records[slot] === null);
+    if (missing.length === 0) return done(records as StoredValue[]);
+    const id = this.#beginFetch();
+    const found = this.#unlessReset('get', (values: readonly (StoredValue | null)[]) => {
+      this.#pending.delete(id);
+      let slot = -1;
+      for (const [i, revision] of missing.entries()) {
+        const record = values[i];
+        if (!this.#accept(revision, record)) return;
+        slot = records.indexOf(null, slot + 1);
+        // The copy lets the engine's buffer die young. Old buffers are all freed in one long pause.
+        records[slot] = this.#ranged.add(revision.main, revision.sub, record);
+      }
+      done(records as StoredValue[]);
+    });
+    const { engine } = this;
+    const keys = missing.map((revision) => this.#rowOf(revision));
+    this.#resizeRangeCache();
+    if (this.#fitsUncompressed || engine.getStored === undefined) engine.get(keys, found);
+    else engine.getStored(keys, found);
+  }
+
+  /** Decompresses and concatenates parts, some of which `fetchSlice` has returned. */
+  join(parts: readonly StoredValue[], done: (joined: Uint8Array) => void): void {
+    const join = assertDefined(this.engine.join, 'the engine that compresses can decompress');
+    join.call(this.engine, parts, this.#unlessReset('decompression', done));
+  }
+
+  /** Reports whether all fetches up to this ID have finished. */
+  hasFetched(id: number): boolean {
+    return id < (this.#pending.values().next().value ?? Infinity);
+  }
+
+  #beginFetch(): number {
+    this.#pending.add(++this.lastFetch);
+    return this.lastFetch;
+  }
+
   opsDone(): void {
     this.overlay.finished(this.#written);
-    this.#resizeRangeCache();
+    if (this.#ranged.bytes > 0) this.#resizeRangeCache();
   }
 
   /** Gives the range cache the memory that the other caches do not use. */
   #resizeRangeCache(): void {
-    this.#ranged.limit(this.#cacheBytesMax - this.#written.bytes - this.#cache.bytes);
+    const used = this.#written.bytes + this.#cache.bytes;
+    const free = this.#cacheBytesMax + this.#ports.spareBytes() - used;
+    const data = this.engine.sizeBytes?.().inUse ?? Infinity;
+    this.#fitsUncompressed = data <= free;
+    this.#ranged.limit(Math.min(free, RANGE_CACHE_BYTES_MIN + RANGE_CACHE_DATA_FACTOR * data));
   }
 
   /** Discards all state. Pending fetches never complete. */
@@ -152,6 +227,7 @@ export class RecordStore {
     this.#cache.clear();
     this.#ranged.clear();
     this.#queue = [];
+    this.#pending.clear();
     this.#gets = 0;
   }
 
@@ -166,32 +242,48 @@ export class RecordStore {
 
   #get(): void {
     const misses = this.#queue.splice(0, GET_KEYS_MAX);
-    const keys = misses.map((miss) => versionRow(miss.revision.main, miss.revision.sub, false));
-    const epoch = this.#epoch;
-    this.#gets++;
-    this.engine.get(keys, (failure, values) => {
-      if (epoch !== this.#epoch) return;
+    const found = this.#unlessReset('get', (values: readonly (Uint8Array | null)[]) => {
       this.#gets--;
-      if (failure !== null) this.#ports.failed(failureText('get', failure));
-      else for (let i = 0; i < misses.length; i++) this.#found(misses[i] as Miss, values[i]);
-      this.#resizeRangeCache();
+      for (let i = 0; i < misses.length; i++) this.#found(misses[i] as Miss, values[i]);
+      if (this.#ranged.bytes > 0) this.#resizeRangeCache();
       if (this.#queue.length > 0) this.#schedule();
     });
+    const keys = misses.map(({ revision }) => this.#rowOf(revision));
+    this.#gets++;
+    this.engine.get(keys, found);
   }
 
-  #found(miss: Miss, record: Uint8Array | null | undefined): void {
-    const { main, sub } = miss.revision;
+  #rowOf({ main, sub }: RecordRevision): Uint8Array {
+    return versionRow(main, sub, false, this.#keys);
+  }
+
+  /** Returns the callback for an engine call. It ignores a result from before a `reset`. */
+  #unlessReset<T>(what: string, done: (result: T) => void) {
+    const epoch = this.#epoch;
+    return (failure: DiskFailure | null, result: T): void => {
+      if (epoch !== this.#epoch) return;
+      if (failure !== null) this.#ports.failed(failureText(what, failure));
+      else done(result);
+    };
+  }
+
+  #found({ revision, slot, fetch }: Miss, record: Uint8Array | null | undefined): void {
+    if (!this.#accept(revision, record)) return;
+    if (fetch.isCached) this.#cache.put(revision.main, revision.sub, record);
+    fetch.records[slot] = record;
+    if (--fetch.left > 0) return;
+    this.#pending.delete(fetch.id);
+    fetch.done(fetch.records);
+  }
+
+  /** Counts a record from the engine, or reports that it is missing. */
+  #accept<T extends StoredValue>(at: RecordRevision, record: T | null | undefined): record is T {
     if (record === null || record === undefined) {
-      this.#ports.failed(`state: the record of revision ${main}.${sub} is missing`);
-      return;
+      this.#ports.failed(`state: the record of revision ${at.main}.${at.sub} is missing`);
+      return false;
     }
     this.#meanBytes += (record.length - this.#meanBytes) * MEAN_SHARE;
-    const { isLarge, records } = miss.fetch;
-    if (!isLarge) this.#cache.put(main, sub, record);
-    // The copy lets the engine's buffer die young. Old buffers are all freed in one long pause.
-    records[miss.slot] = isLarge ? this.#ranged.add(main, sub, record) : record;
-    miss.fetch.left--;
-    if (miss.fetch.left === 0) miss.fetch.done(miss.fetch.records);
+    return true;
   }
 }
 

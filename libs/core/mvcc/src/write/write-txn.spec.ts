@@ -115,7 +115,7 @@ describe('the response to a write', () => {
     const failed = jest.fn();
     stream?.open({ readable() {}, failed });
     at.tasks.run();
-    expect(reads.reduce((sum, bytes) => sum + bytes)).toBeLessThan(1024 * 1024);
+    expect(reads.reduce((sum, bytes) => sum + bytes)).toBeLessThan(2 * 1024 * 1024);
     at.store.reset();
     expect(failed.mock.calls).toEqual([[Status.DATA_LOSS, RESPONSE_NOT_SENT]]);
   });

@@ -1,8 +1,12 @@
 import { gatewayBudget, memberBudget } from './memory-budget.js';
 
 const MIB = 2 ** 20;
+/** `spareBytes` is part of the half that is left for the key index. */
 const total = (budget: object): number =>
-  Object.values(budget).reduce((sum: number, bytes: number) => sum + bytes, 0);
+  Object.values({ ...budget, spareBytes: 0 }).reduce(
+    (sum: number, bytes: number) => sum + bytes,
+    0,
+  );
 
 describe.each([
   ['memberBudget', memberBudget],
@@ -23,4 +27,10 @@ describe.each([
     expect(onMachine(1_024)).toEqual(budgetOf({ bytes: 512 * MIB, source: 'flag' }));
     expect(onMachine(262_144)).toEqual(onMachine(4_096));
   });
+});
+
+test('a member has spare memory only with a large limit', () => {
+  const spareMib = (mib: number): number =>
+    memberBudget({ bytes: mib * MIB, source: 'cgroup' }).spareBytes / MIB;
+  expect([256, 512, 1_024, 4_096, 65_536].map(spareMib)).toEqual([0, 0, 42, 1_066, 2_048]);
 });

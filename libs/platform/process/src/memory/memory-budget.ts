@@ -13,6 +13,8 @@ const MIB = 2 ** 20;
 const RUNTIME_BYTES = 128 * MIB;
 /** Without a limit, other processes share the machine, so at most this much is divided. */
 const SHARED_MACHINE_BYTES_MAX = 1_536 * MIB;
+/** With less than this to divide, a member has no memory to spare. */
+const SPARE_RESERVE_BYTES = 768 * MIB;
 
 export interface HeapBudget {
   /** Both semi-spaces of V8's young generation. */
@@ -24,6 +26,8 @@ export interface HeapBudget {
 export interface MemberBudget extends HeapBudget {
   /** Records and responses that the store caches. */
   readonly storeCacheBytes: number;
+  /** Memory for the key index. Lists cache their values in the part that the index leaves. */
+  readonly spareBytes: number;
   /** RocksDB's memtables and block cache. */
   readonly engineBytes: number;
   /** Applied entries that Raft caches for lagging followers. */
@@ -48,6 +52,7 @@ export interface GatewayBudget extends HeapBudget {
 export function memberBudget(limit: MemoryLimit): MemberBudget {
   return {
     storeCacheBytes: share(limit, 1 / 8, 8, 512),
+    spareBytes: share(limit, 1 / 3, 0, 2_048, SPARE_RESERVE_BYTES),
     engineBytes: share(limit, 1 / 12, 16, 128),
     raftCacheBytes: share(limit, 1 / 96, 2, 32),
     pendingProposalBytes: share(limit, 1 / 6, 16, 256),
@@ -76,12 +81,21 @@ function heapBudget(limit: MemoryLimit): HeapBudget {
 }
 
 /** Returns a fraction of the divisible memory in bytes, rounded down to whole MiB. */
-function share(limit: MemoryLimit, fraction: number, mibMin: number, mibMax: number): number {
+function share(
+  limit: MemoryLimit,
+  fraction: number,
+  mibMin: number,
+  mibMax: number,
+  reserveBytes = 0,
+): number {
   const divisible =
     limit.source === 'machine'
       ? Math.min(limit.bytes / 2 - RUNTIME_BYTES, SHARED_MACHINE_BYTES_MAX)
       : limit.bytes - RUNTIME_BYTES;
-  return Math.min(mibMax, Math.max(mibMin, Math.floor((divisible * fraction) / MIB))) * MIB;
+  return (
+    Math.min(mibMax, Math.max(mibMin, Math.floor(((divisible - reserveBytes) * fraction) / MIB))) *
+    MIB
+  );
 }
 
 export interface MemoryLimit {

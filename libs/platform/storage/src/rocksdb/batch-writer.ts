@@ -1,5 +1,6 @@
 /** Compresses, encodes and writes one batch at a time. */
 import {
+  type CompressedValue,
   type EngineInsert,
   type EngineOp,
   type EngineRow,
@@ -9,7 +10,7 @@ import {
   toHex,
 } from '@conclave/base';
 import type { RocksDatabase, RocksSession, RocksWriteBatch } from './binding.js';
-import { COMPRESSED_BYTES_MIN, type CompressedValue, type Compression } from './compression.js';
+import { COMPRESSED_BYTES_MIN, type Compression } from './compression.js';
 import {
   type CompressionSavings,
   type RowOp,

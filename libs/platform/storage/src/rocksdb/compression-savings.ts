@@ -5,11 +5,18 @@
  * A batch must read the compressed rows that it deletes or replaces. To avoid most of these reads,
  * rows are grouped by the first byte of their key, and each group records its highest compressed
  * key. Appending rows in key order, or changing a group without compressed rows, reads nothing.
+ * Neither does deleting a row that is known to be too small for compression.
  *
  * The stored value is a JSON array with one `[highest key as Latin-1, saved bytes]` per group.
  */
-import { type EngineInsert, type EngineOp, assert, compareBytes } from '@conclave/base';
-import type { CompressedValue } from './compression.js';
+import {
+  type CompressedValue,
+  type EngineInsert,
+  type EngineOp,
+  assert,
+  compareBytes,
+} from '@conclave/base';
+import { COMPRESSED_BYTES_MIN } from './compression.js';
 import { savedBytes } from './row-format.js';
 import type { RowReader } from './row-reader.js';
 
@@ -70,7 +77,7 @@ export class CompressionSavings {
     const keys: Uint8Array[] = [];
     for (const op of ops) {
       if (op.type === 'delete-range') await this.#findInRange(op.lo, op.hi, removed);
-      else if (this.#mayBeCompressed(op.key)) keys.push(op.key);
+      else if (this.#mayBeCompressed(op)) keys.push(op.key);
     }
     for (let start = 0; start < keys.length; start += GET_ROWS) {
       const values = await this.#reader.get(keys.slice(start, start + GET_ROWS));
@@ -100,7 +107,9 @@ export class CompressionSavings {
     else this.#groups.set(id, group);
   }
 
-  #mayBeCompressed(key: Uint8Array): boolean {
+  #mayBeCompressed(op: Exclude<RowOp, { type: 'delete-range' }>): boolean {
+    if (op.type === 'delete' && (op.size ?? Infinity) < COMPRESSED_BYTES_MIN) return false;
+    const { key } = op;
     const group = this.#groups.get(key[0] as number);
     return group !== undefined && toText(key) <= group.highest;
   }

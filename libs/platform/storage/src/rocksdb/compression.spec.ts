@@ -3,7 +3,8 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { type EngineOp, Random, encodeUtf8 } from '@conclave/base';
 import { openRocks } from './binding.js';
-import { Compression, CompressedValue } from './compression.js';
+import { CompressedValue } from '@conclave/base';
+import { Compression } from './compression.js';
 import { compressionDictionary } from './compression-dictionary.js';
 import { CompressionSavings } from './compression-savings.js';
 import { RocksEngine } from './rocks-engine.js';
@@ -45,6 +46,9 @@ test.each([1, 12])(
       values.map((_, i) => i !== 2),
     );
     const stored = compressed.map((value, i) => value ?? (values[i] as Buffer));
+    const large = randomBytes(300_000);
+    const joined = await compression.join([large, ...stored, Uint8Array.of(1)]);
+    expect(Buffer.concat([large, ...values, Uint8Array.of(1)]).equals(joined)).toBe(true);
     await compression.decompress(stored);
     await compression.close();
     expect(stored.findIndex((value, i) => !values[i]?.equals(value as Uint8Array))).toBe(-1);

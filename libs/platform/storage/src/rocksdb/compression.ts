@@ -5,6 +5,7 @@
  * started only for a batch with more.
  */
 import type { Worker } from 'node:worker_threads';
+import { CompressedValue, type StoredValue } from '@conclave/base';
 import type { Encoder } from '@toondepauw/node-zstd';
 import { compressionDictionary } from './compression-dictionary.js';
 import { type ZstdDecoder, loadZstd } from './zstd.js';
@@ -16,19 +17,6 @@ const POOL_VALUES_MAX = 8;
 /** Limits the bytes that are copied in one event-loop iteration. */
 const COMPRESS_STEP_BYTES = 4 * 1024 * 1024;
 const DECOMPRESS_STEP_BYTES = 1024 * 1024;
-
-export class CompressedValue {
-  readonly frame: Uint8Array;
-  /** The length after decompression. */
-  readonly length: number;
-
-  constructor(frame: Uint8Array, length: number) {
-    this.frame = frame;
-    this.length = length;
-  }
-}
-
-export type StoredValue = Uint8Array | CompressedValue;
 
 export class Compression {
   /** Null without the addon. Values are then stored uncompressed. */
@@ -78,6 +66,16 @@ export class Compression {
     await this.#thread?.close();
   }
 
+  /** Decompresses and concatenates the parts in one call. */
+  async join(parts: readonly StoredValue[]): Promise<Uint8Array> {
+    const length = parts.reduce((sum, part) => sum + part.length, 0);
+    const output = await this.#decode(parts, length);
+    if (output.length !== length) {
+      throw new Error(`decompression returned ${output.length} bytes, expected ${length}`);
+    }
+    return new Uint8Array(output.buffer, output.byteOffset, length);
+  }
+
   /**
    * Replaces each compressed value in the array. Many frames are decompressed in one call,
    * so the results are views of a few shared buffers.
@@ -86,12 +84,7 @@ export class Compression {
     const compressed = values.filter((value) => value instanceof CompressedValue);
     let next = 0;
     for (const step of splitBySize(compressed, DECOMPRESS_STEP_BYTES)) {
-      const length = step.reduce((sum, value) => sum + value.length, 0);
-      const frames = step.map((value) => value.frame);
-      const output = await this.#decode(frames, length);
-      if (output.length !== length) {
-        throw new Error(`decompression returned ${output.length} bytes, expected ${length}`);
-      }
+      const output = await this.join(step);
       const { buffer } = output;
       let offset = output.byteOffset;
       for (const value of step) {

@@ -19,6 +19,8 @@ import {
   type EngineRow,
   type EngineSnapshot,
   type EngineSize,
+  EMPTY_BYTES,
+  type StoredValue,
   assert,
   assertLe,
   compareBytes,
@@ -27,7 +29,7 @@ import { diskFailure, storageError } from '../storage-error.js';
 import { BatchWriter, undoPartialBatch } from './batch-writer.js';
 import type { RocksDatabase } from './binding.js';
 import { createCheckpoint } from './checkpoint.js';
-import { Compression, type StoredValue } from './compression.js';
+import { Compression } from './compression.js';
 import { CompressionSavings, skipSavingsKey } from './compression-savings.js';
 import { GarbageCollector } from './garbage-collector.js';
 import { type StateOptions, openError, openStateDatabase, rocksOptions } from './open-database.js';
@@ -111,6 +113,15 @@ export class RocksEngine implements Engine {
 
   get(keys: readonly Uint8Array[], done: GetDone): void {
     this.#get(this.#reader, keys, done);
+  }
+
+  getStored(...[keys, done]: Parameters<Engine['getStored']>): void {
+    assertLe(keys.length, ROWS_MAX, 'keys of a get');
+    this.#read('read rows', () => this.#reader.get(keys), [], done);
+  }
+
+  join(...[parts, done]: Parameters<Engine['join']>): void {
+    this.#read('decompress rows', () => this.#compression.join(parts), EMPTY_BYTES, done);
   }
 
   scan(lo: Uint8Array, hi: Uint8Array | null, limit: number, done: ScanDone): void {
@@ -237,13 +248,24 @@ export class RocksEngine implements Engine {
 
   #get(reader: RowReader, keys: readonly Uint8Array[], done: GetDone): void {
     assertLe(keys.length, ROWS_MAX, 'keys of a get');
-    let values: (Uint8Array | null)[] = [];
-    const get = async (): Promise<void> => {
+    const get = async (): Promise<(Uint8Array | null)[]> => {
       const stored = await reader.get(keys);
       await this.#compression.decompress(stored);
-      values = stored as (Uint8Array | null)[];
+      return stored as (Uint8Array | null)[];
     };
-    this.#run(this.#reads, 'read rows', get, (failure) => done(failure, failure ? [] : values));
+    this.#read('read rows', get, [], done);
+  }
+
+  /** Queues a read. After a failure, its result is `none`. */
+  #read<T>(
+    doing: string,
+    read: () => Promise<T>,
+    none: T,
+    done: (failure: DiskFailure | null, result: T) => void,
+  ): void {
+    let result = none;
+    const work = async (): Promise<void> => void (result = await read());
+    this.#run(this.#reads, doing, work, (failure) => done(failure, failure ? none : result));
   }
 
   /** `held` is null for a read of the live database. */
@@ -257,17 +279,16 @@ export class RocksEngine implements Engine {
   ): void {
     assertLe(limit, ROWS_MAX, 'rows of a scan');
     const lo = skipSavingsKey(start);
-    let rows: readonly EngineRow[] = [];
-    const scan = async (): Promise<void> => {
-      if (limit === 0 || (hi !== null && compareBytes(lo, hi) >= 0)) return;
+    const scan = async (): Promise<EngineRow[]> => {
+      if (limit === 0 || (hi !== null && compareBytes(lo, hi) >= 0)) return [];
       const stored = await (held !== null && held.cursor?.busy !== true
         ? this.#cursorAt(reader, held, lo, hi, limit).next(limit)
         : reader.scan(lo, hi, limit));
       const values: StoredValue[] = stored.map((row) => row.value);
       await this.#compression.decompress(values);
-      rows = stored.map(({ key }, i) => ({ key, value: values[i] as Uint8Array }));
+      return stored.map(({ key }, i) => ({ key, value: values[i] as Uint8Array }));
     };
-    this.#run(this.#reads, 'scan rows', scan, (failure) => done(failure, failure ? [] : rows));
+    this.#read('scan rows', scan, [], done);
   }
 
   /** Returns a cursor at `lo`. Sequential scans of a snapshot reuse the same one. */

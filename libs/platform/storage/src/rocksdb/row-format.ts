@@ -7,8 +7,7 @@
  * The checksum is the CRC-32C of the key and the preceding bytes. Format 1 has only plain rows, so
  * its directories need no rewrite.
  */
-import { crc32c, joinCrc32c } from '@conclave/base';
-import { CompressedValue, type StoredValue } from './compression.js';
+import { CompressedValue, type StoredValue, crc32c, joinCrc32c } from '@conclave/base';
 
 export const CRC_BYTES = 4;
 const LENGTH_BYTES = 4;

@@ -1,7 +1,6 @@
 /** Reads stored rows and verifies their checksums. Values are not decompressed. */
-import { assert, equalBytes, toHex } from '@conclave/base';
+import { type StoredValue, assert, equalBytes, toHex } from '@conclave/base';
 import { type RocksFound, type RocksIterator, type RocksSession, multiGet } from './binding.js';
-import type { StoredValue } from './compression.js';
 import { decodeRow } from './row-format.js';
 
 export class RowReader {

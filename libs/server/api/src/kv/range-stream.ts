@@ -16,12 +16,12 @@ import {
   type Revision,
   type ServerCall,
   Status,
+  sendChunked,
   yieldToBackground,
 } from '@conclave/base';
-import type { KeyGlob, RangeResult } from '@conclave/mvcc';
+import { type KeyGlob, type RangeResult, bytesFieldSize, writeVarint } from '@conclave/mvcc';
 import type { Cancel } from '@conclave/replica';
 import {
-  KeyValue,
   RangeRequest,
   RangeResponse,
   RangeStreamResponse,
@@ -39,6 +39,10 @@ const FIRST_CHUNK_KEYS = 10;
 const CHUNK_KEYS_MAX = 65_536;
 /** The limit for a message with several keys. It bounds what a transport holds for a slow client. */
 const MESSAGE_BYTES_MAX = 256 * 1024;
+/** Reading stops at the end of each chunk, so large chunks keep the engine busy. */
+const CHUNK_BYTES = 32 * 1024 * 1024;
+/** The tags of `RangeStreamResponse.range_response` and `RangeResponse.kvs`. */
+const RANGE_RESPONSE_TAG = 0x0a;
 const KVS_TAG = 0x12;
 
 export class RangeStream extends ServerStreamingCall<RangeRequest> {
@@ -56,10 +60,10 @@ export class RangeStream extends ServerStreamingCall<RangeRequest> {
   /** The rest of the current chunk, or null while the store is reading it. */
   #chunk: FieldReader | null = null;
   #chunkBytes = 0;
-  /** The rows of the next message. */
-  #kvs: KeyValue[] = [];
+  /** The encoded `kvs` fields of the next message. */
+  #kvs: Uint8Array[] = [];
   #kvsBytes = 0;
-  #lastKey: Uint8Array | null = null;
+  #lastRow: Uint8Array | null = null;
   /** The `more` field of the current chunk. */
   #hasMore = false;
   /** True until the read revision has been sent to a gateway that may resume the stream. */
@@ -169,24 +173,24 @@ export class RangeStream extends ServerStreamingCall<RangeRequest> {
       if (isRow && isFull) return this.#send();
       const bytes = chunk.take(field.bytes);
       if (bytes === null) return;
-      if (isRow) this.#add(KeyValue.decode(bytes.subarray(field.prefixBytes)), field.bytes);
+      if (isRow) this.#add(bytes);
       else this.#hasMore ||= RangeResponse.decode(bytes).more;
     }
     this.#endChunk();
   }
 
-  #add(kv: KeyValue, bytes: number): void {
-    this.#kvs.push(kv);
-    this.#kvsBytes += bytes;
-    this.#lastKey = kv.key;
+  #add(row: Uint8Array): void {
+    this.#kvs.push(row);
+    this.#kvsBytes += row.length;
+    this.#lastRow = row;
     this.#sent++;
   }
 
   #endChunk(): void {
     const request = this.#request as RangeRequest;
-    const last = this.#lastKey;
+    const last = this.#lastRow && RangeResponse.decode(this.#lastRow).kvs[0]?.key;
     const isFull = request.limit > 0 && this.#sent >= request.limit;
-    if (isFull || !this.#hasMore || last === null) return this.#sendLast();
+    if (isFull || !this.#hasMore || last == null) return this.#sendLast();
     const key = new Uint8Array(last.length + 1);
     key.set(last);
     this.#request = { ...request, key };
@@ -197,14 +201,29 @@ export class RangeStream extends ServerStreamingCall<RangeRequest> {
 
   /** Sends one message, and schedules the next unless backpressure applies. */
   #send(): void {
-    const rangeResponse = RangeResponse.create({ kvs: this.#kvs });
     const readRevision = this.#sendsRevision ? this.#revision : 0;
     this.#sendsRevision = false;
+    this.#isPaused = true;
+    if (sendChunked(this.call, this.#takeMessage({}, {}, readRevision))) this.#resumeLater();
+  }
+
+  /** Encodes the rows between other fields of a RangeResponse, without copying them. */
+  #takeMessage(
+    before: Partial<RangeResponse>,
+    after: Partial<RangeResponse>,
+    readRevision: Revision,
+  ): ChunkedMessage {
+    const head = RangeResponse.encode(RangeResponse.create(before));
+    const tail = RangeResponse.encode(RangeResponse.create(after));
+    const outer = RangeStreamResponse.encode({ rangeResponse: null, readRevision });
+    const length = head.length + this.#kvsBytes + tail.length;
+    const prefix = new Uint8Array(bytesFieldSize(length) - length);
+    prefix[0] = RANGE_RESPONSE_TAG;
+    writeVarint(prefix, 1, length);
+    const chunks = [prefix, head, ...this.#kvs, tail, outer].filter((chunk) => chunk.length > 0);
     this.#kvs = [];
     this.#kvsBytes = 0;
-    this.#isPaused = true;
-    const message = RangeStreamResponse.encode({ rangeResponse, readRevision });
-    if (this.call.send(message)) this.#resumeLater();
+    return new ChunkedMessage(chunks, prefix.length + length + outer.length);
   }
 
   /**
@@ -212,17 +231,15 @@ export class RangeStream extends ServerStreamingCall<RangeRequest> {
    * above twice that size.
    */
   #resize(): void {
-    const targetBytes = this.api.options.maxRequestBytes;
     const keys = this.#chunkKeys;
-    if (this.#chunkBytes < targetBytes / 2) this.#chunkKeys = Math.min(keys * 2, CHUNK_KEYS_MAX);
-    else if (this.#chunkBytes > targetBytes * 2) this.#chunkKeys = Math.max(1, keys >>> 1);
+    if (this.#chunkBytes < CHUNK_BYTES / 2) this.#chunkKeys = Math.min(keys * 2, CHUNK_KEYS_MAX);
+    else if (this.#chunkBytes > CHUNK_BYTES * 2) this.#chunkKeys = Math.max(1, keys >>> 1);
   }
 
   #sendLast(): void {
     const header = ResponseHeader.decode(this.api.header(this.#storeRevision));
-    const fields = { header, kvs: this.#kvs, more: this.#hasMore, count: this.#count };
-    const rangeResponse = RangeResponse.create(fields);
-    this.call.send(RangeStreamResponse.encode({ rangeResponse, readRevision: 0 }));
+    const totals = { more: this.#hasMore, count: this.#count };
+    sendChunked(this.call, this.#takeMessage({ header }, totals, 0));
     this.end(Status.OK, '');
   }
 }

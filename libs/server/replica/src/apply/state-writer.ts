@@ -5,7 +5,7 @@ import type { ReplicaOptions, ReplicaPorts } from '../options.js';
 import { SpaceReclaim } from '../maintenance/space-reclaim.js';
 
 /** A batch starts once this many bytes are pending, or this long after the last periodic one. */
-const BATCH_BYTES = 256 * 1024;
+const BATCH_BYTES = 512 * 1024;
 const BATCH_MS = 50;
 
 export interface StateWriterEvents {
