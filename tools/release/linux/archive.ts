@@ -1,10 +1,11 @@
-/** Builds the self-contained Linux archive of one architecture from the bundles in dist. */
+/** Builds the self-contained Linux archive and packages of one architecture from the bundles in dist. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { log } from '../../command.js';
 import { ROOT, readJson } from '../../workspace/files.js';
 import { copy, run, temporaryFolder } from '../host.js';
 import { PROGRAMS, copyProgramFiles } from '../program-files.js';
+import { buildPackages } from './packages.js';
 import { type Architecture, GLIBC_VERSION } from './pins.js';
 import { addRuntime } from './runtime.js';
 import { billOfMaterials, npmComponent } from './sbom.js';
@@ -27,13 +28,14 @@ export async function buildLinuxFiles(arch: Architecture, output: string): Promi
   const binaries = checkSymbolVersions(folder, arch);
   log(`${name}: ${binaries} binaries need only glibc ${GLIBC_VERSION}`);
   copy(path.join(folder, 'sbom.cdx.json'), path.join(output, `${name}.cdx.json`));
-  const commitSeconds = run('git', ['log', '-1', '--format=%ct']).trim();
+  const timeSeconds = Number(run('git', ['log', '-1', '--format=%ct']));
   run('chmod', ['-R', 'u=rwX,go=rX', folder]);
   run('tar', [
     ...['--create', '--use-compress-program=gzip -n', '--file', `${output}/${name}.tar.gz`],
-    ...['--sort=name', `--mtime=@${commitSeconds}`, '--owner=0', '--group=0', '--numeric-owner'],
+    ...['--sort=name', `--mtime=@${timeSeconds}`, '--owner=0', '--group=0', '--numeric-owner'],
     ...['--directory', path.dirname(folder), name],
   ]);
+  buildPackages({ folder, arch, version: CONCLAVE.version, timeSeconds }, output);
 }
 
 async function collectFiles(folder: string, arch: Architecture): Promise<void> {
