@@ -33,3 +33,26 @@ jobs:
           node-version: 24
       - run: node tools/ensure-deps.mjs
       - run: ${{ matrix.command }}
+
+  linux-release:
+    name: Linux archives and packages
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - uses: actions/setup-go@v5
+        with:
+          go-version: stable
+          cache: false
+      - uses: mamba-org/setup-micromamba@v2
+      - run: sudo apt-get update
+      - run: >-
+          sudo apt-get install -y --no-install-recommends
+          busybox-static debian-archive-keyring mmdebstrap patroni postgresql qemu-user-static systemd-container
+      - run: npm run release
+      - run: sudo env "PATH=$PATH" npm run release:test -- --arch x64,arm64

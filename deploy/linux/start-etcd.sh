@@ -9,17 +9,24 @@ refuse() {
   exit 78
 }
 
+# systemd reads the environment files as root, so the user etcd needs no access to them.
+check_unreadable() {
+  case $1 in
+    *ml) ;;
+    *) if env | grep -q '^ETCD_'; then return; fi ;;
+  esac
+  refuse "user $(id -un) cannot read $1; change its owner or mode"
+}
+
+if [ -d /etc/etcd ] && [ ! -x /etc/etcd ]; then check_unreadable /etc/etcd; fi
 yaml=
 found=
 for file in /etc/default/etcd /etc/etcd/etcd.conf /etc/etcd/etcd.conf.yaml /etc/etcd/etcd.conf.yml \
   /etc/etcd/etcd.yaml /etc/etcd/etcd.yml; do
   [ -e "$file" ] || continue
-  # systemd reads an environment file as root, so an unreadable one has settings if it set a variable.
   if [ ! -r "$file" ]; then
-    case $file in
-      *ml) refuse "user $(id -un) cannot read $file; change its owner or mode" ;;
-      *) if env | grep -q '^ETCD_'; then found="$found $file"; fi ;;
-    esac
+    check_unreadable "$file"
+    found="$found $file"
   elif grep -Eq '^[[:space:]]*(ETCD_[A-Z0-9_]+|DAEMON_ARGS)=["'\'']?[^"'\'']' "$file"; then
     found="$found $file"
   elif grep -Eq '^[[:space:]{]*["'\'']?[a-z-]+["'\'']?[[:space:]]*:' "$file"; then

@@ -6,12 +6,18 @@ import { until } from '../testing/process.js';
 const ADD = 'INSERT INTO said VALUES';
 const COUNT = 'SELECT count(*) FROM said';
 const START_MS = 60_000;
+/** `E2E_BIN` selects the commands of an installation instead of the bundles. */
+const BIN = process.env['E2E_BIN'];
+const INSTALLED =
+  BIN === undefined
+    ? {}
+    : { command: [`${BIN}/conclave-node`], gatewayCommand: [`${BIN}/conclave-gateway`] };
 
 let cluster: TestCluster;
 const servers: PatroniServer[] = [];
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ members: 3, failover: true, gateways: 1 });
+  cluster = await TestCluster.start({ members: 3, failover: true, gateways: 1, ...INSTALLED });
   const hostOf = ({ clientUrl }: { clientUrl: string }): string => clientUrl.replace('http://', '');
   const first = await PatroniServer.start('first', { hosts: cluster.members.map(hostOf) });
   servers.push(first);

@@ -149,7 +149,7 @@ function explainLoadError(text: string): string | null {
   if (version !== undefined) {
     return (
       'its binary requires glibc 2.34 and the libstdc++ of GCC 12 (GLIBCXX_3.4.30), but this system ' +
-      `does not provide ${version}; ${USE_SUPPORTED_SYSTEM}`
+      `does not provide ${version}; ${USE_SUPPORTED_SYSTEM}. On RHEL 9, use the Linux archive or package`
     );
   }
   if (/libatomic\.so[.\d]*: cannot open shared object/.test(text)) {

@@ -1,0 +1,78 @@
+/** `npm run release:test`: tests the Linux files in dist/release. See docs/internals/releasing.md. */
+import * as fs from 'node:fs';
+import * as path from 'node:path';
+import { defineCommand, exitAfter, log, selection } from '../../command.js';
+import { ROOT } from '../../workspace/files.js';
+import { run, temporaryFolder } from '../host.js';
+import { archiveName } from '../linux/archive.js';
+import { buildPackages } from '../linux/packages.js';
+import { ARCHITECTURES, type Architecture } from '../linux/pins.js';
+import { checkSymbolVersions } from '../linux/symbol-versions.js';
+import { BootedContainer } from './container.js';
+import { testReplacement } from './etcd-replacement.js';
+import { testMinimalRoot } from './minimal-root.js';
+import { testLifecycle } from './package-lifecycle.js';
+
+const RELEASE = path.join(ROOT, 'dist/release');
+/** These run only on the archive's own architecture. */
+const NATIVE_TESTS = ['packages', 'patroni'];
+
+const archive = (arch: Architecture): string => `${RELEASE}/${archiveName(arch)}.tar.gz`;
+
+const TESTS: Record<string, (arch: Architecture) => unknown> = {
+  checksums: () => run('env', ['--chdir', RELEASE, 'sha256sum', '--check', 'SHA256SUMS']),
+  symbols: (arch) => checkSymbolVersions(unpack(arch), arch),
+  'minimal-root': (arch) => testMinimalRoot(archive(arch), arch),
+  packages: testPackages,
+  patroni: (arch) =>
+    run('npx', ['jest', '--runInBand', 'ecosystem/patroni'], {
+      CONCLAVE_E2E: '1',
+      E2E_BIN: path.join(unpack(arch), 'bin'),
+    }),
+};
+
+const command = defineCommand(
+  'Tests the Linux archive and packages in dist/release',
+  {
+    arch: ['', `architectures, among ${ARCHITECTURES.join(', ')} (that of this machine)`],
+    only: ['', `tests, among ${Object.keys(TESTS).join(', ')} (all)`],
+  },
+  async (options) => {
+    const names = selection('only', options.only, Object.keys(TESTS));
+    const architectures = selection('arch', options.arch, ARCHITECTURES, [process.arch]);
+    if (process.getuid?.() !== 0) throw new Error('the tests start containers; run them as root');
+    for (const arch of architectures as Architecture[]) {
+      for (const name of names) {
+        const isSkipped = arch !== process.arch && NATIVE_TESTS.includes(name);
+        if (!isSkipped) await TESTS[name]!(arch);
+        log(`${arch} ${name}: ${isSkipped ? `skipped, needs an ${arch} machine` : 'passed'}`);
+      }
+    }
+  },
+);
+exitAfter(command.run('npm run release:test --', process.argv.slice(2)));
+
+function unpack(arch: Architecture): string {
+  const folder = temporaryFolder();
+  run('tar', ['-xzf', archive(arch), '-C', folder]);
+  return path.join(folder, archiveName(arch));
+}
+
+async function testPackages(arch: Architecture): Promise<void> {
+  const [root, old] = [path.join(temporaryFolder(), 'debian'), temporaryFolder()];
+  buildPackages({ folder: unpack(arch), arch, version: '0.0.1', timeSeconds: 1e9 }, old);
+  run('mmdebstrap', [
+    ...['--variant=apt', '--include=systemd,adduser,openssl,rpm'],
+    '--customize-hook=chroot "$1" sh -c "mkdir /etcd && cd /etcd && apt-get download etcd-server etcd-client"',
+    ...['bookworm', root],
+  ]);
+  fs.writeFileSync(`${root}/etc/hosts`, '127.0.0.1 localhost\n');
+  // mmdebstrap copies the name servers of the host.
+  fs.rmSync(`${root}/etc/resolv.conf`, { force: true });
+  const mounts = [`--bind-ro=${old}:/old`, `--bind-ro=${RELEASE}:/new`];
+  await BootedContainer.use(root, mounts, (container) => {
+    testLifecycle(container, 'deb');
+    testLifecycle(container, 'rpm');
+    testReplacement(container);
+  });
+}
