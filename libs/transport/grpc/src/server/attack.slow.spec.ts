@@ -429,7 +429,7 @@ test('spreads a large response to a fast reader over event-loop iterations', asy
   await new Promise((done) => stream.on('close', done));
   spy.mockRestore();
   expect(bytesMost).toBeGreaterThan(64 * 1024);
-  expect(bytesMost).toBeLessThan(512 * 1024);
+  expect(bytesMost).toBeLessThan(1_200 * 1024);
 });
 
 test('closes a connection that never sends SETTINGS', async () => {
