@@ -108,7 +108,7 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
   }
 
   get queuedBytes(): number {
-    return this.#streams.queuedBytes;
+    return this.#streams.queuedBytes + this.#socket.writableLength;
   }
 
   get isLeaving(): boolean {
