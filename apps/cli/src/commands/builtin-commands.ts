@@ -51,7 +51,7 @@ export const runHelp: CommandRunner = async (call) => {
   }
 };
 
-/** Defines a subcommand that prints a text. It accepts only the connection flags, which scripts always pass. */
+/** Defines a subcommand that prints a text. It accepts only the connection flags, which scripts pass. */
 function printing(text: (call: CommandCall) => string): CommandRunner {
   return async (call) => {
     const flags = readFlags(call.args, CONNECTION);

@@ -25,6 +25,8 @@ function engineOf(engine: Engine, isDead: () => boolean): Engine {
   return {
     get: (keys, done) => void (isDead() || engine.get(keys, done)),
     scan: (lo, hi, limit, done) => void (isDead() || engine.scan(lo, hi, limit, done)),
+    getStored: (keys, done) => void (isDead() || engine.getStored(keys, done)),
+    join: (parts, done) => void (isDead() || engine.join(parts, done)),
     write: (ops, done) => void (isDead() || engine.write(ops, done)),
     flush: (done) => void (isDead() || engine.flush(done)),
     snapshot: () => engine.snapshot(),
