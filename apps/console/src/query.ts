@@ -1,6 +1,6 @@
 /**
- * `useQuery` loads data from the cluster. It reloads at an interval, on demand, and when users or
- * roles change.
+ * `useQuery` loads data from the cluster. It reloads at an interval, on demand, when users or
+ * roles change, and when the leader is lost or returns.
  *
  * A query has at most one request in flight, and does not poll while the tab is hidden. The last
  * result stays visible during a reload and after a failure, unless permission was denied. A query
@@ -8,6 +8,7 @@
  */
 import { type Client, ClientError } from '@conclave/sdk';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { lacksLeader, restartOnLeaderLoss } from './leader.js';
 import {
   currentClient,
   isLoginRequired,
@@ -55,7 +56,9 @@ export function useQuery<T>(
       setResult({ ...INITIAL_STATE, queryId });
       void pollLoop(signal, intervalMs, wake, async () => {
         setResult((before) => ({ ...before, isLoading: true }));
-        const next = await settle(() => latestFetcher.current(client, signal));
+        const next = await settle(() =>
+          restartOnLeaderLoss(signal, (attempt) => latestFetcher.current(client, attempt)),
+        );
         if (signal.aborted) return false;
         // Hide data that the user may no longer read.
         const isDenied = next.failure?.code === 'permission-denied';
@@ -71,13 +74,13 @@ export function useQuery<T>(
     },
     [queryId, intervalMs],
   );
-  const { value: permissions } = permissionsVersion;
-  const seenPermissions = useRef(permissions);
+  const conditions = `${permissionsVersion.value} ${lacksLeader.value}`;
+  const seenConditions = useRef(conditions);
   useEffect(() => {
-    if (seenPermissions.current === permissions) return;
-    seenPermissions.current = permissions;
+    if (seenConditions.current === conditions) return;
+    seenConditions.current = conditions;
     wake.current();
-  }, [permissions]);
+  }, [conditions]);
   return { value, failure, isLoading, refresh: () => wake.current() };
 }
 

@@ -6,9 +6,10 @@
  * URL.
  */
 import { Client, ClientError, type User } from '@conclave/sdk';
-import { EtcdError, InsightService } from '@conclave/wire';
+import { EtcdError } from '@conclave/wire';
 import { type ReadonlySignal, signal } from '@preact/signals';
 import { useAbortableEffect } from './components/hooks.js';
+import { fetchOwnReport, readMetadata } from './leader.js';
 
 export type Session =
   | { readonly type: 'connecting' }
@@ -72,7 +73,7 @@ export async function openSession(
 ): Promise<void> {
   currentClient()?.close();
   state.value = pendingState;
-  const client = new Client({ endpoints: [socketUrl()], user });
+  const client = new Client({ endpoints: [socketUrl()], user, metadata: readMetadata });
   try {
     const identity = await fetchIdentity(client);
     // Another session may have been started in the meantime.
@@ -168,11 +169,7 @@ function loginReason(error: ClientError): string {
 
 async function fetchIdentity(client: Client): Promise<Identity> {
   try {
-    // Request one metric. All of them take about 240 kB, and the first render waits for this
-    // response.
-    const request = { metrics: ['process_start_time_seconds'] };
-    const report = await client.request(InsightService.report, request);
-    const { caller, callerIsAdmin, certificateUser } = report;
+    const { caller, callerIsAdmin, certificateUser } = await fetchOwnReport(client);
     return { user: caller, isAdmin: callerIsAdmin, certificateUser };
   } catch (error) {
     // An older member behind a newer gateway. Each page reports what is unsupported.

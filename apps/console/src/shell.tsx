@@ -1,10 +1,11 @@
 /** The frame around the pages: navigation, the user menu and the connection status. */
 import { AuthService, type Client, ClientError } from '@conclave/sdk';
 import type { ComponentType, VNode } from 'preact';
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import { isTyping } from './components/controls.js';
 import { Dialog } from './components/dialog.js';
 import { Fact, Icon, Notice } from './components/layout.js';
+import { followLeader, lacksLeader, restartOnLeaderLoss } from './leader.js';
 import { PAGES, type PageEntry, findPage } from './pages.js';
 import { type Params, navigate, route, routeHref } from './route.js';
 import {
@@ -28,13 +29,7 @@ export function Shell(): VNode {
     document.title = entry === undefined ? 'Conclave' : `${entry.title} – Conclave`;
   }, [entry]);
   useHeartbeat();
-  const pages = useRef<HTMLUListElement>(null);
-  useEffect(() => {
-    const show = (): void => scrollToCurrent(pages.current);
-    show();
-    addEventListener('resize', show);
-    return () => removeEventListener('resize', show);
-  }, [entry]);
+  useClientEffect((client, signal) => void followLeader(client, signal), []);
   return (
     <div class="shell">
       <a class="skip" href="#content" onClick={focusContent}>
@@ -45,7 +40,7 @@ export function Shell(): VNode {
           <img src="./icon.svg" alt="" width="22" height="22" />
           Conclave
         </a>
-        <ul ref={pages}>
+        <ul>
           {PAGES.map((page) => (
             <li key={page.title}>
               <a
@@ -61,11 +56,7 @@ export function Shell(): VNode {
         <UserMenu onHelp={() => setShowHelp(true)} />
       </nav>
       <main id="content" tabIndex={-1}>
-        {isDisconnected.value && (
-          <Notice tone="warn" title="The cluster is not responding">
-            The data shown may be out of date. Retrying automatically.
-          </Notice>
-        )}
+        <ConnectionNotice />
         {entry === undefined ? <NotFound /> : <LazyPage key={entry.name} entry={entry} />}
       </main>
       {showsHelp && <ShortcutList onClose={() => setShowHelp(false)} />}
@@ -73,17 +64,24 @@ export function Shell(): VNode {
   );
 }
 
+function ConnectionNotice(): VNode | null {
+  if (isDisconnected.value) {
+    return (
+      <Notice tone="warn" title="The cluster is not responding">
+        The data shown may be out of date. Retrying automatically.
+      </Notice>
+    );
+  }
+  return lacksLeader.value ? (
+    <Notice tone="warn" title="No leader: showing the last known state">
+      The data may be out of date, and changes fail until a quorum of members is reachable.
+    </Notice>
+  ) : null;
+}
+
 /** Carries the selected revision over to the pages that show keys. */
 function linkParams({ name, view = '' }: PageEntry, { rev = '' }: Params): Params {
   return { view, rev: name === 'keys' || name === 'history' ? rev : '' };
-}
-
-/** On small screens, the navigation is a bar that scrolls horizontally. */
-function scrollToCurrent(pages: HTMLElement | null): void {
-  const current = pages?.querySelector<HTMLElement>('[aria-current]');
-  if (pages === null || current == null) return;
-  const middle = current.offsetLeft - pages.offsetLeft + current.offsetWidth / 2;
-  pages.scrollLeft = middle - pages.clientWidth / 2;
 }
 
 /** An anchor link would overwrite the route in the URL fragment. */
@@ -164,7 +162,9 @@ export function useHeartbeat(): void {
 async function runHeartbeat(client: Client, signal: AbortSignal): Promise<void> {
   let known = '';
   while (!signal.aborted) {
-    const authState = document.hidden ? known : await fetchAuthState(client, signal);
+    const authState = document.hidden
+      ? known
+      : await restartOnLeaderLoss(signal, (attempt) => fetchAuthState(client, attempt));
     if (signal.aborted) return;
     isDisconnected.value = authState === null;
     if (authState !== null && known !== '' && authState !== known) await refreshIdentity();

@@ -50,7 +50,7 @@ export {
   decodeStrictUtf8,
 } from './text/display-text.js';
 export { shellWord } from './text/shell-word.js';
-export { formatBytes, formatCount } from './text/size-text.js';
+export { formatBytes, formatCount, parseBytes } from './text/size-text.js';
 export { sortSliced } from './collections/sliced-sort.js';
 export { STATUS_NAMES } from './calls/status.js';
 export { TIMER_MS_MAX, timerMs } from './timer-ms.js';

@@ -1,5 +1,5 @@
 /** `quota set`, `quota list` and `quota remove`. */
-import { equalBytes, escapeBytes } from '@conclave/base';
+import { equalBytes, escapeBytes, parseBytes } from '@conclave/base';
 import {
   type PrefixQuota,
   formatBinaryBytes,
@@ -10,7 +10,6 @@ import {
   quotaWarnings,
 } from '@conclave/diagnostics';
 import { bytesFields, safeJson } from '@conclave/diff-export';
-import { parseBytes } from '@conclave/process';
 import { ClientError } from '@conclave/sdk';
 import {
   QUOTA_PREFIX_BYTES_MAX,

@@ -27,11 +27,11 @@ const view: TopView = {
 test('shows each table, busiest rows first, with a dash for unknown values', () => {
   const lines = topLines(view, { columns: 100, rows: null }, plain);
   expect(lines.slice(0, 5)).toEqual([
-    'MEMBER       PUTS/S  READS/S  SENT/S  WATCHES    SIZE',
-    'n1 (leader)      12        -  1.5 kB        3  2.0 GB',
+    'MEMBER       PUTS/S  READS/S  SENT/S  WATCHES  DB SIZE',
+    'n1 (leader)      12        -  1.5 kB        3   2.0 GB',
     '',
-    'PREFIX             WRITES/S  READS/S  KEYS  SIZE',
-    'registry/pods-0/         30      0.5     7     -',
+    'PREFIX             WRITES/S  READS/S  KEYS  SIZE (NO HISTORY)',
+    'registry/pods-0/         30      0.5     7                  -',
   ]);
   expect(lines).toHaveLength(2 + 2 + 30 + 2 + 1 + 2 + 1);
 });

@@ -14,6 +14,7 @@ import {
   compareMemberNames,
   memberDisplayName,
   roundToTenth,
+  formatBinaryBytes,
 } from '@conclave/diagnostics';
 import { ClientError } from '@conclave/sdk';
 import { InsightService } from '@conclave/wire';
@@ -182,7 +183,7 @@ export function topLines(
 function tablesOf({ members, prefixes, clients, watches }: TopView): readonly Table[] {
   return [
     {
-      headers: ['MEMBER', 'PUTS/S', 'READS/S', 'SENT/S', 'WATCHES', 'SIZE'],
+      headers: ['MEMBER', 'PUTS/S', 'READS/S', 'SENT/S', 'WATCHES', 'DB SIZE'],
       rows: members.map((row) => [
         row.isLeader ? `${row.name} (leader)` : row.name,
         numberText(row.puts),
@@ -193,11 +194,11 @@ function tablesOf({ members, prefixes, clients, watches }: TopView): readonly Ta
       ]),
     },
     {
-      headers: ['PREFIX', 'WRITES/S', 'READS/S', 'KEYS', 'SIZE'],
+      headers: ['PREFIX', 'WRITES/S', 'READS/S', 'KEYS', 'SIZE (NO HISTORY)'],
       rows: prefixes.map((row) => [
         row.prefix === '' ? '(no prefix)' : row.prefix,
         ...[row.writes, row.reads, row.keys].map(numberText),
-        sizeText(row.bytes),
+        row.bytes === null ? '-' : formatBinaryBytes(row.bytes),
       ]),
     },
     {

@@ -19,6 +19,7 @@ import {
 import { ValueDiff } from '../components/value-diff.js';
 import { agoText, countOf, countText } from '../format/units.js';
 import { fieldToParam, keyToParam, paramToField, paramToKey } from '../key-param.js';
+import { lacksLeader } from '../leader.js';
 import { useQuery } from '../query.js';
 import { navigate, parentFolder, route, routeHref, routeRevision, updateParams } from '../route.js';
 import { type ChangedKeys, describeKeyChange, fetchChangedKeys } from './changed-keys.js';
@@ -298,8 +299,8 @@ function Difference({ name, from, to, isLatest }: DifferenceProps): VNode {
   const query = useQuery(
     async (client) => {
       const [before, after] = await Promise.all([
-        client.kv.get(name, { revision: from }),
-        client.kv.get(name, { revision: to }),
+        client.kv.get(name, { revision: from, serializable: lacksLeader.peek() }),
+        client.kv.get(name, { revision: to, serializable: lacksLeader.peek() }),
       ]);
       return { before, after };
     },

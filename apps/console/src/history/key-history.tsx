@@ -13,6 +13,7 @@ import { QueryView } from '../components/query-view.js';
 import { ValueDiff } from '../components/value-diff.js';
 import { agoText, countText, timeText } from '../format/units.js';
 import { keyToParam } from '../key-param.js';
+import { lacksLeader } from '../leader.js';
 import { useQuery } from '../query.js';
 import { keyHref, routeRevision, updateParams } from '../route.js';
 
@@ -138,7 +139,8 @@ function Detail({ name, author, isNewest, isOldestRetained, onRestore }: DetailP
   const writeButtonProps = useWriteButton(keySelection(name));
   const query = useQuery(
     async (client) => {
-      const at = (when: number): Promise<Entry | null> => client.kv.get(name, { revision: when });
+      const at = (when: number): Promise<Entry | null> =>
+        client.kv.get(name, { revision: when, serializable: lacksLeader.peek() });
       const [before, after] = await Promise.all([
         isOldestRetained ? null : at(revision - 1),
         deleted ? null : at(revision),

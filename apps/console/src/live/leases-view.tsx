@@ -11,6 +11,7 @@ import { KeyNames } from '../components/key-names.js';
 import { Card, Notice } from '../components/layout.js';
 import { QueryView } from '../components/query-view.js';
 import { countOf, countText, countdownText, spanText } from '../format/units.js';
+import { lacksLeader } from '../leader.js';
 import { useQuery } from '../query.js';
 import { keyHref, route } from '../route.js';
 
@@ -62,7 +63,8 @@ interface LeasesProps {
 function Leases({ listing, find, onRevoke }: LeasesProps): VNode {
   useTick();
   const { leases, more, leaseCount, hidesSome, receivedMs } = listing;
-  const elapsed = Math.floor((performance.now() - receivedMs) / 1_000);
+  // Leases do not expire without a leader.
+  const elapsed = lacksLeader.value ? 0 : Math.floor((performance.now() - receivedMs) / 1_000);
   if (leases.length === 0) {
     const none = hidesSome ? 'No leases that you have permission to view' : 'No active leases';
     const title = find === '' ? none : `No leases match “${find}”`;

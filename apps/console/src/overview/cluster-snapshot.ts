@@ -190,36 +190,36 @@ function hasPendingProposals(report: ReportResult): boolean {
 // Computes storage usage by prefix from an `Insight.Top` response.
 
 export interface PrefixUsage extends PrefixFacts {
-  /** The estimated size of old key versions. */
-  readonly historyBytes: number;
+  readonly total: NonNullable<PrefixFacts['total']>;
+  /** The current data and history that no nested prefix accounts for. */
+  readonly ownBytes: number;
 }
 
 export interface KeyspaceUsage {
-  /** Sorted by descending size. */
+  /** Sorted by descending size, including history. */
   readonly prefixes: readonly PrefixUsage[];
   readonly keys: number;
-  /** An estimate of the space that a compaction would free. */
+  /** The space that a compaction would free. */
   readonly historyBytes: number;
 }
 
 interface TopPage {
   readonly keys?: number;
-  readonly prefixes?: readonly {
-    readonly prefix: string;
-    readonly keys: number;
+  readonly prefixes?: readonly (PrefixFacts & {
     readonly versions: number;
-    readonly bytesEstimate: number | null;
-  }[];
+    readonly historyBytes?: number;
+  })[];
 }
 
 export function parseKeyspaceUsage(json: string): KeyspaceUsage {
   const { keys = 0, prefixes = [] } = JSON.parse(json) as TopPage;
-  const sized = prefixes.map((one): PrefixUsage => {
-    const bytesEstimate = one.bytesEstimate ?? 0;
-    // Assume that old versions are as large as current ones.
-    const each = one.keys === 0 ? 0 : bytesEstimate / one.keys;
-    const historyBytes = Math.max(0, one.versions - one.keys) * each;
-    return { prefix: one.prefix, keys: one.keys, bytesEstimate, historyBytes };
+  const sized = prefixes.map((one) => {
+    const bytes = one.bytesEstimate ?? 0;
+    // Older releases do not report history. Assume that old versions are as large as current ones.
+    const each = one.keys === 0 ? 0 : bytes / one.keys;
+    const historyBytes = one.historyBytes ?? Math.max(0, one.versions - one.keys) * each;
+    const total = one.total ?? { keys: one.keys, bytes, historyBytes };
+    return { ...one, historyBytes, total, ownBytes: bytes + historyBytes };
   });
   return {
     keys,
@@ -228,8 +228,8 @@ export function parseKeyspaceUsage(json: string): KeyspaceUsage {
   };
 }
 
-export function totalBytes({ bytesEstimate, historyBytes }: PrefixUsage): number {
-  return bytesEstimate + historyBytes;
+export function totalBytes({ total }: PrefixUsage): number {
+  return total.bytes + total.historyBytes;
 }
 
 /** Only a hint for showing buttons. The cluster authorizes each change. */

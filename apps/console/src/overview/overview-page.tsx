@@ -39,6 +39,7 @@ import {
 import { Findings } from './findings.js';
 import { healthHeadline } from './health.js';
 import { LoadHistory, type LoadPoint } from './load.js';
+import { PrefixQuotasCard } from './quotas.js';
 import {
   fetchKeyspaceUsage,
   fetchLatestBackup,
@@ -47,7 +48,7 @@ import {
   fetchQuotas,
   fetchSnapshot,
 } from './requests.js';
-import { PrefixQuotasCard, QuotaCard } from './storage.js';
+import { QuotaCard } from './storage.js';
 
 const QUOTAS_POLL_MS = 5_000;
 const USAGE_POLL_MS = 20_000;
@@ -114,7 +115,7 @@ function Overview({ snapshot, hasPollFailed, refresh }: OverviewProps): VNode {
         ))}
       </ul>
       <LoadCard members={facts.members} />
-      <PrefixQuotasCard facts={facts} />
+      {quotas.value !== null && <PrefixQuotasCard of={quotas.value} refresh={quotas.refresh} />}
       <div class="halves">
         <QuotaCard facts={facts} usage={usage} />
         <ClusterCard facts={facts} reports={snapshot.reports} usage={usage.value} />

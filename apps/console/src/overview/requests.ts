@@ -11,6 +11,7 @@ import {
   type QuotaListResponse,
   QuotaService,
 } from '@conclave/wire';
+import { lacksLeader } from '../leader.js';
 import { toClientError } from '../query.js';
 import { errorMessage } from '../session.js';
 import {
@@ -25,6 +26,7 @@ import {
 import type { LoadHistory } from './load.js';
 
 const REQUEST_TIMEOUT_MS = 4_000;
+const NO_LEADER = 'no leader';
 const USAGE_TIMEOUT_MS = 30_000;
 /** Prefixes are grouped at this depth. Rows are returned in key order, not by size. */
 const DEPTH = 2;
@@ -78,6 +80,7 @@ async function resultOrNull<T>(request: Promise<T>): Promise<T | null> {
  * read. Returns the error, '' on success, or null if permission is denied.
  */
 async function probeReads(client: Client, options: RequestOptions): Promise<string | null> {
+  if (lacksLeader.peek()) return NO_LEADER;
   const request = { linearizable: true };
   const response = await resultOrError(client.request(ClusterService.memberList, request, options));
   if (!(response instanceof ClientError)) return '';
@@ -88,6 +91,7 @@ const writeProbe = new WriteProbe();
 
 /** Listing alarms goes through the Raft log but changes no data. */
 async function probeWrites(client: Client, options: RequestOptions): Promise<string> {
+  if (lacksLeader.peek()) return NO_LEADER;
   const request = { action: AlarmAction.GET };
   const response = await resultOrError(client.request(MaintenanceService.alarm, request, options));
   const isFailure = response instanceof ClientError && response.code !== 'permission-denied';

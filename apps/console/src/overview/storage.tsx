@@ -1,24 +1,17 @@
-/** Storage usage: the database quota, the largest prefixes, quotas by prefix, and reclaiming space. */
-import { escapeBytes, toHex } from '@conclave/base';
+/** Storage usage: the database quota, the largest prefixes, and reclaiming space. */
 import {
   type ClusterFacts,
-  type PrefixQuota,
-  type QuotaMeter,
   formatBinaryBytes,
   highestQuotaUsage,
   isLowOnSpace,
   memberDisplayName,
-  mergeQuotas,
-  meterText,
-  priorityName,
-  quotaWarnings,
 } from '@conclave/diagnostics';
 import { type Client, ClientError } from '@conclave/sdk';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { Dialog, type DialogAction } from '../components/dialog.js';
 import { PrefixLink } from '../components/key-names.js';
-import { Card, Tag, UsageMeter } from '../components/layout.js';
+import { Card, UsageMeter } from '../components/layout.js';
 import { QueryView } from '../components/query-view.js';
 import { countOf, countText, formatBytes } from '../format/units.js';
 import type { QueryState } from '../query.js';
@@ -41,7 +34,8 @@ export function QuotaCard({ facts, usage }: QuotaCardProps): VNode {
         <p class="used">
           <UsageMeter label="Quota usage" used={space.used} limit={space.quota} />
           <strong>{formatBytes(space.used)}</strong> of {formatBytes(space.quota)} quota (
-          {percentText(space.used / space.quota)}) on {memberDisplayName(space.one)}
+          {percentText(space.used / space.quota)}) on {memberDisplayName(space.one)}, including
+          history
         </p>
       )}
       <QueryView query={usage}>
@@ -50,7 +44,7 @@ export function QuotaCard({ facts, usage }: QuotaCardProps): VNode {
             <Prefixes of={value} />
             {value.historyBytes > HISTORY_FRACTION_MIN * usedBytes(value) && (
               <div class="row">
-                <p class="muted">Key history uses about {formatBytes(value.historyBytes)}.</p>
+                <p class="muted">Key history uses {formatBinaryBytes(value.historyBytes)}.</p>
                 <ReclaimSpaceButton facts={facts} done={usage.refresh} />
               </div>
             )}
@@ -75,8 +69,7 @@ function Prefixes({ of }: { readonly of: KeyspaceUsage }): VNode {
       </ol>
       {rest.length > 0 && (
         <p class="muted">
-          {countOf(rest.length, 'more prefix', 'more prefixes')}:{' '}
-          {formatBytes(rest.reduce((sum, one) => sum + totalBytes(one), 0))}.
+          {countOf(rest.length, 'smaller prefix is', 'smaller prefixes are')} not shown.
         </p>
       )}
     </>
@@ -84,16 +77,20 @@ function Prefixes({ of }: { readonly of: KeyspaceUsage }): VNode {
 }
 
 function usedBytes({ prefixes }: KeyspaceUsage): number {
-  return prefixes.reduce((sum, one) => sum + totalBytes(one), 0);
+  return prefixes.reduce((sum, one) => sum + one.ownBytes, 0);
 }
 
 function PrefixRow({ one, all }: { readonly one: PrefixUsage; readonly all: number }): VNode {
-  const fraction = all === 0 ? 0 : totalBytes(one) / all;
+  const fraction = all === 0 ? 0 : Math.min(1, totalBytes(one) / all);
   return (
     <li>
       <PrefixLink of={one.prefix} />
       <span class="size">
-        {formatBytes(totalBytes(one))} <span class="muted">in {countOf(one.keys, 'key')}</span>
+        {formatBinaryBytes(one.total.bytes)}{' '}
+        <span class="muted">
+          in {countOf(one.total.keys, 'key')}, plus {formatBinaryBytes(one.total.historyBytes)} of
+          history
+        </span>
       </span>
       <span class="bar" aria-hidden="true">
         <span style={{ width: percentText(fraction) }} />
@@ -104,75 +101,6 @@ function PrefixRow({ one, all }: { readonly one: PrefixUsage; readonly all: numb
 
 function percentText(fraction: number): string {
   return `${(fraction * 100).toFixed(fraction < 0.0995 ? 1 : 0)}%`;
-}
-
-// Shows the limits and usage of quotas by prefix. The card is hidden if there are none.
-
-const TITLE = 'Quotas by prefix';
-const COLUMNS = ['Prefix', 'Status', 'Size', 'Keys', 'Write limit', 'Priority', 'History'];
-
-export function PrefixQuotasCard({ facts }: { readonly facts: ClusterFacts }): VNode | null {
-  const quotas = mergeQuotas(facts.quotas);
-  if (quotas.length === 0) return null;
-  return (
-    <Card title={TITLE} class="prefix-quotas">
-      <div class="scroll" tabIndex={0} role="region" aria-label={TITLE}>
-        <table>
-          <thead>
-            <tr>
-              {COLUMNS.map((column) => (
-                <th key={column}>{column}</th>
-              ))}
-            </tr>
-          </thead>
-          <tbody>
-            {quotas.map((quota) => (
-              <QuotaRow key={toHex(quota.limits.prefix)} quota={quota} />
-            ))}
-          </tbody>
-        </table>
-      </div>
-    </Card>
-  );
-}
-
-function QuotaRow({ quota }: { readonly quota: PrefixQuota }): VNode {
-  const { prefix, writesPerSecond, priority } = quota.limits;
-  const warnings = quotaWarnings(quota);
-  // `PrefixLink` displays text with escapes as it is, without a link.
-  const name = escapeBytes(prefix);
-  return (
-    <tr>
-      <td>
-        <PrefixLink of={name} />
-      </td>
-      <td>
-        {warnings.length === 0 && <Tag tone="good">ok</Tag>}
-        {warnings.map((warning) => (
-          <Tag key={warning} tone={warning === 'full' ? 'bad' : 'warn'}>
-            {warning}
-          </Tag>
-        ))}
-      </td>
-      <MeterCell meter={quota.bytes} />
-      <MeterCell meter={quota.keys} />
-      <td>{writesPerSecond === 0 ? '–' : `${countText(writesPerSecond)}/s`}</td>
-      <td>{priorityName(priority) ?? '–'}</td>
-      <td>{formatBinaryBytes(quota.historyBytes)}</td>
-    </tr>
-  );
-}
-
-function MeterCell({ meter }: { readonly meter: QuotaMeter }): VNode {
-  const { unit, used, limit } = meter;
-  return (
-    <td>
-      {meterText(meter)}
-      {limit > 0 && (
-        <UsageMeter label={`Usage of the limit on ${unit}`} used={used} limit={limit} />
-      )}
-    </td>
-  );
 }
 
 // Dialogs that reclaim storage space and disarm the NOSPACE alarm.

@@ -216,7 +216,7 @@ test('reports an exhausted quota with the largest prefix and the recovery comman
   const client = clientOf(cluster.endpoints);
   await fill(client);
   const full = await finding(cluster.endpoints, 'no-space');
-  expect(full.what).toContain('largest prefixes: big/data/ about');
+  expect(full.what).toMatch(/largest prefixes: big\/data\/ [\d.]+ .iB plus .* of history/);
   expect((await runDoctor(cluster.endpoints)).code).toBe(TROUBLE);
   await applyFix(cluster.endpoints, full, client);
 });

@@ -60,7 +60,7 @@ withBrowser(
     await page.waitForText('3 of 3 voting members available; quorum requires 2');
     await page.waitForText('Safe to restart? Yes, it transfers leadership first');
     await page.waitForText('Safe to restart? Yes, the other members keep quorum');
-    await page.waitForText(/Storage usage[^]*shop\/carts\/\s+1\.\d MB in 600 keys/);
+    await page.waitForText(/Storage usage[^]*shop\/carts\/\s+1\.\d MiB in 600 keys/);
     await page.waitForText(/reads \d\S*\/s/);
     expect(await page.violations()).toEqual([]);
     await page.saveScreenshots('overview');

@@ -30,19 +30,6 @@ function open(at: string): Promise<ConsolePage> {
   return ConsolePage.open(cluster.members[0]?.clientUrl ?? '', at);
 }
 
-/** The editor's text, which is in a shadow DOM. */
-const CODE = `[...document.querySelectorAll('.code')].flatMap((one) =>
-  [...(one.shadowRoot?.querySelectorAll('.cm-line') ?? [])].map((line) => line.textContent)).join('\\n')`;
-
-async function valueIs(page: ConsolePage, what: string): Promise<void> {
-  const seen = (): Promise<string> => page.browser.evaluate<string>(CODE);
-  await until(`the value has ${what}`, async () => (await seen()).includes(what)).catch(
-    async (error: Error) => {
-      throw new Error(`${error.message}, but:\n${await seen()}\n${await page.text()}`);
-    },
-  );
-}
-
 /** Replaces the content of the editor. */
 async function typeValue(page: ConsolePage, text: string): Promise<void> {
   const focused = `document.activeElement?.shadowRoot?.activeElement?.className ?? ''`;
@@ -52,7 +39,7 @@ async function typeValue(page: ConsolePage, text: string): Promise<void> {
   const event = { type: 'keyDown', key: 'a', modifiers: 2, commands: ['selectAll'] };
   await page.browser.command('Input.dispatchKeyEvent', event);
   await page.browser.type(text);
-  await valueIs(page, text.split('\n')[0] ?? '');
+  await page.waitForValue(text.split('\n')[0] ?? '');
 }
 
 /** Selects a file in the visible file input. */
@@ -97,7 +84,7 @@ async function textOf(key: string): Promise<string | undefined> {
 withBrowser('a conflicting edit shows the other change, and both can be merged', async () => {
   await client.kv.put('app/config', 'colour: red\nport: 80\nhost: a.example\nsize: 1\n');
   const page = await open('keys?at=app/&key=app/config');
-  await valueIs(page, 'colour: red');
+  await page.waitForValue('colour: red');
   await page.saveScreenshots('value-yaml');
   await page.click('Edit');
   await typeValue(page, 'colour: blue\nport: 80\nhost: a.example\nsize: 1\n');
@@ -110,7 +97,7 @@ withBrowser('a conflicting edit shows the other change, and both can be merged',
   expect(await page.violations()).toEqual([]);
   await page.saveScreenshots('value-conflict');
   await page.click('Merge changes');
-  await valueIs(page, 'size: 2');
+  await page.waitForValue('size: 2');
   await page.click('Save');
   await page.waitForText('Saved at revision');
   expect(await textOf('app/config')).toBe('colour: blue\nport: 80\nhost: a.example\nsize: 2\n');
@@ -120,7 +107,7 @@ withBrowser('a conflicting edit shows the other change, and both can be merged',
 withBrowser('invalid JSON is flagged, and saved only after confirmation', async () => {
   await client.kv.put('app/json', '{"a":1,"list":[1,2,{"b":null}],"name":"web"}');
   const page = await open('keys?at=app/&key=app/json');
-  await valueIs(page, '  "a": 1,');
+  await page.waitForValue('  "a": 1,');
   await page.saveScreenshots('value-json');
   await page.click('Edit');
   await typeValue(page, '{"a": 2');
@@ -147,23 +134,23 @@ withBrowser(
     expect(large.length).toBeGreaterThan(1_000_000);
     await client.kv.put('odd/large', large);
     const page = await open('keys?at=odd/&key=odd/markup');
-    await valueIs(page, '<img src=x onerror="alert(1)"><script>alert(2)</script>');
+    await page.waitForValue('<img src=x onerror="alert(1)"><script>alert(2)</script>');
     await page.goTo('keys?at=odd/&key=odd/bytes');
-    await valueIs(page, '00 ff 1b 5b 32 4a 80');
+    await page.waitForValue('00 ff 1b 5b 32 4a 80');
     await page.saveScreenshots('value-bytes');
     await page.goTo('keys?at=odd/&key=odd/hidden');
-    await valueIs(page, 'a\\u202eb\\u200b');
+    await page.waitForValue('a\\u202eb\\u200b');
     // Rendering a whole large value would freeze the page.
     const expectPartShown = async (): Promise<void> =>
       expect((await page.text()).length).toBeLessThan(large.length / 2);
     await page.goTo('keys?at=odd/&key=odd/large');
-    await valueIs(page, '"text": "<b>row 0</b> and a bit more"');
+    await page.waitForValue('"text": "<b>row 0</b> and a bit more"');
     await page.waitForText('1.1 MB');
     await expectPartShown();
     await page.saveScreenshots('value-large');
     await client.kv.put('odd/line', 'word '.repeat(210_000));
     await page.goTo('keys?at=odd/&key=odd/line');
-    await valueIs(page, 'word word word');
+    await page.waitForValue('word word word');
     await expectPartShown();
     await page.close();
   },
@@ -224,7 +211,7 @@ withBrowser(
     expect(await page.browser.evaluate('location.hash')).toContain('key=new/c');
     await page.click('Delete');
     await client.kv.put('new/c', 'by somebody else');
-    await valueIs(page, 'by somebody else');
+    await page.waitForValue('by somebody else');
     await page.click('Delete');
     await page.waitForText('Key new/c was modified by another client');
     await page.click('Cancel');
@@ -297,9 +284,9 @@ withBrowser('certificates and protobuf messages are decoded', async () => {
   await page.saveScreenshots('value-certificate');
   await page.goTo('keys?at=kind/&key=kind/pod&as=protobuf');
   await page.waitForText('Pod (v1)');
-  await valueIs(page, '1: "web"\n2: 150');
+  await page.waitForValue('1: "web"\n2: 150');
   await giveFile(page, 'types.binpb', DESCRIPTORS);
-  await valueIs(page, '"name": "web"');
+  await page.waitForValue('"name": "web"');
   expect(await page.violations()).toEqual([]);
   await page.saveScreenshots('value-protobuf');
   await page.close();
@@ -313,11 +300,11 @@ withBrowser('shows a Kubernetes Secret as YAML, and its values only on request',
     await client.kv.put('kind/secret', Buffer.concat([Buffer.from('k8s\0'), type, object]));
   }
   const page = await open('keys?at=kind/&key=kind/secret');
-  await valueIs(page, 'password: (hidden)\nkind: Secret\nmetadata:\n  name: db');
+  await page.waitForValue('password: (hidden)\nkind: Secret\nmetadata:\n  name: db');
   expect(await page.violations()).toEqual([]);
   await page.saveScreenshots('value-kubernetes');
   await page.click('Show secret values');
-  await valueIs(page, `password: ${btoa('hunter2')}`);
+  await page.waitForValue(`password: ${btoa('hunter2')}`);
 
   const revision = (await client.kv.get('kind/secret'))?.revision;
   await page.goTo(`history?key=kind/secret&rev=${revision}`);
@@ -342,16 +329,16 @@ withBrowser(
     await ann.kv.put('team/plan', 'first');
     const page = await open('keys?at=team/&key=team/plan');
     await page.logIn('bob', 'bob-pw');
-    await valueIs(page, 'first');
+    await page.waitForValue('first');
     await page.waitForText(/ by ann/);
     await ann.kv.put('team/plan', 'second');
-    await valueIs(page, 'second');
+    await page.waitForValue('second');
     await page.click('Edit');
     await typeValue(page, 'mine');
     await ann.auth.grantPermission('team', 'read', prefix('team/'));
     await page.click('Save');
     await page.waitForText('User bob does not have the required role');
-    await valueIs(page, 'mine');
+    await page.waitForValue('mine');
     expect((await ann.kv.get('team/plan'))?.text()).toBe('second');
     await page.saveScreenshots('value-refused');
     ann.close();

@@ -21,6 +21,8 @@ export const ExtensionMetadata = {
   KEY_GLOB_BIN: 'key-glob-bin',
   /** For Txn: if `true`, a failed transaction reports which comparisons failed. */
   FAILED_COMPARES: 'failed-compares',
+  /** For the reads of Auth and Insight: if `true`, the member reads its local state. */
+  SERIALIZABLE: 'serializable',
 } as const;
 
 /** The HTTP request that carried a call, for tracing. */

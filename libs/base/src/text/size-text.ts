@@ -19,3 +19,11 @@ export function formatCount(count: number, noun?: string): string {
   const digits = String(count).replace(/\B(?=(\d{3})+$)/g, ',');
   return noun === undefined ? digits : `${digits} ${noun}${count === 1 ? '' : 's'}`;
 }
+
+/** Accepts only binary units, because `M` is decimal in Kubernetes and binary in Docker. */
+export function parseBytes(text: string): number | null {
+  const [, amount, prefix] = /^(\d+(?:\.\d+)?)(?: ?([KMGT])iB?)?$/.exec(text) ?? [];
+  const power = prefix === undefined ? 0 : 'KMGT'.indexOf(prefix) + 1;
+  const bytes = Math.floor(Number(amount) * 1024 ** power);
+  return Number.isSafeInteger(bytes) ? bytes : null;
+}

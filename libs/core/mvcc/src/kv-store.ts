@@ -240,8 +240,7 @@ export class KvStore implements MvccStore {
 
   /** Counts keys by their first `depth` path segments. Runs in slices in the background. */
   survey(depth: number, done: (sizes: PrefixSizes) => void): void {
-    const range = this.range.bind(this);
-    new PrefixSurvey(this.#state, depth, range, done).start();
+    new PrefixSurvey(this.#state, depth, done).start();
   }
 
   outline(level: TreeLevel, revision: Revision, events: OutlineEvents): () => void {

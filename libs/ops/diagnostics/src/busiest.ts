@@ -1,13 +1,10 @@
 /** Merges the members' `Insight.Top` responses into the busiest clients, prefixes and watches. */
 import { escapeText } from '@conclave/base';
+import type { PrefixFacts } from './facts.js';
 
 /** One member's statistics, also served at `/debug/top`. Rates are per second. */
 export interface TopPage {
-  readonly prefixes?: readonly {
-    readonly prefix: string;
-    readonly keys: number;
-    readonly bytesEstimate: number | null;
-  }[];
+  readonly prefixes?: readonly PrefixFacts[];
   readonly watches?: readonly {
     readonly key: string;
     readonly end?: string | null;
@@ -65,8 +62,13 @@ export function busiestPrefixes(pages: readonly TopPage[]): readonly PrefixRow[]
     string,
     { writes: number; reads: number; keys: number | null; bytes: number | null }
   >();
-  for (const { prefix, keys, bytesEstimate } of pages[0]?.prefixes ?? []) {
-    rows.set(prefix, { writes: 0, reads: 0, keys, bytes: bytesEstimate });
+  for (const { prefix, keys, bytesEstimate, total } of pages[0]?.prefixes ?? []) {
+    rows.set(prefix, {
+      writes: 0,
+      reads: 0,
+      keys: total?.keys ?? keys,
+      bytes: total?.bytes ?? bytesEstimate,
+    });
   }
   for (const { prefix, reads, writes } of pages.flatMap((page) => page.requests ?? [])) {
     const row = rows.get(prefix) ?? { writes: 0, reads: 0, keys: null, bytes: null };

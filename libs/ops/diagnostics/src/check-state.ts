@@ -5,7 +5,7 @@ import { checkBackups } from './check-backups.js';
 import { checkDiscovery } from './check-discovery.js';
 import { type ClusterFacts, type Finding, type MemberFacts, memberDisplayName } from './facts.js';
 import { mostCurrent, parseStatusErrors } from './member-state.js';
-import { plural } from './wording.js';
+import { formatBinaryBytes, plural } from './wording.js';
 
 const QUOTA_WARNING_FRACTION = 0.8;
 const LEASES_MANY = 50_000;
@@ -82,9 +82,15 @@ function checkSpace({ members, alarms, prefixes }: ClusterFacts): readonly Findi
     worst === null
       ? ''
       : `: ${memberDisplayName(worst.one)} uses ${formatBytes(worst.used)} of ${formatBytes(worst.quota)}`;
-  const largest = (prefixes ?? []).slice(0, PREFIXES_REPORTED).map(({ prefix, bytesEstimate }) => {
-    return `${escapeText(prefix)} about ${formatBytes(bytesEstimate)}`;
-  });
+  const largest = (prefixes ?? [])
+    .slice(0, PREFIXES_REPORTED)
+    .map(({ prefix, bytesEstimate, total }) => {
+      const history =
+        total === undefined
+          ? 'without history'
+          : `plus ${formatBinaryBytes(total.historyBytes)} of history`;
+      return `${escapeText(prefix)} ${formatBinaryBytes(total?.bytes ?? bytesEstimate ?? 0)} ${history}`;
+    });
   const largestText = largest.length === 0 ? '' : `; largest prefixes: ${largest.join(', ')}`;
   const cure = spaceAdvice(members, isFull, isNear);
   if (!isFull) {

@@ -35,7 +35,10 @@ export interface MemberFacts extends MemberStatusFacts {
 export interface PrefixFacts {
   readonly prefix: string;
   readonly keys: number;
-  readonly bytesEstimate: number;
+  /** Excludes history and nested prefixes. Older releases estimate it, and may report null. */
+  readonly bytesEstimate: number | null;
+  /** Includes nested prefixes, like the usage of a quota. Absent in older releases. */
+  readonly total?: { readonly keys: number; readonly bytes: number; readonly historyBytes: number };
 }
 
 export interface BackupFacts {

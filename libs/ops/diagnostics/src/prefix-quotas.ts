@@ -161,7 +161,7 @@ function checkHistory(
     .map((quota) => ({
       level: 'warning',
       code: 'prefix-history',
-      what: `the history of ${nameOf(quota)} uses ${formatBytes(quota.historyBytes)} of the ${formatBytes(storageQuota)} storage quota`,
+      what: `the history of ${nameOf(quota)} uses ${formatBinaryBytes(quota.historyBytes)} of the ${formatBytes(storageQuota)} storage quota`,
       why: 'byte limits exclude history, so this prefix can exhaust the storage quota of the whole cluster',
       cure: `${compaction}; to prevent a recurrence, compact more often or restrict the prefix: conclavectl quota set ${argumentOf(quota)} --writes-per-second N${priorityName(quota.limits.priority) === 'low' ? '' : ' --priority low'}`,
     }));

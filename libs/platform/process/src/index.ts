@@ -54,7 +54,6 @@ export {
   type MemoryLimit,
   gatewayBudget,
   memberBudget,
-  parseBytes,
   readMemoryLimit,
 } from './memory/memory-budget.js';
 export { runService } from './run-service.js';

@@ -253,6 +253,12 @@ export class ApiContext implements CallRecorder {
     else this.#addTracedRead(call);
   }
 
+  /** Like `linearizable`, unless the call's metadata selects a serializable read. */
+  readAsRequested(call: UnaryCall, read: () => void): void {
+    if (call.scope.isSerializable) read();
+    else this.linearizable(call, read);
+  }
+
   /** The replica records one span per request, so a traced read is a batch of its own. */
   #addTracedRead(call: UnaryCall): void {
     const { replica } = this;

@@ -30,7 +30,7 @@ import { KeepAliveCall } from './calls/keepalive-call.js';
 import { ReadCache } from './cache/read-cache.js';
 import type { MemberLink } from './members/member-link.js';
 import { type MemberReport, MemberTable } from './members/member-table.js';
-import { methodRule } from './calls/methods.js';
+import { methodRule, ruleForMetadata } from './calls/methods.js';
 import type { RouterOptions, RouterPorts } from './options.js';
 import { ReadBalancer } from './members/read-balancer.js';
 import { RouterUnaryHandler } from './calls/unary-handler.js';
@@ -128,7 +128,7 @@ export class Router implements CallHandler {
   unary(headers: RequestHeaders): UnaryHandler | null {
     const rule = methodRule(headers.method);
     if (rule?.shape !== 'unary') return null;
-    const route = this.#route(headers, rule);
+    const route = this.#route(headers, ruleForMetadata(headers, rule));
     return new RouterUnaryHandler(this.#context, route, wantsLeader(headers.metadata));
   }
 

@@ -4,6 +4,7 @@ import type { RefObject } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { useRerender } from '../../components/hooks.js';
 import { paramToKey } from '../../key-param.js';
+import { restartOnLeaderLoss } from '../../leader.js';
 import { toClientError } from '../../query.js';
 import { route, routeRevision } from '../../route.js';
 import { useClientEffect } from '../../session.js';
@@ -47,7 +48,10 @@ export function useTree(moved: (rows: number) => void): {
       previousFolder.current = at;
       const next = new TreeFollower(
         {
-          fetchTree: (request) => client.request(InsightService.tree, request, { signal }),
+          fetchTree: (request) =>
+            restartOnLeaderLoss(signal, (attempt) =>
+              client.request(InsightService.tree, request, { signal: attempt }),
+            ),
           changed: () => {
             setShown((last) => (last.follower === next ? last : { follower: next, queryKey }));
             rerender();

@@ -19,6 +19,7 @@ import {
   timeText,
 } from '../../format/units.js';
 import { keyToParam, paramToKey } from '../../key-param.js';
+import { lacksLeader } from '../../leader.js';
 import { useQuery } from '../../query.js';
 import { route, routeHref, routeRevision, updateParams } from '../../route.js';
 import { useClientEffect } from '../../session.js';
@@ -49,7 +50,9 @@ interface KeyDetailsProps {
 function KeyDetails({ param, revision }: KeyDetailsProps): VNode {
   const key = useMemo(() => paramToKey(param), [param]);
   const query = useQuery(
-    async (client, signal) => ({ entry: await client.kv.get(key, { revision, signal }) }),
+    async (client, signal) => ({
+      entry: await client.kv.get(key, { revision, signal, serializable: lacksLeader.peek() }),
+    }),
     [param, revision],
   );
   useKeyWatch(key, revision === 0, query.refresh);
@@ -181,7 +184,7 @@ export function KeyMetadata({ entry }: { readonly entry: Entry }): VNode {
   const key = keyToParam(entry.keyBytes);
   return (
     <dl class="key-facts">
-      <Fact name="Size">
+      <Fact name="Value size">
         <span title={countOf(value.length, 'byte')}>{formatBytes(value.length)}</span>
       </Fact>
       <Fact name="Revision">

@@ -85,6 +85,18 @@ export class ConsolePage {
     await this.#until(`the page shows ${String(what)}`, async () => isThere(await this.text()));
   }
 
+  /** Waits until the editor contains the text. It is in a shadow DOM, which `text` omits. */
+  async waitForValue(what: string): Promise<void> {
+    await this.#until(`the value has ${what}`, async () => (await this.value()).includes(what));
+  }
+
+  /** Returns the text of the editor. */
+  value(): Promise<string> {
+    return this.browser.evaluate(`[...document.querySelectorAll('.code')]
+      .flatMap((one) => [...(one.shadowRoot?.querySelectorAll('.cm-line') ?? [])])
+      .map((line) => line.textContent).join('\\n')`);
+  }
+
   async #until(what: string, check: () => Promise<boolean>): Promise<void> {
     await until(what, check, WAIT_MS).catch(async (error: Error) => {
       const pageErrors = this.browser.errors.join('\n');

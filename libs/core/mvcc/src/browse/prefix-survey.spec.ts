@@ -52,11 +52,22 @@ test('sums live keys, versions and bytes by prefix, largest first', () => {
     ['/a/x/', 299, 301],
     ['/b/y/', 10, 11],
   ]);
-  const [a, b] = sizes.prefixes.map((p) => p.bytesEstimate as number);
-  expect(a).toBeGreaterThan(299 * 100);
-  expect(a).toBeLessThan(299 * 150);
-  expect(b).toBeGreaterThan(10 * 5_000);
-  expect(b).toBeLessThan(10 * 5_100);
+  expect(sizes.prefixes[1]?.bytesEstimate).toBe(10 * 5_006);
+  expect(sizes.prefixes[1]?.historyBytes).toBeGreaterThan(5_006);
+  expect(sizes.prefixes[1]?.historyBytes).toBeLessThan(5_050);
+});
+
+test('the total of a prefix includes its nested prefixes, wherever they sort', () => {
+  const opened = store();
+  for (const key of ['0', 'a/b/1', 'a/c', 'a/d/1', 'a/e', 'b/c/1', 'c']) put(opened.kv, key, 100);
+  const rows = survey(opened, 2).prefixes.map((p) => [p.prefix, p.bytesEstimate, p.total.bytes]);
+  expect(rows).toEqual([
+    ['', 202, 202],
+    ['a/', 206, 416],
+    ['a/b/', 105, 105],
+    ['a/d/', 105, 105],
+    ['b/c/', 105, 105],
+  ]);
 });
 
 test('yields during a large survey, and reports no prefixes for an empty store', () => {

@@ -1,30 +1,32 @@
 /**
- * Counts keys and versions by prefix, so that an operator can see what fills the store.
+ * Counts keys, versions and bytes by prefix, so that an operator can see what fills the store.
  *
  * The survey walks the key index in slices, so keys that are created or deleted during the walk may
- * or may not be counted. The index has no value sizes. They are estimated from the mean of a few
- * samples per prefix: its 1st, 2nd, 4th, 8th key and so on.
+ * or may not be counted. It reads no values, and counts bytes as quotas do.
  *
- * Up to `PREFIXES_MAX` prefixes are reported, and the rest are summed in `other`. Only the
- * `SAMPLED_PREFIXES_MAX` prefixes with the most keys are sampled.
+ * Up to `PREFIXES_MAX` prefixes are reported, and the rest are summed in `other`.
  */
-import { type ByteString, fromByteString, yieldToBackground } from '@conclave/base';
-import { RangeRequest } from '@conclave/wire';
+import { type ByteString, yieldToBackground } from '@conclave/base';
+import type { KeyHistory } from '../key-index/key-history.js';
 import type { StoreState } from '../state.js';
-import type { RangeResult } from '../types.js';
+import { currentBytes, oldestRecordBytes } from '../usage/usage-tracker.js';
 
 const KEYS_PER_SLICE = 4_096;
 const PREFIXES_MAX = 10_000;
-const SAMPLED_PREFIXES_MAX = 200;
 const SLASH = '/';
 
+/** Each key counts towards one prefix, so `a/` excludes `a/b/`, except in `total`. */
 export interface PrefixSize {
   readonly prefix: ByteString;
-  readonly keys: number;
+  keys: number;
   /** Uncompacted versions, including tombstones. */
-  readonly versions: number;
-  /** Estimated size of the keys and their current values, or null if not sampled. */
-  readonly bytesEstimate: number | null;
+  versions: number;
+  /** The size of the keys and their current values. It is exact; clients rely on the name. */
+  bytesEstimate: number;
+  /** The size of all other versions. */
+  historyBytes: number;
+  /** Includes nested prefixes, like the usage of a quota. The empty prefix has none. */
+  readonly total: { keys: number; bytes: number; historyBytes: number };
 }
 
 export interface PrefixSizes {
@@ -34,14 +36,6 @@ export interface PrefixSizes {
   readonly prefixes: readonly PrefixSize[];
   /** Totals for the prefixes beyond `PREFIXES_MAX`. */
   readonly other: { readonly keys: number; readonly versions: number };
-}
-
-interface Tally {
-  readonly prefix: ByteString;
-  keys: number;
-  versions: number;
-  readonly samples: ByteString[];
-  sampledBytes: number;
 }
 
 /** Returns the first `depth` path segments with a trailing slash. A leading slash is not one. */
@@ -58,22 +52,19 @@ export function prefixOf(key: ByteString, depth: number): ByteString {
 export class PrefixSurvey {
   readonly #state: StoreState;
   readonly #depth: number;
-  readonly #range: (request: RangeRequest, done: (result: RangeResult) => void) => void;
   readonly #done: (sizes: PrefixSizes) => void;
-  readonly #tallies = new Map<ByteString, Tally>();
+  readonly #sizes = new Map<ByteString, PrefixSize>();
   readonly #other = { keys: 0, versions: 0 };
+  /** The prefix of the previous key, and the totals that its keys count towards. */
+  #current: { readonly prefix: ByteString; readonly totals: PrefixSize['total'][] } | null = null;
+  /** The totals of the prefixes that contain the previous key, some of which have no row yet. */
+  #enclosing = new Map<ByteString, PrefixSize['total']>();
   #keys = 0;
   #versions = 0;
 
-  constructor(
-    state: StoreState,
-    depth: number,
-    range: (request: RangeRequest, done: (result: RangeResult) => void) => void,
-    done: (sizes: PrefixSizes) => void,
-  ) {
+  constructor(state: StoreState, depth: number, done: (sizes: PrefixSizes) => void) {
     this.#state = state;
     this.#depth = depth;
-    this.#range = range;
     this.#done = done;
   }
 
@@ -84,60 +75,55 @@ export class PrefixSurvey {
   #slice(from: ByteString): void {
     const { index, revision, scheduler } = this.#state;
     const next = index.walk(from, null, KEYS_PER_SLICE, (history) => {
-      const isAlive = history.aliveAt(revision) >= 0;
-      this.#count(history.key, history.length, isAlive);
+      this.#count(history, history.aliveAt(revision) >= 0 ? 1 : 0);
       return true;
     });
-    if (next !== null) yieldToBackground(scheduler, () => this.#slice(next));
-    else this.#sample();
+    if (next !== null) return yieldToBackground(scheduler, () => this.#slice(next));
+    const prefixes = [...this.#sizes.values()].sort((a, b) => b.keys - a.keys);
+    this.#done({ keys: this.#keys, versions: this.#versions, prefixes, other: this.#other });
   }
 
-  #count(key: ByteString, versions: number, isAlive: boolean): void {
-    const prefix = prefixOf(key, this.#depth);
-    const keys = isAlive ? 1 : 0;
+  #count(history: KeyHistory, keys: number): void {
+    const prefix = prefixOf(history.key, this.#depth);
+    const bytes = currentBytes(history);
+    const historyBytes = oldestRecordBytes(history, history.length - keys);
     this.#keys += keys;
-    this.#versions += versions;
-    let tally = this.#tallies.get(prefix);
-    if (tally === undefined) {
-      if (this.#tallies.size >= PREFIXES_MAX) {
+    this.#versions += history.length;
+    const totals = this.#totalsOf(prefix);
+    for (const total of totals) {
+      total.keys += keys;
+      total.bytes += bytes;
+      total.historyBytes += historyBytes;
+    }
+    let size = this.#sizes.get(prefix);
+    if (size === undefined) {
+      if (this.#sizes.size >= PREFIXES_MAX) {
         this.#other.keys += keys;
-        this.#other.versions += versions;
+        this.#other.versions += history.length;
         return;
       }
-      tally = { prefix, keys: 0, versions: 0, samples: [], sampledBytes: 0 };
-      this.#tallies.set(prefix, tally);
+      const total = totals[0] as PrefixSize['total'];
+      size = { prefix, keys: 0, versions: 0, bytesEstimate: 0, historyBytes: 0, total };
+      this.#sizes.set(prefix, size);
     }
-    tally.keys += keys;
-    tally.versions += versions;
-    // Sampling at powers of two takes about 20 of a million keys.
-    if (isAlive && (tally.keys & (tally.keys - 1)) === 0) tally.samples.push(key);
+    size.keys += keys;
+    size.versions += history.length;
+    size.bytesEstimate += bytes;
+    size.historyBytes += historyBytes;
   }
 
-  #sample(): void {
-    const sorted = [...this.#tallies.values()].sort((a, b) => b.keys - a.keys);
-    const wanted: [Tally, ByteString][] = sorted
-      .slice(0, SAMPLED_PREFIXES_MAX)
-      .flatMap((tally) => tally.samples.map((key): [Tally, ByteString] => [tally, key]));
-    let at = 0;
-    const next = (): void => {
-      const sample = wanted[at++];
-      if (sample === undefined) return this.#finish(sorted);
-      const [tally, key] = sample;
-      this.#range(RangeRequest.create({ key: fromByteString(key) }), (result) => {
-        if (result.ok) tally.sampledBytes += result.body.length;
-        yieldToBackground(this.#state.scheduler, next);
-      });
-    };
-    next();
-  }
-
-  #finish(sorted: readonly Tally[]): void {
-    const prefixes = sorted.map((tally, i) => {
-      const { prefix, keys, versions, samples, sampledBytes } = tally;
-      const isSampled = i < SAMPLED_PREFIXES_MAX;
-      const mean = samples.length === 0 ? 0 : sampledBytes / samples.length;
-      return { prefix, keys, versions, bytesEstimate: isSampled ? Math.round(mean * keys) : null };
-    });
-    this.#done({ keys: this.#keys, versions: this.#versions, prefixes, other: this.#other });
+  /** Returns the total of `prefix`, then those of its parents. Keys arrive in order. */
+  #totalsOf(prefix: ByteString): readonly PrefixSize['total'][] {
+    if (this.#current?.prefix === prefix) return this.#current.totals;
+    const enclosing = new Map<ByteString, PrefixSize['total']>();
+    for (let depth = this.#depth; depth >= 0; depth--) {
+      const name = prefixOf(prefix, depth);
+      if (enclosing.has(name) || (name === '' && prefix !== '')) continue;
+      const known = this.#enclosing.get(name) ?? this.#sizes.get(name)?.total;
+      enclosing.set(name, known ?? { keys: 0, bytes: 0, historyBytes: 0 });
+    }
+    this.#enclosing = enclosing;
+    this.#current = { prefix, totals: [...enclosing.values()] };
+    return this.#current.totals;
   }
 }

@@ -184,7 +184,7 @@ function enclosing(usage: PrefixUsage | null, key: ByteString): PrefixUsage | nu
   return usage;
 }
 
-function oldestRecordBytes(history: KeyHistory, n: number): number {
+export function oldestRecordBytes(history: KeyHistory, n: number): number {
   let bytes = 0;
   for (let i = 0; i < n; i++) bytes += history.sizeAt(i);
   return bytes;

@@ -6,6 +6,7 @@
  * which grow with the data and the load.
  */
 import { totalmem } from 'node:os';
+import { parseBytes } from '@conclave/base';
 import type { FlagSubset, FlagsOf } from '../flags/flag-table.js';
 
 const MIB = 2 ** 20;
@@ -144,12 +145,4 @@ export function readMemoryLimit(
   return cgroupBytes > 0 && cgroupBytes < machineBytes
     ? { bytes: cgroupBytes, source: 'cgroup' }
     : { bytes: machineBytes, source: 'machine' };
-}
-
-/** Accepts only binary units, because `M` is decimal in Kubernetes and binary in Docker. */
-export function parseBytes(text: string): number | null {
-  const [, amount, prefix] = /^(\d+(?:\.\d+)?)(?: ?([KMGT])iB?)?$/.exec(text) ?? [];
-  const power = prefix === undefined ? 0 : 'KMGT'.indexOf(prefix) + 1;
-  const bytes = Math.floor(Number(amount) * 1024 ** power);
-  return Number.isSafeInteger(bytes) ? bytes : null;
 }

@@ -2,7 +2,7 @@
  * The Auth service: users, roles, and enabling authentication.
  *
  * Changes are authorized when their log entry is applied. Passwords never enter the log, because
- * the receiving member hashes them. Reads are linearizable.
+ * the receiving member hashes them. Reads are linearizable by default.
  */
 import { ROOT, decodeBase64, encodeBase64, signJwt } from '@conclave/auth';
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
@@ -182,7 +182,7 @@ function whenCapable(api: ApiContext, call: UnaryCall, next: () => void): void {
 }
 
 /**
- * Performs a linearizable read, and checks permissions against the state that is read. If `allowed`
+ * Performs a read, and checks permissions against the state that is read. If `allowed`
  * is a function, it admits the users for whom it returns true, and administrators.
  */
 function read(
@@ -191,7 +191,7 @@ function read(
   allowed: MethodPermission | ((username: string) => boolean),
   respond: () => void,
 ): void {
-  api.linearizable(call, () => {
+  api.readAsRequested(call, () => {
     const error =
       typeof allowed === 'string'
         ? api.access.checkMethod(allowed, call.headers)

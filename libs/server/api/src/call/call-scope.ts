@@ -3,6 +3,7 @@
  * and client address that a gateway adds. They are derived only once.
  */
 import {
+  ExtensionMetadata,
   CallerMetadata,
   type Metadata,
   NUMBER_MAX,
@@ -40,6 +41,11 @@ export class CallScope {
     this.hasGlob = hasGlob(metadata);
     this.requiresLeader = metadata.get('hasleader') === 'true';
     this.#hasValidVersion = isUtf8(metadata.get('client-api-version'));
+  }
+
+  /** The client accepts this member's local state from a read that has no `serializable` field. */
+  get isSerializable(): boolean {
+    return this.headers.metadata.get(ExtensionMetadata.SERIALIZABLE) === 'true';
   }
 
   /** The key pattern, null if there is none, or an error message if it is invalid. */

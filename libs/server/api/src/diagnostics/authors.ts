@@ -33,7 +33,7 @@ export function authors(api: ApiContext, call: UnaryCall, body: Uint8Array): voi
     return call.end(Status.INVALID_ARGUMENT, text);
   }
   if (wasForwarded(call.headers.metadata)) listAuthors(api, call, request);
-  else api.linearizable(call, () => listAuthors(api, call, request));
+  else api.readAsRequested(call, () => listAuthors(api, call, request));
 }
 
 function listAuthors(api: ApiContext, call: UnaryCall, request: AuthorsRequest): void {

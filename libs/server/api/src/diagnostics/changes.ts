@@ -16,7 +16,7 @@ const KEYS_MAX = 20_000;
 
 export function changes(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const request = ChangesRequest.decode(body);
-  api.linearizable(call, () => {
+  api.readAsRequested(call, () => {
     const response = compared(api, call, request);
     if (typeof response === 'string') call.fail(response);
     else api.reply(call, ChangesResponse.encode(ChangesResponse.create(response)));

@@ -1,4 +1,4 @@
-/** Insight.Leases and Insight.Locks, which both scan the leases on the leader. */
+/** Insight.Leases and Insight.Locks, which both scan the leases, by default on the leader. */
 import {
   type ByteString,
   fromByteString,
@@ -40,7 +40,7 @@ export function leases(api: ApiContext, call: UnaryCall, body: Uint8Array): void
   const request = LeasesRequest.decode(body);
   const find = toByteString(request.find);
   const limit = Math.min(request.limit || LIMIT_DEFAULT, LIMIT_MAX);
-  serveAtLessor(api, call, body, LeasesResponse, () => {
+  serveLeases(api, call, body, LeasesResponse, () => {
     const response = LeasesResponse.create({ leaseCount: api.replica.machine.leases.size });
     const visit: LeaseVisit = (id, keys) => {
       // Independent of the search text. Otherwise a caller could discover hidden keys letter by
@@ -58,6 +58,12 @@ export function leases(api: ApiContext, call: UnaryCall, body: Uint8Array): void
     walkLeases(api, call, visit, () => api.reply(call, LeasesResponse.encode(response)));
   });
 }
+
+/** Only the leader tracks deadlines. A serializable read on another member reports full TTLs. */
+const serveLeases: typeof serveAtLessor = (api, call, body, codec, serve) => {
+  if (call.scope.isSerializable) serve();
+  else serveAtLessor(api, call, body, codec, serve);
+};
 
 /** Returns null if the lease does not match or has just been revoked. */
 function rowOf(
@@ -121,7 +127,7 @@ export function locks(api: ApiContext, call: UnaryCall, body: Uint8Array): void 
   const request = LocksRequest.decode(body);
   const find = toByteString(request.find);
   const limit = Math.min(request.limit || LOCKS_DEFAULT, LOCKS_MAX);
-  serveAtLessor(api, call, body, LocksResponse, () => {
+  serveLeases(api, call, body, LocksResponse, () => {
     const response = LocksResponse.create({ leaseCount: api.replica.machine.leases.size });
     const waiting = new Map<ByteString, number>();
     const visit: LeaseVisit = (id, keys) => {

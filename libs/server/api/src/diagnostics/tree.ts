@@ -42,7 +42,7 @@ export function tree(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   // A past revision is immutable, so local data can serve it without a linearizable read.
   const isHere = request.revision > 0 && request.revision <= revision;
   if (isHere && typeof visibleRanges(api, call, request, glob) !== 'string') read();
-  else api.linearizable(call, read);
+  else api.readAsRequested(call, read);
 }
 
 /** Returns the requested key ranges that the caller may read. */

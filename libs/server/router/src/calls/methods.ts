@@ -4,7 +4,7 @@
  * inspecting the request.
  */
 import { LeaseGrantRequest, METHOD_ROWS, type MethodRule, MethodRules } from '@conclave/wire';
-import { concatBytes } from '@conclave/base';
+import { ExtensionMetadata, type RequestHeaders, concatBytes } from '@conclave/base';
 import { FieldScanner, varintField, withVarints } from '../protobuf/scanner.js';
 
 const { READ, READ_KEYS, READ_ANY, READ_SEEN, MANY_SEEN } = MethodRules;
@@ -22,6 +22,15 @@ const ROUTED: ReadonlyMap<string, MethodRule> = new Map(
 /** Returns the rule for a full gRPC path, or undefined if the method is not forwarded. */
 export function methodRule(method: string): MethodRule | undefined {
   return ROUTED.get(method);
+}
+
+/** With the `serializable` metadata, the reads of Auth and Insight need no leader. */
+export function ruleForMetadata(
+  { method, metadata }: RequestHeaders,
+  rule: MethodRule,
+): MethodRule {
+  if (rule !== READ || metadata.get(ExtensionMetadata.SERIALIZABLE) !== 'true') return rule;
+  return /^\/(etcdserverpb\.Auth|conclave\.Insight)\//.test(method) ? READ_ANY : rule;
 }
 
 /**
