@@ -25,9 +25,6 @@ const migrate: Command['load'] = async () =>
 const certs: Command['load'] = async () =>
   (await import('../../certs/certs-command.js')).certsCommand;
 
-const liveFlagsExcept = (...names: string[]) =>
-  MIGRATE_LIVE.filter(({ name }) => !names.includes(name));
-
 export const FILE_COMMANDS = localCommands('files', {
   'snapshot save FILE': {
     summary: 'Saves a backup of the cluster to a file',
@@ -122,11 +119,7 @@ are the same.`,
   },
   'migrate --from-data-dir DIR --data-dir DIR | --from LIST --to LIST': {
     summary: 'Migrates an etcd cluster to Conclave, offline or live',
-    flags: [
-      ...MIGRATE_FILES,
-      ...liveFlagsExcept('stop-writes', 'skip-v2-keys', 'source-lost'),
-      ...MIGRATE_STORAGE.slice(1),
-    ],
+    flags: [...MIGRATE_FILES, ...MIGRATE_LIVE, ...MIGRATE_STORAGE.slice(1)],
     about: `Offline: --from-data-dir converts the data directory of a stopped etcd member into the
 data directory of one member of a new Conclave cluster. The source is not modified.
 
@@ -147,7 +140,7 @@ given by --data-dir.`,
   },
   'migrate switch --from LIST --to LIST': {
     summary: 'Completes a live migration and enables writes on the target',
-    flags: liveFlagsExcept('start-over', 'temp-dir'),
+    flags: MIGRATE_LIVE,
     about: `Waits until writes to the source have stopped, verifies that both clusters have the same
 data, and then enables client writes on the target. Between Conclave clusters, it also copies quotas
 and v2 keys. It first lists what it does not copy. Accepts the same connection flags as migrate.`,
