@@ -8,10 +8,9 @@ const VALUE = new Uint8Array(16 * 1024);
 
 /** A simulated member with one watcher of all keys, with previous values. */
 function setUp(send: WatchSink['send']) {
-  const cluster = new MiniCluster({ members: 1, seed: 1 });
+  const cluster = new MiniCluster({ members: 1, seed: 1, flushIntervalMs: 50 });
   cluster.until('a leader', () => cluster.leader !== undefined);
   const member = cluster.members[0]!;
-  const watches = member.running.watches as WatchDispatcher;
   const seen = { acknowledged: 0, unsyncedMax: 0 };
   const writeAll = (): void => {
     for (let i = 0; i < WRITES; i++) {
@@ -28,6 +27,12 @@ function setUp(send: WatchSink['send']) {
     cluster.advance(200);
   };
   writeAll();
+  // After a restart, the previous values must come from the engine.
+  cluster.advance(500);
+  cluster.crash(member);
+  cluster.start(member);
+  cluster.until('a leader', () => cluster.leader !== undefined);
+  const watches = member.running.watches as WatchDispatcher;
   const permissions = { checkCreate: () => null, checkExisting: () => null };
   const stream = watches.open({ send, fail() {} }, () => EMPTY_BYTES, permissions);
   const range = { key: encodeUtf8('k'), rangeEnd: encodeUtf8('l') };
