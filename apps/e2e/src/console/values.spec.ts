@@ -210,8 +210,8 @@ withBrowser(
     await page.waitForText('Moved from new/b');
     expect(await page.browser.evaluate('location.hash')).toContain('key=new/c');
     await page.click('Delete');
-    await client.kv.put('new/c', 'by somebody else');
-    await page.waitForValue('by somebody else');
+    await client.kv.put('new/c', 'by another client');
+    await page.waitForValue('by another client');
     await page.click('Delete');
     await page.waitForText('Key new/c was modified by another client');
     await page.click('Cancel');
