@@ -4,7 +4,7 @@ import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ClusterService } from '@conclave/wire';
+import { AuthService, ClusterService } from '@conclave/wire';
 import {
   type ClusterOptions,
   type MemberSlot,
@@ -12,12 +12,13 @@ import {
 } from '../../apps/e2e/src/testing/cluster/cluster.js';
 import { type TestProcess, bundle, httpGet, run } from '../../apps/e2e/src/testing/process.js';
 import { type Options, UsageError, log, messageOf } from '../command.js';
-import { Connection } from './connection.js';
+import { Connection, type Server, withConnections } from './connection.js';
 import { residentMib } from './resource-usage.js';
 import { OURS } from './results.js';
 
 export const SERVER_FLAGS = {
   node: ['', 'The conclave-node bundle, instead of dist/conclave-node.js'],
+  runtime: ['', 'The Node.js program that runs Conclave, instead of the current one'],
   nodeFlags: ['', 'Additional flags for Conclave, as --node-flags="..."'],
   dir: [os.tmpdir(), 'Parent of the data directories'],
 } as const;
@@ -34,14 +35,15 @@ export interface Program extends Pick<ClusterOptions, 'gatewayCommand'> {
   readonly restoreCommand: readonly string[];
 }
 
-export function conclaveProgram({ node, nodeFlags, dir }: ServerOptions): Program {
+export function conclaveProgram({ node, runtime, nodeFlags, dir }: ServerOptions): Program {
+  const execPath = runtime || process.execPath;
   const file = node === '' ? bundle('node') : path.resolve(node);
   if (!fs.existsSync(file)) throw new UsageError(`${file} does not exist; run npm run build`);
-  const ctl = [process.execPath, path.join(path.dirname(file), 'conclavectl.js')];
+  const ctl = [execPath, path.join(path.dirname(file), 'conclavectl.js')];
   return {
     name: OURS,
-    command: [process.execPath, file],
-    gatewayCommand: [process.execPath, file.replace(/conclave-node(?=[^/]*$)/, 'conclave-gateway')],
+    command: [execPath, file],
+    gatewayCommand: [execPath, file.replace(/conclave-node(?=[^/]*$)/, 'conclave-gateway')],
     flags: nodeFlags.split(/\s+/).filter(Boolean),
     parentDirectory: dir,
     saveCommand: ctl,
@@ -77,6 +79,7 @@ export interface Setup extends Pick<ClusterOptions, 'members' | 'gateways' | 'tl
   readonly configure?: (member: MemberSlot) => unknown;
 }
 
+const ROOT = { name: 'root', password: 'bench' };
 const QUOTA_BYTES = 2 ** 37;
 const RETRY_TIMEOUT_MS = 300_000;
 const RETRY_MS = 20;
@@ -98,6 +101,7 @@ export class Cluster {
   readonly program: Program;
   readonly #setup: Setup;
   #named: number;
+  #hasAuth = false;
 
   private constructor(harness: TestCluster, program: Program, setup: Setup) {
     this.harness = harness;
@@ -151,6 +155,22 @@ export class Cluster {
 
   get urls(): string[] {
     return this.members.map(({ clientUrl }) => clientUrl);
+  }
+
+  get tls(): Server['tls'] {
+    return this.harness.tls;
+  }
+
+  /** Returns a token of the root user. The first call enables authentication. */
+  async login(): Promise<string> {
+    const { connection } = this.first;
+    if (!this.#hasAuth) {
+      this.#hasAuth = true;
+      await connection.call(AuthService.userAdd, ROOT);
+      await connection.call(AuthService.userGrantRole, { user: ROOT.name, role: 'root' });
+      await connection.call(AuthService.authEnable);
+    }
+    return connection.login(ROOT.name, ROOT.password);
   }
 
   async kill(member: Member, signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
@@ -226,7 +246,11 @@ export class Cluster {
   /** Returns the leader and the highest term. */
   leadership(): Promise<{ leader: Member; term: number }> {
     return this.retry('finding the leader', async () => {
-      const statuses = await Promise.all(this.members.map(({ connection }) => connection.status()));
+      const { urls, tls } = this;
+      const token = this.#hasAuth ? await this.login() : undefined;
+      const statuses = await withConnections({ urls, tls, token }, urls.length, (at) =>
+        Promise.all(urls.map((_, i) => at(i).status())),
+      );
       const leader = this.members[statuses.findIndex(({ isLeader }) => isLeader)];
       if (leader === undefined) throw new Error('no member is the leader');
       return { leader, term: Math.max(...statuses.map(({ raftTerm }) => Number(raftTerm))) };

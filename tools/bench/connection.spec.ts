@@ -54,6 +54,8 @@ test.each(['error', 'disconnect'])('rejects after %s, and continues', async (tex
 });
 
 test('a download returns the size of the response, or rejects', async () => {
-  expect(await download(url, KvService.range, key('a'))).toBe(RESPONSE_BYTES);
-  await expect(download(url, KvService.range, key('error'))).rejects.toThrow('Range failed');
+  expect(await download({ urls: [url] }, KvService.range, key('a'))).toBe(RESPONSE_BYTES);
+  await expect(download({ urls: [url] }, KvService.range, key('error'))).rejects.toThrow(
+    'Range failed',
+  );
 });

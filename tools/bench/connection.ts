@@ -22,6 +22,10 @@ export interface Credentials {
   readonly token?: string | undefined;
 }
 
+export interface Server extends Credentials {
+  readonly urls: readonly string[];
+}
+
 export type KeyRange = Pick<RangeRequest, 'key' | 'rangeEnd'>;
 
 /** Large enough that flow control never slows down a server. */
@@ -132,7 +136,7 @@ export class Connection {
 
 /** Runs `work` on `count` established connections, which are spread over `urls`. */
 export async function withConnections<T>(
-  server: Credentials & { readonly urls: readonly string[] },
+  server: Server,
   count: number,
   work: (connection: (index: number) => Connection) => Promise<T>,
 ): Promise<T> {
@@ -153,11 +157,11 @@ export async function withConnections<T>(
 }
 
 /**
- * Receives a response on a new connection and returns its size. The chunks are discarded as they arrive,
+ * Receives a response from the first URL and returns its size. The chunks are discarded as they arrive,
  * because assembling a large message would delay the other requests of this process.
  */
 export function download<Q>(
-  url: string,
+  { urls, tls, token }: Server,
   method: MethodDescriptor<Q, unknown>,
   fields: Partial<Q>,
   onChunk: (bytes: number) => void = () => undefined,
@@ -165,9 +169,17 @@ export function download<Q>(
   const message = encode(method, fields);
   const prefix = Buffer.alloc(GRPC_PREFIX_BYTES);
   prefix.writeUInt32BE(message.length, 1);
-  const session = http2.connect(url, { settings: { initialWindowSize: WINDOW_BYTES } });
+  const session = http2.connect(urls[0]!, {
+    ...tls,
+    settings: { initialWindowSize: WINDOW_BYTES },
+  });
   session.once('connect', () => session.setLocalWindowSize(WINDOW_BYTES));
-  const stream = session.request({ ':method': 'POST', ':path': method.path, ...GRPC_HEADERS });
+  const stream = session.request({
+    ':method': 'POST',
+    ':path': method.path,
+    ...GRPC_HEADERS,
+    token,
+  });
   let bytes = 0;
   stream.end(Buffer.concat([prefix, message]));
   stream.on('data', (chunk: Buffer) => {

@@ -4,11 +4,10 @@ import * as fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KvService } from '@conclave/wire';
 import { type Command, UsageError, defineCommand } from '../command.js';
-import { Connection, type KeyRange, withConnections } from './connection.js';
+import { Connection, type KeyRange, type Server, withConnections } from './connection.js';
 import { Load, type LoadShape } from './load.js';
 import { figuresText } from './page.js';
 
-export type Server = Parameters<typeof withConnections>[0];
 export type Request = (connection: Connection, index: number, client: number) => Promise<unknown>;
 
 export interface RoundShape extends LoadShape {

@@ -16,9 +16,16 @@ export function cpuSeconds(pid: number): number {
 
 /** Returns the CPU time of a process's live threads with nanosecond resolution. */
 export function threadSeconds(pid: number): number {
-  const tasks = `/proc/${pid}/task`;
-  const ranNs = (task: string) => parseInt(fs.readFileSync(`${tasks}/${task}/schedstat`, 'utf8'));
-  return sum(fs.readdirSync(tasks).map(ranNs)) / 1e9;
+  return sum(fs.readdirSync(`/proc/${pid}/task`).map((task) => taskSeconds(pid, task)));
+}
+
+/** Returns the CPU time of the thread that runs the event loop of a Node.js process. */
+export function mainThreadSeconds(pid: number): number {
+  return taskSeconds(pid, String(pid));
+}
+
+function taskSeconds(pid: number, task: string): number {
+  return parseInt(fs.readFileSync(`/proc/${pid}/task/${task}/schedstat`, 'utf8')) / 1e9;
 }
 
 /** Returns a function that reports the CPU time that `pids` have used since this call. */

@@ -3,7 +3,7 @@
  * fails, the watch resumes after the last event that it received.
  */
 import { type KeyValue, WatchCreateRequest, WatchService } from '@conclave/wire';
-import { Connection, type KeyRange, encode } from './connection.js';
+import { type Connection, type KeyRange, encode } from './connection.js';
 
 const RESUME_MS = 100;
 
@@ -15,14 +15,17 @@ export class Watcher {
   readonly #connection: Connection;
   #isClosed = false;
 
-  /** `revision` is the one after which the watch starts, and later that of the last event. */
+  /**
+   * Takes ownership of the connection. `revision` is the one after which the watch starts, and later
+   * that of the last event.
+   */
   constructor(
-    url: string,
+    connection: Connection,
     readonly range: KeyRange,
     public revision: number,
     readonly visit?: (kv: KeyValue) => void,
   ) {
-    this.#connection = new Connection(url);
+    this.#connection = connection;
     this.#open();
   }
 

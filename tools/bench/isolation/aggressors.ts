@@ -6,7 +6,13 @@ import { once } from 'node:events';
 import * as os from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KvService, LeaseService, PutRequest, QuotaService } from '@conclave/wire';
-import { Connection, download, prefixRange, withConnections } from '../connection.js';
+import {
+  Connection,
+  type Credentials,
+  download,
+  prefixRange,
+  withConnections,
+} from '../connection.js';
 import { KeySpace, fill } from '../key-load.js';
 import { Load, type Send, elapsedMs, holdsWithin } from '../load.js';
 import type { Figures } from '../results.js';
@@ -15,7 +21,7 @@ import { Watcher } from '../watcher.js';
 /** The well-behaved client is already writing for this long when a disturbance begins. */
 export const LEAD_IN_MS = 1_000;
 
-export interface AggressorOptions {
+export interface AggressorOptions extends Credentials {
   /** The one URL that the aggressor uses. */
   readonly urls: readonly [string];
   /** The duration of a continuous load. */
@@ -32,7 +38,8 @@ export const AGGRESSORS = {
   fullPrefix,
   listers,
   watcher,
-  largeDelete,
+  largeDelete: (options) => largeDelete(options, 0n),
+  largeRevoke: (options) => largeDelete(options, 1n),
   expiry,
 } satisfies Record<string, Aggressor>;
 
@@ -47,6 +54,7 @@ const QUOTA_BYTES = 2 ** 20;
 const FILL_CLIENTS = 500;
 const NICENESS = 10;
 
+const connect = (options: AggressorOptions) => new Connection(options.urls[0], options);
 const keysOf = (count: number, valueBytes: number, prefix = PREFIX): KeySpace =>
   new KeySpace(Math.ceil(count), valueBytes, prefix, 7);
 
@@ -61,7 +69,7 @@ async function flood(options: AggressorOptions) {
 /** The flood keeps creating keys in a prefix whose quota it exhausts at once. */
 async function fullPrefix(options: AggressorOptions) {
   const quota = { prefix: Buffer.from(PREFIX), maxBytes: QUOTA_BYTES };
-  await new Connection(options.urls[0]).call(QuotaService.set, quota);
+  await connect(options).call(QuotaService.set, quota);
   return flood(options);
 }
 
@@ -69,7 +77,7 @@ async function listers(options: AggressorOptions) {
   const keys = keysOf(LIST.keys * options.scale, LIST.valueBytes);
   await keys.fill(options);
   let bytes = 0;
-  const list = () => download(options.urls[0], KvService.range, keys.range, (n) => (bytes += n));
+  const list = () => download(options, KvService.range, keys.range, (n) => (bytes += n));
   return async () => {
     const figures = await closedLoop(LIST.clients, options, list);
     return { ...figures, mbPerSecond: bytes / 1e6 / options.seconds };
@@ -85,7 +93,7 @@ async function watcher(options: AggressorOptions) {
     const endMs = performance.now() + options.seconds * 1_000;
     let events = 0;
     while (performance.now() < endMs) {
-      const watch = new Watcher(options.urls[0], keys.range, 0);
+      const watch = new Watcher(connect(options), keys.range, 0);
       await holdsWithin(endMs - performance.now(), () => watch.events >= revisions);
       watch.close();
       events += watch.events;
@@ -94,37 +102,47 @@ async function watcher(options: AggressorOptions) {
   };
 }
 
-/** One of the keys is watched, so that the server must also produce events. */
-async function largeDelete(options: AggressorOptions) {
+/**
+ * Deletes the keys by range, or by revoking `lease` unless that is 0. One of the keys is watched, so
+ * that the server must also produce events.
+ */
+async function largeDelete(options: AggressorOptions, lease: bigint) {
+  const connection = connect(options);
+  if (lease !== 0n) await connection.call(LeaseService.leaseGrant, { ID: lease, TTL: 3_600 });
   const { keysPerTxn } = DELETE;
   const txns = Math.ceil((DELETE.keys * options.scale) / keysPerTxn);
   const keys = keysOf(txns * keysPerTxn, 1);
-  const putMany = (connection: Connection, txn: number): Promise<unknown> => {
+  const putMany = (to: Connection, txn: number): Promise<unknown> => {
     const success = Array.from({ length: keysPerTxn }, (_, i) => {
       const key = Buffer.from(keys.key(txn * keysPerTxn + i));
-      const requestPut = PutRequest.create({ key, value: keys.value() });
+      const requestPut = PutRequest.create({ key, value: keys.value(), lease });
       return { request: { $case: 'requestPut', requestPut } } as const;
     });
-    return connection.send(KvService.txn, { success });
+    return to.send(KvService.txn, { success });
   };
   await fill(options, txns, putMany, FILL_CLIENTS / 50);
-  const watch = new Watcher(options.urls[0], keysOf(1, 0).range, 0);
+  const watch = new Watcher(connect(options), keysOf(1, 0).range, 0);
   await holdsWithin(Infinity, () => watch.events > 0);
-  const connection = new Connection(options.urls[0]);
   return async () => {
     const startMs = performance.now();
-    const response = await connection.send(KvService.deleteRange, keys.range).catch(() => null);
+    const response = await (
+      lease === 0n
+        ? connection.send(KvService.deleteRange, keys.range)
+        : connection.send(LeaseService.leaseRevoke, { ID: lease })
+    ).catch(() => null);
     const seconds = (performance.now() - startMs) / 1_000;
-    const deleted = response && KvService.deleteRange.response.decode(response).deleted;
     // The deletion is written to disk after the response.
     await sleep(DELETE.tailMs);
-    return { seconds, rejected: Number(deleted !== keys.count) };
+    return {
+      seconds,
+      rejected: Number(response === null || (await connection.count(keys.range)) > 0),
+    };
   };
 }
 
 /** TTLs are whole seconds, so the deadlines are spread over the second before the lock's. */
 async function expiry(options: AggressorOptions) {
-  const connection = new Connection(options.urls[0]);
+  const connection = connect(options);
   const keys = keysOf(EXPIRY.leases * options.scale, 0);
   const putWithLease = async (space: KeySpace, index: number, TTL: number): Promise<void> => {
     const { ID } = await connection.call(LeaseService.leaseGrant, { TTL });

@@ -10,7 +10,10 @@ const FLAGS = {
   only: ['', `Scenarios to run: ${Object.keys(SCENARIOS).join(', ')}`],
   peer: ['', 'Also measure this etcd'],
   members: [3, 'Cluster size; the slow disk scenarios need at least 3'],
-  gateway: [false, 'Connect through a gateway; without --only, the slow disks run both ways'],
+  gateway: [
+    false,
+    'Connect through a gateway; without --only, the floods and slow disks run both ways',
+  ],
   rounds: [1, 'Number of rounds'],
   seconds: [8, 'Duration of a continuous load'],
   scale: [1, 'Multiplies the number of keys, revisions and leases'],
@@ -33,7 +36,8 @@ async function measure(options: Options<typeof FLAGS>, file: ResultsFile<Isolati
   for (let round = 1; round <= options.rounds; round++) {
     for (const name of names) {
       const { cause, isConclaveOnly } = SCENARIOS[name]!;
-      const ours = gateway ? [GATEWAY] : hasSlowDisk(name) && !only ? [OURS, GATEWAY] : [OURS];
+      const runsBothWays = !only && ('slowDisk' in cause || cause.aggressor === 'flood');
+      const ours = gateway ? [GATEWAY] : runsBothWays ? [OURS, GATEWAY] : [OURS];
       const programs = ours.map((system) => ({ ...conclaveProgram(options), name: system }));
       if (options.peer !== '' && !isConclaveOnly) programs.push(etcdProgram(options));
       for (const program of programs) {

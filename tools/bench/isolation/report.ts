@@ -18,7 +18,7 @@ export const MEMORY_MIB_MAX = 6 * 1_024;
 export const TRIAL_MS_MAX = 150_000;
 
 export type Cause =
-  | { readonly aggressor: keyof typeof AGGRESSORS }
+  | { readonly aggressor: keyof typeof AGGRESSORS; readonly hasAuth?: true }
   | { readonly slowDisk: 'leader' | 'follower' };
 
 /** Formats a figure over all rounds. Returns null if a round did not produce it. */
@@ -35,6 +35,8 @@ const writes = (text: FigureText): string =>
   `${text('perSecond', whole)} writes/s, ${text('rejectedPerSecond', whole)} rejected/s`;
 const seconds = (text: FigureText, figure: string): string | null =>
   text(figure, (n) => `${digits(n)} s`);
+const completion = (text: FigureText): string =>
+  `${text('rejected', whole) === '0' ? 'done' : 'failed'} after ${seconds(text, 'seconds')}`;
 const recovery = (text: FigureText): string => {
   const time = seconds(text, 'recoverySeconds');
   return time === null ? 'did not recover' : `recovered after ${time}`;
@@ -42,6 +44,11 @@ const recovery = (text: FigureText): string => {
 
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   flood: { title: '2,000 writers of 1 KiB', cause: { aggressor: 'flood' }, outcome: writes },
+  'flood-auth': {
+    title: 'The same writers, with authentication',
+    cause: { aggressor: 'flood', hasAuth: true },
+    outcome: writes,
+  },
   'full-prefix': {
     title: 'The same writers on a full prefix',
     cause: { aggressor: 'fullPrefix' },
@@ -61,8 +68,12 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   delete: {
     title: 'Delete of 600,000 keys',
     cause: { aggressor: 'largeDelete' },
-    outcome: (text) =>
-      `${text('rejected', whole) === '0' ? 'done' : 'failed'} after ${seconds(text, 'seconds')}`,
+    outcome: completion,
+  },
+  revoke: {
+    title: 'Revocation of a lease with 600,000 keys',
+    cause: { aggressor: 'largeRevoke' },
+    outcome: completion,
   },
   expiry: {
     title: 'Expiry of 40,000 leases',

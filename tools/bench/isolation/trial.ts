@@ -56,6 +56,7 @@ function loadDiskShim(member: MemberSlot): void {
 class Trial {
   readonly #ended = new AbortController();
   #peakMib = 0;
+  #token: string | undefined;
 
   constructor(
     readonly cluster: Cluster,
@@ -63,10 +64,13 @@ class Trial {
     readonly options: TrialOptions,
   ) {}
 
-  run(): Promise<Figures> {
+  async run(): Promise<Figures> {
+    if ('hasAuth' in this.cause) this.#token = await this.cluster.login();
     const gateway = this.cluster.harness.gateways[0];
     const urls = gateway ? [gateway.clientUrl] : this.cluster.urls;
-    const measured = withConnections({ urls }, urls.length, (at) => this.#measure(at));
+    const measured = withConnections({ urls, token: this.#token }, urls.length, (at) =>
+      this.#measure(at),
+    );
     return Promise.race([measured, this.#watchdog()]).finally(() => this.#ended.abort());
   }
 
@@ -114,7 +118,11 @@ class Trial {
     }
     const urls = [(cluster.harness.gateways[0] ?? leader).clientUrl];
     const [loader, file] = tool('bench/isolation/aggressors.ts') as [string, string];
-    const args = [file, cause.aggressor, JSON.stringify({ ...this.options, urls })];
+    const args = [
+      file,
+      cause.aggressor,
+      JSON.stringify({ ...this.options, urls, token: this.#token }),
+    ];
     const child = fork(loader, args, { signal: this.#ended.signal, killSignal: 'SIGKILL' });
     await nextMessage(child);
     return () => {

@@ -32,11 +32,13 @@ const FLAGS = {
   rounds: [null, 'Rounds per system'],
   phases: ['', `Phases to run after the fill: ${PHASE_NAMES.join(', ')}`],
   steps: ['', 'Pod counts at which to measure memory, disk, restart, page and count'],
-  seconds: [null, 'Length of the steady, update and mix phases'],
+  seconds: [null, 'Length of the steady, update and mix phases, and of an overloaded run'],
   listPasses: [null, 'Number of full lists; the last is reported'],
   compactSeconds: [10, 'Interval between compactions'],
   steadyRate: [1_000, 'Updates per second in the steady and backup-load phases'],
   mixRate: [11_000, 'Updates per second in the mix phase, with 10 lease updates per pod update'],
+  mixLowRate: [7_000, 'Updates per second in the mix-low phase'],
+  overloadRuns: [30, 'Runs in the overload phase'],
   joinRate: [5_000, 'Updates per second in the join-load phase'],
   ...SERVER_FLAGS,
   ...RESULT_FLAGS,
@@ -65,6 +67,7 @@ function settingsOf(options: Options<typeof FLAGS>) {
     ...options,
     pods,
     steps,
+    tls: profile.tls === true,
     phases: selection('phases', options.phases, PHASE_NAMES, profile.phases),
     nodes: options.nodes || profile.nodes,
     podBytes: options.podBytes || profile.podBytes,
@@ -86,7 +89,7 @@ async function measure(settings: Settings, file: ResultsFile<SizedPoint>): Promi
         log(`${program.name}, round ${round}, ${phase}, ${x} pods: ${figuresText(figures)}`);
       };
       const resources = newResources(settings);
-      await Cluster.run(program, { members: 1 }, (cluster) =>
+      await Cluster.run(program, { members: 1, tls: settings.tls }, (cluster) =>
         runRound(cluster, resources, settings, record),
       ).catch((error: unknown) => fail(program.name, error));
     }
@@ -107,8 +110,8 @@ async function runRound(
   record: Recorder,
 ) {
   const member = cluster.first;
-  const workload = new Workload(cluster.urls, resources);
-  const stalls = options.phases.includes('stall') ? new StallMonitor(member) : null;
+  const workload = new Workload(cluster, resources);
+  const stalls = options.phases.includes('stall') ? new StallMonitor(cluster) : null;
   const context = { cluster, member, workload, options };
   try {
     await fill(context, options, record, stalls);

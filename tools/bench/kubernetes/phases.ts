@@ -6,8 +6,9 @@ import type { Cluster, Member } from '../cluster.js';
 import { log } from '../../command.js';
 import { download } from '../connection.js';
 import { elapsedMs } from '../load.js';
-import { cpuMeter, diskMb } from '../resource-usage.js';
-import { type Figures, median } from '../results.js';
+import { figuresText } from '../page.js';
+import { cpuMeter, diskMb, mainThreadSeconds } from '../resource-usage.js';
+import { type Figures, OURS, median } from '../results.js';
 import { NAMESPACES, type Resource } from './resources.js';
 import {
   LEASE_HEAVY,
@@ -24,6 +25,8 @@ export interface PhaseOptions {
   readonly listPasses: number;
   readonly steadyRate: number;
   readonly mixRate: number;
+  readonly mixLowRate: number;
+  readonly overloadRuns: number;
   readonly joinRate: number;
 }
 
@@ -41,9 +44,11 @@ const READ_SAMPLES = 15;
 const PAGE_REVISION_LAG = 100;
 /** Writes run for this long before a measurement that competes with them. */
 const LEAD_IN_MS = 1_000;
+/** More updates per second than any member sustains. */
+const OVERLOAD_RATE = 100_000;
 
 export const PHASES = {
-  list: fullList,
+  list: (context) => fullList(context, context.options.listPasses),
   stream: streamedList,
   page: pagesAndCounts,
   hash: async ({ member }) => ({
@@ -55,14 +60,20 @@ export const PHASES = {
     underWrites(context, context.options.steadyRate, POD_HEAVY, takeBackup),
   update: (context) => updates(context, 0, POD_HEAVY),
   mix: (context) => updates(context, context.options.mixRate, LEASE_HEAVY),
+  'mix-low': (context) => updates(context, context.options.mixLowRate, LEASE_HEAVY),
+  overload,
   restart,
+  'first-list': async (context) => {
+    await restart(context);
+    return fullList(context, 1);
+  },
   join,
   'join-load': (context) => underWrites(context, context.options.joinRate, LEASE_HEAVY, join),
 } satisfies Record<string, Phase>;
 
-async function fullList({ member, workload, options }: PhaseContext): Promise<Figures> {
+async function fullList({ member, workload }: PhaseContext, passes: number): Promise<Figures> {
   let ms = 0;
-  for (let pass = 0; pass < options.listPasses; pass++) {
+  for (let pass = 0; pass < passes; pass++) {
     ms = await elapsedMs(async () => {
       for (const resource of workload.resources) {
         await expectCount(resource.list(member.connection), resource);
@@ -73,10 +84,10 @@ async function fullList({ member, workload, options }: PhaseContext): Promise<Fi
 }
 
 /** Each resource is one RangeStream call, whose messages are received and discarded. */
-async function streamedList({ member, workload }: PhaseContext): Promise<Figures> {
+async function streamedList({ cluster, workload }: PhaseContext): Promise<Figures> {
   const ms = await elapsedMs(async () => {
     for (const { range } of workload.resources) {
-      await download(member.clientUrl, KvService.rangeStream, range);
+      await download(cluster, KvService.rangeStream, range);
     }
   });
   return { seconds: ms / 1_000 };
@@ -95,22 +106,30 @@ async function pagesAndCounts({ member, workload }: PhaseContext): Promise<Figur
   return { pageMs: median(pages), countMs: median(counts) };
 }
 
-async function takeBackup({ member }: PhaseContext): Promise<Figures> {
+async function takeBackup({ cluster }: PhaseContext): Promise<Figures> {
   const startMs = performance.now();
-  const bytes = await download(member.clientUrl, MaintenanceService.snapshot, {});
+  const bytes = await download(cluster, MaintenanceService.snapshot, {});
   return { seconds: (performance.now() - startMs) / 1_000, sizeMb: bytes / 1e6 };
 }
 
 async function updates(context: PhaseContext, rate: number, mix: UpdateMix): Promise<Figures> {
-  const { member, workload, options } = context;
+  const { cluster, member, workload, options } = context;
   const { compactSeconds, seconds } = options;
   let cpu: Figures = {};
   const done = await workload.withUpdates(
     { rate, mix, compactSeconds, hasReaders: true },
-    async () => {
-      const [server, client] = [cpuMeter([member.process.pid]), cpuMeter([process.pid])];
+    async ({ writes }) => {
+      const pids = [member.process.pid];
+      const [server, client] = [cpuMeter(pids), cpuMeter([process.pid])];
+      const mainThread = cpuMeter(pids, mainThreadSeconds);
       const percent = 100_000 / (await elapsedMs(() => sleep(seconds * 1_000)));
-      cpu = { cpuPercent: server() * percent, clientCpuPercent: client() * percent };
+      const perWrite = 1e6 / writes.succeeded;
+      cpu = {
+        cpuPercent: server() * percent,
+        clientCpuPercent: client() * percent,
+        cpuUs: server() * perWrite,
+        mainThreadUs: cluster.program.name === OURS ? mainThread() * perWrite : null,
+      };
     },
   );
   return {
@@ -122,6 +141,19 @@ async function updates(context: PhaseContext, rate: number, mix: UpdateMix): Pro
     countMs: median(done.countLatenciesMs) || null,
     diskMb: diskMb(member.dataDir),
   };
+}
+
+/** Fails if a watcher is canceled or misses an event in any run. */
+async function overload(context: PhaseContext): Promise<Figures> {
+  const runs = context.options.overloadRuns;
+  for (let run = 1; run <= runs; run++) {
+    const figures = await updates(context, OVERLOAD_RATE, run % 2 === 0 ? POD_HEAVY : LEASE_HEAVY);
+    log(`overloaded run ${run}: ${figuresText(figures)}`);
+    if (figures.canceledWatchers !== 0 || figures.missingEvents !== 0) {
+      throw new Error(`a watcher fell behind in run ${run}`);
+    }
+  }
+  return { runs };
 }
 
 async function underWrites(
@@ -181,14 +213,15 @@ export class StallMonitor {
   readonly #timer = setInterval(() => void this.poll(), 1_000);
   #last = { pid: 0, sum: 0, counts: [] as number[] };
 
-  constructor(readonly member: Member) {}
+  constructor(readonly cluster: Cluster) {}
 
   async poll(): Promise<void> {
-    const { pid } = this.member.process;
-    const { body } = await httpGet(`${this.member.clientUrl}/metrics`);
+    const { first: member, harness } = this.cluster;
+    const { pid } = member.process;
+    const { body } = await httpGet(`${member.clientUrl}/metrics`, harness.tls);
     const sum = Number(DELAY_SUM.exec(body)?.[1]);
     const last = pid === this.#last.pid ? this.#last : { sum: 0, counts: [] };
-    if (!(sum >= last.sum) || pid !== this.member.process.pid) return;
+    if (!(sum >= last.sum) || pid !== member.process.pid) return;
     const buckets = [...body.matchAll(DELAY_BUCKET)];
     const counts = buckets.map(([, , count]) => Number(count));
     const added = counts.map((count, i) => count - (last.counts[i] ?? 0));

@@ -29,29 +29,36 @@ interface Profile extends ClusterSize {
   /** Pod counts at which the fill pauses to measure the cost of that size. */
   readonly steps: readonly number[];
   readonly phases: readonly string[];
+  /** Whether the clients use mutual TLS. */
+  readonly tls?: true;
 }
 
+const SMALL: Profile = {
+  pods: 150_000,
+  nodes: 5_000,
+  podBytes: 4_096,
+  rounds: 3,
+  seconds: 15,
+  listPasses: 2,
+  steps: [],
+  phases: 'list stream page hash backup steady backup-load update first-list'.split(' '),
+};
+const LARGE: Profile = {
+  pods: 1_000_000,
+  nodes: 100_000,
+  podBytes: 4_096,
+  rounds: 1,
+  seconds: 30,
+  listPasses: 1,
+  steps: [250_000, 500_000, 750_000],
+  phases: ['list', 'mix', 'mix-low', 'restart', 'join', 'join-load', 'stall'],
+};
+
 export const PROFILES: Readonly<Record<string, Profile>> = {
-  '5k-nodes': {
-    pods: 150_000,
-    nodes: 5_000,
-    podBytes: 4_096,
-    rounds: 3,
-    seconds: 15,
-    listPasses: 2,
-    steps: [],
-    phases: ['list', 'stream', 'page', 'hash', 'backup', 'steady', 'backup-load', 'update'],
-  },
-  '100k-nodes': {
-    pods: 1_000_000,
-    nodes: 100_000,
-    podBytes: 4_096,
-    rounds: 1,
-    seconds: 30,
-    listPasses: 1,
-    steps: [250_000, 500_000, 750_000],
-    phases: ['list', 'mix', 'restart', 'join', 'join-load', 'stall'],
-  },
+  '5k-nodes': SMALL,
+  '5k-nodes-tls': { ...SMALL, tls: true },
+  '100k-nodes': LARGE,
+  '100k-nodes-tls': { ...LARGE, tls: true, steps: [], phases: ['list', 'mix', 'mix-low', 'stall'] },
   '10m-keys': {
     pods: 10_000_000,
     nodes: 5_000,
@@ -73,6 +80,10 @@ const ROWS: readonly (readonly [phase: string, figure: string, title: string])[]
   ['mix', 'p99Ms', 'Write latency in that run (p99, ms)'],
   ['mix', 'missingEvents', 'Missing watch events in that run'],
   ['mix', 'canceledWatchers', 'Canceled watchers in that run'],
+  ['mix', 'cpuUs', 'CPU per write in that run, all threads (µs)'],
+  ['mix', 'mainThreadUs', 'CPU per write in that run, main thread (µs)'],
+  ['mix-low', 'p99Ms', 'Write latency at RATE lease and pod updates/s (p99, ms)'],
+  ['first-list', 'seconds', 'First full list after a restart (s)'],
   ['list', 'seconds', 'Full list (s)'],
   ['stream', 'seconds', 'Full list by RangeStream, after that list (s)'],
   ['page', 'pageMs', 'Page of 500 pods, at rest (ms)'],
@@ -121,7 +132,8 @@ export function profileTable(results: KubernetesResults, profile: string): strin
   const etcd = peerOf({ scenarios });
   const systems = etcd === undefined ? [OURS] : [OURS, etcd];
   const ratioTitle = etcd === undefined ? [] : [`${OURS} / ${etcd}`];
-  const lines = [`### ${sizeText(filled)}`, '', ...head('Measurement', ...systems, ...ratioTitle)];
+  const heading = `### ${sizeText(filled)}${PROFILES[profile]?.tls ? ', mutual TLS' : ''}`;
+  const lines = [heading, '', ...head('Measurement', ...systems, ...ratioTitle)];
   for (const [phase, figure, title] of ROWS) {
     const point = scenarios[`${profile}/${phase}`]?.[0];
     const cells = systems.map((system) => cell(figureOf(point, system, figure), numberText));

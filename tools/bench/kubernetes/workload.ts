@@ -4,7 +4,7 @@ import { GrpcCallError } from '@conclave/grpc';
 import { type KeyValue, KvService, type TxnResponse } from '@conclave/wire';
 import { until } from '../../../apps/e2e/src/testing/process.js';
 import { messageOf } from '../../command.js';
-import { Connection } from '../connection.js';
+import { Connection, type Server } from '../connection.js';
 import { Load, elapsedMs, holdsWithin } from '../load.js';
 import { sum } from '../results.js';
 import { Watcher } from '../watcher.js';
@@ -64,13 +64,17 @@ export class Workload {
   #lastWriteId = 0;
 
   constructor(
-    readonly urls: readonly string[],
+    readonly server: Server,
     readonly resources: Resources,
     readonly observer?: WorkloadObserver,
   ) {
-    this.connections = Array.from({ length: CONNECTIONS }, (_, i) => {
-      return new Connection(urls[i % urls.length]!);
-    });
+    this.connections = Array.from({ length: CONNECTIONS }, (_, i) => this.connect(i));
+  }
+
+  /** Consecutive numbers select the members in turn. */
+  connect(number: number): Connection {
+    const { urls } = this.server;
+    return new Connection(urls[number % urls.length]!, this.server);
   }
 
   get objects(): number {
@@ -211,12 +215,12 @@ export class Updates {
   }
 
   async #startReaders(): Promise<void> {
-    const { urls, resources, observer, connections } = this.#workload;
+    const { resources, observer, connections } = this.#workload;
     for (let server = 0; server < API_SERVERS; server++) {
       for (const resource of resources) {
         const visit = (kv: KeyValue) => observer?.received(server, resource, versionOf(kv));
-        const url = urls[server % urls.length]!;
-        this.watchers.push(new Watcher(url, resource.range, this.#startRevision, visit));
+        const connection = this.#workload.connect(server);
+        this.watchers.push(new Watcher(connection, resource.range, this.#startRevision, visit));
       }
     }
     const areCreated = (): boolean => this.watchers.every(({ isCreated }) => isCreated);

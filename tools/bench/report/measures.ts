@@ -15,7 +15,7 @@ import {
   runRound,
 } from '../key-load.js';
 import { Load, elapsedMs } from '../load.js';
-import { cpuMeter, residentMib, threadSeconds } from '../resource-usage.js';
+import { cpuMeter, mainThreadSeconds, residentMib, threadSeconds } from '../resource-usage.js';
 import { type Figures, median, sum } from '../results.js';
 import { fanOut } from './fan-out.js';
 import type { System } from './stage.js';
@@ -77,16 +77,17 @@ async function measureLoad(system: System, shape: RoundShape, request: Request):
   const { memberPids, gatewayPids } = system;
   let meters: (() => number)[] = [];
   const load = await runRound(system, shape, request, () => {
-    meters = [cpuMeter(memberPids), cpuMeter(gatewayPids)];
+    meters = [cpuMeter(memberPids), cpuMeter(gatewayPids), cpuMeter(memberPids, mainThreadSeconds)];
   });
   if (load.succeeded === 0) await load.checked();
-  const [members = 0, gateways = 0] = meters.map(
+  const [members = 0, gateways = 0, mainThreads = 0] = meters.map(
     (cpu) => (cpu() * CPU_PER_REQUESTS) / load.succeeded,
   );
   return {
     ...loadFigures(load),
     cpu: members + gateways,
     memberCpu: members,
+    mainThreadUs: (1e6 * mainThreads) / CPU_PER_REQUESTS,
     gatewayCpu: gatewayPids.length === 0 ? null : gateways,
     memoryMib: sum([...memberPids, ...gatewayPids].map((pid) => residentMib(pid))),
   };
@@ -168,7 +169,7 @@ function range(system: System, _: Settings, keys: KeySpace): Promise<Figures> {
   return withConnections(system, 5, async (at) => {
     const gets = new Load(GETS_BESIDE_RANGE, (client) => keys.get(at(client)));
     const cpu = cpuMeter(system.memberPids);
-    const bytes = await download(system.urls[0]!, KvService.range, keys.range).finally(() => {
+    const bytes = await download(system, KvService.range, keys.range).finally(() => {
       void gets.finish();
     });
     const [cpuSeconds, seconds] = [cpu(), (performance.now() - gets.startMs) / 1_000];

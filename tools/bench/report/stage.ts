@@ -2,9 +2,9 @@
 import { once } from 'node:events';
 import * as http from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { AuthService } from '@conclave/wire';
 import { Cluster, type Program, type Setup } from '../cluster.js';
-import { type KeySpace, type Server, runRound } from '../key-load.js';
+import type { Server } from '../connection.js';
+import { type KeySpace, runRound } from '../key-load.js';
 import { GATEWAY, OURS } from '../results.js';
 
 /** A placeholder for the name of the etcd that is measured. */
@@ -13,7 +13,6 @@ export const AUTHENTICATED = 'Conclave, authentication';
 export const TRACED = 'Conclave, tracing';
 
 const BASELINE = ' (baseline)';
-const ROOT = { name: 'root', password: 'bench' };
 
 /** Returns the name of the same system in the build that `--against` selects. */
 export const baselineOf = (system: string): string => system + BASELINE;
@@ -55,13 +54,12 @@ export class Stage {
     if (!this.#clusters.has(owner)) this.#clusters.set(owner, this.#start(owner));
     const cluster = await this.#clusters.get(owner)!;
     const gateways = name === owner ? [] : cluster.harness.gateways.slice(0, gatewaysMax);
-    const { connection } = cluster.first;
     return {
       name,
       cluster,
       urls: name === owner ? cluster.urls : gateways.map(({ clientUrl }) => clientUrl),
-      tls: cluster.harness.tls,
-      token: this.#hasAuth(owner) ? await connection.login(ROOT.name, ROOT.password) : undefined,
+      tls: cluster.tls,
+      token: this.#hasAuth(owner) ? await cluster.login() : undefined,
       memberPids: cluster.members.map(({ process }) => process.pid),
       gatewayPids: gateways.map(({ process }) => process.pid),
       leases: this.#state.get(cluster)!.leases,
@@ -107,12 +105,6 @@ export class Stage {
       ...(name.startsWith(TRACED) && { env: await this.#tracingVariables() }),
     });
     this.#state.set(cluster, { keys: 0, leases: { count: 0 } });
-    if (this.#hasAuth(name)) {
-      const { connection } = cluster.first;
-      await connection.call(AuthService.userAdd, ROOT);
-      await connection.call(AuthService.userGrantRole, { user: ROOT.name, role: 'root' });
-      await connection.call(AuthService.authEnable);
-    }
     return cluster;
   }
 

@@ -82,6 +82,22 @@ function loadTable(results: Results): string[] {
   return lines.length === 0 ? [] : [...titles, ...lines];
 }
 
+/** A member has one event loop, so its time per request limits throughput on any number of cores. */
+function ceilingTable({ scenarios }: Results): string[] {
+  const lines = ['put-1000', 'get-1000', 'keepalive'].flatMap((id) => {
+    const us = figureOf(scenarios[id]?.[0], OURS, 'mainThreadUs');
+    if (us === null) return [];
+    const ceiling = whole(Number((1e6 / us.median).toPrecision(2)));
+    return [row(REPORT_SCENARIOS[id]!.title!, cell(us, digits), ceiling)];
+  });
+  const titles = head(
+    'Load',
+    'Main-thread CPU per request (µs)',
+    'Ceiling per member (requests/s)',
+  );
+  return lines.length === 0 ? [] : [...titles, ...lines];
+}
+
 /** Reports failed and unsent requests, because the figures exclude them. */
 function failures({ scenarios }: Results): string[] {
   return Object.entries(scenarios).flatMap(([id, points]) =>
@@ -109,7 +125,12 @@ function curvesOf(results: Results) {
 export const REPORT: Publication<Point> = {
   name: 'results',
   sections(results) {
-    const tables = [comparisonTable(results, REPORT_ROWS), loadTable(results), failures(results)];
+    const tables = [
+      comparisonTable(results, REPORT_ROWS),
+      loadTable(results),
+      ceilingTable(results),
+      failures(results),
+    ];
     const links = curvesOf(results).map(({ link }) => link);
     return [{ marker: 'report', lines: paragraphs(machineLine(results), ...tables, links) }];
   },

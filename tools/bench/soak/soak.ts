@@ -51,7 +51,7 @@ export class Soak {
   /** Never rejects: a failure to finish is a violation. */
   async run(resources: Resources): Promise<void> {
     const checker = new WriteChecker(resources, API_SERVERS, this.#report);
-    const workload = new Workload(this.#cluster.urls, resources, checker);
+    const workload = new Workload({ urls: this.#cluster.urls }, resources, checker);
     await this.#runWorkload(workload, checker).catch((error) => this.#report(messageOf(error)));
     workload.close();
   }
