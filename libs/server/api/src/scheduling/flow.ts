@@ -83,9 +83,10 @@ export class Flow {
 
   /**
    * Counts a new write. A flow that is far below `floodLoad` spends no credit, because its load is
-   * the result of the latency that the flood causes.
+   * the result of the latency that the flood causes. The same holds far below the cost that heavy
+   * flows have in flight, but only up to the flow's credit, which a connection of the flood lacks.
    */
-  add(cost: number, nowMs: number, floodLoad: number): void {
+  add(cost: number, nowMs: number, floodLoad: number, heavyInFlight: number): void {
     this.load += cost;
     this.lastWriteMs = nowMs;
     if (this.load > this.peakLoad) this.peakLoad = this.load;
@@ -93,7 +94,8 @@ export class Flow {
       this.credit = Math.min(CREDIT_MAX, this.credit + cost);
       return;
     }
-    if (this.priority !== 'low' && this.load <= Math.min(RELATIVE_MAX, floodLoad / 2)) return;
+    const relative = Math.max(floodLoad / 2, Math.min(this.credit, heavyInFlight / 8));
+    if (this.priority !== 'low' && this.load <= Math.min(RELATIVE_MAX, relative)) return;
     if (this.credit >= cost) this.credit -= cost;
     else this.#heavyUntilMs = nowMs + HEAVY_MS;
   }

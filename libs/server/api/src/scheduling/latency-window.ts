@@ -5,6 +5,9 @@
  * As in delay-based congestion control, the window grows while write latency is near that of an
  * almost empty pipeline, and shrinks above it. A cluster with slow disks or distant members
  * therefore gets the larger window that it needs.
+ *
+ * That rule alone wastes a cluster with fast disks: its batches stay so small that most CPU time goes
+ * to system calls. Up to `BATCHING_WINDOW`, the window may therefore raise latency to `BATCHING_MS`.
  */
 const WINDOW_MIN = 16;
 /** However slow the cluster becomes, the window allows this cost per millisecond of latency. */
@@ -14,6 +17,9 @@ export const WINDOW_MAX = 4_096;
 
 /** The target latency, as a multiple of the baseline. */
 const TARGET_FACTOR = 1.5;
+/** Larger batches gain little throughput. */
+export const BATCHING_WINDOW = 768;
+export const BATCHING_MS = 75;
 /** The weight of one round in the baseline. */
 const BASELINE_GAIN = 0.05;
 const GROWTH = 1.125;
@@ -61,10 +67,13 @@ export class LatencyWindow {
       this.#baselineMs += Math.min(meanMs - this.#baselineMs, this.#baselineMs) * BASELINE_GAIN;
     }
     let { size } = this;
+    // The window that the rate of this round completes in `BATCHING_MS`.
+    const batching = Math.min(BATCHING_WINDOW, (this.#peakCost * BATCHING_MS) / meanMs);
     // Halving also reveals a baseline that is too high.
     if (meanMs > this.#baselineMs * TARGET_FACTOR) size /= 2;
     else if (this.isLimiting) size *= GROWTH;
     this.#floor = Math.ceil(Math.max(WINDOW_MIN, meanMs * RATE_MIN));
+    size = Math.max(size, Math.min(batching, 2 * this.size));
     this.size = Math.min(WINDOW_MAX, Math.max(this.#floor, Math.ceil(size)));
   }
 }

@@ -1,5 +1,5 @@
 import { type ModelClient, TIMEOUT_MS, WritePipeline } from '../testing/write-pipeline.js';
-import { WINDOW_MAX } from './latency-window.js';
+import { BATCHING_MS, BATCHING_WINDOW, WINDOW_MAX } from './latency-window.js';
 
 const KIB = 1_024;
 
@@ -22,13 +22,13 @@ describe('WriteScheduler', () => {
       ['64 connections', 64, 'a', { concurrency: 64 }],
       ['500 connections of another host', 500, 'b', { concurrency: 4 }],
       ['large values', 100, 'a', { concurrency: 1, bytes: 100 * KIB }],
-    ])('keeps its latency during a flood with %s', (_, connections, host, options) => {
+    ])('has a bounded latency during a flood with %s', (_, connections, host, options) => {
       const { member, light, quietMs } = withLightClient();
       const flood = member.addMany(connections, host, options);
-      member.run(1_200);
+      member.run(4_000);
       expect(light.rejections).toEqual([]);
       member.run(500);
-      expect(light.worstMs).toBeLessThanOrEqual(3 * quietMs);
+      expect(light.worstMs).toBeLessThanOrEqual(BATCHING_MS + 3 * quietMs);
       expect(completed(light)).toBeGreaterThan(245);
       expect(completed(...flood)).toBeGreaterThan(100);
       expect(flood.flatMap((client) => client.rejections)).toEqual([]);
@@ -38,7 +38,7 @@ describe('WriteScheduler', () => {
       const { member, light, quietMs } = withLightClient();
       member.add({ address: 'a:2', concurrency: 4_000 });
       member.run(300);
-      expect(light.worstMs).toBeLessThanOrEqual(3 * quietMs);
+      expect(light.worstMs).toBeLessThanOrEqual(BATCHING_MS + 3 * quietMs);
     });
 
     it('is protected if it starts during a flood', () => {
@@ -48,7 +48,7 @@ describe('WriteScheduler', () => {
       const light = member.add({ address: 'a:1', perSecond: 500 });
       member.run(2_500);
       member.run(300);
-      expect(light.worstMs).toBeLessThan(10);
+      expect(light.worstMs).toBeLessThan(BATCHING_MS + 10);
     });
 
     it('stays light after a stall', () => {
@@ -59,7 +59,7 @@ describe('WriteScheduler', () => {
       member.isStalled = false;
       member.run(300);
       member.run(300);
-      expect(light.worstMs).toBeLessThanOrEqual(3 * quietMs);
+      expect(light.worstMs).toBeLessThanOrEqual(BATCHING_MS + 3 * quietMs);
     });
 
     it('stays light if a flood slows the whole member down', () => {
@@ -76,7 +76,7 @@ describe('WriteScheduler', () => {
       member.run(500);
       member.add({ address: 'a:2', concurrency: 1_000 });
       member.run(500);
-      expect(member.log.length).toBeLessThan(100);
+      expect(member.log.length).toBeLessThanOrEqual(BATCHING_WINDOW);
       member.remotePerMs = 10;
       member.run(500);
       expect(member.log.length).toBe(1_000);
@@ -97,6 +97,18 @@ describe('WriteScheduler', () => {
         member.run(100);
         expect(member.log.length).toBe(1_000);
       }
+    });
+
+    it.each([
+      [2, 2 * BATCHING_MS],
+      [50, BATCHING_WINDOW],
+    ])('write large batches beside a light client, at %i writes per ms', (capacity, window) => {
+      const { member } = withLightClient();
+      member.capacity = capacity;
+      member.add({ address: 'a:2', concurrency: 2_000 });
+      member.run(2_000);
+      expect(member.log.length).toBeGreaterThan(0.8 * window);
+      expect(member.log.length).toBeLessThan(1.2 * window);
     });
 
     it('get the window that a slow disk needs', () => {
@@ -144,7 +156,7 @@ describe('WriteScheduler', () => {
       const low = member.add({ address: 'a:2', concurrency: 1_000, priority: 'low' });
       const high = member.add({ address: 'a:2', concurrency: 20, priority: 'high' });
       member.run(1_000);
-      expect(high.worstMs).toBeLessThanOrEqual(3 * quietMs);
+      expect(high.worstMs).toBeLessThanOrEqual(BATCHING_MS + 3 * quietMs);
       expect(completed(low)).toBeGreaterThan(0);
       expect(completed(normal)).toBeGreaterThan(10 * completed(low));
     });

@@ -71,7 +71,7 @@ export class WriteScheduler {
     const nowMs = write.startMs;
     const flow = this.#flows.get(address, priority);
     const cost = costOf(write);
-    flow.add(cost, nowMs, this.#flows.floodLoad);
+    flow.add(cost, nowMs, this.#flows.floodLoad, this.#inFlight);
     write.isHeavy = flow.isHeavy(nowMs);
     if (write.isHeavy && (this.#queue.length > 0 || this.#inFlight >= this.#windowAt(nowMs))) {
       return this.#enqueue(flow, write, runner);
