@@ -1,4 +1,5 @@
 /** Responses that are larger than the spare part of the response budget, at members and gateways. */
+import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { type ClientHttp2Stream, connect } from 'node:http2';
 import { KvService, PutRequest, RangeRequest, RangeResponse } from '@conclave/wire';
@@ -44,7 +45,7 @@ afterAll(async () => {
 });
 
 /** Starts a Range, and resolves when its response has begun. Nothing is read. */
-async function startList(url: string): Promise<ClientHttp2Stream> {
+async function startList(url: string, range = ALL): Promise<ClientHttp2Stream> {
   const session = connect(url).on('error', () => {});
   cleanups.push(() => session.destroy());
   const stream = session.request({
@@ -55,7 +56,7 @@ async function startList(url: string): Promise<ClientHttp2Stream> {
     te: 'trailers',
   });
   stream.on('error', () => {});
-  const request = RangeRequest.encode(ALL);
+  const request = RangeRequest.encode(range);
   stream.end(Buffer.concat([Uint8Array.of(0, 0, 0, 0, request.length), request]));
   await once(stream, 'response');
   return stream;
@@ -93,6 +94,44 @@ describe.each(['member', 'gateway'])('at a %s', (kind) => {
     expect([kvs.length, more, count]).toEqual([20, true, String(KEYS)]);
     expect(kvs[19].value).toBe(valueOf(19).toString('base64'));
   });
+});
+
+test('cached values stay correct for slow readers across eviction, writes and compaction', async () => {
+  // The values compress to about half, and then still exceed the caches.
+  const count = 8_000;
+  const text = createHash('shake256', { outputLength: 3 * count }).digest('hex');
+  const pod = (i: number, version: number) => ({
+    key: Buffer.from(`p${10_000 + i}`),
+    value: Buffer.from(text.slice(i + version * count).slice(0, 4_096)),
+  });
+  const write = async (version: number, keys: number): Promise<void> => {
+    for (let from = 0; from < keys; from += 100) {
+      const success = Array.from({ length: 100 }, (_, i) => {
+        const requestPut = PutRequest.create(pod(from + i, version));
+        return { request: { $case: 'requestPut' as const, requestPut } };
+      });
+      await client.txn({ success });
+    }
+  };
+  const { clientUrl } = await leaderOf(cluster);
+  const pods = RangeRequest.create({ key: Buffer.from('p'), rangeEnd: Buffer.from('q') });
+  const expectPods = async (stream: ClientHttp2Stream, updated: number): Promise<void> => {
+    const { kvs } = RangeResponse.decode(Buffer.concat(await stream.toArray()).subarray(5));
+    const correct = kvs.filter(({ value }, i) => pod(i, i < updated ? 1 : 0).value.equals(value));
+    expect(correct.length).toBe(count);
+  };
+  await write(0, count);
+  await expectPods(await startList(clientUrl, pods), 0);
+  const slow = await startList(clientUrl, pods);
+  (await startList(clientUrl, pods)).session?.destroy();
+  await write(1, count / 2);
+  // Different values take over the cache on their second read.
+  for (let i = 0; i < 2; i++) await expectPods(await startList(clientUrl, pods), count / 2);
+  const { header } = await client.range({ key: pods.key });
+  await client.compact({ revision: Number(header?.revision) });
+  await expectPods(slow, 0);
+  await expectPods(await startList(clientUrl, pods), count / 2);
+  await until('the memory to be freed', async () => (await reservedBytes(clientUrl)) === 0);
 });
 
 test('a relayed response continues at its revision when the member is killed', async () => {

@@ -58,3 +58,24 @@ test('the key hash is stable across releases', () => {
     0, 1857505935, -1054275908, -623608136,
   ]);
 });
+
+test('frees the memory of invalidated responses, and retains the others', () => {
+  const cache = new ResponseCache(16 * 2 ** 20);
+  const keys = Array.from({ length: 8_000 }, (_, i) => encodeUtf8(`key ${i}`));
+  for (const key of keys) cache.set(key, new Uint8Array(1_000).fill(7));
+  const [full, held] = [cache.bytes, cache.get(keys[0] as Uint8Array)];
+  for (const key of keys.slice(0, 6_000)) cache.invalidate(keyHash(key));
+  expect(cache.bytes).toBeLessThan(0.3 * full);
+  expect(keys.filter((key) => cache.get(key) !== null).length).toBeGreaterThan(1_900);
+  expect(held).toEqual(new Uint8Array(1_000).fill(7));
+});
+
+test('stays small if one key changes after every read', () => {
+  const cache = new ResponseCache(16 * 2 ** 20);
+  const key = encodeUtf8('a');
+  for (let i = 0; i < 8_000; i++) {
+    cache.set(key, new Uint8Array(1_000));
+    cache.invalidate(keyHash(key));
+  }
+  expect(cache.bytes).toBe(256 * 1024);
+});

@@ -4,8 +4,11 @@
  *
  * Entries are appended to a FIFO list of segments, and a fixed-size set-associative table locates
  * them. Hash collisions only cause evictions. The owner must invalidate a key when it changes.
- * Cached bytes are never modified in place.
+ * Cached bytes are never modified in place. A segment is freed once most of its entries are
+ * invalid, so the size follows the keys that are being read.
  */
+import { EMPTY_BYTES } from '../bytes.js';
+
 const SEGMENT_BYTES_MAX = 256 * 1024;
 /** Limits the share of the cache that is lost when a segment is evicted. */
 const SEGMENTS_MIN = 8;
@@ -19,11 +22,15 @@ const HASHED_BYTES = 32;
 const ENTRY_HEADER_BYTES = 4;
 const KEY_BYTES_MAX = 1_024;
 const RESPONSE_BYTES_MAX = 4_096;
+/** A segment is freed once this share of its entries is invalid. */
+const INVALID_SHARE_MAX = 3 / 4;
 
 export class ResponseCache {
   readonly #segmentBytes: number;
   readonly #segmentsMax: number;
   readonly #segments: Uint8Array[] = [];
+  /** For each segment, the number of invalidations after which it is freed. */
+  readonly #invalidationsLeft: number[] = [];
   /** The number of the oldest segment. Numbers start at 1. */
   #first = 1;
   /** The bytes used in the newest segment. */
@@ -70,6 +77,8 @@ export class ResponseCache {
     this.#used += bytes;
     const hash = keyHash(key);
     const slot = this.#oldest(this.#firstSlot(hash));
+    this.#vacate(slot);
+    (this.#invalidationsLeft[this.#segments.length - 1] as number) += INVALID_SHARE_MAX;
     this.#slots[slot] = (this.#first + this.#segments.length - 1) * SEGMENT_BYTES_MAX + at;
     this.#tags[slot] = hash >>> 24;
   }
@@ -78,7 +87,7 @@ export class ResponseCache {
   invalidate(hash: number): void {
     const from = this.#firstSlot(hash);
     for (let at = from; at < from + WAYS; at++) {
-      if (this.#tags[at] === hash >>> 24) this.#slots[at] = 0;
+      if (this.#tags[at] === hash >>> 24) this.#vacate(at);
     }
   }
 
@@ -86,14 +95,35 @@ export class ResponseCache {
     this.#slots.fill(0);
     this.#first += this.#segments.length;
     this.#segments.length = 0;
+    this.#invalidationsLeft.length = 0;
+  }
+
+  /** The memory of the segments. O(segments). */
+  get bytes(): number {
+    return this.#segments.reduce((bytes, segment) => bytes + segment.length, 0);
+  }
+
+  #vacate(slot: number): void {
+    const at = Math.floor((this.#slots[slot] as number) / SEGMENT_BYTES_MAX) - this.#first;
+    if (at < 0) return;
+    this.#slots[slot] = 0;
+    (this.#invalidationsLeft[at] as number)--;
+    if (at < this.#segments.length - 1) this.#freeIfInvalid(at);
+  }
+
+  #freeIfInvalid(at: number): void {
+    if ((this.#invalidationsLeft[at] as number) <= 0) this.#segments[at] = EMPTY_BYTES;
   }
 
   #addSegment(): void {
+    if (this.#segments.length > 0) this.#freeIfInvalid(this.#segments.length - 1);
     if (this.#segments.length === this.#segmentsMax) {
       this.#segments.shift();
+      this.#invalidationsLeft.shift();
       this.#first++;
     }
     this.#segments.push(new Uint8Array(this.#segmentBytes));
+    this.#invalidationsLeft.push(0);
     this.#used = 0;
   }
 
@@ -118,7 +148,7 @@ export class ResponseCache {
     const at = slot - number * SEGMENT_BYTES_MAX;
     const begin = at + ENTRY_HEADER_BYTES;
     const { length } = key;
-    if (numberAt(segment, at) !== length) return null;
+    if (segment === EMPTY_BYTES || numberAt(segment, at) !== length) return null;
     for (let i = 0; i < length; i++) if (segment[begin + i] !== key[i]) return null;
     return new Uint8Array(segment.buffer, begin + length, numberAt(segment, at + 2));
   }

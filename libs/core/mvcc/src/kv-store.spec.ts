@@ -112,6 +112,37 @@ describe('writes', () => {
     ]);
   });
 
+  it('delete-keys orders keys from many leaves of the index, in few slices', () => {
+    at = new StoreHarness();
+    const keys = Array.from({ length: 4_000 }, (_, i) => `key/${(i * 7_919) % 4_000}`);
+    for (const key of keys) put(key, '');
+    const deleted = keys.slice(0, 3_500);
+    const yieldTo = jest.spyOn(at.tasks, 'yieldTo');
+    const result = at.write({ type: 'delete-keys', keys: deleted });
+    expect(result.ok && result.events.map(({ key }) => key)).toEqual(deleted.toSorted());
+    expect(yieldTo).toHaveBeenCalledTimes(1);
+  });
+
+  it.each([
+    ['caches the response of a get that needed the engine', null],
+    ['does not cache that response if the key changed during the read', 'new'],
+  ])('%s', (_, change) => {
+    at = new StoreHarness();
+    put('a', 'old');
+    at.flush();
+    at.reopen();
+    const request = RangeRequest.create({ key: bytes('a') });
+    at.store.range(request, () => undefined);
+    if (change !== null) put('a', change);
+    at.tasks.run();
+    const reads = at.store.valueReads;
+    const result = at.range(request);
+    expect(result.ok && RangeResponse.decode(result.body).kvs[0]?.value).toEqual(
+      bytes(change ?? 'old'),
+    );
+    expect(at.store.valueReads - reads).toBe(change === null ? 0 : 1);
+  });
+
   it("an event's previous version is the one before its revision", () => {
     put('a', '1');
     const result = txn([

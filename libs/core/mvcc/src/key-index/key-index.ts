@@ -155,6 +155,14 @@ export class KeyIndex {
     return null;
   }
 
+  /**
+   * Returns the same object for keys that are near each other. Until a key is inserted, the keys of
+   * one such group do not interleave with those of another.
+   */
+  groupOf(key: ByteString): object {
+    return this.#leafOf(key);
+  }
+
   /** Like `deleteRange`, for one key. */
   delete(key: ByteString, tombstoneFor: TombstoneFor): void {
     const at = this.#search(key);

@@ -1,5 +1,5 @@
 /** Serves a Range at one revision, which is fixed at the start. `startRange` selects the cheapest way. */
-import { EMPTY_BYTES, type Revision, type StreamedMessage } from '@conclave/base';
+import { type ByteString, EMPTY_BYTES, type Revision, type StreamedMessage } from '@conclave/base';
 import type { RangeRequest } from '@conclave/wire';
 import { layoutResponse, oneKeyBody } from '../encoding/response.js';
 import type { KeyGlob } from '../ranges/key-glob.js';
@@ -59,6 +59,9 @@ class RangeRead extends ResponseRead {
 // Serves a Range of one key. Its response is small and has at most one row, so it needs none of
 // the measuring, sorting and streaming of a `RangeRead`.
 
+/** The response cache accepts any record up to this size. */
+const SMALL_RECORD_BYTES = 1_024;
+
 /** Reports whether a plan selects one key with its value, and has no filter. */
 function isPointRead(plan: RangePlan): boolean {
   const { point, range, filtered, glob, request } = plan;
@@ -110,12 +113,21 @@ class PointRead implements ActiveRead, PendingRead {
     this.floor = revision;
     this.isPending = true;
     state.reads.add(this);
-    state.records.fetch([{ main, sub }], (records) => {
+    const found = (records: readonly Uint8Array[]): void => {
       if (!this.isPending) return;
       this.cancel();
-      this.#respond(storeRevision, records[0] as Uint8Array, false);
-    });
+      this.#respond(storeRevision, records[0] as Uint8Array, this.#isCurrent(history.key, main));
+    };
+    // A value that the response cache will hold is not cached a second time.
+    const fitsResponseCache = isPlainGet(request) && history.sizeAt(at) <= SMALL_RECORD_BYTES;
+    state.records.fetch([{ main, sub }], found, !fitsResponseCache);
     return true;
+  }
+
+  /** Reports whether the key is unchanged since revision `main`. */
+  #isCurrent(key: ByteString, main: Revision): boolean {
+    const history = this.#state.index.get(key);
+    return history?.mainAt(history.length - 1) === main;
   }
 
   restart(): void {

@@ -56,6 +56,19 @@ describe('WrittenRecords', () => {
     expect(written.bytes).toBeLessThan(3_500);
   });
 
+  it.each([
+    ['grows for reads that would hit at its full size', 40, true],
+    ['does not grow for reads that would still miss', 150, false],
+  ])('%s', (_, distance, grows) => {
+    const written = new WriteCache(8_000, 3_000);
+    let isHit = false;
+    for (let main = 200; main < 500; main++) {
+      written.add(main, 0, new Uint8Array(100));
+      isHit = written.get(main - distance, 0) !== null;
+    }
+    expect([isHit, written.bytes > 3_500]).toEqual([grows, grows]);
+  });
+
   it('shrinks to the limit for unread records when reads stop', () => {
     const mib = 1024 * 1024;
     const written = new WriteCache(8 * mib, mib);

@@ -86,8 +86,8 @@ export class RecordCache {
 // copy and three numbers, and no object for the garbage collector to trace. Eviction drops a whole
 // segment. Older records that are read often live in the `RecordCache` instead.
 //
-// The cache exceeds `UNREAD_BYTES_MAX` only while reads continue and its oldest segment has been
-// read, so a member that serves no reads does not fill it.
+// The cache exceeds `UNREAD_BYTES_MAX` only while reads request its oldest segment or recently
+// evicted records, so a member that serves no reads does not fill it.
 //
 // Invariants: records are added in (main, sub) order. Segments are never empty. No view of a segment
 // leaves the cache, because evicted segments are overwritten.
@@ -95,7 +95,7 @@ export class RecordCache {
 const SEGMENT_BYTES_MAX = 256 * 1024;
 /** The minimum number of segments, so that one eviction drops a small share of the cache. */
 const SEGMENTS_MIN = 8;
-const UNREAD_BYTES_MAX = 32 * 1024 * 1024;
+const UNREAD_BYTES_MAX = 8 * 1024 * 1024;
 /** Reads have stopped if this many segments were written without one. */
 const IDLE_SEGMENTS = 8;
 /** Three numbers per record. */
@@ -117,6 +117,8 @@ export class WriteCache {
   readonly #segmentBytes: number;
   readonly #slab = new Slab();
   #segments: WriteSegment[] = [];
+  /** The first revision of each segment, so that a search does not visit the segments. */
+  #firstMains: Revision[] = [];
   #bytes = 0;
   #segmentsSinceRead = 0;
 
@@ -136,7 +138,7 @@ export class WriteCache {
     if (length > this.#segmentBytes) return;
     let segment = this.#segments[this.#segments.length - 1];
     if (segment === undefined || segment.used + length > this.#segmentBytes)
-      segment = this.#begin();
+      segment = this.#begin(main);
     const { mains, subs, ends, bytes, used } = segment;
     const last = mains.length - 1;
     const isAscending = last < 0 || order(segment, last, main, sub) < 0;
@@ -152,22 +154,38 @@ export class WriteCache {
   /** Returns a copy of the record. */
   get(main: Revision, sub: number): Uint8Array | null {
     const segment = this.#segmentOf(main, sub);
-    if (segment === null) return null;
+    if (segment === null) {
+      if (this.#wouldHold(main)) this.#markRead(this.#segments[0] as WriteSegment);
+      return null;
+    }
     const at = findRecord(segment, main, sub);
     if (at < 0) return null;
-    segment.isRead = true;
-    this.#segmentsSinceRead = 0;
+    this.#markRead(segment);
     const begin = at === 0 ? 0 : (segment.ends[at - 1] as number);
     return this.#slab.copy(segment.bytes.subarray(begin, segment.ends[at]));
   }
 
   clear(): void {
     this.#segments = [];
+    this.#firstMains = [];
     this.#bytes = 0;
   }
 
+  #markRead(segment: WriteSegment): void {
+    segment.isRead = true;
+    this.#segmentsSinceRead = 0;
+  }
+
+  /** Estimates whether an evicted revision would still be cached at the full size. */
+  #wouldHold(main: Revision): boolean {
+    const mains = this.#firstMains;
+    if (mains.length === 0) return false;
+    const newest = mains[mains.length - 1] as Revision;
+    return (newest - main) * this.#bytes < (newest - (mains[0] as Revision)) * this.#bytesMax;
+  }
+
   /** Starts a segment. It reuses an evicted buffer, which only a full collection would free. */
-  #begin(): WriteSegment {
+  #begin(main: Revision): WriteSegment {
     const segments = this.#segments;
     let bytes: Uint8Array | null = null;
     this.#bytes += this.#segmentBytes;
@@ -175,12 +193,14 @@ export class WriteCache {
     for (let oldest = segments[0]; oldest !== undefined; oldest = segments[0]) {
       if (this.#bytes <= (oldest.isRead && !isIdle ? this.#bytesMax : this.#unreadBytesMax)) break;
       segments.shift();
+      this.#firstMains.shift();
       this.#bytes -= this.#segmentBytes + oldest.ends.length * POSITION_BYTES;
       bytes = oldest.bytes;
     }
     bytes ??= new Uint8Array(this.#segmentBytes);
     const segment: WriteSegment = { bytes, mains: [], subs: [], ends: [], used: 0, isRead: false };
     segments.push(segment);
+    this.#firstMains.push(main);
     return segment;
   }
 
@@ -190,7 +210,8 @@ export class WriteCache {
     let hi = this.#segments.length;
     while (lo < hi) {
       const mid = (lo + hi) >>> 1;
-      if (order(this.#segments[mid] as WriteSegment, 0, main, sub) <= 0) lo = mid + 1;
+      const byMain = (this.#firstMains[mid] as Revision) - main;
+      if ((byMain || order(this.#segments[mid] as WriteSegment, 0, main, sub)) <= 0) lo = mid + 1;
       else hi = mid;
     }
     return lo === 0 ? null : (this.#segments[lo - 1] as WriteSegment);

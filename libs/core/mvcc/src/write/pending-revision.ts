@@ -137,7 +137,7 @@ export class PendingRevision {
 
   /** `keys` must be in ascending order, and not empty. */
   deleteKeys(keys: readonly ByteString[]): void {
-    for (const key of keys) this.#state.index.delete(key, (live) => this.#delete(live));
+    for (const key of keys) this.#state.index.delete(key, (live) => this.#delete(live, key));
     const range: KeyRange = { key: keys[0] as ByteString, end: `${keys.at(-1)}\0` };
     this.#packed?.ranges.push(range);
   }
@@ -170,11 +170,11 @@ export class PendingRevision {
     changed.begin(this.#main);
   }
 
-  /** Records the deletion of a live key, and returns its tombstone. */
-  #delete(live: KeyHistory | PackedVersion): StoredVersion {
+  /** Records the deletion of a live key, and returns its tombstone. `knownKey` saves decoding it. */
+  #delete(live: KeyHistory | PackedVersion, knownKey?: ByteString): StoredVersion {
     const isPacked = live instanceof PackedVersion;
     const lease = isPacked ? live.lease : live.leaseAt(live.length - 1);
-    if (lease !== 0n) this.#move(live.key, lease, 0n);
+    if (lease !== 0n) this.#move(knownKey ?? live.key, lease, 0n);
     const packed = this.#packedIfFull();
     const sub = this.size++;
     if (packed !== null) return packed.addDelete(isPacked ? live : live.key);

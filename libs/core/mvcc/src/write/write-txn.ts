@@ -27,6 +27,10 @@ import { SliceBudget, SlicedTask, type Steps, fetchRecords, resultOf } from './s
 import { type TxnPath, checkPath, choosePath } from './txn-path.js';
 
 type Rejection = Extract<CheckedWriteResult, { ok: false }>;
+type KeyGroup = [ByteString, ...ByteString[]];
+
+/** The cost of finding the group of a key, relative to deleting the key. */
+const GROUPING_COST = 1 / 4;
 
 export class WriteTxn {
   /** The number of keys at the visible revision. */
@@ -139,19 +143,38 @@ export class WriteTxn {
     return next.size - before;
   }
 
+  /** Sorting groups of adjacent keys is several times as fast as sorting all keys. */
   *#deleteKeys(keys: readonly ByteString[]): Steps<null> {
-    const { scheduler, counts, options } = this.#state;
+    const { scheduler, counts, index } = this.#state;
+    const budget = this.#budget;
+    const groups = new Map<object, KeyGroup>();
+    for (const key of keys) {
+      if (budget.isSpent) yield budget.pause();
+      budget.left -= GROUPING_COST;
+      const id = index.groupOf(key);
+      const group = groups.get(id);
+      if (group === undefined) groups.set(id, [key]);
+      else group.push(key);
+    }
     // Other writes wait for this sort, so it does not share the budget of background jobs.
     const foreground = { yieldTo: (task: () => void) => scheduler.yieldTo(task) };
-    const sorted = yield* resultOf<ByteString[]>((done) =>
-      sortSliced(keys.slice(), (a, b) => (a < b ? -1 : a > b ? 1 : 0), foreground, done),
+    const sorted = yield* resultOf<KeyGroup[]>((done) =>
+      sortSliced([...groups.values()], (a, b) => (a[0] < b[0] ? -1 : 1), foreground, done),
     );
-    counts.deletes += sorted.length;
-    if (sorted.length > 1) counts.txns++;
-    for (let from = 0; from < sorted.length; from += options.writeSliceKeys) {
-      if (from > 0) yield this.#budget.pause();
-      this.#next.deleteKeys(sorted.slice(from, from + options.writeSliceKeys));
+    counts.deletes += keys.length;
+    if (keys.length > 1) counts.txns++;
+    let slice: ByteString[] = [];
+    for (const group of sorted) {
+      for (const key of group.sort()) {
+        if (slice.length > 0 && slice.length >= budget.left) {
+          this.#next.deleteKeys(slice);
+          slice = [];
+          yield budget.pause();
+        }
+        slice.push(key);
+      }
     }
+    if (slice.length > 0) this.#next.deleteKeys(slice);
     return null;
   }
 }
