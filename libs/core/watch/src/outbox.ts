@@ -57,6 +57,8 @@ interface Entry {
 export interface OutboxHost {
   /** Batches the responses for an event that many watchers receive. */
   readonly batch: WatchResponseBatch;
+  /** Between `cork` and `uncork`, the outboxes that hold back events. Otherwise null. */
+  readonly corked: Outbox[] | null;
   readonly retention: HistoryRetention;
   readonly scheduler: Scheduler;
 }
@@ -143,10 +145,14 @@ export class Outbox implements PreviousWaiter, WatchBatchSink {
       bytes: ENTRY_BYTES + response.length,
       reader: null,
     });
+    this.flush();
   }
 
-  /** Queues events and returns their estimated size. The caller must check `full` first. */
-  sendEvents(events: EventsResponse): number {
+  /**
+   * Queues events and returns their estimated size. The caller must check `full` first. Set
+   * `expectsMore` if the next events are likely to be for the same watcher.
+   */
+  sendEvents(events: EventsResponse, expectsMore = false): number {
     const bytes = events.estimateSize();
     const last = this.#last;
     const fits = last !== null && last.bytes + bytes <= this.#options.bytesMax * MERGED_SHARE;
@@ -158,6 +164,9 @@ export class Outbox implements PreviousWaiter, WatchBatchSink {
     const reader = events.hasBlocks ? { next: events.firstRevision, outbox: this } : null;
     if (reader !== null && !this.#closed) this.#host.retention.add(reader);
     this.#push({ control: null, events, bytes: ENTRY_BYTES + bytes, reader });
+    const { corked } = this.#host;
+    if (expectsMore && corked !== null && last === null && this.isBelowLowWater) corked.push(this);
+    else this.flush();
     return bytes;
   }
 
@@ -181,12 +190,12 @@ export class Outbox implements PreviousWaiter, WatchBatchSink {
 
   drained(): void {
     this.#blocked = false;
-    this.#flush();
+    this.flush();
   }
 
   previousReady(): void {
     this.#awaited = null;
-    this.#flush();
+    this.flush();
   }
 
   close(): void {
@@ -203,11 +212,10 @@ export class Outbox implements PreviousWaiter, WatchBatchSink {
     assert(taken, 'the outbox is below its hard limit');
     this.#last = entry;
     this.#bytes += entry.bytes;
-    this.#flush();
   }
 
   /** Not reentrant. If the sink calls back, the running loop sends the new entries. */
-  #flush(): void {
+  flush(): void {
     if (this.#flushing) return;
     this.#flushing = true;
     this.#batch.flush();
@@ -255,7 +263,7 @@ export class Outbox implements PreviousWaiter, WatchBatchSink {
       if (message.missing > 0 || this.#closed) return;
       this.#producing = null;
       if (entry.events?.done === true) this.#drop(entry);
-      this.#flush();
+      this.flush();
     };
     const windowBytes = isStreamed ? this.#options.bytesMax : Infinity;
     const response = new BlockResponse(parts, windowBytes, this.#host.scheduler, {

@@ -168,7 +168,7 @@ export class ServerWatchStream implements WatchStream {
     const { id, prevKv, fragment } = watcher;
     const response = new EventsResponse(id, revision, events, prevKv, fragment);
     watcher.events += countEvents(events);
-    watcher.bytes += this.outbox.sendEvents(response);
+    watcher.bytes += this.outbox.sendEvents(response, this.size === 1);
   }
 
   /**

@@ -70,6 +70,12 @@ export interface WatchHub {
    * before publishing any later revision.
    */
   permissionsChanged(): void;
+  /**
+   * Merges a watcher's revisions into one response until `uncork`, which must follow in the same
+   * event-loop iteration.
+   */
+  cork(): void;
+  uncork(): void;
   /** Publishes an applied revision. Call it once per revision, in order. */
   publish(revision: Revision, events: readonly MvccEvent[]): void;
   /** Publishes a large revision. Watchers of many keys read it from history. */

@@ -35,6 +35,30 @@ function setup(options: Partial<WatchOptions> = {}) {
   return { tasks, store, dispatcher, client, write, put, del, compact };
 }
 
+describe('cork', () => {
+  test('merges the revisions until uncork into one response', () => {
+    const { client, dispatcher, put } = setup();
+    client.create('a');
+    client.take();
+    dispatcher.cork();
+    put('a', '1');
+    put('a', '2');
+    dispatcher.uncork();
+    put('a', '3');
+    expect(client.take()).toEqual(['#0 rev 3 a=1@2 a=2@3', '#0 rev 4 a=3@4']);
+  });
+
+  test('does not fill the outbox of a client that is reading', () => {
+    const { client, dispatcher, put } = setup({ streamQueueBytesMax: 10_000 });
+    client.create('a');
+    dispatcher.cork();
+    for (let i = 0; i < 500; i++) put('a', 'x'.repeat(50));
+    expect(dispatcher.unsyncedCount).toBe(0);
+    dispatcher.uncork();
+    expect(client.take().join().match(/@/g)).toHaveLength(500);
+  });
+});
+
 describe('create', () => {
   test('responds immediately with the current revision, before any event', () => {
     const { client, put } = setup();

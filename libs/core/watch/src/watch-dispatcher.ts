@@ -20,7 +20,7 @@ import { EncodedEvent, PreviousRecords } from './encoded-event.js';
 import { BlockCache, EventBlock, type QueuedEvent, countEvents } from './event-block.js';
 import { HistoryRetention } from './history-retention.js';
 import { NarrowEvents } from './narrow-events.js';
-import { WATCHERS_MAX } from './outbox.js';
+import { type Outbox, WATCHERS_MAX } from './outbox.js';
 import { ServerWatchStream, type StreamHost, type StreamOptions } from './server-watch-stream.js';
 import type { WatchHub, WatchOptions, WatchPermissions, WatchSink, WatchStream } from './types.js';
 import { UnsyncedWatchers, type UnsyncedWatchersHost } from './unsynced-watchers.js';
@@ -74,6 +74,7 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
   readonly retention: HistoryRetention;
   readonly blocks: BlockCache;
   readonly scheduler: Scheduler;
+  corked: Outbox[] | null = null;
   #published: Revision;
   #publishing = false;
   #watcherCount = 0;
@@ -147,6 +148,16 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
   /** Reports watchers by key range. Runs in slices in the background. */
   survey(done: (found: WatchersByRange) => void): void {
     surveyWatchers(this.#streams, this.#ports.scheduler, done);
+  }
+
+  cork(): void {
+    this.corked ??= [];
+  }
+
+  uncork(): void {
+    const outboxes = this.corked ?? [];
+    this.corked = null;
+    for (const outbox of outboxes) outbox.flush();
   }
 
   publish(revision: Revision, events: readonly MvccEvent[]): void {

@@ -38,7 +38,7 @@ function setUp(costMs: number) {
   const log = (...line: unknown[]): void => void state.logged.push(line[2]);
   const probe = { ...NO_PROBE, count: () => void state.slow++, observe, log };
   const clock = { monotonicMs: () => state.nowMs, wallMs: () => 0 };
-  const watches = { pacer: { mustWait: false } };
+  const watches = { pacer: { mustWait: false }, cork: () => undefined, uncork: () => undefined };
   const ports = { machine, watches, scheduler: tasks, clock, probe } as unknown as ReplicaPorts;
   const options = { overlayBytesMax: 1_000 } as unknown as ReplicaOptions;
   const loop = new ApplyLoop(

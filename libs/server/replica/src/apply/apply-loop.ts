@@ -86,11 +86,12 @@ export class ApplyLoop {
   run(): void {
     if (this.#state === 'waiting' || this.#state === 'paused') return;
     this.#state = 'idle';
-    const { machine, clock } = this.#ports;
+    const { machine, clock, watches } = this.#ports;
     const startMs = clock.monotonicMs();
     let nowMs = startMs;
     let count = 0;
     let sliceOver = false;
+    if (this.backlog > 1) watches.cork();
     for (let entry = this.#queue.peek(); entry !== undefined; entry = this.#queue.peek()) {
       sliceOver = count === SLICE_ENTRIES || nowMs - startMs >= SLICE_MS;
       if (sliceOver || machine.overlayBytes >= this.#options.overlayBytesMax) break;
@@ -103,6 +104,7 @@ export class ApplyLoop {
       }
       count++;
     }
+    watches.uncork();
     if (count > 0) this.#events.sliceDone(machine.appliedIndex);
     if (sliceOver && this.backlog > 0 && this.#state === 'idle') this.#scheduleSlice();
   }
