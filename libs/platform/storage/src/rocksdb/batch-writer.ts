@@ -10,7 +10,7 @@ import {
   toHex,
 } from '@conclave/base';
 import type { RocksDatabase, RocksSession, RocksWriteBatch } from './binding.js';
-import { COMPRESSED_BYTES_MIN, type Compression } from './compression.js';
+import { type Compression, isCompressible } from './compression.js';
 import {
   type CompressionSavings,
   type RowOp,
@@ -118,13 +118,17 @@ export class BatchWriter {
   }
 
   async #prepare(batch: Batch, ops: readonly RowOp[]): Promise<void> {
+    for (const op of ops) {
+      assert(op.type === 'delete-range' || op.key.length > 0, 'a key is not empty');
+    }
+    const puts = ops.filter((op) => op.type === 'put').filter((op) => isCompressible(op.value));
     const [compressed] = await Promise.all([
-      this.#compress(ops),
+      this.#compression.compress(puts.map((op) => op.value)),
       this.#savings.findRemoved(ops, batch.removed),
     ]);
     let next = 0;
     for (const op of ops) {
-      const value = isLargePut(op) ? (compressed[next++] as CompressedValue | null) : null;
+      const value = op === puts[next] ? (compressed[next++] as CompressedValue | null) : null;
       trackAdded(batch.added, op, value);
       if (op.type === 'put') {
         const row = this.#encoder.encode(op.key, value ?? op.value, op.crc);
@@ -137,19 +141,6 @@ export class BatchWriter {
       }
     }
   }
-
-  #compress(ops: readonly RowOp[]): Promise<(CompressedValue | null)[]> {
-    const values: Uint8Array[] = [];
-    for (const op of ops) {
-      assert(op.type === 'delete-range' || op.key.length > 0, 'a key is not empty');
-      if (op.type === 'put' && isLargePut(op)) values.push(op.value);
-    }
-    return this.#compression.compress(values);
-  }
-}
-
-function isLargePut(op: EngineOp): boolean {
-  return op.type === 'put' && op.value.length >= COMPRESSED_BYTES_MIN;
 }
 
 /** No package uses this namespace. */

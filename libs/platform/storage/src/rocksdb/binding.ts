@@ -50,6 +50,7 @@ export interface RocksFound {
 
 /** A stream. Rows flow once `data` has a listener. `close` is always last, even after an error. */
 export interface RocksIterator {
+  readonly _readableState: { highWaterMark: number };
   on(event: 'data', listener: (row: RocksFound) => void): void;
   on(event: 'error', listener: (error: Error) => void): void;
   on(event: 'close', listener: () => void): void;
@@ -116,6 +117,14 @@ export function multiGet(
     };
     batch.tryFlush();
   });
+}
+
+/** The size that the stream library assumes for an object. */
+const STREAM_ROW_BYTES = 1024;
+
+/** Makes the iterator fetch more rows while fewer than `rows` are buffered. The default is 16. */
+export function setReadAhead(iterator: RocksIterator, rows: number): void {
+  iterator._readableState.highWaterMark = rows * STREAM_ROW_BYTES;
 }
 
 type RocksConstructor = new (directory: string, options?: RocksOptions) => RocksDatabase;

@@ -4,7 +4,7 @@ import * as path from 'node:path';
 import { type EngineOp, Random, encodeUtf8 } from '@conclave/base';
 import { openRocks } from './binding.js';
 import { CompressedValue } from '@conclave/base';
-import { Compression } from './compression.js';
+import { Compression, isCompressible } from './compression.js';
 import { compressionDictionary } from './compression-dictionary.js';
 import { CompressionSavings } from './compression-savings.js';
 import { RocksEngine } from './rocks-engine.js';
@@ -32,6 +32,18 @@ test('the dictionary of state format 2 never changes', () => {
   expect(createHash('sha256').update(compressionDictionary()).digest('hex')).toBe(
     'd4702bb3ca887c34a2b3fd62bd9beca14512824fa5dc707899098e1c98384847',
   );
+});
+
+test('only values that look random or are small skip compression', () => {
+  const random = new Random(14);
+  const noise = Buffer.from(Array.from({ length: 4_096 }, () => random.below(256)));
+  const compressible = [
+    compressionDictionary(),
+    Buffer.from(noise.toString('base64')),
+    Buffer.concat([noise, Buffer.alloc(2_048)]),
+  ];
+  expect(compressible.map(isCompressible)).toEqual([true, true, true]);
+  expect([noise, Buffer.alloc(1_023)].map(isCompressible)).toEqual([false, false]);
 });
 
 test.each([1, 12])(

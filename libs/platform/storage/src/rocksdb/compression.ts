@@ -18,6 +18,25 @@ const POOL_VALUES_MAX = 8;
 const COMPRESS_STEP_BYTES = 4 * 1024 * 1024;
 const DECOMPRESS_STEP_BYTES = 1024 * 1024;
 
+/** A sample of random bytes has about 101 distinct values, and one of text fewer than 70. */
+const SAMPLE_BYTES = 128;
+const DISTINCT_BYTES_MAX = 88;
+
+/** Returns false for a small value, and for one that appears to be encrypted or compressed. */
+export function isCompressible(value: Uint8Array): boolean {
+  if (value.length < COMPRESSED_BYTES_MIN) return false;
+  const seen = new Int32Array(256 / 32);
+  const stride = Math.floor(value.length / SAMPLE_BYTES);
+  let distinct = 0;
+  for (let i = 0; i < SAMPLE_BYTES; i++) {
+    const byte = value[i * stride] as number;
+    const word = seen[byte >> 5] as number;
+    distinct += (~word >>> (byte & 31)) & 1;
+    seen[byte >> 5] = word | (1 << (byte & 31));
+  }
+  return distinct <= DISTINCT_BYTES_MAX;
+}
+
 export class Compression {
   /** Null without the addon. Values are then stored uncompressed. */
   readonly #encoder: Encoder | null;

@@ -5,7 +5,7 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { temporaryDirectory } from '../testing/temporary.js';
-import { type RocksDatabase, multiGet, openRocks } from './binding.js';
+import { type RocksDatabase, multiGet, openRocks, setReadAhead } from './binding.js';
 import { listBlobFiles } from './blob-files.js';
 
 const KEY = Buffer.from('key');
@@ -63,6 +63,18 @@ describe('multiGet in binding.ts', () => {
       expect(rest).toEqual(others.map(() => null));
     }
   });
+});
+
+test('setReadAhead in binding.ts: an iterator buffers 16 rows by default', async () => {
+  const iterator = database.iterator({}, { capacity: 1 });
+  const initial = iterator._readableState.highWaterMark;
+  setReadAhead(iterator, 16);
+  const changed = iterator._readableState.highWaterMark;
+  await new Promise<void>((closed) => {
+    iterator.on('close', closed);
+    iterator.destroy();
+  });
+  expect(changed).toBe(initial);
 });
 
 test('blob-files.ts: rocksdb.sstables lists blob files, which have 62 bytes of framing', async () => {

@@ -301,7 +301,7 @@ export class RocksEngine implements Engine {
   ): RowCursor {
     const open = held.cursor;
     // The limit reflects the caller's memory budget, so the read-ahead must stay close to it.
-    const suits = open !== null && open.capacity <= 2 * limit && limit <= 4 * open.capacity;
+    const suits = open !== null && open.capacity <= 2 * limit && limit <= 1.5 * open.capacity;
     if (suits && open.continues(lo, hi)) return open;
     open?.close(() => undefined);
     return (held.cursor = reader.cursor(lo, hi, limit, false));

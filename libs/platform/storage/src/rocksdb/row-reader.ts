@@ -1,6 +1,12 @@
 /** Reads stored rows and verifies their checksums. Values are not decompressed. */
 import { type StoredValue, assert, equalBytes, toHex } from '@conclave/base';
-import { type RocksFound, type RocksIterator, type RocksSession, multiGet } from './binding.js';
+import {
+  type RocksFound,
+  type RocksIterator,
+  type RocksSession,
+  multiGet,
+  setReadAhead,
+} from './binding.js';
 import { decodeRow } from './row-format.js';
 
 export class RowReader {
@@ -68,7 +74,7 @@ interface Waiting {
  * closing an iterator takes two extra thread-pool calls, which costs as much as several hundred
  * rows.
  *
- * RocksDB fetches by row count, not by size, so memory must hold `capacity` rows. The stream reads
+ * RocksDB fetches by row count, not by size, so memory must hold twice `capacity` rows. The stream reads
  * the next `capacity` rows while the caller processes a batch.
  *
  * Invariants: one `next` runs at a time. `decode` is called once per returned row, in order. After
@@ -106,6 +112,7 @@ export class RowCursor {
     // A capacity above the limit lets the binding finish without a second thread-pool call.
     const how = once ? { limit: capacity, capacity: capacity + 1 } : { capacity };
     this.#found = session.iterator(range, how);
+    setReadAhead(this.#found, capacity);
     // `for await` would create promises for each row, which is a third of a scan's cost.
     this.#found.on('data', (found) => this.#row(found));
     this.#found.on('error', (error) => (this.#error ??= error));

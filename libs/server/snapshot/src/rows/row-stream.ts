@@ -194,9 +194,12 @@ export class RowParser {
   }
 }
 
+/** With one, the engine would be idle whenever the consumer is slower for a moment. */
+const SLICES_AHEAD_MAX = 2;
+
 /**
- * Iterates over the rows [lo, hi) of an engine snapshot. It reads slices of about `sliceBytes`, one
- * slice ahead of the consumer.
+ * Iterates over the rows [lo, hi) of an engine snapshot. It reads slices of about `sliceBytes`
+ * ahead of the consumer.
  */
 export class RowScan {
   readonly #snapshot: Pick<EngineSnapshot, 'scan'>;
@@ -211,8 +214,8 @@ export class RowScan {
   #scanning = false;
   /** Whether `peek` returned `wait` and no rows have arrived since. */
   #waiting = false;
-  /** The slice after `#rows`, once it has been read. */
-  #ahead: readonly EngineRow[] | null = null;
+  /** The slices after `#rows` that have been read. */
+  readonly #ahead: (readonly EngineRow[])[] = [];
   /** Whether all rows have been read. */
   #exhausted = false;
   /** Set by `close`. Called once no scan is in flight. */
@@ -237,8 +240,9 @@ export class RowScan {
     for (;;) {
       const row = this.#rows[this.#at];
       if (row !== undefined) return row;
-      if (this.#ahead !== null) {
-        this.#take(this.#ahead);
+      const next = this.#ahead.shift();
+      if (next !== undefined) {
+        this.#take(next);
         continue;
       }
       if (this.#exhausted) return 'end';
@@ -260,7 +264,7 @@ export class RowScan {
   }
 
   #scan(): void {
-    if (this.#scanning || this.#exhausted) return;
+    if (this.#scanning || this.#exhausted || this.#ahead.length === SLICES_AHEAD_MAX) return;
     this.#scanning = true;
     const limit = this.#sliceRows;
     this.#snapshot.scan(this.#from, this.#hi, limit, (failure, rows) => {
@@ -271,7 +275,8 @@ export class RowScan {
       const last = rows[rows.length - 1];
       if (last !== undefined) this.#from = keyAfter(last);
       this.#sliceRows = nextScanRows(rows, limit, this.#sliceBytes);
-      this.#ahead = rows;
+      this.#ahead.push(rows);
+      this.#scan();
       if (!this.#waiting) return;
       this.#waiting = false;
       this.#onRows(null);
@@ -281,7 +286,6 @@ export class RowScan {
   #take(rows: readonly EngineRow[]): void {
     this.#rows = rows;
     this.#at = 0;
-    this.#ahead = null;
     this.#scan();
   }
 }
