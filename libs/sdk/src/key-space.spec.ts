@@ -26,12 +26,21 @@ async function keysOf(kv: Kv, metadata?: RequestMetadata): Promise<string[]> {
   return (await kv.list(prefix(''), { metadata })).entries.map(({ key }) => key);
 }
 
-test("a pattern that includes the namespace's prefix still matches, with a warning", async () => {
+test('a pattern that can match stored keys is sent unchanged, with a warning', async () => {
   const { kv } = client.namespace('app/');
-  expect(await keysOf(kv, { 'key-glob': '\\app/*' })).toEqual(['app/d']);
+  expect(await keysOf(kv, { 'key-glob': '?/*' })).toEqual(['b/c']);
+  expect(await keysOf(kv, { 'key-glob': 'a*' })).toEqual(['a']);
   expect(warnings).toEqual([]);
-  expect(await keysOf(kv, { 'key-glob': 'app/*' })).toEqual(['a']);
-  expect(warnings).toEqual([expect.stringContaining("starts with the namespace's prefix")]);
+  for (const pattern of ['app/*', '*/a', '**/a', 'a?p/?', '\\app*/a']) {
+    expect([pattern, await keysOf(kv, { 'key-glob': pattern })]).toEqual([pattern, ['a']]);
+  }
+  expect(warnings).toEqual([expect.stringContaining('use key-glob-relative')]);
+});
+
+test('key-glob-relative is always relative to the namespace', async () => {
+  const metadata = { 'key-glob-relative': '*/?' };
+  expect(await keysOf(client.namespace('app/').kv, metadata)).toEqual(['app/d', 'b/c']);
+  expect(await keysOf(client.kv, metadata)).toEqual(['app/a']);
 });
 
 test.each<[string, RequestMetadata | (() => RequestMetadata)]>([

@@ -108,7 +108,7 @@ describe.each(CASES)('$route, $space, $keys', ({ url, prefixes, a, b }) => {
     expect(keysOf((await client.kv.list(all, { metadata })).entries)).toEqual(both);
     expect(keysOf(await take(client.kv.stream(all, { metadata, limit: 1 })))).toEqual(both);
     expect(await client.kv.get(a, { metadata })).not.toBeNull();
-    expect(await client.kv.count(all, { metadata: { 'key-glob': '*/*/ü' } })).toBe(1);
+    expect(await client.kv.count(all, { metadata: { 'key-glob-relative': '*/*/ü' } })).toBe(1);
     const binary = new Map([['key-glob-bin', bytes(b).toString('latin1')]]);
     expect(keysOf((await client.kv.list(all, { metadata: binary })).entries)).toEqual([hex(b)]);
     const watch = client.watch(all, { revision, metadata: { 'key-glob': 'k/*/?' } });

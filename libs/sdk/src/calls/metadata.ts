@@ -13,6 +13,8 @@ import { warnOnce } from '../option-names.js';
 export type RequestMetadata = Readonly<Record<string, string>> | ReadonlyMap<string, string>;
 
 const { KEY_GLOB, KEY_GLOB_BIN } = ExtensionMetadata;
+/** The client converts it to `key-glob-bin`. */
+const KEY_GLOB_RELATIVE = 'key-glob-relative';
 
 /**
  * Returns a copy, because the application may modify its metadata before the request is sent. A key
@@ -24,24 +26,40 @@ export function toMetadata(input: RequestMetadata | null | undefined, space?: Ke
   for (const [name, value] of Symbol.iterator in input ? input : Object.entries(input)) {
     if (value !== undefined) metadata.set(name.toLowerCase(), value);
   }
-  const text = metadata.get(KEY_GLOB);
+  const relative = metadata.get(KEY_GLOB_RELATIVE);
+  const text = relative ?? metadata.get(KEY_GLOB);
   const pattern = metadata.get(KEY_GLOB_BIN) ?? (text && toByteString(encodeUtf8(text)));
+  if (pattern === undefined || (space ?? relative) === undefined) return metadata;
   // An empty pattern stays empty, so that the server rejects it.
-  if (pattern && space) {
-    metadata.delete(KEY_GLOB);
-    metadata.set(KEY_GLOB_BIN, toStoredPattern(pattern, space));
+  let prefix = pattern && space ? toByteString(space.prefix) : '';
+  if (prefix !== '' && relative === undefined && canMatchUnder(pattern, prefix)) {
+    // Released programs rely on patterns that describe the stored key.
+    warnOnce(
+      "key-glob can match the namespace's prefix, so it applies to the whole stored key; " +
+        'use key-glob-relative for a pattern that is relative to the namespace',
+    );
+    prefix = '';
   }
-  return metadata;
+  metadata.delete(KEY_GLOB);
+  metadata.delete(KEY_GLOB_RELATIVE);
+  return metadata.set(KEY_GLOB_BIN, prefix.replace(/[*?\\]/g, '\\$&') + pattern);
 }
 
-/** Both patterns are byte strings. */
-function toStoredPattern(pattern: string, space: KeySpace): string {
-  const start = toByteString(space.prefix).replace(/[*?\\]/g, '\\$&');
-  if (start === '' || !pattern.startsWith(start)) return start + pattern;
-  // Earlier versions sent patterns unchanged, so programs had to include the prefix themselves.
-  warnOnce(
-    "key-glob starts with the namespace's prefix, so the prefix is not added again; " +
-      'remove it, or start the pattern with a backslash to make it relative',
-  );
-  return pattern;
+/** Returns true if `pattern` can match a key that starts with `prefix`. Both are byte strings. */
+function canMatchUnder(pattern: string, prefix: string): boolean {
+  // The possible remainders of the prefix after the tokens so far.
+  let rests = new Set([prefix]);
+  for (const [token] of pattern.matchAll(/\*\*|\\?[^]/g)) {
+    // Adding to the set during its iteration repeats a `*`.
+    const next = token === '*' ? rests : new Set<string>();
+    for (const rest of rests) {
+      if (token === '**') return true;
+      if (token === '*' || token === '?') {
+        if (rest[0] !== '/') next.add(rest.replace(/^[^][\x80-\xbf]*/, ''));
+      } else if (rest[0] === token.at(-1)) next.add(rest.slice(1));
+    }
+    if (next.has('')) return true;
+    rests = next;
+  }
+  return false;
 }
