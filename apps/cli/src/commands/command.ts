@@ -70,6 +70,8 @@ export interface Command {
   readonly group: keyof typeof GROUPS;
   /** Its own flags, excluding the connection flags. */
   readonly flags?: readonly CliFlag[];
+  /** The names of those `flags` that only a related subcommand uses. Completion omits them. */
+  readonly unusedFlags?: readonly string[];
   /** True if it also accepts the connection flags. */
   readonly connects?: boolean;
   /** The long description. Empty lines separate paragraphs. */

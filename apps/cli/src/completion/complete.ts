@@ -147,6 +147,7 @@ function wordAt({ path }: Command, depth: number): string | undefined {
 function flagsFor(state: LineState, typed: string): Completion {
   const candidates = state
     .flags()
+    .filter(({ name }) => !state.called?.unusedFlags?.includes(name))
     .map(({ name, help }) => ({ text: `--${name}`, about: help }))
     .filter(({ text }) => text.startsWith(typed));
   return { type: 'these', candidates };

@@ -120,6 +120,7 @@ are the same.`,
   'migrate --from-data-dir DIR --data-dir DIR | --from LIST --to LIST': {
     summary: 'Migrates an etcd cluster to Conclave, offline or live',
     flags: [...MIGRATE_FILES, ...MIGRATE_LIVE, ...MIGRATE_STORAGE.slice(1)],
+    unusedFlags: ['stop-writes', 'skip-v2-keys', 'source-lost'],
     about: `Offline: --from-data-dir converts the data directory of a stopped etcd member into the
 data directory of one member of a new Conclave cluster. The source is not modified.
 
@@ -141,6 +142,7 @@ given by --data-dir.`,
   'migrate switch --from LIST --to LIST': {
     summary: 'Completes a live migration and enables writes on the target',
     flags: MIGRATE_LIVE,
+    unusedFlags: ['start-over', 'temp-dir'],
     about: `Waits until writes to the source have stopped, verifies that both clusters have the same
 data, and then enables client writes on the target. Between Conclave clusters, it also copies quotas
 and v2 keys. It first lists what it does not copy. Accepts the same connection flags as migrate.`,
