@@ -11,6 +11,7 @@ import type { User } from './calls/credentials.js';
 import { type RequestMetadata, toMetadata } from './calls/metadata.js';
 import type { RequestOptions } from './calls/request-options.js';
 import { streamResponses } from './calls/response-stream.js';
+import { Scope } from './calls/scope.js';
 import { ClientError } from './client-error.js';
 import { type TlsOptions, schemeFor } from './dial/dial-options.js';
 import { dialWith } from './dial/platform.js';
@@ -117,6 +118,7 @@ export class Client extends Recipes {
   readonly leasePool: LeasePool;
   readonly #caller: Caller;
   readonly #space: KeySpace;
+  readonly #scope: Scope;
   readonly #hub: WatchHub;
   readonly #isNamespace: boolean;
   /** False for an application's own transport, which may not be able to connect again once closed. */
@@ -137,12 +139,13 @@ export class Client extends Recipes {
     this.#hub = parent?.hub ?? new WatchHub(this.#caller);
     this.#isNamespace = parent !== undefined;
     this.#canRedial = parent?.canRedial ?? (input.channel ?? input.dial) === undefined;
-    this.kv = new Kv(this.#caller, this.#space);
-    this.leases = new Leases(this.#caller, this.#space);
+    this.#scope = new Scope(parent?.scope);
+    this.kv = new Kv(this.#caller, this.#space, this.#scope);
+    this.leases = new Leases(this.#caller, this.#space, this.#scope);
     this.auth = new Auth(this.#caller, this.#space);
     this.cluster = new Cluster(this.#caller);
     this.maintenance = new Maintenance(this.#caller);
-    this.leasePool = parent?.leasePool ?? new LeasePool(this.leases);
+    this.leasePool = new LeasePool(this.leases, parent?.leasePool);
     if (parent === undefined && input.signal !== undefined)
       closeOnAbort(input.signal, this.#caller);
   }
@@ -169,6 +172,7 @@ export class Client extends Recipes {
       hub: this.#hub,
       leasePool,
       space,
+      scope: this.#scope,
       canRedial: this.#canRedial,
     });
   }
@@ -182,7 +186,7 @@ export class Client extends Recipes {
    */
   watch(range: Key | KeyRange, options: WatchOptions = {}): Watch {
     const timeoutMs = options.timeoutMs ?? this.#caller.settings.timeoutMs;
-    return new Watch(this.#hub, this.#space, range, options, timeoutMs);
+    return new Watch(this.#hub, this.#space, this.#scope, range, options, timeoutMs);
   }
 
   /**
@@ -299,10 +303,14 @@ export class Client extends Recipes {
     this.#caller.close();
   }
 
-  /** Closes the client at the end of a `using` block. Disposing a namespace leaves the client open. */
+  /**
+   * Closes the client at the end of a `using` block. Disposing a namespace ends only its own watches and
+   * lease renewals, and leaves the root client open.
+   */
   [dispose](): void {
-    if (!this.#isNamespace) this.close();
-    else if (this.#canRedial) this.#caller.idle.schedule();
+    if (!this.#isNamespace) return this.close();
+    this.#scope.close();
+    if (this.#canRedial) this.#caller.idle.schedule();
   }
 }
 
@@ -312,6 +320,7 @@ interface SharedClientState {
   readonly hub: WatchHub;
   readonly leasePool: LeasePool;
   readonly space: KeySpace;
+  readonly scope: Scope;
   readonly canRedial: boolean;
 }
 

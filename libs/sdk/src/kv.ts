@@ -1,6 +1,7 @@
 import { KvService, type RangeRequest, type RangeResponse, type TxnResponse } from '@conclave/wire';
 import type { Caller } from './calls/caller.js';
 import type { RequestOptions } from './calls/request-options.js';
+import type { Scope } from './calls/scope.js';
 import type { Entry } from './entry.js';
 import { type Key, type KeyRange, type KeySpace, type Value } from './key-space.js';
 import { type LeasesByTtl, NO_LEASES, withTtlLeases } from './lease/ttl-leases.js';
@@ -47,13 +48,20 @@ const SUPPORTED = {
 
 /** Key-value operations, available as `client.kv`. */
 export class Kv {
-  readonly #caller: Caller;
+  readonly #sharedCaller: Caller;
   readonly #space: KeySpace;
+  readonly #scope: Scope;
 
   /** @internal */
-  constructor(caller: Caller, space: KeySpace) {
-    this.#caller = caller;
+  constructor(caller: Caller, space: KeySpace, scope: Scope) {
+    this.#sharedCaller = caller;
     this.#space = space;
+    this.#scope = scope;
+  }
+
+  get #caller(): Caller {
+    this.#scope.throwIfClosed();
+    return this.#sharedCaller;
   }
 
   /** Returns the key's entry, or null if the key does not exist. */

@@ -78,7 +78,7 @@ describe('ttl', () => {
 });
 
 describe('a read-modify-write of a leased key', () => {
-  test('update() keeps the lease, so unregister() still deletes the key', async () => {
+  test('update() keeps the lease of a registration, so unregister() deletes the key', async () => {
     const registration = await client.register('a', '1');
     await client.key('a').update((value) => `${value}2`);
     expect(await client.key('a').get()).toBe('12');
@@ -97,6 +97,13 @@ describe('a read-modify-write of a leased key', () => {
     for (const key of ['a', 'b']) await client.key(key).update(() => '2', options);
     expect([await ttlOf('a'), await client.key('b').get()]).toEqual([ttl, '2']);
     expect(warnings).toEqual([]);
+  });
+
+  test('update() detaches any other lease, with a warning', async () => {
+    await client.kv.put('a', 'pending', { ttl: 30 });
+    await client.key('a').update(() => 'done');
+    expect(await ttlOf('a')).toBeUndefined();
+    expect(warnings).toEqual([expect.stringContaining('update() detaches a key from its lease')]);
   });
 
   test('transact() warns if it detaches the lease without an explicit option', async () => {
@@ -137,6 +144,22 @@ test('the logger receives invalid values and lost leases', async () => {
     expect.stringContaining('lost lease'),
   ]);
   expect(warnings).toEqual([]);
+});
+
+test('disposing a namespace ends only its own leases and watches', async () => {
+  const app = client.namespace('app/');
+  // Each lock reuses a lease that the other client has released.
+  await app.lock('first', () => undefined);
+  const kept = await client.acquire('kept');
+  await client.lock('second', () => undefined);
+  const owned = [await app.acquire('owned'), await app.namespace('nested/').lease({ ttl: 60 })];
+  const watch = app.watch('a');
+  await watch.started;
+  app[dispose]();
+  expect([kept, ...owned].map(({ signal }) => signal.aborted)).toEqual([false, true, true]);
+  expect(await watch.batches().next()).toMatchObject({ done: true });
+  await expect(app.kv.get('a')).rejects.toMatchObject({ code: 'closed' });
+  await kept.release();
 });
 
 test('an unsupported option is logged once, and the call still succeeds', async () => {

@@ -99,12 +99,14 @@ test.each([
   expect(await writeAndRead(sdk, urls(), name)).toEqual(RIGHT);
 });
 
-test('disposing a namespace keeps a watch open, and lets an idle process exit', async () => {
+test('disposing a namespace keeps the client open, and lets the process exit', async () => {
   const program = `
     const { Client } = require(${JSON.stringify(join(folder, 'cjs/index.js'))});
     const client = new Client('${memberUrl()}');
     const app = client.namespace('disposed/');
-    app.kv.put('a', '1', { ttl: 2 }).then(async ({ revision }) => {
+    app.register('a', '1', { ttl: 2 }).then(async () => {
+      const { revision } = await app.kv.get('a');
+      await app.watch('b').started;
       app[Symbol.dispose]();
       for await (const { type } of client.watch('disposed/a', { revision: revision + 1 })) {
         return console.log(type);

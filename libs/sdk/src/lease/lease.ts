@@ -1,6 +1,7 @@
 import { hexId, timerMs } from '@conclave/base';
 import { type LeaseKeepAliveResponse, LeaseService } from '@conclave/wire';
 import { type Caller, backoffMs } from '../calls/caller.js';
+import type { Scope } from '../calls/scope.js';
 import { ClientError, closedError } from '../client-error.js';
 import { asyncDispose } from '../disposal.js';
 
@@ -34,6 +35,7 @@ export class Lease {
   /** The error of the last renewal. `#failures` counts consecutive failures. */
   #lastError: unknown = null;
   #failures = 0;
+  #scope: Scope | null = null;
 
   /** @internal */
   constructor(
@@ -95,6 +97,14 @@ export class Lease {
     }
   }
 
+  /** @internal Makes the renewals stop when `scope` closes, instead of the previous scope. */
+  moveTo(scope: Scope): this {
+    this.#scope?.delete(this.#close);
+    this.#scope = scope;
+    scope.add(this.#close);
+    return this;
+  }
+
   get #renewalIntervalMs(): number {
     return (this.ttl * 1000) / RENEWALS_PER_TTL;
   }
@@ -151,6 +161,7 @@ export class Lease {
     if (this.#renewalTimer !== null) clearTimeout(this.#renewalTimer);
     if (this.#expiry !== null) clearTimeout(this.#expiry);
     this.#caller.closers.delete(this.#close);
+    this.#scope?.delete(this.#close);
     this.#caller.idle.release();
     this.#control.abort(reason);
   }

@@ -2,6 +2,7 @@ import { Status } from '@conclave/base';
 import { EtcdError, type LeaseKeepAliveResponse, LeaseService } from '@conclave/wire';
 import type { Caller } from '../calls/caller.js';
 import type { RequestOptions } from '../calls/request-options.js';
+import type { Scope } from '../calls/scope.js';
 import { errorFromStatus } from '../client-error.js';
 import type { KeySpace } from '../key-space.js';
 import { REQUEST_OPTIONS, warnAboutUnknownOptions } from '../option-names.js';
@@ -34,17 +35,21 @@ export interface LeaseInfo {
 
 /** Manages leases, available as `client.leases`. */
 export class Leases {
+  /** @internal */
+  readonly scope: Scope;
   readonly #caller: Caller;
   readonly #space: KeySpace;
 
   /** @internal */
-  constructor(caller: Caller, space: KeySpace) {
+  constructor(caller: Caller, space: KeySpace, scope: Scope) {
+    this.scope = scope;
     this.#caller = caller;
     this.#space = space;
   }
 
   /** Grants a lease and keeps it alive until it is revoked or the client is closed. */
   async grant(options: LeaseOptions): Promise<Lease> {
+    this.scope.throwIfClosed();
     const { ttl, id = 0n } = options;
     const request = { TTL: wholeSeconds(ttl), ID: id };
     warnAboutUnknownOptions('lease()', options, ['ttl', 'id', ...REQUEST_OPTIONS]);
@@ -57,7 +62,7 @@ export class Leases {
       options,
       internalOptions,
     );
-    return new Lease(this.#caller, response.ID, response.TTL, since);
+    return new Lease(this.#caller, response.ID, response.TTL, since).moveTo(this.scope);
   }
 
   /**
@@ -72,7 +77,7 @@ export class Leases {
     });
     if (response.TTL <= 0) throw errorFromStatus(Status.NOT_FOUND, EtcdError.LEASE_NOT_FOUND);
     options.onRenewal?.(response);
-    return new Lease(this.#caller, id, response.TTL, since, options.onRenewal);
+    return new Lease(this.#caller, id, response.TTL, since, options.onRenewal).moveTo(this.scope);
   }
 
   /** Returns a lease's remaining TTL and keys, or null if it does not exist. */

@@ -35,22 +35,30 @@ interface PooledLease {
 
 export class LeasePool {
   readonly #leases: Leases;
-  readonly #idle = new Map<Lease, PooledLease>();
+  readonly #idle: Map<Lease, PooledLease>;
+  /** The IDs of the leases that this pool granted and that are still being renewed. */
+  readonly granted: Set<bigint>;
 
-  constructor(leases: Leases) {
+  /** The pool of a namespace shares the leases of its `parent`. */
+  constructor(leases: Leases, parent?: LeasePool) {
     this.#leases = leases;
+    this.#idle = parent === undefined ? new Map() : parent.#idle;
+    this.granted = parent?.granted ?? new Set();
   }
 
   /** Returns a lease without keys. `ttl` is in seconds. */
-  take(ttl: number, signal: AbortSignal): Promise<Lease> {
+  async take(ttl: number, signal: AbortSignal): Promise<Lease> {
     for (const [lease, pooled] of this.#idle) {
       const isLost = lease.signal.aborted;
       if (!isLost && pooled.ttl !== ttl) continue;
       clearTimeout(pooled.timer);
       this.#idle.delete(lease);
-      if (!isLost) return Promise.resolve(lease);
+      if (!isLost) return lease.moveTo(this.#leases.scope);
     }
-    return this.#leases.grant({ ttl, signal });
+    const lease = await this.#leases.grant({ ttl, signal });
+    if (!lease.signal.aborted) this.granted.add(lease.id);
+    lease.signal.addEventListener('abort', () => this.granted.delete(lease.id));
+    return lease;
   }
 
   /** Keeps a lease without keys for one more TTL. */

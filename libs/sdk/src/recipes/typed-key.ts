@@ -3,7 +3,7 @@ import type { ClientError } from '../client-error.js';
 import type { Entry } from '../entry.js';
 import type { Key } from '../key-space.js';
 import { put, type PutOptions, setsLease } from '../operations.js';
-import { warnAboutUnknownOptions } from '../option-names.js';
+import { warnAboutUnknownOptions, warnOnce } from '../option-names.js';
 import { when } from '../transaction.js';
 import type { RecipeClient } from './recipe-client.js';
 import { type Codec, decodeEntry, decodeOrReport, encodeValue, logInvalidValue } from './codec.js';
@@ -54,8 +54,10 @@ export class TypedKey<Out, In = Out> {
   /**
    * Atomically replaces the value with the result of `change`, and returns the new value. If another
    * client writes the key first, `change` is called again, so it must have no side effects. After 32
-   * attempts the call rejects with code `conflict`. `timeoutMs` applies to each request. The key keeps its
-   * lease, unless `ttl`, `lease` or `keepLease: false` is set.
+   * attempts the call rejects with code `conflict`. `timeoutMs` applies to each request.
+   *
+   * By default, a key of this client's registrations, locks and elections keeps its lease. Any other key is
+   * detached from its lease, with a warning. Set `keepLease` to choose.
    *
    *     await client.key('visits', json<number>()).update((visits = 0) => visits + 1);
    */
@@ -65,7 +67,6 @@ export class TypedKey<Out, In = Out> {
   ): Promise<New> {
     const { signal, timeoutMs, endpoint, metadata, ...putOptions } = options;
     const requestOptions = { signal, timeoutMs, endpoint, metadata };
-    const keepsLease = options.keepLease ?? !setsLease(options);
     for (let conflicts = 1; ; conflicts++) {
       const entry = await this.#client.kv.get(this.name, requestOptions);
       const value = await change(
@@ -73,7 +74,7 @@ export class TypedKey<Out, In = Out> {
       );
       const encoded = await encodeValue(this.#codec, this.name, value);
       // Servers reject `keepLease` for a key that does not exist.
-      const keepLease = keepsLease && entry !== null;
+      const keepLease = entry !== null && this.#keepsLease(entry, options);
       const { succeeded } = await this.#client.kv.txn(
         {
           if: [when(this.name).revision.is(entry?.revision ?? 0)],
@@ -111,5 +112,14 @@ export class TypedKey<Out, In = Out> {
         if (decoded !== null) yield decoded.value;
       } else if ('absent' in options) yield options.absent as Absent;
     }
+  }
+
+  #keepsLease({ lease }: Entry, options: PutOptions): boolean {
+    if (!lease || setsLease(options)) return options.keepLease ?? false;
+    if (this.#client.leasePool.granted.has(lease)) return true;
+    warnOnce(
+      'update() detaches a key from its lease, so it will not expire; set keepLease to true or false',
+    );
+    return false;
   }
 }

@@ -1,6 +1,7 @@
 import { timerMs } from '@conclave/base';
 import { type Abortable, offAbort, onAbort } from '../calls/abort.js';
 import { type RequestMetadata, toMetadata } from '../calls/metadata.js';
+import { type Scope, disposedError } from '../calls/scope.js';
 import { ClientError } from '../client-error.js';
 import { dispose } from '../disposal.js';
 import type { Key, KeyRange, KeySpace } from '../key-space.js';
@@ -64,6 +65,8 @@ export class Watch implements AsyncIterable<WatchEvent>, WatchBufferEvents, Abor
   /** Resolves when a server has established the watch, with the first revision that it covers. */
   readonly started: Promise<number>;
   readonly #hub: WatchHub;
+  readonly #scope: Scope;
+  readonly #close = (): void => this.close();
   readonly #watcher: EventWatcher;
   readonly #buffer = new WatchBuffer(this);
   readonly #signal: AbortSignal | undefined;
@@ -75,6 +78,7 @@ export class Watch implements AsyncIterable<WatchEvent>, WatchBufferEvents, Abor
   constructor(
     hub: WatchHub,
     space: KeySpace,
+    scope: Scope,
     range: Key | KeyRange,
     options: WatchOptions,
     timeoutMs: number,
@@ -105,6 +109,7 @@ export class Watch implements AsyncIterable<WatchEvent>, WatchBufferEvents, Abor
       );
     }
     this.#hub = hub;
+    this.#scope = scope;
     this.#signal = signal;
     this.#bufferBytes = bufferBytes;
     let resolveStarted: (first: number) => void = noop;
@@ -121,7 +126,9 @@ export class Watch implements AsyncIterable<WatchEvent>, WatchBufferEvents, Abor
         ? null
         : setTimeout(() => this.#timeOut(timeoutMs), timerMs(timeoutMs));
     if (signal?.aborted === true) this.aborted(signal.reason);
+    else if (scope.isClosed) this.aborted(disposedError());
     else {
+      scope.add(this.#close);
       if (signal !== undefined) onAbort(signal, this);
       hub.assign(this.#watcher);
     }
@@ -155,6 +162,7 @@ export class Watch implements AsyncIterable<WatchEvent>, WatchBufferEvents, Abor
   ended(reason: unknown): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
     if (this.#signal !== undefined) offAbort(this.#signal, this);
+    this.#scope.delete(this.#close);
     this.#hub.remove(this.#watcher);
     this.#rejectStarted(
       reason ?? new ClientError('closed', 'the watch was closed before it was established'),
