@@ -2,6 +2,7 @@ import { dispatch } from '../commands/dispatch.js';
 import { ROLE, USER } from '../flags/flag-table.js';
 import { type Flags, readEtcdctlFlags } from '../flags/parse-flags.js';
 import type { Output } from '../terminal/output.js';
+import { TestCli } from '../testing/cli.js';
 import { readNewUser, readPermissionRange, revokedKeysText } from './auth-commands.js';
 
 /** Splits at spaces; `''` is an empty argument. */
@@ -55,4 +56,14 @@ test('describes revoked keys as they were typed', () => {
   expect(revokedKeysText('x', keys)).toBe('range [x, <open ended>');
   expect(revokedKeysText('x', { ...keys, rangeEnd: bytes('y') })).toBe('range [x, y)');
   expect(revokedKeysText('x', { ...keys, rangeEnd: bytes('') })).toBe('key x');
+});
+
+test('user get accepts the fields format only with --detail', async () => {
+  const cli = new TestCli();
+  await cli.start();
+  const args = ['user', 'get', 'ann', '-w', 'fields'];
+  const [plain, detailed] = [await cli.run(args), await cli.run([...args, '--detail'])];
+  cli.stop();
+  expect(plain.err).toContain('fields not supported');
+  expect(detailed.err).not.toContain('fields not supported');
 });

@@ -5,6 +5,7 @@ import type { CommandCall, CommandRunner } from '../commands/command.js';
 import { ROLE, USER } from '../flags/flag-table.js';
 import type { Flags } from '../flags/parse-flags.js';
 import { ALL_KEYS, type KeyRange, ZERO } from '../keys/key-selection.js';
+import { formatsOf, readFormat } from '../print/printer.js';
 import { ArgumentError, failureText } from '../subcommand/errors.js';
 import {
   type CommandArguments,
@@ -109,10 +110,12 @@ export const userPasswd = etcdctlCommand({
 
 export const userGet = etcdctlCommand({
   flags: FLAGS,
-  responseType: AuthService.userGet.response,
+  // With --detail it prints roles, which have more formats than users.
+  responseType: AuthService.roleGet.response,
   read: (line) => ({ name: nameArgument(line, 'user', 'get'), detail: line.flags.bool('detail') }),
   run: async ({ name, detail }, { endpoints, printer, out }) => {
     const { userGet, roleGet } = AuthService;
+    if (!detail) readFormat(printer.format, formatsOf(userGet.response));
     const response = await endpoints.request(userGet, { name });
     if (!detail) return printer.show(userGet.response, response, { user: name });
     out.print(`User: ${name}`);
