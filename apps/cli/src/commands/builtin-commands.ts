@@ -4,6 +4,7 @@ import { SCRIPTS, completionScript } from '../completion/scripts.js';
 import { CONNECTION, CONNECTION_SWITCHES, linesOf } from '../flags/flag-table.js';
 import { readFlags } from '../flags/parse-flags.js';
 import { EXIT_USAGE } from '../subcommand/errors.js';
+import { unusedHandler } from '../subcommand/unused-arguments.js';
 import { type Colours, coloursFor } from '../terminal/output.js';
 import {
   type Command,
@@ -51,14 +52,13 @@ export const runHelp: CommandRunner = async (call) => {
   }
 };
 
-/** Defines a subcommand that prints a text. It accepts only the connection flags, which scripts pass. */
+/** Defines a subcommand that prints a text. Scripts pass connection flags, which cause no warning. */
 function printing(text: (call: CommandCall) => string): CommandRunner {
   return async (call) => {
     const flags = readFlags(call.args, CONNECTION);
-    if (typeof flags !== 'string' && flags.words.length === 0) return print(call, text(call));
-    const reason = typeof flags === 'string' ? flags : `unexpected argument: ${flags.words[0]}`;
-    call.err.print(`conclavectl: ${reason}`);
-    return EXIT_USAGE;
+    const unused = typeof flags === 'string' ? call.args : flags.words;
+    unusedHandler(call)(unused, `Usage: ${call.program} ${call.path.join(' ')}`);
+    return print(call, text(call));
   };
 }
 
@@ -75,10 +75,17 @@ export const runCompletion: CommandRunner = async (call) => {
   return EXIT_USAGE;
 };
 
-export const runVersion = printing(({ program }) => {
+const printVersion = printing(({ program }) => {
   const version = program === 'conclavectl' ? CONCLAVE_VERSION : ETCD_VERSION;
   return `${program} version: ${version}\nAPI version: ${API_VERSION}`;
 });
+
+export const runVersion: CommandRunner = async (call) => {
+  const [more] = positionalArguments(call);
+  if (more === undefined) return printVersion(call);
+  call.err.print(`conclavectl: unexpected argument: ${more}`);
+  return EXIT_USAGE;
+};
 
 // Generates the help texts from the command table, in etcdctl's layout.
 

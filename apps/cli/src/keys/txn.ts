@@ -93,7 +93,7 @@ export function readOperation(line: string, onUnused: UnusedHandler): RequestOp 
   }
   const given = flags.words.map(fromByteString);
   const request = read({ flags, words: given });
-  onUnused(given.slice(2), QUOTE_ADVICE);
+  onUnused(given.slice(2), QUOTE_ADVICE, named[0] === 'put');
   return { request };
 }
 

@@ -2,9 +2,9 @@ import { COMMANDS } from '../commands/command-table.js';
 import { TestCli } from '../testing/cli.js';
 import { argumentsMax } from './unused-arguments.js';
 
-const cli = new TestCli();
-beforeAll(() => cli.start());
-afterAll(() => cli.stop());
+let cli: TestCli;
+beforeEach(() => (cli = new TestCli()).start());
+afterEach(() => cli.stop());
 
 /** Valid arguments, for the commands that reject `1`. */
 const VALID: Readonly<Record<string, string>> = {
@@ -23,30 +23,44 @@ const bounded = COMMANDS.filter(
 );
 
 test.each(bounded.map(({ path, usage }) => [path, usage]))(
-  '%s rejects a surplus argument before it connects',
+  '%s reports a surplus argument',
   async (path, usage) => {
     const valid = VALID[path]?.split(' ') ?? Array<string>(argumentsMax(usage)).fill('1');
-    const before = cli.connections;
-    const { code, err } = await cli.run([...path.split(' '), ...valid, 'surplus']);
+    const { err } = await cli.run([...path.split(' '), ...valid, 'surplus']);
     expect(err).toMatch(/surplus|arg|member ID is not provided/);
-    expect(code).not.toBe(0);
-    expect(cli.connections).toBe(before);
   },
 );
 
+test('put rejects a value that it would truncate, before it connects', async () => {
+  const { code, err } = await cli.run(['put', 'motd', 'hello', 'big', 'world']);
+  expect(err).toContain('Error: unexpected arguments "big" "world"');
+  expect([code, cli.connections]).toEqual([128, 0]);
+});
+
 test.each([
-  ['put motd hello big world', 'unexpected arguments "big" "world"'],
-  ['role grant-permission r read  z', 'unexpected argument "z"'],
-  ['role revoke-permission r  z', 'unexpected argument "z"'],
-  ['watch -i key --prefix', 'unexpected arguments "key" "--prefix"'],
-  ['user add u --no-password --new-user-password p', 'unexpected argument "--new-user-password"'],
-  ['migrate --target-version 3.5 dir', 'unexpected argument "dir"'],
+  ['put motd hello ', '""'],
+  ['put motd hello --prev-kv true', '"true"'],
+  ['member list table', '"table"'],
+  ['role grant-permission r read  z', '"z"'],
+  ['role revoke-permission r  z', '"z"'],
+  ['user add u --no-password --new-user-password p', '"--new-user-password"'],
+])('%s warns, and sends its request', async (line, argument) => {
+  const { err } = await cli.run(line.split(' '));
+  expect(err).toContain(`Warning: ignored the argument ${argument}`);
+  expect(cli.connections).toBeGreaterThan(0);
+});
+
+test.each(['version --short', 'options all'])('%s warns, and succeeds', async (line) => {
+  const result = await cli.run(line.split(' '));
+  expect(result).toMatchObject({ code: 0, err: expect.stringContaining('Warning: ignored') });
+});
+
+test.each([
+  ['watch -i key --prefix -w invalid', 'ignored the arguments "key" "--prefix"'],
+  ['migrate --target-version 3.5 dir', 'ignored the argument "dir"'],
   ['migrate -- dir', 'unexpected argument "dir"'],
-  ['version --short', 'unknown flag --short'],
-])('%s fails', async (line, message) => {
-  const { code, err } = await cli.run(line.split(' '));
-  expect(err).toContain(message);
-  expect(code).not.toBe(0);
+])('%s reports what it does not use', async (line, message) => {
+  expect((await cli.run(line.split(' '))).err).toContain(message);
 });
 
 test('a flag of a sibling command is reported', async () => {

@@ -1,6 +1,7 @@
 /**
- * Reports arguments that a subcommand has no use for. etcdctl ignores some of them, so that
- * `put motd hello world` stores "hello". Compatibility mode keeps that result and prints a hint.
+ * Reports arguments that a subcommand has no use for. etcdctl and earlier releases ignore them, and
+ * scripts rely on that, so they cause a warning. The exception is `put motd hello world`, which would
+ * store a truncated value. It fails, except in compatibility mode.
  */
 import type { CommandCall } from '../commands/command.js';
 import type { CliFlag } from '../flags/flag-table.js';
@@ -11,16 +12,31 @@ import { ArgumentError } from './errors.js';
 
 export const QUOTE_ADVICE = 'Put quotes around an argument that contains spaces.';
 
-/** Rejects the arguments in `unused`, if there are any. */
-export type UnusedHandler = (unused: readonly (string | Uint8Array)[], advice: string) => void;
+type Word = string | Uint8Array;
+
+/** Reports the arguments in `unused`, if there are any. `followsValue` is true for `put`. */
+export type UnusedHandler = (
+  unused: readonly Word[],
+  advice: string,
+  followsValue?: boolean,
+) => void;
 
 export function unusedHandler(call: Pick<CommandCall, 'program' | 'err'>): UnusedHandler {
-  return (unused, advice) => {
+  return (unused, advice, followsValue = false) => {
     if (unused.length === 0) return;
     const what = `argument${unused.length === 1 ? '' : 's'} ${unused.map(goQuote).join(' ')}`;
-    if (call.program === 'conclavectl') throw new ArgumentError(`unexpected ${what}`, advice);
-    printHint(call.err, `ignored the ${what}, as ${call.program} does. ${advice}`);
+    if (call.program !== 'conclavectl') {
+      return printHint(call.err, `ignored the ${what}, as ${call.program} does. ${advice}`);
+    }
+    if (followsValue && continuesValue(unused))
+      throw new ArgumentError(`unexpected ${what}`, advice);
+    call.err.print(`Warning: ignored the ${what}. ${advice}`);
   };
+}
+
+/** False for an empty shell variable, the `true` of `--prev-kv true`, and a comment. */
+function continuesValue(words: readonly Word[]): boolean {
+  return !/^(\s|true)*(#|$)/.test(words.map((word) => Buffer.from(word).toString()).join(' '));
 }
 
 /**
@@ -33,7 +49,7 @@ export function checkUnused(call: CommandCall, flags: Flags, parsed: readonly Cl
   const max = argumentsMax(row.usage);
   const usage = `${call.program} ${row.path} ${row.usage}`.trimEnd();
   const advice = max > 0 ? QUOTE_ADVICE : 'To select members, use --endpoints.';
-  unusedHandler(call)(flags.words.slice(max), `${advice} Usage: ${usage}`);
+  unusedHandler(call)(flags.words.slice(max), `${advice} Usage: ${usage}`, row.path === 'put');
   for (const { name } of parsed) {
     if (flags.all(name as never).length === 0 || row.flags?.some((own) => own.name === name))
       continue;

@@ -19,12 +19,17 @@ function ctl(line: string, input = ''): Promise<CommandResult> {
   return runApp('cli', line.split(' '), { env: environment(), input });
 }
 
-test('a surplus argument fails, and in compatibility mode is ignored with a hint', async () => {
-  const transactions = [
-    '\nput motd hello world\n\n\n',
-    'ver("motd") = "0" world\nver("a") = "0"\n\nput motd hello\n\n\n',
+test('comments in a transaction are ignored with a warning', async () => {
+  const { stdout, stderr } = await ctl('txn', 'ver("c") = "0" # new\n\nput c 1 # first\n\n\n');
+  expect(stdout).toBe('SUCCESS\n\nOK\n');
+  expect(stderr).toMatch(/^Warning: .*"# new".*\nWarning: .*"#" "first"/);
+});
+
+test('put rejects an unquoted value, and in compatibility mode truncates it with a hint', async () => {
+  const cases = [
+    ['put motd hello world', ''],
+    ['txn', '\nput motd hello world\n\n\n'],
   ];
-  const cases = [['put motd hello world', ''], ...transactions.map((input) => ['txn', input])];
   for (const [line = '', input] of cases) {
     const own = await ctl(line, input);
     expect(own).toMatchObject({ code: 128, stdout: '' });
