@@ -1,7 +1,7 @@
 /** Surplus arguments, control characters on a terminal, TTLs with units, and a lost quorum. */
 import { TestCluster } from '../testing/cluster/cluster.js';
-import { type CommandResult, bundle, run, runApp, until } from '../testing/process.js';
-import { TERMINAL } from '../testing/terminal.js';
+import { type CommandResult, bundle, runApp, until } from '../testing/process.js';
+import { runOnTerminal } from '../testing/terminal.js';
 
 let cluster: TestCluster;
 
@@ -54,8 +54,8 @@ test('keys, values and names are escaped on a terminal, and unchanged in a pipe'
     `lease ${name}`,
   ];
   for (const line of lines) {
-    const args = ['-c', TERMINAL, '', '', process.execPath, bundle('cli'), ...line.split(' ')];
-    const shown = (await run('python3', args, { env: environment() })).stdout;
+    const command = [process.execPath, bundle('cli'), ...line.split(' ')];
+    const shown = (await runOnTerminal(command, [], environment())).stdout;
     expect(shown).toMatch(/x\\x1b\]0;title\\x07(\\xc2)?\\x9b2J/);
     expect(shown.replaceAll('\r\n', '')).not.toMatch(/\p{Cc}/u);
     const piped = await ctl(line);

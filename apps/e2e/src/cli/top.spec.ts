@@ -5,8 +5,8 @@
 import { encodeUtf8 } from '@conclave/base';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { conclavectl } from '../testing/cluster/membership.js';
-import { type CommandResult, bundle, run } from '../testing/process.js';
-import { TERMINAL } from '../testing/terminal.js';
+import { type CommandResult, bundle } from '../testing/process.js';
+import { runOnTerminal } from '../testing/terminal.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { StockEtcd } from '../testing/etcd/stock-etcd.js';
 
@@ -33,7 +33,7 @@ function busyClient(endpoint: string, key: string): void {
  * Runs a command on a 40-column terminal, types `key` once `text` appears, and returns the output.
  */
 function onTerminal(args: readonly string[], text: string, key: string): Promise<CommandResult> {
-  return run('python3', ['-c', TERMINAL, text, key, process.execPath, bundle('cli'), ...args]);
+  return runOnTerminal([process.execPath, bundle('cli'), ...args], [{ after: text, keys: key }]);
 }
 
 test('shows the busiest prefix and client, also through a gateway, until q is pressed', async () => {

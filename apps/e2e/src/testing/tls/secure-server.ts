@@ -14,6 +14,7 @@ import {
   startApp,
   until,
 } from '../process.js';
+import { runOnTerminal } from '../terminal.js';
 
 export interface SecureServer {
   /** `host:port`. */
@@ -115,38 +116,12 @@ export class SecurePair {
     args: readonly string[],
     answers: readonly string[],
   ): Promise<readonly [CommandResult, CommandResult]> {
-    const on = (server: SecureServer, command: readonly string[]): Promise<CommandResult> => {
-      const all = ['-c', TERMINAL, JSON.stringify(answers), ...command, ...args];
-      return run('python3', all, { env: this.#variables(server, { NO_COLOR: '1' }) });
-    };
+    const inputs = answers.map((answer) => ({ after: ':', keys: `${answer}\n`, isSecret: true }));
+    const on = (server: SecureServer, command: readonly string[]): Promise<CommandResult> =>
+      runOnTerminal([...command, ...args], inputs, this.#variables(server, { NO_COLOR: '1' }));
     return Promise.all([
       on(this.#theirs, ['etcdctl']),
       on(this.#own, [process.execPath, bundle('cli')]),
     ]);
   }
 }
-
-/** Types each answer after a prompt once echo is off, and prints the terminal's output. */
-const TERMINAL = `
-import json, os, pty, sys, termios, time
-answers = json.loads(sys.argv[1])
-pid, terminal = pty.fork()
-if pid == 0:
-    os.execvp(sys.argv[2], sys.argv[2:])
-seen, asked = b'', 0
-while True:
-    try:
-        piece = os.read(terminal, 4096)
-    except OSError:
-        break
-    if not piece:
-        break
-    seen += piece
-    if answers and seen[asked:].rstrip(b' ').endswith(b':'):
-        asked = len(seen)
-        while termios.tcgetattr(terminal)[3] & termios.ECHO:
-            time.sleep(0.01)
-        os.write(terminal, answers.pop(0).encode() + b'\\n')
-sys.stdout.buffer.write(seen)
-sys.exit(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
-`;
