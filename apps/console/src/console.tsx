@@ -35,7 +35,11 @@ export function App(): VNode {
       return (
         <main class="alone">
           <Notice tone="bad" title="Cannot connect to the cluster">
-            Retrying automatically. Last error: {now.reason}
+            <p>Retrying automatically. Last error: {now.reason}</p>
+            <p>
+              If authentication is enabled, logging in requires a quorum. For details, run{' '}
+              <code>conclavectl doctor</code>.
+            </p>
           </Notice>
         </main>
       );

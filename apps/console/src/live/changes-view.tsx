@@ -11,6 +11,7 @@ import { ErrorNotice, type ErrorNoticeProps } from '../components/query-view.js'
 import { ValueDiff } from '../components/value-diff.js';
 import { countOf, countText, formatBytes, timeText } from '../format/units.js';
 import { fieldToParam, keyToParam, paramToField, paramToKey } from '../key-param.js';
+import { lacksLeader } from '../leader.js';
 import { keyHref, route, routeHref, routeRevision, updateParams } from '../route.js';
 import type { ChangeFeed } from './change-feed.js';
 import {
@@ -182,6 +183,8 @@ interface WatchStatusProps {
 
 function WatchStatus({ feed, isStarted, hasEnded }: WatchStatusProps): VNode {
   if (hasEnded) return <strong>Stopped</strong>;
+  if (lacksLeader.value && !feed.isPaused)
+    return <strong class="muted">Waiting for a leader…</strong>;
   if (!isStarted) return <strong class="muted">Connecting…</strong>;
   if (!feed.isPaused) {
     return (

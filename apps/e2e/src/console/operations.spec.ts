@@ -90,12 +90,13 @@ withBrowser(
   },
 );
 
-/** Each route, and a text that only the cluster's data provides. */
+/** Each route, and a text that depends on the cluster's state. */
 const PAGES = [
   ['overview', /1 of 3 voting members available[^]*101\.1 KiB/],
   ['keys?at=app/&key=app/config', /files\/[^]*Version\s+2/],
   ['history?at=app/&span=all', '4 keys changed'],
   ['history?key=app/config', 'created'],
+  ['live', 'Waiting for a leader'],
   ['live?view=locks', 'worker-1'],
   ['live?view=leases', 'jobs/nightly'],
   ['members', /m2 down/],
