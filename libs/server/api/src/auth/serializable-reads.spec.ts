@@ -42,6 +42,14 @@ test.each([
   expect(callers.map(serializable).map(resultOf)).toEqual(expected);
 });
 
+test('a serializable read is denied without waiting for a leader', () => {
+  const bench = new SecuredBench().enable();
+  const ann = serializable(bench.loginAs('ann'));
+  const { reads } = bench.replica;
+  expect(bench.status(`${AUTH}/UserList`, {}, ann)).toBe('7 etcdserver: permission denied');
+  expect(bench.replica.reads).toBe(reads);
+});
+
 test('a login and a read without the metadata still need a leader', () => {
   const bench = new SecuredBench().enable();
   const root = bench.loginAs('root');

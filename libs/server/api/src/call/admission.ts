@@ -52,6 +52,7 @@ export function awaitAdmission(
   const check = (): void => {
     if (isCancelled) return;
     if (accessError(api, scope) === null) admit();
+    else if (scope.isSerializable) decide();
     else cancels.push(replica.linearizableRead(requestTimeoutMs, decide));
   };
   const fetchToken = (): void => {
