@@ -12,7 +12,7 @@
  *     member/incoming-<n>/    the files of an incoming snapshot, until they become state-<n>
  *     member/checkpoint-<n>/  the files of an outgoing snapshot; removed at start-up
  *     member/trail       the audit log, with trail.old; optional
- *     member/snap/       created at bootstrap; otherwise unused
+ *     member/snap/       see etcd-guard.ts
  *     restoring/         an unfinished restore, which prevents the member from starting
  *
  * An unfinished bootstrap starts over. Otherwise, a directory with data but no identity, or with an
@@ -35,6 +35,7 @@ import {
   REPLACE_MEMBER_ADVICE,
 } from '@conclave/base';
 import { DirectoryLock } from './directory-lock.js';
+import { createEtcdGuard } from './etcd-guard.js';
 import { settle, storageError } from '../storage-error.js';
 import { FileBlobStore } from '../files/file-blob-store.js';
 import { FileLogDisk } from '../log/file-log-disk.js';
@@ -52,7 +53,6 @@ import {
   DIRECTORY_MODE,
   isSamePath,
   makeDataDirectory,
-  makeDirectory,
   rejectBrokenLink,
 } from '../files/make-directory.js';
 import {
@@ -209,6 +209,7 @@ export class MemberDirectory implements DataDirectory {
     }
     this.#disk = null;
     fs.mkdirSync(path.join(this.#member, 'snap'), { mode: DIRECTORY_MODE });
+    this.warnings.push(...createEtcdGuard(this.#member));
     this.#recordLogDirectory();
     clearLogDirectory(this.#logDirectory);
     syncDirectorySync(NODE_FS, this.#member);
@@ -358,7 +359,7 @@ export class MemberDirectory implements DataDirectory {
     const leftovers = numbered.filter((name) => name !== `state-${current}` && name !== partial);
     if (names.includes('birth')) leftovers.push('birth');
     for (const name of leftovers) fs.rmSync(path.join(this.#member, name), { recursive: true });
-    makeDirectory(path.join(this.#member, 'snap'));
+    this.warnings.push(...createEtcdGuard(this.#member));
     syncDirectorySync(NODE_FS, this.#member);
   }
 }
