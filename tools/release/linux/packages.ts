@@ -16,8 +16,9 @@ type Format = (typeof FORMATS)[number];
 const UNIT_FOLDER = '/usr/lib/systemd/system';
 const RELOAD_UNITS = 'if [ -d /run/systemd/system ]; then systemctl daemon-reload || true; fi';
 
+/** The APT hook does not cover direct use of dpkg. */
 const PURGE_WARNING = `if [ -e /var/lib/dpkg/info/etcd-server.postrm ]; then
-  echo 'Warning: do not purge the package etcd-server. That deletes /var/lib/etcd, including any data of Conclave.' >&2
+  echo 'Warning: do not purge the package etcd-server with dpkg. That deletes /var/lib/etcd, including any data of Conclave.' >&2
 fi`;
 
 export interface PackageSource {
@@ -112,6 +113,11 @@ function etcdPackage({ folder, version }: PackageSource, format: Format): Packag
   const file = (name: string, to: string, mode: number): object => {
     return { src: `${ROOT}/deploy/linux/${name}`, dst: `${to}/${name}`, file_info: { mode } };
   };
+  // The setting is not a conffile, because APT would fail if it remained without the script.
+  const aptHook = [
+    file('refuse-etcd-purge.sh', INSTALL_FOLDER, 0o755),
+    file('50conclave-etcd', '/etc/apt/apt.conf.d', 0o644),
+  ];
   return {
     name: 'conclave-etcd',
     description: 'The etcd, etcdctl and etcdutl commands and etcd.service, provided by Conclave',
@@ -121,6 +127,7 @@ function etcdPackage({ folder, version }: PackageSource, format: Format): Packag
       ...commandLinks(folder, 'etcd-bin'),
       file('etcd.service', UNIT_FOLDER, 0o644),
       file('start-etcd.sh', INSTALL_FOLDER, 0o755),
+      ...(format === 'deb' ? aptHook : []),
     ],
     scripts: {
       postinstall: [

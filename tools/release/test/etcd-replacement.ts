@@ -91,10 +91,15 @@ export function testReplacement(container: BootedContainer): void {
   assert.match(sh('etcd --version'), /Conclave/);
   assert.equal(sh(GET), 'hello');
 
+  for (const purge of ['apt-get purge --yes etcd-server', "apt purge --yes '~c'"]) {
+    assert.throws(() => sh(purge), /would delete \/var\/lib\/etcd/);
+  }
+  assert.equal(sh(`systemctl restart etcd; ${GET}`), 'hello');
+
   testConfigurations(container);
 
   // The data of Conclave is still there after the removal.
-  sh(`dpkg --purge conclave-etcd conclave
+  sh(`apt-get purge --yes conclave-etcd conclave
     test -d /var/lib/etcd/default
     mv /var/lib/etcd /var/lib/etcd.conclave
     mv /var/lib/etcd.old /var/lib/etcd
