@@ -2,6 +2,7 @@
 #
 #   docker build -t conclave .            (add --build-arg NODE_TAG=... to use another Node.js image)
 #   docker buildx build --platform linux/amd64,linux/arm64 -t REGISTRY/conclave --push .
+#   docker build --target etcd -t REGISTRY/etcd:VERSION .      (for kubeadm)
 #
 # Every stage runs on the target platform, because npm selects the native addons for it and V8's code cache is
 # specific to it. Building for another platform therefore needs emulation or a builder of that platform.
@@ -32,7 +33,7 @@ RUN node tools/run.cjs tools/build/bundle.ts \
   && node tools/run.cjs tools/release/code-cache.ts /image/dist \
   && cp deploy/start-node.sh /image && chmod -R a+rX /image
 
-FROM node:${NODE_TAG}
+FROM node:${NODE_TAG} AS runtime
 # A new volume inherits the mode of its mount point, so these directories are writable by any uid, like /tmp.
 RUN --mount=type=cache,target=/var/cache/apt,sharing=locked --mount=type=cache,target=/var/lib/apt,sharing=locked \
   apt-get update && apt-get install -y --no-install-recommends libatomic1 \
@@ -40,6 +41,14 @@ RUN --mount=type=cache,target=/var/cache/apt,sharing=locked --mount=type=cache,t
   && chown -R node:node /data /backup /certs
 COPY --from=build /image /opt/conclave/
 ENV PATH=/opt/conclave/bin:$PATH NODE_ENV=production
+
+# A replacement for the image of kubeadm's etcd pod. Like that image, it runs as root, which owns the pod's keys and data.
+FROM runtime AS etcd
+RUN cd /opt/conclave/bin && ln -s conclave-node etcd && ln -s conclavectl etcdctl && ln -s conclavectl etcdutl
+EXPOSE 2379 2380
+CMD ["etcd"]
+
+FROM runtime
 # The uid of `node`. Kubernetes can enforce `runAsNonRoot` only for a numeric user.
 USER 1000:1000
 WORKDIR /data

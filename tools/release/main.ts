@@ -69,6 +69,7 @@ function nextSteps(npmPackages: readonly string[]): string {
     `git push origin HEAD ${tag}`,
     ...npmPackages.map((file) => `npm publish --access public dist/release/${file}`),
     `docker buildx build --platform linux/amd64,linux/arm64 --tag REGISTRY/conclave:${version} --push .`,
+    `docker buildx build --platform linux/amd64,linux/arm64 --target etcd --tag REGISTRY/conclave/etcd:${version} --push .`,
     `helm push dist/release/${chart} oci://REGISTRY/charts`,
     `gh release create ${tag} dist/release/*`,
   ];
