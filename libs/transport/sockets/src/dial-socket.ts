@@ -1,7 +1,7 @@
 /** Opens client sockets. Every outgoing TLS connection is verified here. */
 import { constants, X509Certificate } from 'node:crypto';
 import { connect, isIP, type NetConnectOpts, type Socket } from 'node:net';
-import { connect as connectTls, type ConnectionOptions, type TLSSocket } from 'node:tls';
+import { connect as nodeConnectTls, type ConnectionOptions, type TLSSocket } from 'node:tls';
 
 import { checkHost } from './x509/certificate-rules.js';
 import { withIssuers } from './tls/context-certificates.js';
@@ -95,6 +95,20 @@ export function dialTls(options: DialTlsOptions): TLSSocket {
     return emit.call(socket, event, ...args);
   };
   return socket;
+}
+
+/**
+ * The HTTP client of Node 24.24 fails with "socket hang up" if its socket has unread bytes, which it
+ * treats as a stale response. Until the handshake ends, they are the server's handshake records.
+ */
+function connectTls(options: ConnectionOptions): TLSSocket {
+  const socket = nodeConnectTls(options);
+  const handle = (): object => (socket as { _handle?: object })._handle ?? {};
+  const hideRecords = (): boolean => Reflect.set(handle(), 'hasPendingRead', () => false);
+  hideRecords();
+  // Each address of a host name gets a new handle.
+  socket.once('connect', hideRecords);
+  return socket.once('secureConnect', () => Reflect.deleteProperty(handle(), 'hasPendingRead'));
 }
 
 function verifyAgainstOptions(

@@ -5,8 +5,10 @@
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { request } from 'node:http';
 import { type AddressInfo, type Socket, connect, createServer } from 'node:net';
 import * as tls from 'node:tls';
+import { dialTls } from '../dial-socket.js';
 import { TestAuthority } from '../testing/authority.js';
 import { nativeTls, peerLeaf } from './peer-chain.js';
 
@@ -69,4 +71,21 @@ test("handshakes.ts: a corrupt record after the handshake emits '_tlsError'", as
 
 test('handshakes.ts: socket.servername is the name that the client requested', async () => {
   expect(Reflect.get((await handshake()).server, 'servername')).toBe('localhost');
+});
+
+test('dial-socket.ts: an HTTP request reads a handshake record that has already arrived', async () => {
+  const listener = createServer().listen(0, '127.0.0.1');
+  await once(listener, 'listening');
+  const plain = connect((listener.address() as AddressInfo).port, '127.0.0.1');
+  const [[accepted]] = (await Promise.all([
+    once(listener, 'connection'),
+    once(plain, 'connect'),
+  ])) as [[Socket], []];
+  listener.close();
+  const socket = dialTls({ socket: plain, ca });
+  sockets.push(accepted, socket);
+  // An alert is the only record that a server can send without reading the ClientHello.
+  accepted.write(Buffer.from('15030300020228', 'hex'));
+  const sent = request({ createConnection: () => socket }).end();
+  await expect(once(sent, 'response')).rejects.toThrow('alert handshake failure');
 });
