@@ -15,7 +15,11 @@ test.each(etcdReleases())("etcd ($name) exits on a member's data directory", asy
     await member.process.stop();
     const flags = [...memberAddressFlags(member), `--initial-cluster=m1=${member.peerUrl}`];
     const process = new TestProcess(etcd, [...flags, ...more]);
-    await healthy({ ...member, process }).finally(() => process.stop());
+    try {
+      await healthy({ ...member, process });
+    } finally {
+      await process.stop();
+    }
   };
   const refusal = 'member/snap/.touch: is a directory';
   await cluster.etcdctl(['put', 'greeting', 'hello']);
