@@ -34,6 +34,8 @@ export interface MigrationOptions {
   readonly tempDir: string | null;
   readonly switches: boolean;
   readonly stopsWrites: boolean;
+  /** Stops the source's clients once the target has caught up. By default, the operator does. */
+  readonly stopClients?: () => void;
   readonly skipsV2Keys: boolean;
   /** Replaces the data of an earlier migration. */
   readonly startsOver: boolean;
@@ -190,7 +192,7 @@ async function replicate(
   source: RemoteCluster,
   targetCluster: RemoteCluster,
   target: MigrationTarget,
-  { switches, stopsWrites, skipsV2Keys, tempDir, signal }: MigrationOptions,
+  { switches, stopsWrites, stopClients, skipsV2Keys, tempDir, signal }: MigrationOptions,
   report: MigrationReporter,
 ): Promise<void> {
   signal.throwIfAborted();
@@ -209,7 +211,7 @@ async function replicate(
       report,
       signal: stops.signal,
     });
-    const options = { source, targetCluster, target, v2, stopsWrites };
+    const options = { source, targetCluster, target, v2, stopsWrites, stopClients };
     running.push(switchOver(options, report, stops.signal));
   }
   try {

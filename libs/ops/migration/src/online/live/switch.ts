@@ -35,6 +35,7 @@ export interface SwitchOptions {
   readonly target: MigrationTarget;
   readonly v2: V2Copier;
   readonly stopsWrites: boolean;
+  readonly stopClients?: (() => void) | undefined;
 }
 
 /** The parts of the source that can change without a new revision. */
@@ -49,13 +50,16 @@ export async function switchOver(
   report: MigrationReporter,
   signal: AbortSignal,
 ): Promise<void> {
-  const { source, targetCluster, target, v2, stopsWrites } = options;
+  const { source, targetCluster, target, v2, stopsWrites, stopClients } = options;
   await v2.prepare();
   const allowPuts = stopsWrites ? await source.rejectPuts() : null;
   if (stopsWrites) {
     report.log(
       'raised the NOSPACE alarm on --from, which now rejects puts but not deletes: stop its clients',
     );
+  } else if (stopClients !== undefined) {
+    await catchUp(options, signal);
+    stopClients();
   } else report.log('stop the clients of --from now; waiting for writes to stop');
   // The clients have stopped, so their leases would expire before they reconnect to the target.
   const keeper = new LeaseKeeper(source);
@@ -81,6 +85,14 @@ export async function switchOver(
   } finally {
     keeper.close();
     if (!mayBeOpen) await allowPuts?.();
+  }
+}
+
+/** Waits until the target is at most one polling interval behind the source. */
+async function catchUp({ source, target }: SwitchOptions, signal: AbortSignal): Promise<void> {
+  for (let revision = Infinity; target.revision < revision;) {
+    revision = await source.revision();
+    await pause(POLL_MS, undefined, { signal });
   }
 }
 
