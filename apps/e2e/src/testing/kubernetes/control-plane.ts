@@ -7,7 +7,7 @@ import { type CommandResult, TestProcess, run, until } from '../process.js';
 import type { SecureCluster } from '../tls/secure-cluster.js';
 
 /** The administrator's bearer token on the test's API servers. */
-const TOKEN = 'administrator';
+export const TOKEN = 'administrator';
 const READY_MS = 120_000;
 
 /** A directory for files, and the list of processes that the test stops at its end. */
@@ -15,12 +15,14 @@ export type Workspace = Pick<SecureCluster, 'directory' | 'started'>;
 
 export class ApiServer {
   readonly process: TestProcess;
+  readonly url: string;
   readonly #configFile: string;
 
   private constructor(process: TestProcess, port: number, configFile: string) {
     this.process = process;
     this.#configFile = configFile;
     const server = `https://127.0.0.1:${port}`;
+    this.url = server;
     const one = 'one';
     const config = {
       apiVersion: 'v1',
@@ -87,12 +89,20 @@ export class ApiServer {
   }
 
   /** Starts a controller manager that connects to this API server. */
-  startControllers(cluster: SecureCluster): TestProcess {
+  startControllers(cluster: Workspace, ...flags: readonly string[]): TestProcess {
     return started(cluster, 'kube-controller-manager', [
       `--kubeconfig=${this.#configFile}`,
       '--use-service-account-credentials',
       `--service-account-private-key-file=${accountKeys(cluster).privateFile}`,
       '--bind-address=127.0.0.1',
+      '--secure-port=0',
+      ...flags,
+    ]);
+  }
+
+  startScheduler(cluster: Workspace): TestProcess {
+    return started(cluster, 'kube-scheduler', [
+      `--kubeconfig=${this.#configFile}`,
       '--secure-port=0',
     ]);
   }
