@@ -56,3 +56,26 @@ jobs:
           busybox-static debian-archive-keyring mmdebstrap patroni postgresql qemu-user-static systemd-container
       - run: npm run release
       - run: sudo env "PATH=$PATH" npm run release:test -- --arch x64,arm64
+
+  kubeadm:
+    name: kubeadm
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - uses: mamba-org/setup-micromamba@v2
+      - run: |
+          for version in 1.33.4 1.34.3; do
+            micromamba create -y -p "$RUNNER_TEMP/$version" -c conda-forge kubernetes-{server,node,client}="$version"
+          done
+          curl -fsSL https://github.com/etcd-io/etcd/releases/download/v3.6.17/etcd-v3.6.17-linux-amd64.tar.gz |
+            tar -xz -C "$RUNNER_TEMP"
+      - run: >-
+          npm run kubeadm:test --
+          --kubernetes "$RUNNER_TEMP/1.33.4/bin" --kubernetes "$RUNNER_TEMP/1.34.3/bin"
+          --etcd "$RUNNER_TEMP/etcd-v3.6.17-linux-amd64"
