@@ -6,6 +6,9 @@ import { findDivergentMembers } from '@conclave/replica';
 import { historySummaryOf } from '@conclave/statemachine';
 import { fetchHashes } from '../peers/peer-http.js';
 
+/** Concurrent reads overlap the latency of the disk with the checksums. */
+const SLICES_IN_FLIGHT = 5;
+
 /**
  * Verifies the values of a restarting member and compares its state hash with the running members,
  * before it serves or votes. Throws if the hashes differ, unless a majority agrees with this member.
@@ -72,9 +75,12 @@ async function verifyValues({
   machine,
 }: Pick<OpenedMember, 'memberId' | 'machine'>): Promise<void> {
   let from: VersionPosition | null = null;
-  do {
-    const slice: ScrubSlice | null = await new Promise((done) => machine.store.scrub(from, done));
-    const damaged = slice?.damaged[0];
+  const read = (): Promise<ScrubSlice | null> =>
+    new Promise((done) => (from = machine.store.scrub(from, done)));
+  const pending = [read()];
+  while (pending.length > 0) {
+    while (from !== null && pending.length < SLICES_IN_FLIGHT) pending.push(read());
+    const damaged = (await pending.shift())?.damaged[0];
     if (damaged !== undefined) {
       throw new ConclaveError(
         'corrupt',
@@ -82,6 +88,5 @@ async function verifyValues({
           `${damaged.main} is missing or altered; ${REPLACE_MEMBER_ADVICE}`,
       );
     }
-    from = slice?.next ?? null;
-  } while (from !== null);
+  }
 }

@@ -401,9 +401,13 @@ export class KvStore implements MvccStore {
     else this.#state.scheduler.yieldTo(() => done(null));
   }
 
-  scrub(from: VersionPosition | null, done: (slice: ScrubSlice | null) => void): void {
-    if (this.#loaded) scrubSlice(this.#state, from ?? FIRST_VERSION, done);
-    else done(null);
+  scrub(
+    from: VersionPosition | null,
+    done: (slice: ScrubSlice | null) => void,
+  ): VersionPosition | null {
+    if (this.#loaded) return scrubSlice(this.#state, from ?? FIRST_VERSION, done);
+    done(null);
+    return null;
   }
 
   walk(...args: Parameters<MvccStore['walk']>): ByteString | null {

@@ -118,7 +118,10 @@ export interface MvccStore {
 
   hashKv(revision: Revision, done: (result: HashResult) => void): void;
   /** Verifies one slice of records, or the first one if `from` is null. See `scrubSlice`. */
-  scrub(from: VersionPosition | null, done: (slice: ScrubSlice | null) => void): void;
+  scrub(
+    from: VersionPosition | null,
+    done: (slice: ScrubSlice | null) => void,
+  ): VersionPosition | null;
   /** The hashes computed by recent compactions, oldest first. Members compare them. */
   readonly compactionHashes: readonly CompactionHash[];
 

@@ -96,7 +96,9 @@ function scrub(at: StoreHarness): { versions: number; damaged: string[] } {
   let from: VersionPosition | null = null;
   do {
     const start: VersionPosition | null = from;
-    const slice: ScrubSlice | null = at.waitFor((done) => at.store.scrub(start, done));
+    let next: unknown;
+    const slice: ScrubSlice | null = at.waitFor((done) => (next = at.store.scrub(start, done)));
+    expect(next).toBe(slice?.next);
     result.versions += slice?.versions ?? 0;
     for (const { key, main } of slice?.damaged ?? []) result.damaged.push(`${key}@${main}`);
     from = slice?.next ?? null;

@@ -206,12 +206,15 @@ export interface ScrubSlice {
   readonly damaged: readonly VersionPosition[];
 }
 
-/** Verifies the versions at `from`. `done` receives null if the state was replaced meanwhile. */
+/**
+ * Verifies the versions at `from`. `done` receives null if the state was replaced meanwhile.
+ * Returns `ScrubSlice.next` at once, so that the caller can overlap slices.
+ */
 export function scrubSlice(
   state: StoreState,
   from: VersionPosition,
   done: (slice: ScrubSlice | null) => void,
-): void {
+): VersionPosition | null {
   const { index, records, options } = state;
   const expected: (VersionPosition & { readonly crc: number })[] = [];
   const rows: Uint8Array[] = [];
@@ -245,4 +248,5 @@ export function scrubSlice(
     });
     done({ next, versions: rows.length, bytes, damaged });
   });
+  return next;
 }
