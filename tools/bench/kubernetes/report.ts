@@ -76,6 +76,8 @@ const ROWS: readonly (readonly [phase: string, figure: string, title: string])[]
   ['fill', 'perSecond', 'Creates per second'],
   ['update', 'perSecond', 'Updates per second, with watchers, paging and compaction'],
   ['update', 'missingEvents', 'Missing watch events in that run'],
+  ['update', 'cpuUs', 'CPU per update in that run, all threads (µs)'],
+  ['update', 'mainThreadUs', 'CPU per update in that run, main thread (µs)'],
   ['mix', 'perSecond', 'Lease and pod updates per second, of RATE offered'],
   ['mix', 'p99Ms', 'Write latency in that run (p99, ms)'],
   ['mix', 'missingEvents', 'Missing watch events in that run'],
