@@ -87,12 +87,19 @@ async function mistakes(cluster: KubeadmCluster): Promise<void> {
   const command = 'conclavectl migrate kubeadm';
   await fails(node.sh(`${command} ${NEWER_CONCLAVE_IMAGE}`), /already runs Conclave/);
   await fails(node.sh(`${command} localhost/missing/etcd:3.6.0`), /failed: \w*ImagePull/);
-  const whilePaused = (action: string): Promise<string> =>
+  const whilePaused = (action: string, whenStopping = ''): Promise<string> =>
     node.sh(`rm -f /output; mkfifo /output; ${command} ${ETCD_IMAGE} >/output &
-      while read line; do [ "$line" != 'paused the API server' ] || ${action}; done </output
+      while read line; do
+        case $line in paused*) ${action};; stopping*) ${whenStopping};; esac
+      done </output
       wait $!`);
   await fails(whilePaused('kill $!'), /interrupted/);
-  await fails(whilePaused('rm /etc/kubernetes/manifests/etcd-staging.yaml'), /timed out comparing/);
+  const killStaging = `kill -KILL $(pgrep -f '[-]-data-dir=/var/lib/etcd/staging')`;
+  await fails(whilePaused(killStaging), /timed out comparing/);
+  // While the kubelet is paused, the old pod keeps running after the command's last request.
+  const writeLate = `${CTL} put late kept; kill -CONT $(pidof kubelet)`;
+  await fails(whilePaused('kill -STOP $(pidof kubelet)', writeLate), /write after the comparison/);
+  assert.equal(await node.sh(`${CTL} get late --print-value-only`), 'kept');
 
   // kubeadm copies the directory of the running member, and later copies it back over the newer files.
   await configureImage(node, ETCD_IMAGE);

@@ -3,7 +3,8 @@
  *
  * 1. A staging pod runs IMAGE on other ports, and a live migration copies the data to it.
  * 2. The API server is paused with SIGSTOP, and the hashes are compared.
- * 3. All three pods stop, and the `member` directories are exchanged.
+ * 3. All three pods stop, and the `member` directories are exchanged. If the old member's log has
+ *    grown since step 2, another client has written to it, and the old pod starts again instead.
  * 4. The etcd pod starts with IMAGE, followed by the API server.
  *
  * A failure before step 3 leaves the cluster unchanged. The etcd pod has no manifest while the
@@ -12,7 +13,12 @@
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import { RemoteCluster, downloadSnapshot, migrate } from '@conclave/migration/online';
+import {
+  RemoteCluster,
+  downloadSnapshot,
+  hasEntriesAfter,
+  migrate,
+} from '@conclave/migration/online';
 import { NODE_FS, holdsMember, syncDirectorySync } from '@conclave/storage';
 import { ClusterService, MaintenanceService } from '@conclave/wire';
 import { readConnection } from '../../connection/connection-settings.js';
@@ -40,6 +46,11 @@ const MANIFEST = `${KUBERNETES_DIR}/manifests/etcd.yaml`;
 const STAGING_MANIFEST = `${KUBERNETES_DIR}/manifests/${STAGING_POD}.yaml`;
 const API_MANIFEST = `${KUBERNETES_DIR}/manifests/kube-apiserver.yaml`;
 const GUIDE = 'docs/guides/operators/kubeadm.md';
+const RECOVERY = `see "Recover an interrupted migration" in ${GUIDE}`;
+const IN_PROGRESS = `a migration is running or was interrupted; ${RECOVERY}`;
+const LATE_WRITE =
+  'the etcd pod received a write after the comparison; stop its other clients and try again';
+const UNCHANGED = 'The etcd pod and its data are unchanged.';
 /** Includes pulling the image and restoring a snapshot. */
 const STAGING_TIMEOUT_MS = 600_000;
 const KUBELET_TIMEOUT_MS = 60_000;
@@ -55,6 +66,8 @@ export const migrateKubeadm = withFileErrors('migrate kubeadm', async ({ args, o
   if (repository === undefined || tag === undefined) {
     throw new UsageError(`IMAGE must have the form REPOSITORY/etcd:X.Y.Z, got "${image}"`);
   }
+  if (fs.existsSync(hidden(API_MANIFEST)))
+    throw new Error(`${hidden(API_MANIFEST)} exists: ${IN_PROGRESS}`);
   if (process.getuid?.() !== 0 || ![MANIFEST, API_MANIFEST].every(fs.existsSync)) {
     throw new Error(
       `run this command as root on a control plane node that has ${MANIFEST} and ${API_MANIFEST}`,
@@ -84,6 +97,8 @@ class KubeadmMigration {
   readonly #signal: AbortSignal;
   readonly #connections: Endpoints[] = [];
   #paused: number[] = [];
+  /** The staging pod has the old member's writes up to this Raft index. */
+  #copiedIndex = 0;
 
   constructor(image: string, report: ConsoleReporter, signal: AbortSignal) {
     this.#image = image;
@@ -92,32 +107,31 @@ class KubeadmMigration {
   }
 
   async run(): Promise<void> {
-    await this.#checkPreconditions().finally(() => this.#disconnect());
-    fs.mkdirSync(this.#staging, { mode: 0o700 });
+    // The directory is also the lock. The result is undefined if it already exists.
+    if (fs.mkdirSync(this.#staging, { mode: 0o700, recursive: true }) === undefined) {
+      throw new Error(`${this.#staging} exists: ${IN_PROGRESS}`);
+    }
     const resume = (): void => sendSignal(this.#paused, 'SIGCONT');
     process.once('exit', resume);
     try {
+      await this.#checkPreconditions().finally(() => this.#disconnect());
       await this.#copy(await this.#startStaging()).finally(() => this.#disconnect());
     } catch (error) {
       resume();
       await stopPod(STAGING_MANIFEST, this.#stagedData);
       fs.rmSync(this.#staging, { recursive: true, force: true });
-      throw new Error(`${(error as Error).message}\nThe etcd pod and its data are unchanged.`);
+      throw new Error(`${(error as Error).message}\n${UNCHANGED}`);
     }
-    await this.#exchange().catch((error: Error) => {
-      throw new Error(`${error.message}; see "Recover an interrupted migration" in ${GUIDE}`);
+    const isExchanged = await this.#exchange().catch((error: Error) => {
+      throw new Error(`${error.message}; ${RECOVERY}`);
     });
-    this.#report.log(`the etcd pod runs ${this.#image}; starting the API server`);
     fs.rmSync(this.#staging, { recursive: true });
+    if (!isExchanged) throw new Error(`${LATE_WRITE}\n${UNCHANGED}`);
+    this.#report.log(`the etcd pod runs ${this.#image}; starting the API server`);
   }
 
   async #checkPreconditions(): Promise<void> {
     const { dataDir } = this.#pod;
-    if (fs.existsSync(this.#staging)) {
-      throw new Error(
-        `${this.#staging} exists: a migration is running or was interrupted; see ${GUIDE}`,
-      );
-    }
     const source = this.#connect('the etcd pod', this.#clientUrl);
     const { members } = await source.request(ClusterService.memberList, {});
     if (members.length > 1) {
@@ -186,32 +200,43 @@ class KubeadmMigration {
     };
     const options = { switches: true, stopsWrites: false, skipsV2Keys: false, startsOver: false };
     const tempDir = this.#staging;
+    const copy = async (): Promise<void> => {
+      await migrate(source, target, { ...options, tempDir, signal, stopClients }, this.#report);
+      // The index is read first, so that the revisions account for every entry up to it.
+      this.#copiedIndex = (await source.request(MaintenanceService.status, {})).raftIndex;
+      if ((await source.revision()) !== (await target.revision())) throw new Error(LATE_WRITE);
+    };
     // A migration retries requests to a failed pod indefinitely, even after the signal.
-    await Promise.race([
-      migrate(source, target, { ...options, tempDir, signal, stopClients }, this.#report),
-      once(signal, 'abort'),
-    ]);
+    await Promise.race([copy(), once(signal, 'abort')]);
     signal.throwIfAborted();
   }
 
-  async #exchange(): Promise<void> {
+  /** Returns false if it restarted the old pod because of a late write. */
+  async #exchange(): Promise<boolean> {
+    this.#report.log('stopping the pods');
     const { dataDir } = this.#pod;
     const time = new Date().toISOString().replace(/[-:]|\.\d+/g, '');
     const retained = path.join(dataDir, `${this.#isFromConclave ? 'conclave' : 'etcd'}-${time}`);
     fs.mkdirSync(retained, { mode: 0o700 });
     syncDirectorySync(NODE_FS, dataDir);
-    writeManifest(path.join(retained, 'etcd.yaml'), fs.readFileSync(MANIFEST, 'utf8'));
+    const previous = fs.readFileSync(MANIFEST, 'utf8');
+    writeManifest(path.join(retained, 'etcd.yaml'), previous);
     rename(API_MANIFEST, hidden(API_MANIFEST));
     // The kubelet starts no pod while its requests to the API server hang, so they must fail instead.
     sendSignal(this.#paused.splice(0), 'SIGKILL');
     await Promise.all([stopPod(MANIFEST, dataDir), stopPod(STAGING_MANIFEST, this.#stagedData)]);
-    rename(path.join(dataDir, 'member'), path.join(retained, 'member'));
-    rename(path.join(this.#stagedData, 'member'), path.join(dataDir, 'member'));
+    const isComplete = !hasEntriesAfter(dataDir, this.#copiedIndex);
+    if (isComplete) {
+      rename(path.join(dataDir, 'member'), path.join(retained, 'member'));
+      rename(path.join(this.#stagedData, 'member'), path.join(dataDir, 'member'));
+      this.#report.log(`the previous data and manifest are in ${retained}`);
+    }
     await waitForPodCleanup();
-    writeManifest(MANIFEST, this.#pod.withImage(this.#image));
-    this.#report.log(`the previous data and manifest are in ${retained}`);
+    writeManifest(MANIFEST, isComplete ? this.#pod.withImage(this.#image) : previous);
+    if (!isComplete) fs.rmSync(retained, { recursive: true });
     await waitFor('the etcd pod to start', KUBELET_TIMEOUT_MS, () => isListening(this.#clientUrl));
     rename(hidden(API_MANIFEST), API_MANIFEST);
+    return isComplete;
   }
 
   #apiServers(): number[] {

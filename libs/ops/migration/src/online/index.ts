@@ -2,6 +2,7 @@
 export { type ClusterConnection, RemoteCluster, isTransient } from './remote-cluster.js';
 export { downloadSnapshot } from './download-snapshot.js';
 export type { MigrationReporter } from '../progress-reporter.js';
+export { hasEntriesAfter } from './live/late-entries.js';
 export { type MigrationOptions, abortMigration, migrate } from './live/migration.js';
 export { switchWithoutSource } from './live/switch.js';
 export { Mirror, type MirrorOptions } from './mirror.js';
