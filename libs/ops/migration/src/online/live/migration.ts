@@ -34,7 +34,10 @@ export interface MigrationOptions {
   readonly tempDir: string | null;
   readonly switches: boolean;
   readonly stopsWrites: boolean;
-  /** Stops the source's clients once the target has caught up. By default, the operator does. */
+  /**
+   * Stops the source's clients once the target has caught up. By default, the operator does. The
+   * switch then does not wait for late writes, so the caller must check `hasEntriesAfter`.
+   */
   readonly stopClients?: () => void;
   readonly skipsV2Keys: boolean;
   /** Replaces the data of an earlier migration. */
@@ -106,7 +109,7 @@ function snapshotTaker(tempDir: string | null, report: MigrationReporter): Snaps
 async function prepare(
   source: RemoteCluster,
   target: RemoteCluster,
-  { tempDir, startsOver, signal }: MigrationOptions,
+  { tempDir, startsOver, stopClients, signal }: MigrationOptions,
   report: MigrationReporter,
 ): Promise<MigrationTarget> {
   const ports = { source, target, signal, snapshot: snapshotTaker(tempDir, report) };
@@ -127,6 +130,9 @@ async function prepare(
     const seconds = ((performance.now() - startMs) / 1_000).toFixed(1);
     const count = formatCount(copied);
     report.log(`copied up to revision ${filled.revision}: ${count} versions in ${seconds} s`);
+    // etcd reads all values for its hash. This loads them into memory before the downtime starts.
+    if (stopClients !== undefined)
+      await compareHistory(source, target, filled, filled.recopyAdvice);
     return filled;
   }
   const resumed = await EtcdTarget.open(source, target);

@@ -120,7 +120,8 @@ async function checkLateWrites(
   revision: number,
   state: UnversionedState,
 ): Promise<void> {
-  await pause(LATE_WRITE_WINDOW_MS);
+  const isManual = options.stopClients === undefined;
+  if (isManual) await pause(LATE_WRITE_WINDOW_MS);
   const writes = await writtenAfter(options.source, revision);
   const late = writes.slice(0, NAMED_MAX);
   if (writes.length > NAMED_MAX) late.push(`${formatCount(writes.length - NAMED_MAX)} more`);
@@ -128,7 +129,7 @@ async function checkLateWrites(
   if (late.length === 0) return;
   throw new Error(
     `--to is missing writes that --from received after the switch: ${late.join(', ')}. ` +
-      'Stop the remaining clients of --from, then repeat these writes on --to',
+      `Stop the remaining clients of --from, then ${isManual ? 'repeat these writes on --to' : 'try again'}`,
   );
 }
 
@@ -159,10 +160,11 @@ export async function switchWithoutSource(
 
 /** Waits until the source is idle and the target has caught up, and returns their revision. */
 async function quietRevision(
-  { source, target, v2 }: SwitchOptions,
+  { source, target, v2, stopClients }: SwitchOptions,
   report: MigrationReporter,
   signal: AbortSignal,
 ): Promise<number> {
+  const quietMs = stopClients === undefined ? QUIET_MS : POLL_MS;
   let writes = (await source.revision()) + (await v2.sourceWrites());
   let sinceMs = performance.now();
   let remindedMs = sinceMs;
@@ -174,7 +176,7 @@ async function quietRevision(
     const nowMs = performance.now();
     if (newest > writes) sinceMs = nowMs;
     writes = newest;
-    if (nowMs - sinceMs >= QUIET_MS && target.revision === revision) return revision;
+    if (nowMs - sinceMs >= quietMs && target.revision === revision) return revision;
     if (nowMs - remindedMs < REMIND_MS) continue;
     if (await target.isOpen())
       throw new Error('another command has already completed the migration');
