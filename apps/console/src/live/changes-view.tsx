@@ -141,7 +141,12 @@ function Rows({ of, where }: { readonly of: ChangeFeedState; readonly where: str
   return (
     <Card class="feed">
       <header>
-        <WatchStatus feed={feed} isStarted={isStarted} hasEnded={failure !== null} />
+        <WatchStatus
+          feed={feed}
+          isStarted={isStarted}
+          hasEnded={failure !== null}
+          hasLeader={!lacksLeader.value}
+        />
         <Rate log={feed.log} />
       </header>
       {rows.length === 0 && failure === null && (
@@ -179,12 +184,13 @@ interface WatchStatusProps {
   readonly feed: ChangeFeed;
   readonly isStarted: boolean;
   readonly hasEnded: boolean;
+  readonly hasLeader: boolean;
 }
 
-function WatchStatus({ feed, isStarted, hasEnded }: WatchStatusProps): VNode {
+/** Must not read a signal, because Preact would then skip rendering when only `feed` has changed. */
+function WatchStatus({ feed, isStarted, hasEnded, hasLeader }: WatchStatusProps): VNode {
   if (hasEnded) return <strong>Stopped</strong>;
-  if (lacksLeader.value && !feed.isPaused)
-    return <strong class="muted">Waiting for a leader…</strong>;
+  if (!hasLeader && !feed.isPaused) return <strong class="muted">Waiting for a leader…</strong>;
   if (!isStarted) return <strong class="muted">Connecting…</strong>;
   if (!feed.isPaused) {
     return (
