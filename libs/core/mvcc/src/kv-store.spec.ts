@@ -1,7 +1,7 @@
 import { encodeUtf8, toByteString } from '@conclave/base';
 import {
   DeleteRangeRequest,
-  type KeyValue,
+  KeyValue,
   PutRequest,
   PutResponse,
   RangeRequest,
@@ -348,6 +348,50 @@ describe('reads', () => {
 });
 
 describe('compaction', () => {
+  const readFirstVersion = (done: (value: string | null) => void): void => {
+    const version = {
+      main: 2,
+      sub: 0,
+      create: 2,
+      version: 1,
+      lease: 0n,
+      tombstone: false,
+      size: 0,
+    };
+    at.store.record(version, 'a', (kv) => done(kv && show(KeyValue.decode(kv))));
+  };
+
+  it('finishes although previous values from before its revision are read without a pause', () => {
+    for (const key of ['a', 'b', 'b', 'a']) put(key, '1');
+    at.flush();
+    at.store.compact(4);
+    const values = new Set<string | null>();
+    const read = (): void =>
+      readFirstVersion((value) => {
+        values.add(value);
+        read();
+      });
+    read();
+    for (let step = 0; step < 1_000 && at.store.compactionStep(); step++) at.tasks.runOne();
+    expect(at.store.droppedVersions).toBe(1);
+    expect([...values]).toEqual(['a=1@2/2/1']);
+  });
+
+  it('does not delete a previous value that is being read', () => {
+    for (const value of ['1', '2']) put('a', value);
+    at.flush();
+    const get = jest.spyOn(at.engine, 'get').mockImplementationOnce(() => {});
+    const found = jest.fn();
+    readFirstVersion(found);
+    at.store.compact(3);
+    for (let step = 0; step < 100 && at.store.compactionStep(); step++) at.tasks.run();
+    at.flush();
+    at.engine.get(...get.mock.calls[0]!);
+    at.compactFully();
+    expect(found.mock.calls).toEqual([['a=1@2/2/1']]);
+    expect(at.store.droppedVersions).toBe(1);
+  });
+
   it('the compact revision remains readable and cannot be compacted again', () => {
     put('a', '1');
     put('a', '2');

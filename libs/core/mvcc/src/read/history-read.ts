@@ -276,7 +276,7 @@ class RevisionScan {
  * those revisions are compacted, the result is null, even if the row still exists.
  */
 export class RecordRead implements ActiveRead {
-  readonly floor: Revision;
+  floor: Revision = 0;
   readonly #state: StoreState;
   readonly #version: Version;
   readonly #key: ByteString;
@@ -292,12 +292,13 @@ export class RecordRead implements ActiveRead {
     this.#version = version;
     this.#key = key;
     this.#done = done;
-    this.floor = version.main;
   }
 
   restart(): void {
     const { main, sub } = this.#version;
-    if (!this.#readable()) {
+    // An older floor would let the reads of a busy watch delay every compaction indefinitely.
+    this.floor = this.#lastVisibleAt();
+    if (this.floor < historyFloor(this.#state)) {
       this.#done(null);
       return;
     }
@@ -316,12 +317,11 @@ export class RecordRead implements ActiveRead {
     this.#state.records.fetch([this.#version], found, false);
   }
 
-  #readable(): boolean {
+  /** Returns -Infinity if the index has no such record. */
+  #lastVisibleAt(): Revision {
     const history = this.#state.index.get(this.#key);
-    if (history === undefined) return false;
-    const at = history.exact(this.#version.main, this.#version.sub);
-    if (at < 0 || history.tombstoneAt(at)) return false;
-    const last = at + 1 < history.length ? history.mainAt(at + 1) - 1 : this.#state.revision;
-    return last >= historyFloor(this.#state);
+    const at = history?.exact(this.#version.main, this.#version.sub) ?? -1;
+    if (history === undefined || at < 0 || history.tombstoneAt(at)) return -Infinity;
+    return at + 1 < history.length ? history.mainAt(at + 1) - 1 : this.#state.revision;
   }
 }
