@@ -163,6 +163,14 @@ describe('RangedRecords', () => {
     expect(ranged.bytes).toBeLessThanOrEqual(4 * MIB);
   });
 
+  it('is not flushed by one list of ten times its size', () => {
+    const ranged = new RangeCache();
+    ranged.limit(4 * MIB, 43_000 * 1_000);
+    read(ranged, 1, 3_000);
+    read(ranged, 3_000, 43_000);
+    expect(read(ranged, 1, 3_000)).toBe(2_999);
+  });
+
   it('a new range that is read repeatedly takes over the cache', () => {
     const ranged = holding(4 * MIB);
     for (let i = 0; i < 3; i++) read(ranged, 1, 3_000);

@@ -6,8 +6,8 @@
  * Records are appended to segments and indexed by a table. With LRU eviction, a range larger than
  * the cache would evict each segment just before reading it. Eviction therefore uses the CLOCK
  * algorithm: a referenced segment is retained, and the records that would replace it are not
- * cached. Most of an oversized range then hits, and a different range takes over the cache on its
- * second read.
+ * cached. The hand passes all referenced segments only once per as many missed bytes as the store
+ * holds, so one list of any size evicts none of them.
  *
  * Invariant: the table contains exactly the records in the segments.
  */
@@ -37,6 +37,7 @@ interface RangeSegment {
 
 export class RangeCache {
   #bytesMax = 0;
+  #dataBytes = 0;
   #count = 0;
   /** Maps a record to its segment number * `SEGMENT_BYTES` + its offset in that segment. */
   readonly #tables = Array.from({ length: TABLES }, () => new Map<RecordId, number>());
@@ -45,15 +46,16 @@ export class RangeCache {
   #last = -1;
   /** The clock hand: the next candidate for eviction. */
   #hand = 0;
-  /** Bytes to skip before the next eviction attempt. */
+  /** Uncompressed bytes to skip before the next eviction attempt. */
   #skipBytes = 0;
 
   get bytes(): number {
     return this.#segments.length * SEGMENT_BYTES + this.#count * TABLE_ENTRY_BYTES;
   }
 
-  /** Sets the size limit and evicts segments that exceed it. */
-  limit(bytes: number): void {
+  /** Sets the size limit and evicts segments that exceed it. `dataBytes` is the size of the store. */
+  limit(bytes: number, dataBytes = 0): void {
+    this.#dataBytes = dataBytes;
     this.#bytesMax = bytes;
     while (this.#segments.length > 0 && this.bytes > bytes) {
       this.#evict(this.#segments.pop() as RangeSegment);
@@ -79,7 +81,7 @@ export class RangeCache {
     if (stored.length >= RECORD_BYTES_MAX) return record;
     const id = recordId(main, sub);
     const table = this.#tableOf(id);
-    if (table.has(id) || !this.#reserve(HEADER_BYTES + stored.length)) return record;
+    if (!this.#reserve(HEADER_BYTES + stored.length, record.length) || table.has(id)) return record;
     const segment = this.#segments[this.#last] as RangeSegment;
     const { bytes, headers, used: at } = segment;
     headers.setUint16(at, stored.length);
@@ -95,21 +97,21 @@ export class RangeCache {
   clear(): void {
     const bytesMax = this.#bytesMax;
     this.limit(0);
+    this.#skipBytes = 0;
     this.#bytesMax = bytesMax;
   }
 
   /** Ensures that `bytes` fit in the current segment. Returns false if they are not admitted. */
-  #reserve(bytes: number): boolean {
+  #reserve(bytes: number, dataBytes: number): boolean {
     const last = this.#segments[this.#last];
     if (last !== undefined && last.used + bytes <= SEGMENT_BYTES) return true;
-    if (this.#skipBytes > 0) {
-      this.#skipBytes -= bytes;
-      return false;
-    }
     const segments = this.#segments;
     const isFull = this.bytes + SEGMENT_BYTES > this.#bytesMax || segments.length === SEGMENTS_MAX;
     if (!isFull) {
       this.#last = segments.length;
+    } else if (this.#skipBytes > 0) {
+      this.#skipBytes -= dataBytes;
+      return false;
     } else {
       if (segments.length === 0) return false;
       const at = this.#hand % segments.length;
@@ -117,7 +119,7 @@ export class RangeCache {
       this.#hand = at + 1;
       if (oldest.isReferenced) {
         oldest.isReferenced = false;
-        this.#skipBytes = SEGMENT_BYTES;
+        this.#skipBytes = Math.max(SEGMENT_BYTES, this.#dataBytes / segments.length);
         return false;
       }
       this.#evict(oldest);

@@ -12,6 +12,7 @@ import {
   assertDefined,
   type DiskFailure,
   type EngineReader,
+  Fifo,
   type Revision,
   type Scheduler,
   yieldToBackground,
@@ -86,8 +87,8 @@ export class RecordStore {
   #scheduled = false;
   #gets = 0;
   #epoch = 0;
-  /** The IDs of the fetches that wait for the engine, in ascending order. */
-  readonly #pending = new Set<number>();
+  /** The fetches that needed the engine, from the oldest that has not finished. */
+  readonly #pending = new Fifo<Pick<Fetch, 'id' | 'left'>>();
 
   constructor(engine: EngineReader, cacheBytesMax: number, ports: RecordStorePorts) {
     this.engine = engine;
@@ -150,12 +151,13 @@ export class RecordStore {
         records[slot] = record;
         continue;
       }
-      if (fetch === null) fetch = { records, isCached, id: this.#beginFetch(), left: 0, done };
+      fetch ??= { records, isCached, id: ++this.lastFetch, left: 0, done };
       fetch.left++;
       this.#queue.push({ revision, slot, fetch });
     }
-    if (fetch === null) done(records);
-    else this.#schedule();
+    if (fetch === null) return done(records);
+    this.#pending.push(fetch);
+    this.#schedule();
   }
 
   /**
@@ -169,9 +171,11 @@ export class RecordStore {
     const records = revisions.map(({ main, sub }) => this.#peekStored(main, sub));
     const missing = revisions.filter((_, slot) => records[slot] === null);
     if (missing.length === 0) return done(records as StoredValue[]);
-    const id = this.#beginFetch();
+    const fetch = { id: ++this.lastFetch, left: missing.length };
+    this.#pending.push(fetch);
     const found = this.#unlessReset('get', (values: readonly (StoredValue | null)[]) => {
-      this.#pending.delete(id);
+      fetch.left = 0;
+      this.#dropFinished();
       let slot = -1;
       for (const [i, revision] of missing.entries()) {
         const record = values[i];
@@ -197,12 +201,11 @@ export class RecordStore {
 
   /** Reports whether all fetches up to this ID have finished. */
   hasFetched(id: number): boolean {
-    return id < (this.#pending.values().next().value ?? Infinity);
+    return id < (this.#pending.peek()?.id ?? Infinity);
   }
 
-  #beginFetch(): number {
-    this.#pending.add(++this.lastFetch);
-    return this.lastFetch;
+  #dropFinished(): void {
+    while (this.#pending.peek()?.left === 0) this.#pending.shift();
   }
 
   opsDone(): void {
@@ -214,9 +217,13 @@ export class RecordStore {
   #resizeRangeCache(): void {
     const used = this.#written.bytes + this.#cache.bytes;
     const free = this.#cacheBytesMax + this.#ports.spareBytes() - used;
-    const data = this.engine.sizeBytes?.().inUse ?? Infinity;
+    const size = this.engine.sizeBytes?.();
+    const data = size?.inUse ?? Infinity;
     this.#fitsUncompressed = data <= free;
-    this.#ranged.limit(Math.min(free, RANGE_CACHE_BYTES_MIN + RANGE_CACHE_DATA_FACTOR * data));
+    this.#ranged.limit(
+      Math.min(free, RANGE_CACHE_BYTES_MIN + RANGE_CACHE_DATA_FACTOR * data),
+      size?.inUse,
+    );
   }
 
   /** Discards all state. Pending fetches never complete. */
@@ -272,7 +279,7 @@ export class RecordStore {
     if (fetch.isCached) this.#cache.put(revision.main, revision.sub, record);
     fetch.records[slot] = record;
     if (--fetch.left > 0) return;
-    this.#pending.delete(fetch.id);
+    this.#dropFinished();
     fetch.done(fetch.records);
   }
 
