@@ -7,7 +7,11 @@
  */
 import { createHistogram } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
 import { messageOf } from '../command.js';
+
+// Otherwise, one overloaded run makes the generator more expensive in all later ones. See `HeapSizer`.
+setFlagsFromString('--no-allocation-site-pretenuring');
 
 export interface LoadShape {
   readonly clients: number;

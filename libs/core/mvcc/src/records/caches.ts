@@ -95,7 +95,7 @@ export class RecordCache {
 const SEGMENT_BYTES_MAX = 256 * 1024;
 /** The minimum number of segments, so that one eviction drops a small share of the cache. */
 const SEGMENTS_MIN = 8;
-const UNREAD_BYTES_MAX = 8 * 1024 * 1024;
+const UNREAD_BYTES_MAX = 4 * 1024 * 1024;
 /** Reads have stopped if this many segments were written without one. */
 const IDLE_SEGMENTS = 8;
 /** Three numbers per record. */

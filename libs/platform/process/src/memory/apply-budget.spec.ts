@@ -1,6 +1,7 @@
 import { HeapSizer } from './apply-budget.js';
 
 const MIB = 2 ** 20;
+const NO_PRETENURING = '--no-allocation-site-pretenuring';
 
 /** Returns a function that reports a heap's sizes in MiB and returns the flags that were set. */
 function newSizer(): (young: number, old: number, external?: number) => string[] {
@@ -20,16 +21,17 @@ describe('HeapSizer', () => {
 
   it('stops the young generation at its budget, and lets it grow again after it shrinks', () => {
     const collected = newSizer();
-    expect(collected(15.7, 10)).toEqual(['--semi-space-growth-factor=1']);
+    expect(collected(15.7, 10)).toEqual(['--semi-space-growth-factor=1', NO_PRETENURING]);
     expect(collected(15.7, 10)).toEqual([]);
     expect(collected(2, 10)).toEqual(['--semi-space-growth-factor=2']);
   });
 
-  it('lets the old generation grow by its budget, or by 30% if that is more', () => {
+  it('lets the old generation grow with the buffers up to its budget, and by at least 30%', () => {
     const collected = newSizer();
-    expect(collected(2, 16, 100)).toEqual(['--heap-growing-percent=400']);
-    expect(collected(2, 16.1, 120)).toEqual([]);
-    expect(collected(2, 128)).toEqual(['--heap-growing-percent=50']);
+    expect(collected(2, 32, 20)).toEqual([NO_PRETENURING, '--heap-growing-percent=50']);
+    expect(collected(2, 16, 100)).toEqual(['--heap-growing-percent=250']);
+    expect(collected(2, 16, 200)).toEqual(['--heap-growing-percent=400']);
+    expect(collected(2, 16.1, 900)).toEqual([]);
     expect(collected(2, 2_000)).toEqual(['--heap-growing-percent=30']);
   });
 });

@@ -43,7 +43,7 @@ function observeCollections(budget: HeapBudget): void {
   new PerformanceObserver(() => {
     const usage = heapUsage();
     sizer?.adjust(usage);
-    if (!isHeapSmall(usage)) trimmer.trimIfDue();
+    if (!isHeapSmall(usage)) trimmer.trimIfDue(usage.externalBytes);
   }).observe({ entryTypes: ['gc'] });
 }
 
@@ -60,6 +60,9 @@ export interface HeapUsage {
 const SMALL_HEAP_BYTES = 48 * 2 ** 20;
 /** A large heap may always grow by this much, which bounds the CPU time of full collections. */
 const GROWTH_PERCENT_MIN = 30;
+/** Within the budget, growth follows the buffers, which hold the caches and the packed key index. */
+const GROWTH_BYTES_MIN = 16 * 2 ** 20;
+const GROWTH_PER_BUFFER_BYTE = 0.4;
 /** V8 reports a capacity without page headers, which is slightly below a power of two. */
 const CAPACITY_TOLERANCE = 0.9;
 
@@ -71,12 +74,17 @@ const CAPACITY_TOLERANCE = 0.9;
  * default, a small heap that handles large values therefore runs several full collections per
  * second, while a large heap grows to four times its live size.
  *
+ * V8 allocates directly in the old generation wherever most objects have survived a collection. After
+ * one burst of queued requests, that applies to all later requests and the buffers that they
+ * reference, so this class disables pretenuring.
+ *
  * Changing a V8 flag invalidates compiled code caches, so nothing changes while the heap is small.
  */
 export class HeapSizer {
   readonly #budget: HeapBudget;
   readonly #setFlag: (flag: string) => void;
   #isYoungFull = false;
+  #isPretenuring = true;
   /** 0 selects V8's own heuristic. */
   #growthPercent = 0;
 
@@ -94,8 +102,13 @@ export class HeapSizer {
       this.#isYoungFull = isYoungFull;
       this.#setFlag(`--semi-space-growth-factor=${isYoungFull ? 1 : 2}`);
     }
+    if (this.#isPretenuring && (isYoungFull || !isHeapSmall(usage))) {
+      this.#isPretenuring = false;
+      this.#setFlag('--no-allocation-site-pretenuring');
+    }
     if (isHeapSmall(usage)) return;
-    const tens = Math.round((10 * oldGenerationGrowthBytes) / oldBytes);
+    const wantedBytes = Math.max(GROWTH_BYTES_MIN, usage.externalBytes * GROWTH_PER_BUFFER_BYTE);
+    const tens = Math.round((10 * Math.min(wantedBytes, oldGenerationGrowthBytes)) / oldBytes);
     const growthPercent = Math.max(GROWTH_PERCENT_MIN, 10 * tens);
     if (growthPercent === this.#growthPercent) return;
     this.#growthPercent = growthPercent;

@@ -4,9 +4,9 @@ let nowMs = 0;
 let busyMs = 0;
 const clock = { monotonicMs: () => nowMs, busyMs: () => busyMs };
 
-function tryAfter(ms: number, trimmer: MallocTrimmer): void {
+function tryAfter(ms: number, trimmer: MallocTrimmer, bufferMib = 100): void {
   nowMs += ms;
-  trimmer.trimIfDue();
+  trimmer.trimIfDue(bufferMib * 2 ** 20);
 }
 
 describe('MallocTrimmer', () => {
@@ -33,6 +33,14 @@ describe('MallocTrimmer', () => {
     expect(trim).not.toHaveBeenCalled();
     busyMs += 1_000;
     tryAfter(5_000, trimmer);
+    expect(trim).toHaveBeenCalledTimes(1);
+  });
+
+  it('trims a busy process that has few buffers', () => {
+    const trim = jest.fn();
+    const trimmer = new MallocTrimmer(clock, () => trim);
+    busyMs += 5_000;
+    tryAfter(5_000, trimmer, 40);
     expect(trim).toHaveBeenCalledTimes(1);
   });
 

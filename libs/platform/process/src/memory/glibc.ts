@@ -5,6 +5,7 @@ import type { Clock } from '@conclave/base';
 const INTERVAL_MS = 5_000;
 /** The largest share of the last interval for which the event loop may have been busy. */
 const UTILIZATION_MAX = 0.25;
+const BUSY_BUFFER_BYTES_MAX = 64 * 2 ** 20;
 
 export interface TrimmerClock extends Pick<Clock, 'monotonicMs'> {
   /** The total time for which the event loop has been busy. */
@@ -19,7 +20,7 @@ export type MallocTrim = (done: () => void) => void;
  *
  * glibc retains freed memory until `malloc_trim` is called. A trim locks each arena for many
  * milliseconds, and much longer if its thread is preempted. The event loop cannot allocate a buffer
- * meanwhile, so a busy process does not trim.
+ * meanwhile, so a busy process trims only if it has few buffers, which keeps the trim short.
  */
 export class MallocTrimmer {
   readonly #clock: TrimmerClock;
@@ -37,11 +38,12 @@ export class MallocTrimmer {
   }
 
   /** Call when memory may have been freed. */
-  trimIfDue(): void {
+  trimIfDue(bufferBytes: number): void {
     const elapsedMs = this.#clock.monotonicMs() - this.#startMs;
     if (elapsedMs < INTERVAL_MS) return;
     const busyMs = this.#clock.busyMs() - this.#startBusyMs;
-    if (busyMs > UTILIZATION_MAX * elapsedMs) return this.#startInterval();
+    const isBusy = busyMs > UTILIZATION_MAX * elapsedMs;
+    if (isBusy && bufferBytes > BUSY_BUFFER_BYTES_MAX) return this.#startInterval();
     this.#startMs = Number.POSITIVE_INFINITY;
     this.#trim ??= this.#load();
     this.#trim?.(() => this.#startInterval());

@@ -29,7 +29,7 @@ export interface MemberBudget extends HeapBudget {
   readonly storeCacheBytes: number;
   /** Memory for the key index. Lists cache their values in the part that the index leaves. */
   readonly spareBytes: number;
-  /** RocksDB's memtables and block cache. */
+  /** RocksDB's memtables. */
   readonly engineBytes: number;
   /** Applied entries that Raft caches for lagging followers. */
   readonly raftCacheBytes: number;
@@ -54,7 +54,7 @@ export function memberBudget(limit: MemoryLimit): MemberBudget {
   return {
     storeCacheBytes: share(limit, 1 / 8, 8, 512),
     spareBytes: share(limit, 1 / 3, 0, 2_048, SPARE_RESERVE_BYTES),
-    engineBytes: share(limit, 1 / 12, 16, 128),
+    engineBytes: share(limit, 1 / 16, 16, 96),
     raftCacheBytes: share(limit, 1 / 96, 2, 32),
     pendingProposalBytes: share(limit, 1 / 6, 16, 256),
     unwrittenStateBytes: share(limit, 1 / 24, 4, 64),

@@ -4,9 +4,12 @@ import { getHeapSpaceStatistics } from 'node:v8';
 
 const V8_OPTIONS = execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' });
 
-test.each(['--semi-space-growth-factor', '--heap-growing-percent'])(
-  'apply-budget.ts: V8 has the flag %s',
-  (flag) => expect(V8_OPTIONS.match(/^ {2}--[\w-]+/gm)).toContain(`  ${flag}`),
+test.each([
+  '--semi-space-growth-factor',
+  '--heap-growing-percent',
+  '--allocation-site-pretenuring',
+])('apply-budget.ts: V8 has the flag %s', (flag) =>
+  expect(V8_OPTIONS.match(/^ {2}--[\w-]+/gm)).toContain(`  ${flag}`),
 );
 
 test('apply-budget.ts: V8 calls the young generation new_space', () => {

@@ -11,7 +11,6 @@ export interface RocksOptions {
   readonly tableBlockSize?: number;
   readonly writeBufferSize?: number;
   readonly maxWriteBufferNumber?: number;
-  /** The block cache has a fixed size of 32 MiB. */
   readonly blockCache?: boolean;
   readonly tableCacheIndexAndFilterBlocks?: boolean;
   readonly enableBlobFiles?: boolean;

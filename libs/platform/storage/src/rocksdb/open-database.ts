@@ -11,27 +11,23 @@ import { repairTornManifest } from './torn-manifest.js';
 import { syncDirectoryLater } from '../files/file-system.js';
 
 const MIB = 1024 * 1024;
-const BLOCK_CACHE_BYTES = 32 * MIB;
 const MEMTABLES = 3;
 
 export interface StateOptions {
-  /**
-   * The memory for RocksDB's memtables and block cache. At least 8 MiB and at most 128 MiB are
-   * used. Below 48 MiB, there is no block cache, and reads rely on the page cache.
-   */
+  /** The memory for RocksDB's memtables. At least 8 MiB and at most 96 MiB are used. */
   readonly memoryBytes?: number;
 }
 
-export function rocksOptions({ memoryBytes = 128 * MIB }: StateOptions): RocksOptions {
-  const bytes = Math.min(Math.max(memoryBytes, 8 * MIB), 128 * MIB);
-  const blockCache = bytes >= 1.5 * BLOCK_CACHE_BYTES;
+export function rocksOptions({ memoryBytes = 96 * MIB }: StateOptions): RocksOptions {
+  const bytes = Math.min(Math.max(memoryBytes, 8 * MIB), 96 * MIB);
   return {
     maxBackgroundJobs: 4,
     avoidFlushDuringShutdown: true,
     tableBlockSize: 8192,
-    blockCache,
-    tableCacheIndexAndFilterBlocks: blockCache,
-    writeBufferSize: Math.floor((bytes - (blockCache ? BLOCK_CACHE_BYTES : 0)) / MEMTABLES),
+    // The store caches records, and the page cache holds the same uncompressed blocks.
+    blockCache: false,
+    tableCacheIndexAndFilterBlocks: false,
+    writeBufferSize: Math.floor(bytes / MEMTABLES),
     maxWriteBufferNumber: MEMTABLES,
     enableBlobFiles: true,
     // Above the size of a Kubernetes lease. Short-lived rows are cheaper to drop from tables.

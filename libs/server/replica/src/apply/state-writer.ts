@@ -7,6 +7,9 @@ import { SpaceReclaim } from '../maintenance/space-reclaim.js';
 /** A batch starts once this many bytes are pending, or this long after the last periodic one. */
 const BATCH_BYTES = 512 * 1024;
 const BATCH_MS = 50;
+/** A flush is due after this share of the state, but not before this share of `flushBytes`. */
+const FLUSH_STATE_SHARE = 1 / 8;
+const FLUSH_SHARE_MIN = 1 / 4;
 
 export interface StateWriterEvents {
   /** Returns the index, at most `wanted`, up to which the log may be cut. */
@@ -23,7 +26,7 @@ export interface StateWriterEvents {
  *
  * One batch is in flight at a time. No request waits for a batch, so small ones are delayed to
  * amortize the fixed cost. A completed batch is not durable, because the engine's WAL is not relied
- * on. The engine is flushed every `flushBytes` or `flushIntervalMs`. The log is cut only up to the
+ * on. The engine is flushed within `flushBytes` or `flushIntervalMs`. The log is cut only up to the
  * index that was written before a completed flush, and only as far as `LogRetention` allows.
  *
  * Invariant: cut <= flushed <= written <= applied. The written index is also in the durable log, which
@@ -82,6 +85,13 @@ export class StateWriter {
     return this.#ports.machine;
   }
 
+  /** Unflushed rows take memory, so a small state, which is cheap to rewrite, is flushed earlier. */
+  get #flushBytes(): number {
+    const { flushBytes } = this.#options;
+    const share = this.#engine.sizeBytes().inUse * FLUSH_STATE_SHARE;
+    return Math.min(flushBytes, Math.max(flushBytes * FLUSH_SHARE_MIN, share));
+  }
+
   /** Starts a batch if enough applied bytes are pending. */
   maybeWriteBatch(): void {
     // Applying pauses at `overlayBytesMax`, and must not wait for the next poll.
@@ -122,7 +132,7 @@ export class StateWriter {
       this.#events.batchDone();
       for (const done of this.#afterBatch.splice(0)) done();
       this.#notifyWritten();
-      if (this.#bytesSinceFlush >= this.#options.flushBytes) this.flush();
+      if (this.#bytesSinceFlush >= this.#flushBytes) this.flush();
       this.#notifyIdle();
     });
   }
