@@ -13,7 +13,8 @@ import type { RangeRows } from './range-rows.js';
 /** A body is a sequence of encoded fields and of ranges, whose rows become KeyValue fields. */
 export type BodyPart = Uint8Array | RangeRows;
 
-const SLICE_BYTES = 512 * 1024;
+/** Just below a power of two, because the decompressor doubles its output buffer. */
+const SLICE_BYTES = 496 * 1024;
 
 interface Slice {
   /** Encoded fields, `keys_only` records, and the tags of rows whose records must be fetched. */

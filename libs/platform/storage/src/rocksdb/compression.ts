@@ -16,7 +16,10 @@ const LEVEL = 1;
 const POOL_VALUES_MAX = 8;
 /** Limits the bytes that are copied in one event-loop iteration. */
 const COMPRESS_STEP_BYTES = 4 * 1024 * 1024;
-const DECOMPRESS_STEP_BYTES = 1024 * 1024;
+/** Just below a power of two, because the addon doubles its output buffer. */
+const DECOMPRESS_STEP_BYTES = 480 * 1024;
+/** The steps of one read that run in parallel. */
+const DECOMPRESS_STEPS_MAX = 3;
 
 /** A sample of random bytes has about 101 distinct values, and one of text fewer than 70. */
 const SAMPLE_BYTES = 128;
@@ -102,14 +105,17 @@ export class Compression {
   async decompress(values: (StoredValue | null)[]): Promise<void> {
     const compressed = values.filter((value) => value instanceof CompressedValue);
     let next = 0;
-    for (const step of splitBySize(compressed, DECOMPRESS_STEP_BYTES)) {
-      const output = await this.join(step);
-      const { buffer } = output;
-      let offset = output.byteOffset;
-      for (const value of step) {
-        next = values.indexOf(value, next);
-        values[next] = new Uint8Array(buffer, offset, value.length);
-        offset += value.length;
+    const steps = [...splitBySize(compressed, DECOMPRESS_STEP_BYTES)];
+    while (steps.length > 0) {
+      const running = steps.splice(0, DECOMPRESS_STEPS_MAX);
+      const outputs = await Promise.all(running.map((step) => this.join(step)));
+      for (const [i, { buffer, byteOffset }] of outputs.entries()) {
+        let offset = byteOffset;
+        for (const value of running[i] as CompressedValue[]) {
+          next = values.indexOf(value, next);
+          values[next] = new Uint8Array(buffer, offset, value.length);
+          offset += value.length;
+        }
       }
     }
   }

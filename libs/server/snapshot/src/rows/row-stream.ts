@@ -195,7 +195,7 @@ export class RowParser {
 }
 
 /** With one, the engine would be idle whenever the consumer is slower for a moment. */
-const SLICES_AHEAD_MAX = 2;
+const SLICES_AHEAD_MAX = 4;
 
 /**
  * Iterates over the rows [lo, hi) of an engine snapshot. It reads slices of about `sliceBytes`

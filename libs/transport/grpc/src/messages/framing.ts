@@ -8,6 +8,10 @@
 import { gunzipSync } from 'node:zlib';
 import { MESSAGE_PREFIX_BYTES, assert } from '@conclave/base';
 
+/** A large buffer grows in few steps: each costs page faults, and unwritten pages cost nothing. */
+const LARGE_BYTES = 1024 * 1024;
+const LARGE_GROWTH = 64;
+
 /** The reason why a stream's messages cannot be read. */
 export type FramingFailure =
   | { readonly type: 'too-large'; readonly length: number; readonly max: number }
@@ -164,7 +168,8 @@ export class MessageReader {
     const needed = this.#bodyBytes + more;
     const body = this.#body;
     if (body !== null && body.length >= needed) return body;
-    const grown = new Uint8Array(Math.min(this.#length, Math.max(4096, needed * 2)));
+    const growth = needed < LARGE_BYTES ? 2 : LARGE_GROWTH;
+    const grown = new Uint8Array(Math.min(this.#length, Math.max(4096, needed * growth)));
     if (body !== null) grown.set(body.subarray(0, this.#bodyBytes));
     this.#body = grown;
     return grown;
