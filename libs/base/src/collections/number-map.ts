@@ -73,6 +73,7 @@ export class NumberMap<T extends object> {
 
   /** Returns a new array, sorted by key. */
   values(): T[] {
+    if (this.size === 0) return [];
     const numbers = this.#numbers.filter((_, at) => this.#values[at] !== null).sort();
     return Array.from(numbers, (number) => this.get(number) as T);
   }

@@ -12,6 +12,7 @@
  * compact revision, as etcd does since 3.5.5. Members compare these hashes to detect corruption.
  */
 import { type Revision, assert } from '@conclave/base';
+import { Slab } from './encoding/record.js';
 import { putMeta, versionRow } from './encoding/rows.js';
 import type { KeyHistory } from './key-index/key-history.js';
 import type { IndexCheckpoint } from './key-index/stored-index.js';
@@ -49,6 +50,7 @@ export class Compactor {
   readonly #state: StoreState;
   readonly #hashQueue: HashQueue;
   readonly #checkpoint: IndexCheckpoint;
+  readonly #keys = new Slab();
   #jobs: Job[] = [];
   #hashes: CompactionHash[] = [];
   #waiters: Waiter[] = [];
@@ -140,7 +142,12 @@ export class Compactor {
   #drop(history: KeyHistory, n: number): void {
     const { index, records, counts } = this.#state;
     for (let i = 0; i < n; i++) {
-      const key = versionRow(history.mainAt(i), history.subAt(i), history.tombstoneAt(i));
+      const key = versionRow(
+        history.mainAt(i),
+        history.subAt(i),
+        history.tombstoneAt(i),
+        this.#keys,
+      );
       records.overlay.addRow({ type: 'delete', key, size: history.sizeAt(i) });
     }
     index.cut(history, n);

@@ -1,4 +1,4 @@
-import { ChunkedMessage, type Revision, assert } from '@conclave/base';
+import { ChunkedMessage, Fifo, type Revision, assert } from '@conclave/base';
 import {
   type HistoryEvent,
   type MvccEvent,
@@ -23,11 +23,13 @@ export interface PreviousWaiter {
 
 export class EncodedEvent {
   readonly event: MvccEvent;
+  /** The pacer's `deliveredBytes` when the read of the previous record began. */
+  readAt: number | null = null;
   #plain: EventEncoding | null = null;
   #full: EventEncoding | null = null;
   /** Undefined until it has been read. */
   #previous: Uint8Array | null | undefined;
-  #waiters: PreviousWaiter[] = [];
+  #waiters: PreviousWaiter[] | null = null;
 
   constructor(event: MvccEvent, previous?: Uint8Array | null) {
     this.event = event;
@@ -66,7 +68,7 @@ export class EncodedEvent {
   /** Notifies `waiter` when the previous record has been read. It must not be known yet. */
   onReady(waiter: PreviousWaiter): void {
     assert(this.#previous === undefined, 'the previous record is not known yet');
-    this.#waiters.push(waiter);
+    (this.#waiters ??= []).push(waiter);
   }
 
   /** Sets the previous record, which is null if it has been compacted. */
@@ -74,8 +76,8 @@ export class EncodedEvent {
     assert(this.#previous === undefined, 'a previous record is set once');
     this.#previous = record;
     const waiters = this.#waiters;
-    this.#waiters = [];
-    for (const waiter of waiters) waiter.previousReady();
+    this.#waiters = null;
+    if (waiters !== null) for (const waiter of waiters) waiter.previousReady();
   }
 }
 
@@ -86,8 +88,8 @@ export class EncodedEvent {
 export class PreviousRecords {
   readonly #store: MvccStore;
   readonly #pacer: ApplyPacer;
-  /** The pacer's `deliveredBytes` at the start of each pending read, oldest first. */
-  readonly #reading = new Map<EncodedEvent, number>();
+  /** The events whose reads did not finish at once, from the oldest that is still pending. */
+  #reading = new Fifo<EncodedEvent>();
   #epoch = 0;
 
   constructor(store: MvccStore, pacer: ApplyPacer) {
@@ -96,18 +98,22 @@ export class PreviousRecords {
   }
 
   get oldestReadAt(): number | undefined {
-    return this.#reading.values().next().value;
+    return this.#reading.peek()?.readAt ?? undefined;
   }
 
   require(encoded: EncodedEvent): void {
-    if (encoded.previousKnown || this.#reading.has(encoded)) return;
-    this.#reading.set(encoded, this.#pacer.deliveredBytes);
+    if (encoded.previousKnown || encoded.readAt !== null) return;
+    encoded.readAt = this.#pacer.deliveredBytes;
     this.#read(encoded);
   }
 
   restart(): void {
     this.#epoch++;
-    for (const encoded of this.#reading.keys()) this.#read(encoded);
+    const reading = this.#reading;
+    this.#reading = new Fifo();
+    for (let encoded = reading.shift(); encoded !== undefined; encoded = reading.shift()) {
+      if (!encoded.previousKnown) this.#read(encoded);
+    }
   }
 
   #read(encoded: EncodedEvent): void {
@@ -115,10 +121,12 @@ export class PreviousRecords {
     assert(previous !== null, 'an event without a previous version needs no read');
     const epoch = this.#epoch;
     this.#store.record(previous, key, (record) => {
-      if (epoch !== this.#epoch || !this.#reading.delete(encoded)) return;
+      if (epoch !== this.#epoch || encoded.previousKnown) return;
       encoded.setPrevious(record);
+      while (this.#reading.peek()?.previousKnown === true) this.#reading.shift();
       this.#pacer.readFinished();
     });
+    if (!encoded.previousKnown) this.#reading.push(encoded);
   }
 }
 

@@ -5,11 +5,13 @@
  * compact revision are rejected, and the response budget evicts a slow reader, so the wait is
  * bounded. When a snapshot replaces the state, every read restarts on the new state.
  */
-import { Fifo, type Revision } from '@conclave/base';
+import { Fifo, NumberMap, type Revision } from '@conclave/base';
 
 export interface ActiveRead {
   /** The oldest revision that must remain readable. */
   readonly floor: Revision;
+  /** Set by `ActiveReads`. */
+  readId?: number;
   /** Starts or restarts the read. Earlier results are discarded and earlier callbacks never run. */
   restart(): void;
   /** The state was discarded. A read that cannot restart must remove itself. */
@@ -19,18 +21,19 @@ export interface ActiveRead {
 }
 
 export class ActiveReads {
-  readonly #reads = new Set<ActiveRead>();
+  readonly #reads = new NumberMap<ActiveRead>();
+  #lastId = 0;
   /** The reads that depend on a client's speed, and for which a compaction is waiting. */
   readonly #delaying = new Set<ActiveRead>();
   #resume: (() => void) | null = null;
   #retention: ActiveRead | null = null;
 
   add(read: ActiveRead): void {
-    this.#reads.add(read);
+    this.#reads.set((read.readId ??= ++this.#lastId), read);
   }
 
   remove(read: ActiveRead): void {
-    this.#reads.delete(read);
+    this.#reads.delete(read.readId ?? 0);
     if (this.#delaying.size > 0 && this.#delaying.delete(read)) this.#notify();
   }
 
@@ -51,7 +54,7 @@ export class ActiveReads {
   /** Reports whether physical compaction at `revision` is safe for every active read. */
   allow(revision: Revision): boolean {
     let isAllowed = true;
-    for (const read of this.#reads) {
+    for (const read of this.#reads.values()) {
       if (read.floor >= revision) continue;
       isAllowed = false;
       if (read.delaysCompaction === undefined) continue;
@@ -69,13 +72,13 @@ export class ActiveReads {
 
   suspendAll(): void {
     this.retain(Infinity);
-    for (const read of [...this.#reads]) read.suspend?.();
+    for (const read of this.#reads.values()) read.suspend?.();
     this.#delaying.clear();
     this.#notify();
   }
 
   restartAll(): void {
-    const reads = [...this.#reads];
+    const reads = this.#reads.values();
     this.#reads.clear();
     for (const read of reads) read.restart();
   }

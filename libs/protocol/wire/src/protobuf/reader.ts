@@ -109,6 +109,8 @@ export class Reader {
     this.#varint();
     const low = this.#low >>> 0;
     const high = this.#high | 0;
+    // Floating-point arithmetic would make V8 box this field in every later message of the type.
+    if (high === 0 && low < 2 ** 31) return low | 0;
     if (high >= 0) return high > SAFE_HIGH ? Number.MAX_SAFE_INTEGER : high * TWO_32 + low;
     if (high < -SAFE_HIGH - 1 || (high === -SAFE_HIGH - 1 && low === 0)) {
       return Number.MIN_SAFE_INTEGER;

@@ -45,6 +45,14 @@ describe('ProposalTable', () => {
     expect(results).toEqual([{ ok: true, result: OK, term: 3 }]);
   });
 
+  test('ignores an entry of another member whose request ID has the same counter', () => {
+    const table = new ProposalTable(PROPOSAL_BYTES_MAX);
+    const results: ProposalResult[] = [];
+    table.add(pending((1n << 48n) | 5n, results));
+    table.applied(entry(7, 3), (2n << 48n) | 5n, OK, 3);
+    expect([results, table.size]).toEqual([[], 1]);
+  });
+
   test('fails a proposal at its deadline with the given code', () => {
     const table = new ProposalTable(PROPOSAL_BYTES_MAX);
     const results: ProposalResult[] = [];

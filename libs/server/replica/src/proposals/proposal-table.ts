@@ -1,4 +1,12 @@
-import { type Index, type Term, type TraceSpan, assert, assertEq, assertLt } from '@conclave/base';
+import {
+  type Index,
+  NumberMap,
+  type Term,
+  type TraceSpan,
+  assert,
+  assertEq,
+  assertLt,
+} from '@conclave/base';
 import type { ApplyResult } from '@conclave/statemachine';
 import type { Entry, EntryType } from '@conclave/wire';
 import { type GroupDone, NO_ORIGIN, type RequestOrigin, type ReplicaErrorCode } from '../types.js';
@@ -67,6 +75,9 @@ class ProposalRing<T extends { readonly index: Index }> {
 /** Maximum pending proposals. Further ones are rejected before they reach Raft. */
 const PROPOSALS_MAX = 65_536;
 
+/** The low bits of a request ID, which are unique among the pending proposals of one member. */
+const keyOf = (requestId: bigint): number => Number(BigInt.asUintN(48, requestId));
+
 export interface PendingProposal {
   readonly requestId: bigint;
   readonly type: EntryType;
@@ -102,7 +113,7 @@ export interface PendingProposal {
  */
 export class ProposalTable {
   readonly #byIndex = new ProposalRing<PendingProposal>(2 * PROPOSALS_MAX);
-  readonly #byRequestId = new Map<bigint, PendingProposal>();
+  readonly #byRequestId = new NumberMap<PendingProposal>();
   readonly #bytesMax: number;
   #bytes = 0;
 
@@ -151,7 +162,8 @@ export class ProposalTable {
       assertEq(local.data.length, entry.data.length, 'ProposalTable: a local entry is unchanged');
       proposal = local;
     } else if (this.#byRequestId.size > 0 && requestId !== 0n) {
-      proposal = this.#byRequestId.get(requestId);
+      const found = this.#byRequestId.get(keyOf(requestId));
+      if (found?.requestId === requestId) proposal = found;
     }
     if (proposal === undefined) return NO_ORIGIN;
     this.#remove(proposal);
@@ -168,11 +180,9 @@ export class ProposalTable {
 
   #put(proposal: PendingProposal): void {
     if (proposal.index === 0) {
-      assert(
-        !this.#byRequestId.has(proposal.requestId),
-        'ProposalTable: a request id is used once',
-      );
-      this.#byRequestId.set(proposal.requestId, proposal);
+      const key = keyOf(proposal.requestId);
+      assert(!this.#byRequestId.has(key), 'ProposalTable: a request id is used once');
+      this.#byRequestId.set(key, proposal);
       return;
     }
     const displaced = this.#byIndex.set(proposal);
@@ -191,7 +201,7 @@ export class ProposalTable {
   /** Returns false if the proposal is not in the table. */
   #take(proposal: PendingProposal): boolean {
     const { index, requestId } = proposal;
-    if (index === 0) return this.#byRequestId.delete(requestId);
+    if (index === 0) return this.#byRequestId.delete(keyOf(requestId));
     return this.#byIndex.delete(proposal);
   }
 
@@ -213,10 +223,7 @@ export class ProposalTable {
 
   /** Fails the proposals that are past their deadline, with the code that `codeOf` returns. */
   expire(nowMs: number, codeOf: (proposal: PendingProposal) => ReplicaErrorCode): void {
-    for (const proposal of this.#byIndex.all()) {
-      if (proposal.deadlineMs <= nowMs) this.fail(proposal, codeOf(proposal));
-    }
-    for (const proposal of this.#byRequestId.values()) {
+    for (const proposal of this.#all()) {
       if (proposal.deadlineMs <= nowMs) this.fail(proposal, codeOf(proposal));
     }
   }

@@ -1,5 +1,4 @@
-import { BoundedQueue } from '@conclave/base';
-import type { Index, Probe, TraceSpan } from '@conclave/base';
+import { BoundedQueue, type Index, NumberMap, type Probe, type TraceSpan } from '@conclave/base';
 import type { ReadRound, LatencyTimeline } from '../telemetry/timeline.js';
 import type { Cancel, ReplicaErrorCode } from '../types.js';
 
@@ -48,7 +47,7 @@ export interface ReadPorts {
 export class ReadQueue {
   readonly #ports: ReadPorts;
   #queued: PendingRead[] = [];
-  readonly #batches = new Map<number, ReadBatch>();
+  readonly #batches = new NumberMap<ReadBatch>();
   readonly #confirmed = new BoundedQueue<ConfirmedBatch>(BATCHES_MAX * 1_024);
   #context = 0;
   #size = 0;
@@ -135,7 +134,7 @@ export class ReadQueue {
 
   /** Retries the batches that were waiting for a leader. */
   leaderKnown(nowMs: number): void {
-    for (const batch of [...this.#batches.values()]) {
+    for (const batch of this.#batches.values()) {
       if (batch.requested) continue;
       this.#batches.delete(batch.context);
       this.#request(batch, nowMs);
@@ -144,7 +143,7 @@ export class ReadQueue {
 
   /** Retries slow batches with new contexts, and fails the reads that are past their deadline. */
   poll(nowMs: number): void {
-    for (const batch of [...this.#batches.values()]) {
+    for (const batch of this.#batches.values()) {
       if (this.#expire(batch.reads, nowMs) > 0) {
         const text =
           'timed out waiting for read index response (local node might have slow network)';
@@ -179,7 +178,7 @@ export class ReadQueue {
     const gathered = this.#queued;
     this.#queued = [];
     this.#finish(gathered, error);
-    for (const batch of [...this.#batches.values()]) this.#finish(batch.reads, error);
+    for (const batch of this.#batches.values()) this.#finish(batch.reads, error);
     this.#batches.clear();
     for (let e = this.#confirmed.shift(); e; e = this.#confirmed.shift()) {
       this.#finish(e.reads, error);

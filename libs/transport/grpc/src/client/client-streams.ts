@@ -2,7 +2,7 @@
  * The calls of one client connection: queues them until a stream is available, dispatches the
  * server's frames to them, and enforces flow control.
  */
-import { Status } from '@conclave/base';
+import { NumberMap, Status } from '@conclave/base';
 
 import { type ControlQueue, InboundWindow } from '../http2/control-queue.js';
 import type { DeadlineWheel } from '../deadlines.js';
@@ -74,7 +74,7 @@ export class ClientStreams implements ClientCallHost, StreamEvents<ResponseField
   readonly #url: string;
   readonly #owner: ClientStreamOwner;
   readonly #control: ControlQueue;
-  readonly #calls = new Map<number, Http2ClientCall>();
+  readonly #calls = new NumberMap<Http2ClientCall>();
   /** The calls that have no stream yet, in order. */
   readonly #waiting = new Set<Http2ClientCall>();
   readonly #encoder: RequestEncoder;
@@ -131,9 +131,7 @@ export class ClientStreams implements ClientCallHost, StreamEvents<ResponseField
 
   /** Hands back the calls that a GOAWAY with this last stream ID leaves unprocessed. */
   retryAbove(lastId: number, reason: string): void {
-    const unseen = [...this.#calls.values()].filter(
-      (call) => call.id > lastId || !call.areHeadersSent,
-    );
+    const unseen = this.#calls.values().filter((call) => call.id > lastId || !call.areHeadersSent);
     for (const call of unseen) this.#calls.delete(call.id);
     this.#retryUnprocessed(unseen, reason);
   }
