@@ -9,7 +9,7 @@ const BATCH_BYTES = 512 * 1024;
 const BATCH_MS = 50;
 /** A flush is due after this share of the state, but not before this share of `flushBytes`. */
 const FLUSH_STATE_SHARE = 1 / 8;
-const FLUSH_SHARE_MIN = 1 / 4;
+const FLUSH_SHARE_MIN = 1 / 2;
 
 export interface StateWriterEvents {
   /** Returns the index, at most `wanted`, up to which the log may be cut. */

@@ -57,9 +57,11 @@ export class PhysicalCompaction {
       return;
     }
     const stepMs = clock.monotonicMs();
+    const dropped = machine.store.droppedVersions;
     const more = machine.store.compactionStep();
     const pauseMs = clock.monotonicMs() - stepMs;
-    this.#ports.writer.writeBatch();
+    // A step that only waited for the hash would otherwise start a tiny batch in every iteration.
+    if (!more || machine.store.droppedVersions > dropped) this.#ports.writer.writeBatch();
     if (this.#steps > 0) {
       probe.observe('etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds', pauseMs);
     }
