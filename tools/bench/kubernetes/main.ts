@@ -58,11 +58,14 @@ function settingsOf(options: Options<typeof FLAGS>) {
   const scaled = profile.steps.map((step) => Math.ceil((step * pods) / profile.pods));
   const steps = options.steps === '' ? scaled : options.steps.split(',').map(Number);
   if (!steps.every((n, i) => Number.isInteger(n) && n > (steps[i - 1] ?? 0) && n < pods)) {
-    throw new UsageError(`--steps must be ascending integers below ${pods}, got ${steps.join()}`);
+    throw new UsageError(
+      `--steps must be ascending integers below ${pods}, got ${options.steps || steps.join()}`,
+    );
   }
-  if (options.only !== '' && (options.only !== 'etcd' || options.peer === '')) {
-    throw new UsageError(`--only must be etcd and requires --peer, got ${options.only}`);
+  if (options.only !== '' && options.only !== 'etcd') {
+    throw new UsageError(`--only must be etcd, got ${options.only}`);
   }
+  if (options.only !== '' && options.peer === '') throw new UsageError('--only requires --peer');
   return {
     ...options,
     pods,
