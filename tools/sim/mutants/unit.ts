@@ -43,8 +43,9 @@ export const UNIT: Mutant[] = [
     id: '204',
     what: 'the changes of a transaction are hashed in key order',
     ...HASH,
-    find: 'if (sub > this.#subMax) this.#subMax = sub;',
-    replace: '',
+    file: 'libs/core/mvcc/src/read/checksum-table.ts',
+    find: 'for (const column of this.#revision) {',
+    replace: 'for (const column of this.#revision.slice(2)) {',
   },
   {
     id: '210',

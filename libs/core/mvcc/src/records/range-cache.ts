@@ -6,8 +6,8 @@
  * Records are appended to segments and indexed by a table. With LRU eviction, a range larger than
  * the cache would evict each segment just before reading it. Eviction therefore uses the CLOCK
  * algorithm: a referenced segment is retained, and the records that would replace it are not
- * cached. The hand passes all referenced segments only once per as many missed bytes as the store
- * holds, so one list of any size evicts none of them.
+ * cached. A full turn of the hand takes as many missed bytes as the store holds, so one list of any
+ * size evicts no referenced segment.
  *
  * Invariant: the table contains exactly the records in the segments.
  */
@@ -102,7 +102,7 @@ export class RangeCache {
   }
 
   /** Ensures that `bytes` fit in the current segment. Returns false if they are not admitted. */
-  #reserve(bytes: number, dataBytes: number): boolean {
+  #reserve(bytes: number, uncompressedBytes: number): boolean {
     const last = this.#segments[this.#last];
     if (last !== undefined && last.used + bytes <= SEGMENT_BYTES) return true;
     const segments = this.#segments;
@@ -110,7 +110,7 @@ export class RangeCache {
     if (!isFull) {
       this.#last = segments.length;
     } else if (this.#skipBytes > 0) {
-      this.#skipBytes -= dataBytes;
+      this.#skipBytes -= uncompressedBytes;
       return false;
     } else {
       if (segments.length === 0) return false;
