@@ -29,3 +29,13 @@ test('behaves like a Map under random insertions and deletions', () => {
   }
   expect([ours.size, ours.values()]).toEqual([0, []]);
 });
+
+test('add never reuses a key, so values stay in insertion order', () => {
+  const map = new NumberMap<{ name: string }>();
+  const first = map.add({ name: 'a' });
+  map.add({ name: 'b' });
+  map.delete(first);
+  map.add({ name: 'c' });
+  expect(map.delete(first)).toBe(false);
+  expect(map.values()).toEqual([{ name: 'b' }, { name: 'c' }]);
+});

@@ -26,6 +26,7 @@ export class NumberMap<T extends object> {
   #values: (T | null)[] = new Array<null>(SLOTS_MIN).fill(null);
   /** Reduces a 32-bit hash to a slot index. */
   #shift = 32 - Math.log2(SLOTS_MIN);
+  #lastAdded = 0;
 
   has(number: number): boolean {
     return this.#values[this.#find(number)] !== null;
@@ -42,6 +43,12 @@ export class NumberMap<T extends object> {
     this.#numbers[at] = number;
     this.#values[at] = value;
     if (isNew && ++this.size * 2 > this.#values.length) this.#resize(this.#values.length * 2);
+  }
+
+  /** Stores a value under the next key of the sequence 1, 2, 3, and returns that key. */
+  add(value: T): number {
+    this.set(++this.#lastAdded, value);
+    return this.#lastAdded;
   }
 
   /** Returns false if the key was not present. */

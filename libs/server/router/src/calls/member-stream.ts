@@ -40,6 +40,8 @@ export interface StreamRoute {
 
 interface OpenStream {
   readonly entry: LinkEntry;
+  /** The key in `entry.users`. */
+  readonly userKey: number;
   /** Null until `Channel.open` returns. */
   call: ClientCall | null;
 }
@@ -90,11 +92,10 @@ export class MemberStream implements LinkUser, LinkWaiter {
   }
 
   #connect(entry: LinkEntry): void {
-    const stream: OpenStream = { entry, call: null };
+    const stream: OpenStream = { entry, userKey: entry.users.add(this), call: null };
     this.#stream = stream;
     this.#lastLink = entry.linkId;
     this.isFull = false;
-    entry.users.add(this);
     // Events of an earlier stream are dropped. A closed channel ends this one before `open` returns.
     stream.call = entry.channel.open(this.#route.method, this.#route.metadata, null, {
       message: (bytes) => {
@@ -161,7 +162,7 @@ export class MemberStream implements LinkUser, LinkWaiter {
   #detach(): ClientCall | null {
     const stream = this.#stream;
     this.#stream = null;
-    stream?.entry.users.delete(this);
+    stream?.entry.users.delete(stream.userKey);
     return stream?.call ?? null;
   }
 }

@@ -17,6 +17,7 @@ import {
   type EndOrigin,
   ChunkedMessage,
   type Metadata,
+  type NumberMap,
   SEQUENCE_BELOW_MARK,
   SESSION_UNKNOWN,
   Status,
@@ -70,8 +71,9 @@ export abstract class RetryingCall
   #request: Uint8Array | null = null;
   #phase: Phase = 'request';
   #attempt: Attempt | null = null;
-  /** The set in which the current attempt registered this call. */
-  #users: Set<LinkUser> | null = null;
+  /** The table in which the current attempt registered this call, and its key there. */
+  #users: NumberMap<LinkUser> | null = null;
+  #userKey = 0;
   #slot: SessionSlot | null = null;
   #delay: Timer | null = null;
   #attempts = 0;
@@ -236,7 +238,7 @@ export abstract class RetryingCall
     this.#attempt = attempt;
     this.#phase = 'running';
     this.#users = users;
-    users.add(this);
+    this.#userKey = users.add(this);
     attempt.begin(this.#rule.shape === 'unary');
   }
 
@@ -420,7 +422,7 @@ export abstract class RetryingCall
     if (attempt === null || attempt.owner === null) return;
     attempt.owner = null;
     attempt.span?.end(cancel ? 'left' : '');
-    this.#users?.delete(this);
+    this.#users?.delete(this.#userKey);
     if (cancel) attempt.cancel();
   }
 

@@ -1,5 +1,11 @@
 /** The router's state for one link to a member. */
-import { type Channel, type ClientCallEvents, EMPTY_BYTES, EMPTY_METADATA } from '@conclave/base';
+import {
+  type Channel,
+  type ClientCallEvents,
+  EMPTY_BYTES,
+  EMPTY_METADATA,
+  NumberMap,
+} from '@conclave/base';
 import { ANONYMOUS_READ } from '../calls/methods.js';
 import type { RouterOptions } from '../options.js';
 
@@ -31,7 +37,7 @@ export interface LinkEntry extends MemberLink {
   /** When the reports last agreed with `isSlow`. */
   slowConfirmedMs: number;
   /** The calls on this link, except for the balanced reads in `reads`. */
-  readonly users: Set<LinkUser>;
+  readonly users: NumberMap<LinkUser>;
   readonly reads: MemberReads;
 }
 
@@ -39,7 +45,7 @@ export interface LinkEntry extends MemberLink {
 export class ReadBatch {
   readonly entry: LinkEntry;
   /** The reads that are still pending. */
-  readonly users = new Set<LinkUser>();
+  readonly users = new NumberMap<LinkUser>();
 
   constructor(entry: LinkEntry) {
     this.entry = entry;

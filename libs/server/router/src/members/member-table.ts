@@ -9,7 +9,7 @@
  * If this process's event loop stalls, the duration of the stall is added to every timestamp, so
  * that it does not count as silence.
  */
-import { assert, isComparableDisk, isMuchSlowerDisk } from '@conclave/base';
+import { NumberMap, assert, isComparableDisk, isMuchSlowerDisk } from '@conclave/base';
 import type { LinkMember, MembersFrame, MethodTarget } from '@conclave/wire';
 import type { RouterOptions } from '../options.js';
 import { type LinkEntry, type LinkUser, type MemberLink, MemberReads } from './member-link.js';
@@ -61,7 +61,7 @@ export class MemberTable {
       diskLatencyMs: 0,
       isSlow: false,
       slowConfirmedMs: nowMs,
-      users: new Set(),
+      users: new NumberMap(),
       reads: new MemberReads(),
     });
     this.#noLinkSinceMs = -1;
@@ -136,8 +136,8 @@ export class MemberTable {
       // Writes and keepalives stay with a slow leader, which soon transfers leadership.
       const isSlowFollower = e.isSlow && e.leaderId !== e.memberId;
       if (!isSlowFollower && !this.isSuspect(e, nowMs)) continue;
-      for (const user of e.users) out.push(user);
-      for (const { users } of e.reads.batches) for (const user of users) out.push(user);
+      for (const user of e.users.values()) out.push(user);
+      for (const { users } of e.reads.batches) for (const user of users.values()) out.push(user);
     }
     return out;
   }

@@ -89,7 +89,7 @@ export class ReadBalancer {
       // If the leader is stalled too, an election may be in progress, and the followers will learn
       // its result.
       if (!this.#isStuck(entry) || leader === null || leader.reads.isStalled) continue;
-      for (const { users } of reads.batches) for (const user of [...users]) user.reconsider();
+      for (const { users } of reads.batches) for (const user of users.values()) user.reconsider();
     }
   }
 }
