@@ -1,13 +1,13 @@
 import { HeapSizer } from './apply-budget.js';
 
 const MIB = 2 ** 20;
+const BUDGET = { youngGenerationBytes: 16 * MIB, oldGenerationGrowthBytes: 64 * MIB };
 const NO_PRETENURING = '--no-allocation-site-pretenuring';
 
 /** Returns a function that reports a heap's sizes in MiB and returns the flags that were set. */
 function newSizer(): (young: number, old: number, external?: number) => string[] {
   const flags: string[] = [];
-  const budget = { youngGenerationBytes: 16 * MIB, oldGenerationGrowthBytes: 64 * MIB };
-  const sizer = new HeapSizer(budget, (flag) => flags.push(flag));
+  const sizer = new HeapSizer(BUDGET, (flag) => flags.push(flag));
   return (young, old, external = 0) => {
     sizer.adjust({ youngBytes: young * MIB, oldBytes: old * MIB, externalBytes: external * MIB });
     return flags.splice(0);
@@ -21,9 +21,26 @@ describe('HeapSizer', () => {
 
   it('stops the young generation at its budget, and lets it grow again after it shrinks', () => {
     const collected = newSizer();
-    expect(collected(15.7, 10)).toEqual(['--semi-space-growth-factor=1', NO_PRETENURING]);
+    expect(collected(15.7, 10)).toEqual([
+      '--semi-space-growth-factor=1',
+      NO_PRETENURING,
+      '--heap-growing-percent=160',
+    ]);
     expect(collected(15.7, 10)).toEqual([]);
     expect(collected(2, 10)).toEqual(['--semi-space-growth-factor=2']);
+  });
+
+  it('raises the growth while full collections displace scavenges, and lowers it afterwards', () => {
+    let flag = '';
+    const sizer = new HeapSizer(BUDGET, (set) => (flag = set));
+    const percentAfter = (scavenges: number): number => {
+      for (let i = 0; i < scavenges; i++) sizer.scavenged();
+      sizer.fullyCollected();
+      sizer.adjust({ youngBytes: 16 * MIB, oldBytes: 16 * MIB, externalBytes: 0 });
+      return Number(flag.split('=')[1]);
+    };
+    expect([0, 4, 3, 0, 0].map(percentAfter)).toEqual([100, 100, 200, 400, 400]);
+    expect([16, 17, 17, 17].map(percentAfter)).toEqual([400, 200, 100, 100]);
   });
 
   it('lets the old generation grow with the buffers up to its budget, and by at least 30%', () => {

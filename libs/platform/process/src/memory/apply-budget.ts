@@ -1,5 +1,11 @@
 /** Applies the process-wide parts of a memory budget, and logs the budget. */
-import { PerformanceObserver, performance } from 'node:perf_hooks';
+import { totalmem } from 'node:os';
+import {
+  type NodeGCPerformanceDetail,
+  PerformanceObserver,
+  constants,
+  performance,
+} from 'node:perf_hooks';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import * as v8 from 'node:v8';
 import type { Probe } from '@conclave/base';
@@ -20,6 +26,12 @@ export function applyMemoryBudget(
     if (limit.bytes < SMALL_LIMIT_BYTES) fixMmapThreshold();
   }
   observeCollections(budget);
+  if (limit.bytes > totalmem()) {
+    probe.log('warn', "--memory-limit exceeds the machine's memory; the caches may exhaust it", {
+      'limit-bytes': limit.bytes,
+      'machine-bytes': totalmem(),
+    });
+  }
   const sizes = Object.entries(budget).map(([name, bytes]: [string, number]) => {
     return [name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`), bytes] as const;
   });
@@ -40,7 +52,12 @@ function observeCollections(budget: HeapBudget): void {
     ...SYSTEM_CLOCK,
     busyMs: () => performance.eventLoopUtilization().active,
   });
-  new PerformanceObserver(() => {
+  new PerformanceObserver((list) => {
+    for (const entry of list.getEntries()) {
+      const { kind } = (entry as unknown as { detail: NodeGCPerformanceDetail }).detail;
+      if (kind === constants.NODE_PERFORMANCE_GC_MINOR) sizer?.scavenged();
+      else if (kind === constants.NODE_PERFORMANCE_GC_MAJOR) sizer?.fullyCollected();
+    }
     const usage = heapUsage();
     sizer?.adjust(usage);
     if (!isHeapSmall(usage)) trimmer.trimIfDue(usage.externalBytes);
@@ -63,6 +80,9 @@ const GROWTH_PERCENT_MIN = 30;
 /** Within the budget, growth follows the buffers, which hold the caches and the packed key index. */
 const GROWTH_BYTES_MIN = 16 * 2 ** 20;
 const GROWTH_PER_BUFFER_BYTE = 0.4;
+/** Outside this range of scavenges per full collection, the minimum growth doubles or halves. */
+const SCAVENGES_MIN = 4;
+const SCAVENGES_MAX = 16;
 /** V8 reports a capacity without page headers, which is slightly below a power of two. */
 const CAPACITY_TOLERANCE = 0.9;
 
@@ -72,7 +92,9 @@ const CAPACITY_TOLERANCE = 0.9;
  * V8 reads its size limits only when the process starts, but it reads its growth rates at every
  * collection, so this class adjusts those. V8 counts new buffers as old-generation growth. By
  * default, a small heap that handles large values therefore runs several full collections per
- * second, while a large heap grows to four times its live size.
+ * second, while a large heap grows to four times its live size. Growth therefore follows the
+ * retained buffers, and rises if short-lived buffers trigger full collections before scavenges can
+ * free them.
  *
  * V8 allocates directly in the old generation wherever most objects have survived a collection. After
  * one burst of queued requests, that applies to all later requests and the buffers that they
@@ -87,10 +109,28 @@ export class HeapSizer {
   #isPretenuring = true;
   /** 0 selects V8's own heuristic. */
   #growthPercent = 0;
+  #growthBytesMin = GROWTH_BYTES_MIN;
+  /** Since the last full collection. */
+  #scavenges = 0;
 
   constructor(budget: HeapBudget, setFlag: (flag: string) => void) {
     this.#budget = budget;
     this.#setFlag = setFlag;
+  }
+
+  scavenged(): void {
+    this.#scavenges++;
+  }
+
+  fullyCollected(): void {
+    const bytes = this.#growthBytesMin;
+    // The young generation is small on an idle server, which V8 also collects repeatedly.
+    if (!this.#isYoungFull || this.#scavenges > SCAVENGES_MAX) {
+      this.#growthBytesMin = Math.max(GROWTH_BYTES_MIN, bytes / 2);
+    } else if (this.#scavenges < SCAVENGES_MIN) {
+      this.#growthBytesMin = Math.min(this.#budget.oldGenerationGrowthBytes, 2 * bytes);
+    }
+    this.#scavenges = 0;
   }
 
   /** Call after each collection. */
@@ -102,12 +142,15 @@ export class HeapSizer {
       this.#isYoungFull = isYoungFull;
       this.#setFlag(`--semi-space-growth-factor=${isYoungFull ? 1 : 2}`);
     }
-    if (this.#isPretenuring && (isYoungFull || !isHeapSmall(usage))) {
+    if (!isYoungFull && isHeapSmall(usage)) return;
+    if (this.#isPretenuring) {
       this.#isPretenuring = false;
       this.#setFlag('--no-allocation-site-pretenuring');
     }
-    if (isHeapSmall(usage)) return;
-    const wantedBytes = Math.max(GROWTH_BYTES_MIN, usage.externalBytes * GROWTH_PER_BUFFER_BYTE);
+    const wantedBytes = Math.max(
+      this.#growthBytesMin,
+      usage.externalBytes * GROWTH_PER_BUFFER_BYTE,
+    );
     const tens = Math.round((10 * Math.min(wantedBytes, oldGenerationGrowthBytes)) / oldBytes);
     const growthPercent = Math.max(GROWTH_PERCENT_MIN, 10 * tens);
     if (growthPercent === this.#growthPercent) return;
