@@ -242,6 +242,15 @@ describe('the data directory', () => {
     );
   });
 
+  test('the member subdirectory is rejected as a data directory, and stays unchanged', async () => {
+    const dir = join(copy('nested'), 'member');
+    const names = readdirSync(dir);
+    const { code, msg } = await refusal(dir);
+    expect(code).toBe(1);
+    expect(msg).toContain(`${dir} is the "member" subdirectory of a data directory`);
+    expect(readdirSync(dir)).toEqual(names);
+  });
+
   test('the data of another member is rejected', async () => {
     const dir = copy('other');
     const initial = ['--initial-cluster', `m=${peerUrl(1)},n=${peerUrl(0)}`];

@@ -210,6 +210,16 @@ describe('flags', () => {
       'expected IP in URL for binding (http://example.com:1)',
     ],
     [
+      ['--listen-peer-urls', 'http://localhost:2379'],
+      1,
+      '--listen-peer-urls and --listen-client-urls both use localhost:2379',
+    ],
+    [
+      ['--listen-client-http-urls', 'unix://a:0', '--listen-metrics-urls', 'unix://a:0'],
+      1,
+      '--listen-client-http-urls and --listen-metrics-urls both use a:0',
+    ],
+    [
       ['--election-timeout', '200'],
       1,
       '--election-timeout[200ms] should be at least as 5 times as --heartbeat-interval[100ms]',

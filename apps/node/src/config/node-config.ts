@@ -243,14 +243,7 @@ function checkConfig(read: NodeFlags, config: NodeConfig, errors: string[]): voi
   if (read.isSet('listen-client-urls') && !read.isSet('advertise-client-urls')) {
     errors.push('--advertise-client-urls is required when --listen-client-urls is set explicitly');
   }
-  const { listenPeerURLs, listenClientURLs, listenClientHttpURLs } = config;
-  for (const url of [...listenPeerURLs, ...listenClientURLs, ...listenClientHttpURLs]) {
-    const host = /^\w+:\/\/(\[[^\]]*\]|[^:/]*)/.exec(url)?.[1] ?? '';
-    const isAddress = /^[\d.]+$/.test(host) || host.startsWith('[') || host === '';
-    if (!url.startsWith('unix') && !isAddress && host !== 'localhost') {
-      errors.push(`expected IP in URL for binding (${url})`);
-    }
-  }
+  checkListenUrls(config, errors);
   if (config.leaderPriority > LEADER_PRIORITY_MAX) {
     errors.push(
       `--leader-priority must be at most ${LEADER_PRIORITY_MAX}, got ${config.leaderPriority}`,
@@ -277,6 +270,33 @@ function checkConfig(read: NodeFlags, config: NodeConfig, errors: string[]): voi
     errors.push('--scrub-interval must not be negative; use 0 to disable the scrub');
   if (config.logSegmentBytes < 65_536) errors.push('--log-segment-bytes must be at least 65536');
   checkBackupConfig(config, errors);
+}
+
+function checkListenUrls(config: NodeConfig, errors: string[]): void {
+  const urlsByFlag = {
+    '--listen-peer-urls': config.listenPeerURLs,
+    '--listen-client-urls': config.listenClientURLs,
+    '--listen-client-http-urls': config.listenClientHttpURLs,
+    '--listen-metrics-urls': config.listenMetricsURLs,
+  };
+  const flagByAddress = new Map<string, string>();
+  for (const [flag, urls] of Object.entries(urlsByFlag)) {
+    for (const url of urls) {
+      const address = url.replace(/^\w+:\/\//, '');
+      const isSocketFile = url.startsWith('unix');
+      const isIp = /^(\[|([\d.]*|localhost)([:/]|$))/.test(address);
+      if (!isSocketFile && !isIp && flag !== '--listen-metrics-urls') {
+        errors.push(`expected IP in URL for binding (${url})`);
+      }
+      // With port 0, the operating system chooses a different port for each listener.
+      if (!isSocketFile && address.endsWith(':0')) continue;
+      const other = flagByAddress.get(address) ?? flag;
+      if (other !== flag) {
+        errors.push(`${other} and ${flag} both use ${address}; give each its own address`);
+      }
+      flagByAddress.set(address, flag);
+    }
+  }
 }
 
 function checkBackupConfig(config: NodeConfig, errors: string[]): void {

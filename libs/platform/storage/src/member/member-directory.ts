@@ -139,6 +139,7 @@ export class MemberDirectory implements DataDirectory {
     recover?: (directory: MixedDirectory) => Promise<void>,
   ): Promise<MemberDirectory> {
     const directory = path.resolve(dataDirectory);
+    rejectNestedDirectory(directory);
     const warnings = makeDataDirectory(directory);
     const member = path.join(directory, 'member');
     rejectUnfinishedRestore(directory);
@@ -362,6 +363,21 @@ export class MemberDirectory implements DataDirectory {
     this.warnings.push(...createEtcdGuard(this.#member));
     syncDirectorySync(NODE_FS, this.#member);
   }
+}
+
+/**
+ * Rejects the `member` subdirectory of existing data, where a member would start empty with the same
+ * IDs. A member that an earlier release created there still opens.
+ */
+function rejectNestedDirectory(directory: string): void {
+  const has = (name: string): boolean => fs.existsSync(path.join(directory, name));
+  const isNested = (has('identity') && has('current')) || has(path.join('snap', 'db'));
+  if (!isNested || holdsMember(directory)) return;
+  throw storageError(
+    'foreign',
+    `${directory} is the "member" subdirectory of a data directory; set --data-dir to the ` +
+      'directory that contains "member"',
+  );
 }
 
 /**
