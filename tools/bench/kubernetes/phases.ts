@@ -71,26 +71,35 @@ export const PHASES = {
   'join-load': (context) => underWrites(context, context.options.joinRate, LEASE_HEAVY, join),
 } satisfies Record<string, Phase>;
 
-async function fullList({ member, workload }: PhaseContext, passes: number): Promise<Figures> {
-  let ms = 0;
-  for (let pass = 0; pass < passes; pass++) {
-    ms = await elapsedMs(async () => {
-      for (const resource of workload.resources) {
-        await expectCount(resource.list(member.connection), resource);
-      }
-    });
-  }
-  return { seconds: ms / 1_000 };
+/** Measures the duration of `work`, and the CPU seconds of the member and of this client. */
+async function timed({ cluster, member }: PhaseContext, work: () => Promise<unknown>) {
+  const pids = [member.process.pid];
+  const [server, client] = [cpuMeter(pids), cpuMeter([process.pid])];
+  const mainThread = cpuMeter(pids, mainThreadSeconds);
+  return {
+    seconds: (await elapsedMs(work)) / 1_000,
+    cpuSeconds: server(),
+    mainThreadSeconds: cluster.program.name === OURS ? mainThread() : null,
+    clientSeconds: client(),
+  };
+}
+
+async function fullList(context: PhaseContext, passes: number): Promise<Figures> {
+  if (passes > 1) await fullList(context, passes - 1);
+  return timed(context, async () => {
+    for (const resource of context.workload.resources) {
+      await expectCount(resource.list(context.member.connection), resource);
+    }
+  });
 }
 
 /** Each resource is one RangeStream call, whose messages are received and discarded. */
-async function streamedList({ cluster, workload }: PhaseContext): Promise<Figures> {
-  const ms = await elapsedMs(async () => {
-    for (const { range } of workload.resources) {
-      await download(cluster, KvService.rangeStream, range);
+function streamedList(context: PhaseContext): Promise<Figures> {
+  return timed(context, async () => {
+    for (const { range } of context.workload.resources) {
+      await download(context.cluster, KvService.rangeStream, range);
     }
   });
-  return { seconds: ms / 1_000 };
 }
 
 /** The pages start at evenly spaced keys, because the cost of a page can depend on its position. */
@@ -106,29 +115,29 @@ async function pagesAndCounts({ member, workload }: PhaseContext): Promise<Figur
   return { pageMs: median(pages), countMs: median(counts) };
 }
 
-async function takeBackup({ cluster }: PhaseContext): Promise<Figures> {
-  const startMs = performance.now();
-  const bytes = await download(cluster, MaintenanceService.snapshot, {});
-  return { seconds: (performance.now() - startMs) / 1_000, sizeMb: bytes / 1e6 };
+async function takeBackup(context: PhaseContext): Promise<Figures> {
+  let bytes = 0;
+  const figures = await timed(context, async () => {
+    bytes = await download(context.cluster, MaintenanceService.snapshot, {});
+  });
+  return { ...figures, sizeMb: bytes / 1e6 };
 }
 
 async function updates(context: PhaseContext, rate: number, mix: UpdateMix): Promise<Figures> {
-  const { cluster, member, workload, options } = context;
+  const { member, workload, options } = context;
   const { compactSeconds, seconds } = options;
   let cpu: Figures = {};
   const done = await workload.withUpdates(
     { rate, mix, compactSeconds, hasReaders: true },
     async ({ writes }) => {
-      const pids = [member.process.pid];
-      const [server, client] = [cpuMeter(pids), cpuMeter([process.pid])];
-      const mainThread = cpuMeter(pids, mainThreadSeconds);
-      const percent = 100_000 / (await elapsedMs(() => sleep(seconds * 1_000)));
-      const perWrite = 1e6 / writes.succeeded;
+      const used = await timed(context, () => sleep(seconds * 1_000));
+      const [percent, perWrite] = [100 / used.seconds, 1e6 / writes.succeeded];
       cpu = {
-        cpuPercent: server() * percent,
-        clientCpuPercent: client() * percent,
-        cpuUs: server() * perWrite,
-        mainThreadUs: cluster.program.name === OURS ? mainThread() * perWrite : null,
+        cpuPercent: used.cpuSeconds * percent,
+        clientCpuPercent: used.clientSeconds * percent,
+        cpuUs: used.cpuSeconds * perWrite,
+        mainThreadUs: used.mainThreadSeconds && used.mainThreadSeconds * perWrite,
+        clientUs: used.clientSeconds * perWrite,
       };
     },
   );

@@ -70,3 +70,19 @@ it('derives the cost of a million pods from the measured sizes', () => {
     'A new member catches up in 20.0 s per million pods at rest.',
   ]);
 });
+
+it('reports the CPU time of bulk reads, with a main thread only for Conclave', () => {
+  recordFills(OURS, 100, 300);
+  const results = new ResultsFile<SizedPoint>(file);
+  results.record('5k-nodes/stream', at(100), OURS, {
+    cpuSeconds: 4,
+    mainThreadSeconds: 1,
+    clientSeconds: 2,
+  });
+  results.record('5k-nodes/stream', at(100), ETCD, {
+    cpuSeconds: 3,
+    mainThreadSeconds: null,
+    clientSeconds: 5,
+  });
+  expect(rows().at(-1)).toBe('| RangeStream | 4.00 | 1.00 | 2.00 | 3.00 | 5.00 |');
+});

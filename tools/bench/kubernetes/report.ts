@@ -84,6 +84,7 @@ const ROWS: readonly (readonly [phase: string, figure: string, title: string])[]
   ['mix', 'canceledWatchers', 'Canceled watchers in that run'],
   ['mix', 'cpuUs', 'CPU per write in that run, all threads (µs)'],
   ['mix', 'mainThreadUs', 'CPU per write in that run, main thread (µs)'],
+  ['mix', 'clientUs', 'CPU per write in that run, client (µs)'],
   ['mix-low', 'p99Ms', 'Write latency at RATE lease and pod updates/s (p99, ms)'],
   ['first-list', 'seconds', 'First full list after a restart (s)'],
   ['list', 'seconds', 'Full list (s)'],
@@ -107,6 +108,13 @@ const ROWS: readonly (readonly [phase: string, figure: string, title: string])[]
   ['join-load', 'seconds', 'Catch-up of a new member at RATE updates/s (s)'],
   ['join-load', 'perSecond', 'Updates per second during that catch-up'],
 ];
+
+const BULK_READS = {
+  'first-list': 'First full list',
+  list: 'Full list',
+  stream: 'RangeStream',
+  backup: 'Backup at rest',
+};
 
 const CURVES = [
   { id: 'memory', figure: 'memoryMib', title: 'Peak memory', unit: 'MiB' },
@@ -153,7 +161,25 @@ export function profileTable(results: KubernetesResults, profile: string): strin
       return errors === 0 ? [] : ['', `${id}, ${system}: up to ${whole(errors)} requests failed.`];
     }),
   );
-  return [...lines, ...failures];
+  return [...lines, ...cpuTable(scenarios, profile, systems), ...failures];
+}
+
+/** Shows where the bulk reads spend their CPU time, which bounds their duration. */
+function cpuTable(scenarios: KubernetesResults['scenarios'], profile: string, systems: string[]) {
+  const columns = systems.flatMap((system) => [
+    { system, figure: 'cpuSeconds', title: system },
+    ...(system === OURS ? [{ system, figure: 'mainThreadSeconds', title: 'Its main thread' }] : []),
+    { system, figure: 'clientSeconds', title: 'Its client' },
+  ]);
+  const rows = Object.entries(BULK_READS).flatMap(([phase, title]) => {
+    const point = scenarios[`${profile}/${phase}`]?.[0];
+    const cells = columns.map(({ system, figure }) =>
+      cell(figureOf(point, system, figure), numberText),
+    );
+    return cells.every((text) => text === '') ? [] : [row(title, ...cells)];
+  });
+  if (rows.length === 0) return [];
+  return ['', ...head('CPU seconds', ...columns.map(({ title }) => title)), ...rows];
 }
 
 function plotsOf(results: KubernetesResults, profile: string) {
