@@ -36,10 +36,11 @@ describe('HeapSizer', () => {
     const percentAfter = (scavenges: number): number => {
       for (let i = 0; i < scavenges; i++) sizer.scavenged();
       sizer.fullyCollected();
-      sizer.adjust({ youngBytes: 16 * MIB, oldBytes: 16 * MIB, externalBytes: 0 });
-      return Number(flag.split('=')[1]);
+      sizer.adjust({ youngBytes: MIB, oldBytes: 16 * MIB, externalBytes: 0 });
+      return Number(flag.split('=')[1] ?? 0);
     };
-    expect([0, 4, 3, 0, 0].map(percentAfter)).toEqual([100, 100, 200, 400, 400]);
+    expect([0, 0, 0, 4].map(percentAfter)).toEqual([0, 0, 0, 0]);
+    expect([3, 3, 0, 0, 0, 0].map(percentAfter)).toEqual([0, 0, 0, 200, 400, 400]);
     expect([16, 17, 17, 17].map(percentAfter)).toEqual([400, 200, 100, 100]);
   });
 

@@ -83,6 +83,8 @@ const GROWTH_PER_BUFFER_BYTE = 0.4;
 /** Outside this range of scavenges per full collection, the minimum growth doubles or halves. */
 const SCAVENGES_MIN = 4;
 const SCAVENGES_MAX = 16;
+/** V8 also runs up to this many full collections in a row when a server becomes idle. */
+const IDLE_COLLECTIONS_MAX = 3;
 /** V8 reports a capacity without page headers, which is slightly below a power of two. */
 const CAPACITY_TOLERANCE = 0.9;
 
@@ -100,18 +102,20 @@ const CAPACITY_TOLERANCE = 0.9;
  * one burst of queued requests, that applies to all later requests and the buffers that they
  * reference, so this class disables pretenuring.
  *
- * Changing a V8 flag invalidates compiled code caches, so nothing changes while the heap is small.
+ * Changing a V8 flag invalidates compiled code caches, so nothing changes before the first load.
  */
 export class HeapSizer {
   readonly #budget: HeapBudget;
   readonly #setFlag: (flag: string) => void;
   #isYoungFull = false;
-  #isPretenuring = true;
+  #hasHadLoad = false;
   /** 0 selects V8's own heuristic. */
   #growthPercent = 0;
   #growthBytesMin = GROWTH_BYTES_MIN;
   /** Since the last full collection. */
   #scavenges = 0;
+  /** Consecutive full collections that followed fewer than `SCAVENGES_MIN` scavenges. */
+  #earlyCollections = 0;
 
   constructor(budget: HeapBudget, setFlag: (flag: string) => void) {
     this.#budget = budget;
@@ -124,10 +128,10 @@ export class HeapSizer {
 
   fullyCollected(): void {
     const bytes = this.#growthBytesMin;
-    // The young generation is small on an idle server, which V8 also collects repeatedly.
-    if (!this.#isYoungFull || this.#scavenges > SCAVENGES_MAX) {
+    this.#earlyCollections = this.#scavenges < SCAVENGES_MIN ? this.#earlyCollections + 1 : 0;
+    if (this.#scavenges > SCAVENGES_MAX) {
       this.#growthBytesMin = Math.max(GROWTH_BYTES_MIN, bytes / 2);
-    } else if (this.#scavenges < SCAVENGES_MIN) {
+    } else if (this.#earlyCollections > IDLE_COLLECTIONS_MAX) {
       this.#growthBytesMin = Math.min(this.#budget.oldGenerationGrowthBytes, 2 * bytes);
     }
     this.#scavenges = 0;
@@ -142,9 +146,10 @@ export class HeapSizer {
       this.#isYoungFull = isYoungFull;
       this.#setFlag(`--semi-space-growth-factor=${isYoungFull ? 1 : 2}`);
     }
-    if (!isYoungFull && isHeapSmall(usage)) return;
-    if (this.#isPretenuring) {
-      this.#isPretenuring = false;
+    if (!this.#hasHadLoad) {
+      this.#hasHadLoad =
+        isYoungFull || !isHeapSmall(usage) || this.#growthBytesMin > GROWTH_BYTES_MIN;
+      if (!this.#hasHadLoad) return;
       this.#setFlag('--no-allocation-site-pretenuring');
     }
     const wantedBytes = Math.max(
