@@ -5,21 +5,14 @@
  * a quorum. Its outcome is recorded in the data directory before the member runs, so no member can
  * join in between. A start without the flag deletes the record.
  */
-import {
-  type BlobStore,
-  ConclaveError,
-  type Probe,
-  decodeUtf8,
-  encodeUtf8,
-  hexId,
-} from '@conclave/base';
+import { type BlobStore, ConclaveError, type Probe, decodeUtf8, encodeUtf8 } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
-import { soleVoterEntry } from '@conclave/replica';
 import type { StateMachine } from '@conclave/statemachine';
 import { EntryType, MemberChange, decodeConfChange } from '@conclave/wire';
 import { sharesUrl } from '../join/join-rule.js';
 import type { PeerHostPorts, RemoteCluster } from '../peers/peers.js';
 import type { MemberIdentity } from './initial-log.js';
+import { becomeSoleVoter } from './sole-voter.js';
 
 /** The name of the record. Operators delete this file, so it must not change. */
 export const FORCE_RECORD = 'force-new-cluster';
@@ -162,29 +155,4 @@ function knownPeerUrls({ log, machine, memberId }: ForcedMember): string[] {
     }
   }
   return urls;
-}
-
-/**
- * Appends an entry that makes this member the only voter, and commits the whole log with it,
- * because no other member can confirm which entries were acknowledged. The entry has a new term, so
- * that it cannot be confused with another member's entry.
- */
-function becomeSoleVoter(
-  { log, clusterId, memberId }: ForcedMember,
-  probe: Probe,
-  done: Done,
-): void {
-  const term = log.hardState.term + 1;
-  const index = log.lastIndex + 1;
-  probe.log('warn', 'forcing restart member', {
-    'cluster-id': hexId(clusterId),
-    'local-member-id': hexId(memberId),
-    'commit-index': log.hardState.commit,
-    'last-index': index,
-    advice: 'all other members were removed; remove --force-new-cluster from the configuration',
-  });
-  const entries = [soleVoterEntry(memberId, term, index)];
-  log.append({ hardState: { term, vote: 0n, commit: index }, entries }, (failure) => {
-    done(failure && new Error(`cannot write the WAL: ${failure.message}`));
-  });
 }
