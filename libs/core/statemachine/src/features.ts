@@ -38,10 +38,12 @@ export const Feature = {
   TIMELINE: 9,
   /** Leaders start epochs, which identify the history. The first number that needs finalization. */
   HISTORY: 10,
+  /** A recovery skips the revisions that lost writes may have used. */
+  REVISION_GAP: 11,
 } as const;
 
 /** The highest feature number that this build supports. */
-export const FEATURE_SUPPORTED = 10;
+export const FEATURE_SUPPORTED = 11;
 
 /** The last number of release 356e954. Up to this one, the leader does not wait for finalization. */
 export const AUTOMATIC_FEATURE_MAX = Feature.TIMELINE;
@@ -53,6 +55,7 @@ export function needsFinalization(feature: number): boolean {
 /** What each feature that requires finalization enables. `conclavectl upgrade status` shows it. */
 export const FEATURE_SUMMARIES: ReadonlyMap<number, string> = new Map([
   [Feature.HISTORY, 'detection of forked histories, for example after disks were rolled back'],
+  [Feature.REVISION_GAP, 'revisions that stay unique after a recovery that loses writes'],
 ]);
 
 /** Returns the error message for a build that is too old for the cluster. */
