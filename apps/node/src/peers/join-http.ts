@@ -23,7 +23,7 @@ import {
 import { sendBody } from '@conclave/client-endpoints';
 import type { NodeConfig } from '../config/node-config.js';
 import { hasTlsListener } from '../config/bootstrap-config.js';
-import { readBody, requestPeer } from './peer-request.js';
+import { readBody, requestPeer, unexpectedResponseText } from './peer-request.js';
 
 const PATH = '/join';
 const JSON_TYPE = 'application/json';
@@ -108,7 +108,7 @@ async function sendToAny(
       if (status === 404) return { type: 'unsupported' };
       const response = decodeJoinResponse(body);
       if (response !== null) return response;
-      errors.push(`unexpected response with HTTP status ${status}`);
+      errors.push(unexpectedResponseText({ status, headers, body }));
     } catch (error) {
       errors.push((error as Error).message);
     }

@@ -35,6 +35,17 @@ test('tries the next URL if one fails', async () => {
   }
 });
 
+test('reports the reason for which a peer rejects the request', async () => {
+  const server = createServer((_request, response) => {
+    response.writeHead(403).end('the certificate does not match\n');
+  });
+  await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
+  const { port } = server.address() as AddressInfo;
+  const error = await fetchCluster([`http://127.0.0.1:${port}`]).then(String, String);
+  server.close();
+  expect(error).toMatch(/\(HTTP status 403\): the certificate does not match$/);
+});
+
 test('serves the member list, the version and the downgrade status', async () => {
   const machine = { members: [], feature: 1 } as unknown as Machine;
   const handler = peerHttp(

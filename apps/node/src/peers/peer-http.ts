@@ -7,7 +7,7 @@ import type { HashResult } from '@conclave/mvcc';
 import type { MemberHash, StateHash } from '@conclave/replica';
 import { EtcdError, type HistorySummary, haveForked } from '@conclave/wire';
 import { PLAIN_TEXT, sendBody } from '@conclave/client-endpoints';
-import { readBody, requestPeer } from './peer-request.js';
+import { readBody, requestPeer, unexpectedResponseText } from './peer-request.js';
 
 type HashedState = Pick<Machine, 'store' | 'history' | 'appliedIndex'>;
 
@@ -96,15 +96,16 @@ async function fetchFrom(
   tls: Tls | null,
   addresses?: PeerAddresses,
 ): Promise<JoinedCluster> {
-  const { status, headers, body } = await requestPeer(url, {
+  const response = await requestPeer(url, {
     path: '/members',
     timeoutMs: FETCH_MS,
     tls,
     addresses,
   });
+  const { status, headers, body } = response;
   const id = String(headers[CLUSTER_ID_HEADER] ?? '');
   if (status !== 200 || !/^[\da-f]{1,16}$/.test(id))
-    throw new Error(`unexpected response (HTTP status ${status})`);
+    throw new Error(unexpectedResponseText(response));
   const header = String(headers[FEATURE_HEADER] ?? '');
   const feature = /^\d{1,9}$/.test(header) ? Number(header) : 0;
   const hasLeader = headers[LEADER_HEADER] === 'true';

@@ -5,10 +5,12 @@ import {
   request,
 } from 'node:http';
 import type { Socket } from 'node:net';
+import { escapeText } from '@conclave/base';
 import { DEFAULT_LINK_OPTIONS, type PeerAddresses } from '@conclave/peer-links';
 import { DialRace, type DialRacePorts, type DialUrl, parseDialUrl } from '@conclave/sockets';
 
 const BODY_BYTES_MAX = 1024 * 1024;
+const REASON_LENGTH_MAX = 500;
 
 export interface PeerHttpResponse {
   readonly status: number;
@@ -69,6 +71,12 @@ export function requestPeer(url: string, init: PeerHttpRequest): Promise<PeerHtt
     });
     race.dial(addresses?.fallbacks(url) ?? []);
   });
+}
+
+/** Includes the body, in which a peer that rejects a request gives its reason. */
+export function unexpectedResponseText({ status, body }: PeerHttpResponse): string {
+  const reason = status === 200 ? '' : escapeText(body.trim().slice(0, REASON_LENGTH_MAX));
+  return `unexpected response (HTTP status ${status})${reason && `: ${reason}`}`;
 }
 
 function send(socket: Socket, url: string, to: DialUrl, init: PeerHttpRequest): ClientRequest {
