@@ -207,7 +207,7 @@ function NextSteps({
       <div id="command">
         <Command>
           {isComplete
-            ? 'conclavectl member add NAME --peer-urls http://HOST:2380'
+            ? 'conclavectl member add NAME --peer-urls PEER_URL'
             : `conclave-node --name NAME --discovery ${url} …`}
         </Command>
       </div>

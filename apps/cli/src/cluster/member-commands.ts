@@ -3,15 +3,17 @@
  * `add`, are Conclave's own.
  */
 import { decodeUtf8 } from '@conclave/base';
-import { joinEnvironment } from '@conclave/diagnostics';
+import { joinEnvironment, otherFlagsText, plaintextPeerWarning } from '@conclave/diagnostics';
 import { parseWaitMs } from '@conclave/process';
 import {
   ClusterService,
   MemberAddResponse,
   MemberRemoveResponse,
-  type MethodDescriptor,
+  MemberPromoteResponse,
+  MemberUpdateResponse,
+  type Member,
 } from '@conclave/wire';
-import type { CommandCall, CommandRunner } from '../commands/command.js';
+import type { CommandCall } from '../commands/command.js';
 import { MEMBER } from '../flags/flag-table.js';
 import { isSerializable } from '../flags/parse-flags.js';
 import { formatsExcept } from '../print/printer.js';
@@ -50,6 +52,15 @@ function waitMsOf({ flags }: CommandArguments): number {
   return waitMs;
 }
 
+function warnIfPlaintext(
+  peerURLs: readonly string[],
+  members: readonly Member[],
+  log: (line: string) => void,
+): void {
+  const warning = plaintextPeerWarning(peerURLs, members);
+  if (warning !== null) log(`warning: ${warning}`);
+}
+
 export const memberAddCommand = etcdctlCommand({
   flags: MEMBER,
   responseType: MemberAddResponse,
@@ -77,9 +88,11 @@ export const memberAddCommand = etcdctlCommand({
     if (printer.format === 'simple') {
       out.print(`\n${joinEnvironment(name, member, response.members)}`);
     }
-    if (learner || plain) return;
+    if (plain) return;
+    warnIfPlaintext(peerURLs, response.members, err.print);
+    if (learner) return;
     err.print(
-      'Start the new member with these settings and its listen URLs. It will be promoted once it has caught up.',
+      `Start the new member with these settings and its listen URLs. ${otherFlagsText(response.members)} It will be promoted once it has caught up.`,
     );
     const promoted = await promoteWhenReady(endpoints, member.ID, waitMs, err.print);
     err.print(memberChangeText(member.ID, 'promoted in', promoted));
@@ -90,29 +103,31 @@ function memberOf({ words }: CommandArguments, call: CommandCall): MemberArgumen
   return readMemberArgument(onlyWord(words, 'member ID is not provided'), call);
 }
 
-/** Defines a subcommand that sends one request about one member. */
-function memberCommand<Q, R extends object>(
-  method: MethodDescriptor<Q, R>,
-  readRequest: (line: CommandArguments) => (ID: bigint) => Partial<Q>,
-): CommandRunner {
-  return etcdctlCommand({
-    flags: MEMBER,
-    responseType: method.response,
-    read: (line, call) => ({ member: memberOf(line, call), request: readRequest(line) }),
-    run: async ({ member, request }, { endpoints, printer }) => {
-      const id = await resolveMemberId(member, endpoints);
-      printer.show(method.response, await endpoints.request(method, request(id)), { id });
-    },
-  });
-}
+export const memberPromoteCommand = etcdctlCommand({
+  flags: MEMBER,
+  responseType: MemberPromoteResponse,
+  read: memberOf,
+  run: async (member, { endpoints, printer }) => {
+    const id = await resolveMemberId(member, endpoints);
+    const response = await endpoints.request(ClusterService.memberPromote, { ID: id });
+    printer.show(MemberPromoteResponse, response, { id });
+  },
+});
 
-export const memberPromoteCommand = memberCommand(ClusterService.memberPromote, () => (ID) => ({
-  ID,
-}));
-
-export const memberUpdateCommand = memberCommand(ClusterService.memberUpdate, (line) => {
-  const peerURLs = [...peerURLsOf(line)];
-  return (ID) => ({ ID, peerURLs });
+export const memberUpdateCommand = etcdctlCommand({
+  flags: MEMBER,
+  responseType: MemberUpdateResponse,
+  read: (line, call) => ({
+    member: memberOf(line, call),
+    peerURLs: [...peerURLsOf(line)],
+    plain: call.program === 'etcdctl',
+  }),
+  run: async ({ member, peerURLs, plain }, { endpoints, printer, err }) => {
+    const id = await resolveMemberId(member, endpoints);
+    const response = await endpoints.request(ClusterService.memberUpdate, { ID: id, peerURLs });
+    printer.show(MemberUpdateResponse, response, { id });
+    if (!plain) warnIfPlaintext(peerURLs, response.members, err.print);
+  },
 });
 
 /** Lets a container without a shell take the list from its configuration. */

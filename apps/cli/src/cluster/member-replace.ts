@@ -12,7 +12,13 @@
  * shows which steps are complete, so the same command resumes after an interruption.
  */
 import { hexId } from '@conclave/base';
-import { findReplacement, replacementBlocker, startCommandLines } from '@conclave/diagnostics';
+import {
+  findReplacement,
+  otherFlagsText,
+  plaintextPeerWarning,
+  replacementBlocker,
+  startCommandLines,
+} from '@conclave/diagnostics';
 import { ClientError } from '@conclave/sdk';
 import { ClusterService, EtcdError, type Member } from '@conclave/wire';
 import { type Endpoints, retry } from '../connection/endpoints.js';
@@ -95,6 +101,8 @@ async function replaceOnce(
   const force = options.force || progress.removalRequested;
   const rejection = replacementBlocker({ ...options, id, force }, seen);
   if (rejection !== null) throw new Error(rejection);
+  const warning = plaintextPeerWarning(options.peerURLs, members);
+  if (warning !== null) printer.log(`warning: ${warning}`);
   if (dead !== undefined) {
     progress.removalRequested = true;
     progress.oldName = dead.name;
@@ -153,5 +161,6 @@ export function startingText(name: string, added: Member, members: readonly Memb
   return [
     'Start the new member with an empty data directory and its own client URLs:',
     ...startCommandLines(start, added, members).map((line) => `  ${line}`),
+    otherFlagsText(members),
   ].join('\n');
 }

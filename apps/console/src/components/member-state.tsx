@@ -4,6 +4,7 @@ import {
   type RestartEvidence,
   applyLag,
   assessRestart,
+  hasVisibleLeader,
   isMemberUp,
   reportsLeadership,
 } from '@conclave/diagnostics';
@@ -37,10 +38,20 @@ export function RestartSafety({
   of,
   all,
   evidence,
-}: MemberProps & { readonly evidence: RestartEvidence }): VNode {
+  isBlocked,
+}: MemberProps & {
+  readonly evidence: RestartEvidence;
+  /** The cluster has no quorum, or has forked. */
+  readonly isBlocked: boolean;
+}): VNode {
   const { may, because } = assessRestart(of, all, evidence);
   if (of.member.name === '') return <p class="muted">Not started yet</p>;
-  if (may === 'down') return <p class="muted">Restart or replace this member.</p>;
+  if (may === 'down') {
+    const advice = isBlocked
+      ? "Keep this member's data, and restart it with that data if you can."
+      : 'Restart or replace this member.';
+    return <p class="muted">{advice}</p>;
+  }
   return (
     <p>
       <span class="muted">Safe to restart?</span>{' '}
@@ -51,6 +62,7 @@ export function RestartSafety({
 
 /** `up to date`, `2,000 entries behind` */
 export function lagText(of: MemberFacts, all: readonly MemberFacts[]): string {
+  if (!hasVisibleLeader(of, all)) return 'lag unknown';
   const lag = applyLag(of, all);
   return lag < LAG_SHOWN_MIN ? 'up to date' : `${countOf(lag, 'entry', 'entries')} behind`;
 }

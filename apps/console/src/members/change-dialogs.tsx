@@ -4,10 +4,13 @@ import {
   type LearnerProgress,
   type MemberFacts,
   type MembershipRisk,
+  exampleUrl,
   faultTolerance,
   learnerProgress,
   memberDisplayName,
   membershipChangeBlocker,
+  otherFlagsText,
+  plaintextPeerWarning,
   promotionRisk,
   removalRisk,
   replacementBlocker,
@@ -76,11 +79,11 @@ interface NewMember {
   readonly client: string;
 }
 
-function showJoinProgress(id: bigint, { name, peer, client }: NewMember, stays = false): void {
+function showJoinProgress(id: bigint, { name, client }: NewMember, stays = false): void {
   updateParams({
     join: hexId(id),
     name: name.trim(),
-    client: client.trim() || clientUrlFor(peer),
+    client: client.trim(),
     stays: stays ? 'learner' : '',
   });
 }
@@ -112,7 +115,7 @@ function AddDialog({ snapshot, onClose }: ChangeProps): VNode {
           By default, a cluster allows only one learner. Promote or remove it first.
         </Notice>
       )}
-      <NewMemberFields of={newMember} onInput={setNewMember} />
+      <NewMemberFields of={newMember} snapshot={snapshot} onInput={setNewMember} />
       <Checkbox checked={!stays} onChange={(checked) => setStays(!checked)}>
         Promote to voting member once it has caught up
       </Checkbox>
@@ -122,10 +125,13 @@ function AddDialog({ snapshot, onClose }: ChangeProps): VNode {
 
 interface NewMemberFieldsProps {
   readonly of: NewMember;
+  readonly snapshot: ClusterSnapshot;
   readonly onInput: (newMember: NewMember) => void;
 }
 
-function NewMemberFields({ of, onInput }: NewMemberFieldsProps): VNode {
+function NewMemberFields({ of, snapshot, onInput }: NewMemberFieldsProps): VNode {
+  const members = snapshot.cluster.members.map(({ member }) => member);
+  const warning = plaintextPeerWarning([of.peer.trim()], members);
   const bind = (field: keyof NewMember) => ({
     value: of[field],
     onInput: (value: string) => onInput({ ...of, [field]: value }),
@@ -137,14 +143,21 @@ function NewMemberFields({ of, onInput }: NewMemberFieldsProps): VNode {
         label="Peer URL"
         required
         inputMode="url"
-        placeholder="http://10.0.0.4:2380"
+        placeholder={exampleUrl(members, 'peerURLs', '10.0.0.4')}
         hint="The URL that other members connect to."
         {...bind('peer')}
       />
+      {warning !== null && (
+        <Notice tone="warn" title="This peer URL does not use TLS">
+          {warning}.
+        </Notice>
+      )}
       <Field
         label="Client URL"
         inputMode="url"
-        placeholder={clientUrlFor(of.peer) || 'http://10.0.0.4:2379'}
+        placeholder={
+          clientUrlFor(of.peer, members) || exampleUrl(members, 'clientURLs', '10.0.0.4')
+        }
         hint="The URL that clients connect to. Used only in the start command."
         {...bind('client')}
       />
@@ -201,7 +214,7 @@ function ReplaceDialog({ of, snapshot, onClose }: MemberChangeProps): VNode {
         Replace a member if its host or data is permanently lost. The failed member is removed
         first. The new member then joins as a learner and is promoted once it has caught up.
       </p>
-      <NewMemberFields of={newMember} onInput={setNewMember} />
+      <NewMemberFields of={newMember} snapshot={snapshot} onInput={setNewMember} />
       {problem !== null && (
         <Notice tone="warn" title="Cannot replace this member">
           {escapeText(problem)}
@@ -348,19 +361,16 @@ function StartCommand({
 }: Pick<JoinProgressProps, 'snapshot'> & { readonly one: MemberFacts }): VNode {
   const { params } = route.value;
   const name = params['name'] || 'NAME';
+  const members = snapshot.cluster.members.map(({ member }) => member);
   const start = {
     name,
     dataDirectory: `${name}.etcd`,
-    clientURLs: params['client'] || 'CLIENT_URL',
+    clientURLs:
+      params['client'] || clientUrlFor(one.member.peerURLs[0] ?? '', members) || 'CLIENT_URL',
   };
-  const members = snapshot.cluster.members.map(({ member }) => member);
-  const isSecure = one.member.peerURLs.some((url) => url.startsWith('https'));
   return (
     <div class="stack">
-      <p>
-        Start the member on its host with an empty data directory
-        {isSecure && ' and the same TLS flags as the other members'}:
-      </p>
+      <p>Start the member on its host with an empty data directory. {otherFlagsText(members)}</p>
       <Command>{startCommandLines(start, one.member, members).join('\n')}</Command>
       <p class="muted">Waiting for the member to start…</p>
     </div>

@@ -53,6 +53,8 @@ test('defers the promotion of a lagging learner, and throws permanent errors', a
 });
 
 test('derives the client URL from the peer URL', () => {
-  expect(clientUrlFor('http://10.0.0.4:2380')).toBe('http://10.0.0.4:2379');
-  expect(clientUrlFor('10.0.0.4')).toBe('');
+  expect(clientUrlFor('http://10.0.0.4:2380', [])).toBe('http://10.0.0.4:2379');
+  const secure = Member.create({ clientURLs: ['https://10.0.0.1:2379'] });
+  expect(clientUrlFor('http://10.0.0.4:2380', [secure])).toBe('https://10.0.0.4:2379');
+  expect(clientUrlFor('10.0.0.4', [])).toBe('');
 });

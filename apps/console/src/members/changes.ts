@@ -2,7 +2,7 @@
  * Membership changes, as in `conclavectl member`. Transient errors are retried, and a retry first
  * checks whether the previous attempt succeeded.
  */
-import { findReplacement } from '@conclave/diagnostics';
+import { exampleUrl, findReplacement } from '@conclave/diagnostics';
 import { type Client, ClientError } from '@conclave/sdk';
 import { EtcdError, ClusterService, type Member } from '@conclave/wire';
 
@@ -73,8 +73,11 @@ async function listMembers(client: RequestClient): Promise<readonly Member[]> {
 
 /**
  * Suggests a client URL by subtracting 1 from the port: `http://host:2379` for `http://host:2380`.
+ * The scheme is that of the other members' client URLs.
  */
-export function clientUrlFor(peerURL: string): string {
-  const match = /^(https?:\/\/.+):(\d{1,5})\/?$/.exec(peerURL.trim());
-  return match === null ? '' : `${match[1]}:${Number(match[2]) - 1}`;
+export function clientUrlFor(peerURL: string, members: readonly Member[]): string {
+  const match = /^https?:\/\/(.+):(\d{1,5})\/?$/.exec(peerURL.trim());
+  if (match === null) return '';
+  const [, host = '', port] = match;
+  return exampleUrl(members, 'clientURLs', host).replace(/\d+$/, String(Number(port) - 1));
 }

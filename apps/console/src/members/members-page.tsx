@@ -3,11 +3,11 @@ import { escapeText, hexId } from '@conclave/base';
 import {
   type MemberFacts,
   type RestartEvidence,
+  changeBlocker,
   describeWriteOutage,
   diagnoseCluster,
   faultTolerance,
   isMemberUp,
-  lacksQuorum,
   leadershipBlocker,
   memberDisplayName,
   reportsLeadership,
@@ -38,7 +38,7 @@ export function MembersPage(): VNode {
   const { params } = route.value;
   const joins = params['join'] ?? '';
   const canChange = snapshot.value !== null && isAdmin(snapshot.value);
-  const blocker = snapshot.value && changeBlocker(snapshot.value);
+  const blocker = snapshot.value && blockerOf(snapshot.value);
   const members = snapshot.value?.cluster.members.map(({ member }) => member) ?? [];
   return (
     <Page
@@ -63,13 +63,8 @@ export function MembersPage(): VNode {
       <QueryView query={snapshot}>
         {(value) => (
           <>
-            {joins !== '' && (
-              <JoinProgress
-                key={joins}
-                id={joins}
-                snapshot={value}
-                mayPromote={canChange && blocker === null}
-              />
+            {joins !== '' && blocker === null && (
+              <JoinProgress key={joins} id={joins} snapshot={value} mayPromote={canChange} />
             )}
             <MemberList
               of={value}
@@ -115,10 +110,8 @@ function aboutText({ cluster, lacksReports }: ClusterSnapshot): string {
 }
 
 /** Returns why no membership change can work or is safe, or null. */
-function changeBlocker({ cluster, lacksReports }: ClusterSnapshot): string | null {
-  const findings = lacksReports ? [] : diagnoseCluster(cluster);
-  if (findings.some(({ code }) => code === 'forked')) return "The members' histories have forked.";
-  return lacksQuorum(findings) ? 'The cluster has no quorum.' : null;
+function blockerOf({ cluster, lacksReports }: ClusterSnapshot): string | null {
+  return lacksReports ? null : changeBlocker(diagnoseCluster(cluster));
 }
 
 // Lists each member with its role, restart safety and actions.
@@ -133,7 +126,7 @@ interface ListProps {
 export function MemberList({ of, hasPollFailed, onChange }: ListProps): VNode {
   const { members, cluster } = of;
   const evidence = useEvidence(of, hasPollFailed);
-  const isDisabled = changeBlocker(of) !== null;
+  const isDisabled = blockerOf(of) !== null;
   return (
     <Card>
       <ul class="safety-rows">
@@ -149,11 +142,13 @@ export function MemberList({ of, hasPollFailed, onChange }: ListProps): VNode {
           />
         ))}
       </ul>
-      <p class="muted safety-foot">
-        For a rolling restart, restart one member at a time with the same flags, and wait until it
-        is up to date before you continue.
-        {onChange === null && ' Membership changes require the root role.'}
-      </p>
+      {!isDisabled && (
+        <p class="muted safety-foot">
+          For a rolling restart, restart one member at a time with the same flags, and wait until it
+          is up to date before you continue.
+          {onChange === null && ' Membership changes require the root role.'}
+        </p>
+      )}
     </Card>
   );
 }
@@ -182,7 +177,7 @@ function Row({ one, all, evidence, onChange, isDisabled, isHighlighted }: RowPro
         </h2>
         <p class="muted">{stateText(one, all)}</p>
       </div>
-      <RestartSafety of={facts} all={all} evidence={evidence} />
+      <RestartSafety of={facts} all={all} evidence={evidence} isBlocked={isDisabled} />
       {onChange !== null && (
         <Actions of={facts} all={all} onChange={onChange} isDisabled={isDisabled} />
       )}

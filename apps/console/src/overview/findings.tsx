@@ -99,6 +99,11 @@ function FindingRow({ of, facts, isAdmin, done }: FindingsProps<FindingGroup>): 
             return i === 0 ? sentence(text, facts) : text;
           })}
         </p>
+        {command?.startsWith('conclavectl') && (
+          <p class="muted">
+            Run <code>conclavectl</code> with the endpoints and credentials of this cluster.
+          </p>
+        )}
         {command !== undefined && <CopyButton text={command} />}
       </details>
       <div class="actions">

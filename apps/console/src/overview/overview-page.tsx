@@ -5,9 +5,11 @@ import {
   type Finding,
   type MemberFacts,
   type RestartEvidence,
+  changeBlocker,
   continuousBackup,
   diagnoseCluster,
   faultTolerance,
+  hasCorruption,
   latestBackup,
   memberDisplayName,
 } from '@conclave/diagnostics';
@@ -105,19 +107,27 @@ function Overview({ snapshot, hasPollFailed, refresh }: OverviewProps): VNode {
     backup: backup.value,
   };
   const findings = snapshot.lacksReports ? [] : diagnoseCluster(facts);
+  const isBlocked = changeBlocker(findings) !== null;
+  const mayCompact = snapshot.isAdmin && !isBlocked && !hasCorruption(findings);
   return (
     <>
       <Headline snapshot={snapshot} findings={findings} isFresh={evidence.isFresh} />
       <Findings of={findings} facts={facts} isAdmin={snapshot.isAdmin} done={refresh} />
       <ul class="members" aria-label="Members">
         {snapshot.members.map((one) => (
-          <MemberCard key={one.facts.member.ID} one={one} all={facts.members} evidence={evidence} />
+          <MemberCard
+            key={one.facts.member.ID}
+            one={one}
+            all={facts.members}
+            evidence={evidence}
+            isBlocked={isBlocked}
+          />
         ))}
       </ul>
       <LoadCard members={facts.members} />
       {quotas.value !== null && <PrefixQuotasCard of={quotas.value} refresh={quotas.refresh} />}
       <div class="halves">
-        <QuotaCard facts={facts} usage={usage} />
+        <QuotaCard facts={facts} usage={usage} mayCompact={mayCompact} />
         <ClusterCard facts={facts} reports={snapshot.reports} usage={usage.value} />
       </div>
     </>
@@ -161,9 +171,10 @@ interface MemberCardProps {
   readonly one: MemberSnapshot;
   readonly all: readonly MemberFacts[];
   readonly evidence: RestartEvidence;
+  readonly isBlocked: boolean;
 }
 
-function MemberCard({ one, all, evidence }: MemberCardProps): VNode {
+function MemberCard({ one, all, evidence, isBlocked }: MemberCardProps): VNode {
   const { facts, report } = one;
   const name = memberDisplayName(facts);
   return (
@@ -191,7 +202,7 @@ function MemberCard({ one, all, evidence }: MemberCardProps): VNode {
         />
       )}
       <div class="restart">
-        <RestartSafety of={facts} all={all} evidence={evidence} />
+        <RestartSafety of={facts} all={all} evidence={evidence} isBlocked={isBlocked} />
       </div>
     </li>
   );

@@ -24,9 +24,10 @@ const HISTORY_FRACTION_MIN = 0.2;
 interface QuotaCardProps {
   readonly facts: ClusterFacts;
   readonly usage: QueryState<KeyspaceUsage>;
+  readonly mayCompact: boolean;
 }
 
-export function QuotaCard({ facts, usage }: QuotaCardProps): VNode {
+export function QuotaCard({ facts, usage, mayCompact }: QuotaCardProps): VNode {
   const space = highestQuotaUsage(facts.members);
   return (
     <Card title="Storage usage">
@@ -45,7 +46,7 @@ export function QuotaCard({ facts, usage }: QuotaCardProps): VNode {
             {value.historyBytes > HISTORY_FRACTION_MIN * usedBytes(value) && (
               <div class="row">
                 <p class="muted">Key history uses {formatBinaryBytes(value.historyBytes)}.</p>
-                <ReclaimSpaceButton facts={facts} done={usage.refresh} />
+                {mayCompact && <ReclaimSpaceButton facts={facts} done={usage.refresh} />}
               </div>
             )}
           </>

@@ -4,6 +4,7 @@ import type { Member } from '@conclave/wire';
 import { type MemberFacts, type MemberStatusFacts, memberDisplayName } from './facts.js';
 import { type FaultTolerance, faultTolerance, responded } from './fault-tolerance.js';
 import { isMemberUp, quorumSize, reportsLeadership } from './member-state.js';
+import { exampleUrl } from './url-schemes.js';
 import { listOf } from './wording.js';
 
 export interface MembershipRisk {
@@ -137,7 +138,7 @@ function urlBlocker(
   members: readonly Member[],
 ): string | null {
   if (parsePeerUrls(peerURLs) === null) {
-    return `${peerURLs.join(',')} is not a valid list of peer URLs (example: http://10.0.0.4:2380)`;
+    return `${peerURLs.join(',')} is not a valid list of peer URLs (example: ${exampleUrl(members, 'peerURLs', '10.0.0.4')})`;
   }
   for (const { ID, peerURLs: taken } of members) {
     if (ID === id) continue;

@@ -1,7 +1,8 @@
 /** Checks disks, CPU, clocks, certificates, versions, addresses and access control. */
-import { hexId } from '@conclave/base';
+import { escapeText, hexId, shellWord } from '@conclave/base';
 import { type ClusterFacts, type Finding, type MemberFacts, memberDisplayName } from './facts.js';
 import type { MetricsText } from './metrics-text.js';
+import { exampleUrl, isPlaintext, usesTls } from './url-schemes.js';
 import { plural } from './wording.js';
 
 /** Metric names: the gauge for the last 10 minutes, and the fallback histogram since startup. */
@@ -28,6 +29,7 @@ export function checkMachines(facts: ClusterFacts): readonly Finding[] {
     ...facts.members.flatMap((one) => checkCertificate(one, facts.nowMs)),
     ...checkBuilds(facts.members),
     ...checkAddresses(facts.members),
+    ...checkSchemes(facts.members),
     ...checkAccess(facts),
   ];
 }
@@ -160,12 +162,13 @@ function checkAddresses(members: readonly MemberFacts[]): readonly Finding[] {
   ]);
   // A cluster that uses only loopback addresses is intentionally local.
   if (urls.every(isLoopback)) return [];
+  const listed = members.map(({ member }) => member);
   return members.flatMap((one): Finding[] => {
     const { ID, peerURLs, clientURLs } = one.member;
     const peers = members.length > 1 ? peerURLs.filter(isLoopback) : [];
     const clients = clientURLs.filter(isLoopback);
     if (peers.length + clients.length === 0) return [];
-    const update = `conclavectl member update ${hexId(ID)} --peer-urls http://ADDRESS:2380`;
+    const update = `conclavectl member update ${hexId(ID)} --peer-urls ${exampleUrl(listed, 'peerURLs', 'ADDRESS')}`;
     return [
       {
         level: 'warning',
@@ -174,9 +177,45 @@ function checkAddresses(members: readonly MemberFacts[]): readonly Finding[] {
         why: 'peers and clients on other hosts cannot connect to these URLs',
         cure:
           peers.length > 0
-            ? update
-            : 'restart the member with --advertise-client-urls http://ADDRESS:2379',
+            ? `run: ${update}; then restart the member with that URL in --listen-peer-urls and --initial-advertise-peer-urls`
+            : `restart the member with --advertise-client-urls ${exampleUrl([one.member], 'clientURLs', 'ADDRESS')}`,
       },
+    ];
+  });
+}
+
+/** A plaintext client URL on a loopback address is not reachable from the network. */
+function checkSchemes(members: readonly MemberFacts[]): readonly Finding[] {
+  const hasPeerTls = members.some(({ member }) => member.peerURLs.some(usesTls));
+  const hasClientTls = members.some(({ member }) => member.clientURLs.some(usesTls));
+  return members.flatMap((one): Finding[] => {
+    const { ID, peerURLs, clientURLs } = one.member;
+    const peers = hasPeerTls ? peerURLs.filter(isPlaintext) : [];
+    const lacksClientTls = hasClientTls && !clientURLs.some(usesTls);
+    const clients = clientURLs.filter(
+      (url) => lacksClientTls && isPlaintext(url) && !isLoopback(url),
+    );
+    const finding = (kind: string, urls: readonly string[]) =>
+      ({
+        level: 'warning',
+        code: 'mixed-tls',
+        what: `${memberDisplayName(one)} has a ${kind} URL without TLS, although the cluster uses TLS: ${escapeText(urls.join(', '))}`,
+      }) as const;
+    const secured = peerURLs.map((url) => url.replace(/^http:/i, 'https:'));
+    const urls = shellWord(escapeText([...new Set(secured)].join()));
+    const peerFinding = {
+      ...finding('peer', peers),
+      why: 'replication is not encrypted, and any host that can connect to this URL has full access to the data',
+      cure: `run: conclavectl member update ${hexId(ID)} --peer-urls ${urls}; then restart the member with https peer URLs and the peer TLS flags of the other members`,
+    };
+    const clientFinding = {
+      ...finding('client', clients),
+      why: 'passwords and data are not encrypted at this URL, and no client certificate is required',
+      cure: 'restart the member with https client URLs and the TLS flags of the other members',
+    };
+    return [
+      ...(peers.length > 0 ? [peerFinding] : []),
+      ...(clients.length > 0 ? [clientFinding] : []),
     ];
   });
 }

@@ -4,6 +4,7 @@ import { noQuorumFinding } from './check-quorum.js';
 import { type ClusterFacts, type Finding, type MemberFacts, memberDisplayName } from './facts.js';
 import type { MetricsText } from './metrics-text.js';
 import { LAG_MAX, isConnectedToPeer, isMemberUp, applyLag, quorumSize } from './member-state.js';
+import { exampleUrl } from './url-schemes.js';
 import { plural } from './wording.js';
 
 const LEADER_CHANGES = 5;
@@ -29,7 +30,7 @@ export function checkMembers(facts: ClusterFacts): readonly Finding[] {
     ...(hasQuorum ? checkLeader(facts) : []),
     ...members.flatMap((one) => checkLearner(one, members)),
     ...members.flatMap((one) => checkLag(one, members)),
-    ...checkCount(voters.length),
+    ...checkCount(voters, alive),
   ];
 }
 
@@ -77,7 +78,9 @@ function checkReachability(
         why: member.isLearner
           ? 'it counts toward --max-learners, which can block adding another member'
           : 'it counts toward the quorum size but cannot vote',
-        cure: `start the member with --initial-cluster-state existing, or remove it: conclavectl member remove ${id}`,
+        cure:
+          'start the member with --initial-cluster-state existing' +
+          (spare < 0 ? '' : `, or remove it: conclavectl member remove ${id}`),
       },
     ];
   }
@@ -93,19 +96,29 @@ function checkReachability(
       },
     ];
   }
+  // `member replace` would turn a learner into a voter.
+  const replacement = member.isLearner
+    ? `conclavectl member remove ${id}`
+    : `conclavectl member replace ${id} --peer-urls ${examplePeerUrl(all, 'NEW-ADDRESS')}`;
   return [
     {
       level,
       code: 'member-down',
+      ...(spare < 0 && { isBlocked: true }),
       what: `${memberDisplayName(one)} is unreachable: ${reason}`,
       why: member.isLearner ? 'a learner does not affect quorum' : impactOfFailure(spare),
       cure:
         'check the end of its log, then restart it with its existing data directory. ' +
         (spare < 0
           ? 'It cannot be replaced until the cluster has a quorum'
-          : `If its host is permanently lost, run: conclavectl member replace ${id} --peer-urls http://NEW-ADDRESS:2380`),
+          : `If its host is permanently lost, run: ${replacement}`),
     },
   ];
+}
+
+function examplePeerUrl(all: readonly MemberFacts[], host: string): string {
+  const members = all.map(({ member }) => member);
+  return exampleUrl(members, 'peerURLs', host);
 }
 
 function impactOfFailure(spare: number): string {
@@ -178,16 +191,20 @@ function leaderChangesPerHour(metrics: MetricsText | null, nowMs: number): Leade
 function checkLearner(one: MemberFacts, all: readonly MemberFacts[]): readonly Finding[] {
   if (!one.member.isLearner || one.status === null) return [];
   const id = hexId(one.member.ID);
-  const isReady = applyLag(one, all) < LAG_MAX;
+  const hasLeader = one.status.leader !== 0n;
+  const isReady = hasLeader && applyLag(one, all) < LAG_MAX;
+  const state = isReady ? 'has caught up with the leader' : 'is still catching up';
+  const voters = all.filter(({ member }) => !member.isLearner).length;
+  // A learner beside a complete set of voters may be a permanent replica.
+  const condition = voters > 1 && voters % 2 === 1 ? 'if it is meant to vote, ' : '';
+  const wait = isReady ? '' : 'wait until it has caught up, then ';
   return [
     {
       level: isReady ? 'warning' : 'note',
       code: 'learner',
-      what: `${memberDisplayName(one)} is a learner${isReady ? ' and has caught up with the leader' : ' and is still catching up'}`,
+      what: `${memberDisplayName(one)} is a learner and ${hasLeader ? state : 'has no leader'}`,
       why: 'a learner does not vote, so it adds no fault tolerance',
-      cure: isReady
-        ? `conclavectl member promote ${id}`
-        : `wait until it has caught up, then run: conclavectl member promote ${id}`,
+      cure: `${condition}${wait}${condition + wait && 'run: '}conclavectl member promote ${id}`,
     },
   ];
 }
@@ -208,7 +225,9 @@ function checkLag(one: MemberFacts, all: readonly MemberFacts[]): readonly Findi
   return [{ ...finding, level: 'trouble', rejectsWrites: 'member', why }];
 }
 
-function checkCount(voters: number): readonly Finding[] {
+function checkCount(voting: readonly MemberFacts[], alive: number): readonly Finding[] {
+  const voters = voting.length;
+  const add = `conclavectl member add NAME --peer-urls ${examplePeerUrl(voting, 'ADDRESS')}`;
   if (voters === 1) {
     return [
       {
@@ -216,18 +235,23 @@ function checkCount(voters: number): readonly Finding[] {
         code: 'one-member',
         what: 'the cluster has only one voting member',
         why: 'the cluster tolerates no member failure',
-        cure: 'add two more members, one at a time: conclavectl member add NAME --peer-urls http://ADDRESS:2380',
+        cure: `add two more members, one at a time: ${add}`,
       },
     ];
   }
   if (voters % 2 === 1) return [];
+  // Removing one of two members would leave a single copy of the data.
+  const remove = voters > 2 ? '; or remove one: conclavectl member remove NAME' : '';
   return [
     {
       level: 'warning',
       code: 'even-members',
       what: `the cluster has an even number of voting members (${voters})`,
       why: `${voters} voting members tolerate no more failures than ${voters - 1}`,
-      cure: 'add a member (conclavectl member add) or remove one (conclavectl member remove)',
+      cure:
+        alive < voters
+          ? 'restart or replace the unreachable members first'
+          : `add a member: ${add}${remove}`,
     },
   ];
 }

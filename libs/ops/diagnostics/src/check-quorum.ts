@@ -50,9 +50,21 @@ export function checkForks(members: readonly MemberFacts[]): readonly Finding[] 
 
 /** Commands that go through the Raft log, or wait for a linearizable read. */
 const NEEDS_QUORUM = /conclavectl (?!doctor|member list|certs|backup list|top|upgrade status)[a-z]/;
-const DISCARDS_DATA = /conclavectl (member (remove|replace)|snapshot restore|compaction)/;
+const DISCARDS_HISTORY = /conclavectl (compaction|backup expire|snapshot restore|migrate abort)/;
+const CHANGES_MEMBERSHIP = /conclavectl member (?!list)/;
 
-const FORK_SYMPTOMS: readonly Finding['code'][] = ['not-from-here', 'cut-off', 'behind'];
+type Codes = readonly Finding['code'][];
+const FORK_SYMPTOMS: Codes = ['not-from-here', 'cut-off', 'behind', 'even-members'];
+/** The advice for these findings restarts a member that is running. */
+const NEEDS_RESTART: Codes = [
+  'dead-url',
+  'localhost-urls',
+  'mixed-tls',
+  'slow-disk',
+  'few-files',
+  'versions-differ',
+  'backup-partial',
+];
 
 /** Reports whether the findings show that no request can be committed. */
 export function lacksQuorum(findings: readonly Finding[]): boolean {
@@ -62,20 +74,47 @@ export function lacksQuorum(findings: readonly Finding[]): boolean {
   );
 }
 
-/** Withholds advice that cannot work without a quorum, or that would discard one side of a fork. */
+export function hasCorruption(findings: readonly Finding[]): boolean {
+  return findings.some(({ code }) => code === 'corrupt' || code === 'hash-differs');
+}
+
+/** Returns why no change to the membership or the history can work or is safe, or null. */
+export function changeBlocker(findings: readonly Finding[]): string | null {
+  if (findings.some(({ code }) => code === 'forked')) return "The members' histories have forked.";
+  return lacksQuorum(findings) ? 'The cluster has no quorum.' : null;
+}
+
+/** Withholds advice that cannot work, or is harmful, until another of the findings is resolved. */
 export function withholdUnsafeAdvice(findings: readonly Finding[]): readonly Finding[] {
-  const isForked = findings.some(({ code }) => code === 'forked');
-  const isStopped = lacksQuorum(findings);
-  const first = isForked ? 'resolve the fork first' : 'restore the quorum first';
   return findings.map((one) => {
-    const isBlocked =
-      (isStopped && NEEDS_QUORUM.test(one.cure)) ||
-      (isForked && (DISCARDS_DATA.test(one.cure) || FORK_SYMPTOMS.includes(one.code)));
-    if (!isBlocked) return one;
-    const cure =
-      one.code === 'member-down' && !isForked
-        ? 'check the end of its log, then restart it with its existing data directory'
-        : `${first}, then repeat the check`;
-    return { ...one, cure, isBlocked };
+    const cure = saferAdvice(one, findings);
+    return cure === null ? one : { ...one, cure, isBlocked: true };
   });
+}
+
+function saferAdvice({ code, cure }: Finding, findings: readonly Finding[]): string | null {
+  const after = (first: string): string => `${first} first, then repeat the check`;
+  const restarts = NEEDS_RESTART.includes(code);
+  // A member that restarts without a quorum does not open its client port.
+  const isImpossible =
+    lacksQuorum(findings) &&
+    (NEEDS_QUORUM.test(cure) || (restarts && code !== 'few-files') || code === 'even-members');
+  if (findings.some((one) => one.code === 'forked')) {
+    const discards = DISCARDS_HISTORY.test(cure) || CHANGES_MEMBERSHIP.test(cure);
+    const isUnsafe = isImpossible || discards || FORK_SYMPTOMS.includes(code);
+    if (isUnsafe) return after('resolve the fork');
+  }
+  if (isImpossible && code === 'member-down') {
+    return 'check the end of its log, then restart it with its existing data directory';
+  }
+  if (isImpossible) return after('restore the quorum');
+  // `alarm disarm` also disarms the CORRUPT alarm, and the history shows which member is correct.
+  if (hasCorruption(findings) && (code === 'no-space' || DISCARDS_HISTORY.test(cure))) {
+    return after('resolve the difference between the members');
+  }
+  const hasNoSpare = findings.some(
+    (one) => one.level === 'trouble' && ['member-down', 'not-started'].includes(one.code),
+  );
+  if (!restarts || !hasNoSpare || lacksQuorum(findings)) return null;
+  return `restarting a running member would lose the quorum, so bring back the unreachable members first; then ${cure}`;
 }

@@ -1,7 +1,8 @@
 /** Checks the storage quota, data consistency, backups, leases and watches. */
-import { escapeText, formatBytes, hexId } from '@conclave/base';
+import { escapeText, formatBytes } from '@conclave/base';
 import { AlarmType } from '@conclave/wire';
 import { checkBackups } from './check-backups.js';
+import { checkCorruption } from './check-corruption.js';
 import { checkDiscovery } from './check-discovery.js';
 import { type ClusterFacts, type Finding, type MemberFacts, memberDisplayName } from './facts.js';
 import { mostCurrent, parseStatusErrors } from './member-state.js';
@@ -12,8 +13,6 @@ const LEASES_MANY = 50_000;
 const WATCHES_MANY = 100_000;
 const EVENTS_WAITING = 10_000;
 const PREFIXES_REPORTED = 3;
-const COMPARE_WITH_BACKUP =
-  'compare each member with a backup to find the correct data (see docs/guides/operators/troubleshooting.md)';
 
 export function checkState(given: ClusterFacts): readonly Finding[] {
   // Listing alarms requires a quorum, but Status includes them too.
@@ -125,63 +124,6 @@ function spaceAdvice(members: readonly MemberFacts[], isFull: boolean, isNear: b
     ? '; if this does not free enough space, delete keys first or raise --quota-backend-bytes'
     : '';
   return steps.join(' && ') + more;
-}
-
-function checkCorruption({ members, alarms }: ClusterFacts): readonly Finding[] {
-  const corrupt = (alarms ?? []).filter(({ alarm }) => alarm === AlarmType.CORRUPT);
-  const cure = (id: string): string =>
-    `stop the member, move its data aside and replace it: conclavectl member replace ${id} --peer-urls URL; then run: conclavectl alarm disarm`;
-  const alarmFindings = corrupt.map(({ memberID }): Finding => {
-    const one = members.find(({ member }) => member.ID === memberID);
-    return {
-      level: 'trouble',
-      code: 'corrupt',
-      rejectsWrites: 'cluster',
-      what:
-        one === undefined
-          ? memberID === 0n
-            ? 'the CORRUPT alarm is active: the members have different data, and no majority agrees'
-            : `the CORRUPT alarm is still active for removed member ${hexId(memberID)}`
-          : `the CORRUPT alarm is active: the data on ${memberDisplayName(one)} differs from the other members`,
-      why: 'all writes are rejected until the alarm is disarmed, and reads from a corrupt member may be wrong',
-      cure:
-        one !== undefined
-          ? cure(hexId(memberID))
-          : memberID === 0n
-            ? COMPARE_WITH_BACKUP
-            : 'conclavectl alarm disarm',
-    };
-  });
-  return alarmFindings.length > 0 ? alarmFindings : differentHashes(members, cure);
-}
-
-/** Hashes are comparable only between members with the same compaction revision. */
-function differentHashes(
-  members: readonly MemberFacts[],
-  cure: (id: string) => string,
-): readonly Finding[] {
-  const groups = new Map<string, MemberFacts[]>();
-  const hashed = members.filter(({ hash }) => hash !== null);
-  const [first] = hashed;
-  for (const one of hashed) {
-    if (one.hash?.compactRevision !== first?.hash?.compactRevision) continue;
-    const hash = String(one.hash?.hash);
-    groups.set(hash, [...(groups.get(hash) ?? []), one]);
-  }
-  const [most, ...rest] = [...groups.values()].toSorted((a, b) => b.length - a.length);
-  const [odd] = rest;
-  if (most === undefined || odd === undefined) return [];
-  const isClear = most.length > odd.length;
-  const suspects = isClear ? rest.flat() : [...groups.values()].flat();
-  return [
-    {
-      level: 'trouble',
-      code: 'hash-differs',
-      what: `${suspects.map(memberDisplayName).join(', ')}: data differs ${isClear ? 'from' : 'between'} ${isClear ? 'the other' : 'these'} members at the same revision`,
-      why: 'the result of a read depends on which member serves it',
-      cure: isClear ? cure(hexId((odd[0] as MemberFacts).member.ID)) : COMPARE_WITH_BACKUP,
-    },
-  ];
 }
 
 function checkCounts({ members, leases }: ClusterFacts): readonly Finding[] {

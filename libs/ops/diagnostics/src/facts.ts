@@ -98,6 +98,7 @@ export const CODES = [
   'dead-url',
   'silent-endpoint',
   'localhost-urls',
+  'mixed-tls',
   'leader-changes',
   'behind',
   'learner',
@@ -145,7 +146,7 @@ export interface Finding {
   readonly cure: string;
   /** Set if writes fail right now, either on every member or on some members. */
   readonly rejectsWrites?: 'cluster' | 'member';
-  /** Set if the usual action must wait until the quorum is restored or a fork is resolved. */
+  /** Set if the usual action is unsafe or impossible until another problem is resolved. */
   readonly isBlocked?: true;
 }
 

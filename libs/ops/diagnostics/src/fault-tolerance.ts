@@ -69,8 +69,8 @@ export function assessRestart(
   const blocker = one.member.isLearner ? null : quorumBlocker(one, members);
   if (blocker !== null) return blocker;
   if (!isFresh) return { may: 'unknown', because: 'the status is out of date' };
-  if (one.member.isLearner) return { may: 'yes', because: 'a learner does not vote' };
   if (!isServing) return { may: 'unknown', because: 'the cluster is not serving requests' };
+  if (one.member.isLearner) return { may: 'yes', because: 'a learner does not vote' };
   return {
     may: 'yes',
     because: reportsLeadership(one)

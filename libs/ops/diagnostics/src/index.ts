@@ -50,6 +50,7 @@ export { MetricsText } from './metrics-text.js';
 export {
   type LearnerProgress,
   applyLag,
+  hasVisibleLeader,
   isMemberUp,
   learnerProgress,
   parseStatusErrors,
@@ -64,7 +65,12 @@ export {
   priorityName,
   quotaWarnings,
 } from './prefix-quotas.js';
-export { joinEnvironment, restoreCommandLines, startCommandLines } from './start-commands.js';
+export {
+  joinEnvironment,
+  otherFlagsText,
+  restoreCommandLines,
+  startCommandLines,
+} from './start-commands.js';
 export { type RestartEvidence, assessRestart, faultTolerance } from './fault-tolerance.js';
 export { type LatencyCause, type SlowCallExplanation, explainSlowCall } from './slow-call.js';
 export {
@@ -76,5 +82,12 @@ export {
   supportedFeature,
   upgradeStatus,
 } from './upgrade.js';
+export { exampleUrl, plaintextPeerWarning } from './url-schemes.js';
 export { formatBinaryBytes, listOf, plural } from './wording.js';
-export { RECOVERY_ADVICE, forkFinding, lacksQuorum, noQuorumFinding } from './check-quorum.js';
+export {
+  changeBlocker,
+  forkFinding,
+  hasCorruption,
+  lacksQuorum,
+  noQuorumFinding,
+} from './check-quorum.js';

@@ -25,6 +25,11 @@ export function reportsLeadership({ status, member }: MemberFacts): boolean {
   return status !== null && status.leader === member.ID;
 }
 
+/** Reports whether the member follows a leader that responded. Otherwise, its lag is unknown. */
+export function hasVisibleLeader({ status }: MemberFacts, all: readonly MemberFacts[]): boolean {
+  return all.some((other) => other.member.ID === status?.leader && reportsLeadership(other));
+}
+
 /** Returns the number of entries that the member has yet to apply, or 0 if it has no status. */
 export function applyLag({ status }: MemberFacts, all: readonly MemberFacts[]): number {
   const last = Math.max(...all.map((other) => other.status?.raftIndex ?? 0));

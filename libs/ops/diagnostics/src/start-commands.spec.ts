@@ -10,7 +10,7 @@ test('lists all members and quotes arguments for the shell', () => {
   expect(startCommandLines(START, added, members).join('\n')).toBe(
     `conclave-node --name n4 --data-dir n4.etcd \\
   --listen-peer-urls http://10.0.0.4:2380 --initial-advertise-peer-urls http://10.0.0.4:2380 \\
-  --listen-client-urls http://h4:2379 --advertise-client-urls http://h4:2379 \\
+  --listen-client-urls http://LISTEN_IP:2379 --advertise-client-urls http://h4:2379 \\
   --initial-cluster 'n4=http://10.0.0.4:2380,n1=http://10.0.0.1:2380,n2; echo '\\''x'\\''=http://10.0.0.2:2380' \\
   --initial-cluster-state existing`,
   );

@@ -1,6 +1,7 @@
 /** Builds the commands that start a new member or restore a backup. */
 import { shellWord } from '@conclave/base';
 import type { Member } from '@conclave/wire';
+import { usesTls } from './url-schemes.js';
 
 /** Settings that the cluster does not know. */
 export interface MemberStartOptions {
@@ -29,6 +30,19 @@ export function joinEnvironment(name: string, added: Member, members: readonly M
   ].join('\n');
 }
 
+/** A member cannot listen on a host name, and only the operator knows the right interface. */
+function listenUrls(urls: readonly string[]): string {
+  const named = /^(https?:\/\/)(?!(?:localhost|[\d.]+):|\[)[^:/]+/;
+  return shellWord(urls.map((url) => url.replace(named, '$1LISTEN_IP')).join());
+}
+
+/** Names the flags that `startCommandLines` cannot know. Without them, a member may be unprotected. */
+export function otherFlagsText(members: readonly Member[]): string {
+  const hasTls = members.some((one) => [...one.peerURLs, ...one.clientURLs].some(usesTls));
+  const tls = hasTls ? ', including all TLS and client certificate flags' : '';
+  return `Add the other flags that the existing members use${tls}.`;
+}
+
 /** Returns the shell command that starts a new member. */
 export function startCommandLines(
   { name, dataDirectory, clientURLs }: MemberStartOptions,
@@ -37,10 +51,12 @@ export function startCommandLines(
 ): readonly string[] {
   const peers = shellWord(added.peerURLs.join(','));
   const clients = shellWord(clientURLs);
+  const listenPeers = listenUrls(added.peerURLs);
+  const listenClients = listenUrls(clientURLs.split(','));
   return [
     `conclave-node --name ${shellWord(name)} --data-dir ${shellWord(dataDirectory)} \\`,
-    `  --listen-peer-urls ${peers} --initial-advertise-peer-urls ${peers} \\`,
-    `  --listen-client-urls ${clients} --advertise-client-urls ${clients} \\`,
+    `  --listen-peer-urls ${listenPeers} --initial-advertise-peer-urls ${peers} \\`,
+    `  --listen-client-urls ${listenClients} --advertise-client-urls ${clients} \\`,
     `  --initial-cluster ${shellWord(initialCluster(name, added, members))} \\`,
     '  --initial-cluster-state existing',
   ];
