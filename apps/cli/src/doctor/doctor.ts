@@ -3,18 +3,23 @@
  *
  * It changes no data. Exit codes follow the Nagios convention: 0 OK, 1 warning, 2 critical, 3 unknown.
  */
+import { shellWord } from '@conclave/base';
 import {
   type ClusterFacts,
   type EndpointFacts,
   type Finding,
   type FindingLevel,
   LEVELS,
+  type RecoveryPlan,
+  type Survey,
   describeWriteOutage,
   continuousBackup,
   diagnoseCluster,
   lacksQuorum,
   levelLabel,
+  planRecovery,
   plural,
+  surveyFindings,
   verifiedText,
 } from '@conclave/diagnostics';
 import { safeJson } from '@conclave/diff-export';
@@ -29,23 +34,17 @@ import { DOCTOR } from '../flags/flag-table.js';
 import { UsageError, failureText, orUsageError } from '../subcommand/errors.js';
 import { type NativeContext, nativeCommand } from '../subcommand/native-command.js';
 import type { Colours } from '../terminal/output.js';
-import type { Survey } from './copies.js';
 import { type CopySources, findCopies } from './find-copies.js';
 import { inspectCluster } from './inspect-cluster.js';
 import { httpGet } from './inspect-member.js';
-import {
-  type RecoveryPlan,
-  formatRecoveryPlan,
-  planRecovery,
-  surveyFindings,
-} from './recovery-plan.js';
+import { formatRecoveryPlan, recoveryJson } from './plan-text.js';
 
 const EXIT_UNKNOWN = 3;
 
 export const doctorCommand = nativeCommand(DOCTOR, runDoctor, { failureCode: EXIT_UNKNOWN });
 
 async function runDoctor(context: NativeContext): Promise<number> {
-  const { flags, endpoints, connection, isJson, colours, out } = context;
+  const { flags, endpoints, connection, isJson, out } = context;
   const [word] = flags.words;
   if (word !== undefined) throw new UsageError(`unexpected argument ${word}`);
   const sources = readCopySources(context);
@@ -61,8 +60,9 @@ async function runDoctor(context: NativeContext): Promise<number> {
   const recovery = planRecovery(survey, isListed && !lacksQuorum(findings), !isListed);
   const writesRejected = describeWriteOutage(findings) !== null;
   const result = { status: worstOf(findings), writesRejected, findings };
-  if (isJson) out.line(safeJson({ ...result, ...(recovery && { recovery }) }));
-  else out.line(reportOf(facts, findings, recovery, colours));
+  if (isJson)
+    out.line(safeJson({ ...result, ...(recovery && { recovery: recoveryJson(recovery) }) }));
+  else out.line(reportOf(facts, findings, recovery, context));
   out.flush();
   return Math.max(0, LEVELS.indexOf(worstOf(findings) ?? 'note'));
 }
@@ -104,19 +104,38 @@ function reportOf(
   facts: ClusterFacts | EndpointFacts,
   findings: readonly Finding[],
   recovery: RecoveryPlan | null,
-  colours: Colours,
+  context: NativeContext,
 ): string {
+  const { colours } = context;
   const paint = { trouble: colours.bad, warning: colours.strong, note: colours.faint };
   const parts = findings.map(({ level, code, what, why, cure }) => {
     const label = paint[level](`${levelLabel(level)} ${code}:`);
     return `${label} ${what}\n  impact: ${why}\n  action: ${cure}\n`;
   });
   if (recovery !== null) parts.push(formatRecoveryPlan(recovery));
+  const variables = connectionVariables(context);
+  if (variables !== '' && parts.some((part) => part.includes('conclavectl '))) {
+    parts.push(`to run these commands against this cluster, first run:\n  export ${variables}\n`);
+  }
   if ('members' in facts) {
     const backup = continuousBackup(facts.members);
     if (backup !== null) parts.push(`backup last verified: ${verifiedText(backup, facts.nowMs)}`);
   }
   return [...parts, summaryOf(facts, findings, colours)].join('\n');
+}
+
+/**
+ * Returns the connection flags of this run as variables, without the password. An advised command
+ * would otherwise fail on TLS, or change the cluster at the default endpoint.
+ */
+function connectionVariables({ flags, connection }: NativeContext): string {
+  return (['endpoints', 'cacert', 'cert', 'key', 'user'] as const)
+    .flatMap((name) => {
+      const given = flags.given(name);
+      const value = name === 'user' && given !== undefined ? connection.login?.name : given;
+      return value === undefined ? [] : `CONCLAVECTL_${name.toUpperCase()}=${shellWord(value)}`;
+    })
+    .join(' ');
 }
 
 function summaryOf(

@@ -1,15 +1,23 @@
 /** Finds the copies of a cluster's data: running members, data directories and the continuous backup. */
 import { escapeText, hexId } from '@conclave/base';
-import { type MemberFacts, memberDisplayName, parseStatusErrors } from '@conclave/diagnostics';
+import {
+  type ArchiveCopy,
+  type Copy,
+  type MemberCopy,
+  type MemberFacts,
+  type Survey,
+  memberDisplayName,
+  parseStatusErrors,
+} from '@conclave/diagnostics';
 import { RECOVERY_PATH, type RecoveryStatus, decodeRecoveryStatus } from '@conclave/member';
 import type { ArchiveSource } from '@conclave/migration/archive';
 import type { ConnectionSettings } from '../connection/connection-settings.js';
 import { failureText } from '../subcommand/errors.js';
-import type { ArchiveCopy, Copy, MemberCopy, Survey } from './copies.js';
 import { httpGet } from './inspect-member.js';
 
 /** Far more than a cluster has. */
 const URLS_MAX = 200;
+const REASON_LENGTH_MAX = 500;
 
 export interface CopySources {
   readonly connection: ConnectionSettings;
@@ -26,13 +34,22 @@ export async function findCopies(
   known: readonly MemberFacts[],
 ): Promise<Survey> {
   const notes: string[] = [];
-  const stored = await readStoredCopies(sources, notes);
+  const unreadable: string[] = [];
+  const stored = await readStoredCopies(sources, notes, unreadable);
   const scan = new MemberScan(sources);
   const served = known.find(({ status }) => status !== null)?.status?.header?.clusterId;
   await scan.query([...sources.connection.endpoints, ...known.flatMap(({ url }) => url ?? [])]);
   await scan.query(sources.peerURLs, true);
   const isForked = known.some((one) => parseStatusErrors(one).forkedPeers.length > 0);
-  if ((isForked || known.length + scan.running.length === 0) && sources.peerURLs.length === 0) {
+  const needsPlan = isForked || !scan.running.some(({ hasLeader }) => hasLeader);
+  const isWithheld = (): boolean => needsPlan && scan.running.some(({ dataDir }) => dataDir === '');
+  if (isWithheld())
+    await scan.query(
+      known.flatMap(({ member }) => member.peerURLs),
+      true,
+    );
+  const isIncomplete = isForked || isWithheld() || known.length + scan.running.length === 0;
+  if (isIncomplete && sources.peerURLs.length === 0) {
     await scan.query(sources.connection.endpoints.flatMap(defaultPeerUrl), true);
   }
   const given = [...scan.running, ...stored];
@@ -45,6 +62,11 @@ export async function findCopies(
   for (const copy of given.filter((one) => !isOurs(one))) {
     notes.push(`${copy.label} belongs to another cluster, ${hexId(copy.clusterId)}`);
   }
+  if (isWithheld()) {
+    notes.push(
+      'with authentication, only peer ports report addresses and directories; to fill in the placeholders, add --peer-urls',
+    );
+  }
   const running = scan.running.filter(isOurs);
   const isListed = (copy: Copy): boolean =>
     copy.type === 'directory' &&
@@ -55,6 +77,7 @@ export async function findCopies(
   return {
     copies: [...running, ...stored.filter((copy) => isOurs(copy) && !isListed(copy))],
     uncompared: uncompared.map(memberDisplayName),
+    unreadable: [...unreadable, ...scan.unreadable],
     notes: [...notes, ...scan.waiting, ...sources.peerURLs.flatMap((url) => scan.silence(url))],
   };
 }
@@ -71,6 +94,9 @@ function membersOf(copy: Copy): MemberCopy['members'] {
 class MemberScan {
   readonly running: MemberCopy[] = [];
   readonly waiting = new Set<string>();
+  /** The waiting processes that have data. */
+  readonly unreadable = new Set<string>();
+  readonly #rejections = new Map<string, string>();
   readonly #sources: CopySources;
   readonly #statuses = new Map<string, RecoveryStatus | null>();
 
@@ -90,6 +116,7 @@ class MemberScan {
       const status = decodeRecoveryStatus(pages[i]?.body ?? '');
       this.#statuses.set(url, status);
       if (status !== null) this.#add(status);
+      else if (pages[i]?.status === 403) this.#rejections.set(url, pages[i].body);
     }
   }
 
@@ -117,6 +144,8 @@ class MemberScan {
   /** Returns a note if `url` has not responded. */
   silence(url: string): string[] {
     if (this.#statuses.get(url)) return [];
+    const reason = this.#rejections.get(url)?.trim().slice(0, REASON_LENGTH_MAX);
+    if (reason !== undefined) return [`${url} rejected the request: ${escapeText(reason)}`];
     return [
       `${url} did not respond; if it uses TLS, check --peer-cacert, --peer-cert and --peer-key`,
     ];
@@ -125,8 +154,11 @@ class MemberScan {
   #add(status: RecoveryStatus): void {
     const label = escapeText(status.name);
     if (status.type === 'waiting') {
-      const data = status.hasData ? 'data that it cannot use; keep that data' : 'no data';
+      const data = status.hasData
+        ? 'data; keep that data, and compare it with --data-dir'
+        : 'no data';
       this.waiting.add(`${label} is waiting to join, and has ${data}; its log gives the reason`);
+      if (status.hasData) this.unreadable.add(label);
       return;
     }
     // A member can respond on two ports, and its peer port withholds nothing.
@@ -145,13 +177,16 @@ class MemberScan {
 async function readStoredCopies(
   { dataDirs, archive }: CopySources,
   notes: string[],
+  unreadable: string[],
 ): Promise<Copy[]> {
   const copies: Copy[] = [];
   const add = (what: string, copy: Promise<Copy>): Promise<unknown> =>
     copy.then(
       (found) => copies.push(found),
-      (error: unknown) =>
-        notes.push(`cannot read ${what}, which may still hold data: ${failureText(error)}`),
+      (error: unknown) => {
+        unreadable.push(what);
+        notes.push(`cannot read ${what}, which may still hold data: ${failureText(error)}`);
+      },
     );
   for (const directory of dataDirs) await add(directory, readDirectory(directory));
   if (archive !== null)
@@ -162,12 +197,14 @@ async function readStoredCopies(
 async function readDirectory(directory: string): Promise<MemberCopy> {
   const { summarizeDirectory } = await import('@conclave/migration/offline');
   const summary = await summarizeDirectory(directory);
-  return { ...summary, type: 'directory', label: summary.dataDir, hasLeader: false };
+  return { ...summary, type: 'directory', name: '', label: summary.dataDir, hasLeader: false };
 }
 
 async function readArchive(source: ArchiveSource): Promise<ArchiveCopy> {
   const { readLatestPoint, withArchive } = await import('@conclave/migration/archive');
-  const { index, term, ...rest } = await withArchive(source, readLatestPoint);
+  const { index, term, timeMs, ...rest } = await withArchive(source, readLatestPoint);
+  const { url, keyFile } = source;
+  const time = new Date(timeMs).toISOString();
   const position = { lastIndex: index, lastTerm: term, commitIndex: index };
-  return { ...rest, ...position, type: 'archive', label: 'the backup', source };
+  return { ...rest, ...position, type: 'archive', label: 'the backup', url, keyFile, time };
 }

@@ -6,6 +6,8 @@ import { fetchCluster, peerHttp } from './peer-http.js';
 afterEach(() => jest.useRealTimers());
 
 test('an unusable URL fails immediately and leaves no timer', async () => {
+  // In a single process, Jest's reporter sets a timer of its own when a test starts.
+  await new Promise(setImmediate);
   jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] });
   const urls = ['unix://localhost:m1', 'https://127.0.0.1:1', 'http://a b:1', '', 'http://[::1'];
   const error = await fetchCluster(urls).then(String, String);

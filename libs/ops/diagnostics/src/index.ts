@@ -45,6 +45,10 @@ export {
   compareMemberNames,
   memberDisplayName,
 } from './facts.js';
+export type { ArchiveCopy, Copy, MemberCopy, Survey } from './recovery/copies.js';
+export { type RecoveryChoice, type RecoveryPlan, planRecovery } from './recovery/recovery-plan.js';
+export type { RecoveryStep, StepTarget } from './recovery/recovery-steps.js';
+export { type ListedMember, surveyFindings } from './recovery/situation.js';
 export { type GatewayRow, gatewayRows } from './gateway-rows.js';
 export { MetricsText } from './metrics-text.js';
 export {
@@ -84,10 +88,4 @@ export {
 } from './upgrade.js';
 export { exampleUrl, plaintextPeerWarning } from './url-schemes.js';
 export { formatBinaryBytes, listOf, plural } from './wording.js';
-export {
-  changeBlocker,
-  forkFinding,
-  hasCorruption,
-  lacksQuorum,
-  noQuorumFinding,
-} from './check-quorum.js';
+export { changeBlocker, hasCorruption, lacksQuorum } from './check-quorum.js';

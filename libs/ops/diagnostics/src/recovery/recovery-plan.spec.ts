@@ -1,11 +1,7 @@
 import type { ArchiveCopy, Copy, MemberCopy } from './copies.js';
-import { defaultPeerUrl } from './find-copies.js';
-import {
-  type RecoveryPlan,
-  formatRecoveryPlan,
-  planRecovery,
-  surveyFindings,
-} from './recovery-plan.js';
+import { type RecoveryPlan, planRecovery } from './recovery-plan.js';
+import type { RecoveryStep } from './recovery-steps.js';
+import { surveyFindings } from './situation.js';
 
 const FIRST = { index: 4, term: 2, id: 11 };
 const MEMBERS = [1, 2, 3].map((n) => ({
@@ -21,6 +17,7 @@ function copyOf(n: number, lastIndex: number, more: Partial<MemberCopy> = {}): M
   return {
     type: 'running',
     label: `m${n}`,
+    name: `m${n}`,
     clusterId: 7n,
     memberId: BigInt(n),
     dataDir: `/data/m${n}`,
@@ -37,11 +34,20 @@ function copyOf(n: number, lastIndex: number, more: Partial<MemberCopy> = {}): M
 
 function archiveAt(lastIndex: number, lastTerm = 2): ArchiveCopy {
   const source = { url: 's3://b/p', keyFile: null };
-  const point = { lastIndex, lastTerm, commitIndex: lastIndex, revision: 9, timeMs: 0 };
-  return { ...point, type: 'archive', label: 'the backup', clusterId: 7n, source, timeline: 1 };
+  const point = { lastIndex, lastTerm, commitIndex: lastIndex, revision: 9, time: '' };
+  return { ...point, type: 'archive', label: 'the backup', clusterId: 7n, ...source, timeline: 1 };
 }
 
-const surveyOf = (copies: readonly Copy[]) => ({ copies, uncompared: [], notes: [] });
+const surveyOf = (copies: readonly Copy[]) => ({
+  copies,
+  uncompared: [],
+  unreadable: [],
+  notes: [],
+});
+function summary(step: RecoveryStep): string {
+  const members = 'members' in step ? step.members : 'member' in step ? [step.member] : [];
+  return [step.type, ...members.map(({ name }) => name)].join(' ');
+}
 const plan = (...copies: Copy[]) => planRecovery(surveyOf(copies), false, false) as RecoveryPlan;
 const codes = (...copies: Copy[]) => surveyFindings(surveyOf(copies)).map(({ code }) => code);
 const recommended = ({ choices }: RecoveryPlan) =>
@@ -50,16 +56,22 @@ const RESTART = 'Restart m2 and m3, if their data still exists';
 const UNSEEN = 'any writes that only m2 and m3 received';
 
 test('a survivor that is ahead of the backup is the newest copy', () => {
-  const found = plan(copyOf(1, 20, { hasForceRecord: true }), archiveAt(15));
+  const found = plan(copyOf(1, 20), archiveAt(15));
   expect(recommended(found)).toEqual([RESTART, 'Otherwise, continue from m1 (the newest copy)']);
   expect(found.choices.map(({ loses }) => loses)).toEqual([
     [],
     [UNSEEN],
     ['up to 5 log entries (index 16 to 20) of m1', UNSEEN],
   ]);
-  const text = formatRecoveryPlan(found);
-  expect(text).toMatch(/rm \/data\/m1\/member\/force-new-cluster\n.*--force-new-cluster/);
-  expect(text).not.toContain('member replace');
+  expect(found.choices[1]?.steps.map(summary)).toEqual([
+    'stop-all',
+    'copy-data m1',
+    'force m1',
+    'remove-flag m1',
+    'move-aside m2 m3',
+    'join m2',
+    'join m3',
+  ]);
   expect(codes(copyOf(1, 20))).toEqual(['no-quorum']);
 });
 
@@ -116,14 +128,51 @@ test('a fork has two choices, and each saves the other side first', () => {
     ['up to 10 log entries (index 11 to 20) of m3'],
     ['up to 20 log entries (index 11 to 30) of m1'],
   ]);
-  expect(choices.map(({ steps }) => steps[0]?.commands[0])).toEqual([
-    'conclavectl log dump --data-dir /data/m3 --from 11 > forked-3.log',
-    'conclavectl snapshot save majority.backup --endpoints http://m1:2379',
+  expect(choices.map(({ steps }) => steps.slice(0, 3).map(summary))).toEqual([
+    ['stop m3', 'save-log m3', 'move-aside m3'],
+    ['save-snapshot m1', 'stop-all', 'copy-data m3'],
   ]);
+  expect(choices[0]?.steps[1]).toMatchObject({ fromIndex: 11 });
   expect(recommended(plan(...copies))).toEqual([]);
 });
 
-test('a peer URL is derived only from the default client port', () => {
-  const endpoints = ['https://a:2379', 'http://a:12379', 'http://a:4001'];
-  expect(endpoints.flatMap(defaultPeerUrl)).toEqual(['https://a:2380']);
+test('nothing that discards data is recommended while a source could not be compared', () => {
+  const survey = { ...surveyOf([copyOf(1, 20), archiveAt(25)]), unreadable: ['m2'] };
+  const found = planRecovery(survey, false, false) as RecoveryPlan;
+  expect(recommended(found)).toEqual([RESTART]);
+  expect(found.choices[1]?.loses).toContain('any later writes in m2, which could not be compared');
+});
+
+test('the data of the survivor stays in place if it was found twice', () => {
+  const withheld = copyOf(1, 20, { dataDir: '' });
+  const { choices } = plan(withheld, copyOf(1, 20, { type: 'directory' }));
+  expect(choices[1]?.steps.map(summary)).toContain('move-aside m2 m3');
+});
+
+test('a survivor that the other side has replaced is not mistaken for its successor', () => {
+  const members = MEMBERS.map((one) => (one.id === 3n ? { ...one, id: 9n } : one));
+  const { choices } = plan(
+    copyOf(1, 30, { epochs: LATER, hasLeader: true, members }),
+    copyOf(3, 20),
+  );
+  expect(choices[0]?.steps.at(-1)).toMatchObject({ replaces: true, member: { id: 9n } });
+  expect(choices[1]?.steps.map(summary).slice(-3)).toEqual([
+    'move-aside m1 m2',
+    'join m1',
+    'join m2',
+  ]);
+});
+
+test('a forked clone does not replace the member whose identity it has', () => {
+  const { choices } = plan(copyOf(1, 30, { epochs: LATER, hasLeader: true }), copyOf(1, 20));
+  expect(choices[0]?.steps.map(({ type }) => type)).toEqual(['stop', 'save-log', 'move-aside']);
+});
+
+test('each member joins with a list that includes the survivor, and learners join last', () => {
+  const members = MEMBERS.map((one) => ({ ...one, isLearner: one.id !== 3n }));
+  const { choices } = plan(copyOf(2, 20, { members }));
+  const lists = choices[1]?.steps.flatMap((step) =>
+    step.type === 'join' ? step.initialCluster.map(({ name }) => name).join() : [],
+  );
+  expect(lists).toEqual(['m2,m3', 'm2,m3,m1']);
 });

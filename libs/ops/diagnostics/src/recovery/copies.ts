@@ -1,12 +1,13 @@
 /** Compares copies of a cluster's data by their Raft logs. */
 import type { Index } from '@conclave/base';
 import type { DataSummary } from '@conclave/member';
-import type { ArchiveSource } from '@conclave/migration/archive';
 import { lastCommonIndex } from '@conclave/statemachine';
 
 export interface MemberCopy extends DataSummary {
   readonly type: 'running' | 'directory';
   readonly label: string;
+  /** The `--name` of a running member. Empty for a directory. */
+  readonly name: string;
   readonly hasLeader: boolean;
 }
 
@@ -16,10 +17,12 @@ export interface ArchiveCopy extends Pick<
 > {
   readonly type: 'archive';
   readonly label: string;
-  readonly source: ArchiveSource;
+  readonly url: string;
+  readonly keyFile: string | null;
   readonly timeline: number;
   readonly revision: number;
-  readonly timeMs: number;
+  /** In RFC 3339 format. */
+  readonly time: string;
 }
 
 export type Copy = MemberCopy | ArchiveCopy;
@@ -29,6 +32,8 @@ export interface Survey {
   readonly copies: readonly Copy[];
   /** Running members that do not report their log position, such as those of an earlier release. */
   readonly uncompared: readonly string[];
+  /** Directories and waiting processes that have data, but no readable log position. */
+  readonly unreadable: readonly string[];
   /** Sources that were not usable, and processes that are waiting to join. */
   readonly notes: readonly string[];
 }

@@ -1,0 +1,190 @@
+/**
+ * Turns the surviving copies into the choices that an operator has (ADR 24).
+ *
+ * Invariant: a choice that discards data is recommended only if it keeps every committed entry of
+ * every source, and all sources could be compared.
+ */
+import { hexId } from '@conclave/base';
+import { quorumSize } from '../member-state.js';
+import { listOf, plural } from '../wording.js';
+import {
+  type Copy,
+  type MemberCopy,
+  type Survey,
+  areForked,
+  newestFirst,
+  retainedIndex,
+} from './copies.js';
+import {
+  type RecoveryStep,
+  forceSteps,
+  keepSteps,
+  restartSteps,
+  restoreSteps,
+} from './recovery-steps.js';
+import {
+  type Situation,
+  forkedMembers,
+  hasQuorumWithout,
+  nameOf,
+  situationOf,
+} from './situation.js';
+
+export interface RecoveryChoice {
+  readonly title: string;
+  readonly isRecommended: boolean;
+  /** Empty if the choice loses nothing. */
+  readonly loses: readonly string[];
+  readonly steps: readonly RecoveryStep[];
+}
+
+export interface RecoveryPlan {
+  readonly copies: readonly {
+    readonly label: string;
+    readonly type: Copy['type'];
+    readonly lastIndex: number;
+    readonly lastTerm: number;
+    readonly isNewest: boolean;
+    readonly detail: string;
+  }[];
+  readonly notes: readonly string[];
+  readonly choices: readonly RecoveryChoice[];
+}
+
+/** `isServing`: a test request has succeeded. Returns null if there is nothing to report. */
+export function planRecovery(
+  survey: Survey,
+  isServing: boolean,
+  isDown: boolean,
+): RecoveryPlan | null {
+  const situation = situationOf(survey);
+  const { copies, serving } = situation;
+  const forked = forkedMembers(situation);
+  const hasQuorum = isServing || serving !== undefined;
+  const notes = [...survey.notes];
+  if (isDown && serving !== undefined) {
+    notes.push(
+      `${serving.label} has a leader, so the cluster has a quorum; set --endpoints to its client URL`,
+    );
+  }
+  if (!hasQuorum && survey.uncompared.length > 0) {
+    notes.push(
+      `cannot compare ${listOf(survey.uncompared)} over the network; use --data-dir on its host`,
+    );
+  }
+  let choices: RecoveryChoice[] = [];
+  if (serving !== undefined && forked.length > 0) choices = forkChoices(situation, serving, forked);
+  else if (!hasQuorum) choices = outageChoices(situation, notes);
+  const hasStoredCopy = copies.some(({ type }) => type !== 'running');
+  if (choices.length + notes.length === 0 && !hasStoredCopy) return null;
+  const newest = completeCopy(copies);
+  const describe = (copy: Copy): RecoveryPlan['copies'][number] => {
+    const { label, type, lastIndex, lastTerm } = copy;
+    const isNewest = newest !== undefined && newestFirst(copy, newest) === 0;
+    return { label, type, lastIndex, lastTerm, isNewest, detail: detailOf(copy, situation) };
+  };
+  if (newest === undefined && copies.length > 0) {
+    notes.push(
+      'the copies have different histories, so none has all writes; a higher term or index does not mean newer data',
+    );
+  }
+  return { copies: copies.map(describe), notes, choices };
+}
+
+/** Returns the newest copy, unless another has committed entries that it lacks. */
+function completeCopy(copies: readonly Copy[]): Copy | undefined {
+  return copies.find((one) =>
+    copies.every((other) => retainedIndex(one, other) >= other.commitIndex),
+  );
+}
+
+function detailOf(copy: Copy, { members }: Situation): string {
+  if (copy.type === 'archive') {
+    return `timeline ${copy.timeline}, revision ${copy.revision}, ${copy.time}`;
+  }
+  if (copy.type === 'running') return `running ${copy.hasLeader ? 'with' : 'without'} a leader`;
+  const member = members.find(({ id }) => id === copy.memberId);
+  return `data directory of ${member === undefined ? `former member ${hexId(copy.memberId)}` : nameOf(member)}`;
+}
+
+function outageChoices(situation: Situation, notes: string[]): RecoveryChoice[] {
+  const { copies, voters, stopped, missing, unknown } = situation;
+  const newest = unknown.length === 0 ? completeCopy(copies) : undefined;
+  // Equal copies are one choice.
+  const distinct = copies.filter((copy, i) =>
+    copies.slice(0, i).every((newer) => newestFirst(copy, newer) !== 0 || areForked(copy, newer)),
+  );
+  if (copies.length === 0 || forkedMembers(situation).length > 0) {
+    return distinct.map((copy) => continueFrom(copy, situation, false));
+  }
+  if (voters.length > 0 && hasQuorumWithout(situation, stopped)) {
+    notes.push(
+      'a majority is running, so no recovery is needed; check the logs, and the network between the peer URLs',
+    );
+    return [];
+  }
+  const canRestart = voters.length > 0 && hasQuorumWithout(situation, missing);
+  const names = stopped.length === 0 ? 'the members' : listOf(stopped.map(nameOf));
+  const restart: RecoveryChoice = {
+    title: `Restart ${names}${canRestart ? '' : ', if their data still exists'}`,
+    isRecommended: true,
+    loses: [],
+    steps: restartSteps(situation),
+  };
+  return [
+    restart,
+    ...distinct.map((copy) => continueFrom(copy, situation, copy === newest && !canRestart)),
+  ];
+}
+
+function forkChoices(
+  situation: Situation,
+  serving: MemberCopy,
+  others: readonly MemberCopy[],
+): RecoveryChoice[] {
+  const keep: RecoveryChoice = {
+    title: `Keep the history of ${serving.label}, which has a quorum`,
+    isRecommended: false,
+    loses: lossesOf(serving, situation),
+    steps: keepSteps(serving, others, situation),
+  };
+  const sides = others.filter((copy, i) =>
+    others.slice(0, i).every((newer) => areForked(newer, copy)),
+  );
+  return [keep, ...sides.map((copy) => continueFrom(copy, situation, false))];
+}
+
+function continueFrom(copy: Copy, situation: Situation, isBest: boolean): RecoveryChoice {
+  const { voters, missing, serving, unknown } = situation;
+  const loses = lossesOf(copy, situation);
+  // Every acknowledged write is on a quorum.
+  if (voters.length === 0) loses.push('any later writes that only the members received');
+  else if (serving === undefined && missing.length >= quorumSize(voters.length)) {
+    loses.push(`any writes that only ${listOf(missing.map(nameOf))} received`);
+  }
+  if (unknown.length > 0)
+    loses.push(`any later writes in ${listOf(unknown)}, which could not be compared`);
+  const action = copy.type === 'archive' ? 'restore the backup' : `continue from ${copy.label}`;
+  return {
+    title: isBest
+      ? `Otherwise, ${action} (the newest copy)`
+      : action.charAt(0).toUpperCase() + action.slice(1),
+    isRecommended: isBest,
+    loses,
+    steps: copy.type === 'archive' ? restoreSteps(copy, situation) : forceSteps(copy, situation),
+  };
+}
+
+function lossesOf(choice: Copy, { copies }: Situation): string[] {
+  const holders = new Map<string, string[]>();
+  for (const other of copies) {
+    const retained = retainedIndex(choice, other);
+    if (retained >= other.lastIndex) continue;
+    const text =
+      retained === 0
+        ? 'the separate history'
+        : `up to ${plural(other.lastIndex - retained, 'log entry', 'log entries')} (index ${retained + 1} to ${other.lastIndex})`;
+    holders.set(text, [...(holders.get(text) ?? []), other.label]);
+  }
+  return [...holders].map(([text, labels]) => `${text} of ${listOf(labels)}`);
+}

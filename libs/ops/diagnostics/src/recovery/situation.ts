@@ -1,0 +1,93 @@
+/** Derives the membership, the quorum and any fork from the copies of a cluster's data. */
+import { escapeText, hexId } from '@conclave/base';
+import { forkFinding, noQuorumFinding } from '../check-quorum.js';
+import type { Finding } from '../facts.js';
+import { quorumSize } from '../member-state.js';
+import { type Copy, type MemberCopy, type Survey, areForked, newestFirst } from './copies.js';
+
+export type ListedMember = MemberCopy['members'][number];
+
+export interface Situation {
+  /** Newest first. */
+  readonly copies: readonly Copy[];
+  readonly members: readonly ListedMember[];
+  readonly voters: readonly ListedMember[];
+  /** The voters of which no copy was found. */
+  readonly missing: readonly ListedMember[];
+  /** The voters that are not running. */
+  readonly stopped: readonly ListedMember[];
+  /** The newest running member that has a leader. */
+  readonly serving: MemberCopy | undefined;
+  /** Sources that have data, which may be newer than every copy. */
+  readonly unknown: readonly string[];
+}
+
+export const nameOf = ({ id, name }: ListedMember): string => escapeText(name) || hexId(id);
+export const isMemberCopy = (copy: Copy): copy is MemberCopy => copy.type !== 'archive';
+
+export function situationOf(survey: Survey): Situation {
+  const copies = survey.copies.toSorted(newestFirst);
+  const held = copies.filter(isMemberCopy);
+  const serving = held.find(({ hasLeader }) => hasLeader);
+  const reference = serving ?? held.find((copy) => copy.members.length > 0);
+  const members = reference === undefined ? [] : membersOf(reference, copies);
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  const without = (found: readonly MemberCopy[]): ListedMember[] =>
+    voters.filter(({ id }) => !found.some(({ memberId }) => memberId === id));
+  const stopped = without(held.filter(({ type }) => type === 'running')).filter(
+    (one) => !survey.uncompared.includes(nameOf(one)),
+  );
+  const unknown = [...survey.uncompared, ...survey.unreadable];
+  return { copies, members, voters, missing: without(held), stopped, serving, unknown };
+}
+
+/** A stopped member's state may predate the names, and a client port may withhold the URLs. */
+export function membersOf(copy: MemberCopy, copies: readonly Copy[]): ListedMember[] {
+  const listed = [copy, ...copies.filter(isMemberCopy)].flatMap(({ members }) => members);
+  return copy.members.map((one) => {
+    const known = (field: 'name' | 'peerURLs' | 'clientURLs'): ListedMember =>
+      listed.find((other) => other.id === one.id && other[field].length > 0) ?? one;
+    const { name } = known('name');
+    return {
+      ...one,
+      name,
+      peerURLs: known('peerURLs').peerURLs,
+      clientURLs: known('clientURLs').clientURLs,
+    };
+  });
+}
+
+/**
+ * Returns the copies whose history has forked from that of the serving or newest running member. A
+ * directory counts only if it belongs to a stopped voter of a cluster that serves.
+ */
+export function forkedMembers({ copies, serving, stopped }: Situation): MemberCopy[] {
+  const candidates = copies
+    .filter(isMemberCopy)
+    .filter(
+      ({ type, memberId }) =>
+        type === 'running' || (serving && stopped.some(({ id }) => id === memberId)),
+    );
+  const reference = serving ?? candidates[0];
+  return candidates.filter((copy) => reference !== undefined && areForked(reference, copy));
+}
+
+export function hasQuorumWithout({ voters }: Situation, absent: readonly ListedMember[]): boolean {
+  return voters.length - absent.length >= quorumSize(voters.length);
+}
+
+/** The findings that do not depend on a client port. */
+export function surveyFindings(survey: Survey): Finding[] {
+  const situation = situationOf(survey);
+  const { copies, voters, stopped, serving } = situation;
+  const forked = forkedMembers(situation).map(({ label }) => label);
+  const isLost =
+    serving === undefined &&
+    voters.length > 0 &&
+    copies.some(({ type }) => type === 'running') &&
+    !hasQuorumWithout(situation, stopped);
+  return [
+    ...(isLost ? [noQuorumFinding(voters.length, stopped.map(nameOf))] : []),
+    ...(forked.length > 0 ? [forkFinding(forked)] : []),
+  ];
+}
