@@ -4,6 +4,7 @@ import Sequencer from '@jest/test-sequencer';
 
 /** Longest first. The other files follow in Jest's order: by previous duration, or else by size. */
 export const LONGEST_FILES = [
+  'recovery-procedures.spec.ts',
   's3.spec.ts',
   'snapshot.spec.ts',
   'install.spec.ts',

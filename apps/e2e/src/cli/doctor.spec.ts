@@ -178,7 +178,7 @@ test('without a quorum, compares a restarted member, a data directory and the ba
   expect(result.stdout).toMatch(/the backup: term \d+, index \d+/);
   expect(result.stdout).toMatch(/\d \(data directory of m3\)/);
   expect(result.stdout).toContain(
-    `conclave-node --data-dir ${survivor.dataDir} --force-new-cluster`,
+    `--data-dir ${survivor.dataDir} --initial-cluster-state existing --force-new-cluster`,
   );
   expect(result.stdout).not.toMatch(/member replace|secret-key/);
   expect(files()).toEqual(before);

@@ -187,6 +187,8 @@ withBrowser('without a quorum, membership changes are disabled', async () => {
     await own.waitForText('Add member');
     await pair.members[1]?.process.stop('SIGKILL');
     await own.waitForText('Membership changes are disabled');
+    await own.waitForText('lag unknown');
+    expect(await own.text()).not.toMatch(/up to date|replace this member|rolling restart/);
     const buttons = `[...document.querySelectorAll('.safety-rows .actions button, button.main')]`;
     const enabled = `${buttons}.filter((one) => !one.disabled).map((one) => one.textContent)`;
     expect(await own.browser.evaluate<string[]>(enabled)).not.toContainEqual(
