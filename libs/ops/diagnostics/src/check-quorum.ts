@@ -51,7 +51,7 @@ export function checkForks(members: readonly MemberFacts[]): readonly Finding[] 
 /** Commands that go through the Raft log, or wait for a linearizable read. */
 const NEEDS_QUORUM = /conclavectl (?!doctor|member list|certs|backup list|top|upgrade status)[a-z]/;
 const DISCARDS_HISTORY = /conclavectl (compaction|backup expire|snapshot restore|migrate abort)/;
-const CHANGES_MEMBERSHIP = /conclavectl member (?!list)/;
+const CHANGES_MEMBERSHIP = /\bmember (add|remove|replace|promote|update)\b/;
 
 type Codes = readonly Finding['code'][];
 const FORK_SYMPTOMS: Codes = ['not-from-here', 'cut-off', 'behind', 'even-members'];
