@@ -1,5 +1,5 @@
 /** The S3 store, and continuous backup under faults, against SeaweedFS. */
-import { createHash, randomBytes } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -61,21 +61,11 @@ describe('the S3 store', () => {
     await expect(buffer(store.read('a/1'))).rejects.toThrow('backup object "a/1" is missing');
   });
 
-  test('uploads a stream in parts, and resumes a download whose connection breaks', async () => {
-    const sent = createHash('sha256');
-    async function* chunks(): AsyncIterable<Uint8Array> {
-      for (let i = 0; i < 9; i++) {
-        const chunk = randomBytes(MIB);
-        sent.update(chunk);
-        yield chunk;
-      }
-    }
-    expect(await store.create('large', chunks())).toBe(true);
-    const expected = sent.copy().digest('hex');
-    expect(await store.create('large', chunks())).toBe(false);
+  test('resumes a download whose connection breaks', async () => {
+    const sent = randomBytes(9 * MIB);
+    expect(await store.create('large', sent)).toBe(true);
     s3.limitResponses(2 * MIB);
-    const received = await buffer(store.read('large'));
-    expect(createHash('sha256').update(received).digest('hex')).toBe(expected);
+    expect(sent.equals(await buffer(store.read('large')))).toBe(true);
   });
 
   test.each([

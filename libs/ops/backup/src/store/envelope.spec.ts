@@ -5,7 +5,7 @@ import * as path from 'node:path';
 import { crc32c } from '@conclave/base';
 import { MemoryStore } from '../testing/memory-store.js';
 import { type BackupKey, readBackupKey } from './backup-key.js';
-import { readObject, sealObject, sealStream } from './envelope.js';
+import { readObject, sealObject } from './envelope.js';
 import type { ObjectError } from './object-store.js';
 
 const MIB = 1024 * 1024;
@@ -48,7 +48,7 @@ describe.each([
       for (let i = 0; i < 4; i++) yield buffer.fill(i);
     }
     const store = new MemoryStore();
-    await store.create('x', sealStream('x', source(), key));
+    await store.create('x', await sealObject('x', source(), key));
     expect(store.objects.get('x')?.length).toBeLessThan(20_000);
     const expected = Buffer.concat([0, 1, 2, 3].map((i) => Buffer.alloc(400_000, i)));
     expect(expected.equals(await readObject(store, 'x', key))).toBe(true);

@@ -78,7 +78,7 @@ function digest(associated: Buffer, data: Buffer): Buffer {
 }
 
 /** Copies each chunk of `data` before it requests the next, so the source may reuse its buffer. */
-export async function* sealStream(
+async function* sealStream(
   name: string,
   data: ObjectBody,
   key: BackupKey | null,

@@ -2,6 +2,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import { checkStore } from './check-store.js';
 import { type ObjectStore, StoreError } from './object-store.js';
 import { openObjectStore } from './open-store.js';
 
@@ -35,16 +36,14 @@ test('lists by prefix in name order, and deletes', async () => {
   await expect(buffer(store.read('a/b/1'))).rejects.toThrow('backup object "a/b/1" is missing');
 });
 
-test('leaves nothing behind if a stream fails, and removes what a crash left', async () => {
+test('leaves nothing behind if a write fails, and removes what a crash left', async () => {
   const abandoned = path.join(root, '.tmp', 'abandoned');
   fs.mkdirSync(path.dirname(abandoned), { recursive: true });
   fs.writeFileSync(abandoned, '');
   fs.utimesSync(abandoned, 1, 1);
-  async function* failing(): AsyncIterable<Uint8Array> {
-    yield Uint8Array.of(1);
-    throw new Error('the source failed');
-  }
-  await expect(store.create('a', failing())).rejects.toThrow(/^the source failed$/);
+  const link = jest.spyOn(fs.promises, 'link').mockRejectedValueOnce(new Error('no hard links'));
+  await expect(store.create('a', Uint8Array.of(1))).rejects.toThrow('no hard links');
+  link.mockRestore();
   expect(fs.readdirSync(root, { recursive: true })).toEqual(['.tmp']);
 });
 
@@ -69,4 +68,10 @@ test('starts no operation while an abandoned one is still blocked', async () => 
   expect(await names('')).toEqual([]);
   expect(open).toHaveBeenCalledTimes(1);
   open.mockRestore();
+});
+
+test('passes the check, which leaves nothing behind', async () => {
+  const checks = await checkStore(store, new AbortController().signal);
+  expect(checks.filter(({ result }) => result !== 'ok')).toEqual([]);
+  expect(await names('')).toEqual([]);
 });

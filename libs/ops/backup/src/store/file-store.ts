@@ -13,7 +13,6 @@ import * as path from 'node:path';
 import { makeDirectory, syncDirectory } from '../backup-writing.js';
 import {
   type ListOptions,
-  type ObjectBody,
   ObjectError,
   type ObjectStore,
   StoreError,
@@ -42,7 +41,7 @@ export class FileStore implements ObjectStore {
     this.#root = directory;
   }
 
-  create(name: string, body: ObjectBody, signal?: AbortSignal): Promise<boolean> {
+  create(name: string, body: Uint8Array, signal?: AbortSignal): Promise<boolean> {
     return this.#write(name, body, signal, link);
   }
 
@@ -55,7 +54,7 @@ export class FileStore implements ObjectStore {
 
   async #write<T>(
     name: string,
-    body: ObjectBody,
+    body: Uint8Array,
     signal: AbortSignal | undefined,
     publish: (temporary: string, target: string) => Promise<T>,
   ): Promise<T> {
@@ -67,9 +66,7 @@ export class FileStore implements ObjectStore {
     try {
       const handle = await io((expired) => open(temporary, 'wx', expired));
       try {
-        for await (const chunk of body instanceof Uint8Array ? [body] : body) {
-          await io(() => handle.writeFile(chunk));
-        }
+        await io(() => handle.writeFile(body));
         await io(() => handle.sync());
       } finally {
         await this.#cleanUp(() => handle.close());
@@ -80,16 +77,16 @@ export class FileStore implements ObjectStore {
     }
   }
 
-  async *read(name: string, signal?: AbortSignal): AsyncIterable<Uint8Array> {
+  async *read(name: string, signal?: AbortSignal, offset = 0): AsyncIterable<Uint8Array> {
     const io = this.#operation('read', name, signal);
     const handle = await io((expired) => ifExists(open(path.join(this.#root, name), 'r', expired)));
     if (handle === null) throw new ObjectError(name, 'missing');
     try {
-      for (let left = (await io(() => handle.stat())).size; left > 0;) {
-        const buffer = Buffer.allocUnsafe(Math.min(left, READ_BYTES));
-        const { bytesRead } = await io(() => handle.read(buffer, 0, buffer.length, null));
+      for (const { size } = await io(() => handle.stat()); offset < size;) {
+        const buffer = Buffer.allocUnsafe(Math.min(size - offset, READ_BYTES));
+        const { bytesRead } = await io(() => handle.read(buffer, 0, buffer.length, offset));
         if (bytesRead === 0) return;
-        left -= bytesRead;
+        offset += bytesRead;
         yield buffer.subarray(0, bytesRead);
       }
     } finally {

@@ -25,15 +25,17 @@ export interface ListOptions {
  */
 export interface ObjectStore {
   readonly url: string;
+  /** True once the store has reported that it retains an object that was deleted. */
+  readonly keepsVersions?: boolean;
   /**
    * Creates an object atomically and durably. Returns false if the name exists, which can be the result
    * of an earlier call that reported an error.
    */
-  create(name: string, body: ObjectBody, signal?: AbortSignal): Promise<boolean>;
+  create(name: string, body: Uint8Array, signal?: AbortSignal): Promise<boolean>;
   /** Replaces an object atomically, with one that has the same content once it is decrypted. */
   replace(name: string, body: Uint8Array, signal?: AbortSignal): Promise<void>;
-  /** Throws `ObjectError` if the object does not exist. */
-  read(name: string, signal?: AbortSignal): AsyncIterable<Uint8Array>;
+  /** Yields the bytes from `offset`. Throws `ObjectError` if the object does not exist. */
+  read(name: string, signal?: AbortSignal, offset?: number): AsyncIterable<Uint8Array>;
   /** Returns the objects whose names start with `prefix`, at any depth, sorted by name. */
   list(prefix: string, options?: ListOptions): Promise<StoredObject[]>;
   /** Succeeds if the object does not exist. */

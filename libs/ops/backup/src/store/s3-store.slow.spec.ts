@@ -20,6 +20,7 @@ const credentials = join(directory, 'credentials');
 const objects = new Map<string, Buffer>();
 let reject: (request: IncomingMessage, body: Buffer) => Failure | false;
 let listing: 'tokens' | 'no-tokens' | 'version-1' | 'first-page' | 'empty';
+let quirk: 'versions' | 'ignores-range' | null;
 let store: ObjectStore;
 
 function listingXml(query: URLSearchParams): string {
@@ -36,7 +37,8 @@ function listingXml(query: URLSearchParams): string {
   const page = keys.slice(0, Math.min(2, Number(query.get('max-keys'))));
   const tag = (name: string, text: unknown): string => `<${name}>${String(text)}</${name}>`;
   const token = listing === 'tokens' ? tag('NextContinuationToken', page.at(-1)) : '';
-  const contents = page.map((key) => tag('Contents', tag('Key', key))).join('');
+  const modified = tag('LastModified', new Date().toISOString());
+  const contents = page.map((key) => tag('Contents', tag('Key', key) + modified)).join('');
   return tag('ListBucketResult', tag('IsTruncated', keys.length > page.length) + token + contents);
 }
 
@@ -45,10 +47,17 @@ async function serve(request: IncomingMessage, response: ServerResponse): Promis
   const { pathname, searchParams } = new URL(request.url ?? '', 'http://localhost');
   const key = pathname.replace(/^\/b\/?/, '');
   const isTaken = 'if-none-match' in request.headers && objects.has(key);
-  const failure = reject(request, body) || (isTaken && [412, 'PreconditionFailed']);
+  const isMissing = request.method === 'GET' && key !== '' && !objects.has(key);
+  const failure =
+    reject(request, body) ||
+    (isTaken && [412, 'PreconditionFailed']) ||
+    (isMissing && [404, 'NoSuchKey']);
   if (failure) {
     return response.writeHead(Number(failure[0])).end(`<Error><Code>${failure[1]}</Code></Error>`);
   }
+  const offset = quirk === 'ignores-range' ? null : request.headers.range?.match(/\d+/);
+  if (offset) return response.writeHead(206).end(objects.get(key)?.subarray(Number(offset)));
+  if (quirk === 'versions') response.setHeader('x-amz-delete-marker', 'true');
   if (request.method === 'GET') return response.end(objects.get(key) ?? listingXml(searchParams));
   if (request.method === 'PUT') objects.set(key, body);
   else objects.delete(key);
@@ -69,8 +78,12 @@ function open(options = ''): void {
 const names = async (options = {}): Promise<string> =>
   (await store.list('', options)).map(({ name }) => name).join('');
 
-const checked = async (): Promise<string[]> =>
-  (await checkStore(store, new AbortController().signal)).map(({ result }) => result);
+/** Returns the results of the checks that did not pass. */
+async function checked(): Promise<Record<string, string>> {
+  const checks = await checkStore(store, new AbortController().signal);
+  const others = checks.filter(({ result }) => result !== 'ok');
+  return Object.fromEntries(others.map(({ name, result }) => [name, result]));
+}
 
 beforeAll(() => once(server.listen(0, '127.0.0.1'), 'listening'));
 beforeEach(() => {
@@ -80,6 +93,7 @@ beforeEach(() => {
   objects.clear();
   reject = () => false;
   listing = 'tokens';
+  quirk = null;
   open();
 });
 afterEach(() => {
@@ -97,7 +111,7 @@ test.each(['tokens', 'no-tokens', 'version-1'] as const)('lists all pages with %
   expect(await names({ after: 'c' })).toBe('defg');
   expect(await names()).toBe('abcdefg');
   expect(await names({ after: 'a', limit: 3 })).toBe('bcd');
-  expect(await checked()).toEqual(['ok', 'ok', 'ok', 'ok', 'ok']);
+  expect(await checked()).toEqual({});
   expect(objects.size).toBe(7);
 });
 
@@ -105,7 +119,7 @@ test.each(['first-page', 'empty'] as const)('a listing fails if it is only the %
   listing = how;
   for (const name of 'abc') objects.set(name, Buffer.of(1));
   await expect(names()).rejects.toThrow('the server returned an incomplete listing');
-  expect(await checked()).toEqual(['ok', 'ok', 'failed', 'ok', 'ok']);
+  expect(await checked()).toMatchObject({ list: 'failed' });
 });
 
 test('sends the checksum for Object Lock, and the KMS key', async () => {
@@ -140,7 +154,7 @@ test('connects through HTTPS_PROXY only with proxy=true', async () => {
 test('stops sending a condition that the server rejects', async () => {
   let rejected = 0;
   reject = ({ headers }) => 'if-none-match' in headers && ++rejected > 0 && [501, 'NotImplemented'];
-  expect(await checked()).toEqual(['ok', 'ok', 'ok', 'warning', 'ok']);
+  expect(await checked()).toEqual({ 'conditional write': 'warning' });
   expect(rejected).toBe(1);
 });
 
@@ -153,9 +167,32 @@ test('reads credentials again after they were rotated in their file', async () =
 });
 
 test.each([
-  ['PUT', ['failed', 'skipped', 'skipped', 'skipped', 'skipped']],
-  ['DELETE', ['ok', 'ok', 'ok', 'ok', 'failed']],
+  ['PUT', { write: 'failed', read: 'skipped' }],
+  ['DELETE', { delete: 'failed', 'delete of a missing object': 'failed' }],
 ])('the check finds that %s is denied', async (denied, expected) => {
   reject = ({ method }) => method === denied && [403, 'AccessDenied'];
+  expect(await checked()).toMatchObject(expected);
+});
+
+test('deletes a missing object although the server returns 404, unless the bucket is missing', async () => {
+  reject = () => [404, 'NoSuchKey'];
+  await store.delete('a');
+  reject = () => [404, 'NoSuchBucket'];
+  await expect(store.delete('a')).rejects.toThrow('create the bucket');
+});
+
+test.each([
+  ['GET', 'read of a missing object'],
+  ['DELETE', 'delete of a missing object'],
+])('the check finds that %s of a missing object is denied', async (denied, check) => {
+  reject = ({ method, url }) => method === denied && /absent/.test(url ?? '') && [403, 'Denied'];
+  expect(await checked()).toEqual({ [check]: 'failed' });
+});
+
+test.each([
+  ['versions', { delete: 'warning' }],
+  ['ignores-range', { 'resumed read': 'warning' }],
+] as const)('the check finds a server with the quirk %s', async (how, expected) => {
+  quirk = how;
   expect(await checked()).toEqual(expected);
 });

@@ -2,9 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import {
-  ByteReader,
   type ListOptions,
-  type ObjectBody,
   ObjectError,
   type ObjectStore,
   type StoredObject,
@@ -22,10 +20,9 @@ import {
 import type { ListObjectsV2CommandOutput } from './s3-client.js';
 import type { S3Location } from './store-url.js';
 
-/** S3 allows 10,000 parts. Doubling their size every 2,000 parts allows objects of 484 GiB. */
-const FIRST_PART_BYTES = 8 * 1024 * 1024;
-const PARTS_PER_SIZE = 2_000;
 const PAGE_OBJECTS = 1_000;
+const PARTIAL_CONTENT = 206;
+const NOT_FOUND = 404;
 const PRECONDITION_FAILED = 412;
 
 interface ObjectAddress {
@@ -52,6 +49,7 @@ type Page = Pick<
 
 export class S3Store implements ObjectStore {
   readonly url: string;
+  keepsVersions = false;
   readonly #location: S3Location;
   readonly #requests: S3Requests;
   /** Both are cleared when the server turns out to lack the feature. */
@@ -64,18 +62,9 @@ export class S3Store implements ObjectStore {
     this.#requests = new S3Requests(location);
   }
 
-  /** A byte array gets one attempt, because the caller can repeat the call. */
-  async create(name: string, body: ObjectBody, signal?: AbortSignal): Promise<boolean> {
-    const request = { action: 'write', name, signal };
-    if (body instanceof Uint8Array) return this.#put({ ...request, attempts: 1 }, body);
-    const reader = new ByteReader(body);
-    try {
-      const first = await reader.read(FIRST_PART_BYTES);
-      if (await reader.isAtEnd()) return await this.#put(request, first);
-      return await this.#putParts(request, first, reader);
-    } finally {
-      await reader.close();
-    }
+  /** Makes one attempt, because the caller can repeat the call. */
+  create(name: string, body: Uint8Array, signal?: AbortSignal): Promise<boolean> {
+    return this.#put({ action: 'write', name, signal, attempts: 1 }, body);
   }
 
   async replace(name: string, body: Uint8Array, signal?: AbortSignal): Promise<void> {
@@ -83,9 +72,8 @@ export class S3Store implements ObjectStore {
   }
 
   /** A download that fails resumes at its offset. If the object was replaced, its envelope fails to open. */
-  async *read(name: string, signal?: AbortSignal): AsyncIterable<Uint8Array> {
+  async *read(name: string, signal?: AbortSignal, offset = 0): AsyncIterable<Uint8Array> {
     const request = { action: 'read', name, signal };
-    let offset = 0;
     for (let failures = 0; ;) {
       const body = await this.#get(request, offset);
       const chunks = body[Symbol.asyncIterator]() as AsyncIterator<Uint8Array>;
@@ -155,9 +143,16 @@ export class S3Store implements ObjectStore {
     });
   }
 
+  /** AWS deletes a missing object successfully, but Google Cloud Storage returns 404. */
   async delete(name: string, signal?: AbortSignal): Promise<void> {
     await this.#requests.send({ action: 'delete', name, signal }, (client, sdk, options) =>
-      client.send(new sdk.DeleteObjectCommand(this.#address(name)), options),
+      client.send(new sdk.DeleteObjectCommand(this.#address(name)), options).then(
+        ({ DeleteMarker }) => void (this.keepsVersions ||= DeleteMarker === true),
+        (error: unknown) => {
+          if (statusOf(error) !== NOT_FOUND || (error as Error).name === 'NoSuchBucket')
+            throw error;
+        },
+      ),
     );
   }
 
@@ -172,17 +167,18 @@ export class S3Store implements ObjectStore {
   async #get(request: S3Request, offset: number): Promise<Readable> {
     const range = offset === 0 ? undefined : `bytes=${offset}-`;
     const input = { ...this.#address(request.name), Range: range };
-    const body = await this.#requests.send(request, (client, sdk, options) =>
-      client.send(new sdk.GetObjectCommand(input), options).then(
-        ({ Body }) => Body as Readable,
-        (error: unknown) => {
-          if ((error as Error).name === 'NoSuchKey') return null;
-          throw error;
-        },
-      ),
+    const response = await this.#requests.send(request, (client, sdk, options) =>
+      client.send(new sdk.GetObjectCommand(input), options).catch((error: unknown) => {
+        if ((error as Error).name === 'NoSuchKey') return null;
+        throw error;
+      }),
     );
-    if (body === null) throw new ObjectError(request.name, 'missing');
-    return body;
+    if (response === null) throw new ObjectError(request.name, 'missing');
+    const body = response.Body as Readable;
+    if (offset === 0 || statusOf(response) === PARTIAL_CONTENT) return body;
+    // Appending the whole object to its start would make it look damaged.
+    body.destroy();
+    throw this.#requests.error(request, new Error('the server cannot resume a download'));
   }
 
   /** The fields of a request that starts an upload. */
@@ -218,44 +214,6 @@ export class S3Store implements ObjectStore {
       await send();
       this.#hasConditions = false;
       return true;
-    }
-  }
-
-  async #putParts(request: S3Request, first: Uint8Array, rest: ByteReader): Promise<boolean> {
-    const address = this.#address(request.name);
-    const { UploadId } = await this.#requests.send(request, (client, sdk, options) =>
-      client.send(new sdk.CreateMultipartUploadCommand(this.#destination(request.name)), options),
-    );
-    const upload = { ...address, UploadId };
-    let isCreated = false;
-    try {
-      const parts: { PartNumber: number; ETag: string | undefined }[] = [];
-      for (let body = first; body.length > 0;) {
-        const input = { ...upload, PartNumber: parts.length + 1, ...content(body) };
-        const { ETag } = await this.#requests.send(
-          { ...request, bodyBytes: body.length },
-          (client, sdk, options) => client.send(new sdk.UploadPartCommand(input), options),
-        );
-        parts.push({ PartNumber: input.PartNumber, ETag });
-        body = await rest.read(FIRST_PART_BYTES * 2 ** Math.floor(parts.length / PARTS_PER_SIZE));
-      }
-      const input = { ...upload, MultipartUpload: { Parts: parts } };
-      // Some servers take longer to assemble a large object.
-      const completion = { ...request, bodyBytes: parts.length * 16 * 1024 };
-      isCreated = await this.#requests.send(completion, (client, sdk, options) =>
-        this.#wasCreated(true, (IfNoneMatch) =>
-          client.send(new sdk.CompleteMultipartUploadCommand({ ...input, IfNoneMatch }), options),
-        ),
-      );
-      return isCreated;
-    } finally {
-      if (!isCreated) {
-        await this.#requests
-          .send({ ...request, signal: undefined, attempts: 1 }, (client, sdk, options) =>
-            client.send(new sdk.AbortMultipartUploadCommand(upload), options),
-          )
-          .catch(() => undefined);
-      }
     }
   }
 }

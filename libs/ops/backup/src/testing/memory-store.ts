@@ -1,6 +1,5 @@
 import {
   type ListOptions,
-  type ObjectBody,
   ObjectError,
   type ObjectStore,
   type StoredObject,
@@ -12,11 +11,9 @@ export class MemoryStore implements ObjectStore {
   readonly url = 'memory://test';
   readonly objects = new Map<string, Uint8Array>();
 
-  async create(name: string, body: ObjectBody): Promise<boolean> {
-    const chunks: Uint8Array[] = [];
-    for await (const chunk of body instanceof Uint8Array ? [body] : body) chunks.push(chunk);
+  async create(name: string, body: Uint8Array): Promise<boolean> {
     if (this.objects.has(name)) return false;
-    this.objects.set(name, Buffer.concat(chunks));
+    this.objects.set(name, Buffer.from(body));
     return true;
   }
 
@@ -24,10 +21,10 @@ export class MemoryStore implements ObjectStore {
     this.objects.set(name, body);
   }
 
-  async *read(name: string): AsyncIterable<Uint8Array> {
+  async *read(name: string, _signal?: AbortSignal, offset = 0): AsyncIterable<Uint8Array> {
     const bytes = this.objects.get(name);
     if (bytes === undefined) throw new ObjectError(name, 'missing');
-    yield bytes;
+    yield bytes.subarray(offset);
   }
 
   async list(prefix: string, { after = '', limit }: ListOptions = {}): Promise<StoredObject[]> {
