@@ -12,6 +12,14 @@ export const ARCHIVE_METRICS = [
     'Age of the oldest change that cannot be restored from the archive yet. 0 on followers.',
   ),
   gauge(
+    'conclave_archive_current_seconds',
+    'Time for which the leader has been streaming with a lag of at most 3 seconds. 0 on followers.',
+  ),
+  gauge(
+    'conclave_archive_unseen_seconds',
+    'Time for which this follower has not found one of its revisions in the archive. 0 on the leader.',
+  ),
+  gauge(
     'conclave_archive_revision',
     'Latest revision that this member knows to be restorable from the archive.',
   ),
@@ -44,18 +52,22 @@ export const ARCHIVE_METRICS = [
   }),
   counter(
     'conclave_archive_losses_total',
-    'Total number of times the leader found that objects of the latest point were missing.',
+    'Total number of times the leader found that objects of the latest point were missing or damaged.',
   ),
   counter('conclave_archive_verifications_total', 'Total number of scheduled test restores.', {
     result: ['success', 'failure', 'skipped'],
   }),
   gauge(
     'conclave_archive_verified_revision',
-    'Revision that this member last restored from the archive and found equal to its own state.',
+    'Revision that a member last restored from the archive and found equal to its own state.',
   ),
   gauge(
     'conclave_archive_verified_timestamp_seconds',
     'Unix time at which that revision was current.',
+  ),
+  gauge(
+    'conclave_archive_verification_deadline_timestamp_seconds',
+    'Unix time after which the backup counts as unverified, unless a test restore succeeds first.',
   ),
   gauge(
     'conclave_archive_verification_failed_timestamp_seconds',

@@ -1,7 +1,7 @@
 /** Adapts an `ObjectStore` and the object envelope to the uploader's port. */
-import type { ArchiveStore, StoreDone } from '@conclave/archive';
+import type { ArchiveStore, ObjectCheck, StoreDone } from '@conclave/archive';
 import type { Probe } from '@conclave/base';
-import { sealObject } from './store/envelope.js';
+import { openStream, sealObject } from './store/envelope.js';
 import { type BackupKey, ObjectError, type ObjectStore, readObject } from './store/index.js';
 
 const OPERATIONS = ['create', 'read', 'list', 'delete'] as const;
@@ -35,6 +35,10 @@ export class SealedStore implements ArchiveStore {
     respond(this.#counted('read', read), done);
   }
 
+  check(name: string, done: StoreDone<ObjectCheck | null>): void {
+    respond(this.#counted('read', this.#check(name)), done);
+  }
+
   list(prefix: string, after: string, limit: number, done: StoreDone<readonly string[]>): void {
     const listing = this.#counted('list', this.#store.list(prefix, { after, limit }));
     respond(
@@ -64,6 +68,24 @@ export class SealedStore implements ArchiveStore {
     const body = await sealObject(name, streamOf(chunks), this.#key);
     await this.#counted('create', this.#store.create(name, body));
     this.#probe.count('conclave_archive_uploaded_bytes_total', body.length);
+  }
+
+  async #check(name: string): Promise<ObjectCheck | null> {
+    const sealed = this.#store.read(name);
+    let bytes = 0;
+    async function* counted(): AsyncIterable<Uint8Array> {
+      for await (const chunk of sealed) {
+        bytes += chunk.length;
+        yield chunk;
+      }
+    }
+    try {
+      for await (const _ of openStream(name, counted(), this.#key));
+      return { bytes, damage: null };
+    } catch (error) {
+      if (!(error instanceof ObjectError) || error.code === 'newer-format') throw error;
+      return error.code === 'missing' ? null : { bytes, damage: error.message };
+    }
   }
 
   async #delete(names: readonly string[]): Promise<void> {

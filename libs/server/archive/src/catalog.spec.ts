@@ -1,7 +1,9 @@
 import { type TimelineCatalog, buildCatalog, planRestore } from './catalog.js';
+import { SegmentRuns } from './restore/segment-runs.js';
 import {
   fullBackupName,
   gapName,
+  parseAll,
   parseFullBackup,
   parseGap,
   parsePart,
@@ -94,4 +96,20 @@ test('a full backup with a missing part is not used', () => {
   const catalog = catalogOf(...full(10), manifest, segment(11, 30));
   expect(catalog.fullBackups[1]?.missingParts).toEqual([part]);
   expect(planRestore(catalog, { type: 'latest' })?.full.index).toBe(10);
+});
+
+test('condensed segments give the same ranges and holes, and retain those that overlap', () => {
+  const steady = Array.from({ length: 5_000 }, (_, i) => segment(i + 1, i + 1));
+  const overlapping = [segment(100, 100), segment(101, 101), segment(100, 102), segment(102, 102)];
+  const names = [...full(1), ...full(3_000), ...steady.toSpliced(2_000, 2), segment(100, 102)];
+  const runs = new SegmentRuns();
+  for (const one of parseAll(names, parseSegment)) runs.add(one);
+  const [all, condensed] = [catalogOf(...names), buildCatalog(TIMELINE, names, runs.finish())];
+  expect(rangesOf(condensed)).toEqual([
+    [1, 2_000],
+    [3_000, 5_000],
+  ]);
+  expect(condensed.holes).toEqual(all.holes);
+  expect(condensed.segments.length).toBeLessThan(15);
+  expect(condensed.segments).toEqual(expect.arrayContaining(overlapping.map(parseSegment)));
 });

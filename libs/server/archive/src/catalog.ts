@@ -54,7 +54,11 @@ export interface TimelineCatalog {
 }
 
 /** `names` are those under `timelinePrefix(timeline)`. Unknown names are ignored. */
-export function buildCatalog(timeline: TimelineName, names: readonly string[]): TimelineCatalog {
+export function buildCatalog(
+  timeline: TimelineName,
+  names: readonly string[],
+  listed: readonly Named<SegmentName>[] = parseAll(names, parseSegment),
+): TimelineCatalog {
   const present = new Set(names);
   const fullBackups = parseAll(names, parseFullBackup).map((full) => {
     const partNames = Array.from({ length: full.parts }, (_, part) =>
@@ -62,7 +66,7 @@ export function buildCatalog(timeline: TimelineName, names: readonly string[]): 
     );
     return { ...full, partNames, missingParts: partNames.filter((name) => !present.has(name)) };
   });
-  const segments = parseAll(names, parseSegment).sort((a, b) => a.firstIndex - b.firstIndex);
+  const segments = listed.toSorted((a, b) => a.firstIndex - b.firstIndex);
   const gaps = parseAll(names, parseGap);
   const ranges: RestorableRange[] = [];
   for (const first of fullBackups.filter(isComplete)) {

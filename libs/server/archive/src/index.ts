@@ -29,6 +29,7 @@ export {
 } from './format/object-names.js';
 export {
   type FullBackupManifest,
+  PartDecoder,
   decodeManifest,
   decodeMarker,
   decodePart,
@@ -56,13 +57,16 @@ export {
   replayEnd,
   trimmed,
 } from './restore/plan-replay.js';
+export { SegmentRuns } from './restore/segment-runs.js';
 export { type ArchiveLocation, chooseStartSource } from './start-rule.js';
 export { ArchiveUploader } from './upload/archive-uploader.js';
 export {
   ARCHIVE_DEFAULTS,
   type ArchiveOptions,
   type ArchiveStore,
+  type ObjectCheck,
   type StoreDone,
 } from './upload/ports.js';
 export { deleteTimeline } from './upload/retention.js';
-export { type ReadContext, type Steps, TaskSlot, listAll } from './upload/task.js';
+export { type ReadContext, type Steps, TaskSlot, forEachSegment, listAll } from './upload/task.js';
+export { VerificationHistory } from './verification-history.js';

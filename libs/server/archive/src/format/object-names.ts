@@ -9,6 +9,7 @@
  *     NUMBER-ID/gaps/AFTER-RESUME                          entries that could not be uploaded
  *     NUMBER-ID/overlaps/ID                                the cluster still ran after timeline ID began
  *     NUMBER-ID/clock                                      exists briefly, to read the store's clock
+ *     checks/verified-ID/TIME-REVISION                     the last test restore of timeline ID
  *
  * Names hold everything that is needed to plan a restore, so planning downloads little. Indexes
  * are padded, so that names sort by index. A and B are the leading digits of LAST, which keeps the
@@ -68,6 +69,9 @@ export interface PartName {
   readonly part: number;
 }
 
+/** A member restored `revision`, which was current at `timeMs`, and found it equal to its state. */
+export type VerificationName = Pick<ArchivePoint, 'revision' | 'timeMs'>;
+
 /** A parsed name, with the name itself. */
 export type Named<T> = T & { readonly name: string };
 
@@ -118,6 +122,18 @@ export function overlapName(timeline: TimelineName, newerId: string): string {
   return timelinePrefix(timeline, 'overlaps') + newerId;
 }
 
+/** Outside the timeline's prefix, because earlier releases would leave it there when they delete the rest. */
+export function verificationsPrefix(timelineId: string): string {
+  return `checks/verified-${timelineId}/`;
+}
+
+export function verificationName(
+  timelineId: string,
+  { timeMs, revision }: VerificationName,
+): string {
+  return `${verificationsPrefix(timelineId)}${pad(timeMs)}-${revision}`;
+}
+
 /** Like the other parsers, it returns null for any other name. */
 export function parseTimeline(name: string): Named<TimelineName> | null {
   const match = /^timelines\/(\d{6})-([0-9a-f]{16})-([0-9a-f]{16})$/.exec(name);
@@ -150,6 +166,11 @@ export function parseSegment(name: string): Named<SegmentName> | null {
 export function parseGap(name: string): Named<GapName> | null {
   const match = /\/gaps\/(\d{16})-(\d{16})$/.exec(name);
   return match && { name, afterIndex: Number(match[1]), resumeIndex: Number(match[2]) };
+}
+
+export function parseVerification(name: string): Named<VerificationName> | null {
+  const match = /^checks\/verified-[0-9a-f]{16}\/(\d{16})-(\d+)$/.exec(name);
+  return match && { name, timeMs: Number(match[1]), revision: Number(match[2]) };
 }
 
 /** Returns the names that `parse` accepts, in sorted order. */

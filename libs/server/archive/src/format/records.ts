@@ -9,6 +9,8 @@ import {
 } from '@conclave/snapshot';
 
 export const ARCHIVE_FORMAT = 1;
+/** Above any request size. The envelope has authenticated the length of a row. */
+const ROW_BYTES_MAX = 2 ** 31;
 
 /** The contents of `ARCHIVE_MARKER`. */
 export interface ArchiveMarker {
@@ -40,6 +42,8 @@ export interface FullBackupManifest {
 export interface TimelineRecord {
   /** Unix time. */
   readonly createdMs: number | null;
+  /** The origin of the cluster's history (ADR 23) as 16 hex digits. Null if it had none. */
+  readonly origin: string | null;
   /** The log entry that started the timeline, or 0. */
   readonly startIndex: Index;
   /** True if no client had changed the state since it was restored from the parent. */
@@ -84,12 +88,13 @@ function numberOf(field: unknown): number | null {
 /** A record that is missing or invalid has default values, because a restore can do without it. */
 export function decodeTimelineRecord(bytes: Uint8Array | null): TimelineRecord {
   const fields = bytes === null ? 'missing' : decodeRecord(bytes);
-  const { createdMs, startIndex, isCopy, sharedRevision, supersedes } =
+  const { createdMs, origin, startIndex, isCopy, sharedRevision, supersedes } =
     typeof fields === 'string' ? ({} as Record<string, unknown>) : fields;
   const hasIndexes =
     supersedes instanceof Object && Object.values(supersedes).every(Number.isSafeInteger);
   return {
     createdMs: numberOf(createdMs),
+    origin: typeof origin === 'string' && /[^0]/.test(origin) ? origin : null,
     startIndex: numberOf(startIndex) ?? 0,
     sharedRevision: numberOf(sharedRevision),
     isCopy: isCopy === true,
@@ -99,10 +104,29 @@ export function decodeTimelineRecord(bytes: Uint8Array | null): TimelineRecord {
 
 /** Returns views of a part's rows. Together, the parts hold every row of the engine in key order. */
 export function decodePart(bytes: Uint8Array): readonly EngineRow[] | string {
-  const parser = new RowParser(STREAM_START, bytes.length);
-  const parsed = parser.push(bytes);
-  if (!parsed.ok) return parsed.text;
-  return parser.atRowBoundary ? parsed.rows : 'the last row is incomplete';
+  const decoder = new PartDecoder(bytes.length);
+  const rows = decoder.push(bytes);
+  return typeof rows === 'string' ? rows : (decoder.end() ?? rows);
+}
+
+/** Decodes a part that arrives in chunks. */
+export class PartDecoder {
+  readonly #parser: RowParser;
+
+  constructor(rowBytesMax = ROW_BYTES_MAX) {
+    this.#parser = new RowParser(STREAM_START, rowBytesMax);
+  }
+
+  /** Returns the rows that end in `chunk`, or an error message. */
+  push(chunk: Uint8Array): readonly EngineRow[] | string {
+    const parsed = this.#parser.push(chunk);
+    return parsed.ok ? parsed.rows : parsed.text;
+  }
+
+  /** Returns an error message, or null. */
+  end(): string | null {
+    return this.#parser.atRowBoundary ? null : 'the last row is incomplete';
+  }
 }
 
 function decodeRecord(bytes: Uint8Array): Record<string, unknown> | string {

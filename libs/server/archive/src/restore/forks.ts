@@ -37,8 +37,8 @@ export function* findFork(context: ReadContext, segments: Segments): Steps<Fork 
     if (longest !== undefined && segment.firstIndex <= longest.index) {
       const a = (yield* readSegment(context, longest.name))?.entries ?? [];
       const b = (yield* readSegment(context, segment.name))?.entries ?? [];
-      const isSame = a.slice(segment.firstIndex - longest.firstIndex).every((entry, at) => {
-        const other = b[at] ?? entry;
+      const isSame = a.every((entry) => {
+        const other = b[entry.index - (b[0]?.index ?? 0)] ?? entry;
         return entry.term === other.term && equalBytes(entry.data, other.data);
       });
       if (!isSame) return [longest, segment];

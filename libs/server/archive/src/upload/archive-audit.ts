@@ -1,6 +1,8 @@
 /**
- * Checks on the leader that the objects of the latest point still exist, so that the status does not rest
- * on past uploads alone. It reads only listings, and runs in an idle cluster too.
+ * Checks on the leader that the objects of the latest point still exist and are intact, so that the status
+ * does not rest on past uploads alone. It runs in an idle cluster too.
+ *
+ * Every audit lists all of these objects. Downloads cost money, so it reads only the next few of them.
  */
 import {
   ARCHIVE_MARKER,
@@ -9,11 +11,22 @@ import {
   partName,
 } from '../format/object-names.js';
 import type { TimelineCursor } from './open-timeline.js';
-import type { UploadContext } from './ports.js';
-import { type Steps, TaskBackoff, TaskSlot, forEachSegment, listAll } from './task.js';
+import type { ObjectCheck, UploadContext } from './ports.js';
+import {
+  type Steps,
+  TaskBackoff,
+  TaskFailure,
+  TaskSlot,
+  forEachSegment,
+  listAll,
+  wait,
+} from './task.js';
 
 /** A loss is reported within a minute, including the time for the listings. */
 const INTERVAL_MS = 30_000;
+/** On average, an audit reads at most this much. After a larger object, the next audits read nothing. */
+const READ_BYTES = 1024 * 1024;
+const READ_OBJECTS_MAX = 16;
 
 export class ArchiveAudit {
   readonly #context: UploadContext;
@@ -21,19 +34,22 @@ export class ArchiveAudit {
   readonly #task = new TaskSlot();
   readonly #backoff: TaskBackoff;
   #nextMs: number | null = null;
+  /** The position of the next object to read, among those of the latest point. */
+  #position = 0;
+  #creditBytes = 0;
 
   /** `recordLost` is called if the timeline has to be opened again, which creates its records. */
   constructor(context: UploadContext, recordLost: () => void) {
     this.#context = context;
     this.#recordLost = recordLost;
     this.#backoff = new TaskBackoff(
-      { delayMsMin: 1_000, delayMsMax: 5_000, level: 'error', message: 'cannot list the backup' },
+      { delayMsMin: 1_000, delayMsMax: 5_000, level: 'error', message: 'cannot audit the backup' },
       context.probe,
     );
     context.probe.count('conclave_archive_losses_total', 0);
   }
 
-  /** Whether the last audit could not list the store. */
+  /** Whether the last audit could not read the store, or found a damaged record. */
   get isFailing(): boolean {
     return this.#backoff.failures > 0;
   }
@@ -62,46 +78,104 @@ export class ArchiveAudit {
   *#audit(cursor: TimelineCursor, recordLost: () => void): Steps {
     const { full } = cursor;
     if (full === null || !cursor.isRestorable) return;
-    const record = yield* firstMissing(this.#context, [ARCHIVE_MARKER, cursor.timeline.name]);
-    const data = yield* missingData(this.#context, cursor, full);
-    // Retention may have deleted a full backup that has been superseded since.
-    if (cursor.full !== full || (record ?? data) === null) return;
-    this.#context.probe.count('conclave_archive_losses_total');
-    this.#context.probe.log('error', 'objects are missing from the backup; repairing it', {
-      object: record ?? data,
-      advice:
-        'earlier points may be lost, see `conclavectl backup list`; check the store for ' +
-        'expiration rules and other processes that delete objects',
+    const context = this.#context;
+    const unread: string[] = [];
+    let count = 0;
+    const missing = yield* missingData(context, cursor, full, (name) => {
+      if (count++ >= this.#position && unread.length < READ_OBJECTS_MAX) unread.push(name);
     });
-    if (data !== null) cursor.markLost(full);
-    if (record !== null) recordLost();
+    if (missing !== null) this.#dataLost(cursor, full, missing, MISSING);
+    for (const name of [ARCHIVE_MARKER, cursor.timeline.name]) {
+      const record = yield* check(context, name);
+      if (record === null) {
+        if (missing === null) this.#report(name, MISSING);
+        return recordLost();
+      }
+      // Objects are immutable, and the record may belong to a cluster with another key.
+      if (record.damage !== null) {
+        throw new TaskFailure(`${record.damage}; if you delete it, the leader creates it again`);
+      }
+    }
+    if (missing !== null) return;
+    const damage = yield* this.#readSome(unread);
+    if (this.#position >= count) this.#position = 0;
+    if (damage !== null) this.#dataLost(cursor, full, damage, DAMAGED);
+  }
+
+  /** Describes the first damaged object, or returns null. The next listing finds a missing one. */
+  *#readSome(names: readonly string[]): Steps<string | null> {
+    this.#creditBytes = Math.min(this.#creditBytes + READ_BYTES, READ_BYTES);
+    for (const name of names) {
+      if (this.#creditBytes <= 0) break;
+      const { bytes = 0, damage = null } = (yield* check(this.#context, name)) ?? {};
+      this.#creditBytes -= bytes;
+      this.#position++;
+      if (damage !== null) return damage;
+    }
+    return null;
+  }
+
+  #dataLost(cursor: TimelineCursor, full: FullBackupName, object: string, loss: Loss): void {
+    // Retention may have deleted a full backup that has been superseded since.
+    if (cursor.full !== full) return;
+    this.#report(object, loss);
+    cursor.markLost(full);
+    this.#position = 0;
+  }
+
+  #report(object: string, { message, advice }: Loss): void {
+    this.#context.probe.count('conclave_archive_losses_total');
+    this.#context.probe.log('error', message, { object, advice });
   }
 }
 
-function* firstMissing(context: UploadContext, names: readonly string[]): Steps<string | null> {
-  for (const name of names) if (!(yield* listAll(context, name)).includes(name)) return name;
-  return null;
+type Loss = typeof MISSING;
+
+const MISSING = {
+  message: 'objects are missing from the backup; repairing it',
+  advice:
+    'earlier points may be lost, see `conclavectl backup list`; check the store for ' +
+    'expiration rules and other processes that delete objects',
+};
+const DAMAGED = {
+  message: 'an object of the backup is damaged; repairing the backup',
+  advice:
+    'earlier points may be lost, see `conclavectl backup verify`; check the store for ' +
+    'disk errors and other processes that write objects',
+};
+
+function check({ store }: UploadContext, name: string): Steps<ObjectCheck | null> {
+  return wait<ObjectCheck | null>((done) => store.check(name, done));
 }
 
-/** Describes the first missing object between `full` and the cursor's present tail, or returns null. */
+/**
+ * Describes the first missing object between `full` and the cursor's present tail, or returns null.
+ * `visit` receives the name of each object.
+ */
 function* missingData(
   context: UploadContext,
   { timeline, tail }: TimelineCursor,
   full: FullBackupName,
+  visit: (name: string) => void,
 ): Steps<string | null> {
-  const manifest = yield* firstMissing(context, [fullBackupName(timeline, full)]);
-  if (manifest !== null) return manifest;
+  const manifest = fullBackupName(timeline, full);
   const parts = Array.from({ length: full.parts }, (_, part) =>
     partName(timeline, { ...full, part }),
   );
   const prefix = partName(timeline, { ...full, part: 0 }).replace(/\d+$/, '');
-  const listed = new Set(yield* listAll(context, prefix));
-  const part = parts.find((name) => !listed.has(name));
-  if (part !== undefined) return part;
+  const listed = new Set([
+    ...(yield* listAll(context, manifest)),
+    ...(yield* listAll(context, prefix)),
+  ]);
+  for (const name of [manifest, ...parts]) {
+    if (!listed.has(name)) return name;
+    visit(name);
+  }
   // Segments arrive in the order of their last entries, so a later one may still fill a hole.
   let reached = full.index;
-  yield* forEachSegment(context, timeline, full.index + 1, ({ firstIndex, index }) => {
+  yield* forEachSegment(context, timeline, full.index + 1, ({ name, firstIndex, index }) => {
     if (firstIndex <= reached + 1) reached = Math.max(reached, index);
+    visit(name);
   });
   return reached >= tail.index ? null : `the segment with log entry ${reached + 1}`;
 }

@@ -31,6 +31,7 @@ import {
   readEntries,
   wait,
 } from './task.js';
+import { VisibleProgress } from './visible-progress.js';
 import { encodeEntries, encodeSegmentHeader } from '../format/segment.js';
 
 const STATES = ['standby', 'starting', 'streaming', 'failing', 'refused'] as const;
@@ -39,6 +40,10 @@ export type UploaderState = (typeof STATES)[number];
 /** Entries that changed nothing are uploaded once there are this many, so that the log can be cut. */
 const UNCHANGED_ENTRIES_MAX = 10_000;
 const REPORT_MS = 1_000;
+/** A leader with more lag than this is not current. Diagnostics depend on this and the next value. */
+const CURRENT_LAG_MS_MAX = 3_000;
+/** How often a follower checks a store that makes no progress. */
+const STALLED_FOLLOW_MS = 5_000;
 
 export class ArchiveUploader {
   readonly #context: UploadContext;
@@ -61,6 +66,9 @@ export class ArchiveUploader {
   #followedIndexes: [Index, Index] = [0, 0];
   /** The Unix time of the oldest change that awaits a full backup, while there is none to build on. */
   #unprotectedMs: number | null = null;
+  #visible = new VisibleProgress();
+  /** The monotonic time since which this member has been streaming with little lag. */
+  #currentSinceMs: number | null = null;
   #reportMs = 0;
   #phase: 'running' | 'stopping' | 'closed' = 'running';
   #flushed: (() => void) | null = null;
@@ -102,6 +110,16 @@ export class ArchiveUploader {
     return sinceMs === null ? 0 : Math.max(0, this.#context.clock.wallMs() - sinceMs);
   }
 
+  /** For how long a follower has not found a revision in the store, as of its last check. */
+  get unseenMs(): number {
+    return this.#visible.missingMs;
+  }
+
+  /** The last applied entry that may have changed what a restore would produce. */
+  get lastChangeIndex(): Index {
+    return this.#recorder.lastChangeIndex;
+  }
+
   /** Call this after each applied entry. */
   applied(applied: Applied): void {
     this.#recorder.applied(applied);
@@ -128,18 +146,26 @@ export class ArchiveUploader {
 
   /** Updates the gauges. */
   report(): void {
-    const { probe } = this.#context;
+    const { probe, clock } = this.#context;
     for (const state of STATES) {
       probe.gauge('conclave_archive_state', state === this.state ? 1 : 0, { state });
     }
     probe.gauge('conclave_archive_lag_seconds', this.lagMs / 1_000);
+    probe.gauge('conclave_archive_unseen_seconds', this.unseenMs / 1_000);
+    const nowMs = clock.monotonicMs();
+    const isCurrent = this.state === 'streaming' && this.lagMs <= CURRENT_LAG_MS_MAX;
+    this.#currentSinceMs = isCurrent ? (this.#currentSinceMs ?? nowMs) : null;
+    probe.gauge(
+      'conclave_archive_current_seconds',
+      (nowMs - (this.#currentSinceMs ?? nowMs)) / 1_000,
+    );
     const cursor = this.#currentCursor();
     if (cursor === null || cursor.full === null) return;
-    const { timeMs, revision } = cursor.full;
+    const { timeMs } = cursor.full;
     probe.gauge('conclave_archive_last_full_backup_timestamp_seconds', timeMs / 1_000);
     if (cursor.isLost) probe.gauge('conclave_archive_revision', 0);
     if (!cursor.isRestorable) return;
-    probe.gauge('conclave_archive_revision', Math.max(revision, cursor.tail.revision ?? 0));
+    probe.gauge('conclave_archive_revision', cursor.revision);
   }
 
   /** Call this before the member hands over its leadership for a shutdown. */
@@ -196,6 +222,7 @@ export class ArchiveUploader {
     this.#nextTaskMs = 0;
     this.#flushIndex = 0;
     this.#unprotectedMs = null;
+    this.#visible = new VisibleProgress();
   }
 
   #startTask(nowMs: number): void {
@@ -212,10 +239,11 @@ export class ArchiveUploader {
     // The leader may not have uploaded the latest changes at the first check, so there are two.
     const [older, newer] = this.#followedIndexes;
     if (this.#phase !== 'running' || !machine.archive.isOpen) return;
-    if (!this.#hasChangesAfter(Math.max(this.#tailIndex, older))) return;
+    if (!this.#visible.isWaiting && !this.#hasChangesAfter(Math.max(this.#tailIndex, older)))
+      return;
     this.#followedIndexes = [newer, machine.appliedIndex];
     this.#nextTaskMs = nowMs + options.followIntervalMs;
-    this.#start(this.#follow());
+    this.#start(this.#follow(nowMs));
   }
 
   #start(steps: Steps): void {
@@ -249,9 +277,19 @@ export class ArchiveUploader {
     this.#recovered();
   }
 
-  *#follow(): Steps {
-    this.#cursor = yield* followTimeline(this.#context, this.#currentCursor());
-    this.#recovered();
+  *#follow(startMs: number): Steps {
+    const context = this.#context;
+    const visible = this.#visible;
+    const seen = (): number => this.#currentCursor()?.revision ?? 0;
+    const [before, applied] = [seen(), context.machine.store.revision];
+    try {
+      this.#cursor = yield* followTimeline(context, this.#currentCursor(), visible.missingMs > 0);
+      this.#recovered();
+    } finally {
+      visible.checked(before, seen(), applied, startMs);
+      if (visible.isStalled)
+        this.#nextTaskMs = Math.min(this.#nextTaskMs, startMs + STALLED_FOLLOW_MS);
+    }
   }
 
   #failed({ message }: TaskFailure): void {

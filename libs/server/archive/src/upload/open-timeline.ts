@@ -2,7 +2,15 @@
 import { type Index, type Revision, type Term, assertDefined, crc32c } from '@conclave/base';
 import { memberProposal } from '@conclave/replica';
 import { Feature } from '@conclave/statemachine';
-import { type Entry, EntryType, RequestField, TimelineStart, requestFieldOf } from '@conclave/wire';
+import {
+  ConfChangeTransition,
+  type Entry,
+  EntryType,
+  RequestField,
+  TimelineStart,
+  decodeConfChange,
+  requestFieldOf,
+} from '@conclave/wire';
 import {
   ARCHIVE_MARKER,
   type FullBackupName,
@@ -18,7 +26,7 @@ import {
   timelinePrefix,
 } from '../format/object-names.js';
 import { isClientChange } from '../format/client-changes.js';
-import { type TimelineRecord, decodeMarker } from '../format/records.js';
+import { type TimelineRecord, decodeMarker, decodeTimelineRecord } from '../format/records.js';
 import type { UploadContext } from './ports.js';
 import {
   type Steps,
@@ -71,6 +79,11 @@ export class TimelineCursor {
   /** Whether the state at `tail` can be restored. */
   get isRestorable(): boolean {
     return this.full !== null && this.full.index >= this.#startIndex && !this.isLost;
+  }
+
+  /** The highest revision that is known to be in the store. */
+  get revision(): Revision {
+    return Math.max(this.full?.revision ?? 0, this.tail.revision ?? 0);
   }
 
   get isLost(): boolean {
@@ -142,14 +155,14 @@ export function* openTimeline(
   const archiveId = yield* readArchiveId(context);
   yield* catchUp(context);
   if (archiveId !== null) requireOwn(context, archiveId);
-  const isRestored = !machine.archive.isOpen;
-  if (isRestored) yield* startTimeline(context);
+  const wasClosed = !machine.archive.isOpen;
+  if (wasClosed) yield* startTimeline(context);
   if (archiveId === null) {
     yield* createRecord(context, ARCHIVE_MARKER, { id: formatId(machine.archive.archiveId) });
     // Another cluster may have created it first.
     requireOwn(context, (yield* readArchiveId(context)) ?? 'unknown');
   }
-  const cursor = yield* findOrCreate(context, known, isRestored);
+  const cursor = yield* findOrCreate(context, known, wasClosed);
   yield* cursor.refresh(context);
   yield* catchUp(context);
   if (!cursor.isForked && (yield* isInLog(context, cursor.tail))) return cursor;
@@ -164,20 +177,24 @@ export function* openTimeline(
   return yield* findOrCreate(context, null, false);
 }
 
-/** Returns a follower's cursor, or null if the leader has not created the timeline yet. */
+/**
+ * Returns a follower's cursor, or null if the leader has not created the timeline yet. `isInDoubt` looks
+ * the timeline up again, because it gets a new number if the store was emptied.
+ */
 export function* followTimeline(
   context: UploadContext,
   known: TimelineCursor | null,
+  isInDoubt: boolean,
 ): Steps<TimelineCursor | null> {
   let cursor = known;
-  if (cursor === null) {
+  if (cursor === null || isInDoubt) {
     const archiveId = yield* readArchiveId(context);
     if (archiveId !== null) requireOwn(context, archiveId);
     const timelines = yield* listTimelines(context);
     const { timelineId, index } = context.machine.archive;
     const timeline = timelines.find(({ id }) => id === formatId(timelineId));
     if (timeline === undefined) return null;
-    cursor = new TimelineCursor(timeline, index);
+    if (cursor?.timeline.name !== timeline.name) cursor = new TimelineCursor(timeline, index);
   }
   yield* cursor.refresh(context);
   return cursor;
@@ -236,11 +253,11 @@ function* startTimeline(context: UploadContext): Steps {
   if (machine.archive.timelineId === parentId) throw new TaskFailure('cannot start a timeline');
 }
 
-/** `isRestored` is true if a restore or `--force-new-cluster` is known to have closed the parent. */
+/** `wasClosed` is true if a restore or `--force-new-cluster` is known to have closed the parent. */
 function* findOrCreate(
   context: UploadContext,
   known: TimelineCursor | null,
-  isRestored: boolean,
+  wasClosed: boolean,
 ): Steps<TimelineCursor> {
   const { timelineId, parentId, index } = context.machine.archive;
   const id = formatId(timelineId);
@@ -252,18 +269,20 @@ function* findOrCreate(
   const number = (timelines.at(-1)?.number ?? 0) + 1;
   const name = timelineName({ number, id, parentId: parentId === 0n ? null : formatId(parentId) });
   const clusterId = formatId(context.replica().clusterId);
-  const origin = formatId(BigInt(context.machine.history.origin));
-  const record = yield* describeStart(context, timelines, isRestored);
-  yield* createRecord(context, name, { clusterId, origin, ...record });
+  const record = yield* describeStart(context, timelines, wasClosed);
+  yield* createRecord(context, name, { clusterId, ...record });
   context.probe.log('info', 'started a backup timeline', { timeline: number, 'timeline-id': id });
   return new TimelineCursor(assertDefined(parseTimeline(name), 'a valid timeline name'), index);
 }
 
-/** A cluster whose disks went back in time supersedes nothing, because no operator chose its state. */
+/**
+ * Only a restore supersedes changes, because an operator chose its point. `--force-new-cluster` accounts
+ * for the entries that the survivor has, and a cluster whose disks went back in time for none.
+ */
 function* describeStart(
   context: UploadContext,
   others: readonly Named<TimelineName>[],
-  isRestored: boolean,
+  wasClosed: boolean,
 ): Steps<TimelineRecord> {
   const { index: startIndex, parentId } = context.machine.archive;
   const { revision } = context.machine.store;
@@ -272,14 +291,58 @@ function* describeStart(
   const sharedRevision = since?.timelines === 1 ? revision - since.changes : null;
   const isCopy = parentId !== 0n && since?.hasChanges === false;
   const supersedes: Record<string, Index> = {};
-  // An earlier attempt may have started the timeline, and failed before it wrote the record.
-  for (const other of isRestored || since?.timelines === 1 ? others : []) {
+  const parent = others.find(({ id }) => id === formatId(parentId));
+  // This also holds if an earlier attempt started the timeline, and failed before it wrote the record.
+  let isRestored = since?.timelines === 1;
+  if (wasClosed && !isRestored) {
+    isRestored = parent === undefined || (yield* hasOtherOrigin(context, parent));
+    if (parent && !isRestored) supersedes[parent.id] = yield* lastSharedIndex(context, parent);
+  }
+  for (const other of isRestored ? others : []) {
     const cursor = new TimelineCursor(other, 0);
     yield* cursor.refresh(context);
     supersedes[other.id] = cursor.tail.index;
   }
   const createdMs = Math.floor(context.clock.wallMs());
-  return { createdMs, startIndex, isCopy, sharedRevision, supersedes };
+  const origin = formatId(BigInt(context.machine.history.origin));
+  return { createdMs, origin, startIndex, isCopy, sharedRevision, supersedes };
+}
+
+/** A restore gives the history a new origin, and `--force-new-cluster` does not. False if it is unknown. */
+function* hasOtherOrigin(context: UploadContext, parent: Named<TimelineName>): Steps<boolean> {
+  const { origin } = decodeTimelineRecord(yield* readObject(context, parent.name));
+  return origin !== null && origin !== formatId(BigInt(context.machine.history.origin));
+}
+
+/**
+ * Returns the last end of one of the parent's objects that is an entry of this member's log, or else
+ * the start of the log if that precedes the forced entry, or else 0.
+ */
+function* lastSharedIndex(context: UploadContext, parent: TimelineName): Steps<Index> {
+  const { log, machine } = context;
+  const manifests = yield* listAll(context, timelinePrefix(parent, 'full'));
+  const ends: Tail[] = parseAll(manifests, parseFullBackup);
+  yield* forEachSegment(context, parent, log.cut.index, (segment) => {
+    if (segment.index < machine.archive.index) ends.push(segment);
+  });
+  for (const end of ends.sort((a, b) => b.index - a.index)) {
+    if (log.term(end.index) === end.term && (yield* isInLog(context, end))) return end.index;
+  }
+  const start = log.cut.index;
+  for (let next = start + 1; next <= committedInLog(context);) {
+    const entries = yield* readEntries(context, next, committedInLog(context));
+    if (entries.length === 0) break;
+    if (entries.some(isForced)) return start;
+    next += entries.length;
+  }
+  return 0;
+}
+
+function isForced({ type, data }: Entry): boolean {
+  return (
+    type === EntryType.CONF_CHANGE &&
+    decodeConfChange(data).transition === ConfChangeTransition.SOLE
+  );
 }
 
 /**

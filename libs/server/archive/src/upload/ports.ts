@@ -29,6 +29,13 @@ export const ARCHIVE_DEFAULTS = {
 /** `error` is a message for the operator, or null on success. */
 export type StoreDone<T> = (error: string | null, result?: T) => void;
 
+export interface ObjectCheck {
+  /** The stored bytes that were downloaded. */
+  readonly bytes: number;
+  /** Describes why the object is unusable. Null if it is intact. */
+  readonly damage: string | null;
+}
+
 /**
  * An object store that compresses, checksums and encrypts its objects. Every call completes
  * asynchronously and within a bounded time. A call that fails may still take effect, even later.
@@ -38,6 +45,8 @@ export interface ArchiveStore {
   create(name: string, chunks: readonly Uint8Array[], done: StoreDone<void>): void;
   /** The result is null if the object does not exist. */
   read(name: string, done: StoreDone<Uint8Array | null>): void;
+  /** Verifies an object's checksums without holding it in memory. Null if it does not exist. */
+  check(name: string, done: StoreDone<ObjectCheck | null>): void;
   /** Returns the first `limit` names that start with `prefix` and sort after `after`. */
   list(prefix: string, after: string, limit: number, done: StoreDone<readonly string[]>): void;
   /** Returns the Unix time at which the object was written, by the store's clock. Null if it is missing. */

@@ -50,7 +50,7 @@ function run(own: TimelineName, cutoffMs: number, names: readonly string[], more
   const deleted: string[] = [];
   const retention = more.recorded ?? { maxAgeMs: MAX_AGE_MS };
   const record = { head: HEAD, rows: 0, retention, supersedes: { [FIRST.id]: superseded } };
-  const store: ArchiveStore = {
+  const store: Omit<ArchiveStore, 'check'> = {
     create: (_name, _chunks, done) => done(null),
     read: (name, done) => done(null, name.includes('/overlaps/') ? null : encodeRecord(record)),
     list: (prefix, after, limit, done) => {

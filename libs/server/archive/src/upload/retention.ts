@@ -21,6 +21,7 @@ import {
   parseSegment,
   timelineName,
   timelinePrefix,
+  verificationsPrefix,
 } from '../format/object-names.js';
 import { type RetentionPolicy, decodeManifest } from '../format/records.js';
 import { type Timeline, lacks, readTimelines } from '../latest-timeline.js';
@@ -192,7 +193,8 @@ export function* deleteTimeline(context: DeleteContext, timeline: TimelineName):
   for (const kind of ['full', 'parts', 'changes', 'gaps', 'overlaps'] as const) {
     yield* deleteWhile(context, timeline, kind, () => 0, 0);
   }
-  const names = [`${timelinePrefix(timeline)}clock`, timelineName(timeline)];
+  const verifications = yield* listAll(context, verificationsPrefix(timeline.id));
+  const names = [...verifications, `${timelinePrefix(timeline)}clock`, timelineName(timeline)];
   for (const name of names) yield* deleteObjects(context, [{ name }]);
 }
 

@@ -95,10 +95,24 @@ export class TimelineCheck {
           'compare the timelines with `conclavectl backup list`',
       });
     }
-    let count = newer.length;
+    const abandoned: number[] = [];
     for (const older of others.filter((one) => !newer.includes(one))) {
-      if (ours !== undefined && (yield* lacks(context, all, ours, older))) count++;
+      if (ours !== undefined && (yield* lacks(context, all, ours, older)))
+        abandoned.push(older.number);
     }
-    context.probe.gauge(GAUGE, count);
+    if (abandoned.length > 0) {
+      context.probe.log(
+        'warn',
+        'an earlier backup timeline may hold writes that this cluster lacks',
+        {
+          timeline: own.number,
+          'earlier-timelines': abandoned.join(),
+          advice:
+            'this is expected after --force-new-cluster on a member that lagged, or a rollback of ' +
+            'all disks; compare the timelines with `conclavectl backup list`',
+        },
+      );
+    }
+    context.probe.gauge(GAUGE, newer.length + abandoned.length);
   }
 }

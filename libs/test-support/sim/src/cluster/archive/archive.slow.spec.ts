@@ -75,6 +75,58 @@ test.each(['', 'archive', 'timelines/', '/full/', '/parts/', '/changes/'])(
   },
 );
 
+test.each(['/full/', '/parts/', '/changes/'])(
+  'an idle leader replaces a full backup that depends on a damaged object in "%s"',
+  (part) => {
+    const { scripted, store, leader, catalog, write, untilCurrent } = start(1);
+    untilCurrent();
+    // More segments than one audit reads.
+    for (let round = 0; round < 20; round++) {
+      write(1);
+      untilCurrent();
+    }
+    store.damaged.add([...store.objects.keys()].findLast((name) => name.includes(part)) ?? '');
+    scripted.advance(95_000);
+    expect(catalog().fullBackups).toMatchObject([{}, { revision: 21 }]);
+    expect(leader().uploader?.state).toBe('streaming');
+  },
+);
+
+test('the state is failing until a damaged record is deleted', () => {
+  const { scripted, store, leader, untilCurrent } = start(1);
+  untilCurrent();
+  store.damaged.add(ARCHIVE_MARKER);
+  scripted.advance(31_000);
+  expect(leader().uploader?.state).toBe('failing');
+  store.damaged.clear();
+  store.objects.delete(ARCHIVE_MARKER);
+  scripted.advance(6_000);
+  expect([leader().uploader?.state, store.objects.has(ARCHIVE_MARKER)]).toEqual([
+    'streaming',
+    true,
+  ]);
+});
+
+test("only a follower that does not see the leader's uploads reports unseen revisions", () => {
+  const { scripted, store, write, untilCurrent } = start(3, { followIntervalMs: 30_000 });
+  const { members } = scripted.cluster;
+  const reporting = () => members.filter(({ uploader }) => uploader?.unseenMs).map(({ id }) => id);
+  untilCurrent();
+  const follower = scripted.follower as SimMember;
+  store.isolated.add(follower.host);
+  write(3);
+  scripted.advance(40_000);
+  expect(reporting()).toEqual([follower.id]);
+  store.isolated.clear();
+  scripted.advance(6_000);
+  expect(reporting()).toEqual([]);
+  // A restart adds entries that are not uploaded.
+  follower.crash(false);
+  follower.start();
+  scripted.advance(40_000);
+  expect(reporting()).toEqual([]);
+});
+
 test('the state is failing while a loss cannot be repaired, or the store cannot be listed', () => {
   const { scripted, store, leader, untilCurrent } = start(1);
   untilCurrent();

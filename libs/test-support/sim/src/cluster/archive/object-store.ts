@@ -26,6 +26,9 @@ export class SimObjectStore {
   /** A test can assign another store's objects, so that two clusters share them. */
   objects = new Map<string, Uint8Array>();
   requests = 0;
+  /** For directed tests: the objects that fail a check, and the hosts whose listings are empty. */
+  readonly damaged = new Set<string>();
+  readonly isolated = new Set<Host>();
   /** While it returns true for a name or prefix, requests for it fail. For directed tests. */
   rejects: (name: string) => boolean = () => false;
   readonly #settings: DrawnArchiveSettings;
@@ -66,8 +69,15 @@ export class SimObjectStore {
           this.#events.created(host, name, bytes);
         }),
       read: (name, done) => this.#request(host, name, done, () => this.objects.get(name) ?? null),
+      check: (name, done) =>
+        this.#request(host, name, done, () => {
+          const bytes = this.objects.get(name)?.length;
+          const damage = this.damaged.has(name) ? `${name} is damaged` : null;
+          return bytes === undefined ? null : { bytes, damage };
+        }),
       list: (prefix, after, limit, done) =>
         this.#request(host, prefix, done, () => {
+          if (this.isolated.has(host)) return [];
           const names = [...this.objects.keys()].filter((n) => n.startsWith(prefix) && n > after);
           return names.sort().slice(0, limit);
         }),
