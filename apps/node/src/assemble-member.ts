@@ -1,7 +1,7 @@
 /** Connects a `Member` to the real clock, files, network and monitoring, and to its listeners. */
 import { createHash, randomBytes, randomInt } from 'node:crypto';
 import { join } from 'node:path';
-import { formatId } from '@conclave/archive';
+import { VerificationHistory, formatId } from '@conclave/archive';
 import { BackupDirectory, BackupSchedule, verifyBackupInWorker } from '@conclave/backup';
 import { Random, hexId } from '@conclave/base';
 import {
@@ -21,6 +21,7 @@ import { type Http1Handler, PortListener, type Tls } from '@conclave/sockets';
 import { PROCESS_FILES, pprofPage } from '@conclave/telemetry';
 import { ArchiveBrowser } from './backup/archive-browser.js';
 import { ArchiveJobs } from './backup/archive-jobs.js';
+import { VerificationStatus } from './backup/verification-status.js';
 import { Gauges } from './monitoring/gauges.js';
 import { heartbeat } from './heartbeat.js';
 import { type NodeContext, requestTimeoutMs } from './node-context.js';
@@ -57,10 +58,7 @@ export function assembleMember(context: NodeContext): MemberParts {
   const beats = new SharedBeats();
   const traffic = new TrafficCounter(clock, DEPTH_DEFAULT, config.debugTop);
   const backups = createBackups(context, () => member);
-  const archiveJobs =
-    config.backupUrl === ''
-      ? undefined
-      : new ArchiveJobs(config, () => member.replica.engine.sizeBytes().total);
+  const archiveJobs = createArchiveJobs(context, () => member);
   const host = hostPorts(context);
   persistAddresses(addresses, host.peerFiles, probe);
   // `Member` creates the network in its constructor.
@@ -117,6 +115,16 @@ export function assembleMember(context: NodeContext): MemberParts {
   };
   const pulse = heartbeat(periodic, config.heartbeatMs, { clock, probe });
   return { member, network, heartbeat: pulse, view, traffic, top, exposition, archiveJobs };
+}
+
+function createArchiveJobs(
+  { config, telemetry, opened, archiveStore }: NodeContext,
+  member: () => Member,
+): ArchiveJobs | undefined {
+  if (archiveStore === null) return undefined;
+  const history = new VerificationHistory(archiveStore, opened.machine);
+  const status = new VerificationStatus(history, config.backupVerifyIntervalMs, telemetry);
+  return new ArchiveJobs(config, member, status);
 }
 
 /** The ports that do not refer back to the member. */

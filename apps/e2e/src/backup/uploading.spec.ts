@@ -218,6 +218,8 @@ test('a restore, a forced new cluster and an older disk each start a new timelin
 
   await restart(cluster, ['--force-new-cluster']);
   await writeAndStop();
+  // The restore superseded its parent, and the forced member had all writes.
+  await expectCli(['backup', 'verify', '--latest', '--from', fileUrl]);
 
   // Both runs from this image use the same term, and write at the same index.
   fs.cpSync(dataDir, image, { recursive: true });
@@ -240,7 +242,32 @@ test('a restore, a forced new cluster and an older disk each start a new timelin
     null,
     ...all.slice(0, 3).map(({ timeline }) => timeline.id),
   ]);
-  await expectCli(['backup', 'verify', '--from', fileUrl]);
+  const verified = await runApp('cli', ['backup', 'verify', '--from', fileUrl], {
+    timeoutMs: WAIT_MS,
+  });
+  expect(verified.code).toBe(1);
+  expect(verified.stderr).toMatch(/^conclavectl: a restore of the latest point would fail: .*\n$/);
+});
+
+test('a forced survivor reports the writes of the backup that it lacks', async () => {
+  const cluster = await start(fileUrl);
+  const member = first(cluster);
+  const image = join(directory, 'image');
+  await archived(cluster, await put(member));
+  await member.process.stop('SIGKILL');
+  fs.cpSync(member.dataDir, image, { recursive: true });
+  await restart(cluster);
+  await archived(cluster, await put(member));
+  await member.process.stop('SIGKILL');
+  fs.rmSync(member.dataDir, { recursive: true });
+  fs.renameSync(image, member.dataDir);
+  await restart(cluster, ['--force-new-cluster', '--backup-url', '']);
+  await member.process.stop('SIGTERM');
+  await restart(cluster);
+  const isReported = async () =>
+    (await metric(cluster, 'conclave_archive_conflicting_timelines')) === 1;
+  await until('the abandoned writes are reported', isReported, WAIT_MS);
+  expect(member.process.output).toContain('an earlier backup timeline may hold writes');
 });
 
 test('retention deletes old objects, and the last point stays restorable', async () => {

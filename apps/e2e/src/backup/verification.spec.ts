@@ -16,9 +16,9 @@ afterAll(async () => {
   rmSync(archive, { recursive: true });
 });
 
-test('a member verifies the backup, and reports a damaged object', async () => {
+test('a member with 512 MiB verifies the backup, reports a damaged object, and remembers the last success', async () => {
   const flags = ['--backup-url', `file://${archive}`, '--backup-verify-interval', '1s'];
-  cluster = await TestCluster.start({ members: 1, flags });
+  cluster = await TestCluster.start({ members: 1, flags: [...flags, '--memory-limit', '512MiB'] });
   const [member] = cluster.members as [MemberSlot];
   const { clientUrl } = member;
   const metric = (line: string): Promise<void> =>
@@ -27,6 +27,7 @@ test('a member verifies the backup, and reports a damaged object', async () => {
     (await runApp('cli', ['doctor', '--endpoints', clientUrl, '--command-timeout', '60s'])).stdout;
   const client = new RawClient(clientUrl);
   for (const key of 'abc') await client.put({ key: encodeUtf8(key) });
+  await client.leaseGrant(0n, 3_600);
   await client.compact({ revision: 3 });
   client.close();
   await metric('\nconclave_archive_verified_revision 4\n');
@@ -43,4 +44,6 @@ test('a member verifies the backup, and reports a damaged object', async () => {
   await member.process.stop('SIGTERM');
   cluster.startMember(member, ['--backup-verify-interval', '1h']);
   await until('leftovers are removed', () => !existsSync(join(member.dataDir, 'backup-scratch')));
+  await cluster.ready(WAIT_MS);
+  await metric('\nconclave_archive_verified_revision 4\n');
 });

@@ -35,7 +35,10 @@ export class ArchiveBrowser implements ArchiveBrowserPort {
     const listedMs = Date.now();
     void this.#jobs
       .run('list', this.#timelineId())
-      .catch(({ message }: Error) => ({ ranges: [], problems: [message] }))
+      .then(
+        ({ result }) => result,
+        ({ message }: Error) => ({ ranges: [], problems: [message] }),
+      )
       .then((result) => {
         this.#listing = ArchiveRangesResponse.create({ ...result, listedMs });
         this.#nextListingMs = performance.now() + LISTING_MS;

@@ -2,37 +2,41 @@
 import { mkdir, mkdtemp, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { formatBytes } from '@conclave/base';
+import type { Member } from '@conclave/member';
 import type { NodeConfig } from '../config/node-config.js';
 import {
   type JobInput,
   type JobName,
-  type JobResult,
+  type JobOutcome,
+  JobSkipped,
   runInChildProcess,
 } from './archive-process.js';
+import { MemoryGuard } from './memory-guard.js';
+import type { VerificationStatus } from './verification-status.js';
 
 const MIB = 1024 * 1024;
 /** A restore must leave space for the member's own log and compactions. */
 const DISK_FACTOR = 3;
 const DISK_BYTES_MIN = 256 * MIB;
-/** A restore has its own key index and caches. */
-const MEMORY_BYTES_MIN = 512 * MIB;
-
-/** The job did not run or was interrupted, which says nothing about the backup. */
-export class JobSkipped extends Error {}
 
 export class ArchiveJobs {
   /** Emptied at startup. */
   readonly directory: string;
+  readonly member: () => Member;
+  readonly verifications: VerificationStatus;
   readonly #config: NodeConfig;
-  readonly #stateBytes: () => number;
+  readonly #guard: MemoryGuard;
   readonly #stopped = new AbortController();
   /** Settles when the last job has ended. */
   #queue: Promise<unknown>;
   #verification: AbortController | null = null;
 
-  constructor(config: NodeConfig, stateBytes: () => number) {
+  constructor(config: NodeConfig, member: () => Member, verifications: VerificationStatus) {
     this.#config = config;
-    this.#stateBytes = stateBytes;
+    this.member = member;
+    this.verifications = verifications;
+    this.#guard = new MemoryGuard(config.memoryLimit.bytes);
+    void verifications.follow(this.stopped);
     this.directory = join(config.dataDir, 'backup-scratch');
     this.#queue = remove(this.directory);
   }
@@ -46,14 +50,14 @@ export class ArchiveJobs {
   }
 
   /** Restores run one at a time. A user's restore interrupts a verification, which can take hours. */
-  run<Name extends JobName>(name: Name, input: JobInput<Name>): Promise<JobResult<Name>> {
+  run<Name extends JobName>(name: Name, input: JobInput<Name>): Promise<JobOutcome<Name>> {
     const own = new AbortController();
     const signal = AbortSignal.any([this.stopped, own.signal]);
     if (name === 'list') return this.#start(name, input, this.directory, signal);
     if (name === 'verify') this.#verification = own;
     else this.#verification?.abort();
-    const result: Promise<JobResult<Name>> = this.#queue.then(
-      async (): Promise<JobResult<Name>> => {
+    const result: Promise<JobOutcome<Name>> = this.#queue.then(
+      async (): Promise<JobOutcome<Name>> => {
         await this.#requireDiskSpace();
         await mkdir(this.directory, { recursive: true, mode: 0o700 });
         const scratch = await mkdtemp(join(this.directory, 'restore-'));
@@ -68,29 +72,21 @@ export class ArchiveJobs {
     return result;
   }
 
-  async #start<Name extends JobName>(
+  #start<Name extends JobName>(
     name: Name,
     input: JobInput<Name>,
     scratch: string,
     signal: AbortSignal,
-  ): Promise<JobResult<Name>> {
-    const { backupUrl: url, backupKeyFile, memoryLimit } = this.#config;
-    const rss = process.memoryUsage.rss();
-    const neededBytes = rss + Math.max(rss, MEMORY_BYTES_MIN);
-    if (memoryLimit.bytes < neededBytes) {
-      throw new JobSkipped(
-        `reading the backup needs a memory limit of ${formatBytes(neededBytes)}`,
-      );
-    }
+  ): Promise<JobOutcome<Name>> {
+    const { backupUrl: url, backupKeyFile } = this.#config;
     const job = { name, source: { url, keyFile: backupKeyFile || null }, input };
-    return runInChildProcess(job, scratch, signal).catch((error: unknown) => {
-      throw signal.aborted ? new JobSkipped('it was interrupted') : error;
-    });
+    return runInChildProcess(job, scratch, signal, this.#guard);
   }
 
   async #requireDiskSpace(): Promise<void> {
     const { bavail, bsize } = await statfs(this.#config.dataDir);
-    const neededBytes = DISK_BYTES_MIN + DISK_FACTOR * this.#stateBytes();
+    const neededBytes =
+      DISK_BYTES_MIN + DISK_FACTOR * this.member().replica.engine.sizeBytes().total;
     if (bavail * bsize >= neededBytes) return;
     throw new JobSkipped(`a restore needs ${formatBytes(neededBytes)} of free disk space`);
   }

@@ -4,7 +4,7 @@
  */
 import { fork } from 'node:child_process';
 import { open, writeFile } from 'node:fs/promises';
-import { formatBytes, prefixRangeEnd } from '@conclave/base';
+import { NO_PROBE, formatBytes, prefixRangeEnd } from '@conclave/base';
 import type { ProgressReporter } from '@conclave/migration';
 import {
   type ArchiveSource,
@@ -15,7 +15,9 @@ import {
   withArchive,
   withArchivedRange,
 } from '@conclave/migration/archive';
+import { applyMemoryBudget, memberBudget } from '@conclave/process';
 import { type ArchiveRange, RangeResponse } from '@conclave/wire';
+import type { MemoryGuard } from './memory-guard.js';
 
 export interface ExtractRequest {
   readonly timelineId: string;
@@ -85,10 +87,21 @@ export interface Job<Name extends JobName> {
   readonly input: JobInput<Name>;
 }
 
+export interface JobOutcome<Name extends JobName> {
+  readonly result: JobResult<Name>;
+  /** Of the member and its children together. 0 if it is unknown. */
+  readonly peakBytes: number;
+}
+
+/** The job did not run or was interrupted, which says nothing about the backup. */
+export class JobSkipped extends Error {}
+
 type Report<T> = { readonly result: T } | { readonly error: string };
 
 const ARGUMENT = 'read-backup-for-parent';
 const LISTED_MAX = 100;
+/** The smallest limit of a member, which makes the heap and the allocator retain the least. */
+const CHILD_LIMIT = { bytes: 128 * 1024 * 1024, source: 'flag' } as const;
 /** A verification rests this many times as long as it has worked, which also limits its I/O. */
 const REST_FACTOR = 3;
 /** Well below the timeout of a download, which continues to run during a rest. */
@@ -103,36 +116,47 @@ export function runInChildProcess<Name extends JobName>(
   job: Job<Name>,
   scratchDirectory: string,
   signal: AbortSignal,
-): Promise<JobResult<Name>> {
+  guard: MemoryGuard,
+): Promise<JobOutcome<Name>> {
   const child = fork(__filename, [ARGUMENT], {
     env: { ...process.env, TMPDIR: scratchDirectory },
-    execArgv: [],
+    // Helper threads of the garbage collector would compete with the member.
+    execArgv: ['--single-threaded-gc'],
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
     serialization: 'advanced',
     signal,
     killSignal: 'SIGKILL',
   });
+  const memory = guard.watch(child);
   let report: Report<JobResult<Name>> | null = null;
   child.on('message', (message: NonNullable<typeof report>) => (report = message));
   child.on('error', ({ message }) => (report ??= { error: message }));
   child.once('spawn', () => child.send(job));
   return new Promise((resolve, reject) => {
     child.once('close', (code, exitSignal) => {
-      report ??= { error: `the process that reads the backup exited with ${exitSignal ?? code}` };
-      if ('error' in report) reject(new Error(report.error));
-      else resolve(report.result);
+      guard.unwatch(child);
+      const { peakBytes, isExceeded } = memory;
+      const exit = `the process that reads the backup exited with ${exitSignal ?? code}`;
+      const full = `reading the backup was stopped at ${formatBytes(peakBytes)} of memory, including the member; raise the memory limit`;
+      if (report !== null && 'result' in report) resolve({ result: report.result, peakBytes });
+      else if (signal.aborted) reject(new JobSkipped('it was interrupted'));
+      else if (isExceeded) reject(new JobSkipped(full));
+      // Only another process sends these signals.
+      else if (/KILL|TERM|INT/.test(exitSignal ?? '')) reject(new JobSkipped(exit));
+      else reject(new Error(report?.error ?? exit));
     });
   });
 }
 
 /** The entry point of the child process. */
 export function runArchiveProcess(): void {
+  applyMemoryBudget(CHILD_LIMIT, memberBudget(CHILD_LIMIT), NO_PROBE);
   process.once('disconnect', () => process.exit());
   process.once('message', ({ name, source, input }: Job<JobName>) => {
-    // If memory runs out, Linux ends this process instead of the member.
+    // If memory runs out despite the guard, Linux ends this process first.
     void writeFile('/proc/self/oom_score_adj', '1000')
       .catch(() => undefined)
-      .then((): unknown => JOBS[name](source, input as never))
+      .then((): unknown => JOBS[name]({ ...source, savesMemory: true }, input as never))
       .then(
         (result) => ({ result }),
         ({ message }: Error) => ({ error: message }),

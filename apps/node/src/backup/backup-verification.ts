@@ -1,18 +1,25 @@
 /**
- * Proves on a schedule that the continuous backup restores this cluster's state (ADR 21). One follower
- * does the work, or the leader if it is alone.
+ * Proves on a schedule that the continuous backup restores this cluster's state (ADR 21).
+ *
+ * The first follower does the work. Each other member, the leader last, waits a little longer, and takes
+ * over if the store has no record of a success by then. No single member can therefore prevent it.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { formatId } from '@conclave/archive';
 import type { Probe } from '@conclave/base';
-import type { HashResult } from '@conclave/mvcc';
+import type { Member } from '@conclave/member';
+import type { LivePoint } from '@conclave/migration/archive';
 import type { ReplicaView } from '@conclave/replica';
-import { type ArchiveJobs, JobSkipped } from './archive-jobs.js';
+import { hashTables } from '@conclave/statemachine';
+import type { ArchiveJobs } from './archive-jobs.js';
+import { JobSkipped } from './archive-process.js';
 
-/** The longest delay of the first attempt after a start, and of a check whose turn it is. */
+/** The longest delay of the first attempt after a start, and between two checks of the schedule. */
 const POLL_MS_MAX = 600_000;
-/** The longest delay after an attempt that did not succeed. */
+/** The longest delay after an attempt that did not succeed, and before the next member takes over. */
 const RETRY_MS_MAX = 3_600_000;
+/** So many members get their turn before the backup is overdue. */
+const TURNS_PER_INTERVAL = 4;
 const RESULTS = ['success', 'failure', 'skipped'] as const;
 
 type Result = (typeof RESULTS)[number];
@@ -30,40 +37,69 @@ export async function verifyPeriodically(
 ): Promise<void> {
   const { jobs, replica, probe } = ports;
   for (const result of RESULTS) probe.count('conclave_archive_verifications_total', 0, { result });
-  for (let dueMs = 0; ;) {
-    await pause(Math.min(intervalMs, POLL_MS_MAX), undefined, { ref: false });
+  const { history } = jobs.verifications;
+  const turnMs = Math.min(intervalMs / TURNS_PER_INTERVAL, RETRY_MS_MAX);
+  let earliestMs = performance.now() + Math.min(intervalMs, POLL_MS_MAX);
+  const isDue = (): boolean => {
+    const lateMs = Date.now() - (history.last?.timeMs ?? 0) - intervalMs;
+    return Math.min(lateMs, performance.now() - earliestMs) >= turnOf(replica) * turnMs;
+  };
+  for (;;) {
+    await pause(Math.min(turnMs, POLL_MS_MAX), undefined, { ref: false });
+    if (!jobs.stopped.aborted && isDue()) await jobs.verifications.sync();
     if (jobs.stopped.aborted) return;
-    if (performance.now() < dueMs || !isOwnTurn(replica)) continue;
-    const startMs = performance.now();
+    if (!isDue()) continue;
+    earliestMs = performance.now() + Math.min(intervalMs, RETRY_MS_MAX);
     const result = await verify(ports).catch((error: Error) => report(error, probe));
     probe.count('conclave_archive_verifications_total', 1, { result });
-    dueMs = startMs + (result === 'success' ? intervalMs : Math.min(intervalMs, RETRY_MS_MAX));
   }
 }
 
-/** Members are sorted by ID, so all of them choose the same one. */
-export function isOwnTurn(
+/** Returns how many members precede this one, or infinity while there is nothing to verify. */
+export function turnOf(
   replica: Pick<ReplicaView, 'machine' | 'leaderId' | 'memberId' | 'isConnected'>,
-): boolean {
+): number {
   const { machine, leaderId, memberId } = replica;
-  const follower = machine.members.find(({ id }) => id !== leaderId && replica.isConnected(id));
-  const isReady = leaderId !== 0n && machine.archive.isOpen && machine.importPhase === 'none';
-  return isReady && (follower?.id ?? leaderId) === memberId;
+  if (leaderId === 0n || !machine.archive.isOpen || machine.importPhase !== 'none') return Infinity;
+  const followers = machine.members.filter(({ id }) => id !== leaderId && replica.isConnected(id));
+  return followers.filter(({ id }) => memberId === leaderId || id < memberId).length;
 }
 
-async function verify({ jobs, replica: { machine }, probe }: VerificationPorts): Promise<Result> {
+async function verify({ jobs, probe }: VerificationPorts): Promise<Result> {
   const timeMs = Date.now();
-  const own = await new Promise<HashResult>((done) => machine.store.hashKv(0, done));
-  if (!own.ok) throw new JobSkipped(`cannot hash the state: ${own.code}`);
-  const { hashRevision: revision, compactRevision, hash } = own;
-  const timelineId = formatId(machine.archive.timelineId);
-  const obstacle = await jobs.run('verify', { timelineId, revision, compactRevision, hash });
+  const live = await capture(jobs.member());
+  const { result: obstacle, peakBytes } = await jobs.run('verify', live);
   if (obstacle !== null) throw new JobSkipped(obstacle);
-  probe.gauge('conclave_archive_verified_revision', revision);
-  probe.gauge('conclave_archive_verified_timestamp_seconds', timeMs / 1_000);
+  const { timelineId, revision } = live;
+  jobs.verifications.history.add(timelineId, { revision, timeMs });
+  await jobs.verifications.sync();
   const took = `${((Date.now() - timeMs) / 1_000).toFixed(3)}s`;
-  probe.log('info', 'verified the backup by restoring it', { revision, took });
+  const fields = { revision, took, 'peak-memory-bytes': peakBytes };
+  probe.log('info', 'verified the backup by restoring it', fields);
   return 'success';
+}
+
+/** Hashes a snapshot of the member's engine, so that all hashes belong to one log entry. */
+function capture({ backups, replica, uploader }: Member): Promise<LivePoint> {
+  const timelineId = formatId(replica.machine.archive.timelineId);
+  return new Promise((resolve, reject) => {
+    const skip = (reason: string | null = null): void =>
+      reject(new JobSkipped(`cannot hash the state: ${reason ?? 'a snapshot has replaced it'}`));
+    backups.openRows((error, reader) => {
+      if (reader === null) return skip(error?.text);
+      const { backup } = reader;
+      const { hash, head } = backup;
+      const { index, revision, compactRevision } = head;
+      const changeIndex = Math.min(index, uploader?.lastChangeIndex ?? index);
+      backup.enter();
+      backups.close(reader, false);
+      hashTables(backup.snapshot, (failure, tables) => {
+        backup.leave();
+        if (failure !== null || hash === null) return skip(failure);
+        resolve({ timelineId, index, changeIndex, revision, compactRevision, hash, tables });
+      });
+    });
+  });
 }
 
 function report(error: Error, probe: Probe): Result {

@@ -26,6 +26,7 @@ export {
   historySummaryOf,
   lastCommonIndex,
 } from './history.js';
+export { type TableHashes, hashTables } from './persistence/state-hash.js';
 export { forgetOldCluster, restoredRows, survivesRestore } from './backup/restored-state.js';
 export { RowKind, STATE_FORMAT, readSnapshotHead, readStateMeta } from './persistence/rows.js';
 export { type StateSummary, readStateSummary } from './persistence/state-summary.js';

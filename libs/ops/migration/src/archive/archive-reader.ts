@@ -23,6 +23,7 @@ import {
   type StoredObject,
   openObject,
   openObjectStore,
+  openStream,
   readBackupKey,
   readObject,
 } from '@conclave/backup/store';
@@ -34,6 +35,8 @@ export interface ArchiveSource {
   readonly timeline?: number | string;
   /** The branch to restore, 1 or 2, if two clusters have uploaded to the timeline. */
   readonly branch?: number;
+  /** Uses the smallest buffers and caches, at the cost of speed. */
+  readonly savesMemory?: boolean;
   /** Stops all operations, which then throw the signal's reason. */
   readonly signal?: AbortSignal;
   /** Receives a line for each problem that does not stop an operation. */
@@ -126,6 +129,13 @@ export class ArchiveReader {
     return names.reduce((sum, name) => sum + (this.#sizes.get(name) ?? 0), 0);
   }
 
+  /** Like `bytesOf`, but frees the memory of the entry. */
+  takeBytesOf(name: string): number {
+    const bytes = this.bytesOf([name]);
+    this.#sizes.delete(name);
+    return bytes;
+  }
+
   /** Throws `ObjectError` or `StoreError`. */
   async read<T>(name: string, decode: Decoder<T>): Promise<T> {
     return decoded(
@@ -140,9 +150,14 @@ export class ArchiveReader {
     decode: Decoder<T>,
   ): AsyncIterable<readonly [name: string, value: T]> {
     const objects = names.map((name) => ({ name, bytes: this.bytesOf([name]) }));
-    for await (const [{ name }, sealed] of prefetch(this.#store, objects, this.source.signal)) {
+    for await (const [{ name }, sealed] of prefetch(this.#store, objects, this.source)) {
       yield [name, decoded(name, decode(await openObject(name, sealed, this.#key)))];
     }
+  }
+
+  /** Yields an object's data in frames of at most 1 MiB. Throws `ObjectError` or `StoreError`. */
+  stream(name: string): AsyncIterable<Uint8Array> {
+    return openStream(name, this.#store.read(name, this.source.signal), this.#key);
   }
 
   close(): void {
@@ -216,7 +231,8 @@ export async function withArchive<T>(
   }
 }
 
-function decoded<T>(name: string, value: T | string): T {
+/** Throws `ObjectError` if `value` is the error message of a decoder. */
+export function decoded<T>(name: string, value: T | string): T {
   if (typeof value === 'string') throw new ObjectError(name, 'damaged', value);
   return value;
 }
@@ -225,6 +241,7 @@ function decoded<T>(name: string, value: T | string): T {
 
 const OBJECTS_MAX = 32;
 const BYTES_MAX = 32 * 1024 * 1024;
+const SMALL_BYTES_MAX = 1024 * 1024;
 
 export type ListedObject = Pick<StoredObject, 'name' | 'bytes'>;
 
@@ -232,17 +249,18 @@ export type ListedObject = Pick<StoredObject, 'name' | 'bytes'>;
 export async function* prefetch(
   store: ObjectStore,
   objects: readonly ListedObject[],
-  signal: AbortSignal | undefined,
+  { signal, savesMemory }: ArchiveSource,
 ): AsyncIterable<readonly [object: ListedObject, sealed: Uint8Array]> {
   const downloads: { readonly body: Promise<Uint8Array>; readonly abort: () => void }[] = [];
   const abortAll = (): void => downloads.forEach(({ abort }) => abort());
+  const bytesMax = savesMemory === true ? SMALL_BYTES_MAX : BYTES_MAX;
   let started = 0;
   let bytes = 0;
   signal?.addEventListener('abort', abortAll);
   try {
     for (const object of objects) {
       signal?.throwIfAborted();
-      while (started < objects.length && downloads.length < OBJECTS_MAX && bytes < BYTES_MAX) {
+      while (started < objects.length && downloads.length < OBJECTS_MAX && bytes < bytesMax) {
         const next = objects[started++] as ListedObject;
         const controller = new AbortController();
         const body = download(store.read(next.name, controller.signal));

@@ -6,16 +6,16 @@ import { setImmediate as nextIteration } from 'node:timers/promises';
 import { type Engine, type EngineReader, NO_PROBE } from '@conclave/base';
 import { StateMachine, entryFailure } from '@conclave/statemachine';
 import type { Entry } from '@conclave/wire';
+import type { ArchiveSource } from './archive-reader.js';
 
 const MIB = 1024 * 1024;
 const BATCH_BYTES = MIB;
-/** Applying waits for the engine at this many unwritten bytes. */
-const OVERLAY_BYTES_MAX = 16 * MIB;
+/** Applying waits for the engine at `overlayBytesMax` unwritten bytes. */
+const SIZES = { overlayBytesMax: 16 * MIB, cacheBytesMax: 64 * MIB };
+const SMALL_SIZES = { overlayBytesMax: 2 * MIB, cacheBytesMax: 4 * MIB, smallIndexKeys: 0 };
 /** Downloads, batches and signals make progress only between slices. */
 const SLICE_ENTRIES = 512;
 const READ_AHEAD_ENTRIES = 512;
-/** Only a running cluster compares the hashes of compactions. */
-const STORE_OPTIONS = { cacheBytesMax: 64 * MIB, retainedHashes: 0 };
 
 function naming<T>(entry: Entry, step: () => T): T {
   try {
@@ -29,12 +29,15 @@ export class OfflineMachine {
   readonly machine: StateMachine;
   readonly #engine: Engine;
   readonly #signal: AbortSignal | undefined;
+  readonly #overlayBytesMax: number;
   #batch: Promise<void> | null = null;
   #failure: Error | null = null;
   #rejectWait: ((error: Error) => void) | null = null;
   #isStopped = false;
 
-  constructor(engine: Engine, signal: AbortSignal | undefined) {
+  constructor(engine: Engine, { signal, savesMemory }: ArchiveSource) {
+    const { overlayBytesMax, ...store } = savesMemory === true ? SMALL_SIZES : SIZES;
+    this.#overlayBytesMax = overlayBytesMax;
     this.#engine = engine;
     this.#signal = signal;
     // Background work, such as counting the usage of quotas, must end before the engine is closed.
@@ -46,7 +49,8 @@ export class OfflineMachine {
     const scheduler = { yieldTo: (task: () => void) => void setImmediate(unlessStopped, task) };
     const failed = (text: string): void => this.#fail(text);
     const ports = { engine: reader, scheduler, probe: NO_PROBE, failed };
-    this.machine = new StateMachine({ store: STORE_OPTIONS }, ports);
+    // Only a running cluster compares the hashes of compactions.
+    this.machine = new StateMachine({ store: { ...store, retainedHashes: 0 } }, ports);
   }
 
   async load(): Promise<void> {
@@ -75,7 +79,8 @@ export class OfflineMachine {
       if (confChange?.change) machine.confStateChanged(machine.confState);
       if (compacted !== null) while (machine.store.compactionStep()) await this.#yield();
       if (!afterEach()) return;
-      if (at % SLICE_ENTRIES === 0 || machine.overlayBytes > OVERLAY_BYTES_MAX) await this.#yield();
+      if (at % SLICE_ENTRIES === 0 || machine.overlayBytes > this.#overlayBytesMax)
+        await this.#yield();
     }
   }
 
@@ -114,7 +119,7 @@ export class OfflineMachine {
 
   async #yield(): Promise<void> {
     if (this.machine.overlayBytes >= BATCH_BYTES) this.#startBatch();
-    if (this.machine.overlayBytes > OVERLAY_BYTES_MAX) await this.#batch;
+    if (this.machine.overlayBytes > this.#overlayBytesMax) await this.#batch;
     await nextIteration();
     this.#throwIfFailed();
   }

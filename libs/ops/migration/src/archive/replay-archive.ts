@@ -9,6 +9,7 @@ import * as path from 'node:path';
 import {
   type EntryIdentity,
   type FullBackupManifest,
+  PartDecoder,
   type Segment,
   SegmentCheck,
   type TimelineName,
@@ -19,7 +20,7 @@ import {
   replayEnd,
 } from '@conclave/archive';
 import { ObjectError } from '@conclave/backup/store';
-import type { Engine, Revision } from '@conclave/base';
+import type { Engine, EngineRow, Revision } from '@conclave/base';
 import { RocksEngine } from '@conclave/storage';
 import type { ProgressReporter } from '../progress-reporter.js';
 import { rejectNewerBackup } from '../restore/restore-snapshot.js';
@@ -27,12 +28,15 @@ import { RowWriter } from '../restore/state-rows.js';
 import {
   type ArchiveProblem,
   type ArchiveReader,
+  decoded,
   isDamage,
   objectErrorOf,
   problemOf,
 } from './archive-reader.js';
 import { OfflineMachine } from './offline-machine.js';
 import { type ReplayPlan, planWithout } from './plan-restore.js';
+
+const SMALL_ENGINE_BYTES = 16 * 1024 * 1024;
 
 export interface RestoredPoint {
   readonly timeline: TimelineName;
@@ -65,7 +69,7 @@ export async function withReplayedState<T>(
   const total = archive.bytesOf(full.partNames) + archive.bytesOf(segmentNames);
   let done = 0;
   const finished = (name: string): void => bar.show((done += archive.bytesOf([name])), total);
-  const offline = new OfflineMachine(engine, archive.source.signal);
+  const offline = new OfflineMachine(engine, archive.source);
   const { store } = offline.machine;
   try {
     const manifest = await archive.read(full.name, decodeManifest);
@@ -157,15 +161,35 @@ async function copyParts(
   const writer = new RowWriter(engine);
   let count = 0;
   try {
-    for await (const [name, rows] of archive.readAll(names, decodePart)) {
+    for await (const rows of readRows(archive, names, finished)) {
       await writer.add(rows);
       count += rows.length;
-      finished(name);
     }
   } finally {
     await writer.end();
   }
   return count;
+}
+
+/** Downloads whole parts ahead, or to save memory, one frame at a time. */
+async function* readRows(
+  archive: ArchiveReader,
+  names: readonly string[],
+  finished: (name: string) => void,
+): AsyncIterable<readonly EngineRow[]> {
+  if (archive.source.savesMemory !== true) {
+    for await (const [name, rows] of archive.readAll(names, decodePart)) {
+      yield rows;
+      finished(name);
+    }
+    return;
+  }
+  for (const name of names) {
+    const decoder = new PartDecoder();
+    for await (const frame of archive.stream(name)) yield decoded(name, decoder.push(frame));
+    decoded(name, decoder.end());
+    finished(name);
+  }
 }
 
 /** Returns the time of the last entry that it applied, or null if it applied none. */
@@ -202,9 +226,10 @@ export async function withScratchState<T>(
   bar: ProgressReporter,
   use: (state: ReplayedState) => Promise<T>,
 ): Promise<T> {
+  const options = archive.source.savesMemory === true ? { memoryBytes: SMALL_ENGINE_BYTES } : {};
   const directory = fs.mkdtempSync(path.join(tmpdir(), 'conclave-restore-'));
   try {
-    const engine = await RocksEngine.open(path.join(directory, 'state'));
+    const engine = await RocksEngine.open(path.join(directory, 'state'), undefined, options);
     try {
       return await withReplayedState(archive, plan, engine, bar, use);
     } finally {

@@ -17,6 +17,7 @@ import {
 } from '@conclave/archive';
 import { openObject, readBackupKey, sealObject } from '@conclave/backup/store';
 import { assertDefined, decodeUtf8, encodeUtf8 } from '@conclave/base';
+import { type TableHashes, hashTables } from '@conclave/statemachine';
 import { MemoryEngine } from '@conclave/testkit';
 import { NO_PROGRESS } from '../progress-reporter.js';
 import { type ArchiveSource, withArchive } from './archive-reader.js';
@@ -25,6 +26,7 @@ import { planPinnedRestore, planRestoreTo } from './plan-restore.js';
 import { type RestoredPoint, withReplayedState } from './replay-archive.js';
 import { ArchiveState, withArchivedRange } from './restore-point.js';
 import { listTimelines, verifyTimelines } from './timeline-summary.js';
+import { type LivePoint, verifyLivePoint } from './verify-point.js';
 
 interface SavedArchive {
   readonly key: string;
@@ -145,6 +147,16 @@ test('a timeline that lost its full backup does not expose the history that it a
   for (const target of [LATEST, at(8), { type: 'time', timeMs } as const]) {
     await expect(restore(target, {})).rejects.toThrow('Choose one with --timeline 1');
   }
+  for (const isLatestOnly of [false, true]) {
+    const summaries = await withArchive(source, (archive) =>
+      verifyTimelines(archive, isLatestOnly, () => NO_PROGRESS),
+    );
+    expect(summaries.flatMap(({ problems }) => problems)).toMatchObject([
+      {
+        message: expect.stringMatching(/latest point would fail: .*timeline 2 has no full backup/),
+      },
+    ]);
+  }
 });
 
 test('expires one timeline, and the latest only if forced', async () => {
@@ -241,4 +253,54 @@ test('reads a prefix as it was before its deletion', async () => {
     ['a/leased', true],
   ]);
   expect(fs.readdirSync(tmpdir()).filter((name) => name.includes('restore'))).toEqual([]);
+});
+
+describe('a test restore', () => {
+  let live: LivePoint;
+  const verifyWith = (changes: Partial<LivePoint>): Promise<string | null> =>
+    verifyLivePoint(
+      { ...source, savesMemory: true },
+      { ...live, ...changes },
+      NO_PROGRESS,
+      async () => {},
+    );
+
+  beforeEach(() =>
+    withArchive({ ...source, timeline: 1 }, async (archive) => {
+      const engine = new MemoryEngine({ yieldTo: (task) => void setImmediate(task) });
+      const plan = await planRestoreTo(archive, LATEST);
+      const { point } = await withReplayedState(archive, plan, engine, NO_PROGRESS, async (s) => s);
+      const tables = await new Promise<TableHashes>((done) =>
+        hashTables(engine, (_, all) => done(all)),
+      );
+      const { lastIndex: index, timeline } = plan;
+      live = { ...point, timelineId: timeline.id, index, changeIndex: index, tables };
+    }),
+  );
+
+  test('passes, even if the last entries changed nothing and were not uploaded', async () => {
+    expect(await verifyWith({})).toBeNull();
+    expect(await verifyWith({ index: 999, changeIndex: 999 })).toBeNull();
+  });
+
+  test.each(['leases', 'users', 'roles', 'quotas'])('fails if the %s differ', async (name) => {
+    const tables = { ...live.tables, [name]: 0 };
+    await expect(verifyWith({ tables })).rejects.toThrow(`have different ${name}`);
+    expect(await verifyWith({ tables, index: 999, changeIndex: 999 })).toMatch('not uploaded');
+  });
+
+  test('fails if the keys differ, or a part is damaged', async () => {
+    await expect(verifyWith({ hash: 1 })).rejects.toThrow('but 1 on this member');
+    alter(SECOND_PART);
+    await expect(verifyWith({})).rejects.toThrow('checksum mismatch');
+  });
+
+  test('is skipped if the upload lags, or the store cannot be read', async () => {
+    expect(await verifyWith({ index: 999, changeIndex: 999, revision: 10 })).toMatch(
+      'not uploaded',
+    );
+    fs.rmSync(root, { recursive: true });
+    fs.writeFileSync(root, '');
+    expect(await verifyWith({})).toMatch('ENOTDIR');
+  });
 });

@@ -6,15 +6,21 @@ import {
   type RestorableRange,
   type TimelineCatalog,
   type TimelineName,
+  SegmentRuns,
+  buildCatalog,
   findFork,
+  forEachSegment,
+  listFullBackups,
   isComplete,
   planRestore,
   timelineName,
 } from '@conclave/archive';
+import { ObjectError, StoreError } from '@conclave/backup/store';
 import type { ProgressReporter } from '../progress-reporter.js';
 import {
   type ArchiveProblem,
   type ArchiveReader,
+  RestoreError,
   isDamage,
   objectErrorOf,
   problemOf,
@@ -23,6 +29,7 @@ import {
   type ReplayPlan,
   missingParts,
   missingSegment,
+  planRestoreTo,
   readCatalog,
   trimmed,
 } from './plan-restore.js';
@@ -43,7 +50,7 @@ export interface TimelineSummary {
 export async function listTimelines(archive: ArchiveReader): Promise<TimelineSummary[]> {
   const summaries: TimelineSummary[] = [];
   for (const timeline of archive.timelines) {
-    const catalog = await readCatalog(archive, timeline);
+    const { catalog, segmentBytes } = await readCondensedCatalog(archive, timeline);
     const summary = await summarize(archive, catalog);
     const problems = [...summary.problems];
     // The marker has the oldest key, and these objects have the newest.
@@ -55,12 +62,29 @@ export async function listTimelines(archive: ArchiveReader): Promise<TimelineSum
           if (!isDamage(problem)) problems.push(problem);
         });
     }
-    summaries.push({ ...summary, problems });
+    summaries.push({ ...summary, bytes: summary.bytes + segmentBytes, problems });
   }
   return summaries;
 }
 
-export async function summarize(
+/** Its memory does not grow with the number of segments. The reader does not retain their sizes. */
+function readCondensedCatalog(
+  archive: ArchiveReader,
+  timeline: TimelineName,
+): Promise<{ readonly catalog: TimelineCatalog; readonly segmentBytes: number }> {
+  return archive.run(function* (context) {
+    const names = yield* listFullBackups(context, timeline);
+    const runs = new SegmentRuns();
+    let segmentBytes = 0;
+    yield* forEachSegment(context, timeline, 0, (segment) => {
+      runs.add(segment);
+      segmentBytes += archive.takeBytesOf(segment.name);
+    });
+    return { catalog: buildCatalog(timeline, names, runs.finish()), segmentBytes };
+  });
+}
+
+async function summarize(
   archive: ArchiveReader,
   { timeline, fullBackups, segments, ranges, holes }: TimelineCatalog,
 ): Promise<TimelineSummary> {
@@ -98,7 +122,8 @@ interface IntactBackup {
 
 /**
  * The ranges of the result are those that were restored. With `isLatestOnly`, only the newest full backup and
- * the changes after it are checked. `barFor` is called for each full backup.
+ * the changes after it are checked, in the timeline that a restore would use. `barFor` is called for each
+ * full backup. The result has a problem if a restore of the latest point would fail.
  */
 export async function verifyTimelines(
   archive: ArchiveReader,
@@ -106,7 +131,14 @@ export async function verifyTimelines(
   barFor: (from: ArchivePoint) => ProgressReporter,
 ): Promise<TimelineSummary[]> {
   const summaries: TimelineSummary[] = [];
-  for (const timeline of archive.timelines.toReversed()) {
+  const latest = await planRestoreTo(archive, LATEST).catch((error: Error) => {
+    if (error instanceof StoreError || archive.source.signal?.aborted === true) throw error;
+    return error;
+  });
+  const isPlanned = !(latest instanceof Error);
+  for (const timeline of isLatestOnly && isPlanned
+    ? [latest.timeline]
+    : archive.timelines.toReversed()) {
     const all = await readCatalog(archive, timeline);
     const newest = all.fullBackups.slice(-1);
     const holes = all.holes.filter(({ after }) => after.index >= (newest[0]?.index ?? 0));
@@ -122,7 +154,32 @@ export async function verifyTimelines(
     summaries.unshift({ ...summary, ranges: verification.ranges, problems });
     if (isLatestOnly && newest.length > 0) break;
   }
-  return summaries;
+  const last = summaries.at(-1);
+  const problem = last && (isPlanned ? notRestored(latest, summaries) : unplanned(latest, last));
+  const known = summaries.flatMap(({ problems }) => problems);
+  // The problems of single objects already explain most failures.
+  if (!problem || known.some(({ object }) => isPlanned || object === problem.object))
+    return summaries;
+  return summaries.with(-1, { ...last, problems: [...last.problems, problem] });
+}
+
+function unplanned(error: Error, { timeline }: TimelineSummary): ArchiveProblem {
+  if (error instanceof RestoreError) return error.problem;
+  if (error instanceof ObjectError) return problemOf(error);
+  const message = `a restore of the latest point would fail: ${error.message}`;
+  return { object: timelineName(timeline), code: 'damaged', message };
+}
+
+/** Returns a problem unless the verification reached the end of `plan`. */
+function notRestored(
+  plan: ReplayPlan,
+  summaries: readonly TimelineSummary[],
+): ArchiveProblem | null {
+  const { ranges = [] } = summaries.find(({ timeline }) => timeline.id === plan.timeline.id) ?? {};
+  if (ranges.some(({ last }) => last.index >= plan.lastIndex)) return null;
+  return problemOf(
+    new ObjectError(plan.full.name, 'missing', 'it was deleted during the verification'),
+  );
 }
 
 class Verification {
