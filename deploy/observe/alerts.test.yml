@@ -461,10 +461,7 @@ tests:
     interval: 1m
     input_series:
       - { series: 'conclave_archive_losses_total{job="j",instance="a"}', values: '0 1x10' }
-      - {
-          series: 'conclave_archive_verifications_total{job="j",instance="a",result="failure"}',
-          values: '1x300',
-        }
+      - { series: 'conclave_archive_state{job="j",instance="a",state="standby"}', values: '1x300' }
       - {
           series: 'conclave_archive_verification_failed_timestamp_seconds{job="j",instance="a"}',
           values: '60x300',
@@ -479,8 +476,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: j }
             exp_annotations:
-              summary: 'Objects were missing from the continuous backup.'
-              description: 'j repairs the latest point, but earlier ones may be lost. Run conclavectl backup list, and check the store for expiration rules.'
+              summary: 'Objects of the continuous backup were missing or damaged.'
+              description: 'j repairs the latest point, but earlier ones may be lost. Run conclavectl backup verify, and check the store for expiration rules and disk errors.'
       - alertname: conclaveBackupVerificationFailed
         eval_time: 2m
         exp_alerts:
@@ -494,6 +491,49 @@ tests:
           - exp_labels: { severity: warning, job: j }
             exp_annotations:
               summary: 'The continuous backup has not been verified recently.'
-              description: 'No member of j reports a successful test restore in the last two days. Run conclavectl doctor.'
+              description: 'The test restore of j is overdue. Run conclavectl doctor.'
       - { alertname: conclaveBackupVerificationFailed, eval_time: 250m, exp_alerts: [] }
       - { alertname: conclaveBackupNotVerified, eval_time: 250m, exp_alerts: [] }
+
+  - name: the backup passes its deadline, is not shared, and has another timeline
+    interval: 1m
+    input_series:
+      - series: 'conclave_archive_state{job="j",instance="a",state="streaming"}'
+        values: '1x200'
+      - series: 'conclave_archive_verified_timestamp_seconds{job="j",instance="a"}'
+        values: '0x200'
+      - series: 'conclave_archive_verification_deadline_timestamp_seconds{job="j",instance="a"}'
+        values: '60x200'
+      - series: 'conclave_archive_verification_deadline_timestamp_seconds{job="j",instance="b"}'
+        values: '7200x200'
+      - series: 'conclave_archive_current_seconds{job="j",instance="a"}'
+        values: '0x20 0+60x20'
+      - series: 'conclave_archive_unseen_seconds{job="j",instance="b"}'
+        values: '0+60x40'
+      - series: 'conclave_archive_conflicting_timelines{job="j",instance="a"}'
+        values: '0x20 1x20'
+    alert_rule_test:
+      - { alertname: conclaveBackupNotVerified, eval_time: 170m, exp_alerts: [] }
+      - { alertname: conclaveBackupNotShared, eval_time: 20m, exp_alerts: [] }
+      - { alertname: conclaveBackupForked, eval_time: 20m, exp_alerts: [] }
+      - alertname: conclaveBackupNotVerified
+        eval_time: 190m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: j }
+            exp_annotations:
+              summary: 'The continuous backup has not been verified recently.'
+              description: 'The test restore of j is overdue. Run conclavectl doctor.'
+      - alertname: conclaveBackupNotShared
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: j }
+            exp_annotations:
+              summary: 'Members do not see the same backup store.'
+              description: 'A follower of j cannot find the uploads of the leader, so a restore can lose writes. Run conclavectl doctor.'
+      - alertname: conclaveBackupForked
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: j }
+            exp_annotations:
+              summary: 'The continuous backup has conflicting timelines.'
+              description: 'Another timeline may hold writes that j lacks, and a restore stops until you choose one. Run conclavectl backup list.'

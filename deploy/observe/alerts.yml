@@ -282,8 +282,8 @@ groups:
         expr: sum without (instance, pod) (increase(conclave_archive_losses_total[1h])) > 0
         labels: { severity: warning }
         annotations:
-          summary: 'Objects were missing from the continuous backup.'
-          description: '{{ $labels.job }} repairs the latest point, but earlier ones may be lost. Run conclavectl backup list, and check the store for expiration rules.'
+          summary: 'Objects of the continuous backup were missing or damaged.'
+          description: '{{ $labels.job }} repairs the latest point, but earlier ones may be lost. Run conclavectl backup verify, and check the store for expiration rules and disk errors.'
       - alert: conclaveBackupVerificationFailed
         expr: |
           max without (instance, pod) (conclave_archive_verification_failed_timestamp_seconds) > 0
@@ -294,16 +294,37 @@ groups:
         annotations:
           summary: 'A test restore of the continuous backup failed.'
           description: 'The backup of {{ $labels.job }} may be unusable. Take a snapshot, and run conclavectl backup verify.'
+      # Members of earlier releases report no deadline.
       - alert: conclaveBackupNotVerified
         expr: |
-          sum without (instance, pod, result) (conclave_archive_verifications_total) >= 0
+          max without (instance, pod, state) (conclave_archive_state)
           unless
-          time() - max without (instance, pod) (conclave_archive_verified_timestamp_seconds) < 2 * 86400
-        for: 3h
+          time() < (
+            max without (instance, pod) (conclave_archive_verification_deadline_timestamp_seconds)
+            or max without (instance, pod) (conclave_archive_verified_timestamp_seconds) + 2 * 86400
+          )
+        for: 1h
         labels: { severity: warning }
         annotations:
           summary: 'The continuous backup has not been verified recently.'
-          description: 'No member of {{ $labels.job }} reports a successful test restore in the last two days. Run conclavectl doctor.'
+          description: 'The test restore of {{ $labels.job }} is overdue. Run conclavectl doctor.'
+      - alert: conclaveBackupNotShared
+        expr: |
+          max without (instance, pod) (conclave_archive_unseen_seconds) > 60
+          and
+          max without (instance, pod) (conclave_archive_current_seconds) > 60
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Members do not see the same backup store.'
+          description: 'A follower of {{ $labels.job }} cannot find the uploads of the leader, so a restore can lose writes. Run conclavectl doctor.'
+      - alert: conclaveBackupForked
+        expr: max without (instance, pod) (conclave_archive_conflicting_timelines) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The continuous backup has conflicting timelines.'
+          description: 'Another timeline may hold writes that {{ $labels.job }} lacks, and a restore stops until you choose one. Run conclavectl backup list.'
       - alert: conclaveBackupGap
         expr: sum without (instance, pod) (increase(conclave_archive_gaps_total[1h])) > 0
         for: 1m

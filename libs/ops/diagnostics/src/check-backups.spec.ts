@@ -46,3 +46,22 @@ test('reports the members that lack --backup-url', () => {
     'backup-partial: continuous backup is not configured on n1',
   ]);
 });
+
+test('an overdue test restore is a warning, unless any member knows of a later one', () => {
+  const due = (ms: number): string =>
+    inState('standby', `conclave_archive_verification_deadline_timestamp_seconds ${ms / 1e3}`);
+  expect(findings(due(NOW_MS - DAY_MS), STANDBY)).toEqual([
+    expect.stringMatching(/^backup-unverified: .* is overdue/),
+  ]);
+  expect(findings(due(NOW_MS - DAY_MS), due(NOW_MS + DAY_MS))).toEqual([]);
+});
+
+test('reports a follower that does not see the uploads, unless the leader has only just caught up', () => {
+  const follower = inState('standby', 'conclave_archive_unseen_seconds 5');
+  const leader = (s: number): string =>
+    inState('streaming', `conclave_archive_current_seconds ${s}`);
+  expect(findings(leader(60), follower, STANDBY)).toEqual([
+    'backup-not-shared: n2 cannot find the changes that n1 uploaded to the continuous backup',
+  ]);
+  expect(findings(leader(2), follower, STANDBY)).toEqual([]);
+});

@@ -12,6 +12,12 @@ const HOUR_S = 3_600;
 const DAY_S = 86_400;
 /** The threshold of the conclaveBackupBehind alert. */
 const LAG_WARNING_S = 60;
+/**
+ * A follower checks a stalled store every 5 seconds, and a current leader lags by at most 3. The leader
+ * must have been current since before the follower's last check.
+ */
+const UNSEEN_S_MIN = 4;
+const CURRENT_S_MIN = 8;
 const ACTIVE_STATES = ['streaming', 'refused', 'failing', 'starting'] as const;
 const DATA_AT_RISK = 'changes that are not in the backup are lost if the cluster is lost';
 const CHECK_STORE = `check the leader's log for errors from the store at --backup-url`;
@@ -27,12 +33,14 @@ export interface ContinuousBackup {
   readonly fullBackupMs: number;
   /** Since the members started. */
   readonly gaps: number;
-  /** How often objects of the latest point were missing, since the members started. */
+  /** How often objects of the latest point were missing or damaged, since the members started. */
   readonly losses: number;
-  /** The last revision that a member has restored and compared, or 0 if none has since it started. */
+  /** The last revision that a member has restored and compared, or 0 if none is recorded. */
   readonly verifiedRevision: number;
   /** Unix time in milliseconds, or 0. */
   readonly verifiedMs: number;
+  /** The Unix time in milliseconds after which the backup counts as unverified, or 0 if it is unknown. */
+  readonly verificationDeadlineMs: number;
   /** Whether a verification has failed since the last one that succeeded. */
   readonly isVerificationFailing: boolean;
   readonly skippedVerifications: number;
@@ -56,6 +64,7 @@ export function continuousBackup(members: readonly MemberFacts[]): ContinuousBac
     losses: total('losses_total'),
     verifiedRevision: Math.max(...values('verified_revision')),
     verifiedMs: verifiedS * 1_000,
+    verificationDeadlineMs: Math.max(...values('verification_deadline_timestamp_seconds')) * 1_000,
     isVerificationFailing: Math.max(...values('verification_failed_timestamp_seconds')) > verifiedS,
     skippedVerifications: total('verifications_total', { result: 'skipped' }),
   };
@@ -85,6 +94,7 @@ export function checkBackups(facts: ClusterFacts): readonly Finding[] {
   return [
     ...checkUploads(backup),
     ...checkConfiguration(facts.members),
+    ...checkSharedStore(facts.members),
     ...checkGaps(backup),
     ...checkLosses(backup),
     ...checkVerification(backup, facts.nowMs),
@@ -123,6 +133,23 @@ function checkConfiguration(members: readonly MemberFacts[]): readonly Finding[]
   ];
 }
 
+function checkSharedStore(members: readonly MemberFacts[]): readonly Finding[] {
+  const atLeast = (name: string, seconds: number): readonly MemberFacts[] =>
+    members.filter(({ metrics }) => (metrics?.value(`conclave_archive_${name}`) ?? 0) >= seconds);
+  const [leader] = atLeast('current_seconds', CURRENT_S_MIN);
+  const others = atLeast('unseen_seconds', UNSEEN_S_MIN).map(memberDisplayName);
+  if (leader === undefined || others.length === 0) return [];
+  return [
+    {
+      level: 'warning',
+      code: 'backup-not-shared',
+      what: `${listOf(others)} cannot find the changes that ${memberDisplayName(leader)} uploaded to the continuous backup`,
+      why: "if members see different stores, a restore from any but the last leader's loses writes",
+      cure: 'give every member the same --backup-url and access to it; a file:// directory must be shared, for example through NFS',
+    },
+  ];
+}
+
 function checkGaps({ gaps }: ContinuousBackup): readonly Finding[] {
   if (gaps === 0) return [];
   return [
@@ -142,9 +169,9 @@ function checkLosses({ losses }: ContinuousBackup): readonly Finding[] {
     {
       level: 'warning',
       code: 'backup-objects-lost',
-      what: `objects were missing from the continuous backup ${plural(losses, 'time')} since the members started`,
+      what: `objects of the continuous backup were missing or damaged ${plural(losses, 'time')} since the members started`,
       why: 'the leader uploads a new full backup, but earlier points may be lost',
-      cure: 'check the store for expiration rules, and list the restorable ranges: conclavectl backup list --from URL',
+      cure: 'check the store for expiration rules and disk errors, and find the restorable ranges: conclavectl backup verify --from URL',
     },
   ];
 }
@@ -154,7 +181,7 @@ export function verifiedText(
   { verifiedRevision, verifiedMs }: ContinuousBackup,
   nowMs: number,
 ): string {
-  if (verifiedMs === 0) return 'not since the members started';
+  if (verifiedMs === 0) return 'none recorded';
   const minutes = Math.max(0, Math.round((nowMs - verifiedMs) / 60_000));
   const age = minutes < 120 ? plural(minutes, 'minute') : plural(Math.round(minutes / 60), 'hour');
   return `revision ${verifiedRevision}, ${age} ago`;
@@ -167,6 +194,11 @@ function checkVerification(backup: ContinuousBackup, nowMs: number): readonly Fi
   if (backup.isVerificationFailing) {
     const what = `the test restore of the continuous backup failed (${last})`;
     return [{ level: 'warning', code: 'backup-verification-failed', what, why, cure }];
+  }
+  if (backup.verificationDeadlineMs > 0 && nowMs > backup.verificationDeadlineMs) {
+    const what = `the test restore of the continuous backup is overdue (${last})`;
+    const check = `check that --backup-verify-interval is not 0, ${cure}`;
+    return [{ level: 'warning', code: 'backup-unverified', what, why, cure: check }];
   }
   if (backup.skippedVerifications === 0 || nowMs - backup.verifiedMs < 2 * DAY_S * 1_000) return [];
   const what = `members skip the test restore of the continuous backup (${last})`;

@@ -118,6 +118,7 @@ export const CODES = [
   'backup-failing',
   'backup-behind',
   'backup-partial',
+  'backup-not-shared',
   'backup-gap',
   'backup-objects-lost',
   'backup-verification-failed',
