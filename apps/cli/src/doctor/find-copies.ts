@@ -1,5 +1,5 @@
 /** Finds the copies of a cluster's data: running members, data directories and the continuous backup. */
-import { escapeText, hexId } from '@conclave/base';
+import { escapeText } from '@conclave/base';
 import {
   type ArchiveCopy,
   type Copy,
@@ -8,6 +8,7 @@ import {
   type Survey,
   memberDisplayName,
   parseStatusErrors,
+  selectCluster,
 } from '@conclave/diagnostics';
 import { RECOVERY_PATH, type RecoveryStatus, decodeRecoveryStatus } from '@conclave/member';
 import type { ArchiveSource } from '@conclave/migration/archive';
@@ -59,27 +60,25 @@ export async function findCopies(
     url === null ? [{ ...member, id: member.ID }] : [],
   );
   await scan.follow([...listed, ...stored.filter(isOurs).flatMap(membersOf)], isOurs);
-  for (const copy of given.filter((one) => !isOurs(one))) {
-    notes.push(`${copy.label} belongs to another cluster, ${hexId(copy.clusterId)}`);
-  }
   if (isWithheld()) {
     notes.push(
       'with authentication, only peer ports report addresses and directories; to fill in the placeholders, add --peer-urls',
     );
   }
-  const running = scan.running.filter(isOurs);
+  const { running } = scan;
   const isListed = (copy: Copy): boolean =>
     copy.type === 'directory' &&
     running.some(({ memberId, dataDir }) => memberId === copy.memberId && dataDir === copy.dataDir);
   const uncompared = known.filter(
     ({ url, member }) => url !== null && !running.some(({ memberId }) => memberId === member.ID),
   );
-  return {
-    copies: [...running, ...stored.filter((copy) => isOurs(copy) && !isListed(copy))],
+  const survey = {
+    copies: [...running, ...stored.filter((copy) => !isListed(copy))],
     uncompared: uncompared.map(memberDisplayName),
     unreadable: [...unreadable, ...scan.unreadable],
     notes: [...notes, ...scan.waiting, ...sources.peerURLs.flatMap((url) => scan.silence(url))],
   };
+  return selectCluster(survey, clusterId);
 }
 
 /** A member that has restarted without a quorum listens only on its peer port. */

@@ -45,7 +45,13 @@ export {
   compareMemberNames,
   memberDisplayName,
 } from './facts.js';
-export type { ArchiveCopy, Copy, MemberCopy, Survey } from './recovery/copies.js';
+export {
+  type ArchiveCopy,
+  type Copy,
+  type MemberCopy,
+  type Survey,
+  selectCluster,
+} from './recovery/copies.js';
 export { type RecoveryChoice, type RecoveryPlan, planRecovery } from './recovery/recovery-plan.js';
 export type { RecoveryStep, StepTarget } from './recovery/recovery-steps.js';
 export { type ListedMember, surveyFindings } from './recovery/situation.js';

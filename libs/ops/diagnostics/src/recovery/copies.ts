@@ -1,5 +1,5 @@
 /** Compares copies of a cluster's data by their Raft logs. */
-import type { Index } from '@conclave/base';
+import { type Index, hexId } from '@conclave/base';
 import type { DataSummary } from '@conclave/member';
 import { lastCommonIndex } from '@conclave/statemachine';
 
@@ -28,14 +28,31 @@ export interface ArchiveCopy extends Pick<
 export type Copy = MemberCopy | ArchiveCopy;
 
 export interface Survey {
-  /** All are of one cluster. Running members come first, and the backup last. */
+  /** After `selectCluster`, all are of one cluster. Running members come first, and the backup last. */
   readonly copies: readonly Copy[];
   /** Running members that do not report their log position, such as those of an earlier release. */
   readonly uncompared: readonly string[];
-  /** Directories and waiting processes that have data, but no readable log position. */
+  /** Directories and waiting processes that have data, but no comparable log position. */
   readonly unreadable: readonly string[];
   /** Sources that were not usable, and processes that are waiting to join. */
   readonly notes: readonly string[];
+}
+
+/**
+ * Keeps the copies of one cluster, by default that of the first copy. Another cluster may have been
+ * restored from this one, or be the one that it has replaced, so its data may be newer.
+ */
+export function selectCluster(survey: Survey, clusterId = survey.copies[0]?.clusterId): Survey {
+  const others = survey.copies.filter((copy) => copy.clusterId !== clusterId);
+  const notes = others.map(
+    (copy) => `${copy.label} belongs to another cluster, ${hexId(copy.clusterId)}`,
+  );
+  return {
+    ...survey,
+    copies: survey.copies.filter((copy) => copy.clusterId === clusterId),
+    unreadable: [...survey.unreadable, ...others.map(({ label }) => label)],
+    notes: [...survey.notes, ...notes],
+  };
 }
 
 /** Sorts the most up-to-date log first (Raft paper, section 5.4.1). */

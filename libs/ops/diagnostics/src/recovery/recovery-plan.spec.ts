@@ -176,3 +176,22 @@ test('each member joins with a list that includes the survivor, and learners joi
   );
   expect(lists).toEqual(['m2,m3', 'm2,m3,m1']);
 });
+
+test('the empty log of a wiped member is not data from which to continue', () => {
+  const empty = { type: 'directory', epochs: [], members: [], lastTerm: 0 } as const;
+  const found = plan(copyOf(1, 20), copyOf(2, 0, empty), copyOf(3, 0, empty));
+  expect(found.choices.map(({ title }) => title)).toEqual([
+    RESTART,
+    'Otherwise, continue from m1 (the newest copy)',
+  ]);
+});
+
+test('a forked directory under the identity of a running member is reported while a voter is missing', () => {
+  const running = [1, 2, 3].map((n) => copyOf(n, 30, { epochs: LATER, hasLeader: true }));
+  const stray = copyOf(1, 20, { type: 'directory', label: '/data/m3' });
+  expect(codes(...running, stray)).toEqual([]);
+  expect(codes(...running.slice(0, 2), stray)).toEqual(['forked']);
+  expect(plan(...running.slice(0, 2), stray).notes[0]).toMatch(
+    /^\/data\/m3 has writes that the cluster lacks/,
+  );
+});

@@ -28,6 +28,7 @@ import {
   hasQuorumWithout,
   nameOf,
   situationOf,
+  strayDirectories,
 } from './situation.js';
 
 export interface RecoveryChoice {
@@ -70,6 +71,14 @@ export function planRecovery(
   if (!hasQuorum && survey.uncompared.length > 0) {
     notes.push(
       `cannot compare ${listOf(survey.uncompared)} over the network; use --data-dir on its host`,
+    );
+  }
+  for (const { label, lastIndex } of survey.copies) {
+    if (lastIndex === 0) notes.push(`${label} has an empty log, so it is not a copy of the data`);
+  }
+  for (const { label } of strayDirectories(situation)) {
+    notes.push(
+      `${label} has writes that the cluster lacks, and may be their only copy; keep it if you replace a member`,
     );
   }
   let choices: RecoveryChoice[] = [];

@@ -26,7 +26,8 @@ export const nameOf = ({ id, name }: ListedMember): string => escapeText(name) |
 export const isMemberCopy = (copy: Copy): copy is MemberCopy => copy.type !== 'archive';
 
 export function situationOf(survey: Survey): Situation {
-  const copies = survey.copies.toSorted(newestFirst);
+  // A member that has lost its data creates an empty log when it tries to join.
+  const copies = survey.copies.filter(({ lastIndex }) => lastIndex > 0).toSorted(newestFirst);
   const held = copies.filter(isMemberCopy);
   const serving = held.find(({ hasLeader }) => hasLeader);
   const reference = serving ?? held.find((copy) => copy.members.length > 0);
@@ -72,6 +73,19 @@ export function forkedMembers({ copies, serving, stopped }: Situation): MemberCo
   return candidates.filter((copy) => reference !== undefined && areForked(reference, copy));
 }
 
+/**
+ * Returns the other directories with a forked history, if a voter is missing. One of them may be on that
+ * voter's host, under the identity of another member, so no step can name its place.
+ */
+export function strayDirectories(situation: Situation): MemberCopy[] {
+  const { copies, serving, missing } = situation;
+  if (serving === undefined || missing.length === 0) return [];
+  const forked = forkedMembers(situation);
+  return copies
+    .filter(isMemberCopy)
+    .filter((copy) => !forked.includes(copy) && areForked(serving, copy));
+}
+
 export function hasQuorumWithout({ voters }: Situation, absent: readonly ListedMember[]): boolean {
   return voters.length - absent.length >= quorumSize(voters.length);
 }
@@ -80,7 +94,9 @@ export function hasQuorumWithout({ voters }: Situation, absent: readonly ListedM
 export function surveyFindings(survey: Survey): Finding[] {
   const situation = situationOf(survey);
   const { copies, voters, stopped, serving } = situation;
-  const forked = forkedMembers(situation).map(({ label }) => label);
+  const forked = [...forkedMembers(situation), ...strayDirectories(situation)].map(
+    ({ label }) => label,
+  );
   const isLost =
     serving === undefined &&
     voters.length > 0 &&
