@@ -105,7 +105,10 @@ export {
   type HistoryStamp,
   type HistorySummary,
   SUMMARY_EPOCHS_MAX,
+  PROVISIONAL_ID_MIN,
+  areOtherEpochs,
   haveForked,
+  withoutProvisionalIds,
 } from './raft/history.js';
 export {
   CONF_CHANGES_MAX,

@@ -41,6 +41,7 @@ import { EtcdError } from '@conclave/wire';
 import { createBackups } from './snapshots/backup-service.js';
 import { ClusterLog, EventHistory } from './event-history.js';
 import { AutoJoin, type AutoJoinHostPorts } from './join/auto-join.js';
+import { openProvisionalStore } from './peers/provisional-store.js';
 import { openWatermarkStore } from './peers/watermark-store.js';
 import { Incarnations } from './peers/peer-table.js';
 import type { KnownPeer } from './peers/known-peers.js';
@@ -309,12 +310,13 @@ export class Member {
     const ports = this.#ports;
     const { name, replica } = this.#options;
     const identity = { clusterId, memberId, incarnation, name };
-    const { skippedIndex } = this.opened;
+    const { skippedIndex, stateDigest } = this.opened;
     return new Replica(
       {
         ...replica,
         ...identity,
         skippedIndex,
+        stateDigest,
         restarted: !bootstrapped,
         seed: ports.random.uint32(),
       },
@@ -334,6 +336,7 @@ export class Member {
         transport: this.#peers,
         snapshots: this.#snapshots,
         watermarks: openWatermarkStore(ports.peerFiles, (message) => ports.fatal(message)),
+        provisionalIds: openProvisionalStore(ports.peerFiles, (message) => ports.fatal(message)),
         removed: () => ports.removed(REMOVAL_DELAY_MS),
       },
     );

@@ -97,3 +97,4 @@ export {
   type ReplicaErrorCode,
   type ReplicaView,
 } from './types.js';
+export type { ProvisionalIds, ProvisionalStore } from './history/provisional-epochs.js';

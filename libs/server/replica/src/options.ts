@@ -12,6 +12,7 @@ import type { DurableLog } from '@conclave/log';
 import type { Applied, MemberRecord, StateMachine } from '@conclave/statemachine';
 import type { WatchHub } from '@conclave/watch';
 import type { RaftMessage, SnapshotMeta } from '@conclave/wire';
+import type { ProvisionalStore } from './history/provisional-epochs.js';
 import type { WatermarkStore } from './raft/watermarks.js';
 import type { AuditLog } from './audit/audit-log.js';
 
@@ -68,6 +69,8 @@ export interface ReplicaOptions {
   readonly restarted?: boolean;
   /** Seeds Raft's election timeouts and the request IDs. */
   readonly seed: number;
+  /** The digest of a restored state to which no entry has been applied. */
+  readonly stateDigest?: number | null;
 }
 
 /** Sends Raft messages. Implemented over `peer-links`, and by the simulator. */
@@ -136,6 +139,8 @@ export interface ReplicaPorts {
   readonly snapshots: SnapshotTransfer;
   /** If absent, the peers' watermarks are not persisted. */
   readonly watermarks?: WatermarkStore;
+  /** If absent, the provisional IDs of the history are not persisted. */
+  readonly provisionalIds?: ProvisionalStore;
   /** If absent, no audit log is recorded. */
   readonly auditLog?: AuditLog;
   /** Absent if continuous backup is disabled. */

@@ -105,7 +105,7 @@ export class Replica implements ReplicaView {
     this.disk = new DiskMeter(ports.log);
     this.#leadership = new Leadership(options.memberId, ports.probe);
     const rolledBack = (text: string): void => this.#fatal(text, 'rolled-back');
-    this.#epochs = new LogEpochs(ports, options.seed, () => this.#raft);
+    this.#epochs = new LogEpochs(ports, options, () => this.#raft);
     this.#raft = newRaft(options, ports, this.slots, this.#epochs, rolledBack);
     this.#pollScheduler = new PollScheduler(options.tickMs, this.#raft, this.timeline, this.nowMs);
     const shared = {

@@ -74,6 +74,8 @@ export interface Fork {
   readonly peerCommit: Index;
   /** The peer's side has removed this member, as `--force-new-cluster` does. */
   readonly hasRemovedUs: boolean;
+  /** The two members started from different states, as after a restore on only some hosts. */
+  readonly hasOtherStart: boolean;
 }
 
 export interface ReplicaHistory {
@@ -81,6 +83,8 @@ export interface ReplicaHistory {
   readonly epochs: readonly Epoch[];
   readonly committed: HistoryPosition;
   readonly forks: readonly Fork[];
+  /** Reports whether this member lacks an entry that another one has committed. */
+  lacks(position: HistoryPosition): boolean;
 }
 
 /** The replica as `api` uses it. Completion callbacks run at most once, possibly synchronously. */

@@ -32,6 +32,7 @@ import {
   RELEASE_HEADER,
   legacyVersion,
   negotiatedVersion,
+  withHistoryIfSupported,
 } from './link-version.js';
 import type { LinkOptions } from './options.js';
 
@@ -195,7 +196,8 @@ export class LinkServer {
     const cause = `${reason.code} ${path} ${hostOf(peer)}`;
     const fields = { 'remote-peer': peer, path, code: reason.code, error: reason.text };
     this.#logOnce.log(cause, 'warn', 'rejected peer or gateway connection', fields);
-    socket.send(encodeLinkFrames([{ ...reason, type: 'refusal' }]));
+    const refusal = { ...reason, type: 'refusal' } as const;
+    socket.send(encodeLinkFrames([withHistoryIfSupported(refusal, socket.linkVersion)]));
     this.#sockets.delete(socket);
     socket.setEvents(IGNORED);
     socket.close(reason.code);

@@ -6,6 +6,7 @@
  * the listener responds with the version that both ends use.
  */
 import type { IncomingHttpHeaders } from 'node:http';
+import { type HistoryStamp, type HistorySummary, withoutProvisionalIds } from '@conclave/wire';
 
 export const LinkVersion = {
   /** Every call uses `open`, `data`, `half-close` and `end` frames. */
@@ -26,9 +27,11 @@ export const LinkVersion = {
   REVERSE_CONNECTIONS: 5,
   /** Raft messages, handshakes and `members` frames may carry positions in the history. */
   HISTORY: 6,
+  /** The positions before the first epoch may have provisional IDs. */
+  PROVISIONAL_IDS: 7,
 } as const;
 
-export const LINK_VERSION_MAX = LinkVersion.HISTORY;
+export const LINK_VERSION_MAX = LinkVersion.PROVISIONAL_IDS;
 
 export const LINK_VERSION_HEADER = 'conclave-link-version';
 
@@ -53,10 +56,12 @@ export function legacyVersion(feature: number): number {
   return feature >= LEGACY_UNARY_FEATURE ? LinkVersion.UNARY_FRAMES : LinkVersion.BASE;
 }
 
-/** Returns the frame or message without its `history` field if the link's version lacks it. */
-export function withHistoryIfSupported<T extends { readonly history?: unknown }>(
-  value: T,
-  version: number | null,
-): T {
-  return (version ?? 0) >= LinkVersion.HISTORY ? value : { ...value, history: undefined };
+/** Returns the frame or message with as much of its `history` field as the link's version supports. */
+export function withHistoryIfSupported<
+  T extends { readonly history?: HistoryStamp | HistorySummary | undefined },
+>(value: T, version: number | null): T {
+  const { history } = value;
+  if (history === undefined || (version ?? 0) >= LinkVersion.PROVISIONAL_IDS) return value;
+  if (version !== LinkVersion.HISTORY) return { ...value, history: undefined };
+  return 'committed' in history ? { ...value, history: withoutProvisionalIds(history) } : value;
 }

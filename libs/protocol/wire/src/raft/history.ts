@@ -3,8 +3,17 @@ import type { Index, Term } from '@conclave/base';
 import type { ByteReader } from '../format/byte-reader.js';
 import type { ByteWriter } from '../format/byte-writer.js';
 
-/** The ID of an entry's epoch: 0 before the first epoch, and null if it is unknown. */
+/** The ID of an entry's epoch, or null if it is unknown. Before the first epoch, it is provisional or 0. */
 export type EpochId = number | null;
+
+/** The IDs of epochs are below this number. */
+export const PROVISIONAL_ID_MIN = 2 ** 52;
+
+/** Reports whether two IDs for the same index prove that the entries differ. */
+export function areOtherEpochs(a: EpochId, b: EpochId): boolean {
+  if (a === null || b === null || a === b) return false;
+  return Math.min(a, b) > 0 || Math.max(a, b) < PROVISIONAL_ID_MIN;
+}
 
 export interface HistoryPosition {
   readonly index: Index;
@@ -21,6 +30,13 @@ export interface HistoryStamp {
   readonly matchId: EpochId;
   /** The sender has found that the receiver's history has forked from its own. */
   readonly isForked: boolean;
+}
+
+/** Returns the stamp for a peer that would take a provisional ID for another epoch. */
+export function withoutProvisionalIds(stamp: HistoryStamp): HistoryStamp {
+  const plain = (id: EpochId): EpochId => (id !== null && id >= PROVISIONAL_ID_MIN ? 0 : id);
+  const committed = { ...stamp.committed, id: plain(stamp.committed.id) };
+  return { ...stamp, committed, matchId: plain(stamp.matchId) };
 }
 
 export const STAMP_BYTES_MAX = 4 * 8 + 1;

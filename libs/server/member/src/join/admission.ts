@@ -21,7 +21,7 @@ import {
 } from '@conclave/api';
 import { type Probe, hexId, parsePeerUrls } from '@conclave/base';
 import { type ProposalResult, memberProposal } from '@conclave/replica';
-import { type MemberRecord, epochIdAt, featureTooLow } from '@conclave/statemachine';
+import { type MemberRecord, featureTooLow } from '@conclave/statemachine';
 import { AlarmAction, AlarmRequest, AlarmType, RequestField } from '@conclave/wire';
 import { findPredecessor, isPermanentLearner, stillRunning } from './join-rule.js';
 import {
@@ -151,11 +151,7 @@ export class Admission {
 
   /** The applicant's data may then be the only copy of acknowledged writes. */
   #lacksEntriesOf({ committed }: AddRequest): boolean {
-    if (committed === undefined) return false;
-    const { commitIndex, history } = this.#ports.replica;
-    const id = epochIdAt(history.epochs, committed.index);
-    const isOtherEpoch = id !== null && committed.id !== null && id !== committed.id;
-    return committed.index > commitIndex || isOtherEpoch;
+    return committed !== undefined && this.#ports.replica.history.lacks(committed);
   }
 
   #isUnusedLearner({ id, isLearner, incarnation }: MemberRecord): boolean {

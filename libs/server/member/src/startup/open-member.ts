@@ -16,7 +16,7 @@ import {
 } from '@conclave/base';
 import { createLogSync, type DurableLog, FIRST_SEGMENT, openLog } from '@conclave/log';
 import { KV_OPTIONS } from '@conclave/mvcc';
-import { StateMachine, describeEntry, entryId } from '@conclave/statemachine';
+import { StateMachine, describeEntry, digestState, entryId } from '@conclave/statemachine';
 import { type Entry, EntryType, type HardState } from '@conclave/wire';
 import { type ForcePorts, applyForceFlag } from './force-new-cluster.js';
 import type { InitialLog, MemberIdentity } from './initial-log.js';
@@ -75,6 +75,8 @@ export interface OpenedMember extends MemberIdentity {
   readonly bootstrapped: boolean;
   /** The index of `skipEntry`, or 0. */
   readonly skippedIndex: number;
+  /** Null unless the state was restored, and no entry has been applied to it. */
+  readonly stateDigest: number | null;
 }
 
 export type OpenMemberDone = (failure: Error | null, member: OpenedMember | null) => void;
@@ -242,7 +244,12 @@ function loadState(
     const { identity } = home;
     if (identity === null) throw new Error('the member has no identity after bootstrap');
     const skippedIndex = skipEntry ? Number.parseInt(skipEntry, 10) : 0;
-    done(null, { ...identity, ...parts, home, machine, skippedIndex });
+    const member = { ...identity, ...parts, home, machine, skippedIndex, stateDigest: null };
+    if (log.cut.term !== 1 || appliedIndex !== log.cut.index) return done(null, member);
+    digestState(machine, engine, (failure, stateDigest) => {
+      if (failure !== null) done(new Error(`cannot load the state: ${failure}`), null);
+      else done(null, { ...member, stateDigest });
+    });
   });
 }
 

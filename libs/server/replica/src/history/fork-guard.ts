@@ -16,10 +16,12 @@ import {
   type HistoryStamp,
   MessageType,
   type RaftMessage,
+  areOtherEpochs,
 } from '@conclave/wire';
 import type { PeerTransport } from '../options.js';
 import type { Fork, ReplicaHistory } from '../types.js';
 import type { LogEpochs } from './log-epochs.js';
+import { provisionalIdAfter } from './provisional-epochs.js';
 
 const NOTICE_MS = 1_000;
 const LOG_MS = 30_000;
@@ -72,6 +74,11 @@ export class ForkGuard implements ReplicaHistory {
     return this.#forks.has(id);
   }
 
+  /** Reports whether this member lacks an entry that another one has committed. */
+  lacks(position: HistoryPosition): boolean {
+    return position.index > this.#ports.raft.commit || this.#log.conflictsWith(position);
+  }
+
   /** Returns the stamp for a handshake with `to`. */
   stampFor(to: bigint): HistoryStamp {
     const fork = this.#forks.get(to);
@@ -116,10 +123,9 @@ export class ForkGuard implements ReplicaHistory {
     stamp: HistoryStamp | undefined,
     ownFault: 'removed' | 'other-incarnation' | null,
   ): boolean {
-    // A wiped member has only the initial entries of term 1, because no leader accepts it.
-    const hasRun = this.#log.termAt(this.#ports.raft.lastIndex) > 1;
+    // A wiped member has only the initial entries, because no leader accepts it.
     const isVerified =
-      (ownFault === 'other-incarnation' && hasRun) ||
+      (ownFault === 'other-incarnation' && this.#hasRun) ||
       (stamp !== undefined && this.#log.conflictsWith(stamp.committed));
     if (!isVerified && stamp?.isForked !== true) return false;
     this.#record(peer, stamp, isVerified, ownFault === 'removed');
@@ -134,8 +140,9 @@ export class ForkGuard implements ReplicaHistory {
 
   /** The peer may have restarted with other data, so its messages are checked again. */
   reconnected(id: bigint): void {
-    if (!this.#forks.delete(id)) return;
-    // A learner does not campaign, so the two might otherwise exchange no messages.
+    // A learner does not campaign, so the two might otherwise exchange no messages. New members
+    // compare their states before the first election.
+    if (!this.#forks.delete(id) && this.#hasRun) return;
     this.#ports.transport.send(id, [notice(this.stampFor(id))]);
   }
 
@@ -154,6 +161,11 @@ export class ForkGuard implements ReplicaHistory {
     if (nowMs >= this.#logMs) this.#logForks(nowMs);
   }
 
+  /** Only the initial entries have term 1. */
+  get #hasRun(): boolean {
+    return this.#log.termAt(this.#ports.raft.lastIndex) > 1;
+  }
+
   #record(
     peerId: bigint,
     stamp: HistoryStamp | undefined,
@@ -166,6 +178,7 @@ export class ForkGuard implements ReplicaHistory {
       peerId,
       peerCommit: stamp?.committed.index ?? 0,
       hasRemovedUs: hasRemovedUs || known?.hasRemovedUs === true,
+      hasOtherStart: !hasRemovedUs && (!this.#hasRun || stamp?.committed.term === 1),
       isVerified: isVerified || known?.isVerified === true,
       seenMs: this.#ports.nowMs(),
     });
@@ -180,7 +193,7 @@ export class ForkGuard implements ReplicaHistory {
         'local-commit-index': this.#ports.raft.commit,
         'remote-commit-index': fork.peerCommit,
         error: describeFork(fork),
-        advice: FORK_ADVICE,
+        advice: fork.hasOtherStart ? OTHER_START_ADVICE : FORK_ADVICE,
       });
     }
   }
@@ -188,12 +201,15 @@ export class ForkGuard implements ReplicaHistory {
   /**
    * Members that the other side has removed take part in no election, because that side is meant to
    * replace them. They do not exit, so a working quorum continues for as long as its leader does.
+   * A new cluster holds no first election while a member with another state is connected.
    */
   #isWithheld(peer: bigint, { type }: RaftMessage): boolean {
     if (this.#forks.size === 0) return false;
     if (this.#forks.get(peer)?.isVerified === true) return true;
     const isVote = type === MessageType.VOTE || type === MessageType.PRE_VOTE;
-    return isVote && this.forks.some((fork) => fork.hasRemovedUs);
+    const suspends = ({ hasRemovedUs, hasOtherStart, seenMs }: ForkRecord): boolean =>
+      hasRemovedUs || (hasOtherStart && !this.#hasRun && this.#ports.nowMs() - seenMs < CONTACT_MS);
+    return isVote && [...this.#forks.values()].some(suspends);
   }
 
   /**
@@ -213,13 +229,13 @@ export class ForkGuard implements ReplicaHistory {
     if (index === null || matchId === null || m.term < raft.term) return false;
     if (m.type === MessageType.APPEND_RESPONSE) {
       if (!raft.isLeader || m.term !== raft.term) return false;
-      return index > raft.lastIndex || matchId !== (this.#log.idAt(index) ?? matchId);
+      return index > raft.lastIndex || areOtherEpochs(matchId, this.#log.idAt(index));
     }
     let id = matchId;
     if (this.#log.conflictsWith({ index, term: m.snapshot?.term ?? m.logTerm, id })) return true;
     for (const entry of m.entries) {
       if (entry.index > raft.lastIndex) break;
-      id = epochOf(entry)?.id ?? id;
+      id = epochOf(entry)?.id ?? provisionalIdAfter(id, entry);
       if (this.#log.conflictsWith({ index: entry.index, term: entry.term, id })) return true;
     }
     return false;
@@ -232,7 +248,7 @@ export class ForkGuard implements ReplicaHistory {
   #reportsRollback(from: bigint, m: RaftMessage, { matchId }: HistoryStamp): boolean {
     const { raft } = this.#ports;
     if (m.type !== MessageType.HEARTBEAT || matchId === null || m.term < raft.term) return false;
-    if (m.commit > raft.lastIndex || matchId === (this.#log.idAt(m.commit) ?? matchId))
+    if (m.commit > raft.lastIndex || !areOtherEpochs(matchId, this.#log.idAt(m.commit)))
       return false;
     this.#ports.rolledBack(from, m.commit);
     return true;
@@ -258,8 +274,13 @@ const FORK_ADVICE =
   'each side may hold writes that the other lacks, so do not delete either data directory; ' +
   'run `conclavectl doctor` with the endpoints of all members';
 
+const OTHER_START_ADVICE =
+  'every member must be restored from the same backup with the same flags; stop the members that ' +
+  'were not, move their data aside, and restore them again';
+
 /** The text for `Status.errors`, which `conclavectl doctor` recognizes. */
-export function describeFork({ peerId, hasRemovedUs }: Fork): string {
-  const removal = hasRemovedUs ? ', which has removed this member; elections are suspended' : '';
-  return `conclave: the history has forked from that of member ${hexId(peerId)}${removal}`;
+export function describeFork({ peerId, hasRemovedUs, hasOtherStart }: Fork): string {
+  const fork = `conclave: the history has forked from that of member ${hexId(peerId)}`;
+  if (hasRemovedUs) return `${fork}, which has removed this member; elections are suspended`;
+  return hasOtherStart ? `${fork}, which started from a different state` : fork;
 }

@@ -1,10 +1,18 @@
 import { type Index, Random, type Term } from '@conclave/base';
 import type { LogObserver, RawNode } from '@conclave/raft';
 import { type Epoch, Feature, epochEntryData, epochIdAt, epochOf } from '@conclave/statemachine';
-import { type Entry, EntryType, type EpochId, type HistoryPosition } from '@conclave/wire';
-import type { ReplicaPorts } from '../options.js';
+import {
+  type Entry,
+  EntryType,
+  type EpochId,
+  type HistoryPosition,
+  PROVISIONAL_ID_MIN,
+  areOtherEpochs,
+} from '@conclave/wire';
+import type { ReplicaOptions, ReplicaPorts } from '../options.js';
+import { ProvisionalEpochs } from './provisional-epochs.js';
 
-const ID_END = 2 ** 52;
+const ID_END = PROVISIONAL_ID_MIN;
 const NO_DATA = new Uint8Array(0);
 
 /**
@@ -15,17 +23,19 @@ export class LogEpochs implements LogObserver {
   readonly #ports: Pick<ReplicaPorts, 'machine' | 'log' | 'clock'>;
   readonly #random: Random;
   readonly #raft: () => RawNode;
-  #epochs: Epoch[] = [];
+  readonly #provisional: ProvisionalEpochs;
+  #epochs: Epoch[];
 
   constructor(
-    ports: Pick<ReplicaPorts, 'machine' | 'log' | 'clock'>,
-    seed: number,
+    ports: Pick<ReplicaPorts, 'machine' | 'log' | 'clock' | 'provisionalIds'>,
+    { seed, stateDigest = null }: Pick<ReplicaOptions, 'seed' | 'stateDigest'>,
     raft: () => RawNode,
   ) {
     this.#ports = ports;
     this.#random = new Random(~seed);
     this.#raft = raft;
-    this.reset();
+    this.#provisional = new ProvisionalEpochs(ports.log, stateDigest, ports.provisionalIds);
+    this.#epochs = [...ports.machine.history.epochs];
   }
 
   get epochs(): readonly Epoch[] {
@@ -39,12 +49,14 @@ export class LogEpochs implements LogObserver {
 
   /** Call this when a snapshot has replaced the log. */
   reset(): void {
+    this.#provisional.logReplaced();
     this.#epochs = [...this.#ports.machine.history.epochs];
   }
 
   appended(entry: Entry): void {
     const { appliedIndex, history } = this.#ports.machine;
     if (entry.index <= appliedIndex) return;
+    this.#provisional.appended(entry);
     // The entry replaces any entries from its index on.
     while ((this.#epochs.at(-1)?.index ?? 0) >= entry.index) this.#epochs.pop();
     const epoch = epochOf(entry);
@@ -63,13 +75,15 @@ export class LogEpochs implements LogObserver {
   /** Starts the epoch of a leader that was elected before it applied the feature number. */
   poll(): void {
     const raft = this.#raft();
+    this.#provisional.committed(this.#ports.log.hardState.commit);
     if (!raft.isLeader || this.#epochs.at(-1)?.term === raft.term) return;
     const data = this.firstEntry();
     if (data.length > 0) raft.propose([{ type: EntryType.NORMAL, data }]);
   }
 
   idAt(index: Index): EpochId {
-    return epochIdAt(this.#epochs, index);
+    const id = epochIdAt(this.#epochs, index);
+    return id === 0 ? this.#provisional.idAt(index) : id;
   }
 
   /** Returns 0 if the entry is not in the log. */
@@ -84,9 +98,8 @@ export class LogEpochs implements LogObserver {
   conflictsWith({ index, term, id }: HistoryPosition): boolean {
     const { lastIndex, commit } = this.#raft();
     if (index > lastIndex) return false;
-    const ownId = this.idAt(index);
     const ownTerm = this.termAt(index);
-    const isOtherEpoch = id !== null && ownId !== null && id !== ownId;
+    const isOtherEpoch = areOtherEpochs(id, this.idAt(index));
     // Raft replaces an uncommitted entry of another term, but takes one of the same term for equal.
     if (index > commit) return isOtherEpoch && term === ownTerm;
     return isOtherEpoch || (term !== 0 && ownTerm !== 0 && term !== ownTerm);
