@@ -142,7 +142,9 @@ function hostPorts(context: NodeContext): Omit<MemberPorts, 'network' | 'process
     auditFile: new RollingFiles(join(opened.home.path, 'member'), 'trail'),
     known: opened.known,
     configuredMembers: opened.initialMembers,
-    seeds: opened.seeds,
+    seeds: opened.initialMembers.flatMap(({ name, peerURLs }) =>
+      name === context.config.name ? [] : peerURLs,
+    ),
     fetchMembers: (urls, done) => {
       fetchCluster(urls, tls, addresses).then(
         (cluster) => done(null, cluster),

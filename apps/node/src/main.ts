@@ -1,7 +1,9 @@
 /** The entry point of `conclave-node`. */
+import { existsSync, writeSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
 import { runBackupWorker } from '@conclave/backup';
 import type { Tracer } from '@conclave/base';
+import { describePlan } from '@conclave/member';
 import {
   type ProcessLifecycle,
   applyMemoryBudget,
@@ -15,9 +17,10 @@ import { NODE_CATALOGUE } from '@conclave/telemetry';
 import { loadConfig, usage } from './config/load-config.js';
 import type { NodeConfig } from './config/node-config.js';
 import { openFailpoints } from './failpoints/open-failpoints.js';
-import type { NodeHooks } from './node-context.js';
+import { type NodeHooks, startContext } from './start-context.js';
 import { ConclaveNode } from './node.js';
 import { RejoinLoop } from './rejoin-loop.js';
+import { planStart } from './startup/start-member.js';
 import { makeSelfSigned } from './config/tls-config.js';
 import { isArchiveProcess, runArchiveProcess } from './backup/archive-process.js';
 
@@ -45,6 +48,21 @@ function removed(lifecycle: ProcessLifecycle, delayMs: number): void {
   });
 }
 
+/** Prints the plan. The exit code is 0 if the member would start, and 1 if it would wait or refuse. */
+async function dryRun(
+  given: NodeConfig,
+  lifecycle: ProcessLifecycle,
+  hooks: NodeHooks,
+): Promise<never> {
+  // A self-signed certificate is created only by a real start.
+  const hasFiles = given.selfSigned.every(({ certFile }) => existsSync(certFile));
+  const config = hasFiles ? given : { ...given, clientTls: null, peerTls: null };
+  const plan = await planStart(startContext(config, lifecycle.telemetry, hooks));
+  writeSync(1, `${describePlan(plan)}\n`);
+  lifecycle.scheduleExit(plan.type === 'wait' || plan.type === 'refuse' ? 1 : 0, 0);
+  return new Promise(() => undefined);
+}
+
 async function start(
   config: NodeConfig,
   lifecycle: ProcessLifecycle,
@@ -61,13 +79,14 @@ async function start(
       advice: 'reinstall Conclave on this platform with its optional dependencies',
     });
   }
-  await makeSelfSigned(config.selfSigned, telemetry);
   const hooks: NodeHooks = {
     fatal: (message) => lifecycle.fatal(message),
     removed: (ms) => removed(lifecycle, ms),
     failpoints,
     featureSupported: CONCLAVE_FEATURE_MAX ?? FEATURE_SUPPORTED,
   };
+  if (config.dryRun) return dryRun(config, lifecycle, hooks);
+  await makeSelfSigned(config.selfSigned, telemetry);
   if (config.autoJoin !== null) {
     const loop = new RejoinLoop(config, telemetry, tracer, hooks);
     lifecycle.onShutdown(() => loop.stop());

@@ -6,10 +6,8 @@ import type { ClientEndpoints } from '@conclave/client-endpoints';
 import type { MembershipPublisher } from '@conclave/discovery';
 import { Feed } from '@conclave/feed';
 import type { UnusableData } from '@conclave/member';
-import { PeerAddresses } from '@conclave/peer-links';
-import { CONCLAVE_VERSION, SYSTEM_CLOCK, SYSTEM_SCHEDULER, logListening } from '@conclave/process';
+import { CONCLAVE_VERSION, SYSTEM_CLOCK, logListening } from '@conclave/process';
 import type { Replica } from '@conclave/replica';
-import { Tls } from '@conclave/sockets';
 import type { Telemetry } from '@conclave/telemetry';
 import {
   type MemberParts,
@@ -21,10 +19,11 @@ import {
 import { authPorts } from './auth/auth-ports.js';
 import { enableAuthentication, readRootPassword } from './auth/root-user.js';
 import type { NodeConfig } from './config/node-config.js';
-import { startDiscoveryPublisher } from './bootstrap/discover-members.js';
-import { checkInitialHash } from './bootstrap/initial-hash-check.js';
-import { type NodeContext, type NodeHooks, requestTimeoutMs } from './node-context.js';
-import { type OpenedNode, closeUnusedMember, openMember } from './bootstrap/open-member.js';
+import { startDiscoveryPublisher } from './startup/discover-members.js';
+import { checkInitialHash } from './startup/initial-hash-check.js';
+import { type NodeContext, requestTimeoutMs } from './node-context.js';
+import { type NodeHooks, startContext } from './start-context.js';
+import { type OpenedNode, startMember } from './startup/start-member.js';
 import type { PeerServer } from './peers/peer-server.js';
 import { verifyPeriodically } from './backup/backup-verification.js';
 import { welcomeText } from './welcome.js';
@@ -66,28 +65,23 @@ export class ConclaveNode {
   ): Promise<ConclaveNode> {
     // Read certificates and keys first, so that a bad file does not leave a half-created member.
     const probe = telemetry;
-    const anyServer = config.peerTlsAnyServer;
-    const clientTls = config.clientTls && new Tls(config.clientTls, { probe, label: 'clients' });
-    const peerTls = config.peerTls && new Tls(config.peerTls, { probe, anyServer, label: 'peers' });
+    const start = startContext(config, telemetry, hooks);
     const auth = authPorts(config.auth, SYSTEM_CLOCK, probe);
     const rootPassword = readRootPassword(config.rootPasswordFile);
     const archiveStore = openArchiveStore(config, probe);
-    await checkPortsFree(config, clientTls);
-    const { fatal, featureSupported } = hooks;
-    const ports = { probe, scheduler: SYSTEM_SCHEDULER, fatal, featureSupported, peerTls };
-    const addresses = new PeerAddresses(SYSTEM_CLOCK);
-    const opened = await openMember(config, { ...ports, clientTls, addresses }, unusable);
+    await checkPortsFree(config, start.clientTls);
+    const opened = await startMember(start, unusable);
     hooks.failpoints?.member(opened);
     if (config.initialCorruptCheck && !opened.bootstrapped) {
-      await checkInitialHash(opened, requestTimeoutMs(config), probe, peerTls).catch(
+      await checkInitialHash(opened, requestTimeoutMs(config), probe, start.peerTls).catch(
         async (error: unknown) => {
-          await closeUnusedMember(opened);
+          await new Promise((done) => opened.log.close(() => opened.engine.close(done)));
+          await opened.home.close();
           throw error;
         },
       );
     }
-    const context = { config, telemetry, tracer, hooks, clientTls, peerTls, auth, opened };
-    return new ConclaveNode({ ...context, addresses, archiveStore }, rootPassword);
+    return new ConclaveNode({ ...start, tracer, auth, opened, archiveStore }, rootPassword);
   }
 
   get opened(): OpenedNode {
@@ -215,6 +209,7 @@ export class ConclaveNode {
     this.#context.archiveStore?.close();
     network.close('the member is stopping');
     await new Promise<void>((done) => (abandonsData ? replica.abandon(done) : replica.stop(done)));
+    if (!abandonsData) this.#context.opened.home.markStopped(replica.machine.appliedIndex);
     // Everything is flushed by now, so an engine that still has readers can be left open.
     if (await released) await new Promise<void>((resolve) => replica.engine.close(() => resolve()));
     await recorded;

@@ -8,12 +8,11 @@
 import type { Tracer } from '@conclave/base';
 import { type UnusableData, damageOf, markUnusable } from '@conclave/member';
 import { Tls } from '@conclave/sockets';
-import { holdsUnfinishedRestore } from '@conclave/storage';
 import type { Telemetry } from '@conclave/telemetry';
-import { isForcing } from './bootstrap/force-new-cluster.js';
-import { serveWaitingProbes } from './bootstrap/join-cluster.js';
+import { serveWaitingProbes } from './startup/waiting-server.js';
+import { FailedCheck } from './startup/initial-hash-check.js';
 import type { NodeConfig } from './config/node-config.js';
-import type { NodeHooks } from './node-context.js';
+import type { NodeHooks } from './start-context.js';
 import { ConclaveNode } from './node.js';
 
 const CLOSE_MS_MAX = 10_000;
@@ -61,21 +60,7 @@ export class RejoinLoop {
 
   async #run(ready: () => void): Promise<void> {
     let unusable = await this.#runMember(null, ready);
-    while (unusable !== null) {
-      this.#report(unusable);
-      unusable = await this.#runMember(unusable, ready);
-    }
-  }
-
-  #report({ cause, message }: UnusableData): void {
-    if (cause === 'removed') {
-      return this.#telemetry.log('warn', 'this member was removed; checking whether it may rejoin');
-    }
-    this.#telemetry.log('warn', 'this member cannot use its data', {
-      cause,
-      error: message,
-      advice: 'the data stays in place unless the cluster admits a replacement for this member',
-    });
+    while (unusable !== null) unusable = await this.#runMember(unusable, ready);
   }
 
   /** Resolves when the member has been closed: to the reason, or to null if none is to follow. */
@@ -140,14 +125,13 @@ export class RejoinLoop {
     };
   }
 
-  /** A failure of data that was only just created is not repaired, because it would recur. */
+  /** The initial corruption check runs after the plan, so its failure leads to another one. */
   #openFailed(error: Error & { readonly code?: unknown }, isFirst: boolean): UnusableData | null {
     if (error.code === 'removed') {
       this.#hooks.removed(0);
       return null;
     }
-    const isRecovering = isForcing(this.#config) || holdsUnfinishedRestore(this.#config.dataDir);
-    const damage = isFirst && !isRecovering ? damageOf(error) : null;
+    const damage = isFirst && error instanceof FailedCheck ? damageOf(error) : null;
     if (damage === null) throw error;
     return damage;
   }

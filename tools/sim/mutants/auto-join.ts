@@ -2,6 +2,7 @@
 import type { Mutant } from './mutant.js';
 
 const JOIN = 'libs/server/member/src/join';
+const STARTUP = 'libs/server/member/src/startup';
 
 function draw(kinds: string[], autoJoin = {}): object {
   return {
@@ -18,10 +19,10 @@ export const AUTO_JOIN: Mutant[] = [
     what: 'a majority of empty members bootstraps a cluster',
     limit: 20,
     draw: draw(['erase-majority'], { losesQuorum: true }),
-    file: `${JOIN}/bootstrap-rule.ts`,
+    file: `${STARTUP}/decide-auto-join.ts`,
     find: 'if (obstacles.length === 0) return members;',
     replace: `if (members.length > obstacles.length) {
-          const all = initialMembers.map((m) => ({ ...m, incarnation: 1n }));
+          const all = initial.map((m) => ({ ...m, incarnation: 1n }));
           return all.map((m) => members.find(({ id }) => id === m.id) ?? m);
         }`,
   },
@@ -30,7 +31,7 @@ export const AUTO_JOIN: Mutant[] = [
     what: 'an empty member that responds at the URL of another member counts twice',
     limit: 40,
     draw: draw(['erase-majority'], { losesQuorum: true, misdirectChance: 0.6 }),
-    file: `${JOIN}/bootstrap-rule.ts`,
+    file: `${STARTUP}/decide-auto-join.ts`,
     find: ' || other.memberId !== id',
     replace: '',
   },
@@ -48,8 +49,8 @@ export const AUTO_JOIN: Mutant[] = [
     what: 'a disk that was rolled back to before the bootstrap adopts the decision again',
     limit: 20,
     draw: draw(['rewind']),
-    file: `${JOIN}/joiner.ts`,
-    find: 'hasRun(replies, this.#incarnation)',
+    file: `${STARTUP}/startup.ts`,
+    find: 'observer.facts.contacts?.some(hasRun)',
     replace: 'false',
   },
   {
@@ -57,9 +58,9 @@ export const AUTO_JOIN: Mutant[] = [
     what: 'a new process displaces a running member that has the same name',
     limit: 10,
     draw: draw(['impostor']),
-    file: `${JOIN}/join-rule.ts`,
-    find: 'isRunning ? stillRunning(predecessor) : null',
-    replace: 'null',
+    file: `${STARTUP}/decide-auto-join.ts`,
+    find: 'statusesOf(replies).some(seesPredecessor)',
+    replace: 'false',
     also: [{ file: `${JOIN}/admission.ts`, find: 'this.#checkDead(predecessor) ?? ', replace: '' }],
   },
   {
@@ -76,12 +77,13 @@ export const AUTO_JOIN: Mutant[] = [
     what: 'a wiped member votes under its old identity, and only lost writes are checked',
     limit: 20,
     draw: draw(['wipe']),
-    file: `${JOIN}/joiner.ts`,
-    find: 'if (hasRun(replies, this.#incarnation)) this.#renewIncarnation();',
-    replace: `const initial = replies.flatMap(({ reply }) => reply.decision?.members ?? []);
-        const old = initial.find((m) => sharesUrl(m.peerURLs, this.#options.peerURLs));
-        const isLeaderless = typeof findLeader(replies) === 'string';
-        if (old && isLeaderless) this.#record = newJoinRecord(old.incarnation);`,
+    file: `${STARTUP}/startup.ts`,
+    find: 'if (observer.facts.contacts?.some(hasRun)) this.#renewIncarnation();',
+    replace: `const replies = (observer.facts.contacts ?? []).map(({ reply }) => reply);
+        const initial = replies.flatMap((reply) => reply.decision?.members ?? []);
+        const old = initial.find((m) => m.peerURLs[0] === this.#flags.advertisePeerURLs[0]);
+        const isLeaderless = !replies.some((reply) => reply.isLeader);
+        if (old && isLeaderless) observer.joinRecord = newJoinRecord(old.incarnation);`,
     also: [
       {
         file: 'libs/test-support/sim/src/cluster/auto-join/join-checker.ts',

@@ -178,12 +178,9 @@ export const MEMBERSHIP: Mutant[] = [
     what: 'a member with data is checked against the bootstrap flags',
     limit: 30,
     draw: small({}, { kinds: ['other-flags', 'kill'] }),
-    file: 'libs/server/member/src/startup/initial-log.ts',
-    find: 'if (here.some(',
-    replace:
-      'const named = resolveInitialMembers(flags, deriveId).map((m) => m.id);\n' +
-      '  if (!members.every((m) => named.includes(m.id))) return identity.memberId;\n' +
-      '  if (here.some(',
+    file: 'libs/server/member/src/startup/decide.ts',
+    find: 'if (!isOther || sharesUrl(recorded, flags.advertisePeerURLs)) return null;',
+    replace: 'if (members.every((m) => listed.some(({ id }) => id === m.id))) return null;',
   },
   {
     id: '50',

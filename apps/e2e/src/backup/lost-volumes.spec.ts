@@ -65,7 +65,7 @@ test('a member without --auto-join starts empty only beside an unused, reachable
   const unmounted = ['--backup-url', `${url}/new`, '--restore-from', `${url}/new/`];
   fs.symlinkSync(join(cluster.directory, 'volume'), join(archive, 'new'));
   await restart(unmounted);
-  await logged(member, 'mount its volume');
+  await logged(member, 'mount the disk');
   fs.mkdirSync(join(cluster.directory, 'volume'));
   await cluster.ready(WAIT_MS);
   expect(await has('key')).toBe(false);

@@ -329,7 +329,11 @@ describe('side files', () => {
 
 describe('the log', () => {
   const rows: [string, (dir: string) => void, RegExp][] = [
-    ['gone', (d) => rmSync(inMember(d, 'log'), { recursive: true }), /member\/log is missing$/],
+    [
+      'gone',
+      (d) => rmSync(inMember(d, 'log'), { recursive: true }),
+      /not found in .*member\/log; mount/,
+    ],
     ['empty', (d) => segments(d).forEach((s) => rmSync(s)), /cannot open the WAL of .*: /],
     [
       'a flipped bit in the head of its segment',

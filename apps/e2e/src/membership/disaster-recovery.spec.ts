@@ -103,7 +103,9 @@ test('a sole survivor continues with all data, rejects the old members, and acce
   // The flag stays set, and the survivor starts before the others.
   await Promise.all(cluster.members.map((m) => m.process.stop('SIGKILL')));
   cluster.startMember(survivor, ['--force-new-cluster']);
-  await until('a warning', () => survivor.process.output.includes('ignoring --force-new-cluster'));
+  await until('a warning', () =>
+    survivor.process.output.includes('refusing --force-new-cluster, which'),
+  );
   for (const other of cluster.members) if (other !== survivor) cluster.startMember(other);
   await cluster.ready();
   expect((await memberIds(cluster.endpoints)).size).toBe(3);

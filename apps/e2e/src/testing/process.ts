@@ -15,7 +15,7 @@ const HTTP_TIMEOUT_MS = 10_000;
 export const RELEASES = ['e6a71f5', '8a0dfd4'] as const;
 /** The latest release. An upgrade from it can be rolled back until it is finalized. */
 export const PREVIOUS_RELEASE = '356e954';
-export type Release = (typeof RELEASES)[number] | typeof PREVIOUS_RELEASE;
+export type Release = (typeof RELEASES)[number] | typeof PREVIOUS_RELEASE | 'e0f528a5';
 
 /** A member build: the current one, an older one, or one with failpoints (see `tools/build`). */
 export type MemberBuild = 'node' | 'node-feature-0' | `node-${Release}` | 'node-failpoints';

@@ -36,7 +36,10 @@ const SEE_HELP = "See 'conclave-node --help'.";
  */
 export function loadConfig(args: readonly string[], environment: Environment): LoadResult {
   const file = configFilePath(args, environment);
-  const given = file === null ? readServerSettings(FLAG_TABLE, args, environment) : readFile(file);
+  const given =
+    file === null
+      ? readServerSettings(FLAG_TABLE, args, environment)
+      : withDryRun(readFile(file), args);
   const result = finish(given);
   if (result.type !== 'error') return result;
   const format =
@@ -53,6 +56,13 @@ function configFilePath(args: readonly string[], environment: Environment): stri
     if (match) return match[1] ?? args[i + 1] ?? '';
   }
   return (environment['CONCLAVE_CONFIG_FILE'] ?? environment['ETCD_CONFIG_FILE']) || null;
+}
+
+/** Unlike other flags, this one applies with a file too, because ignoring it would start the member. */
+function withDryRun(result: SettingsResult, args: readonly string[]): SettingsResult {
+  const isSet = args.some((arg) => /^--?dry-run(=(true|t|1))?$/i.test(arg));
+  if (result.type !== 'read' || !isSet) return result;
+  return { ...result, settings: new Map([...result.settings, ['dry-run', 'true']]) };
 }
 
 function readFile(file: string): SettingsResult {

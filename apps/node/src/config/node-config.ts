@@ -83,6 +83,8 @@ export interface NodeConfig extends MemberSettings, EndpointConfig, LogConfig, T
   readonly autoJoin: AutoJoinConfig | null;
   /** Remove all other members from the cluster at this start. */
   readonly forceNewCluster: boolean;
+  /** Print the start-up plan and exit. */
+  readonly dryRun: boolean;
   /** The ID of a log entry to discard, or empty. */
   readonly skipEntry: string;
   /**
@@ -170,6 +172,7 @@ export function buildConfig(settings: Settings, problems: ConfigProblems): NodeC
     bootstrap,
     autoJoin: readAutoJoin(read, errors),
     forceNewCluster: read.bool('force-new-cluster'),
+    dryRun: read.bool('dry-run'),
     skipEntry: read.text('unsafe-skip-entry'),
     strictReconfigCheck: read.bool('strict-reconfig-check'),
     maxLearners: read.number('max-learners'),
@@ -180,6 +183,7 @@ export function buildConfig(settings: Settings, problems: ConfigProblems): NodeC
     maxTxnOps: read.number('max-txn-ops'),
     ...readEndpointConfig(read),
     ...readLogConfig(read, errors),
+    ...(read.bool('dry-run') && { logOutputs: ['stderr'] }),
     allowsWelcome: settings.size === 0 || read.text('log-format') === 'console',
     warningApplyMs: read.durationMs('warning-apply-duration'),
     warningRequestMs: read.durationMs('warning-unary-request-duration'),

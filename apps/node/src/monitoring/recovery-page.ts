@@ -1,7 +1,7 @@
 /** Serves `/debug/recovery` on the client and peer ports. Only the latter is open without a quorum. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { PLAIN_TEXT, sendBody } from '@conclave/client-endpoints';
+import { sendBody } from '@conclave/client-endpoints';
 import {
   FORCE_RECORD,
   type Member,
@@ -50,15 +50,5 @@ export function recoveryStatus(
       clientURLs: isWithheld ? [] : member.clientURLs,
     })),
     hasForceRecord: existsSync(join(home.path, 'member', FORCE_RECORD)),
-  };
-}
-
-/** The plain HTTP routes of a process that is waiting to join. */
-export function waitingHttp(name: string, hasData: () => boolean): Http1Handler {
-  const recovery = recoveryPage(() => ({ type: 'waiting', name, hasData: hasData() }));
-  return (request, response) => {
-    if (recovery(request, response)) return;
-    request.resume();
-    sendBody(response, 503, PLAIN_TEXT, 'this member is waiting to join a cluster\n');
   };
 }

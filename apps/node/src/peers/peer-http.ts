@@ -1,5 +1,10 @@
 import type { Http1Handler, Tls } from '@conclave/sockets';
-import type { RemoteCluster } from '@conclave/member';
+import {
+  type PeerReport,
+  RECOVERY_PATH,
+  type RemoteCluster,
+  decodeRecoveryStatus,
+} from '@conclave/member';
 import type { PeerAddresses } from '@conclave/peer-links';
 import { type Machine, type MemberRecord, historySummaryOf } from '@conclave/statemachine';
 import { type Probe, type Revision, hexId } from '@conclave/base';
@@ -91,14 +96,37 @@ export async function fetchCluster(
   throw new Error(`cannot fetch cluster info from peer urls: ${errors.join('; ')}`);
 }
 
+/** Describes the process at a peer URL. Only a running one serves `/members`, but every release does. */
+export async function queryPeer(
+  url: string,
+  timeoutMs: number,
+  tls: Tls | null,
+): Promise<PeerReport> {
+  const page = requestPeer(url, { path: RECOVERY_PATH, timeoutMs, tls }).then(
+    ({ body }) => decodeRecoveryStatus(body),
+    () => null,
+  );
+  const cluster = await fetchFrom(url, tls, undefined, timeoutMs).catch((error: Error) => error);
+  const status = await page;
+  if (status?.type !== 'member') {
+    if (cluster instanceof Error) throw cluster;
+    return cluster;
+  }
+  const { clusterId, memberId, commitIndex, isForcing = false } = status;
+  const members = status.members.map((one) => ({ ...one, hasStarted: one.clientURLs.length > 0 }));
+  const own = { memberId, commitIndex, isForcing };
+  return cluster instanceof Error ? { clusterId, members, ...own } : { ...cluster, ...own };
+}
+
 async function fetchFrom(
   url: string,
   tls: Tls | null,
   addresses?: PeerAddresses,
+  timeoutMs = FETCH_MS,
 ): Promise<JoinedCluster> {
   const response = await requestPeer(url, {
     path: '/members',
-    timeoutMs: FETCH_MS,
+    timeoutMs,
     tls,
     addresses,
   });

@@ -30,7 +30,11 @@ export { type TableHashes, hashTables } from './persistence/state-hash.js';
 export { forgetOldCluster, restoredRows, survivesRestore } from './backup/restored-state.js';
 export { RowKind, STATE_FORMAT, readSnapshotHead, readStateMeta } from './persistence/rows.js';
 export { digestState } from './persistence/state-digest.js';
-export { type StateSummary, readStateSummary } from './persistence/state-summary.js';
+export {
+  type StateSummary,
+  changesSummary,
+  readStateSummary,
+} from './persistence/state-summary.js';
 export { StateMachine, type StateMachineOptions, type StateMachinePorts } from './state-machine.js';
 export {
   CONVERTED_BUCKETS,

@@ -8,4 +8,5 @@ export {
   fillMember,
 } from './restore/new-member.js';
 export { type RestoreOptions, restoreSnapshot } from './restore/restore-snapshot.js';
-export { convertRestoredDirectory } from './restore/restored-directory.js';
+export { convertRestoredDirectory, needsConversion } from './restore/restored-directory.js';
+export { messageOfDamage, readDirectory, readState } from './offline/summarize-directory.js';

@@ -9,16 +9,26 @@ export { EtcdDatabase, type Progress } from './backup/etcd-database.js';
 export { FileBlobStore } from './files/file-blob-store.js';
 export { NODE_FS, syncDirectorySync, writeAllSync } from './files/file-system.js';
 export { RocksEngine } from './rocksdb/rocks-engine.js';
-export { makeDataDirectory, makeDirectory } from './files/make-directory.js';
+export { makeDataDirectory, makeDirectory, rejectBrokenLink } from './files/make-directory.js';
+export { MemberDirectory } from './member/member-directory.js';
 export {
-  MemberDirectory,
+  type MemberLayout,
   RESTORING,
+  checkDataDirectory,
   holdsEtcd,
   holdsMember,
-  holdsUnfinishedRestore,
-} from './member/member-directory.js';
-export type { MixedDirectory } from './member/mixed-directory.js';
+  readMemberLayout,
+} from './member/member-layout.js';
+export { MixedDirectory } from './member/mixed-directory.js';
+export { type StateVersion, stateVersions, withStateCopy } from './member/state-versions.js';
+export { lockHolder } from './member/directory-lock.js';
 export { moveMemberAside } from './member/move-aside.js';
-export { clusterId, memberId, readMemberFilesSync } from './member/member-files.js';
+export {
+  clusterId,
+  memberId,
+  readMemberFilesSync,
+  readRemainingFilesSync,
+} from './member/member-files.js';
 export { RollingFiles } from './files/rolling-files.js';
 export { loadZstd } from './rocksdb/zstd.js';
+export { FileLogDisk } from './log/file-log-disk.js';

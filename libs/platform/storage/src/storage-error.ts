@@ -13,8 +13,11 @@ export type StorageCode =
   /** A checksum mismatch, or files that are inconsistent with each other. */
   | 'corrupt'
   | 'unknown-format'
-  | 'other-member'
   | 'missing'
+  /** The whole log is absent, as it is if its volume is not mounted. This is no evidence of damage. */
+  | 'no-wal'
+  /** A restore was interrupted. */
+  | 'unfinished'
   /** Data that belongs to another program or member. */
   | 'foreign'
   /** A shared library that RocksDB needs is not installed. */

@@ -58,7 +58,6 @@ export {
   trimmed,
 } from './restore/plan-replay.js';
 export { SegmentRuns } from './restore/segment-runs.js';
-export { type ArchiveLocation, chooseStartSource } from './start-rule.js';
 export { ArchiveUploader } from './upload/archive-uploader.js';
 export {
   ARCHIVE_DEFAULTS,

@@ -4,7 +4,7 @@ import { EntryType, type HardState, type SnapshotMeta } from '@conclave/wire';
 import { toLogError } from './recovery/segment-scan.js';
 import { GROUP_ALIGN } from './format/group.js';
 import { encodeMark, MARK_BYTES, MARK_NAME, markOffset } from './format/mark.js';
-import { verifyLog } from './recovery/recovery.js';
+import { readMark, verifyLog } from './recovery/recovery.js';
 import { withCommitAtLeast } from './requests.js';
 import {
   type LogIdentity,
@@ -108,9 +108,12 @@ export interface DumpedEntry {
   readonly data: Uint8Array;
 }
 
-export type DumpResult =
-  | { readonly ok: true; readonly tornBytes: number; readonly commit: Index }
-  | { readonly ok: false; readonly code: LogErrorCode; readonly message: string };
+/** After an error, `commit` and `term` are those of the durability mark, or 0 without one. */
+export type DumpResult = Pick<HardState, 'commit' | 'term'> &
+  (
+    | { readonly ok: true; readonly tornBytes: number }
+    | { readonly ok: false; readonly code: LogErrorCode; readonly message: string }
+  );
 
 /**
  * Implements `conclavectl log dump`, which reads a log without modifying it.
@@ -125,13 +128,16 @@ export function dumpLog(
   firstSegment: number,
   entry: (entry: DumpedEntry) => void,
 ): DumpResult {
+  let { commit, term } = { commit: 0, term: 0 };
   try {
+    ({ commit, term } = readMark(disk, disk.list(), identity).hardState);
     const { recovered } = verifyLog(disk, identity, firstSegment, {
       entry: (term, index, type, data) => entry({ index, term, type: type as EntryType, data }),
     });
-    return { ok: true, tornBytes: recovered.tornBytes, commit: recovered.hardState.commit };
+    ({ commit, term } = recovered.hardState);
+    return { ok: true, tornBytes: recovered.tornBytes, commit, term };
   } catch (error) {
-    return { ok: false, ...toLogError(error) };
+    return { ok: false, ...toLogError(error), commit, term };
   }
 }
 

@@ -1,7 +1,7 @@
 import { type LogFields, NO_PROBE, type Probe } from '@conclave/base';
 import type { Alarm, MemberRecord } from '@conclave/statemachine';
 import { ClusterLog } from './event-history.js';
-import { PeerProber } from './peers/peers.js';
+import { PeerProber } from './peers/peer-prober.js';
 
 interface Line {
   readonly level: string;

@@ -8,23 +8,26 @@ export {
   newClusterLog,
   resolveInitialMembers,
   restoredLog,
-  detectSwappedDirectory,
 } from './startup/initial-log.js';
-export {
-  FORCE_RECORD,
-  type ForcePorts,
-  forceOutcome,
-  refuseIfQuorum,
-} from './startup/force-new-cluster.js';
+export { type Contents, type LogScan, readContents } from './startup/contents.js';
+export { decideStart } from './startup/decide.js';
+export { FORCE_RECORD } from './startup/decide-force.js';
+export type {
+  BackupFacts,
+  ConfiguredMembers,
+  DataFacts,
+  MixedData,
+  Observations,
+  PeerReport,
+  StartFacts,
+  StartFlags,
+  Unknown,
+} from './startup/facts.js';
+export { type Decision, type NewMember, type Plan, describePlan } from './startup/plan.js';
+export { type Done, type StartupDisk, type StartupPorts, dataProblemOf } from './startup/ports.js';
+export { type StartedMember, Startup } from './startup/startup.js';
 export type { AutoJoinHostPorts } from './join/auto-join.js';
-export {
-  type JoinStore,
-  type UnusableData,
-  damageOf,
-  markUnusable,
-  readUnusable,
-} from './join/join-record.js';
-export { type JoinOutcome, Joiner, type JoinerPorts } from './join/joiner.js';
+export { type JoinStore, type UnusableData, damageOf, markUnusable } from './join/join-record.js';
 export { encodeJson as encodeJoinMessage } from './join/json-schema.js';
 export {
   type JoinHandler,
@@ -35,8 +38,6 @@ export {
   decodeJoinRequest,
   decodeJoinResponse,
 } from './join/messages.js';
-export type { ConfiguredMembers } from './join/named-clusters.js';
-export { WaitLog } from './join/wait-log.js';
 export { type KnownMember, validateHelloResponse, validateHello } from './peers/handshake.js';
 export type { KnownPeer } from './peers/known-peers.js';
 export { Member, type MemberPorts, type MemberTestHooks, NOT_READY } from './member.js';

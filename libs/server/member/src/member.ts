@@ -47,7 +47,8 @@ import { Incarnations } from './peers/peer-table.js';
 import type { KnownPeer } from './peers/known-peers.js';
 import type { MemberOptions } from './member-options.js';
 import type { OpenedMember } from './startup/open-member.js';
-import { type PeerHostPorts, PeerProber, Peers } from './peers/peers.js';
+import { PeerProber } from './peers/peer-prober.js';
+import { type PeerHostPorts, Peers } from './peers/peers.js';
 import { AdaptiveThrottle, type ThrottleOptions } from './snapshots/adaptive-throttle.js';
 import { SnapshotTraffic } from './snapshots/snapshot-traffic.js';
 

@@ -4,13 +4,26 @@
  */
 import type { Index, Term } from '@conclave/base';
 import type { Epoch, MemberRecord } from '@conclave/statemachine';
-import { count, decodeJson, flag, id, list, object, text, union } from './join/json-schema.js';
+import {
+  count,
+  decodeJson,
+  flag,
+  id,
+  list,
+  object,
+  optional,
+  text,
+  union,
+} from './join/json-schema.js';
 
 export const RECOVERY_PATH = '/debug/recovery';
 /** The state's limit, and room for the entries that are not applied yet. */
 const EPOCHS_MAX = 20_000;
 
-type ListedMember = Pick<MemberRecord, 'id' | 'name' | 'isLearner' | 'peerURLs' | 'clientURLs'>;
+export type ListedMember = Pick<
+  MemberRecord,
+  'id' | 'name' | 'isLearner' | 'peerURLs' | 'clientURLs'
+>;
 
 /** Describes the data of one member. */
 export interface DataSummary {
@@ -25,15 +38,29 @@ export interface DataSummary {
   /** Of the whole log. Empty before the upgrade is finalized. */
   readonly epochs: readonly Epoch[];
   readonly members: readonly ListedMember[];
-  /** Whether `--force-new-cluster` would be ignored or refused because of an earlier start. */
+  /** Whether `--force-new-cluster` would be refused because of an earlier start. */
   readonly hasForceRecord: boolean;
 }
 
-export type RecoveryStatus =
-  | (DataSummary & { readonly type: 'member'; readonly name: string; readonly hasLeader: boolean })
-  /** The process is waiting to join. With `hasData`, it has data that it cannot use. */
-  | { readonly type: 'waiting'; readonly name: string; readonly hasData: boolean };
+/** The plan of a process that waits to start, and its reason. Earlier releases omit both. */
+interface StartStatus {
+  readonly plan?: string | undefined;
+  readonly reason?: string | undefined;
+}
 
+export type RecoveryStatus =
+  | (DataSummary &
+      StartStatus & {
+        readonly type: 'member';
+        readonly name: string;
+        readonly hasLeader: boolean;
+        /** The process is about to apply `--force-new-cluster`. */
+        readonly isForcing?: boolean | undefined;
+      })
+  /** The process is waiting to join. With `hasData`, it has data that it cannot use. */
+  | (StartStatus & { readonly type: 'waiting'; readonly name: string; readonly hasData: boolean });
+
+const START = { plan: optional(text), reason: optional(text) };
 const MEMBER = { id, name: text, isLearner: flag, peerURLs: list(text), clientURLs: list(text) };
 
 const SCHEMA = union<RecoveryStatus>({
@@ -49,8 +76,10 @@ const SCHEMA = union<RecoveryStatus>({
     epochs: list(object<Epoch>({ index: count, term: count, id: integer }), EPOCHS_MAX),
     members: list(object<ListedMember>(MEMBER)),
     hasForceRecord: flag,
+    isForcing: optional(flag),
+    ...START,
   }),
-  waiting: object({ name: text, hasData: flag }),
+  waiting: object({ name: text, hasData: flag, ...START }),
 });
 
 /** The marker for dropped epochs has a negative ID. */

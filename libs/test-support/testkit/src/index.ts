@@ -9,3 +9,9 @@ export { testSeed } from './seed.js';
 export { type SoleMemberPorts, openSoleMember } from './sole-member.js';
 export { TaskQueue } from './task-queue.js';
 export { VirtualClock } from './virtual-clock.js';
+export {
+  ISOLATED_STARTUP,
+  START_FLAGS,
+  memoryStartupDisk,
+  readMemoryHome,
+} from './memory-startup.js';

@@ -12,7 +12,7 @@ import { WebSocket, WebSocketServer } from 'ws';
 import { Dialer } from './dialer.js';
 import { LinkHost } from './link-host.js';
 import { LinkServer } from './link-server.js';
-import { LINK_VERSION_HEADER } from './link-version.js';
+import { LINK_VERSION_HEADER, withHistoryIfSupported } from './link-version.js';
 import { Loopback, TEST_OPTIONS, identity, testPorts } from './testing/loopback.js';
 
 const IGNORED = { message() {}, drained() {}, closed() {} };
@@ -23,7 +23,7 @@ const CASES = [
   { other: 'release 8a0dfd4', header: undefined, feature: 6, version: 2 },
   { other: 'version 1 with a high feature number', header: '1', feature: 7, version: 1 },
   { other: 'version 2 with a low feature number', header: '2', feature: 1, version: 2 },
-  { other: 'a future version', header: '9', feature: 7, version: 6 },
+  { other: 'a future version', header: '9', feature: 7, version: 7 },
   { other: 'an invalid header', header: 'x', feature: 2, version: 1 },
 ];
 
@@ -87,7 +87,7 @@ test.each(CASES)('a dialer uses version $version with $other', async (expected) 
   });
   cleanups.push(() => dialer.close('test finished'));
   await until(() => versions.length > 0);
-  expect([offered, versions]).toEqual(['6', [version]]);
+  expect([offered, versions]).toEqual(['7', [version]]);
 });
 
 test.each([
@@ -129,3 +129,19 @@ test.each([
       expect(report).toEqual({ type: 'members', ...state, diskLatencyMs });
   },
 );
+
+test('a provisional ID is sent as 0 on a link of version 6, which would report it as a fork', () => {
+  const stampOf = (id: number) => ({
+    committed: { index: 3, term: 1, id },
+    matchId: id,
+    isForked: false,
+  });
+  const sent = (id: number, version: number) =>
+    withHistoryIfSupported({ history: stampOf(id) }, version).history;
+  expect([sent(2 ** 52, 7), sent(2 ** 52, 6), sent(5, 6), sent(5, 5)]).toEqual([
+    stampOf(2 ** 52),
+    stampOf(0),
+    stampOf(5),
+    undefined,
+  ]);
+});

@@ -52,6 +52,12 @@ export const OTHER = defineFlags([
     IGNORED,
   ],
   [
+    'dry-run',
+    'bool',
+    false,
+    'Print what the member would do with these flags and why, and exit without changing anything. Also applies with --config-file.',
+  ],
+  [
     'force-new-cluster',
     'bool',
     false,

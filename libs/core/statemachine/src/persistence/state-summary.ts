@@ -1,6 +1,16 @@
 /** Reads the position, members and epochs of a state, without loading its key index. */
 import type { EngineReader, EngineRow } from '@conclave/base';
-import { DecodeError, type Entry, EntryType, MemberChange, decodeConfChange } from '@conclave/wire';
+import {
+  DecodeError,
+  type Entry,
+  EntryType,
+  MemberChange,
+  MemberUpdate,
+  RequestField,
+  decodeConfChange,
+  decodeInternalRaftRequest,
+  requestFieldOf,
+} from '@conclave/wire';
 import { type Epoch, History, epochOf } from '../history.js';
 import { Membership } from '../membership.js';
 import type { MemberRecord } from '../types.js';
@@ -9,8 +19,27 @@ import { RowKind, type StateMeta, readStateMeta, scanRows } from './rows.js';
 export interface StateSummary extends StateMeta {
   readonly members: readonly MemberRecord[];
   readonly epochs: readonly Epoch[];
-  /** Updates `members` and `epochs` with the next log entry. Names and client URLs are not updated. */
+  isRemoved(id: bigint): boolean;
+  /** Updates `members` with the next log entry. Names and client URLs are not updated. */
   follow(entry: Entry): void;
+}
+
+/** Reports whether the entry can change the members or start an epoch. */
+export function changesSummary(entry: Entry): boolean {
+  return (
+    entry.type === EntryType.CONF_CHANGE || epochOf(entry) !== null || updateOf(entry) !== null
+  );
+}
+
+/** An entry that cannot be decoded must not prevent the start that skips it. */
+function updateOf({ data }: Entry): MemberUpdate | null {
+  try {
+    if (requestFieldOf(data) !== RequestField.MEMBER_UPDATE) return null;
+    return MemberUpdate.decode(decodeInternalRaftRequest(data).body);
+  } catch (error) {
+    if (error instanceof DecodeError) return null;
+    throw error;
+  }
 }
 
 export function readStateSummary(
@@ -21,6 +50,7 @@ export function readStateSummary(
   const history = new History();
   const visit = (kind: number, row: EngineRow): string | null => {
     try {
+      if (kind === RowKind.REMOVED) return membership.restoreRemoved(row);
       return kind === RowKind.MEMBER ? membership.restoreMember(row) : history.restore(row);
     } catch (error) {
       if (error instanceof DecodeError) return `state: cannot decode row: ${error.message}`;
@@ -28,19 +58,22 @@ export function readStateSummary(
     }
   };
   const follow = (entry: Entry): void => {
-    const epoch = epochOf(entry);
-    if (epoch !== null) history.start(epoch);
-    if (entry.type !== EntryType.CONF_CHANGE) return;
-    const change = decodeConfChange(entry.data);
-    membership.change(change, MemberChange.decode(change.context));
+    if (entry.type === EntryType.CONF_CHANGE) {
+      const change = decodeConfChange(entry.data);
+      membership.change(change, MemberChange.decode(change.context));
+    } else {
+      const update = updateOf(entry);
+      if (update !== null) membership.updatePeerUrls(update.memberID, update.peerUrls);
+    }
   };
   readStateMeta(reader, (failure, meta) => {
     if (meta === null) return done(failure, null);
-    scanRows(reader, [RowKind.MEMBER, RowKind.EPOCH], visit, (error) => {
+    scanRows(reader, [RowKind.MEMBER, RowKind.REMOVED, RowKind.EPOCH], visit, (error) => {
       if (error !== null) return done(error, null);
       done(null, {
         ...meta,
         follow,
+        isRemoved: (id) => membership.isRemoved(id),
         epochs: history.epochs,
         get members() {
           return membership.members;

@@ -24,7 +24,6 @@ export interface MemberLogOptions {
 export function readMemberLog(
   options: MemberLogOptions,
   visit: (entry: DumpedEntry) => void,
-  onCommitIndex?: (index: number) => void,
 ): string | null {
   for (let left = ATTEMPTS - 1; ; left--) {
     let disk: FrozenLogDisk;
@@ -48,7 +47,6 @@ export function readMemberLog(
         const shown = survivors.has(entry.index, ordinal++) || options.all;
         if (shown && entry.index >= options.from && entry.index <= options.to) visit(entry);
       });
-      if (printed.ok) onCommitIndex?.(printed.commit);
       return printed.ok ? null : printed.message;
     } finally {
       disk.closeSync();

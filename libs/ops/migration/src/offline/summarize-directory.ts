@@ -1,64 +1,102 @@
-/** Describes a member's data directory. It takes no lock and modifies nothing there. */
+/** Describes a member's data directory. It takes no lock and modifies none of the member's files. */
+import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
-import { type DataSummary, FORCE_RECORD } from '@conclave/member';
+import { ConclaveError } from '@conclave/base';
+import { FIRST_SEGMENT, dumpLog } from '@conclave/log';
+import {
+  type Contents,
+  type DataSummary,
+  FORCE_RECORD,
+  type LogScan,
+  damageOf,
+  readContents,
+} from '@conclave/member';
+import { PROGRESS_KEY } from '@conclave/snapshot';
 import { type StateSummary, readStateSummary } from '@conclave/statemachine';
-import { RocksEngine, readMemberFilesSync } from '@conclave/storage';
-import { readMemberLog } from './read-member-log.js';
+import {
+  type StateVersion,
+  readMemberFilesSync,
+  readRemainingFilesSync,
+  withStateCopy,
+} from '@conclave/storage';
+import { FrozenLogDisk } from './read-member-log.js';
 
-/** RocksDB never modifies these files. */
-const IMMUTABLE = /^\d+\.(sst|blob)$/;
+/** A running member may replace its log between two reads. */
+const ATTEMPTS = 3;
 
 /** Throws if the directory is damaged or is not a member's. */
 export async function summarizeDirectory(directory: string): Promise<DataSummary> {
   const dataDir = path.resolve(directory);
-  const { identity, current } = readMemberFilesSync(dataDir);
-  const state = await readState(path.join(dataDir, 'member', `state-${current.stateNumber}`));
-  let { index: lastIndex, term: lastTerm, index: commitIndex } = state;
-  const range = { dataDir, from: lastIndex + 1, to: Number.MAX_SAFE_INTEGER, all: false };
-  const error = readMemberLog(
-    range,
-    (entry) => {
-      if (entry.index !== lastIndex + 1) throw new Error('the WAL does not continue the state');
-      state.follow(entry);
-      [lastIndex, lastTerm] = [entry.index, entry.term];
-    },
-    (commit) => (commitIndex = Math.max(commitIndex, commit)),
-  );
-  if (error !== null) throw new Error(error);
-  const { members, epochs } = state;
+  const { identity } = readMemberFilesSync(dataDir);
+  const { damage, committed, ...contents } = await readDirectory(dataDir);
+  if (damage !== null) {
+    throw new Error(
+      `${damage}; its readable part has committed entries up to index ${committed.index}`,
+    );
+  }
   const hasForceRecord = fs.existsSync(path.join(dataDir, 'member', FORCE_RECORD));
-  return {
-    ...identity,
-    dataDir,
-    lastIndex,
-    lastTerm,
-    commitIndex,
-    epochs,
-    members,
-    hasForceRecord,
-  };
+  return { ...identity, ...contents, dataDir, commitIndex: committed.index, hasForceRecord };
 }
 
-/** RocksDB writes to every database that it opens, so it opens a directory of copies and links. */
-async function readState(directory: string): Promise<StateSummary> {
-  const scratch = fs.mkdtempSync(path.join(tmpdir(), 'conclave-state-'));
-  try {
-    for (const name of fs.readdirSync(directory)) {
-      const [source, target] = [path.join(directory, name), path.join(scratch, name)];
-      if (IMMUTABLE.test(name)) fs.symlinkSync(source, target);
-      else if (!/\.log$|^LO(G|CK)/.test(name)) fs.writeFileSync(target, fs.readFileSync(source));
-    }
-    const engine = await RocksEngine.open(scratch, undefined, { memoryBytes: 0 });
-    return await new Promise((resolve, reject) => {
-      readStateSummary(engine, (failure, summary) => {
-        engine.close(() => (summary === null ? reject(new Error(`${failure}`)) : resolve(summary)));
-      });
-    });
-  } catch (error) {
-    throw new Error((error as Error).message.replaceAll(scratch, directory), { cause: error });
-  } finally {
-    fs.rmSync(scratch, { recursive: true, force: true });
+/** Reads as much as damage permits. Throws on any other error, which shows nothing about the data. */
+export async function readDirectory(dataDir: string, scratch = newScratch()): Promise<Contents> {
+  for (let left = ATTEMPTS - 1; ; left--) {
+    const {
+      identity,
+      firstSegment = FIRST_SEGMENT,
+      state,
+      logDirectory,
+    } = readRemainingFilesSync(dataDir);
+    const summary = state ? await readState({ directory: state }, scratch) : 'the state is missing';
+    const scan: LogScan = (visit) => {
+      if (!identity || !fs.existsSync(logDirectory))
+        return { commit: 0, term: 0, damage: 'the WAL cannot be read' };
+      const disk = new FrozenLogDisk(logDirectory);
+      try {
+        const result = dumpLog(disk, identity, firstSegment, visit);
+        return { ...result, damage: result.ok ? null : messageOfDamage(result) };
+      } finally {
+        disk.closeSync();
+      }
+    };
+    const contents = readContents(summary, scan);
+    if (contents.damage === null || left === 0) return contents;
   }
+}
+
+/** Returns the reason if the state is damaged. */
+export function readState(
+  version: StateVersion,
+  scratch = newScratch(),
+): Promise<StateSummary | string> {
+  const summary = withStateCopy(
+    version,
+    scratch,
+    (reader) =>
+      new Promise<StateSummary>((resolve, reject) => {
+        reader.get([PROGRESS_KEY], (failure, [progress]) => {
+          if (failure !== null) return reject(new ConclaveError(failure.code, failure.message));
+          if (progress) return reject(new ConclaveError('missing', 'the snapshot is incomplete'));
+          readStateSummary(reader, (error, state) =>
+            state ? resolve(state) : reject(new Error(`cannot load the state: ${error}`)),
+          );
+        });
+      }),
+  );
+  return summary.catch(messageOfDamage);
+}
+
+/** Throws unless the error is damage. An I/O error or a newer format is no reason to skip data. */
+export function messageOfDamage(error: {
+  readonly code: string;
+  readonly message: string;
+}): string {
+  if (damageOf(error) !== null || error.code === 'other-member') return error.message;
+  throw error instanceof Error ? error : new ConclaveError(error.code, error.message);
+}
+
+function newScratch(): string {
+  return path.join(tmpdir(), `conclave-state-${randomUUID()}`);
 }

@@ -57,15 +57,20 @@ export async function convertRestoredDirectory(
   }
 }
 
-async function convert(paths: EtcdPaths, onStart: () => void): Promise<Conversion | null> {
-  const { dataDir } = paths;
-  const member = path.join(dataDir, 'member');
-  const converting = path.join(dataDir, CONVERTING);
+/**
+ * Reports whether `convertRestoredDirectory` has work to do. It changes nothing, and throws if an
+ * interrupted conversion cannot be resumed.
+ */
+export async function needsConversion({ dataDir, walDir }: EtcdPaths): Promise<boolean> {
+  const paths = { dataDir: path.resolve(dataDir), walDir: walDir && path.resolve(walDir) };
+  if (holdsMember(dataDir)) return fs.existsSync(path.join(dataDir, CONVERTING));
+  return (await findSource(paths)) !== null;
+}
+
+async function findSource(paths: EtcdPaths): Promise<{ from: string; cluster: NewCluster } | null> {
+  const member = path.join(paths.dataDir, 'member');
+  const converting = path.join(paths.dataDir, CONVERTING);
   const isInterrupted = fs.existsSync(converting);
-  if (holdsMember(dataDir)) {
-    if (isInterrupted) retain(dataDir);
-    return null;
-  }
   // A restore script may have put a new `member` in place after an interrupted conversion.
   const from = isInterrupted && !fs.existsSync(databaseIn(member)) ? converting : member;
   if (!fs.existsSync(databaseIn(from)) || fs.lstatSync(from).isSymbolicLink()) return null;
@@ -77,6 +82,21 @@ async function convert(paths: EtcdPaths, onStart: () => void): Promise<Conversio
         'etcdutl wrote. Start with the same --wal-dir as before',
     );
   }
+  return { from, cluster };
+}
+
+async function convert(paths: EtcdPaths, onStart: () => void): Promise<Conversion | null> {
+  const { dataDir } = paths;
+  const member = path.join(dataDir, 'member');
+  const converting = path.join(dataDir, CONVERTING);
+  const isInterrupted = fs.existsSync(converting);
+  if (holdsMember(dataDir)) {
+    if (isInterrupted) retain(dataDir);
+    return null;
+  }
+  const found = await findSource(paths);
+  if (found === null) return null;
+  const { from, cluster } = found;
   const file = databaseIn(from);
   const source = await EtcdSnapshot.open({ file, skipHashCheck: true }, NO_PROGRESS);
   try {

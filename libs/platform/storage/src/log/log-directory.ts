@@ -46,7 +46,7 @@ export function encodeLogDirectory(directory: string): Uint8Array {
   return encodeChecksummed(FORMAT, { path: encodeURI(directory) });
 }
 
-/** Finds an existing member's log. `wanted` is `--wal-dir`. Throws `missing` or `foreign`. */
+/** Finds an existing member's log. `wanted` is `--wal-dir`. Throws `no-wal` or `foreign`. */
 export function findLog(member: string, wanted: string | null): string {
   const recorded = recordedLogDirectory(member);
   rejectBrokenLink(wanted ?? recorded);
@@ -62,26 +62,21 @@ export function findLog(member: string, wanted: string | null): string {
       `both ${found} and ${other} contain a WAL; move away the one that does not belong to this member`,
     );
   }
-  if (
-    found === undefined &&
-    (!fs.existsSync(recorded) || !isSamePath(wanted ?? recorded, recorded))
-  ) {
+  if (found === undefined) {
     throw storageError(
-      'missing',
-      recorded === defaultLogDirectory(member)
-        ? `${recorded} is missing`
-        : `the WAL of this member was not found in ${recorded}; set --wal-dir to its directory`,
+      'no-wal',
+      `the WAL of this member was not found in ${recorded}; mount its volume, or set --wal-dir to its directory. ` +
+        `If the WAL is lost, and ${REPLACE_MEMBER_ADVICE}`,
     );
   }
-  const directory = found ?? recorded;
-  if (wanted !== null && !isSamePath(directory, wanted)) {
+  if (wanted !== null && !isSamePath(found, wanted)) {
     throw storageError(
-      'missing',
-      `the WAL of this member is in ${directory}, not in ${wanted}; move all of its files before ` +
+      'no-wal',
+      `the WAL of this member is in ${found}, not in ${wanted}; move all of its files before ` +
         'starting the member, or restore the previous --wal-dir',
     );
   }
-  return directory;
+  return found;
 }
 
 /** Checks that a new log's directory has no log, except one left by an unfinished bootstrap. */

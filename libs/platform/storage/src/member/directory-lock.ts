@@ -29,7 +29,7 @@ export class DirectoryLock {
       makeDirectory(directory);
       database = await openOrRecreate(member, directory);
     } catch (error) {
-      throw lockError(error, member, path.join(directory, 'LOCK'));
+      throw lockError(error, member);
     }
     // RocksDB retains up to 1,000 old info logs. Only the lock holder may delete them.
     for (const name of fs.readdirSync(directory)) {
@@ -52,7 +52,7 @@ async function openOrRecreate(member: string, directory: string): Promise<RocksD
   try {
     return await openRocks(directory, options);
   } catch (error) {
-    if (lockError(error, member, path.join(directory, 'LOCK')).code !== 'disk') throw error;
+    if (lockError(error, member).code !== 'disk') throw error;
   }
   for (const name of fs.readdirSync(directory)) {
     if (name !== 'LOCK') fs.rmSync(path.join(directory, name), { force: true });
@@ -60,12 +60,12 @@ async function openOrRecreate(member: string, directory: string): Promise<RocksD
   return openRocks(directory, options);
 }
 
-function lockError(error: unknown, member: string, file: string): ConclaveError<StorageCode> {
+function lockError(error: unknown, member: string): ConclaveError<StorageCode> {
   const text = error instanceof Error ? error.message : String(error);
   const code = (error as { readonly code?: unknown } | null)?.code;
   if (code === 'missing-library') return error as ConclaveError<StorageCode>;
   if (isLockError(text)) {
-    const pid = holderOf(file);
+    const pid = lockHolder(member);
     return storageError(
       'locked',
       `data directory ${path.dirname(member)} is in use by another process` +
@@ -80,9 +80,9 @@ function lockError(error: unknown, member: string, file: string): ConclaveError<
 }
 
 /** Returns the lock holder's PID. It is available only on Linux, within the same container. */
-function holderOf(file: string): number | null {
+export function lockHolder(member: string): number | null {
   try {
-    const { ino } = fs.statSync(file);
+    const { ino } = fs.statSync(path.join(member, LOCK_DIRECTORY, 'LOCK'));
     for (const line of fs.readFileSync('/proc/locks', 'utf8').split('\n')) {
       const found = /\sPOSIX\s.*\s(\d+) [0-9a-f]+:[0-9a-f]+:(\d+) /.exec(line);
       if (found !== null && Number(found[2]) === ino && Number(found[1]) > 0) {

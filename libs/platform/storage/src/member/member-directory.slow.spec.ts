@@ -17,6 +17,7 @@ async function bootstrapped(): Promise<string> {
   const dataDirectory = path.join(temporaryDirectory(), 'data');
   const directory = await MemberDirectory.open(dataDirectory);
   directory.beginBootstrapSync();
+  fs.writeFileSync(path.join(dataDirectory, 'member', 'log', 'mark'), '');
   const engine = await RocksEngine.open(path.join(dataDirectory, 'member', 'state-1'));
   await outcome((done) => engine.close(done));
   directory.finishBootstrapSync(IDENTITY, CURRENT);
@@ -49,7 +50,7 @@ test("a running member's files can be read without the lock", async () => {
     logDirectory: path.join(dataDirectory, 'member', 'log'),
   });
   await directory.close();
-  expect(() => readMemberFilesSync(temporaryDirectory())).toThrow('identity cannot be read');
+  expect(() => readMemberFilesSync(temporaryDirectory())).toThrow('identity is missing');
 });
 
 test.each([
@@ -165,19 +166,11 @@ test.each(['CURRENT', 'MANIFEST'])(
   },
 );
 
-test('a different member is rejected with both identities', async () => {
-  const directory = await open(await bootstrapped());
-  expect(() => directory.expect(1n, 2n)).toThrow(
-    'belongs to member 8e9e05c52164694d of cluster cdf818194e3a8c32, not to member 2 of cluster 1',
-  );
-  directory.expect(IDENTITY.clusterId, IDENTITY.memberId);
-  await directory.close();
-});
-
 test.each([
   ['identity', 'identity', 'missing'],
   ['current', 'current', 'missing'],
-  ['log', 'log', 'missing'],
+  ['log', 'log', 'no-wal'],
+  ['log, which an empty mount point looks like', 'log/mark', 'no-wal'],
   ['state', 'state-1', 'missing'],
 ])('rejects a directory with a deleted %s', async (_name, file, code) => {
   const dataDirectory = await bootstrapped();
@@ -353,13 +346,13 @@ describe('a log in a separate directory', () => {
       path.join(temporaryDirectory(), 'b'),
     ];
     await expect(logOf(data, next)).rejects.toMatchObject({
-      code: 'missing',
+      code: 'no-wal',
       message:
         `the WAL of this member is in ${old}, not in ${next}; move all of its files before ` +
         'starting the member, or restore the previous --wal-dir',
     });
     fs.renameSync(old, next);
-    await expect(logOf(data)).rejects.toMatchObject({ code: 'missing' });
+    await expect(logOf(data)).rejects.toMatchObject({ code: 'no-wal' });
     expect(await logOf(data, next)).toEqual([SEGMENT]);
     expect(await logOf(data)).toEqual([SEGMENT]);
     fs.renameSync(next, ownOf(data));

@@ -12,11 +12,9 @@
  *     member/incoming-<n>/    the files of an incoming snapshot, until they become state-<n>
  *     member/checkpoint-<n>/  the files of an outgoing snapshot; removed at start-up
  *     member/trail       the audit log, with trail.old; optional
+ *     member/stopped-<n>      the commit index at a clean shutdown; see mixed-directory.ts
  *     member/snap/       see etcd-guard.ts
  *     restoring/         an unfinished restore, which prevents the member from starting
- *
- * An unfinished bootstrap starts over. Otherwise, a directory with data but no identity, or with an
- * identity but missing data, is rejected, because a member that has lost its votes must not vote.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -31,58 +29,28 @@ import {
   type IncomingFiles,
   type LogDisk,
   assert,
-  hexId,
-  REPLACE_MEMBER_ADVICE,
 } from '@conclave/base';
 import { DirectoryLock } from './directory-lock.js';
 import { createEtcdGuard } from './etcd-guard.js';
-import { settle, storageError } from '../storage-error.js';
+import { settle } from '../storage-error.js';
 import { FileBlobStore } from '../files/file-blob-store.js';
 import { FileLogDisk } from '../log/file-log-disk.js';
 import { NODE_FS, syncDirectorySync } from '../files/file-system.js';
 import {
   LOG_PATH_FILE,
-  checkNewLogDirectory,
   clearLogDirectory,
   encodeLogDirectory,
-  findLog,
   defaultLogDirectory,
   recordedLogDirectory,
 } from '../log/log-directory.js';
-import {
-  DIRECTORY_MODE,
-  isSamePath,
-  makeDataDirectory,
-  rejectBrokenLink,
-} from '../files/make-directory.js';
-import {
-  type Identity,
-  decodeCurrent,
-  decodeIdentity,
-  encodeCurrent,
-  encodeIdentity,
-} from './member-files.js';
-import { MixedDirectory } from './mixed-directory.js';
+import { DIRECTORY_MODE, makeDataDirectory } from '../files/make-directory.js';
+import { type Identity, encodeCurrent, encodeIdentity } from './member-files.js';
+import { RESTORING, checkDataDirectory, readMemberLayout } from './member-layout.js';
+import { STOP_MARK } from './mixed-directory.js';
 import type { StateOptions } from '../rocksdb/open-database.js';
 import { RocksEngine } from '../rocksdb/rocks-engine.js';
 import { IncomingDirectory, createCheckpoint } from './state-files.js';
 
-/** Reports whether the directory contains a bootstrapped member. */
-export function holdsMember(directory: string): boolean {
-  return fs.existsSync(path.join(directory, 'member', 'identity'));
-}
-
-/** Reports whether the directory contains etcd's data and no Conclave member. */
-export function holdsEtcd(directory: string): boolean {
-  return !holdsMember(directory) && findEtcdData(path.join(directory, 'member')) !== null;
-}
-
-export function holdsUnfinishedRestore(directory: string): boolean {
-  return fs.existsSync(path.join(directory, RESTORING));
-}
-
-/** The subdirectory in which a restore builds the member before moving it into place. */
-export const RESTORING = 'restoring';
 const NUMBERED = /^(state|incoming|checkpoint)-([1-9]\d{0,14})$/;
 
 export class MemberDirectory implements DataDirectory {
@@ -90,7 +58,8 @@ export class MemberDirectory implements DataDirectory {
   readonly path: string;
   readonly #member: string;
   readonly #lock: DirectoryLock;
-  readonly #files: FileBlobStore;
+  /** The small files in `member`. */
+  readonly files: FileBlobStore;
   /** The value of `--wal-dir`, or null. */
   readonly #walDirFlag: string | null;
   readonly #stateOptions: StateOptions;
@@ -107,8 +76,8 @@ export class MemberDirectory implements DataDirectory {
   readonly warnings: string[] = [];
   /** The record of automatic joining. Bootstrap preserves it. */
   readonly joinFile = {
-    read: (): Uint8Array | null => this.#files.readSync('join'),
-    write: (bytes: Uint8Array): void => this.#files.replaceSync('join', bytes),
+    read: (): Uint8Array | null => this.files.readSync('join'),
+    write: (bytes: Uint8Array): void => this.files.replaceSync('join', bytes),
   };
 
   private constructor(
@@ -122,40 +91,65 @@ export class MemberDirectory implements DataDirectory {
     this.path = directory;
     this.#member = member;
     this.#lock = lock;
-    this.#files = new FileBlobStore(member);
+    this.files = new FileBlobStore(member);
     this.#walDirFlag = walDirFlag;
     this.#logDirectory = walDirFlag ?? defaultLogDirectory(member);
   }
 
   /**
    * Creates the directory if necessary, then locks and reads it. If `logDirectory` is null, the log
-   * stays at its recorded or default location. `recover` runs on an existing member's files before
-   * any are removed. Throws `ConclaveError<StorageCode>`.
+   * stays at its recorded or default location. Throws `ConclaveError<StorageCode>`.
    */
-  static async open(
+  static async open(...parts: Parameters<typeof MemberDirectory.lock>): Promise<MemberDirectory> {
+    const home = await MemberDirectory.lock(...parts);
+    try {
+      home.load();
+      return home;
+    } catch (error) {
+      await home.close();
+      throw error;
+    }
+  }
+
+  /** Like `open`, but leaves the member's files alone until `load` is called. */
+  static async lock(
     dataDirectory: string,
     logDirectory: string | null = null,
     stateOptions: StateOptions = {},
-    recover?: (directory: MixedDirectory) => Promise<void>,
   ): Promise<MemberDirectory> {
     const directory = path.resolve(dataDirectory);
-    rejectNestedDirectory(directory);
-    const warnings = makeDataDirectory(directory);
     const member = path.join(directory, 'member');
-    rejectUnfinishedRestore(directory);
-    warnings.push(...makeDataDirectory(member));
-    warnings.push(...checkForEtcdData(member));
-    for (const name of ['log', 'lock', 'snap']) rejectBrokenLink(path.join(member, name));
+    const found = checkDataDirectory(directory);
+    const warnings = [...makeDataDirectory(directory), ...makeDataDirectory(member), ...found];
     const lock = await DirectoryLock.take(member);
+    const walDirFlag = logDirectory === null ? null : path.resolve(logDirectory);
+    const home = new MemberDirectory(directory, member, lock, walDirFlag, stateOptions);
+    home.warnings.push(...warnings);
+    return home;
+  }
+
+  /** Reads the identity, and removes the files that the member no longer uses. */
+  load(): void {
+    const layout = readMemberLayout(this.path, this.#walDirFlag);
+    if (layout === null) {
+      if (this.#walDirFlag !== null) this.warnings.push(...makeDataDirectory(this.#walDirFlag));
+      return;
+    }
+    this.#identity = layout.identity;
+    this.#current = layout.current;
+    this.#logDirectory = layout.logDirectory;
+    if (this.#logDirectory !== recordedLogDirectory(this.#member)) this.#recordLogDirectory();
+    // A restore that has moved the member into place leaves an empty directory.
+    fs.rmSync(path.join(this.path, RESTORING), { recursive: true, force: true });
+    this.#removeLeftovers(this.files.listSync(), layout.current.stateNumber);
+  }
+
+  /** Call this after the log has been closed cleanly. The mark is optional, so errors are ignored. */
+  markStopped(commitIndex: number): void {
     try {
-      const walDirFlag = logDirectory === null ? null : path.resolve(logDirectory);
-      const opened = new MemberDirectory(directory, member, lock, walDirFlag, stateOptions);
-      opened.warnings.push(...warnings);
-      await opened.#read(recover);
-      return opened;
-    } catch (error) {
-      await lock.release();
-      throw error;
+      fs.writeFileSync(path.join(this.#member, `${STOP_MARK}-${commitIndex}`), '', { mode: 0o600 });
+    } catch {
+      // The disk may be full.
     }
   }
 
@@ -184,26 +178,13 @@ export class MemberDirectory implements DataDirectory {
     return this.#disk;
   }
 
-  /** Throws `other-member` if the directory belongs to a different member or cluster. */
-  expect(clusterId: bigint, memberId: bigint): void {
-    const found = this.#identity;
-    if (found === null) return;
-    if (found.clusterId === clusterId && found.memberId === memberId) return;
-    throw storageError(
-      'other-member',
-      `data directory ${this.path} belongs to member ${hexId(found.memberId)} of cluster ` +
-        `${hexId(found.clusterId)}, not to member ${hexId(memberId)} of cluster ` +
-        `${hexId(clusterId)}`,
-    );
-  }
-
   /**
    * Starts bootstrap, and removes anything left by an earlier attempt. The caller then creates the
    * log on `logDisk`, fills `state-1`, and calls `finishBootstrapSync`.
    */
   beginBootstrapSync(): void {
     assert(this.#identity === null, 'a member is bootstrapped once');
-    this.#files.replaceSync('birth', new Uint8Array(0));
+    this.files.replaceSync('birth', new Uint8Array(0));
     for (const name of fs.readdirSync(this.#member)) {
       if (name === 'birth' || name === 'lock' || name === 'join') continue;
       fs.rmSync(path.join(this.#member, name), { recursive: true });
@@ -221,8 +202,8 @@ export class MemberDirectory implements DataDirectory {
   /** Completes bootstrap by writing the identity. */
   finishBootstrapSync(identity: Identity, current: CurrentState): void {
     assert(fs.existsSync(path.join(this.#member, 'birth')), 'bootstrap has started');
-    this.#files.replaceSync('current', encodeCurrent(current));
-    this.#files.replaceSync('identity', encodeIdentity(identity));
+    this.files.replaceSync('current', encodeCurrent(current));
+    this.files.replaceSync('identity', encodeIdentity(identity));
     fs.rmSync(path.join(this.#member, 'birth'));
     syncDirectorySync(NODE_FS, this.#member);
     this.#identity = identity;
@@ -262,7 +243,7 @@ export class MemberDirectory implements DataDirectory {
   }
 
   switchTo(current: CurrentState, done: DiskDone): void {
-    this.#files.replace('current', encodeCurrent(current), (failure) => {
+    this.files.replace('current', encodeCurrent(current), (failure) => {
       if (failure === null) this.#current = current;
       done(failure);
     });
@@ -270,9 +251,9 @@ export class MemberDirectory implements DataDirectory {
 
   removeState(stateNumber: number, done: DiskDone): void {
     assert(this.#current?.stateNumber !== stateNumber, 'the current state is not removed');
-    this.#files.remove(`incoming-${stateNumber}`, (failure) => {
+    this.files.remove(`incoming-${stateNumber}`, (failure) => {
       if (failure !== null) done(failure);
-      else this.#files.remove(path.basename(this.#state(stateNumber)), done);
+      else this.files.remove(path.basename(this.#state(stateNumber)), done);
     });
   }
 
@@ -285,64 +266,12 @@ export class MemberDirectory implements DataDirectory {
   #recordLogDirectory(): void {
     if (this.#logDirectory === defaultLogDirectory(this.#member)) {
       fs.rmSync(path.join(this.#member, LOG_PATH_FILE), { force: true });
-    } else this.#files.replaceSync(LOG_PATH_FILE, encodeLogDirectory(this.#logDirectory));
+    } else this.files.replaceSync(LOG_PATH_FILE, encodeLogDirectory(this.#logDirectory));
   }
 
   #state(stateNumber: number): string {
     assert(Number.isSafeInteger(stateNumber) && stateNumber >= 1, 'a state number');
     return path.join(this.#member, `state-${stateNumber}`);
-  }
-
-  async #read(recover?: (directory: MixedDirectory) => Promise<void>): Promise<void> {
-    const identityFile = path.join(this.#member, 'identity');
-    const identity = this.#files.readSync('identity');
-    const names = this.#files.listSync();
-    const isBootstrapping = names.includes('birth') && identity === null;
-    if (isBootstrapping || names.every((name) => name === 'lock' || name === 'join')) {
-      if (this.#walDirFlag === null) return;
-      checkNewLogDirectory(this.#member, this.#walDirFlag);
-      this.warnings.push(...makeDataDirectory(this.#walDirFlag));
-      return;
-    }
-    if (identity === null) {
-      throw storageError(
-        'missing',
-        `identity ${identityFile} is missing, but the directory contains ` +
-          `${names.filter((n) => n !== 'lock').join(', ')}; ` +
-          `restore the file if you can; ${REPLACE_MEMBER_ADVICE}`,
-      );
-    }
-    this.#identity = decodeIdentity(identity, identityFile);
-    this.#current = this.#readCurrent();
-    const state = this.#state(this.#current.stateNumber);
-    if (!names.includes(path.basename(state))) {
-      throw storageError('missing', `${state} is missing`);
-    }
-    this.#logDirectory = findLog(this.#member, this.#walDirFlag);
-    if (this.#logDirectory !== recordedLogDirectory(this.#member)) this.#recordLogDirectory();
-    if (recover !== undefined) {
-      const mixed = new MixedDirectory(
-        this.#member,
-        this.#logDirectory,
-        this.#files,
-        this.#identity,
-        this.#current,
-      );
-      try {
-        await recover(mixed);
-      } finally {
-        await new Promise((closed) => mixed.logDisk.close(closed));
-      }
-      this.#current = this.#readCurrent();
-    }
-    this.#removeLeftovers(this.#files.listSync(), this.#current.stateNumber);
-  }
-
-  #readCurrent(): CurrentState {
-    const file = path.join(this.#member, 'current');
-    const current = this.#files.readSync('current');
-    if (current === null) throw storageError('missing', `file ${file} is missing`);
-    return decodeCurrent(current, file);
   }
 
   /**
@@ -358,71 +287,9 @@ export class MemberDirectory implements DataDirectory {
     this.#isHalfReceivedAsFiles = !names.includes(`state-${highest}`);
     const partial = `${this.#isHalfReceivedAsFiles ? 'incoming' : 'state'}-${highest}`;
     const leftovers = numbered.filter((name) => name !== `state-${current}` && name !== partial);
-    if (names.includes('birth')) leftovers.push('birth');
+    leftovers.push(...names.filter((name) => name === 'birth' || name.startsWith(STOP_MARK)));
     for (const name of leftovers) fs.rmSync(path.join(this.#member, name), { recursive: true });
     this.warnings.push(...createEtcdGuard(this.#member));
     syncDirectorySync(NODE_FS, this.#member);
   }
-}
-
-/**
- * Rejects the `member` subdirectory of existing data, where a member would start empty with the same
- * IDs. A member that an earlier release created there still opens.
- */
-function rejectNestedDirectory(directory: string): void {
-  const has = (name: string): boolean => fs.existsSync(path.join(directory, name));
-  const isNested = (has('identity') && has('current')) || has(path.join('snap', 'db'));
-  if (!isNested || holdsMember(directory)) return;
-  throw storageError(
-    'foreign',
-    `${directory} is the "member" subdirectory of a data directory; set --data-dir to the ` +
-      'directory that contains "member"',
-  );
-}
-
-/**
- * Rejects a directory with an unfinished restore, where a member would start empty with the
- * restored member's IDs. If only the empty staging directory remains, it is removed.
- */
-function rejectUnfinishedRestore(directory: string): void {
-  const restoring = path.join(directory, RESTORING);
-  if (!fs.existsSync(restoring)) return;
-  const isMoved = fs.existsSync(path.join(directory, 'member', 'current'));
-  if (isMoved && fs.readdirSync(restoring).length === 0) {
-    fs.rmdirSync(restoring);
-    return;
-  }
-  throw storageError(
-    'missing',
-    `a restore into ${directory} did not finish; run the restore again, or delete ${restoring}`,
-  );
-}
-
-/**
- * Rejects a directory that belongs to etcd, which also uses member/. If etcd's files are next to an
- * existing member's, they are harmless and only cause a warning.
- */
-function checkForEtcdData(member: string): readonly string[] {
-  const logDirectory = findEtcdData(member);
-  if (logDirectory === null) return [];
-  if (fs.existsSync(path.join(member, 'identity'))) {
-    return [
-      `${logDirectory} was created by etcd and is not used by this member; you can delete it`,
-    ];
-  }
-  throw storageError(
-    'foreign',
-    `${member} contains etcd data; to convert it, run \`conclavectl migrate --from-data-dir ${path.dirname(member)} ` +
-      '--data-dir NEW`',
-  );
-}
-
-/** Returns the path of an etcd file in the directory, or null. */
-function findEtcdData(member: string): string | null {
-  const paths = ['wal', path.join('snap', 'db')].map((name) => path.join(member, name));
-  const isOurLog = (logDirectory: string): boolean =>
-    isSamePath(recordedLogDirectory(member), logDirectory);
-  return (
-    paths.find((logDirectory) => fs.existsSync(logDirectory) && !isOurLog(logDirectory)) ?? null
-  );
 }

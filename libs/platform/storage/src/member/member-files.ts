@@ -7,9 +7,10 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { createHash } from 'node:crypto';
-import type { CurrentState } from '@conclave/base';
-import { storageError } from '../storage-error.js';
-import { recordedLogDirectory } from '../log/log-directory.js';
+import type { ConclaveError, CurrentState } from '@conclave/base';
+import { diskError, storageError } from '../storage-error.js';
+import { defaultLogDirectory, recordedLogDirectory } from '../log/log-directory.js';
+import { numbered } from './state-versions.js';
 import { encodeChecksummed, decodeChecksummed } from '../files/checksummed-text.js';
 
 const IDENTITY_FORMAT = 1;
@@ -72,19 +73,59 @@ export function readMemberFilesSync(dataDirectory: string): {
   readonly logDirectory: string;
 } {
   const member = path.join(dataDirectory, 'member');
-  const read = (name: string): Uint8Array => {
-    const file = path.join(member, name);
-    try {
-      return fs.readFileSync(file);
-    } catch (error) {
-      throw storageError('missing', `${file} cannot be read`, error);
-    }
-  };
   return {
-    identity: decodeIdentity(read('identity'), path.join(member, 'identity')),
-    current: decodeCurrent(read('current'), path.join(member, 'current')),
+    identity: readFile(member, 'identity', decodeIdentity),
+    current: readFile(member, 'current', decodeCurrent),
     logDirectory: recordedLogDirectory(member),
   };
+}
+
+/** Like `readMemberFilesSync`, but works around files that are damaged or missing. */
+export function readRemainingFilesSync(dataDirectory: string): {
+  readonly identity: Identity | undefined;
+  readonly firstSegment: number | undefined;
+  /** The directory of the state. */
+  readonly state: string | undefined;
+  readonly logDirectory: string;
+} {
+  const member = path.join(dataDirectory, 'member');
+  const unlessDamaged = <T>(read: () => T): T | undefined => {
+    try {
+      return read();
+    } catch (error) {
+      if (['missing', 'corrupt'].includes((error as ConclaveError).code)) return undefined;
+      throw error;
+    }
+  };
+  const current = unlessDamaged(() => readFile(member, 'current', decodeCurrent));
+  const logDirectory =
+    unlessDamaged(() => recordedLogDirectory(member)) ?? defaultLogDirectory(member);
+  const segments = fs.existsSync(logDirectory) ? fs.readdirSync(logDirectory).sort() : [];
+  // A state above the current one may be a partial snapshot.
+  const states = numbered(member, 'state');
+  const state = states.find(({ number }) => number === current?.stateNumber) ?? states.at(-1);
+  return {
+    identity: unlessDamaged(() => readFile(member, 'identity', decodeIdentity)),
+    firstSegment: current?.firstSegment ?? (Number.parseInt(segments[0] ?? '', 16) || undefined),
+    state: state && path.join(member, state.name),
+    logDirectory,
+  };
+}
+
+function readFile<T>(
+  member: string,
+  name: string,
+  decode: (bytes: Uint8Array, file: string) => T,
+): T {
+  const file = path.join(member, name);
+  try {
+    return decode(fs.readFileSync(file), file);
+  } catch (error) {
+    const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT';
+    throw isMissing
+      ? storageError('missing', `file ${file} is missing`)
+      : diskError(error, `read ${name}`);
+  }
 }
 
 /**

@@ -37,6 +37,7 @@ let directory: MemberDirectory;
 beforeEach(async () => {
   directory = await MemberDirectory.open(path.join(temporaryDirectory(), 'data'));
   directory.beginBootstrapSync();
+  directory.logDisk.createSync('mark', 1);
   fs.mkdirSync(path.join(directory.path, 'member', 'state-1'));
   directory.finishBootstrapSync(
     { clusterId: 1n, memberId: 2n, incarnation: 3n },

@@ -43,6 +43,7 @@ export class FakeReplica implements ReplicaView {
     epochs: [],
     committed: { index: 0, term: 0, id: 0 },
     forks: [],
+    lacks: () => false,
   };
   readonly tasks = new TaskQueue();
   readonly clock = new VirtualClock();

@@ -91,6 +91,11 @@ export class MixedLog {
     this.#later = later.slice(start);
   }
 
+  /** The last index that the mark covers. After a clean shutdown, that is the whole log. */
+  get markedIndex(): Index {
+    return this.#mark.lastIndex;
+  }
+
   /** Describes why the segments must be from two points in time, or returns null. */
   get evidence(): string | null {
     const [later, earlier] = [this.#later[0], this.#earlier.at(-1)];

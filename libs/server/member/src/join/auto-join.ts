@@ -21,6 +21,7 @@ import {
 } from './messages.js';
 import { WaitLog } from './wait-log.js';
 
+const WAITING = 'waiting for promotion';
 const POLL_MS = 250;
 const ANNOUNCE_MS = 1_000;
 
@@ -62,7 +63,7 @@ export class AutoJoin {
     if (this.#record !== null && this.#record.incarnation !== 0n) {
       writeJoinRecord(ports.store, { ...this.#record, incarnation: 0n });
     }
-    this.#log = new WaitLog('waiting for promotion', ports.replica.clock, ports.probe);
+    this.#log = new WaitLog(ports.replica.clock, ports.probe);
   }
 
   handle(request: JoinRequest, respond: (response: JoinResponse) => void): void {
@@ -126,14 +127,14 @@ export class AutoJoin {
     this.#wasLearner = isLearner;
     if (!isLearner || this.#isPromoting) return;
     const leader = replica.machine.members.find(({ id }) => id === leaderId);
-    if (leader === undefined) return this.#log.report('the cluster has no leader');
+    if (leader === undefined) return this.#log.report(WAITING, 'the cluster has no leader');
     this.#isPromoting = true;
     const { isSuccessor } = this.#record;
     const request = { type: 'promote', token, peerURLs, clusterId, memberId, isSuccessor } as const;
     transport.send(leader.peerURLs, request, CHANGE_TIMEOUT_MS, (reply) => {
       this.#isPromoting = false;
       if (reply.type === 'ok') return;
-      this.#log.report(`leader ${hexId(leaderId)}: ${describeReply(reply)}`);
+      this.#log.report(WAITING, `leader ${hexId(leaderId)}: ${describeReply(reply)}`);
     });
   }
 

@@ -8,6 +8,7 @@
 import { crc32c, decodeUtf8, encodeUtf8 } from '@conclave/base';
 import type { HistoryPosition } from '@conclave/wire';
 import {
+  count,
   decodeJson,
   encodeJson,
   flag,
@@ -21,7 +22,7 @@ import {
 import { type BootstrapDecision, COMMITTED_SCHEMA, DECISION_SCHEMA } from './messages.js';
 
 const HEADER = 'conclave-join 1';
-const DAMAGE_CODES: readonly unknown[] = ['corrupt', 'missing', 'shorter-than-mark'];
+const DAMAGE_CODES: readonly unknown[] = ['corrupt', 'ECORRUPT', 'missing', 'shorter-than-mark'];
 const MESSAGE_LENGTH_MAX = 1_000;
 
 export interface JoinStore {
@@ -34,6 +35,8 @@ export interface JoinStore {
 export interface UnusableData {
   readonly cause: 'corrupt' | 'rolled-back' | 'removed';
   readonly message: string;
+  /** The code of the error, for the log. It is not stored. */
+  readonly code?: string | undefined;
   /** Only a cluster that has this entry may replace the data. Absent if it is unknown. */
   readonly committed?: HistoryPosition | undefined;
 }
@@ -42,6 +45,8 @@ export interface JoinRecord {
   /** The incarnation that the data directory will have. It is reset to 0 before the member runs. */
   readonly incarnation: bigint;
   readonly decision: BootstrapDecision | null;
+  /** A digest of the flags that `decision` came from. Earlier releases omit it. */
+  readonly flagsDigest?: number | undefined;
   /** Whether this member requests its own promotion while it is a learner. */
   readonly promotes: boolean;
   /** Whether a member of the same name was removed for this one, which then replaces no other. */
@@ -52,10 +57,11 @@ export interface JoinRecord {
 const SCHEMA = object<JoinRecord>({
   incarnation: id,
   decision: nullable(DECISION_SCHEMA),
+  flagsDigest: optional(count),
   promotes: flag,
   isSuccessor: optional(flag),
   unusable: nullable(
-    object<UnusableData>({
+    object<Omit<UnusableData, 'code'>>({
       cause: oneOf('corrupt', 'rolled-back', 'removed'),
       message: text,
       committed: COMMITTED_SCHEMA,
@@ -79,29 +85,30 @@ export function writeJoinRecord(store: JoinStore, record: JoinRecord): void {
   store.write(encodeUtf8(`${headerOf(json)}\n${json}\n`));
 }
 
-export function readUnusable(store: JoinStore): UnusableData | null {
-  return readJoinRecord(store)?.unusable ?? null;
-}
-
 /** Records damage that the next start might not detect again. Null clears the mark. */
 export function markUnusable(store: JoinStore, given: UnusableData | null): void {
-  const unusable = given && { ...given, message: given.message.slice(0, MESSAGE_LENGTH_MAX) };
+  const unusable = given && {
+    ...given,
+    code: undefined,
+    message: given.message.slice(0, MESSAGE_LENGTH_MAX),
+  };
   writeJoinRecord(store, { ...(readJoinRecord(store) ?? newJoinRecord(0n)), unusable });
 }
 
 /**
  * Classifies a failure to open or read the data. Returns null unless the data itself is damaged: an
- * I/O error, a lock or a newer format is no reason to abandon it.
+ * I/O error, a lock, a missing volume or a newer format is no reason to abandon it.
  */
 export function damageOf(error: {
   readonly message: string;
   readonly code?: unknown;
 }): UnusableData | null {
   const { code, message } = error;
-  if (code === 'rolled-back') return { cause: 'rolled-back', message };
   // The state machine reports a failed read as text that includes the engine's error code.
   const isCorrupt = DAMAGE_CODES.includes(code) || /\bECORRUPT\b/.test(message);
-  return isCorrupt ? { cause: 'corrupt', message } : null;
+  return isCorrupt
+    ? { cause: 'corrupt', message, code: typeof code === 'string' ? code : undefined }
+    : null;
 }
 
 function headerOf(json: string): string {

@@ -65,6 +65,8 @@ export interface BootstrapDecision {
   readonly members: readonly InitialIncarnation[];
   /** Identifies the backup that every initial member starts from. Null for an empty cluster. */
   readonly restorePoint: string | null;
+  /** The restore flags that all initial members had. Earlier releases omit them. */
+  readonly restoreFlags?: string | undefined;
 }
 
 export interface ReportedMember extends KnownPeer {
@@ -81,6 +83,7 @@ export interface EmptyStatus {
   readonly incarnation: bigint;
   /** Whether it is configured to start from a backup. */
   readonly restores: boolean;
+  readonly restoreFlags?: string | undefined;
 }
 
 /** The sender is running on its data. */
@@ -117,6 +120,12 @@ export type JoinReply =
   /** The peer runs without `--auto-join`, or an earlier release. */
   | { readonly type: 'unsupported' }
   | { readonly type: 'unreachable'; readonly error: string };
+
+/** The reply of one contact in a round of status requests. */
+export interface ContactReply {
+  readonly peerURLs: readonly string[];
+  readonly reply: JoinReply;
+}
 
 export interface JoinTransport {
   /** Tries the URLs of one member in order. Calls `done` exactly once, and never synchronously. */
@@ -171,6 +180,7 @@ export const DECISION_SCHEMA = object<BootstrapDecision>({
   clusterId: id,
   members: list(object<InitialIncarnation>({ ...PEER, incarnation: id })),
   restorePoint: nullable(text),
+  restoreFlags: optional(text),
 });
 
 export const COMMITTED_SCHEMA = optional(
@@ -193,7 +203,13 @@ const REQUEST_SCHEMA = union<JoinRequest>({
 });
 
 const RESPONSE_SCHEMA = union<JoinResponse>({
-  empty: object({ clusterId: id, memberId: id, incarnation: id, restores: flag }),
+  empty: object({
+    clusterId: id,
+    memberId: id,
+    incarnation: id,
+    restores: flag,
+    restoreFlags: optional(text),
+  }),
   member: object({
     clusterId: id,
     memberId: id,

@@ -6,26 +6,24 @@ const WARNING_AFTER_MS = 10_000;
 
 /** Logs why a member waits: whenever the reason changes, and periodically while it does not. */
 export class WaitLog {
-  readonly #message: string;
   readonly #clock: Clock;
   readonly #probe: Probe;
   #reason = '';
   #firstMs: number | null = null;
   #loggedMs = 0;
 
-  constructor(message: string, clock: Clock, probe: Probe) {
-    this.#message = message;
+  constructor(clock: Clock, probe: Probe) {
     this.#clock = clock;
     this.#probe = probe;
   }
 
-  report(reason: string): void {
+  report(message: string, reason: string, isUrgent = false): void {
     const nowMs = this.#clock.monotonicMs();
     this.#firstMs ??= nowMs;
     if (reason === this.#reason && nowMs - this.#loggedMs < REPEAT_MS) return;
     this.#reason = reason;
     this.#loggedMs = nowMs;
-    const level = nowMs - this.#firstMs < WARNING_AFTER_MS ? 'info' : 'warn';
-    this.#probe.log(level, this.#message, { reason });
+    const level = !isUrgent && nowMs - this.#firstMs < WARNING_AFTER_MS ? 'info' : 'warn';
+    this.#probe.log(level, message, { reason });
   }
 }

@@ -60,6 +60,10 @@ export function validateHello(
   return null;
 }
 
+export function alreadyRunning(id: bigint, urls: readonly string[]): string {
+  return `member ${hexId(id)} is already running at ${urls.join()}, so this process has a copy of its data directory`;
+}
+
 function mismatch(what: string, theirs: bigint, ours: bigint): string {
   return `${what} ID mismatch: the request is for ${theirs.toString(16)}, but this is ${ours.toString(16)}`;
 }

@@ -34,13 +34,14 @@ class Fixture {
   remote: RemoteCluster | null = null;
   /** The calls to `removed` and `fatal`. */
   readonly ends: string[] = [];
+  nowMs = 0;
   readonly #tasks = new TaskQueue();
 
   constructor(state: FakeReplicaState | null = null) {
     const replica = state === null ? null : replicaOf(state);
     this.peers = new Peers(
       {
-        clock: { monotonicMs: () => 0, wallMs: () => 0 },
+        clock: { monotonicMs: () => this.nowMs, wallMs: () => 0 },
         probe: NO_PROBE,
         incarnations: new Incarnations(new MemoryBlobStore(this.#tasks), fail),
         configuredMembers: [],
@@ -181,4 +182,17 @@ test('exits immediately when a peer reports that this member was removed', () =>
   peers.refused(2n, 'removed', 'member 1 was removed from the cluster');
   peers.refused(3n, 'removed', 'member 1 was removed from the cluster');
   expect(ends).toEqual(['removed, 0']);
+});
+
+test('a second process at other URLs is rejected while the first one sends messages', () => {
+  const fixture = new Fixture();
+  const original = { from: 2n, peerURLs: peer(2n).peerURLs };
+  expect(fixture.handshake(original)).toBe('welcome');
+  fixture.peers.messages(2n, []);
+  expect([fixture.handshake({ from: 2n }), fixture.handshake(original)]).toEqual([
+    'bad-hello',
+    'welcome',
+  ]);
+  fixture.nowMs += 1_000;
+  expect(fixture.handshake({ from: 2n })).toBe('welcome');
 });

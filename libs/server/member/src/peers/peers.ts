@@ -22,12 +22,19 @@ import type {
   RefusalCode,
   RefusalReason,
 } from '@conclave/wire';
-import { type KnownMember, validateHelloResponse, validateHello } from './handshake.js';
+import {
+  type KnownMember,
+  alreadyRunning,
+  validateHelloResponse,
+  validateHello,
+} from './handshake.js';
 import type { Incarnations } from './peer-table.js';
 import { type KnownPeer, KnownPeers } from './known-peers.js';
 
 /** The minimum interval between requests for a peer's member list. */
 const FETCH_INTERVAL_MS = 1_000;
+/** Several heartbeat intervals. */
+const ACTIVE_MS = 1_000;
 
 /** The connections between members. */
 export interface PeerNetwork {
@@ -123,6 +130,8 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
   #fetches = 0;
   #closed = false;
   #wasRefused = false;
+  /** When the last Raft message of each member arrived. */
+  readonly #heardMs = new Map<bigint, number>();
   readonly #connectedSinceMs = new Map<bigint, number>();
 
   constructor(ports: PeersPorts, known: readonly KnownPeer[]) {
@@ -184,8 +193,19 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
     if (reason?.code === 'unknown-member') this.#fetchMembers(hello.peerURLs);
     if (reason !== null) return done(this.#withHistory(reason, hello));
     if (hello.role !== 'member') return done(null);
+    const active = this.#activeUrls(hello.from);
+    if (active !== undefined && active.join() !== hello.peerURLs.join()) {
+      return done({ code: 'bad-hello', text: alreadyRunning(hello.from, active) });
+    }
     this.#recordAdvertisedUrls(hello.from, hello.peerURLs);
     incarnations.learn(hello.from, hello.incarnation, () => done(null));
+  }
+
+  /** Returns the URLs of the process that is active under this ID, so that a copy cannot displace it. */
+  #activeUrls(id: bigint): readonly string[] | undefined {
+    const silentMs =
+      this.#ports.clock.monotonicMs() - (this.#heardMs.get(id) ?? Number.NEGATIVE_INFINITY);
+    return silentMs < ACTIVE_MS ? this.#advertisedUrls.get(id) : undefined;
   }
 
   /** Lets the dialer distinguish a fork from a reason to exit. */
@@ -204,6 +224,7 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
   }
 
   messages(from: bigint, messages: readonly RaftMessage[]): void {
+    this.#heardMs.set(from, this.#ports.clock.monotonicMs());
     this.#ports.replica()?.receive(from, messages);
   }
 
@@ -313,6 +334,7 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
       if (this.#known.get(id)) continue;
       this.#linked.delete(id);
       this.#advertisedUrls.delete(id);
+      this.#heardMs.delete(id);
       this.#network.removePeer(id);
       this.#connectedSinceMs.delete(id);
     }
@@ -401,52 +423,4 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
 
 function endsMember(code: RefusalCode): code is 'removed' | 'other-incarnation' {
   return code === 'removed' || code === 'other-incarnation';
-}
-
-export interface PeerProberPorts {
-  readonly probe: Probe;
-  readonly memberId: bigint;
-  readonly members: () => readonly MemberRecord[];
-  readonly isConnected: (id: bigint) => boolean;
-}
-
-const CHECK_MS = 1_000;
-/** The delay before the first warning, which is long enough for a restart. */
-const FIRST_MS = 5_000;
-/** The warning is repeated because alert rules count the lines of the last few minutes. */
-const REPEAT_MS = 30_000;
-
-/** Logs etcd's warning for as long as a member is unreachable. */
-export class PeerProber {
-  readonly #ports: PeerProberPorts;
-  /** When the next warning is due, for each unreachable member. */
-  readonly #dueMs = new Map<bigint, number>();
-  #checkMs = 0;
-
-  constructor(ports: PeerProberPorts) {
-    this.#ports = ports;
-  }
-
-  /** Call this on every poll. It checks once per second. */
-  poll(nowMs: number): void {
-    if (nowMs < this.#checkMs) return;
-    this.#checkMs = nowMs + CHECK_MS;
-    const { probe, memberId, members, isConnected } = this.#ports;
-    const unreachable = members().filter(({ id }) => id !== memberId && !isConnected(id));
-    for (const id of this.#dueMs.keys()) {
-      if (!unreachable.some((member) => member.id === id)) this.#dueMs.delete(id);
-    }
-    for (const { id, peerURLs } of unreachable) {
-      const dueMs = this.#dueMs.get(id);
-      if (dueMs !== undefined && nowMs < dueMs) continue;
-      this.#dueMs.set(id, nowMs + (dueMs === undefined ? FIRST_MS : REPEAT_MS));
-      if (dueMs === undefined) continue;
-      probe.log('warn', 'prober detected unhealthy status', {
-        'round-tripper-name': 'ROUND_TRIPPER_RAFT_MESSAGE',
-        'remote-peer-id': hexId(id),
-        rtt: '0s',
-        error: `no connection to ${peerURLs.join(', ')}`,
-      });
-    }
-  }
 }

@@ -3,7 +3,6 @@
  * from a backup.
  */
 import { bootstrapLog } from '@conclave/replica';
-import type { MemberRecord } from '@conclave/statemachine';
 import type { Entry, HardState, SnapshotMeta } from '@conclave/wire';
 import type { KnownPeer } from '../peers/known-peers.js';
 
@@ -67,26 +66,4 @@ export function resolveInitialMembers(
   deriveId: DeriveMemberId,
 ): readonly KnownPeer[] {
   return initialCluster.map(({ name, peerURLs }) => ({ id: deriveId(peerURLs), name, peerURLs }));
-}
-
-/**
- * Detects a swapped data directory. Returns the member ID that the flags imply, or null if there is
- * no mismatch.
- *
- * The bootstrap flags are ignored after the first start and may be stale. They indicate a swap only
- * if the directory belongs to another member that they list, and that member has not moved to the
- * advertised URLs.
- */
-export function detectSwappedDirectory(
-  identity: MemberIdentity,
-  flags: BootstrapFlags,
-  members: readonly MemberRecord[],
-  deriveId: DeriveMemberId,
-): bigint | null {
-  const here = members.find((m) => m.id === identity.memberId)?.peerURLs ?? [];
-  if (here.some((url) => flags.advertisePeerURLs.includes(url))) return null;
-  const initialMembers = resolveInitialMembers(flags, deriveId);
-  const own = initialMembers.findLast((m) => m.name === flags.name)?.id;
-  if (own === undefined || own === identity.memberId) return null;
-  return initialMembers.some((m) => m.id === identity.memberId) ? own : null;
 }

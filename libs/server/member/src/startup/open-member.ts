@@ -3,7 +3,6 @@
  * determines what a new member starts with.
  */
 import {
-  assert,
   ConclaveError,
   type CurrentState,
   type DataDirectory,
@@ -18,7 +17,6 @@ import { createLogSync, type DurableLog, FIRST_SEGMENT, openLog } from '@conclav
 import { KV_OPTIONS } from '@conclave/mvcc';
 import { StateMachine, describeEntry, digestState, entryId } from '@conclave/statemachine';
 import { type Entry, EntryType, type HardState } from '@conclave/wire';
-import { type ForcePorts, applyForceFlag } from './force-new-cluster.js';
 import type { InitialLog, MemberIdentity } from './initial-log.js';
 
 /** Bounds the size that a log file may declare. Larger than any reasonable request limit. */
@@ -49,9 +47,7 @@ export interface OpenMemberOptions {
   readonly featureSupported: number;
   /** How long an unused simple token stays valid. Defaults to etcd's value. */
   readonly tokenTtlMs?: number;
-  /** Makes this member the only voter, for disaster recovery. It requires the `force` ports. */
-  readonly forceNewCluster?: boolean;
-  /** The ID of an entry that cannot be applied. It requires `forceNewCluster`. */
+  /** The ID of an entry that cannot be applied. */
   readonly skipEntry?: string;
 }
 
@@ -59,8 +55,6 @@ export interface OpenMemberPorts {
   readonly probe: Probe;
   readonly scheduler: Scheduler;
   readonly fatal: (message: string) => void;
-  /** A host that supports `forceNewCluster` passes these on every start, also without the flag. */
-  readonly force?: ForcePorts;
   /** For tests: creates an instrumented state machine. */
   readonly newMachine?: (...parts: ConstructorParameters<typeof StateMachine>) => StateMachine;
 }
@@ -89,7 +83,6 @@ export function openMember(
   ports: OpenMemberPorts,
   done: OpenMemberDone,
 ): void {
-  assert(!options.forceNewCluster || ports.force !== undefined, 'forcing has its ports');
   const loaded = (failure: Error | null, log: DurableLog | null, engine: Engine | null): void => {
     if (log === null) return done(failure, null);
     // The process may go on to replace the data, so nothing stays open after a failure.
@@ -97,10 +90,8 @@ export function openMember(
     if (engine === null) return fail(failure);
     const parts = { log, engine, bootstrapped: bootstrap !== null };
     loadState(home, parts, options, ports, (error, member) => {
-      const finish = (refusal: Error | null): void =>
-        refusal === null ? done(null, member) : engine.close(() => fail(refusal));
-      if (member === null || ports.force === undefined) finish(error);
-      else applyForceFlag(member, options, ports.force, ports.probe, finish);
+      if (error === null) done(null, member);
+      else engine.close(() => fail(error));
     });
   };
   if (bootstrap === null) reopen(home, options, ports, loaded);
@@ -191,7 +182,7 @@ function reopen(
   const refusal = skipEntry === '' ? null : checkSkippedEntry(opened.log, skipEntry, probe);
   if (refusal !== null)
     opened.log.close(() => {
-      logError = new ConclaveError('missing', `--unsafe-skip-entry ${skipEntry}: ${refusal}`);
+      logError = new Error(`--unsafe-skip-entry ${skipEntry}: ${refusal}`);
       finishIfReady();
     });
   else {

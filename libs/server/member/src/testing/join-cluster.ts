@@ -1,9 +1,17 @@
 /** Real members that start with automatic joining, on in-memory disks and a virtual clock. */
 import { NO_PROBE, type Probe, Random, assertDefined } from '@conclave/base';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
-import { LocalNetwork, MemoryHome, TaskQueue, VirtualClock, localPorts } from '@conclave/testkit';
-import type { JoinStore } from '../join/join-record.js';
-import { type JoinOutcome, Joiner, type JoinerOptions, type JoinerPorts } from '../join/joiner.js';
+import {
+  ISOLATED_STARTUP,
+  LocalNetwork,
+  MemoryHome,
+  START_FLAGS,
+  TaskQueue,
+  VirtualClock,
+  localPorts,
+  memoryStartupDisk,
+} from '@conclave/testkit';
+import type { JoinStore, UnusableData } from '../join/join-record.js';
 import { encodeJson } from '../join/json-schema.js';
 import {
   type JoinReply,
@@ -12,21 +20,31 @@ import {
   decodeJoinRequest,
   decodeJoinResponse,
 } from '../join/messages.js';
-import type { ConfiguredMembers } from '../join/named-clusters.js';
 import { type MemberSettings, SETTINGS_DEFAULT, memberOptions } from '../member-options.js';
 import { Member, type MemberPorts } from '../member.js';
+import type { ConfiguredMembers, StartFlags } from '../startup/facts.js';
+import { newClusterLog } from '../startup/initial-log.js';
 import { openMember } from '../startup/open-member.js';
+import type { Plan } from '../startup/plan.js';
+import type { StartupPorts } from '../startup/ports.js';
+import { type StartedMember, Startup } from '../startup/startup.js';
 
 const STEP_MS = 50;
 
-type Start = Extract<JoinOutcome, { type: 'start' }>;
-
-export interface HostOptions extends Partial<JoinerOptions> {
+export interface HostOptions extends Partial<StartFlags> {
+  readonly token?: string;
+  readonly rejoinsAfterRemoval?: boolean;
+  /** Why the previous member in the process has stopped using its data. */
+  readonly unusable?: UnusableData;
   /** The host numbers in `--initial-cluster`. */
   readonly initial?: readonly number[];
   readonly restorePoint?: string;
+  /** The restore flags apart from `--restore-from`. */
+  readonly restoreOptions?: string;
+  /** If true, a restore never finishes. */
+  readonly stalls?: boolean;
   /** Replaces the result of reading the backups. */
-  readonly readBackups?: JoinerPorts['chooseRestorePoint'];
+  readonly readBackups?: StartupPorts['readBackups'];
   readonly configured?: Partial<ConfiguredMembers>;
   /** If false, the running member has no `--auto-join`. */
   readonly hasFlag?: boolean;
@@ -39,9 +57,11 @@ export class JoinHost {
   readonly url: string;
   home: MemoryHome;
   record: Uint8Array | null = null;
-  joiner: Joiner | null = null;
+  startup: Startup | null = null;
   member: Member | null = null;
-  outcome: JoinOutcome | null = null;
+  outcome: Plan | Error | null = null;
+  /** The point of the last restore that has begun. */
+  restoring: string | null = null;
   fatal: string | null = null;
   movedAside = 0;
   /** Incremented by a crash, so that the tasks of the earlier run are dropped. */
@@ -127,17 +147,20 @@ export class JoinCluster {
   start(number: number, options: HostOptions = {}): JoinHost {
     const host = this.host(number);
     host.outcome = null;
-    if (host.home.identity !== null && !options.unusable) this.#open(host, null, options);
-    else this.#join(host, options);
+    const startup = new Startup(this.#flags(host, options), this.#ports(host, options));
+    host.startup = startup;
+    startup.start(options.unusable ?? null, (result) => {
+      host.outcome = result instanceof Error ? result : result.plan;
+      if (!(result instanceof Error)) this.#run(host, result, options);
+    });
     return host;
   }
 
   crash(number: number): void {
     const host = this.host(number);
     host.run++;
-    host.joiner?.stop();
     if (host.member !== null) this.network.leave(host.member.replica.memberId);
-    host.joiner = null;
+    host.startup = null;
     host.member = null;
     host.home.crash(true);
   }
@@ -172,79 +195,102 @@ export class JoinCluster {
     this.until(() => numbers.every((number) => this.host(number).votes));
   }
 
-  #join(host: JoinHost, options: HostOptions): void {
-    const { initial = this.#initial, restorePoint = null } = options;
-    const members = initial.map((number) => ({ name: `m${number}`, peerURLs: [urlOf(number)] }));
-    const defaults = { token: 'a', feature: FEATURE_SUPPORTED, mayBootstrap: true, unusable: null };
-    const self = { name: `m${host.number}`, peerURLs: [host.url], restores: restorePoint !== null };
-    host.joiner = new Joiner(
-      { ...defaults, ...self, ...options },
-      {
-        clock: this.clock,
-        probe: host.probe,
-        later: (task, ms) => void this.clock.after(ms, task),
-        transport: this.#transport(host),
-        store: host.store,
-        newIncarnation: () => ++this.#incarnation,
-        resolve: (done) => done({ members, isComplete: true, ...options.configured }),
-        deriveMemberId: ([url = '']) => BigInt(url.slice(url.lastIndexOf(':') + 1)),
-        deriveClusterId: (ids) => ids.reduce((sum, id) => sum + (1n << id), 0n),
-        chooseRestorePoint: options.readBackups ?? ((done) => done(restorePoint)),
-        moveAside: (done) => {
-          host.movedAside++;
-          host.home.wipe();
-          host.record = null;
-          done();
-        },
-      },
-    );
-    host.joiner.start((outcome) => {
-      host.outcome = outcome;
-      if (outcome.type === 'start') this.#open(host, outcome, options);
-    });
+  #flags(host: JoinHost, options: HostOptions): StartFlags {
+    const { initial = this.#initial, token = 'a', rejoinsAfterRemoval = false } = options;
+    const { restorePoint, restoreOptions = '' } = options;
+    const restore = { url: 'backup', isBackupUrl: true, hasTarget: false, options: restoreOptions };
+    return {
+      ...START_FLAGS,
+      name: `m${host.number}`,
+      advertisePeerURLs: [host.url],
+      initialCluster: initial.map((number) => ({ name: `m${number}`, peerURLs: [urlOf(number)] })),
+      autoJoin: { token, rejoinsAfterRemoval },
+      restore: restorePoint === undefined ? null : restore,
+      ...options,
+    };
   }
 
-  #open(host: JoinHost, plan: Start | null, given: HostOptions): void {
-    const { run, home, probe, store } = host;
-    const scheduler = {
-      yieldTo: (task: () => void) => this.tasks.yieldTo(() => void (host.run === run && task())),
-    };
-    const fatal = (message: string, cause = 'none'): void => {
-      host.fatal = `${cause}: ${message}`;
-    };
+  #hostPorts(host: JoinHost): Pick<MemberPorts, 'probe' | 'scheduler' | 'fatal'> {
+    const { run, probe } = host;
+    const yieldTo = (task: () => void): void =>
+      this.tasks.yieldTo(() => void (host.run === run && task()));
+    const fatal = (message: string, cause = 'none'): void =>
+      void (host.fatal = `${cause}: ${message}`);
+    return { probe, scheduler: { yieldTo }, fatal };
+  }
+
+  #ports(host: JoinHost, given: HostOptions): StartupPorts {
+    const { run, home } = host;
+    const ports = this.#hostPorts(host);
+    const members = this.#flags(host, given).initialCluster;
     const options = { logSegmentBytes: 64 * 1024, store: {}, featureSupported: FEATURE_SUPPORTED };
-    openMember(home, plan, options, { probe, scheduler, fatal }, (failure, opened) => {
-      if (opened === null) throw failure ?? new Error('the member did not open');
-      const { name = `m${host.number}`, hasFlag = true } = given;
-      const settings = {
-        ...SETTINGS_DEFAULT,
-        ...given.settings,
-        name,
-        advertisePeerURLs: [host.url],
-      };
-      const known = [...this.#hosts.values()].flatMap(({ id, url }) =>
-        id === undefined ? [] : { id, name: '', peerURLs: [url] },
-      );
-      const ports = localPorts(opened.memberId, this.network, {
-        clock: this.clock,
-        scheduler,
-        probe,
-        fatal,
-        random: this.#random.fork(),
-        peerFiles: home.peerFiles,
-        known: plan?.known ?? known,
-      });
-      const autoJoin = hasFlag
-        ? { token: 'a', transport: this.#transport(host), store, replaceDeadMs: this.replaceDeadMs }
-        : undefined;
-      host.member = new Member(opened, memberOptions(settings, '3.7.1'), {
-        ...ports,
-        ...given.ports,
-        autoJoin,
-      });
-      host.member.resume(() => undefined);
-      host.joiner = null;
+    const disk = memoryStartupDisk(() => home, ports.scheduler, {
+      joinRecord: host.store,
+      open: (bootstrap, done) =>
+        openMember(home, bootstrap, options, ports, (failure, opened) =>
+          done(opened ?? (failure as Error)),
+        ),
+      // The backups of these tests are empty.
+      restore: (identity, known, point, done) => {
+        host.restoring = point;
+        if (given.stalls) return;
+        disk.open({ identity, initialLog: newClusterLog(known) }, () => {
+          home.crash(false, 'all');
+          done();
+        });
+      },
+      moveAside: (_cause, done) => {
+        host.movedAside++;
+        home.wipe();
+        host.record = null;
+        done();
+      },
     });
+    const backups = { isBackupUsed: false, point: given.restorePoint ?? null };
+    return {
+      ...ISOLATED_STARTUP,
+      clock: this.clock,
+      probe: host.probe,
+      later: (task, ms) => void this.clock.after(ms, () => void (host.run === run && task())),
+      disk,
+      transport: this.#transport(host),
+      newIncarnation: () => ++this.#incarnation,
+      resolve: (done) => done({ members, isComplete: true, ...given.configured }),
+      deriveMemberId: ([url = '']) => BigInt(url.slice(url.lastIndexOf(':') + 1)),
+      deriveClusterId: (ids) => ids.reduce((sum, id) => sum + (1n << id), 0n),
+      readBackups: given.readBackups ?? ((done) => done(backups)),
+    };
+  }
+
+  #run(host: JoinHost, { opened, known }: StartedMember, given: HostOptions): void {
+    const { name = `m${host.number}`, hasFlag = true } = given;
+    const settings = {
+      ...SETTINGS_DEFAULT,
+      ...given.settings,
+      name,
+      advertisePeerURLs: [host.url],
+    };
+    const all = [...this.#hosts.values()].flatMap(({ id, url }) =>
+      id === undefined ? [] : { id, name: '', peerURLs: [url] },
+    );
+    const ports = localPorts(opened.memberId, this.network, {
+      ...this.#hostPorts(host),
+      clock: this.clock,
+      random: this.#random.fork(),
+      peerFiles: host.home.peerFiles,
+      known: known.length > 0 ? known : all,
+    });
+    const { replaceDeadMs } = this;
+    const autoJoin = hasFlag
+      ? { token: 'a', transport: this.#transport(host), store: host.store, replaceDeadMs }
+      : undefined;
+    host.member = new Member(opened, memberOptions(settings, '3.7.1'), {
+      ...ports,
+      ...given.ports,
+      autoJoin,
+    });
+    host.member.resume(() => undefined);
+    host.startup = null;
   }
 
   #transport(from: JoinHost): JoinTransport {
@@ -260,7 +306,7 @@ export class JoinCluster {
         };
         const to = [...this.#hosts.values()].find((host) => host.url === url);
         const delayMs = to === undefined ? null : this.route(from, to, request);
-        const handler = to?.member?.autoJoin ?? to?.joiner;
+        const handler = to?.member?.autoJoin ?? to?.startup;
         if (delayMs === null) return reply({ type: 'unreachable', error: 'no route' }, 1);
         if (to?.member?.autoJoin === null) return reply({ type: 'unsupported' }, 1);
         if (!handler) return reply({ type: 'unreachable', error: 'connection refused' }, 1);

@@ -1,5 +1,8 @@
 // Rolls back the disks of real members, and checks what their peers conclude.
 import { encodeUtf8 } from '@conclave/base';
+import { bootstrapMember, restoredLog } from '@conclave/member';
+import { bumpedRevisionRow } from '@conclave/mvcc';
+import { restoredRows } from '@conclave/statemachine';
 import type { MemoryHome } from '@conclave/testkit';
 import { PutRequest, RequestField } from '@conclave/wire';
 import { proposal } from '../proposals/member-proposal.js';
@@ -95,4 +98,65 @@ test('no epoch starts before finalization', () => {
   write(cluster, 1);
   cluster.advance(3_000);
   expect(cluster.members.flatMap(({ running }) => running.history.epochs)).toEqual([]);
+});
+
+/** Replaces the data with a restored state at `revision`. With null, the member starts empty. */
+function restore(cluster: MiniCluster, member: MiniMember, revision: number | null): void {
+  cluster.crash(member);
+  member.home.wipe();
+  if (revision === null) return;
+  const members = cluster.members.map(({ id }) => ({ id, peerURLs: [`http://m${id}`] }));
+  const log = restoredLog(members.map(({ id }) => id));
+  const rows = [...restoredRows({ ...log.cut, feature: 10, members }), bumpedRevisionRow(revision)];
+  const ops = rows.map((row) => ({ type: 'put' as const, ...row }));
+  bootstrapMember(
+    member.home,
+    { clusterId: 77n, memberId: member.id, incarnation: member.id },
+    log,
+    { logSegmentBytes: 64 * 1024 },
+    (engine, filled) => engine.write(ops, () => engine.flush(() => filled(null))),
+    () => undefined,
+  );
+  cluster.tasks.run();
+  member.home.crash(false, 'all');
+}
+
+function restoredCluster(revisions: readonly (number | null)[]) {
+  const cluster = new MiniCluster({ members: 3, seed: 1 });
+  cluster.members.forEach((member, i) => restore(cluster, member, revisions[i] ?? null));
+  return { cluster, members: cluster.members as [MiniMember, MiniMember, MiniMember] };
+}
+
+test.each([
+  ['one is not restored', [50, 50, null]],
+  ['only one is restored', [null, null, 50]],
+  ['one has another backup', [50, 50, 40]],
+])('members hold no election while %s', (_name, revisions) => {
+  const { cluster, members } = restoredCluster(revisions);
+  for (const member of members) cluster.start(member);
+  cluster.advance(15_000);
+  expect([cluster.leader, ...members.map(forksOf)]).toEqual([undefined, [3n], [3n], [1n, 2n]]);
+  expect(members.every(({ running }) => running.history.forks[0]?.hasOtherStart)).toBe(true);
+
+  restore(cluster, members[2], revisions[0] ?? null);
+  cluster.advance(11_000);
+  write(cluster, 1);
+  cluster.start(members[2]);
+  cluster.until('it has caught up', () => members[2].running.published);
+  expect(members.flatMap(forksOf)).toEqual([]);
+});
+
+test('a member that was not restored does not join later, even after the others have restarted', () => {
+  const { cluster, members } = restoredCluster([50, 50, null]);
+  const [a, b, c] = members;
+  for (let run = 0; run < 2; run++) {
+    for (const member of [a, b]) cluster.crash(member);
+    for (const member of [a, b]) cluster.start(member);
+    write(cluster, 3);
+    cluster.advance(11_000);
+  }
+  cluster.start(c);
+  cluster.advance(5_000);
+  expect([c.running.published, ...members.map(forksOf)]).toEqual([false, [3n], [3n], [1n, 2n]]);
+  write(cluster, 1);
 });

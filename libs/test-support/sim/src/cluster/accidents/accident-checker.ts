@@ -11,11 +11,10 @@ import type { Member } from '@conclave/member';
 import type { Replica } from '@conclave/replica';
 import type { Coverage } from '../../coverage.js';
 import { failSafety } from '../../failure.js';
-import type { StartPlan } from '../auto-join/join-startup.js';
 import type { Timeline } from '../timeline.js';
 import type { Deployment } from './deployment.js';
 import type { HistoryNode, HistoryTree } from './history-tree.js';
-import { timelinesOf } from './restore.js';
+import { type NewData, timelinesOf } from './restore.js';
 import type { Server, ServerEvents } from './server.js';
 
 /** How long evidence may be available, without any fault, before it must have been reported. */
@@ -125,7 +124,7 @@ export class AccidentChecker implements ServerEvents {
     return (point) => this.#archivedAt.set(`${deployment.number} ${point}`, archived);
   }
 
-  creating({ host, deployment }: Server, plan: StartPlan, restored: HistoryNode | null): void {
+  creating({ host, deployment }: Server, plan: NewData, restored: HistoryNode | null): void {
     const { coverage, tree, members } = this.#world;
     const { clusterId, memberId } = plan.identity;
     if ((this.#clusters.get(clusterId) ?? deployment) !== deployment) {
@@ -145,7 +144,7 @@ export class AccidentChecker implements ServerEvents {
     }
     this.#clusters.set(clusterId, deployment);
     (this.#created.has(memberId) ? this.#ambiguous : this.#created).add(memberId);
-    if (plan.initialLog.entries.length === 0) return coverage.count('member joined');
+    if (!plan.isInitial) return coverage.count('member joined');
     coverage.count(restored === null ? 'member bootstrapped' : 'member restored');
     const state = restored ?? tree.root;
     const archived = this.#archivedAt.get(`${deployment.number} ${plan.restorePoint}`);

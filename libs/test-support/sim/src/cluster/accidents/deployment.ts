@@ -42,7 +42,7 @@ export class Deployment {
   readonly clusterIdOf = (ids: readonly bigint[]): bigint =>
     ids.reduce((sum, id) => sum + id ** 3n, 0n);
 
-  /** Returns the members that a `Joiner` contacts, and registers it if the token has room. */
+  /** Returns the members that a new member contacts, and registers it if the token has room. */
   resolve({ name, advertisePeerURLs: peerURLs }: BootstrapFlags): ConfiguredMembers {
     if (this.bootstrap !== 'discovery') return { members: this.initialCluster, isComplete: true };
     if (this.published !== null) return { ...this.published, isComplete: true, source: 'token' };

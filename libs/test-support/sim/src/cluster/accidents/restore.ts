@@ -6,7 +6,6 @@ import {
   type TimelineCatalog,
   type TimelineName,
   buildCatalog,
-  chooseStartSource,
   decodePart,
   decodeSegment,
   findLatestTimeline,
@@ -16,11 +15,15 @@ import {
   timelinePrefix,
 } from '@conclave/archive';
 import { type EngineRow, NO_PROBE, assert } from '@conclave/base';
-import { restoredLog } from '@conclave/member';
+import {
+  type BackupFacts,
+  type KnownPeer,
+  type MemberIdentity,
+  restoredLog,
+} from '@conclave/member';
 import { restoredRows, survivesRestore } from '@conclave/statemachine';
 import { MemoryEngine, TaskQueue } from '@conclave/testkit';
 import { decoded } from '../archive/replay.js';
-import type { StartPlan } from '../auto-join/join-startup.js';
 import type { Host } from '../processes/host.js';
 import { ARCHIVE_SETTINGS } from './accident-scenario.js';
 import type { Deployment } from './deployment.js';
@@ -37,44 +40,43 @@ export function timelinesOf(objects: Objects): TimelineName[] {
   return parseAll([...objects.keys()], parseTimeline);
 }
 
-export function startSourceOf({
-  archive,
-  restores,
-}: Deployment): ReturnType<typeof chooseStartSource> {
-  const objects = archive?.objects ?? new Map();
-  const isUsed = objects.has(ARCHIVE_MARKER) || timelinesOf(objects).length > 0;
-  const location = archive && { url: 'memory', isUsed };
-  return chooseStartSource(location, restores ? location : null);
+/** What a server is about to create. `isInitial` is false for a member that joins a cluster. */
+export interface NewData {
+  readonly identity: MemberIdentity;
+  readonly isInitial: boolean;
+  readonly restorePoint: string | null;
 }
 
-/** Passes the point from which a new cluster starts, null if it starts empty, or why it must wait. */
-export function chooseRestorePoint(
+export function readBackups(
   deployment: Deployment,
   host: Host,
-  done: (point: string | null | Error) => void,
+  done: (facts: BackupFacts) => void,
 ): void {
-  const { archive } = deployment;
-  const source = startSourceOf(deployment);
-  if (source.type !== 'restore' || archive === null) {
-    return host.after(1, () => done(source.type === 'wait' ? new Error(source.reason) : null));
+  const { archive, restores } = deployment;
+  const all = archive?.objects ?? new Map();
+  const isBackupUsed = all.has(ARCHIVE_MARKER) || timelinesOf(all).length > 0;
+  if (!isBackupUsed || !restores || archive === null) {
+    return host.after(1, () => done({ isBackupUsed, point: null }));
   }
   const { objects } = archive;
   const context = { store: archive.connect(host), options: ARCHIVE_SETTINGS };
-  let point: string | Error = new Error('cannot read the archive');
+  let point: BackupFacts['point'] = { problem: 'cannot read the archive' };
   function* choose() {
     const latest = yield* findLatestTimeline(context, timelinesOf(objects));
-    if (latest.type !== 'found') return void (point = new Error(`latest timeline: ${latest.type}`));
+    if (latest.type !== 'found')
+      return void (point = { problem: `latest timeline: ${latest.type}` });
     const last = catalogOf(objects, latest.timeline).ranges.at(-1)?.last;
     if (last !== undefined) point = `${latest.timeline.id} ${last.index}`;
   }
-  new TaskSlot().start(choose(), () => host.after(1, () => done(point)));
+  new TaskSlot().start(choose(), () => host.after(1, () => done({ isBackupUsed, point })));
 }
 
 /** Returns the state of a member that starts from a backup, or the reason why the restore fails. */
 export function restoredState(
   tree: HistoryTree,
   objects: Objects,
-  { restorePoint, identity, known: members }: StartPlan,
+  { restorePoint, identity }: NewData,
+  members: readonly KnownPeer[],
 ): { readonly node: HistoryNode; readonly rows: readonly EngineRow[] } | string {
   const [id, last] = (restorePoint ?? '').split(' ');
   const timeline = timelinesOf(objects).find((one) => one.id === id);

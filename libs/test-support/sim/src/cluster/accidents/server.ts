@@ -1,30 +1,30 @@
 /**
- * A machine that runs `conclave-node` under a supervisor. It starts as the program does, runs the
- * production `Joiner` and `Member`, and is restarted with the same flags whenever it exits.
+ * A machine that runs `conclave-node` under a supervisor. It runs the
+ * production `Startup` and `Member`, and is restarted with the same flags whenever it exits.
  */
 import { type CallHandler, NO_PROBE, type Probe, type Random } from '@conclave/base';
 import {
   type BootstrapFlags,
   type JoinHandler,
   type JoinStore,
-  Joiner,
+  type KnownPeer,
   Member,
   type MemberPorts,
   NOT_READY,
   type OpenedMember,
+  type PeerReport,
+  type StartFlags,
+  Startup,
+  type StartupDisk,
+  type StartupPorts,
   type UnusableData,
   bootstrapMember,
-  detectSwappedDirectory,
-  forceOutcome,
   markUnusable,
-  newClusterLog,
   openMember,
-  readUnusable,
-  resolveInitialMembers,
   restoredLog,
 } from '@conclave/member';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
-import type { StartPlan } from '../auto-join/join-startup.js';
+import { ISOLATED_STARTUP, START_FLAGS, memoryStartupDisk } from '@conclave/testkit';
 import { joinTransport } from '../auto-join/join-transport.js';
 import { type PeerContext, SimPeerNetwork } from '../network/peer-network.js';
 import { Host, type HostPorts } from '../processes/host.js';
@@ -33,7 +33,7 @@ import { type DiskImage, MemberDisk } from '../processes/member-disk.js';
 import { type DrawnMemberSettings, toMemberOptions } from '../processes/member-settings.js';
 import type { Deployment } from './deployment.js';
 import { type HistoryNode, type HistoryTree, TaggedMachine } from './history-tree.js';
-import { chooseRestorePoint, restoredState, startSourceOf } from './restore.js';
+import { type NewData, readBackups, restoredState } from './restore.js';
 
 /** Half a tick. The production interval of 10 ms would dominate the cost of a run. */
 const POLL_MS = 100;
@@ -43,7 +43,7 @@ export interface ServerEvents {
   /** The server begins to read the archive. It passes the point that it chooses to the result. */
   choosing(server: Server): (point: string | null) => void;
   /** The server creates its data, from a backup if `restored` is set. */
-  creating(server: Server, plan: StartPlan, restored: HistoryNode | null): void;
+  creating(server: Server, data: NewData, restored: HistoryNode | null): void;
   /** The server has replaced the state `node` by itself. */
   replaced(server: Server, node: HistoryNode): void;
   /** The member stops by itself. */
@@ -76,6 +76,8 @@ export class Server {
   /** Null until the member listens. */
   network: SimPeerNetwork | null = null;
   joinHandler: JoinHandler | null = null;
+  /** Set while the process listens, but has not started its member. */
+  waiting: Startup | null = null;
   readonly #disk: MemberDisk;
   readonly #random: Random;
   readonly #store: JoinStore;
@@ -132,10 +134,14 @@ export class Server {
 
   /** Whether a member listens on `other`, and this machine can connect to it. */
   reaches(other: Server): boolean {
+    return other.network !== null && this.#hasRoute(other);
+  }
+
+  #hasRoute(other: Server): boolean {
     const { network } = this.context.links;
     const isBlocked =
       network.isBlocked(this.host, other.host) || network.isBlocked(other.host, this.host);
-    return other !== this && other.context === this.context && other.network !== null && !isBlocked;
+    return other !== this && other.context === this.context && !isBlocked;
   }
 
   /** Returns a copy of the disk. */
@@ -174,15 +180,14 @@ export class Server {
     if (this.host.isUp || this.#holds > 0) return;
     this.host.start();
     this.host.after(0, () => {
-      const { identity, peerFiles } = this.#disk.home;
-      const isForcing = this.forceNewCluster && forceOutcome(peerFiles, '') !== 'done';
-      const mayJoin = this.deployment.bootstrap !== 'static' && !isForcing;
-      const unusable = abandoned ?? (mayJoin ? readUnusable(this.#store) : null);
-      if (unusable !== null || (mayJoin && identity === null)) this.#join(unusable);
-      else if (identity !== null) this.#open(null);
-      else if (isForcing) this.#exit('--force-new-cluster requires data');
-      else if (startSourceOf(this.deployment).type === 'wait') this.#exit('the backup is in use');
-      else this.#create(this.#staticPlan());
+      const startup: Startup = new Startup(
+        this.#startFlags(),
+        this.#startupPorts(() => startup),
+      );
+      startup.start(abandoned, (result) => {
+        if (result instanceof Error) this.#exit(result.message);
+        else this.#run(result.opened, result.known);
+      });
     });
   }
 
@@ -190,7 +195,7 @@ export class Server {
     if (!this.host.isUp) return;
     this.#node = this.node;
     this.host.kill();
-    this.member = this.network = this.joinHandler = null;
+    this.member = this.network = this.joinHandler = this.waiting = null;
     this.#disk.crash(power, null);
   }
 
@@ -211,19 +216,19 @@ export class Server {
     });
   }
 
-  #staticPlan(): StartPlan {
-    const { memberIdOf, clusterIdOf } = this.deployment;
-    const known = resolveInitialMembers(this.flags, memberIdOf);
-    const identity = {
-      clusterId: clusterIdOf(known.map(({ id }) => id)),
-      memberId: memberIdOf(this.flags.advertisePeerURLs),
-      incarnation: this.#newIncarnation(),
+  #startFlags(): StartFlags {
+    const { bootstrap, token, archive, restores } = this.deployment;
+    return {
+      ...START_FLAGS,
+      ...this.flags,
+      tokenKind: bootstrap === 'discovery' ? 'discovery' : 'default',
+      autoJoin: bootstrap === 'static' ? null : { token, rejoinsAfterRemoval: false },
+      force: this.forceNewCluster,
+      backupUrl: archive === null ? '' : 'memory',
+      restore: restores
+        ? { url: 'memory', isBackupUrl: true, hasTarget: false, options: '' }
+        : null,
     };
-    return { type: 'start', identity, initialLog: newClusterLog(known), known, restorePoint: null };
-  }
-
-  #newIncarnation(): bigint {
-    return BigInt(this.#random.uint32()) | 0x1_0000n;
   }
 
   #joinTransport(): ReturnType<typeof joinTransport> {
@@ -231,99 +236,119 @@ export class Server {
     return joinTransport({ network: links.network, resolve: at }, this.host);
   }
 
-  #join(unusable: UnusableData | null): void {
-    const { host, deployment, flags } = this;
-    const { token, restores } = deployment;
-    const self = { name: flags.name, peerURLs: flags.advertisePeerURLs };
-    const joiner = new Joiner(
-      { ...self, token, unusable, restores, feature: FEATURE_SUPPORTED, mayBootstrap: true },
-      {
-        clock: host.clock,
-        probe: this.#probe,
-        store: this.#store,
-        transport: this.#joinTransport(),
-        later: (task, ms) => host.after(ms, task),
-        newIncarnation: () => this.#newIncarnation(),
-        resolve: (done) => host.after(1, () => done(deployment.resolve(flags))),
-        deriveMemberId: deployment.memberIdOf,
-        deriveClusterId: deployment.clusterIdOf,
-        chooseRestorePoint: (done) => {
-          const chosen = this.context.events.choosing(this);
-          chooseRestorePoint(deployment, host, (point) => {
-            if (!(point instanceof Error)) chosen(point);
-            done(point);
-          });
-        },
-        moveAside: (done) => {
+  #startupPorts(startup: () => Startup): StartupPorts {
+    const { host, deployment, flags, context } = this;
+    return {
+      ...ISOLATED_STARTUP,
+      clock: host.clock,
+      probe: this.#probe,
+      later: (task, ms) => host.after(ms, task),
+      disk: memoryStartupDisk(() => this.#disk.home, host.scheduler, {
+        joinRecord: this.#store,
+        open: (bootstrap, done) => this.#open(bootstrap, done),
+        restore: (identity, known, restorePoint, done) =>
+          this.#restore({ identity, isInitial: true, restorePoint }, known, done),
+        moveAside: (_cause, done) => {
           const { node } = this;
           this.mount(null);
-          this.context.events.replaced(this, node);
-          host.after(5, done);
+          context.events.replaced(this, node);
+          host.after(5, () => done());
         },
+      }),
+      listen: (done) => {
+        this.waiting = startup();
+        if (deployment.bootstrap !== 'static')
+          this.joinHandler = this.waiting.handle.bind(this.waiting);
+        done();
       },
-    );
-    this.joinHandler = (request, respond) => joiner.handle(request, respond);
-    joiner.start((outcome) => {
-      if (outcome.type === 'start') this.#create(outcome);
-      else this.#exit(outcome.type === 'failed' ? outcome.message : 'it stays out after a removal');
-    });
+      transport: this.#joinTransport(),
+      queryPeer: (url, _timeoutMs, done) => {
+        const report = this.#reportAt(url);
+        host.after(1, () => done(report ?? new Error('connection refused')));
+      },
+      resolve: (done) => host.after(1, () => done(deployment.resolve(flags))),
+      findSelf: (members, done) =>
+        done(members.find(({ peerURLs }) => peerURLs.includes(this.url))),
+      readBackups: (done) => {
+        const chosen = context.events.choosing(this);
+        readBackups(deployment, host, (facts) => {
+          if (facts.point === null || typeof facts.point === 'string') chosen(facts.point);
+          done(facts);
+        });
+      },
+      newIncarnation: () => BigInt(this.#random.uint32()) | 0x1_0000n,
+      deriveMemberId: deployment.memberIdOf,
+      deriveClusterId: deployment.clusterIdOf,
+    };
   }
 
-  #create(plan: StartPlan): void {
+  /** What `queryPeer` of the node app returns. */
+  #reportAt(url: string): PeerReport | null {
+    const other = this.context.at(url);
+    if (other === undefined || !this.#hasRoute(other)) return null;
+    const withStarts = <T extends { readonly clientURLs: readonly string[] }>(all: readonly T[]) =>
+      all.map((one) => ({ ...one, hasStarted: one.clientURLs.length > 0 }));
+    const status = other.waiting?.status;
+    if (status?.type === 'member') {
+      return {
+        ...status,
+        members: withStarts(status.members),
+        isForcing: status.isForcing === true,
+      };
+    }
+    if (other.member === null || other.network === null) return null;
+    const { clusterId, memberId, commitIndex, machine, leaderId } = other.member.replica;
+    const ids = { clusterId, memberId, commitIndex, feature: machine.feature };
+    return { ...ids, members: withStarts(machine.members), hasLeader: leaderId !== 0n };
+  }
+
+  #restore(data: NewData, known: readonly KnownPeer[], done: (failure?: Error) => void): void {
     const { tree, events, settings } = this.context;
-    const objects = this.deployment.archive?.objects ?? new Map();
-    const restored = plan.restorePoint === null ? null : restoredState(tree, objects, plan);
-    if (typeof restored === 'string') return this.#exit(`cannot restore: ${restored}`);
-    events.creating(this, plan, restored?.node ?? null);
-    if (restored === null) return this.#open(plan);
+    const restored = restoredState(
+      tree,
+      this.deployment.archive?.objects ?? new Map(),
+      data,
+      known,
+    );
+    if (typeof restored === 'string') return done(new Error(`cannot restore: ${restored}`));
+    events.creating(this, data, restored.node);
     const ops = restored.rows.map((row) => ({ type: 'put' as const, ...row }));
     bootstrapMember(
       this.#disk.home,
-      plan.identity,
-      restoredLog(plan.known.map(({ id }) => id)),
+      data.identity,
+      restoredLog(known.map(({ id }) => id)),
       { logSegmentBytes: settings.segmentBytes },
       (engine, filled) => engine.write(ops, () => engine.flush(() => filled(null))),
       () => {
         this.#disk.crash(false, 'all');
-        this.#open(null, plan.known);
+        done();
       },
     );
   }
 
-  #open(plan: StartPlan | null, known = plan?.known ?? []): void {
-    const { host, flags, forceNewCluster } = this;
-    const { tree, settings } = this.context;
-    const files = this.#disk.home.peerFiles;
-    const logSegmentBytes = settings.segmentBytes;
+  #open(...[bootstrap, done]: Parameters<StartupDisk['open']>): void {
+    const { host } = this;
+    const { tree, settings, events } = this.context;
+    if (bootstrap !== null) {
+      const isInitial = bootstrap.initialLog.entries.length > 0;
+      events.creating(this, { identity: bootstrap.identity, isInitial, restorePoint: null }, null);
+    }
     const store = { cacheBytesMax: settings.cacheBytesMax };
     openMember(
       this.#disk.home,
-      plan,
-      { logSegmentBytes, store, featureSupported: FEATURE_SUPPORTED, forceNewCluster },
+      bootstrap,
+      { logSegmentBytes: settings.segmentBytes, store, featureSupported: FEATURE_SUPPORTED },
       {
         probe: this.#probe,
         scheduler: host.scheduler,
         fatal: (message) => this.#exit(message),
-        force: {
-          files,
-          recordPath: 'record',
-          seeds: this.#seeds,
-          fetchMembers: this.#fetchMembers,
-        },
         newMachine: (...parts) => new TaggedMachine(tree, host.name, ...parts),
       },
-      (failure, opened) => {
-        if (opened === null) return this.#exit(failure?.message ?? '');
-        if (readUnusable(this.#store) !== null) markUnusable(this.#store, null);
-        const { members } = opened.machine;
-        const other = detectSwappedDirectory(opened, flags, members, this.deployment.memberIdOf);
-        if (other === null) this.#run(opened, known);
-        else this.#exit('the data directory belongs to another member');
-      },
+      (failure, opened) => done(opened ?? (failure as Error)),
     );
   }
 
-  #run(opened: OpenedMember, known: StartPlan['known']): void {
+  #run(opened: OpenedMember, known: readonly KnownPeer[]): void {
     const { host, flags, deployment, context } = this;
     this.id = opened.memberId;
     const options = toMemberOptions(context.settings, this.id, flags.name, flags.advertisePeerURLs);
@@ -359,6 +384,7 @@ export class Server {
     (opened.machine as TaggedMachine).onReplaced = (node) => context.events.replaced(this, node);
     member.resume(() => {
       this.network = network;
+      this.waiting = null;
       this.joinHandler = member.autoJoin?.handle.bind(member.autoJoin) ?? null;
       host.every(POLL_MS, () => {
         member.poll();
@@ -368,13 +394,8 @@ export class Server {
   }
 
   readonly #fetchMembers: MemberPorts['fetchMembers'] = (urls, done) => {
-    const targets = urls.map(this.context.at);
-    const replica = targets.find((one) => one !== undefined && this.reaches(one))?.member?.replica;
-    this.host.after(1, () => {
-      if (replica === undefined) return done('no member responded', null);
-      const { clusterId, machine, leaderId } = replica;
-      done(null, { clusterId, members: machine.members, hasLeader: leaderId !== 0n });
-    });
+    const report = urls.map((url) => this.#reportAt(url)).find((one) => one?.feature !== undefined);
+    this.host.after(1, () => done(report ? null : 'no member responded', report ?? null));
   };
 
   get #seeds(): string[] {

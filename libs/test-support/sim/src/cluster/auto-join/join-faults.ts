@@ -3,12 +3,13 @@
  * quorum of disks, unless the scenario has `losesQuorum`.
  */
 import { NO_PROBE, Random } from '@conclave/base';
+import { MemoryHome, memoryStartupDisk } from '@conclave/testkit';
 import type { Cluster } from '../cluster.js';
 import type { Host } from '../processes/host.js';
 import type { SimMember } from '../processes/member.js';
 import { peerURL } from '../processes/member-settings.js';
 import { type JoinFaultKind, isJoinFault } from '../scenario.js';
-import { newJoiner } from './join-context.js';
+import { newStartup } from './join-context.js';
 import type { JoinSupervisor } from './join-supervisor.js';
 
 const CRASH_POINTS: readonly string[] = [
@@ -169,9 +170,12 @@ export class JoinFaultDriver {
     const host = cluster.newHost(`${member.host.name}-impostor`);
     host.start();
     const flags = { ...member.flags, advertisePeerURLs: [peerURL(99n)] };
-    const store = { read: () => null, write() {} };
-    const process = { host, flags, store, probe: NO_PROBE, unusable: null, moveAside() {} };
-    newJoiner(this.#joins, process).start(() => host.kill());
+    const { scheduler } = host;
+    const home = new MemoryHome({ log: scheduler, state: scheduler, random: this.#random.fork() });
+    const disk = memoryStartupDisk(() => home, scheduler, {
+      open: () => host.kill(),
+    });
+    newStartup(this.#joins, { host, flags, disk, probe: NO_PROBE }).start(null, () => host.kill());
     host.every(WATCH_MS, () => {
       if (cluster.isEnding || !isConnected()) host.kill();
     });

@@ -1,26 +1,23 @@
-/**
- * Starts a member that has `--auto-join`, as `conclave-node` does: on its data if that is usable,
- * and otherwise with the result of a `Joiner`.
- */
+/** Starts a member that has `--auto-join` with the production start-up, and reports it to the checker. */
 import type { Probe } from '@conclave/base';
 import {
   type AutoJoinHostPorts,
   type BootstrapFlags,
   type JoinHandler,
-  type JoinOutcome,
   type JoinStore,
+  type StartedMember,
+  type StartupDisk,
   type UnusableData,
+  damageOf,
   markUnusable,
-  readUnusable,
 } from '@conclave/member';
+import { memoryStartupDisk } from '@conclave/testkit';
 import { failLiveness } from '../../failure.js';
 import type { Coverage } from '../../coverage.js';
 import type { Host } from '../processes/host.js';
 import type { MemberDisk } from '../processes/member-disk.js';
-import { type JoinContext, TOKEN, newJoiner } from './join-context.js';
+import { type JoinContext, TOKEN, newStartup } from './join-context.js';
 import { joinTransport } from './join-transport.js';
-
-export type StartPlan = Extract<JoinOutcome, { type: 'start' }>;
 
 export interface JoiningMachine {
   readonly host: Host;
@@ -28,8 +25,9 @@ export interface JoiningMachine {
   readonly flags: BootstrapFlags;
   readonly probe: Probe;
   readonly coverage: Coverage;
-  /** Creates the data for `plan`, or opens the existing data if it is null, and runs the member. */
-  open(plan: StartPlan | null): void;
+  readonly open: StartupDisk['open'];
+  run(member: StartedMember): void;
+  failed(message: string): void;
   restart(): void;
 }
 
@@ -74,53 +72,61 @@ export class JoinStartup {
   }
 
   start(): void {
-    if (this.#machine.disk.home.identity === null) return this.#join(null);
-    const unusable = this.#removal ?? readUnusable(this.ports.store);
+    const { host, flags, probe, disk, coverage } = this.#machine;
+    const files = memoryStartupDisk(() => disk.home, host.scheduler, {
+      joinRecord: this.ports.store,
+      open: (bootstrap, done) => this.#open(bootstrap, done),
+      moveAside: (_cause, done) => {
+        coverage.count('data moved aside');
+        disk.wipe();
+        this.damaged(null);
+        host.after(5, () => done());
+      },
+    });
+    const startup = newStartup(this.#context, { host, flags, probe, disk: files });
+    const removal = this.#removal;
     this.#removal = null;
-    if (unusable === null) this.#machine.open(null);
-    else this.#join(unusable);
+    this.handler = (request, respond) => startup.handle(request, respond);
+    startup.start(removal, (result) => {
+      if (!(result instanceof Error)) return this.#machine.run(result);
+      if (result.message.startsWith('cannot join'))
+        failLiveness('C10', `${host.name}: ${result.message}`);
+      if (!('code' in result) || result.code !== 'removed')
+        return this.#machine.failed(result.message);
+      // An old copy without a successor looks like a deliberate removal, so an operator deletes it.
+      coverage.count('stayed out after a removal');
+      disk.wipe();
+      this.damaged(null);
+      this.#machine.restart();
+    });
   }
 
   /** Marks the data as unusable, and restarts the process. */
   abandon(unusable: UnusableData): void {
-    const { host, coverage } = this.#machine;
-    this.#context.checker.abandoning(host.name, this.owner ?? 0n, unusable.cause);
-    coverage.count(`data abandoned as ${unusable.cause}`);
+    this.#abandoning(unusable);
     if (unusable.cause === 'removed') this.#removal = unusable;
     else markUnusable(this.ports.store, unusable);
     this.#machine.restart();
   }
 
-  #join(unusable: UnusableData | null): void {
-    const { host, flags, probe, disk, coverage } = this.#machine;
-    const joiner = newJoiner(this.#context, {
-      host,
-      flags,
-      probe,
-      unusable,
-      store: this.ports.store,
-      moveAside: (done) => {
-        coverage.count('data moved aside');
-        disk.wipe();
-        this.damaged(null);
-        host.after(5, done);
-      },
-    });
-    this.handler = (request, respond) => joiner.handle(request, respond);
-    joiner.start((outcome) => {
-      if (outcome.type === 'failed') failLiveness('C10', `${host.name}: ${outcome.message}`);
-      if (outcome.type === 'removed') {
-        // An old copy without a successor looks like a deliberate removal, so an operator deletes it.
-        coverage.count('stayed out after a removal');
-        disk.wipe();
-        this.damaged(null);
-        return this.#machine.restart();
-      }
-      const isBootstrap = outcome.initialLog.entries.length > 0;
-      this.#context.checker.creating(host.name, outcome.identity, isBootstrap);
+  #abandoning({ cause }: UnusableData): void {
+    const { host, coverage } = this.#machine;
+    this.#context.checker.abandoning(host.name, this.owner ?? 0n, cause);
+    coverage.count(`data abandoned as ${cause}`);
+  }
+
+  #open(...[bootstrap, done]: Parameters<StartupDisk['open']>): void {
+    const { host, coverage } = this.#machine;
+    if (bootstrap !== null) {
+      const isBootstrap = bootstrap.initialLog.entries.length > 0;
+      this.#context.checker.creating(host.name, bootstrap.identity, isBootstrap);
       coverage.count(isBootstrap ? 'bootstrapped automatically' : 'joined automatically');
-      this.owner = outcome.identity.memberId;
-      this.#machine.open(outcome);
+      this.owner = bootstrap.identity.memberId;
+    }
+    this.#machine.open(bootstrap, (result) => {
+      const damage = result instanceof Error ? damageOf(result) : null;
+      if (damage !== null) this.#abandoning(damage);
+      done(result);
     });
   }
 }

@@ -14,15 +14,20 @@ import {
   NOT_READY,
   type OpenedMember,
   PollLoop,
-  damageOf,
+  Startup,
+  type StartupDisk,
   newClusterLog,
   resolveInitialMembers,
   openMember,
-  detectSwappedDirectory,
 } from '@conclave/member';
 import type { DurableLog } from '@conclave/log';
 import type { Replica } from '@conclave/replica';
-import type { CrashFate } from '@conclave/testkit';
+import {
+  type CrashFate,
+  ISOLATED_STARTUP,
+  START_FLAGS,
+  memoryStartupDisk,
+} from '@conclave/testkit';
 import type { MemberArchive } from '../archive/object-store.js';
 import type { JoinContext } from '../auto-join/join-context.js';
 import { JoinStartup } from '../auto-join/join-startup.js';
@@ -206,7 +211,7 @@ export class SimMember {
     this.host.deliver(generation, () => {
       if (this.joining !== null) this.joining.start();
       else if (this.disk.home.identity === null) this.#bootstrap();
-      else this.#open(null, []);
+      else this.#restart();
     });
   }
 
@@ -299,7 +304,9 @@ export class SimMember {
       coverage,
       flags: this.flags,
       probe: this.#probe(),
-      open: (plan) => this.#open(plan, plan?.known ?? []),
+      open: (bootstrap, done) => this.#openData(bootstrap, done),
+      run: ({ opened, known }) => this.#run(opened, known),
+      failed: (message) => this.#context.startFailed(this, message),
       // The member's code is still on the stack, so kill the process in a separate event.
       restart: () =>
         host.after(0, () => {
@@ -307,6 +314,19 @@ export class SimMember {
           links.timeline.after(100, () => this.start());
         }),
     });
+  }
+
+  #restart(): void {
+    const { host } = this;
+    const disk = memoryStartupDisk(() => this.disk.home, host.scheduler, {
+      open: (bootstrap, done) => this.#openData(bootstrap, done),
+    });
+    const later = (task: () => void, ms: number): void => host.after(ms, task);
+    const ports = { clock: host.clock, probe: NO_PROBE, disk, later, deriveMemberId: idOf };
+    new Startup({ ...START_FLAGS, ...this.flags }, { ...ISOLATED_STARTUP, ...ports }).start(
+      null,
+      (result) => this.#opened(result instanceof Error ? result : result.opened, []),
+    );
   }
 
   #bootstrap(): void {
@@ -327,10 +347,15 @@ export class SimMember {
     };
     const initialMembers = resolveInitialMembers(this.flags, idOf);
     const beginning = this.#initialMembers === null ? JOINING_LOG : newClusterLog(initialMembers);
-    this.#open({ identity, initialLog: beginning }, known);
+    this.#openData({ identity, initialLog: beginning }, (result) => this.#opened(result, known));
   }
 
-  #open(bootstrap: Parameters<typeof openMember>[1], known: readonly KnownPeer[]): void {
+  #opened(result: OpenedMember | Error, known: readonly KnownPeer[]): void {
+    if (result instanceof Error) this.#context.startFailed(this, result.message);
+    else this.#run(result, known);
+  }
+
+  #openData(...[bootstrap, done]: Parameters<StartupDisk['open']>): void {
     const { shape, observer } = this.#context;
     const { segmentBytes: logSegmentBytes, compactionBatchRows, cacheBytesMax } = shape;
     // Small steps of compaction go with small slices of writes, so most transactions are staged.
@@ -348,15 +373,7 @@ export class SimMember {
         fatal: (message) => this.#context.fatal(this, message),
         newMachine: (options, ports) => new ObservedMachine(this, observer, options, ports),
       },
-      (failure, opened) => {
-        const damage = failure && damageOf(failure);
-        if (damage !== null && this.joining !== null) return this.joining.abandon(damage);
-        if (opened === null)
-          return this.#context.startFailed(this, failure?.message ?? 'no reason');
-        const swapped = detectSwappedDirectory(opened, this.flags, opened.machine.members, idOf);
-        if (swapped === null) this.#run(opened, known);
-        else this.#context.startFailed(this, `the directory of m${swapped} was expected`);
-      },
+      (failure, opened) => done(opened ?? (failure as Error)),
     );
   }
 

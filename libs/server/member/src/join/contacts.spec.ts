@@ -19,7 +19,7 @@ test.each([
   const configured = { members: [listed('x', 3)], source };
   const host = cluster.start(3, { name: 'x', token, configured });
   cluster.until(() => host.outcome !== null);
-  expect(host.outcome).toMatchObject({ identity: { clusterId: 1n << 3n } });
+  expect(host.outcome).toMatchObject({ type: 'bootstrap', clusterId: 1n << 3n });
 });
 
 test('a member that a cluster lists, but that does not name it, neither joins nor bootstraps', () => {

@@ -6,6 +6,8 @@ import { findDivergentMembers } from '@conclave/replica';
 import { historySummaryOf } from '@conclave/statemachine';
 import { fetchHashes } from '../peers/peer-http.js';
 
+export class FailedCheck extends ConclaveError {}
+
 /** Concurrent reads overlap the latency of the disk with the checksums. */
 const SLICES_IN_FLIGHT = 5;
 
@@ -54,7 +56,7 @@ export async function checkInitialHash(
   }
   const mismatched = findDivergentMembers(hashByMember, machine.members.length);
   if (mismatched.includes(memberId) || mismatched.includes(0n)) {
-    throw new ConclaveError(
+    throw new FailedCheck(
       mismatched.includes(memberId) ? 'corrupt' : 'inconsistent',
       `checkInitialHashKV failed: ${hexId(memberId)} found data inconsistency with peers; ` +
         (mismatched.includes(memberId)
@@ -82,7 +84,7 @@ async function verifyValues({
     while (from !== null && pending.length < SLICES_IN_FLIGHT) pending.push(read());
     const damaged = (await pending.shift())?.damaged[0];
     if (damaged !== undefined) {
-      throw new ConclaveError(
+      throw new FailedCheck(
         'corrupt',
         `checkInitialHashKV failed: ${hexId(memberId)} found data inconsistency: the value of revision ` +
           `${damaged.main} is missing or altered; ${REPLACE_MEMBER_ADVICE}`,

@@ -1,11 +1,13 @@
 import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
-import { type Engine, NO_PROBE } from '@conclave/base';
+import { ConclaveError, type Engine } from '@conclave/base';
 import { createLogSync, openLog } from '@conclave/log';
-import { MemberDirectory } from '@conclave/storage';
+import { type Plan, decideStart } from '@conclave/member';
+import { MemberDirectory, MixedDirectory, readMemberLayout } from '@conclave/storage';
+import { START_FLAGS } from '@conclave/testkit';
 import { EntryType } from '@conclave/wire';
-import { recoverMixedDirectory } from './recover-mixed-directory.js';
+import { inspectMixed } from './mixed-directory.js';
 
 const IDENTITY = { clusterId: 1n, memberId: 2n, incarnation: 3n };
 const OPTIONS = { ...IDENTITY, segmentBytes: 16 * 1024, entryBytesMax: 4096 };
@@ -32,12 +34,29 @@ function addPeer(): void {
   fs.writeFileSync(inMember('peers', 'known'), 'conclave-peers 1\n4 5\n');
 }
 
+async function unmix(home: MemberDirectory, force: boolean): Promise<void> {
+  const layout = readMemberLayout(data, walDir);
+  const mixed = layout && (await inspectMixed(new MixedDirectory(data, layout)));
+  if (mixed === null) return;
+  const plan = decideStart({
+    flags: { ...START_FLAGS, name: 'a', advertisePeerURLs: [], initialCluster: [], force },
+    data: { type: 'member', identity: IDENTITY, mixed: mixed.facts },
+    ...{ joinRecord: null, forceRecord: null, listenedMs: 0, hasApplied: false },
+    ...{ listed: [], namedClusters: [], survivors: [], peers: [], backupEnd: null },
+  }) as Plan;
+  if (plan.type === 'refuse') {
+    await home.close();
+    throw new ConclaveError(plan.code ?? '', plan.reason);
+  }
+  warnings.push(...(plan.warnings ?? []).map(({ message }) => message));
+  await mixed.recover(home, String(warnings.length));
+}
+
 /** Starts, appends `count` entries, flushes a table and stops. Returns the last index at startup. */
-async function run(count: number, forceNewCluster = false): Promise<number> {
-  const probe = { ...NO_PROBE, log: (_level: string, text: string) => void warnings.push(text) };
-  const home = await MemberDirectory.open(data, walDir, {}, (directory) =>
-    recoverMixedDirectory(directory, async () => forceNewCluster, probe),
-  );
+async function run(count: number, force = false): Promise<number> {
+  const home = await MemberDirectory.lock(data, walDir);
+  await unmix(home, force);
+  home.load();
   if (home.identity === null) {
     home.beginBootstrapSync();
     createLogSync(
@@ -53,7 +72,8 @@ async function run(count: number, forceNewCluster = false): Promise<number> {
   );
   const opened = openLog(home.logDisk, OPTIONS, home.current.firstSegment);
   if (!opened.ok) throw new Error(opened.message);
-  const { log, recovered } = opened;
+  const { log } = opened;
+  const { lastIndex } = log;
   for (let i = 0; i < count; i++) {
     const entry = {
       index: log.lastIndex + 1,
@@ -68,8 +88,9 @@ async function run(count: number, forceNewCluster = false): Promise<number> {
   await new Promise((done) => engine.flush(done));
   await new Promise((done) => engine.close(done));
   await new Promise((done) => log.close(done));
+  home.markStopped(log.lastIndex);
   await home.close();
-  return recovered.lastIndex;
+  return lastIndex;
 }
 
 async function mix(laterEntries: number): Promise<void> {
@@ -140,11 +161,19 @@ test('a manifest that a crash left while RocksDB was opening is not evidence of 
   expect(warnings).toEqual([]);
 });
 
-test('an overwritten identity is evidence of a copy, once', async () => {
+test('new modification times are not evidence of a copy', async () => {
   await run(2);
-  const { birthtimeMs } = fs.statSync(inMember('identity'));
-  fs.utimesSync(inMember('identity'), new Date(), new Date(birthtimeMs + 60_000));
+  const later = new Date(Date.now() + 60_000);
+  for (const name of fs.readdirSync(data, { recursive: true, encoding: 'utf8' })) {
+    fs.utimesSync(path.join(data, name), later, later);
+  }
+  expect([await run(0), warnings]).toEqual([2, []]);
+});
+
+test('the mark of a later shutdown is evidence of a copy, once', async () => {
+  await run(2);
+  fs.writeFileSync(inMember('stopped-9'), '');
   await run(0);
   await run(0);
-  expect(warnings).toHaveLength(birthtimeMs > 0 ? 1 : 0);
+  expect(warnings).toEqual([expect.stringContaining('continuing from index 2')]);
 });

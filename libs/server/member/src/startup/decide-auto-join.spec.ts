@@ -1,4 +1,8 @@
+import { newJoinRecord, writeJoinRecord } from '../join/join-record.js';
 import { JoinCluster } from '../testing/join-cluster.js';
+
+const UNUSED = { isBackupUsed: false, point: null };
+const USED = { isBackupUsed: true, point: null };
 
 function startAll(cluster: JoinCluster, ...numbers: number[]): void {
   for (const number of numbers) cluster.start(number);
@@ -117,18 +121,19 @@ test('all members start from the restore point of the coordinator', () => {
 
 test('every member reports a backup that forbids an empty cluster, until it no longer does', () => {
   const cluster = new JoinCluster(2);
-  let result: Error | null = new Error('the archive holds data');
+  let result = USED;
   const hosts = [1, 2].map((n) => cluster.start(n, { readBackups: (done) => done(result) }));
   expectNoBootstrap(cluster, 1, 2);
-  for (const { reason } of hosts) expect(reason).toContain('the archive holds data');
-  result = null;
+  for (const { reason } of hosts)
+    expect(reason).toContain('holds the backup of an existing cluster');
+  result = UNUSED;
   cluster.untilVoting(1, 2);
 });
 
 test('the coordinator reads the backups again before it decides', () => {
   const cluster = new JoinCluster(1);
   let reads = 0;
-  cluster.start(1, { readBackups: (done) => done(reads++ === 0 ? null : new Error('used')) });
+  cluster.start(1, { readBackups: (done) => done(reads++ === 0 ? UNUSED : USED) });
   expectNoBootstrap(cluster, 1);
 });
 
@@ -183,12 +188,78 @@ test.each([
   [{ restorePoint: 'p' }, '--restore-from'],
   [{ readBackups: () => undefined }, 'the backup store has not responded'],
   [{ configured: { publishedId: 0xabn } }, 'belongs to the existing cluster ab'],
-  [{ mayBootstrap: false }, '--initial-cluster-state existing'],
-  [{ unusable: { cause: 'corrupt', message: '' } }, 'unusable (corrupt)'],
+  [{ onlyJoins: true }, '--initial-cluster-state existing'],
 ] as const)('a member with %p prevents a bootstrap', (options, reason) => {
   const cluster = new JoinCluster(2);
   cluster.start(1);
   cluster.start(2, options);
   expectNoBootstrap(cluster, 1, 2);
   expect(cluster.host(1).reason).toContain(reason);
+});
+
+test('a member with unusable data prevents a bootstrap', () => {
+  const cluster = JoinCluster.running(2);
+  cluster.wipe(1);
+  cluster.crash(2);
+  cluster.start(1);
+  cluster.start(2, { unusable: { cause: 'corrupt', message: '' } });
+  expectNoBootstrap(cluster, 1, 2);
+  expect(cluster.host(1).reason).toContain('unusable (corrupt)');
+});
+
+const TO_5 = { restorePoint: '5', restoreOptions: '--restore-to-revision 5' };
+
+test('members with different restore flags wait, and name both', () => {
+  const cluster = new JoinCluster(2);
+  cluster.start(1, { restorePoint: 'latest' });
+  cluster.start(2, TO_5);
+  expectNoBootstrap(cluster, 1, 2);
+  expect(cluster.host(1).reason).toMatch(
+    /it has --restore-from --restore-to-revision 5, but this member has --restore-from$/,
+  );
+});
+
+test.each([[[1]], [[1, 2, 3]]])(
+  'an interrupted restore of %j follows corrected flags',
+  (numbers) => {
+    const cluster = new JoinCluster(numbers.length);
+    const hosts = numbers.map((n) => cluster.start(n, { restorePoint: 'latest', stalls: true }));
+    cluster.until(() => hosts.every(({ restoring }) => restoring === 'latest'));
+    for (const number of numbers) cluster.crash(number);
+    for (const number of numbers) cluster.start(number, TO_5);
+    cluster.untilVoting(...numbers);
+    for (const { outcome } of hosts) expect(outcome).toMatchObject({ restorePoint: '5' });
+  },
+);
+
+test('a member whose flags were corrected too late waits, and joins with the earlier ones', () => {
+  const cluster = new JoinCluster(3);
+  const late = cluster.start(3, { restorePoint: 'latest', stalls: true });
+  for (const number of [1, 2]) cluster.start(number, { restorePoint: 'latest' });
+  cluster.untilVoting(1, 2);
+  cluster.crash(3);
+  cluster.start(3, TO_5);
+  expectNoBootstrap(cluster, 3);
+  expect(late.reason).toContain('the other members have started with --restore-from, but');
+  cluster.crash(3);
+  cluster.start(3, { restorePoint: 'newer' });
+  cluster.untilVoting(3);
+  expect(late.outcome).toMatchObject({ restorePoint: 'latest', memberId: 3n });
+});
+
+test('a restore that an earlier release began continues, with a warning', () => {
+  const cluster = new JoinCluster(2);
+  const members = [1n, 2n].map((id) => ({
+    id,
+    peerURLs: [`http://host:${id}`],
+    incarnation: id + 8n,
+  }));
+  for (const { id, incarnation } of members) {
+    const decision = { clusterId: 6n, members, restorePoint: 'old' };
+    writeJoinRecord(cluster.host(Number(id)).store, { ...newJoinRecord(incarnation), decision });
+    cluster.start(Number(id), { restorePoint: 'new' });
+  }
+  cluster.untilVoting(1, 2);
+  const warnings = [{ message: expect.stringContaining('an earlier release chose') }];
+  expect(cluster.host(1).outcome).toMatchObject({ restorePoint: 'old', warnings });
 });

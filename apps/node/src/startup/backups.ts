@@ -1,12 +1,18 @@
 /**
- * Starts a new cluster from a point of a continuous backup. One member chooses the point, and every
- * member restores exactly that point, even if the archive has grown since.
+ * Reads the continuous backups that the flags name, and restores a point of one. One member chooses
+ * the point, and every member restores exactly that point, even if the archive has grown since.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { type ArchiveLocation, chooseStartSource } from '@conclave/archive';
 import { StoreError, parseStoreUrl } from '@conclave/backup/store';
-import type { Probe } from '@conclave/base';
-import type { KnownPeer, MemberIdentity } from '@conclave/member';
+import { type Probe, assertDefined } from '@conclave/base';
+import type {
+  BackupFacts,
+  KnownPeer,
+  MemberIdentity,
+  Observations,
+  StartFlags,
+} from '@conclave/member';
 import { type ProgressReporter, fillMember } from '@conclave/migration';
 import {
   ArchiveReader,
@@ -16,36 +22,66 @@ import {
   type ReplayPlan,
   planPinnedRestore,
   planRestoreTo,
+  readLatestPoint,
   withArchive,
 } from '@conclave/migration/archive';
-import type { MemberDirectory } from '@conclave/storage';
+import { type MemberDirectory, rejectBrokenLink } from '@conclave/storage';
 import type { RestoreConfig } from '../config/bootstrap-config.js';
 import type { NodeConfig } from '../config/node-config.js';
-import { missingVolume } from './missing-volume.js';
+import type { StartContext } from '../start-context.js';
 
 const PROGRESS_INTERVAL_MS = 10_000;
+/** The store may have failed in the same disaster, and must not hold up the recovery. */
+const BACKUP_END_TIMEOUT_MS = 10_000;
 
 /** Includes the bump, because members with different flags would otherwise diverge. */
 interface RestorePoint extends PinnedPoint {
   readonly bumpRevision: number;
 }
 
-/**
- * Returns an encoded point, or null if the cluster starts empty. Throws if the configured backups
- * forbid a new cluster, and `StoreError` if one of them is unreachable.
- */
-export async function chooseRestorePoint(
-  { backupUrl, backupKeyFile, restore }: NodeConfig,
-  probe: Probe,
-): Promise<string | null> {
-  const keyFile = backupKeyFile || null;
-  const backup = backupUrl === '' ? null : await inspect({ url: backupUrl, keyFile });
-  if (backup?.isUsed === false) requireVolume(backupUrl);
-  const isShared = backup !== null && restore !== null && isSameLocation(restore.url, backupUrl);
-  const source = chooseStartSource(backup, isShared ? backup : restore && (await inspect(restore)));
-  if (source.type === 'wait') throw new Error(source.reason);
-  if (source.type === 'empty' || restore === null) return null;
-  return JSON.stringify(await pinPoint(restore, probe));
+export function restoreFlags({ restore, backupUrl }: NodeConfig): StartFlags['restore'] {
+  if (restore === null) return null;
+  const { url, target, timeline, bumpRevision } = restore;
+  const options = [
+    target.type === 'revision' && `--restore-to-revision ${target.revision}`,
+    target.type === 'time' && `--restore-to-time ${new Date(target.timeMs).toISOString()}`,
+    timeline && `--restore-timeline ${timeline.number}-of-${timeline.newest}`,
+    bumpRevision > 0 && `--restore-bump-revision ${bumpRevision}`,
+  ];
+  const isBackupUrl =
+    backupUrl !== '' && isDeepStrictEqual(parseStoreUrl(url), parseStoreUrl(backupUrl));
+  return {
+    url,
+    isBackupUrl,
+    hasTarget: target.type !== 'latest',
+    options: options.filter(Boolean).join(' '),
+  };
+}
+
+/** Throws if a store is unreachable. */
+export async function readBackups(config: NodeConfig, probe: Probe): Promise<BackupFacts> {
+  const { backupUrl: url, backupKeyFile, restore } = config;
+  let isBackupUsed = false;
+  try {
+    isBackupUsed = url !== '' && (await isUsed({ url, keyFile: backupKeyFile || null }));
+    if (restore === null || !(await isUsed(restore))) return { isBackupUsed, point: null };
+    return { isBackupUsed, point: JSON.stringify(await pinPoint(restore, probe)) };
+  } catch (error) {
+    if (error instanceof StoreError) throw error;
+    return { isBackupUsed, point: { problem: (error as Error).message } };
+  }
+}
+
+export async function readBackupEnd({
+  backupUrl: url,
+  backupKeyFile,
+}: NodeConfig): Promise<Observations['backupEnd']> {
+  if (url === '') return null;
+  const end = withArchive({ url, keyFile: backupKeyFile || null }, async (archive) =>
+    archive.timelines.length === 0 ? null : readLatestPoint(archive),
+  );
+  const late = sleep(BACKUP_END_TIMEOUT_MS, { unknown: 'the request timed out' }, { ref: false });
+  return Promise.race([end, late]);
 }
 
 async function pinPoint(config: RestoreConfig, probe: Probe): Promise<RestorePoint> {
@@ -85,50 +121,41 @@ function mayBeLeftOver({ timeline, target, segments }: ReplayPlan, newest?: numb
   return timeline.number !== newest || (target.type === 'revision' && segments.length === 0);
 }
 
-async function inspect({
-  url,
-  keyFile,
-}: Pick<ArchiveSource, 'url' | 'keyFile'>): Promise<ArchiveLocation> {
+async function isUsed({ url, keyFile }: Pick<ArchiveSource, 'url' | 'keyFile'>): Promise<boolean> {
+  const location = parseStoreUrl(url);
+  try {
+    // Such a directory would list as empty.
+    if (location.type === 'file') rejectBrokenLink(location.directory);
+  } catch (error) {
+    throw new StoreError('read', url, (error as Error).message);
+  }
   const archive = await ArchiveReader.open({ url, keyFile });
   archive.close();
-  const isUsed = archive.timelines.length > 0 || archive.markerProblem?.code !== 'missing';
-  return { url: archive.url, isUsed };
-}
-
-/** A directory on a volume that is not mounted lists as empty. */
-function requireVolume(url: string): void {
-  const location = parseStoreUrl(url);
-  const evidence = location.type === 'file' ? missingVolume(location.directory) : null;
-  if (evidence !== null)
-    throw new StoreError('read', location.url, `${evidence}; mount its volume`);
-}
-
-function isSameLocation(a: string, b: string): boolean {
-  return isDeepStrictEqual(parseStoreUrl(a), parseStoreUrl(b));
+  return archive.timelines.length > 0 || archive.markerProblem?.code !== 'missing';
 }
 
 /** Creates the member in an empty directory. A failure or a crash leaves no member there. */
 export function restoreMember(
-  config: RestoreConfig,
+  { config: { restore }, telemetry: probe }: StartContext,
   encodedPoint: string,
   home: MemberDirectory,
-  { identity, known }: { readonly identity: MemberIdentity; readonly known: readonly KnownPeer[] },
-  probe: Probe,
+  member: MemberIdentity & { readonly members: readonly KnownPeer[] },
 ): Promise<void> {
+  const config = assertDefined(restore, 'a plan restores only with --restore-from');
   const { bumpRevision, ...pinned } = JSON.parse(encodedPoint) as RestorePoint;
-  const cluster = { ...identity, members: known, bumpRevision };
+  const cluster = { ...member, bumpRevision };
   return withArchive(sourceOf(config, probe), async (archive) => {
     probe.log('info', 'restoring from a backup', { url: archive.url });
     const plan = await planPinnedRestore(archive, pinned);
-    const { member, point } = await ArchiveState.restore(archive, plan, (state) =>
+    const { member: restored, point } = await ArchiveState.restore(archive, plan, (state) =>
       fillMember(home, state, cluster, progressLog(probe)),
     );
     probe.log('info', 'restored from a backup', {
       timeline: point.timeline.number,
       time: new Date(point.timeMs).toISOString(),
-      revision: member.revision,
-      keys: member.keys,
-      hash: member.hash,
+      revision: restored.revision,
+      keys: restored.keys,
+      hash: restored.hash,
     });
   });
 }

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { migrateCommand } from './open-member.js';
+import { migrateCommand } from './etcd-data.js';
 
 const FLAGS = {
   dataDir: '/var/lib/etcd',

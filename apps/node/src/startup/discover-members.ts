@@ -66,7 +66,11 @@ export async function discoverInitialMembers(
 }
 
 /** Finds the members that `--auto-join` contacts. A token that was already used is not an error. */
-export function joinCandidates(config: NodeConfig, probe: Probe): JoinCandidateSource {
+export function joinCandidates(
+  config: NodeConfig,
+  probe: Probe,
+  isDryRun: boolean,
+): JoinCandidateSource {
   const { bootstrap } = config;
   if (bootstrap.type === 'static') {
     const candidates = { members: config.initialCluster, isComplete: true };
@@ -75,13 +79,15 @@ export function joinCandidates(config: NodeConfig, probe: Probe): JoinCandidateS
   if (bootstrap.type === 'srv') {
     return { resolve: () => srvCandidates(config, bootstrap), close() {} };
   }
-  const client = tokenClient(bootstrap);
+  // A member with data needs no client.
+  let client: TokenClient | null = null;
   const self = ownRegistration(config);
   let hasAdvised = false;
   const resolve = async (): Promise<ConfiguredMembers> => {
     try {
       // A member that may only join must not take the place of an initial member.
-      const mayRegister = config.initialClusterState === 'new';
+      const mayRegister = config.initialClusterState === 'new' && !isDryRun;
+      client ??= tokenClient(bootstrap);
       const state = await (mayRegister ? registerIfNeeded(client, self) : client.read());
       const { members, clusterId } = tokenMembers(state);
       const exists = state.publication !== null;
@@ -96,7 +102,7 @@ export function joinCandidates(config: NodeConfig, probe: Probe): JoinCandidateS
       throw error;
     }
   };
-  return { resolve, close: () => client.close() };
+  return { resolve, close: () => client?.close() };
 }
 
 function ownRegistration(config: NodeConfig): { id: string; value: string } {

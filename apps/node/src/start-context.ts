@@ -1,0 +1,37 @@
+import { PeerAddresses } from '@conclave/peer-links';
+import { SYSTEM_CLOCK } from '@conclave/process';
+import { Tls } from '@conclave/sockets';
+import type { Telemetry } from '@conclave/telemetry';
+import type { NodeConfig } from './config/node-config.js';
+import type { FailpointHooks } from './failpoints/hooks.js';
+
+/** What a member needs from its process and its build. */
+export interface NodeHooks {
+  /** Exits at once, without flushing. `cause` is set if the data must not be used again. */
+  readonly fatal: (message: string, cause?: 'corrupt' | 'rolled-back') => void;
+  /** The member was removed from the cluster. Exits after `delayMs`. */
+  readonly removed: (delayMs: number) => void;
+  /** Null unless this is a build with failpoints. */
+  readonly failpoints: FailpointHooks | null;
+  /** The highest feature number that this build supports. */
+  readonly featureSupported: number;
+}
+
+/** What the start-up needs. */
+export interface StartContext {
+  readonly config: NodeConfig;
+  readonly telemetry: Telemetry;
+  readonly hooks: NodeHooks;
+  readonly clientTls: Tls | null;
+  readonly peerTls: Tls | null;
+  readonly addresses: PeerAddresses;
+}
+
+/** Reads the certificates and keys. Throws if a file cannot be used. */
+export function startContext(config: NodeConfig, probe: Telemetry, hooks: NodeHooks): StartContext {
+  const anyServer = config.peerTlsAnyServer;
+  const clientTls = config.clientTls && new Tls(config.clientTls, { probe, label: 'clients' });
+  const peerTls = config.peerTls && new Tls(config.peerTls, { probe, anyServer, label: 'peers' });
+  const addresses = new PeerAddresses(SYSTEM_CLOCK);
+  return { config, telemetry: probe, hooks, clientTls, peerTls, addresses };
+}

@@ -1,0 +1,169 @@
+/** The data directory during start-up. Except in a dry run, it is locked before it is read. */
+import * as fs from 'node:fs';
+import * as path from 'node:path';
+import { encodeUtf8 } from '@conclave/base';
+import {
+  type DataFacts,
+  FORCE_RECORD,
+  type OpenedMember,
+  type StartupDisk,
+  openMember,
+} from '@conclave/member';
+import { readDirectory } from '@conclave/migration';
+import { SYSTEM_SCHEDULER } from '@conclave/process';
+import {
+  MemberDirectory,
+  MixedDirectory,
+  NODE_FS,
+  checkDataDirectory,
+  lockHolder,
+  moveMemberAside,
+  readMemberLayout,
+  syncDirectorySync,
+} from '@conclave/storage';
+import type { StartContext } from '../start-context.js';
+import { restoreMember } from './backups.js';
+import { convertEtcdData, inspectEtcdData } from './etcd-data.js';
+import { type MixedInspection, inspectMixed } from './mixed-directory.js';
+import { asPromise, settle } from './settle.js';
+
+export class DataDirectory implements StartupDisk {
+  readonly #context: StartContext;
+  readonly #isDryRun: boolean;
+  readonly #path: string;
+  #home: MemberDirectory | null = null;
+  #mixed: MixedInspection | null = null;
+
+  constructor(context: StartContext, isDryRun: boolean) {
+    this.#context = context;
+    this.#isDryRun = isDryRun;
+    this.#path = path.resolve(context.config.dataDir);
+  }
+
+  get home(): MemberDirectory {
+    if (this.#home === null) throw new Error('the data directory is not locked');
+    return this.#home;
+  }
+
+  readonly joinRecord: StartupDisk['joinRecord'] = {
+    read: () => this.#readFile('join'),
+    write: (bytes) => this.home.joinFile.write(bytes),
+  };
+
+  readonly forceRecord: StartupDisk['forceRecord'] = {
+    read: () => this.#readFile(FORCE_RECORD)?.toString() ?? null,
+    write: (text) => {
+      if (text !== null) return this.home.files.replaceSync(FORCE_RECORD, encodeUtf8(text));
+      fs.rmSync(this.#inMember(FORCE_RECORD), { force: true });
+      syncDirectorySync(NODE_FS, this.#inMember(''));
+    },
+  };
+
+  readonly inspect: StartupDisk['inspect'] = (done) => settle(this.#inspect(), done);
+  readonly read: StartupDisk['read'] = (done) =>
+    settle(readDirectory(this.#path, this.#scratch), done);
+  readonly open: StartupDisk['open'] = (bootstrap, done) => settle(this.#open(bootstrap), done);
+  readonly unmix: StartupDisk['unmix'] = (done) =>
+    settle(this.#mixed?.recover(this.home, timestamp()) ?? Promise.resolve(), done);
+  readonly moveAside: StartupDisk['moveAside'] = (cause, done) =>
+    settle(this.#moveAside(cause), done);
+
+  readonly convert: StartupDisk['convert'] = (done) =>
+    settle(convertEtcdData(this.#context.config, this.#context.telemetry), done);
+
+  readonly restore: StartupDisk['restore'] = (identity, known, point, done) =>
+    settle(
+      this.#load().then((home) =>
+        restoreMember(this.#context, point, home, { ...identity, members: known }),
+      ),
+      done,
+    );
+
+  async unlock(): Promise<void> {
+    await this.#home?.close();
+    this.#home = null;
+  }
+
+  /** The file system of the temporary directory may be read-only. The next start removes this one. */
+  get #scratch(): string | undefined {
+    return this.#isDryRun ? undefined : this.#inMember('checkpoint-1');
+  }
+
+  #inMember(name: string): string {
+    return path.join(this.#path, 'member', name);
+  }
+
+  #readFile(name: string): Buffer | null {
+    return fs.existsSync(this.#inMember(name)) ? fs.readFileSync(this.#inMember(name)) : null;
+  }
+
+  async #lock(): Promise<void> {
+    const { walDir, memory } = this.#context.config;
+    this.#home = await MemberDirectory.lock(this.#path, walDir, {
+      memoryBytes: memory.engineBytes,
+    });
+  }
+
+  async #inspect(): Promise<DataFacts> {
+    const { config } = this.#context;
+    const etcd = await inspectEtcdData(config);
+    if (etcd !== null) return etcd;
+    if (this.#isDryRun) checkDataDirectory(this.#path);
+    else await this.#lock();
+    const layout = readMemberLayout(this.#path, config.walDir && path.resolve(config.walDir));
+    if (layout === null) return { type: 'empty' };
+    const isInUse = this.#isDryRun && lockHolder(this.#inMember('')) !== null;
+    this.#mixed = isInUse
+      ? null
+      : await inspectMixed(new MixedDirectory(this.#path, layout), this.#scratch);
+    return {
+      type: 'member',
+      identity: layout.identity,
+      mixed: this.#mixed?.facts ?? null,
+      isInUse,
+    };
+  }
+
+  async #load(): Promise<MemberDirectory> {
+    const { home } = this;
+    home.load();
+    for (const warning of home.warnings.splice(0)) this.#context.telemetry.log('warn', warning);
+    return home;
+  }
+
+  async #open(bootstrap: Parameters<StartupDisk['open']>[0]): Promise<OpenedMember> {
+    const { config, telemetry: probe, hooks } = this.#context;
+    const options = {
+      logSegmentBytes: config.logSegmentBytes,
+      store: {
+        compactionBatchRows: config.compactionBatchLimit,
+        cacheBytesMax: config.memory.storeCacheBytes,
+        spareBytes: config.memory.spareBytes,
+        responseBytesMax: config.memory.responseBytes,
+      },
+      featureSupported: hooks.featureSupported,
+      ...(config.auth.token.type === 'simple' ? { tokenTtlMs: config.auth.token.ttlMs } : {}),
+      skipEntry: config.skipEntry,
+    };
+    const home = await this.#load();
+    const ports = { probe, scheduler: SYSTEM_SCHEDULER, fatal: hooks.fatal };
+    return asPromise((done) =>
+      openMember(home, bootstrap, options, ports, (failure, member) =>
+        done(member ?? (failure as Error)),
+      ),
+    );
+  }
+
+  async #moveAside(cause: string): Promise<void> {
+    await this.unlock();
+    this.#context.telemetry.log('warn', 'moved the unusable data aside', {
+      path: await moveMemberAside(this.#path, `${cause}-${timestamp()}`),
+      advice: 'the member never deletes this directory; delete it when you no longer need it',
+    });
+    await this.#lock();
+  }
+}
+
+function timestamp(): string {
+  return new Date().toISOString().replace(/[-:.]/g, '');
+}

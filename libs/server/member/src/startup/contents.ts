@@ -1,0 +1,49 @@
+/** Summarizes a member's state and log. Damage to one of them does not hide what the other holds. */
+import type { Index, Term } from '@conclave/base';
+import { type StateSummary, changesSummary, epochIdAt, epochOf } from '@conclave/statemachine';
+import type { Entry, HistoryPosition } from '@conclave/wire';
+import type { DataSummary } from '../recovery-status.js';
+
+export interface Contents extends Pick<
+  DataSummary,
+  'lastIndex' | 'lastTerm' | 'epochs' | 'members'
+> {
+  /** The last entry that is known to be committed. */
+  readonly committed: HistoryPosition;
+  /** Why the member cannot run on this data, or null. */
+  readonly damage: string | null;
+}
+
+/** Visits the entries in write order, so an index can repeat, and stops at the first error. */
+export type LogScan = (visit: (entry: Entry) => void) => {
+  readonly commit: Index;
+  /** The highest term that the member has seen. */
+  readonly term: Term;
+  readonly damage: string | null;
+};
+
+/** `state` is the reason if the state cannot be read. */
+export function readContents(state: StateSummary | string, scan: LogScan): Contents {
+  const known = typeof state === 'string' ? null : state;
+  let { index: lastIndex, term: lastTerm } = known ?? { index: 0, term: 0 };
+  const applied = lastIndex;
+  let hasGap = false;
+  const changes: Entry[] = [];
+  const log = scan((entry) => {
+    hasGap ||= entry.index > lastIndex + 1;
+    while ((changes.at(-1)?.index ?? 0) >= entry.index) changes.pop();
+    if (entry.index <= applied) return void ([lastIndex, lastTerm] = [applied, known?.term ?? 0]);
+    if (changesSummary(entry)) changes.push({ ...entry, data: Uint8Array.from(entry.data) });
+    [lastIndex, lastTerm] = [entry.index, entry.term];
+  });
+  const logged = changes.flatMap((entry) => epochOf(entry) ?? []);
+  const epochs = hasGap ? logged : [...(known?.epochs ?? []), ...logged];
+  for (const entry of hasGap ? [] : changes) known?.follow(entry);
+  const index = Math.max(applied, log.commit);
+  // Entries that cannot be read continue the last epoch only if no later leader has been elected.
+  const id = index <= lastIndex || log.term === lastTerm ? epochIdAt(epochs, index) : null;
+  const committed = { index, term: 0, id: hasGap && id === 0 ? null : id };
+  const gap = hasGap ? 'the WAL does not continue the state' : null;
+  const damage = typeof state === 'string' ? state : (log.damage ?? gap);
+  return { lastIndex, lastTerm, epochs, members: known?.members ?? [], committed, damage };
+}

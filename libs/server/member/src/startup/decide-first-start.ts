@@ -1,0 +1,169 @@
+/**
+ * Decides how a member without data and without `--auto-join` starts. As in etcd, such members start
+ * independently of each other, so a peer that is not running cannot block the bootstrap.
+ */
+import { hexId } from '@conclave/base';
+import { featureTooLow } from '@conclave/statemachine';
+import { sharesUrl } from '../join/join-rule.js';
+import type { KnownPeer } from '../peers/known-peers.js';
+import {
+  type BackupFacts,
+  type StartFacts,
+  type StartFlags,
+  isProblem,
+  isUnknown,
+  reportsOf,
+} from './facts.js';
+import { type Decision, type NewMember, type Plan, observe, refuse } from './plan.js';
+import type { BootstrapDecision } from '../join/messages.js';
+
+export function decideFirstStart(facts: StartFacts): Decision {
+  const { flags, configured, peers, backups } = facts;
+  if (configured === undefined) return observe('configured');
+  if (isUnknown(configured)) return refuse(configured.unknown);
+  const { members: known, clusterId, isComplete } = configured;
+  if (flags.onlyJoins) return decideJoin(facts, known);
+  if (!isComplete) {
+    return {
+      type: 'wait',
+      activity: 'waiting for discovery',
+      reason: 'some members have not registered',
+    };
+  }
+  const self = known.find(({ name }) => name === flags.name);
+  if (self === undefined) return refuse(`couldn't find local name "${flags.name}"`);
+  // The members could not agree on a point.
+  if (flags.restore !== null && known.length > 1) {
+    return refuse(
+      '--restore-from requires --auto-join if the cluster has several members; alternatively, ' +
+        'create each data directory with `conclavectl backup restore`',
+    );
+  }
+  if (peers === undefined) return observe('peers');
+  const existing = findExistingCluster(facts, self, known, clusterId);
+  if (existing !== null) return refuse(existing);
+  if (backups === undefined) return observe('backups');
+  if (isUnknown(backups)) {
+    return { type: 'wait', activity: 'waiting for the backup store', reason: backups.unknown };
+  }
+  const point = chooseSource(flags, backups);
+  if (isProblem(point)) return refuse(point.problem);
+  return newCluster(flags, { clusterId, memberId: self.id, known }, point, null);
+}
+
+/** Without this check, two empty members could elect a leader before the third rejects them. */
+function findExistingCluster(
+  { flags, peers = [] }: StartFacts,
+  self: KnownPeer,
+  known: readonly KnownPeer[],
+  ownClusterId: bigint,
+): string | null {
+  for (const { url, clusterId, members, feature = 0 } of reportsOf(peers)) {
+    const previous = members.find(({ peerURLs }) => sharesUrl(peerURLs, self.peerURLs));
+    // IDs are derived from the token. A token that the peer's cluster does not use requests a new one.
+    const hasSameToken =
+      clusterId === ownClusterId || members.some(({ id }) => known.some((one) => one.id === id));
+    if (previous?.hasStarted && (hasSameToken || flags.tokenKind === 'default')) {
+      return (
+        `member ${hexId(previous.id)} has a wiped data directory; remove the member and add it again: ` +
+        `this member may have lost votes and log entries. The peer at ${url} reports that it has run ` +
+        'before. If its volume is missing, mount it and restart the member instead. To create a new ' +
+        'cluster at these addresses, set a new --initial-cluster-token'
+      );
+    }
+    // Only a restored cluster has a feature number before all its members have started.
+    if (previous?.id === self.id && clusterId === ownClusterId && feature > 0) {
+      return (
+        `the member at ${url} was restored from a backup, but ${flags.dataDir} is empty. Restore the ` +
+        'same backup on this host, or set --data-dir to the restored directory'
+      );
+    }
+  }
+  return null;
+}
+
+/**
+ * Returns the point from which a new cluster starts, null if it starts empty, or why it must not start
+ * (ADR 21). An archive at `--backup-url` shows that the cluster has existed.
+ */
+export function chooseSource(
+  { backupUrl, restore }: StartFlags,
+  { isBackupUsed, point }: BackupFacts,
+): BackupFacts['point'] {
+  if (isBackupUsed && restore?.isBackupUrl !== true) {
+    const problem =
+      `--backup-url ${backupUrl} holds the backup of an existing cluster. If this member's volume ` +
+      'is missing, mount it and restart the member. If the data of all members is lost, set ' +
+      '--restore-from to the same URL. To create a different cluster, set --backup-url to an unused location';
+    return { problem };
+  }
+  // With one URL in both flags, one configuration serves both the first start and a recovery.
+  if (restore === null || point !== null || (restore.isBackupUrl && !restore.hasTarget))
+    return point;
+  return {
+    problem: `there is no backup at ${restore.url}; correct --restore-from, or omit it to start an empty cluster`,
+  };
+}
+
+export function newCluster(
+  { restore }: StartFlags,
+  member: NewMember,
+  restorePoint: string | null,
+  decision: BootstrapDecision | null,
+): Plan {
+  const reason = 'no member has data, and no cluster was found';
+  const plan = { ...member, restorePoint, decision, reason };
+  if (restorePoint !== null)
+    return { ...plan, type: 'restore', reason: `${reason}; restoring ${restorePoint}` };
+  const message = 'there is no backup to restore; starting an empty cluster';
+  const advice = 'if the cluster has existed, stop the members and correct --restore-from';
+  return { ...plan, type: 'bootstrap', warnings: restore === null ? [] : [{ message, advice }] };
+}
+
+/** MemberAdd has already created this member's entry. The messages begin as etcd's do. */
+function decideJoin(
+  { flags, peers, listedId }: StartFacts,
+  listed: readonly KnownPeer[],
+): Decision {
+  const cannotFetch = 'cannot fetch cluster info from peer urls';
+  if (listed.every(({ name }) => name === flags.name)) {
+    return refuse(
+      `${cannotFetch}: --initial-cluster lists no other member; list every member shown by \`conclavectl member list\``,
+    );
+  }
+  if (peers === undefined) return observe('peers');
+  const cluster = runningCluster(peers);
+  if (cluster === undefined) {
+    const errors = peers.map(
+      ({ url, report }) =>
+        `${url}: ${isUnknown(report) ? report.unknown : 'it is waiting to start'}`,
+    );
+    return refuse(`${cannotFetch}: ${errors.join('; ')}`);
+  }
+  const { clusterId, members, feature = 0 } = cluster;
+  if (feature > flags.feature) return refuse(featureTooLow(feature, flags.feature));
+  if (members.length !== listed.length) {
+    return refuse(
+      'error validating peerURLs from the other members: member count is unequal ' +
+        `(--initial-cluster lists ${listed.length}, the cluster has ${members.length}): add this ` +
+        'member with `conclavectl member add`, then use the --initial-cluster value that it prints',
+    );
+  }
+  if (listedId === undefined) return observe('listedId');
+  if (listedId === null) {
+    return refuse(
+      `no member of the cluster has the peer URLs ${[...flags.advertisePeerURLs].sort().join()}; ` +
+        '--initial-advertise-peer-urls must match the URLs given to `conclavectl member add`',
+    );
+  }
+  const reason = `cluster ${hexId(clusterId)} lists this member as ${hexId(listedId)}`;
+  return { type: 'join', clusterId, memberId: listedId, known: members, reason };
+}
+
+/** Returns the report of a running member. One that has a leader has the current member list. */
+export function runningCluster(
+  peers: NonNullable<StartFacts['peers']>,
+): ReturnType<typeof reportsOf>[number] | undefined {
+  const running = reportsOf(peers).filter(({ feature }) => feature !== undefined);
+  return running.find(({ hasLeader }) => hasLeader) ?? running[0];
+}

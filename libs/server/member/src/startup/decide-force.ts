@@ -1,0 +1,157 @@
+/**
+ * Decides whether `--force-new-cluster` acts (ADR 24).
+ *
+ * Invariants: the flag acts at most once while it stays set, and not if the running members can form
+ * a quorum. Its outcome is recorded in the data directory before the member runs, so no member can
+ * join in between. A start without the flag deletes the record.
+ */
+import { sharesUrl } from '../join/join-rule.js';
+import type { Contents } from './contents.js';
+import { type StartFacts, isProblem, isUnknown, reportsOf } from './facts.js';
+import type { MemberIdentity } from './initial-log.js';
+import { type Decision, type Plan, type Warning, observe, refuse, warn } from './plan.js';
+
+/** The name of the record. Operators delete this file, so it must not change. */
+export const FORCE_RECORD = 'force-new-cluster';
+/** Members that are restarted together, with the flag in a shared unit file, find each other in this time. */
+export const FORCE_WAIT_MS = 2_000;
+
+export const COPY_ADVICE =
+  'To run a copy as a separate cluster, start it with --force-new-cluster, another --name and other ' +
+  "peer URLs, and without the original's --backup-url and discovery token";
+
+const SPENT = 'refusing --force-new-cluster, which has already taken effect';
+
+type Reports = ReturnType<typeof reportsOf>;
+
+/** Returns null if the flag has yet to act. A different `--unsafe-skip-entry` is a new request. */
+export function forceOutcome({ flags, forceRecord }: StartFacts): 'done' | 'refused' | null {
+  if (forceRecord === null) return null;
+  const [outcome, skipped = ''] = forceRecord.trim().split(' ');
+  if (flags.skipEntry !== '' && flags.skipEntry !== skipped) return null;
+  return outcome === 'done' ? 'done' : 'refused';
+}
+
+/** Returns null unless the flags describe a copy that shares nothing with the original cluster. */
+export function decideCopy(
+  { flags, backups }: StartFacts,
+  { memberId }: MemberIdentity,
+  { members }: Contents,
+): Decision | null {
+  const name = members.find(({ id }) => id === memberId)?.name ?? '';
+  const isListed = members.some(({ peerURLs }) => sharesUrl(peerURLs, flags.advertisePeerURLs));
+  const isRenamed = name !== '' && name !== flags.name;
+  if (!flags.force || !isRenamed || isListed || flags.tokenKind === 'discovery') return null;
+  if (backups === undefined) return observe('backups');
+  if (isUnknown(backups) || backups.isBackupUsed || isProblem(backups.point)) return null;
+  const message = `starting a separate cluster from a copy of member ${name}`;
+  const advice = 'it has the same cluster ID, so do not list both in one gateway or client';
+  return { type: 'copy', reason: message, warnings: [{ message, advice }] };
+}
+
+export function decideForce(facts: StartFacts, self: MemberIdentity, contents: Contents): Decision {
+  const outcome = forceOutcome(facts);
+  if (outcome === 'refused') return refusal(facts, 'an earlier start with this flag was refused');
+  if (facts.peers === undefined) return observe('peers');
+  const running = reportsOf(facts.peers).filter(
+    ({ clusterId, memberId }) => clusterId === self.clusterId && memberId !== self.memberId,
+  );
+  if (outcome === 'done') return decideSpent(facts, self, contents, running);
+  const isSettled = contents.members.length <= 1 || running.some(({ hasLeader }) => hasLeader);
+  if (!isSettled && facts.listenedMs < FORCE_WAIT_MS) {
+    const reason = 'checking that the other members are not running';
+    return { type: 'wait', activity: 'waiting to force a new cluster', reason };
+  }
+  const obstacle = findObstacle(self, contents, running);
+  if (obstacle !== null) return refusal(facts, obstacle);
+  if (facts.backupEnd === undefined) return observe('backupEnd');
+  const reason =
+    'no quorum is reachable, so this member removes all others, and continues from index ' +
+    `${contents.lastIndex}`;
+  return warn({ type: 'force', reason }, ...checkBackup(facts, self, contents));
+}
+
+function findObstacle(self: MemberIdentity, own: Contents, running: Reports): string | null {
+  const urlsOf = (reports: Reports): string =>
+    reports
+      .map(({ url }) => url)
+      .sort()
+      .join(', ');
+  const forcing = running.filter(({ isForcing }) => isForcing);
+  if (forcing.length > 0) {
+    return `the members at ${urlsOf(forcing)} have the flag too, as if from a shared configuration`;
+  }
+  if (hasQuorum(self, running)) {
+    return `the cluster can form a quorum with the members that run at ${urlsOf(running)}`;
+  }
+  const newer = running.filter(({ commitIndex = 0 }) => commitIndex > own.lastIndex);
+  if (newer.length === 0) return null;
+  return `the members at ${urlsOf(newer)} have writes that this one lacks (run \`conclavectl doctor\`)`;
+}
+
+/** This member counts as running, because a start without the flag would complete the quorum. */
+function hasQuorum({ memberId }: MemberIdentity, running: Reports): boolean {
+  const urls = running.map(({ url }) => url);
+  return running.some(({ members, hasLeader }) => {
+    const voters = members.filter(({ isLearner }) => !isLearner);
+    const up = voters.filter(({ id, peerURLs }) => id === memberId || sharesUrl(peerURLs, urls));
+    return hasLeader === true || 2 * up.length > voters.length;
+  });
+}
+
+/**
+ * A flag that was left in the configuration looks exactly like a second loss of quorum, so only the
+ * operator can decide. The return of the other members settles it too.
+ */
+function decideSpent(
+  facts: StartFacts,
+  self: MemberIdentity,
+  { members }: Contents,
+  running: Reports,
+): Plan {
+  const isAlone = members.every(({ id, isLearner }) => isLearner || id === self.memberId);
+  if (isAlone || hasQuorum(self, running))
+    return { type: 'continue', reason: 'the cluster has a quorum' };
+  const reason =
+    'the flag has already taken effect on this data, and no quorum is reachable. If the other members ' +
+    `are lost, delete ${recordPath(facts)}, and this member forces a new cluster. Otherwise, start them and remove the flag`;
+  return { type: 'wait', activity: SPENT, reason, needsOperator: true };
+}
+
+/** For a member that starts with the flag, but is not forced. */
+export function spentWarning(facts: StartFacts): Warning {
+  const advice = `remove the flag; to recover from another loss of quorum, delete ${recordPath(facts)}`;
+  return { message: SPENT, advice };
+}
+
+function checkBackup(
+  { flags, backupEnd: end }: StartFacts,
+  { clusterId }: MemberIdentity,
+  { lastIndex }: Contents,
+): Warning[] {
+  const advice = `compare the two with \`conclavectl doctor --from ${flags.backupUrl}\``;
+  if (isUnknown(end)) {
+    return [
+      { message: `the backup may have later writes, but is unreadable: ${end.unknown}`, advice },
+    ];
+  }
+  if (end?.clusterId !== clusterId || end.index <= lastIndex) return [];
+  return [
+    {
+      message: `the backup has ${end.index - lastIndex} log entries that this member lacks, up to revision ${end.revision}`,
+      advice: `to keep those writes, restore ${flags.backupUrl} instead of forcing this member; they remain in the backup`,
+    },
+  ];
+}
+
+function refusal(facts: StartFacts, reason: string): Plan {
+  return refuse(
+    `refusing --force-new-cluster: ${reason}; start this member without the flag. To discard the ` +
+      `other members and their writes anyway, stop them, delete ${recordPath(facts)} and start again`,
+    'has-quorum',
+  );
+}
+
+function recordPath({ flags }: StartFacts): string {
+  return `${flags.dataDir}/member/${FORCE_RECORD}`;
+}

@@ -1,0 +1,160 @@
+/**
+ * The facts from which a member decides how it starts (ADR 25). They are plain data. A fact that was
+ * requested but could not be established is `Unknown`, which never means "empty".
+ */
+import type { Index } from '@conclave/base';
+import type { JoinRecord, UnusableData } from '../join/join-record.js';
+import type { ContactReply } from '../join/messages.js';
+import type { KnownPeer } from '../peers/known-peers.js';
+import type { RemoteCluster } from '../peers/peers.js';
+import type { Contents } from './contents.js';
+import type { BootstrapFlags, MemberIdentity } from './initial-log.js';
+
+export interface Unknown {
+  readonly unknown: string;
+}
+
+export const NO_RESPONSE: Unknown = { unknown: 'the backup store has not responded yet' };
+
+export interface StartFlags extends BootstrapFlags {
+  /** For messages. */
+  readonly dataDir: string;
+  /** True for `--initial-cluster-state existing`. */
+  readonly onlyJoins: boolean;
+  readonly tokenKind: 'default' | 'custom' | 'discovery';
+  readonly autoJoin: { readonly token: string; readonly rejoinsAfterRemoval: boolean } | null;
+  readonly force: boolean;
+  /** The value of `--unsafe-skip-entry`, or empty. */
+  readonly skipEntry: string;
+  /** Empty without `--backup-url`. */
+  readonly backupUrl: string;
+  readonly restore: {
+    readonly url: string;
+    readonly isBackupUrl: boolean;
+    /** Whether a revision or a time is requested. */
+    readonly hasTarget: boolean;
+    /** The other restore flags and their values, in a fixed order. Empty for the latest point. */
+    readonly options: string;
+  } | null;
+  /** The highest feature number that this build supports. */
+  readonly feature: number;
+}
+
+/** A directory over which an older copy of itself was written. */
+export interface MixedData {
+  readonly evidence: string;
+  /** Why some versions of the state cannot be used. */
+  readonly problems: readonly string[];
+  /** The latest point from which the member can continue, if there is one. */
+  readonly point: {
+    readonly contents: Contents;
+    /** Whether entries or votes from after the copy are missing. */
+    readonly loss: 'none' | 'unknown' | 'certain';
+    readonly hasPeers: boolean;
+  } | null;
+}
+
+export type DataFacts =
+  | { readonly type: 'empty' }
+  /** It is locked, not mounted, or of a newer release. This shows nothing about its contents. */
+  | { readonly type: 'unavailable'; readonly message: string; readonly code?: string | undefined }
+  /** `refusal` is null if `etcdutl snapshot restore` created the directory. */
+  | { readonly type: 'etcd'; readonly refusal: string | null }
+  | { readonly type: 'unusable'; readonly problem: UnusableData }
+  | {
+      readonly type: 'member';
+      readonly identity: MemberIdentity;
+      readonly mixed: MixedData | null;
+      /** Only in a dry run, which then shows what a restart of the running member would do. */
+      readonly isInUse?: boolean;
+    };
+
+/** The members from the flags or from discovery. */
+export interface ConfiguredMembers<T = Omit<KnownPeer, 'id'>> {
+  readonly members: readonly T[];
+  /** False if `members` serves only to find a cluster, and must not become a new one. */
+  readonly isComplete: boolean;
+  /** Defaults to `flags`. SRV records have no member names. */
+  readonly source?: 'flags' | 'dns' | 'token';
+  /** The cluster that has published `members` to the discovery token, if any. */
+  readonly publishedId?: bigint | null;
+}
+
+/** What a process with data reports on its peer port. Earlier releases omit the optional fields. */
+export interface PeerReport extends RemoteCluster {
+  /** Absent while the process waits to start. */
+  readonly feature?: number;
+  readonly memberId?: bigint;
+  readonly commitIndex?: Index;
+  /** It is about to apply `--force-new-cluster`. */
+  readonly isForcing?: boolean;
+}
+
+export interface PeerReply {
+  readonly url: string;
+  readonly report: PeerReport | Unknown;
+}
+
+export interface BackupFacts {
+  /** Whether a cluster has uploaded to `--backup-url`. */
+  readonly isBackupUsed: boolean;
+  /** The point that the restore flags select, null if there is none, or why a backup is unusable. */
+  readonly point: string | { readonly problem: string } | null;
+}
+
+/** The facts that take time to establish. `decideStart` requests each one when it needs it. */
+export interface Observations {
+  readonly contents: Contents;
+  /** What can still be read of unusable data. */
+  readonly remains: Contents | Unknown;
+  /** The processes at this member's own peer URLs, before it listens there. */
+  readonly twins: readonly PeerReply[];
+  /** The processes at the URLs of the other members. */
+  readonly peers: readonly PeerReply[];
+  /** With the IDs that a new cluster would have. */
+  readonly configured: (ConfiguredMembers<KnownPeer> & { readonly clusterId: bigint }) | Unknown;
+  /** The ID of the listed member whose peer URLs resolve to this member's, or null. */
+  readonly listedId: bigint | null;
+  /** The replies to a round of status requests, which only `--auto-join` sends. */
+  readonly contacts: readonly ContactReply[];
+  /** The replies to a second round, which precedes a bootstrap. */
+  readonly confirmation: readonly ContactReply[];
+  readonly backups: BackupFacts | Unknown;
+  /** The latest point at `--backup-url`, or null if there is none. */
+  readonly backupEnd:
+    | { readonly clusterId: bigint; readonly index: Index; readonly revision: number }
+    | Unknown
+    | null;
+}
+
+export interface StartFacts extends Partial<Observations> {
+  readonly flags: StartFlags;
+  /** The members of `--initial-cluster`, with the IDs that they had in a new cluster. */
+  readonly listed: readonly KnownPeer[];
+  readonly data: DataFacts;
+  /** Without data, or with unusable data, it has the incarnation that new data will have. */
+  readonly joinRecord: JoinRecord | null;
+  /** The text of the file `force-new-cluster`, or null. */
+  readonly forceRecord: string | null;
+  /** How long this process has listened for peers since it knew the configured members. */
+  readonly listenedMs: number;
+  /** The clusters that the configuration names. A member joins no other. */
+  readonly namedClusters: readonly bigint[];
+  /** The URLs of members of a running cluster that the configuration omits. */
+  readonly survivors: readonly (readonly string[])[];
+  /** Whether this process has already requested its admission. */
+  readonly hasApplied: boolean;
+}
+
+export function isUnknown(fact: unknown): fact is Unknown {
+  return typeof fact === 'object' && fact !== null && 'unknown' in fact;
+}
+
+export function isProblem(point: BackupFacts['point']): point is { readonly problem: string } {
+  return typeof point === 'object' && point !== null;
+}
+
+/** Returns the reports of the processes that responded. */
+export function reportsOf(replies: readonly PeerReply[]): (PeerReport & { url: string })[] {
+  return replies.flatMap(({ url, report }) => (isUnknown(report) ? [] : { ...report, url }));
+}

@@ -1,0 +1,296 @@
+/** Establishes the facts that `decideStart` requests. It changes nothing, apart from opening the data. */
+import { type StateSummary, readStateSummary } from '@conclave/statemachine';
+import { Contacts } from '../join/contacts.js';
+import { type JoinRecord, readJoinRecord } from '../join/join-record.js';
+import { type ContactReply, STATUS_TIMEOUT_MS } from '../join/messages.js';
+import { type Contents, readContents } from './contents.js';
+import { runningCluster } from './decide-first-start.js';
+import { FORCE_WAIT_MS } from './decide-force.js';
+import {
+  type BackupFacts,
+  type ConfiguredMembers,
+  type DataFacts,
+  NO_RESPONSE,
+  type Observations,
+  type PeerReply,
+  type StartFacts,
+  type StartFlags,
+  type Unknown,
+  isUnknown,
+  reportsOf,
+} from './facts.js';
+import { resolveInitialMembers } from './initial-log.js';
+import type { OpenedMember } from './open-member.js';
+import { type Done, type StartupPorts, dataProblemOf } from './ports.js';
+import { type Steps, attempt, parallel, perform } from './steps.js';
+
+/** Limits the requests that a waiting member sends to the backup store. */
+const BACKUP_REPEAT_MS = 5_000;
+const PEER_TIMEOUT_MS = 5_000;
+/** Every restart has this query, so a host that drops packets must not delay it for long. */
+const TWIN_TIMEOUT_MS = 500;
+/** Far more than a cluster has. */
+const QUERIES_MAX = 100;
+const READ_BYTES_MAX = 4 * 1024 * 1024;
+
+type Known = { -readonly [K in keyof Observations]?: Observations[K] };
+
+export class Observer {
+  readonly contacts: Contacts;
+  data: DataFacts = { type: 'empty' };
+  joinRecord: JoinRecord | null = null;
+  /** The data, if establishing `contents` has opened it. */
+  opened: OpenedMember | null = null;
+  hasApplied = false;
+  /** How often this member has responded to the coordinator's last round. */
+  confirmations = 0;
+  /** The last value of every fact, for the responses to peers. */
+  readonly latest: Known = {};
+  readonly #flags: StartFlags;
+  readonly #ports: StartupPorts;
+  readonly #isDryRun: boolean;
+  /** The facts of the current round. */
+  #known: Known = {};
+  #forceRecord: string | null = null;
+  #isListening = false;
+  #listeningMs = Number.POSITIVE_INFINITY;
+  #backupsDueMs = 0;
+  readonly #recentPeers = new Map<string, { readonly reply: PeerReply; readonly atMs: number }>();
+
+  constructor(flags: StartFlags, ports: StartupPorts, isDryRun: boolean) {
+    this.contacts = new Contacts({ name: flags.name, peerURLs: flags.advertisePeerURLs });
+    this.#flags = flags;
+    this.#ports = ports;
+    this.#isDryRun = isDryRun;
+  }
+
+  get facts(): StartFacts {
+    const { data, joinRecord, hasApplied, contacts } = this;
+    return {
+      ...this.#known,
+      flags: this.#flags,
+      listed: resolveInitialMembers(this.#flags, this.#ports.deriveMemberId),
+      data,
+      joinRecord,
+      hasApplied,
+      forceRecord: this.#forceRecord,
+      listenedMs: this.#isDryRun ? Number.POSITIVE_INFINITY : this.#nowMs - this.#listeningMs,
+      namedClusters: contacts.named,
+      survivors: contacts.survivors,
+    };
+  }
+
+  *inspect(): Steps<void> {
+    const data = yield* attempt<DataFacts>((done) => this.#ports.disk.inspect(done));
+    this.data = data instanceof Error ? dataProblemOf(data) : data;
+    this.joinRecord = this.#hasRecords ? readJoinRecord(this.#ports.disk.joinRecord) : null;
+  }
+
+  /** Discards the facts that can change while this process waits. */
+  beginRound(): void {
+    const { contents, remains, twins } = this.#known;
+    this.#known = {
+      ...(contents && { contents }),
+      ...(remains && { remains }),
+      ...(twins && { twins }),
+    };
+    this.#forceRecord = this.#hasRecords ? this.#ports.disk.forceRecord.read() : null;
+  }
+
+  *listen(): Steps<void> {
+    if (this.#isListening || this.#isDryRun) return;
+    this.#isListening = true;
+    yield* perform((done) => this.#ports.listen(done));
+    this.#listeningMs = this.#nowMs;
+  }
+
+  *observe(fact: keyof Observations): Steps<void> {
+    const value = yield* this.#establish(fact);
+    if (value === undefined) return;
+    Object.assign(this.#known, { [fact]: value });
+    Object.assign(this.latest, { [fact]: value });
+  }
+
+  get #hasRecords(): boolean {
+    return this.data.type !== 'unavailable' && this.data.type !== 'etcd';
+  }
+
+  get #nowMs(): number {
+    return this.#ports.clock.monotonicMs();
+  }
+
+  /** Returns undefined if another fact has changed instead. */
+  *#establish(fact: keyof Observations): Steps<Observations[keyof Observations] | undefined> {
+    const ports = this.#ports;
+    switch (fact) {
+      case 'contents':
+        return yield* this.#readContents();
+      case 'remains':
+        return yield* orUnknown<Contents>((done) => ports.disk.read(done));
+      case 'twins':
+        return yield* this.#query(this.#urls(true), TWIN_TIMEOUT_MS);
+      case 'peers':
+        return yield* this.#queryPeers();
+      case 'configured':
+        return yield* this.#resolve();
+      case 'listedId': {
+        const members = runningCluster(this.#known.peers ?? [])?.members ?? [];
+        return (
+          (yield* perform<{ id: bigint } | undefined>((done) => ports.findSelf(members, done)))
+            ?.id ?? null
+        );
+      }
+      case 'contacts':
+        return yield* this.#queryContacts(false);
+      case 'confirmation':
+        this.#known.backups = this.latest.backups = yield* orUnknown<BackupFacts>((done) =>
+          ports.readBackups(done),
+        );
+        return yield* this.#queryContacts(!this.#isDryRun);
+      case 'backups':
+        return yield* this.#readBackups();
+      case 'backupEnd':
+        return yield* orUnknown<Observations['backupEnd']>((done) => ports.readBackupEnd(done));
+    }
+  }
+
+  /** The data is opened only once, because loading a large state takes time. */
+  *#readContents(): Steps<Contents | undefined> {
+    const { disk } = this.#ports;
+    const result = this.#isDryRun
+      ? yield* attempt<Contents>((done) => disk.read(done))
+      : yield* attempt<OpenedMember>((done) => disk.open(null, done));
+    if (result instanceof Error) return void (this.data = dataProblemOf(result));
+    if (!('log' in result)) return result;
+    const { engine, log, machine } = result;
+    const state = yield* attempt<StateSummary>((done) =>
+      readStateSummary(engine, (failure, summary) =>
+        done(summary ?? new Error(`cannot load the state: ${failure}`)),
+      ),
+    );
+    if (state instanceof Error) {
+      yield* perform((done) => log.close(() => engine.close(() => done(null))));
+      return void (this.data = dataProblemOf(state));
+    }
+    this.opened = result;
+    return readContents(state, (visit) => {
+      for (let next = machine.appliedIndex + 1; next <= log.lastIndex;) {
+        const entries = log.readSync(next, log.lastIndex + 1, READ_BYTES_MAX);
+        entries.forEach(visit);
+        next += entries.length;
+      }
+      return { ...log.hardState, damage: null };
+    });
+  }
+
+  /** Returns the recorded peer URLs of this member, or those of the others. */
+  #urls(own: boolean): string[] {
+    const { data } = this;
+    if (data.type !== 'member') return [];
+    const { members = [] } = data.mixed?.point?.contents ?? this.#known.contents ?? {};
+    const selected = members.filter(({ id }) => (id === data.identity.memberId) === own);
+    return selected.flatMap(({ peerURLs }) => peerURLs);
+  }
+
+  #query(urls: readonly string[], timeoutMs: number): Steps<PeerReply[]> {
+    return parallel(urls, (url, done) =>
+      this.#ports.queryPeer(url, timeoutMs, (report) =>
+        done({ url, report: unknownIfError(report) }),
+      ),
+    );
+  }
+
+  /**
+   * A member with data listens first, so that two of them cannot miss each other. It also queries the
+   * members that its peers list, and counts a peer that has only just exited.
+   */
+  *#queryPeers(): Steps<PeerReply[]> {
+    const { data } = this;
+    const { configured } = this.#known;
+    const { name, initialCluster, advertisePeerURLs } = this.#flags;
+    const listed = configured && !isUnknown(configured) ? configured.members : initialCluster;
+    let urls = listed.flatMap((member) => (member.name === name ? [] : member.peerURLs));
+    if (data.type !== 'member') return yield* this.#query(urls, PEER_TIMEOUT_MS);
+    yield* this.listen();
+    const queried = new Set(advertisePeerURLs);
+    const startMs = this.#nowMs;
+    for (urls = [...this.#urls(false), ...urls]; urls.length > 0 && queried.size < QUERIES_MAX;) {
+      const added = [...new Set(urls)].filter((url) => !queried.has(url));
+      for (const url of added) queried.add(url);
+      const reports = reportsOf(yield* this.#query(added, PEER_TIMEOUT_MS));
+      const own = reports.filter(({ clusterId }) => clusterId === data.identity.clusterId);
+      for (const report of own) {
+        this.#recentPeers.set(report.url, {
+          reply: { url: report.url, report },
+          atMs: this.#nowMs,
+        });
+      }
+      urls = own.flatMap(({ members }) => members.flatMap(({ peerURLs }) => peerURLs));
+    }
+    const recent = [...this.#recentPeers.values()].filter(
+      ({ atMs }) => atMs >= startMs - 2 * FORCE_WAIT_MS,
+    );
+    return recent.map(({ reply }) => reply);
+  }
+
+  /** After a failure to resolve, the previous contacts still serve to find a cluster. */
+  *#resolve(): Steps<Observations['configured']> {
+    const ports = this.#ports;
+    if (this.#flags.autoJoin !== null) yield* this.listen();
+    const found = yield* orUnknown<ConfiguredMembers>((done) => ports.resolve(done));
+    const before = this.latest.configured;
+    if (before === undefined || isUnknown(before) || !before.isComplete)
+      this.#listeningMs = this.#nowMs;
+    if (isUnknown(found)) return found;
+    const members = resolveInitialMembers({ initialCluster: found.members }, ports.deriveMemberId);
+    const clusterId = ports.deriveClusterId(members.map(({ id }) => id));
+    this.contacts.configure(found, clusterId);
+    return { ...found, members, clusterId };
+  }
+
+  /** Repeats a round whose replies may be older than a decision that this member has confirmed since. */
+  *#queryContacts(confirms: boolean): Steps<ContactReply[] | undefined> {
+    const { autoJoin, advertisePeerURLs } = this.#flags;
+    const request = {
+      type: 'status',
+      token: autoJoin?.token ?? '',
+      peerURLs: advertisePeerURLs,
+      confirms,
+    } as const;
+    const { confirmations } = this;
+    const replies = yield* parallel<readonly string[], ContactReply>(
+      this.contacts.all,
+      (peerURLs, done) =>
+        this.#ports.transport.send(peerURLs, request, STATUS_TIMEOUT_MS, (reply) =>
+          done({ peerURLs, reply }),
+        ),
+    );
+    if (confirms) return replies;
+    if (confirmations !== this.confirmations) return undefined;
+    this.contacts.update(replies);
+    return replies;
+  }
+
+  /** With `--auto-join`, an unresponsive store must not keep the member from finding a running cluster. */
+  *#readBackups(): Steps<Observations['backups']> {
+    const read = (done: Done<BackupFacts>): void => this.#ports.readBackups(done);
+    if (this.#flags.autoJoin === null || this.#isDryRun || this.#flags.force)
+      return yield* orUnknown(read);
+    if (this.#nowMs >= this.#backupsDueMs) {
+      this.#backupsDueMs = Number.POSITIVE_INFINITY;
+      read((result) => {
+        this.latest.backups = unknownIfError(result);
+        this.#backupsDueMs = this.#nowMs + BACKUP_REPEAT_MS;
+      });
+    }
+    return this.latest.backups ?? NO_RESPONSE;
+  }
+}
+
+function unknownIfError<T>(result: T | Error): T | Unknown {
+  return result instanceof Error ? { unknown: result.message } : result;
+}
+
+function* orUnknown<T>(start: (done: Done<T>) => void): Steps<T | Unknown> {
+  return unknownIfError(yield* attempt(start));
+}

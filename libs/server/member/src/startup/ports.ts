@@ -1,0 +1,76 @@
+/** What `Startup` needs from its host. The node app implements this with files and sockets. */
+import type { Clock, Probe } from '@conclave/base';
+import { type JoinStore, type UnusableData, damageOf } from '../join/join-record.js';
+import type { JoinTransport } from '../join/messages.js';
+import type { KnownPeer } from '../peers/known-peers.js';
+import type { Contents } from './contents.js';
+import type {
+  BackupFacts,
+  ConfiguredMembers,
+  DataFacts,
+  Observations,
+  PeerReport,
+} from './facts.js';
+import type { DeriveMemberId, InitialLog, MemberIdentity } from './initial-log.js';
+import type { OpenedMember } from './open-member.js';
+
+export type Done<T> = (result: T | Error) => void;
+
+export interface StartupDisk {
+  /** Reads which files exist, and changes nothing. */
+  inspect(done: Done<DataFacts>): void;
+  /** Reads the state and the log without opening them for writing. */
+  read(done: Done<Contents>): void;
+  readonly joinRecord: JoinStore;
+  /** The file `force-new-cluster`. It is lost, copied and moved together with the member's data. */
+  readonly forceRecord: { read(): string | null; write(text: string | null): void };
+  /** Creates the data, or opens it if `bootstrap` is null. */
+  open(
+    bootstrap: { readonly identity: MemberIdentity; readonly initialLog: InitialLog } | null,
+    done: Done<OpenedMember>,
+  ): void;
+  /** Creates the data from a backup. A failure or a crash leaves no member. */
+  restore(
+    identity: MemberIdentity,
+    known: readonly KnownPeer[],
+    point: string,
+    done: Done<void>,
+  ): void;
+  /** Converts the files of `etcdutl snapshot restore`. */
+  convert(done: Done<void>): void;
+  /** Switches a mixed directory to the point that `inspect` reported, and preserves all its files. */
+  unmix(done: Done<void>): void;
+  /** Preserves the data elsewhere, and leaves the directory empty. */
+  moveAside(cause: UnusableData['cause'], done: Done<void>): void;
+}
+
+export interface StartupPorts {
+  readonly clock: Clock;
+  readonly probe: Probe;
+  later(task: () => void, ms: number): void;
+  readonly disk: StartupDisk;
+  /** Serves `Startup.status` and `Startup.handle` on the peer port. Called at most once. */
+  listen(done: Done<void>): void;
+  readonly transport: JoinTransport;
+  queryPeer(url: string, timeoutMs: number, done: Done<PeerReport>): void;
+  /** Returns the members from the flags or from discovery. */
+  resolve(done: Done<ConfiguredMembers>): void;
+  /** Returns the member whose peer URLs lead to the same addresses as this member's. */
+  findSelf(members: readonly KnownPeer[], done: Done<KnownPeer | undefined>): void;
+  readBackups(done: Done<BackupFacts>): void;
+  /** Calls `done` within a bounded time. */
+  readBackupEnd(done: Done<Observations['backupEnd']>): void;
+  /** Returns a random 64-bit number other than 0. */
+  newIncarnation(): bigint;
+  readonly deriveMemberId: DeriveMemberId;
+  deriveClusterId(memberIds: readonly bigint[]): bigint;
+}
+
+/** Classifies an error from reading or opening the data directory. */
+export function dataProblemOf(error: Error & { readonly code?: unknown }): DataFacts {
+  const problem = damageOf(error);
+  const code = typeof error.code === 'string' ? error.code : undefined;
+  return problem
+    ? { type: 'unusable', problem }
+    : { type: 'unavailable', message: error.message, code };
+}

@@ -1,0 +1,335 @@
+/**
+ * Starts a member: it observes what `decideStart` requests, and executes the plan. The node app and
+ * the simulators all run this loop.
+ *
+ * Invariants: an incarnation is durable before it is reported, and a bootstrap decision before it is
+ * reported or executed. Unusable data stays in place until the leader has added the replacement.
+ * After a crash at any step, the next start decides again.
+ */
+import { ConclaveError, hexId } from '@conclave/base';
+import {
+  type JoinRecord,
+  type UnusableData,
+  markUnusable,
+  newJoinRecord,
+  writeJoinRecord,
+} from '../join/join-record.js';
+import {
+  CHANGE_TIMEOUT_MS,
+  type JoinReply,
+  type JoinRequest,
+  type JoinResponse,
+  checkToken,
+  describeReply,
+  wait,
+} from '../join/messages.js';
+import { WaitLog } from '../join/wait-log.js';
+import type { KnownPeer } from '../peers/known-peers.js';
+import type { RecoveryStatus } from '../recovery-status.js';
+import { decideStart, problemOf } from './decide.js';
+import { consent, flagsDigest, storedDecision } from './decide-auto-join.js';
+import { forceOutcome } from './decide-force.js';
+import { type StartFlags, isUnknown } from './facts.js';
+import { JOINING_LOG, newClusterLog } from './initial-log.js';
+import { moveMember } from './move-member.js';
+import { Observer } from './observer.js';
+import type { OpenedMember } from './open-member.js';
+import { type Admission, type NewMember, type Plan, refuse, waitToJoin } from './plan.js';
+import type { Done, StartupPorts } from './ports.js';
+import { becomeSoleVoter } from './sole-voter.js';
+import { StepFailure, type Steps, perform, runSteps } from './steps.js';
+
+const RETRY_MS = 300;
+/** Without `--auto-join`, a new member waits only for the backup store. */
+const STORE_RETRY_MS = 2_000;
+
+export interface StartedMember {
+  readonly opened: OpenedMember;
+  readonly plan: Plan;
+  /** The members that are known before the log is applied. Empty after a restart. */
+  readonly known: readonly KnownPeer[];
+}
+
+export class Startup {
+  readonly #flags: StartFlags;
+  readonly #ports: StartupPorts;
+  readonly #observer: Observer;
+  readonly #isDryRun: boolean;
+  readonly #waitLog: WaitLog;
+  #plan: Plan | null = null;
+  #isJoining = false;
+  #isCreating = false;
+  /** The role of the predecessor, which the cluster forgets when it removes that member. */
+  #role = { staysLearner: false, isSuccessor: false };
+
+  /** With `isDryRun`, only `plan` may be called. */
+  constructor(flags: StartFlags, ports: StartupPorts, isDryRun = false) {
+    this.#flags = flags;
+    this.#ports = ports;
+    this.#isDryRun = isDryRun;
+    this.#observer = new Observer(flags, ports, isDryRun);
+    this.#waitLog = new WaitLog(ports.clock, ports.probe);
+  }
+
+  /** The members from the flags or from discovery. */
+  get configured(): StartFlags['initialCluster'] {
+    const { configured } = this.#observer.latest;
+    return configured && !isUnknown(configured) ? configured.members : this.#flags.initialCluster;
+  }
+
+  /** What this process reports to its peers and to `conclavectl doctor` while it waits. */
+  get status(): RecoveryStatus {
+    const { facts } = this.#observer;
+    const { flags, data, forceRecord } = facts;
+    const start = { name: flags.name, plan: this.#plan?.type, reason: this.#plan?.reason };
+    const contents =
+      data.type === 'member' ? (data.mixed?.point?.contents ?? facts.contents) : null;
+    if (data.type !== 'member' || !contents || this.#isJoining) {
+      return { type: 'waiting', ...start, hasData: data.type !== 'empty' };
+    }
+    const { committed, damage: _damage, ...summary } = contents;
+    const { clusterId, memberId } = data.identity;
+    const force = { hasForceRecord: forceRecord !== null, isForcing: forceOutcome(facts) === null };
+    const ids = { clusterId, memberId, dataDir: flags.dataDir, commitIndex: committed.index };
+    return { type: 'member', ...start, ...summary, ...force, ...ids, hasLeader: false };
+  }
+
+  /** Responds to a request of automatic joining. */
+  handle(request: JoinRequest, respond: (response: JoinResponse) => void): void {
+    const observer = this.#observer;
+    const rejection = checkToken(request, this.#flags.autoJoin?.token ?? '');
+    if (rejection !== null) return respond(rejection);
+    if (request.type === 'announce') {
+      observer.contacts.learn(request.peerURLs);
+      return respond({ type: 'ok' });
+    }
+    if (request.type !== 'status') return respond(wait('it is not the leader'));
+    const decision = observer.data.type === 'empty' ? observer.joinRecord?.decision : null;
+    if (decision) return respond({ type: 'bootstrapping', decision });
+    if (request.confirms) observer.confirmations++;
+    if (this.#isCreating) return respond(wait(`"${this.#flags.name}" is joining a cluster`));
+    const own = consent({ ...observer.facts, ...observer.latest }, problemOf(observer.facts));
+    respond(typeof own === 'string' ? wait(own) : own);
+  }
+
+  /** Returns the plan for the current facts. */
+  plan(done: Done<Plan>): void {
+    runSteps(this.#decideFirst(null), done);
+  }
+
+  /**
+   * Opens or creates the data, and waits for as long as the plan requires. `abandoned` is set if the
+   * previous member in this process has stopped using its data.
+   */
+  start(abandoned: UnusableData | null, done: Done<StartedMember>): void {
+    runSteps(this.#run(abandoned), (result) => {
+      const { opened } = this.#observer;
+      if (opened === null || !(result instanceof Error)) done(result);
+      else opened.log.close(() => opened.engine.close(() => done(result)));
+    });
+  }
+
+  *#run(abandoned: UnusableData | null): Steps<StartedMember> {
+    for (let plan = yield* this.#decideFirst(abandoned); ;) {
+      const next = yield* this.#execute(plan);
+      if (next !== null && 'opened' in next) return next;
+      plan = next ?? (yield* this.#decide());
+    }
+  }
+
+  *#decideFirst(abandoned: UnusableData | null): Steps<Plan> {
+    const observer = this.#observer;
+    yield* observer.inspect();
+    if (abandoned !== null && observer.data.type === 'member') {
+      observer.data = { type: 'unusable', problem: abandoned };
+    }
+    const { joinRecord, facts } = observer;
+    if (observer.data.type === 'empty' && joinRecord?.decision && storedDecision(facts) === null) {
+      this.#record(newJoinRecord(joinRecord.incarnation));
+    }
+    return yield* this.#decide();
+  }
+
+  *#decide(): Steps<Plan> {
+    const observer = this.#observer;
+    for (observer.beginRound(); ;) {
+      const decision = decideStart(observer.facts);
+      if (decision.type !== 'observe') return decision;
+      if (decision.fact === 'configured' && this.#flags.autoJoin !== null) this.#prepareToJoin();
+      yield* observer.observe(decision.fact);
+      // A directory that was rolled back to a copy without data has an incarnation that has voted.
+      const own = observer.joinRecord?.incarnation ?? 0n;
+      const hasRun = ({ reply }: { reply: JoinReply }): boolean =>
+        reply.type === 'member' && reply.incarnations.includes(own);
+      if (observer.facts.contacts?.some(hasRun)) this.#renewIncarnation();
+    }
+  }
+
+  #prepareToJoin(): void {
+    if (this.#isJoining) return;
+    this.#isJoining = true;
+    const problem = problemOf(this.#observer.facts);
+    if (problem !== null || this.#incarnation === 0n) this.#renewIncarnation();
+    if (problem === null || this.#isDryRun) return;
+    const { probe } = this.#ports;
+    if (problem.cause === 'removed') {
+      return probe.log('warn', 'this member was removed; checking whether it may rejoin');
+    }
+    probe.log('warn', 'this member cannot use its data', {
+      cause: problem.cause,
+      error: problem.message,
+      advice: 'the data stays in place unless the cluster admits a replacement for this member',
+    });
+  }
+
+  /** Returns the member, the plan to execute instead, or null to decide again. */
+  *#execute(plan: Plan): Steps<StartedMember | Plan | null> {
+    const { disk, probe } = this.#ports;
+    this.#plan = plan;
+    if (plan.type !== 'wait' && plan.type !== 'refuse' && !('leader' in plan)) this.#announce(plan);
+    switch (plan.type) {
+      case 'refuse':
+        if (plan.code === 'has-quorum') this.#recordForce('refused');
+        throw new StepFailure(
+          plan.code ? new ConclaveError(plan.code, plan.reason) : new Error(plan.reason),
+        );
+      case 'wait': {
+        yield* this.#observer.listen();
+        this.#waitLog.report(plan.activity, plan.reason, plan.needsOperator);
+        const isSlow = this.#flags.autoJoin === null && !this.#flags.force;
+        yield* perform((done) =>
+          this.#ports.later(() => done(null), isSlow ? STORE_RETRY_MS : RETRY_MS),
+        );
+        return null;
+      }
+      case 'convert':
+        yield* perform((done) => disk.convert(done));
+        return yield* this.#decideFirst(null);
+      case 'continue':
+      case 'force':
+      case 'copy':
+        return { opened: yield* this.#reopen(plan.type), plan, known: [] };
+      case 'bootstrap':
+      case 'restore': {
+        const { decision, restorePoint } = plan;
+        if (decision !== null) {
+          const digest = flagsDigest(this.#flags);
+          this.#record({ ...newJoinRecord(this.#incarnation), decision, flagsDigest: digest });
+          probe.log('info', 'bootstrapping a new cluster', identityFields(plan));
+        }
+        return yield* this.#create(plan, plan, restorePoint);
+      }
+      case 'join':
+      case 'replace':
+        return yield* 'leader' in plan ? this.#apply(plan) : this.#create(plan, plan, null);
+    }
+  }
+
+  #announce({ type, reason, warnings = [] }: Plan): void {
+    const { probe } = this.#ports;
+    probe.log('info', 'chose a start-up plan', { plan: type, reason });
+    for (const { message, advice } of warnings) probe.log('warn', message, { advice });
+  }
+
+  *#reopen(type: 'continue' | 'force' | 'copy'): Steps<OpenedMember> {
+    const observer = this.#observer;
+    const { disk, probe } = this.#ports;
+    // Only a mixed directory is still closed.
+    if (observer.opened === null) yield* perform((done) => disk.unmix(done));
+    const opened = (observer.opened ??= yield* perform<OpenedMember>((done) =>
+      disk.open(null, done),
+    ));
+    if (type !== 'continue') {
+      yield* perform((done) => becomeSoleVoter(opened, probe, done));
+      if (type === 'copy')
+        yield* perform((done) => moveMember(opened, this.#flags.advertisePeerURLs, done));
+      this.#recordForce('done');
+    } else if (!this.#flags.force && observer.facts.forceRecord !== null)
+      disk.forceRecord.write(null);
+    if (observer.joinRecord?.unusable) markUnusable(disk.joinRecord, null);
+    return opened;
+  }
+
+  *#create(plan: Plan, member: NewMember, restorePoint: string | null): Steps<StartedMember> {
+    const { disk } = this.#ports;
+    const { clusterId, memberId, known } = member;
+    const incarnation = this.#flags.autoJoin ? this.#incarnation : this.#ports.newIncarnation();
+    const identity = { clusterId, memberId, incarnation };
+    const initialLog = plan.type === 'bootstrap' ? newClusterLog(known) : JOINING_LOG;
+    this.#isCreating = true;
+    if (restorePoint !== null)
+      yield* perform((done) => disk.restore(identity, known, restorePoint, done));
+    const bootstrap = restorePoint === null ? { identity, initialLog } : null;
+    const opened = yield* perform<OpenedMember>((done) => disk.open(bootstrap, done));
+    // A member that has replaced its data must not treat a leftover flag as new.
+    if (this.#flags.force) this.#recordForce('done');
+    return { opened, plan, known };
+  }
+
+  /** Every request is idempotent, and is repeated until the leader has added this member. */
+  *#apply(plan: Plan & Admission): Steps<StartedMember | Plan> {
+    const { disk, probe, transport } = this.#ports;
+    const { name, feature, autoJoin, advertisePeerURLs: peerURLs } = this.#flags;
+    const { leader, predecessor, replaced } = plan;
+    const { clusterId, members: known } = leader;
+    if (predecessor !== null)
+      this.#role = { staysLearner: predecessor.isPermanentLearner, isSuccessor: true };
+    const { staysLearner, isSuccessor } = this.#role;
+    const own = {
+      memberId: this.#incarnation,
+      name,
+      feature,
+      staysLearner,
+      committed: replaced?.committed,
+    };
+    const request = {
+      type: 'add',
+      token: autoJoin?.token ?? '',
+      peerURLs,
+      clusterId,
+      ...own,
+    } as const;
+    const urls = known.find(({ id }) => id === leader.memberId)?.peerURLs ?? [];
+    this.#observer.hasApplied = true;
+    const reply = yield* perform<JoinReply>((done) =>
+      transport.send(urls, request, CHANGE_TIMEOUT_MS, done),
+    );
+    if (reply.type === 'rejected') return refuse(`cannot join: ${reply.reason}`);
+    if (reply.type === 'id-used') this.#renewIncarnation();
+    if (reply.type !== 'added')
+      return waitToJoin(`leader ${hexId(leader.memberId)}: ${describeReply(reply)}`);
+    this.#announce(plan);
+    this.#isCreating = true;
+    if (replaced !== null) yield* perform((done) => disk.moveAside(replaced.cause, done));
+    this.#observer.data = { type: 'empty' };
+    this.#record({ ...newJoinRecord(this.#incarnation), promotes: reply.promotes, isSuccessor });
+    const member = { clusterId, memberId: reply.memberId, known };
+    probe.log('info', 'joining the cluster as a learner', identityFields(member));
+    return yield* this.#create(plan, member, null);
+  }
+
+  get #incarnation(): bigint {
+    return this.#observer.joinRecord?.incarnation ?? 0n;
+  }
+
+  /** With unusable data, the new incarnation exists only in memory until the data is moved aside. */
+  #renewIncarnation(): void {
+    const unusable =
+      this.#observer.data.type === 'empty' ? null : this.#observer.joinRecord?.unusable;
+    this.#record({ ...newJoinRecord(this.#ports.newIncarnation()), unusable: unusable ?? null });
+  }
+
+  #record(record: JoinRecord): void {
+    this.#observer.joinRecord = record;
+    if (this.#observer.data.type === 'empty' && !this.#isDryRun)
+      writeJoinRecord(this.#ports.disk.joinRecord, record);
+  }
+
+  #recordForce(outcome: 'done' | 'refused'): void {
+    this.#ports.disk.forceRecord.write(`${`${outcome} ${this.#flags.skipEntry}`.trim()}\n`);
+  }
+}
+
+function identityFields({ clusterId, memberId }: NewMember): Record<string, string> {
+  return { 'cluster-id': hexId(clusterId), 'local-member-id': hexId(memberId) };
+}
