@@ -18,7 +18,7 @@ import { httpGet } from './inspect-member.js';
 
 /** Far more than a cluster has. */
 const URLS_MAX = 200;
-const REASON_LENGTH_MAX = 500;
+const REASON_LENGTH_MAX = 2_000;
 
 export interface CopySources {
   readonly connection: ConnectionSettings;
@@ -152,14 +152,19 @@ class MemberScan {
 
   #add(status: RecoveryStatus): void {
     const label = escapeText(status.name);
+    const reason =
+      status.reason && `reason: ${escapeText(status.reason.slice(0, REASON_LENGTH_MAX))}`;
     if (status.type === 'waiting') {
       const data = status.hasData
         ? 'data; keep that data, and compare it with --data-dir'
         : 'no data';
-      this.waiting.add(`${label} is waiting to join, and has ${data}; its log gives the reason`);
+      this.waiting.add(
+        `${label} is waiting to join, and has ${data}; ${reason ?? 'its log gives the reason'}`,
+      );
       if (status.hasData) this.unreadable.add(label);
       return;
     }
+    if (reason) this.waiting.add(`${label} has not started yet; ${reason}`);
     // A member can respond on two ports, and its peer port withholds nothing.
     const at = this.running.findIndex(
       ({ clusterId, memberId, epochs }) =>

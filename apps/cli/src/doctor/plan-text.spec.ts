@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type MemberCopy, type RecoveryPlan, planRecovery } from '@conclave/diagnostics';
+import { type Copy, type MemberCopy, type RecoveryPlan, planRecovery } from '@conclave/diagnostics';
+import { type StartFacts, type StartFlags, decideStart } from '@conclave/member';
+import { START_FLAGS } from '@conclave/testkit';
 import { defaultPeerUrl } from './find-copies.js';
 import { describeStep } from './plan-text.js';
 
@@ -53,6 +55,65 @@ test('a name or directory that a member reports cannot add a command', () => {
   const commands = commandsOf({ ...copy, members, dataDir: '/a b;c' });
   expect(commands.join()).not.toContain('\n');
   expect(commands).toContainEqual(expect.stringContaining("rm -f '/a b;c'/member/"));
+});
+
+const LISTED = copyOf(1).members;
+
+/** Returns the plan of a member whose data is missing, if no other member has data or a leader. */
+function planWithoutData(name: string, flags: Partial<StartFlags>): string {
+  const own = LISTED.find((one) => one.name === name)?.peerURLs ?? [];
+  const contacts = LISTED.filter((one) => one.name !== name).map(({ id, peerURLs }) => {
+    const ids = { clusterId: 7n, memberId: id, incarnation: id };
+    return { peerURLs, reply: { type: 'empty', ...ids, restores: false } as const };
+  });
+  const initialCluster = LISTED.map((one) => ({ name: one.name, peerURLs: one.peerURLs }));
+  const facts: StartFacts = {
+    flags: { ...START_FLAGS, name, advertisePeerURLs: own, initialCluster, ...flags },
+    listed: LISTED,
+    data: { type: 'empty' },
+    joinRecord: null,
+    forceRecord: null,
+    listenedMs: 60_000,
+    namedClusters: [7n],
+    survivors: [],
+    hasApplied: false,
+    configured: { members: LISTED, isComplete: true, clusterId: 7n },
+    peers: [],
+    contacts,
+    confirmation: contacts,
+    backups: { isBackupUsed: false, point: null },
+  };
+  return decideStart(facts).type;
+}
+
+describe.each([null, { token: '', rejoinsAfterRemoval: false }])('with autoJoin %j', (autoJoin) => {
+  test('no start that doctor advises can create a cluster, although the usual flags would', () => {
+    expect(planWithoutData('n1', { autoJoin })).toBe('bootstrap');
+    const point = { clusterId: 7n, lastIndex: 12, lastTerm: 2, commitIndex: 12, revision: 5 };
+    const source = { url: 's3://b/p', keyFile: null, timeline: 1, time: '' };
+    const backup: Copy = { type: 'archive', label: 'the backup', ...point, ...source };
+    const epochs = (id: number) => [{ index: 1, term: 2, id }];
+    const fork = [
+      { ...copyOf(2), hasLeader: true, epochs: epochs(1) },
+      { ...copyOf(1), epochs: epochs(2) },
+    ];
+    const plans = [[copyOf(1)], [copyOf(2), backup], fork].flatMap((copies) => {
+      const survey = { copies, uncompared: [], unreadable: [], notes: [] };
+      const { choices } = planRecovery(survey, false, false) as RecoveryPlan;
+      const commands = choices.flatMap(({ steps }) =>
+        steps.flatMap((step) => describeStep(step).commands),
+      );
+      return commands
+        .filter((line) => line.startsWith('conclave-node'))
+        .map((line) => {
+          const onlyJoins = line.includes('--initial-cluster-state existing');
+          const force = line.includes('--force-new-cluster');
+          return planWithoutData(line.slice(-2), { autoJoin, onlyJoins, force });
+        });
+    });
+    expect(plans.length).toBeGreaterThan(15);
+    expect(plans.filter((type) => type !== 'refuse' && type !== 'wait')).toEqual([]);
+  });
 });
 
 test('a peer URL is derived only from the default client port', () => {

@@ -169,7 +169,7 @@ test('without a quorum, compares a restarted member, a data directory and the ba
       url,
     ]);
     return (
-      /m2 is waiting to join, and has no data/.test(result.stdout) &&
+      /m2 is waiting to join, and has no data; reason: .*without a quorum/.test(result.stdout) &&
       /no-quorum/.test(result.stdout)
     );
   });

@@ -128,7 +128,8 @@ function outageChoices(situation: Situation, notes: string[]): RecoveryChoice[] 
   }
   if (voters.length > 0 && hasQuorumWithout(situation, stopped)) {
     notes.push(
-      'a majority is running, so no recovery is needed; check the logs, and the network between the peer URLs',
+      'a majority is running, so it should elect a leader; check the network between the peer URLs. If the logs show ' +
+        'that members reject each other, stop all of them, and run doctor again with each --data-dir',
     );
     return [];
   }

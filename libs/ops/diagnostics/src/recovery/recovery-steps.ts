@@ -24,7 +24,7 @@ export type RecoveryStep =
   | { readonly type: 'save-log'; readonly member: StepTarget; readonly fromIndex: Index }
   | { readonly type: 'copy-data'; readonly member: StepTarget }
   /** Deletes the record of an earlier forced start, and starts with `--force-new-cluster`. */
-  | { readonly type: 'force'; readonly member: StepTarget; readonly discardsBackup: boolean }
+  | { readonly type: 'force'; readonly member: StepTarget }
   /** Restarts the member without `--force-new-cluster`. */
   | { readonly type: 'remove-flag'; readonly member: StepTarget }
   | { readonly type: 'move-aside'; readonly members: readonly StepTarget[] }
@@ -91,9 +91,6 @@ export function forceSteps(copy: MemberCopy, situation: Situation): RecoveryStep
     // A permanent learner would occupy the place that a joining voter needs.
     .toSorted((a, b) => Number(a.isLearner) - Number(b.isLearner))
     .map((one) => targetOf(one, situation));
-  const discardsBackup = copies.some(
-    (other) => other.type === 'archive' && retainedIndex(copy, other) < other.lastIndex,
-  );
   const joins = others.map((one, i): RecoveryStep => {
     const initialCluster = [member, ...others.slice(0, i + 1)];
     return { type: 'join', member: one, via: member, replaces: false, initialCluster };
@@ -101,7 +98,7 @@ export function forceSteps(copy: MemberCopy, situation: Situation): RecoveryStep
   const steps: RecoveryStep[] = [
     { type: 'stop-all' },
     { type: 'copy-data', member },
-    { type: 'force', member, discardsBackup },
+    { type: 'force', member },
     { type: 'remove-flag', member },
   ];
   if (serving !== undefined)
