@@ -1,5 +1,5 @@
 /** What the members of one intended cluster share: their flags, discovery token and archive. */
-import type { BootstrapFlags, ConfiguredMembers } from '@conclave/member';
+import type { BootstrapFlags, ConfiguredMembers, StartFlags } from '@conclave/member';
 import type { Replica } from '@conclave/replica';
 import type { SimObjectStore } from '../archive/object-store.js';
 import { memberOfURL } from '../processes/member-settings.js';
@@ -43,7 +43,10 @@ export class Deployment {
     ids.reduce((sum, id) => sum + id ** 3n, 0n);
 
   /** Returns the members that a new member contacts, and registers it if the token has room. */
-  resolve({ name, advertisePeerURLs: peerURLs }: BootstrapFlags): ConfiguredMembers {
+  resolve(flags: BootstrapFlags & Partial<StartFlags>): ConfiguredMembers {
+    const { name, advertisePeerURLs: peerURLs, initialCluster, onlyJoins } = flags;
+    if (onlyJoins && this.bootstrap !== 'discovery')
+      return { members: initialCluster, isComplete: true };
     if (this.bootstrap !== 'discovery') return { members: this.initialCluster, isComplete: true };
     if (this.published !== null) return { ...this.published, isComplete: true, source: 'token' };
     const size = this.initialCluster.length;

@@ -69,7 +69,8 @@ export class Server {
   readonly deployment: Deployment;
   readonly context: ServerContext;
   readonly handler: CallHandler = { open: (call) => (this.member?.api ?? NOT_READY).open(call) };
-  flags: BootstrapFlags;
+  /** The optional flags override those of the deployment. */
+  flags: BootstrapFlags & Partial<StartFlags>;
   forceNewCluster = false;
   id = 0n;
   member: Member | null = null;
@@ -191,6 +192,12 @@ export class Server {
     });
   }
 
+  /** Runs `conclavectl backup restore` on a machine that is held. The host is up until it ends. */
+  restoreOffline(data: NewData, known: readonly KnownPeer[]): void {
+    this.host.start();
+    this.#restore(data, known, () => this.#kill(false));
+  }
+
   #kill(power: boolean): void {
     if (!this.host.isUp) return;
     this.#node = this.node;
@@ -220,7 +227,6 @@ export class Server {
     const { bootstrap, token, archive, restores } = this.deployment;
     return {
       ...START_FLAGS,
-      ...this.flags,
       tokenKind: bootstrap === 'discovery' ? 'discovery' : 'default',
       autoJoin: bootstrap === 'static' ? null : { token, rejoinsAfterRemoval: false },
       force: this.forceNewCluster,
@@ -228,6 +234,7 @@ export class Server {
       restore: restores
         ? { url: 'memory', isBackupUrl: true, hasTarget: false, options: '' }
         : null,
+      ...this.flags,
     };
   }
 
@@ -374,7 +381,7 @@ export class Server {
       archiveStore: deployment.archive?.connect(host),
       sha256: checksum,
       newBackupId: () => this.#random.uint64().toString(16).padStart(16, '0'),
-      newMemberId: deployment.memberIdOf,
+      newMemberId: () => this.#random.uint64() | 1n,
       requestHashes: (_revision, done) => done([]),
       autoJoin: deployment.bootstrap === 'static' ? undefined : autoJoin,
       fatal: (message, cause) => this.#exit(message, cause),
