@@ -25,6 +25,7 @@ const SIMULATIONS = [
   'level-2',
   'auto-join',
   'accidents',
+  'recoveries',
   'crash-points',
   'regressions',
   'fuzz',

@@ -37,6 +37,7 @@ export interface Outcome {
 export interface Simulator {
   readonly SOMETIMES: readonly string[];
   readonly SOMETIMES_WITH_AUTO_JOIN: readonly string[];
+  readonly SOMETIMES_WITH_RECOVERIES: readonly string[];
   drawScenario(seed: number, options: object): Scenario;
   runScenario(scenario: Scenario, options?: object): Outcome;
   shrinkScenario(scenario: Scenario): { scenario: Scenario; outcome: Outcome; runs: number };

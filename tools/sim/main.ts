@@ -12,6 +12,7 @@ const FLAGS = {
   level: [1, '1 simulates Raft and the log, and 2 simulates whole clusters'],
   autoJoin: [false, 'Draw level 2 scenarios in which the members have --auto-join'],
   accidents: [false, 'Draw scenarios with accidents to disks, addresses, flags and backups'],
+  recoveries: [false, 'Draw accident scenarios in which an operator follows advice, with one slip'],
   mutant: ['', 'Apply the mutant with this ID from tools/sim/mutants'],
   realLogPercent: [null, 'Share of the level 1 scenarios that use the real log'],
   durationMs: [null, 'Longest virtual duration of a scenario'],
@@ -42,13 +43,14 @@ async function main(flags: Values): Promise<void> {
     // Use the same options as `sim:mutants`, so that its seeds can be reproduced.
     ...(mutant !== undefined && { durationMsMax: 10_000, ...mutant.draw }),
     ...(flags.autoJoin && { autoJoin: true }),
+    ...(flags.recoveries && { recoveries: true }),
     ...(flags.realLogPercent !== null && { realLogShare: flags.realLogPercent / 100 }),
     ...(flags.durationMs !== null && { durationMsMax: flags.durationMs }),
   };
   const script = path.basename(flags.script);
   let level = mutant?.level ?? String(flags.level);
   if (drawOptions.autoJoin ?? script.startsWith('l2-')) level = '2';
-  if (flags.accidents || script.startsWith('accidents-')) level = 'accidents';
+  if (flags.accidents || flags.recoveries || script.startsWith('accidents-')) level = 'accidents';
   using bundle = await bundleSimulator(level, mutant);
   const simulator = require(bundle.file) as Simulator;
   const values = { ...flags, level: Number(level), accidents: level === 'accidents' };
@@ -122,7 +124,19 @@ async function runRange(
   if (values.coverage) {
     for (const name of seen) console.log(`${String(coverage.get(name)).padStart(12)} ${name}`);
   }
-  const goals = drawOptions.autoJoin ? simulator.SOMETIMES_WITH_AUTO_JOIN : simulator.SOMETIMES;
+  if (values.accidents) {
+    const share = (name: string): string =>
+      `${((100 * (coverage.get(name) ?? 0)) / seeds).toFixed(1)}%`;
+    const ends = seen.filter((name) => name.startsWith('end: '));
+    console.log(
+      `runs end with: ${ends.map((name) => `${share(name)} ${name.slice(5)}`).join(', ')}`,
+    );
+    console.log(
+      `excused by the checker: ${share('end: lacks writes (cannot know)')} of runs lose a write that no member can know of`,
+    );
+  }
+  let goals = drawOptions.autoJoin ? simulator.SOMETIMES_WITH_AUTO_JOIN : simulator.SOMETIMES;
+  if (values.recoveries) goals = simulator.SOMETIMES_WITH_RECOVERIES;
   const never = goals.filter((name) => !seen.some((event) => event.startsWith(name)));
   if (never.length > 0) console.log(`never seen: ${never.join(', ')}`);
   return worst;

@@ -98,6 +98,15 @@ export const ACCIDENTS: Mutant[] = [
     find: 'listenedMs < ANNOUNCEMENT_WAIT_MS',
     replace: 'false',
   },
+  {
+    id: '270',
+    what: 'doctor recommends the oldest copy',
+    limit: 200,
+    draw: { recoveries: true },
+    file: 'libs/ops/diagnostics/src/recovery/recovery-plan.ts',
+    find: 'unknown.length === 0 ? completeCopy(copies) : undefined',
+    replace: 'copies.at(-1)',
+  },
 ];
 
 /** These need rare timing, which directed tests and regression scripts have. */

@@ -30,6 +30,14 @@ export interface Accident {
   readonly salt: number;
 }
 
+export interface Recovery {
+  /** With `none`, the operator repairs what the accidents have left. */
+  readonly disaster: 'none' | 'member-loss' | 'quorum-loss' | 'total-loss' | 'fork';
+  /** What happens to one step of the procedure. `partial` does it on only some hosts. */
+  readonly slip: 'none' | 'skip' | 'repeat' | 'interrupt' | 'partial';
+  readonly salt: number;
+}
+
 export interface AccidentScenario {
   readonly seed: number;
   readonly members: number;
@@ -46,6 +54,8 @@ export interface AccidentScenario {
   /** `--replace-dead-after`. Absent or 0: only a member of the same name is replaced. */
   readonly replaceDeadMs?: number;
   readonly faults: readonly Accident[];
+  /** These follow the accidents, one after the other. */
+  readonly recoveries?: readonly Recovery[];
 }
 
 export interface AccidentDrawOptions {
@@ -56,7 +66,7 @@ export interface AccidentDrawOptions {
 /** By then, the cluster has bootstrapped, raised its feature number and uploaded a full backup. */
 const FIRST_MS = 6_000;
 
-export function drawScenario(seed: number, options: AccidentDrawOptions = {}): AccidentScenario {
+export function drawAccidents(seed: number, options: AccidentDrawOptions = {}): AccidentScenario {
   const random = new Random(seed ^ 0x5eed_0036);
   const bootstrap = random.pick(['static', 'auto-join', 'auto-join', 'discovery'] as const);
   const backups = ['none', 'backup-url', 'restore-from'] as const;

@@ -19,6 +19,11 @@ test(`seed ${SEED} always gives the same run`, () => {
   expect(runScenario(scenario).hash).toBe(runScenario(scenario).hash);
 });
 
+test(`seed ${SEED} always gives the same recovery`, () => {
+  const scenario = drawScenario(SEED, { recoveries: true });
+  expect(runScenario(scenario).hash).toBe(runScenario(scenario).hash);
+});
+
 test(`the slower of two clones leaves the timeline that they share (seed ${SEED})`, () => {
   const override = { members: 1, backup: 'backup-url', writeChance: 1 } as const;
   const world = new World(drawScenario(SEED, { override }), null);

@@ -3,10 +3,21 @@ import { ExitCode, Violation, failLiveness, failSafety } from '../../failure.js'
 import type { Outcome, RunOptions } from '../../outcome.js';
 import { type ShrinkReport, Shrinker } from '../../shrink.js';
 import { AccidentDriver } from './accident-driver.js';
-import type { AccidentScenario } from './accident-scenario.js';
+import {
+  type AccidentDrawOptions,
+  type AccidentScenario,
+  drawAccidents,
+} from './accident-scenario.js';
+import { Operator } from './recovery/operator.js';
+import { drawRecoveries } from './recovery/recovery-scenario.js';
 import { World } from './world.js';
 
-export { drawScenario } from './accident-scenario.js';
+export function drawScenario(
+  seed: number,
+  options: AccidentDrawOptions & { readonly recoveries?: boolean } = {},
+): AccidentScenario {
+  return options.recoveries ? drawRecoveries(seed) : drawAccidents(seed, options);
+}
 
 export const SOMETIMES = [
   'member joined',
@@ -17,6 +28,17 @@ export const SOMETIMES = [
   'end: has every write',
   'end: no member serves',
   'end: lacks writes (reported)',
+];
+
+export const SOMETIMES_WITH_RECOVERIES = [
+  'procedure join after force',
+  'procedure start-restored',
+  'procedure start-restoring',
+  'slip skip',
+  'slip repeat',
+  'slip interrupt',
+  'slip partial',
+  'recovered by the operator',
 ];
 
 /** Longer than the checker's deadline for a report, plus an election. */
@@ -52,9 +74,13 @@ function run(world: World, untilEvent: number): void {
     while (timeline.executed < untilEvent && !isDone() && timeline.step(endMs));
   };
   runUntil(() => driver.isOver, Number.POSITIVE_INFINITY);
+  if (scenario.recoveries !== undefined) {
+    const operator = new Operator(world, () => driver.isWhole);
+    runUntil(() => operator.isDone, Number.POSITIVE_INFINITY);
+  }
   runUntil(() => false, QUIET_MS);
   // Even one old disk can complete a quorum that lacks a write, if the other members are away.
-  if (driver.isHarmless && !checker.hasForked) {
+  if (scenario.recoveries === undefined && driver.isHarmless && !checker.hasForked) {
     // Without `--auto-join`, only an operator replaces a member.
     const isRecovered = (): boolean =>
       scenario.bootstrap === 'static'
@@ -73,6 +99,10 @@ export function shrinkScenario(first: AccidentScenario): ShrinkReport<AccidentSc
   const shrinker = new Shrinker(first, 100, runScenario);
   return shrinker.repeat(() => {
     shrinker.dropFaults();
+    for (const one of shrinker.scenario.recoveries ?? []) {
+      shrinker.attempt({ recoveries: [{ ...one, slip: 'none' }] });
+      shrinker.attempt({ recoveries: [one] });
+    }
     shrinker.attempt({ backup: 'none' });
     shrinker.attempt({ logEntries: 5_000 });
   });

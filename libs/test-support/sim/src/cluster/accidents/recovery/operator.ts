@@ -1,0 +1,250 @@
+/**
+ * An operator who recovers from each disaster with the steps of `planRecovery` and of the manual, makes
+ * one slip, and then follows the advice until the cluster is whole.
+ *
+ * Checks that the advice loses no write without saying so and creates no empty cluster (I59), and that
+ * it leads to a whole cluster (C12).
+ */
+import { Random } from '@conclave/base';
+import {
+  type ArchiveCopy,
+  type RecoveryChoice,
+  type Survey,
+  planRecovery,
+  surveyFindings,
+} from '@conclave/diagnostics';
+import { failLiveness, failSafety } from '../../../failure.js';
+import { Host } from '../../processes/host.js';
+import type { Recovery } from '../accident-scenario.js';
+import type { HistoryNode } from '../history-tree.js';
+import type { Server } from '../server.js';
+import type { World } from '../world.js';
+import { strike } from './disasters.js';
+import { type Activity, type Step, StepRunner, isHostOf } from './step-runner.js';
+import { readArchive, surveyOf } from './survey.js';
+
+/** By then, a new cluster has raised its feature number and uploaded a full backup. */
+const SETTLE_MS = 6_000;
+/** How long the operator watches the cluster before running `doctor`. */
+const WATCH_MS = 4_000;
+/** A restart, a recovery with a slip, its repetition, and two attempts for each of five members. */
+const CONSULTATIONS_MAX = 14;
+
+export class Operator {
+  isDone = false;
+  readonly #world: World;
+  readonly #runner: StepRunner;
+  readonly #host: Host;
+  readonly #isWhole: () => boolean;
+  /** The writes that the recovered cluster must have. */
+  #required: HistoryNode[] = [];
+  /** The states whose loss `doctor` has announced. */
+  #givenUp: HistoryNode[] = [];
+  /** The machines that were restarted on their data in this recovery. */
+  readonly #restarted = new Set<Server>();
+
+  constructor(world: World, isWhole: () => boolean) {
+    this.#world = world;
+    this.#isWhole = isWhole;
+    this.#runner = new StepRunner(world);
+    this.#host = new Host('operator', 0, (world.members[0] as Server).context.hostPorts);
+    this.#host.start();
+    const activity = this.#work();
+    const advance = (): void => {
+      const next = activity.next();
+      if (next.done) this.isDone = true;
+      else world.timeline.after(next.value, advance);
+    };
+    advance();
+  }
+
+  *#work(): Activity {
+    const { scenario, coverage, trace } = this.#world;
+    for (const { disaster, slip, salt } of scenario.recoveries ?? []) {
+      const random = new Random(salt);
+      yield SETTLE_MS;
+      trace.note('sim', disaster);
+      coverage.count(`disaster ${disaster}`);
+      yield* strike(disaster, this.#world, this.#runner, random);
+      if (!(yield* this.#recover(slip, random))) return coverage.count('nothing left to recover');
+      coverage.count('recovered by the operator');
+    }
+  }
+
+  /** Returns false if no copy of the data is left. */
+  *#recover(slip: Recovery['slip'], random: Random): Activity<boolean> {
+    const { members, coverage } = this.#world;
+    this.#required = [];
+    this.#restarted.clear();
+    yield WATCH_MS;
+    const bootstraps = (): number => coverage.counts.get('member bootstrapped') ?? 0;
+    const before = bootstraps();
+    for (let left = CONSULTATIONS_MAX; !this.#isWhole(); left--) {
+      if (left === 0) failLiveness('C12', 'the advice does not lead to a whole cluster');
+      const survey = surveyOf(this.#world, yield* this.#readArchive());
+      if (survey.copies.length === 0) return false;
+      const steps = this.#nextSteps(survey, random);
+      const isProcedure = steps.length > 1;
+      yield* this.#follow(steps, isProcedure ? slip : 'none', random);
+      if (isProcedure) slip = 'none';
+      yield* this.#runner.until(this.#isWhole, 2 * WATCH_MS);
+      if (bootstraps() > before) failSafety('I59', 'the advice leads to an empty cluster');
+    }
+    yield 1_000;
+    for (const write of this.#required) {
+      if (members.some(({ node }) => node.includes(write))) continue;
+      failSafety('I59', `the advice loses ${write.write}, and does not say so`);
+    }
+    return true;
+  }
+
+  *#readArchive(): Activity<ArchiveCopy | null> {
+    let result: ArchiveCopy | null | undefined;
+    readArchive(this.#world, this.#host, (copy) => (result = copy));
+    yield* this.#runner.until(() => result !== undefined);
+    return result ?? null;
+  }
+
+  #nextSteps(survey: Survey, random: Random): readonly Step[] {
+    const { members, checker, deployment, trace, coverage } = this.#world;
+    const serving = members.find((one) => one.member?.replica.isLeader && checker.isServing(one));
+    const plan = planRecovery(survey, serving !== undefined, false);
+    const choice = this.#choose(plan?.choices ?? [], random);
+    const surveyed = members.filter(({ host }) => survey.copies.some((c) => c.label === host.name));
+    const isForked = surveyFindings(survey).some(({ code }) => code === 'forked');
+    if (choice === undefined ? isForked : !choice.isRecommended) {
+      this.#givenUp.push(...members.map(({ node }) => node));
+      this.#required = [];
+      const kept = choice?.steps.find((step) => step.type === 'force');
+      const source = kept
+        ? this.#runner.hostsOf(kept)
+        : serving && !choice?.steps.some(({ type }) => type === 'restore')
+          ? [serving]
+          : [];
+      for (const { node } of source) this.#require(node, true);
+    } else for (const { node } of surveyed) this.#require(node, false);
+    if (choice === undefined && serving !== undefined) return this.#repairSteps(serving);
+    if (choice === undefined) {
+      return plan?.notes.some((note) => note.includes('stop all of them'))
+        ? [{ type: 'stop-all' }]
+        : [];
+    }
+    trace.note('operator', `chooses: ${choice.title}`);
+    const isGone = survey.copies.every(({ type }) => type === 'archive');
+    const steps: readonly Step[] =
+      isGone && deployment.restores && choice.steps.length > 1 && random.chance(0.6)
+        ? [{ type: 'stop-all' }, { type: 'move-aside', members: [] }, { type: 'start-restoring' }]
+        : choice.steps;
+    coverage.count(
+      `procedure ${steps.at(-1)?.type}${steps.some(({ type }) => type === 'force') ? ' after force' : ''}`,
+    );
+    return steps;
+  }
+
+  #require(node: HistoryNode, isChosen: boolean): void {
+    const write = node.lastAcknowledged();
+    if (write === null || (!isChosen && this.#givenUp.some((one) => one.includes(write)))) return;
+    this.#required.push(write);
+  }
+
+  /** Tries a restart once, then the recommendation, and otherwise any choice. */
+  #choose(choices: readonly RecoveryChoice[], random: Random): RecoveryChoice | undefined {
+    const restart = choices.find(({ steps }) => steps[0]?.type === 'start');
+    const hosts = restart?.steps.flatMap((step) => this.#runner.hostsOf(step)) ?? [];
+    const others = choices.filter((one) => one !== restart);
+    const best = others.find(({ isRecommended }) => isRecommended);
+    if (hosts.some((one) => !this.#restarted.has(one)) && (!best || random.chance(0.4))) {
+      for (const server of hosts) this.#restarted.add(server);
+      return restart;
+    }
+    return best ?? (others.length === 0 ? undefined : random.pick(others));
+  }
+
+  /** What the findings and "Replace a dead member" advise while the cluster has a quorum. */
+  #repairSteps(leader: Server): readonly Step[] {
+    const { members, checker, deployment } = this.#world;
+    // The `token-conflict` finding advises this.
+    if (deployment.published?.publishedId !== leader.member?.replica.clusterId)
+      deployment.published = null;
+    const listed = leader.machine?.members ?? [];
+    const isOwn = (server: Server): boolean =>
+      listed.some(({ id }) => id === server.id) && checker.isServing(server);
+    const learner = listed.find(
+      ({ id, isLearner }) => isLearner && members.some((one) => one.id === id && isOwn(one)),
+    );
+    if (learner !== undefined) return [{ type: 'promote', member: learner }];
+    const gone = listed.find((one) => !members.some((server) => isHostOf(server, one)));
+    if (gone !== undefined) return [{ type: 'remove', member: gone }];
+    const broken = members.filter((one) => !isOwn(one));
+    // The manual says to promote or remove a learner before another member is added.
+    const server =
+      broken.find((one) => listed.some((m) => m.isLearner && isHostOf(one, m))) ?? broken[0];
+    if (server === undefined) return [];
+    const { name, advertisePeerURLs: peerURLs } = server.flags;
+    const old = listed.find((one) => isHostOf(server, one));
+    const member = {
+      id: old?.id ?? 0n,
+      name,
+      peerURLs,
+      clientURLs: [],
+      isLearner: false,
+      dataDir: '',
+    };
+    if (!this.#restarted.has(server)) {
+      this.#restarted.add(server);
+      return [{ type: 'start', members: [member] }];
+    }
+    const initialCluster = [...listed.filter((one) => one !== old), member];
+    return [
+      { type: 'stop', members: [member] },
+      { type: 'move-aside', members: [member] },
+      { type: 'join', member, via: member, replaces: old !== undefined, initialCluster },
+    ];
+  }
+
+  /** Stops at the first step that visibly fails. */
+  *#follow(steps: readonly Step[], slip: Recovery['slip'], random: Random): Activity {
+    const runner = this.#runner;
+    runner.beginProcedure();
+    const candidates = steps.filter(
+      (step) =>
+        !/^(save|copy)-/.test(step.type) && (slip !== 'partial' || runner.hostsOf(step).length > 1),
+    );
+    const slipped = slip === 'none' || candidates.length === 0 ? null : random.pick(candidates);
+    for (const step of steps) {
+      let hosts = runner.hostsOf(step);
+      yield 50 + random.below(400);
+      if (step === slipped) {
+        this.#world.coverage.count(`slip ${slip} ${step.type}`);
+        this.#world.trace.note('operator', `slips: ${slip} ${step.type}`);
+        if (slip === 'skip') continue;
+        if (slip === 'interrupt') return yield* this.#interrupt(step, random);
+        if (slip === 'repeat') {
+          yield* runner.run(step, hosts);
+          yield random.below(3_000);
+        } else {
+          const count = 1 + random.below(hosts.length - 1);
+          hosts = random.chance(0.5) ? hosts.slice(0, count) : hosts.slice(-count);
+        }
+      }
+      if (!(yield* runner.run(step, hosts))) return;
+    }
+  }
+
+  /** The machines of the step lose power during it, and the operator abandons the procedure. */
+  *#interrupt(step: Step, random: Random): Activity {
+    const runner = this.#runner;
+    const hosts = runner.hostsOf(step);
+    let leftMs = random.below(random.pick([10, 300, 4_000]));
+    for (const waitMs of runner.run(step, hosts)) {
+      if (waitMs >= leftMs) break;
+      leftMs -= waitMs;
+      yield waitMs;
+    }
+    yield leftMs;
+    const running = hosts.filter((one) => !runner.isStopped(one));
+    for (const server of hosts) runner.stop(server, true);
+    yield 500;
+    for (const server of running) runner.resume(server);
+  }
+}
