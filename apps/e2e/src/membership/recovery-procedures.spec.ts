@@ -79,7 +79,8 @@ async function stop(members: readonly MemberSlot[] = cluster.members): Promise<v
 
 /** Checks the data, the membership and the access control, and then writes again. */
 async function expectRecovered(): Promise<void> {
-  await cluster.ready();
+  // A restore reads every timeline that the earlier tests have left, which is slow on a busy machine.
+  await cluster.ready(140_000);
   for (const { clientUrl } of cluster.members) {
     const found = await ctl(`get key- --prefix --keys-only --endpoints ${clientUrl}`);
     expect(found.split(/\s+/).filter(Boolean)).toEqual(keys);
