@@ -222,3 +222,12 @@ test('members that are down or of an older release delay a rejection by one time
   members.member(0).replica.advance(members.member(0).replica.electionMs + 10);
   expect(call.ended?.code).toBe(16);
 });
+
+test('a token from a login that a restore has lost is rejected at once', () => {
+  const members = new Members();
+  const lost = members.token.replace(/\d+$/, '999999');
+  const call = members.member(0).open(RANGE, new Map([['token', lost]]));
+  call.events?.message(requestBytes(RANGE, KEY));
+  members.settle();
+  expect(`${call.ended?.code} ${call.ended?.message}`).toBe(INVALID);
+});

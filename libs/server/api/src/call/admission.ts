@@ -2,7 +2,8 @@
  * Admits or rejects a call while authentication is enabled. Most calls begin at once. The others
  * wait for up to three steps:
  *
- * 1. If the login that issued its token is not applied here yet, the call waits for that entry.
+ * 1. If the login that issued its token is not applied here yet, the call waits for that entry,
+ *    or until a linearizable read shows that the entry does not exist, as after a restore.
  *    If the member is loading a snapshot, the call waits for the users and roles in it.
  * 2. If this member does not have the token, it fetches the token from the other members.
  * 3. Before a rejection, a linearizable read makes sure that a permission that was just granted on
@@ -64,7 +65,20 @@ export function awaitAdmission(
 
   const index = access.awaitedIndex(scope.headers);
   if (index === 0) fetchToken();
-  else cancels.push(replica.whenApplied(index, requestTimeoutMs, fetchToken));
+  else {
+    let isWaiting = true;
+    const endWait = (): void => {
+      if (!isWaiting) return;
+      isWaiting = false;
+      fetchToken();
+    };
+    cancels.push(replica.whenApplied(index, requestTimeoutMs, endWait));
+    cancels.push(
+      replica.linearizableRead(requestTimeoutMs, (error) => {
+        if (error === null) endWait();
+      }),
+    );
+  }
   return () => {
     isCancelled = true;
     for (const cancel of cancels) cancel();

@@ -435,3 +435,13 @@ describe('a follower', () => {
     expect(leader.requested.every((one) => one.forwarded)).toBe(true);
   });
 });
+
+test('a later run with the same random numbers does not repeat a lease ID', () => {
+  const idAfter = (ms: number): unknown => {
+    const bench = new Bench();
+    bench.replica.advance(ms);
+    return bench.ok(GRANT, { TTL: 60 })['ID'];
+  };
+  expect(idAfter(0)).toBe(idAfter(0));
+  expect(idAfter(10)).not.toBe(idAfter(0));
+});

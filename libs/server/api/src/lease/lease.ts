@@ -42,10 +42,14 @@ export function leaseGrant(api: ApiContext, call: UnaryCall, body: Uint8Array): 
   api.write(call, RequestField.LEASE_GRANT, encoded, (response) => api.reply(call, response));
 }
 
-/** Returns a random positive int64 that no lease on this member uses. */
+/**
+ * Returns a random positive int64 that no lease on this member uses. It includes the time, because a
+ * process with the same random state would otherwise repeat the IDs of leases that a recovery lost.
+ */
 export function newLeaseId(api: ApiContext): bigint {
+  const time = BigInt(Math.floor(api.replica.clock.wallMs()));
   for (;;) {
-    const id = BigInt.asUintN(63, api.ports.random.uint64());
+    const id = BigInt.asUintN(63, api.ports.random.uint64() + time);
     if (id !== 0n && !api.replica.machine.leases.exists(id)) return id;
   }
 }
