@@ -173,8 +173,8 @@ export const CLUSTER: Mutant[] = [
       },
       {
         file: 'libs/core/watch/src/watch-dispatcher.ts',
-        find: 'else if (watcher.next < this.#ports.store.compactRevision) {\n      this.#compact(watcher, this.#ports.store.compactRevision);\n    } else {',
-        replace: 'else {',
+        find: 'else if (watcher.next < oldest)',
+        replace: 'else if (false)',
       },
     ],
   },

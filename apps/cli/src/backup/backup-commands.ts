@@ -12,6 +12,7 @@ import {
   type RestoredPoint,
   type TimelineSummary,
   expireTimeline,
+  highestRevision,
   listTimelines,
   planRestoreTo,
   pointText,
@@ -32,7 +33,11 @@ import {
 } from '../flags/flag-table.js';
 import { type Flags, readFlags } from '../flags/parse-flags.js';
 import { tableLines } from '../print/table.js';
-import { newMemberLines, readRestoredMember } from '../snapshot/new-member-flags.js';
+import {
+  newMemberLines,
+  readRestoredMember,
+  reusedRevisionsWarning,
+} from '../snapshot/new-member-flags.js';
 import {
   EXIT_ERROR,
   ExitError,
@@ -81,7 +86,7 @@ export const backupRestore = backupCommand(BACKUP_RESTORE, (flags) => {
   const target = readReplayTarget(flags);
   const file = flags.given('snapshot');
   if (file === undefined) {
-    const member = orUsageError(readRestoredMember(flags));
+    const member = orUsageError(readRestoredMember(flags, 'on'));
     return (context) => restoreMember(context, target, member);
   }
   if (file === '') throw new UsageError('--snapshot needs a file name');
@@ -116,11 +121,16 @@ async function restoreMember(
 ): Promise<void> {
   const { archive, err } = context;
   const plan = await planRestoreTo(archive, target);
+  // The archive can grow between the restores of several members, whose states must be equal.
+  const highest = options.initialCluster.length === 1 ? await highestRevision(archive) : 0;
+  const restored = { ...options, highestRevision: highest };
   const { member, point } = await ArchiveState.restore(archive, plan, (state) =>
-    createRestoredMember(options, () => Promise.resolve(state), progressBar('restoring', err)),
+    createRestoredMember(restored, () => Promise.resolve(state), progressBar('restoring', err)),
   );
   const lines = newMemberLines('restored', member, options);
   printRestored(context, point, lines, { ...member, dataDir: options.dataDir });
+  const warning = reusedRevisionsWarning(member, options);
+  if (warning !== null) err.line(warning);
 }
 
 async function restoreSnapshot(

@@ -260,6 +260,12 @@ const NEW_MEMBER = flagsOf([
 export const RESTORE = [
   ...NEW_MEMBER,
   ...flagsOf([
+    [
+      'revision-gap',
+      'MODE',
+      { computed: 'on; off for a file' },
+      'skip lost revisions: on, off, finalize',
+    ],
     ['wal-dir', 'DIR', '', 'separate directory for the Raft log; must not exist'],
     ['skip-hash-check', '', '', 'restore even if the SHA-256 checksum is missing or wrong'],
     ['initial-memory-map-size', 'N', '', 'ignored; accepted for etcdutl compatibility'],
@@ -317,7 +323,7 @@ export const BACKUP_RESTORE = [
     ['snapshot', 'FILE', '', 'write an etcd snapshot instead of a data directory'],
   ]),
   ...NEW_MEMBER,
-  ...RESTORE.filter(({ name }) => name === 'wal-dir'),
+  ...RESTORE.filter(({ name }) => name === 'wal-dir' || name === 'revision-gap'),
 ];
 
 export const MIGRATE_FILES = [

@@ -1,6 +1,12 @@
 /** The flags and the final report of the subcommands that create a member of a new cluster. */
 import * as path from 'node:path';
 import type { NewMember, NewMemberReport } from '@conclave/migration';
+import {
+  GAP_MODES,
+  type GapMode,
+  REUSED_REVISIONS_WARNING,
+  UNFINALIZED_ADVICE,
+} from '@conclave/statemachine';
 import type { Flags } from '../flags/parse-flags.js';
 
 /** Returns an error message if the flags are invalid. */
@@ -33,15 +39,29 @@ export function readNewMember(flags: Flags): NewMember | string {
     initialCluster,
     token: flags.text('initial-cluster-token'),
     bumpRevision,
+    revisionGap: 'off',
   };
 }
 
-/** Also reads `--wal-dir`, as the directory of the new member's log. */
-export function readRestoredMember(flags: Flags): NewMember | string {
+/** Also reads `--wal-dir`, as the directory of the new member's log, and `--revision-gap`. */
+export function readRestoredMember(flags: Flags, defaultGap: GapMode): NewMember | string {
   const member = readNewMember(flags);
   const walDir = flags.text('wal-dir');
-  if (typeof member === 'string' || walDir === '') return member;
-  return { ...member, walDir: path.resolve(walDir) };
+  if (typeof member === 'string') return member;
+  const gap = flags.given('revision-gap') ?? defaultGap;
+  const revisionGap = GAP_MODES.find((mode) => mode === gap);
+  if (revisionGap === undefined) return `--revision-gap must be on, off or finalize, got "${gap}"`;
+  return { ...member, revisionGap, ...(walDir !== '' && { walDir: path.resolve(walDir) }) };
+}
+
+/** Returns the warning for a restore after which revisions can repeat, or null. */
+export function reusedRevisionsWarning(report: NewMemberReport, member: NewMember): string | null {
+  if (report.hasRevisionGap || member.bumpRevision > 0) return null;
+  const advice =
+    member.revisionGap === 'off'
+      ? 'If clients keep running, restore every member with --revision-gap=on'
+      : `Note that ${UNFINALIZED_ADVICE}`;
+  return `Warning: ${REUSED_REVISIONS_WARNING}. ${advice}`;
 }
 
 /** Parses `name=url,name=url`. A repeated name has several URLs. */

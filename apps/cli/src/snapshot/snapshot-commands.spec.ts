@@ -27,6 +27,7 @@ test("restore has etcdutl's defaults", () => {
     token: 'etcd-cluster',
     skipHashCheck: false,
     bumpRevision: 0,
+    revisionGap: 'off',
   });
 });
 

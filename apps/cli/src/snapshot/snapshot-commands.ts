@@ -12,7 +12,7 @@ import { type Flags, readFlags } from '../flags/parse-flags.js';
 import { rowLines } from '../print/table.js';
 import { UsageError, formatAdvice, orUsageError, withFileErrors } from '../subcommand/errors.js';
 import { progressBar } from '../terminal/progress-bar.js';
-import { newMemberLines, readRestoredMember } from './new-member-flags.js';
+import { newMemberLines, readRestoredMember, reusedRevisionsWarning } from './new-member-flags.js';
 
 export const snapshotSave = withFileErrors('snapshot', async ({ args, environment, out, err }) => {
   const flags = orUsageError(readFlags(args, CONNECTION));
@@ -54,11 +54,13 @@ export const snapshotRestore = withFileErrors('snapshot', async ({ args, out, er
   const options = restoreOptions(orUsageError(readFlags(args, [...RESTORE, ...CONNECTION])));
   const report = await restoreSnapshot(options, progressBar('restoring', err));
   for (const line of newMemberLines('restored', report, options)) out.line(line);
+  const warning = reusedRevisionsWarning(report, options);
+  if (warning !== null) err.line(warning);
 });
 
 export function restoreOptions(flags: Flags): RestoreOptions {
   const file = fileArgument(flags, 'restore');
-  const member = orUsageError(readRestoredMember(flags));
+  const member = orUsageError(readRestoredMember(flags, 'off'));
   return { ...member, file, skipHashCheck: flags.bool('skip-hash-check') };
 }
 

@@ -358,6 +358,13 @@ export class AuthStore {
     return this.#bumpRevision();
   }
 
+  /** Advances the revision past `revision`, which makes every JWT up to it outdated. */
+  skipPast(revision: number): void {
+    if (this.isNew) return;
+    this.#revision = Math.max(this.#revision, revision);
+    this.#bumpRevision();
+  }
+
   #bumpRevision(): null {
     this.#revision++;
     this.#version++;

@@ -96,3 +96,4 @@ export {
   writeBytesField,
   writeVarint,
 } from './encoding/record.js';
+export { type RevisionGap, RevisionGaps, readEtcdCompactions } from './revision-gaps.js';

@@ -38,6 +38,7 @@ import { HistoryRead, RecordRead } from './read/history-read.js';
 import { startRange, startRead, startResponse } from './read/range-read.js';
 import { ReadTxn, WriteResponseRead } from './read/write-response.js';
 import { Overlay } from './records/overlay.js';
+import { GAPS_ROW, RevisionGaps } from './revision-gaps.js';
 import {
   type KvOptions,
   type KvPorts,
@@ -90,6 +91,10 @@ export class KvStore implements MvccStore {
     return this.#state.compactRevision;
   }
 
+  get gaps(): RevisionGaps {
+    return this.#state.gaps;
+  }
+
   get keyCount(): number {
     return this.#staged?.keyCount ?? this.#state.index.live;
   }
@@ -99,7 +104,7 @@ export class KvStore implements MvccStore {
   }
 
   changedSince(revision: Revision): Uint8Array | null {
-    return this.#state.changed.since(revision);
+    return this.gaps.isSkipped(revision) ? null : this.#state.changed.since(revision);
   }
 
   get writeChecksum(): number {
@@ -193,6 +198,7 @@ export class KvStore implements MvccStore {
     const position = { floor: state.revision, main: 0, sub: 0 };
     const { overlay } = state.records;
     for (const rows of allRows()) overlay.addRow({ type: 'delete-range', ...rows });
+    overlay.addRow({ type: 'delete', key: GAPS_ROW });
     for (const row of initialMeta()) overlay.addRow(row);
     overlay.addRow({ type: 'put', key: metaRow('copying'), value: encodeCopyPosition(position) });
     this.#copyFrom(position);
@@ -215,7 +221,7 @@ export class KvStore implements MvccStore {
     if (revision < floor) return false;
     this.#copy = null;
     const scheduled = compactRevision > 0 ? compactRevision : -1;
-    this.#begin({ revision, scheduled, finished: -1 });
+    this.#begin({ revision, scheduled, finished: -1, gaps: RevisionGaps.NONE });
     records.overlay.addRow({ type: 'delete', key: metaRow('copying') });
     if (scheduled > 0) this.#noteCompaction(scheduled);
     return true;
@@ -325,12 +331,33 @@ export class KvStore implements MvccStore {
   ): { readonly ok: true } | { readonly ok: false; readonly code: MvccErrorCode } {
     const state = this.#state;
     assert(this.#staged === null, 'compact: no write is staged');
-    if (revision <= state.compactRevision) return { ok: false, code: 'compacted' };
+    if (revision <= state.compactRevision || state.gaps.isSkipped(revision)) {
+      return { ok: false, code: 'compacted' };
+    }
     if (revision > state.revision) return { ok: false, code: 'future-revision' };
     this.#compactor.schedule(revision, state.compactRevision);
     state.compactRevision = revision;
     this.#noteCompaction(revision);
     return { ok: true };
+  }
+
+  /** Skips the revisions between the current one and `end`. The next write gets `end + 1`. */
+  addGap(end: Revision): void {
+    const state = this.#state;
+    assert(this.#loaded && this.#staged === null, 'addGap: after load, and no write is staged');
+    assert(end >= state.gaps.writeAfter(state.revision), 'addGap: the gap ends after all others');
+    state.gaps = state.gaps.with({ after: state.revision, end }, state.compactRevision);
+    state.records.overlay.addRow(state.gaps.row(state.revision));
+  }
+
+  /** Advances the revision to the end of the last gap, unless it is already there. */
+  crossGap(): void {
+    const state = this.#state;
+    const gap = state.gaps.next(state.revision);
+    if (gap === null) return;
+    state.revision = gap.end;
+    state.records.overlay.skipTo(gap.end);
+    state.records.overlay.addRow(state.gaps.row(gap.end));
   }
 
   compactionStep(): boolean {
@@ -369,7 +396,8 @@ export class KvStore implements MvccStore {
     }
     const { compactRevision } = state;
     const at = revision === 0 ? current : revision;
-    if (at > current) done({ ok: false, code: 'future-revision' });
+    if (state.gaps.isSkipped(at)) done({ ok: false, code: 'compacted' });
+    else if (at > current) done({ ok: false, code: 'future-revision' });
     else if (at > 0 && at < compactRevision) done({ ok: false, code: 'compacted' });
     else {
       this.#hashes.add(at, compactRevision, (hash) => {
@@ -437,14 +465,21 @@ export class KvStore implements MvccStore {
   #copyFrom(position: CopyPosition): void {
     this.#state.revision = position.floor;
     this.#state.compactRevision = -1;
+    this.#state.gaps = RevisionGaps.NONE;
     this.#copy = new StoreCopy(this.#state, position);
     this.#state.usage.resume();
   }
 
-  #begin(loaded: Pick<LoadedIndex, 'revision' | 'scheduled' | 'finished'>): void {
+  #begin(loaded: Pick<LoadedIndex, 'revision' | 'scheduled' | 'finished' | 'gaps'>): void {
     const state = this.#state;
     state.revision = loaded.revision;
     state.compactRevision = loaded.scheduled;
+    // A restore with --bump-revision can move the revision into an uncrossed gap.
+    const uncrossed = loaded.gaps.next(loaded.revision);
+    state.gaps =
+      uncrossed === null
+        ? loaded.gaps
+        : loaded.gaps.with({ after: loaded.revision, end: uncrossed.end }, -1);
     state.changed.begin(loaded.revision);
     state.records.reset(new Overlay(loaded.revision));
     this.#loaded = true;

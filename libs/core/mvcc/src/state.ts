@@ -14,6 +14,7 @@ import { ChangedKeys } from './key-index/changed-keys.js';
 import { KeyIndex } from './key-index/key-index.js';
 import { ActiveReads, FetchSlots } from './read/active-reads.js';
 import { RecordStore } from './records/record-store.js';
+import { RevisionGaps } from './revision-gaps.js';
 import { UsageTracker } from './usage/usage-tracker.js';
 
 export interface KvOptions {
@@ -97,6 +98,7 @@ export interface StoreState {
   readonly counts: OpCounts;
   revision: Revision;
   compactRevision: Revision;
+  gaps: RevisionGaps;
   /**
    * Selects the behavior of etcd 3.7 and later: `keys_only` omits leases, and a put in a
    * transaction reports a missing lease before a missing key.
@@ -147,6 +149,7 @@ export function createState(options: Partial<KvOptions>, ports: KvPorts): StoreS
     counts: new OpCounts(),
     revision: 1,
     compactRevision: -1,
+    gaps: RevisionGaps.NONE,
     etcd37Responses: false,
   };
 }

@@ -7,6 +7,7 @@ import type { KeyHistory } from './key-index/key-history.js';
 import type { VersionPosition } from './key-index/key-index.js';
 import type { KeyGlob } from './ranges/key-glob.js';
 import type { ScrubSlice } from './read/hash-read.js';
+import type { RevisionGaps } from './revision-gaps.js';
 import type {
   AttachedKeys,
   CheckedWriteResult,
@@ -27,6 +28,7 @@ export interface MvccStore {
   readonly revision: Revision;
   /** -1 if never compacted. */
   readonly compactRevision: Revision;
+  readonly gaps: RevisionGaps;
   readonly keyCount: number;
   /**
    * Returns the 4-byte little-endian `keyHash` of each key that changed after `revision`, or null
@@ -58,7 +60,7 @@ export interface MvccStore {
   ): PendingRead;
 
   /**
-   * Starts a write at revision + 1. It cannot be canceled, and it moves keys between `leases` as it
+   * Starts a write at the next revision. It cannot be canceled, and it moves keys between `leases` as it
    * proceeds. Reads do not see it until `commit`. It must not put a key twice.
    */
   stage(request: WriteRequest, leases: AttachedKeys): void;

@@ -12,6 +12,7 @@ import { Importer } from './apply/importer.js';
 import { Membership } from './membership.js';
 import { LeaseRows } from './persistence/lease-rows.js';
 import { Quotas } from './quotas/quotas.js';
+import { Recovery } from './recovery.js';
 import { type SessionLimits, Sessions } from './sessions.js';
 import { UpgradeProgress, type UpgradeProgressPorts } from './upgrade-progress.js';
 import { takeV2Ops, v2Rows } from './persistence/v2-rows.js';
@@ -41,6 +42,7 @@ export class StateComponents {
   readonly sessions: Sessions;
   readonly importer: Importer;
   readonly upgrade: UpgradeProgress;
+  readonly recovery: Recovery;
 
   constructor(
     store: KvStore,
@@ -56,6 +58,7 @@ export class StateComponents {
     this.sessions = new Sessions(options.sessions);
     const { leases, leaseRows, auth, tokens } = this;
     this.importer = new Importer({ store, leases, leaseRows, auth, tokens, feature });
+    this.recovery = new Recovery({ store, auth, v2: this.v2 });
     const members = () => this.membership.members;
     this.upgrade = new UpgradeProgress({ feature, featureSupported, members });
   }
@@ -74,6 +77,7 @@ export class StateComponents {
     this.archive.reset();
     this.history.reset();
     this.upgrade.reset();
+    this.recovery.reset();
   }
 
   /** Appends the changes since the last call to `ops`. */
@@ -89,6 +93,7 @@ export class StateComponents {
     this.archive.takeOps(ops);
     this.history.takeOps(ops);
     this.upgrade.takeOps(ops);
+    this.recovery.takeOps(ops);
   }
 
   /** Returns the rows that are equal on all members, in a fixed order. */
@@ -105,6 +110,7 @@ export class StateComponents {
         this.quotas.rows(),
         this.archive.rows(),
         this.history.rows(),
+        this.recovery.rows(),
       );
   }
 }

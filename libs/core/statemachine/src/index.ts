@@ -52,3 +52,10 @@ export type {
   Machine,
   MemberRecord,
 } from './types.js';
+export {
+  GAP_MODES,
+  type GapMode,
+  REUSED_REVISIONS_WARNING,
+  UNFINALIZED_ADVICE,
+  revisionBound,
+} from './recovery.js';

@@ -85,6 +85,7 @@ const RETRIED_ERRORS: ReadonlySet<ApplyErrorCode> = new Set([
   'old-auth-revision',
   'user-empty',
   'importing',
+  'recovering',
 ]);
 
 const NO_HEADER = Object.freeze({ ID: 0n, username: '' });
@@ -172,6 +173,10 @@ export class StateMachine implements Machine {
 
   get history(): HistoryView {
     return this.#parts.history;
+  }
+
+  get recoveryStamp(): number | null {
+    return this.#feature >= Feature.REVISION_GAP ? this.#parts.recovery.stamp : null;
   }
 
   get feature(): number {
@@ -279,7 +284,9 @@ export class StateMachine implements Machine {
     }
     const decoded = this.#decode(entry);
     this.#decoded = null;
+    const gap = this.store.gaps.next(this.store.revision);
     const result = this.#applyOnce(decoded, entry, nowMs, effects);
+    if (gap !== null && this.store.revision >= gap.end) effects.crossedGap = gap.end;
     assert(!this.store.isStaging, 'apply: a staged write is committed');
     const { header, operation, command } = decoded;
     const write = command.type === 'write' ? command.write : null;
@@ -400,6 +407,7 @@ export class StateMachine implements Machine {
       events: effects.events,
       large: effects.large,
       compacted: effects.compacted,
+      crossedGap: effects.crossedGap,
       restored: effects.restored,
       confChange,
     };
@@ -423,7 +431,7 @@ export class StateMachine implements Machine {
 }
 
 function noEffects(): ApplyEffects {
-  return { events: NO_EVENTS, large: null, compacted: null, restored: false };
+  return { events: NO_EVENTS, large: null, compacted: null, crossedGap: null, restored: false };
 }
 
 function throwFailure(message: string): never {

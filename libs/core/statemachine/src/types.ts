@@ -36,6 +36,7 @@ export type ApplyErrorCode =
   | 'unknown-request'
   /** An import is in progress, so clients cannot write. */
   | 'importing'
+  | 'recovering'
   | 'import-not-empty'
   /** The import has ended or was replaced by another. */
   | 'import-unknown'
@@ -72,6 +73,7 @@ export interface ApplyEffects {
   events: readonly MvccEvent[];
   large: LargeRevision | null;
   compacted: Revision | null;
+  crossedGap: Revision | null;
   restored: boolean;
 }
 
@@ -93,6 +95,8 @@ export interface Applied {
   readonly large: LargeRevision | null;
   /** The new compact revision, if the entry was a compaction. */
   readonly compacted: Revision | null;
+  /** The end of the revision gap that the entry crossed, if any. It precedes the entry's changes. */
+  readonly crossedGap: Revision | null;
   /** True if an import replaced the store, so watchers must resync from its history. */
   readonly restored: boolean;
   /** Set for a CONF_CHANGE entry. `change` is passed to Raft, and is null if it was rejected. */
@@ -133,6 +137,8 @@ export interface Machine {
   readonly quotas: QuotaView;
   readonly archive: ArchiveTimelineView;
   readonly history: HistoryView;
+  /** See `Recovery.stamp`. Null until the feature number allows recoveries to be recorded. */
+  readonly recoveryStamp: number | null;
   readonly appliedIndex: Index;
   readonly appliedTerm: Term;
   readonly confState: ConfState;

@@ -51,6 +51,11 @@ export class EventHistory {
 
   /** Advances the last index without adding an event. */
   skipTo(last: number): void {
+    if (last - this.#last > EVENTS_MAX) {
+      this.#events.clear();
+      this.#bytes = 0;
+      this.#start = Math.max(this.#start, last - EVENTS_MAX + 1);
+    }
     this.#last = last;
     this.#trim();
   }

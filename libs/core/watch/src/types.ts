@@ -82,6 +82,10 @@ export interface WatchHub {
   publishLarge(revision: LargeRevision): void;
   /** If `mustWait` is true, call `wait` instead of applying the next entry. */
   readonly pacer: { readonly mustWait: boolean; wait(resume: () => void): void };
+  /** Call when the store has crossed the gap that ends at `end`, before publishing a later revision. */
+  crossedGap(end: Revision): void;
+  /** True while a watcher starts in a gap that the store has not crossed. Crossing cancels it. */
+  readonly awaitsCrossing: boolean;
   /** Call after the compact revision changes. */
   compacted(revision: Revision): void;
   /** Call after a snapshot is installed. Every watcher resyncs from its next revision. */

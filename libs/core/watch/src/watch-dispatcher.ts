@@ -37,8 +37,8 @@ import type { Watcher } from './watcher.js';
  * revision that was not queued. A compaction cancels it only if its client has stopped reading
  * (history-retention.ts). `pacer` slows the writers so that other outboxes do not fill.
  *
- * Invariants: revisions are published consecutively, up to `#published`. Every synced watcher has
- * been given each matching event up to that revision.
+ * Invariants: revisions are published consecutively, except across a gap, up to `#published`. Every
+ * synced watcher has been given each matching event up to that revision.
  *
  * Create the dispatcher after the store has loaded, or call `restored` when it has.
  */
@@ -80,6 +80,8 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
   #watcherCount = 0;
   #unsyncedCount = 0;
   #nowMs: number | null = null;
+  /** The highest start revision that any watcher has requested before it was reached. */
+  #futureStart: Revision = 0;
 
   constructor(options: WatchOptions, ports: WatchPorts) {
     assertLe(options.watchersPerStreamMax, WATCHERS_MAX, 'watchersPerStreamMax');
@@ -182,6 +184,17 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
     this.#publish(main, narrow.events());
   }
 
+  crossedGap(end: Revision): void {
+    assertLe(this.#published, end, 'a gap ends after the published revision');
+    this.#published = end;
+    this.#cancelSkipped();
+  }
+
+  get awaitsCrossing(): boolean {
+    const gap = this.#ports.store.gaps.next(this.revision);
+    return gap !== null && this.#futureStart > gap.after + 1;
+  }
+
   compacted(revision: Revision): void {
     this.#unsynced.cancelCompacted(revision);
   }
@@ -196,6 +209,7 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
     this.retention.clear();
     this.#previous.restart();
     this.#unsynced.restart();
+    this.#cancelSkipped();
     // A snapshot can be ahead in the log without containing new revisions.
     if (missed > revision) return;
     for (const stream of this.#streams) {
@@ -240,10 +254,12 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
     // A watcher that starts now skips revisions that are applied but not yet published.
     watcher.next = start === 0 ? revision + 1 : start;
     watcher.floor = start === 0 ? revision : start;
-    if (watcher.next > this.#published) this.#markSynced(watcher);
-    else if (watcher.next < this.#ports.store.compactRevision) {
-      this.#compact(watcher, this.#ports.store.compactRevision);
-    } else {
+    const oldest = this.#oldestStart(watcher);
+    if (watcher.next > this.#published) {
+      if (watcher.next > revision + 1) this.#futureStart = Math.max(this.#futureStart, start);
+      this.#markSynced(watcher);
+    } else if (watcher.next < oldest) this.#compact(watcher, oldest);
+    else {
       this.#markUnsynced(watcher);
       this.#unsynced.add(watcher);
     }
@@ -309,6 +325,26 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
   }
 
   // ---- delivery and state transitions
+
+  /** Returns a revision above the watcher's next one if that is compacted or skipped. */
+  #oldestStart({ next }: Watcher): Revision {
+    const { gaps, compactRevision } = this.#ports.store;
+    return Math.max(compactRevision, gaps.canceling(next)?.end ?? -1);
+  }
+
+  /** Cancels the watchers that were waiting for a future revision, which has now been skipped. */
+  #cancelSkipped(): void {
+    const { gaps } = this.#ports.store;
+    if (gaps.last === null) return;
+    for (const stream of this.#streams) {
+      for (const watcher of stream.watchers) {
+        const gap = watcher.state === 'synced' ? gaps.canceling(watcher.next) : null;
+        if (gap === null || gap.end > this.#published) continue;
+        this.#synced.remove(watcher);
+        this.#compact(watcher, this.#oldestStart(watcher));
+      }
+    }
+  }
 
   #advanceTo(revision: Revision): void {
     assert(!this.#publishing, 'a publication ends before the next begins');

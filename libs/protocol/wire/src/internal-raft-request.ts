@@ -63,6 +63,8 @@ export const RequestField = {
   QUOTA_REMOVE: 20007,
   TIMELINE_START: 20008,
   EPOCH_START: 20009,
+  RECOVERY_START: 20010,
+  GAP_CROSS: 20011,
 } as const;
 
 const HEADER_FIELD = 100;

@@ -49,6 +49,7 @@ export const ERROR_TABLE = Object.freeze({
     Status.RESOURCE_EXHAUSTED,
     'conclave: sorting this range needs more than the memory for responses; set a limit or read in key order',
   ),
+  recovering: row(Status.UNAVAILABLE, EtcdError.NO_LEADER),
   'future-revision': row(Status.OUT_OF_RANGE, EtcdError.FUTURE_REVISION),
   'no-space': row(Status.RESOURCE_EXHAUSTED, EtcdError.NO_SPACE),
   'lease-not-found': row(Status.NOT_FOUND, EtcdError.LEASE_NOT_FOUND),

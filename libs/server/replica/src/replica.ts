@@ -17,6 +17,7 @@ import { ApplyEffects } from './apply/apply-effects.js';
 import { ApplyLoop } from './apply/apply-loop.js';
 import { MemberPublisher, MembershipSync } from './membership/configuration.js';
 import { UpgradeReporter } from './membership/upgrade-reporter.js';
+import { GapCrossing } from './maintenance/gap-crossing.js';
 import { EntryTraces } from './telemetry/entry-traces.js';
 import { ForkGuard } from './history/fork-guard.js';
 import { LogEpochs } from './history/log-epochs.js';
@@ -83,6 +84,7 @@ export class Replica implements ReplicaView {
   readonly #leadership: Leadership;
   readonly #publisher: MemberPublisher;
   readonly #upgrade: UpgradeReporter;
+  readonly #crossing = new GapCrossing(this);
   readonly #waiters = new AppliedWaiters(this.#timers);
   readonly #role: LeaderRole;
   readonly disk: DiskMeter;
@@ -208,6 +210,7 @@ export class Replica implements ReplicaView {
     this.#publisher = new MemberPublisher(options, {
       probe: ports.probe,
       feature: this.machine.featureSupported,
+      wallMs: () => ports.clock.wallMs(),
       propose: (p, done) =>
         this.#proposer.proposeInternal(p, requestTimeoutMs(this.electionMs), done),
       published: () => this.#leadership.notifyListeners(),
@@ -338,6 +341,7 @@ export class Replica implements ReplicaView {
       this.#proposer.proposeWaiting();
       this.#retention.poll(nowMs);
       if (this.published && this.leaderId !== 0n) this.#upgrade.poll(nowMs);
+      this.#crossing.poll();
       // Clients of a member with a slow disk then wait only for the quorum.
       this.#raft.applyAhead(this.disk.latencyMs >= SLOW_DISK_MS);
       reportGauges(this.#ports.probe, this, this.#proposer.size);

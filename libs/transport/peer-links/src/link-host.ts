@@ -107,6 +107,7 @@ export class LinkHost {
 }
 
 function forVersion(frame: MembersFrame, version: number): MembersFrame {
-  const known = withHistoryIfSupported(frame, version);
+  if (version >= LinkVersion.PROVISIONAL_IDS) return frame;
+  const known = withHistoryIfSupported({ ...frame, recoveryStamp: undefined }, version);
   return version >= LinkVersion.STATE_FILES ? known : { ...known, diskLatencyMs: 0 };
 }

@@ -27,7 +27,7 @@ export const LinkVersion = {
   REVERSE_CONNECTIONS: 5,
   /** Raft messages, handshakes and `members` frames may carry positions in the history. */
   HISTORY: 6,
-  /** The positions before the first epoch may have provisional IDs. */
+  /** Positions before the first epoch may have provisional IDs, and `members` frames a recovery stamp. */
   PROVISIONAL_IDS: 7,
 } as const;
 

@@ -6,6 +6,7 @@
  *     'i' main(8 BE) sub(8 BE)             index row: versions ending at this one, within a revision
  *     'k' number(8 BE) seq(4 BE)           index row: part of an index checkpoint, in key order
  *     'c' name                             metadata (`MetaName`)
+ *     'g'                                  the revision gaps (revision-gaps.ts), after a recovery
  *
  * After the 'v', a version's key is identical to etcd's, as HashKV requires. The index rows
  * (packed-version.ts) hold everything that the key index needs, so startup reads no values: it

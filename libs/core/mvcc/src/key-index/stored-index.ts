@@ -23,6 +23,7 @@ import {
 } from '../encoding/rows.js';
 import { type CopyPosition, decodeCopyPosition } from '../migration/live-import.js';
 import { failureText } from '../records/record-store.js';
+import { GAPS_ROW, type RevisionGaps, decodeGaps } from '../revision-gaps.js';
 import type { StoreState } from '../state.js';
 import type { StoredVersion } from '../types.js';
 import { FIRST_VERSION, type VersionPosition } from './key-index.js';
@@ -174,11 +175,13 @@ export interface LoadedIndex extends StoredIndex {
   readonly revision: Revision;
   readonly scheduled: Revision;
   readonly finished: Revision;
+  readonly gaps: RevisionGaps;
   /** The position of an unfinished copy, or null. */
   readonly copying: CopyPosition | null;
 }
 
-type Metadata = Omit<LoadedIndex, 'revision' | 'changes'>;
+/** Its `revision` is a lower bound, which the stored versions may exceed. */
+type Metadata = Omit<LoadedIndex, 'changes'>;
 
 /** Yields `slice` to continue in a later event-loop iteration, and `scan` to wait for a scan. */
 type Steps<Result = void> = Generator<'slice' | 'scan', Result, void>;
@@ -211,7 +214,7 @@ export class IndexLoader {
 
   start(): void {
     const names = ['copying', 'format', 'checkpoint', 'scheduled', 'finished'] as const;
-    this.#state.records.engine.get(names.map(metaRow), (failure, values) => {
+    this.#state.records.engine.get([GAPS_ROW, ...names.map(metaRow)], (failure, values) => {
       const meta = failure === null ? decodeMetadata(values) : failureText('load', failure);
       this.#steps = this.#load(meta);
       this.#resume();
@@ -230,7 +233,7 @@ export class IndexLoader {
     const { index, probe } = this.#state;
     const { checkpoint, format } = meta;
     this.#finished = meta.finished;
-    this.#revision = Math.max(1, meta.scheduled);
+    this.#revision = meta.revision;
     if (checkpoint !== null) yield* this.#loadIndexRows(checkpoint);
     else {
       if (format !== null)
@@ -370,9 +373,8 @@ export class IndexLoader {
 }
 
 /** Returns the metadata, or an error message. */
-function decodeMetadata([position = null, ...numbers]: readonly (Uint8Array | null)[]):
-  | Metadata
-  | string {
+function decodeMetadata(values: readonly (Uint8Array | null)[]): Metadata | string {
+  const [gapsRow = null, position = null, ...numbers] = values;
   const [format = null, checkpoint = null, ...compactions] = numbers.map(
     (value) => value && decodeNumber(value),
   );
@@ -384,5 +386,8 @@ function decodeMetadata([position = null, ...numbers]: readonly (Uint8Array | nu
   if (position !== null && copying === null) return 'state: invalid import position';
   if (!(finished <= scheduled)) return 'state: invalid compaction revisions';
   if (Number.isNaN(checkpoint)) return 'state: invalid index checkpoint number';
-  return { format, checkpoint, scheduled, finished, copying };
+  const stored = decodeGaps(gapsRow);
+  if (stored === null) return 'state: invalid revision gaps';
+  const revision = Math.max(stored.revision, scheduled);
+  return { format, checkpoint, scheduled, finished, copying, revision, gaps: stored.gaps };
 }

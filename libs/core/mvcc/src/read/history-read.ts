@@ -48,7 +48,7 @@ export class HistoryRead implements ActiveRead {
   }
 
   restart(): void {
-    const { revision, compactRevision, reads } = this.#state;
+    const { revision, compactRevision, gaps, reads } = this.#state;
     const { lo, sub = 0, limit } = this.#query;
     this.#oldest = historyFloor(this.#state);
     if (lo < this.#oldest) {
@@ -61,15 +61,18 @@ export class HistoryRead implements ActiveRead {
     this.#nextSub = 0;
     // The previous values of the first revision's events are read at `lo - 1`.
     this.floor = Math.max(lo - 1, this.#oldest);
-    if (lo > revision) {
+    // A read stops before a gap, and the next one starts at its end.
+    const from = lo <= revision && gaps.isSkipped(lo) ? (gaps.next(lo)?.end ?? lo) : lo;
+    if (from > revision) {
       this.#done({ ok: true, events: this.#events, next: lo });
       return;
     }
-    const hi = Math.min(revision + 1, Math.max(lo, 0) + Math.max(limit, 1));
+    const last = Math.min(revision, gaps.next(from)?.after ?? revision);
+    const hi = Math.min(last + 1, Math.max(from, 0) + Math.max(limit, 1));
     reads.add(this);
     this.#scan = new RevisionScan(
       this.#state,
-      lo,
+      from,
       sub,
       hi,
       (rows) => this.#add(rows),

@@ -13,6 +13,7 @@ import { ResponseRead } from './response-read.js';
 
 /** Resolves a requested revision, where 0 or less means the current one, or returns an error. */
 export function readRevision(state: StoreState, requested: Revision): Revision | MvccErrorCode {
+  if (state.gaps.isSkipped(requested)) return 'compacted';
   if (requested > state.revision) return 'future-revision';
   const revision = requested <= 0 ? state.revision : requested;
   return revision < state.compactRevision ? 'compacted' : revision;

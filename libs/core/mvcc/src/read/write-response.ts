@@ -205,8 +205,8 @@ export class ReadTxn extends OutcomeRead {
 
   restart(): void {
     const { state } = this;
-    const { index, revision, compactRevision, etcd37Responses } = state;
-    const start = { index, revision, compactRevision, etcd37Responses };
+    const { index, revision, compactRevision, gaps, etcd37Responses } = state;
+    const start = { index, revision, compactRevision, gaps, etcd37Responses };
     this.floor = Math.max(this.#oldestRead(revision), compactRevision);
     state.reads.add(this);
     const budget = new SliceBudget(state, true);

@@ -7,7 +7,7 @@
  * revision has its own index rows, and the engine creates all its rows as it writes them.
  *
  * Invariants: versions with main <= `engineMain` are in the engine, and all later ones are here.
- * The buffered revisions are consecutive. At most one batch is in flight.
+ * The buffered revisions are consecutive, except across `skipTo`. At most one batch is in flight.
  */
 import {
   type ByteString,
@@ -28,40 +28,61 @@ import type { RevisionChanges } from './revision-changes.js';
 const ROW_OVERHEAD_BYTES = 200;
 
 /**
- * The version rows of one batch, ordered by (main, sub). `starts[i]` is the position in `rows` at
- * which revision `first + i` starts. A large revision has no entries in `rows`.
+ * The version rows of one batch, ordered by (main, sub). `starts` has the position in `rows` at which
+ * each revision starts. A large revision has no entries in `rows`.
  */
 class BatchVersions {
   readonly first: Revision;
   readonly rows: EnginePut[] = [];
   readonly starts: number[] = [];
   large: Map<Revision, RevisionChanges> | null = null;
+  /** The last revision, or `first - 1` if the batch is empty. */
+  last: Revision;
+  /** For each gap, the revision that ends it and that revision's index in `starts`. */
+  readonly #jumps: { readonly main: Revision; readonly slot: number }[] = [];
 
   constructor(first: Revision) {
     this.first = first;
+    this.last = first - 1;
   }
 
-  /** The last revision, or `first - 1` if the batch is empty. */
-  get last(): Revision {
-    return this.first + this.starts.length - 1;
+  /** Starts the next revision, whose rows follow. */
+  start(main: Revision): void {
+    if (main > this.last + 1) this.#jumps.push({ main, slot: this.starts.length });
+    this.starts.push(this.rows.length);
+    this.last = main;
   }
 
-  endOf(main: Revision): number {
-    return this.starts[main - this.first + 1] ?? this.rows.length;
+  slotOf(main: Revision): number {
+    let slot = main - this.first;
+    for (const jump of this.#jumps) if (jump.main <= main) slot = jump.slot + main - jump.main;
+    return slot;
+  }
+
+  mainAt(slot: number): Revision {
+    let main = this.first + slot;
+    for (const jump of this.#jumps) if (jump.slot <= slot) main = jump.main + slot - jump.slot;
+    return main;
+  }
+
+  endOf(slot: number): number {
+    return this.starts[slot + 1] ?? this.rows.length;
   }
 
   record(main: Revision, sub: number): Uint8Array | null {
-    const start = this.starts[main - this.first];
+    const slot = this.slotOf(main);
+    const start = this.starts[slot];
     if (start === undefined) return null;
-    if (start + sub < this.endOf(main)) return (this.rows[start + sub] as EnginePut).value;
+    if (start + sub < this.endOf(slot)) return (this.rows[start + sub] as EnginePut).value;
     return this.large?.get(main)?.putRecord(sub) ?? null;
   }
 
   slice(main: Revision, sub: number, max: number): EngineRow[] {
     const large = this.large?.get(main);
     if (large !== undefined) return large.rows(sub, max);
-    const from = (this.starts[main - this.first] as number) + sub;
-    return this.rows.slice(from, Math.min(from + max, this.endOf(main)));
+    const slot = this.slotOf(main);
+    const from = (this.starts[slot] as number) + sub;
+    return this.rows.slice(from, Math.min(from + max, this.endOf(slot)));
   }
 }
 
@@ -120,10 +141,10 @@ export class Overlay {
     const last = pending.last;
     if (sub === 0) {
       assertEq(main, last + 1, 'overlay: revisions have no gap');
-      pending.starts.push(pending.rows.length);
+      pending.start(main);
     } else {
       assertEq(main, last, 'overlay: a revision is written contiguously');
-      assertEq(pending.rows.length - (pending.starts[main - pending.first] as number), sub, 'subs');
+      assertEq(pending.rows.length - (pending.starts.at(-1) as number), sub, 'subs');
     }
     const row = versionRow(main, sub, tombstone, this.#keys);
     pending.rows.push({ type: 'put', key: row, value: record, crc: version.crc });
@@ -138,10 +159,15 @@ export class Overlay {
     assertEq(changes.main, pending.last + 1, 'overlay: revisions have no gap');
     this.#appendIndexRow(this.#largeOps);
     changes.appendOps(this.#largeOps);
-    pending.starts.push(pending.rows.length);
+    pending.start(changes.main);
     (pending.large ??= new Map()).set(changes.main, changes);
     this.checksum = (this.checksum + changes.checksum) | 0;
     this.#pendingBytes += changes.putBytes + ROW_OVERHEAD_BYTES;
+  }
+
+  /** Adds the revision that ends a gap, which has no versions. */
+  skipTo(main: Revision): void {
+    this.#pending.start(main);
   }
 
   /** Adds a compaction or metadata row to the next batch. */
@@ -177,10 +203,11 @@ export class Overlay {
   /** Completes the batch in flight and moves its records to `cache`. */
   finished(cache: WriteCache): void {
     assert(this.#inFlight, 'a batch is in flight');
-    const { first, last, rows, starts } = this.#flight;
-    for (let main = first, at = 0; main <= last; main++) {
-      const start = starts[main - first] as number;
-      for (const end = this.#flight.endOf(main); at < end; at++) {
+    const { last, rows, starts } = this.#flight;
+    for (let slot = 0, at = 0; slot < starts.length; slot++) {
+      const main = this.#flight.mainAt(slot);
+      const start = starts[slot] as number;
+      for (const end = this.#flight.endOf(slot); at < end; at++) {
         const row = rows[at] as EnginePut;
         if (!rowIsTombstone(row.key)) cache.add(main, at - start, row.value);
       }

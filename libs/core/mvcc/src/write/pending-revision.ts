@@ -89,7 +89,7 @@ export class PendingRevision {
   constructor(state: StoreState, leases: AttachedKeys, listedMax: number) {
     this.#state = state;
     this.#leases = leases;
-    this.#main = state.revision + 1;
+    this.#main = state.gaps.writeAfter(state.revision);
     this.#listedMax = listedMax;
   }
 
@@ -157,6 +157,7 @@ export class PendingRevision {
     const { records, responseCache, changed } = state;
     const packed = this.#packed;
     this.moveLeaseKeys();
+    if (this.#main > state.revision + 1) records.overlay.skipTo(this.#main - 1);
     state.revision = this.#main;
     for (const change of this.#listed) {
       records.overlay.add(change.key, change.version, change.record);

@@ -26,6 +26,7 @@ import type { KeyIndex } from '../key-index/key-index.js';
 import { KeyCoverage, keyRangeOf } from '../ranges/key-range.js';
 import { planRange } from '../read/range-plan.js';
 import type { RecordRevision } from '../records/record-store.js';
+import type { RevisionGaps } from '../revision-gaps.js';
 import type { StoreState } from '../state.js';
 import type { AttachedKeys, MvccErrorCode } from '../types.js';
 import { type SliceBudget, type Steps, fetchRecords } from './slices.js';
@@ -74,6 +75,7 @@ export interface TxnStart {
   readonly index: KeyIndex;
   readonly revision: Revision;
   readonly compactRevision: Revision;
+  readonly gaps: RevisionGaps;
   readonly etcd37Responses: boolean;
 }
 
@@ -126,6 +128,7 @@ function deletesRequiredKey(path: TxnPath, required: ByteString[]): boolean {
 function checkRange(start: TxnStart, request: RangeRequest): MvccErrorCode | null {
   if (planRange(request) === null) return 'invalid-sort-option';
   if (request.revision === 0) return null;
+  if (start.gaps.isSkipped(request.revision)) return 'compacted';
   if (request.revision > start.revision) return 'future-revision';
   return request.revision < start.compactRevision ? 'compacted' : null;
 }

@@ -34,6 +34,7 @@ import {
   type QuotaSetRequest,
   QuotaSetResponse,
   QuotaViolation,
+  type RecoveryStart,
   type RequestHeader,
   type TimelineStart,
   type V2Request,
@@ -43,6 +44,7 @@ import type { AuthCommand, Command } from './command.js';
 import type { StateComponents } from '../components.js';
 import type { DecodedEntry } from './decoded-entry.js';
 import { Feature, needsFinalization } from '../features.js';
+import { REUSED_REVISIONS_WARNING, UNFINALIZED_ADVICE } from '../recovery.js';
 import { addsV2Keys, changeV2 } from './v2-command.js';
 import type { Alarm, ApplyErrorCode, ApplyResult, ApplyEffects } from '../types.js';
 
@@ -155,6 +157,11 @@ export class Applier {
         return this.#from(this.#parts.quotas.remove(command.request.prefix));
       case 'timeline-start':
         return this.#startTimeline(command.request, entry);
+      case 'recovery-start':
+        return this.#startRecovery(command.request);
+      case 'gap-cross':
+        this.#parts.store.crossGap();
+        return this.#ok();
       case 'unknown':
         return this.#fail('unknown-request');
       default:
@@ -173,6 +180,7 @@ export class Applier {
   }
 
   #check(command: Command, header: RequestHeader): ApplyErrorCode | null {
+    if (this.#parts.recovery.blocks(command)) return 'recovering';
     const rejection = this.#checkAlarms(command) ?? this.#auth.check(command, header);
     return rejection ?? (this.#parts.importer.blocks(command) ? 'importing' : null);
   }
@@ -389,6 +397,17 @@ export class Applier {
     return this.#ok();
   }
 
+  #startRecovery(request: RecoveryStart): ApplyResult {
+    if (this.#ports.feature() >= Feature.REVISION_GAP) {
+      this.#parts.recovery.start(request);
+      return this.#ok();
+    }
+    if (request.skipsRevisions) {
+      this.#ports.probe.log('warn', REUSED_REVISIONS_WARNING, { advice: UNFINALIZED_ADVICE });
+    }
+    return this.#fail('unknown-request');
+  }
+
   #clusterVersion(version: string): ApplyResult {
     if (!VERSION.test(version)) return this.#fail('unknown-request');
     this.#ports.setClusterVersion(version);
@@ -399,7 +418,8 @@ export class Applier {
     const { memberID, memberAttributes, incarnation, feature } = request;
     const name = memberAttributes?.name ?? '';
     const urls = memberAttributes?.clientUrls ?? [];
-    const { membership } = this.#parts;
+    const { membership, recovery, importer } = this.#parts;
+    recovery.complete(request.revisionBound, importer.phase !== 'none', this.#ports.probe);
     const before = membership.get(memberID);
     const code = membership.publish(memberID, name, urls, incarnation, feature);
     if (before !== null && code === null) this.#upgrade()?.memberStarted(before, feature);

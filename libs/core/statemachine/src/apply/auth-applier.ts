@@ -58,6 +58,8 @@ export class AuthApplier {
       case 'session-close':
       case 'feature':
       case 'timeline-start':
+      case 'recovery-start':
+      case 'gap-cross':
       case 'unknown':
         return null;
       default:

@@ -23,6 +23,7 @@ import {
   PutRequest,
   QuotaRemoveRequest,
   QuotaSetRequest,
+  RecoveryStart,
   RequestField,
   type RequestOp,
   SessionClose,
@@ -56,6 +57,8 @@ export type Command =
   | { readonly type: 'quota-set'; readonly request: QuotaSetRequest }
   | { readonly type: 'quota-remove'; readonly request: QuotaRemoveRequest }
   | { readonly type: 'timeline-start'; readonly request: TimelineStart }
+  | { readonly type: 'recovery-start'; readonly request: RecoveryStart }
+  | { readonly type: 'gap-cross' }
   | AuthCommand
   | { readonly type: 'v2'; readonly request: V2Request }
   | { readonly type: 'authenticate'; readonly request: InternalAuthenticateRequest }
@@ -83,6 +86,8 @@ const OPERATIONS: ReadonlyMap<number, string> = new Map([
   [RequestField.QUOTA_REMOVE, 'QuotaRemove'],
   [RequestField.TIMELINE_START, 'TimelineStart'],
   [RequestField.EPOCH_START, 'EpochStart'],
+  [RequestField.RECOVERY_START, 'RecoveryStart'],
+  [RequestField.GAP_CROSS, 'GapCross'],
   [RequestField.V2, 'V2'],
   [RequestField.AUTH_ENABLE, 'AuthEnable'],
   [RequestField.AUTH_DISABLE, 'AuthDisable'],
@@ -154,6 +159,10 @@ function decodeOwnCommand(field: number, body: Uint8Array): Command {
       return { type: 'quota-remove', request: QuotaRemoveRequest.decode(body) };
     case RequestField.TIMELINE_START:
       return { type: 'timeline-start', request: TimelineStart.decode(body) };
+    case RequestField.RECOVERY_START:
+      return { type: 'recovery-start', request: RecoveryStart.decode(body) };
+    case RequestField.GAP_CROSS:
+      return { type: 'gap-cross' };
     case RequestField.V2:
       return { type: 'v2', request: V2Request.decode(body) };
     case RequestField.AUTHENTICATE:

@@ -1,15 +1,17 @@
 /**
  * Determines which rows survive when a backup is restored into a new cluster.
  *
- * Keys and their history, leases, users, roles, quotas and v2 keys are retained. Members, removed
+ * Keys, their history and its gaps, leases, users, roles, quotas and v2 keys are retained. Members, removed
  * IDs, alarms, epochs and sessions belong to the old cluster and are dropped. A write that is retried in an
  * old session is therefore rejected, not applied twice. An import in progress is dropped too, and
  * the data copied so far becomes writable. The timeline of a continuous backup is closed.
  */
 import type { EngineOp, EngineRow, Index, Term } from '@conclave/base';
-import { type ConfState, encodeConfState } from '@conclave/wire';
+import { type ConfState, type RecoveryStart, encodeConfState } from '@conclave/wire';
+import { Feature } from '../features.js';
 import { encodeMember } from '../membership.js';
 import { MetaKey, RowKind, STATE_FORMAT, encodeNumbers, memberKey } from '../persistence/rows.js';
+import { recoveryRow } from '../recovery.js';
 
 const OLD_CLUSTER: ReadonlySet<number> = new Set([
   RowKind.META,
@@ -42,6 +44,8 @@ export interface RestoredCluster {
   readonly term: Term;
   readonly confState: ConfState;
   readonly feature: number;
+  /** Ignored if the feature number does not allow it. */
+  readonly recovery?: RecoveryStart;
   readonly members: readonly { readonly id: bigint; readonly peerURLs: readonly string[] }[];
 }
 
@@ -53,6 +57,9 @@ export function restoredRows(cluster: RestoredCluster): readonly EngineRow[] {
     { key: MetaKey.CONF_STATE, value: encodeConfState(cluster.confState) },
     { key: MetaKey.FEATURE, value: encodeNumbers(cluster.feature) },
   ];
+  if (cluster.recovery !== undefined && cluster.feature >= Feature.REVISION_GAP) {
+    meta.push(recoveryRow(0, cluster.recovery));
+  }
   const members = cluster.members.map(({ id, peerURLs }) => {
     const unpublished = { isLearner: false, name: '', clientURLs: [], incarnation: 0n, feature: 0 };
     const record = { id, peerURLs, ...unpublished };

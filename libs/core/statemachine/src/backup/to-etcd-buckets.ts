@@ -15,7 +15,7 @@ import {
   hexId,
 } from '@conclave/base';
 import { EtcdBucket, encodeKeyRevision } from '@conclave/bbolt';
-import { STORE_KINDS, VERSION_KIND, readCompactions } from '@conclave/mvcc';
+import { STORE_KINDS, VERSION_KIND, readEtcdCompactions } from '@conclave/mvcc';
 import {
   AlarmMember,
   type AlarmType,
@@ -74,7 +74,7 @@ export function readEtcdTables(
 ): void {
   readStateMeta(reader, (failure, meta) => {
     if (meta === null) return done(failure, null);
-    readCompactions(reader, (broken, scheduled, finished) => {
+    readEtcdCompactions(reader, (broken, scheduled, finished) => {
       if (broken !== null) return done(broken, null);
       const rows = metaRows(meta);
       if (scheduled >= 0) rows.push(textRow('scheduledCompactRev', encodeKeyRevision(scheduled)));

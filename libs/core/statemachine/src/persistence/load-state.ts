@@ -73,6 +73,7 @@ function restoreRow(kind: number, row: EngineRow, parts: StateComponents): strin
       case RowKind.EPOCH:
         return parts.history.restore(row);
       default:
+        if (equalBytes(row.key, MetaKey.RECOVERY)) return parts.recovery.restore(row);
         // The other metadata rows have already been read.
         return equalBytes(row.key, MetaKey.UPGRADE) ? parts.upgrade.restore(row) : null;
     }

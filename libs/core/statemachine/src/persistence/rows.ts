@@ -2,7 +2,8 @@
  * The format of this package's rows in the engine.
  *
  *     'M' + name                   metadata: format, applied index and term, conf state,
- *                                  cluster version, feature number, conclave.UpgradeRow
+ *                                  cluster version, feature number, conclave.UpgradeRow,
+ *                                  recovery (stamp, pending request and its highest revision)
  *     'm' + id(8)                  member: conclave.MemberRow
  *     'x' + id(8)                  removed member ID; empty value
  *     'a' + member(8) + alarm(8)   alarm; empty value
@@ -65,6 +66,7 @@ export const MetaKey = {
   CLUSTER_VERSION: metaKey('cluster-version'),
   FEATURE: metaKey('feature'),
   UPGRADE: metaKey('upgrade'),
+  RECOVERY: metaKey('recovery'),
 } as const;
 
 function metaKey(name: string): Uint8Array {

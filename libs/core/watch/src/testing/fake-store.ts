@@ -6,7 +6,14 @@ import {
   assert,
   fromByteString,
 } from '@conclave/base';
-import type { HistoryEvent, KeyRange, MvccEvent, MvccStore, Version } from '@conclave/mvcc';
+import {
+  type HistoryEvent,
+  type KeyRange,
+  type MvccEvent,
+  type MvccStore,
+  RevisionGaps,
+  type Version,
+} from '@conclave/mvcc';
 import { KeyValue } from '@conclave/wire';
 
 /**
@@ -21,12 +28,13 @@ export interface FakeWrite {
 
 export type WatchedStore = Pick<
   MvccStore,
-  'revision' | 'compactRevision' | 'history' | 'record' | 'historyFloor' | 'retainHistory'
+  'revision' | 'compactRevision' | 'gaps' | 'history' | 'record' | 'historyFloor' | 'retainHistory'
 >;
 
 export class FakeStore implements WatchedStore {
   revision: Revision = 1;
   compactRevision: Revision = -1;
+  readonly gaps = RevisionGaps.NONE;
   /** All events, in order. */
   readonly events: MvccEvent[] = [];
   /** The recorded calls of `history`. */

@@ -24,3 +24,4 @@ export {
   planRestoreTo,
 } from './plan-restore.js';
 export type { RestoredPoint } from './replay-archive.js';
+export { highestRevision } from './highest-revision.js';

@@ -91,6 +91,11 @@ export async function withReplayedState<T>(
       timeMs = (await applySegment(offline, name, segment, plan)) ?? timeMs;
       finished(name);
     }
+    if (target.type === 'revision' && store.gaps.isSkipped(target.revision)) {
+      throw new Error(
+        `a recovery skipped revision ${target.revision} on timeline ${timeline.number}; choose another timeline or revision`,
+      );
+    }
     if (store.isCopying || (target.type === 'revision' && store.revision !== target.revision)) {
       throw new Error('a migration was copying data at this point; restore a later one');
     }

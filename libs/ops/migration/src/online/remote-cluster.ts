@@ -129,7 +129,7 @@ export class RemoteCluster {
   }
 
   /** Whether a revision, at most the current one, can no longer be read. */
-  async isCompacted(revision: number): Promise<boolean> {
+  async #isCompacted(revision: number): Promise<boolean> {
     const request = { key: FIRST_KEY, countOnly: true, revision };
     const isOutOfRange = ({ status }: ClientError): boolean => status === Status.OUT_OF_RANGE;
     return (await this.requestOrNull(KvService.range, request, isOutOfRange)) === null;
@@ -157,7 +157,7 @@ export class RemoteCluster {
    */
   async compactRevision(known: number): Promise<number> {
     const revision = Math.max(1, known);
-    if (!(await this.isCompacted(revision))) return known;
+    if (!(await this.#isCompacted(revision))) return known;
     const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS);
     try {
       for await (const { canceled, compactRevision } of this.watch(revision, signal)) {
@@ -167,6 +167,23 @@ export class RemoteCluster {
       if (!signal.aborted) throw error;
     }
     return known;
+  }
+
+  /**
+   * Makes a recovered Conclave cluster advance to the end of its revision gap, if no write has done
+   * so. Its snapshots are at that revision for etcd, so a copy would otherwise be ahead of it.
+   */
+  async crossRevisionGap(): Promise<void> {
+    const revision = await this.revision();
+    let isSkipped = false;
+    const request = { key: FIRST_KEY, countOnly: true, revision: revision + 1 };
+    await this.requestOrNull(KvService.range, request, ({ status, message }) => {
+      isSkipped = message.includes('been compacted');
+      return status === Status.OUT_OF_RANGE;
+    });
+    if (!isSkipped) return;
+    const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS);
+    for await (const { canceled } of this.watch(revision + 2, signal)) if (canceled) return;
   }
 
   /** Watches all keys from `revision` on. Throws the signal's reason when it aborts. */

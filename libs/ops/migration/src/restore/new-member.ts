@@ -24,7 +24,7 @@ import {
   restoredLog,
 } from '@conclave/member';
 import { bumpedRevisionRow } from '@conclave/mvcc';
-import { StateMachine, restoredRows } from '@conclave/statemachine';
+import { Feature, type GapMode, StateMachine, restoredRows } from '@conclave/statemachine';
 import {
   MemberDirectory,
   NODE_FS,
@@ -50,6 +50,10 @@ export interface NewMember extends Pick<BootstrapFlags, 'name' | 'initialCluster
    * Added to the state's revision. If it is not 0, all earlier revisions are marked as compacted.
    */
   readonly bumpRevision: number;
+  /** Whether new writes skip the revisions that lost writes may have used. */
+  readonly revisionGap: GapMode;
+  /** The highest revision that is known to have been issued. It must be the same on all members. */
+  readonly highestRevision?: Revision;
   /**
    * A separate directory for the log, which must not exist yet. By default, the log is in
    * `dataDir`.
@@ -58,10 +62,12 @@ export interface NewMember extends Pick<BootstrapFlags, 'name' | 'initialCluster
 }
 
 /** The new cluster, and which of its members a directory belongs to. */
-export interface NewCluster extends Pick<NewMember, 'bumpRevision'> {
+export interface NewCluster extends Pick<NewMember, 'bumpRevision' | 'highestRevision'> {
   readonly clusterId: bigint;
   readonly memberId: bigint;
   readonly members: readonly KnownPeer[];
+  /** Default: `on`. */
+  readonly revisionGap?: GapMode;
   /** Random by default. */
   readonly incarnation?: bigint;
 }
@@ -91,6 +97,8 @@ export interface NewMemberReport {
   readonly compactRevision: Revision;
   readonly hash: number;
   readonly keys: number;
+  /** False if new writes can get the revisions of lost writes. */
+  readonly hasRevisionGap: boolean;
 }
 
 /**
@@ -154,7 +162,7 @@ function makeDirectories(dataDir: string, created: string[]): void {
 async function build(
   directory: string,
   source: StateSource,
-  { name, token, bumpRevision, walDir, ...flags }: NewMember,
+  { name, token, walDir, ...flags }: NewMember,
   bar: ProgressReporter,
 ): Promise<NewMemberReport> {
   // Discard the remains of a crashed run. `directory` is removed last, because it marks `member` as
@@ -169,7 +177,7 @@ async function build(
     const self = members.find((m) => m.name === name);
     if (self === undefined) throw new Error(`couldn't find local name "${name}"`);
     const ids = { clusterId: clusterId(members.map((m) => m.id)), memberId: self.id };
-    return await fillMember(home, source, { ...ids, members, bumpRevision }, bar);
+    return await fillMember(home, source, { ...flags, ...ids, members }, bar);
   } finally {
     await home.close();
   }
@@ -179,16 +187,22 @@ async function build(
 export async function fillMember(
   home: MemberDirectory,
   source: StateSource,
-  { members, bumpRevision, ...ids }: NewCluster,
+  cluster: NewCluster,
   bar: ProgressReporter,
 ): Promise<NewMemberReport> {
-  const identity = { incarnation: randomBytes(8).readBigUInt64BE() | 1n, ...ids };
+  const { members, bumpRevision, revisionGap = 'on', highestRevision = 0 } = cluster;
+  const { incarnation = randomBytes(8).readBigUInt64BE() | 1n } = cluster;
+  const identity = { clusterId: cluster.clusterId, memberId: cluster.memberId, incarnation };
+  const recovery = { skipsRevisions: revisionGap !== 'off', highestRevision };
+  // A source may know its feature number only after `fill`.
+  const feature = (): number =>
+    Math.max(source.feature, revisionGap === 'finalize' ? Feature.REVISION_GAP : 0);
   const beginning = restoredLog(members.map((m) => m.id));
   const state = await new Promise<StateReport>((resolve, reject) => {
     let report: StateReport;
     const fill = async (engine: Engine): Promise<void> => {
       const filled = await source.fill(engine, bar);
-      const rows = restoredRows({ ...beginning.cut, feature: source.feature, members });
+      const rows = restoredRows({ ...beginning.cut, feature: feature(), members, recovery });
       await writeRows(engine, rows);
       const revision = filled.revision + bumpRevision;
       if (bumpRevision > 0) await writeRows(engine, [bumpedRevisionRow(revision)]);
@@ -214,6 +228,7 @@ export async function fillMember(
   });
   return {
     ...state,
+    hasRevisionGap: recovery.skipsRevisions && feature() >= Feature.REVISION_GAP,
     clusterId: hexId(identity.clusterId),
     memberId: hexId(identity.memberId),
   };

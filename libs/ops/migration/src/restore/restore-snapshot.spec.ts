@@ -24,6 +24,7 @@ function restore(file: string, more: object = {}): Promise<NewMemberReport> {
     initialCluster: [{ name: 'a', peerURLs }],
     token: 't',
     bumpRevision: 0,
+    revisionGap: 'off' as const,
     skipHashCheck: false,
     ...more,
   };
@@ -102,4 +103,20 @@ test('suggests migrate --from-data-dir for a directory', async () => {
   await expect(restore(root)).rejects.toThrow(rejection);
   const status = readSnapshotStatus(root, () => undefined);
   await expect(status).rejects.toThrow(rejection);
+});
+
+test('--revision-gap changes nothing that the report shows', async () => {
+  const file = sampleFile(names[0] as string);
+  const plain = await restore(file);
+  fs.rmSync(at('restored'), { recursive: true });
+  expect(plain.hasRevisionGap).toBe(false);
+  expect(await restore(file, { revisionGap: 'on' })).toEqual({ ...plain, hasRevisionGap: true });
+});
+
+test('a backup of an earlier release gets a gap only if the restore may finalize the upgrade', async () => {
+  const file = at('format-2.backup');
+  fs.writeFileSync(file, gunzipSync(fs.readFileSync(join(SAMPLES, '../format-2.backup.gz'))));
+  expect(await restore(file, { revisionGap: 'on' })).toMatchObject({ hasRevisionGap: false });
+  fs.rmSync(at('restored'), { recursive: true });
+  expect(await restore(file, { revisionGap: 'finalize' })).toMatchObject({ hasRevisionGap: true });
 });

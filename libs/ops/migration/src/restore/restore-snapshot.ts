@@ -77,7 +77,7 @@ export class EtcdSnapshot implements StateSource {
   async fill(engine: Engine, bar: ProgressReporter): Promise<FilledState> {
     const writer = new RowWriter(engine);
     const { show } = bar;
-    const revision = await copyEtcdState(this.#database, writer, show);
+    const revision = await copyEtcdState(this.#database, writer, show, this.#head?.compactRevision);
     const timeline = await this.#database.value('meta', TIMELINE_META_KEY);
     if (timeline !== null) await writer.add([timelineRow(timeline)]);
     const sum =

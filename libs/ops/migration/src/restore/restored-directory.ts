@@ -179,7 +179,7 @@ async function readRestoredCluster(directory: string): Promise<NewCluster | null
     }
     const { clusterID: clusterId, nodeID: memberId } = wal.owner;
     if (!members.some(({ id }) => id === memberId)) return null;
-    return { clusterId, memberId, members, bumpRevision: 0 };
+    return { clusterId, memberId, members, bumpRevision: 0, revisionGap: 'off' };
   } finally {
     wal.close();
   }

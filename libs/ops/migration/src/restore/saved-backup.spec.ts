@@ -1,5 +1,5 @@
 /**
- * Opens backups written by earlier releases, so `testdata/format-N.backup.gz` must never change.
+ * Opens backups written by earlier releases, so `testdata/*.backup.gz` must never change.
  * Format 1 is part of the saved data of e6a71f5, which `release/stored-data.spec.ts` opens.
  */
 import * as fs from 'node:fs';
@@ -56,4 +56,12 @@ test('a backup of format 2 has its keys, lease, users and v2 keys', async () => 
   expect(v2.nodeAt('/greeting')).toMatchObject({ value: 'hello', modified: 4 });
   expect(v2.nodeAt('/dir/file')).toMatchObject({ value: 'x', modified: 5 });
   expect(machine.feature).toBe(6);
+});
+
+test('a backup with a revision gap has the gap, and the history before it', async () => {
+  const { store } = await restored('revision-gap.backup');
+  const hash = new Promise((resolve) => store.hashKv(0, resolve));
+  expect(await hash).toMatchObject({ ok: true, hash: 3_185_463_605, compactRevision: -1 });
+  expect(store.gaps.last).toEqual({ after: 3, end: 12_564_233_929_400 });
+  expect(store.revision).toBe(12_564_233_929_401);
 });

@@ -53,11 +53,15 @@ export function whenWritten(begin: (done: DiskDone) => void): Promise<void> {
 // Converts an etcd database into the rows of a member's state: all stored key versions, the
 // compacted revision, leases, users, roles, and whether authentication is enabled.
 
-/** Writes all rows, and returns the state's revision. */
+/**
+ * Writes all rows, and returns the state's revision. `compactRevision` is the one in the header of a
+ * Conclave backup. The database has a higher one if a revision gap was written as a compaction.
+ */
 export async function copyEtcdState(
   database: EtcdDatabase,
   writer: RowWriter,
   onProgress: Progress,
+  compactRevision = Number.POSITIVE_INFINITY,
 ): Promise<Revision> {
   const leases = new Set<bigint>();
   for (const bucket of CONVERTED_BUCKETS) {
@@ -70,8 +74,10 @@ export async function copyEtcdState(
   const enabled = (await database.value('auth', 'authEnabled'))?.[0] === 1;
   const authRevision = await database.number('auth', 'authRevision');
   if (authRevision > 0) await writer.add([authStatusRow(enabled, authRevision)]);
-  const finished = await database.compacted('finishedCompactRev');
-  const scheduled = Math.max(finished, await database.compacted('scheduledCompactRev'));
+  const recorded = await database.compacted('finishedCompactRev');
+  const latest = Math.max(recorded, await database.compacted('scheduledCompactRev'));
+  const scheduled = Math.min(latest, compactRevision);
+  const finished = recorded <= scheduled ? recorded : -1;
   const versions = new EtcdVersionConverter({ scheduled, finished }, leases);
   for await (const rows of database.rows('key', onProgress)) {
     for (const { key, value } of rows) {

@@ -608,6 +608,17 @@ export interface TimelineStart {
 }
 export const TimelineStart: Codec<TimelineStart> = /* @__PURE__ */ tableCodec('conclave.TimelineStart', 'archiveId:L1 timelineId:L2 parentId:L3 index:N4');
 
+/** `conclave.RecoveryStart` */
+export interface RecoveryStart {
+  skipsRevisions: boolean;
+  highestRevision: number;
+}
+export const RecoveryStart: Codec<RecoveryStart> = /* @__PURE__ */ tableCodec('conclave.RecoveryStart', 'skipsRevisions:o1 highestRevision:N2');
+
+/** `conclave.GapCross` */
+export type GapCross = object;
+export const GapCross: Codec<GapCross> = /* @__PURE__ */ tableCodec('conclave.GapCross', '');
+
 /** `conclave.LeaseExpire` */
 export interface LeaseExpire {
   leaseID: bigint[];

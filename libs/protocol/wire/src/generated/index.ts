@@ -28,6 +28,8 @@ export {
   SessionClose,
   FeatureSet,
   TimelineStart,
+  RecoveryStart,
+  GapCross,
   LeaseExpire,
   V2Request,
   V2Response,

@@ -40,8 +40,9 @@ export interface ClusterMemberAttrSetRequest {
   memberAttributes: Attributes | null;
   incarnation: bigint;
   feature: number;
+  revisionBound: number;
 }
-export const ClusterMemberAttrSetRequest: Codec<ClusterMemberAttrSetRequest> = /* @__PURE__ */ tableCodec('membershippb.ClusterMemberAttrSetRequest', 'memberID:L1 memberAttributes:m2 incarnation:L1000 feature:N1001', () => [Attributes]);
+export const ClusterMemberAttrSetRequest: Codec<ClusterMemberAttrSetRequest> = /* @__PURE__ */ tableCodec('membershippb.ClusterMemberAttrSetRequest', 'memberID:L1 memberAttributes:m2 incarnation:L1000 feature:N1001 revisionBound:N1002', () => [Attributes]);
 
 /** `membershippb.DowngradeInfoSetRequest` */
 export interface DowngradeInfoSetRequest {

@@ -31,8 +31,10 @@ import {
 } from '../protobuf/writer.js';
 import {
   FeatureSet,
+  GapCross,
   ImportRequest,
   LeaseExpire,
+  RecoveryStart,
   SessionClose,
   SessionOpen,
   TimelineStart,
@@ -337,6 +339,8 @@ export interface InternalRaftRequest {
   quotaRemove: QuotaRemoveRequest | null;
   timelineStart: TimelineStart | null;
   epochStart: Uint8Array;
+  recoveryStart: RecoveryStart | null;
+  gapCross: GapCross | null;
 }
 
 const InternalRaftRequestFields: FieldNames = new Map([
@@ -383,6 +387,8 @@ const InternalRaftRequestFields: FieldNames = new Map([
   [20007, 'QuotaRemove'],
   [20008, 'TimelineStart'],
   [20009, 'EpochStart'],
+  [20010, 'RecoveryStart'],
+  [20011, 'GapCross'],
 ]);
 
 export function newInternalRaftRequest(): InternalRaftRequest {
@@ -430,6 +436,8 @@ export function newInternalRaftRequest(): InternalRaftRequest {
     quotaRemove: null,
     timelineStart: null,
     epochStart: EMPTY_BYTES,
+    recoveryStart: null,
+    gapCross: null,
   };
 }
 
@@ -648,6 +656,16 @@ export function sizeInternalRaftRequest(m: InternalRaftRequest, sizes: Sizes): n
   }
   if (m.epochStart.length !== 0) {
     n += 3 + sizeBytes(m.epochStart);
+  }
+  if (m.recoveryStart !== null) {
+    const size = RecoveryStart.sizeOf(m.recoveryStart);
+    sizes.add(size);
+    n += 3 + sizeUint32(size) + size;
+  }
+  if (m.gapCross !== null) {
+    const size = GapCross.sizeOf(m.gapCross);
+    sizes.add(size);
+    n += 3 + sizeUint32(size) + size;
   }
   return n;
 }
@@ -908,6 +926,20 @@ export function writeInternalRaftRequest(m: InternalRaftRequest, out: Uint8Array
     out[at++] = 226;
     out[at++] = 9;
     at = writeBytes(m.epochStart, out, at);
+  }
+  if (m.recoveryStart !== null) {
+    out[at++] = 210;
+    out[at++] = 226;
+    out[at++] = 9;
+    at = writeUint32(sizes.next(), out, at);
+    at = RecoveryStart.write(m.recoveryStart, out, at);
+  }
+  if (m.gapCross !== null) {
+    out[at++] = 218;
+    out[at++] = 226;
+    out[at++] = 9;
+    at = writeUint32(sizes.next(), out, at);
+    at = GapCross.write(m.gapCross, out, at);
   }
   return at;
 }
@@ -1209,6 +1241,20 @@ export function mergeInternalRaftRequest(r: Reader, m: InternalRaftRequest): voi
       }
       case 160074: {
         m.epochStart = r.view();
+        break;
+      }
+      case 160082: {
+        const v = (m.recoveryStart ??= RecoveryStart.create());
+        const outer = r.enter();
+        RecoveryStart.merge(r, v);
+        r.leave(outer);
+        break;
+      }
+      case 160090: {
+        const v = (m.gapCross ??= GapCross.create());
+        const outer = r.enter();
+        GapCross.merge(r, v);
+        r.leave(outer);
         break;
       }
       default:

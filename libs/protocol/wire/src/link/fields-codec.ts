@@ -40,6 +40,8 @@ export const FrameType = {
   HISTORY_STAMP: 27,
   /** A prefix of a `members` frame, before `DISK_LATENCY`. */
   HISTORY_SUMMARY: 28,
+  /** A prefix of a `members` frame, before `HISTORY_SUMMARY`. */
+  RECOVERY_STAMP: 29,
 } as const;
 
 /** Truncates `text` to a length that the decoder accepts. */

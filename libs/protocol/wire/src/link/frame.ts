@@ -248,6 +248,11 @@ export interface MembersFrame {
   readonly appliedIndex: Index;
   readonly members: readonly LinkMember[];
   /**
+   * Higher for each later recovery, and 0 for a cluster that was never recovered. It requires feature
+   * number 11 and link protocol version 7.
+   */
+  readonly recoveryStamp?: number | undefined;
+  /**
    * The typical latency of the sender's log writes, in whole milliseconds. Absent means 0. Other
    * values require link protocol version 3.
    */

@@ -11,7 +11,11 @@ const URLS_MAX = 64;
 
 export function putMembers(frame: MembersFrame, w: ByteWriter): void {
   assertLe(frame.members.length, MEMBERS_MAX, 'members in a frame');
-  const { diskLatencyMs = 0, history } = frame;
+  const { diskLatencyMs = 0, history, recoveryStamp } = frame;
+  if (recoveryStamp !== undefined) {
+    w.u8(FrameType.RECOVERY_STAMP);
+    w.number(recoveryStamp);
+  }
   if (history !== undefined) {
     w.u8(FrameType.HISTORY_SUMMARY);
     putSummary(history, w);
@@ -38,6 +42,12 @@ export function putMembers(frame: MembersFrame, w: ByteWriter): void {
 
 /** `type` is the frame's first byte. */
 export function readMembers(r: ByteReader, type: number): MembersFrame {
+  if (type !== FrameType.RECOVERY_STAMP) return readWithHistory(r, type);
+  const recoveryStamp = r.number();
+  return { ...readWithHistory(r, r.u8()), recoveryStamp };
+}
+
+function readWithHistory(r: ByteReader, type: number): MembersFrame {
   if (type !== FrameType.HISTORY_SUMMARY) return readWithLatency(r, type);
   const history = readSummary(r);
   return { ...readWithLatency(r, r.u8()), history };

@@ -31,6 +31,7 @@ function compared(
   const { store } = api.replica.machine;
   const before = request.fromRevision || store.revision;
   const after = request.toRevision || store.revision;
+  if (store.gaps.isSkipped(before) || store.gaps.isSkipped(after)) return 'compacted';
   if (Math.max(before, after) > store.revision) return 'future-revision';
   if (Math.min(before, after) < store.compactRevision) return 'compacted';
   const key = toByteString(request.prefix);

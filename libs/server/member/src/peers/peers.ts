@@ -293,6 +293,7 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
       members,
       diskLatencyMs: replica?.disk.latencyMs ?? 0,
       history: replica === null ? undefined : historySummaryOf(replica.machine),
+      recoveryStamp: replica?.machine.recoveryStamp ?? undefined,
     };
   }
 

@@ -2,18 +2,29 @@
 import { type Probe, hexId } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
 import { soleVoterEntry } from '@conclave/replica';
+import { Feature, type GapMode } from '@conclave/statemachine';
+import {
+  ClusterMemberAttrSetRequest,
+  EntryType,
+  FeatureSet,
+  RecoveryStart,
+  RequestField,
+  RequestHeader,
+  encodeInternalRaftRequest,
+} from '@conclave/wire';
 import type { MemberIdentity } from './initial-log.js';
 
 /**
  * Appends an entry that makes this member the only voter, and commits the whole log with it,
  * because no other member can confirm which entries were acknowledged. The entry has a new term, so
- * that it cannot be confused with another member's entry.
+ * that it cannot be confused with another member's entry. The entries after it start a recovery.
  */
 export function becomeSoleVoter(
-  { log, clusterId, memberId }: MemberIdentity & { readonly log: DurableLog },
+  member: MemberIdentity & { readonly log: DurableLog; readonly revisionGap?: GapMode },
   probe: Probe,
   done: (failure: Error | null) => void,
 ): void {
+  const { log, clusterId, memberId, revisionGap = 'on' } = member;
   const term = log.hardState.term + 1;
   const index = log.lastIndex + 1;
   probe.log('warn', 'forcing restart member', {
@@ -24,7 +35,31 @@ export function becomeSoleVoter(
     advice: 'all other members were removed; remove --force-new-cluster from the configuration',
   });
   const entries = [soleVoterEntry(memberId, term, index)];
-  log.append({ hardState: { term, vote: 0n, commit: index }, entries }, (failure) => {
+  for (const data of recoveryRequests(member, revisionGap)) {
+    entries.push({ term, index: index + entries.length, type: EntryType.NORMAL, data });
+  }
+  const commit = index + entries.length - 1;
+  log.append({ hardState: { term, vote: 0n, commit }, entries }, (failure) => {
     done(failure && new Error(`cannot write the WAL: ${failure.message}`));
   });
+}
+
+/**
+ * The feature number is not known until the log is applied. If it is too low, every release applies
+ * `RecoveryStart` as a no-op, so the upgrade can still be rolled back.
+ */
+function recoveryRequests({ memberId, incarnation }: MemberIdentity, gap: GapMode): Uint8Array[] {
+  const request = (field: number, body: Uint8Array): Uint8Array =>
+    encodeInternalRaftRequest(RequestHeader.create({}), field, body);
+  const recovery = RecoveryStart.encode({ skipsRevisions: gap !== 'off', highestRevision: 0 });
+  const start = request(RequestField.RECOVERY_START, recovery);
+  if (gap !== 'finalize') return [start];
+  // Finalization requires that the member has published its support, which it may never have done.
+  const feature = Feature.REVISION_GAP;
+  const support = ClusterMemberAttrSetRequest.create({ memberID: memberId, incarnation, feature });
+  return [
+    request(RequestField.CLUSTER_MEMBER_ATTR_SET, ClusterMemberAttrSetRequest.encode(support)),
+    request(RequestField.FEATURE_SET, FeatureSet.encode({ feature, report: null })),
+    start,
+  ];
 }

@@ -42,6 +42,7 @@ export class ApplyEffects implements ApplyEvents {
     if (replica.isLeader && entry.term === replica.term) role.appliedOwn(entry.term);
     if (entry.type === EntryType.CONF_CHANGE) configuration.applied(applied);
     if (applied.restored) watches.restored();
+    else if (applied.crossedGap !== null) watches.crossedGap(applied.crossedGap);
     if (applied.large === null) publishEntry(watches, applied.events);
     else watches.publishLarge(applied.large);
     if (applied.compacted !== null) {

@@ -1,6 +1,11 @@
 import { type Index, type Probe, type Scheduler, type Term, assert, hexId } from '@conclave/base';
 import type { RawNode } from '@conclave/raft';
-import type { Applied, MemberRecord, StateMachine } from '@conclave/statemachine';
+import {
+  type Applied,
+  type MemberRecord,
+  type StateMachine,
+  revisionBound,
+} from '@conclave/statemachine';
 import {
   ClusterMemberAttrSetRequest,
   type ConfChange,
@@ -176,6 +181,7 @@ export interface MemberPublisherPorts {
   readonly probe: Probe;
   /** The highest feature number that this build supports. */
   readonly feature: number;
+  wallMs(): number;
   propose(proposal: Proposal, done: (result: ProposalResult) => void): void;
   published(): void;
   /** Called if the cluster has this member ID under another incarnation. */
@@ -213,6 +219,7 @@ export class MemberPublisher {
         memberAttributes: { name, clientUrls: [...clientURLs] },
         incarnation,
         feature: this.#ports.feature,
+        revisionBound: revisionBound(this.#ports.wallMs()),
       }),
     );
     this.#ports.propose(proposal(RequestField.CLUSTER_MEMBER_ATTR_SET, body), (result) => {

@@ -15,6 +15,7 @@ import { type SnapshotTaker, SourceSnapshot } from './source-snapshot.js';
 import { switchOver } from './switch.js';
 import {
   type MigrationTarget,
+  type RevisionChanges,
   SourceCompactedError,
   StaleTargetError,
   areComparable,
@@ -113,6 +114,7 @@ async function prepare(
   report: MigrationReporter,
 ): Promise<MigrationTarget> {
   const ports = { source, target, signal, snapshot: snapshotTaker(tempDir, report) };
+  await source.crossRevisionGap();
   const state = await ConclaveTarget.stateOf(target);
   if (state !== null && state.id !== '' && !state.copying && !startsOver) {
     const resumed = await ConclaveTarget.resume(ports, state);
@@ -248,12 +250,24 @@ async function follow(
       // This waits for an unavailable source, whereas a new watch would fail.
       await source.revision();
       const responses = source.watch(before + 1, signal);
-      for await (const revisions of revisionsOf(responses)) await target.write(revisions);
+      for await (const revisions of revisionsOf(responses)) {
+        requireConsecutive(target.revision, revisions);
+        await target.write(revisions);
+      }
     } catch (error) {
       if (signal.aborted || (await target.isOpen())) return;
       if (target.revision > before) attempt = 0;
       await source.backOff(error, attempt);
     }
+  }
+}
+
+/** No API can write a revision gap. A new copy has it as a compaction. */
+function requireConsecutive(last: number, revisions: readonly RevisionChanges[]): void {
+  for (const [i, { main }] of revisions.entries()) {
+    const previous = revisions[i - 1]?.main ?? last;
+    if (main <= previous + 1) continue;
+    throw new StaleTargetError(`--from skipped from revision ${previous} to ${main} in a recovery`);
   }
 }
 

@@ -13,7 +13,6 @@ function clusters() {
   const source: Partial<RemoteCluster> = {
     revision: async () => state.revision,
     compactRevision: async (known) => known,
-    isCompacted: async () => false,
     hash,
     leases: async () => new Set(),
     ttlsOf: async () => new Map(),

@@ -215,7 +215,7 @@ async function makeEqual(
   if (!areComparable(onSource, onTarget)) {
     const { compactRevision } = onTarget;
     // Either a compaction is still being applied, or the source is not compacted as far.
-    if (compactRevision <= 1 || (await source.isCompacted(compactRevision - 1))) {
+    if (compactRevision <= 1 || (await source.compactRevision(0)) >= compactRevision) {
       report.log(
         `HashKV reports compacted revision ${onSource.compactRevision} on --from and ` +
           `${compactRevision} on --to: comparing again`,

@@ -1,0 +1,149 @@
+import { EMPTY_BYTES, Random, assert, encodeUtf8 } from '@conclave/base';
+import { testSeed } from '@conclave/testkit';
+import {
+  DeleteRangeRequest,
+  PutRequest,
+  RangeRequest,
+  RangeResponse,
+  TxnRequest,
+} from '@conclave/wire';
+import { bumpedRevisionRow, readEtcdCompactions } from './index.js';
+import { StoreHarness } from './testing/store-harness.js';
+
+const END = 12_000_000_000_000;
+const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
+
+function put(harness: StoreHarness, key: string, value = EMPTY_BYTES): number {
+  const request = PutRequest.create({ key: encodeUtf8(key), value });
+  harness.write({ type: 'put', request });
+  return harness.store.revision;
+}
+
+/** Returns the keys at `revision` with their mod revisions, or the error code. */
+function list(harness: StoreHarness, revision: number): string {
+  const result = harness.range(RangeRequest.create({ ...ALL, revision }));
+  if (!result.ok) return result.code;
+  const { kvs } = RangeResponse.decode(result.body);
+  return kvs.map(({ key, modRevision }) => `${String.fromCharCode(...key)}@${modRevision}`).join();
+}
+
+/** Returns the revision of every event from `lo` on, read as an unsynced watcher does. */
+function eventRevisions(harness: StoreHarness, lo: number): number[] {
+  const found: number[] = [];
+  for (let next = lo, reads = 0; next <= harness.store.revision; reads++) {
+    assert(reads < 1_000, 'the reads do not step through a gap');
+    const ranges = [{ key: '', end: null }];
+    const result = harness.history({ lo: next, ranges, limit: 3, prevKv: true });
+    assert(result.ok, 'the history is not compacted');
+    found.push(...result.events.map(({ main }) => main));
+    ({ next } = result);
+    expect(harness.store.gaps.canceling(next)).toBeNull();
+  }
+  return found;
+}
+
+/** A store that was recovered at revision 3. */
+function recovered(): StoreHarness {
+  const harness = new StoreHarness();
+  put(harness, 'a');
+  put(harness, 'b');
+  harness.store.addGap(END);
+  return harness;
+}
+
+function restart(harness: StoreHarness): void {
+  harness.flush();
+  harness.reopen();
+}
+
+test('a gap changes neither the revision, the hash nor the history until the next write', () => {
+  const plain = new StoreHarness();
+  for (const key of 'ab') put(plain, key);
+  const harness = recovered();
+  restart(harness);
+  expect(harness.hashKv(0)).toEqual(plain.hashKv(0));
+  expect(put(harness, 'c')).toBe(END + 1);
+  expect(harness.hashKv(3)).toEqual({ ...plain.hashKv(3), revision: END + 1 });
+  const lists = [2, 3, END, END + 1].map((revision) => list(harness, revision));
+  expect(lists).toEqual(['a@2', 'a@2,b@3', 'a@2,b@3', `a@2,b@3,c@${END + 1}`]);
+});
+
+test.each([
+  ['before', (): void => undefined],
+  ['after', (harness: StoreHarness): void => void put(harness, 'c')],
+])('a skipped revision counts as compacted %s the next write', (_when, prepare) => {
+  const harness = recovered();
+  prepare(harness);
+  const compacted = { ok: false, code: 'compacted' };
+  for (const revision of [4, END - 1]) {
+    const requestRange = RangeRequest.create({ ...ALL, revision });
+    const success = [{ request: { $case: 'requestRange', requestRange } } as const];
+    const request = TxnRequest.create({ success });
+    expect(list(harness, revision)).toBe('compacted');
+    expect(harness.readTxn(request)).toEqual(compacted);
+    expect(harness.write({ type: 'txn', request })).toEqual(compacted);
+    expect(harness.hashKv(revision)).toEqual(compacted);
+    expect(harness.store.compact(revision)).toEqual(compacted);
+    expect(harness.store.changedSince(revision)).toBeNull();
+  }
+  expect(list(harness, END + 2)).toBe('future-revision');
+});
+
+test('a crossing without a write survives a restart', () => {
+  const harness = recovered();
+  harness.store.crossGap();
+  restart(harness);
+  expect([harness.store.revision, list(harness, 0)]).toEqual([END, 'a@2,b@3']);
+  expect(put(harness, 'c')).toBe(END + 1);
+});
+
+test('a revision that --bump-revision moved into the gap can be read', () => {
+  const harness = recovered();
+  harness.flush();
+  harness.engine.write([{ type: 'put', ...bumpedRevisionRow(1_000) }], () => undefined);
+  harness.tasks.run();
+  harness.reopen();
+  expect([list(harness, 1_000), list(harness, 1_001)]).toEqual(['a@2,b@3', 'compacted']);
+  expect(put(harness, 'c')).toBe(END + 1);
+});
+
+test('for etcd, the last gap is a compaction, which is finished if no write follows it', () => {
+  const harness = recovered();
+  const forEtcd = (): number[] => {
+    harness.flush();
+    return harness.waitFor((done) =>
+      readEtcdCompactions(harness.engine, (_failure, ...revisions) => done(revisions)),
+    );
+  };
+  expect(forEtcd()).toEqual([END, END]);
+  put(harness, 'c');
+  expect(forEtcd()).toEqual([END, -1]);
+  harness.store.compact(END + 1);
+  expect(forEtcd()).toEqual([END + 1, -1]);
+});
+
+const SEED = testSeed(process.env);
+
+test(`every revision can be read across any number of gaps, batches and restarts (seed ${SEED})`, () => {
+  const random = new Random(SEED);
+  const harness = new StoreHarness({ writeSliceKeys: 2, cacheBytesMax: random.pick([0, 1 << 20]) });
+  const lists = new Map<number, string>();
+  const events: number[] = [];
+  for (let step = 1; step <= 150; step++) {
+    const { store } = harness;
+    const action = random.below(12);
+    if (action < 2) store.addGap(step * 100_000_000_000);
+    else if (action === 2) store.crossGap();
+    else if (action === 3) harness.flush();
+    else if (action === 4) restart(harness);
+    else if (action === 5) {
+      const { keyCount } = store;
+      harness.write({ type: 'delete-range', request: DeleteRangeRequest.create(ALL) });
+      for (let i = 0; i < keyCount; i++) events.push(store.revision);
+    } else events.push(put(harness, random.pick([...'abcdef']), Uint8Array.of(step)));
+    lists.set(harness.store.revision, list(harness, 0));
+    if (step % 10 !== 0) continue;
+    expect(eventRevisions(harness, 2)).toEqual(events);
+    for (const [revision, keys] of lists) expect(list(harness, revision)).toBe(keys);
+  }
+});

@@ -1,0 +1,98 @@
+import { EMPTY_BYTES } from '@conclave/base';
+import {
+  AuthRoleAddRequest,
+  ClusterMemberAttrSetRequest,
+  FeatureSet,
+  RecoveryStart,
+  RequestField,
+} from '@conclave/wire';
+import { Feature, revisionBound } from './index.js';
+import { LogWriter, Member } from './testing/member.js';
+
+const BOUND = revisionBound(Date.UTC(2027, 0, 1));
+
+/** One member at revision 2, whose recovery has started. */
+function recovering(request: Partial<RecoveryStart> = {}, feature: number = Feature.REVISION_GAP) {
+  const [member, log] = [new Member(), new LogWriter()];
+  const publish = (bound: number): void => {
+    const fields = { memberID: 1n, incarnation: 1n, feature, revisionBound: bound };
+    member.apply(
+      log.message(RequestField.CLUSTER_MEMBER_ATTR_SET, ClusterMemberAttrSetRequest, fields),
+    );
+  };
+  const start = (): void => {
+    const fields = { skipsRevisions: true, ...request };
+    member.apply(log.message(RequestField.RECOVERY_START, RecoveryStart, fields));
+  };
+  member.apply(log.add(1n));
+  publish(BOUND);
+  member.apply(log.message(RequestField.FEATURE_SET, FeatureSet, { feature }));
+  member.apply(log.message(RequestField.AUTH_ROLE_ADD, AuthRoleAddRequest, { name: 'role' }));
+  member.apply(log.put('a'));
+  start();
+  return { member, log, publish, start, write: () => member.apply(log.put('b')) };
+}
+
+test('the first member to publish decides the next revision, and no write precedes it', () => {
+  const { member, publish, write } = recovering();
+  member.write();
+  member.load();
+  expect(write().result).toEqual({ ok: false, code: 'recovering', revision: 2 });
+  publish(BOUND);
+  publish(BOUND + 500);
+  expect(member.machine.store.revision).toBe(2);
+  const hash = member.hash();
+  member.write();
+  member.load();
+  expect(member.hash()).toBe(hash);
+  expect(write()).toMatchObject({ revision: BOUND + 1, crossedGap: BOUND });
+  expect(write()).toMatchObject({ revision: BOUND + 2, crossedGap: null });
+});
+
+test('the auth revision and the v2 index skip too', () => {
+  const { member, publish } = recovering();
+  publish(BOUND);
+  member.write();
+  const { auth, v2 } = member.load();
+  expect(auth.revision).toBeGreaterThan(BOUND);
+  expect(v2.index).toBe(BOUND);
+});
+
+test('a crossing advances the revision once', () => {
+  const { member, log, publish, write } = recovering();
+  publish(BOUND);
+  const cross = () => member.apply(log.request(RequestField.GAP_CROSS, EMPTY_BYTES));
+  expect(cross()).toMatchObject({ revision: BOUND, crossedGap: BOUND });
+  expect(cross()).toMatchObject({ revision: BOUND, crossedGap: null });
+  expect(write().revision).toBe(BOUND + 1);
+});
+
+test('if the clock is behind, the gap still ends above every known revision', () => {
+  const { member, publish, start, write } = recovering({ highestRevision: 7_000 });
+  publish(revisionBound(0));
+  expect(write().revision).toBe(1_000_007_001);
+  start();
+  publish(5);
+  expect(write().revision).toBeGreaterThan(2_000_007_001);
+  expect(member.machine.store.gaps.isSkipped(7_000)).toBe(true);
+});
+
+test('a recovery without a gap still gets a stamp', () => {
+  const { member, publish, write } = recovering({ skipsRevisions: false });
+  publish(BOUND);
+  expect([write().revision, member.machine.recoveryStamp]).toEqual([3, BOUND]);
+});
+
+test('before finalization, a recovery stores nothing that the previous release cannot read', () => {
+  const { member, publish, write } = recovering({}, Feature.HISTORY);
+  publish(BOUND);
+  expect([write().revision, member.machine.recoveryStamp]).toEqual([3, null]);
+  member.write();
+  const keys = member.engine.dump().map(({ key }) => String.fromCharCode(...key));
+  expect(keys.filter((key) => key === 'g' || key === 'Mrecovery')).toEqual([]);
+});
+
+test('revisions have at most 14 digits until 2040, and stay exact with any clock', () => {
+  expect(String(revisionBound(Date.UTC(2040, 0, 1)))).toHaveLength(14);
+  expect(revisionBound(Number.MAX_SAFE_INTEGER)).toBeLessThan(2 ** 52);
+});
