@@ -85,6 +85,7 @@ test('a rolled-back majority reports the intact member, whose writes can be reco
   for (const { dataDir } of [a, b]) cpSync(dataDir, `${dataDir}.old`, { recursive: true });
   await start([a, b, c]);
   await put([a, b, c], 'lost');
+  expect(await keysAt(gateway)).toBe('lost');
   await stop([a, b, c]);
   [a, b].forEach(putBack);
   await start([a, b]);
@@ -95,7 +96,10 @@ test('a rolled-back majority reports the intact member, whose writes can be reco
   const raw = new RawClient(a.clientUrl);
   expect((await raw.status()).errors.join()).toMatch(/the history has forked from that of member/);
   raw.close();
-  expect(await keysAt(gateway)).toBe('new1 new2');
+  expect(await keysAt(a.clientUrl)).toBe('new1 new2');
+  await until('the gateway refuses the older history', () =>
+    Boolean(cluster.gateways[0]?.process.output.includes('whose history has diverged')),
+  );
   await until('doctor explains both choices', async () => {
     const { stdout } = await conclavectl(a.clientUrl, ['doctor']);
     return /^critical forked: the history of m3 [^]*Keep the history of m[12][^]*Continue from m3/m.test(

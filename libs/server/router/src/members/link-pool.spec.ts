@@ -101,6 +101,15 @@ class PoolFixture {
     this.clock.run(1_000);
   }
 
+  /** Makes the member at `url` report a leader in the epoch `id`. */
+  reportEpoch(url: string, id: number): void {
+    const history = { origin: 1, appliedIndex: 9, epochs: [{ index: 5, id }] };
+    const members = [{ id: 1n, name: url, linkUrls: [], learner: false }];
+    const applied = { appliedTerm: 3, appliedIndex: 9, history };
+    this.#links.get(url)?.members({ type: 'members', term: 3, leaderId: 1n, ...applied, members });
+    this.clock.run(1_000);
+  }
+
   /** Makes the member at `url` report that the members are at `urls`. */
   report(url: string, [appliedTerm, appliedIndex]: Applied, ...urls: readonly string[]): void {
     const members = urls.map((one) => {
@@ -232,4 +241,18 @@ test('dials nothing after close', () => {
   fixture.clock.run(1_000);
   fixture.pool.suggest(['c']);
   expect([fixture.linked, fixture.dialled]).toEqual(['', '']);
+});
+
+test('a clone does not take the place of the member whose ID it has', () => {
+  const fixture = new PoolFixture({ real: 1n, clone: 1n }, 'real', 'clone');
+  fixture.reportEpoch('real', 8);
+  fixture.stop('real');
+  fixture.start('real', 1n);
+  fixture.clock.run(1_000);
+  expect(fixture.linked).toBe('clone');
+  fixture.reportEpoch('clone', 9);
+  fixture.reportEpoch('real', 8);
+  fixture.reportEpoch('clone', 9);
+  expect(fixture.list.map(({ name }) => name)).toEqual(['real']);
+  expect(fixture.routed.size).toBe(2);
 });

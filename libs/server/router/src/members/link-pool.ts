@@ -7,7 +7,8 @@
  * already received is ignored, because it may contain removed members.
  *
  * Invariants: `linkUp` and `linkDown` alternate for a link. Link IDs are never reused. Each member
- * has at most one link. All links belong to the first cluster that was reached, until that cluster
+ * has at most one link whose reports reach the router.
+ * All links belong to the first cluster that was reached, until that cluster
  * is replaced.
  */
 import { type Channel, type Clock, type Probe, hexId } from '@conclave/base';
@@ -76,7 +77,8 @@ export class LinkPool {
   readonly #router: LinkRouter;
   readonly #history = new ServedHistory();
   readonly #endpoints = new Map<string, PeerEndpoint>();
-  readonly #linked = new Set<bigint>();
+  /** The link ID of each member. A link to another history is not listed. */
+  readonly #linked = new Map<bigint, number>();
   /** The links whose member has reported a nonzero applied index. */
   readonly #linksWithIndex = new Set<number>();
   /** The newest member list. */
@@ -186,12 +188,18 @@ export class LinkPool {
       endpoint.memberId = memberId;
       return 'already connected to this member';
     }
-    this.#linked.add(memberId);
     endpoint.memberId = memberId;
     endpoint.wasLinked = true;
-    const linkId = this.#nextLinkId++;
+    probe.log('info', 'connected to member', { 'member-id': hexId(memberId), name, url });
+    return this.#link(endpoint, memberId);
+  }
+
+  #link(endpoint: PeerEndpoint, memberId: bigint): LinkOwner {
+    const { probe } = this.#ports;
+    const { url } = endpoint;
     const id = hexId(memberId);
-    probe.log('info', 'connected to member', { 'member-id': id, name, url });
+    const linkId = this.#nextLinkId++;
+    this.#linked.set(memberId, linkId);
     let wasServed = true;
     return {
       up: (channel) => this.#router.linkUp({ linkId, memberId, channel }),
@@ -201,17 +209,20 @@ export class LinkPool {
           probe.log('error', 'ignoring a member whose history has diverged', {
             'member-id': id,
             url,
+            advice:
+              'run `conclavectl doctor`; to serve that history and lose the later writes, restart the gateway',
           });
+          // A clone has the ID of the real member, which must be able to connect.
+          this.#release(memberId, linkId);
         }
         wasServed = isServed;
         if (!isServed) return;
+        this.#linked.set(memberId, linkId);
         const isCurrent = this.#isCurrentList(linkId, frame);
         if (isCurrent) this.#applyList(frame);
         this.#router.memberReport(linkId, isCurrent ? frame : { ...frame, members: [] });
       },
       closed: (error) => {
-        this.#linked.delete(memberId);
-        this.#linklessSinceMs = this.#ports.clock.monotonicMs();
         this.#linksWithIndex.delete(linkId);
         this.#history.linkClosed(linkId);
         endpoint.memberId = 0n;
@@ -219,7 +230,7 @@ export class LinkPool {
         probe.log(level, 'lost connection to member', { 'member-id': id, url, error });
         this.#router.linkDown(linkId);
         if (!endpoint.isListed) this.#forget(endpoint);
-        this.#unpark(memberId);
+        this.#release(memberId, linkId);
       },
     };
   }
@@ -248,7 +259,11 @@ export class LinkPool {
     return owner !== memberId && this.#list.some(({ id }) => id === memberId);
   }
 
-  #unpark(memberId: bigint): void {
+  /** Frees the member's ID, and dials the endpoints that were parked because they have it too. */
+  #release(memberId: bigint, linkId: number): void {
+    if (this.#linked.get(memberId) !== linkId) return;
+    this.#linked.delete(memberId);
+    this.#linklessSinceMs = this.#ports.clock.monotonicMs();
     for (const endpoint of this.#endpoints.values()) {
       if (endpoint.dial === null && endpoint.memberId === memberId) this.#dial(endpoint);
     }

@@ -3,37 +3,79 @@
  * a restore or `--force-new-cluster`, and clients must not see the data of both in turn.
  *
  * The reports of a member with another history are ignored, so the router does not use it. The gateway
- * changes to that history only if it has a leader, and the current one has had none for a while.
+ * changes to that history only if a later recovery created it, it has a leader, and the current one has
+ * had none for a while. It never changes to a clone, a rolled-back disk or a history that it has left.
  */
-import { type HistorySummary, type MembersFrame, haveForked } from '@conclave/wire';
+import {
+  type HistorySummary,
+  type MembersFrame,
+  SUMMARY_EPOCHS_MAX,
+  haveForked,
+} from '@conclave/wire';
 
 /** Longer than an election. */
 const LEADERLESS_MS = 10_000;
+const LEFT_ORIGINS_MAX = 64;
 
 export class ServedHistory {
   /** The most recent summary of the history. */
   #summary: HistorySummary | null = null;
+  #recoveryStamp = 0;
+  #term = 0;
+  #voters: readonly bigint[] = [];
+  readonly #leftOrigins: number[] = [];
   /** For each link to a member of the history, when it last reported a leader. */
   readonly #leaderMs = new Map<number, number>();
 
   /** Returns `changed` if the frame's history has become the one that is served. */
   check(linkId: number, frame: MembersFrame, nowMs: number): 'same' | 'other' | 'changed' {
-    const { history, leaderId } = frame;
+    const { history, leaderId, members, recoveryStamp = 0 } = frame;
     if (history === undefined) return 'same';
     const summary = this.#summary;
-    const isOther = summary !== null && haveForked(summary, history);
+    const isOther =
+      summary !== null && (haveForked(summary, history) || this.#isFarBehind(frame, summary));
     if (isOther) {
       this.#leaderMs.delete(linkId);
       const isActive = [...this.#leaderMs.values()].some((ms) => nowMs - ms < LEADERLESS_MS);
-      if (isActive || leaderId === 0n) return 'other';
+      if (isActive || leaderId === 0n || !this.#isRecovered(frame, history, summary))
+        return 'other';
+      if (this.#leftOrigins.push(summary.origin) > LEFT_ORIGINS_MAX) this.#leftOrigins.shift();
     }
     if (leaderId === 0n) return 'same';
     this.#leaderMs.set(linkId, nowMs);
-    if (isOther || history.appliedIndex >= (summary?.appliedIndex ?? 0)) this.#summary = history;
+    this.#recoveryStamp = Math.max(this.#recoveryStamp, recoveryStamp);
+    if (isOther || history.appliedIndex >= (summary?.appliedIndex ?? 0)) {
+      this.#summary = history;
+      this.#term = frame.term;
+      if (members.length > 0) this.#voters = members.flatMap((m) => (m.learner ? [] : m.id));
+    }
     return isOther ? 'changed' : 'same';
   }
 
   linkClosed(linkId: number): void {
     this.#leaderMs.delete(linkId);
+  }
+
+  /** Reports whether an operator created the frame's history in order to replace the served one. */
+  #isRecovered(frame: MembersFrame, { origin }: HistorySummary, served: HistorySummary): boolean {
+    const { members, recoveryStamp } = frame;
+    // A member sends no list until it has published itself, which completes a recovery.
+    if (members.length === 0) return false;
+    const stamp = recoveryStamp ?? 0;
+    if (stamp !== this.#recoveryStamp) return stamp > this.#recoveryStamp;
+    if (stamp > 0 || origin === 0) return false;
+    if (origin !== served.origin) return !this.#leftOrigins.includes(origin);
+    // Before finalization, the only trace of `--force-new-cluster` is that it removed voters.
+    const hasAllVoters = this.#voters.every((id) => members.some((member) => member.id === id));
+    return recoveryStamp === undefined && !hasAllVoters;
+  }
+
+  /** Detects a leader from before the oldest listed epoch, for which the summaries show no fork. */
+  #isFarBehind(
+    { leaderId, term, appliedIndex }: MembersFrame,
+    { epochs }: HistorySummary,
+  ): boolean {
+    if (epochs.length < SUMMARY_EPOCHS_MAX || leaderId === 0n) return false;
+    return term < this.#term && appliedIndex < (epochs[0]?.index ?? 0);
   }
 }

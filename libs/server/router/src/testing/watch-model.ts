@@ -32,6 +32,8 @@ export class WatchModel implements MemberService {
   /** The applied revision of each lagging member. */
   readonly applied = new Map<bigint, number>();
   compacted = 0;
+  /** A watch from one of these revisions is canceled, as if a recovery had skipped it. */
+  readonly skipped = new Set<number>();
   /** As in etcd, progress is not reported below the start revision of a watcher. */
   isStrict = false;
   /** If this is not empty, every create request is rejected with this reason. */
@@ -160,6 +162,10 @@ class ServedStream {
     }
     this.#send({ watchId: id, created: true }, now);
     const next = create.startRevision === 0 ? now + 1 : create.startRevision;
+    if (this.#model.skipped.has(next)) {
+      this.#send({ watchId: id, canceled: true, compactRevision: next + 1_000_000 }, 0);
+      return;
+    }
     if (next < this.#model.compacted) {
       this.#send({ watchId: id, canceled: true, compactRevision: this.#model.compacted }, 0);
       return;

@@ -265,10 +265,11 @@ export class WatchCall
       this.#member.send(cancelRequest(watcher.id));
       this.#rejected(rejectedCreate(this.#header, DUPLICATE_ID_REASON), watcher, first);
     } else {
+      const mayBeSkipped = watcher.mayStartInGap(summary.revision);
       const now = watcher.created(summary.revision);
       this.#assignId(watcher);
       if (first) this.forward(now === summary.revision ? bytes : withRevision(bytes, summary, now));
-      this.share(watcher);
+      if (!mayBeSkipped) this.share(watcher);
     }
     if (wasResuming) this.writable();
   }

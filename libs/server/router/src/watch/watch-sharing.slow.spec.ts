@@ -1,5 +1,5 @@
 import { testSeed } from '@conclave/testkit';
-import { WatchCreateRequest, WatchRequest } from '@conclave/wire';
+import { WatchCreateRequest, WatchRequest, WatchResponse } from '@conclave/wire';
 import type { RouterOptions } from '../options.js';
 import {
   type FakeClient,
@@ -359,4 +359,15 @@ test('delivers each event once and in order to shared watchers under random fail
       throw new Error(`SEED=${seed}: ${(error as Error).message}`, { cause: error });
     }
   }
+});
+
+test('a watch from a skipped revision is canceled, although its range is shared', () => {
+  const { clock, model, clients } = setUp();
+  for (const client of clients(2)) client.watch();
+  clock.run(200);
+  model.skipped.add(50);
+  const misled = clients(1).map((client) => client.watch({ startRevision: 50 }));
+  clock.run(200);
+  const responses = misled[0]?.side.messages.map((bytes) => WatchResponse.decode(bytes));
+  expect(responses?.at(-1)).toMatchObject({ canceled: true, compactRevision: 1_000_050 });
 });

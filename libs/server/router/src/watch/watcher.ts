@@ -17,6 +17,9 @@ import {
 } from './watch-messages.js';
 import type { MemberStream } from '../calls/member-stream.js';
 
+/** A gap ends far more than this above every revision that was issued in it (ADR 25). */
+const GAP_MARGIN = 10_000;
+
 export class Watcher implements SharedWatcher {
   readonly id: number;
   /** A copy of the client's WatchCreateRequest. */
@@ -77,6 +80,14 @@ export class Watcher implements SharedWatcher {
    */
   get hasOwnWatch(): boolean {
     return this.acknowledged && this.subscription === null;
+  }
+
+  /**
+   * Reports whether a recovery may have skipped the start revision, given the member's revision. Only
+   * the watcher's own watch is then canceled, so it must not be shared before its first response.
+   */
+  mayStartInGap(revision: number): boolean {
+    return this.next > revision + 1 || (this.next > 0 && revision - this.next > GAP_MARGIN);
   }
 
   /** Records the creation at `revision`. Returns the revision to report to the client. */
