@@ -11,6 +11,7 @@ import type { Mutant } from './mutant.js';
 import { PLACEMENT } from './placement.js';
 import { QUOTA_MUTANTS } from './quotas.js';
 import { READ_CACHE } from './read-cache.js';
+import { RECOVERY } from './recovery.js';
 import { SHARED_WATCHES } from './shared-watches.js';
 import { UNIT } from './unit.js';
 import { UPGRADE, UPGRADE_UNIT } from './upgrade.js';
@@ -31,7 +32,7 @@ const LEVELS = {
     AUTO_JOIN,
     UPGRADE,
   ],
-  accidents: [ACCIDENTS],
+  accidents: [ACCIDENTS, RECOVERY],
   unit: [UNIT, UPGRADE_UNIT, ACCIDENTS_UNIT],
 };
 

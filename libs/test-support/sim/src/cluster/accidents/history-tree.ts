@@ -13,11 +13,12 @@ import {
 } from '@conclave/base';
 import {
   type Applied,
+  Feature,
   StateMachine,
   type StateMachineOptions,
   type StateMachinePorts,
 } from '@conclave/statemachine';
-import type { Entry } from '@conclave/wire';
+import { ConfChangeTransition, type Entry } from '@conclave/wire';
 import { failSafety } from '../../failure.js';
 
 /** A metadata row, which the state machine ignores and a restore drops. */
@@ -36,6 +37,8 @@ export class HistoryNode {
   /** The key that a client wrote with this entry, or null. */
   readonly write: string | null;
   readonly children = new Map<string, HistoryNode>();
+  /** True for a restore or a forced entry, if the feature number allows a revision gap. */
+  isRecovery = false;
   acknowledgedMs = Number.POSITIVE_INFINITY;
 
   constructor(number: number, parent: HistoryNode | null, index: number, write: string | null) {
@@ -160,7 +163,10 @@ export class TaggedMachine extends StateMachine {
 
   override apply(entry: Entry, nowMs: number): Applied {
     this.node = this.#tree.applied(this.#owner, this.node, entry);
-    return super.apply(entry, nowMs);
+    const applied = super.apply(entry, nowMs);
+    const isForced = applied.confChange?.change?.transition === ConfChangeTransition.SOLE;
+    if (isForced && this.feature >= Feature.REVISION_GAP) this.node.isRecovery = true;
+    return applied;
   }
 
   override takeBatch(): ReturnType<StateMachine['takeBatch']> {

@@ -21,7 +21,7 @@ import {
   type MemberIdentity,
   restoredLog,
 } from '@conclave/member';
-import { restoredRows, survivesRestore } from '@conclave/statemachine';
+import { Feature, restoredRows, survivesRestore } from '@conclave/statemachine';
 import { MemoryEngine, TaskQueue } from '@conclave/testkit';
 import { decoded } from '../archive/replay.js';
 import type { Host } from '../processes/host.js';
@@ -106,9 +106,11 @@ export function restoredState(
   scheduler.run();
   const { cut } = restoredLog(members.map((member) => member.id));
   const node = tree.restored(machine.node, identity.clusterId, cut.index);
+  node.isRecovery = machine.feature >= Feature.REVISION_GAP;
+  const recovery = { skipsRevisions: true, highestRevision: 0 };
   const rows = [
     ...engine.dump().filter(survivesRestore),
-    ...restoredRows({ ...cut, feature: machine.feature, members }),
+    ...restoredRows({ ...cut, feature: machine.feature, members, recovery }),
     tagOf(node),
   ];
   return { node, rows };

@@ -1,5 +1,5 @@
 /** The machines, the network and the clients of an accident scenario. */
-import { Random } from '@conclave/base';
+import { Random, assertDefined } from '@conclave/base';
 import type { BootstrapFlags } from '@conclave/member';
 import { type Replica, memberProposal } from '@conclave/replica';
 import { PutRequest, RequestField } from '@conclave/wire';
@@ -17,6 +17,7 @@ import { AccidentChecker } from './accident-checker.js';
 import { ARCHIVE_SETTINGS, type AccidentScenario, memberSettings } from './accident-scenario.js';
 import { Deployment } from './deployment.js';
 import { HistoryTree } from './history-tree.js';
+import { RevisionChecker } from './revision-checker.js';
 import { Server, type ServerContext } from './server.js';
 
 const SWEEP_MS = 500;
@@ -35,6 +36,7 @@ export class World {
   readonly deployment: Deployment;
   readonly members: readonly Server[];
   readonly counts = { writes: 0, reads: 0 };
+  readonly #revisions = new RevisionChecker(this.coverage);
   readonly #connections = new Set<Connection>();
   readonly #random: Random;
   readonly #context: ServerContext;
@@ -139,6 +141,9 @@ export class World {
       if (!outcome.ok || !outcome.result.ok) return;
       this.trace.note(server.host.name, `acknowledges ${key}`);
       this.checker.acknowledged(server, key);
+      const node = assertDefined(this.tree.writes.get(key), 'an acknowledged write was applied');
+      const { revision } = outcome.result;
+      this.#revisions.acknowledged({ deployment: server.deployment, node, revision });
     });
   }
 }

@@ -13,7 +13,7 @@ import type { Trace } from '../trace.js';
 /** The duration of an event-loop iteration. It is constant, so a process's tasks stay in order. */
 const ITERATION_MS = 0.02;
 /** The initial wall time, chosen so that time-based IDs look realistic. */
-const WALL_MS = 1_700_000_000_000;
+const WALL_MS = 1_800_000_000_000;
 /** The maximum number of tasks queued for a paused process. */
 const BACKLOG_MAX = 200_000;
 

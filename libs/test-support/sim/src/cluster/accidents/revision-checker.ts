@@ -1,0 +1,38 @@
+/**
+ * Checks I58: after a restore or `--force-new-cluster`, every write gets a revision above all that any
+ * history had acknowledged before. Nodes are numbered in the order of their creation.
+ */
+import type { Coverage } from '../../coverage.js';
+import { failSafety } from '../../failure.js';
+import type { Deployment } from './deployment.js';
+import type { HistoryNode } from './history-tree.js';
+
+interface AcknowledgedWrite {
+  readonly deployment: Deployment;
+  readonly node: HistoryNode;
+  readonly revision: number;
+}
+
+export class RevisionChecker {
+  readonly #coverage: Coverage;
+  readonly #writes: AcknowledgedWrite[] = [];
+
+  constructor(coverage: Coverage) {
+    this.#coverage = coverage;
+  }
+
+  acknowledged(write: AcknowledgedWrite): void {
+    const { deployment, node, revision } = write;
+    let recovery: HistoryNode | null = node;
+    while (recovery !== null && !recovery.isRecovery) recovery = recovery.parent;
+    for (const earlier of this.#writes) {
+      if (earlier.deployment !== deployment || earlier.node.number > (recovery?.number ?? 0))
+        continue;
+      if (!node.includes(earlier.node)) this.#coverage.count('revision after a lost write');
+      if (revision > earlier.revision) continue;
+      const lost = `${earlier.node.write} had ${earlier.revision}`;
+      failSafety('I58', `${node.write} gets revision ${revision} after a recovery, but ${lost}`);
+    }
+    this.#writes.push(write);
+  }
+}
