@@ -18,6 +18,7 @@ import {
   readLogConfig,
   readMemoryLimit,
 } from '@conclave/process';
+import { GAP_MODES, type GapMode } from '@conclave/statemachine';
 import { holdsMember } from '@conclave/storage';
 import { type AutoCompactionPolicy, PERIOD_MS_MAX } from '@conclave/replica';
 import { type AuthConfig, readAuthConfig } from './auth-config.js';
@@ -83,6 +84,8 @@ export interface NodeConfig extends MemberSettings, EndpointConfig, LogConfig, T
   readonly autoJoin: AutoJoinConfig | null;
   /** Remove all other members from the cluster at this start. */
   readonly forceNewCluster: boolean;
+  /** Applies to `--force-new-cluster` and `--restore-from`. */
+  readonly revisionGap: GapMode;
   /** Print the start-up plan and exit. */
   readonly dryRun: boolean;
   /** The ID of a log entry to discard, or empty. */
@@ -172,6 +175,7 @@ export function buildConfig(settings: Settings, problems: ConfigProblems): NodeC
     bootstrap,
     autoJoin: readAutoJoin(read, errors),
     forceNewCluster: read.bool('force-new-cluster'),
+    revisionGap: readRevisionGap(read.text('revision-gap'), errors),
     dryRun: read.bool('dry-run'),
     skipEntry: read.text('unsafe-skip-entry'),
     strictReconfigCheck: read.bool('strict-reconfig-check'),
@@ -396,4 +400,10 @@ function readAutoFinalizeMs(text: string, errors: string[]): number {
     );
   }
   return ms;
+}
+
+function readRevisionGap(text: string, errors: string[]): GapMode {
+  const mode = GAP_MODES.find((one) => one === text);
+  if (mode === undefined) errors.push(`--revision-gap must be on, off or finalize, got "${text}"`);
+  return mode ?? 'on';
 }

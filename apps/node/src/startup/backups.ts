@@ -20,11 +20,13 @@ import {
   ArchiveState,
   type PinnedPoint,
   type ReplayPlan,
+  highestRevision,
   planPinnedRestore,
   planRestoreTo,
   readLatestPoint,
   withArchive,
 } from '@conclave/migration/archive';
+import { type GapMode, REUSED_REVISIONS_WARNING, UNFINALIZED_ADVICE } from '@conclave/statemachine';
 import { type MemberDirectory, rejectBrokenLink } from '@conclave/storage';
 import type { RestoreConfig } from '../config/bootstrap-config.js';
 import type { NodeConfig } from '../config/node-config.js';
@@ -34,12 +36,16 @@ const PROGRESS_INTERVAL_MS = 10_000;
 /** The store may have failed in the same disaster, and must not hold up the recovery. */
 const BACKUP_END_TIMEOUT_MS = 10_000;
 
-/** Includes the bump, because members with different flags would otherwise diverge. */
+/** Includes the bump and the gap, because members with different flags would otherwise diverge. */
 interface RestorePoint extends PinnedPoint {
   readonly bumpRevision: number;
+  /** A member of an earlier release chooses a point without these two. */
+  readonly revisionGap?: GapMode;
+  readonly highestRevision?: number;
 }
 
-export function restoreFlags({ restore, backupUrl }: NodeConfig): StartFlags['restore'] {
+export function restoreFlags(config: NodeConfig): StartFlags['restore'] {
+  const { restore, backupUrl, revisionGap } = config;
   if (restore === null) return null;
   const { url, target, timeline, bumpRevision } = restore;
   const options = [
@@ -47,6 +53,7 @@ export function restoreFlags({ restore, backupUrl }: NodeConfig): StartFlags['re
     target.type === 'time' && `--restore-to-time ${new Date(target.timeMs).toISOString()}`,
     timeline && `--restore-timeline ${timeline.number}-of-${timeline.newest}`,
     bumpRevision > 0 && `--restore-bump-revision ${bumpRevision}`,
+    revisionGap !== 'on' && `--revision-gap ${revisionGap}`,
   ];
   const isBackupUrl =
     backupUrl !== '' && isDeepStrictEqual(parseStoreUrl(url), parseStoreUrl(backupUrl));
@@ -65,7 +72,15 @@ export async function readBackups(config: NodeConfig, probe: Probe): Promise<Bac
   try {
     isBackupUsed = url !== '' && (await isUsed({ url, keyFile: backupKeyFile || null }));
     if (restore === null || !(await isUsed(restore))) return { isBackupUsed, point: null };
-    return { isBackupUsed, point: JSON.stringify(await pinPoint(restore, probe)) };
+    const point: RestorePoint = {
+      ...(await pinPoint(restore, probe)),
+      revisionGap: config.revisionGap,
+      highestRevision: await withArchive(
+        { url: restore.url, keyFile: restore.keyFile },
+        highestRevision,
+      ),
+    };
+    return { isBackupUsed, point: JSON.stringify(point) };
   } catch (error) {
     if (error instanceof StoreError) throw error;
     return { isBackupUsed, point: { problem: (error as Error).message } };
@@ -142,8 +157,9 @@ export function restoreMember(
   member: MemberIdentity & { readonly members: readonly KnownPeer[] },
 ): Promise<void> {
   const config = assertDefined(restore, 'a plan restores only with --restore-from');
-  const { bumpRevision, ...pinned } = JSON.parse(encodedPoint) as RestorePoint;
-  const cluster = { ...member, bumpRevision };
+  const pinned = JSON.parse(encodedPoint) as RestorePoint;
+  const { bumpRevision, revisionGap = 'on', highestRevision: highest = 0 } = pinned;
+  const cluster = { ...member, bumpRevision, revisionGap, highestRevision: highest };
   return withArchive(sourceOf(config, probe), async (archive) => {
     probe.log('info', 'restoring from a backup', { url: archive.url });
     const plan = await planPinnedRestore(archive, pinned);
@@ -157,6 +173,9 @@ export function restoreMember(
       keys: restored.keys,
       hash: restored.hash,
     });
+    if (revisionGap === 'on' && !restored.hasRevisionGap && bumpRevision === 0) {
+      probe.log('warn', REUSED_REVISIONS_WARNING, { advice: UNFINALIZED_ADVICE });
+    }
   });
 }
 

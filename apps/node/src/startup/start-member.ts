@@ -113,6 +113,7 @@ function startFlags({ config, hooks }: StartContext): StartFlags {
     autoJoin,
     skipEntry,
     backupUrl,
+    revisionGap: config.revisionGap,
     dataDir: path.resolve(config.dataDir),
     onlyJoins: config.initialClusterState === 'existing',
     tokenKind: usesDiscovery ? 'discovery' : isDefault ? 'default' : 'custom',

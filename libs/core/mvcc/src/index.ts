@@ -96,4 +96,4 @@ export {
   writeBytesField,
   writeVarint,
 } from './encoding/record.js';
-export { type RevisionGap, RevisionGaps, readEtcdCompactions } from './revision-gaps.js';
+export { GAPS_ROW, RevisionGaps, readEtcdCompactions } from './revision-gaps.js';

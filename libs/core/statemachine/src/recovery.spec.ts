@@ -6,7 +6,7 @@ import {
   RecoveryStart,
   RequestField,
 } from '@conclave/wire';
-import { Feature, revisionBound } from './index.js';
+import { Feature, digestState, revisionBound } from './index.js';
 import { LogWriter, Member } from './testing/member.js';
 
 const BOUND = revisionBound(Date.UTC(2027, 0, 1));
@@ -95,4 +95,16 @@ test('before finalization, a recovery stores nothing that the previous release c
 test('revisions have at most 14 digits until 2040, and stay exact with any clock', () => {
   expect(String(revisionBound(Date.UTC(2040, 0, 1)))).toHaveLength(14);
   expect(revisionBound(Number.MAX_SAFE_INTEGER)).toBeLessThan(2 ** 52);
+});
+
+test('members that were restored with different --revision-gap values have different digests', () => {
+  const digests = [true, true, false].map((skipsRevisions) => {
+    const { member } = recovering({ skipsRevisions });
+    let found = 0;
+    member.write();
+    digestState(member.machine, member.engine, (_failure, digest) => (found = digest));
+    member.tasks.run();
+    return found;
+  });
+  expect([digests[1] === digests[0], digests[2] === digests[0]]).toEqual([true, false]);
 });

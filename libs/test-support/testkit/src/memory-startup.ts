@@ -22,6 +22,7 @@ export const START_FLAGS: Omit<StartFlags, keyof BootstrapFlags> = {
   tokenKind: 'default',
   autoJoin: null,
   force: false,
+  revisionGap: 'on',
   skipEntry: '',
   backupUrl: '',
   restore: null,

@@ -97,7 +97,7 @@ export const MEMBER = defineFlags([
     'uint',
     '0',
     'With --restore-from, increase the revision by this number and mark all earlier revisions ' +
-      'as compacted. Kubernetes needs this.',
+      'as compacted. --revision-gap usually makes this unnecessary.',
   ],
   ['log-segment-bytes', 'uint', '67108864', 'Size of a WAL segment file in bytes.'],
   [

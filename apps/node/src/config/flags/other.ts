@@ -64,6 +64,13 @@ export const OTHER = defineFlags([
     'Start a single-member cluster from the existing data, removing all other members. Acts once, and not if a quorum is running.',
   ],
   [
+    'revision-gap',
+    'string',
+    'on',
+    'With --force-new-cluster or --restore-from, skip the revisions that lost writes may have used: on, off or finalize. ' +
+      'Before an upgrade is finalized, on has no effect, and finalize also finalizes the upgrade.',
+  ],
+  [
     'unsafe-skip-entry',
     'string',
     '',

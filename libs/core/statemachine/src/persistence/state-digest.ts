@@ -1,10 +1,11 @@
-import { type EngineReader, crc32c } from '@conclave/base';
+import { type EngineReader, crc32c, equalBytes } from '@conclave/base';
+import { GAPS_ROW } from '@conclave/mvcc';
 import type { Machine } from '../types.js';
-import { RowKind, encodeNumbers, scanRows } from './rows.js';
+import { MetaKey, RowKind, encodeNumbers, scanRows } from './rows.js';
 
 /** The other rows describe the new cluster, or depend on the tool that restored the state. */
-const { LEASE, AUTH, USER, ROLE, QUOTA, V2_HEAD, V2_NODE } = RowKind;
-const KINDS = [LEASE, AUTH, USER, ROLE, QUOTA, V2_HEAD, V2_NODE];
+const { META, LEASE, AUTH, USER, ROLE, QUOTA, V2_HEAD, V2_NODE } = RowKind;
+const KINDS = [LEASE, AUTH, USER, ROLE, QUOTA, V2_HEAD, V2_NODE, GAPS_ROW[0] as number, META];
 
 /**
  * Returns a 32-bit digest of a restored state, which all members of the new cluster must share. It is
@@ -24,7 +25,8 @@ export function digestState(
     scanRows(
       reader,
       KINDS,
-      (_kind, { key, value }) => {
+      (kind, { key, value }) => {
+        if (kind === META && !equalBytes(key, MetaKey.RECOVERY)) return null;
         digest = crc32c(encodeNumbers(digest, crc32c(key), crc32c(value)));
         isEmpty = false;
         return null;

@@ -62,12 +62,13 @@ export interface NewMember extends Pick<BootstrapFlags, 'name' | 'initialCluster
 }
 
 /** The new cluster, and which of its members a directory belongs to. */
-export interface NewCluster extends Pick<NewMember, 'bumpRevision' | 'highestRevision'> {
+export interface NewCluster extends Pick<
+  NewMember,
+  'bumpRevision' | 'revisionGap' | 'highestRevision'
+> {
   readonly clusterId: bigint;
   readonly memberId: bigint;
   readonly members: readonly KnownPeer[];
-  /** Default: `on`. */
-  readonly revisionGap?: GapMode;
   /** Random by default. */
   readonly incarnation?: bigint;
 }
@@ -190,7 +191,7 @@ export async function fillMember(
   cluster: NewCluster,
   bar: ProgressReporter,
 ): Promise<NewMemberReport> {
-  const { members, bumpRevision, revisionGap = 'on', highestRevision = 0 } = cluster;
+  const { members, bumpRevision, revisionGap, highestRevision = 0 } = cluster;
   const { incarnation = randomBytes(8).readBigUInt64BE() | 1n } = cluster;
   const identity = { clusterId: cluster.clusterId, memberId: cluster.memberId, incarnation };
   const recovery = { skipsRevisions: revisionGap !== 'off', highestRevision };

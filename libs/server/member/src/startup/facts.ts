@@ -3,6 +3,7 @@
  * requested but could not be established is `Unknown`, which never means "empty".
  */
 import type { Index } from '@conclave/base';
+import type { GapMode } from '@conclave/statemachine';
 import type { JoinRecord, UnusableData } from '../join/join-record.js';
 import type { ContactReply } from '../join/messages.js';
 import type { KnownPeer } from '../peers/known-peers.js';
@@ -24,6 +25,7 @@ export interface StartFlags extends BootstrapFlags {
   readonly tokenKind: 'default' | 'custom' | 'discovery';
   readonly autoJoin: { readonly token: string; readonly rejoinsAfterRemoval: boolean } | null;
   readonly force: boolean;
+  readonly revisionGap: GapMode;
   /** The value of `--unsafe-skip-entry`, or empty. */
   readonly skipEntry: string;
   /** Empty without `--backup-url`. */

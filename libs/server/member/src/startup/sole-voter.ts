@@ -20,11 +20,12 @@ import type { MemberIdentity } from './initial-log.js';
  * that it cannot be confused with another member's entry. The entries after it start a recovery.
  */
 export function becomeSoleVoter(
-  member: MemberIdentity & { readonly log: DurableLog; readonly revisionGap?: GapMode },
+  member: MemberIdentity & { readonly log: DurableLog },
+  gap: GapMode,
   probe: Probe,
   done: (failure: Error | null) => void,
 ): void {
-  const { log, clusterId, memberId, revisionGap = 'on' } = member;
+  const { log, clusterId, memberId } = member;
   const term = log.hardState.term + 1;
   const index = log.lastIndex + 1;
   probe.log('warn', 'forcing restart member', {
@@ -35,7 +36,7 @@ export function becomeSoleVoter(
     advice: 'all other members were removed; remove --force-new-cluster from the configuration',
   });
   const entries = [soleVoterEntry(memberId, term, index)];
-  for (const data of recoveryRequests(member, revisionGap)) {
+  for (const data of recoveryRequests(member, gap)) {
     entries.push({ term, index: index + entries.length, type: EntryType.NORMAL, data });
   }
   const commit = index + entries.length - 1;

@@ -240,7 +240,7 @@ export class Startup {
       disk.open(null, done),
     ));
     if (type !== 'continue') {
-      yield* perform((done) => becomeSoleVoter(opened, probe, done));
+      yield* perform((done) => becomeSoleVoter(opened, this.#flags.revisionGap, probe, done));
       if (type === 'copy')
         yield* perform((done) => moveMember(opened, this.#flags.advertisePeerURLs, done));
       this.#recordForce('done');

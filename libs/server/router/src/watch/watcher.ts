@@ -17,7 +17,7 @@ import {
 } from './watch-messages.js';
 import type { MemberStream } from '../calls/member-stream.js';
 
-/** A gap ends far more than this above every revision that was issued in it (ADR 25). */
+/** A gap ends far more than this above every revision that was issued in it (ADR 26). */
 const GAP_MARGIN = 10_000;
 
 export class Watcher implements SharedWatcher {
