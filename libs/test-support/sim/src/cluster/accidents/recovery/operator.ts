@@ -175,6 +175,11 @@ export class Operator {
     if (learner !== undefined) return [{ type: 'promote', member: learner }];
     const gone = listed.find((one) => !members.some((server) => isHostOf(server, one)));
     if (gone !== undefined) return [{ type: 'remove', member: gone }];
+    // "Move a member" in the manual.
+    for (const { id, url } of members.filter(isOwn)) {
+      const moved = listed.find((one) => one.id === id && !one.peerURLs.includes(url));
+      if (moved !== undefined) return [{ type: 'update', member: { ...moved, peerURLs: [url] } }];
+    }
     const broken = members.filter((one) => !isOwn(one));
     // The manual says to promote or remove a learner before another member is added.
     const server =

@@ -2,7 +2,12 @@
 import { EMPTY_METADATA, Status, unreachable } from '@conclave/base';
 import type { ListedMember, RecoveryStep } from '@conclave/diagnostics';
 import { FORCE_RECORD } from '@conclave/member';
-import { MemberAddRequest, MemberPromoteRequest, MemberRemoveRequest } from '@conclave/wire';
+import {
+  MemberAddRequest,
+  MemberPromoteRequest,
+  MemberRemoveRequest,
+  MemberUpdateRequest,
+} from '@conclave/wire';
 import { Method } from '../../workload/requests.js';
 import type { Server } from '../server.js';
 import type { World } from '../world.js';
@@ -15,7 +20,7 @@ export type Step =
   | RecoveryStep
   /** Starts empty members with `--auto-join --restore-from`. */
   | { readonly type: 'start-restoring' }
-  | { readonly type: 'promote' | 'remove'; readonly member: ListedMember };
+  | { readonly type: 'promote' | 'remove' | 'update'; readonly member: ListedMember };
 
 type StepOf<T> = Extract<Step, { readonly type: T }>;
 
@@ -101,6 +106,8 @@ export class StepRunner {
         return hosts[0] === undefined || (yield* this.#join(step, hosts[0]));
       case 'promote':
         return yield* this.#promote(hosts[0] as Server);
+      case 'update':
+        return yield* this.#update(step.member);
       case 'remove':
         return yield* this.#remove(step.member);
       case 'restore':
@@ -175,6 +182,11 @@ export class StepRunner {
 
   *#remove({ id: ID }: ListedMember): Activity<boolean> {
     return yield* this.#request(Method.MEMBER_REMOVE, MemberRemoveRequest.encode({ ID }));
+  }
+
+  *#update({ id: ID, peerURLs }: ListedMember): Activity<boolean> {
+    const body = MemberUpdateRequest.encode({ ID, peerURLs: [...peerURLs] });
+    return yield* this.#request(Method.MEMBER_UPDATE, body);
   }
 
   *#promote({ id: ID }: Server): Activity<boolean> {
