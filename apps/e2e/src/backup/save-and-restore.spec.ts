@@ -12,6 +12,8 @@ import { freePorts } from '../testing/ports.js';
 import { type CommandResult, bundle, run, runApp, startApp, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 
+const WARNING: unknown = expect.stringMatching(/^Warning: new writes may get .*\n$/);
+
 const conclavectl = (...args: string[]): Promise<CommandResult> => runApp('cli', args);
 
 interface Status {
@@ -46,7 +48,10 @@ async function restoreAll(cluster: TestCluster, file: string, more: string[] = [
       member.peerUrl,
       ...more,
     );
-    expect(restored).toMatchObject({ code: 0, stderr: '' });
+    expect(restored).toMatchObject({
+      code: 0,
+      stderr: more.includes('--bump-revision') ? '' : WARNING,
+    });
   }
 }
 
@@ -328,7 +333,7 @@ test('--skip-hash-check accepts a file without its checksum, but still verifies 
   fs.writeFileSync(at('unsummed'), bytes.subarray(0, bytes.length - 32));
   const dataDir = at('of-unsummed');
   const args = ['snapshot', 'restore', at('unsummed'), '--data-dir', dataDir, '--skip-hash-check'];
-  expect(await conclavectl(...args)).toMatchObject({ code: 0, stderr: '' });
+  expect(await conclavectl(...args)).toMatchObject({ code: 0, stderr: WARNING });
   // An arbitrary offset could be in the unused part of a page, so change the value of large-20.
   const offset = bytes.indexOf(Buffer.alloc(100_000, 20));
   expect(offset).toBeGreaterThan(0);

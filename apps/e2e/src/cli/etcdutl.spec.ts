@@ -104,7 +104,10 @@ describe('a Conclave cluster', () => {
           ...urls,
           `--initial-advertise-peer-urls=${peerUrl}`,
         );
-        expect(made).toMatchObject({ code: 0, stderr: '' });
+        expect(made).toMatchObject({
+          code: 0,
+          stderr: expect.stringMatching(/^Warning: new writes/),
+        });
         expect(fs.readdirSync(walDir).some((log) => log.endsWith('.log'))).toBe(true);
       },
     });

@@ -64,7 +64,10 @@ function clusterOf(members: number, ...args: string[]): Promise<TestCluster> {
     before: async (cluster) => {
       for (const member of cluster.members) {
         const made = await conclavectl(...args, ...memberFlags(cluster, member));
-        const stderr = made.stderr.replace(/^skipped WAL requests .*\n/gm, '');
+        const stderr = made.stderr.replace(
+          /^(skipped WAL requests|Warning: new writes) .*\n/gm,
+          '',
+        );
         expect({ ...made, stderr }).toMatchObject({ code: 0, stderr: '' });
       }
     },
