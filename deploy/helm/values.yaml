@@ -152,6 +152,13 @@ backup:
   # A Secret whose entry `key` encrypts the backup.
   encryptionSecret: ''
 
+# Makes this release a standby of another one, with members.replicas=1. See docs/guides/operators/standby.md.
+standby:
+  # The members of the primary, as in its ConfigMap: NAME-0=URL,NAME-1=URL.
+  of: ''
+  # The cluster token of the primary, which is NAME.NAMESPACE.
+  token: ''
+
 # The change feed to NATS JetStream. Set the other --feed-* flags in members.flags.
 feed:
   # Enables the feed, as in [nats://nats:4222].

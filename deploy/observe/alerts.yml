@@ -169,12 +169,19 @@ groups:
           summary: 'A member has a large apply backlog.'
           description: '{{ $labels.instance }} has {{ $value }} committed entries left to apply. It rejects writes above 5,000.'
       - alert: conclaveLearnerNotPromoted
-        expr: etcd_server_is_learner == 1
+        expr: etcd_server_is_learner == 1 unless conclave_server_is_standby == 1
         for: 30m
         labels: { severity: warning }
         annotations:
           summary: 'A member has been a learner for 30 minutes.'
           description: '{{ $labels.instance }} does not vote. Promote it, or check why it has not caught up.'
+      - alert: conclaveStandbyBehind
+        expr: conclave_standby_lag_seconds > 60
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The standby is behind.'
+          description: 'Standby {{ $labels.member_id }} lacks the writes of the last {{ $value | humanizeDuration }}. Check the member and the network between the sites.'
       - alert: conclaveTelemetryNotSent
         expr: rate(conclave_otlp_exports_total{result="failure"}[5m]) > 0
         for: 15m

@@ -10,6 +10,7 @@ import { loadCommand } from './key-load.js';
 import { kubernetes } from './kubernetes/main.js';
 import { features, report } from './report/main.js';
 import { soak } from './soak/main.js';
+import { standby } from './standby.js';
 
 const COMMANDS: Record<string, Command> = {
   report,
@@ -18,6 +19,7 @@ const COMMANDS: Record<string, Command> = {
   isolation,
   backup,
   soak,
+  standby,
   put: loadCommand('Send puts to running servers', 0),
   get: loadCommand('Write all keys to running servers, then send gets', 1),
 };

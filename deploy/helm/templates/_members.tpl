@@ -12,7 +12,11 @@ listen-peer-urls: {{ $scheme }}://0.0.0.0:2380
 listen-metrics-urls: http://0.0.0.0:2381
 advertise-client-urls: {{ include "conclave.memberUrl" (list . "$(POD_NAME)" 2379) }}
 initial-advertise-peer-urls: {{ include "conclave.memberUrl" (list . "$(POD_NAME)" 2380) }}
-{{- if .Values.discovery.enabled }}
+{{- if include "conclave.standbyOf" . }}
+standby: true
+initial-cluster: {{ quote .Values.standby.of }}
+initial-cluster-token: {{ quote .Values.standby.token }}
+{{- else if .Values.discovery.enabled }}
 discovery: {{ $scheme }}://{{ include "conclave.host" (list . "-discovery") }}:8087/$(DISCOVERY_TOKEN)
 {{- else }}
 initial-cluster: $(INITIAL_CLUSTER)
@@ -57,6 +61,11 @@ feed-nats-creds-file: /etc/conclave/nats-creds/creds
 {{- end }}
 {{- end -}}
 
+{{/* With --reuse-values, the values of an earlier chart have no such key. */}}
+{{- define "conclave.standbyOf" -}}
+{{ (.Values.standby | default dict).of | default "" }}
+{{- end -}}
+
 {{/* The Secrets that a member mounts, by their directory in /etc/conclave. */}}
 {{- define "conclave.memberSecrets" -}}
 {{- if .Values.tls.enabled }}
@@ -84,7 +93,8 @@ and a member that fails a probe does not get the pod's long grace period.
 {{- define "conclave.memberProbes" -}}
 startup: { tcpSocket: { port: client }, periodSeconds: 1, failureThreshold: 3600, terminationGracePeriodSeconds: 20 }
 liveness: { httpGet: { path: /livez, port: metrics }, periodSeconds: 10, timeoutSeconds: 10, failureThreshold: 6, terminationGracePeriodSeconds: 20 }
-readiness: { httpGet: { path: /readyz, port: metrics }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 3 }
+{{- /* A learner is never ready, but its peers and Helm wait for that. */}}
+readiness: { httpGet: { path: {{ ternary "/readyz" "/livez" (empty (include "conclave.standbyOf" .)) }}, port: metrics }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 3 }
 {{- end -}}
 
 {{/*

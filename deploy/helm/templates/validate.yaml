@@ -22,6 +22,15 @@
 {{- fail "members.flags.auto-finalize-after would stop an earlier image from starting; set members.autoFinalizeAfter instead" -}}
 {{- end -}}
 
+{{- with include "conclave.standbyOf" . -}}
+{{- if or (ne (int $members.replicas) 1) $.Values.gateways.replicas $.Values.discovery.enabled (not $.Values.standby.token) -}}
+{{- fail "a standby requires standby.token, members.replicas=1, gateways.replicas=0 and no discovery" -}}
+{{- end -}}
+{{- if contains (printf ",%s-0=" (include "conclave.name" $)) (printf ",%s" .) -}}
+{{- fail "the standby's member would have the name of a member of the primary; choose another release name" -}}
+{{- end -}}
+{{- end -}}
+
 {{/* The restarts that the members' preStop hook cannot make safe. */}}
 {{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "conclave.name" .) -}}
 {{- $checksum := dig "metadata" "annotations" "checksum/pod" "" $set -}}

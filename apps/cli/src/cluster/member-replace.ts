@@ -23,6 +23,7 @@ import { ClientError } from '@conclave/sdk';
 import { ClusterService, EtcdError, type Member } from '@conclave/wire';
 import { type Endpoints, retry } from '../connection/endpoints.js';
 import { memberChangeText } from '../print/simple.js';
+import { inspectMember } from '../doctor/inspect-member.js';
 import { addLearner, fetchStatuses, promoteWhenReady } from './learner.js';
 import {
   type MemberArgument,
@@ -77,6 +78,18 @@ export async function replaceMember(
   });
 }
 
+/** Only the metrics show whether a learner is a standby. */
+function fetchMemberFacts(
+  endpoints: Endpoints,
+  members: readonly Member[],
+): ReturnType<typeof fetchStatuses> {
+  if (!members.some(({ isLearner, name }) => isLearner && name !== ''))
+    return fetchStatuses(endpoints, members);
+  return Promise.all(
+    members.map((one) => inspectMember(endpoints, endpoints.connection, one, new Map())),
+  );
+}
+
 async function replaceOnce(
   options: MemberReplaceOptions,
   endpoints: Endpoints,
@@ -94,7 +107,7 @@ async function replaceOnce(
       `Member ${label} was already replaced by voting member ${hexId(learner.ID)}; nothing to do`,
     );
   }
-  const seen = await fetchStatuses(endpoints, members);
+  const seen = await fetchMemberFacts(endpoints, members);
   // The given endpoints may belong to the failed member, so add those of the live members.
   const alive = seen.filter((s) => s.status !== null && s.member.ID !== id);
   endpoints.use([...endpoints.urls, ...alive.flatMap((s) => s.member.clientURLs)]);

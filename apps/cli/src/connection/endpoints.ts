@@ -48,13 +48,13 @@ export async function retry<T>(
 }
 
 export class Endpoints implements ClusterConnection {
-  readonly #connection: ConnectionSettings;
+  readonly connection: ConnectionSettings;
   readonly #channels = new Map<string, GrpcChannel>();
   readonly #client: Client;
   #isClosed = false;
 
   constructor(connection: ConnectionSettings) {
-    this.#connection = connection;
+    this.connection = connection;
     const { endpoints, login, token, commandTimeoutMs } = connection;
     let password = login?.password ?? null;
     this.#client = new Client({
@@ -90,14 +90,14 @@ export class Endpoints implements ClusterConnection {
   #channel(url: string): GrpcChannel {
     const known = this.#channels.get(url);
     if (known !== undefined) return known;
-    const { tls, dialTimeoutMs, responseBytesMax } = this.#connection;
+    const { tls, dialTimeoutMs, responseBytesMax } = this.connection;
     const host = new URL(url).hostname.replace(/^\[|\]$/g, '');
     const options = {
       connectTimeoutMs: dialTimeoutMs,
       ...(tls === null ? {} : { tls: tls.dialOptions(host) }),
       ...(responseBytesMax === undefined ? {} : { messageBytesMax: responseBytesMax }),
     };
-    const channel = new ObservedChannel(url, options, this.#connection);
+    const channel = new ObservedChannel(url, options, this.connection);
     // A stream can be opened after `close`, and its connection would keep the process alive.
     if (this.#isClosed) channel.close();
     this.#channels.set(url, channel);

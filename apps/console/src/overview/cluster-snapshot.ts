@@ -21,6 +21,8 @@ export const METRICS_READ = [
   'conclave_backup_last_',
   'conclave_event_loop_delay_seconds',
   'conclave_recent_',
+  'conclave_server_is_standby',
+  'conclave_standby_',
   'conclave_tls_certificate_expiry_seconds',
   'etcd_debugging_mvcc_keys_total',
   'etcd_debugging_mvcc_pending_events_total',

@@ -285,7 +285,26 @@ withHelm('the alerts and the dashboard are those of deploy/observe, for this rel
   }
 });
 
+const STANDBY = {
+  members: { replicas: 1 },
+  gateways: { replicas: 0 },
+  standby: { of: 'east-0=https://a:2380,east-1=https://b:2380', token: 'east.data' },
+};
+
+withHelm('a standby joins the primary, and is ready although it is a learner', async () => {
+  const { args, readinessProbe } = containerOf((await render(STANDBY))['StatefulSet/kv-conclave']);
+  const flags = [
+    '--standby=true',
+    `--initial-cluster=${STANDBY.standby.of}`,
+    '--initial-cluster-token=east.data',
+  ];
+  expect(args).toEqual(expect.arrayContaining([...flags, '--auto-join=true']));
+  expect(readinessProbe.httpGet.path).toBe('/livez');
+});
+
 withHelm.each([
+  [{ standby: STANDBY.standby }, 'members.replicas=1'],
+  [{ ...STANDBY, fullnameOverride: 'east' }, 'choose another release name'],
   [{ replicaCount: 3 }, 'replicaCount'],
   [{ members: { replicas: 0 } }, 'replicas'],
   [{ members: { flags: { '--name': 'a' } } }, '--name'],

@@ -170,7 +170,10 @@ export function buildConfig(settings: Settings, problems: ConfigProblems): NodeC
     peerFallbackHost: readFallbackHost(read.text('peer-fallback-host'), errors),
     advertiseClientURLs: read.urls('advertise-client-urls'),
     initialCluster,
-    initialClusterState: read.text('initial-cluster-state') as 'new' | 'existing',
+    initialClusterState: read.bool('standby')
+      ? 'existing'
+      : (read.text('initial-cluster-state') as 'new' | 'existing'),
+    standby: read.bool('standby'),
     initialClusterToken: discoveryToken(bootstrap) ?? read.text('initial-cluster-token'),
     bootstrap,
     autoJoin: readAutoJoin(read, errors),

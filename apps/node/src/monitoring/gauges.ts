@@ -12,6 +12,7 @@ import {
 import type { Telemetry } from '@conclave/telemetry';
 import { GATES } from '../config/feature-gates.js';
 import type { NodeConfig } from '../config/node-config.js';
+import { StandbyLag } from './standby-lag.js';
 
 const PERIOD_MS = 1_000;
 const ALARMS_MAX = 256;
@@ -27,6 +28,7 @@ export class Gauges {
   readonly #quotaBytes: number;
   /** Keyed by member and alarm. The value is 1 while the alarm is active. */
   readonly #alarms = new Map<string, 0 | 1>();
+  readonly #standbyLag = new StandbyLag();
   #clusterVersion: string | null = null;
   #nextMs = 0;
 
@@ -68,6 +70,7 @@ export class Gauges {
     collectUpgrade(probe, this.#replica.machine);
     this.#collectAlarms(alarms);
     this.#collectTimeline();
+    this.#standbyLag.collect(probe, this.#replica);
     collectQuotas(probe, this.#replica.machine.quotas, this.#quotaBytes);
     const { cluster } = this.#view.versions();
     if (cluster === null || cluster === this.#clusterVersion) return;

@@ -118,6 +118,7 @@ function startFlags({ config, hooks }: StartContext): StartFlags {
     onlyJoins: config.initialClusterState === 'existing',
     tokenKind: usesDiscovery ? 'discovery' : isDefault ? 'default' : 'custom',
     force: config.forceNewCluster,
+    standby: config.standby,
     restore: restoreFlags(config),
     feature: hooks.featureSupported,
   };

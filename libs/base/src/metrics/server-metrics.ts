@@ -2,6 +2,7 @@
 import { counter, exponential, gauge, histogram } from './metric-spec.js';
 
 const PEER = { Local: null, Remote: null };
+const STANDBY = { member_id: null };
 const TO = { To: null };
 const FROM = { From: null };
 const RPC = { grpc_method: null, grpc_service: null, grpc_type: null };
@@ -14,6 +15,17 @@ export const SERVER_METRICS = [
   gauge(
     'conclave_server_forked_peers',
     "The number of peers whose history has forked from this member's.",
+  ),
+  gauge('conclave_server_is_standby', 'Whether this member is a learner that runs with --standby.'),
+  gauge(
+    'conclave_standby_lag_entries',
+    'Number of committed log entries that a standby has not acknowledged. Only the leader reports it.',
+    STANDBY,
+  ),
+  gauge(
+    'conclave_standby_lag_seconds',
+    'Age of the oldest committed entry that a standby has not acknowledged, counted from the election at the earliest. Only the leader reports it.',
+    STANDBY,
   ),
   gauge('etcd_server_is_learner', 'Whether or not this member is a learner. 1 if is, 0 otherwise.'),
   gauge(

@@ -59,7 +59,7 @@ export class StateComponents {
     const { leases, leaseRows, auth, tokens } = this;
     this.importer = new Importer({ store, leases, leaseRows, auth, tokens, feature });
     this.recovery = new Recovery({ store, auth, v2: this.v2 });
-    const members = () => this.membership.members;
+    const members = () => this.membership.members.filter(({ isStandby }) => !isStandby);
     this.upgrade = new UpgradeProgress({ feature, featureSupported, members });
   }
 

@@ -40,6 +40,8 @@ export const Feature = {
   HISTORY: 10,
   /** A recovery skips the revisions that lost writes may have used. */
   REVISION_GAP: 11,
+  /** A learner can be a standby. */
+  STANDBY: 11,
 } as const;
 
 /** The highest feature number that this build supports. */
@@ -55,7 +57,10 @@ export function needsFinalization(feature: number): boolean {
 /** What each feature that requires finalization enables. `conclavectl upgrade status` shows it. */
 export const FEATURE_SUMMARIES: ReadonlyMap<number, string> = new Map([
   [Feature.HISTORY, 'detection of forked histories, for example after disks were rolled back'],
-  [Feature.REVISION_GAP, 'revisions that stay unique after a recovery that loses writes'],
+  [
+    Feature.REVISION_GAP,
+    'revisions that stay unique after a recovery that loses writes, and --standby',
+  ],
 ]);
 
 /** Returns the error message for a build that is too old for the cluster. */

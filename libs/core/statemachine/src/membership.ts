@@ -102,23 +102,31 @@ export class Membership {
     clientURLs: readonly string[],
     incarnation: bigint,
     feature: number,
+    wantsStandby = false,
   ): ApplyErrorCode | null {
     const member = this.#members.get(id);
     if (member === undefined) return 'member-not-found';
     const known = member.incarnation;
     if (known !== 0n && incarnation !== 0n && known !== incarnation) return 'member-exists';
     const published = incarnation === 0n ? known : incarnation;
-    this.#put({ ...member, name, clientURLs: [...clientURLs], incarnation: published, feature });
+    const isStandby = (wantsStandby && member.isLearner) || undefined;
+    const attributes = { name, clientURLs: [...clientURLs], incarnation: published, feature };
+    this.#put({ ...member, ...attributes, isStandby });
     return null;
   }
 
   /** Returns an error message, or null. Throws DecodeError. */
   restoreMember(row: EngineRow): string | null {
     const id = keyId(row.key, 0, 1);
-    const { member, incarnation, leaving, feature } = MemberRow.decode(row.value);
+    const { member, incarnation, leaving, feature, standby } = MemberRow.decode(row.value);
     if (id === null || member === null || member.ID !== id) return 'state: invalid member row';
     const target = leaving ? this.#leaving : this.#members;
-    target.set(id, { ...recordOf(member, false), incarnation, feature });
+    target.set(id, {
+      ...recordOf(member, false),
+      incarnation,
+      feature,
+      isStandby: standby || undefined,
+    });
     this.#sorted = null;
     return null;
   }
@@ -172,7 +180,7 @@ export class Membership {
     if (survivor === undefined) return 'member-not-found';
     const others = [...this.#members.keys(), ...this.#leaving.keys()];
     this.#take({
-      members: new Map([[survivor.id, { ...survivor, isLearner: false }]]),
+      members: new Map([[survivor.id, { ...survivor, isLearner: false, isStandby: undefined }]]),
       leaving: new Map(),
       removed: new Set(others.filter((other) => other !== survivor.id)),
     });
@@ -230,7 +238,7 @@ function changeRole(
   if (!isLearner && !member.isLearner) return 'member-not-learner';
   if (isLearner && member.isLearner) return 'member-exists';
   if (isLearner && tooManyLearners(draft, learnersMax)) return 'too-many-learners';
-  draft.members.set(id, { ...member, isLearner });
+  draft.members.set(id, { ...member, isLearner, isStandby: undefined });
   return null;
 }
 
@@ -250,7 +258,8 @@ function remove(draft: Draft, id: bigint): ApplyErrorCode | null {
 }
 
 function tooManyLearners(draft: Draft, learnersMax: number): boolean {
-  return learnersMax > 0 && draft.members.size - countVoters(draft) + 1 > learnersMax;
+  const learners = [...draft.members.values()].filter((one) => one.isLearner && !one.isStandby);
+  return learnersMax > 0 && learners.length >= learnersMax;
 }
 
 function countVoters(draft: Draft): number {
@@ -293,5 +302,6 @@ export function encodeMember(record: MemberRecord, leaving: boolean): Uint8Array
     incarnation: record.incarnation,
     feature: record.feature,
     leaving,
+    standby: record.isStandby === true,
   });
 }

@@ -117,6 +117,8 @@ export interface MemberRecord {
   readonly incarnation: bigint;
   /** The highest feature number that the member's build supports, or 0 until published. */
   readonly feature: number;
+  /** Set for a learner that runs with `--standby`. Membership changes and upgrades do not wait for it. */
+  readonly isStandby?: true | undefined;
 }
 
 export interface Alarm {

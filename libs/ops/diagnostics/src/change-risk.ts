@@ -3,7 +3,7 @@ import { hexId, parsePeerUrls } from '@conclave/base';
 import type { Member } from '@conclave/wire';
 import { type MemberFacts, type MemberStatusFacts, memberDisplayName } from './facts.js';
 import { type FaultTolerance, faultTolerance, responded } from './fault-tolerance.js';
-import { isMemberUp, quorumSize, reportsLeadership } from './member-state.js';
+import { isMemberUp, quorumSize, reportsLeadership, isStandby } from './member-state.js';
 import { exampleUrl } from './url-schemes.js';
 import { listOf } from './wording.js';
 
@@ -116,16 +116,17 @@ export function replacementBlocker(
       'specify the peer URLs of the new member'
     );
   }
-  const added = replacement === undefined ? learnerBlocker(request, members) : null;
+  const added = replacement === undefined ? learnerBlocker(request, statuses) : null;
   return runningMemberBlocker(request, dead, statuses) ?? quorumBlocker(statuses) ?? added;
 }
 
 /** No API reports `--max-learners`, so this assumes the default of 1. */
 function learnerBlocker(
   { id, force }: MemberReplacement,
-  members: readonly Member[],
+  statuses: readonly MemberStatusFacts[],
 ): string | null {
-  const other = members.find((m) => m.isLearner && m.ID !== id);
+  const learners = statuses.filter((one) => one.member.isLearner && !isStandby(one, statuses));
+  const other = learners.find(({ member }) => member.ID !== id)?.member;
   if (other === undefined || force) return null;
   return (
     `member ${hexId(other.ID)} is a learner, and a cluster allows only one learner by default; ` +

@@ -3,11 +3,20 @@ import { hexId } from '@conclave/base';
 import { noQuorumFinding } from './check-quorum.js';
 import { type ClusterFacts, type Finding, type MemberFacts, memberDisplayName } from './facts.js';
 import type { MetricsText } from './metrics-text.js';
-import { LAG_MAX, isConnectedToPeer, isMemberUp, applyLag, quorumSize } from './member-state.js';
+import {
+  LAG_MAX,
+  isConnectedToPeer,
+  isMemberUp,
+  applyLag,
+  quorumSize,
+  isStandby,
+  standbyLag,
+} from './member-state.js';
 import { exampleUrl } from './url-schemes.js';
 import { plural } from './wording.js';
 
 const LEADER_CHANGES = 5;
+const STANDBY_LAG_S_MAX = 60;
 const HOUR_S = 3_600;
 
 export function checkMembers(facts: ClusterFacts): readonly Finding[] {
@@ -189,6 +198,7 @@ function leaderChangesPerHour(metrics: MetricsText | null, nowMs: number): Leade
 }
 
 function checkLearner(one: MemberFacts, all: readonly MemberFacts[]): readonly Finding[] {
+  if (isStandby(one, all)) return checkStandby(one, all);
   if (!one.member.isLearner || one.status === null) return [];
   const id = hexId(one.member.ID);
   const hasLeader = one.status.leader !== 0n;
@@ -205,6 +215,23 @@ function checkLearner(one: MemberFacts, all: readonly MemberFacts[]): readonly F
       what: `${memberDisplayName(one)} is a learner and ${hasLeader ? state : 'has no leader'}`,
       why: 'a learner does not vote, so it adds no fault tolerance',
       cure: `${condition}${wait}${condition + wait && 'run: '}conclavectl member promote ${id}`,
+    },
+  ];
+}
+
+function checkStandby(one: MemberFacts, all: readonly MemberFacts[]): readonly Finding[] {
+  const lag = standbyLag(one.member.ID, all);
+  if (lag === null) return [];
+  const isBehind = lag.seconds >= STANDBY_LAG_S_MAX;
+  return [
+    {
+      level: isBehind ? 'warning' : 'note',
+      code: 'standby',
+      what: `standby ${memberDisplayName(one)} is ${plural(lag.entries, 'entry', 'entries')} and ${Math.round(lag.seconds)} s behind the leader`,
+      why: 'these writes would be lost if you had to continue from it now',
+      cure: isBehind
+        ? 'check that it is running, and check the network between the sites'
+        : 'none is needed; to fail over to it, see docs/guides/operators/standby.md',
     },
   ];
 }

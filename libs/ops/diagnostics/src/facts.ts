@@ -102,6 +102,7 @@ export const CODES = [
   'leader-changes',
   'behind',
   'learner',
+  'standby',
   'one-member',
   'even-members',
   'no-space',

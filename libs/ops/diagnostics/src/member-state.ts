@@ -21,6 +21,28 @@ export function isConnectedToPeer({ member }: MemberFacts, all: readonly MemberF
   return all.some(({ metrics }) => metrics?.value('etcd_network_active_peers', { Remote }) === 1);
 }
 
+type WithMetrics = Pick<MemberFacts, 'member'> & Partial<Pick<MemberFacts, 'metrics'>>;
+
+/** Returns the lag that the leader reports for a standby, or null. */
+export function standbyLag(
+  id: bigint,
+  all: readonly WithMetrics[],
+): { entries: number; seconds: number } | null {
+  const labels = { member_id: hexId(id) };
+  const [entries, seconds = 0] = ['entries', 'seconds'].map(
+    (unit) =>
+      all.flatMap(({ metrics }) => metrics?.value(`conclave_standby_lag_${unit}`, labels) ?? [])[0],
+  );
+  return entries === undefined ? null : { entries, seconds };
+}
+
+export function isStandby(one: WithMetrics, all: readonly WithMetrics[]): boolean {
+  return (
+    one.metrics?.value('conclave_server_is_standby') === 1 ||
+    standbyLag(one.member.ID, all) !== null
+  );
+}
+
 export function reportsLeadership({ status, member }: MemberFacts): boolean {
   return status !== null && status.leader === member.ID;
 }

@@ -1,11 +1,13 @@
 /** The status of an upgrade, for `conclavectl upgrade status`, `doctor` and the console. */
 import { escapeText } from '@conclave/base';
 import { type Finding, type MemberFacts, memberDisplayName } from './facts.js';
+import { isStandby } from './member-state.js';
 import { listOf, plural } from './wording.js';
 
 /** The prefixes of the metrics from which the status is derived. */
 export const UPGRADE_METRICS = [
   'conclave_cluster_feature_number',
+  'conclave_standby_',
   'conclave_supported_feature_number',
   'conclave_upgrade_',
 ];
@@ -48,7 +50,9 @@ export function upgradeStatus(members: readonly UpgradeMember[]): UpgradeStatus 
   });
   const target = Math.max(0, ...values('conclave_supported_feature_number'));
   const older = members.filter((one) => (supportedFeature(one) ?? target) < target);
-  const silent = members.filter((one) => supportedFeature(one) === null);
+  const silent = members.filter(
+    (one) => supportedFeature(one) === null && !isStandby(one, members),
+  );
   const voters = members.filter(({ member }) => !member.isLearner);
   const hasQuorum = 2 * voters.filter((one) => !silent.includes(one)).length > voters.length;
 

@@ -25,6 +25,7 @@ export interface MemberSettings {
   readonly electionMs: number;
   readonly preVote: boolean;
   readonly leaderPriority: number;
+  readonly standby: boolean;
   /** Infinity disables automatic finalization. */
   readonly autoFinalizeMs: number;
   readonly snapshotCount: number;
@@ -119,6 +120,7 @@ export function memberOptions(settings: MemberSettings, version: string): Member
       electionTicks: Math.ceil(electionMs / heartbeatMs),
       preVote: settings.preVote,
       leaderPriority: settings.leaderPriority,
+      standby: settings.standby,
       autoFinalizeMs: settings.autoFinalizeMs,
       requestBytesMax: Math.min(maxRequestBytes, WRITE_BYTES_MAX),
       catchUpEntries: settings.catchUpEntries,
@@ -183,6 +185,7 @@ export const SETTINGS_DEFAULT: MemberSettings = Object.freeze({
   electionMs: ETCD_DEFAULTS.electionMs,
   preVote: true,
   leaderPriority: 0,
+  standby: false,
   autoFinalizeMs: 72 * 3_600_000,
   snapshotCount: 10_000,
   catchUpEntries: 5_000,

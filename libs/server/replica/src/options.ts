@@ -29,6 +29,8 @@ export interface ReplicaOptions {
   readonly preVote: boolean;
   /** Leadership moves to the healthy voter with the highest priority. */
   readonly leaderPriority: number;
+  /** Whether this member is a standby for as long as it is a learner. */
+  readonly standby?: boolean;
   /** How long this member must run a new release before automatic finalization. May be Infinity. */
   readonly autoFinalizeMs: number;
   /** How long priorities are suspended after a requested transfer. Defaults to 5 minutes. */

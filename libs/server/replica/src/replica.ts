@@ -331,8 +331,8 @@ export class Replica implements ReplicaView {
     this.watches.tick(nowMs);
     this.#writer.poll(nowMs);
     // Checked on every poll, because the member serves no clients until it is published.
-    const isDue = !this.published && this.leaderId !== 0n;
-    if (isDue && this.#configuration.self) this.#publisher.poll(nowMs);
+    const self = this.leaderId === 0n ? null : this.#configuration.self;
+    if (self) this.#publisher.poll(nowMs, self, this.machine.feature);
     if (nowMs >= this.#expireMs) {
       this.#expireMs = nowMs + EXPIRE_MS;
       this.#proposer.expire(nowMs);

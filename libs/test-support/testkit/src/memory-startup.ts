@@ -23,6 +23,7 @@ export const START_FLAGS: Omit<StartFlags, keyof BootstrapFlags> = {
   autoJoin: null,
   force: false,
   revisionGap: 'on',
+  standby: false,
   skipEntry: '',
   backupUrl: '',
   restore: null,

@@ -176,5 +176,11 @@ export const CLUSTERING = defineFlags([
     'History retained by auto-compaction: hours or a duration in periodic mode, or a number ' +
       'of revisions in revision mode. 0 disables auto-compaction.',
   ],
+  [
+    'standby',
+    'bool',
+    false,
+    'Run as a permanent learner that does not count toward --max-learners or hold up an upgrade while it is away. Implies --initial-cluster-state existing.',
+  ],
   ['max-learners', 'int', DEFAULTS.maxLearners, 'Maximum number of learners in the cluster.'],
 ]);

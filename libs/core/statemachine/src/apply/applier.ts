@@ -311,7 +311,9 @@ export class Applier {
   /** Leaving members count too, because one would stop while its vote may still be needed. */
   #mayRaise(feature: number): boolean {
     const { members, leaving } = this.#parts.membership;
-    return [...members, ...leaving].every((member) => member.feature >= feature);
+    return [...members, ...leaving].every(
+      (member) => member.isStandby || member.feature >= feature,
+    );
   }
 
   #revoke(ids: readonly bigint[], effects: ApplyEffects): ApplyResult {
@@ -421,7 +423,8 @@ export class Applier {
     const { membership, recovery, importer } = this.#parts;
     recovery.complete(request.revisionBound, importer.phase !== 'none', this.#ports.probe);
     const before = membership.get(memberID);
-    const code = membership.publish(memberID, name, urls, incarnation, feature);
+    const isStandby = request.standby && this.#ports.feature() >= Feature.STANDBY;
+    const code = membership.publish(memberID, name, urls, incarnation, feature, isStandby);
     if (before !== null && code === null) this.#upgrade()?.memberStarted(before, feature);
     return this.#from(code);
   }

@@ -41,8 +41,9 @@ export interface ClusterMemberAttrSetRequest {
   incarnation: bigint;
   feature: number;
   revisionBound: number;
+  standby: boolean;
 }
-export const ClusterMemberAttrSetRequest: Codec<ClusterMemberAttrSetRequest> = /* @__PURE__ */ tableCodec('membershippb.ClusterMemberAttrSetRequest', 'memberID:L1 memberAttributes:m2 incarnation:L1000 feature:N1001 revisionBound:N1002', () => [Attributes]);
+export const ClusterMemberAttrSetRequest: Codec<ClusterMemberAttrSetRequest> = /* @__PURE__ */ tableCodec('membershippb.ClusterMemberAttrSetRequest', 'memberID:L1 memberAttributes:m2 incarnation:L1000 feature:N1001 revisionBound:N1002 standby:o1003', () => [Attributes]);
 
 /** `membershippb.DowngradeInfoSetRequest` */
 export interface DowngradeInfoSetRequest {

@@ -55,8 +55,9 @@ export interface MemberRow {
   incarnation: bigint;
   feature: number;
   leaving: boolean;
+  standby: boolean;
 }
-export const MemberRow: Codec<MemberRow> = /* @__PURE__ */ tableCodec('conclave.MemberRow', 'member:m1 incarnation:L2 feature:N3 leaving:o4', () => [Member]);
+export const MemberRow: Codec<MemberRow> = /* @__PURE__ */ tableCodec('conclave.MemberRow', 'member:m1 incarnation:L2 feature:N3 leaving:o4 standby:o5', () => [Member]);
 
 /** `conclave.SessionAnswer` */
 export interface SessionAnswer {

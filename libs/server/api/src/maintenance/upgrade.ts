@@ -52,6 +52,7 @@ export function finalize(api: ApiContext, call: UnaryCall, body: Uint8Array): vo
 }
 
 function obstacleOf({ replica }: ApiContext, member: MemberRecord, feature: number): string | null {
+  if (member.isStandby && !replica.isConnected(member.id)) return null;
   if (member.feature < feature) {
     return member.incarnation === 0n ? 'has never started' : 'runs an older release';
   }

@@ -1,3 +1,4 @@
+import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { addition, proposeChange, removal } from '@conclave/api';
 import { assertDefined } from '@conclave/base';
 import { memberProposal } from '@conclave/replica';
@@ -253,4 +254,53 @@ test('a copy from before a replacement replaces the successor', () => {
   const host = cluster.start(3, REMOVED);
   cluster.untilVoting(3);
   expect([cluster.names, host.movedAside]).toEqual([THREE, 1]);
+});
+
+describe('a standby', () => {
+  const STANDBY = { standby: true, onlyJoins: true, settings: { standby: true } };
+
+  function withStandby(): JoinCluster {
+    const cluster = JoinCluster.running(3);
+    cluster.start(4, STANDBY);
+    cluster.until(
+      () => cluster.leader.member?.replica.machine.members.some((m) => m.isStandby) === true,
+    );
+    return cluster;
+  }
+
+  test('stays a learner, and leaves room for the repair of a voter', () => {
+    const cluster = withStandby();
+    cluster.wipe(3);
+    cluster.start(3);
+    cluster.untilVoting(3);
+    expect(cluster.names).toEqual(['m1', 'm2', 'm3', 'm4*']);
+  });
+
+  test('holds up an upgrade only while it is connected', () => {
+    const cluster = withStandby();
+    const feature = FEATURE_SUPPORTED + 1;
+    for (const number of [1, 2, 3]) {
+      cluster.crash(number);
+      cluster.start(number, { feature, settings: { autoFinalizeMs: 1_000 } });
+      cluster.untilVoting(number);
+    }
+    cluster.advance(5_000);
+    const current = (): number | undefined => cluster.host(1).member?.replica.machine.feature;
+    expect(current()).toBe(FEATURE_SUPPORTED);
+    cluster.crash(4);
+    cluster.until(() => current() === feature);
+    cluster.start(4, { ...STANDBY, feature });
+    cluster.until(() => cluster.host(4).member?.replica.machine.feature === feature);
+  });
+
+  test('does not replace a voter of the same name', () => {
+    const cluster = JoinCluster.running(3);
+    cluster.wipe(3);
+    const host = cluster.start(3, STANDBY);
+    cluster.advance(15_000);
+    expect([cluster.names, host.reason]).toEqual([
+      THREE,
+      expect.stringContaining('does not replace voting'),
+    ]);
+  });
 });

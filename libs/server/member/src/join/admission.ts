@@ -170,7 +170,9 @@ export class Admission {
   /** Checked before the removal too, so that a member is not removed without a replacement. */
   #checkLearnerLimit(predecessor: MemberRecord | undefined): string | null {
     const { options, replica } = this.#ports;
-    const learners = replica.machine.members.filter((m) => m.isLearner && m !== predecessor);
+    const learners = replica.machine.members.filter(
+      (m) => m.isLearner && !m.isStandby && m !== predecessor,
+    );
     if (options.maxLearners <= 0 || learners.length < options.maxLearners) return null;
     const ids = learners.map(({ id }) => hexId(id)).join(', ');
     return `--max-learners is ${options.maxLearners}; learner ${ids} must first be promoted or removed`;

@@ -224,6 +224,12 @@ function decideAdmission(
   }
   const predecessor = findPredecessor(leader.members, self);
   if (typeof predecessor === 'string') return waitToJoin(predecessor);
+  if (flags.standby && predecessor?.isPermanentLearner === false) {
+    return waitToJoin(
+      `a standby does not replace voting member ${hexId(predecessor.id)}, which has the same name or ` +
+        'peer URL; use another --name, or remove --standby',
+    );
+  }
   // The leader checks only its own connection, which a partition may have cut.
   const seesPredecessor = ({ memberId, members }: MemberStatus): boolean =>
     memberId === predecessor?.id || members.some((m) => m.id === predecessor?.id && m.isConnected);

@@ -26,6 +26,7 @@ export interface StartFlags extends BootstrapFlags {
   readonly autoJoin: { readonly token: string; readonly rejoinsAfterRemoval: boolean } | null;
   readonly force: boolean;
   readonly revisionGap: GapMode;
+  readonly standby: boolean;
   /** The value of `--unsafe-skip-entry`, or empty. */
   readonly skipEntry: string;
   /** Empty without `--backup-url`. */

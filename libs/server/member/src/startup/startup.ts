@@ -274,7 +274,8 @@ export class Startup {
     const { clusterId, members: known } = leader;
     if (predecessor !== null)
       this.#role = { staysLearner: predecessor.isPermanentLearner, isSuccessor: true };
-    const { staysLearner, isSuccessor } = this.#role;
+    const { isSuccessor } = this.#role;
+    const staysLearner = this.#flags.standby || this.#role.staysLearner;
     const own = {
       memberId: this.#incarnation,
       name,

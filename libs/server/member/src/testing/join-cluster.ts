@@ -223,7 +223,11 @@ export class JoinCluster {
     const { run, home } = host;
     const ports = this.#hostPorts(host);
     const members = this.#flags(host, given).initialCluster;
-    const options = { logSegmentBytes: 64 * 1024, store: {}, featureSupported: FEATURE_SUPPORTED };
+    const options = {
+      logSegmentBytes: 64 * 1024,
+      store: {},
+      featureSupported: given.feature ?? FEATURE_SUPPORTED,
+    };
     const disk = memoryStartupDisk(() => home, ports.scheduler, {
       joinRecord: host.store,
       open: (bootstrap, done) =>

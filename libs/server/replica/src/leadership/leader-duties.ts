@@ -1,5 +1,5 @@
 import type { Term } from '@conclave/base';
-import { Feature } from '@conclave/statemachine';
+import { Feature, type MemberRecord } from '@conclave/statemachine';
 import { ClusterVersionSetRequest, FeatureSet, RequestField, V2Request } from '@conclave/wire';
 import { LeaseExpiry } from '../leases/lease-expiry.js';
 import { proposal } from '../proposals/member-proposal.js';
@@ -84,6 +84,7 @@ export class LeaderDuties {
   /**
    * Raises the feature number as far as the members support and the upgrade allows. As for etcd's
    * cluster version, all members must be connected, because a disconnected one may be downgrading.
+   * Only a standby may be away.
    * No member may be leaving, because it might not support the new number.
    */
   #raiseFeature(nowMs: number): void {
@@ -92,7 +93,9 @@ export class LeaderDuties {
     if (machine.leaving.length > 0) return;
     const feature = machine.upgrade.automaticFeature;
     if (feature <= machine.feature) return;
-    if (!machine.members.every(({ id }) => this.#ports.replica.isConnected(id))) return;
+    const isReady = ({ id, feature: supported, isStandby }: MemberRecord): boolean =>
+      this.#ports.replica.isConnected(id) ? supported >= feature : isStandby === true;
+    if (!machine.members.every(isReady)) return;
     this.#featureProposedMs = nowMs;
     const entry = proposal(RequestField.FEATURE_SET, FeatureSet.encode({ feature, report: null }));
     this.#cancelFeature?.();

@@ -1,6 +1,7 @@
 import { type Index, type Probe, type Scheduler, type Term, assert, hexId } from '@conclave/base';
 import type { RawNode } from '@conclave/raft';
 import {
+  Feature,
   type Applied,
   type MemberRecord,
   type StateMachine,
@@ -209,8 +210,12 @@ export class MemberPublisher {
   }
 
   /** Called while a leader is known and this member is in the configuration. */
-  poll(nowMs: number): void {
-    if (this.#done || nowMs - this.#proposedMs < RETRY_MS) return;
+  poll(nowMs: number, self: MemberRecord, clusterFeature: number): void {
+    const { standby = false } = this.#options;
+    // A member that was published before the cluster had the feature is not a standby yet.
+    const isStale =
+      standby && self.isLearner && !self.isStandby && clusterFeature >= Feature.STANDBY;
+    if ((this.#done && !isStale) || nowMs - this.#proposedMs < RETRY_MS) return;
     this.#proposedMs = nowMs;
     const { memberId, clusterId, name, clientURLs, incarnation } = this.#options;
     const body = ClusterMemberAttrSetRequest.encode(
@@ -220,6 +225,7 @@ export class MemberPublisher {
         incarnation,
         feature: this.#ports.feature,
         revisionBound: revisionBound(this.#ports.wallMs()),
+        standby,
       }),
     );
     this.#ports.propose(proposal(RequestField.CLUSTER_MEMBER_ATTR_SET, body), (result) => {
@@ -244,6 +250,10 @@ export class MemberPublisher {
         ...local,
         'cluster-id': hexId(clusterId),
       });
+      if (standby && !self.isLearner) {
+        const advice = 'remove the flag, or this member rejoins as a learner if it is replaced';
+        this.#ports.probe.log('warn', '--standby has no effect on a voting member', { advice });
+      }
       this.#ports.published();
     });
   }

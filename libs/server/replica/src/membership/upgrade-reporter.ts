@@ -33,6 +33,7 @@ export class UpgradeReporter {
     const { memberId: memberID, autoFinalizeMs } = this.#options;
     if (featureSupported <= this.#machine.feature || !upgrade.isPending) return;
     if (!needsFinalization(featureSupported)) return;
+    if (this.#machine.members.some(({ id, isStandby }) => id === memberID && isStandby)) return;
     const reportedMs = upgrade.reportOf(memberID)?.runMs ?? 0;
     this.#startMs ??= nowMs - reportedMs;
     const runMs = Math.floor(nowMs - this.#startMs);
