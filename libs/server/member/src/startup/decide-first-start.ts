@@ -64,12 +64,7 @@ function findExistingCluster(
     const hasSameToken =
       clusterId === ownClusterId || members.some(({ id }) => known.some((one) => one.id === id));
     if (previous?.hasStarted && (hasSameToken || flags.tokenKind === 'default')) {
-      return (
-        `member ${hexId(previous.id)} has a wiped data directory; remove the member and add it again: ` +
-        `this member may have lost votes and log entries. The peer at ${url} reports that it has run ` +
-        'before. If its volume is missing, mount it and restart the member instead. To create a new ' +
-        'cluster at these addresses, set a new --initial-cluster-token'
-      );
+      return `${wiped(previous.id, url)}. To create a new cluster at these addresses, set a new --initial-cluster-token`;
     }
     // Only a restored cluster has a feature number before all its members have started.
     if (previous?.id === self.id && clusterId === ownClusterId && feature > 0) {
@@ -80,6 +75,14 @@ function findExistingCluster(
     }
   }
   return null;
+}
+
+function wiped(id: bigint, peerUrl: string): string {
+  return (
+    `member ${hexId(id)} has a wiped data directory; remove the member and add it again: this ` +
+    `member may have lost votes and log entries. The peer at ${peerUrl} reports that it has run ` +
+    'before. If its volume is missing, mount it and restart the member instead'
+  );
 }
 
 /**
@@ -156,6 +159,8 @@ function decideJoin(
         '--initial-advertise-peer-urls must match the URLs given to `conclavectl member add`',
     );
   }
+  const hasRun = members.some(({ id, hasStarted }) => id === listedId && hasStarted);
+  if (hasRun) return refuse(wiped(listedId, cluster.url));
   const reason = `cluster ${hexId(clusterId)} lists this member as ${hexId(listedId)}`;
   return { type: 'join', clusterId, memberId: listedId, known: members, reason };
 }

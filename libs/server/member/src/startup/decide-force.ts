@@ -52,6 +52,12 @@ export function decideCopy(
 export function decideForce(facts: StartFacts, self: MemberIdentity, contents: Contents): Decision {
   const outcome = forceOutcome(facts);
   if (outcome === 'refused') return refusal(facts, 'an earlier start with this flag was refused');
+  if (outcome === null && facts.contents?.members.every(({ id }) => id !== self.memberId)) {
+    return refuse(
+      'refusing --force-new-cluster: this data does not list its own member, which was removed or has ' +
+        'not finished joining; run `conclavectl doctor` to find the newest copy',
+    );
+  }
   if (facts.peers === undefined) return observe('peers');
   const running = reportsOf(facts.peers).filter(
     ({ clusterId, memberId }) => clusterId === self.clusterId && memberId !== self.memberId,

@@ -152,6 +152,7 @@ const VALUES: { [K in keyof Observations]: (flags: StartFlags) => readonly Obser
   contents: () => [
     CONTENTS,
     { ...CONTENTS, members: [member(1)] },
+    { ...CONTENTS, members: [] },
     { ...CONTENTS, damage: 'torn' },
   ],
   remains: () => [{ ...CONTENTS, damage: 'torn' }, UNKNOWN],
@@ -293,6 +294,15 @@ const INVARIANTS: Record<string, readonly [Invariant, Invariant]> = {
       flags.tokenKind === 'custom' && reportsOf(peers)[0]?.clusterId === OTHER_CLUSTER,
     (_, plan) => !mentions(plan, 'wiped'),
   ],
+  'an empty directory never takes the ID of a member that has run': [
+    (_, plan) => plan.type === 'join' && 'memberId' in plan,
+    ({ peers = [] }) =>
+      reportsOf(peers).every(({ members }) => !members.some((m) => m.id === 1n && m.hasStarted)),
+  ],
+  'only data that lists its own member is forced': [
+    (_, plan) => plan.type === 'force',
+    (facts) => contentsOf(facts)?.members.length !== 0,
+  ],
   'an unavailable directory is refused': [
     ({ data }) => data.type === 'unavailable',
     (_, plan) => plan.type === 'refuse',
@@ -324,7 +334,7 @@ const INVARIANTS: Record<string, readonly [Invariant, Invariant]> = {
   ],
   'no member starts while a process with its identity runs': [
     (facts, plan) =>
-      runsOnData(plan) && plan.type !== 'copy' && contentsOf(facts)?.members.length !== 1,
+      runsOnData(plan) && plan.type !== 'copy' && (contentsOf(facts)?.members.length ?? 0) > 1,
     ({ twins, data }) =>
       twins !== undefined &&
       reportsOf(twins).every(
