@@ -242,11 +242,16 @@ test('a restore, a forced new cluster and an older disk each start a new timelin
     null,
     ...all.slice(0, 3).map(({ timeline }) => timeline.id),
   ]);
-  const verified = await runApp('cli', ['backup', 'verify', '--from', fileUrl], {
-    timeoutMs: WAIT_MS,
+  const verify = (...flags: string[]) =>
+    runApp('cli', ['backup', 'verify', '--from', fileUrl, ...flags], { timeoutMs: WAIT_MS });
+  expect(await verify()).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining('a restore needs --timeline'),
   });
-  expect(verified.code).toBe(1);
-  expect(verified.stderr).toMatch(/^conclavectl: a restore of the latest point would fail: .*\n$/);
+  expect(await verify('--latest')).toMatchObject({
+    code: 1,
+    stderr: expect.stringMatching(/^conclavectl: a restore of the latest point would fail: .*\n$/),
+  });
 });
 
 test('a forced survivor reports the writes of the backup that it lacks', async () => {

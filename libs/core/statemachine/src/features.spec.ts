@@ -47,7 +47,8 @@ function checkpoint(
 }
 
 test('features are numbered from 1 without gaps, up to what this build supports', () => {
-  const numbers = Object.values(Feature);
+  // The features of one release can share a number.
+  const numbers = [...new Set(Object.values(Feature))];
   expect(numbers).toEqual(numbers.map((_, i) => i + 1));
   expect(numbers.length).toBe(FEATURE_SUPPORTED);
 });

@@ -7,8 +7,8 @@
  * which waits for an operator or a timer so that the upgrade can be rolled back until then.
  *
  * Apply may branch only on the cluster's number, never on what the build supports, so that
- * different builds produce the same result for every entry. Give a new feature the next number, and
- * guard it with `feature >= Feature.X`.
+ * different builds produce the same result for every entry. Give a new feature a number that
+ * no release has, and guard it with `feature >= Feature.X`.
  */
 
 export const Feature = {

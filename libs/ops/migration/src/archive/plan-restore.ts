@@ -44,6 +44,8 @@ export interface PinnedPoint {
 
 /** The operator must choose a timeline. */
 class AmbiguousTimelines extends Error {
+  readonly candidates: readonly TimelineCandidate[];
+
   constructor(archive: ArchiveReader, target: RestoreTarget, all: readonly TimelineCandidate[]) {
     const ends = all.map(
       ({ timeline, last }) =>
@@ -59,6 +61,7 @@ class AmbiguousTimelines extends Error {
     super(
       `${finding} in ${archive.url}: ${ends.join(', ')}. Choose one with ${flags.join(' or ')}`,
     );
+    this.candidates = all;
   }
 }
 
@@ -67,7 +70,7 @@ export async function planRestoreTo(
   archive: ArchiveReader,
   target: RestoreTarget,
 ): Promise<ReplayPlan> {
-  const { warn, branch } = archive.source;
+  const { warn } = archive.source;
   if (archive.markerProblem !== null) warn?.(archive.markerProblem.message);
   const choice = await archive.run((context) => chooseTimeline(context, archive.timelines, target));
   if (choice.type === 'none') throw new Error(`${archive.url} has no complete full backup yet`);
@@ -77,6 +80,30 @@ export async function planRestoreTo(
     if (number <= timeline.number) continue;
     warn?.(`skipping timeline ${number}, which has no restorable changes of its own`);
   }
+  return planOnTimeline(archive, timeline, target);
+}
+
+/** Plans the latest point. If timelines conflict, plans that of each one that the operator can choose. */
+export async function planLatestPoints(archive: ArchiveReader): Promise<ReplayPlan[]> {
+  try {
+    return [await planRestoreTo(archive, LATEST)];
+  } catch (error) {
+    if (!(error instanceof AmbiguousTimelines)) throw error;
+    if (error.candidates.some(({ last }) => last === null)) throw error;
+    archive.source.warn?.(`a restore needs --timeline, because ${error.message}`);
+    const plans: ReplayPlan[] = [];
+    for (const { timeline } of error.candidates)
+      plans.push(await planOnTimeline(archive, timeline, LATEST));
+    return plans;
+  }
+}
+
+async function planOnTimeline(
+  archive: ArchiveReader,
+  timeline: TimelineName,
+  target: RestoreTarget,
+): Promise<ReplayPlan> {
+  const { warn, branch } = archive.source;
   const result = await archive.run((context) => planReplay(context, timeline, target, branch));
   if (result.type !== 'planned') throw await explain(archive, timeline, target, result);
   const { plan, skipped, endsAtGap } = result;

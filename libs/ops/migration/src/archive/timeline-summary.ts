@@ -29,6 +29,7 @@ import {
   type ReplayPlan,
   missingParts,
   missingSegment,
+  planLatestPoints,
   planRestoreTo,
   readCatalog,
   trimmed,
@@ -123,7 +124,8 @@ interface IntactBackup {
 /**
  * The ranges of the result are those that were restored. With `isLatestOnly`, only the newest full backup and
  * the changes after it are checked, in the timeline that a restore would use. `barFor` is called for each
- * full backup. The result has a problem if a restore of the latest point would fail.
+ * full backup. The result has a problem if a restore of the latest point would fail. Conflicting timelines
+ * have one such point each, and are a problem only with `isLatestOnly`.
  */
 export async function verifyTimelines(
   archive: ArchiveReader,
@@ -131,13 +133,16 @@ export async function verifyTimelines(
   barFor: (from: ArchivePoint) => ProgressReporter,
 ): Promise<TimelineSummary[]> {
   const summaries: TimelineSummary[] = [];
-  const latest = await planRestoreTo(archive, LATEST).catch((error: Error) => {
+  const planning = isLatestOnly
+    ? planRestoreTo(archive, LATEST).then((plan) => [plan])
+    : planLatestPoints(archive);
+  const latest = await planning.catch((error: Error) => {
     if (error instanceof StoreError || archive.source.signal?.aborted === true) throw error;
     return error;
   });
   const isPlanned = !(latest instanceof Error);
   for (const timeline of isLatestOnly && isPlanned
-    ? [latest.timeline]
+    ? latest.map((plan) => plan.timeline)
     : archive.timelines.toReversed()) {
     const all = await readCatalog(archive, timeline);
     const newest = all.fullBackups.slice(-1);
@@ -170,13 +175,16 @@ function unplanned(error: Error, { timeline }: TimelineSummary): ArchiveProblem 
   return { object: timelineName(timeline), code: 'damaged', message };
 }
 
-/** Returns a problem unless the verification reached the end of `plan`. */
+/** Returns a problem unless the verification reached the end of every plan. */
 function notRestored(
-  plan: ReplayPlan,
+  plans: readonly ReplayPlan[],
   summaries: readonly TimelineSummary[],
 ): ArchiveProblem | null {
-  const { ranges = [] } = summaries.find(({ timeline }) => timeline.id === plan.timeline.id) ?? {};
-  if (ranges.some(({ last }) => last.index >= plan.lastIndex)) return null;
+  const plan = plans.find(({ timeline: { id }, lastIndex }) => {
+    const { ranges = [] } = summaries.find(({ timeline }) => timeline.id === id) ?? {};
+    return ranges.every(({ last }) => last.index < lastIndex);
+  });
+  if (plan === undefined) return null;
   return problemOf(
     new ObjectError(plan.full.name, 'missing', 'it was deleted during the verification'),
   );
