@@ -103,7 +103,7 @@ export function describeStep(step: RecoveryStep): StepText {
 function describeForce({ member }: StepOf<'force'>): StepText {
   const directory = directoryOf(member);
   return stepText(
-    `Delete the record of any earlier forced start, and start ${nameOf(member)} with --force-new-cluster.`,
+    `Delete the record of any earlier forced start, and start ${nameOf(member)} with --force-new-cluster. If an upgrade is not finalized, add --revision-gap=finalize, or new writes can get the revisions of lost ones.`,
     on(member, `rm -f ${directory}/member/${FORCE_RECORD}`),
     start(member, `--data-dir ${directory} ${EXISTING} --force-new-cluster`),
   );
