@@ -1,3 +1,4 @@
+import http from 'node:http';
 import { ClientError } from '@conclave/sdk';
 import { ClusterService, EtcdError, Member, ResponseHeader, StatusResponse } from '@conclave/wire';
 import type { Endpoints } from '../connection/endpoints.js';
@@ -29,7 +30,14 @@ async function replace(
     if (memberId === 3n) throw new Error('connect ECONNREFUSED');
     return StatusResponse.create({ header: ResponseHeader.create({ memberId }) });
   };
-  const endpoints = { urls: [], use: () => {}, request, requestAt } as unknown as Endpoints;
+  const connection = { tls: null };
+  const endpoints = {
+    urls: [],
+    use: () => {},
+    request,
+    requestAt,
+    connection,
+  } as unknown as Endpoints;
   const lines: string[] = [];
   const print = (line: string): void => void lines.push(line);
   const options = { member, name: '', peerURLs, force: false, waitMs: 0 };
@@ -38,8 +46,16 @@ async function replace(
   return lines.join('\n');
 }
 
-beforeEach(() => void jest.useFakeTimers());
-afterEach(() => void jest.useRealTimers());
+beforeEach(() => {
+  jest.useFakeTimers();
+  jest.spyOn(http, 'request').mockImplementation(() => {
+    throw new Error('these members serve no metrics');
+  });
+});
+afterEach(() => {
+  jest.useRealTimers();
+  jest.restoreAllMocks();
+});
 
 test('keeps the name of the old member when it retries after the removal', async () => {
   expect(await replace([voter(1n), voter(2n), voter(3n)])).toContain('--name m3 ');
@@ -65,5 +81,6 @@ describe('by name', () => {
   test('does not replace the running learner that has taken over the name', async () => {
     const started = { ...learner, name: 'm3', clientURLs: ['http://10.0.0.4:2379'] };
     expect(await replace([voter(1n), voter(2n), started], m3)).toContain('skipping its removal');
+    expect(http.request).toHaveBeenCalled();
   });
 });
