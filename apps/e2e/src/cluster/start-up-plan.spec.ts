@@ -87,6 +87,8 @@ describe('three members', () => {
       expect(await members.members()).toMatchObject([{ name: 'copy', peerUrls: [copy.peerUrl] }]);
     });
     await copy.process.stop('SIGKILL');
+    // It then refuses the original's backup.
+    expect(fs.readFileSync(join(copy.dataDir, 'member/join'), 'utf8')).toContain('"isCopy":true');
     for (const member of [a, c]) {
       expect(await valueAt(member)).toBe('production');
     }

@@ -1,6 +1,7 @@
 /** Reads the position, members and epochs of a state, without loading its key index. */
 import type { EngineReader, EngineRow } from '@conclave/base';
 import {
+  ClusterMemberAttrSetRequest,
   DecodeError,
   type Entry,
   EntryType,
@@ -20,7 +21,7 @@ export interface StateSummary extends StateMeta {
   readonly members: readonly MemberRecord[];
   readonly epochs: readonly Epoch[];
   isRemoved(id: bigint): boolean;
-  /** Updates `members` with the next log entry. Names and client URLs are not updated. */
+  /** Updates `members` with the next log entry. */
   follow(entry: Entry): void;
 }
 
@@ -32,10 +33,13 @@ export function changesSummary(entry: Entry): boolean {
 }
 
 /** An entry that cannot be decoded must not prevent the start that skips it. */
-function updateOf({ data }: Entry): MemberUpdate | null {
+function updateOf({ data }: Entry): MemberUpdate | ClusterMemberAttrSetRequest | null {
   try {
-    if (requestFieldOf(data) !== RequestField.MEMBER_UPDATE) return null;
-    return MemberUpdate.decode(decodeInternalRaftRequest(data).body);
+    const field = requestFieldOf(data);
+    if (field === RequestField.MEMBER_UPDATE)
+      return MemberUpdate.decode(decodeInternalRaftRequest(data).body);
+    if (field !== RequestField.CLUSTER_MEMBER_ATTR_SET) return null;
+    return ClusterMemberAttrSetRequest.decode(decodeInternalRaftRequest(data).body);
   } catch (error) {
     if (error instanceof DecodeError) return null;
     throw error;
@@ -63,7 +67,13 @@ export function readStateSummary(
       membership.change(change, MemberChange.decode(change.context));
     } else {
       const update = updateOf(entry);
-      if (update !== null) membership.updatePeerUrls(update.memberID, update.peerUrls);
+      if (update === null) return;
+      if ('peerUrls' in update) membership.updatePeerUrls(update.memberID, update.peerUrls);
+      else if (update.memberAttributes !== null) {
+        const { memberID, memberAttributes, incarnation, feature, standby } = update;
+        const { name, clientUrls } = memberAttributes;
+        membership.publish(memberID, name, clientUrls, incarnation, feature, standby);
+      }
     }
   };
   readStateMeta(reader, (failure, meta) => {

@@ -51,6 +51,8 @@ export interface JoinRecord {
   readonly promotes: boolean;
   /** Whether a member of the same name was removed for this one, which then replaces no other. */
   readonly isSuccessor?: boolean | undefined;
+  /** Whether the data was started as a copy, and has no backup of its own yet. */
+  readonly isCopy?: boolean | undefined;
   readonly unusable: UnusableData | null;
 }
 
@@ -60,6 +62,7 @@ const SCHEMA = object<JoinRecord>({
   flagsDigest: optional(count),
   promotes: flag,
   isSuccessor: optional(flag),
+  isCopy: optional(flag),
   unusable: nullable(
     object<Omit<UnusableData, 'code'>>({
       cause: oneOf('corrupt', 'rolled-back', 'removed'),

@@ -122,7 +122,7 @@ export function consent(facts: StartFacts, unusable: UnusableData | null): Empty
   if (point === null && publishedId !== null) {
     return (
       `the discovery token belongs to the existing cluster ${hexId(publishedId)}. If this member's ` +
-      'volume is missing, mount it and restart the member. If the data of all members is lost, set ' +
+      'volume is missing, mount it and restart the member. If the cluster runs nowhere and the data of all members is lost, set ' +
       '--restore-from. To create a different cluster, use a new token'
     );
   }
@@ -185,7 +185,7 @@ function collectEmptyMembers(
     else members.push({ id, peerURLs, incarnation: (reply as EmptyStatus).incarnation });
   }
   if (obstacles.length === 0) return members;
-  return `no cluster was found, and a new one requires every initial member to be empty; ${obstacles.join('; ')}`;
+  return `no cluster was found, and a new one requires every initial member to be empty and to have the same flags; ${obstacles.join('; ')}`;
 }
 
 function mismatch(own: EmptyStatus, id: bigint, other: EmptyStatus): string | null {

@@ -96,8 +96,8 @@ export function chooseSource(
   if (isBackupUsed && restore?.isBackupUrl !== true) {
     const problem =
       `--backup-url ${backupUrl} holds the backup of an existing cluster. If this member's volume ` +
-      'is missing, mount it and restart the member. If the data of all members is lost, set ' +
-      '--restore-from to the same URL. To create a different cluster, set --backup-url to an unused location';
+      'is missing, mount it and restart the member. If the cluster now runs on other hosts, list those ' +
+      'in --initial-cluster. If it runs nowhere and the data of all members is lost, set --restore-from to the same URL. To create a different cluster, set --backup-url to an unused location';
     return { problem };
   }
   // With one URL in both flags, one configuration serves both the first start and a recovery.

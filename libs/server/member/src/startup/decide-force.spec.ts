@@ -9,6 +9,7 @@ import {
   VirtualClock,
   memoryStartupDisk,
 } from '@conclave/testkit';
+import { newJoinRecord, writeJoinRecord } from '../join/join-record.js';
 import { FORCE_RECORD } from './decide-force.js';
 import type { Observations, PeerReport, StartFlags } from './facts.js';
 import { openMember } from './open-member.js';
@@ -28,11 +29,17 @@ let tasks: TaskQueue;
 let home: MemoryHome;
 let running: Record<string, Partial<PeerReport>>;
 let backupEnd: Observations['backupEnd'];
+let isBackupUsed: boolean;
 let lines: string[];
+let joinBytes: Uint8Array | null;
+const joinRecord = {
+  read: () => joinBytes,
+  write: (bytes: Uint8Array) => void (joinBytes = bytes),
+};
 beforeEach(() => {
   tasks = new TaskQueue();
   home = new MemoryHome({ log: tasks, state: tasks, random: new Random(1) });
-  [running, backupEnd, lines] = [{}, null, []];
+  [running, backupEnd, isBackupUsed, lines, joinBytes] = [{}, null, false, [], null];
   start();
 });
 
@@ -55,6 +62,7 @@ function start(
       probe,
       later: (task, ms) => void clock.after(ms, task),
       disk: memoryStartupDisk(() => home, tasks, {
+        joinRecord,
         open: (bootstrap, done) =>
           openMember(home, bootstrap, options, ports, (failure, opened) =>
             done(opened ?? (failure as Error)),
@@ -67,6 +75,7 @@ function start(
             ? { clusterId: 1n, members: THREE, ...running[url] }
             : new Error('refused'),
         ),
+      readBackups: (done) => done({ isBackupUsed, point: null }),
       readBackupEnd: (done) => done(backupEnd),
       deriveMemberId: ([url = '']) => BigInt(url.slice(-1)),
     },
@@ -147,4 +156,15 @@ test('a survivor reports that its backup has later writes', () => {
   expect(lines).toContain(
     'the backup has 30 log entries that this member lacks, up to revision 31',
   );
+});
+
+test('a copy refuses a backup that is in use, until it has one of its own', () => {
+  writeJoinRecord(joinRecord, { ...newJoinRecord(0n), isCopy: true });
+  const flags = { backupUrl: 'file:///backup' };
+  isBackupUsed = true;
+  expect([start(), start(flags)]).toEqual([1, expect.stringContaining('is already in use')]);
+  isBackupUsed = false;
+  expect(start(flags)).toBe(1);
+  isBackupUsed = true;
+  expect(start(flags)).toBe(1);
 });

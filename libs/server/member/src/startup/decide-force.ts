@@ -49,6 +49,19 @@ export function decideCopy(
   return { type: 'copy', reason: message, warnings: [{ message, advice }] };
 }
 
+/** A copy that uploads to the original's backup would make every restore of it ambiguous. */
+export function checkCopyBackup({ flags, joinRecord, backups }: StartFacts): Decision | null {
+  if (joinRecord?.isCopy !== true || flags.backupUrl === '') return null;
+  if (backups === undefined) return observe('backups');
+  if (isUnknown(backups))
+    return { type: 'wait', activity: 'waiting for the backup store', reason: backups.unknown };
+  if (!backups.isBackupUsed && !isProblem(backups.point)) return null;
+  return refuse(
+    `this cluster was started from a copy of another, and --backup-url ${flags.backupUrl} is ` +
+      'already in use; set it to an unused location, or omit it',
+  );
+}
+
 export function decideForce(facts: StartFacts, self: MemberIdentity, contents: Contents): Decision {
   const outcome = forceOutcome(facts);
   if (outcome === 'refused') return refusal(facts, 'an earlier start with this flag was refused');
@@ -135,7 +148,7 @@ function checkBackup(
   { clusterId }: MemberIdentity,
   { lastIndex }: Contents,
 ): Warning[] {
-  const advice = `compare the two with \`conclavectl doctor --from ${flags.backupUrl}\``;
+  const advice = `compare the two with \`conclavectl doctor --from ${flags.backupUrl}\`, and --backup-key-file if it is encrypted`;
   if (isUnknown(end)) {
     return [
       { message: `the backup may have later writes, but is unreadable: ${end.unknown}`, advice },

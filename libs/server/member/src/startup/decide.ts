@@ -20,6 +20,7 @@ import { decideAutoJoin } from './decide-auto-join.js';
 import { decideFirstStart } from './decide-first-start.js';
 import {
   COPY_ADVICE,
+  checkCopyBackup,
   decideCopy,
   decideForce,
   forceOutcome,
@@ -99,6 +100,7 @@ function decideRestart(facts: StartFacts, self: MemberIdentity, mixed: MixedData
   if (contents === undefined) return observe('contents');
   const reason = `${facts.flags.dataDir} holds member ${hexId(self.memberId)} of cluster ${hexId(self.clusterId)}`;
   const decision =
+    checkCopyBackup(facts) ??
     decideCopy(facts, self, contents) ??
     checkOwner(facts, self, contents) ??
     checkTwins(facts, self, contents) ??

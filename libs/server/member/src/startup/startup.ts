@@ -239,6 +239,10 @@ export class Startup {
     const opened = (observer.opened ??= yield* perform<OpenedMember>((done) =>
       disk.open(null, done),
     ));
+    const record = observer.joinRecord ?? newJoinRecord(0n);
+    const wasCopy = record.isCopy === true;
+    const isCopy = (wasCopy || type === 'copy') && this.#flags.backupUrl === '';
+    if (isCopy !== wasCopy) writeJoinRecord(disk.joinRecord, { ...record, isCopy });
     if (type !== 'continue') {
       yield* perform((done) => becomeSoleVoter(opened, this.#flags.revisionGap, probe, done));
       if (type === 'copy')
