@@ -23,6 +23,7 @@ import {
   verifiedText,
 } from '@conclave/diagnostics';
 import { safeJson } from '@conclave/diff-export';
+import { EtcdError } from '@conclave/wire';
 import { readArchiveSource } from '../backup/archive-flags.js';
 import {
   type ConnectionSettings,
@@ -34,7 +35,7 @@ import { DOCTOR } from '../flags/flag-table.js';
 import { UsageError, failureText, orUsageError } from '../subcommand/errors.js';
 import { type NativeContext, nativeCommand } from '../subcommand/native-command.js';
 import type { Colours } from '../terminal/output.js';
-import { type CopySources, findCopies } from './find-copies.js';
+import { type CopySources, findCopies, findVoters } from './find-copies.js';
 import { inspectCluster } from './inspect-cluster.js';
 import { httpGet } from './inspect-member.js';
 import { formatRecoveryPlan, recoveryJson } from './plan-text.js';
@@ -44,14 +45,11 @@ const EXIT_UNKNOWN = 3;
 export const doctorCommand = nativeCommand(DOCTOR, runDoctor, { failureCode: EXIT_UNKNOWN });
 
 async function runDoctor(context: NativeContext): Promise<number> {
-  const { flags, endpoints, connection, isJson, out } = context;
+  const { flags, connection, isJson, out } = context;
   const [word] = flags.words;
   if (word !== undefined) throw new UsageError(`unexpected argument ${word}`);
   const sources = readCopySources(context);
-  const hashes = flags.bool('hash');
-  const inspected = await inspectCluster(endpoints, connection, { hashes }).catch(
-    (error: unknown) => error as Error,
-  );
+  const inspected = await inspectThroughVoters(context, sources);
   const isListed = !(inspected instanceof Error) && 'members' in inspected;
   const survey = await findCopies(sources, isListed ? inspected.members : []);
   const facts =
@@ -65,6 +63,25 @@ async function runDoctor(context: NativeContext): Promise<number> {
   else out.line(reportOf(facts, findings, recovery, context));
   out.flush();
   return Math.max(0, LEVELS.indexOf(worstOf(findings) ?? 'note'));
+}
+
+/** A learner rejects logins and most requests. */
+async function inspectThroughVoters(
+  { flags, endpoints, connection }: NativeContext,
+  sources: CopySources,
+): Promise<ClusterFacts | EndpointFacts | Error> {
+  const options = { hashes: flags.bool('hash') };
+  const inspect = (settings: ConnectionSettings): Promise<ClusterFacts | EndpointFacts | Error> =>
+    inspectCluster(endpoints, settings, options).catch((error: unknown) => error as Error);
+  const first = await inspect(connection);
+  if (!(first instanceof Error) || !first.message.includes(EtcdError.NOT_FOR_LEARNER)) return first;
+  const urls = await findVoters(sources);
+  if (urls.length === 0)
+    return new Error(
+      'the endpoint is a learner; set --endpoints to a voting member, or add --peer-urls',
+    );
+  endpoints.use(urls);
+  return inspect({ ...connection, endpoints: urls });
 }
 
 /** A login needs a quorum, so its failure is expected during a recovery. Otherwise, this rethrows it. */

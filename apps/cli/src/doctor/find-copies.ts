@@ -5,6 +5,7 @@ import {
   type Copy,
   type MemberCopy,
   type MemberFacts,
+  MetricsText,
   type Survey,
   memberDisplayName,
   parseStatusErrors,
@@ -79,6 +80,22 @@ export async function findCopies(
     notes: [...notes, ...scan.waiting, ...sources.peerURLs.flatMap((url) => scan.silence(url))],
   };
   return selectCluster(survey, clusterId);
+}
+
+/** Returns the client URLs of the voters, for a command that a learner has rejected. */
+export async function findVoters(sources: CopySources): Promise<string[]> {
+  const { connection } = sources;
+  const pages = await Promise.all(
+    connection.endpoints.map((url) => httpGet(`${url}/metrics`, connection)),
+  );
+  const given = connection.endpoints.filter(
+    (_, i) => new MetricsText(pages[i]?.body ?? '').value('etcd_server_is_learner') === 0,
+  );
+  if (given.length > 0) return given;
+  const { copies } = await findCopies({ ...sources, dataDirs: [], archive: null }, []);
+  const led = copies.filter((copy) => copy.type === 'running' && copy.hasLeader);
+  const voters = led.flatMap(membersOf).filter(({ isLearner }) => !isLearner);
+  return [...new Set(voters.flatMap(({ clientURLs }) => clientURLs))];
 }
 
 /** A member that has restarted without a quorum listens only on its peer port. */
@@ -184,9 +201,9 @@ async function readStoredCopies(
   unreadable: string[],
 ): Promise<Copy[]> {
   const copies: Copy[] = [];
-  const add = (what: string, copy: Promise<Copy>): Promise<unknown> =>
+  const add = (what: string, copy: Promise<Copy | Copy[]>): Promise<unknown> =>
     copy.then(
-      (found) => copies.push(found),
+      (found) => copies.push(...[found].flat()),
       (error: unknown) => {
         unreadable.push(what);
         notes.push(`cannot read ${what}, which may still hold data: ${failureText(error)}`);
@@ -204,11 +221,14 @@ async function readDirectory(directory: string): Promise<MemberCopy> {
   return { ...summary, type: 'directory', name: '', label: summary.dataDir, hasLeader: false };
 }
 
-async function readArchive(source: ArchiveSource): Promise<ArchiveCopy> {
-  const { readLatestPoint, withArchive } = await import('@conclave/migration/archive');
-  const { index, term, timeMs, ...rest } = await withArchive(source, readLatestPoint);
+async function readArchive(source: ArchiveSource): Promise<ArchiveCopy[]> {
+  const { readLatestPoints, withArchive } = await import('@conclave/migration/archive');
+  const points = await withArchive(source, readLatestPoints);
   const { url, keyFile } = source;
-  const time = new Date(timeMs).toISOString();
-  const position = { lastIndex: index, lastTerm: term, commitIndex: index };
-  return { ...rest, ...position, type: 'archive', label: 'the backup', url, keyFile, time };
+  return points.map(({ index, term, timeMs, ...rest }) => {
+    const label = points.length === 1 ? 'the backup' : `timeline ${rest.timeline} of the backup`;
+    const time = new Date(timeMs).toISOString();
+    const position = { lastIndex: index, lastTerm: term, commitIndex: index };
+    return { ...rest, ...position, type: 'archive', label, url, keyFile, time };
+  });
 }

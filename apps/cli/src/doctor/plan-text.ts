@@ -82,7 +82,7 @@ export function describeStep(step: RecoveryStep): StepText {
       return describeForce(step);
     case 'remove-flag':
       return stepText(
-        'When it logs "ready to serve client requests", restart it without --force-new-cluster. Do not continue unless it serves your data.',
+        `When it logs "ready to serve client requests", restart it without --force-new-cluster${step.member.isLearner ? ' and --standby' : ''}. Do not continue unless it serves your data.`,
         start(step.member, `--data-dir ${directoryOf(step.member)} ${EXISTING}`),
       );
     case 'move-aside':
@@ -117,7 +117,9 @@ function describeJoin({ member, via, replaces, initialCluster }: StepOf<'join'>)
   // `member replace` always promotes.
   const learner = [...(replaces ? [`conclavectl member remove ${id}`] : []), `${add} --learner`];
   const voter = [replaces ? `conclavectl member replace ${id} ${urls}` : add];
-  const when = member.isLearner ? 'then start it' : 'and start it while the command waits';
+  const when = member.isLearner
+    ? 'then start it'
+    : 'and start it when the command prints "added as learner"';
   return stepText(
     `${replaces ? 'Replace' : 'Add'} ${nameOf(member)}, ${when}. With --auto-join, only the start is needed, and discovery flags take the place of --initial-cluster.`,
     ...(member.isLearner ? learner : voter).map((command) => `${command} ${endpoints}`),
@@ -141,7 +143,7 @@ function describeRestore(step: StepOf<'restore' | 'start-restored'>): StepText {
   const key = keyFile === null ? '' : ` --backup-key-file ${shellWord(keyFile)}`;
   const restore = `conclavectl backup restore --from ${shellWord(url)}${key} --timeline ${timeline}`;
   return stepText(
-    'On each host, restore into a new directory, and keep the old one. Choose a token that you have not used before.',
+    'On each host, restore into a new directory, and keep the old one. Choose a token that you have not used before. If a host is lost, use the name and URLs of another instead.',
     ...members.map((one) =>
       on(
         one,

@@ -273,6 +273,18 @@ test('a forced survivor reports the writes of the backup that it lacks', async (
     (await metric(cluster, 'conclave_archive_conflicting_timelines')) === 1;
   await until('the abandoned writes are reported', isReported, WAIT_MS);
   expect(member.process.output).toContain('an earlier backup timeline may hold writes');
+
+  await archived(cluster, await put(member));
+  await member.process.stop('SIGKILL');
+  const cli = (...args: string[]) =>
+    runApp('cli', [...args, '--from', fileUrl], { timeoutMs: WAIT_MS });
+  const sources = ['--endpoints', member.clientUrl, '--data-dir', member.dataDir];
+  expect((await cli('doctor', ...sources)).stdout).toMatch(
+    /timeline 2 of the backup: [^]*timeline 1 of the backup: /,
+  );
+  const expire = (timeline: string) => cli('backup', 'expire', '--yes', '--timeline', timeline);
+  expect((await expire('2')).stderr).toContain('its cluster may be running');
+  expect(await expire('1')).toMatchObject({ code: 0 });
 });
 
 test('retention deletes old objects, and the last point stays restorable', async () => {

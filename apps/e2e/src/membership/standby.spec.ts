@@ -22,7 +22,7 @@ function withClient<T>({ clientUrl }: MemberSlot, use: (client: Client) => Promi
   return use(client).finally(() => client.close());
 }
 
-async function doctor({ clientUrl }: MemberSlot): Promise<string> {
+async function doctor({ clientUrl }: MemberSlot, ...flags: string[]): Promise<string> {
   const files = Object.entries({ cacert: 'ca', cert: 'cert', key: 'key' } as const).map(
     ([flag, name]) => {
       writeFileSync(join(cluster.directory, flag), cluster.tls?.[name] ?? '');
@@ -30,7 +30,9 @@ async function doctor({ clientUrl }: MemberSlot): Promise<string> {
     },
   );
   const login = `--user=${user.name}:${user.password}`;
-  return (await runApp('cli', ['doctor', `--endpoints=${clientUrl}`, login, ...files])).stdout;
+  const args = ['doctor', `--endpoints=${clientUrl}`, login, ...files, ...flags];
+  const { stdout, stderr } = await runApp('cli', args);
+  return stdout + stderr;
 }
 
 test('a standby takes over, and the first site returns as its standby', async () => {
@@ -52,6 +54,11 @@ test('a standby takes over, and the first site returns as its standby', async ()
   await until('no lag', async () =>
     /note standby: standby west is 0 entries/.test(await doctor(east)),
   );
+  const peerFlag = `--peer-urls=${west.peerUrl}`;
+  expect(await doctor(west)).toContain('the endpoint is a learner');
+  expect(await doctor(west, peerFlag)).toContain('note standby');
+  const both = { ...west, clientUrl: `${west.clientUrl},${east.clientUrl}` };
+  expect(await doctor(both)).toContain('note standby');
 
   await west.process.stop('SIGKILL');
   const lost = await withClient(east, ({ kv }) => kv.put('lost', ''));
@@ -75,4 +82,10 @@ test('a standby takes over, and the first site returns as its standby', async ()
   const second = await cluster.newMember('west2');
   cluster.startMember(second);
   await logged(second, PROMOTED);
+
+  // This time, the standby keeps running.
+  await Promise.all([west, second].map(({ process }) => process.stop('SIGKILL')));
+  await until('a plan', async () =>
+    /continue from m1[^]*without --force-new-cluster and --standby/i.test(await doctor(east)),
+  );
 });

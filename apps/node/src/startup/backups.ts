@@ -23,7 +23,7 @@ import {
   highestRevision,
   planPinnedRestore,
   planRestoreTo,
-  readLatestPoint,
+  readLatestPoints,
   withArchive,
 } from '@conclave/migration/archive';
 import { type GapMode, REUSED_REVISIONS_WARNING, UNFINALIZED_ADVICE } from '@conclave/statemachine';
@@ -93,7 +93,7 @@ export async function readBackupEnd({
 }: NodeConfig): Promise<Observations['backupEnd']> {
   if (url === '') return null;
   const end = withArchive({ url, keyFile: backupKeyFile || null }, async (archive) =>
-    archive.timelines.length === 0 ? null : readLatestPoint(archive),
+    archive.timelines.length === 0 ? null : ((await readLatestPoints(archive))[0] ?? null),
   );
   const late = sleep(BACKUP_END_TIMEOUT_MS, { unknown: 'the request timed out' }, { ref: false });
   return Promise.race([end, late]);

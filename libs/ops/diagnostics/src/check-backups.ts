@@ -214,7 +214,9 @@ function checkTimelines(members: readonly MemberFacts[]): readonly Finding[] {
       code: 'backup-forked',
       what: 'the continuous backup has another timeline that may hold writes that this cluster lacks',
       why: 'a restore may stop until you choose a timeline',
-      cure: 'compare the timelines: conclavectl backup list --from URL; save what you need, then delete the other one: conclavectl backup expire --from URL --timeline N',
+      cure:
+        'compare the timelines: conclavectl backup list --from URL. If the other one still grows, a second cluster is running, and may be the one ' +
+        'that clients use; stop one of the two. Save what you need, then delete its timeline: conclavectl backup expire --from URL --timeline N',
     },
   ];
 }

@@ -229,9 +229,10 @@ function checkStandby(one: MemberFacts, all: readonly MemberFacts[]): readonly F
       code: 'standby',
       what: `standby ${memberDisplayName(one)} is ${plural(lag.entries, 'entry', 'entries')} and ${Math.round(lag.seconds)} s behind the leader`,
       why: 'these writes would be lost if you had to continue from it now',
-      cure: isBehind
-        ? 'check that it is running, and check the network between the sites'
-        : 'none is needed; to fail over to it, see docs/guides/operators/standby.md',
+      cure:
+        isBehind || one.status === null
+          ? 'check that it is running, and check the network between the sites'
+          : 'none is needed; to fail over to it, see docs/guides/operators/standby.md',
     },
   ];
 }

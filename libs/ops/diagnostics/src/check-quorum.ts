@@ -45,7 +45,12 @@ export function checkForks(members: readonly MemberFacts[]): readonly Finding[] 
     const found = members.find(({ member }) => member.ID === id);
     return found === undefined ? `member ${hexId(id)}` : memberDisplayName(found);
   };
-  return [forkFinding([...ids].map(nameOf))];
+  const finding = forkFinding([...ids].map(nameOf));
+  if (members.some(({ member }) => ids.has(member.ID))) return [finding];
+  const cure =
+    'these members were removed, but still run on their old data; stop them, and move their data aside without deleting it. ' +
+    'To read the writes that only they have, start a copy as described in docs/guides/operators/disaster-recovery.md';
+  return [{ ...finding, cure }];
 }
 
 /** Commands that go through the Raft log, or wait for a linearizable read. */

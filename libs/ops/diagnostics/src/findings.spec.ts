@@ -135,6 +135,15 @@ test('a fork is critical, and no finding advises replacing the forked member', (
   ]);
 });
 
+test('a fork from former members is resolved by stopping them', () => {
+  const errors = ['conclave: the history has forked from that of member 3'];
+  const status = { ...(memberOf(1).status as StatusResponse), errors };
+  expect(diagnose([memberOf(1, { status })])[0]).toMatchObject({
+    code: 'forked',
+    cure: expect.stringContaining('stop them, and move their data aside'),
+  });
+});
+
 test.each([
   { readFault: '', writeFault: null },
   { readFault: null, writeFault: '' },

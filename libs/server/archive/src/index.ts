@@ -46,6 +46,7 @@ export {
   type LatestTimeline,
   type TimelineCandidate,
   findLatestTimeline,
+  readTimelines,
 } from './latest-timeline.js';
 export { chooseTimeline, findTimelines } from './restore/choose-timeline.js';
 export { type EntryIdentity, continues, findFork } from './restore/forks.js';

@@ -174,7 +174,7 @@ function continueFrom(copy: Copy, situation: Situation, isBest: boolean): Recove
   }
   if (unknown.length > 0)
     loses.push(`any later writes in ${listOf(unknown)}, which could not be compared`);
-  const action = copy.type === 'archive' ? 'restore the backup' : `continue from ${copy.label}`;
+  const action = `${copy.type === 'archive' ? 'restore' : 'continue from'} ${copy.label}`;
   return {
     title: isBest
       ? `Otherwise, ${action} (the newest copy)`

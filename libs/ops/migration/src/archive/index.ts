@@ -14,7 +14,7 @@ export {
   writeArchivedSnapshot,
 } from './restore-point.js';
 export { type LivePoint, onTimeline, verifyLivePoint } from './verify-point.js';
-export { readLatestPoint } from './latest-point.js';
+export { readLatestPoints } from './latest-point.js';
 export { type TimelineSummary, listTimelines, verifyTimelines } from './timeline-summary.js';
 export { expireTimeline } from './expire-timeline.js';
 export {
