@@ -71,11 +71,13 @@ class Model {
   }
 }
 
-function randomOp(random: Random, depth: number): RequestOp {
+function randomOp(random: Random, depth: number, putKeys = new Set<string>()): RequestOp {
   const key = fromByteString(random.pick(KEYS));
   const kind = random.below(depth < 2 ? 10 : 7);
   if (kind < 5) {
-    const ignoreValue = random.chance(0.1);
+    // `ignore_value` copies the committed value, because the API rejects a second put of a key.
+    const ignoreValue = random.chance(0.1) && !putKeys.has(toByteString(key));
+    putKeys.add(toByteString(key));
     const value = new Uint8Array(ignoreValue ? 0 : random.pick(VALUE_BYTES));
     const requestPut = PutRequest.create({ key, value, ignoreValue, lease: random.pick(LEASES) });
     return { request: { $case: 'requestPut', requestPut } };
@@ -86,7 +88,7 @@ function randomOp(random: Random, depth: number): RequestOp {
     return { request: { $case: 'requestDeleteRange', requestDeleteRange } };
   }
   const ops = (): RequestOp[] =>
-    Array.from({ length: random.below(5) }, () => randomOp(random, depth + 1));
+    Array.from({ length: random.below(5) }, () => randomOp(random, depth + 1, putKeys));
   const targetUnion = { $case: 'version', version: 0 } as const;
   const compare = [Compare.create({ key, target: CompareTarget.VERSION, targetUnion })];
   const requestTxn = TxnRequest.create({ compare, success: ops(), failure: ops() });
