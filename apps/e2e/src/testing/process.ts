@@ -115,8 +115,8 @@ export function run(
     const child = spawn(command, args, { cwd, env: { ...process.env, ...options.env } });
     let stdout = '';
     let stderr = '';
-    child.stdout.on('data', (chunk) => (stdout += String(chunk)));
-    child.stderr.on('data', (chunk) => (stderr += String(chunk)));
+    child.stdout.setEncoding('utf8').on('data', (chunk: string) => (stdout += chunk));
+    child.stderr.setEncoding('utf8').on('data', (chunk: string) => (stderr += chunk));
     const timer = setTimeout(() => {
       child.kill('SIGKILL');
       const line = [command, ...args].join(' ');
@@ -187,7 +187,7 @@ export function httpGet(url: string, tls?: ClientTls): Promise<{ status: number;
     const { get } = url.startsWith('https:') ? https : http;
     const request = get(url, { timeout: HTTP_TIMEOUT_MS, ...tls }, (response) => {
       let body = '';
-      response.on('data', (chunk) => (body += String(chunk)));
+      response.setEncoding('utf8').on('data', (chunk: string) => (body += chunk));
       response.on('end', () => resolve({ status: response.statusCode ?? 0, body }));
       response.on('error', () => resolve({ status: 0, body: '' }));
     });

@@ -50,7 +50,7 @@ export class ImpersonatedCluster {
       session: 0n,
       feature: FEATURE_SUPPORTED,
       name: 'm3',
-      peerURLs: [],
+      peerURLs: [(cluster.members[2] as MemberSlot).peerUrl],
     };
     this.memberIds = cluster.members.map((m) => id(identityOf(m).memberId));
     this.#writer = new Writer('during', (cluster.members[1] as MemberSlot).clientUrl).start();

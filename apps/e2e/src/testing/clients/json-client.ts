@@ -65,7 +65,7 @@ export class JsonStream {
       this.#response = response;
       this.status = response.statusCode ?? 0;
       this.headers = response.headers;
-      response.on('data', (part: Buffer) => this.#receive(part.toString()));
+      response.setEncoding('utf8').on('data', (part: string) => this.#receive(part));
       response.on('error', () => undefined);
       response.on('close', () => (this.isOver = true));
     });

@@ -27,7 +27,7 @@ export function http(
     const headers = { 'content-type': type, 'content-length': length, ...more };
     const outgoing = request(url, { method, headers, agent: false }, (response) => {
       let text = '';
-      response.on('data', (chunk) => (text += String(chunk)));
+      response.setEncoding('utf8').on('data', (chunk: string) => (text += chunk));
       response.on('error', () => resolve(none));
       response.on('end', () => {
         resolve({ status: response.statusCode ?? 0, body: text, headers: response.headers });
