@@ -209,6 +209,15 @@ test("a fork is resolved twice in a row, with each of doctor's choices", async (
   await followDoctor(await choice(/^Continue from m3/));
   keys = minority;
   await expectRecovered();
+
+  // The discarded writes remain in the backup, and a restore would ask which history to use.
+  const source = `--from ${backupUrl} --backup-key-file backup.key`;
+  const { stderr } = await operator.shell(`conclavectl backup restore ${source} --snapshot unused`);
+  const newest = Number(/or --timeline (\d+)$/m.exec(stderr)?.[1]);
+  expect(newest).toBeGreaterThan(1);
+  for (let timeline = 1; timeline < newest; timeline++) {
+    await operator.must(`conclavectl backup expire ${source} --timeline ${timeline} --yes`);
+  }
 });
 
 test('a cluster that is gone is restored twice in a row', async () => {
