@@ -37,7 +37,8 @@ export interface DialOwner {
   refused(code: RefusalCode): void;
 }
 
-export type ConnectedMember = Pick<HelloResponse, 'clusterId' | 'memberId' | 'name'>;
+export type ConnectedMember = Pick<HelloResponse, 'clusterId' | 'memberId' | 'name'> &
+  Partial<Pick<HelloResponse, 'incarnation'>>;
 
 export interface LinkOwner {
   /** Called once, before the other methods. */
@@ -171,7 +172,7 @@ export class LinkPool {
 
   #connected(
     endpoint: PeerEndpoint,
-    { clusterId, memberId, name }: ConnectedMember,
+    { clusterId, memberId, name, incarnation = 0n }: ConnectedMember,
   ): LinkOwner | string {
     const { probe } = this.#ports;
     const { url } = endpoint;
@@ -191,10 +192,10 @@ export class LinkPool {
     endpoint.memberId = memberId;
     endpoint.wasLinked = true;
     probe.log('info', 'connected to member', { 'member-id': hexId(memberId), name, url });
-    return this.#link(endpoint, memberId);
+    return this.#link(endpoint, memberId, incarnation);
   }
 
-  #link(endpoint: PeerEndpoint, memberId: bigint): LinkOwner {
+  #link(endpoint: PeerEndpoint, memberId: bigint, incarnation: bigint): LinkOwner {
     const { probe } = this.#ports;
     const { url } = endpoint;
     const id = hexId(memberId);
@@ -204,7 +205,7 @@ export class LinkPool {
     return {
       up: (channel) => this.#router.linkUp({ linkId, memberId, channel }),
       members: (frame) => {
-        const isServed = this.#isServed(linkId, id, frame);
+        const isServed = this.#isServed(linkId, id, frame, incarnation);
         if (wasServed && !isServed) {
           probe.log('error', 'ignoring a member whose history has diverged', {
             'member-id': id,
@@ -235,8 +236,8 @@ export class LinkPool {
     };
   }
 
-  #isServed(linkId: number, memberId: string, frame: MembersFrame): boolean {
-    const result = this.#history.check(linkId, frame, this.#ports.clock.monotonicMs());
+  #isServed(linkId: number, memberId: string, frame: MembersFrame, incarnation: bigint): boolean {
+    const result = this.#history.check(linkId, frame, this.#ports.clock.monotonicMs(), incarnation);
     if (result !== 'changed') return result === 'same';
     this.#ports.probe.log('warn', 'the cluster has continued with another history', {
       'member-id': memberId,

@@ -97,3 +97,13 @@ test('a leader from before the listed epochs is ignored, but a follower that lag
   expect(served.check(2, FORK, 100)).toBe('other');
   expect(served.check(3, { ...report([7], 15), term: 30 }, 100)).toBe('same');
 });
+
+test.each([
+  ['a clone from before the first epoch', 41n, 'other'],
+  ['a restored member', 42n, 'changed'],
+])('the only leader that is left has another origin, and is %s', (_name, incarnation, expected) => {
+  const served = new ServedHistory();
+  served.check(1, report([7, 8], 25), 0, 41n);
+  served.linkClosed(1);
+  expect(served.check(2, report([5], 12), 60_000, incarnation)).toBe(expected);
+});

@@ -16,6 +16,7 @@ import {
 /** Longer than an election. */
 const LEADERLESS_MS = 10_000;
 const LEFT_ORIGINS_MAX = 64;
+const INCARNATIONS_MAX = 64;
 
 export class ServedHistory {
   /** The most recent summary of the history. */
@@ -24,11 +25,18 @@ export class ServedHistory {
   #term = 0;
   #voters: readonly bigint[] = [];
   readonly #leftOrigins: number[] = [];
+  /** Of the members that have served. A restore creates new ones, and a clone keeps its own. */
+  readonly #incarnations: bigint[] = [];
   /** For each link to a member of the history, when it last reported a leader. */
   readonly #leaderMs = new Map<number, number>();
 
   /** Returns `changed` if the frame's history has become the one that is served. */
-  check(linkId: number, frame: MembersFrame, nowMs: number): 'same' | 'other' | 'changed' {
+  check(
+    linkId: number,
+    frame: MembersFrame,
+    nowMs: number,
+    incarnation = 0n,
+  ): 'same' | 'other' | 'changed' {
     const { history, leaderId, members, recoveryStamp = 0 } = frame;
     if (history === undefined) return 'same';
     const summary = this.#summary;
@@ -37,10 +45,17 @@ export class ServedHistory {
     if (isOther) {
       this.#leaderMs.delete(linkId);
       const isActive = [...this.#leaderMs.values()].some((ms) => nowMs - ms < LEADERLESS_MS);
-      if (isActive || leaderId === 0n || !this.#isRecovered(frame, history, summary))
+      if (isActive || leaderId === 0n || !this.#isRecovered(frame, history, summary, incarnation))
         return 'other';
       if (this.#leftOrigins.push(summary.origin) > LEFT_ORIGINS_MAX) this.#leftOrigins.shift();
     }
+    const known = this.#incarnations;
+    if (
+      incarnation !== 0n &&
+      !known.includes(incarnation) &&
+      known.push(incarnation) > INCARNATIONS_MAX
+    )
+      known.shift();
     if (leaderId === 0n) return 'same';
     this.#leaderMs.set(linkId, nowMs);
     this.#recoveryStamp = Math.max(this.#recoveryStamp, recoveryStamp);
@@ -57,14 +72,21 @@ export class ServedHistory {
   }
 
   /** Reports whether an operator created the frame's history in order to replace the served one. */
-  #isRecovered(frame: MembersFrame, { origin }: HistorySummary, served: HistorySummary): boolean {
+  #isRecovered(
+    frame: MembersFrame,
+    { origin }: HistorySummary,
+    served: HistorySummary,
+    incarnation: bigint,
+  ): boolean {
     const { members, recoveryStamp } = frame;
     // A member sends no list until it has published itself, which completes a recovery.
     if (members.length === 0) return false;
     const stamp = recoveryStamp ?? 0;
     if (stamp !== this.#recoveryStamp) return stamp > this.#recoveryStamp;
     if (stamp > 0 || origin === 0) return false;
-    if (origin !== served.origin) return !this.#leftOrigins.includes(origin);
+    // A clone from before the first epoch has another origin too.
+    if (origin !== served.origin && !this.#incarnations.includes(incarnation))
+      return !this.#leftOrigins.includes(origin);
     // Before finalization, the only trace of `--force-new-cluster` is that it removed voters.
     const hasAllVoters = this.#voters.every((id) => members.some((member) => member.id === id));
     return recoveryStamp === undefined && !hasAllVoters;
