@@ -5,6 +5,7 @@
  */
 import { backup } from './backup/main.js';
 import { type Command, UsageError, exitAfter } from '../command.js';
+import { failover } from './failover/main.js';
 import { isolation } from './isolation/main.js';
 import { loadCommand } from './key-load.js';
 import { kubernetes } from './kubernetes/main.js';
@@ -17,6 +18,7 @@ const COMMANDS: Record<string, Command> = {
   features,
   kubernetes,
   isolation,
+  failover,
   backup,
   soak,
   standby,

@@ -3,6 +3,7 @@ import * as os from 'node:os';
 import * as path from 'node:path';
 import { ROOT } from '../workspace/files.js';
 import { BACKUP } from './backup/main.js';
+import { FAILOVER } from './failover/report.js';
 import { ISOLATION } from './isolation/report.js';
 import { KUBERNETES } from './kubernetes/report.js';
 import { type Publication, publish } from './page.js';
@@ -20,7 +21,14 @@ beforeEach(() => {
 });
 afterEach(() => fs.rmSync(docs, { recursive: true }));
 
-const PUBLICATIONS = [REPORT, FEATURES, KUBERNETES, ISOLATION, BACKUP] as Publication<Point>[];
+const PUBLICATIONS = [
+  REPORT,
+  FEATURES,
+  KUBERNETES,
+  ISOLATION,
+  FAILOVER,
+  BACKUP,
+] as Publication<Point>[];
 
 test.each(PUBLICATIONS)('the manual shows the results in $name.json', (publication) => {
   const results = stored(path.join(ROOT, 'docs'), publication.name);

@@ -1,0 +1,48 @@
+/** The table of the `failover` command. */
+import { type Publication, head, machineLine, paragraphs, row, whole } from '../page.js';
+import { type Figures, OURS, type Point, type Results, median, peerOf, sum } from '../results.js';
+import { LOSSES } from './loss.js';
+
+export const FAILOVER: Publication<Point> = {
+  name: 'failover',
+  sections: (all) => [{ marker: 'failover', lines: paragraphs(machineLine(all), table(all)) }],
+};
+
+export function table(results: Pick<Results, 'scenarios'>): string[] {
+  const rows = Object.entries(LOSSES).flatMap(([kind, { title }]) => {
+    const runs = results.scenarios[kind]?.[0]?.runs ?? {};
+    const systems = [OURS, peerOf(results) ?? ''].filter((system) => system in runs);
+    return systems.map((system, i) => row(i === 0 ? title : '', system, ...cells(runs[system]!)));
+  });
+  const titles = head(
+    'Leader loss',
+    'System',
+    'Losses',
+    'Failed writes',
+    'Failed reads',
+    'Failed renewals and watches',
+    'Slowest request (ms)',
+    'Slowest successful request (ms)',
+    'Writes lost or applied twice',
+  );
+  return [...titles, ...rows];
+}
+
+function cells(losses: readonly Figures[]): string[] {
+  const perLoss = (...names: string[]): number[] =>
+    losses.map((figures) => sum(names.map((name) => figures[name]!)));
+  const spread = (...names: string[]): string => {
+    const values = perLoss(...names);
+    const max = Math.max(...values);
+    return max === 0 ? '0' : `${whole(median(values))} / ${whole(max)}`;
+  };
+  return [
+    whole(losses.length),
+    spread('writes'),
+    spread('reads'),
+    spread('renewals', 'watches'),
+    spread('slowestMs'),
+    spread('slowestSuccessMs'),
+    `${whole(sum(perLoss('lost', 'duplicated')))} of ${whole(sum(perLoss('acknowledged')))}`,
+  ];
+}
