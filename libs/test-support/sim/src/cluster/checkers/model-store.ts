@@ -134,12 +134,8 @@ export class ModelStore {
   }
 }
 
-/**
- * Normalizes a `keys_only` result. Leases are cleared too, because their presence depends on the
- * cluster's feature version.
- */
-export function withoutValues(kvs: readonly KeyValue[]): KeyValue[] {
-  return kvs.map((kv) => ({ ...kv, value: new Uint8Array(0), lease: 0n }));
+function withoutValues(kvs: readonly KeyValue[]): KeyValue[] {
+  return kvs.map((kv) => ({ ...kv, value: new Uint8Array(0) }));
 }
 
 /** A transaction in progress. Reads see its own writes. */

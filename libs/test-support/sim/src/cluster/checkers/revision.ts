@@ -21,7 +21,7 @@ import {
   TxnResponse,
 } from '@conclave/wire';
 import type { Commit, CommittedEvent, Finding, History, Operation } from './history.js';
-import { type Effect, type ModelResult, ModelStore, withoutValues } from './model-store.js';
+import { type Effect, type ModelResult, ModelStore } from './model-store.js';
 
 const RANGE = '/etcdserverpb.KV/Range';
 const PUT = '/etcdserverpb.KV/Put';
@@ -116,8 +116,7 @@ class RevisionChecker {
     const at = request.revision > 0 ? request.revision : revision;
     if (at > revision) this.#report('C6', `read at ${at} when the store was at ${revision}`, op);
     const model = this.#store.range(request, at);
-    const normalized = request.keysOnly ? { ...actual, kvs: withoutValues(actual.kvs) } : actual;
-    if (!sameRange(normalized, model)) {
+    if (!sameRange(actual, model)) {
       const seen = actual.kvs.map(describe).join(' ');
       const expected = model.type === 'range' ? model.kvs.map(describe).join(' ') : '';
       this.#report('C6', `read at revision ${at} [${seen}] should be [${expected}]`, op);
