@@ -117,20 +117,20 @@ describe.each(fronts)('a %s', (name) => {
     expect(await streamed(front(name), fields)).toBe(expected);
   });
 
-  test('a keys-only read omits values and leases, unless it sorts by value', async () => {
+  test('a keys-only read omits values, and only etcd omits leases', async () => {
     const request = { key: b('k07'), keysOnly: true };
-    const kv = { key: 'k07', createRevision: 9, modRevision: 9, version: 1 };
+    const bare = { key: 'k07', createRevision: 9, modRevision: 9, version: 1 };
+    const leased = { ...bare, lease: String(LEASE) };
+    const kv = name === 'etcd' ? bare : leased;
     const reported = (asked: Partial<RangeRequest>): Promise<unknown> =>
       outcomeOf(front(name).range(asked));
     expect(await reported(request)).toEqual({ ok: { header: 106, kvs: [kv], count: 1 } });
     const byValue = { ...request, sortTarget: SortTarget.VALUE };
-    const leased = { ...kv, lease: String(LEASE) };
     expect(await reported(byValue)).toEqual({ ok: { header: 106, kvs: [leased], count: 1 } });
     const requestRange = RangeRequest.create(request);
     const success = [{ request: { $case: 'requestRange' as const, requestRange } }];
     const txn = plain((await front(name).txn({ success })).responses) as object[];
     expect(txn).toMatchObject([{ response: { responseRange: { kvs: [kv] } } }]);
-    expect(JSON.stringify(txn)).not.toContain('lease');
   });
 
   test('lists its health statuses', async () => {

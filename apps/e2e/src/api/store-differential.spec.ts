@@ -97,6 +97,8 @@ class Differential {
   constructor(etcd: RawClient) {
     this.etcd = etcd;
     this.requests.anySortInTxn = false;
+    // etcd 3.7 omits the lease.
+    this.requests.allowsKeysOnly = MINOR < 7;
     this.ours.store.etcd37Responses = MINOR >= 7;
   }
 

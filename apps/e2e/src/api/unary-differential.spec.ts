@@ -115,7 +115,8 @@ class RandomCalls {
       limit: random.below(4) - 1,
       revision: random.chance(0.4) ? random.below(revision + 3) - 1 : 0,
       countOnly: random.chance(0.2),
-      keysOnly: random.chance(0.2),
+      // etcd 3.7 omits the lease.
+      keysOnly: random.chance(0.2) && MINOR < 7,
     });
   }
 

@@ -99,10 +99,7 @@ export interface StoreState {
   revision: Revision;
   compactRevision: Revision;
   gaps: RevisionGaps;
-  /**
-   * Selects the behavior of etcd 3.7 and later: `keys_only` omits leases, and a put in a
-   * transaction reports a missing lease before a missing key.
-   */
+  /** As in etcd 3.7, a put in a transaction reports a missing lease before a missing key. */
   etcd37Responses: boolean;
 }
 

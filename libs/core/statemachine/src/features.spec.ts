@@ -125,7 +125,7 @@ describe("the cluster's feature number", () => {
   });
 });
 
-test('responses follow etcd 3.7 once the feature is enabled', () => {
+test('errors follow etcd 3.7 once the feature is enabled, and keys-only reads keep the lease', () => {
   const member = new Member();
   const log = new LogWriter();
   for (const entry of [log.grant(7n), log.put('a', 'v', 7n), log.put('b', 'w', 7n)]) {
@@ -171,14 +171,13 @@ test('responses follow etcd 3.7 once the feature is enabled', () => {
   member.apply(raise(log, Feature.ETCD_3_7));
   expect(rejection()).toBe('lease-not-found');
   expect([read(SortTarget.KEY), readInTxn()]).toEqual([
-    [0n, 0n],
-    [0n, 0n],
+    [7n, 7n],
+    [7n, 7n],
   ]);
-  // A sort by value reads the full records, so etcd includes the lease.
   expect(read(SortTarget.VALUE)).toEqual([7n, 7n]);
   member.write();
   member.load();
-  expect(read(SortTarget.KEY)).toEqual([0n, 0n]);
+  expect(rejection()).toBe('lease-not-found');
 });
 
 describe('lease checkpoints (feature 1)', () => {

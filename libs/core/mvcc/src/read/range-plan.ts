@@ -221,29 +221,15 @@ export function rowOrder(plan: RangePlan): (a: RangeRow, b: RangeRow) => number 
   }
 }
 
-export type KeyOnlyFormat = Pick<StoreState, 'bodies' | 'etcd37Responses'>;
-
-/** Encodes a `keys_only` KeyValue from the index. */
-export function keyOnly(format: KeyOnlyFormat, plan: RangePlan, row: RangeRow): Uint8Array {
-  const { key, create, main, version } = row;
-  const lease = keyOnlyLease(format, plan, row);
-  return encodeRecord(
-    format.bodies,
-    fromByteString(key),
-    create,
-    main,
-    version,
-    EMPTY_BYTES,
-    lease,
-  );
+/**
+ * Encodes a `keys_only` KeyValue from the index. It has the lease, as up to etcd 3.6, because clients
+ * such as Vitess recognize locks by it.
+ */
+export function keyOnly(bodies: StoreState['bodies'], row: RangeRow): Uint8Array {
+  const { key, create, main, version, lease } = row;
+  return encodeRecord(bodies, fromByteString(key), create, main, version, EMPTY_BYTES, lease);
 }
 
-export function keyOnlySize(format: KeyOnlyFormat, plan: RangePlan, row: RangeRow): number {
-  const { key, create, main, version } = row;
-  return recordSize(key.length, create, main, version, 0, keyOnlyLease(format, plan, row));
-}
-
-/** A row that was sorted by value always has its lease. */
-function keyOnlyLease(format: KeyOnlyFormat, { target }: RangePlan, row: RangeRow): bigint {
-  return format.etcd37Responses && target !== SortTarget.VALUE ? 0n : row.lease;
+export function keyOnlySize({ key, create, main, version, lease }: RangeRow): number {
+  return recordSize(key.length, create, main, version, 0, lease);
 }

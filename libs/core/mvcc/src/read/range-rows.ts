@@ -12,7 +12,6 @@ import { bytesFieldSize, recordValue } from '../encoding/record.js';
 import { RowsField } from '../encoding/response.js';
 import { type StoreState, sliceLeaves } from '../state.js';
 import {
-  type KeyOnlyFormat,
   type RangePlan,
   type RangeRow,
   RangeSelection,
@@ -49,8 +48,6 @@ export class RangeRows {
   readonly #state: StoreState;
   readonly #revision: Revision;
   readonly #sub: number;
-  /** Fixed at the start, because it affects the size of the response. */
-  readonly #format: KeyOnlyFormat;
   readonly #selection: RangeSelection;
   #measureFrom: ByteString | null;
   /** The rows from `#at` on are next, followed by those that a walk finds from `#refillFrom`. */
@@ -75,7 +72,6 @@ export class RangeRows {
     this.#sub = sub;
     this.#state = state;
     this.#revision = revision;
-    this.#format = { bodies: state.bodies, etcd37Responses: state.etcd37Responses };
     this.#selection = new RangeSelection(plan, revision, sub);
     this.#measureFrom = plan.range?.key ?? null;
   }
@@ -176,12 +172,12 @@ export class RangeRows {
   /** The size of a row in the response. */
   sizeOf(row: RangeRow): number {
     if (!this.plan.request.keysOnly) return bytesFieldSize(row.size);
-    return bytesFieldSize(keyOnlySize(this.#format, this.plan, row));
+    return bytesFieldSize(keyOnlySize(row));
   }
 
   /** Returns the record of a `keys_only` row. */
   keyOnly(row: RangeRow): Uint8Array {
-    return keyOnly(this.#format, this.plan, row);
+    return keyOnly(this.#state.bodies, row);
   }
 
   get #limit(): number {

@@ -28,6 +28,7 @@ export class RandomRequests {
   compactRevision = -1;
   /** Whether ranges in transactions use sort targets other than KEY. */
   anySortInTxn = true;
+  allowsKeysOnly = true;
 
   constructor(random: Random) {
     this.#random = random;
@@ -90,7 +91,7 @@ export class RandomRequests {
       sortOrder: random.below(3) as RangeRequest['sortOrder'],
       sortTarget: (anySort ? random.below(5) : 0) as RangeRequest['sortTarget'],
       serializable: random.chance(0.2),
-      keysOnly: random.chance(0.2),
+      keysOnly: random.chance(0.2) && this.allowsKeysOnly,
       countOnly: random.chance(0.1),
       minModRevision: some(0.1),
       maxModRevision: some(0.1),
