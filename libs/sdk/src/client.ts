@@ -20,7 +20,7 @@ import { type Key, type KeyRange, KeySpace } from './key-space.js';
 import { Kv } from './kv.js';
 import type { Lease } from './lease/lease.js';
 import { type LeaseOptions, Leases } from './lease/leases.js';
-import { warnAboutUnknownOptions, warnOnce } from './option-names.js';
+import { warnAboutUnknownOptions, warnOnce } from './usage-warnings.js';
 import { LeasePool, type RecipeClient } from './recipes/recipe-client.js';
 import { Recipes } from './recipes/recipes.js';
 import { RawWatch, type RawWatchOptions } from './watch/raw-watch.js';
@@ -70,8 +70,8 @@ export interface ClientOptions {
   /** Metadata (headers) to send with every request. A function is called for each one. */
   readonly metadata?: RequestMetadata | (() => RequestMetadata);
   /**
-   * Receives connection changes, lost leases and invalid values. By default, only invalid values are
-   * logged, with `console.warn`.
+   * Receives connection changes, lost leases, invalid values and usage warnings. By default, only the
+   * last two are logged, with `console.warn`.
    */
   readonly logger?: Logger | undefined;
 }
@@ -81,6 +81,10 @@ const DIAL_TIMEOUT_MS = 2_000;
 const ENDPOINTS_MAX = 100;
 const CLIENT_PORT = 2379;
 const DEFAULT_ENDPOINT = '127.0.0.1';
+/** In earlier releases, disposing a namespace closed the root client. A program that relies on that hangs. */
+const ROOT_STAYS_OPEN =
+  'a namespace was disposed, but its root client still has watches, locks or leases, which keep the ' +
+  'process running; to end them, close the root client';
 const CLIENT_OPTIONS = [
   'endpoints',
   'tls',
@@ -134,7 +138,8 @@ export class Client extends Recipes {
   ) {
     super();
     const input: ClientOptions = isEndpoints(options) ? { endpoints: options } : options;
-    this.#space = parent?.space ?? new KeySpace().withPrefix(input.prefix ?? '');
+    this.#space =
+      parent?.space ?? new KeySpace(input.logger ?? console).withPrefix(input.prefix ?? '');
     this.#caller = parent?.caller ?? createCaller(input, this.#space);
     this.#hub = parent?.hub ?? new WatchHub(this.#caller);
     this.#isNamespace = parent !== undefined;
@@ -298,7 +303,10 @@ export class Client extends Recipes {
    */
   close(): void {
     if (this.#isNamespace && !this.#caller.isClosed) {
-      warnOnce('close() on a namespace also closes its root client; close only the root client');
+      warnOnce(
+        this.#space.logger,
+        'close() on a namespace also closes its root client; close only the root client',
+      );
     }
     this.#caller.close();
   }
@@ -311,6 +319,10 @@ export class Client extends Recipes {
     if (!this.#isNamespace) return this.close();
     this.#scope.close();
     if (this.#canRedial) this.#caller.idle.schedule();
+    this.#scope.checkRootLater((openCount) => {
+      if (this.#caller.isClosed || openCount <= this.leasePool.idleCount) return;
+      warnOnce(this.#space.logger, ROOT_STAYS_OPEN);
+    });
   }
 }
 
@@ -350,7 +362,7 @@ function createCaller(options: ClientOptions, space: KeySpace): Caller {
     logIn: createLogin(user, token),
   };
   const channels = createChannels(options);
-  warnAboutUnknownOptions('new Client()', options, CLIENT_OPTIONS);
+  warnAboutUnknownOptions(space.logger, 'new Client()', options, CLIENT_OPTIONS);
   return new Caller(channels, settings);
 }
 

@@ -11,9 +11,11 @@ import {
   toByteString,
 } from '@conclave/base';
 import type { KeyValue } from '@conclave/wire';
+import type { Logger } from './calls/connection-state.js';
 import { ClientError } from './client-error.js';
 import { Entry } from './entry.js';
-import { warnOnce } from './option-names.js';
+import { OwnedKeys } from './owned-keys.js';
+import { warnOnce } from './usage-warnings.js';
 
 /** A key. A string is encoded as UTF-8. */
 export type Key = string | Uint8Array;
@@ -89,24 +91,35 @@ function isRange(range: Key | KeyRange): range is KeyRange {
 }
 
 /**
- * Translates between an application's keys and stored keys by adding or removing a namespace prefix.
+ * Translates between an application's keys and stored keys by adding or removing a namespace prefix. Every
+ * request is built with it, so it also has what usage warnings need. Namespaces share those parts.
  */
 export class KeySpace {
+  readonly logger: Logger;
   readonly prefix: Uint8Array;
+  readonly owned: OwnedKeys;
 
-  constructor(start: Uint8Array = EMPTY_BYTES) {
+  constructor(logger: Logger = console, start: Uint8Array = EMPTY_BYTES, owned = new OwnedKeys()) {
+    this.logger = logger;
     this.prefix = start;
+    this.owned = owned;
   }
 
   withPrefix(start: Key): KeySpace {
-    return new KeySpace(concatBytes([this.prefix, toBytes(start)]));
+    return new KeySpace(this.logger, concatBytes([this.prefix, toBytes(start)]), this.owned);
+  }
+
+  /** Logs a usage warning about a key. */
+  warnOnce(key: Key, message: string): void {
+    warnOnce(this.logger, message, typeof key === 'string' ? key : textOf(toBytes(key)));
   }
 
   /** Adds the prefix. */
   toStoredKey(key: Key): Uint8Array {
     if (typeof key === 'string' && UNDECODED.test(key)) {
-      warnOnce(
-        'a key looks like binary data that was decoded as UTF-8; use entry.keyBytes, not entry.key',
+      this.warnOnce(
+        key,
+        'it looks like binary data that was decoded as UTF-8; use entry.keyBytes, not entry.key',
       );
     }
     const bytes = toBytes(key);

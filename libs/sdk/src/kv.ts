@@ -25,7 +25,7 @@ import {
   revisionOf,
   ttlOf,
 } from './operations.js';
-import { REQUEST_OPTIONS, warnAboutUnknownOptions } from './option-names.js';
+import { REQUEST_OPTIONS, warnAboutUnknownOptions } from './usage-warnings.js';
 import {
   type Operations,
   type ResultsOf,
@@ -66,7 +66,7 @@ export class Kv {
 
   /** Returns the key's entry, or null if the key does not exist. */
   async get(key: Key, options: GetOptions & RequestOptions = NO_OPTIONS): Promise<Entry | null> {
-    warnAboutUnknownOptions('kv.get()', options, SUPPORTED.read);
+    warnAboutUnknownOptions(this.#space.logger, 'kv.get()', options, SUPPORTED.read);
     const request = rangeRequest(this.#space, key, options);
     const response = await this.#range(request, options);
     return this.#space.toEntryOrNull(response.kvs[0]);
@@ -78,7 +78,7 @@ export class Kv {
     value: Value,
     options: PutOptions & RequestOptions = NO_OPTIONS,
   ): Promise<PutResult> {
-    warnAboutUnknownOptions('kv.put()', options, SUPPORTED.put);
+    warnAboutUnknownOptions(this.#space.logger, 'kv.put()', options, SUPPORTED.put);
     const request = putRequest(this.#space, key, value, options);
     const ttl = ttlOf(options);
     const response = await (ttl === null
@@ -94,7 +94,7 @@ export class Kv {
     range: Key | KeyRange,
     options: DeleteOptions & RequestOptions = NO_OPTIONS,
   ): Promise<DeleteResult> {
-    warnAboutUnknownOptions('kv.delete()', options, SUPPORTED.delete);
+    warnAboutUnknownOptions(this.#space.logger, 'kv.delete()', options, SUPPORTED.delete);
     const request = deleteRequest(this.#space, range, options);
     const response = await this.#caller.call(KvService.deleteRange, request, options);
     return deleteResult(this.#space, response);
@@ -105,7 +105,7 @@ export class Kv {
     range: Key | KeyRange,
     options: ListOptions & RequestOptions = NO_OPTIONS,
   ): Promise<ListResult> {
-    warnAboutUnknownOptions('kv.list()', options, SUPPORTED.read);
+    warnAboutUnknownOptions(this.#space.logger, 'kv.list()', options, SUPPORTED.read);
     const request = rangeRequest(this.#space, range, options);
     return listResult(this.#space, await this.#range(request, options));
   }
@@ -115,7 +115,7 @@ export class Kv {
     range: Key | KeyRange,
     options: GetOptions & RequestOptions = NO_OPTIONS,
   ): Promise<number> {
-    warnAboutUnknownOptions('kv.count()', options, SUPPORTED.read);
+    warnAboutUnknownOptions(this.#space.logger, 'kv.count()', options, SUPPORTED.read);
     const request = { ...rangeRequest(this.#space, range, options), countOnly: true };
     return (await this.#range(request, options)).count;
   }
@@ -129,7 +129,7 @@ export class Kv {
     range: Key | KeyRange,
     options: Omit<ListOptions, 'sort'> & RequestOptions = NO_OPTIONS,
   ): AsyncGenerator<Entry, void, undefined> {
-    warnAboutUnknownOptions('kv.stream()', options, SUPPORTED.stream);
+    warnAboutUnknownOptions(this.#space.logger, 'kv.stream()', options, SUPPORTED.stream);
     // Each page continues after the last key of the previous one, which requires key order.
     const { sort: _, limit = PAGE_ENTRIES, ...filters }: ListOptions = options;
     let request: RangeRequest = rangeRequest(this.#space, range, { ...filters, limit });
@@ -159,8 +159,8 @@ export class Kv {
     transaction: Transaction<Then, Else>,
     options: RequestOptions = NO_OPTIONS,
   ): Promise<TransactionResult<Then, Else>> {
-    warnAboutUnknownOptions('kv.txn()', transaction, SUPPORTED.transaction);
-    warnAboutUnknownOptions('kv.txn()', options, REQUEST_OPTIONS);
+    warnAboutUnknownOptions(this.#space.logger, 'kv.txn()', transaction, SUPPORTED.transaction);
+    warnAboutUnknownOptions(this.#space.logger, 'kv.txn()', options, REQUEST_OPTIONS);
     const branch = (succeeded: boolean): Operations =>
       (succeeded ? transaction.do : transaction.else) ?? [];
     const send = (leases: LeasesByTtl, requestOptions: RequestOptions): Promise<TxnResponse> =>
@@ -189,7 +189,7 @@ export class Kv {
     revision: number,
     options: { readonly physical?: boolean } & RequestOptions = NO_OPTIONS,
   ): Promise<void> {
-    warnAboutUnknownOptions('kv.compact()', options, SUPPORTED.compact);
+    warnAboutUnknownOptions(this.#space.logger, 'kv.compact()', options, SUPPORTED.compact);
     const request = { revision, physical: options.physical ?? false };
     await this.#caller.call(KvService.compact, request, options);
   }

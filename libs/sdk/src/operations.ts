@@ -20,7 +20,7 @@ import type { Entry } from './entry.js';
 import { toBytes, type Key, type KeyRange, type KeySpace, type Value } from './key-space.js';
 import { wholeSeconds } from './lease/lease.js';
 import type { LeasesByTtl } from './lease/ttl-leases.js';
-import { warnAboutUnknownOptions, warnOnce } from './option-names.js';
+import { warnAboutUnknownOptions, warnOnce } from './usage-warnings.js';
 
 /** Options for reads. */
 export interface GetOptions {
@@ -133,12 +133,14 @@ export const DELETE_OPTIONS = ['previous'];
 
 /** A transaction operation that reads one key. Its result is the entry, or null. */
 export function get(key: Key, options: GetOptions = {}): Operation<Entry | null> {
-  warnAboutUnknownOptions('get()', options, READ_OPTIONS);
   return {
-    request: (space) => ({
-      $case: 'requestRange',
-      requestRange: rangeRequest(space, key, options),
-    }),
+    request(space) {
+      warnAboutUnknownOptions(space.logger, 'get()', options, READ_OPTIONS);
+      return {
+        $case: 'requestRange',
+        requestRange: rangeRequest(space, key, options),
+      };
+    },
     read(response, space) {
       if (response?.$case !== 'responseRange') throw wrongResponse('get');
       return space.toEntryOrNull(response.responseRange.kvs[0]);
@@ -148,12 +150,14 @@ export function get(key: Key, options: GetOptions = {}): Operation<Entry | null>
 
 /** A transaction operation that reads a range. */
 export function list(range: Key | KeyRange, options: ListOptions = {}): Operation<ListResult> {
-  warnAboutUnknownOptions('list()', options, READ_OPTIONS);
   return {
-    request: (space) => ({
-      $case: 'requestRange',
-      requestRange: rangeRequest(space, range, options),
-    }),
+    request(space) {
+      warnAboutUnknownOptions(space.logger, 'list()', options, READ_OPTIONS);
+      return {
+        $case: 'requestRange',
+        requestRange: rangeRequest(space, range, options),
+      };
+    },
     read(response, space, revision) {
       if (response?.$case !== 'responseRange') throw wrongResponse('list');
       return listResult(space, response.responseRange, revision);
@@ -163,20 +167,22 @@ export function list(range: Key | KeyRange, options: ListOptions = {}): Operatio
 
 /** A transaction operation that creates or overwrites a key. */
 export function put(key: Key, value: Value, options: PutOptions = {}): Operation<PutResult> {
-  warnAboutUnknownOptions('put()', options, PUT_OPTIONS);
   const ttl = ttlOf(options);
   return {
     ttl,
-    request: (space, leases) => ({
-      $case: 'requestPut',
-      requestPut: putRequest(
-        space,
-        key,
-        value,
-        options,
-        ttl === null ? undefined : leases.get(ttl),
-      ),
-    }),
+    request(space, leases) {
+      warnAboutUnknownOptions(space.logger, 'put()', options, PUT_OPTIONS);
+      return {
+        $case: 'requestPut',
+        requestPut: putRequest(
+          space,
+          key,
+          value,
+          options,
+          ttl === null ? undefined : leases.get(ttl),
+        ),
+      };
+    },
     read(response, space, revision) {
       if (response?.$case !== 'responsePut') throw wrongResponse('put');
       return putResult(space, response.responsePut, revision);
@@ -186,12 +192,14 @@ export function put(key: Key, value: Value, options: PutOptions = {}): Operation
 
 /** A transaction operation that deletes a key, or all keys in a range. */
 export function del(range: Key | KeyRange, options: DeleteOptions = {}): Operation<DeleteResult> {
-  warnAboutUnknownOptions('del()', options, DELETE_OPTIONS);
   return {
-    request: (space) => ({
-      $case: 'requestDeleteRange',
-      requestDeleteRange: deleteRequest(space, range, options),
-    }),
+    request(space) {
+      warnAboutUnknownOptions(space.logger, 'del()', options, DELETE_OPTIONS);
+      return {
+        $case: 'requestDeleteRange',
+        requestDeleteRange: deleteRequest(space, range, options),
+      };
+    },
     read(response, space, revision) {
       if (response?.$case !== 'responseDeleteRange') throw wrongResponse('del');
       return deleteResult(space, response.responseDeleteRange, revision);
@@ -223,7 +231,7 @@ export function rangeRequest(
 ): RangeRequest {
   const { key, end } = space.toStoredRange(range);
   const { sort } = options;
-  if (sort !== undefined) warnAboutUnknownOptions('sort', sort, ['by', 'descending']);
+  if (sort !== undefined) warnAboutUnknownOptions(space.logger, 'sort', sort, ['by', 'descending']);
   return {
     key,
     rangeEnd: end,
@@ -262,11 +270,7 @@ export function listResult(
 /** The TTL for which a put needs a new lease, or null. 0 means no expiry, as it does for a lease id. */
 export function ttlOf({ ttl, lease, keepLease }: PutOptions): number | null {
   if (ttl == null || ttl === 0) return null;
-  if (leaseId(lease) === 0n && keepLease !== true) return wholeSeconds(ttl);
-  warnOnce(
-    'put() ignores "ttl" if "lease" or "keepLease" is set, because a key has only one lease',
-  );
-  return null;
+  return leaseId(lease) === 0n && keepLease !== true ? wholeSeconds(ttl) : null;
 }
 
 /** True if the options specify what happens to the key's lease. */
@@ -289,8 +293,22 @@ export function putRequest(
   options: PutOptions,
   lease = leaseId(options.lease),
 ): PutRequest {
+  const stored = space.toStoredKey(key);
+  if (options.ttl && ttlOf(options) === null) {
+    space.warnOnce(
+      key,
+      'put() ignores "ttl" if "lease" or "keepLease" is set, because a key has only one lease',
+    );
+  }
+  if (!setsLease(options) && space.owned.leaseOf(stored) !== undefined) {
+    space.warnOnce(
+      key,
+      "put() detaches this client's registration, lock or election from its lease, so the key will " +
+        'not expire and unregister() will not delete it; set keepLease to true or false',
+    );
+  }
   return {
-    key: space.toStoredKey(key),
+    key: stored,
     value: toBytes(value),
     lease,
     prevKv: options.previous ?? false,

@@ -86,6 +86,38 @@ describe('a read-modify-write of a leased key', () => {
     expect(await client.kv.get('a')).toBeNull();
   });
 
+  test('put() keeps the lease of a registration in any namespace, until it is unregistered', async () => {
+    const registration = await client.namespace('app/').register('a', '1');
+    await client.key('app/a').put('2');
+    expect([await client.key('app/a').get(), await ttlOf('app/a')]).toEqual(['2', 15]);
+    await registration.unregister();
+    expect(await client.kv.get('app/a')).toBeNull();
+    await client.key('app/a').put('3');
+    expect([await ttlOf('app/a'), warnings]).toEqual([undefined, []]);
+  });
+
+  test('put() keeps the lease of a lock, unless an option says otherwise', async () => {
+    const lock = await client.acquire('lock', { ttl: 20 });
+    await client.key(lock.key).put('owner');
+    expect(await ttlOf(lock.key)).toBe(20);
+    await client.key(lock.key).put('owner', { keepLease: false });
+    expect([await ttlOf(lock.key), warnings]).toEqual([undefined, []]);
+    await lock.release();
+  });
+
+  test('kv.put() and a transaction detach a registration, with a warning that names the key', async () => {
+    const registrations = [await client.register('r1', ''), await client.register('r2', '')];
+    await client.kv.put('r1', '', { keepLease: true });
+    expect(warnings).toEqual([]);
+    await client.kv.put('r1', '');
+    await client.kv.txn({ do: [put('r2', '')] });
+    expect(warnings).toEqual([
+      expect.stringContaining('key "r1": put() detaches'),
+      expect.stringContaining('key "r2": put() detaches'),
+    ]);
+    for (const registration of registrations) await registration.unregister();
+  });
+
   test.each([
     [{ ttl: 60 }, 60],
     [{ ttl: 0 }, undefined],
@@ -127,6 +159,41 @@ test('disposing a namespace leaves the client open, and close() warns that it do
   root.namespace('app/').close();
   expect(warnings).toEqual([expect.stringContaining('also closes its root client')]);
   await expect(root.kv.get('a')).rejects.toMatchObject({ code: 'closed' });
+});
+
+test.each<[string, number, (root: Client) => Promise<unknown>]>([
+  ['a watch', 1, (root) => root.watch('a').started],
+  ['a lock', 1, (root) => root.acquire('held')],
+  ['only a released lock', 0, (root) => root.lock('released', () => undefined)],
+  ['been closed', 0, (root) => root.watch('a').started.then(() => root.close())],
+])('if the root client has %s, disposing namespaces logs %d warnings', async (_, count, use) => {
+  const logger = { info() {}, warn: jest.fn() };
+  const root = new Client({ channel: member.channel, logger });
+  await use(root);
+  jest.useFakeTimers();
+  for (const name of ['a/', 'b/']) {
+    root.namespace(name)[dispose]();
+    jest.advanceTimersByTime(1_000);
+  }
+  jest.useRealTimers();
+  root.close();
+  const warning = [expect.stringContaining('close the root client')];
+  expect(logger.warn.mock.calls).toEqual(Array.from({ length: count }, () => warning));
+});
+
+test('the logger receives usage warnings, for at most 10 keys each', async () => {
+  const logger = { info() {}, warn: jest.fn() };
+  const root = new Client({ channel: member.channel, logger });
+  const app = root.namespace('app/');
+  await app.kv.txn({ do: [put('a', '', { typo: 1 } as object)] });
+  const lease = await app.lease({ ttl: 60 });
+  for (let i = 0; i < 24; i++) await app.kv.put(`k${i >> 1}`, '', { lease, ttl: 5 });
+  root.close();
+  expect(logger.warn.mock.calls.flat()).toEqual([
+    expect.stringContaining('put() ignores the option "typo"'),
+    ...[...'0123456789'].map((i) => expect.stringContaining(`key "k${i}": put() ignores "ttl"`)),
+  ]);
+  expect(warnings).toEqual([]);
 });
 
 test('the logger receives invalid values and lost leases', async () => {
@@ -176,7 +243,7 @@ test.each<[string, (options: object) => unknown]>([
   ['kv.put()', (options) => client.kv.put('a', '', options)],
   ['kv.list()', (options) => client.kv.list('a', options)],
   ['kv.txn()', (options) => client.kv.txn(options)],
-  ['put()', (options) => put('a', '', options)],
+  ['put()', (options) => client.kv.txn({ do: [put('a', '', options)] })],
   ['watch()', (options) => client.watch('a', options).close()],
   ['lease()', async (options) => (await client.lease({ ttl: 5, ...options })).revoke()],
   ['lock()', (options) => client.lock('a', options, () => {})],

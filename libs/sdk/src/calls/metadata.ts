@@ -7,7 +7,7 @@ import {
   toByteString,
 } from '@conclave/base';
 import type { KeySpace } from '../key-space.js';
-import { warnOnce } from '../option-names.js';
+import { warnOnce } from '../usage-warnings.js';
 
 /** Request metadata (headers), as an object or a `Map`. Names are sent in lower case. */
 export type RequestMetadata = Readonly<Record<string, string>> | ReadonlyMap<string, string>;
@@ -32,9 +32,10 @@ export function toMetadata(input: RequestMetadata | null | undefined, space?: Ke
   if (pattern === undefined || (space ?? relative) === undefined) return metadata;
   // An empty pattern stays empty, so that the server rejects it.
   let prefix = pattern && space ? toByteString(space.prefix) : '';
-  if (prefix !== '' && relative === undefined && canMatchUnder(pattern, prefix)) {
+  if (space && prefix !== '' && relative === undefined && canMatchUnder(pattern, prefix)) {
     // Released programs rely on patterns that describe the stored key.
     warnOnce(
+      space.logger,
       "key-glob can match the namespace's prefix, so it applies to the whole stored key; " +
         'use key-glob-relative for a pattern that is relative to the namespace',
     );

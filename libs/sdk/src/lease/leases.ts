@@ -5,7 +5,7 @@ import type { RequestOptions } from '../calls/request-options.js';
 import type { Scope } from '../calls/scope.js';
 import { errorFromStatus } from '../client-error.js';
 import type { KeySpace } from '../key-space.js';
-import { REQUEST_OPTIONS, warnAboutUnknownOptions } from '../option-names.js';
+import { REQUEST_OPTIONS, warnAboutUnknownOptions } from '../usage-warnings.js';
 import { Lease, Stopwatch, revokeLease, wholeSeconds } from './lease.js';
 
 /** Options for `client.lease()`. */
@@ -52,7 +52,11 @@ export class Leases {
     this.scope.throwIfClosed();
     const { ttl, id = 0n } = options;
     const request = { TTL: wholeSeconds(ttl), ID: id };
-    warnAboutUnknownOptions('lease()', options, ['ttl', 'id', ...REQUEST_OPTIONS]);
+    warnAboutUnknownOptions(this.#space.logger, 'lease()', options, [
+      'ttl',
+      'id',
+      ...REQUEST_OPTIONS,
+    ]);
     const since = new Stopwatch();
     // If the server picks the id, a duplicate grant only leaves an empty lease that expires.
     const internalOptions = id === 0n ? { isRepeatable: true } : {};
@@ -70,7 +74,10 @@ export class Leases {
    * if the lease does not exist.
    */
   async keepAlive(id: bigint, options: KeepAliveOptions = {}): Promise<Lease> {
-    warnAboutUnknownOptions('keepAlive()', options, ['onRenewal', ...REQUEST_OPTIONS]);
+    warnAboutUnknownOptions(this.#space.logger, 'keepAlive()', options, [
+      'onRenewal',
+      ...REQUEST_OPTIONS,
+    ]);
     const since = new Stopwatch();
     const response = await this.#caller.call(LeaseService.leaseKeepAlive, { ID: id }, options, {
       maxAttemptsPerEndpoint: Infinity,

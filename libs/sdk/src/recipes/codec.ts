@@ -106,7 +106,7 @@ export async function decodeOrReport<Out>(
 }
 
 /** Returns the default for `onInvalid`. */
-export function logInvalidValue(logger: Logger = console): (error: ClientError) => void {
+export function logInvalidValue(logger: Logger): (error: ClientError) => void {
   return ({ message }) => logger.warn(`${message}; ignoring this value`);
 }
 

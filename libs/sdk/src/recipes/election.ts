@@ -4,7 +4,7 @@ import type { Entry } from '../entry.js';
 import type { Value } from '../key-space.js';
 import type { Lease } from '../lease/lease.js';
 import { put } from '../operations.js';
-import { warnAboutUnknownOptions } from '../option-names.js';
+import { warnAboutUnknownOptions } from '../usage-warnings.js';
 import { Staleness } from '../watch/staleness.js';
 import type { RecipeClient } from './recipe-client.js';
 import { isCompacted, STREAM_OPTIONS, type StreamOptions } from './follow.js';
@@ -36,7 +36,7 @@ export class Election {
 
   /** @internal */
   constructor(client: RecipeClient, name: string, options: ElectionOptions = {}) {
-    warnAboutUnknownOptions('election()', options, ['ttl']);
+    warnAboutUnknownOptions(client.space.logger, 'election()', options, ['ttl']);
     this.#client = client;
     this.#ttl = options.ttl ?? TTL_DEFAULT;
     this.name = name;
@@ -47,7 +47,7 @@ export class Election {
    * `observe()` return to other clients. The caller must `resign()`.
    */
   async campaign(value: Value, options: CampaignOptions = {}): Promise<Leadership> {
-    warnAboutUnknownOptions('campaign()', options, CAMPAIGN_OPTIONS);
+    warnAboutUnknownOptions(this.#client.space.logger, 'campaign()', options, CAMPAIGN_OPTIONS);
     return new Leadership(this.#client, await this.#win(value, options));
   }
 
@@ -77,7 +77,7 @@ export class Election {
   ): Promise<R> {
     const [options, work]: [CampaignOptions, LeaderWork<R>] =
       rest.length === 1 ? [{}, rest[0]] : rest;
-    warnAboutUnknownOptions('runAsLeader()', options, CAMPAIGN_OPTIONS);
+    warnAboutUnknownOptions(this.#client.space.logger, 'runAsLeader()', options, CAMPAIGN_OPTIONS);
     for (let campaign = options; ; campaign = { ...options, wait: true, timeoutMs: Infinity }) {
       const ticket = await this.#win(value, campaign);
       const leadership = new Leadership(this.#client, ticket, options.signal);
@@ -103,7 +103,7 @@ export class Election {
 
   /** Yields the current leader, then each change of leader or value. Null means that there is no leader. */
   async *observe(options: StreamOptions = {}): AsyncGenerator<Entry | null, void, undefined> {
-    warnAboutUnknownOptions('observe()', options, STREAM_OPTIONS);
+    warnAboutUnknownOptions(this.#client.space.logger, 'observe()', options, STREAM_OPTIONS);
     const { signal, timeoutMs } = options;
     const { state } = this.#client.caller;
     const staleness = new Staleness(options);

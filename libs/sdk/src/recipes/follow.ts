@@ -5,7 +5,7 @@
 import { ClientError } from '../client-error.js';
 import type { Entry } from '../entry.js';
 import { type Key, type KeyRange, textOf } from '../key-space.js';
-import { warnAboutUnknownOptions } from '../option-names.js';
+import { warnAboutUnknownOptions } from '../usage-warnings.js';
 import { STALENESS_OPTIONS, Staleness, type StalenessOptions } from '../watch/staleness.js';
 import type { WatchEvent } from '../watch/watch-buffer.js';
 import type { RecipeClient } from './recipe-client.js';
@@ -88,8 +88,12 @@ export async function* follow(
   range: Key | KeyRange,
   options: Partial<TypedFollowOptions<unknown>>,
 ): AsyncGenerator<ReadonlyMap<string, unknown>, void, undefined> {
-  warnAboutUnknownOptions('follow()', options, ['codec', 'onInvalid', ...STREAM_OPTIONS]);
-  const { codec, onInvalid = logInvalidValue(client.caller.settings.logger) } = options;
+  warnAboutUnknownOptions(client.space.logger, 'follow()', options, [
+    'codec',
+    'onInvalid',
+    ...STREAM_OPTIONS,
+  ]);
+  const { codec, onInvalid = logInvalidValue(client.space.logger) } = options;
   if (codec !== undefined) checkCodec(codec, 'decode');
   const rows = new Map<string, FollowedKey>();
   const updates = new UpdateSignal();

@@ -82,6 +82,7 @@ export class Ticket {
   readonly #options: TicketOptions;
   #putOutcomeUnknown = false;
   #left: Promise<void> | null = null;
+  readonly #disown: () => void;
 
   constructor(client: RecipeClient, name: string, options: TicketOptions, lease: Lease) {
     this.#client = client;
@@ -89,6 +90,7 @@ export class Ticket {
     this.name = name;
     this.key = `${name}/${hexId(lease.id)}`;
     this.lease = lease;
+    this.#disown = client.space.owned.add(client.space.toStoredKey(this.key), lease);
   }
 
   /** Refers to the key in this ticket's namespace, whichever namespace runs the transaction. */
@@ -209,6 +211,7 @@ export class Ticket {
 
   async #leave(): Promise<void> {
     const { lease } = this;
+    this.#disown();
     if (this.#putOutcomeUnknown || lease.signal.aborted) return revokeQuietly(lease);
     try {
       if (this.revision > 0) await this.#client.kv.delete(this.key);

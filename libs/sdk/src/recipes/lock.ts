@@ -2,7 +2,7 @@
 import { ClientError } from '../client-error.js';
 import { asyncDispose } from '../disposal.js';
 import type { Value } from '../key-space.js';
-import { warnAboutUnknownOptions } from '../option-names.js';
+import { warnAboutUnknownOptions } from '../usage-warnings.js';
 import type { Condition } from '../transaction.js';
 import type { RecipeClient } from './recipe-client.js';
 import { type Ticket, waitInQueue } from './lock-queue.js';
@@ -106,7 +106,7 @@ export async function acquire(
   name: string,
   options: LockOptions = {},
 ): Promise<Lock> {
-  warnAboutUnknownOptions('lock()', options, LOCK_OPTIONS);
+  warnAboutUnknownOptions(client.space.logger, 'lock()', options, LOCK_OPTIONS);
   return new Lock(await acquireTicket(client, name, `acquire lock "${name}"`, options));
 }
 

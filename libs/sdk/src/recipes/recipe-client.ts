@@ -46,6 +46,11 @@ export class LeasePool {
     this.granted = parent?.granted ?? new Set();
   }
 
+  /** The number of unused leases that are still being renewed. */
+  get idleCount(): number {
+    return [...this.#idle.keys()].filter(({ signal }) => !signal.aborted).length;
+  }
+
   /** Returns a lease without keys. `ttl` is in seconds. */
   async take(ttl: number, signal: AbortSignal): Promise<Lease> {
     for (const [lease, pooled] of this.#idle) {

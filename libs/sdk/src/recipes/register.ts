@@ -5,7 +5,7 @@ import { ClientError } from '../client-error.js';
 import { asyncDispose } from '../disposal.js';
 import type { Value } from '../key-space.js';
 import type { Lease } from '../lease/lease.js';
-import { warnAboutUnknownOptions } from '../option-names.js';
+import { warnAboutUnknownOptions } from '../usage-warnings.js';
 import { type Codec, checkCodec, encodeValue } from './codec.js';
 import { TTL_DEFAULT } from './lock.js';
 import { LinkedAbortController, pause } from './pause.js';
@@ -56,7 +56,7 @@ export class Registration<T = Value> {
 
   /** @internal */
   constructor(client: RecipeClient, name: string, options: Partial<TypedRegisterOptions<T>>) {
-    warnAboutUnknownOptions('register()', options, REGISTER_OPTIONS);
+    warnAboutUnknownOptions(client.space.logger, 'register()', options, REGISTER_OPTIONS);
     if (options.codec !== undefined) checkCodec(options.codec, 'encode');
     this.#client = client;
     this.#options = options;
@@ -83,7 +83,7 @@ export class Registration<T = Value> {
   }
 
   /**
-   * Deletes the key, unless another client has overwritten it. Never rejects: if the cluster is
+   * Deletes the key, unless it was overwritten without its lease. Never rejects: if the cluster is
    * unreachable, the key expires after its TTL.
    */
   async unregister(): Promise<void> {
@@ -130,6 +130,8 @@ export class Registration<T = Value> {
       throw error;
     }
     this.#lease = lease;
+    const { space } = this.#client;
+    space.owned.add(space.toStoredKey(this.name), lease);
   }
 
   /** Resolves when the lease is lost or the key is unregistered. */

@@ -10,7 +10,7 @@ import { ClientError } from '../client-error.js';
 import { Entry } from '../entry.js';
 import { toBytes, type Key, type Value } from '../key-space.js';
 import { del, get, type Operation, put, type PutOptions, setsLease } from '../operations.js';
-import { REQUEST_OPTIONS, warnAboutUnknownOptions, warnOnce } from '../option-names.js';
+import { REQUEST_OPTIONS, warnAboutUnknownOptions } from '../usage-warnings.js';
 import { when } from '../transaction.js';
 import type { RecipeClient } from './recipe-client.js';
 import { pauseAfterConflict } from './retry.js';
@@ -95,8 +95,10 @@ export class Tx {
     const ids = [...this.#reads.keys()];
     const reads = [...this.#reads.values()];
     const entries = await Promise.all(reads.map(({ entry }) => entry));
-    if (ids.some((id, i) => entries[i]?.lease && this.#writes.get(id)?.detachesLease)) {
-      warnOnce(
+    for (const [i, { key }] of reads.entries()) {
+      if (!entries[i]?.lease || !this.#writes.get(ids[i] as string)?.detachesLease) continue;
+      this.#client.space.warnOnce(
+        key,
         'tx.put() detaches a key from its lease, so it will not expire; set keepLease to true or false',
       );
     }
@@ -134,7 +136,7 @@ export async function transact<R>(
   work: (tx: Tx) => R | Promise<R>,
   options: RequestOptions = {},
 ): Promise<R> {
-  warnAboutUnknownOptions('transact()', options, REQUEST_OPTIONS);
+  warnAboutUnknownOptions(client.space.logger, 'transact()', options, REQUEST_OPTIONS);
   let snapshot: Snapshot | null = null;
   for (let conflicts = 1; ; conflicts++) {
     const tx = new Tx(client, options, snapshot);

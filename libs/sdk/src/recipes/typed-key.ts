@@ -3,7 +3,7 @@ import type { ClientError } from '../client-error.js';
 import type { Entry } from '../entry.js';
 import type { Key } from '../key-space.js';
 import { put, type PutOptions, setsLease } from '../operations.js';
-import { warnAboutUnknownOptions, warnOnce } from '../option-names.js';
+import { warnAboutUnknownOptions } from '../usage-warnings.js';
 import { when } from '../transaction.js';
 import type { RecipeClient } from './recipe-client.js';
 import { type Codec, decodeEntry, decodeOrReport, encodeValue, logInvalidValue } from './codec.js';
@@ -40,10 +40,19 @@ export class TypedKey<Out, In = Out> {
     return entry === null ? undefined : decodeEntry(this.#codec, entry);
   }
 
-  /** Writes the value and returns the revision of the write. */
-  async put(value: In, options?: PutOptions & RequestOptions): Promise<number> {
+  /**
+   * Writes the value and returns the revision of the write. By default, a key of this client's
+   * registrations, locks and elections stays on their lease, and the call rejects with code `not-found` if
+   * that lease has just expired. Any other key is detached from its lease.
+   */
+  async put(value: In, options: PutOptions & RequestOptions = {}): Promise<number> {
     const encoded = await encodeValue(this.#codec, this.name, value);
-    return (await this.#client.kv.put(this.name, encoded, options)).revision;
+    const { kv, space } = this.#client;
+    const lease = setsLease(options)
+      ? undefined
+      : space.owned.leaseOf(space.toStoredKey(this.name));
+    const withLease = lease === undefined ? options : { ...options, lease };
+    return (await kv.put(this.name, encoded, withLease)).revision;
   }
 
   /** Deletes the key. Returns true if it existed. */
@@ -96,8 +105,12 @@ export class TypedKey<Out, In = Out> {
   async *values<Absent = never>(
     options: FollowOptions<Absent> = {},
   ): AsyncGenerator<Out | Absent, void, undefined> {
-    warnAboutUnknownOptions('values()', options, ['absent', 'onInvalid', ...STREAM_OPTIONS]);
-    const { onInvalid = logInvalidValue(this.#client.caller.settings.logger) } = options;
+    warnAboutUnknownOptions(this.#client.space.logger, 'values()', options, [
+      'absent',
+      'onInvalid',
+      ...STREAM_OPTIONS,
+    ]);
+    const { onInvalid = logInvalidValue(this.#client.space.logger) } = options;
     let lastRevision = -1;
     for await (const change of listAndWatch(this.#client, this.name, options)) {
       const [entry = null] =
@@ -117,7 +130,8 @@ export class TypedKey<Out, In = Out> {
   #keepsLease({ lease }: Entry, options: PutOptions): boolean {
     if (!lease || setsLease(options)) return options.keepLease ?? false;
     if (this.#client.leasePool.granted.has(lease)) return true;
-    warnOnce(
+    this.#client.space.warnOnce(
+      this.name,
       'update() detaches a key from its lease, so it will not expire; set keepLease to true or false',
     );
     return false;

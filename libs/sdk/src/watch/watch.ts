@@ -5,7 +5,7 @@ import { type Scope, disposedError } from '../calls/scope.js';
 import { ClientError } from '../client-error.js';
 import { dispose } from '../disposal.js';
 import type { Key, KeyRange, KeySpace } from '../key-space.js';
-import { warnAboutUnknownOptions, warnOnce } from '../option-names.js';
+import { warnAboutUnknownOptions, warnOnce } from '../usage-warnings.js';
 import {
   WatchBuffer,
   type WatchBufferEvents,
@@ -83,7 +83,8 @@ export class Watch implements AsyncIterable<WatchEvent>, WatchBufferEvents, Abor
     options: WatchOptions,
     timeoutMs: number,
   ) {
-    if (options.staleness === undefined) warnAboutUnknownOptions('watch()', options, WATCH_OPTIONS);
+    if (options.staleness === undefined)
+      warnAboutUnknownOptions(space.logger, 'watch()', options, WATCH_OPTIONS);
     const { revision = 0, signal, bufferBytes = BUFFER_BYTES } = options;
     if (options.revision !== undefined && !(Number.isSafeInteger(revision) && revision > 0)) {
       throw new ClientError(
@@ -99,7 +100,10 @@ export class Watch implements AsyncIterable<WatchEvent>, WatchBufferEvents, Abor
       metadata: toMetadata(options.metadata, space),
     };
     if (![null, 'put', 'delete'].includes(settings.only)) {
-      warnOnce(`watch() treats only: "${settings.only}" as "delete"; use "put" or "delete"`);
+      warnOnce(
+        space.logger,
+        `watch() treats only: "${settings.only}" as "delete"; use "put" or "delete"`,
+      );
     }
     // Servers reject an empty key in other requests, but would watch the key `\0` here.
     if (settings.range.key.length === 0 && settings.range.end.length === 0) {
