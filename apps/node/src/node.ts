@@ -67,7 +67,7 @@ export class ConclaveNode {
     const probe = telemetry;
     const start = startContext(config, telemetry, hooks);
     const auth = authPorts(config.auth, SYSTEM_CLOCK, probe);
-    const rootPassword = readRootPassword(config.rootPasswordFile);
+    const rootPassword = readRootPassword(config.rootPasswordFile, probe);
     const archiveStore = openArchiveStore(config, probe);
     await checkPortsFree(config, start.clientTls);
     const opened = await startMember(start, unusable);

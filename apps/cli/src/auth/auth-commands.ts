@@ -215,15 +215,23 @@ function passwordOf(name: string, password: NewPassword): string {
     case 'none':
       return '';
     case 'stdin':
-      return readLine();
+      return decoded(readLine());
     case 'prompt': {
       const first = promptSecret(`Password of ${name}: `);
       if (first === '') throw new ArgumentError('empty password');
       const again = promptSecret(`Type password of ${name} again for confirmation: `);
       if (first !== again) throw new ArgumentError('given passwords are different');
-      return first;
+      return decoded(first);
     }
   }
+}
+
+/** Standard input may be a file from an editor, or a pipe from Windows PowerShell. */
+function decoded(line: string): string {
+  if (!line.includes('\0')) return line.replace(/^\ufeff/, '');
+  throw new ArgumentError(
+    'the password contains NUL bytes, as UTF-16 does; save the file as UTF-8',
+  );
 }
 
 // Parses the arguments of `user` and `role`. The error messages are etcdctl's.

@@ -23,11 +23,11 @@ import {
   createCertificate,
   createRevocationList,
   readCertificate,
-  readPair,
   readRevocationList,
   writeFileAtomically,
   writePair,
 } from '@conclave/certs';
+import { readPemFile } from '@conclave/sockets';
 
 export interface CertificateOptions {
   readonly directory: string;
@@ -114,7 +114,8 @@ export function requireCa(directory: string, what: string): PairFiles {
 
 /** During a CA rotation the file has two certificates. Returns the one that matches the key. */
 export function readCa({ certFile, keyFile }: PairFiles): CertificatePair {
-  const { certificate: all, key } = readPair({ certFile, keyFile });
+  const all = readPemFile(certFile, 'certificate').toString();
+  const key = readPemFile(keyFile, 'key').toString();
   const own = createPrivateKey(key);
   const certificate = (all.match(CERTIFICATES) ?? []).find((pem) => {
     return new X509Certificate(pem).checkPrivateKey(own);

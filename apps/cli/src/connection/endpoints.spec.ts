@@ -3,6 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { Status } from '@conclave/base';
 import {
   AuthService,
+  AuthenticateRequest,
   AuthenticateResponse,
   ClusterService,
   MaintenanceService,
@@ -23,13 +24,16 @@ class TokenMember {
   /** The status for any other token. */
   rejection: readonly [code: number, text: string] = [Status.UNAUTHENTICATED, 'invalid auth token'];
   loginError = '';
+  password = 'secret';
 
-  async start(): Promise<Endpoints> {
+  async start(password = 'secret'): Promise<Endpoints> {
     this.#server.on('stream', (stream, head) => {
       const method = String(head[':path']);
       this.received.push(method.slice(method.lastIndexOf('/') + 1));
       stream.resume();
-      if (method === AuthService.authenticate.path) return this.#login(stream);
+      if (method === AuthService.authenticate.path) {
+        return void stream.once('data', (frame: Buffer) => this.#login(stream, frame.subarray(5)));
+      }
       if (head['token'] !== `token-${this.tokens}`) return respond(stream, ...this.rejection);
       return respond(stream, Status.OK, '');
     });
@@ -39,7 +43,7 @@ class TokenMember {
       commandTimeoutMs: 30_000,
       dialTimeoutMs: 30_000,
       tls: null,
-      login: { name: 'ann', password: 'secret' },
+      login: { name: 'ann', password },
     });
   }
 
@@ -47,7 +51,10 @@ class TokenMember {
     return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
   }
 
-  #login(stream: ServerHttp2Stream): void {
+  #login(stream: ServerHttp2Stream, request: Uint8Array): void {
+    if (AuthenticateRequest.decode(request).password !== this.password) {
+      return respond(stream, Status.INVALID_ARGUMENT, 'etcdserver: authentication failed');
+    }
     if (this.loginError !== '') return respond(stream, Status.INVALID_ARGUMENT, this.loginError);
     const token = `token-${++this.tokens}`;
     respond(stream, Status.OK, '', AuthenticateResponse.encode({ header: null, token }));
@@ -135,3 +142,18 @@ describe('authentication', () => {
     await expect(fetchStatuses(endpoints, [known])).rejects.toThrow('permission denied');
   });
 });
+
+test.each(['secret', '\ufeffsecret\r\n'])(
+  'a password with a byte order mark and a line break logs in if the stored one is %j',
+  async (stored) => {
+    const own = Object.assign(new TokenMember(), { password: stored });
+    const connected = await own.start('\ufeffsecret\r\n');
+    try {
+      await connected.request(MaintenanceService.status, {});
+      expect(own.received).toEqual(['Authenticate', 'Authenticate', 'Status']);
+    } finally {
+      connected.close();
+      own.close();
+    }
+  },
+);

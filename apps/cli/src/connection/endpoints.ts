@@ -7,10 +7,11 @@
  * The user logs in before the first request, so that a failed login has its own error and exit
  * code. If a member rejects the token, the client logs in again, once per request.
  */
+import { trimSecret } from '@conclave/base';
 import type { GrpcChannel, GrpcStream } from '@conclave/grpc';
 import type { ClusterConnection } from '@conclave/migration/online';
 import { Client, ClientError, type RequestOptions } from '@conclave/sdk';
-import type { MethodDescriptor } from '@conclave/wire';
+import { AuthService, type MethodDescriptor } from '@conclave/wire';
 import { ObservedChannel } from '../hints/failure-log.js';
 import { LoginError, failureText } from '../subcommand/errors.js';
 import { promptSecret } from '../terminal/standard-input.js';
@@ -66,10 +67,34 @@ export class Endpoints implements ClusterConnection {
       user:
         login === null
           ? null
-          : () => ({ name: login.name, password: (password ??= promptSecret('Password: ')) }),
+          : async () => {
+              password ??= promptSecret('Password: ');
+              return {
+                name: login.name,
+                password: await this.#choosePassword(login.name, password),
+              };
+            },
     });
     // The client would otherwise start at a random endpoint.
     this.use(endpoints);
+  }
+
+  /**
+   * A password from a file or a Kubernetes Secret may have a byte order mark or a line break, which members
+   * ignore in `--root-password-file`. A user may also have been created with them, so both forms are tried.
+   */
+  async #choosePassword(name: string, given: string): Promise<string> {
+    const password = trimSecret(given);
+    if (password === given) return given;
+    const anonymous = new Endpoints({ ...this.connection, endpoints: this.urls, login: null });
+    try {
+      await anonymous.request(AuthService.authenticate, { name, password });
+      return password;
+    } catch (error) {
+      return isRefused(error) ? given : password;
+    } finally {
+      anonymous.close();
+    }
   }
 
   get urls(): readonly string[] {

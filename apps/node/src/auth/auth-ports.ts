@@ -15,6 +15,7 @@ import { readFileSync } from 'node:fs';
 import type { AuthPorts } from '@conclave/api';
 import type { JwtKeys } from '@conclave/auth';
 import type { Clock, Probe } from '@conclave/base';
+import { checkPemFile } from '@conclave/sockets';
 import type { AuthConfig, JwtConfig, TokenConfig } from '../config/auth-config.js';
 import { BcryptPasswords } from './passwords.js';
 
@@ -106,6 +107,7 @@ function signingOptions(algorithm: string): SigningOptions {
 
 function readKey(file: string, make: (pem: Buffer) => KeyObject, algorithm: string): KeyObject {
   const pem = read(file);
+  checkPemFile(`--auth-token: ${file}`, pem, 'key');
   let key: KeyObject;
   try {
     key = make(pem);

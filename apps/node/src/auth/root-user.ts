@@ -5,7 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { ROOT } from '@conclave/auth';
-import { type CallHandler, type Probe, Status } from '@conclave/base';
+import { type CallHandler, type Probe, Status, secretText } from '@conclave/base';
 import { callOnce } from '@conclave/sockets';
 import { AuthService, EtcdError, type MethodDescriptor } from '@conclave/wire';
 
@@ -20,19 +20,27 @@ export interface RootUserPorts {
   isAuthEnabled(): boolean;
 }
 
-/** Returns null if `file` is ''. Ignores one trailing line break. Throws if the file is unusable. */
-export function readRootPassword(file: string): string | null {
+/** Returns null if `file` is ''. Throws if the file is unusable. */
+export function readRootPassword(file: string, probe: Probe): string | null {
   if (file === '') return null;
-  let text: string;
+  let bytes: Buffer;
   try {
-    text = readFileSync(file, 'utf8');
+    bytes = readFileSync(file);
   } catch (error) {
     throw new Error(`cannot read --root-password-file: ${(error as Error).message}`, {
       cause: error,
     });
   }
-  const password = text.replace(/\r?\n$/, '');
+  const warn = (problem: string): void =>
+    probe.log('warn', `--root-password-file: ${problem}`, { file });
+  const secret = secretText(bytes);
+  // An error would also stop a member whose cluster has enabled authentication long ago.
+  if (!secret.ok) warn(`the password may differ from the intended one, because ${secret.reason}`);
+  const password = secret.ok ? secret.text : bytes.toString().replace(/\r?\n$/, '');
   if (password === '') throw new Error(`--root-password-file ${file} is empty`);
+  if (secret.ok && (password !== password.trim() || password.includes('\n'))) {
+    warn('the password has several lines, or starts or ends with a space; they are part of it');
+  }
   return password;
 }
 

@@ -165,3 +165,28 @@ test('a missing file is an error', () => {
     text: expect.stringContaining('ENOENT'),
   });
 });
+
+test('warns about a repeated key, also in a section or in another letter case', () => {
+  const { config: loaded, warnings } = run(
+    'data-dir: /a\ndata-dir: /b\nname: default\nName: default\n' +
+      'socket-options: { reuse-address: true, reuse-address: false }\n',
+  );
+  expect(loaded.dataDir).toBe('/b');
+  expect(warnings).toEqual(
+    ['data-dir', 'name', 'socket-options.reuse-address'].map(
+      (key) => `config file: ${key} is set more than once; only one of its values is used`,
+    ),
+  );
+});
+
+test('names a comment that an environment file has made part of a value', () => {
+  const load = (environment: Record<string, string>): LoadResult => loadConfig([], environment);
+  expect(load({ ETCD_DATA_DIR: '/data # fast disk' })).toMatchObject({
+    config: { dataDir: '/data # fast disk' },
+    warnings: [expect.stringMatching(/^the value of ETCD_DATA_DIR contains a comment/)],
+  });
+  expect(load({ ETCD_MAX_TXN_OPS: '5\t#few' })).toMatchObject({
+    text: expect.stringContaining('move it to a line of its own'),
+  });
+  expect(load({ ETCD_DATA_DIR: '/data#1' })).toMatchObject({ warnings: [] });
+});

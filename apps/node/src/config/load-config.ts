@@ -16,7 +16,7 @@ import {
   withLogFormat,
 } from '@conclave/process';
 import { fileText } from '@conclave/base';
-import { parseAllDocuments } from 'yaml';
+import { isMap, isScalar, parseAllDocuments } from 'yaml';
 import {
   ALIASES,
   DEFAULT_FLAGS,
@@ -229,11 +229,28 @@ function parseYaml(text: string, warnings: string[]): Mapping | string | null {
   if (documents.length > 1) {
     warnings.push('config file: ignoring all YAML documents after the first');
   }
+  for (const key of new Set(repeatedKeys(first.contents))) {
+    warnings.push(`config file: ${key} is set more than once; only one of its values is used`);
+  }
   try {
     const value: unknown = first.toJS() ?? {};
     return isMapping(value) ? value : null;
   } catch (error) {
     return (error as Error).message;
+  }
+}
+
+/** Yields the repeated keys of a YAML node, in the form that `flattenSections` gives them. */
+function* repeatedKeys(node: unknown, above = ''): Generator<string> {
+  if (!isMap(node)) return;
+  const seen = new Set<string>();
+  for (const { key, value } of node.items) {
+    // The value of the merge key `<<` is a symbol.
+    if (!isScalar(key) || typeof key.value !== 'string') continue;
+    const path = above + key.value.toLowerCase();
+    if (seen.has(path)) yield path;
+    seen.add(path);
+    yield* repeatedKeys(value, `${path}.`);
   }
 }
 

@@ -8,7 +8,7 @@ import {
   type NodeConnectionOptions,
   credsAuthenticator,
 } from '@nats-io/transport-node';
-import { encodeUtf8, fileText } from '@conclave/base';
+import { encodeUtf8, secretText } from '@conclave/base';
 import type { FeedOptions } from './options.js';
 
 /** Throws if a file cannot be read. */
@@ -28,7 +28,7 @@ export function accessOptions(options: FeedOptions): NodeConnectionOptions {
 /** Files are read on each connection, so rotated secrets take effect. */
 function authenticator(options: FeedOptions): Authenticator | null {
   if (options.credsFile !== '') {
-    return credsAuthenticator(() => encodeUtf8(readSecret(options.credsFile)));
+    return credsAuthenticator(() => encodeUtf8(`${readSecret(options.credsFile)}\n`));
   }
   if (options.tokenFile === '') return null;
   return () => parseSecret(readSecret(options.tokenFile).trim());
@@ -44,9 +44,8 @@ export function parseSecret(text: string): Auth {
   return { auth_token: text, user: text.slice(0, colon), pass: text.slice(colon + 1) };
 }
 
-/** Accepts a byte-order mark and UTF-16, as written by Windows editors. */
 function readSecret(path: string): string {
-  const file = fileText(readFileSync(path));
+  const file = secretText(readFileSync(path));
   if (!file.ok) throw new Error(`${path}: ${file.reason}`);
   return file.text;
 }

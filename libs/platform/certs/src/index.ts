@@ -5,11 +5,5 @@ export {
   createCa,
   createCertificate,
 } from './certificate.js';
-export {
-  type PairFiles,
-  readCertificate,
-  readPair,
-  writePair,
-  writeFileAtomically,
-} from './pair-files.js';
+export { type PairFiles, readCertificate, writePair, writeFileAtomically } from './pair-files.js';
 export { type Revocation, createRevocationList, readRevocationList } from './revocation-list.js';

@@ -1,14 +1,6 @@
-/** Reads and writes `NAME.crt` and `NAME.key`. Only the owner can read the key. */
+/** Writes `NAME.crt` and `NAME.key`. Only the owner can read the key. */
 import { X509Certificate } from 'node:crypto';
-import {
-  closeSync,
-  fsyncSync,
-  openSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeSync,
-} from 'node:fs';
+import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from 'node:fs';
 import { isIP } from 'node:net';
 import type { CertificatePair, CertificateSpec } from './certificate.js';
 
@@ -37,10 +29,6 @@ export function writeFileAtomically(file: string, text: string, mode = CERTIFICA
     closeSync(fd);
   }
   renameSync(temporary, file);
-}
-
-export function readPair({ certFile, keyFile }: PairFiles): CertificatePair {
-  return { certificate: readFileSync(certFile, 'utf8'), key: readFileSync(keyFile, 'utf8') };
 }
 
 /**

@@ -14,6 +14,7 @@ export {
 export { closeWithHttpError } from './close-with-http-error.js';
 export { ListenError, memberUrlError, parseListenUrl } from './listen-url.js';
 export { identify, identityOf } from './peer-identity.js';
+export { checkPemFile, readPemFile } from './x509/pem-file.js';
 export { Tls } from './tls/tls.js';
 export { LOG_BURST, LOGS_PER_SECOND, TokenBucket } from './token-bucket.js';
 export { matchesHost } from './x509/certificate-rules.js';

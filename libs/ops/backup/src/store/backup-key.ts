@@ -1,7 +1,13 @@
-/** Reads the file of `--backup-key-file`. */
+/**
+ * Reads the file of `--backup-key-file`.
+ *
+ * Up to release e0f528a5, a file that was not plain ASCII was one secret, including its byte order mark
+ * and line breaks. Each line therefore also decrypts in the forms in which editors save it. A file in such
+ * a form still encrypts with it, so that members of those releases can read the objects.
+ */
 import { hkdfSync } from 'node:crypto';
 import * as fs from 'node:fs';
-import { quoteText } from '@conclave/base';
+import { quoteText, secretText } from '@conclave/base';
 
 export const KEY_ID_BYTES = 8;
 const SECRET_BYTES_MIN = 32;
@@ -28,16 +34,45 @@ export function readBackupKey(file: string): BackupKey {
   } catch (error) {
     throw invalid((error as Error).message);
   }
-  const text = content.toString('latin1');
-  const lines = text.split('\n').map((line) => Buffer.from(line.trim()));
-  const secrets = /^[\s!-~]*$/.test(text) ? lines.filter((line) => line.length > 0) : [content];
-  const [first, ...others] = secrets.map(toSecret);
-  if (first === undefined || secrets.some((secret) => secret.length < SECRET_BYTES_MIN)) {
+  const lines = linesOf(content);
+  const undecoded = undecodedSecrets(content);
+  const isValid = (secrets: readonly Buffer[]): boolean =>
+    secrets.length > 0 && secrets.every(({ length }) => length >= SECRET_BYTES_MIN);
+  if (!isValid(lines.map((line) => Buffer.from(line)))) {
+    if (isValid(undecoded))
+      return [toSecret(undecoded[0] as Buffer), ...undecoded.slice(1).map(toSecret)];
     throw invalid(
       `each key must have at least ${SECRET_BYTES_MIN} characters; generate one with: openssl rand -base64 32`,
     );
   }
-  return [first, ...others];
+  const forms = savedForms(lines[0] as string);
+  const first = forms.find((form) => undecoded[0]?.equals(form)) ?? (forms[0] as Buffer);
+  return [toSecret(first), ...[...lines.flatMap(savedForms), ...undecoded].map(toSecret)];
+}
+
+/** Returns no lines for a binary file. */
+function linesOf(content: Buffer): string[] {
+  const secret = secretText(content);
+  const lines = secret.ok ? secret.text.split('\n').map((line) => line.trim()) : [];
+  return lines.filter((line) => line !== '');
+}
+
+/** Reads the file without decoding it, as earlier releases did. */
+function undecodedSecrets(content: Buffer): Buffer[] {
+  const text = content.toString('latin1');
+  if (!/^[\s!-~]*$/.test(text)) return [content];
+  const lines = text.split('\n').map((line) => Buffer.from(line.trim()));
+  return lines.filter((line) => line.length > 0);
+}
+
+/** Returns the contents of the files that have only this line. The first is the line itself in UTF-8. */
+function savedForms(line: string): Buffer[] {
+  const texts = ['', '\n', '\r\n', '\n\n', '\r\n\r\n'].map((ending) => line + ending);
+  return [...texts, ...texts.map((text) => `\ufeff${text}`)].flatMap((text) => [
+    Buffer.from(text),
+    Buffer.from(text, 'utf16le'),
+    Buffer.from(text, 'utf16le').swap16(),
+  ]);
 }
 
 function toSecret(bytes: Buffer): Secret {

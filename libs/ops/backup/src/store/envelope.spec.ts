@@ -1,4 +1,4 @@
-import { randomBytes } from 'node:crypto';
+import { hkdfSync, randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
@@ -97,7 +97,47 @@ test('encrypts with the first key of a file and decrypts with any', async () => 
 });
 
 test('accepts a binary key file, and rejects a short or missing one', () => {
-  expect(keyOf(Uint8Array.from({ length: 32 }, (_, i) => i))).toHaveLength(1);
+  const binary = Buffer.from(Array.from({ length: 32 }, (_, i) => i));
+  expect(keyOf(binary)[0].bytes).toEqual(binary);
   for (const content of ['', 'password\n']) expect(() => keyOf(content)).toThrow('openssl rand');
   expect(() => readBackupKey(path.join(tmpdir(), 'absent'))).toThrow(/absent.*no such file/);
+});
+
+describe('a key file as an editor saves it', () => {
+  const [line, other] = ['k'.repeat(32), 'o'.repeat(32)];
+  const data = Buffer.from('data');
+  /** Earlier releases used the whole content of a file that is not plain ASCII. */
+  function undecodedKey(bytes: Buffer): BackupKey {
+    return [{ id: Buffer.from(hkdfSync('sha256', bytes, '', 'conclave backup key id', 8)), bytes }];
+  }
+
+  test.each([
+    ['a byte order mark', line, Buffer.from(`\ufeff${line}\r\n`)],
+    ['UTF-16', line, Buffer.from(`\ufeff${line}\r\n`, 'utf16le')],
+    ['big-endian UTF-16', line, Buffer.from(line, 'utf16le').swap16()],
+    ['an umlaut and a blank line', `ü${line}`, Buffer.from(`ü${line}\n\n`)],
+  ])(
+    'with %s is interchangeable with its text, also for earlier releases',
+    async (_, text, saved) => {
+      const [plain, edited, earlier] = [keyOf(text), keyOf(saved), undecodedKey(saved)];
+      for (const [sealing, opening] of [
+        [plain, edited],
+        [edited, plain],
+        [earlier, edited],
+        [earlier, plain],
+        [edited, earlier],
+      ] as const) {
+        expect(await codeOf(await sealObject('x', data, sealing), opening)).toBe('ok');
+      }
+      expect(await codeOf(await sealObject('x', data, edited), keyOf(other))).toBe('wrong-key');
+    },
+  );
+
+  test('with several keys encrypts with the first, and opens the objects of earlier releases', async () => {
+    const saved = Buffer.from(`\ufeff${line}\r\n${other}\r\n`);
+    expect(await codeOf(await sealObject('x', data, keyOf(saved)), keyOf(line))).toBe('ok');
+    for (const sealing of [keyOf(other), undecodedKey(saved)]) {
+      expect(await codeOf(await sealObject('x', data, sealing), keyOf(saved))).toBe('ok');
+    }
+  });
 });

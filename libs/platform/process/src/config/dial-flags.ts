@@ -5,7 +5,7 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
-import { parseListenUrl } from '@conclave/sockets';
+import { checkPemFile, parseListenUrl } from '@conclave/sockets';
 import type { FlagSubset } from '../flags/flag-table.js';
 import type { Flag } from '../flags/flag-values.js';
 
@@ -46,6 +46,7 @@ export function readDialSecrets(given: DialFiles, prefix: string): DialSecrets |
   const tls: { ca?: Buffer; cert?: Buffer; key?: Buffer } = {};
   for (const [name, flag, file] of files) {
     const bytes = readFlagFile(flag, file);
+    checkPemFile(`${flag}: ${file}`, bytes, name === 'key' ? 'key' : 'certificate');
     try {
       // `createSecureContext` accepts a bundle without certificates, and then trusts no server.
       if (name !== 'key') new X509Certificate(bytes);

@@ -40,6 +40,10 @@ const CARRIAGE_RETURN: CheckedValue = {
     'the value ends with a carriage return; convert the environment file to Unix (LF) line endings',
 };
 
+/** Unlike a shell, systemd and `docker run --env-file` recognize `#` only at the start of a line. */
+const HAS_COMMENT =
+  'contains a comment (" #"); in an environment file, move it to a line of its own';
+
 export function readServerSettings(
   table: ServerFlagTable,
   args: readonly string[],
@@ -129,8 +133,13 @@ function addVariables(
     const checked = hasCarriageReturn ? CARRIAGE_RETURN : checkValue(flag, value);
     // Compose files and Helm charts pass an unset option as an empty variable.
     if (value === '' && (followsEtcd || !checked.ok)) continue;
-    if (!checked.ok)
-      return `invalid value ${JSON.stringify(value)} for ${variable}: ${checked.reason}`;
+    // The warning omits the value, which may be a password.
+    const comment = /\s#/.test(value) ? `the value of ${variable} ${HAS_COMMENT}` : null;
+    if (!checked.ok) {
+      const error = `invalid value ${JSON.stringify(value)} for ${variable}: ${checked.reason}`;
+      return comment === null ? error : `${error}; ${comment}`;
+    }
+    if (comment !== null) warnings.push(comment);
     settings.set(flag.name, checked.value);
   }
   return null;

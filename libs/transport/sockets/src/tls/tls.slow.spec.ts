@@ -1,3 +1,4 @@
+import { X509Certificate, createPrivateKey } from 'node:crypto';
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect as connectHttp2 } from 'node:http2';
 import { get } from 'node:https';
@@ -24,6 +25,25 @@ const MUTUAL: TlsFiles = {
   trustedCaFile: authority.cert,
 };
 const SERVER_ONLY: TlsFiles = { ...MUTUAL, trustedCaFile: '' };
+
+const DER = new X509Certificate(readFileSync(server.cert)).raw;
+const KEY = createPrivateKey(readFileSync(server.key));
+const ENCRYPTED = KEY.export({
+  type: 'pkcs8',
+  format: 'pem',
+  cipher: 'aes-128-cbc',
+  passphrase: 'word',
+});
+
+function utf16(file: string): Buffer {
+  return Buffer.from(`\ufeff${readFileSync(file, 'utf8')}`, 'utf16le');
+}
+
+function saved(name: string, content: string | Buffer): string {
+  const file = `${server.cert}.${name}`;
+  writeFileSync(file, content);
+  return file;
+}
 
 let port: TestPort;
 const sockets: Socket[] = [];
@@ -241,6 +261,21 @@ describe('TLS files', () => {
     ],
     ['a certificate', { certFile: server.key }, `${server.key} does not contain a PEM certificate`],
     ['a key', { keyFile: server.cert }, `${server.cert} does not contain a PEM key`],
+    ['a DER certificate', { certFile: saved('der.crt', DER) }, 'der.crt is DER or PKCS #12'],
+    ['a DER CA file', { trustedCaFile: saved('der.ca', DER) }, 'der.ca is DER or PKCS #12'],
+    [
+      'a DER key',
+      { keyFile: saved('der.key', KEY.export({ type: 'pkcs8', format: 'der' })) },
+      'der.key is DER or PKCS #12',
+    ],
+    ['a UTF-16 certificate', { certFile: saved('16.crt', utf16(server.cert)) }, '16.crt is UTF-16'],
+    ['a UTF-16 key', { keyFile: saved('16.key', utf16(server.key)) }, '16.key is UTF-16'],
+    [
+      'a UTF-16 revocation list',
+      { crlFile: saved('16.crl', Buffer.from('-----BEGIN X509 CRL-----', 'utf16le')) },
+      'is UTF-16',
+    ],
+    ['an encrypted key', { keyFile: saved('secret.key', ENCRYPTED) }, 'secret.key is encrypted'],
     [
       'a mismatched pair',
       { keyFile: client.key },

@@ -20,6 +20,7 @@ import { checkAllowedNames, checkHost } from '../x509/certificate-rules.js';
 import { openSslCiphers } from './cipher-suites.js';
 import { namePlaceholders, withIssuers } from './context-certificates.js';
 import { pemBlocks } from '../x509/der.js';
+import { type PemKind, checkPemFile } from '../x509/pem-file.js';
 import type { DialTlsOptions } from '../dial-socket.js';
 import type { PresentedChains } from './peer-chain.js';
 import { revokedSerials } from '../x509/revoked-serials.js';
@@ -242,6 +243,7 @@ class TlsFileLoader<T> {
 /** Returns null if no CA file is configured. Throws if the file has no usable certificate. */
 function loadAnchors(file: string, pem: Buffer | null | undefined): Trust['anchors'] {
   if (!pem) return null;
+  checkPemFile(file, pem, 'certificate');
   const anchors = parseAnchors([pem]);
   if (anchors.length > 0) return anchors;
   const [first] = pemBlocks(pem, 'CERTIFICATE');
@@ -263,8 +265,8 @@ function contextOptions(
     ...(maxVersion === '' ? {} : { maxVersion: nodeVersion(maxVersion) }),
   };
   if (cert && key) {
-    const own = readAs(certFile, 'certificate', () => new X509Certificate(cert));
-    const secret = readAs(keyFile, 'key', () => createPrivateKey(key));
+    const own = readAs(certFile, cert, 'certificate', () => new X509Certificate(cert));
+    const secret = readAs(keyFile, key, 'key', () => createPrivateKey(key));
     if (!own.checkPrivateKey(secret)) {
       const error = new Error(
         `the private key ${keyFile} does not match the certificate ${certFile}`,
@@ -276,7 +278,8 @@ function contextOptions(
   return options;
 }
 
-function readAs<T>(file: string, what: string, read: () => T): T {
+function readAs<T>(file: string, bytes: Buffer, what: PemKind, read: () => T): T {
+  checkPemFile(file, bytes, what);
   try {
     return read();
   } catch (error) {

@@ -10,6 +10,9 @@ import { DerReader, encodePem, pemBlocks, Tag } from './der.js';
 
 /** Throws if `bytes` is not a revocation list. */
 export function revokedSerials(bytes: Buffer): ReadonlySet<bigint> {
+  if (bytes.includes(Buffer.from('-----BEGIN X509 CRL', 'utf16le'))) {
+    throw new Error('the revocation list is UTF-16; save the file as UTF-8');
+  }
   const blocks = pemBlocks(bytes, 'X509 CRL');
   // A block that is skipped would leave its certificates valid.
   if (blocks.length !== bytes.toString('latin1').split('-----BEGIN X509 CRL-----').length - 1) {
