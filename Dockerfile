@@ -10,7 +10,7 @@
 # The container runs as the user `node` by default. It also runs under any other uid, and with a read-only root file
 # system. It stores data in /data, optional certificates in /certs and optional backups in /backup.
 # Run it with an init process: `docker run --init`, or `init: true` in a Compose file.
-ARG NODE_TAG=24-bookworm-slim
+ARG NODE_TAG=24.24.0-bookworm-slim
 
 # Keep only the package manifests, so that a source change does not invalidate the dependency layer.
 FROM node:${NODE_TAG} AS manifests
@@ -43,8 +43,10 @@ COPY --from=build /image /opt/conclave/
 ENV PATH=/opt/conclave/bin:$PATH NODE_ENV=production
 
 # A replacement for the image of kubeadm's etcd pod. Like that image, it runs as root, which owns the pod's keys and data.
+# Talos and others run the commands by their paths in that image.
 FROM runtime AS etcd
-RUN cd /opt/conclave/bin && ln -s conclave-node etcd && ln -s conclavectl etcdctl && ln -s conclavectl etcdutl
+RUN cd /opt/conclave/bin && ln -s conclave-node etcd && ln -s conclavectl etcdctl && ln -s conclavectl etcdutl \
+  && ln -s /opt/conclave/bin/etcd* /usr/local/bin/
 EXPOSE 2379 2380
 CMD ["etcd"]
 

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Starts a member for etcd.service with the host's etcd configuration. systemd has already loaded the
 # environment files. A member with the wrong configuration could start an empty cluster, so this script
-# exits unless the choice is clear.
+# exits unless the choice is clear. The arguments are passed to the member.
 set -euf
 
 refuse() {
@@ -35,20 +35,18 @@ for file in /etc/default/etcd /etc/etcd/etcd.conf /etc/etcd/etcd.conf.yaml /etc/
   fi
 done
 
-# Debian's /etc/default/etcd passes flags in DAEMON_ARGS.
-case "${ETCD_CONFIG_FILE:+-config-file} ${DAEMON_ARGS:-}" in
-  *-config-file*) exec /usr/bin/etcd ${DAEMON_ARGS:-} ;;
+case "${ETCD_CONFIG_FILE:+-config-file} $*" in
+  *-config-file*) exec /usr/bin/etcd "$@" ;;
 esac
 
-set -- $found
-if [ $# -gt 1 ]; then
+if [ "$(echo "$found" | wc -w)" -gt 1 ]; then
   refuse "found etcd settings in several files:$found; rename all but one, or set ETCD_CONFIG_FILE"
 elif [ -n "$yaml" ]; then
   exec /usr/bin/etcd --config-file "$yaml"
 elif [ -e /etc/default/etcd ] && [ "$found" != ' /etc/etcd/etcd.conf' ]; then
   # The defaults of Debian's unit.
   export ETCD_NAME="${ETCD_NAME:-$(uname -n)}" ETCD_DATA_DIR="${ETCD_DATA_DIR:-/var/lib/etcd/default}"
-elif [ $# -eq 0 ] && [ -z "${ETCD_DATA_DIR:-}" ]; then
+elif [ -z "$found" ] && [ -z "${ETCD_DATA_DIR:-}" ]; then
   refuse 'found no etcd settings; write ETCD_* variables to /etc/etcd/etcd.conf, or YAML to /etc/etcd/etcd.conf.yaml'
 fi
-exec /usr/bin/etcd ${DAEMON_ARGS:-}
+exec /usr/bin/etcd "$@"

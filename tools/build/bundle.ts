@@ -11,6 +11,7 @@ import * as path from 'node:path';
 import { parseArgs } from 'node:util';
 import { ROOT, formatJson, readText, writeAtomically } from '../workspace/files.js';
 import { bundleConsole } from './console-bundle.js';
+import { linkedNotices } from './linked-libraries.js';
 import { type BuildVariant, S3_CLIENT_BUNDLE, bundleForNode } from './node-bundle.js';
 import { bundledPackages, thirdPartyNotices } from './notices.js';
 
@@ -80,7 +81,7 @@ async function main(): Promise<void> {
   ]);
   writeAtomically(
     path.join(DIST, 'THIRD-PARTY-NOTICES.txt'),
-    thirdPartyNotices(ROOT, inputs.flat()),
+    thirdPartyNotices(ROOT, inputs.flat(), linkedNotices(ROOT)),
   );
   writeAtomically(path.join(DIST, 'bundled.json'), formatJson(bundledPackages(inputs.flat())));
   // `npm start` skips the build if no source is newer than this file. It has the start time of the

@@ -13,8 +13,12 @@ export function bundledPackages(inputs: readonly string[]): string[] {
   return [...new Set(inputs.map(packageFolder).filter((folder) => folder !== null))].sort();
 }
 
-/** `inputs`: the source files of all bundles, relative to `root`. */
-export function thirdPartyNotices(root: string, inputs: readonly string[]): string {
+/** `inputs`: the source files of all bundles, relative to `root`. `others` are further sections. */
+export function thirdPartyNotices(
+  root: string,
+  inputs: readonly string[],
+  ...others: string[]
+): string {
   const packagesByText = new Map<string, Set<string>>();
   for (const { title, text } of bundledPackages(inputs).map((folder) =>
     readLicense(path.join(root, folder)),
@@ -31,6 +35,7 @@ export function thirdPartyNotices(root: string, inputs: readonly string[]): stri
   return [
     "Conclave's programs include third-party packages under the following licenses.\n",
     ...parts,
+    ...others,
   ].join(line);
 }
 

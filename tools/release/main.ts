@@ -8,6 +8,7 @@ import type { Manifest } from '../workspace/packages.js';
 import { chartArchive } from './chart-archive.js';
 import { digest, run } from './host.js';
 import { buildLinuxFiles } from './linux/archive.js';
+import { checkNodeIsCurrent } from './linux/node-release.js';
 import { ARCHITECTURES, type Architecture } from './linux/pins.js';
 
 const folder = path.join(ROOT, 'dist', 'release');
@@ -21,6 +22,7 @@ const release = defineCommand(
   async ({ arch }) => {
     const architectures = selection('arch', arch, ARCHITECTURES) as Architecture[];
     checkSource();
+    await checkNodeIsCurrent();
     // The tarballs record file modes.
     process.umask(0o022);
     fs.rmSync(folder, { recursive: true, force: true });

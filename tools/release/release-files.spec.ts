@@ -2,8 +2,10 @@ import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
+import { linkedLibraries, linkedNotices } from '../build/linked-libraries.js';
 import { ROOT, readJson, readText } from '../workspace/files.js';
 import { chartArchive } from './chart-archive.js';
+import { NODE_VERSION } from './linux/pins.js';
 
 interface LockEntry {
   readonly dependencies?: Record<string, string>;
@@ -38,4 +40,16 @@ test.each(['x64', 'arm64'])('every native addon of the image has a binary for li
       : packages[`node_modules/${binary}`] === undefined;
   });
   expect(missing).toEqual([]);
+});
+
+test('the image has the Node.js version of the archives', () => {
+  expect(readText(ROOT, 'Dockerfile')).toContain(`\nARG NODE_TAG=${NODE_VERSION}-`);
+});
+
+test('the notices and the bill of materials have the RocksDB version of the binary', () => {
+  const rocksdb = [...linkedLibraries(ROOT).values()].flat().find(({ name }) => name === 'rocksdb');
+  const binary = 'node_modules/rocksdb-native/prebuilds/linux-x64/rocksdb-native.node';
+  const tag = `rocksdb_build_git_tag:v${rocksdb?.version}\0`;
+  expect(fs.readFileSync(path.join(ROOT, binary)).includes(tag)).toBe(true);
+  expect(linkedNotices(ROOT)).toContain(`  rocksdb ${rocksdb?.version} (`);
 });

@@ -1,6 +1,6 @@
 /**
  * Writes dist/share, which is installed into PREFIX/share: a man page for each program, generated from its
- * flag table, and the completion scripts of conclavectl.
+ * flag table, the completion scripts of conclavectl, the alert rules and the dashboard.
  */
 import * as path from 'node:path';
 import { CONCLAVE_VERSION, type Flag } from '@conclave/process';
@@ -11,7 +11,7 @@ import { CONNECTION, type CliFlag } from '../../apps/cli/src/flags/flag-table.js
 import { DISCOVERY_FLAGS } from '../../apps/discovery/src/flag-table.js';
 import { GATEWAY_FLAGS } from '../../apps/gateway/src/flag-table.js';
 import { FLAG_GROUPS } from '../../apps/node/src/config/flag-table.js';
-import { ROOT, writeAtomically } from '../workspace/files.js';
+import { ROOT, readText, writeAtomically } from '../workspace/files.js';
 
 type FlagGroup = readonly [title: string, flags: readonly Flag[]];
 
@@ -61,6 +61,8 @@ for (const [name, text] of Object.entries(pages)) write(`man/man1/${name}.1`, te
 for (const [shell, file] of Object.entries(COMPLETION)) {
   write(file, `${completionScript(shell, 'conclavectl')}\n`);
 }
+write('conclave/alerts.yml', readText(ROOT, 'deploy/observe/alerts.yml'));
+write('conclave/dashboard.json', readText(ROOT, 'deploy/observe/grafana/dashboards/conclave.json'));
 
 function write(name: string, text: string): void {
   writeAtomically(path.join(ROOT, 'dist/share', name), text);

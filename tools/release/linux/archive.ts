@@ -1,6 +1,7 @@
 /** Builds the self-contained Linux archive and packages of one architecture from the bundles in dist. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
+import { linkedLibraries } from '../../build/linked-libraries.js';
 import { log } from '../../command.js';
 import { ROOT, readJson } from '../../workspace/files.js';
 import { copy, run, temporaryFolder } from '../host.js';
@@ -53,6 +54,7 @@ async function collectFiles(folder: string, arch: Architecture): Promise<void> {
   const components = [
     ...(await addRuntime(folder, arch)),
     ...nativePackages.map((name) => npmComponent(path.join(folder, 'node_modules', name))),
+    ...[...linkedLibraries(ROOT).values()].flat(),
     ...readJson<string[]>(ROOT, 'dist/bundled.json').map((one) => npmComponent(`${ROOT}/${one}`)),
   ];
   fs.writeFileSync(path.join(folder, 'sbom.cdx.json'), billOfMaterials(CONCLAVE, components));

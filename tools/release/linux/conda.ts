@@ -2,7 +2,7 @@
 import * as path from 'node:path';
 import { readJson } from '../../workspace/files.js';
 import { run, temporaryFolder, verifyChecksum } from '../host.js';
-import { type Architecture, type CondaPin, INSTALL_FOLDER } from './pins.js';
+import type { Architecture, CondaPin } from './pins.js';
 
 const PLATFORMS = { x64: 'linux-64', arm64: 'linux-aarch64' };
 
@@ -26,9 +26,6 @@ export function installConda(
   run('micromamba', [
     ...['create', '--yes', '--quiet', '--no-deps', '--override-channels', '--channel=conda-forge'],
     ...['--platform', PLATFORMS[arch], '--prefix', prefix],
-    // OpenSSL loads its configuration from the prefix that is written into it. Any user could
-    // create the temporary one on the target machine.
-    ...['--relocate-prefix', `${INSTALL_FOLDER}/runtime`],
     ...pins.map(([spec]) => spec),
   ]);
   const records = pins.map(([spec, sha256]) => {

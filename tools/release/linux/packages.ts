@@ -21,6 +21,13 @@ const PURGE_WARNING = `if [ -e /var/lib/dpkg/info/etcd-server.postrm ]; then
   echo 'Warning: do not purge the package etcd-server with dpkg. That deletes /var/lib/etcd, including any data of Conclave.' >&2
 fi`;
 
+/**
+ * Ubuntu 22.04's etcd-server masks its unit when it is removed. The helper removes only a mask that it has
+ * created, and not one of the administrator.
+ */
+const UNMASK_ETCD =
+  'if command -v deb-systemd-helper >/dev/null; then deb-systemd-helper unmask etcd.service; fi';
+
 export interface PackageSource {
   /** The top folder of an archive. */
   readonly folder: string;
@@ -133,6 +140,7 @@ function etcdPackage({ folder, version }: PackageSource, format: Format): Packag
       postinstall: [
         createUser('etcd'),
         '[ -e /var/lib/etcd ] || [ -L /var/lib/etcd ] || install -d -o etcd -m 700 /var/lib/etcd',
+        ...(format === 'deb' ? [UNMASK_ETCD] : []),
         RELOAD_UNITS,
         ...(format === 'deb' ? [PURGE_WARNING] : []),
       ],

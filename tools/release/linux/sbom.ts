@@ -4,7 +4,7 @@ import type { Manifest } from '../../workspace/packages.js';
 
 export interface Component {
   readonly name: string;
-  readonly version: string;
+  readonly version: string | undefined;
   /** An SPDX expression. */
   readonly license: string | undefined;
   readonly purl: string;
@@ -12,7 +12,7 @@ export interface Component {
   readonly sha256?: string;
 }
 
-export function npmComponent(folder: string): Component {
+export function npmComponent(folder: string): Component & { readonly version: string } {
   const { name, version, license } = readJson<Manifest>(folder, 'package.json');
   return { name, version, license, purl: `pkg:npm/${name.replace('@', '%40')}@${version}` };
 }

@@ -59,7 +59,7 @@ const CONFIGURATIONS: readonly (readonly [files: Record<string, string>, clientF
   [
     {
       '/etc/etcd/etcd.yml': YAML,
-      '/etc/default/etcd': 'DAEMON_ARGS="--config-file /etc/etcd/etcd.yml"',
+      '/etc/default/etcd': `DAEMON_ARGS="--config-file='/etc/etcd/etcd.yml'"`,
     },
     HTTP,
   ],
@@ -76,6 +76,8 @@ export function testReplacement(container: BootedContainer): void {
     systemctl start etcd
     etcdctl put greeting hello
     etcdctl snapshot save /var/tmp/etcd.snapshot`);
+  // Ubuntu 22.04's package does this when it is removed.
+  sh('DPKG_MAINTSCRIPT_PACKAGE=etcd-server deb-systemd-helper mask etcd.service');
   assert.match(
     sh(`apt-get install --yes ${PACKAGES} 2>&1`),
     /do not purge the package etcd-server/,
