@@ -20,7 +20,7 @@ import type { Entry } from './entry.js';
 import { toBytes, type Key, type KeyRange, type KeySpace, type Value } from './key-space.js';
 import { wholeSeconds } from './lease/lease.js';
 import type { LeasesByTtl } from './lease/ttl-leases.js';
-import { warnAboutUnknownOptions, warnOnce } from './usage-warnings.js';
+import { warnAboutUnknownOptions } from './usage-warnings.js';
 
 /** Options for reads. */
 export interface GetOptions {
