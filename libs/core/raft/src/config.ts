@@ -8,6 +8,9 @@ export const READS_WAITING_MAX = 10_000;
 /** Maximum entries in one proposal. */
 export const PROPOSAL_ENTRIES_MAX = 10_000;
 
+/** Maximum size of the entries in a probe, which is repeated until the peer responds. */
+export const PROBE_BYTES_MAX = 4 * 1024;
+
 /** Limit on committed entries that are being applied, as a multiple of `committedBytesMax`. */
 export const APPLYING_FACTOR = 2;
 

@@ -63,7 +63,7 @@ import {
 } from './replication/snapshot.js';
 import { raftStatus } from './status.js';
 import { maybeEndRollbackCheck, step } from './step/step.js';
-import { idleTicks, tick, tickRollbackCheck } from './tick.js';
+import { idleTicks, peerSending, tick, tickRollbackCheck } from './tick.js';
 import { transferLeader, type TransferResult } from './election/transfer.js';
 
 const NONE: readonly never[] = Object.freeze([]);
@@ -295,6 +295,11 @@ export class RawNode {
     const peer = r.tracker.get(slot);
     if (r.role === Role.LEADER && peer !== undefined && slot !== r.slot) sendHeartbeat(r, peer);
     requestWatermark(r, slot);
+  }
+
+  /** Reports that a message from `slot` is arriving slowly. */
+  reportSending(slot: Slot): void {
+    peerSending(this.#raft, slot);
   }
 
   /** Returns the watermark of `slot`, if any. The caller persists it for the next start. */

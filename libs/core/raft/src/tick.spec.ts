@@ -80,3 +80,32 @@ test('no node is idle without a leader', () => {
   const c = InstantCluster.of(3, { electionTicks: 10 });
   expect(idleTicks(c)).toEqual([1, 1, 1]);
 });
+
+describe('while a message takes several election timeouts to arrive', () => {
+  /** Returns the leader that each node knows afterwards. */
+  function leadersAfter(isLost: InstantCluster['cut'], report: (c: InstantCluster) => void) {
+    const c = settled();
+    c.cut = isLost;
+    for (let n = 0; n < 50; n++) {
+      report(c);
+      c.tick();
+      c.settle();
+    }
+    return [1, 2, 3].map((slot) => c.at(slot).node.leader);
+  }
+
+  test('its progress replaces the heartbeats behind it', () => {
+    const report = (c: InstantCluster) => [2, 3].map((slot) => c.at(slot).node.reportSending(1));
+    expect(leadersAfter((m) => m.from === 1, report)).toEqual([1, 1, 1]);
+  });
+
+  test('its progress replaces the responses behind it', () => {
+    const report = (c: InstantCluster) => c.at(1).node.reportSending(2);
+    expect(leadersAfter((m) => m.to === 1, report)).toEqual([1, 1, 1]);
+  });
+
+  test('progress from another follower does not delay an election', () => {
+    const report = (c: InstantCluster) => [2, 3].map((n) => c.at(n).node.reportSending(5 - n));
+    expect(leadersAfter((m) => m.from === 1, report)).not.toContain(1);
+  });
+});

@@ -3,10 +3,11 @@
  * leadership transfers. Ticks do not depend on the progress of the disk or the state machine.
  */
 import { becomeFollower, campaign, isPromotable, setLeader } from './election/election.js';
+import { appendResponse } from './message.js';
 import { proposeQueuedChange } from './replication/propose.js';
 import type { Raft } from './raft.js';
 import { expireForwarded } from './reads/reads.js';
-import { Role } from './types.js';
+import { Role, type Slot } from './types.js';
 import { requestWatermark } from './election/rollback-check.js';
 import { broadcastHeartbeat } from './replication/replication.js';
 import { maybeEndRollbackCheck } from './step/step.js';
@@ -50,6 +51,21 @@ export function idleTicks(r: Raft): number {
     return 1;
   }
   return Math.max(1, Math.floor((3 * electionTicks) / 4) - r.electionElapsed);
+}
+
+/**
+ * Counts the progress of a message from `slot` as contact, because heartbeats and their responses are
+ * queued behind it. A follower acknowledges index 0, which only shows the leader that it is active.
+ */
+export function peerSending(r: Raft, slot: Slot): void {
+  if (r.rolledBack) return;
+  if (r.role === Role.LEADER) {
+    const peer = r.tracker.get(slot);
+    if (peer !== undefined) peer.recentActive = true;
+  } else if (slot !== 0 && slot === r.leader) {
+    r.electionElapsed = 0;
+    r.sendAfterTerm(appendResponse(slot, r.slot, r.term, 0, false, 0, 0));
+  }
 }
 
 /** Ends the rollback check if it is done, and otherwise repeats its unanswered requests. */

@@ -296,6 +296,14 @@ export class Replica implements ReplicaView {
     this.#driver.wake();
   }
 
+  /** Reports that a message from a peer is arriving slowly. */
+  peerSending(id: bigint): void {
+    if (this.#stopped || this.machine.isRemoved(id) || this.history.isForked(id)) return;
+    this.#pollScheduler.beforeMessages([], this.nowMs);
+    this.#raft.reportSending(this.slots.slotOf(id));
+    this.#driver.wake();
+  }
+
   /** Reports that a peer became unreachable or reachable. */
   peerState(id: bigint, isReachable: boolean): void {
     if (this.#stopped) return;

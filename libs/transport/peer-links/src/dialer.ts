@@ -246,13 +246,13 @@ export class Dialer {
     ws.once('open', () => {
       if (this.#connecting !== ws) return ws.terminate();
       ws.off('error', fail);
-      this.#handshake(ws, attempt, version);
+      this.#handshake(ws, socket, attempt, version);
     });
   }
 
   /** Sends `hello` on an open WebSocket and waits for the response. */
-  #handshake(ws: WebSocket, attempt: Attempt, version: number | null): void {
-    const socket = awaitHandshake(ws, this.#options, this.#ports, {
+  #handshake(ws: WebSocket, stream: Socket, attempt: Attempt, version: number | null): void {
+    const socket = awaitHandshake(ws, { ...this.#options, stream }, this.#ports, {
       message: (bytes) => this.#onHelloResponse(socket, bytes, attempt, version),
       closed: (reason) => {
         if (this.#connecting !== ws) return;

@@ -5,6 +5,7 @@
  * connection and never throws. `closed` is the final event and is called once. Delivered bytes are
  * plain `Uint8Array`s that are never modified afterwards.
  */
+import type { Readable } from 'node:stream';
 import type { Clock, ProbeSeries } from '@conclave/base';
 import type { FrameSocketEvents, MessageSocket, SocketEnd } from '@conclave/call-mux';
 import { type ClientOptions, WebSocket } from 'ws';
@@ -19,14 +20,20 @@ export interface Liveness {
   readonly livenessMs: number;
   /** The timeout for the closing handshake. */
   readonly closeMs: number;
-  /** Pings only after `pingMs` of silence. For a side that does not measure round-trip time. */
-  readonly pingsOnlyWhenIdle?: boolean;
+  /** Pings only while the peer's pings do not arrive. For a side that measures no round-trip time. */
+  readonly isPassive?: boolean;
+  /** The connection under the WebSocket. If present, part of a message counts as a sign of life. */
+  readonly stream?: Readable;
   /** If absent, the socket has its own timer. */
   readonly startBeat?: typeof startBeat | undefined;
 }
 
 /** The WebSocket close code for an orderly shutdown. */
 const NORMAL_CLOSURE = 1000;
+/** The payload of a ping that does not measure the round-trip time. */
+const UNTIMED = Uint8Array.of(0);
+/** A read of up to this size may consist of pings and pongs only. */
+const CONTROL_BYTES_MAX = 64;
 
 /** The WebSocket options of both sides. */
 export const SOCKET_LIMITS = {
@@ -57,10 +64,13 @@ export class FrameSocket implements MessageSocket {
   readonly #clock: Clock;
   readonly #closeMs: number;
   #receivedMs: number;
+  #pingReceivedMs: number;
   #pingSentMs = -1;
   #rttMs = -1;
   #closed = false;
   onRoundTrip: ((ms: number) => void) | null = null;
+  /** Called after each read of message data, even if it completes no message. */
+  onProgress: ((nowMs: number) => void) | null = null;
   /** Receives text messages, which are a protocol violation while this is null. */
   onText: ((text: string) => void) | null = null;
   /** Counts the bytes sent. */
@@ -77,10 +87,15 @@ export class FrameSocket implements MessageSocket {
     this.#clock = liveness.clock;
     this.#closeMs = liveness.closeMs;
     this.#receivedMs = liveness.clock.monotonicMs();
+    this.#pingReceivedMs = this.#receivedMs;
     ws.binaryType = 'nodebuffer';
     ws.on('message', (data, isBinary) => this.#message(data as Buffer, isBinary));
-    ws.on('ping', () => this.#onReceived());
-    ws.on('pong', () => this.#pong());
+    ws.on('ping', () => (this.#pingReceivedMs = this.#onReceived()));
+    ws.on('pong', (payload) => this.#pong(payload));
+    liveness.stream?.on('data', (chunk: Buffer) => {
+      const nowMs = this.#onReceived();
+      if (chunk.length > CONTROL_BYTES_MAX && !this.#closed) this.onProgress?.(nowMs);
+    });
     ws.on('error', (error: Error & { code?: string }) => {
       this.#end(error.message, error.code?.startsWith('WS_ERR_') ? 'violation' : 'broken');
     });
@@ -91,9 +106,9 @@ export class FrameSocket implements MessageSocket {
     const start = liveness.startBeat ?? startBeat;
     this.#beat = start(liveness.clock, liveness.pingMs, (now, paused) => {
       this.#receivedMs += paused;
-      const silentMs = now - this.#receivedMs;
-      if (silentMs > liveness.livenessMs) this.destroy('keepalive timed out');
-      else if (!liveness.pingsOnlyWhenIdle || silentMs >= liveness.pingMs) this.#ping(now);
+      if (now - this.#receivedMs > liveness.livenessMs) this.destroy('keepalive timed out');
+      else if (!liveness.isPassive || now - this.#pingReceivedMs >= liveness.pingMs)
+        this.#ping(now);
     });
   }
 
@@ -147,8 +162,9 @@ export class FrameSocket implements MessageSocket {
     this.#end(reason, end);
   }
 
-  #onReceived(): void {
+  #onReceived(): number {
     this.#receivedMs = this.#clock.monotonicMs();
+    return this.#receivedMs;
   }
 
   #message(data: Buffer, isBinary: boolean): void {
@@ -160,15 +176,16 @@ export class FrameSocket implements MessageSocket {
   }
 
   #ping(now: number): void {
-    // Only one ping is outstanding, because a second would distort the round-trip time.
-    if (this.#pingSentMs >= 0 || this.#ws.readyState !== WebSocket.OPEN) return;
+    if (this.#ws.readyState !== WebSocket.OPEN) return;
+    // The pong may be queued behind a long transfer, whose sender receives nothing but these pings.
+    if (this.#pingSentMs >= 0) return this.#ws.ping(UNTIMED);
     this.#pingSentMs = now;
     this.#ws.ping();
   }
 
-  #pong(): void {
+  #pong(payload: Buffer): void {
     this.#onReceived();
-    if (this.#pingSentMs < 0) return;
+    if (this.#pingSentMs < 0 || payload.length > 0) return;
     this.#rttMs = this.#receivedMs - this.#pingSentMs;
     this.#pingSentMs = -1;
     this.onRoundTrip?.(this.#rttMs);

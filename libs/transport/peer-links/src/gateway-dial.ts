@@ -1,9 +1,11 @@
 /** Connects a gateway to members, and reconnects when a link closes. */
 import { randomBytes } from 'node:crypto';
-import type { Dial } from '@conclave/router';
-import type { Hello } from '@conclave/wire';
-import { MuxClient } from '@conclave/call-mux';
+import type { Clock } from '@conclave/base';
+import type { Dial, LinkOwner } from '@conclave/router';
+import type { Hello, MembersFrame } from '@conclave/wire';
+import { MuxClient, type MuxClientEvents } from '@conclave/call-mux';
 import { Dialer, type LinkPorts } from './dialer.js';
+import type { FrameSocket } from './frame-socket.js';
 import { LEGACY_UNARY_FEATURE, LinkVersion, RELEASE_HEADER } from './link-version.js';
 import { LINK_CALLS_PORTS, type LinkOptions } from './options.js';
 import { PeerAddresses } from './peer-addresses.js';
@@ -33,7 +35,8 @@ export function gatewayDial(
       up(socket, response) {
         const link = owner.connected(response);
         if (typeof link === 'string') return link;
-        const client = new MuxClient(socket, options, link, LINK_CALLS_PORTS);
+        const events = repeatingReports(link, socket, options, ports.clock);
+        const client = new MuxClient(socket, options, events, LINK_CALLS_PORTS);
         if (socket.linkVersion >= LinkVersion.UNARY_FRAMES) client.allowUnary();
         link.up(client);
         return client;
@@ -44,4 +47,25 @@ export function gatewayDial(
     // Deferred, because this may run inside a dialer callback.
     return { close: (reason) => queueMicrotask(() => dialer.close(reason)) };
   };
+}
+
+/**
+ * Repeats a member's last report while the next one is queued behind responses that are arriving.
+ * Otherwise the router would regard the member as silent, and start its transfers again elsewhere.
+ */
+function repeatingReports(
+  link: LinkOwner,
+  socket: FrameSocket,
+  { reportMs }: LinkOptions,
+  clock: Clock,
+): MuxClientEvents {
+  let last: { readonly frame: MembersFrame; readonly atMs: number } | null = null;
+  const members = (frame: MembersFrame): void => {
+    last = { frame, atMs: clock.monotonicMs() };
+    link.members(frame);
+  };
+  socket.onProgress = (nowMs) => {
+    if (last !== null && nowMs - last.atMs > 2 * reportMs) members({ ...last.frame, members: [] });
+  };
+  return { members, closed: (reason) => link.closed(reason) };
 }

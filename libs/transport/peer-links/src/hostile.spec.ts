@@ -52,6 +52,7 @@ class TestServer {
     });
     this.peers = new PeerLinks(this.options, ports, {
       messages() {},
+      receiving() {},
       unreachable() {},
       connected() {},
       refused() {},

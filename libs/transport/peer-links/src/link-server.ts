@@ -105,15 +105,21 @@ export class LinkServer {
     const peer = `${request.socket.remoteAddress ?? 'local'}:${request.socket.remotePort ?? 0}`;
     const version = negotiatedVersion(request.headers);
     server.handleUpgrade(request, socket, head, (ws) => {
-      const link = this.#handshake(ws, path as LinkPath, peer, version);
+      const link = this.#handshake(ws, socket, path as LinkPath, peer, version);
       link.release = String(request.headers[RELEASE_HEADER] ?? '').slice(0, RELEASE_CHARS_MAX);
     });
     return true;
   }
 
-  #handshake(ws: WebSocket, path: LinkPath, peer: string, version: number | null): FrameSocket {
+  #handshake(
+    ws: WebSocket,
+    stream: Duplex,
+    path: LinkPath,
+    peer: string,
+    version: number | null,
+  ): FrameSocket {
     let hasHello = false;
-    const options = { ...this.#options, pingsOnlyWhenIdle: true };
+    const options = { ...this.#options, stream, isPassive: true };
     const socket: FrameSocket = awaitHandshake(ws, options, this.#ports, {
       message: (bytes) => {
         // The dialer must wait for the handshake response.

@@ -20,7 +20,12 @@ export interface LinkOptions extends CallsOptions {
   readonly closeMs: number;
   /** The interval of a member's heartbeat on `/link`. */
   readonly reportMs: number;
-  /** Raft messages are dropped while more than this waits for a peer, not counting fragmented frames. */
+  /** While a message takes long to arrive, its progress is reported at this interval. */
+  readonly progressMs: number;
+  /**
+   * Raft messages are dropped while more than this waits for a peer, not counting fragmented frames.
+   * It must exceed Raft's window of 16 MiB, or a leader would resend appends that are still queued.
+   */
   readonly peerBufferedBytesMax: number;
   /** The limit on Raft messages to one peer in one flush. */
   readonly peerMessagesMax: number;
@@ -45,7 +50,8 @@ export const DEFAULT_LINK_OPTIONS: LinkOptions = Object.freeze({
   livenessMs: 5_000,
   closeMs: 1_000,
   reportMs: 250,
-  peerBufferedBytesMax: 8 * 1024 * 1024,
+  progressMs: 100,
+  peerBufferedBytesMax: 20 * 1024 * 1024,
   peerMessagesMax: 65_536,
   raftPayloadBytesMax: 64 * 1024 * 1024,
   payloadBytesMax: 5 * 1024 * 1024,

@@ -49,6 +49,7 @@ class Member {
         validateHelloResponse(response, id, self, lookup(id)),
     };
     this.peers = new PeerLinks(options, ports, {
+      receiving() {},
       messages: (_from, messages) => this.got.push(...messages),
       unreachable: (to) => this.unreachable.push(to),
       connected() {},

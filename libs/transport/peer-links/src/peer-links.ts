@@ -43,6 +43,8 @@ export interface PeerLinksPorts extends LinkPorts {
 
 export interface PeerEvents {
   messages(from: bigint, messages: readonly RaftMessage[]): void;
+  /** A message from this peer is arriving slowly, and delays those after it. Called periodically. */
+  receiving(from: bigint): void;
   /** Messages to this peer were dropped. Called at most once per flush. */
   unreachable(to: bigint): void;
   /** The outgoing connection was established or lost. */
@@ -87,6 +89,8 @@ interface IncomingLink {
   readonly tunnel: Tunnel | null;
   /** The peer URLs that the dialing process advertises. */
   readonly urls: readonly string[];
+  /** The time of the last `messages` or `receiving` event. */
+  reportedMs: number;
 }
 
 export class PeerLinks {
@@ -277,7 +281,13 @@ export class PeerLinks {
     const assembler = new RaftFrameAssembler(this.#options.raftPayloadBytesMax);
     const canReverse = socket.linkVersion >= LinkVersion.REVERSE_CONNECTIONS;
     const tunnel = canReverse ? this.#reverse.tunnel(socket) : null;
-    const link = { socket, from, labels, assembler, tunnel, urls: hello.peerURLs };
+    const reportedMs = this.#ports.clock.monotonicMs();
+    const link = { socket, from, labels, assembler, tunnel, urls: hello.peerURLs, reportedMs };
+    socket.onProgress = (nowMs) => {
+      if (nowMs - link.reportedMs < this.#options.progressMs) return;
+      link.reportedMs = nowMs;
+      this.#events.receiving(from);
+    };
     const older = this.#incoming.get(from);
     this.#incoming.set(from, link);
     this.#updateTunnel(from);
@@ -297,7 +307,8 @@ export class PeerLinks {
     };
   }
 
-  #receive({ socket, from, labels, assembler }: IncomingLink, bytes: Uint8Array): void {
+  #receive(link: IncomingLink, bytes: Uint8Array): void {
+    const { socket, from, labels, assembler } = link;
     const { probe } = this.#ports;
     const self = this.#ports.identity();
     probe.count('etcd_network_peer_received_bytes_total', bytes.length, labels);
@@ -321,6 +332,7 @@ export class PeerLinks {
       socket.destroy(`invalid frame: ${error.message}`);
       return;
     }
+    link.reportedMs = this.#ports.clock.monotonicMs();
     this.#events.messages(from, messages);
   }
 

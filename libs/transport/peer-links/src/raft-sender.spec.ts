@@ -92,7 +92,7 @@ test('the queue is bounded, and heartbeats pass while it is full', () => {
   const data = new Uint8Array(30 * MIB);
   const send = (count: number, bytes: number): number =>
     link.sender.send(Array.from({ length: count }, () => large(1, data.subarray(0, bytes))));
-  expect([send(5, 30 * MIB), send(10, MIB), link.sender.send([heartbeat(0)])]).toEqual([2, 2, 0]);
+  expect([send(5, 30 * MIB), send(22, MIB), link.sender.send([heartbeat(0)])]).toEqual([2, 2, 0]);
 });
 
 test('an earlier release receives a large entry in one frame', () => {

@@ -87,10 +87,17 @@ export class SnapshotLinks {
     const older = this.#incoming.get(from);
     this.#incoming.set(from, socket);
     older?.destroy('replaced by a newer snapshot stream from the same peer');
-    const events = this.#accept(from, {
-      ack: (frame) => socket.send(encodeLinkFrames([frame])),
-      close: (reason) => socket.close(reason),
-    });
+    let last: { readonly frame: SnapshotAckFrame; readonly sentMs: number } | null = null;
+    const ack = (frame: SnapshotAckFrame): void => {
+      last = { frame, sentMs: this.#ports.clock.monotonicMs() };
+      socket.send(encodeLinkFrames([frame]));
+    };
+    // The sender times out without acknowledgements, however slowly a chunk arrives.
+    socket.onProgress = (nowMs) => {
+      if (last?.frame.state !== 'receiving') return;
+      if (nowMs - last.sentMs >= this.#options.pingMs) ack(last.frame);
+    };
+    const events = this.#accept(from, { ack, close: (reason) => socket.close(reason) });
     return {
       message: (bytes) => {
         const frames = readFrames(socket, bytes);

@@ -33,10 +33,10 @@ function ticksUntilStepDown(l: IsolatedNode): number {
   return ticks;
 }
 
-test('a large entry is not repeated in probes, and is sent once the logs match', () => {
+test.each([32, 0.5])('%d MiB are not repeated in probes, but sent once the logs match', (mib) => {
   const l = leader();
   const sentToPeer = () => l.drain().flatMap((m) => (m.to === 2 ? m.entries : [])).length;
-  propose(l, 32);
+  propose(l, mib);
   expect(sentToPeer()).toBe(1);
   l.node.reportUnreachable(2);
   for (let n = 0; n < 5; n++) {

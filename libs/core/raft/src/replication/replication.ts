@@ -4,6 +4,7 @@
  */
 import { assertEq, assertLe, type Index, type Term } from '@conclave/base';
 import type { Entry } from '@conclave/wire';
+import { PROBE_BYTES_MAX } from '../config.js';
 import { appendMessage, heartbeatMessage, NO_ENTRIES } from '../message.js';
 import type { Progress } from '../tracker/progress.js';
 import { entryBytes, UNKNOWN_TERM } from '../log/raft-log.js';
@@ -71,9 +72,11 @@ function emitAppend(
 ): void {
   let bytes = 0;
   for (const entry of entries) bytes += entryBytes(entry);
-  // Every heartbeat response repeats a probe, so an oversized entry waits until the logs match. An
+  // Every heartbeat response repeats a probe, so a large batch waits until the logs match. An
   // empty probe at index 0 would not end probing, because its response is ignored.
-  if (peer.state === 'probe' && bytes > r.config.messageBytesMax && prev > 0) entries = NO_ENTRIES;
+  if (peer.state === 'probe' && bytes > Math.min(PROBE_BYTES_MAX, r.config.messageBytesMax)) {
+    entries = prev > 0 ? NO_ENTRIES : entries.slice(0, 1);
+  }
   r.send(appendMessage(peer.slot, r.slot, r.term, prev, prevTerm, r.log.commit, entries));
   peer.sent(prev + entries.length, entries.length, bytes);
   if (r.log.commit > peer.sentCommit) peer.sentCommit = r.log.commit;

@@ -62,6 +62,8 @@ export interface PeerNetworkEvents {
   admit(hello: Hello, path: string, done: (reason: RefusalReason | null) => void): void;
   /** The leader and the member list, for gateways. */
   members(): MembersFrame;
+  /** A message from this peer is arriving slowly. */
+  receiving(from: bigint): void;
   messages(from: bigint, messages: readonly RaftMessage[]): void;
   unreachable(to: bigint): void;
   connected(to: bigint, isUp: boolean): void;
@@ -221,6 +223,11 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
 
   validateHelloResponse(response: HelloResponse, id: bigint): string | null {
     return validateHelloResponse(response, id, this.#ports.identity, this.#lookup(id));
+  }
+
+  receiving(from: bigint): void {
+    this.#heardMs.set(from, this.#ports.clock.monotonicMs());
+    this.#ports.replica()?.peerSending(from);
   }
 
   messages(from: bigint, messages: readonly RaftMessage[]): void {

@@ -81,6 +81,7 @@ export async function startMember(id: bigint, placement: Placement = {}) {
   };
   const peers = new PeerLinks(options, ports, {
     messages() {},
+    receiving() {},
     unreachable() {},
     connected() {},
     refused: (_to, code) => refusals.push(code),
