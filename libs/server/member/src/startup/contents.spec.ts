@@ -38,3 +38,14 @@ test.each([
   });
   expect(committed).toMatchObject(position);
 });
+
+test.each([
+  ['the first epoch', [], 2],
+  ['the epoch of a later leader', STATE.epochs, 3],
+])('%s may begin in the entries that cannot be read', (_name, epochs, term) => {
+  const { committed } = readContents({ ...STATE, epochs }, (visit) => {
+    visit(entry(11, term));
+    return { commit: 50, term, damage: 'invalid header' };
+  });
+  expect(committed).toEqual({ index: 50, term, id: null });
+});

@@ -40,9 +40,12 @@ export function readContents(state: StateSummary | string, scan: LogScan): Conte
   const epochs = hasGap ? logged : [...(known?.epochs ?? []), ...logged];
   for (const entry of hasGap ? [] : changes) known?.follow(entry);
   const index = Math.max(applied, log.commit);
-  // Entries that cannot be read continue the last epoch only if no later leader has been elected.
-  const id = index <= lastIndex || log.term === lastTerm ? epochIdAt(epochs, index) : null;
-  const committed = { index, term: 0, id: hasGap && id === 0 ? null : id };
+  // Entries that cannot be read continue the last epoch only if it belongs to the latest leader. A
+  // leader can start its epoch in the middle of its term.
+  const isRead = index <= lastIndex;
+  const id = isRead || epochs.at(-1)?.term === log.term ? epochIdAt(epochs, index) : null;
+  const term = !isRead && log.term === lastTerm ? lastTerm : 0;
+  const committed = { index, term, id: hasGap && id === 0 ? null : id };
   const gap = hasGap ? 'the WAL does not continue the state' : null;
   const damage = typeof state === 'string' ? state : (log.damage ?? gap);
   return { lastIndex, lastTerm, epochs, members: known?.members ?? [], committed, damage };
