@@ -5,12 +5,14 @@ import * as path from 'node:path';
 import { type Options, defineCommand, exitAfter } from '../command.js';
 import { ROOT } from '../workspace/files.js';
 import { type Outcome, type Scenario, type Simulator, bundleSimulator } from './build.js';
+import { FAILOVER_DRAW } from './mutants/failover.js';
 import { findMutant } from './mutants/index.js';
 import { runSeeds } from './pool.js';
 
 const FLAGS = {
   level: [1, '1 simulates Raft and the log, and 2 simulates whole clusters'],
   autoJoin: [false, 'Draw level 2 scenarios in which the members have --auto-join'],
+  failovers: [false, 'Draw level 2 scenarios in which the leader is lost again and again'],
   accidents: [false, 'Draw scenarios with accidents to disks, addresses, flags and backups'],
   recoveries: [false, 'Draw accident scenarios in which an operator follows advice, with one slip'],
   mutant: ['', 'Apply the mutant with this ID from tools/sim/mutants'],
@@ -43,13 +45,14 @@ async function main(flags: Values): Promise<void> {
     // Use the same options as `sim:mutants`, so that its seeds can be reproduced.
     ...(mutant !== undefined && { durationMsMax: 10_000, ...mutant.draw }),
     ...(flags.autoJoin && { autoJoin: true }),
+    ...(flags.failovers && FAILOVER_DRAW),
     ...(flags.recoveries && { recoveries: true }),
     ...(flags.realLogPercent !== null && { realLogShare: flags.realLogPercent / 100 }),
     ...(flags.durationMs !== null && { durationMsMax: flags.durationMs }),
   };
   const script = path.basename(flags.script);
   let level = mutant?.level ?? String(flags.level);
-  if (drawOptions.autoJoin ?? script.startsWith('l2-')) level = '2';
+  if (flags.failovers || (drawOptions.autoJoin ?? script.startsWith('l2-'))) level = '2';
   if (flags.accidents || flags.recoveries || script.startsWith('accidents-')) level = 'accidents';
   using bundle = await bundleSimulator(level, mutant);
   const simulator = require(bundle.file) as Simulator;

@@ -6,6 +6,7 @@ import { AUTO_JOIN } from './auto-join.js';
 import { CALL_MUX } from './call-mux.js';
 import { CLUSTER } from './cluster.js';
 import { CONSENSUS } from './consensus.js';
+import { FAILOVER, FAILOVER_UNIT } from './failover.js';
 import { MEMBERSHIP } from './membership.js';
 import type { Mutant } from './mutant.js';
 import { PLACEMENT } from './placement.js';
@@ -31,9 +32,10 @@ const LEVELS = {
     ARCHIVE,
     AUTO_JOIN,
     UPGRADE,
+    FAILOVER,
   ],
   accidents: [ACCIDENTS, RECOVERY],
-  unit: [UNIT, UPGRADE_UNIT, ACCIDENTS_UNIT],
+  unit: [UNIT, UPGRADE_UNIT, ACCIDENTS_UNIT, FAILOVER_UNIT],
 };
 
 export const MUTANTS: readonly LeveledMutant[] = Object.entries(LEVELS).flatMap(([level, lists]) =>

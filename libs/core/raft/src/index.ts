@@ -59,6 +59,7 @@ export {
   type RaftEvent,
   type RaftProbe,
 } from './event.js';
+export { isTermBound } from './message.js';
 export { RawNode } from './raw-node.js';
 export {
   type RaftAppend,

@@ -149,10 +149,16 @@ export function proposeMessage(
   from: Slot,
   term: Term,
   entries: readonly Entry[],
+  isTermBound: boolean,
 ): RaftMessage {
-  const m = plainMessage(MessageType.PROPOSE, to, from, term, 0);
+  const m = plainMessage(MessageType.PROPOSE, to, from, term, isTermBound ? 1 : 0);
   m.entries = entries;
   return m;
+}
+
+/** Whether the entries of a PROPOSE message may be appended only in the message's term. */
+export function isTermBound(m: RaftMessage): boolean {
+  return m.context === 1;
 }
 
 export function snapshotMessage(

@@ -152,27 +152,37 @@ export class RawNode {
     step(this.#raft, message, snapshot);
   }
 
-  /** Proposes all entries or none. A follower forwards them to the leader and returns index 0. */
-  propose(entries: readonly ProposedEntry[]): ProposeResult {
+  /**
+   * Proposes all entries or none. A follower forwards them to the leader and returns index 0.
+   *
+   * With `isTermBound`, they can be appended only in the current term. A caller that applies an entry
+   * of a later term without having seen them therefore knows that they are lost.
+   */
+  propose(entries: readonly ProposedEntry[], isTermBound = false): ProposeResult {
     for (const entry of entries) {
       assert(entry.type === EntryType.NORMAL, 'propose: changes go through proposeConfChange');
     }
-    return propose(this.#raft, entries, false);
+    return propose(this.#raft, entries, false, isTermBound);
   }
 
   /** `data` is the encoded `change`. At most one configuration change can be pending. */
-  proposeConfChange(data: Uint8Array, change: SlotConfChange): ProposeResult {
+  proposeConfChange(data: Uint8Array, change: SlotConfChange, isTermBound = false): ProposeResult {
     assert(
       change.transition !== ConfChangeTransition.SOLE,
       'proposeConfChange: a sole voter is written into the log, not proposed',
     );
     const entry = { type: EntryType.CONF_CHANGE, data };
-    return propose(this.#raft, [entry], change.changes.length === 0);
+    return propose(this.#raft, [entry], change.changes.length === 0, isTermBound);
   }
 
   /** Starts an election now, if this node can campaign. */
   campaign(): void {
     campaign(this.#raft);
+  }
+
+  /** Whether a voter has rejected the current campaign, as after a split vote. */
+  get isVoteRejected(): boolean {
+    return [...this.#raft.tracker.votes.values()].includes(false);
   }
 
   /** Returns why `change` is invalid in the current configuration, or null if it is valid. */

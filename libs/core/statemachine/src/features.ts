@@ -42,6 +42,8 @@ export const Feature = {
   REVISION_GAP: 11,
   /** A learner can be a standby. */
   STANDBY: 11,
+  /** Members propose lost writes again, and elect a leader as soon as its connection closes. */
+  FAILOVER: 11,
 } as const;
 
 /** The highest feature number that this build supports. */
@@ -59,7 +61,7 @@ export const FEATURE_SUMMARIES: ReadonlyMap<number, string> = new Map([
   [Feature.HISTORY, 'detection of forked histories, for example after disks were rolled back'],
   [
     Feature.REVISION_GAP,
-    'revisions that stay unique after a recovery that loses writes, and --standby',
+    'revisions that stay unique after a recovery that loses writes, --standby, and failover without errors',
   ],
 ]);
 

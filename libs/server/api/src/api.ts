@@ -89,7 +89,7 @@ const ELECTIONS_WITHOUT_LEADER = 3;
 
 /**
  * Ends streams that require a leader (`hasleader: true`) once this member has had none for three
- * election timeouts. New calls are rejected at once, but streams get this delay because
+ * election timeouts. New calls are rejected sooner, but streams get this delay because
  * reconnecting them is expensive.
  */
 class LeaderLoss {

@@ -9,7 +9,7 @@ import {
   type TraceSpan,
 } from '@conclave/base';
 import type { RawNode } from '@conclave/raft';
-import type { StateMachine } from '@conclave/statemachine';
+import { Feature, type StateMachine } from '@conclave/statemachine';
 import type { WatchHub } from '@conclave/watch';
 import type { ConfChange, RaftMessage } from '@conclave/wire';
 import { AppliedWaiters, Timers } from './time/timers.js';
@@ -23,7 +23,7 @@ import { ForkGuard } from './history/fork-guard.js';
 import { LogEpochs } from './history/log-epochs.js';
 import { DiskMeter } from './leadership/disk-meter.js';
 import { LeaderRole } from './leadership/leader-role.js';
-import { Leadership, timeoutReason } from './leadership/leadership.js';
+import { Leadership, electionLeftMs, timeoutReason } from './leadership/leadership.js';
 import { LogRetention } from './snapshots/log-retention.js';
 import { requestTimeoutMs } from './proposals/member-proposal.js';
 import type { ReplicaOptions, ReplicaPorts } from './options.js';
@@ -129,7 +129,8 @@ export class Replica implements ReplicaView {
       {
         ...shared,
         appliedIndex: () => this.machine.appliedIndex,
-        leaderKnown: () => this.leaderId !== 0n,
+        reachesLeader: () => this.#reachesLeader,
+        bindsTerms: () => this.machine.feature >= Feature.FAILOVER,
         timeoutCode: ({ startMs }) => timeoutReason(this, this.#leadership, startMs),
       },
       { ...options, wallMs: ports.clock.wallMs() },
@@ -137,7 +138,7 @@ export class Replica implements ReplicaView {
     );
     this.#reads = new ReadQueue({
       ...shared,
-      requestIndex: (context) => this.#raft.readIndex(context),
+      requestIndex: (context) => this.#reachesLeader && this.#raft.readIndex(context),
       // Reads must not see the leases of a partly staged write, so they wait for its commit.
       applied: () => (this.machine.store.hasMovedLeaseKeys ? -1 : this.machine.appliedIndex),
     });
@@ -237,6 +238,16 @@ export class Replica implements ReplicaView {
     return this.#leadership.hasUsableLeader;
   }
 
+  get electionLeftMs(): number {
+    return electionLeftMs(this, this.#leadership, this.nowMs);
+  }
+
+  /** A request that is forwarded without a connection would be lost. */
+  get #reachesLeader(): boolean {
+    const { isLeader, leader } = this.#raft;
+    return isLeader || (leader !== 0 && this.isConnected(this.slots.idOf(leader)));
+  }
+
   get isDiskStalled(): boolean {
     return this.#raft.isDiskStalled;
   }
@@ -313,6 +324,15 @@ export class Replica implements ReplicaView {
     else this.#raft.reportUnreachable(slot);
     this.#pollScheduler.markActive(this.nowMs);
     if (!isReachable) saveWatermarks(this.#ports.watermarks, this.#raft, this.slots, [id]);
+    else if (id === this.leaderId) this.#role.resumeRequests();
+    this.#driver.wake();
+  }
+
+  /** Reports that the connection on which a peer sends has closed, and that none replaces it. */
+  peerClosed(id: bigint): void {
+    if (this.#stopped || this.slots.idOf(this.#raft.leader) !== id) return;
+    this.#role.election.leaderDisconnected(id);
+    this.#pollScheduler.markActive(this.nowMs);
     this.#driver.wake();
   }
 

@@ -99,6 +99,11 @@ export interface ReplicaView {
   readonly leaderId: bigint;
   /** False without a leader, and on a follower with a stalled disk: clients should use another member. */
   readonly hasUsableLeader: boolean;
+  /**
+   * For how much longer this member expects an election to replace the leader that it has just lost.
+   * 0 if it has a leader, has had none for long, or is not connected to a quorum.
+   */
+  readonly electionLeftMs: number;
   /** True while a write to the log has been pending for an election timeout or longer. */
   readonly isDiskStalled: boolean;
   readonly isLeader: boolean;

@@ -430,7 +430,7 @@ describe('keepalive streams', () => {
 describe('hasleader', () => {
   const metadata = new Map([['hasleader', 'true']]);
 
-  test('fails a call immediately without a leader, and ends a stream after three election timeouts', () => {
+  test('fails new calls after one election timeout without a leader, and streams after three', () => {
     const { clock, cluster } = setUp();
     const stream = cluster.call('/etcdserverpb.Watch/Watch', { metadata });
     const patient = cluster.call('/etcdserverpb.Watch/Watch');
@@ -438,9 +438,11 @@ describe('hasleader', () => {
     for (const m of cluster.members) m.hasQuorum = false;
     for (const m of cluster.members) cluster.report(m);
     const start = clock.nowMs;
+    expect(cluster.call(RANGE, { metadata }).request(new Uint8Array(0)).end).toBeNull();
+    clock.run(1_000);
     const unary = cluster.call(RANGE, { metadata }).request(new Uint8Array(0));
     expect(unary.end).toMatchObject({ code: Status.UNAVAILABLE, text: 'etcdserver: no leader' });
-    clock.run(2_900);
+    clock.run(1_900);
     expect(stream.end).toBeNull();
     clock.run(300);
     expect(stream.end).toMatchObject({ code: Status.UNAVAILABLE, text: 'etcdserver: no leader' });

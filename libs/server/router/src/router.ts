@@ -146,10 +146,17 @@ export class Router implements CallHandler {
     if (this.#openCalls >= this.#options.callsMax) {
       return { code: Status.RESOURCE_EXHAUSTED, text: EtcdError.TOO_MANY_REQUESTS };
     }
-    if (requiresLeader && !this.hasLeader)
+    if (requiresLeader && !this.hasLeader && !this.#isElecting)
       return { code: Status.UNAVAILABLE, text: EtcdError.NO_LEADER };
     this.#openCalls++;
     return null;
+  }
+
+  /** Whether the members have just lost their leader. Calls then wait for the next one. */
+  get #isElecting(): boolean {
+    const { members } = this.#context;
+    const leaderlessMs = members.noLeaderForMs(this.#context.now());
+    return members.leaderTerm > 0 && leaderlessMs < this.#options.electionTimeoutMs;
   }
 
   /** Adds a link to a member. */

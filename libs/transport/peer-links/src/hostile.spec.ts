@@ -54,6 +54,7 @@ class TestServer {
       messages() {},
       receiving() {},
       unreachable() {},
+      closed() {},
       connected() {},
       refused() {},
     });

@@ -32,6 +32,7 @@ class Member {
   readonly loopback: Loopback;
   readonly got: RaftMessage[] = [];
   readonly unreachable: bigint[] = [];
+  readonly closed: bigint[] = [];
   readonly refusals: RefusalCode[] = [];
   readonly known = new Map<bigint, KnownMember>();
   receiver: SnapshotReceiverEvents | null = null;
@@ -52,6 +53,7 @@ class Member {
       receiving() {},
       messages: (_from, messages) => this.got.push(...messages),
       unreachable: (to) => this.unreachable.push(to),
+      closed: (from) => this.closed.push(from),
       connected() {},
       refused: (_to, code) => this.refusals.push(code),
     });
@@ -294,7 +296,10 @@ test('a second connection from a peer replaces the first', async () => {
   await new Promise((done) => first.ws.once('close', done));
   expect(second.response.type).toBe('hello-answer');
   expect(second.ws.readyState).toBe(WebSocket.OPEN);
+  expect(b.closed).toEqual([]);
   second.ws.terminate();
+  await until(() => b.closed.length > 0);
+  expect(b.closed).toEqual([1n]);
 });
 
 test('a snapshot stream delivers its begin, chunk and end frames', async () => {

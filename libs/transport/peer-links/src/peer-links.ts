@@ -49,6 +49,8 @@ export interface PeerEvents {
   unreachable(to: bigint): void;
   /** The outgoing connection was established or lost. */
   connected(to: bigint, isUp: boolean): void;
+  /** The incoming connection has closed, and none has replaced it. */
+  closed(from: bigint): void;
   refused(to: bigint, code: RefusalCode, text: string, history?: HistoryStamp): void;
 }
 
@@ -300,9 +302,11 @@ export class PeerLinks {
       },
       drained() {},
       closed: () => {
-        if (this.#incoming.get(from) === link) this.#incoming.delete(from);
+        const isCurrent = this.#incoming.get(from) === link;
+        if (isCurrent) this.#incoming.delete(from);
         this.#updateTunnel(from);
         this.#reverse.linkClosed(socket);
+        if (isCurrent && !this.#closed) this.#events.closed(from);
       },
     };
   }

@@ -15,6 +15,7 @@ export function propose(
   r: Raft,
   entries: readonly ProposedEntry[],
   leavesJoint: boolean,
+  isTermBound: boolean,
 ): ProposeResult {
   assertLe(1, entries.length, 'propose: at least one entry');
   assertLe(entries.length, PROPOSAL_ENTRIES_MAX, 'propose: PROPOSAL_ENTRIES_MAX');
@@ -22,7 +23,7 @@ export function propose(
   if (r.leader === 0 || r.config.disableProposalForwarding) return NO_LEADER;
   const forwarded: Entry[] = [];
   for (const { type, data } of entries) forwarded.push({ term: 0, index: 0, type, data });
-  r.send(proposeMessage(r.leader, r.slot, r.term, forwarded));
+  r.send(proposeMessage(r.leader, r.slot, r.term, forwarded, isTermBound));
   return { ok: true, index: 0 };
 }
 

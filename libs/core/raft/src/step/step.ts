@@ -11,7 +11,7 @@ import {
   learnCommit,
   rejectVote,
 } from '../election/election.js';
-import { appendResponse } from '../message.js';
+import { appendResponse, isTermBound } from '../message.js';
 import { proposeForwarded } from '../replication/propose.js';
 import type { Raft } from '../raft.js';
 import { Role, type SlotSnapshotMeta } from '../types.js';
@@ -141,7 +141,7 @@ function stepOldTerm(r: Raft, m: RaftMessage): void {
     rejectVote(r, MessageType.VOTE_RESPONSE, m.from);
   } else if (m.type === MessageType.PRE_VOTE) {
     rejectVote(r, MessageType.PRE_VOTE_RESPONSE, m.from);
-  } else if (m.type === MessageType.PROPOSE && r.role === Role.LEADER) {
+  } else if (m.type === MessageType.PROPOSE && r.role === Role.LEADER && !isTermBound(m)) {
     if (r.tracker.get(m.from) !== undefined) proposeForwarded(r, m);
   } else if (isVoteRejection(m)) {
     // A pre-vote rejection carries the sender's term, which may be lower than ours.

@@ -1,6 +1,6 @@
 /**
- * Admits or rejects a call while authentication is enabled. Most calls begin at once. The others
- * wait for up to three steps:
+ * Admits or rejects a call. Most calls begin at once. A call that requires a leader waits for the
+ * end of an election. While authentication is enabled, a call may wait for up to three more steps:
  *
  * 1. If the login that issued its token is not applied here yet, the call waits for that entry,
  *    or until a linearizable read shows that the entry does not exist, as after a restore.
@@ -16,10 +16,12 @@ import type { AccessErrorCode } from '../auth/access.js';
 import type { CallScope } from './call-scope.js';
 import type { ApiContext } from '../context.js';
 import { type ApiErrorCode, failureOf } from '../error-table.js';
+import { afterLeaderChange } from '../forwarding/to-leader.js';
 
 /** Reports whether the call can begin without `awaitAdmission`. */
 export function mayBegin(api: ApiContext, scope: CallScope): boolean {
   const { access } = api;
+  if (scope.lacksLeader(api.replica)) return false;
   if (!access.isEnforced && !access.isLoading) return true;
   if (access.awaitedIndex(scope.headers) !== 0 || accessError(api, scope) !== null) return false;
   // `accessError` has validated the token of every call but a watch stream.
@@ -28,6 +30,22 @@ export function mayBegin(api: ApiContext, scope: CallScope): boolean {
 
 /** Calls `done` once, possibly synchronously, with null if the call is admitted. */
 export function awaitAdmission(
+  api: ApiContext,
+  scope: CallScope,
+  done: (failure: CallFailure | null) => void,
+): Cancel {
+  const { replica } = api;
+  if (!scope.lacksLeader(replica)) return awaitAccess(api, scope, done);
+  let cancel = afterLeaderChange(replica, replica.electionLeftMs, () => {
+    if (mayBegin(api, scope)) done(null);
+    else if (scope.lacksLeader(replica) && replica.electionLeftMs === 0)
+      done(failureOf('no-leader'));
+    else cancel = awaitAdmission(api, scope, done);
+  });
+  return () => cancel();
+}
+
+function awaitAccess(
   api: ApiContext,
   scope: CallScope,
   done: (failure: CallFailure | null) => void,

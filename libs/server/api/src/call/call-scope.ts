@@ -66,7 +66,12 @@ export class CallScope {
       // Until the import ends, leases are renewed on the source cluster.
       return 'importing';
     }
-    return this.requiresLeader && !replica.hasUsableLeader ? 'no-leader' : null;
+    return this.lacksLeader(replica) && replica.electionLeftMs === 0 ? 'no-leader' : null;
+  }
+
+  /** Whether the call requires a leader, and this member has none. */
+  lacksLeader(replica: ReplicaView): boolean {
+    return this.requiresLeader && !replica.hasUsableLeader;
   }
 }
 

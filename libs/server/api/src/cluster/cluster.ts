@@ -120,7 +120,17 @@ export function memberPromote(api: ApiContext, call: UnaryCall, body: Uint8Array
     // If the first response was lost, a retry finds that the member has already been promoted.
     const isDone = 'member-not-learner';
     const done = (): void => api.linearizable(call, respond);
-    return forwardUnary(api, call, body, MemberPromoteResponse, onResponse, { isDone, done });
+    const isLearner = (): boolean =>
+      api.replica.machine.members.some((member) => member.id === ID && member.isLearner);
+    const wasLearner = isLearner();
+    const serve = (): void =>
+      api.linearizable(call, () =>
+        wasLearner && !isLearner() && !api.replica.machine.isRemoved(ID)
+          ? respond()
+          : memberPromote(api, call, body),
+      );
+    const codec = MemberPromoteResponse;
+    return forwardUnary(api, call, body, { codec, onResponse, serve, repeated: { isDone, done } });
   }
   const error = mayPromote(api, ID);
   if (error !== null) {

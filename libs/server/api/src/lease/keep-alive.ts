@@ -167,6 +167,7 @@ export class KeepAliveCall extends StreamingCall implements StreamReader {
 
   /** Restarts the round after a leader change. */
   #retry(): void {
+    if (!this.api.replica.isLeader) return this.#begin();
     this.#hold(() =>
       this.api.replica.after(POLL_MS, () => {
         if (this.#state !== 'round') return;

@@ -79,15 +79,17 @@ export function serveAtLessor<T extends { header: ResponseHeader | null }>(
   serve: () => void,
 ): void {
   const { replica } = api;
+  const again = (): void => serveAtLessor(api, call, body, codec, serve);
   if (!replica.isLeader) {
-    return forwardUnary(api, call, body, codec, (response) => {
+    const onResponse = (response: T): void =>
       api.reply(call, codec.encode({ ...response, header: null }));
-    });
+    return forwardUnary(api, call, body, { codec, onResponse, serve: again });
   }
   call.hold(() =>
     replica.whenApplied(replica.commitIndex, APPLIED_WAIT_MS, (applied) => {
       if (call.isFinished) return;
       if (!applied) call.fail('applied-index-slow');
+      else if (!replica.isLeader) again();
       else if (!replica.machine.leases.primary) call.fail('no-leader');
       else serve();
     }),

@@ -60,6 +60,7 @@ export class FakeReplica implements ReplicaView {
   term = 2;
   leaderId = MEMBER_ID;
   isDiskStalled = false;
+  electionLeftMs = 0;
   isLearner = false;
   commitIndex = 0;
   lastIndex = 0;
@@ -217,7 +218,7 @@ export class FakeReplica implements ReplicaView {
 
   lead(id: bigint): void {
     this.leaderId = id;
-    for (const listener of this.#listeners) listener();
+    for (const listener of [...this.#listeners]) listener();
   }
 
   /** Applies an entry immediately, as if another member had proposed it. */

@@ -67,6 +67,8 @@ export interface PeerNetworkEvents {
   messages(from: bigint, messages: readonly RaftMessage[]): void;
   unreachable(to: bigint): void;
   connected(to: bigint, isUp: boolean): void;
+  /** The connection on which this peer sends has closed, and none has replaced it. */
+  closed(from: bigint): void;
   refused(to: bigint, code: RefusalCode, text: string, history?: HistoryStamp): void;
   /** This member has opened a connection on behalf of a peer that cannot reach it. */
   dialedInReverse(): void;
@@ -243,6 +245,10 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
     if (isUp) this.#connectedSinceMs.set(to, this.#ports.clock.monotonicMs());
     else this.#connectedSinceMs.delete(to);
     this.#ports.replica()?.peerState(to, isUp);
+  }
+
+  closed(from: bigint): void {
+    this.#ports.replica()?.peerClosed(from);
   }
 
   refused(to: bigint, code: RefusalCode, text: string, stamp?: HistoryStamp): void {

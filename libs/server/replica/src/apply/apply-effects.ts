@@ -66,7 +66,8 @@ export class ApplyEffects implements ApplyEvents {
   }
 
   snapshotInstalled(): void {
-    const { replica, compaction, configuration, reads, waiters } = this.#parts;
+    const { replica, compaction, configuration, proposer, reads, waiters } = this.#parts;
+    proposer.snapshotInstalled(replica.machine.appliedTerm);
     replica.watches.restored();
     compaction.resume();
     configuration.loaded();

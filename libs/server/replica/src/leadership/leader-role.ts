@@ -1,6 +1,7 @@
 import type { RawNode, SoftState } from '@conclave/raft';
 import type { Term } from '@conclave/base';
 import { removalChange } from '../membership/configuration.js';
+import { FastElection } from './fast-election.js';
 import { LeaderDuties } from './leader-duties.js';
 import { Leadership } from './leadership.js';
 import { LeaseGrace } from '../leases/lease-grace.js';
@@ -32,6 +33,7 @@ export interface LeaderRoleParts {
 export class LeaderRole {
   readonly placement: LeaderPlacement;
   readonly relay: ProposalRelay;
+  readonly election: FastElection;
   readonly #ports: ReplicaPorts;
   readonly #parts: LeaderRoleParts;
   readonly #grace: LeaseGrace;
@@ -47,6 +49,7 @@ export class LeaderRole {
     const timeoutMs = requestTimeoutMs(replica.electionMs);
     this.#checkpointMs = options.leaseCheckpointMs ?? 0;
     this.relay = new ProposalRelay(parts.raft);
+    this.election = new FastElection(options, parts.raft, replica);
     const transfer = new LeadershipTransfer(options.memberId, {
       ...parts,
       probe: ports.probe,
@@ -71,7 +74,7 @@ export class LeaderRole {
 
   /** Handles a change of this member's role or of the leader. */
   update(state: SoftState): void {
-    const { replica, raft, slots, leadership, proposer, reads } = this.#parts;
+    const { replica, raft, slots, leadership, reads } = this.#parts;
     const { nowMs, isLeader: wasLeader } = replica;
     const isLeader = state.role === 'leader';
     const leaderId = slots.idOf(state.leader);
@@ -90,10 +93,14 @@ export class LeaderRole {
       saveWatermarks(this.#ports.watermarks, raft, slots, ids);
     }
     leadership.notifyListeners();
-    if (leaderId !== 0n) {
-      proposer.proposeWaiting();
-      reads.leaderKnown(nowMs);
-    }
+    if (leaderId !== 0n) this.resumeRequests();
+  }
+
+  /** Submits the requests that were waiting for a leader, or for a connection to it. */
+  resumeRequests(): void {
+    const { replica, proposer, reads } = this.#parts;
+    proposer.proposeWaiting();
+    reads.leaderKnown(replica.nowMs);
   }
 
   /**
@@ -123,6 +130,7 @@ export class LeaderRole {
 
   poll(nowMs: number): void {
     const { replica, raft } = this.#parts;
+    this.election.poll(nowMs);
     this.relay.poll(nowMs);
     this.placement.poll(nowMs);
     // Raft may have stepped down since the last drain, and an expiry must never carry the next

@@ -10,6 +10,10 @@ export class Leadership {
   isLeader = false;
   /** When the current leader, or the last one if there is none, became known. */
   sinceMs = 0;
+  /** When this member last lost its leader. */
+  lostMs = Number.NEGATIVE_INFINITY;
+  /** The term of the last known leader. */
+  #term = 0;
   #isDiskStalled = false;
 
   constructor(memberId: bigint, probe: Probe) {
@@ -39,7 +43,10 @@ export class Leadership {
     this.isLeader = isLeader;
     if (!changed) return false;
     this.#logChange(before, leaderId, term);
-    if (leaderId === 0n) return true;
+    if (leaderId === 0n) this.lostMs = nowMs;
+    // The same leader returns in the same term after a connection was reset.
+    if (leaderId === 0n || term === this.#term) return true;
+    this.#term = term;
     this.sinceMs = nowMs;
     this.#probe.count('etcd_server_leader_changes_seen_total');
     return true;
@@ -66,11 +73,30 @@ export class Leadership {
   }
 
   notifyListeners(): void {
-    for (const listener of [...this.#listeners]) listener();
+    // A listener can cancel another one.
+    for (const listener of [...this.#listeners]) if (this.#listeners.has(listener)) listener();
   }
 }
 
 type ClusterView = Pick<ReplicaView, 'electionMs' | 'isConnected' | 'machine'>;
+
+/** In election timeouts. The follower with the longest log may be the last to time out. */
+const ELECTION_DURATION = 2;
+
+/** See `ReplicaView.electionLeftMs`. */
+export function electionLeftMs(
+  replica: ClusterView,
+  leadership: Leadership,
+  nowMs: number,
+): number {
+  if (leadership.leaderId !== 0n || !isConnectedToQuorum(replica)) return 0;
+  return Math.max(0, leadership.lostMs + ELECTION_DURATION * replica.electionMs - nowMs);
+}
+
+function isConnectedToQuorum(replica: ClusterView): boolean {
+  const voters = replica.machine.members.filter((member) => !member.isLearner);
+  return voters.filter(({ id }) => replica.isConnected(id)).length > voters.length >> 1;
+}
 
 /** Returns the most likely reason why a proposal made at `startMs` timed out. */
 export function timeoutReason(
@@ -83,7 +109,5 @@ export function timeoutReason(
   if (startMs > lostMs && startMs < sinceMs) return 'timeout-leader-failed';
   if (leaderId === 0n) return 'timeout-connection-lost';
   if (!isLeader) return replica.isConnected(leaderId) ? 'timeout' : 'timeout-connection-lost';
-  const voters = replica.machine.members.filter((member) => !member.isLearner);
-  const connected = voters.filter(({ id }) => replica.isConnected(id)).length;
-  return connected > voters.length >> 1 ? 'timeout' : 'timeout-connection-lost';
+  return isConnectedToQuorum(replica) ? 'timeout' : 'timeout-connection-lost';
 }

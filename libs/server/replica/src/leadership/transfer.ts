@@ -1,6 +1,6 @@
 import { hexId, type Probe } from '@conclave/base';
-import type { RawNode } from '@conclave/raft';
-import { type Entry, EntryType, MessageType, type RaftMessage } from '@conclave/wire';
+import { type RawNode, isTermBound } from '@conclave/raft';
+import { EntryType, MessageType, type RaftMessage } from '@conclave/wire';
 import type { Leadership } from './leadership.js';
 import type { SlotTable } from '../raft/slot-table.js';
 import type { Cancel, ReplicaDone } from '../types.js';
@@ -86,13 +86,13 @@ const MESSAGES_MAX = 16_384;
 /**
  * Passes on the proposals that followers forward during a leadership transfer.
  *
- * Raft drops them, and a follower cannot repeat a proposal without a session, so its client would
- * wait for a timeout. This member has not appended them, so proposing them once a leader accepts
- * proposals again is equivalent to a delay in the network.
+ * Raft drops them, so their clients would wait for a timeout. This member has not appended them, so
+ * proposing them once a leader accepts proposals again is equivalent to a delay in the network. A
+ * term-bound proposal is held only in case the transfer fails: in a later term, its origin repeats it.
  */
 export class ProposalRelay {
   readonly #raft: RawNode;
-  #held: (readonly Entry[])[] = [];
+  #held: RaftMessage[] = [];
   #bytes = 0;
   /** Null unless a transfer started recently. */
   #endMs: number | null = null;
@@ -107,14 +107,15 @@ export class ProposalRelay {
   }
 
   /** Returns true if the relay took the message, which must then not be passed to Raft. */
-  take({ type, term, entries }: RaftMessage): boolean {
+  take(message: RaftMessage): boolean {
+    const { type, term, entries } = message;
     if (this.#endMs === null || type !== MessageType.PROPOSE || term > this.#raft.term)
       return false;
     if (entries.length === 0 || entries.length > PROPOSAL_GROUP_MAX) return false;
     if (entries.some((entry) => entry.type !== EntryType.NORMAL)) return false;
     const bytes = entries.reduce((sum, entry) => sum + entry.data.length, this.#bytes);
     if (bytes > BYTES_MAX || this.#held.length === MESSAGES_MAX) return false;
-    this.#held.push(entries);
+    this.#held.push(message);
     this.#bytes = bytes;
     this.#propose();
     return true;
@@ -130,7 +131,11 @@ export class ProposalRelay {
   }
 
   #propose(): void {
-    const refused = this.#held.findIndex((entries) => !this.#raft.propose(entries).ok);
+    const raft = this.#raft;
+    const isObsolete = (m: RaftMessage): boolean => isTermBound(m) && m.term !== raft.term;
+    const refused = this.#held.findIndex(
+      (m) => !isObsolete(m) && !raft.propose(m.entries, isTermBound(m)).ok,
+    );
     this.#held.splice(0, refused < 0 ? this.#held.length : refused);
     if (refused < 0) this.#bytes = 0;
   }

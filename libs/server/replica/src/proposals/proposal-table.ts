@@ -88,8 +88,13 @@ export interface PendingProposal {
    * Whether it can be proposed again to a new leader, because the session table deduplicates it.
    */
   readonly repeatable: boolean;
-  /** The term in which Raft accepted it, or 0 if Raft has not accepted it yet. */
+  /** The term in which Raft accepted it, or 0 if it is waiting to be submitted. */
   proposedTerm: Term;
+  /**
+   * Whether its entry can only have `proposedTerm`, and this member will apply that entry itself if
+   * it commits. If so, the first applied entry of a later term proves that the proposal is lost.
+   */
+  isTermBound: boolean;
   /** The index of its entry if this member appended it as the leader, otherwise 0. */
   index: Index;
   /** See `Proposal`. */
@@ -178,6 +183,20 @@ export class ProposalTable {
     proposal.done({ ok: false, code }, proposal.at);
   }
 
+  /** Call this after applying an entry of a new term. Lost proposals wait to be submitted again. */
+  termApplied(term: Term): void {
+    for (const proposal of this.#all()) {
+      if (proposal.isTermBound && proposal.proposedTerm < term) this.proposed(proposal, 0, 0);
+    }
+  }
+
+  /** A snapshot that ends in `term` may contain the proposals up to that term, or may not. */
+  snapshotInstalled(term: Term): void {
+    for (const proposal of this.#all()) {
+      if (proposal.proposedTerm <= term) proposal.isTermBound = false;
+    }
+  }
+
   #put(proposal: PendingProposal): void {
     if (proposal.index === 0) {
       const key = keyOf(proposal.requestId);
@@ -228,11 +247,13 @@ export class ProposalTable {
     }
   }
 
-  /** Visits the proposals that Raft has not accepted, and repeatable ones from earlier terms. */
+  /** Visits the waiting proposals, and repeatable ones from earlier terms, oldest first. */
   forEachToPropose(term: Term, visit: (proposal: PendingProposal) => void): void {
-    for (const proposal of this.#all()) {
-      if (proposal.proposedTerm === 0) visit(proposal);
-      else if (proposal.repeatable && proposal.proposedTerm < term) visit(proposal);
+    const due = this.#all().filter(
+      ({ proposedTerm, repeatable }) => proposedTerm === 0 || (repeatable && proposedTerm < term),
+    );
+    for (const proposal of due.sort((a, b) => keyOf(a.requestId) - keyOf(b.requestId))) {
+      visit(proposal);
     }
   }
 }

@@ -50,7 +50,10 @@ export interface ProposerPorts {
   readonly probe: Probe;
   nowMs(): number;
   appliedIndex(): Index;
-  leaderKnown(): boolean;
+  /** Whether this member is the leader or is connected to it. */
+  reachesLeader(): boolean;
+  /** Whether every member honors term-bound proposals. */
+  bindsTerms(): boolean;
   stopped(): boolean;
   /** Schedules a drain of Raft's output. */
   wake(): void;
@@ -61,12 +64,15 @@ export interface ProposerPorts {
 /**
  * The entry point for writes. It applies admission control, assigns request IDs, submits each group
  * to Raft in one call, queues proposals while no leader accepts them, and completes each once.
+ *
+ * A proposal that a leader change has provably lost is submitted again (ADR 27).
  */
 export class Proposer {
   readonly #ports: ProposerPorts;
   readonly #requestBytesMax: number;
   readonly #table: ProposalTable;
   readonly #ids: RequestIds;
+  #appliedTerm: Term = 0;
 
   constructor(ports: ProposerPorts, run: RequestIdSeed, limits: ProposerLimits) {
     this.#ports = ports;
@@ -134,6 +140,7 @@ export class Proposer {
         deadlineMs: startMs + timeoutMs,
         repeatable: p.session !== 0n,
         proposedTerm: 0,
+        isTermBound: false,
         index: 0,
         origin: p.origin ?? NO_ORIGIN,
         span,
@@ -182,6 +189,7 @@ export class Proposer {
       deadlineMs: startMs + timeoutMs,
       repeatable: false,
       proposedTerm: 0,
+      isTermBound: false,
       index: 0,
       origin: NO_ORIGIN,
       span: null,
@@ -194,7 +202,19 @@ export class Proposer {
 
   /** See `ProposalTable.applied`. */
   applied(entry: Entry, { requestId, result }: Applied, term: Term): RequestOrigin {
-    return requestId === 0n ? NO_ORIGIN : this.#table.applied(entry, requestId, result, term);
+    const origin =
+      requestId === 0n ? NO_ORIGIN : this.#table.applied(entry, requestId, result, term);
+    if (entry.term > this.#appliedTerm) {
+      this.#appliedTerm = entry.term;
+      this.#table.termApplied(entry.term);
+      this.proposeWaiting();
+    }
+    return origin;
+  }
+
+  /** `term` is that of the snapshot's last entry. */
+  snapshotInstalled(term: Term): void {
+    this.#table.snapshotInstalled(term);
   }
 
   failAll(code: ReplicaErrorCode): void {
@@ -212,7 +232,7 @@ export class Proposer {
    * Submits the proposals that no leader has accepted, and those that a previous one may have lost.
    */
   proposeWaiting(): void {
-    if (!this.#ports.leaderKnown()) return;
+    if (!this.#ports.reachesLeader()) return;
     this.#table.forEachToPropose(this.#ports.raft.term, (pending) => this.#resubmit(pending));
   }
 
@@ -284,14 +304,18 @@ export class Proposer {
    * are uncommitted.
    */
   #submit(group: readonly PendingProposal[]): Index | null {
-    const { raft, slots } = this.#ports;
+    const { raft, slots, reachesLeader, bindsTerms } = this.#ports;
+    if (!reachesLeader()) return -1;
     const { type, data } = group[0] as PendingProposal;
+    const isTermBound = bindsTerms();
     const result =
       type === EntryType.CONF_CHANGE
-        ? raft.proposeConfChange(data, slots.toSlotChange(decodeConfChange(data)))
-        : raft.propose(group);
-    if (result.ok) return result.index;
-    return result.code === 'uncommitted-limit' ? null : -1;
+        ? raft.proposeConfChange(data, slots.toSlotChange(decodeConfChange(data)), isTermBound)
+        : raft.propose(group, isTermBound);
+    if (!result.ok) return result.code === 'uncommitted-limit' ? null : -1;
+    // A copy of a repeatable proposal from an earlier term may still exist.
+    for (const one of group) one.isTermBound = isTermBound && !one.repeatable;
+    return result.index;
   }
 }
 

@@ -141,7 +141,7 @@ export class RaftDriver {
     if (ready.softState) this.#events.softState(ready.softState);
     this.#queue(ready.messages);
     if (ready.append) this.#append(ready.append);
-    if (ready.readsDropped.length > 0) reads.dropped(ready.readsDropped);
+    if (ready.readsDropped.length > 0) reads.dropped(ready.readsDropped, nowMs);
     for (const state of ready.readStates) reads.confirmed(state.context, state.index, nowMs);
     for (const { id, lo, hi, bytesMax } of ready.entriesRequests) this.#read(id, lo, hi, bytesMax);
     const committed = ready.committed[ready.committed.length - 1];

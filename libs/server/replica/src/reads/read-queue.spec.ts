@@ -58,13 +58,15 @@ describe('ReadQueue', () => {
     expect(results).toEqual([null]);
   });
 
-  test('fails dropped reads with leader-changed', () => {
-    const { queue, results, read } = setUp();
+  test('requests another index for dropped reads', () => {
+    const { queue, requested, results, read } = setUp();
     read();
     queue.flush(0);
-    queue.dropped([1]);
-    expect(results).toEqual(['leader-changed']);
-    expect(queue.size).toBe(0);
+    queue.dropped([1], 0);
+    queue.confirmed(1, 0, 0);
+    expect([requested, results]).toEqual([[1, 2], []]);
+    queue.confirmed(2, 0, 0);
+    expect(results).toEqual([null]);
   });
 
   test('queues reads without a leader and requests an index once there is one', () => {

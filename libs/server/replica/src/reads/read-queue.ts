@@ -121,14 +121,14 @@ export class ReadQueue {
     }
   }
 
-  /** Fails the batches that were lost in a leader change. */
-  dropped(contexts: readonly number[]): void {
+  /** Retries the batches that were lost in a leader change. Any later read index is valid for them. */
+  dropped(contexts: readonly number[], nowMs: number): void {
     for (const context of contexts) {
       const batch = this.#batches.get(context);
       if (!batch) continue;
       this.#batches.delete(context);
       this.#ports.probe.count('etcd_server_read_indexes_failed_total');
-      this.#finish(batch.reads, 'leader-changed');
+      this.#request(batch, nowMs);
     }
   }
 

@@ -2,10 +2,12 @@
  * Prefixes of the coverage counters that a large enough set of seeds must hit. They reveal a
  * generator or fault that has stopped working.
  */
+import { FAILOVERS } from './failover-driver.js';
 import { FAULTS, JOIN_FAULTS } from './scenario.js';
 
 export const SOMETIMES: readonly string[] = [
   ...FAULTS.map((fault) => `fault ${fault}`),
+  ...FAILOVERS.map((kind) => `failover ${kind}`),
   ...[
     'get',
     'stale get',

@@ -97,6 +97,7 @@ export class FaultDriver {
         if (all.length === 0) return;
         trace.note('net', 'a connection is reset');
         this.#random.pick(all).break();
+        member?.network?.reset(this.#random.pick(this.#cluster.members).id);
         return;
       }
       case 'stall':

@@ -6,6 +6,7 @@ import { ExitCode } from '../failure.js';
 import type { Outcome, RunOptions } from '../outcome.js';
 import { JoinFaultDriver } from './auto-join/join-faults.js';
 import { Cluster } from './cluster.js';
+import { FailoverDriver } from './failover-driver.js';
 import { FaultDriver } from './fault-driver.js';
 import { checkHistory } from './check-history.js';
 import { SingleFaultDriver } from './single-fault-driver.js';
@@ -17,8 +18,8 @@ export function runScenario(scenario: Scenario, options: RunOptions = {}): Outco
   const cluster = new Cluster(scenario, options.trace ?? null);
   const { until } = options;
   if (until !== undefined) cluster.untilEvent = until;
-  const faults =
-    scenario.newcomers === true ? new SingleFaultDriver(cluster) : new FaultDriver(cluster);
+  const Driver = scenario.failovers === true ? FailoverDriver : SingleFaultDriver;
+  const faults = scenario.newcomers === true ? new Driver(cluster) : new FaultDriver(cluster);
   if (cluster.joins !== null) new JoinFaultDriver(cluster, cluster.joins);
   let isHealthy = false;
   if (cluster.runUntil(scenario.durationMs)) {

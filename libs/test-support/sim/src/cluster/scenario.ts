@@ -83,6 +83,8 @@ export interface Scenario {
   readonly prefixQuotas?: boolean;
   /** Whether `SingleFaultDriver` runs instead of `faults`. */
   readonly newcomers?: boolean;
+  /** With `newcomers`: whether `FailoverDriver` runs instead. */
+  readonly failovers?: boolean;
   /** Present if every member has `--auto-join`. */
   readonly autoJoin?: {
     /** Whether faults may destroy a quorum of disks, after which only safety is checked. */
@@ -218,9 +220,10 @@ export function drawScenario(seed: number, options: DrawOptions = {}): Scenario 
     crowdBytes: gateways === 0 ? 0 : late.pick([0, 0, 2_000, 10_000, 32 * 1024 * 1024]),
     readsAtLeader: late.pick([0, 0, 2, 256]),
     prefixQuotas: new Random(seed ^ 0x5eed_0026).chance(0.3),
+    failovers: new Random(seed ^ 0x5eed_0055).chance(0.6),
     ...override,
   };
-  if (scenario.newcomers === true) return withoutScheduledFaults(scenario);
+  if (scenario.newcomers === true) return withoutScheduledFaults(withLightLoad(scenario));
   // A caller that chooses the faults or the settings also chooses the placement.
   return (options.kinds ?? options.member) === undefined
     ? withUpgrade(withArchive(withPlacement(scenario)))
@@ -271,7 +274,14 @@ function drawMember(random: Random, late: Random): DrawnMemberSettings {
   };
 }
 
-/** Disables all faults except those of `SingleFaultDriver`. */
+/** `FailoverDriver` has clients of its own, and its scenarios are long. */
+function withLightLoad(scenario: Scenario): Scenario {
+  if (scenario.failovers !== true) return scenario;
+  const work = { ...scenario.work, thinkMs: 500 };
+  return { ...scenario, workers: 2, watchers: 1, crowdBytes: 0, prefixQuotas: false, work };
+}
+
+/** Disables all faults except those of `SingleFaultDriver` or `FailoverDriver`. */
 function withoutScheduledFaults(scenario: Scenario): Scenario {
   return {
     ...scenario,

@@ -7,7 +7,7 @@ import { PutRequest, WatchCreateRequest, WatchRequest, WatchResponse } from '@co
 import { ExitCode } from '../failure.js';
 import type { SimClient } from './workload/client.js';
 import type { Cluster } from './cluster.js';
-import { type Endpoint, SimGateway } from './processes/gateway.js';
+import type { Endpoint, SimGateway } from './processes/gateway.js';
 import type { Host } from './processes/host.js';
 import { Method, putRequest } from './workload/requests.js';
 
@@ -81,10 +81,7 @@ export class SingleFaultDriver {
     const faultMs = timeline.nowMs;
     for (let n = 0; n < 3; n++) {
       const endpoint = this.#random.pick(endpoints);
-      // Only a gateway can retry a write that was sent to a failed leader. A client that connects
-      // directly to a member therefore starts after the election.
-      const earliestMs = endpoint instanceof SimGateway ? 0 : 3 * electionMs;
-      const delayMs = earliestMs + this.#random.below(3 * electionMs);
+      const delayMs = this.#random.below(3 * electionMs);
       timeline.after(delayMs, () => this.#startClient(endpoint, faultMs));
     }
   }

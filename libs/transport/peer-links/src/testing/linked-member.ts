@@ -83,6 +83,7 @@ export async function startMember(id: bigint, placement: Placement = {}) {
     messages() {},
     receiving() {},
     unreachable() {},
+    closed() {},
     connected() {},
     refused: (_to, code) => refusals.push(code),
   });

@@ -201,6 +201,7 @@ export class Server {
   #kill(power: boolean): void {
     if (!this.host.isUp) return;
     this.#node = this.node;
+    if (!power) this.network?.exit();
     this.host.kill();
     this.member = this.network = this.joinHandler = this.waiting = null;
     this.#disk.crash(power, null);

@@ -7,7 +7,7 @@ import type { CallHandler, Channel } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
 import type { MemberPorts, PeerNetwork, PeerNetworkEvents } from '@conclave/member';
 import type { OutgoingEvents, OutgoingStream } from '@conclave/snapshot';
-import type { StateMachine } from '@conclave/statemachine';
+import { Feature, type StateMachine } from '@conclave/statemachine';
 import {
   type HelloResponse,
   MessageType,
@@ -120,6 +120,34 @@ export class SimPeerNetwork implements PeerNetwork {
     }
   }
 
+  /** Closes the connection on which this member sends to `id`. The next sweep dials again. */
+  reset(id: bigint): void {
+    const peer = this.#peers.get(id);
+    if (peer?.session == null) return;
+    this.#notifyClosed(peer.session);
+    peer.session = null;
+    this.#side.connected(id, false);
+  }
+
+  /** Call this before the process dies. Its operating system closes all connections. */
+  exit(): void {
+    for (const { session } of this.#peers.values())
+      if (session !== null) this.#notifyClosed(session);
+  }
+
+  #notifyClosed({ member }: Session): void {
+    const { network } = this.#context.links;
+    const { host, id } = this.#self;
+    const target = member.network;
+    const incoming = target === null ? undefined : target.#incoming.get(id);
+    if (target === null || incoming?.member !== this.#self) return;
+    network.send(host, member.host, network.latencyMs(), false, () => {
+      if (target.#incoming.get(id) !== incoming) return;
+      target.#incoming.delete(id);
+      target.#side.closed(id);
+    });
+  }
+
   /** Whether the peer's process is alive, is reachable and still accepts this member's frames. */
   #isAlive({ member, generation }: Session): boolean {
     if (member.host.generation !== generation || !this.#isOpen(member)) return false;
@@ -229,7 +257,9 @@ export class SimPeerNetwork implements PeerNetwork {
     const from = sender.id;
     const slot = this.#side.slotOf(from);
     if (slot === 0 || !this.acceptsFramesFrom(sender, generation)) return;
-    this.#side.messages(from, decodeRaftFrame(frame, slot, this.#side.slotOf(this.#self.id)));
+    const messages = decodeRaftFrame(frame, slot, this.#side.slotOf(this.#self.id));
+    const isEarlierRelease = this.#side.identity().feature < Feature.FAILOVER;
+    this.#side.messages(from, isEarlierRelease ? messages.map(withoutTermBinding) : messages);
   }
 
   channel(id: bigint): Channel | null {
@@ -268,6 +298,10 @@ export class SimPeerNetwork implements PeerNetwork {
     }
     return stream;
   }
+}
+
+function withoutTermBinding(m: RaftMessage): RaftMessage {
+  return m.type === MessageType.PROPOSE ? { ...m, context: 0 } : m;
 }
 
 /** Formats a Raft message for the transcript. */

@@ -223,6 +223,7 @@ export class SimMember {
     if (!this.host.isUp) return;
     if (this.#isInstalling) this.#context.coverage.count('killed while it installs');
     this.#isInstalling = false;
+    if (!power) this.#network?.exit();
     this.host.kill();
     this.#running = null;
     this.#network = null;

@@ -1,0 +1,92 @@
+/**
+ * Starts an election as soon as the leader's connection closes, instead of after the election timeout
+ * (ADR 27). This is safe because neither reads nor lease renewals depend on time.
+ *
+ * The follower forgets the leader, so it queues its requests and is free to vote. It campaigns with
+ * PreVote only. If just this connection broke, the other members ignore the request, and the next
+ * heartbeat restores the leader in the same term.
+ */
+import type { Term } from '@conclave/base';
+import type { RawNode } from '@conclave/raft';
+import { Feature } from '@conclave/statemachine';
+import type { ReplicaOptions } from '../options.js';
+import type { ReplicaView } from '../types.js';
+
+/** In ticks. The first delay lets the other followers notice the loss too. */
+const FIRST_DELAY = 0.1;
+/** In ticks. Voters campaign in the order of their IDs, this far apart, which avoids split votes. */
+const RANK_DELAY = 0.4;
+/** In election timeouts. After that, only Raft's own timer starts elections. */
+const DURATION = 2;
+
+type Options = Pick<ReplicaOptions, 'preVote' | 'tickMs'>;
+
+interface Attempt {
+  /** The term of the lost leader. */
+  readonly lostTerm: Term;
+  readonly endMs: number;
+  /** The time from the start of a term's first round to this member's campaign. */
+  readonly delayMs: number;
+  /** The time in which every voter campaigns once. */
+  readonly roundMs: number;
+  /** The next campaign, or null while an election is in progress. */
+  next: { readonly term: Term; dueMs: number } | null;
+}
+
+export class FastElection {
+  readonly #options: Options;
+  readonly #raft: RawNode;
+  readonly #replica: ReplicaView;
+  #attempt: Attempt | null = null;
+
+  constructor(options: Options, raft: RawNode, replica: ReplicaView) {
+    this.#options = options;
+    this.#raft = raft;
+    this.#replica = replica;
+  }
+
+  /** Call this when the connection on which Raft's current leader sends has closed. */
+  leaderDisconnected(leaderId: bigint): void {
+    const { preVote, tickMs } = this.#options;
+    const { machine, memberId, nowMs, electionMs, term } = this.#replica;
+    if (!preVote || machine.feature < Feature.FAILOVER) return;
+    const voters = machine.confState.voters.filter(
+      (id) => id !== leaderId && this.#replica.isConnected(id),
+    );
+    if (!voters.includes(memberId)) return;
+    this.#raft.forgetLeader();
+    const rank = voters.filter((id) => id < memberId).length;
+    const delayMs = (FIRST_DELAY + rank * RANK_DELAY) * tickMs;
+    this.#attempt = {
+      lostTerm: term,
+      endMs: nowMs + DURATION * electionMs,
+      delayMs,
+      roundMs: voters.length * RANK_DELAY * tickMs,
+      next: { term, dueMs: nowMs + delayMs },
+    };
+    // Without a quorum, the campaigns would only fill the log.
+    if (2 * voters.length <= machine.confState.voters.length) this.#attempt = null;
+  }
+
+  poll(nowMs: number): void {
+    const attempt = this.#attempt;
+    if (attempt === null) return;
+    const raft = this.#raft;
+    if (raft.leader !== 0 || nowMs >= attempt.endMs) {
+      this.#attempt = null;
+      return;
+    }
+    // An election that can still succeed is never interrupted, however slow the disks or links are.
+    const isElecting =
+      raft.role === 'candidate'
+        ? !raft.isVoteRejected
+        : raft.role === 'follower' && raft.term > attempt.lostTerm;
+    if (isElecting) attempt.next = null;
+    else if (attempt.next?.term !== raft.term) {
+      attempt.next = { term: raft.term, dueMs: nowMs + attempt.delayMs };
+    } else if (nowMs >= attempt.next.dueMs) {
+      attempt.next.dueMs = nowMs + attempt.roundMs;
+      raft.campaign();
+    }
+  }
+}
