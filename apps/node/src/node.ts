@@ -195,7 +195,10 @@ export class ConclaveNode {
     member.uploader?.beginShutdown();
     await new Promise<void>((resolve) => replica.handOver(LEADER_TRANSFER_MS, resolve));
     await feedStopped;
-    await new Promise<void>((resolve) => this.#clients.shutdown(DRAIN_MS, resolve));
+    await Promise.all([
+      new Promise<void>((resolve) => this.#clients.shutdown(DRAIN_MS, resolve)),
+      network.drain(DRAIN_MS),
+    ]);
     const { uploader } = member;
     const notUploaded = 'shutting down before all changes were backed up';
     if (uploader) await this.#within(UPLOAD_MS, notUploaded, (done) => uploader.flush(done));

@@ -117,6 +117,11 @@ export class LinkNetwork implements PeerNetwork {
     this.#host.changed();
   }
 
+  /** Lets the calls of gateways and other members finish, for at most `timeoutMs`. */
+  drain(timeoutMs: number): Promise<void> {
+    return new Promise((resolve) => this.#host.drain(timeoutMs, resolve));
+  }
+
   close(reason: string): void {
     this.#snapshots.close(reason);
     this.#host.close(reason);

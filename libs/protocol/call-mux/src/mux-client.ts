@@ -99,6 +99,10 @@ export class MuxClient implements Channel, FrameSocketEvents {
     return this.#calls.size + this.#unaryCalls.size;
   }
 
+  get hasUnaryCalls(): boolean {
+    return this.#unaryCalls.size > 0;
+  }
+
   /** Under backpressure, cancelled calls stay queued, so they count as well. */
   get #isFull(): boolean {
     const { callsMax } = this.#options;

@@ -59,6 +59,7 @@ export class MuxServer implements FrameSocketEvents, UnaryResponder {
   #unflushedHandlers: UnaryHandler[] = [];
   readonly #ports: CallsPorts;
   readonly #onClosed: (reason: string) => void;
+  #awaitsPong = false;
   #closed = false;
 
   /** `peer` identifies the client in `RequestHeaders.peer`. */
@@ -91,6 +92,16 @@ export class MuxServer implements FrameSocketEvents, UnaryResponder {
 
   get openCalls(): number {
     return this.#calls.size + this.#unaryCalls.size + this.#scheduler.responsesWaiting;
+  }
+
+  /** Whether every unary call has ended, including those that the client sent before the last `ping`. */
+  get isSettled(): boolean {
+    return !this.#awaitsPong && this.#unaryCalls.size + this.#scheduler.responsesWaiting === 0;
+  }
+
+  ping(): void {
+    this.#awaitsPong = true;
+    this.#scheduler.control({ type: 'ping', token: 0 });
   }
 
   /** Sends the current leader and membership to the client. */
@@ -168,6 +179,7 @@ export class MuxServer implements FrameSocketEvents, UnaryResponder {
       case 'ping':
         return this.#scheduler.control({ type: 'pong', token: frame.token });
       case 'pong':
+        this.#awaitsPong = false;
         return;
       default:
         this.#socket.destroy(`unexpected ${frame.type} frame in a request`, 'violation');

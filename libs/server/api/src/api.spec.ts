@@ -422,6 +422,16 @@ describe('Cluster', () => {
     expect(three.replica.transfers).toEqual([]);
   });
 
+  test('MemberRemove of this member succeeds if only a peer reports the removal', () => {
+    const bench = trio();
+    bench.replica.connectedMs.set(20n, HEALTHY).set(30n, HEALTHY);
+    bench.replica.proposeConfChange = () => () => undefined;
+    const [own, other] = [bench.call(REMOVE, { ID: 10n }), bench.call(REMOVE, { ID: 20n })];
+    expect(own.ended).toBeNull();
+    bench.api.removed();
+    expect([own.ended?.code, other.ended]).toEqual([0, null]);
+  });
+
   test('MemberRemove keeps the leader of two voters if the transfer fails', () => {
     const bench = new Bench({ strictReconfigCheck: false });
     bench.replica.addMember(20n, 'b');

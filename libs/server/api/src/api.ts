@@ -18,6 +18,7 @@ import { METHODS } from '@conclave/wire';
 import type { Cancel, ReplicaView } from '@conclave/replica';
 import { HeldStream, awaitAdmission, mayBegin } from './call/admission.js';
 import { CallScope } from './call/call-scope.js';
+import { confirmOwnRemoval } from './cluster/cluster.js';
 import { ApiContext } from './context.js';
 import { failureOf } from './error-table.js';
 import { MethodHandler } from './call/method-handler.js';
@@ -59,6 +60,11 @@ export class Api implements CallHandler {
     const start = (): ServerCallEvents => this.#startStream(served.stream, scope, call);
     if (mayBegin(api, scope)) return start();
     return new HeldStream(call, (done) => awaitAdmission(api, scope, done), start);
+  }
+
+  /** Call this if a peer reports that this member was removed. */
+  removed(): void {
+    confirmOwnRemoval(this.#api);
   }
 
   /** Runs background work. Call it periodically, from the moment when the member has caught up. */

@@ -71,6 +71,8 @@ export class ApiContext implements CallRecorder {
   readonly slow: SlowCalls;
   readonly writes = new WriteBatcher(this);
   readonly lockQueues = new LockQueues(this);
+  /** The MemberRemove calls for this member. Some may have finished. */
+  ownRemovals: UnaryCall[] = [];
   readonly writeScheduler: WriteScheduler;
   readonly reads: SharedReads<StreamReader>;
   readonly #unaryReads: SharedReads<UnaryCall>;

@@ -295,6 +295,10 @@ export class Member {
         incarnations,
         identity: { clusterId, memberId, incarnation, feature, name, peerURLs },
         replica: () => this.#running,
+        removed: (delayMs) => {
+          this.api.removed();
+          ports.removed(delayMs);
+        },
         handler: {
           open: (call) => this.#handler.open(call),
           unary: (head) => this.#handler.unary?.(head) ?? null,

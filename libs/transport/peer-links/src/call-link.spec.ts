@@ -8,6 +8,7 @@ import {
   type ServerCall,
   type ServerCallEvents,
   Status,
+  type UnaryHandler,
 } from '@conclave/base';
 import type { MuxClient } from '@conclave/call-mux';
 import { validateHello } from '@conclave/member';
@@ -23,13 +24,15 @@ import { Loopback, TEST_OPTIONS, identity, testPorts } from './testing/loopback.
 
 type Handler = (call: ServerCall) => ServerCallEvents;
 
-/** Serves the methods `/echo`, `/big`, `/silent` and `/count`. */
+/** Serves the methods `/echo`, `/big`, `/silent`, `/count` and the unary `/held`. */
 class Member {
   readonly host: LinkHost;
   readonly server: LinkServer;
   readonly loopback: Loopback;
   readonly seen: { headers: ServerCall['headers']; cancelled: boolean; halfClosed: boolean }[] = [];
   readonly calls: ServerCall[] = [];
+  /** Each function responds to a call of `/held`. */
+  readonly held: (() => void)[] = [];
   leaderId = 1n;
   urls: string[] = [];
   /** The term and index of the last applied entry. */
@@ -47,7 +50,10 @@ class Member {
     this.host = new LinkHost(options, {
       ...testPorts(),
       probe: { ...NO_PROBE, count },
-      handler: { open: handler ?? ((call) => this.#open(call)) },
+      handler: {
+        open: handler ?? ((call) => this.#open(call)),
+        unary: ({ method }) => (method === '/held' ? this.#holder : null),
+      },
       members: (): MembersFrame => ({
         type: 'members',
         term: 3,
@@ -66,6 +72,15 @@ class Member {
     });
     this.loopback = new Loopback(() => this.server);
   }
+
+  readonly #holder: UnaryHandler = {
+    handle: (responder, callId, message) => {
+      const call = { callId, requestBytes: 0, isFinished: false, cancel() {} };
+      this.held.push(() => responder.onResponse(call, message));
+      return call;
+    },
+    flush() {},
+  };
 
   #open(call: ServerCall): ServerCallEvents {
     const record = { headers: call.headers, cancelled: false, halfClosed: false };
@@ -344,4 +359,53 @@ test('matches the responses of 10,000 concurrent calls', async () => {
     ({ messages: [first] }) => first && (first[0] ?? 0) + (first[1] ?? 0) * 256,
   );
   expect(received).toEqual(Array.from({ length: 10_000 }, (_, i) => i));
+});
+
+describe('a link that closes on purpose', () => {
+  const PATIENT = { ...TEST_OPTIONS, drainMs: 600_000 };
+
+  /** Starts a stream that never ends and a unary call. Returns the list of that call's results. */
+  function startCalls(channel: MuxClient): string[] {
+    const results: string[] = [];
+    request(channel, '/silent');
+    channel.sendUnary({
+      ...{ method: '/held', metadata: EMPTY_METADATA, request: Uint8Array.of(1) },
+      ...{ timeoutMs: null, writeSequence: null, callId: 0, isSent: false },
+      onResponse: () => results.push('response'),
+      onError: (_code, _text, origin) => results.push(origin),
+    });
+    return results;
+  }
+
+  test('at a gateway finishes its unary calls first', async () => {
+    const { member, channel, dialling, events } = await linked(PATIENT);
+    const results = startCalls(channel);
+    await until(() => member.held.length > 0);
+    dialling.close('the member was removed');
+    await new Promise(setImmediate);
+    member.held[0]?.();
+    await until(() => events.includes('closed'));
+    expect(results).toEqual(['response']);
+  });
+
+  test('at a member reports no leader, and finishes calls that have not even arrived', async () => {
+    const { member, channel, frames, events } = await linked();
+    const results = startCalls(channel);
+    member.host.drain(PATIENT.drainMs, () => void member.close());
+    await until(() => frames.at(-1)?.leaderId === 0n || results.length > 0);
+    await until(() => member.held.length + results.length > 0);
+    member.held[0]?.();
+    await until(() => events.includes('closed'));
+    expect(results).toEqual(['response']);
+  });
+
+  test.each(['gateway', 'member'])('at a %s does not wait forever', async (side) => {
+    const { member, channel, dialling } = await linked({ ...TEST_OPTIONS, drainMs: 20 });
+    const results = startCalls(channel);
+    await until(() => member.held.length > 0);
+    if (side === 'gateway') dialling.close('the member was removed');
+    else member.host.drain(20, () => void member.close());
+    await until(() => results.length > 0);
+    expect(results).toEqual(['lost']);
+  });
 });

@@ -5,6 +5,7 @@ import type { Dial, LinkOwner } from '@conclave/router';
 import type { Hello, MembersFrame } from '@conclave/wire';
 import { MuxClient, type MuxClientEvents } from '@conclave/call-mux';
 import { Dialer, type LinkPorts } from './dialer.js';
+import { whenDrained } from './drain.js';
 import type { FrameSocket } from './frame-socket.js';
 import { LEGACY_UNARY_FEATURE, LinkVersion, RELEASE_HEADER } from './link-version.js';
 import { LINK_CALLS_PORTS, type LinkOptions } from './options.js';
@@ -31,12 +32,13 @@ export function gatewayDial(
       return { type: 'hello', role: 'gateway', clusterId, ...ids, feature, name, peerURLs: [] };
     };
     const target = { label: url, path: '/link', payloadBytesMax, headers, hello };
+    let client: MuxClient | null = null;
     const dialer = new Dialer(options, shared, target, [url], {
       up(socket, response) {
         const link = owner.connected(response);
         if (typeof link === 'string') return link;
         const events = repeatingReports(link, socket, options, ports.clock);
-        const client = new MuxClient(socket, options, events, LINK_CALLS_PORTS);
+        client = new MuxClient(socket, options, events, LINK_CALLS_PORTS);
         if (socket.linkVersion >= LinkVersion.UNARY_FRAMES) client.allowUnary();
         link.up(client);
         return client;
@@ -44,8 +46,13 @@ export function gatewayDial(
       refused: (code) => owner.refused(code),
       failed() {},
     });
-    // Deferred, because this may run inside a dialer callback.
-    return { close: (reason) => queueMicrotask(() => dialer.close(reason)) };
+    // A call in flight may be the one that has removed this member.
+    const isDrained = (): boolean => client?.hasUnaryCalls !== true;
+    return {
+      // Deferred, because this may run inside a dialer callback.
+      close: (reason) =>
+        queueMicrotask(() => whenDrained(isDrained, options.drainMs, () => dialer.close(reason))),
+    };
   };
 }
 

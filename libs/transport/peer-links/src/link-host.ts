@@ -9,6 +9,7 @@ import type { GatewayLink, Hello, MembersFrame } from '@conclave/wire';
 import { type Beat, startBeat } from './beat.js';
 import { MuxServer } from '@conclave/call-mux';
 import type { LinkPorts } from './dialer.js';
+import { whenDrained } from './drain.js';
 import type { FrameSocket, FrameSocketEvents } from './frame-socket.js';
 import { LinkVersion, withHistoryIfSupported } from './link-version.js';
 import { LINK_CALLS_PORTS, type LinkOptions } from './options.js';
@@ -28,6 +29,7 @@ export class LinkHost {
   readonly #toGateways: ProbeSeries;
   /** Null while there are no links. */
   #beat: Beat | null = null;
+  #isDraining = false;
 
   constructor(options: LinkOptions, ports: LinkHostPorts) {
     this.#options = options;
@@ -73,7 +75,7 @@ export class LinkHost {
       this.#gateways.set(link, { ...gateway, sinceMs: clock.monotonicMs() });
     }
     this.#beat ??= startBeat(clock, this.#options.reportMs, () => this.#heartbeat());
-    link.pushMembers(forVersion(this.#ports.members(), socket.linkVersion));
+    this.#report(link, socket.linkVersion, this.#ports.members());
     return link;
   }
 
@@ -97,7 +99,23 @@ export class LinkHost {
   }
 
   #broadcast(frame: MembersFrame): void {
-    for (const [link, version] of this.#links) link.pushMembers(forVersion(frame, version));
+    for (const [link, version] of this.#links) this.#report(link, version, frame);
+  }
+
+  #report(link: MuxServer, version: number, frame: MembersFrame): void {
+    link.pushMembers(forVersion(this.#isDraining ? { ...frame, leaderId: 0n } : frame, version));
+  }
+
+  /**
+   * Reports from now on that this member has no leader, so that gateways of any release send their
+   * calls elsewhere. Calls `done` when the unary calls have finished, because a gateway cannot retry
+   * all of them. It resumes streams on another member.
+   */
+  drain(timeoutMs: number, done: () => void): void {
+    this.#isDraining = true;
+    this.changed();
+    for (const link of this.#links.keys()) link.ping();
+    whenDrained(() => [...this.#links.keys()].every((link) => link.isSettled), timeoutMs, done);
   }
 
   close(reason: string): void {

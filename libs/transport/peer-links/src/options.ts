@@ -18,6 +18,8 @@ export interface LinkOptions extends CallsOptions {
   readonly livenessMs: number;
   /** The timeout for the WebSocket closing handshake. */
   readonly closeMs: number;
+  /** How long unary calls may take to finish on a link that a gateway closes. */
+  readonly drainMs: number;
   /** The interval of a member's heartbeat on `/link`. */
   readonly reportMs: number;
   /** While a message takes long to arrive, its progress is reported at this interval. */
@@ -49,6 +51,7 @@ export const DEFAULT_LINK_OPTIONS: LinkOptions = Object.freeze({
   pingMs: 1_667,
   livenessMs: 5_000,
   closeMs: 1_000,
+  drainMs: 2_000,
   reportMs: 250,
   progressMs: 100,
   peerBufferedBytesMax: 20 * 1024 * 1024,

@@ -66,6 +66,9 @@ export function memberRemove(api: ApiContext, call: UnaryCall, body: Uint8Array)
   const { ID } = MemberRemoveRequest.decode(body);
   const rejection = mayRemove(api, ID);
   if (rejection !== null) return call.fail(rejection);
+  if (ID === api.replica.memberId) {
+    api.ownRemovals = [...api.ownRemovals.filter(({ isFinished }) => !isFinished), call];
+  }
   const remove = (): void => {
     const respond = (): void => replyWithMembers(api, call, MemberRemoveResponse);
     const step = removal(api.replica.machine, ID);
@@ -81,6 +84,14 @@ export function memberRemove(api: ApiContext, call: UnaryCall, body: Uint8Array)
       else if (!call.isFinished) remove();
     },
   );
+}
+
+/** Responds to the calls that remove this member. It may exit without ever applying the removal. */
+export function confirmOwnRemoval(api: ApiContext): void {
+  const members = membersOf(api).filter(({ ID }) => ID !== api.replica.memberId);
+  const response = MemberRemoveResponse.encode({ header: null, members });
+  for (const call of api.ownRemovals)
+    if (!call.isFinished) api.replyWithoutRevision(call, response);
 }
 
 /**

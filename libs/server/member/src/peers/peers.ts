@@ -296,11 +296,12 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
       linkUrls: m.peerURLs,
       learner: m.isLearner,
     }));
+    const canServe = replica?.hasUsableLeader && !replica.machine.isRemoved(replica.memberId);
     return {
       type: 'members',
       term: replica?.term ?? 0,
       // Gateways move reads and watches away from a member that reports no leader.
-      leaderId: replica?.hasUsableLeader === true ? replica.leaderId : 0n,
+      leaderId: canServe ? replica.leaderId : 0n,
       appliedTerm: replica?.machine.appliedTerm ?? 0,
       appliedIndex: replica?.machine.appliedIndex ?? 0,
       members,

@@ -23,7 +23,10 @@ type LinkRouter = Pick<Router, 'linkUp' | 'linkDown' | 'memberReport' | 'history
 export type Dial = (url: string, owner: DialOwner) => DialHandle;
 
 export interface DialHandle {
-  /** Closes the link, if there is one. The owner is not called before this method returns. */
+  /**
+   * Closes the link, if there is one, after a short time for its unary calls to finish. The owner is
+   * not called before this method returns.
+   */
   close(reason: string): void;
 }
 
