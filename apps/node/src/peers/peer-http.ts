@@ -12,7 +12,12 @@ import type { HashResult } from '@conclave/mvcc';
 import type { MemberHash, StateHash } from '@conclave/replica';
 import { EtcdError, type HistorySummary, haveForked } from '@conclave/wire';
 import { PLAIN_TEXT, sendBody } from '@conclave/client-endpoints';
-import { readBody, requestPeer, unexpectedResponseText } from './peer-request.js';
+import {
+  readBody,
+  requestPeer,
+  requestPeerHedged,
+  unexpectedResponseText,
+} from './peer-request.js';
 
 type HashedState = Pick<Machine, 'store' | 'history' | 'appliedIndex'>;
 
@@ -102,7 +107,7 @@ export async function queryPeer(
   timeoutMs: number,
   tls: Tls | null,
 ): Promise<PeerReport> {
-  const page = requestPeer(url, { path: RECOVERY_PATH, timeoutMs, tls }).then(
+  const page = requestPeerHedged(url, { path: RECOVERY_PATH, timeoutMs, tls }).then(
     ({ body }) => decodeRecoveryStatus(body),
     () => null,
   );
@@ -124,7 +129,7 @@ async function fetchFrom(
   addresses?: PeerAddresses,
   timeoutMs = FETCH_MS,
 ): Promise<JoinedCluster> {
-  const response = await requestPeer(url, {
+  const response = await requestPeerHedged(url, {
     path: '/members',
     timeoutMs,
     tls,

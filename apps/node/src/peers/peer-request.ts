@@ -11,6 +11,7 @@ import { DialRace, type DialRacePorts, type DialUrl, parseDialUrl } from '@concl
 
 const BODY_BYTES_MAX = 1024 * 1024;
 const REASON_LENGTH_MAX = 500;
+const HEDGE_MS = 500;
 
 export interface PeerHttpResponse {
   readonly status: number;
@@ -71,6 +72,29 @@ export function requestPeer(url: string, init: PeerHttpRequest): Promise<PeerHtt
     });
     race.dial(addresses?.fallbacks(url) ?? []);
   });
+}
+
+/**
+ * Repeats a cheap GET on new connections until one has a response or the first has failed. A proxy may
+ * hold a connection that was opened before the peer listened.
+ */
+export async function requestPeerHedged(
+  url: string,
+  init: PeerHttpRequest,
+): Promise<PeerHttpResponse> {
+  const endMs = performance.now() + init.timeoutMs;
+  let timer: NodeJS.Timeout | undefined;
+  try {
+    return await new Promise((settle, fail) => {
+      requestPeer(url, init).then(settle, fail);
+      timer = setInterval(() => {
+        const timeoutMs = Math.max(1, endMs - performance.now());
+        requestPeer(url, { ...init, timeoutMs }).then(settle, () => undefined);
+      }, HEDGE_MS);
+    });
+  } finally {
+    clearInterval(timer);
+  }
 }
 
 /** Includes the body, in which a peer that rejects a request gives its reason. */

@@ -2,13 +2,14 @@
  * Maintains a link to one target: tries its URLs in rotation, performs the handshake, passes the
  * socket to the owner, and reconnects with backoff. If a URL's host does not lead to the target, the
  * same attempt continues with the addresses from which the target has connected, then with a reverse
- * connection, and then with a host that all members share.
+ * connection, and then with a host that all members share. A reverse connection is replaced as soon
+ * as the URL works.
  *
  * There is at most one connection or attempt at a time, and none after `close`.
  */
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
-import { Backoff, type Clock, type Probe, type Random, withJitter } from '@conclave/base';
+import { Backoff, type Clock, NO_PROBE, type Probe, type Random, withJitter } from '@conclave/base';
 import {
   DialRace,
   type DialRacePorts,
@@ -50,6 +51,8 @@ import type { PeerAddresses } from './peer-addresses.js';
 const BODY_CHARS_MAX = 300;
 /** How many listeners may refuse one attempt before it stops dialing the shared host again. */
 const WRONG_LISTENERS_MAX = 8;
+/** The longest interval between checks of a peer URL, as a multiple of the first. */
+const RECHECK_FACTOR_MAX = 12;
 
 /** The refusals of a listener that has not confirmed that it is the target. */
 const WRONG_LISTENER: readonly RefusalCode[] = [
@@ -69,7 +72,7 @@ export interface LinkPorts extends DialRacePorts {
   /** Schedules keepalives. If absent, each connection has its own timer. */
   readonly startBeat?: Liveness['startBeat'];
   /** If absent, only URLs are dialed. */
-  readonly addresses?: PeerAddresses;
+  readonly addresses?: PeerAddresses | undefined;
 }
 
 export interface DialerTarget {
@@ -127,6 +130,10 @@ export class Dialer {
   /** The remote address of `#connecting` or `#socket`. */
   #address: string | undefined;
   #socket: FrameSocket | null = null;
+  /** Dials the URL while `#socket` is a reverse connection. */
+  #recheck: Dialer | null = null;
+  /** The URL that `#recheck` has reached. The next attempt dials nothing else. */
+  #workingUrl: string | null = null;
   #closed = false;
   /** The time of the first of the current series of failures, or null. */
   #failingSinceMs: number | null = null;
@@ -154,6 +161,7 @@ export class Dialer {
     if (urls.join() === this.#urls.join()) return;
     this.#urls = urls;
     this.#urlIndex = 0;
+    this.#recheck?.setUrls(urls);
     this.dialNow();
   }
 
@@ -166,12 +174,30 @@ export class Dialer {
     this.#wait(0);
   }
 
+  /**
+   * Call this when the target has connected to this process. A proxy may hold a connection that was
+   * opened before the target listened, so an upgrade that stays unanswered is started again.
+   */
+  targetSeen(): void {
+    this.dialNow();
+    const ws = this.#connecting;
+    if (ws === null) return;
+    setTimeout(() => {
+      if (this.#connecting !== ws || ws.readyState !== WebSocket.CONNECTING) return;
+      this.#connecting = null;
+      ws.terminate();
+      this.#endAttempt();
+      this.#wait(0);
+    }, this.#options.fallbackMs).unref();
+  }
+
   close(reason: string): void {
     if (this.#closed) return;
     this.#closed = true;
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
     this.#unsubscribe?.();
+    this.#recheck?.close(reason);
     this.#endAttempt();
     this.#connecting?.terminate();
     this.#connecting = null;
@@ -203,7 +229,9 @@ export class Dialer {
   #dial(): void {
     this.#attemptStartMs = this.#ports.clock.monotonicMs();
     if (this.#urls.length === 0) return this.#failed('no peer URL is known');
-    const url = this.#urls[this.#urlIndex++ % this.#urls.length] as string;
+    const working = this.#workingUrl;
+    this.#workingUrl = null;
+    const url = working ?? (this.#urls[this.#urlIndex++ % this.#urls.length] as string);
     const target = dialTarget(url, this.#target.path);
     if (!target.ok) return this.#failed(target.text);
     const options = { ...this.#options, lookupMs: this.#options.handshakeMs };
@@ -213,7 +241,7 @@ export class Dialer {
     });
     const attempt: Attempt = { url, race, wrongListeners: 0 };
     this.#attempt = attempt;
-    race.dial(this.#fallbacks(url));
+    race.dial(working === null ? this.#fallbacks(url) : []);
   }
 
   #fallbacks(url: string): Fallback[] {
@@ -289,6 +317,8 @@ export class Dialer {
       const fields = { to: this.#target.label, url, path: this.#target.path };
       const text = 'cannot reach the peer URL of member; using a reverse connection';
       this.#ports.probe.log('info', text, fields);
+      // A snapshot's connection ends soon, and closing it would interrupt the transfer.
+      if (fields.path !== '/raft/snapshot') this.#recheck = this.#startRecheck(response);
     }
     this.#endAttempt();
     if (socket.linkVersion >= LinkVersion.STATE_FILES) {
@@ -302,8 +332,10 @@ export class Dialer {
     this.#backoff.reset();
     const closed = (reason: string, end: SocketEnd): void => {
       this.#socket = null;
+      this.#recheck?.close(reason);
+      this.#recheck = null;
       owner.closed(reason, end);
-      this.#wait(this.#nextDelayMs());
+      this.#wait(this.#workingUrl === null ? this.#nextDelayMs() : 0);
     };
     if (socket.isClosed) return closed('closed immediately after the handshake', 'broken');
     socket.setEvents({
@@ -311,6 +343,38 @@ export class Dialer {
       drained: () => owner.drained(),
       closed,
     });
+  }
+
+  /**
+   * Closes the reverse connection once a URL leads to the same process. The check uses `/link`, because
+   * a new `/raft` connection would replace the current one and drop its last frames.
+   */
+  #startRecheck({ memberId, incarnation }: HelloResponse): Dialer {
+    const { recheckMs } = this.#options;
+    const options = {
+      ...this.#options,
+      backoffMs: recheckMs,
+      backoffMaxMs: RECHECK_FACTOR_MAX * recheckMs,
+    };
+    const ports = { ...this.#ports, probe: NO_PROBE, addresses: undefined };
+    const target = { ...this.#target, path: '/link', sharedHosts: () => [] };
+    return new Dialer(options, ports, target, this.#urls, {
+      up: (_socket, response, url) => {
+        const isSame = response.memberId === memberId && response.incarnation === incarnation;
+        // Deferred, because it closes the dialer that is calling.
+        if (isSame) queueMicrotask(() => this.#returnTo(url));
+        return 'the peer URL has been checked';
+      },
+      refused() {},
+      failed() {},
+    });
+  }
+
+  #returnTo(url: string): void {
+    const fields = { to: this.#target.label, url, path: this.#target.path };
+    this.#ports.probe.log('info', 'the peer URL of member is reachable again', fields);
+    this.#workingUrl = url;
+    this.#socket?.close('the reverse connection is no longer needed');
   }
 
   #endAttempt(): void {

@@ -8,6 +8,8 @@ export interface LinkOptions extends CallsOptions {
   readonly connectMs: number;
   /** How long a peer URL may take to connect before the peer's last known address is dialed too. */
   readonly fallbackMs: number;
+  /** While a reverse connection is in use, the peer URL is tried at this interval, and later less often. */
+  readonly recheckMs: number;
   /** The initial and maximum reconnect delay. */
   readonly backoffMs: number;
   readonly backoffMaxMs: number;
@@ -44,6 +46,7 @@ export const DEFAULT_LINK_OPTIONS: LinkOptions = Object.freeze({
   // etcd's peer dial timeout with the default election timeout.
   connectMs: 2_000,
   fallbackMs: 250,
+  recheckMs: 5_000,
   backoffMs: 100,
   backoffMaxMs: 2_000,
   failingMs: 3_000,

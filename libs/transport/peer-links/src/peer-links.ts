@@ -295,7 +295,7 @@ export class PeerLinks {
     this.#updateTunnel(from);
     older?.socket.destroy('replaced by a newer connection from the same peer');
     // The peer is evidently running, so reconnect without waiting for the backoff.
-    this.#peers.get(from)?.dialer.dialNow();
+    this.#peers.get(from)?.dialer.targetSeen();
     return {
       message: (bytes) => {
         if (this.#incoming.get(from) === link) this.#receive(link, bytes);

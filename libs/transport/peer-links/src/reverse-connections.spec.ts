@@ -1,7 +1,7 @@
 // Tests that links reach a member whose peer URL leads to a proxy that rejects every connection.
 import { once } from 'node:events';
 import { request } from 'node:http';
-import { type AddressInfo, type Socket, createServer } from 'node:net';
+import type { Socket } from 'node:net';
 import type { Tls } from '@conclave/sockets';
 import { until } from '@conclave/testkit/until';
 import {
@@ -14,23 +14,24 @@ import {
   reaches,
   startMember,
 } from './testing/linked-member.js';
+import { TcpRelay } from './testing/tcp-relay.js';
 
 afterEach(cleanUp);
 
 /** Returns the member as its peers see it, and the reverse connections that it has opened. */
-async function startBlocked(tls?: Tls): Promise<Member & { reversed: Socket[] }> {
+async function startBlocked(tls?: Tls): Promise<Member & { reversed: Socket[]; proxy: TcpRelay }> {
   const member = await startMember(2n, { ...(tls && { tls }) });
-  const proxy = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
+  const proxy = new TcpRelay();
+  proxy.mode = 'reject';
   cleanups.push(() => proxy.close());
-  await once(proxy, 'listening');
   const reversed: Socket[] = [];
   member.peers.onReverseConnection = (socket) => {
     reversed.push(socket);
     member.listener.adopt(socket);
   };
-  const url = member.url.replace(/\d+$/, String((proxy.address() as AddressInfo).port));
+  const url = await proxy.listen(member.url);
   member.peerURLs[0] = url;
-  return { ...member, url, reversed };
+  return { ...member, url, reversed, proxy };
 }
 
 test.each(['http', 'https'])('opens all links over %s, and reopens them', async (scheme) => {
@@ -50,6 +51,31 @@ test('uses the peer URL if it works', async () => {
   const b = await startBlocked();
   await link(b, a);
   await reaches(a, { ...b, url: `http://${b.host}:${b.port}` });
+  expect(b.reversed).toEqual([]);
+});
+
+test('returns to the peer URL once it works', async () => {
+  const a = await startMember(1n, { options: { recheckMs: 10 } });
+  const b = await startBlocked();
+  await link(b, a);
+  await link(a, b);
+  const { accepted } = b.proxy;
+  await until(() => b.proxy.accepted > accepted + 1);
+  expect(b.reversed.map(({ destroyed }) => destroyed)).toEqual([false]);
+  b.proxy.mode = 'forward';
+  await until(() => b.reversed.every(({ destroyed }) => destroyed) && a.peers.isConnected(b.id));
+  expect(b.reversed).toHaveLength(1);
+});
+
+test('dials the peer URL again if a proxy holds a connection from before the member started', async () => {
+  const a = await startMember(1n, { options: { fallbackMs: 500 } });
+  const b = await startBlocked();
+  b.proxy.mode = 'hold';
+  a.peers.setPeer(b.id, '', [b.url]);
+  await until(() => b.proxy.accepted > 0);
+  b.proxy.mode = 'forward';
+  await link(b, a);
+  await until(() => a.peers.isConnected(b.id));
   expect(b.reversed).toEqual([]);
 });
 

@@ -210,8 +210,9 @@ export class Observer {
     const { name, initialCluster, advertisePeerURLs } = this.#flags;
     const listed = configured && !isUnknown(configured) ? configured.members : initialCluster;
     let urls = listed.flatMap((member) => (member.name === name ? [] : member.peerURLs));
+    // Behind proxies that hold connections, new members would wait for each other's timeouts.
+    if (data.type === 'member' || (urls.length > 0 && !this.#flags.onlyJoins)) yield* this.listen();
     if (data.type !== 'member') return yield* this.#query(urls, PEER_TIMEOUT_MS);
-    yield* this.listen();
     const queried = new Set(advertisePeerURLs);
     const startMs = this.#nowMs;
     for (urls = [...this.#urls(false), ...urls]; urls.length > 0 && queried.size < QUERIES_MAX;) {
