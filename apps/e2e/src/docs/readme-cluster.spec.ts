@@ -1,8 +1,7 @@
-/** Runs the failover example of the README and the tutorial: writes succeed after a member is killed. */
+/** Runs the failover examples of the README and the tutorial: requests succeed when a member is killed. */
 import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { etcdctl } from '../testing/cluster/cluster.js';
 import { consoleSteps, outputPattern } from '../testing/doc-blocks.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import { freeBasePort } from '../testing/ports.js';
@@ -14,7 +13,7 @@ const READY_MS = 180_000;
 
 const README_STEPS = consoleSteps('README.md', 'Try failover without Docker');
 const TUTORIAL_STEPS = consoleSteps('docs/getting-started/tutorial.md', 'Run a local cluster');
-const [START, KILL, WRITE] = README_STEPS.map((step) => step.command) as [string, string, string];
+const [START, KILL, WRITE] = TUTORIAL_STEPS.map((step) => step.command) as [string, string, string];
 
 interface Demonstration {
   /** The working directory of the commands, which contains `cluster-data`. */
@@ -51,22 +50,11 @@ async function stop({ directory }: Demonstration, cluster: TestProcess): Promise
   } else await cluster.stop('SIGINT');
 }
 
-/** Returns the leader's index in the `members` array of cluster.json. */
-async function leaderIndex({ directory }: Demonstration): Promise<number> {
-  const file = readFileSync(join(directory, 'cluster-data', 'cluster.json'), 'utf8');
-  const { members } = JSON.parse(file) as { members: { clientUrl: string }[] };
-  for (const [at, { clientUrl }] of members.entries()) {
-    const { stdout } = await etcdctl(clientUrl, ['endpoint', 'status', '-w', 'fields']);
-    const field = (name: string): string | undefined =>
-      new RegExp(`^"${name}" : (\\d+)$`, 'm').exec(stdout)?.[1];
-    if (field('MemberID') === field('Leader')) return at;
-  }
-  throw new Error('no member is the leader');
-}
+/** Removes the figures that differ between runs, but not the number of errors. */
+const withoutFigures = (text = ''): string => text.trim().replace(/\d+(?!\d| errors)/g, 'N');
 
-test('the tutorial shows the same commands and result as the README', () => {
-  expect(TUTORIAL_STEPS[0]?.command).toBe(START);
-  expect(TUTORIAL_STEPS.slice(1)).toEqual(README_STEPS.slice(1));
+test('the README starts the same cluster as the tutorial', () => {
+  expect(README_STEPS[0]?.command).toBe(START);
 });
 
 test.each(['the first member', 'the leader'])(
@@ -87,9 +75,12 @@ test.each(['the first member', 'the leader'])(
           .replace(':2379', `:${demonstration.port}`)
           .replace(':2380', `:${demonstration.port + 1}`);
         expect(cluster.output).toMatch(new RegExp(outputPattern(readyLine)));
-        const victim = target === 'the leader' ? await leaderIndex(demonstration) : 0;
-        const killed = await shell(KILL.replace('members[0]', `members[${victim}]`));
-        expect(killed).toEqual({ code: 0, stdout: '', stderr: '' });
+        if (target === 'the leader') {
+          const { command, output } = README_STEPS[1] ?? {};
+          const data = join(directory, 'cluster-data');
+          const { stdout, stderr } = await shell(`cd ${REPO_ROOT} && ${command} -- --data ${data}`);
+          expect(withoutFigures(stdout + stderr)).toBe(withoutFigures(output));
+        } else expect(await shell(KILL)).toEqual({ code: 0, stdout: '', stderr: '' });
         expect(await shell(WRITE)).toEqual({ code: 0, stdout: 'OK\n', stderr: '' });
       } finally {
         await stop(demonstration, cluster);

@@ -45,6 +45,7 @@ async function start(id: bigint) {
     messages: () => events.push('messages'),
     connected: (_to, isUp) => events.push(isUp ? 'up' : 'down'),
     unreachable() {},
+    closed() {},
     refused() {},
   };
   const peers = new PeerLinks(OPTIONS, ports, peerEvents);
