@@ -112,6 +112,7 @@ export class ConclaveNode {
         'data-dir': opened.home.path,
       },
     );
+    opened.home.watchCopies((warning) => telemetry.log('warn', warning));
     await new Promise<void>((resolve) => member.resume(resolve));
     for (const url of config.listenPeerURLs) {
       await this.#peers.listen(url);
@@ -189,6 +190,7 @@ export class ConclaveNode {
   async stop({ abandonsData = false } = {}): Promise<void> {
     const { member, network, heartbeat } = this.#parts;
     const { replica } = member;
+    this.#context.opened.home.ignoreCopies();
     this.#publisher?.close();
     this.#parts.archiveJobs?.stop();
     const feedStopped = this.#feed?.stop();

@@ -45,6 +45,12 @@ export interface LogDisk {
     length: number,
     done: (failure: DiskFailure | null, bytes: Uint8Array) => void,
   ): void;
+  /** May wait for a copy of the directory to finish. */
   remove(name: string, done: DiskDone): void;
+  /**
+   * Returns 0 unless another program has listed the directory and is copying it. The number changes with
+   * every listing, so a file that is created while it stays the same is not part of the copy.
+   */
+  copyNumber?(): number;
   close(done: DiskDone): void;
 }

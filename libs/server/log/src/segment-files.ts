@@ -8,7 +8,14 @@
 import { type DiskFailure, type LogDisk, assert } from '@conclave/base';
 import { Segment } from './entry-index.js';
 import { segmentName } from './format/segment-header.js';
-import { MARK_NAME, type LogMark, encodeMark, markOffset } from './format/mark.js';
+import {
+  MARK_BYTES,
+  MARK_NAME,
+  type LogMark,
+  encodeMark,
+  markOffset,
+  sideMarkName,
+} from './format/mark.js';
 
 export class SegmentFiles {
   readonly #disk: LogDisk;
@@ -87,6 +94,13 @@ export class MarkWriter {
   #generation = 0;
   #lastMs = 0;
   #busy = false;
+  /** The file of the last mark, and the disk's `copyNumber` when it was chosen. */
+  #file = MARK_NAME;
+  #copyNumber = 0;
+  /** Side files, oldest first. The first `#obsoleteCount` are older than the mark in `mark`. */
+  readonly #sideFiles: string[] = [];
+  #obsoleteCount = 0;
+  #removing = false;
 
   /** `number` is the number of the mark that was found at startup. */
   constructor(disk: LogDisk, number: number, finished: (failure: DiskFailure | null) => void) {
@@ -96,11 +110,12 @@ export class MarkWriter {
   }
 
   get busy(): boolean {
-    return this.#busy;
+    return this.#busy || this.#removing;
   }
 
-  /** Whether the last mark that was written, or is being written, is the same as `mark`. */
+  /** Whether the last mark that was written, or is being written, is the same as `mark`, and in the right file. */
   covers(mark: Omit<LogMark, 'number'>): boolean {
+    if (this.#copyNumber !== 0 && this.#disk.copyNumber?.() === 0) return false;
     return this.#generation === mark.generation && this.#group === mark.group;
   }
 
@@ -115,8 +130,38 @@ export class MarkWriter {
     this.#group = mark.group;
     this.#generation = mark.generation;
     const numbered: LogMark = { ...mark, number: ++this.#number };
-    this.#disk.write(MARK_NAME, markOffset(numbered), [encodeMark(numbered)], (failure) => {
+    const done = (failure: DiskFailure | null): void => {
       this.#busy = false;
+      if (failure === null && this.#file === MARK_NAME) {
+        this.#obsoleteCount = this.#sideFiles.length;
+        this.#removeNext();
+      }
+      this.#finished(failure);
+    };
+    this.#chooseFile((failure) => {
+      if (failure !== null) return done(failure);
+      this.#disk.write(this.#file, markOffset(numbered), [encodeMark(numbered)], done);
+    });
+  }
+
+  /** See `format/mark.ts`. */
+  #chooseFile(done: (failure: DiskFailure | null) => void): void {
+    const copyNumber = this.#disk.copyNumber?.() ?? 0;
+    if (copyNumber === this.#copyNumber) return done(null);
+    this.#copyNumber = copyNumber;
+    this.#file = copyNumber === 0 ? MARK_NAME : sideMarkName(this.#number);
+    if (copyNumber === 0) return done(null);
+    this.#sideFiles.push(this.#file);
+    this.#disk.create(this.#file, MARK_BYTES, done);
+  }
+
+  #removeNext(): void {
+    if (this.#removing || this.#obsoleteCount === 0) return;
+    this.#removing = true;
+    this.#obsoleteCount--;
+    this.#disk.remove(this.#sideFiles.shift() as string, (failure) => {
+      this.#removing = false;
+      if (failure === null) this.#removeNext();
       this.#finished(failure);
     });
   }

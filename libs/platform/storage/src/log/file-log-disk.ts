@@ -19,6 +19,7 @@ import {
   writeAll,
   writeAllSync,
 } from '../files/file-system.js';
+import { CopyWatch } from '../files/copy-watch.js';
 import { DSYNC, writeDurably, writeDurablySync } from './log-sync.js';
 
 const FILL_STEP = 256 * 1024;
@@ -31,6 +32,7 @@ const CREATE_FLAGS = OPEN_FLAGS | fs.constants.O_CREAT | fs.constants.O_EXCL;
 export class FileLogDisk implements LogDisk {
   readonly #directory: string;
   readonly #system: FileSystem;
+  readonly #copies: CopyWatch;
   readonly #fds = new Map<string, number>();
   /** Files with a write in flight. */
   readonly #writing = new Set<string>();
@@ -41,7 +43,8 @@ export class FileLogDisk implements LogDisk {
   #closed = false;
 
   /** The directory must exist. Tests pass `system` to inject faults. */
-  constructor(directory: string, system: FileSystem = NODE_FS) {
+  constructor(directory: string, system: FileSystem = NODE_FS, copies = new CopyWatch()) {
+    this.#copies = copies;
     this.#directory = directory;
     this.#system = system;
   }
@@ -144,6 +147,7 @@ export class FileLogDisk implements LogDisk {
       return;
     }
     this.#writing.add(name);
+    for (const { length } of chunks) this.#copies.wroteLog(length);
     writeDurably(this.#system, fd, chunks, offset, (error) => {
       this.#writing.delete(name);
       end(error);
@@ -178,15 +182,30 @@ export class FileLogDisk implements LogDisk {
 
   remove(name: string, done: DiskDone): void {
     const end = this.#begin(`remove ${name}`, done);
-    if (end === null) return;
-    this.#system.unlink(this.#path(name), (error) => {
+    if (end !== null) this.#copies.whenIdle(() => this.#remove(name, end));
+  }
+
+  copyNumber(): number {
+    return this.#copies.copyNumber(this.#directory);
+  }
+
+  #remove(name: string, end: (error: unknown) => void): void {
+    const unlinked = (error: unknown): void => {
       if (error !== null) return end(error);
       const fd = this.#fds.get(name);
       this.#fds.delete(name);
       const sync = (): void => syncDirectory(this.#system, this.#directory, end);
       if (fd === undefined) sync();
       else this.#system.close(fd, (closeError) => (closeError ? end(closeError) : sync()));
-    });
+    };
+    if (!this.#copies.hasJustCopied) return this.#system.unlink(this.#path(name), unlinked);
+    // The next copy could list the file while the call waits for a thread. Closing it is the slow part.
+    try {
+      this.#system.unlinkSync(this.#path(name));
+    } catch (error) {
+      return void setImmediate(end, error);
+    }
+    unlinked(null);
   }
 
   get isClosed(): boolean {

@@ -33,6 +33,7 @@ import {
 import { DirectoryLock } from './directory-lock.js';
 import { createEtcdGuard } from './etcd-guard.js';
 import { settle } from '../storage-error.js';
+import { CopyWatch } from '../files/copy-watch.js';
 import { FileBlobStore } from '../files/file-blob-store.js';
 import { FileLogDisk } from '../log/file-log-disk.js';
 import { NODE_FS, syncDirectorySync } from '../files/file-system.js';
@@ -63,6 +64,7 @@ export class MemberDirectory implements DataDirectory {
   /** The value of `--wal-dir`, or null. */
   readonly #walDirFlag: string | null;
   readonly #stateOptions: StateOptions;
+  readonly #copies = new CopyWatch();
   #logDirectory: string;
   #identity: Identity | null = null;
   #current: CurrentState | null = null;
@@ -144,6 +146,23 @@ export class MemberDirectory implements DataDirectory {
     this.#removeLeftovers(this.files.listSync(), layout.current.stateNumber);
   }
 
+  /** Lets other programs copy the directory while it is in use. */
+  watchCopies(warn: (message: string) => void): void {
+    try {
+      this.#copies.start(this.#member);
+    } catch (error) {
+      warn(
+        `copying the data directory may fail while the member runs: ${(error as Error).message}; ` +
+          'check the sysctl limits in fs.inotify',
+      );
+    }
+  }
+
+  /** Call this before a shutdown, which must not wait for a copy. */
+  ignoreCopies(): void {
+    this.#copies.stop();
+  }
+
   /** Call this after the log has been closed cleanly. The mark is optional, so errors are ignored. */
   markStopped(commitIndex: number): void {
     try {
@@ -174,7 +193,7 @@ export class MemberDirectory implements DataDirectory {
   /** A restore closes the log that it creates, and the member then opens it again. */
   get logDisk(): LogDisk {
     if (this.#disk === null || this.#disk.isClosed)
-      this.#disk = new FileLogDisk(this.#logDirectory);
+      this.#disk = new FileLogDisk(this.#logDirectory, NODE_FS, this.#copies);
     return this.#disk;
   }
 
@@ -217,7 +236,8 @@ export class MemberDirectory implements DataDirectory {
     onRepair: (what: string) => void = () => {},
   ): void {
     const directory = this.#state(stateNumber);
-    settle(RocksEngine.open(directory, onRepair, this.#stateOptions), `open ${directory}`, done);
+    const options = { ...this.#stateOptions, copies: this.#copies };
+    settle(RocksEngine.open(directory, onRepair, options), `open ${directory}`, done);
   }
 
   openIncoming(
@@ -259,6 +279,7 @@ export class MemberDirectory implements DataDirectory {
 
   /** Releases the lock. The log disk and the engines must already be closed. */
   async close(): Promise<void> {
+    this.ignoreCopies();
     await this.#removals;
     await this.#lock.release();
   }

@@ -50,6 +50,7 @@ export interface RocksFound {
 /** A stream. Rows flow once `data` has a listener. `close` is always last, even after an error. */
 export interface RocksIterator {
   readonly _readableState: { highWaterMark: number };
+  _read(done: (error: null) => void): void;
   on(event: 'data', listener: (row: RocksFound) => void): void;
   on(event: 'error', listener: (error: Error) => void): void;
   on(event: 'close', listener: () => void): void;
@@ -124,6 +125,28 @@ const STREAM_ROW_BYTES = 1024;
 /** Makes the iterator fetch more rows while fewer than `rows` are buffered. The default is 16. */
 export function setReadAhead(iterator: RocksIterator, rows: number): void {
   iterator._readableState.highWaterMark = rows * STREAM_ROW_BYTES;
+}
+
+/**
+ * Opens an iterator that reads nothing, so that RocksDB retains the current tables and blob files. Resolves
+ * to a function that closes it, which deletes those that have become obsolete. Neither rejects.
+ */
+export function pinFiles(session: RocksSession): Promise<() => Promise<void>> {
+  const iterator = session.iterator({ gte: Uint8Array.of(0xff) }, { capacity: 1 });
+  const closed = new Promise<void>((resolve) => iterator.on('close', resolve));
+  const unpin = (): Promise<void> => {
+    iterator.destroy();
+    return closed;
+  };
+  return new Promise((resolve) => {
+    iterator.on('error', () => resolve(unpin));
+    // An iterator closes itself after its last row.
+    iterator._read = (done) => {
+      done(null);
+      resolve(unpin);
+    };
+    iterator.resume();
+  });
 }
 
 type RocksConstructor = new (directory: string, options?: RocksOptions) => RocksDatabase;

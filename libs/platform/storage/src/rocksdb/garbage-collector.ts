@@ -18,11 +18,17 @@ const GARBAGE_PER_TABLE_BYTE_MIN = 0.25;
 export class GarbageCollector {
   readonly #database: RocksDatabase;
   readonly #sizes: TableSizes;
+  readonly #compact: RocksDatabase['compactRange'];
   #collecting: Promise<void> | null = null;
   #reclaiming = false;
   #stopped = false;
 
-  constructor(database: RocksDatabase, sizes: TableSizes) {
+  constructor(
+    database: RocksDatabase,
+    sizes: TableSizes,
+    compact: RocksDatabase['compactRange'] = (options) => database.compactRange(options),
+  ) {
+    this.#compact = compact;
     this.#database = database;
     this.#sizes = sizes;
   }
@@ -36,7 +42,7 @@ export class GarbageCollector {
       // Tables that are all on level 0 may be moved to the lowest level without being merged.
       const isFlat = (await this.#countTables([1, 2, 3, 4, 5, 6])) === 0;
       if (this.#stopped) return;
-      await this.#database.compactRange(isFlat ? FORCE_LOWEST : {});
+      await this.#compact(isFlat ? FORCE_LOWEST : {});
       await this.#collect(isComplete);
     } finally {
       this.#reclaiming = false;
@@ -69,7 +75,7 @@ export class GarbageCollector {
     const garbageBytes = files.reduce((sum, file) => sum + file.garbageBytes, 0);
     const isWorthwhile = garbageBytes >= GARBAGE_PER_TABLE_BYTE_MIN * Number(tableBytes);
     if (count > 0 && (isComplete || isWorthwhile) && !this.#stopped) {
-      await this.#database.compactRange({
+      await this.#compact({
         // Merging level 0 already rewrites the lowest level. A second pass would collect more files.
         ...(isComplete || newTables === 0 ? FORCE_LOWEST : {}),
         ...FORCE_BLOB_COLLECTION,

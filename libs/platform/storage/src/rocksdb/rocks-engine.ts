@@ -25,12 +25,14 @@ import {
   assertLe,
   compareBytes,
 } from '@conclave/base';
+import { CopyWatch } from '../files/copy-watch.js';
 import { diskFailure, storageError } from '../storage-error.js';
 import { BatchWriter, undoPartialBatch } from './batch-writer.js';
 import type { RocksDatabase } from './binding.js';
 import { createCheckpoint } from './checkpoint.js';
 import { Compression } from './compression.js';
 import { CompressionSavings, skipSavingsKey } from './compression-savings.js';
+import { FileKeeper } from './file-keeper.js';
 import { GarbageCollector } from './garbage-collector.js';
 import { type StateOptions, openError, openStateDatabase, rocksOptions } from './open-database.js';
 import { type RowCursor, RowReader } from './row-reader.js';
@@ -62,6 +64,7 @@ export class RocksEngine implements Engine {
   readonly #writer: BatchWriter;
   readonly #compression: Compression;
   readonly #collector: GarbageCollector;
+  readonly #keeper: FileKeeper;
   #isCurrentFormat = false;
   readonly #held = new Set<HeldSnapshot>();
   #failure: DiskFailure | null = null;
@@ -76,6 +79,7 @@ export class RocksEngine implements Engine {
     directory: string,
     compression: Compression,
     savings: CompressionSavings,
+    copies: CopyWatch,
   ) {
     this.#database = database;
     this.#directory = directory;
@@ -83,7 +87,10 @@ export class RocksEngine implements Engine {
     this.#sizes = new TableSizes(database);
     this.#reader = new RowReader(database, directory);
     this.#writer = new BatchWriter(database, compression, savings, this.#sizes);
-    this.#collector = new GarbageCollector(database, this.#sizes);
+    this.#keeper = new FileKeeper(database, directory, copies);
+    this.#collector = new GarbageCollector(database, this.#sizes, (options) =>
+      this.#keeper.compact(options),
+    );
   }
 
   /**
@@ -101,7 +108,8 @@ export class RocksEngine implements Engine {
       const reader = new RowReader(database, directory);
       await undoPartialBatch(database, reader);
       const savings = await CompressionSavings.load(reader);
-      const engine = new RocksEngine(database, directory, new Compression(), savings);
+      const { copies = new CopyWatch() } = options;
+      const engine = new RocksEngine(database, directory, new Compression(), savings, copies);
       engine.#isCurrentFormat = isCurrentFormat;
       await engine.#sizes.measure();
       return engine;
@@ -137,6 +145,7 @@ export class RocksEngine implements Engine {
       async () => {
         if (!this.#isCurrentFormat) await writeCurrentFormat(this.#directory);
         this.#isCurrentFormat = true;
+        this.#keeper.beforeWrite();
         await this.#writer.write(ops);
       },
       (failure) => {
@@ -349,7 +358,8 @@ export class RocksEngine implements Engine {
     this.#running = Number.MAX_SAFE_INTEGER;
     // RocksDB would wait for open iterators.
     for (const { cursor } of this.#held) cursor?.close(() => undefined);
-    Promise.all([this.#database.close(), this.#compression.close()]).then(
+    const closed = this.#keeper.stop().then(() => this.#database.close());
+    Promise.all([closed, this.#compression.close()]).then(
       () => process.nextTick(done, this.#failure),
       (error: unknown) => process.nextTick(done, rocksFailure(error, `close ${this.#directory}`)),
     );
@@ -360,7 +370,7 @@ export class RocksEngine implements Engine {
   }
 
   async #flush(): Promise<void> {
-    await this.#sizes.flushed(this.#database.flush());
+    await this.#keeper.flush(() => this.#sizes.flushed(this.#database.flush()));
     await this.#measure();
   }
 

@@ -4,6 +4,10 @@
  * It lags the log by about 100 ms, and no write waits for it. Recovery rejects a log that ends
  * before its mark. The two slots are written alternately, so a torn write damages at most one.
  *
+ * A copy of a running member reads each file at another time, so its mark could be ahead of its segments.
+ * During a copy, marks are therefore written to a new file `mark.<number>`, which the copy lacks. The
+ * current mark is the one with the highest number in any of these files.
+ *
  *   slot: magic "CNCLVMRK" | format u32 | fields | CRC-32C u32, at 0 and at 4096
  */
 import { type Index, type Term, crc32c, encodeUtf8, equalBytes } from '@conclave/base';
@@ -30,6 +34,15 @@ export interface LogMark extends LogIdentity {
   readonly lastIndex: Index;
   readonly lastTerm: Term;
   readonly hardState: HardState;
+}
+
+/** `number` is that of the first mark in the file. */
+export function sideMarkName(number: number): string {
+  return `${MARK_NAME}.${number}`;
+}
+
+export function isSideMark(name: string): boolean {
+  return /^mark\.\d+$/.test(name);
 }
 
 /** The file offset of this mark's slot. */

@@ -18,7 +18,15 @@ import {
   scanSegment,
 } from './segment-scan.js';
 import { RecordKind, type VerifiedRecord, groupSalt, readEntryHeader } from '../format/group.js';
-import { type LogMark, MARK_BYTES, MARK_NAME, decodeMarks } from '../format/mark.js';
+import {
+  type LogMark,
+  MARK_BYTES,
+  MARK_NAME,
+  decodeMarks,
+  encodeMark,
+  isSideMark,
+  markOffset,
+} from '../format/mark.js';
 import {
   LOG_FORMAT,
   type LogIdentity,
@@ -95,7 +103,9 @@ export function verifyLog(
   const finish = (): void => {
     clearTail(disk, last.reader.name, point.end, tailBytes);
     disk.syncSync(last.reader.name);
-    for (const name of leftovers) disk.removeSync(name);
+    const sideMarks = names.filter(isSideMark);
+    if (sideMarks.length > 0) disk.writeSync(MARK_NAME, markOffset(mark), [encodeMark(mark)]);
+    for (const name of [...leftovers, ...sideMarks]) disk.removeSync(name);
   };
   return { recovered, finish };
 }
@@ -113,20 +123,21 @@ export function readMark(disk: LogDisk, names: readonly string[], identity: LogI
     const what = names.some((name) => segmentSequence(name) !== null) ? 'WAL mark file' : 'WAL';
     throw new LogRecoveryError('missing', `the ${what} of this member is missing`);
   }
-  const length = Math.min(MARK_BYTES, disk.size(MARK_NAME));
-  const decoded = decodeMarks(disk.readSync(MARK_NAME, 0, length));
-  switch (decoded.type) {
-    case 'unknown-format':
+  let newest: LogMark | null = null;
+  for (const name of [MARK_NAME, ...names.filter(isSideMark)]) {
+    const decoded = decodeMarks(disk.readSync(name, 0, Math.min(MARK_BYTES, disk.size(name))));
+    if (decoded.type === 'unknown-format') {
       throw new LogRecoveryError(
         'unknown-format',
         `WAL mark file has unsupported format ${decoded.format}`,
       );
-    case 'bad':
-      throw corrupt('WAL mark file is corrupt: both copies are invalid');
-    case 'mark':
-      checkIdentity(decoded.mark, identity, 'WAL mark file');
-      return decoded.mark;
+    }
+    if (decoded.type === 'bad') continue;
+    checkIdentity(decoded.mark, identity, 'WAL mark file');
+    if (newest === null || decoded.mark.number > newest.number) newest = decoded.mark;
   }
+  if (newest === null) throw corrupt('WAL mark file is corrupt: both copies are invalid');
+  return newest;
 }
 
 function checkIdentity(found: LogIdentity, wanted: LogIdentity, what: string): void {

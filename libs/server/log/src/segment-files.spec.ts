@@ -1,0 +1,57 @@
+import { LogHarness, entry } from './testing/log-harness.js';
+
+const SEGMENT = '0000000000000001.log';
+
+/** A log with one marked entry, whose second entry is written during a copy. */
+function copiedLog() {
+  const h = new LogHarness();
+  const copy = { number: 0 };
+  Object.assign(h.disk, { copyNumber: () => copy.number });
+  h.append([entry(1, 1)]);
+  h.advance(200);
+  const earlySegment = h.disk.readSync(SEGMENT, 0, h.disk.size(SEGMENT)).slice();
+  const listed = h.disk.list();
+  copy.number = 1;
+  h.append([entry(2, 1)]);
+  h.advance(200);
+  const marks = (): string[] => h.disk.list().filter((name) => name.startsWith('mark'));
+  const loseSecondEntry = (): void => {
+    h.disk.writeSync(SEGMENT, 0, [earlySegment]);
+    h.disk.syncSync(SEGMENT);
+  };
+  return { h, copy, listed, marks, loseSecondEntry };
+}
+
+test('a copy opens if it has read the mark later than the segment', () => {
+  const { h, listed, loseSecondEntry } = copiedLog();
+  loseSecondEntry();
+  for (const name of h.disk.list()) if (!listed.includes(name)) h.disk.removeSync(name);
+  expect(h.restart()).toMatchObject({ ok: true, recovered: { lastIndex: 1 } });
+});
+
+test('a truncation of the original is detected during a copy', () => {
+  const { h, loseSecondEntry } = copiedLog();
+  loseSecondEntry();
+  expect(h.restart()).toMatchObject({ ok: false, code: 'shorter-than-mark' });
+});
+
+test('each listing gets a new file, and the mark returns to its own file after the copy', () => {
+  const { h, copy, marks, loseSecondEntry } = copiedLog();
+  copy.number = 2;
+  h.append([entry(3, 1)]);
+  h.advance(200);
+  expect(marks()).toHaveLength(3);
+  copy.number = 0;
+  h.advance(200);
+  expect(marks()).toEqual(['mark']);
+  loseSecondEntry();
+  expect(h.restart()).toMatchObject({ ok: false, code: 'shorter-than-mark' });
+});
+
+test('recovery after a crash during a copy moves the mark back to its own file', () => {
+  const { h, marks, loseSecondEntry } = copiedLog();
+  expect(h.restart()).toMatchObject({ ok: true, recovered: { lastIndex: 2 } });
+  expect(marks()).toEqual(['mark']);
+  loseSecondEntry();
+  expect(h.restart()).toMatchObject({ ok: false, code: 'shorter-than-mark' });
+});
