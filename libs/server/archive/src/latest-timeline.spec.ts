@@ -11,6 +11,7 @@ import {
 } from './format/object-names.js';
 import { encodeRecord } from './format/records.js';
 import { encodeEntries, encodeSegmentHeader } from './format/segment.js';
+import { inheritFrom } from './latest-timeline.js';
 import { chooseTimeline } from './restore/choose-timeline.js';
 import { type ReadContext, TaskSlot } from './upload/task.js';
 
@@ -62,15 +63,26 @@ function restored(
   return new TestTimeline(parent, { startIndex: START, isCopy, supersedes, sharedRevision });
 }
 
+const store: ReadContext['store'] = {
+  read: (name, done) => done(null, objects.get(name) ?? null),
+  list: (prefix, after, limit, done) => {
+    const names = [...objects.keys()].filter((name) => name.startsWith(prefix) && name > after);
+    done(null, names.sort().slice(0, limit));
+  },
+};
+
+/** Starts a timeline that lacks the changes of its parent, as after a rollback of all disks. */
+function rolledBack(parent: TestTimeline): TestTimeline {
+  let inherits;
+  function* task() {
+    inherits = yield* inheritFrom({ store, options: { pageSize: 2 } }, timelines, parent.id);
+  }
+  new TaskSlot().start(task(), (failure) => expect(failure).toBeNull());
+  return new TestTimeline(parent, { startIndex: START, isCopy: false, supersedes: {}, inherits });
+}
+
 /** Returns the latest timeline's number, or each candidate as `number@revision`. */
 function latest(target: RestoreTarget = { type: 'latest' }): unknown {
-  const store: ReadContext['store'] = {
-    read: (name, done) => done(null, objects.get(name) ?? null),
-    list: (prefix, after, limit, done) => {
-      const names = [...objects.keys()].filter((name) => name.startsWith(prefix) && name > after);
-      done(null, names.sort().slice(0, limit));
-    },
-  };
   let result: unknown;
   function* task() {
     const found = yield* chooseTimeline({ store, options: { pageSize: 2 } }, timelines, target);
@@ -181,4 +193,34 @@ test('a revision is taken from the parent only up to the point of the restore', 
   restored(first, false, 3);
   const at = (revision: number) => latest({ type: 'revision', revision });
   expect([at(3), at(4), at(5)]).toEqual([1, ['1@6', '2@5'], 2]);
+});
+
+describe('after the timelines between a restore and the last one were deleted', () => {
+  let second: TestTimeline;
+  let last: TestTimeline;
+
+  beforeEach(() => {
+    second = restored(first);
+    second.append(PUT);
+    last = rolledBack(rolledBack(second));
+    last.append(PUT);
+    timelines = [first, last];
+  });
+
+  test('the timeline that the restore superseded does not conflict', () => {
+    expect(latest()).toBe(4);
+  });
+
+  test.each<[string, () => unknown, string]>([
+    ['has later changes', () => first.append(PUT), '1@7'],
+    [
+      'ran beside the deleted one',
+      () => objects.set(overlapName(first, second.id), EMPTY_BYTES),
+      '1@6',
+    ],
+    ['ran beside the last one', () => objects.set(overlapName(first, last.id), EMPTY_BYTES), '1@6'],
+  ])('it conflicts if its cluster %s', (_, change, candidate) => {
+    change();
+    expect(latest()).toEqual([candidate, '4@6']);
+  });
 });

@@ -7,7 +7,6 @@
  * that cannot be ruled out, for example because an object is missing, counts as a change. A restore
  * does not supersede a cluster that keeps running, even an idle one, because it may be a drill.
  */
-import type { Index } from '@conclave/base';
 import { isClientChange } from './format/client-changes.js';
 import {
   type ArchivePoint,
@@ -22,7 +21,7 @@ import {
   timelineName,
   timelinePrefix,
 } from './format/object-names.js';
-import { type TimelineRecord, decodeTimelineRecord } from './format/records.js';
+import { type Superseded, type TimelineRecord, decodeTimelineRecord } from './format/records.js';
 import {
   type ReadContext,
   type Steps,
@@ -48,12 +47,6 @@ export type LatestTimeline =
 
 export interface Timeline extends TimelineName, TimelineRecord {
   readonly fullBackups: readonly Named<FullBackupName>[];
-}
-
-/** The entries up to `index`, and the segments up to `timeMs`, are accounted for. */
-interface Boundary {
-  readonly index: Index;
-  readonly timeMs: number;
 }
 
 /** `names` are all timelines of the archive, oldest first. */
@@ -113,8 +106,10 @@ export function* lacks(
 ): Steps<boolean> {
   const boundary = supersededUpTo(all, candidate, other);
   if (boundary !== null) {
-    const hasOutlived = (yield* readObject(context, overlapName(other, boundary.byId))) !== null;
-    return hasOutlived || (yield* hasChangesAfter(context, other, boundary));
+    for (const id of boundary.byIds) {
+      if ((yield* readObject(context, overlapName(other, id))) !== null) return true;
+    }
+    return yield* hasChangesAfter(context, other, boundary);
   }
   // The state that a timeline starts with is accounted for only if its parent holds it.
   const isCopy = other.isCopy && all.some(({ id }) => id === other.parentId);
@@ -142,25 +137,44 @@ function supersededUpTo(
   all: readonly Timeline[],
   timeline: Timeline,
   other: Timeline,
-): (Boundary & { readonly byId: string }) | null {
+): Superseded | null {
   const earlier = all.slice(0, all.indexOf(timeline));
   const index = timeline.supersedes?.[other.id];
-  if (index !== undefined) return { index, timeMs: 0, byId: timeline.id };
+  if (index !== undefined) return { index, timeMs: 0, byIds: [timeline.id] };
   // Earlier releases recorded no positions, which leaves only the clocks.
   if (timeline.supersedes === null && earlier.includes(other)) {
     const timeMs = timeline.createdMs ?? timeline.fullBackups[0]?.timeMs ?? 0;
     const full = other.fullBackups.findLast((one) => one.timeMs <= timeMs);
-    return { index: full?.index ?? 0, timeMs, byId: timeline.id };
+    return { index: full?.index ?? 0, timeMs, byIds: [timeline.id] };
   }
   const parent = earlier.find(({ id }) => id === timeline.parentId);
-  return parent === undefined ? null : supersededUpTo(all, parent, other);
+  if (parent !== undefined) return supersededUpTo(all, parent, other);
+  const inherited = timeline.inherits[other.id];
+  // A cluster that returns after the deletion of the parent records an overlap only with this timeline.
+  return inherited ? { ...inherited, byIds: [...inherited.byIds, timeline.id] } : null;
+}
+
+/** Returns `TimelineRecord.inherits` for a new timeline. `names` are the existing ones, oldest first. */
+export function* inheritFrom(
+  context: ReadContext,
+  names: readonly TimelineName[],
+  parentId: string,
+): Steps<Record<string, Superseded>> {
+  const all = names.length < 2 ? [] : yield* readTimelines(context, names);
+  const parent = all.find(({ id }) => id === parentId);
+  const inherits: Record<string, Superseded> = {};
+  for (const other of all) {
+    const superseded = parent && supersededUpTo(all, parent, other);
+    if (superseded) inherits[other.id] = superseded;
+  }
+  return inherits;
 }
 
 /** Reads segments up to the first client change. A restart, for example, uploads one without any. */
 function* hasChangesAfter(
   context: ReadContext,
   timeline: Timeline,
-  boundary: Boundary,
+  boundary: Pick<Superseded, 'index' | 'timeMs'>,
 ): Steps<boolean> {
   let reached = boundary.index;
   for (let after = segmentsFrom(timeline, reached + 1); ;) {

@@ -38,6 +38,14 @@ export interface FullBackupManifest {
   readonly retention: RetentionPolicy | null;
 }
 
+/** The entries of a timeline up to `index`, and its segments up to `timeMs`, were left behind. */
+export interface Superseded {
+  readonly index: Index;
+  readonly timeMs: number;
+  /** The timelines with which its cluster must not have overlapped. */
+  readonly byIds: readonly string[];
+}
+
 /** How a timeline started. Earlier releases wrote only `createdMs`, and ignore the other fields. */
 export interface TimelineRecord {
   /** Unix time. */
@@ -52,6 +60,8 @@ export interface TimelineRecord {
   readonly sharedRevision: Revision | null;
   /** For each timeline that a restore left behind, by ID, the last entry that the archive held. */
   readonly supersedes: Readonly<Record<string, Index>> | null;
+  /** What its ancestors had superseded, by ID. It applies once the parent has been deleted. */
+  readonly inherits: Readonly<Record<string, Superseded>>;
 }
 
 /** Encodes a marker, a manifest or a timeline. Gaps have records too, for operators to read. */
@@ -88,7 +98,7 @@ function numberOf(field: unknown): number | null {
 /** A record that is missing or invalid has default values, because a restore can do without it. */
 export function decodeTimelineRecord(bytes: Uint8Array | null): TimelineRecord {
   const fields = bytes === null ? 'missing' : decodeRecord(bytes);
-  const { createdMs, origin, startIndex, isCopy, sharedRevision, supersedes } =
+  const { createdMs, origin, startIndex, isCopy, sharedRevision, supersedes, inherits } =
     typeof fields === 'string' ? ({} as Record<string, unknown>) : fields;
   const hasIndexes =
     supersedes instanceof Object && Object.values(supersedes).every(Number.isSafeInteger);
@@ -99,7 +109,16 @@ export function decodeTimelineRecord(bytes: Uint8Array | null): TimelineRecord {
     sharedRevision: numberOf(sharedRevision),
     isCopy: isCopy === true,
     supersedes: hasIndexes ? (supersedes as Record<string, Index>) : null,
+    inherits: Object.fromEntries(
+      Object.entries({ ...(inherits as object) }).filter(([, one]) => isSuperseded(one)),
+    ) as Record<string, Superseded>,
   };
+}
+
+function isSuperseded(field: unknown): boolean {
+  const { index, timeMs, byIds } = { ...(field as Record<string, unknown>) };
+  const hasIds = Array.isArray(byIds) && byIds.every((id) => /^[0-9a-f]{16}$/.test(String(id)));
+  return hasIds && Number.isSafeInteger(index) && typeof timeMs === 'number';
 }
 
 /** Returns views of a part's rows. Together, the parts hold every row of the engine in key order. */

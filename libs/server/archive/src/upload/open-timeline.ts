@@ -27,6 +27,7 @@ import {
 } from '../format/object-names.js';
 import { isClientChange } from '../format/client-changes.js';
 import { type TimelineRecord, decodeMarker, decodeTimelineRecord } from '../format/records.js';
+import { inheritFrom } from '../latest-timeline.js';
 import type { UploadContext } from './ports.js';
 import {
   type Steps,
@@ -303,9 +304,10 @@ function* describeStart(
     yield* cursor.refresh(context);
     supersedes[other.id] = cursor.tail.index;
   }
+  const inherits = isRestored ? {} : yield* inheritFrom(context, others, formatId(parentId));
   const createdMs = Math.floor(context.clock.wallMs());
   const origin = formatId(BigInt(context.machine.history.origin));
-  return { createdMs, origin, startIndex, isCopy, sharedRevision, supersedes };
+  return { createdMs, origin, startIndex, isCopy, sharedRevision, supersedes, inherits };
 }
 
 /** A restore gives the history a new origin, and `--force-new-cluster` does not. False if it is unknown. */
