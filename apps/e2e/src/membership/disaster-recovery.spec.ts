@@ -1,5 +1,6 @@
 /** Recovery of a member that lost its data, and of a cluster that permanently lost its quorum. */
-import { cpSync, rmSync } from 'node:fs';
+import { cpSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { Writer } from '../testing/cluster/load.js';
 import {
@@ -144,4 +145,26 @@ test('the only member keeps its later writes if a copy of its running data direc
   writers.push(await write('recovered'));
   await restart();
   await verifyWrites(cluster, writers);
+});
+
+test('a copy of a running member starts, although it reads the mark after later writes', async () => {
+  cluster = await TestCluster.start({ members: 1 });
+  const [member] = cluster.members as [MemberSlot];
+  const [source, copy] = [member.dataDir, `${member.dataDir}.copy`];
+  const before = new Writer('before', member.clientUrl).start();
+  await until('writes', () => before.acknowledged.size > 20);
+  await before.stop();
+  cpSync(source, copy, { recursive: true, filter: (file) => !file.endsWith('/log/mark') });
+  const during = new Writer('during', member.clientUrl).start();
+  const hasSideMark = (): boolean =>
+    readdirSync(join(source, 'member/log')).some((name) => name.startsWith('mark.'));
+  await until('a later mark', () => during.acknowledged.size > 0 && hasSideMark());
+  cpSync(join(source, 'member/log/mark'), join(copy, 'member/log/mark'));
+  await during.stop();
+  await member.process.stop('SIGKILL');
+  rmSync(source, { recursive: true });
+  renameSync(copy, source);
+  cluster.startMember(member);
+  await healthy(member);
+  await verifyWrites(cluster, [before]);
 });
