@@ -113,7 +113,7 @@ export class MarkWriter {
     return this.#busy || this.#removing;
   }
 
-  /** Whether the last mark that was written, or is being written, is the same as `mark`, and in the right file. */
+  /** Whether the last mark that was written, or is being written, is `mark`, in the right file. */
   covers(mark: Omit<LogMark, 'number'>): boolean {
     if (this.#copyNumber !== 0 && this.#disk.copyNumber?.() === 0) return false;
     return this.#generation === mark.generation && this.#group === mark.group;
