@@ -1,3 +1,5 @@
+/** Bounds the wait for calls in flight before a link closes on purpose. */
+
 const POLL_MS = 5;
 
 /** Calls `done` as soon as `isDrained` holds, which may be at once, or else after `timeoutMs`. */
