@@ -42,11 +42,12 @@ export type MethodRetry = 'always' | 'session' | 'unsent';
  * Which member may serve the call.
  * - `leader`: the leader, or else a member that has a leader.
  * - `voter`: a voting member that has a leader, preferably the leader itself.
+ * - `member`: the leader, or else any reachable member. For calls that are about the member itself.
  * - `any`: any reachable member.
  * - `seen`: any reachable member that has the newest revision returned to clients.
  * - `here`: the process that received the call.
  */
-export type MethodTarget = 'leader' | 'voter' | 'any' | 'seen' | 'here';
+export type MethodTarget = 'leader' | 'voter' | 'member' | 'any' | 'seen' | 'here';
 
 /**
  * The permission that a caller needs while authentication is enabled.
@@ -91,11 +92,13 @@ export const MethodRules = {
   READ: rule('unary', 'read', 'always', 'leader'),
   READ_KEYS: rule('unary', 'read', 'always', 'voter'),
   READ_ANY: rule('unary', 'read', 'always', 'any'),
+  READ_MEMBER: rule('unary', 'read', 'always', 'member'),
   READ_SEEN: rule('unary', 'read', 'always', 'seen'),
   READ_HERE: rule('unary', 'read', 'always', 'here'),
   WRITE: rule('unary', 'write', 'session', 'leader'),
   WRITE_AGAIN: rule('unary', 'write', 'always', 'leader'),
   ONCE: rule('unary', 'write', 'unsent', 'leader'),
+  ONCE_MEMBER: rule('unary', 'write', 'unsent', 'member'),
   ONCE_ANY: rule('unary', 'write', 'unsent', 'any'),
   MANY_KEYS: rule('server-stream', 'read', 'always', 'voter'),
   MANY_SEEN: rule('server-stream', 'read', 'always', 'seen'),
@@ -109,11 +112,13 @@ const {
   READ,
   READ_KEYS,
   READ_ANY,
+  READ_MEMBER,
   READ_SEEN,
   READ_HERE,
   WRITE,
   WRITE_AGAIN,
   ONCE,
+  ONCE_MEMBER,
   ONCE_ANY,
   MANY_KEYS,
   MANY_SEEN,
@@ -163,9 +168,9 @@ export const METHOD_TABLE: Readonly<Record<string, Readonly<Record<string, Metho
   }),
   'etcdserverpb.Maintenance': serviceSpec<typeof MaintenanceService>({
     alarm: [WRITE, 'user-or-admin'],
-    status: [READ_ANY, 'user', 'on learner'],
-    defragment: [ONCE_ANY, 'admin'],
-    hash: [READ_ANY, 'admin'],
+    status: [READ_MEMBER, 'user', 'on learner'],
+    defragment: [ONCE_MEMBER, 'admin'],
+    hash: [READ_MEMBER, 'admin'],
     hashKV: [READ_SEEN, 'admin'],
     snapshot: [MANY_SEEN, 'admin', 'on learner'],
     moveLeader: [ONCE, 'admin'],

@@ -59,6 +59,37 @@ describe('routing', () => {
     expect([...model.seenBy.keys()]).toEqual([2n]);
   });
 
+  test.each(['Status', 'Defragment', 'Hash'])(
+    '%s goes to the leader, or to any member if there is none',
+    (name) => {
+      const method = `/etcdserverpb.Maintenance/${name}`;
+      const { clock, script, cluster } = scripted();
+      script.respond = (call) => call.end(Status.OK, '');
+      cluster.elect(cluster.members[1] as FakeMember);
+      for (let i = 0; i < 3; i++) cluster.call(method).request(new Uint8Array(0));
+      clock.run(200);
+      expect(script.of(method).map(({ member }) => member)).toEqual([2n, 2n, 2n]);
+      for (const m of cluster.members) m.hasQuorum = false;
+      for (const m of cluster.members) cluster.report(m);
+      cluster.call(method).request(new Uint8Array(0));
+      clock.run(200);
+      expect(script.of(method)).toHaveLength(4);
+    },
+  );
+
+  test('MoveLeader follows a leader that changed while it was in flight', () => {
+    const method = '/etcdserverpb.Maintenance/MoveLeader';
+    const { clock, script, cluster } = scripted();
+    script.respond = (call, _request, member) => {
+      if (member.id === 3n) return call.end(Status.OK, '');
+      cluster.elect(cluster.members[2] as FakeMember);
+      call.end(Status.FAILED_PRECONDITION, 'etcdserver: not leader');
+    };
+    cluster.call(method).request(new Uint8Array(0));
+    clock.run(500);
+    expect(script.of(method).map(({ member }) => member)).toEqual([1n, 3n]);
+  });
+
   test('serializable reads are spread over all members', () => {
     const { clock, model, cluster } = setUp();
     const request = RangeRequest.encode(RangeRequest.create({ serializable: true }));

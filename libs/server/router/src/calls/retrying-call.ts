@@ -27,7 +27,7 @@ import {
   type WriteSequence,
   hexId,
 } from '@conclave/base';
-import { EtcdError, type MethodRule } from '@conclave/wire';
+import { EtcdError, MaintenanceService, type MethodRule } from '@conclave/wire';
 import { responseRevision } from '../protobuf/scanner.js';
 import { Attempt, type AttemptOwner } from './attempt.js';
 import { type LinkWaiter, type RouterContext, shouldMove, retryDelayMs } from '../context.js';
@@ -360,6 +360,12 @@ export abstract class RetryingCall
   #mayRetry(code: StatusCode, message: string, origin: EndOrigin): boolean {
     if (this.#isBound) return false;
     if (origin === 'unsent') return true;
+    // A former leader rejects MoveLeader without acting on it.
+    if (
+      message === EtcdError.NOT_LEADER &&
+      this.#route.method === MaintenanceService.moveLeader.path
+    )
+      return true;
     if (this.#rule.repeat === 'unsent') return false;
     if (origin === 'lost' || code === Status.UNAVAILABLE) return true;
     return code === Status.FAILED_PRECONDITION && message === EtcdError.NOT_FOR_LEARNER;

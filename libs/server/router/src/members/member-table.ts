@@ -170,7 +170,7 @@ export class MemberTable {
    * link is chosen only if no other is healthy.
    */
   pick(target: MethodTarget, avoid: number, nowMs: number): LinkEntry | null {
-    if (target === 'leader' || target === 'voter') {
+    if (target === 'leader' || target === 'voter' || target === 'member') {
       const leader = this.leader(nowMs);
       if (leader !== null && leader.linkId !== avoid) return leader;
     }
@@ -226,7 +226,9 @@ export class MemberTable {
   #pickFallback(target: MethodTarget, avoid: number, nowMs: number): LinkEntry | null {
     const avoided = this.#links.get(avoid);
     if (avoided !== undefined && this.isHealthy(avoided, nowMs)) return avoided;
-    return target === 'any' || target === 'seen' ? this.#pickRoundRobin(-1, nowMs, false) : null;
+    return target === 'leader' || target === 'voter'
+      ? null
+      : this.#pickRoundRobin(-1, nowMs, false);
   }
 
   /** Returns a link whose member is known to have reached `revision`, or null. */
