@@ -9,6 +9,8 @@ export type DocumentedError = readonly [
 
 /** What to do about each Conclave error in the API's error table, by its key in that table. */
 export const ADVICE: Readonly<Record<string, string>> = {
+  'passwords-busy':
+    'The queue of logins and password changes is full. Retry with backoff, and look for a client that tries many wrong passwords.',
   'no-passwords':
     'The member could not hash or verify a password. Check its log, and retry on another member.',
   'unknown-request':

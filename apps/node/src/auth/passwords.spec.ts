@@ -60,6 +60,37 @@ test('caches a correct password but never a wrong one (CVE-2020-15115)', async (
   expect(checks()).toBe(3);
 });
 
+test('checks the password of 15,000 simultaneous logins once, even if the queue is full', async () => {
+  const { verify, finish, checks } = setUp({ parallel: 1 });
+  const wrong = [1, 2].map((n) => verify(`wrong ${n}`, '10:right'));
+  const logins = Promise.all(Array.from({ length: 15_000 }, () => verify('right', '10:right')));
+  await finish();
+  expect(new Set(await logins)).toEqual(new Set([true]));
+  expect(await Promise.all(wrong)).toEqual([false, false]);
+  expect(checks()).toBe(3);
+});
+
+test('completes a shared check for the callers that did not cancel it', async () => {
+  const { passwords, verify, finish } = setUp();
+  const cancelled = jest.fn();
+  const cancel = passwords.verify('right', '10:right', cancelled);
+  const remaining = verify('right', '10:right');
+  cancel();
+  await finish();
+  expect(await remaining).toBe(true);
+  expect(cancelled).not.toHaveBeenCalled();
+});
+
+test('limits the memory of waiting callers, and releases it', async () => {
+  const { passwords, verify, finish } = setUp();
+  const cancel = passwords.verify('right', '10:right', () => undefined, 64 * 1024 * 1024 - 1024);
+  expect(await verify('right', '10:right')).toBe('busy');
+  cancel();
+  const login = verify('right', '10:right');
+  await finish();
+  expect(await login).toBe(true);
+});
+
 test('skips a check that was cancelled', async () => {
   const { passwords, verify, nextIteration, finish, checks } = setUp({ parallel: 1 });
   const first = verify('wrong', 'x');

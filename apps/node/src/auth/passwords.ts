@@ -1,14 +1,14 @@
 /**
  * Hashes and verifies passwords with bcrypt on Node's thread pool. Concurrency is limited so that
- * other work can proceed, and the queue is limited so that requests do not time out in it.
+ * other work can proceed.
  *
- * A correct password is cached as an HMAC under a key that never leaves this process. A thousand
- * clients that reconnect as one user therefore cost one bcrypt check. Wrong passwords are never
- * cached.
+ * Concurrent checks of the same password against the same hash share one job, and a correct password
+ * is cached as an HMAC under a key that never leaves this process. Thousands of clients that reconnect
+ * as one user therefore cost one bcrypt check. Wrong passwords are never cached.
  */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import { availableParallelism } from 'node:os';
-import type { PasswordError, Passwords, Probe } from '@conclave/base';
+import { Fifo, type PasswordError, type Passwords, type Probe } from '@conclave/base';
 
 /** The part of the `bcrypt` package that is used. It is loaded on first use. */
 interface Bcrypt {
@@ -21,22 +21,30 @@ export interface PasswordOptions {
   readonly cost: number;
   /** The number of concurrent jobs. Defaults to half of the processors. */
   readonly parallel?: number;
-  /** The queue length. Defaults to 64, which is a few seconds of work. */
+  /** The number of queued jobs. Defaults to 1,024, which is about a minute of work for one thread. */
   readonly waitingMax?: number;
 }
 
 /** bcrypt ignores any further bytes. */
 const PASSWORD_BYTES_MAX = 72;
-const CACHE_ENTRIES_MAX = 1_024;
+const CACHE_ENTRIES_MAX = 65_536;
+/** The memory of all waiting callers. Each counts its request and `WAITER_BYTES`. */
+const WAITING_BYTES_MAX = 64 * 1024 * 1024;
+const WAITER_BYTES = 1024;
+/** A caller may sign a token, so the results of a shared job are spread over event-loop iterations. */
+const DELIVERY_MS = 5;
 
 type HashDone = Parameters<Passwords['hash']>[1];
 type VerifyDone = Parameters<Passwords['verify']>[2];
 
+/** `value` is the new hash, or for a check, the hash if it matches. Otherwise it is ''. */
+type Waiter = (error: PasswordError | null, value: string) => void;
+
 interface Job {
-  /** Completes the job from the cache, if the password was verified while it was queued. */
-  completeFromCache(): boolean;
-  work(bcrypt: Bcrypt): Promise<void>;
-  refuse(refusal: PasswordError): void;
+  /** Identifies the jobs that have the same result. */
+  readonly key: string | symbol;
+  readonly waiters: Set<Waiter>;
+  work(bcrypt: Bcrypt): Promise<string>;
 }
 
 export class BcryptPasswords implements Passwords {
@@ -45,8 +53,12 @@ export class BcryptPasswords implements Passwords {
   readonly #waitingMax: number;
   readonly #probe: Probe;
   readonly #load: () => Bcrypt;
-  #waiting: Job[] = [];
-  #running = 0;
+  /** The queued and running jobs. */
+  readonly #jobs = new Map<Job['key'], Job>();
+  /** Oldest first. */
+  readonly #queued = new Set<Job>();
+  readonly #deliveries = new Fifo<() => void>();
+  #waitingBytes = 0;
   /** Maps a bcrypt hash to the HMAC of its password. */
   readonly #verified = new Map<string, Buffer>();
   readonly #key = randomBytes(32);
@@ -54,79 +66,89 @@ export class BcryptPasswords implements Passwords {
   constructor(options: PasswordOptions, probe: Probe, load = loadBcrypt) {
     this.#cost = options.cost;
     this.#parallel = options.parallel ?? Math.max(1, availableParallelism() >> 1);
-    this.#waitingMax = options.waitingMax ?? 64;
+    this.#waitingMax = options.waitingMax ?? 1_024;
     this.#probe = probe;
     this.#load = load;
   }
 
-  hash(password: string, done: HashDone): () => void {
-    const refuse = (refusal: PasswordError): void => done(refusal, '');
-    if (Buffer.byteLength(password) > PASSWORD_BYTES_MAX) return later(() => refuse('too-long'));
-    return this.#enqueue({
-      completeFromCache: () => false,
-      work: async (bcrypt) => done(null, await bcrypt.hash(password, this.#cost)),
-      refuse,
-    });
+  hash(password: string, done: HashDone, requestBytes = 0): () => void {
+    if (Buffer.byteLength(password) > PASSWORD_BYTES_MAX) return later(() => done('too-long', ''));
+    return this.#join(Symbol(), (bcrypt) => bcrypt.hash(password, this.#cost), done, requestBytes);
   }
 
-  verify(password: string, hash: string, done: VerifyDone): () => void {
+  verify(password: string, hash: string, done: VerifyDone, requestBytes = 0): () => void {
     const digest = createHmac('sha256', this.#key).update(password).digest();
-    const isCached = (): boolean => {
-      const cached = this.#verified.get(hash);
-      return cached !== undefined && timingSafeEqual(cached, digest);
+    const cached = this.#verified.get(hash);
+    if (cached !== undefined && timingSafeEqual(cached, digest)) {
+      return later(() => done(null, true));
+    }
+    const work = async (bcrypt: Bcrypt): Promise<string> => {
+      if (!(await bcrypt.compare(password, hash))) return '';
+      if (this.#verified.size >= CACHE_ENTRIES_MAX) this.#verified.clear();
+      this.#verified.set(hash, digest);
+      return hash;
     };
-    if (isCached()) return later(() => done(null, true));
-    return this.#enqueue({
-      completeFromCache: () => {
-        if (!isCached()) return false;
-        done(null, true);
-        return true;
-      },
-      work: async (bcrypt) => {
-        const isMatch = await bcrypt.compare(password, hash);
-        if (isMatch) this.#cache(hash, digest);
-        done(null, isMatch);
-      },
-      refuse: (refusal) => done(refusal, false),
-    });
+    const key = digest.toString('base64') + hash;
+    return this.#join(key, work, (error, value) => done(error, value !== ''), requestBytes);
   }
 
-  #enqueue(job: Job): () => void {
-    if (this.#waiting.length >= this.#waitingMax) return later(() => job.refuse('busy'));
-    this.#waiting.push(job);
-    setImmediate(() => this.#next());
-    return () => void (this.#waiting = this.#waiting.filter((other) => other !== job));
+  /** Waits for the job with this key, which is queued if it does not exist. */
+  #join(key: Job['key'], work: Job['work'], done: Waiter, requestBytes: number): () => void {
+    const bytes = WAITER_BYTES + requestBytes;
+    const shared = this.#jobs.get(key);
+    const isFull = shared === undefined && this.#queued.size >= this.#waitingMax;
+    if (isFull || this.#waitingBytes + bytes > WAITING_BYTES_MAX) {
+      return later(() => done('busy', ''));
+    }
+    const job = shared ?? { key, waiters: new Set(), work };
+    if (shared === undefined) {
+      this.#jobs.set(key, job);
+      this.#queued.add(job);
+      setImmediate(() => this.#next());
+    }
+    const leave = (): boolean => {
+      if (!job.waiters.delete(waiter)) return false;
+      this.#waitingBytes -= bytes;
+      if (job.waiters.size === 0 && this.#queued.delete(job)) this.#jobs.delete(key);
+      return true;
+    };
+    const waiter: Waiter = (error, value) => {
+      if (leave()) done(error, value);
+    };
+    job.waiters.add(waiter);
+    this.#waitingBytes += bytes;
+    return () => void leave();
   }
 
   #next(): void {
-    for (let job = this.#waiting[0]; job !== undefined; job = this.#waiting[0]) {
-      if (job.completeFromCache()) this.#waiting.shift();
-      else if (this.#running >= this.#parallel) return;
-      else {
-        this.#waiting.shift();
-        void this.#run(job);
-      }
+    for (const job of this.#queued) {
+      if (this.#jobs.size - this.#queued.size >= this.#parallel) return;
+      this.#queued.delete(job);
+      void this.#run(job);
     }
   }
 
   /** A missing native addon fails the job, not the member. */
   async #run(job: Job): Promise<void> {
-    this.#running++;
+    let result: Parameters<Waiter>;
     try {
-      await job.work(this.#load());
+      result = [null, await job.work(this.#load())];
     } catch (error) {
       this.#probe.log('error', 'failed to hash or verify a password', {
         error: (error as Error).message,
       });
-      job.refuse('broken');
+      result = ['broken', ''];
     }
-    this.#running--;
+    this.#jobs.delete(job.key);
+    if (this.#deliveries.length === 0) setImmediate(() => this.#deliver());
+    for (const waiter of job.waiters) this.#deliveries.push(() => waiter(...result));
     this.#next();
   }
 
-  #cache(hash: string, digest: Buffer): void {
-    if (this.#verified.size >= CACHE_ENTRIES_MAX) this.#verified.clear();
-    this.#verified.set(hash, digest);
+  #deliver(): void {
+    const endMs = performance.now() + DELIVERY_MS;
+    while (this.#deliveries.length > 0 && performance.now() < endMs) this.#deliveries.shift()?.();
+    if (this.#deliveries.length > 0) setImmediate(() => this.#deliver());
   }
 }
 

@@ -13,13 +13,18 @@ export type PasswordError =
 export interface Passwords {
   /**
    * Computes a bcrypt hash. Calls `done` once and asynchronously, unless the returned function
-   * cancels it first.
+   * cancels it first. `requestBytes` is the memory that the caller holds while it waits.
    */
-  hash(password: string, done: (error: PasswordError | null, hash: string) => void): () => void;
+  hash(
+    password: string,
+    done: (error: PasswordError | null, hash: string) => void,
+    requestBytes?: number,
+  ): () => void;
   /** Checks `password` against `hash`, which may be any string. */
   verify(
     password: string,
     hash: string,
     done: (error: PasswordError | null, matches: boolean) => void,
+    requestBytes?: number,
   ): () => void;
 }

@@ -83,6 +83,8 @@ export const ERROR_TABLE = Object.freeze({
     Status.UNKNOWN,
     'auth: authentication failed, password was given for no password user',
   ),
+  // etcd's clients retry only UNAVAILABLE, and map etcd's own texts to other codes.
+  'passwords-busy': row(Status.UNAVAILABLE, 'conclave: too many password checks are in progress'),
   'no-passwords': row(
     Status.UNIMPLEMENTED,
     'conclave: password authentication is not available on this member',

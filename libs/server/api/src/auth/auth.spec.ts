@@ -68,7 +68,17 @@ describe('login', () => {
     const bench = new SecuredBench().enable();
     bench.auth.refusal = 'busy';
     const request = { name: 'ann', password: 'ann' };
-    expect(bench.status(`${AUTH}/Authenticate`, request)).toBe('2 etcdserver: too many requests');
+    expect(bench.status(`${AUTH}/Authenticate`, request)).toBe(
+      '14 conclave: too many password checks are in progress',
+    );
+  });
+
+  test('does not let logins of different unknown users share a password check', () => {
+    const bench = new SecuredBench().enable();
+    const verify = jest.spyOn(bench.auth.passwords, 'verify');
+    for (const name of ['x', 'y'])
+      bench.status(`${AUTH}/Authenticate`, { name, password: 'guess' });
+    expect(new Set(verify.mock.calls.map(([password]) => password)).size).toBe(2);
   });
 
   test('keeps passwords and client-supplied hashes out of the log', () => {

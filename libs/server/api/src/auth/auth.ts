@@ -165,11 +165,15 @@ function hashPassword(
   const { auth } = api.ports;
   if (auth === undefined) return call.fail('no-passwords');
   call.hold(() =>
-    auth.passwords.hash(password, (error, hash) => {
-      if (call.isFinished) return;
-      if (error !== null) call.fail(PASSWORD_ERRORS[error]);
-      else next(encodeBase64(encodeUtf8(hash)));
-    }),
+    auth.passwords.hash(
+      password,
+      (error, hash) => {
+        if (call.isFinished) return;
+        if (error !== null) call.fail(PASSWORD_ERRORS[error]);
+        else next(encodeBase64(encodeUtf8(hash)));
+      },
+      call.request.length,
+    ),
   );
 }
 
@@ -203,7 +207,7 @@ function read(
 
 /** Maps the reasons for not hashing or verifying a password to API errors. */
 const PASSWORD_ERRORS = {
-  busy: 'too-many-requests',
+  busy: 'passwords-busy',
   'too-long': 'too-long',
   broken: 'no-passwords',
 } as const;
@@ -251,15 +255,22 @@ class Login {
     if (user?.noPassword) return this.#call.fail('no-password-user');
     const { revision } = auth;
     const hash = user === null ? DECOY : decodeUtf8(user.password) || DECOY;
+    // Equal checks share their work, which must not reveal that two names are both unknown.
+    const checked = hash === DECOY ? `${name}:${password}` : password;
     this.#call.hold(() =>
-      ports.passwords.verify(password, hash, (error, isMatch) => {
-        if (this.#call.isFinished) return;
-        if (error !== null) return this.#call.fail(PASSWORD_ERRORS[error]);
-        if (!isMatch || user === null) return this.#call.fail('login-failed');
-        if (auth.revision !== revision) this.check();
-        else if (ports.jwt === null) this.#issueSimpleToken(ports, revision);
-        else this.#issueJwt(ports, ports.jwt, revision);
-      }),
+      ports.passwords.verify(
+        checked,
+        hash,
+        (error, isMatch) => {
+          if (this.#call.isFinished) return;
+          if (error !== null) return this.#call.fail(PASSWORD_ERRORS[error]);
+          if (!isMatch || user === null) return this.#call.fail('login-failed');
+          if (auth.revision !== revision) this.check();
+          else if (ports.jwt === null) this.#issueSimpleToken(ports, revision);
+          else this.#issueJwt(ports, ports.jwt, revision);
+        },
+        this.#call.request.length,
+      ),
     );
   }
 
