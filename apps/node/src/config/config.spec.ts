@@ -193,6 +193,8 @@ describe('flags', () => {
     [['--auto-finalize-after=3w'], 1, 'positive duration such as 72h, or never, got "3w"'],
     [['--peer-fallback-host=peers:2380'], 1, 'without a port, got "peers:2380"'],
     [['--pre-vote=maybe'], 2, 'invalid boolean value "maybe" for -pre-vote: parse error'],
+    [['grpc-proxy', 'start', '--endpoints=a'], 1, 'use conclave-gateway'],
+    [['gateway', 'start'], 1, 'use conclave-gateway'],
     [['foo'], 1, "'foo' is not a valid flag"],
     [
       ['--listen-client-urls', 'http://127.0.0.1:1'],

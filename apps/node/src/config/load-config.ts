@@ -35,6 +35,11 @@ const SEE_HELP = "See 'conclave-node --help'.";
  * Loads the configuration from flags and variables, or from a file, with etcd's precedence rules.
  */
 export function loadConfig(args: readonly string[], environment: Environment): LoadResult {
+  if (args[0] === 'grpc-proxy' || args[0] === 'gateway') {
+    const advice =
+      "use conclave-gateway with the peer URLs of the members. See 'conclave-gateway --help'.";
+    return configError(`the ${args[0]} command is not supported; ${advice}`, 1);
+  }
   const file = configFilePath(args, environment);
   const given =
     file === null
