@@ -5,8 +5,8 @@ import { DISCOVERY_CATALOGUE } from '@conclave/telemetry';
 import { type DiscoveryConfig, loadConfig, usage } from './config.js';
 import { DiscoveryService } from './discovery-service.js';
 
-/** The process exits after this time even if shutdown has not finished. */
-const STOP_MS_MAX = 4_500;
+/** The process exits this long after `--shutdown-grace` even if shutdown has not finished. */
+const CLOSE_MS_MAX = 2_500;
 
 let service: DiscoveryService | null = null;
 
@@ -15,7 +15,7 @@ runService<DiscoveryConfig>({
   nameOf: () => hostname(),
   load: loadConfig,
   show: (what) => (what === 'version' ? ownVersionText() : usage()),
-  stopMsMax: STOP_MS_MAX,
+  stopMsMax: (config) => config.shutdownGraceMs + CLOSE_MS_MAX,
   catalogue: DISCOVERY_CATALOGUE,
   refresh: () => service?.refreshGauges(),
   async start(config, lifecycle, tracer) {

@@ -4,15 +4,15 @@ import { GATEWAY_CATALOGUE } from '@conclave/telemetry';
 import { type GatewayConfig, loadConfig, usage } from './config.js';
 import { Gateway } from './gateway.js';
 
-/** The process exits after this time even if shutdown has not finished. */
-const STOP_MS_MAX = 4_500;
+/** The process exits this long after `--shutdown-grace` even if shutdown has not finished. */
+const CLOSE_MS_MAX = 2_500;
 
 runService<GatewayConfig>({
   program: 'conclave-gateway',
   nameOf: (config) => config.name,
   load: loadConfig,
   show: (what) => (what === 'version' ? versionText() : usage()),
-  stopMsMax: STOP_MS_MAX,
+  stopMsMax: (config) => config.shutdownGraceMs + CLOSE_MS_MAX,
   catalogue: GATEWAY_CATALOGUE,
   async start(config, lifecycle, tracer) {
     applyMemoryBudget(config.memoryLimit, config.memory, lifecycle.telemetry);

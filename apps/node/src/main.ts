@@ -106,7 +106,7 @@ else if (isMainThread) {
     nameOf: (config) => config.name,
     load: loadConfig,
     show: (what) => (what === 'version' ? versionText() : usage()),
-    stopMsMax: STOP_MS_MAX,
+    stopMsMax: () => STOP_MS_MAX,
     catalogue: NODE_CATALOGUE,
     isSilent: !CONCLAVE_TELEMETRY,
     tracingOf: (config) => config.tracing,

@@ -1,5 +1,7 @@
 /** Start-up of the server programs: listeners, log format, and the shipped deployment defaults. */
+import { once } from 'node:events';
 import fs from 'node:fs';
+import { request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { memberAddressFlags } from '../testing/cluster/cluster.js';
@@ -73,6 +75,22 @@ test('each program serves http and https on one port, and logs "ready" after bin
     expect(secure.stdout).toBe('200\n');
   }
 });
+
+test('a gateway gives an open request all of --shutdown-grace', async () => {
+  const [url, peerUrl] = await loopbackUrls();
+  const flags = ['--endpoints', peerUrl, '--listen-client-urls', url, '--shutdown-grace', '5s'];
+  const gateway = startApp('gateway', flags);
+  await logged(gateway, 'serving client traffic');
+  const headers = { expect: '100-continue' };
+  const unfinished = request(`${url}/v3/kv/put`, { method: 'POST', headers });
+  await once(
+    unfinished.on('error', () => undefined),
+    'continue',
+  );
+  await gateway.stop('SIGTERM');
+  expect(gateway.output).not.toContain('graceful shutdown timed out');
+  expect(gateway.exit).toMatchObject({ signal: 'SIGTERM' });
+}, 60_000);
 
 test('members and gateways log the budget for --memory-limit', async () => {
   const [clientUrl, peerUrl, gatewayUrl] = await loopbackUrls();

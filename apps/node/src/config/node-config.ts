@@ -2,7 +2,7 @@ import { isIP } from 'node:net';
 import { type FeedOptions, feedOptions } from '@conclave/feed';
 import { parseStoreUrl } from '@conclave/backup/store';
 import { canReusePort } from '@conclave/sockets';
-import { type MemberSettings, SETTINGS_DEFAULT } from '@conclave/member';
+import { type MemberSettings, SETTINGS_DEFAULT, WRITE_BYTES_MAX } from '@conclave/member';
 import { NO_TRACING_FLAGS, type TracingFlags } from '@conclave/otlp';
 import {
   type ConfigProblems,
@@ -120,6 +120,7 @@ export function buildConfig(settings: Settings, problems: ConfigProblems): NodeC
   /** Errors in the flags that apply only at bootstrap. */
   const bootstrapErrors: string[] = [];
   const read = new FlagReader(FLAG_TABLE.flags, settings);
+  checkRequestBytes(read, warnings);
   checkSupport(settings, problems);
   const name = read.text('name');
   const advertisePeerURLs = read.urls('initial-advertise-peer-urls');
@@ -336,6 +337,11 @@ function progressMs(read: NodeFlags, warnings: string[]): number {
     `--watch-progress-notify-interval ${ms}ms is below the minimum; using ${PROGRESS_MS_MIN}ms`,
   );
   return PROGRESS_MS_MIN;
+}
+
+function checkRequestBytes(read: NodeFlags, warnings: string[]): void {
+  if (read.number('max-request-bytes') <= WRITE_BYTES_MAX) return;
+  warnings.push(`--max-request-bytes: a write cannot exceed ${WRITE_BYTES_MAX} bytes (63 MiB)`);
 }
 
 /** k3s and RKE2 always set this. Ignoring it is safe, because a port that is in use fails the start. */

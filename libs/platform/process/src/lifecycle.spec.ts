@@ -67,7 +67,7 @@ function program(
     {
       load: () => loaded,
       show: (what) => what,
-      stopMsMax: 4_500,
+      stopMsMax: () => 4_500,
       logFormat: () => 'json',
       telemetry: () =>
         new Telemetry({

@@ -9,7 +9,7 @@
  */
 import { closeSync, writeSync } from 'node:fs';
 import { type LogFormat, Logger, type Telemetry, connectUnixSocket } from '@conclave/telemetry';
-import type { Probe } from '@conclave/base';
+import { type Probe, timerMs } from '@conclave/base';
 import type { ConfigResult } from './config/config-result.js';
 
 /** The parts that differ between programs. */
@@ -23,7 +23,7 @@ export interface Program<Config> {
   /** Resolves when the program is serving. The service manager is then notified. */
   start(config: Config, lifecycle: ProcessLifecycle): Promise<void>;
   /** If shutdown takes longer, the process exits with code 1. */
-  readonly stopMsMax: number;
+  stopMsMax(config: Config): number;
 }
 
 /** Lets a running program control its process. */
@@ -101,7 +101,7 @@ async function run<Config>(
     port.exit(1);
     return;
   }
-  const lifecycle = new RunningProcess(telemetry, program.stopMsMax, port);
+  const lifecycle = new RunningProcess(telemetry, timerMs(program.stopMsMax(config)), port);
   for (const warning of warnings) telemetry.log('warn', warning);
   try {
     await program.start(config, lifecycle);

@@ -45,6 +45,7 @@ export {
   type MemberOptions,
   type MemberSettings,
   SETTINGS_DEFAULT,
+  WRITE_BYTES_MAX,
   memberOptions,
 } from './member-options.js';
 export {

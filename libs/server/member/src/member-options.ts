@@ -105,7 +105,7 @@ const SNAPSHOTS: MemberOptions['snapshots'] = {
 };
 
 /** Log entries, Raft frames and stored rows are limited to 64 MiB, including their headers. */
-const WRITE_BYTES_MAX = 63 * MIB;
+export const WRITE_BYTES_MAX = 63 * MIB;
 
 /** `version` is the etcd version that the member reports. */
 export function memberOptions(settings: MemberSettings, version: string): MemberOptions {

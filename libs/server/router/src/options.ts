@@ -87,7 +87,11 @@ export const DEFAULT_ROUTER_OPTIONS: RouterOptions = Object.freeze({
 /** Returns the options of a gateway whose members have this election timeout. */
 export function gatewayOptions(electionTimeoutMs: number): RouterOptions {
   const requestTimeoutMs = 5_000 + 2 * electionTimeoutMs;
-  return { ...DEFAULT_ROUTER_OPTIONS, electionTimeoutMs, requestTimeoutMs };
+  const requestTimeoutMaxMs = Math.max(
+    DEFAULT_ROUTER_OPTIONS.requestTimeoutMaxMs,
+    requestTimeoutMs,
+  );
+  return { ...DEFAULT_ROUTER_OPTIONS, electionTimeoutMs, requestTimeoutMs, requestTimeoutMaxMs };
 }
 
 /**
