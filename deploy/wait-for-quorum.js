@@ -59,7 +59,7 @@ async function isReady({ clientURLs }) {
 /** @type {(member: Member) => Promise<boolean>} */
 async function isStopping({ clientURLs }) {
   if (stopUrl === null) return false;
-  const host = new URL(clientURLs[0]).hostname;
+  const host = new URL(clientURLs[0]).hostname.replace(/^\[|\]$/g, '');
   const socket = net.connect({ host, port: Number(stopUrl.port), timeout: TIMEOUT_MS });
   return new Promise((resolve) => {
     socket.on('connect', () => resolve(true));
@@ -117,7 +117,9 @@ async function main() {
   if (stopUrl !== null) {
     const server = net.createServer((socket) => socket.destroy());
     server.on('error', (error) => console.error(error.message));
-    server.listen(Number(stopUrl.port), stopUrl.hostname);
+    // As for a member, 0.0.0.0 includes IPv6, which Node.js serves if it is given no host.
+    const host = stopUrl.hostname === '0.0.0.0' ? undefined : stopUrl.hostname;
+    server.listen(Number(stopUrl.port), host);
   }
   const prefixes = { stop: 'may stop', wait: 'is needed for quorum', fail: 'cannot check quorum' };
   for (let last = null, count = 0, sinceMs = 0; ; await sleep(POLL_MS)) {

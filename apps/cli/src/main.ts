@@ -4,6 +4,7 @@
  */
 import { basename } from 'node:path';
 import { enableNativeCrc32c } from '@conclave/process';
+import { trustHostStore } from '@conclave/sockets';
 import { programOf } from './commands/command.js';
 import { dispatch } from './commands/dispatch.js';
 import { mayHoldPassword } from './flags/password-arguments.js';
@@ -13,6 +14,7 @@ const [, called = '', ...args] = process.argv;
 // Every user on the machine can read the arguments of a process.
 if (mayHoldPassword(args)) process.title = 'conclavectl';
 enableNativeCrc32c();
+trustHostStore();
 // A link named etcdctl or etcdutl selects that compatibility mode.
 const program = programOf(basename(called, '.js')) ?? 'conclavectl';
 const outputs = { out: new Output(1), err: new Output(2) };

@@ -31,7 +31,9 @@ export interface StartContext {
 export function startContext(config: NodeConfig, probe: Telemetry, hooks: NodeHooks): StartContext {
   const anyServer = config.peerTlsAnyServer;
   const clientTls = config.clientTls && new Tls(config.clientTls, { probe, label: 'clients' });
-  const peerTls = config.peerTls && new Tls(config.peerTls, { probe, anyServer, label: 'peers' });
+  const srvDomain = config.bootstrap.type === 'srv' ? config.bootstrap.domain : null;
+  const peerTls =
+    config.peerTls && new Tls(config.peerTls, { probe, anyServer, srvDomain, label: 'peers' });
   const addresses = new PeerAddresses(SYSTEM_CLOCK);
   return { config, telemetry: probe, hooks, clientTls, peerTls, addresses };
 }

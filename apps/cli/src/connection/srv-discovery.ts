@@ -2,6 +2,7 @@
  * `--discovery-srv DOMAIN`: looks up the SRV records of `_etcd-client-ssl._tcp` and
  * `_etcd-client._tcp`, and adds them to the command line as `--endpoints`.
  */
+import { resolveSrv } from '@conclave/sockets';
 import type { CommandRunner, Environment } from '../commands/command.js';
 import { CONNECTION } from '../flags/flag-table.js';
 import { readEtcdctlFlags } from '../flags/parse-flags.js';
@@ -20,10 +21,7 @@ export type ResolveSrv = (name: string) => Promise<readonly SrvRecord[]>;
 const RECORDS_MAX = 64;
 const NAMES = ['discovery-srv', 'discovery-srv-name', 'insecure-discovery'] as const;
 
-const resolveWithDns: ResolveSrv = async (name) => {
-  const { Resolver } = await import('node:dns/promises');
-  return new Resolver({ timeout: 2_000, tries: 2 }).resolveSrv(name);
-};
+const resolveWithDns: ResolveSrv = (name) => resolveSrv(name, { timeout: 2_000, tries: 2 });
 
 /** Wraps a subcommand so that it uses the discovered endpoints. */
 export function withDiscovery(run: CommandRunner): CommandRunner {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import { freePorts } from '../testing/ports.js';
-import { TestProcess, until } from '../testing/process.js';
+import { TestProcess, run, until } from '../testing/process.js';
 
 jest.setTimeout(120_000);
 
@@ -41,6 +41,16 @@ test('a member waits until a stopped member is back, which itself may stop', asy
   cluster.startMember(down);
   expect(await waiting.ended).toMatchObject({ code: 0 });
   expect(waiting.output).toContain('may stop: the other members have a quorum');
+});
+
+test('listens on IPv6 too if it is given 0.0.0.0', async () => {
+  // Reports the host that would be bound, and exits before binding it.
+  const spy = `require('node:net').Server.prototype.listen = (port, host) => {
+    console.log(JSON.stringify({ port, host }));
+    process.exit();
+  };`;
+  const args = ['-e', spy + SCRIPT, 'm', 'http://127.0.0.1:1', '0.0.0.0:2382'];
+  expect((await run(process.execPath, args)).stdout).toBe('{"port":2382}\n');
 });
 
 async function listen(server: Server, host: string, port: number): Promise<void> {

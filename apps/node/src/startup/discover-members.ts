@@ -2,7 +2,7 @@
  * Resolves the initial cluster from a discovery token or from DNS. This happens only while the
  * member has no data.
  */
-import { Resolver, lookup } from 'node:dns/promises';
+import { lookup } from 'node:dns/promises';
 import { type Probe, hexId } from '@conclave/base';
 import {
   type ClusterMembership,
@@ -23,6 +23,7 @@ import {
 import type { ConfiguredMembers } from '@conclave/member';
 import { clusterId, memberId } from '@conclave/storage';
 import { readDialSecrets } from '@conclave/process';
+import { resolveSrv } from '@conclave/sockets';
 import { Client } from '@conclave/sdk';
 import type { Replica } from '@conclave/replica';
 import {
@@ -44,7 +45,7 @@ export interface JoinCandidateSource {
 
 const DNS: SrvPorts = {
   resolveSrv: async (name) => {
-    const records = await new Resolver({ timeout: 5_000, tries: 3 }).resolveSrv(name);
+    const records = await resolveSrv(name, { timeout: 5_000, tries: 3 });
     return records.map((record) => ({ target: record.name, port: record.port }));
   },
   lookup: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),

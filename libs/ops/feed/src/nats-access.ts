@@ -9,6 +9,7 @@ import {
   credsAuthenticator,
 } from '@nats-io/transport-node';
 import { encodeUtf8, secretText } from '@conclave/base';
+import { defaultCertificates } from '@conclave/sockets';
 import type { FeedOptions } from './options.js';
 
 /** Throws if a file cannot be read. */
@@ -51,8 +52,10 @@ function readSecret(path: string): string {
 }
 
 function tlsOptions({ caFile, certFile, keyFile, servers }: FeedOptions) {
+  const ca = caFile === '' ? defaultCertificates()?.join('') : undefined;
   return {
     ...(caFile === '' ? {} : { caFile }),
+    ...(ca === undefined ? {} : { ca }),
     ...(certFile === '' ? {} : { certFile, keyFile }),
     checkServerIdentity: (name: string, certificate: PeerCertificate) =>
       verifyIdentity(name, certificate, addressesOf(servers)),

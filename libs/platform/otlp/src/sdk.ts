@@ -6,7 +6,9 @@
  * At most 2,048 spans are queued (`OTEL_BSP_MAX_QUEUE_SIZE`) behind one request in flight. Further
  * spans are dropped.
  */
+import { createSecureContext } from 'node:tls';
 import { timerMs, type Tracer } from '@conclave/base';
+import { defaultCertificates } from '@conclave/sockets';
 import { OTLPMetricExporter } from '@opentelemetry/exporter-metrics-otlp-http';
 import {
   convertLegacyHttpOptions,
@@ -129,7 +131,7 @@ function openTraces(
  * serialized.
  */
 function spanExporter(url: string | null) {
-  const options = convertLegacyHttpOptions(url === null ? {} : { url }, 'TRACES', 'v1/traces', {
+  const options = convertLegacyHttpOptions(exporterOptions(url, 'TRACES'), 'TRACES', 'v1/traces', {
     'Content-Type': 'application/json',
   });
   return createOtlpHttpExportDelegate<SpanBatch, unknown>(
@@ -140,6 +142,18 @@ function spanExporter(url: string | null) {
     { name: 'span', countItems: ({ spans }) => spans },
     undefined,
   );
+}
+
+/** Trusts the host's CAs, unless the SDK's variables configure TLS, which an agent would override. */
+function exporterOptions(url: string | null, signal: 'TRACES' | 'METRICS') {
+  const setting = (name: string): string | undefined =>
+    process.env[`OTEL_EXPORTER_OTLP_${signal}_${name}`] ||
+    process.env[`OTEL_EXPORTER_OTLP_${name}`];
+  const options = url === null ? {} : { url };
+  const isTls = /^https:/i.test(url ?? setting('ENDPOINT') ?? '');
+  if (!isTls || setting('CERTIFICATE') || setting('CLIENT_CERTIFICATE')) return options;
+  const secureContext = createSecureContext({ ca: defaultCertificates() });
+  return { ...options, httpAgentOptions: { keepAlive: true, secureContext } };
 }
 
 /**
@@ -166,7 +180,7 @@ function openMetrics(
   resource: Resource,
   ports: OtlpPorts,
 ): () => Promise<void> {
-  const exporter = new OTLPMetricExporter(url === null ? {} : { url });
+  const exporter = new OTLPMetricExporter(exporterOptions(url, 'METRICS'));
   const intervalMs = positive('OTEL_METRIC_EXPORT_INTERVAL', INTERVAL_MS);
   const timeoutMs = positive('OTEL_METRIC_EXPORT_TIMEOUT', TIMEOUT_MS);
   const reader = new PeriodicExportingMetricReader({

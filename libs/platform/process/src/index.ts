@@ -79,4 +79,5 @@ export {
   readClientTls,
   readTlsFiles,
 } from './config/tls-flags.js';
+export { loadSocketCalls } from './socket-calls.js';
 export { CONCLAVE_VERSION, ETCD_VERSION, ownVersionText, versionText } from './version.js';

@@ -1,6 +1,7 @@
 /** Sets up logging, metrics and tracing for a server, and runs it. */
 import type { MetricSpec, Tracer } from '@conclave/base';
 import { NO_TRACING_FLAGS, type TracingFlags, otlpSettings, startOtlp } from '@conclave/otlp';
+import { trustHostStore } from '@conclave/sockets';
 import { SilentTelemetry, Telemetry } from '@conclave/telemetry';
 import type { LogConfig } from './config/log-flags.js';
 import { type ProcessLifecycle, type Program, runProgram } from './lifecycle.js';
@@ -28,6 +29,7 @@ export interface Service<Config> extends Omit<
 const OTLP_FLUSH_MS = 500;
 
 export function runService<Config extends LogConfig>(service: Service<Config>): void {
+  trustHostStore();
   const Kind = service.isSilent ? SilentTelemetry : Telemetry;
   runProgram<Config>({
     load: service.load,

@@ -65,7 +65,7 @@ export class LinkHost {
     this.#links.set(link, socket.linkVersion);
     const { clock } = this.#ports;
     if (hello.role === 'gateway') {
-      const address = peer.replace(/^::ffff:(?=\d+\.)|:\d+$/g, '');
+      const address = peer.replace(/:\d+$/, '');
       const gateway = {
         instance: hello.incarnation,
         name: hello.name,

@@ -9,6 +9,7 @@
  */
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
+import { remoteIp } from '@conclave/sockets';
 import {
   type Hello,
   type HelloResponse,
@@ -102,7 +103,7 @@ export class LinkServer {
     socket.once('close', () => {
       this.#connections--;
     });
-    const peer = `${request.socket.remoteAddress ?? 'local'}:${request.socket.remotePort ?? 0}`;
+    const peer = `${remoteIp(request.socket) ?? 'local'}:${request.socket.remotePort ?? 0}`;
     const version = negotiatedVersion(request.headers);
     server.handleUpgrade(request, socket, head, (ws) => {
       const link = this.#handshake(ws, socket, path as LinkPath, peer, version);

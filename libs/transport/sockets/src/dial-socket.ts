@@ -3,10 +3,11 @@ import { constants, X509Certificate } from 'node:crypto';
 import { connect, isIP, type NetConnectOpts, type Socket } from 'node:net';
 import { connect as nodeConnectTls, type ConnectionOptions, type TLSSocket } from 'node:tls';
 
+import { holdUntilVerified } from './tls/hold-until-verified.js';
 import { checkHost } from './x509/certificate-rules.js';
 import { withIssuers } from './tls/context-certificates.js';
 import { parseAnchors } from './x509/verify-chain.js';
-import { SERVER_CHAINS, verifyPeer } from './tls/verify-peer.js';
+import { defaultAnchors, SERVER_CHAINS, verifyPeer } from './tls/verify-peer.js';
 import type { Certificate } from './x509/certificate.js';
 
 /** The options of `tls.connect`. They must be passed to `dialTls` or `dialSocket`. */
@@ -77,23 +78,7 @@ export function dialTls(options: DialTlsOptions): TLSSocket {
         (stream) => connectTls({ ...settings, socket: stream }),
       )
     : connectTls(settings);
-  // Node emits 'secureConnect' inside OpenSSL's handshake callback, before pending writes are
-  // encrypted. A listener could destroy the socket there, but could not stop the other listeners.
-  const emit = socket.emit as (this: TLSSocket, ...args: unknown[]) => boolean;
-  socket.emit = (event: string | symbol, ...args: unknown[]): boolean => {
-    if (event === 'secureConnect') {
-      try {
-        if (verifyServer === undefined) verifyAgainstOptions(socket, options, anchors);
-        else verifyServer(socket);
-      } catch (error) {
-        socket.authorized = false;
-        socket.destroy(error as Error);
-        return false;
-      }
-      Object.assign(socket, { authorized: true, authorizationError: null, emit });
-    }
-    return emit.call(socket, event, ...args);
-  };
+  holdUntilVerified(socket, verifyServer ?? (() => verifyAgainstOptions(socket, options, anchors)));
   return socket;
 }
 
@@ -116,9 +101,10 @@ function verifyAgainstOptions(
   options: ConnectionOptions,
   anchors: readonly Certificate[] | null,
 ): void {
-  const { checkServerIdentity } = options;
+  const { ca, crl, pfx, secureContext, checkServerIdentity } = options;
+  const trusted = ca || crl || pfx || secureContext ? anchors : defaultAnchors(socket, 'server');
   const host = options.servername || options.host || 'localhost';
-  const certificate = verifyPeer(socket, 'server', { anchors, revoked: new Set() });
+  const certificate = verifyPeer(socket, 'server', { anchors: trusted, revoked: new Set() });
   if (!checkServerIdentity) return checkHost(certificate, host);
   const error = checkServerIdentity(host, new X509Certificate(certificate.raw).toLegacyObject());
   if (error) throw error;

@@ -45,7 +45,7 @@ export function parseDialUrl(url: string): ParsedDialUrl {
 
 /**
  * Returns a socket that buffers writes until it is connected. Without `tls`, the server is verified
- * against Node's CAs. Throws a `TlsError` while a TLS file is unusable.
+ * against the default CAs. Throws a `TlsError` while a TLS file is unusable.
  */
 export function dial({ at, tlsHost }: DialUrl, tls: Tls | null, lookup?: LookupFunction): Socket {
   const to = { ...at, ...(lookup && { lookup }) };

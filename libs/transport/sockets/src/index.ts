@@ -1,7 +1,13 @@
 export { AddressRule } from './tls/address-rule.js';
 export { type LocalCaller, callOnce } from './call-once.js';
 export { cipherSuitesError, cipherWarnings } from './tls/cipher-suites.js';
-export { type BoundPort, type OpenFiles, PortListener, canReusePort } from './port-listener.js';
+export type { OpenFiles } from './descriptor-budget.js';
+export {
+  type BoundPort,
+  CONNECTION_SETUP_MS,
+  PortListener,
+  canReusePort,
+} from './port-listener.js';
 export { DialRace, type DialRacePorts, type Fallback, type Tunnel } from './dial-race.js';
 export { dialSocket, dialTls, httpDialOptions } from './dial-socket.js';
 export { type DialUrl, parseDialUrl } from './dial-url.js';
@@ -12,9 +18,12 @@ export {
   type UpgradeHook,
 } from './http1-server.js';
 export { closeWithHttpError } from './close-with-http-error.js';
+export type { SocketCalls } from './listening-socket.js';
 export { ListenError, memberUrlError, parseListenUrl } from './listen-url.js';
-export { identify, identityOf } from './peer-identity.js';
 export { checkPemFile, readPemFile } from './x509/pem-file.js';
+export { identify, identityOf, remoteIp } from './peer-identity.js';
+export { resolveSrv } from './resolve-srv.js';
+export { defaultCertificates, trustHostStore } from './tls/host-store.js';
 export { Tls } from './tls/tls.js';
 export { LOG_BURST, LOGS_PER_SECOND, TokenBucket } from './token-bucket.js';
 export { matchesHost } from './x509/certificate-rules.js';

@@ -4,6 +4,7 @@ test.each([
   ['http://127.0.0.1:2379', { type: 'tcp', host: '127.0.0.1', port: 2379, isTls: false }],
   ['http://localhost:0/', { type: 'tcp', host: '127.0.0.1', port: 0, isTls: false }],
   ['http://[::1]:1', { type: 'tcp', host: '::1', port: 1, isTls: false }],
+  ['http://[fe80::1%25eth0]:1', { type: 'tcp', host: 'fe80::1%eth0', port: 1, isTls: false }],
   ['http://:2379', { type: 'tcp', host: '0.0.0.0', port: 2379, isTls: false }],
   ['unix:///run/c.sock', { type: 'unix', path: '/run/c.sock', isTls: false }],
   ['unix://localhost:23', { type: 'unix', path: 'localhost:23', isTls: false }],

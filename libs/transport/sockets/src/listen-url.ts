@@ -43,7 +43,7 @@ export function parseListenUrl(url: string): ListenAddress {
     throw badUrl(url, `expected the form ${scheme}://IP:port`);
   }
   let host = rest.slice(0, colon);
-  if (host.startsWith('[') && host.endsWith(']')) host = host.slice(1, -1);
+  if (host.startsWith('[') && host.endsWith(']')) host = host.slice(1, -1).replace('%25', '%');
   if (host === 'localhost') host = '127.0.0.1';
   if (host === '') host = '0.0.0.0';
   return { type: 'tcp', host, port, isTls };

@@ -5,9 +5,14 @@ import { peerAt, type PeerIdentity } from '@conclave/base';
 
 const IDENTITY = Symbol('identity');
 
+/** A dual-stack listener reports an IPv4 address in its IPv6 form, which this converts back. */
+export function remoteIp(socket: Socket): string | undefined {
+  return socket.remoteAddress?.replace(/^::ffff:(?=\d+\.)/, '');
+}
+
 /** `10.0.0.1:4711`, `[::1]:4711`, or `unix`. */
 export function addressOf(socket: Socket): string {
-  const { remoteAddress: address, remotePort: port } = socket;
+  const [address, port] = [remoteIp(socket), socket.remotePort];
   if (address === undefined) return 'unix';
   return address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
 }

@@ -1,4 +1,8 @@
-import { DescriptorBudget, PortListener, canReusePort, sniff } from './port-listener.js';
+import { once } from 'node:events';
+import { type AddressInfo, type ListenOptions, Server, Socket, createServer } from 'node:net';
+import { networkInterfaces } from 'node:os';
+import { PortListener, canReusePort, sniff } from './port-listener.js';
+import { TestPort } from './testing/port.js';
 
 test.each([
   ['20.19.0', false],
@@ -35,37 +39,77 @@ test('detects the protocol as soon as the bytes are sufficient', () => {
   expect(sniff(Buffer.from([0x16]))).toBe('tls');
 });
 
-/** Accepts connections until one is refused, and returns the number of open files. */
-function fill(max: number, isForPeers: boolean, own = 40): number {
-  let sockets = 0;
-  const descriptors = new DescriptorBudget({ max, open: () => own + sockets }, isForPeers);
-  while (sockets < 10_000 && descriptors.allows(sockets, 0)) sockets++;
-  return own + sockets;
-}
-
-test('reserves 150 descriptors from clients and 75 from peers', () => {
-  for (const own of [40, 200]) {
-    expect(512 - fill(512, false, own)).toBeGreaterThanOrEqual(150);
-    expect(512 - fill(512, false, own)).toBeLessThan(170);
-    expect(512 - fill(512, true, own)).toBeGreaterThanOrEqual(75);
-    expect(512 - fill(512, true, own)).toBeLessThan(95);
+test('dispatches the connections that become ready at once over several iterations', async () => {
+  let dispatched = 0;
+  const listener = new PortListener({ protocols: { http2: null, http1: () => void dispatched++ } });
+  await listener.listen('http://127.0.0.1:0');
+  for (let i = 0; i < 200; i++) {
+    const socket = new Socket();
+    listener.adopt(socket);
+    socket.emit('data', Buffer.from('GET'));
   }
+  const counts = [dispatched];
+  for (let i = 0; i < 3; i++) counts.push(await new Promise(setImmediate).then(() => dispatched));
+  listener.close();
+  expect(counts).toEqual([64, 128, 192, 200]);
 });
 
-test('recounts after connections close or files are opened', () => {
-  let open = 500;
-  const descriptors = new DescriptorBudget({ max: 512, open: () => open }, false);
-  expect(descriptors.allows(300, 0)).toBe(false);
-  expect(descriptors.warning()).toContain('500 of 512 file descriptors');
-  open = 300;
-  expect(descriptors.allows(200, 1000)).toBe(true);
-  open = 400;
-  expect(descriptors.allows(200, 2000)).toBe(false);
-});
+const hasIpv6 = Object.values(networkInterfaces())
+  .flat()
+  .some((each) => each?.address === '::1');
 
-test('does not count files if there are few connections or the limit is unknown', () => {
-  const open = jest.fn(() => 1_000_000);
-  expect(new DescriptorBudget({ max: 1024, open }, false).allows(255, 0)).toBe(true);
-  expect(new DescriptorBudget({ max: 0, open }, false).allows(100_000, 0)).toBe(true);
-  expect(open).not.toHaveBeenCalled();
+(hasIpv6 ? describe : describe.skip)('0.0.0.0', () => {
+  let server: TestPort;
+  beforeEach(() => void (server = new TestPort()));
+  afterEach(async () => {
+    jest.restoreAllMocks();
+    await server.close();
+  });
+
+  /** Keeps the test on loopback: a dual-stack socket is bound to `ipv6`, and 0.0.0.0 to 127.0.0.1. */
+  function confine(ipv6: string): void {
+    const { listen } = Server.prototype;
+    jest.spyOn(Server.prototype, 'listen').mockImplementation(function (this: Server, options) {
+      const { host = ipv6 } = options as ListenOptions;
+      return Reflect.apply(listen, this, [
+        { ...options, host: host.replace('0.0.0.0', '127.0.0.1') },
+      ]);
+    });
+  }
+
+  const get = async (host: string, port: number): Promise<string> =>
+    (await fetch(`http://${host}:${port}/`, { headers: { connection: 'close' } })).text();
+
+  test.each([
+    ['[::1]', '::1'],
+    ['127.0.0.1', '::ffff:127.0.0.1'],
+  ])('serves a client at %s, and reports that address', async (host, ipv6) => {
+    confine(ipv6);
+    await get(host, await server.open(null, {}, 'http://0.0.0.0:0'));
+    expect(server.peers[0]?.address.replace(/:\d+$/, '')).toBe(host);
+  });
+
+  test('serves IPv4 if the port is in use on an IPv6 address', async () => {
+    const other = createServer().listen(0, '::1');
+    await once(other, 'listening');
+    const { port } = other.address() as AddressInfo;
+    confine('::1');
+    await server.open(null, {}, `http://0.0.0.0:${port}`).finally(() => other.close());
+    expect(await get('127.0.0.1', port)).toBe('GET /');
+    expect(server.lines[0]?.message).toContain('serves only IPv4');
+  });
+
+  test('yields IPv6 to a later URL with the same port', async () => {
+    const http1 = (socket: NodeJS.WritableStream): void =>
+      void socket.end('HTTP/1.0 200 OK\r\n\r\nok');
+    const listener = new PortListener({ protocols: { http1, http2: null } });
+    confine('::1');
+    try {
+      const { port } = await listener.listen('http://0.0.0.0:0');
+      await listener.listen(`http://[::1]:${port}`);
+      for (const host of ['127.0.0.1', '[::1]']) expect(await get(host, port)).toBe('ok');
+    } finally {
+      listener.close();
+    }
+  });
 });

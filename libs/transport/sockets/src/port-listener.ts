@@ -9,15 +9,19 @@
  * two URLs can enable both on one address. A client that uses a mode which is not enabled receives
  * a short explanation.
  *
+ * As in Go, `0.0.0.0` also accepts IPv6 connections, unless the port is in use on an IPv6 address.
+ *
  * The inspected bytes are pushed back, so the handler reads the connection from its first byte.
  */
 import { lstatSync, unlinkSync } from 'node:fs';
-import { createServer, type Server, type Socket } from 'node:net';
+import { isIPv6, type ListenOptions, type Socket } from 'node:net';
 import { NO_PROBE, type PeerIdentity, type Probe, timerMs } from '@conclave/base';
 import type { AddressRule } from './tls/address-rule.js';
 import { Handshakes } from './tls/handshakes.js';
 import { closeWithHttpError } from './close-with-http-error.js';
+import { DescriptorBudget, type OpenFiles } from './descriptor-budget.js';
 import { ListenError, type ListenAddress, listenAdvice, parseListenUrl } from './listen-url.js';
+import { type ListeningSocket, openListeningSocket, type SocketCalls } from './listening-socket.js';
 import { identityOf } from './peer-identity.js';
 import type { Tls } from './tls/tls.js';
 import { LOG_BURST, LOGS_PER_SECOND, TokenBucket } from './token-bucket.js';
@@ -38,6 +42,8 @@ export interface PortListenerOptions {
   readonly firstByteMs?: number;
   /** If set, connections are refused before the process runs out of file descriptors. */
   readonly files?: OpenFiles;
+  /** Lets a busy process accept many connections at once. */
+  readonly socketCalls?: SocketCalls | null;
   /** Set for peer ports, which may use part of the reserved file descriptors. */
   readonly isForPeers?: boolean;
   /** Sets SO_REUSEPORT. Requires `canReusePort()`. */
@@ -59,6 +65,9 @@ export interface BoundPort {
   readonly port: number;
 }
 
+/** How long a client may take for each step of opening a connection. This is grpc-go's timeout. */
+export const CONNECTION_SETUP_MS = 120_000;
+
 const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 'latin1');
 const TLS_HANDSHAKE = 0x16;
 const FIRST_BYTE_MS = 10_000;
@@ -69,7 +78,12 @@ const HANDSHAKES_MAX = 4_000;
 const PLAIN_TO_TLS =
   'Client sent an HTTP request to an HTTPS server: this port requires TLS; use https://';
 const TLS_TO_PLAIN = 'this port serves plain HTTP, not TLS; use http://';
-const BACKLOG = 1024;
+/**
+ * Node.js reads from up to 49,000 ready sockets in one event-loop iteration, and starting a connection
+ * takes about 0.2 ms.
+ */
+const DISPATCHES_PER_ITERATION = 64;
+const ANY_IPV4 = '0.0.0.0';
 /** Refused clients retry constantly, so the warning is logged once a minute. */
 const FULL_LINES_PER_SECOND = 1 / 60;
 
@@ -77,7 +91,7 @@ type Protocol = 'http2' | 'http1' | 'tls';
 
 /** A listening socket and the modes that its URLs enable. */
 interface Binding {
-  readonly server: Server;
+  readonly server: ListeningSocket;
   readonly modes: Set<'plaintext' | 'tls'>;
 }
 
@@ -95,6 +109,7 @@ export class PortListener {
   readonly #protocols: PortProtocols;
   readonly #firstByteMs: number;
   readonly #reusePort: boolean;
+  readonly #socketCalls: SocketCalls | null;
   readonly #probe: Probe;
   readonly #logRate = new TokenBucket(LOG_BURST, LOGS_PER_SECOND, performance.now());
   readonly #fullRate = new TokenBucket(1, FULL_LINES_PER_SECOND, performance.now());
@@ -104,6 +119,10 @@ export class PortListener {
   readonly #bindings = new Map<string, Binding>();
   /** Sockets whose protocol is not known yet. */
   readonly #unknown = new Set<Socket>();
+  /** Plaintext sockets that wait for a later iteration, each with the function that dispatches it. */
+  readonly #deferred = new Map<Socket, () => void>();
+  /** In this iteration. */
+  #dispatches = 0;
   #sockets = 0;
 
   constructor(options: PortListenerOptions) {
@@ -112,6 +131,7 @@ export class PortListener {
     const { files, isForPeers = false } = options;
     this.#descriptors = files === undefined ? null : new DescriptorBudget(files, isForPeers);
     this.#reusePort = options.reusePort ?? false;
+    this.#socketCalls = options.socketCalls ?? null;
     this.#probe = options.probe ?? NO_PROBE;
     this.#handshakes = options.tls ? this.#createHandshakes(options.tls, options) : null;
   }
@@ -135,32 +155,56 @@ export class PortListener {
   }
 
   /** Resolves once connections are accepted. Rejects with a `ListenError`. */
-  listen(url: string): Promise<BoundPort> {
-    return new Promise((resolve, reject) => {
-      const address = parseListenUrl(url);
-      if (address.isTls && this.#handshakes === null) throw withoutCertificate(url);
-      const mode = address.isTls ? 'tls' : 'plaintext';
-      const existing = this.#bindings.get(addressKey(address));
-      if (existing !== undefined) {
-        existing.modes.add(mode);
-        return resolve(boundPort(url, address, existing.server));
-      }
-      const modes: Binding['modes'] = new Set([mode]);
-      const server = createServer({ noDelay: true }, (socket) => this.#accept(socket, modes));
-      const failed = (cause: Error): void => {
+  async listen(url: string): Promise<BoundPort> {
+    const address = parseListenUrl(url);
+    if (address.isTls && this.#handshakes === null) throw withoutCertificate(url);
+    const mode = address.isTls ? 'tls' : 'plaintext';
+    const binding =
+      this.#bindings.get(addressKey(address)) ??
+      (await this.#bind(address).catch((cause: Error) => {
         const text = `cannot listen at ${url}: ${cause.message}; ${listenAdvice(cause)}`;
-        reject(new ListenError('listen-failed', text, { url }, cause));
-      };
-      server.once('error', failed);
-      if (address.type === 'unix') removeStaleSocket(address.path);
-      server.listen(listenOptions(address, this.#reusePort), () => {
-        server.off('error', failed);
-        server.on('error', (error) => this.#acceptFailed(error));
-        const bound = boundPort(url, address, server);
-        this.#bindings.set(addressKey(address, bound.port), { server, modes });
-        resolve(bound);
-      });
+        throw new ListenError('listen-failed', text, { url }, cause);
+      }));
+    binding.modes.add(mode);
+    const bound = boundPort(url, address, binding.server);
+    this.#bindings.set(addressKey(address, bound.port), binding);
+    return bound;
+  }
+
+  async #bind(address: ListenAddress): Promise<Binding> {
+    if (address.type === 'unix') {
+      removeStaleSocket(address.path);
+      return this.#open({ path: address.path });
+    }
+    const { host, port } = address;
+    if (host === ANY_IPV4) {
+      // Without a host, Node.js binds a dual-stack socket, or an IPv4 socket if IPv6 is unavailable.
+      return this.#open({ port }).catch(() => this.#openIpv4(port));
+    }
+    const wildcardKey = addressKey({ ...address, host: ANY_IPV4 });
+    const wildcard = this.#bindings.get(wildcardKey);
+    if (wildcard !== undefined && isIPv6(host)) {
+      wildcard.server.close();
+      this.#bindings.set(wildcardKey, await this.#openIpv4(port, wildcard.modes));
+    }
+    return this.#open({ host, port });
+  }
+
+  async #openIpv4(port: number, modes?: Binding['modes']): Promise<Binding> {
+    const binding = await this.#open({ host: ANY_IPV4, port }, modes);
+    const text = `${ANY_IPV4}:${port} serves only IPv4, because the port is in use on an IPv6 address`;
+    this.#probe.log('warn', text);
+    return binding;
+  }
+
+  async #open(at: ListenOptions, modes: Binding['modes'] = new Set()): Promise<Binding> {
+    const sharing = this.#reusePort && at.path === undefined ? { reusePort: true } : {};
+    const server = await openListeningSocket({ ...at, ...sharing }, this.#socketCalls, {
+      accepted: (socket) => this.#accept(socket, modes),
+      acceptFailed: ({ message: error }) =>
+        this.#probe.log('warn', 'failed to accept a connection', { error }),
     });
+    return { server, modes };
   }
 
   /**
@@ -180,17 +224,15 @@ export class PortListener {
     this.#bindings.clear();
     for (const socket of this.#unknown) socket.destroy();
     this.#unknown.clear();
+    for (const socket of this.#deferred.keys()) socket.destroy();
+    this.#deferred.clear();
     this.#handshakes?.close();
-  }
-
-  /** For example EMFILE. The connection is lost, but the port stays open. */
-  #acceptFailed(error: Error): void {
-    this.#probe.log('warn', 'failed to accept a connection', { error: error.message });
   }
 
   #accept(socket: Socket, modes: Binding['modes']): void {
     socket.on('error', () => socket.destroy());
     if (this.#sockets >= SOCKETS_MAX) {
+      this.#logRejection(identityOf(socket), 'too_many_connections');
       socket.destroy();
       return;
     }
@@ -207,10 +249,27 @@ export class PortListener {
     this.#detectProtocol(socket, (protocol, seen) => {
       const mode = protocol === 'tls' ? 'tls' : 'plaintext';
       if (!modes.has(mode)) return this.#rejectWrongMode(socket, protocol, seen);
-      if (protocol !== 'tls') return this.#dispatch(socket, protocol, seen);
+      if (protocol !== 'tls')
+        return this.#pace(socket, () => this.#dispatch(socket, protocol, seen));
       socket.unshift(seen);
       this.#handshakes?.accept(socket);
     });
+  }
+
+  #pace(socket: Socket, dispatch: () => void): void {
+    if (this.#dispatches >= DISPATCHES_PER_ITERATION)
+      return void this.#deferred.set(socket, dispatch);
+    if (this.#dispatches++ === 0) setImmediate(() => this.#nextIteration());
+    dispatch();
+  }
+
+  #nextIteration(): void {
+    this.#dispatches = 0;
+    for (const [socket, dispatch] of this.#deferred) {
+      if (this.#dispatches >= DISPATCHES_PER_ITERATION) return;
+      this.#deferred.delete(socket);
+      if (!socket.destroyed) this.#pace(socket, dispatch);
+    }
   }
 
   /** Calls `done` at most once, with the socket paused. */
@@ -285,85 +344,19 @@ export function canReusePort(
   return major > 23 || (major === 23 && minor >= 1) || (major === 22 && minor >= 12);
 }
 
-function listenOptions(address: ListenAddress, reusePort: boolean): Record<string, unknown> {
-  if (address.type === 'unix') return { path: address.path, backlog: BACKLOG };
-  const { host, port } = address;
-  return { host, port, backlog: BACKLOG, ...(reusePort ? { reusePort } : {}) };
-}
-
 /** `actualPort` replaces the URL's port, so that port 0 never matches an existing binding. */
 function addressKey(address: ListenAddress, actualPort?: number): string {
   if (address.type === 'unix') return `unix ${address.path}`;
   return `tcp ${address.host} ${actualPort ?? address.port}`;
 }
 
-function boundPort(url: string, address: ListenAddress, server: Server): BoundPort {
-  const bound = server.address();
-  if (address.type === 'unix' || bound === null || typeof bound === 'string') {
-    return { url, port: 0 };
-  }
+function boundPort(url: string, address: ListenAddress, { port }: ListeningSocket): BoundPort {
+  if (address.type === 'unix') return { url, port };
   const host = address.host.includes(':') ? `[${address.host}]` : address.host;
-  return { url: `${address.isTls ? 'https' : 'http'}://${host}:${bound.port}`, port: bound.port };
+  return { url: `${address.isTls ? 'https' : 'http'}://${host}:${port}`, port };
 }
 
 /** A socket file that a killed process left behind would cause EADDRINUSE. */
 function removeStaleSocket(path: string): void {
   if (lstatSync(path, { throwIfNoEntry: false })?.isSocket() === true) unlinkSync(path);
-}
-
-/** The file descriptors of this process. */
-export interface OpenFiles {
-  /** The limit, or 0 if it is unknown. */
-  readonly max: number;
-  /** Returns the number in use. */
-  open(): number;
-}
-
-/** Descriptors that clients may not use. etcd reserves the same number. */
-const RESERVED = 150;
-/** Members and gateways may use half of the reserve, so they can connect when clients cannot. */
-const RESERVED_FROM_PEERS = 75;
-/** The maximum number of connections between two counts. */
-const UNCOUNTED_MAX = 16;
-const COUNT_MS = 1000;
-
-/**
- * Refuses connections before they use up the file descriptors that the store needs, because a
- * process that cannot open its log must exit.
- *
- * Counting open files reads a directory, so it is done only when there are many connections, and
- * then only periodically.
- */
-export class DescriptorBudget {
-  readonly #files: OpenFiles;
-  readonly #max: number;
-  readonly #limit: number;
-  #counted = 0;
-  #countedMs = Number.NEGATIVE_INFINITY;
-  #since = 0;
-
-  constructor(files: OpenFiles, isForPeers: boolean) {
-    this.#files = files;
-    this.#max = files.max;
-    this.#limit = this.#max - (isForPeers ? RESERVED_FROM_PEERS : RESERVED);
-  }
-
-  /** Whether a listener with `sockets` connections may accept another. */
-  allows(sockets: number, nowMs: number): boolean {
-    if (this.#max === 0 || sockets * 4 < this.#max) return true;
-    if (this.#since++ >= UNCOUNTED_MAX || nowMs - this.#countedMs >= COUNT_MS) {
-      this.#counted = this.#files.open();
-      this.#countedMs = nowMs;
-      this.#since = 1;
-    }
-    return this.#counted + this.#since <= this.#limit;
-  }
-
-  /** The warning to log when a connection is refused. */
-  warning(): string {
-    return (
-      `refusing new connections: ${this.#counted} of ${this.#max} file descriptors are in use, and the rest ` +
-      'are reserved; raise the open file limit (ulimit -n, LimitNOFILE=)'
-    );
-  }
 }

@@ -3,6 +3,7 @@
  * it must be imported dynamically and must not import other modules of this repository.
  */
 import * as fs from 'node:fs';
+import { type SecureContext, createSecureContext } from 'node:tls';
 import { S3Client } from '@aws-sdk/client-s3';
 import { HttpsProxyAgent } from 'https-proxy-agent';
 
@@ -23,6 +24,8 @@ interface ClientOptions {
   readonly region: string | null;
   readonly pathStyle: boolean;
   readonly usesProxy: boolean;
+  /** Returns the CAs to trust without AWS_CA_BUNDLE, or undefined for those of Node.js. */
+  readonly defaultCertificates: () => string[] | undefined;
 }
 
 /** The SDK reads credentials, and the options that are null, from AWS's standard variables and files. */
@@ -32,8 +35,10 @@ export async function createClient(options: ClientOptions): Promise<S3Client> {
   env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED ??= 'true';
   const region = options.region ?? (env.AWS_REGION || env.AWS_DEFAULT_REGION || null);
   // Unlike AWS's other SDKs, this one ignores AWS_CA_BUNDLE and HTTPS_PROXY.
-  const ca = env.AWS_CA_BUNDLE ? fs.readFileSync(env.AWS_CA_BUNDLE) : undefined;
-  const proxy = options.usesProxy ? proxyAgent(ca) : null;
+  const ca = env.AWS_CA_BUNDLE ? fs.readFileSync(env.AWS_CA_BUNDLE) : options.defaultCertificates();
+  // With `ca` instead, every connection would parse all certificates again.
+  const secureContext = createSecureContext({ ca });
+  const proxy = options.usesProxy ? proxyAgent(secureContext) : null;
   return new S3Client({
     region: region ?? (await profileRegion()),
     followRegionRedirects: true,
@@ -46,19 +51,19 @@ export async function createClient(options: ClientOptions): Promise<S3Client> {
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
     requestHandler:
-      proxy === null ? { httpsAgent: { ca } } : { httpAgent: proxy, httpsAgent: proxy },
+      proxy === null ? { httpsAgent: { secureContext } } : { httpAgent: proxy, httpsAgent: proxy },
   });
 }
 
 /** Tunnels every request with CONNECT, so that the proxy cannot alter a signed request. */
-function proxyAgent(ca: Buffer | undefined): HttpsProxyAgent<string> {
+function proxyAgent(secureContext: SecureContext): HttpsProxyAgent<string> {
   const url = process.env.HTTPS_PROXY || process.env.https_proxy || '';
   if (!/^https?:\/\//.test(url))
     throw new Error('proxy=true requires an http(s) URL in HTTPS_PROXY');
-  const agent = new HttpsProxyAgent(url, { keepAlive: true, ca });
+  const agent = new HttpsProxyAgent(url, { keepAlive: true, secureContext });
   // The constructor's options apply only to the connection to the proxy.
   const connect = agent.connect.bind(agent);
-  agent.connect = (request, target) => connect(request, Object.assign(target, { ca }));
+  agent.connect = (request, target) => connect(request, Object.assign(target, { secureContext }));
   return agent;
 }
 

@@ -1,5 +1,6 @@
 /** Sends S3 requests with timeouts and retries, and explains their errors. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { defaultCertificates } from '@conclave/sockets';
 import { StoreError, withTimeout } from './object-store.js';
 import type * as Sdk from './s3-client.js';
 import type { S3Location } from './store-url.js';
@@ -47,7 +48,7 @@ export class S3Requests {
     const pathStyle = location.pathStyle ?? this.#endpoint !== null;
     this.#loaded = import('./s3-client.js').then(async (sdk) => ({
       sdk,
-      client: await sdk.createClient({ ...location, pathStyle }),
+      client: await sdk.createClient({ ...location, pathStyle, defaultCertificates }),
     }));
     // Each request reports the failure.
     this.#loaded.catch(() => undefined);

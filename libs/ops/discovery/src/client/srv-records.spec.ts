@@ -85,3 +85,20 @@ test('reports the records as incomplete if one query times out', async () => {
   };
   expect((await srvCluster(QUERY, { ...dns({}), resolveSrv })).isComplete).toBe(false);
 });
+
+test.each(['http', 'https'])(
+  'uses %s for members that are listed under both schemes',
+  async (scheme) => {
+    const records = {
+      '_etcd-server._tcp.example.org': THREE,
+      '_etcd-server-ssl._tcp.example.org': THREE,
+    };
+    const { cluster } = await srvCluster(
+      { ...QUERY, ownPeerURLs: [`${scheme}://10.0.0.2:2380`] },
+      dns(records),
+    );
+    expect(cluster).toBe(
+      `0=${scheme}://m1.example.org:2380,me=${scheme}://m2.example.org:2380,1=${scheme}://m3.example.org:2380`,
+    );
+  },
+);

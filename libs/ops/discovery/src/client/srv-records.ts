@@ -5,6 +5,8 @@
  *
  * Each record becomes `name=scheme://target:port`. The record that matches one of this member's
  * peer URLs gets its name. The other names are unknown, so they are numbered from 0.
+ *
+ * A host and port that is listed under both schemes is one member, and gets this member's scheme.
  */
 import { addressOf } from './v2-client.js';
 export interface SrvRecord {
@@ -51,7 +53,7 @@ export async function srvCluster(query: SrvQuery, ports: SrvPorts): Promise<SrvC
     for (const address of await ports.lookup(host)) own.set(`${address}:${port}`, url);
   }
   const errors: string[] = [];
-  const parts: string[] = [];
+  const found: SrvMember[] = [];
   let isComplete = true;
   const suffix = query.serviceName === '' ? '' : `-${query.serviceName}`;
   const services = [
@@ -60,26 +62,51 @@ export async function srvCluster(query: SrvQuery, ports: SrvPorts): Promise<SrvC
   ];
   for (const { service, scheme } of services) {
     try {
-      parts.push(...(await resolveService(service, scheme, query, own, ports)));
+      found.push(...(await resolveService(service, scheme, query, own, ports)));
     } catch (error) {
       const { message: why, code = '' } = error as NodeJS.ErrnoException;
       isComplete &&= NO_RECORDS.includes(code);
       errors.push(`error querying DNS SRV records for _${service} ${why}`);
     }
   }
-  return { cluster: parts.join(','), errors, isComplete };
+  return { cluster: clusterOf(found, query), errors, isComplete };
+}
+
+interface SrvMember {
+  readonly scheme: string;
+  /** `host:port`. */
+  readonly authority: string;
+  readonly isOwn: boolean;
+}
+
+/**
+ * Like etcd, this numbers each scheme's records from 0, so a member's two ports can share a name.
+ */
+function clusterOf(found: readonly SrvMember[], { ownName, ownPeerURLs }: SrvQuery): string {
+  const ownSchemes = ownPeerURLs.map((url) => new URL(url).protocol.slice(0, -1));
+  const isDuplicate = ({ scheme, authority }: SrvMember): boolean =>
+    !ownSchemes.includes(scheme) &&
+    found.some((other) => other.authority === authority && other.scheme !== scheme);
+  const unnamed = new Map<string, number>();
+  const parts = found
+    .filter((member) => !isDuplicate(member))
+    .map(({ scheme, authority, isOwn }) => {
+      const number = unnamed.get(scheme) ?? 0;
+      if (!isOwn) unnamed.set(scheme, number + 1);
+      return `${isOwn ? ownName : number}=${scheme}://${authority}`;
+    });
+  return parts.join(',');
 }
 
 async function resolveService(
   service: string,
   scheme: string,
-  { domain, ownName, includeUnresolved = false }: SrvQuery,
+  { domain, includeUnresolved = false }: SrvQuery,
   own: ReadonlyMap<string, URL>,
   ports: SrvPorts,
-): Promise<string[]> {
+): Promise<SrvMember[]> {
   const records = await ports.resolveSrv(`_${service}._tcp.${domain}`);
-  const parts: string[] = [];
-  let unnamed = 0;
+  const members: SrvMember[] = [];
   let lastError: Error | null = null;
   for (const { target, port } of records.slice(0, RECORDS_MAX)) {
     const host = target.replace(/\.$/, '');
@@ -91,15 +118,14 @@ async function resolveService(
       if (!includeUnresolved) continue;
     }
     const found = addresses.map((address) => own.get(`${address}:${port}`)).find(Boolean);
-    const name = found === undefined ? String(unnamed++) : ownName;
-    const url = `${scheme}://${host.includes(':') ? `[${host}]` : host}:${port}`;
+    const authority = `${host.includes(':') ? `[${host}]` : host}:${port}`;
     if (found !== undefined && found.protocol !== `${scheme}:`) {
       lastError = new Error(
-        `bootstrap at ${url} from DNS for ${service} has scheme mismatch with expected peer ` +
+        `bootstrap at ${scheme}://${authority} from DNS for ${service} has scheme mismatch with expected peer ` +
           `${found.protocol}//${found.host}`,
       );
-    } else parts.push(`${name}=${url}`);
+    } else members.push({ scheme, authority, isOwn: found !== undefined });
   }
-  if (parts.length === 0 && lastError !== null) throw lastError;
-  return parts;
+  if (members.length === 0 && lastError !== null) throw lastError;
+  return members;
 }

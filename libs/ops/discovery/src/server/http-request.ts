@@ -1,5 +1,6 @@
 /** Reads and parses an HTTP request, including its body. */
 import type { IncomingMessage } from 'node:http';
+import { remoteIp } from '@conclave/sockets';
 import { type Metadata, TraceMetadata, type TraceSpan, type Tracer, peerAt } from '@conclave/base';
 import { pathInToken, v2Target } from './registry-keys.js';
 
@@ -53,7 +54,7 @@ export async function readRequest(
     form: isForm ? new URLSearchParams(body.text) : null,
     body: body.text,
     host: HOST.test(host) ? host : null,
-    address: message.socket.remoteAddress ?? 'unix',
+    address: remoteIp(message.socket) ?? 'unix',
   };
   return { ok: true, request };
 }

@@ -32,7 +32,7 @@ export type DialSecrets = Readonly<Partial<Record<'ca' | 'cert' | 'key', Buffer>
 
 /**
  * Reads the files. `prefix` is that of the `cacert`, `cert` and `key` flags, for error messages.
- * Returns null if no file is set, in which case Node's default CAs apply. Throws if a file cannot
+ * Returns null if no file is set, in which case the default CAs apply. Throws if a file cannot
  * be used.
  */
 export function readDialSecrets(given: DialFiles, prefix: string): DialSecrets | null {

@@ -142,6 +142,7 @@ test('an https listener requires a certificate, and an http listener warns about
   checkListeners(urls, readTlsFiles(read, '', []), 'peer', problems);
   expect(problems.errors).toEqual([]);
   expect(problems.warnings).toEqual([
+    expect.stringContaining('--peer-client-cert-auth without --peer-trusted-ca-file'),
     expect.stringMatching(/ignoring key and cert files \(peer url http:\/\/127\.0\.0\.1:2\)$/),
     expect.stringContaining('--peer-client-cert-auth is enabled'),
   ]);

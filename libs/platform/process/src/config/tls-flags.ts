@@ -127,10 +127,6 @@ export function readClientTls(
   const files = readTlsFiles(read, '', problems.errors, defaultPair);
   const http = read.urls('listen-client-http-urls');
   const metrics = read.urls('listen-metrics-urls').filter(isSecure);
-  if (files?.clientCertAuth === true && files.trustedCaFile === '') {
-    const consequence = 'client certificates are verified against the default CAs of Node.js';
-    problems.warnings.push(`--client-cert-auth without --trusted-ca-file: ${consequence}`);
-  }
   checkListeners(
     [...read.urls('listen-client-urls'), ...http, ...metrics],
     files,
@@ -223,6 +219,13 @@ export function checkListeners(
 ): void {
   const { certFile, clientCertAuth } = files ?? { certFile: '', clientCertAuth: false };
   const flags = kind === 'client' ? '--cert-file, --key-file' : '--peer-cert-file, --peer-key-file';
+  if (clientCertAuth && files?.trustedCaFile === '' && urls.some(isSecure)) {
+    const prefix = kind === 'client' ? '--' : '--peer-';
+    const consequence = `any CA that the host trusts, including public ones, can issue ${kind} certificates`;
+    problems.warnings.push(
+      `${prefix}client-cert-auth without ${prefix}trusted-ca-file: ${consequence}`,
+    );
+  }
   for (const url of urls) {
     if (isSecure(url)) {
       if (certFile !== '') continue;

@@ -1,5 +1,6 @@
 /** Tunes glibc's memory allocator. */
 import type { Clock } from '@conclave/base';
+import { loadCFunction } from '../c-library.js';
 
 /** Trimmed pages are often needed again, so frequent trims would cost page faults. */
 const INTERVAL_MS = 5_000;
@@ -56,12 +57,9 @@ export class MallocTrimmer {
 }
 
 function loadMallocTrim(): MallocTrim | null {
-  const trim = loadGlibcFunction('int malloc_trim(size_t pad)');
+  const trim = loadCFunction('int malloc_trim(size_t pad)');
   return trim && ((done) => trim.async(0, done));
 }
-
-/** Access to glibc's memory allocator. */
-type NativeFunction = ReturnType<ReturnType<typeof import('koffi').load>['func']>;
 
 /** Parameters of `mallopt`. */
 const M_MMAP_THRESHOLD = -3;
@@ -69,16 +67,6 @@ const M_ARENA_MAX = -8;
 const ARENAS_MAX = 2;
 /** glibc's initial threshold. */
 const MMAP_THRESHOLD_BYTES = 128 * 1024;
-
-/** Returns null if the C library does not have the function. */
-function loadGlibcFunction(declaration: string): NativeFunction | null {
-  try {
-    const koffi = require('koffi') as typeof import('koffi');
-    return koffi.load(null).func(declaration);
-  } catch {
-    return null;
-  }
-}
 
 /**
  * Makes new threads share the existing arenas. By default each thread gets its own, which retains
@@ -101,5 +89,5 @@ export function fixMmapThreshold(): void {
 /** An operator's environment variable takes precedence. */
 function setMallocOption(variable: string, parameter: number, value: number): void {
   if (process.env[variable] !== undefined) return;
-  loadGlibcFunction('int mallopt(int parameter, int value)')?.(parameter, value);
+  loadCFunction('int mallopt(int parameter, int value)')?.(parameter, value);
 }

@@ -2,7 +2,7 @@
  * Process metrics, collected on demand. They come from Node and from /proc. Without /proc, those
  * values are 0.
  */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 
 import type { MetricRegistry } from './registry.js';
 
@@ -25,8 +25,8 @@ function limitOf(limits: string, name: string): number {
 
 function openFiles(): number {
   try {
-    // Exclude the descriptor that is used to read the directory.
-    return readdirSync('/proc/self/fd').length - 1;
+    // Since Linux 6.2, the size is the count. A listing includes the descriptor that reads it.
+    return statSync('/proc/self/fd').size || readdirSync('/proc/self/fd').length - 1;
   } catch {
     return 0;
   }

@@ -1,7 +1,7 @@
 /**
  * The TLS handshakes of one listener. Only a few start per event-loop iteration, because each costs a
  * signature. They have a deadline and a limit on their number; at the limit, the oldest one is dropped
- * if it has stalled.
+ * if it has stalled. Connections that wait for their start count only toward the listener's limit.
  *
  * If a client certificate is required, nothing is read from a connection until the certificate has
  * been verified. This uses `TLSSocket` directly because `tls.Server` either enforces OpenSSL's result
@@ -36,7 +36,7 @@ export interface HandshakePorts {
 }
 
 /** A handshake takes 1 to 5 ms if both sides use RSA keys. */
-const STARTS_PER_ITERATION = 2;
+const STARTS_PER_ITERATION = 4;
 /** A handshake younger than this is never evicted. */
 const EVICTION_AGE_MS = 1_000;
 const DISCONNECTED = 'the client disconnected during the TLS handshake';
@@ -64,24 +64,29 @@ export class Handshakes {
 
   /** Takes ownership of a socket whose next byte starts the ClientHello. */
   accept(socket: Socket): void {
-    const address = addressOf(socket);
-    const nowMs = performance.now();
-    if (this.#open.size >= this.#options.handshakesMax && !this.#evictOldest(nowMs)) {
-      this.#logRejection(address, 'too many concurrent TLS handshakes');
-      socket.destroy();
-      return;
-    }
-    this.#open.set(address, { socket, sinceMs: nowMs });
-    // Deferred, so that the TLS socket can report a more specific error first.
-    socket.once('close', () => setImmediate(() => this.#failed(socket, address, DISCONNECTED)));
     this.#queue.push(socket);
     if (this.#queue.length === 1) setImmediate(() => this.#begin());
   }
 
   close(): void {
     for (const { socket } of this.#open.values()) socket.destroy();
+    for (const socket of this.#queue) socket.destroy();
     this.#open.clear();
     this.#queue = [];
+  }
+
+  /** Returns false if too many handshakes are in progress. */
+  #admit(socket: Socket): boolean {
+    const address = addressOf(socket);
+    const nowMs = performance.now();
+    if (this.#open.size >= this.#options.handshakesMax && !this.#evictOldest(nowMs)) {
+      this.#logRejection(address, 'too many concurrent TLS handshakes');
+      return false;
+    }
+    this.#open.set(address, { socket, sinceMs: nowMs });
+    // Deferred, so that the TLS socket can report a more specific error first.
+    socket.once('close', () => setImmediate(() => this.#failed(socket, address, DISCONNECTED)));
+    return true;
   }
 
   #evictOldest(nowMs: number): boolean {
@@ -101,12 +106,10 @@ export class Handshakes {
   #begin(): void {
     const context = this.#tls.serverContext();
     for (const socket of this.#queue.splice(0, STARTS_PER_ITERATION)) {
-      if (socket.destroyed) continue;
-      // A file is unusable, which has been logged.
-      if (context === null) {
-        this.#open.delete(addressOf(socket));
-        socket.destroy();
-      } else this.#handshake(socket, context);
+      if (socket.destroyed) this.#logRejection(addressOf(socket), DISCONNECTED);
+      // Without a context, a file is unusable, which has been logged.
+      else if (context !== null && this.#admit(socket)) this.#handshake(socket, context);
+      else socket.destroy();
     }
     if (this.#queue.length > 0) setImmediate(() => this.#begin());
   }

@@ -25,7 +25,7 @@ import type { DialTlsOptions } from '../dial-socket.js';
 import type { PresentedChains } from './peer-chain.js';
 import { revokedSerials } from '../x509/revoked-serials.js';
 import { parseAnchors, type Purpose } from '../x509/verify-chain.js';
-import { type Trust, verifyPeer } from './verify-peer.js';
+import { defaultAnchors, type Trust, verifyPeer } from './verify-peer.js';
 import { type Certificate, parseCertificate } from '../x509/certificate.js';
 
 export type TlsErrorCode = 'no-certificate' | 'bad-file';
@@ -37,6 +37,11 @@ export interface TlsSettings {
   readonly label?: string;
   /** Skips server verification when dialing, for self-signed certificates that members generate. */
   readonly anyServer?: boolean;
+  /**
+   * The domain whose SRV records name the servers. DNS can be forged, so a server that only the host's
+   * store vouches for must also have a certificate for this domain, as in etcd.
+   */
+  readonly srvDomain?: string | null;
 }
 
 /** A secure context and the trust anchors that were loaded with it. */
@@ -56,6 +61,7 @@ export class Tls {
   readonly requiresClientCertificate: boolean;
   readonly #probe: Probe;
   readonly #anyServer: boolean;
+  readonly #srvDomain: string | null;
   readonly #listening: TlsFileLoader<TlsContext>;
   readonly #dialing: TlsFileLoader<TlsContext>;
   readonly #revoked: TlsFileLoader<ReadonlySet<bigint>> | null;
@@ -66,6 +72,7 @@ export class Tls {
     this.requiresClientCertificate = files.clientCertAuth || files.trustedCaFile !== '';
     this.#probe = settings.probe ?? NO_PROBE;
     this.#anyServer = settings.anyServer ?? false;
+    this.#srvDomain = settings.srvDomain ?? null;
     const { certFile, keyFile, clientCertFile, clientKeyFile, trustedCaFile, crlFile } = files;
     const clientPair: readonly [string, string] =
       clientCertFile === '' ? [certFile, keyFile] : [clientCertFile, clientKeyFile];
@@ -138,14 +145,19 @@ export class Tls {
   verify(
     socket: TLSSocket,
     purpose: Purpose,
-    { anchors }: TlsContext,
+    context: TlsContext,
     chains?: PresentedChains,
   ): Certificate {
     const revoked = this.#revoked === null ? NONE : this.#revoked.get();
     if (revoked === null) {
       throw new TlsError('bad-file', 'cannot read the certificate revocation list');
     }
+    const anchors = context.anchors ?? defaultAnchors(socket, purpose);
     const certificate = verifyPeer(socket, purpose, { anchors, revoked }, chains);
+    const usesHostStore = anchors !== context.anchors;
+    if (usesHostStore && purpose === 'server' && this.#srvDomain !== null) {
+      checkHost(certificate, this.#srvDomain);
+    }
     checkAllowedNames(certificate, this.files);
     return certificate;
   }

@@ -1,6 +1,7 @@
 /** Verifies the peer of a completed TLS handshake. Every listener and every dialer uses this. */
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
 
+import { hostAnchors } from './host-store.js';
 import { nativeTls, peerLeaf, PresentedChains } from './peer-chain.js';
 import {
   AccessError,
@@ -65,6 +66,17 @@ export function verifyPeer(
     checkRevocation([leaf, ...listed], trust);
   });
   return leaf;
+}
+
+/**
+ * Returns the anchors for a peer if no CA is configured. As in etcd, a client must lead to the host's
+ * store, so that Node's public CAs cannot issue users or members on a host that does not trust them.
+ * A server may lead to either store.
+ */
+export function defaultAnchors(socket: TLSSocket, purpose: Purpose): Trust['anchors'] {
+  if (purpose === 'server' && !nativeTls(socket).verifyError()) return null;
+  const anchors = hostAnchors();
+  return anchors.length > 0 ? anchors : null;
 }
 
 /** Returns the certificate of a peer that has been verified, or null if it presented none. */
