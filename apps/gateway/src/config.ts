@@ -40,7 +40,7 @@ import { GATEWAY_FLAGS, type GatewayFlag } from './flag-table.js';
 export interface GatewayConfig extends EndpointConfig, LogConfig {
   /** Null if TLS is not configured. */
   readonly clientTls: TlsFiles | null;
-  /** For connections to members. If null, they are verified against Node's default CAs. */
+  /** For connections to members. If null, they are verified against the default CAs. */
   readonly peerTls: TlsFiles | null;
   /** Accept any certificate from members. */
   readonly peerTlsAnyServer: boolean;

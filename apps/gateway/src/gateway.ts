@@ -10,7 +10,13 @@ import { MemberFinder } from '@conclave/discovery';
 import { CONSOLE_FOLDER, ClientEndpoints } from '@conclave/client-endpoints';
 import { Feed } from '@conclave/feed';
 import { type Beat, DEFAULT_LINK_OPTIONS, gatewayDial, startBeat } from '@conclave/peer-links';
-import { CONCLAVE_VERSION, SYSTEM_CLOCK, SYSTEM_SCHEDULER, logListening } from '@conclave/process';
+import {
+  CONCLAVE_VERSION,
+  SYSTEM_CLOCK,
+  SYSTEM_SCHEDULER,
+  logListening,
+  loadSocketCalls,
+} from '@conclave/process';
 import { PROCESS_FILES, type Telemetry } from '@conclave/telemetry';
 import { ClusterView } from './cluster-view.js';
 import { type GatewayConfig, tokenClient } from './config.js';
@@ -45,6 +51,7 @@ export class Gateway {
     this.#telemetry = telemetry;
     const options = {
       ...gatewayOptions(config.electionTimeoutMs),
+      fragmentBytesMax: config.limits.messageBytesMax,
       cacheBytesMax: config.memory.readCacheBytes,
       permissionBytesMax: config.memory.permissionCacheBytes,
       responseBytesMax: config.memory.responseBytes,
@@ -91,6 +98,7 @@ export class Gateway {
         probe: telemetry,
         tracer,
         files: PROCESS_FILES,
+        socketCalls: loadSocketCalls(),
         tls: clientTls ? new Tls(clientTls, { probe: telemetry, label: 'clients' }) : null,
         exposition: () => telemetry.exposition(),
       },

@@ -13,7 +13,12 @@ import {
 } from '@conclave/client-endpoints';
 import { Member, type MemberPorts, type PollLoop, memberOptions } from '@conclave/member';
 import { SharedBeats, persistAddresses } from '@conclave/peer-links';
-import { ETCD_VERSION, SYSTEM_CLOCK as clock, SYSTEM_SCHEDULER } from '@conclave/process';
+import {
+  ETCD_VERSION,
+  SYSTEM_CLOCK as clock,
+  SYSTEM_SCHEDULER,
+  loadSocketCalls,
+} from '@conclave/process';
 import type { Sha256 } from '@conclave/snapshot';
 import { historySummaryOf } from '@conclave/statemachine';
 import { FileBlobStore, RollingFiles, memberId } from '@conclave/storage';
@@ -224,6 +229,7 @@ export function createClientEndpoints(
       probe: telemetry,
       tracer,
       files: PROCESS_FILES,
+      socketCalls: loadSocketCalls(),
       tls: clientTls,
       exposition,
       extension: (request, response, path) =>

@@ -13,13 +13,15 @@ import {
 } from '@conclave/grpc';
 import {
   type BoundPort,
+  CONNECTION_SETUP_MS,
   Http1Server,
   type OpenFiles,
   PortListener,
+  type SocketCalls,
   type Tls,
   type UpgradeHook,
 } from '@conclave/sockets';
-import { EtcdError } from '@conclave/wire';
+import { ElectionService, EtcdError, WatchService } from '@conclave/wire';
 import { etcdServices } from './services/etcd-services.js';
 import { redirect, sendError } from './http/http-response.js';
 import { HealthHttp, type StoreCheck, storeCheck } from './health/health-http.js';
@@ -65,6 +67,7 @@ export interface ClientEndpointsPorts {
   readonly tracer?: Tracer | null;
   /** If set, connections are refused before the process runs out of file descriptors. */
   readonly files?: OpenFiles;
+  readonly socketCalls?: SocketCalls | null;
   /** Required for `https` and `unixs` URLs. */
   readonly tls?: Tls | null;
   /** The body of `/metrics`. */
@@ -82,6 +85,9 @@ const ANY = ['*'] as const;
 const REQUEST_TIMEOUT_MS = 7000;
 /** Extra time for JSON streams that are aborted at shutdown to send their error line. */
 const ABORT_FLUSH_MS = 200;
+const PAUSABLE_METHODS = [WatchService.watch.path, ElectionService.observe.path];
+/** etcd never closes an idle connection, and some HTTP clients fail if they reuse a closed one. */
+const HTTP_LIMITS = { headersMs: CONNECTION_SETUP_MS, idleMs: 2 * 3600 * 1000 };
 
 export class ClientEndpoints {
   readonly #grpc: GrpcServer;
@@ -94,6 +100,7 @@ export class ClientEndpoints {
   readonly #probe: Probe;
   readonly #reusePort: boolean;
   readonly #files: OpenFiles | undefined;
+  readonly #socketCalls: SocketCalls | null;
   readonly #tls: Tls | null;
   /** One listener per protocol set, so that an `http` and an `https` URL can share a port. */
   readonly #listeners = new Map<EndpointProtocols, PortListener>();
@@ -104,6 +111,7 @@ export class ClientEndpoints {
     this.#probe = probe;
     this.#reusePort = options.reusePort ?? false;
     this.#files = ports.files;
+    this.#socketCalls = ports.socketCalls ?? null;
     this.#tls = ports.tls ?? null;
     const extensive = options.extensiveMetrics ?? false;
     const slowMs = options.warningRequestMs ?? 0;
@@ -115,12 +123,9 @@ export class ClientEndpoints {
       ports.tracer ?? null,
       options.certificateIsUser ?? false,
     );
-    const limits = grpcLimits(options.limits ?? {});
-    const { messageBytesMax } = limits;
+    const limits = grpcLimits({ pausableMethods: PAUSABLE_METHODS, ...options.limits });
     const json =
-      options.jsonGateway === false
-        ? null
-        : new JsonGateway(jsonGatewayLimits(messageBytesMax), services);
+      options.jsonGateway === false ? null : new JsonGateway(jsonGatewayLimits(limits), services);
     this.#json = json;
     const requestTimeoutMs = options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS;
     const v2Ports = { services, clusterId: () => view.clusterId() };
@@ -148,13 +153,14 @@ export class ClientEndpoints {
     };
     this.#http = new Http1Server({
       handler: httpRouter({ guard, metricsOnly: false, extension }, routes),
+      limits: HTTP_LIMITS,
       upgrade: (request, socket, upgradeHead) =>
         sockets.handleUpgrade(request, socket, upgradeHead) ||
         (ports.upgrade?.(request, socket, upgradeHead) ?? false),
     });
     this.#grpc = createGrpcServer({
       services: new Map([...services, [HTTP_SERVICE, new Http2Bridge(this.#http)]]),
-      limits: options.limits ?? {},
+      limits,
       shutdownMessage: EtcdError.STOPPED,
       probe,
     });
@@ -183,6 +189,9 @@ export class ClientEndpoints {
         http1: protocols === 'grpc' ? null : (socket) => http.accept(socket),
       },
       ...(this.#files === undefined ? {} : { files: this.#files }),
+      socketCalls: protocols === 'metrics' ? null : this.#socketCalls,
+      firstByteMs: CONNECTION_SETUP_MS,
+      handshakeMs: CONNECTION_SETUP_MS,
       reusePort: this.#reusePort,
       tls: this.#tls,
       probe: this.#probe,

@@ -1,5 +1,6 @@
 /** The resource limits for gRPC clients. The defaults are safe for a public port. */
 import { assertLe, assertLt } from '@conclave/base';
+import { CONNECTION_SETUP_MS } from '@conclave/sockets';
 
 export interface GrpcLimits {
   /** A larger request message fails with RESOURCE_EXHAUSTED. */
@@ -54,18 +55,22 @@ export interface GrpcLimits {
   readonly frameMs: number;
   /** The minimum interval between a client's pings (`--grpc-keepalive-min-time`). */
   readonly keepaliveMinTimeMs: number;
-  /** The silence after which the server pings (`--grpc-keepalive-interval`). 0 uses `silenceMs`. */
+  /** The silence after which the server pings (`--grpc-keepalive-interval`). 0 disables pings. */
   readonly keepaliveIntervalMs: number;
-  /** The time to wait for a ping acknowledgment (`--grpc-keepalive-timeout`). */
+  /** The time to wait for a ping acknowledgment (`--grpc-keepalive-timeout`). 0 disables pings. */
   readonly keepaliveTimeoutMs: number;
-  /** The server pings after this much silence, even if `keepaliveIntervalMs` is longer. */
-  readonly silenceMs: number;
   /** The interval at which timeouts are checked. */
   readonly sweepMs: number;
   /** A connection without calls is closed after this time. 0 disables this, as in etcd. */
   readonly idleMs: number;
   /** The time after which a stream or connection that holds memory and is not read is closed. */
   readonly stalledMs: number;
+  /**
+   * Methods whose calls hold nothing but their queue. They are exempt from `stalledMs` while all
+   * connections together have at most `pausedBytesMax` queued.
+   */
+  readonly pausableMethods: readonly string[];
+  readonly pausedBytesMax: number;
 }
 
 export const DEFAULT_GRPC_LIMITS: GrpcLimits = Object.freeze({
@@ -88,15 +93,16 @@ export const DEFAULT_GRPC_LIMITS: GrpcLimits = Object.freeze({
   floodPer10s: 100,
   callsPerSecond: 0,
   pendingAcksMax: 1000,
-  settingsMs: 5000,
-  frameMs: 10_000,
+  settingsMs: CONNECTION_SETUP_MS,
+  frameMs: CONNECTION_SETUP_MS,
   keepaliveMinTimeMs: 5000,
   keepaliveIntervalMs: 2 * 3600 * 1000,
   keepaliveTimeoutMs: 20_000,
-  silenceMs: 60_000,
   sweepMs: 1000,
   idleMs: 0,
   stalledMs: 30_000,
+  pausableMethods: [],
+  pausedBytesMax: 32 * 1024 * 1024,
 });
 
 /** Returns the defaults with `changes` applied. Asserts that the limits are consistent. */

@@ -6,6 +6,7 @@ import type { Flag } from '../flags/flag-values.js';
 
 /** As in etcd, a gRPC message may exceed `--max-request-bytes` by this much. */
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
+const INT32_MAX = 0x7fff_ffff;
 const UINT32_MAX = 0xffff_ffff;
 
 export const GRPC_LIMIT_FLAGS = [
@@ -31,13 +32,13 @@ export const GRPC_LIMIT_FLAGS = [
     'grpc-keepalive-interval',
     'duration',
     LIMITS.keepaliveIntervalMs,
-    'Idle time after which the server pings a client to check the connection.',
+    'Idle time after which the server pings a client to check the connection. 0 disables pings.',
   ],
   [
     'grpc-keepalive-timeout',
     'duration',
     LIMITS.keepaliveTimeoutMs,
-    'Time to wait for a ping response before closing the connection.',
+    'Time to wait for a ping response before closing the connection. 0 disables pings.',
   ],
 ] as const;
 
@@ -81,7 +82,7 @@ type EndpointFlag =
 
 export interface EndpointConfig {
   readonly maxRequestBytes: number;
-  readonly limits: Partial<GrpcLimits>;
+  readonly limits: Partial<GrpcLimits> & Pick<GrpcLimits, 'messageBytesMax'>;
   readonly cors: readonly string[];
   readonly hostWhitelist: readonly string[];
   readonly extensiveMetrics: boolean;
@@ -98,7 +99,7 @@ export function readEndpointConfig(read: FlagSubset<EndpointFlag>): EndpointConf
   return {
     maxRequestBytes,
     limits: {
-      messageBytesMax: maxRequestBytes + GRPC_OVERHEAD_BYTES,
+      messageBytesMax: Math.min(maxRequestBytes + GRPC_OVERHEAD_BYTES, INT32_MAX),
       concurrentStreamsMax: Math.min(read.number('max-concurrent-streams'), UINT32_MAX),
       keepaliveMinTimeMs: read.durationMs('grpc-keepalive-min-time'),
       keepaliveIntervalMs: read.durationMs('grpc-keepalive-interval'),

@@ -1,6 +1,6 @@
 /**
  * Writes a response body in chunks, to distinguish a slow client from a stalled one. If no chunk is
- * flushed for `stalledMs`, the connection is closed.
+ * flushed for `stalledMs`, the connection is closed, unless `mayPause` returns true.
  *
  * Invariant: `bytes` counts what has been pushed but not yet accepted by the kernel.
  */
@@ -15,16 +15,23 @@ export class HttpOutput {
   readonly #response: ServerResponse;
   readonly #stalledMs: number;
   readonly #onFlushed: () => void;
+  readonly #mayPause: () => boolean;
   #queue: Buffer[] = [];
   #writing = 0;
   #isEnding = false;
   #stallTimer: NodeJS.Timeout | null = null;
 
   /** `onFlushed` is called whenever `bytes` decreases. */
-  constructor(response: ServerResponse, stalledMs: number, onFlushed: () => void) {
+  constructor(
+    response: ServerResponse,
+    stalledMs: number,
+    onFlushed: () => void,
+    mayPause = (): boolean => false,
+  ) {
     this.#response = response;
     this.#stalledMs = stalledMs;
     this.#onFlushed = onFlushed;
+    this.#mayPause = mayPause;
   }
 
   /** Takes ownership of the buffer. */
@@ -56,7 +63,7 @@ export class HttpOutput {
       this.#response.write(chunk, () => this.#onWritten(chunk.length));
     }
     if (this.#writing > 0) {
-      this.#stallTimer ??= setTimeout(() => this.#response.destroy(), this.#stalledMs).unref();
+      this.#stallTimer ??= setTimeout(() => this.#onStalled(), this.#stalledMs).unref();
     } else if (this.#isEnding) {
       this.#isEnding = false;
       this.#response.end();
@@ -80,6 +87,11 @@ export class HttpOutput {
     this.#clearStallTimer();
     this.#write();
     this.#onFlushed();
+  }
+
+  #onStalled(): void {
+    if (this.#mayPause()) this.#stallTimer?.refresh();
+    else this.#response.destroy();
   }
 
   #clearStallTimer(): void {

@@ -39,6 +39,8 @@ export interface JsonExchangeHost {
   readonly limits: JsonGatewayLimits;
   /** Adjusts the total of buffered request bytes. Returns false if it exceeds the limit. */
   hold(bytes: number): boolean;
+  /** Whether a call of this method may stay open although its client has stopped reading. */
+  mayPause(method: string): boolean;
   closed(exchange: JsonExchange): void;
 }
 
@@ -81,7 +83,16 @@ export class JsonExchange implements ServerCall {
     this.#response = response;
     this.#host = host;
     this.#body = new JsonBody(host.limits.bodyBytesMax);
-    this.#output = new HttpOutput(response, host.limits.stalledMs, () => this.#onFlushed());
+    this.#output = new HttpOutput(
+      response,
+      host.limits.stalledMs,
+      () => this.#onFlushed(),
+      () => host.mayPause(headers.method),
+    );
+  }
+
+  get queuedBytes(): number {
+    return this.#output.bytes;
   }
 
   start(): void {

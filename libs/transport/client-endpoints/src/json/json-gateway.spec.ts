@@ -8,6 +8,7 @@ import {
   Status,
   encodeUtf8,
 } from '@conclave/base';
+import { grpcLimits } from '@conclave/grpc';
 import { until } from '@conclave/testkit/until';
 import { METHODS, PutRequest, PutResponse, WatchResponse } from '@conclave/wire';
 import { JsonGateway } from './json-gateway.js';
@@ -40,7 +41,10 @@ let server: Server | null = null;
 async function start(limits: Partial<JsonGatewayLimits> = {}): Promise<void> {
   handler = new Handler();
   const services = new Map(METHODS.map((method) => [method.service, handler]));
-  gateway = new JsonGateway({ ...jsonGatewayLimits(1 << 20), ...limits }, services);
+  gateway = new JsonGateway(
+    { ...jsonGatewayLimits(grpcLimits({ messageBytesMax: 1 << 20 })), ...limits },
+    services,
+  );
   const created = createServer((q, a) => {
     a.on('error', () => undefined);
     if (!gateway.handle(q, a, q.url ?? '')) a.end('unhandled');
@@ -268,6 +272,25 @@ test('applies backpressure for a stalled client, then disconnects it', async () 
   expect(sent).toBeLessThan(1_000);
   await until('the call is cancelled', () => handler.events.includes('cancelled'));
   await until('the call is released', () => gateway.callCount === 0);
+});
+
+test('keeps the watch of a stalled client until the queues of all calls exceed their budget', async () => {
+  const pausableMethods = ['/etcdserverpb.Watch/Watch'];
+  await start({
+    callCreditBytes: 300_000,
+    stalledMs: 10,
+    pausableMethods,
+    pausedBytesMax: 2_000_000,
+  });
+  const mayPause = jest.spyOn(gateway, 'mayPause');
+  const call = await stalledWatch();
+  await until('three timeouts', () => {
+    if (mayPause.mock.calls.length === 0) while (call.send(LINE));
+    return mayPause.mock.calls.length >= 3;
+  });
+  expect(handler.events).not.toContain('cancelled');
+  for (let i = 0; i < 200; i++) call.send(LINE);
+  await until('the call is cancelled', () => handler.events.includes('cancelled'));
 });
 
 test('cancels a handler that ignores backpressure at the queue limit', async () => {

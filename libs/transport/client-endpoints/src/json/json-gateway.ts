@@ -98,6 +98,13 @@ export class JsonGateway implements JsonExchangeHost {
     return bytes <= 0 || this.#heldBytes <= this.limits.heldBytesMax;
   }
 
+  mayPause(method: string): boolean {
+    if (!this.limits.pausableMethods.includes(method)) return false;
+    let queuedBytes = 0;
+    for (const exchange of this.#open) queuedBytes += exchange.queuedBytes;
+    return queuedBytes <= this.limits.pausedBytesMax;
+  }
+
   closed(exchange: JsonExchange): void {
     this.#open.delete(exchange);
   }

@@ -12,7 +12,7 @@ import {
   encodeUtf8,
   quoteText,
 } from '@conclave/base';
-import { parseTimeout } from '@conclave/grpc';
+import { type GrpcLimits, parseTimeout } from '@conclave/grpc';
 import { JsonError, readBase64 } from './json-values.js';
 import { sendBody } from '../http/http-response.js';
 
@@ -135,7 +135,7 @@ function canonical(header: string): string {
   });
 }
 
-export interface JsonGatewayLimits {
+export interface JsonGatewayLimits extends Pick<GrpcLimits, 'pausableMethods' | 'pausedBytesMax'> {
   /** Largest request message, as for gRPC. */
   readonly messageBytesMax: number;
   /** The JSON text of one message, which base64 and field names make larger than the message. */
@@ -156,8 +156,11 @@ export interface JsonGatewayLimits {
 
 const MIB = 1024 * 1024;
 
-export function jsonGatewayLimits(messageBytesMax: number): JsonGatewayLimits {
+export function jsonGatewayLimits(grpc: GrpcLimits): JsonGatewayLimits {
+  const { messageBytesMax, pausableMethods, pausedBytesMax } = grpc;
   return Object.freeze({
+    pausableMethods,
+    pausedBytesMax,
     messageBytesMax,
     bodyBytesMax: 8 * messageBytesMax,
     heldBytesMax: Math.max(128 * MIB, 16 * messageBytesMax),

@@ -216,12 +216,15 @@ export interface SocketLimits extends CallsOptions {
 }
 
 const KIB = 1024;
+const PING_MS = 20_000;
 
 export function socketLimits(grpc: GrpcLimits): SocketLimits {
+  const { keepaliveIntervalMs, keepaliveTimeoutMs } = grpc;
+  const hasKeepalive = keepaliveIntervalMs > 0 && keepaliveTimeoutMs > 0;
   return Object.freeze({
     helloMs: 5_000,
-    pingMs: 20_000,
-    livenessMs: 60_000,
+    pingMs: hasKeepalive ? Math.min(PING_MS, keepaliveIntervalMs) : PING_MS,
+    livenessMs: hasKeepalive ? keepaliveIntervalMs + keepaliveTimeoutMs : Infinity,
     closeMs: 1_000,
     connectionsMax: grpc.connectionsMax,
     payloadBytesMax: 512 * KIB,

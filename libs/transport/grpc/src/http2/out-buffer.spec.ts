@@ -1,5 +1,7 @@
 import { Socket } from 'node:net';
 import {
+  FLUSHES_PER_BATCH,
+  FlushQueue,
   LARGE_FLUSHES_MAX,
   LARGE_FLUSH_BYTES,
   OutBuffer,
@@ -62,4 +64,18 @@ describe('OutBuffer', () => {
     for (let i = 0; i < 3; i++) flush(out, new FakeSocket(true), 150_000, 2);
     expect(Buffer.concat(slow.writes).equals(Buffer.alloc(length, 1))).toBe(true);
   });
+});
+
+test('spreads the flushes of many connections over iterations, and lets a later one go first', async () => {
+  const queue = new FlushQueue();
+  const flushed: number[] = [];
+  const add = (id: number): void => queue.add({ flush: () => void flushed.push(id) });
+  const count = 3 * FLUSHES_PER_BATCH;
+  for (let id = 0; id < count; id++) add(id);
+  await new Promise((resolve) => process.nextTick(resolve));
+  expect(flushed).toHaveLength(FLUSHES_PER_BATCH);
+  add(count);
+  for (let i = 0; i < 3; i++) await new Promise(setImmediate);
+  expect(flushed[FLUSHES_PER_BATCH]).toBe(count);
+  expect(new Set(flushed).size).toBe(count + 1);
 });

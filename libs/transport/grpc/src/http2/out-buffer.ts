@@ -135,10 +135,17 @@ interface Flushable {
   flush(out: OutBuffer): void;
 }
 
-/** Flushes connections into one shared `OutBuffer` at the end of each event-loop iteration. */
+/** Each flush is a system call, so an event for thousands of connections would block the event loop. */
+export const FLUSHES_PER_BATCH = 1024;
+
+/**
+ * Flushes connections into one shared `OutBuffer` at the end of each event-loop iteration. Those that
+ * exceed one batch are flushed in the following iterations.
+ */
 export class FlushQueue {
   readonly #out = new OutBuffer();
   #dirty: Flushable[] = [];
+  #deferred: Flushable[] = [];
 
   add(connection: Flushable): void {
     if (this.#dirty.push(connection) === 1) process.nextTick(this.#flush);
@@ -147,6 +154,16 @@ export class FlushQueue {
   readonly #flush = (): void => {
     const connections = this.#dirty;
     this.#dirty = [];
+    if (connections.length > FLUSHES_PER_BATCH) {
+      if (this.#deferred.length === 0) setImmediate(this.#flushDeferred);
+      this.#deferred = this.#deferred.concat(connections.splice(FLUSHES_PER_BATCH));
+    }
+    for (const connection of connections) connection.flush(this.#out);
+  };
+
+  readonly #flushDeferred = (): void => {
+    const connections = this.#deferred.splice(0, FLUSHES_PER_BATCH);
+    if (this.#deferred.length > 0) setImmediate(this.#flushDeferred);
     for (const connection of connections) connection.flush(this.#out);
   };
 }

@@ -191,7 +191,7 @@ test('responds to oversized HTTP/1.1 headers with 431', async () => {
 });
 
 test('random bytes affect only their own connection', async () => {
-  await start({ limits: { ...FAST_SWEEP, silenceMs: 100, keepaliveTimeoutMs: 100 } });
+  await start({ limits: { ...FAST_SWEEP, keepaliveIntervalMs: 100, keepaliveTimeoutMs: 100 } });
   let seed = Number(process.env['SEED'] ?? 20261122);
   console.info(`SEED=${seed}`);
   const next = (): number => (seed = (seed * 1103515245 + 12345) % 0x80000000);

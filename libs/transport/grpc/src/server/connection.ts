@@ -194,14 +194,16 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
     socket.end();
   }
 
-  /** Checks all timeouts. Called about once a second. */
-  sweep(now: number): void {
+  /** Checks all timeouts. Called about once a second. `mayPause` exempts `pausableMethods`. */
+  sweep(now: number, mayPause = false): void {
     if (this.#state === 'closing') {
       if (now - this.#stateMs > LINGER_MS) this.destroy();
       return;
     }
     if (this.#state === 'draining' && now - this.#stateMs > DRAIN_MS) this.#leave();
-    this.#streams.sweep(now, () => this.#host.rejected(this.peer.address, 'stalled_reader'));
+    this.#streams.sweep(now, mayPause, () =>
+      this.#host.rejected(this.peer.address, 'stalled_reader'),
+    );
     const due = this.#watchdog.check(now, this);
     switch (due) {
       case 'nothing':

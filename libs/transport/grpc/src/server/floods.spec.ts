@@ -180,11 +180,36 @@ test('limits the memory used by a client that does not read', () => {
 });
 
 /** Simulates one sweep per second. */
-function sweepFor(wire: Wire, passedMs: number): void {
+function sweepFor(wire: Wire, passedMs: number, mayPause = false): void {
   // An integer, so that rounding cannot change which timeout fires first.
   const now = Math.ceil(performance.now());
-  for (let ms = 0; ms <= passedMs; ms += 1000) wire.connection.sweep(now + ms);
+  for (let ms = 0; ms <= passedMs; ms += 1000) wire.connection.sweep(now + ms, mayPause);
 }
+
+test.each([
+  [{}, 7_200_000, [], false],
+  [{}, 7_219_000, ['PING'], false],
+  [{}, 7_222_000, ['PING'], true],
+  [{ keepaliveIntervalMs: 0 }, 7_300_000, [], false],
+  [{ keepaliveIntervalMs: 1_000, keepaliveTimeoutMs: 0 }, 100_000, [], false],
+])('with %j, a client that is silent for %d ms receives %j', (limits, ms, frames, isClosed) => {
+  const wire = new Wire(limits).feed(HELLO, headers(1, HANG));
+  wire.transcript();
+  sweepFor(wire, ms - 1);
+  expect(wire.isClosed).toBe(isClosed);
+  if (!isClosed) expect(wire.flush().transcript()).toEqual(frames);
+});
+
+test('resets a stalled call of a pausable method only if the server is short of memory', () => {
+  const wire = new Wire({ pausableMethods: ['/test.Echo/Pour'] });
+  wire.feed(PREFACE, frame(4, 0, 0, setting(Setting.INITIAL_WINDOW_SIZE, 0)));
+  wire.feed(call(1, '100', requestTo('Pour')), call(3, 'x'.repeat(400_000)));
+  sweepFor(wire, 600_000, true);
+  expect(wire.rejections).toEqual(['stalled_reader']);
+  expect(wire.calls[0]?.cancelled).toBe(false);
+  sweepFor(wire, 33_000, false);
+  expect(wire.calls[0]?.cancelled).toBe(true);
+});
 
 test('closes a connection whose socket is stalled', () => {
   const wire = new Wire({ stalledQueueBytes: 100_000 });
@@ -243,9 +268,9 @@ test('times out an incomplete frame or header block', () => {
     const wire = new Wire().feed(HELLO, start);
     const now = performance.now();
     wire.connection.sweep(now);
-    wire.connection.sweep(now + 9000);
+    wire.connection.sweep(now + 119_000);
     expect(wire.flush().transcript().at(-1)).not.toContain('GOAWAY');
-    wire.connection.sweep(now + 11_000);
+    wire.connection.sweep(now + 121_000);
     expect(wire.flush().transcript()).toEqual([calm('slow_frame')]);
   }
 });

@@ -115,7 +115,10 @@ class Http2Server implements GrpcServer, ConnectionHost {
 
   #sweep(): void {
     const now = performance.now();
-    for (const connection of this.#connections) connection.sweep(now);
+    let queuedBytes = 0;
+    for (const connection of this.#connections) queuedBytes += connection.queuedBytes;
+    const mayPause = queuedBytes <= this.limits.pausedBytesMax;
+    for (const connection of this.#connections) connection.sweep(now, mayPause);
   }
 
   shutdown(graceMs: number, done: () => void): void {

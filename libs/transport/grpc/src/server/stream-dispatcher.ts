@@ -92,8 +92,10 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
   }
 
   /** Resets the streams whose client has stopped reading, and calls `onStalled` before each. */
-  sweep(now: number, onStalled: () => void): void {
+  sweep(now: number, mayPause: boolean, onStalled: () => void): void {
     for (const call of this.#streams.sweep(now, this.queuedBytes, this.limits)) {
+      const method = call instanceof Http2ServerCall ? call.headers.method : '';
+      if (mayPause && this.limits.pausableMethods.includes(method)) continue;
       onStalled();
       this.#resetStream(call.id, ErrorCode.CANCEL);
     }

@@ -97,12 +97,10 @@ export class Watchdog {
   }
 
   #keepAlive(nowMs: number): WatchdogAction {
-    const limits = this.#limits;
-    const wanted = limits.keepaliveIntervalMs > 0 ? limits.keepaliveIntervalMs : limits.silenceMs;
-    if (this.#pingMs >= 0) {
-      return nowMs - this.#pingMs > limits.keepaliveTimeoutMs ? 'dead' : 'nothing';
-    }
-    if (nowMs - this.#receivedMs < Math.min(wanted, limits.silenceMs)) return 'nothing';
+    const { keepaliveIntervalMs, keepaliveTimeoutMs } = this.#limits;
+    if (keepaliveIntervalMs <= 0 || keepaliveTimeoutMs <= 0) return 'nothing';
+    if (this.#pingMs >= 0) return nowMs - this.#pingMs > keepaliveTimeoutMs ? 'dead' : 'nothing';
+    if (nowMs - this.#receivedMs < keepaliveIntervalMs) return 'nothing';
     this.#pingMs = nowMs;
     return 'ping';
   }
