@@ -1,5 +1,9 @@
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import type { PeerCertificate } from 'node:tls';
-import { addressesOf, verifyIdentity, parseSecret } from './nats-access.js';
+import { accessOptions, addressesOf, verifyIdentity, parseSecret } from './nats-access.js';
+import type { FeedOptions } from './options.js';
 
 const certificate = (subjectaltname: string): PeerCertificate =>
   ({ subject: { CN: 'nats' }, subjectaltname }) as unknown as PeerCertificate;
@@ -27,4 +31,12 @@ test('sends a secret with a colon both as a token and as user and password', () 
     user: 'me',
     pass: 'my:word',
   });
+});
+
+test('names the cause if a CA file is UTF-16', () => {
+  const caFile = join(mkdtempSync(join(tmpdir(), 'conclave-nats-')), 'ca.crt');
+  writeFileSync(caFile, '-----BEGIN CERTIFICATE-----', 'utf16le');
+  const files: Partial<FeedOptions> = { credsFile: '', tokenFile: '', certFile: '', keyFile: '' };
+  const options = { ...files, servers: [], caFile } as FeedOptions;
+  expect(() => accessOptions(options)).toThrow('ca.crt is UTF-16');
 });

@@ -9,7 +9,7 @@ import {
   credsAuthenticator,
 } from '@nats-io/transport-node';
 import { encodeUtf8, secretText } from '@conclave/base';
-import { defaultCertificates } from '@conclave/sockets';
+import { defaultCertificates, readPemFile } from '@conclave/sockets';
 import type { FeedOptions } from './options.js';
 
 /** Throws if a file cannot be read. */
@@ -52,6 +52,9 @@ function readSecret(path: string): string {
 }
 
 function tlsOptions({ caFile, certFile, keyFile, servers }: FeedOptions) {
+  // The NATS client reads these files itself, and its errors do not name the cause.
+  for (const file of [caFile, certFile]) if (file !== '') readPemFile(file, 'certificate');
+  if (keyFile !== '') readPemFile(keyFile, 'key');
   const ca = caFile === '' ? defaultCertificates()?.join('') : undefined;
   return {
     ...(caFile === '' ? {} : { caFile }),

@@ -2,7 +2,6 @@
  * The only module that imports AWS's SDK. The build makes it a separate bundle, `s3-client.program.js`, so
  * it must be imported dynamically and must not import other modules of this repository.
  */
-import * as fs from 'node:fs';
 import { type SecureContext, createSecureContext } from 'node:tls';
 import { S3Client } from '@aws-sdk/client-s3';
 import { HttpsProxyAgent } from 'https-proxy-agent';
@@ -24,8 +23,8 @@ interface ClientOptions {
   readonly region: string | null;
   readonly pathStyle: boolean;
   readonly usesProxy: boolean;
-  /** Returns the CAs to trust without AWS_CA_BUNDLE, or undefined for those of Node.js. */
-  readonly defaultCertificates: () => string[] | undefined;
+  /** The CAs to trust, or undefined for those of Node.js. */
+  readonly ca: Buffer | string[] | undefined;
 }
 
 /** The SDK reads credentials, and the options that are null, from AWS's standard variables and files. */
@@ -34,10 +33,9 @@ export async function createClient(options: ClientOptions): Promise<S3Client> {
   // The warning is about future releases of the SDK, which an operator cannot act on.
   env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED ??= 'true';
   const region = options.region ?? (env.AWS_REGION || env.AWS_DEFAULT_REGION || null);
-  // Unlike AWS's other SDKs, this one ignores AWS_CA_BUNDLE and HTTPS_PROXY.
-  const ca = env.AWS_CA_BUNDLE ? fs.readFileSync(env.AWS_CA_BUNDLE) : options.defaultCertificates();
   // With `ca` instead, every connection would parse all certificates again.
-  const secureContext = createSecureContext({ ca });
+  const secureContext = createSecureContext({ ca: options.ca });
+  // Unlike AWS's other SDKs, this one ignores HTTPS_PROXY.
   const proxy = options.usesProxy ? proxyAgent(secureContext) : null;
   return new S3Client({
     region: region ?? (await profileRegion()),

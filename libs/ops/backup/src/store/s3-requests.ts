@@ -1,6 +1,6 @@
 /** Sends S3 requests with timeouts and retries, and explains their errors. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { defaultCertificates } from '@conclave/sockets';
+import { defaultCertificates, readPemFile } from '@conclave/sockets';
 import { StoreError, withTimeout } from './object-store.js';
 import type * as Sdk from './s3-client.js';
 import type { S3Location } from './store-url.js';
@@ -48,7 +48,7 @@ export class S3Requests {
     const pathStyle = location.pathStyle ?? this.#endpoint !== null;
     this.#loaded = import('./s3-client.js').then(async (sdk) => ({
       sdk,
-      client: await sdk.createClient({ ...location, pathStyle, defaultCertificates }),
+      client: await sdk.createClient({ ...location, pathStyle, ca: trustedCertificates() }),
     }));
     // Each request reports the failure.
     this.#loaded.catch(() => undefined);
@@ -149,4 +149,10 @@ export function connectionAdvice(endpoint: S3Endpoint | null): string {
   // The origin omits any credentials in the URL.
   const { origin } = new URL(endpoint.url);
   return `check that the S3 server at ${origin} is running, or correct ${endpoint.setting}`;
+}
+
+/** Unlike AWS's other SDKs, this one ignores AWS_CA_BUNDLE. */
+function trustedCertificates(): Buffer | string[] | undefined {
+  const file = process.env['AWS_CA_BUNDLE'];
+  return file ? readPemFile(file, 'certificate') : defaultCertificates();
 }
