@@ -36,7 +36,7 @@ import { campaignIfAlone, newRaft } from './raft/recovery.js';
 import { reportGauges, reportLateHeartbeat } from './telemetry/reports.js';
 import { SlotTable } from './raft/slot-table.js';
 import { StateWriter } from './apply/state-writer.js';
-import { PollScheduler } from './time/poll-scheduler.js';
+import { POLL_MS, PollScheduler } from './time/poll-scheduler.js';
 import { LatencyTimeline } from './telemetry/timeline.js';
 import type {
   Cancel,
@@ -48,8 +48,8 @@ import type {
   ReplicaView,
 } from './types.js';
 
-/** The interval between checks of proposal and read deadlines. */
-const EXPIRE_MS = 100;
+/** The interval between checks of proposal and read deadlines. No poll of an active member skips one. */
+const EXPIRE_MS = 90;
 const NOTHING = (): void => undefined;
 
 /**
@@ -197,7 +197,10 @@ export class Replica implements ReplicaView {
         pollScheduler: this.#pollScheduler,
       },
       {
-        softState: (state) => this.#role.update(state),
+        softState: (state) => {
+          this.#pollScheduler.markAlert(this.nowMs);
+          this.#role.update(state);
+        },
         written: () => this.disk.appended(),
         outgoing: (m) =>
           this.history.outgoing(this.slots.idOf(m.to), this.#role.placement.outgoing(m)),
@@ -324,7 +327,10 @@ export class Replica implements ReplicaView {
     else this.#raft.reportUnreachable(slot);
     this.#pollScheduler.markActive(this.nowMs);
     if (!isReachable) saveWatermarks(this.#ports.watermarks, this.#raft, this.slots, [id]);
-    else if (id === this.leaderId) this.#role.resumeRequests();
+    else {
+      this.#pollScheduler.markAlert(this.nowMs);
+      if (id === this.leaderId) this.#role.resumeRequests();
+    }
     this.#driver.wake();
   }
 
@@ -332,14 +338,20 @@ export class Replica implements ReplicaView {
   peerClosed(id: bigint): void {
     if (this.#stopped || this.slots.idOf(this.#raft.leader) !== id) return;
     this.#role.election.leaderDisconnected(id);
-    this.#pollScheduler.markActive(this.nowMs);
     this.#driver.wake();
   }
 
-  /** Returns when `poll` is next due. `wake` is called if it becomes due earlier. */
-  nextPollMs(wake: () => void): number {
+  /**
+   * Returns when `poll` is next due. `wake` is called if it becomes due earlier. `otherMs` is a deadline
+   * of the caller's own periodic work, and is ignored if it has passed.
+   */
+  nextPollMs(wake: () => void, otherMs = 0): number {
+    const { nowMs } = this;
     const waiting = this.#proposer.size + this.#reads.size + this.#timers.length;
-    return this.#pollScheduler.nextMs(this.nowMs, waiting > 0, wake);
+    const periodic = [this.#role.dueMs, otherMs].filter((ms) => ms > nowMs);
+    const sampleMs = this.#driver.isWriting ? nowMs + POLL_MS : Infinity;
+    const deadlineMs = Math.min(this.#timers.nextMs, sampleMs, ...periodic);
+    return this.#pollScheduler.nextMs(nowMs, waiting > 0, wake, deadlineMs);
   }
 
   /**
@@ -348,6 +360,7 @@ export class Replica implements ReplicaView {
   poll(): void {
     if (this.#stopped) return;
     const nowMs = this.nowMs;
+    this.#pollScheduler.polled(nowMs);
     this.timeline.polled(nowMs);
     this.disk.poll(nowMs, this.#driver.isWriting);
     this.#ports.log.tick(nowMs);
@@ -449,8 +462,10 @@ export class Replica implements ReplicaView {
   }
 
   after(delayMs: number, task: () => void): Cancel {
-    this.#pollScheduler.markActive(this.nowMs);
-    return this.#timers.at(this.nowMs + delayMs, task);
+    const { nowMs } = this;
+    const cancel = this.#timers.at(nowMs + delayMs, task);
+    this.#pollScheduler.pollBy(nowMs + delayMs, nowMs);
+    return cancel;
   }
 
   freeSpace(done: () => void): void {

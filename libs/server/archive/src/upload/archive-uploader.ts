@@ -125,6 +125,11 @@ export class ArchiveUploader {
     this.#recorder.applied(applied);
   }
 
+  /** The earliest time of the next upload. */
+  get dueMs(): number {
+    return this.#nextTaskMs;
+  }
+
   poll(nowMs: number): void {
     if (this.#phase === 'closed') return;
     const replica = this.#context.replica();

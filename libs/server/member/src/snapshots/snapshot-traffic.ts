@@ -72,7 +72,7 @@ export class SnapshotTraffic implements SnapshotTransfer {
   /** An idle member is polled less often than once per tick, so several ticks may be due. */
   tick(nowMs: number): void {
     const ticks = Math.min(Math.floor((nowMs - this.#tickMs) / TICK_MS), TICKS_MAX);
-    if (ticks > 0) this.#tickMs = nowMs;
+    this.#tickMs = ticks === TICKS_MAX ? nowMs : this.#tickMs + ticks * TICK_MS;
     for (let n = 0; n < ticks; n++) {
       this.#exchange.tick();
       this.#backups.tick();

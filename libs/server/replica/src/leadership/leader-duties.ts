@@ -42,6 +42,11 @@ export class LeaderDuties {
     this.#leases = new LeaseExpiry(ports, options.leaseRetryMs);
   }
 
+  /** The time of the next pass over the leases. */
+  get dueMs(): number {
+    return this.#dueMs;
+  }
+
   /** Call this periodically once the leader has applied the first entry of its term. */
   poll(nowMs: number, term: Term): void {
     this.#leases.term = term;

@@ -72,6 +72,11 @@ export class LeaderRole {
     );
   }
 
+  /** When the leader's background work is next due. It is in the past in any other role. */
+  get dueMs(): number {
+    return this.#duties.dueMs;
+  }
+
   /** Handles a change of this member's role or of the leader. */
   update(state: SoftState): void {
     const { replica, raft, slots, leadership, reads } = this.#parts;

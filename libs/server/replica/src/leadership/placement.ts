@@ -13,7 +13,8 @@ import type { DiskMeter } from './disk-meter.js';
 import { best, type Candidate, comparableToFastest, PlacementPolicy } from './placement-policy.js';
 import type { LeadershipTransfer } from './transfer.js';
 
-const DECIDE_MS = 100;
+/** Slightly below the poll interval of an active member, so that no poll is skipped. */
+const DECIDE_MS = 90;
 const MANUAL_HOLD_MS = 300_000;
 
 export interface PlacementParts {

@@ -62,7 +62,7 @@ export class LeaseExpiry {
       const body = LeaseExpire.encode({ leaseID: [id], term: this.term });
       this.#ports.propose(proposal(RequestField.LEASE_EXPIRE, body), done);
     }
-    // The timer also keeps an otherwise idle member polling at its full rate.
+    // The timer makes the next poll follow as soon as possible.
     if (leases.hasExpiryBacklog(nowMs)) this.#ports.replica.after(0, () => this.startPass());
   }
 

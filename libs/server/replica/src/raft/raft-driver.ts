@@ -10,7 +10,7 @@ import { reportSlowSync } from '../telemetry/reports.js';
 import type { SlotTable } from './slot-table.js';
 import { SnapshotInstaller } from '../snapshots/snapshot-installer.js';
 import type { StateWriter } from '../apply/state-writer.js';
-import type { PollScheduler } from '../time/poll-scheduler.js';
+import { POLL_MS, type PollScheduler } from '../time/poll-scheduler.js';
 import type { LatencyTimeline } from '../telemetry/timeline.js';
 
 /** etcd's threshold for the "slow fdatasync" warning. */
@@ -58,6 +58,8 @@ export class RaftDriver {
   #draining = false;
   #stopped = false;
   #appendsInFlight = 0;
+  /** Whether the last write of entries lasted for a poll interval. */
+  #wasSlow = false;
   /** The pending call of `whenAppliedIsDurable`, and the number of appends that it waits for. */
   #barrier: { appends: number; readonly done: () => void } | null = null;
   /** Appends that contain only messages and wait for an earlier write, in order. */
@@ -172,6 +174,8 @@ export class RaftDriver {
     const traced = traces === null ? null : traces.appending(entries, raft.isLeader);
     const group = entries.length === 0 ? -1 : recordAppend(timeline, entries, startMs);
     this.#appendsInFlight++;
+    // `DiskMeter` samples a write with polls, which are not worth their cost on a fast disk.
+    if (this.#wasSlow) pollScheduler.pollBy(startMs, startMs);
     log.append({ hardState, entries }, (failure) => {
       this.#appendsInFlight--;
       if (failure) {
@@ -185,6 +189,7 @@ export class RaftDriver {
         const nowMs = clock.monotonicMs();
         const ms = nowMs - startMs;
         timeline.durable(group, nowMs);
+        this.#wasSlow = ms >= POLL_MS;
         pollScheduler.markActive(nowMs);
         // With O_DSYNC, one call both writes and syncs, so both metrics have the same value.
         probe.observe('etcd_disk_wal_fsync_duration_seconds', ms / 1_000);

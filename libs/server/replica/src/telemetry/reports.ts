@@ -1,7 +1,7 @@
 import type { Probe } from '@conclave/base';
 import type { ReplicaView } from '../types.js';
 
-/** Updates the member's gauges. Called ten times per second. */
+/** Updates the member's gauges. Called about ten times per second. */
 export function reportGauges(probe: Probe, replica: ReplicaView, pendingProposals: number): void {
   probe.gauge('etcd_server_has_leader', replica.leaderId === 0n ? 0 : 1);
   probe.gauge('etcd_server_is_leader', replica.isLeader ? 1 : 0);

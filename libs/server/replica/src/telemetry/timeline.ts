@@ -27,7 +27,7 @@ export class LatencyMeter {
 
 const GROUPS_MAX = 4_096;
 const STALLS_MAX = 256;
-/** Polls are 10 to 25 ms apart. A longer gap than this counts as a stall. */
+/** A longer gap between polls than this counts as a stall, unless it is a planned sleep. */
 const STALL_MS = 60;
 /** Input that waited during a stall is handled within this time after it. */
 const CATCH_UP_MS = 10;
@@ -83,7 +83,7 @@ export class LatencyTimeline {
     if (group !== null) this.commitLatency.record(nowMs - this.#groups.msOf(group));
   }
 
-  /** Records a poll. Call this every 10 to 25 ms. */
+  /** Records a poll. */
   polled(nowMs: number): void {
     if (this.#polledMs > 0 && nowMs - this.#polledMs > STALL_MS)
       this.#stalls.push(nowMs, this.#polledMs);

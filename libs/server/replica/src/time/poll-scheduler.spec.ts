@@ -23,8 +23,8 @@ class Fixture {
     this.scheduler = new PollScheduler(TICK_MS, this.raft, new LatencyTimeline(), beginMs);
   }
 
-  next(nowMs: number, isWaiting = false): number {
-    return this.scheduler.nextMs(nowMs, isWaiting, () => void this.woken++);
+  next(nowMs: number, isWaiting = false, deadlineMs = Infinity): number {
+    return this.scheduler.nextMs(nowMs, isWaiting, () => void this.woken++, deadlineMs);
   }
 
   /** Returns the number of ticks delivered at `nowMs`. */
@@ -48,10 +48,12 @@ class Fixture {
 function idle(isLeader: boolean, idleTicks: number): Fixture {
   const fixture = new Fixture(isLeader, idleTicks);
   for (let nowMs = TICK_MS; nowMs <= 1_000; nowMs += TICK_MS) fixture.advance(nowMs);
+  fixture.next(990);
+  fixture.scheduler.polled(1_000);
   return fixture;
 }
 
-test('polls every 10 ms for one second after activity, then as rarely as Raft allows', () => {
+test('polls every 10 ms for one second after the start, then as rarely as Raft allows', () => {
   const fixture = idle(true, 2.5);
   expect(fixture.next(990)).toBe(1_000);
   expect(fixture.next(1_000)).toBe(1_250);
@@ -75,7 +77,42 @@ test('wakes an idle member once on activity', () => {
   fixture.scheduler.markActive(1_001);
   fixture.scheduler.markActive(1_002);
   expect(fixture.woken).toBe(1);
-  expect(fixture.next(1_002)).toBe(1_012);
+  expect(fixture.next(1_002)).toBe(1_100);
+});
+
+/** A member that has just polled at 1,000 ms, and had a request then. */
+function active(): Fixture {
+  const fixture = idle(true, 2.5);
+  fixture.scheduler.markActive(1_000);
+  return fixture;
+}
+
+test('polls an active member at its next tick or deadline, but not within 10 ms of a poll', () => {
+  const fixture = active();
+  expect([Infinity, 1_040, 1_000].map((ms) => fixture.next(1_000, true, ms))).toEqual([
+    1_100, 1_040, 1_010,
+  ]);
+});
+
+test('wakes an active member only for a deadline before its planned poll', () => {
+  const fixture = active();
+  fixture.next(1_000);
+  fixture.scheduler.markActive(1_010);
+  fixture.scheduler.pollBy(8_000, 1_010);
+  expect(fixture.woken).toBe(0);
+  fixture.scheduler.pollBy(1_030, 1_010);
+  expect(fixture.woken).toBe(1);
+});
+
+test.each([
+  ['an election', (scheduler: PollScheduler) => scheduler.markAlert(1_130)],
+  ['a late poll', (scheduler: PollScheduler) => scheduler.polled(1_130)],
+])('polls every 10 ms after %s', (_name, event) => {
+  const fixture = active();
+  fixture.next(1_000);
+  event(fixture.scheduler);
+  fixture.advance(1_130);
+  expect(fixture.next(1_130)).toBe(1_140);
 });
 
 test('does not report an interrupted sleep as a stall', () => {

@@ -1,13 +1,21 @@
 /**
- * Schedules a member's polls and Raft ticks. An active member polls every 10 ms. After one second
- * without activity it polls as rarely as Raft allows, because wake-ups dominate an idle member's
- * CPU use.
+ * Schedules a member's polls and Raft ticks. Wake-ups dominate the CPU use of a member with a low load,
+ * so it wakes only when something is due. It is in one of three states:
+ *
+ * - *Active*, for a second after a request: it polls at the next deadline, and at least every 100 ms.
+ * - *Alert*, for a second after an election, a change of peers or a late poll: it polls every 10 ms.
+ *   These events start chains of steps without deadlines, and a busy event loop needs close sampling.
+ * - *Idle* otherwise: it polls as rarely as Raft allows.
  */
 import type { RawNode } from '@conclave/raft';
 import { MessageType, type RaftMessage } from '@conclave/wire';
 import type { LatencyTimeline } from '../telemetry/timeline.js';
 
+/** The resolution of deadlines, and the shortest interval between two polls. */
 export const POLL_MS = 10;
+const ACTIVE_POLL_MS = 100;
+/** A poll that is this late shows that the event loop is busy. */
+const LATE_MS = 20;
 const QUIET_MS = 1_000;
 
 export class PollScheduler {
@@ -16,6 +24,10 @@ export class PollScheduler {
   readonly #timeline: LatencyTimeline;
   #lastTickMs: number;
   #activeMs: number;
+  #alertMs: number;
+  #polledMs: number;
+  /** The time of the planned poll, or 0 while it runs. */
+  #dueMs = 0;
   #isIdle = false;
   /** The ticks that remain of the current planned sleep. */
   #idleTicks = 0;
@@ -32,6 +44,15 @@ export class PollScheduler {
     this.#timeline = timeline;
     this.#lastTickMs = nowMs;
     this.#activeMs = nowMs;
+    this.#alertMs = nowMs;
+    this.#polledMs = nowMs;
+  }
+
+  /** Call this at the start of each poll. */
+  polled(nowMs: number): void {
+    if (!this.#isIdle && nowMs - this.#dueMs >= LATE_MS) this.#alertMs = nowMs;
+    this.#polledMs = nowMs;
+    this.#dueMs = 0;
   }
 
   /**
@@ -61,6 +82,19 @@ export class PollScheduler {
     this.#wake();
   }
 
+  /** Like `markActive`, for an event whose consequences must not wait for the next tick. */
+  markAlert(nowMs: number): void {
+    this.#alertMs = nowMs;
+    this.pollBy(nowMs, nowMs);
+  }
+
+  /** Advances the planned poll if necessary. The next call of `nextMs` must receive `dueMs` too. */
+  pollBy(dueMs: number, nowMs: number): void {
+    if (this.#isIdle) return this.markActive(nowMs);
+    this.#activeMs = nowMs;
+    if (Math.max(dueMs, nowMs) + POLL_MS < this.#dueMs) this.#wake();
+  }
+
   /**
    * Call this before passing messages to Raft. A sleeping follower first receives the ticks that
    * preceded them. A leader does not, or responses would shift the timing of its heartbeats.
@@ -71,21 +105,28 @@ export class PollScheduler {
   }
 
   /**
-   * Returns the time of the next poll. `isWaiting`: requests or timers are pending. `wake` is
-   * called if an idle member becomes active before then.
+   * Returns the time of the next poll. `isWaiting`: requests or timers are pending. `deadlineMs` is the
+   * earliest deadline of an active member. `wake` is called if the poll becomes due earlier.
    */
-  nextMs(nowMs: number, isWaiting: boolean, wake: () => void): number {
+  nextMs(nowMs: number, isWaiting: boolean, wake: () => void, deadlineMs = Infinity): number {
     this.#wake = wake;
     this.#isIdle = nowMs - this.#activeMs >= QUIET_MS;
     const idleTicks = this.#isIdle && !isWaiting ? this.#raft.idleTicks : 1;
     // Ticks that elapsed before a sleep was interrupted are still due, and are not a stall.
     const slept = Math.min(this.#idleTicks, Math.floor((nowMs - this.#lastTickMs) / this.#tickMs));
     this.#idleTicks = Math.max(Math.ceil(idleTicks), slept);
-    if (!this.#isIdle) return nowMs + POLL_MS;
     const tickMs = Math.max(nowMs, this.#lastTickMs + this.#tickMs);
-    const dueMs = idleTicks > 1 ? Math.max(tickMs, nowMs + idleTicks * this.#tickMs) : tickMs;
-    this.#timeline.sleeping(dueMs);
-    return dueMs;
+    if (this.#isIdle) {
+      this.#dueMs = idleTicks > 1 ? Math.max(tickMs, nowMs + idleTicks * this.#tickMs) : tickMs;
+    } else if (nowMs - this.#alertMs < QUIET_MS) this.#dueMs = nowMs + POLL_MS;
+    else {
+      const dueMs = Math.min(tickMs, deadlineMs, this.#polledMs + ACTIVE_POLL_MS);
+      this.#dueMs = Math.max(dueMs, this.#polledMs + POLL_MS, nowMs);
+    }
+    // The poll that has just ended may have been a stall itself.
+    this.#timeline.polled(nowMs);
+    this.#timeline.sleeping(this.#dueMs - POLL_MS);
+    return this.#dueMs;
   }
 }
 

@@ -17,6 +17,11 @@ export class Timers {
     return this.#heap.size;
   }
 
+  /** Infinity if there is no timer. */
+  get nextMs(): number {
+    return this.#heap.peek()?.dueMs ?? Infinity;
+  }
+
   at(atMs: number, task: () => void): Cancel {
     assert(this.#heap.size < TIMERS_MAX, 'Timers: bounded');
     const timer: Timer = { id: this.#nextId++, dueMs: 0, slot: -1, task };
