@@ -12,7 +12,12 @@ import { parseArgs } from 'node:util';
 import { ROOT, formatJson, readText, writeAtomically } from '../workspace/files.js';
 import { bundleConsole } from './console-bundle.js';
 import { linkedNotices } from './linked-libraries.js';
-import { type BuildVariant, S3_CLIENT_BUNDLE, bundleForNode } from './node-bundle.js';
+import {
+  type BuildVariant,
+  S3_CLIENT_BUNDLE,
+  bundleForNode,
+  bundleLibraries,
+} from './node-bundle.js';
 import { bundledPackages, thirdPartyNotices } from './notices.js';
 
 const DIST = path.join(ROOT, 'dist');
@@ -77,6 +82,7 @@ async function main(): Promise<void> {
     ...fs.readdirSync(path.join(ROOT, 'apps')).map((app) => bundleApp(app, variant)),
     bundleLocalClient(variant),
     bundleS3Client(variant),
+    bundleLibraries(DIST, variant),
     bundleConsole(ROOT, DIST),
   ]);
   writeAtomically(

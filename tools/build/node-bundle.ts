@@ -1,7 +1,7 @@
 /** Bundles an entry point for Node.js, with several adjustments that shorten the start-up time. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import { type Plugin, build } from 'esbuild';
+import { type Plugin, type StdinOptions, build } from 'esbuild';
 import { ROOT, readJson, writeAtomically } from '../workspace/files.js';
 import type { Manifest } from '../workspace/packages.js';
 
@@ -44,6 +44,46 @@ const EXTERNAL_S3_CLIENT: Plugin = {
   },
 };
 
+/**
+ * The libraries of optional features are a third of a member's code. They are a separate bundle, which a
+ * program reads when it first evaluates an import of one of them.
+ */
+export const LIBRARIES_BUNDLE = 'libraries.program.js';
+const LIBRARIES = [
+  '@nats-io/jetstream',
+  '@nats-io/transport-node',
+  '@opentelemetry/api',
+  '@opentelemetry/exporter-metrics-otlp-http',
+  '@opentelemetry/otlp-exporter-base/node-http',
+  '@opentelemetry/resources',
+  '@opentelemetry/sdk-metrics',
+  '@peculiar/x509',
+  'reflect-metadata',
+  'yaml',
+];
+
+const EXTERNAL_LIBRARIES: Plugin = {
+  name: 'external-libraries',
+  setup({ onLoad, onResolve }) {
+    const bundle = `./${LIBRARIES_BUNDLE}`;
+    onResolve({ filter: /./, namespace: 'library' }, () => ({ path: bundle, external: true }));
+    onResolve({ filter: new RegExp(`^(${LIBRARIES.join('|')})$`) }, ({ path: name }) => ({
+      path: name,
+      namespace: 'library',
+    }));
+    onLoad({ filter: /./, namespace: 'library' }, ({ path: name }) => ({
+      contents: `module.exports = require('${bundle}')['${name}']();`,
+    }));
+  },
+};
+
+/** Writes `LIBRARIES_BUNDLE` into `folder`. Returns the input files. */
+export function bundleLibraries(folder: string, variant: BuildVariant): Promise<string[]> {
+  const loaders = LIBRARIES.map((name) => `'${name}': () => require('${name}')`);
+  const stdin = { contents: `module.exports = { ${loaders.join()} };`, resolveDir: ROOT };
+  return bundleForNode(stdin, path.join(folder, LIBRARIES_BUNDLE), variant);
+}
+
 /** Many processes never use these modules, and most `conclavectl` commands use none of them. */
 const LAZY_MODULES = /^(node:(child_process|crypto|(dns|fs|inspector)\/promises|tls)|yaml)$/;
 
@@ -74,9 +114,9 @@ const MEMOIZED_TO_ESM = [
   '__copies.get(mod) ?? __copies.set(mod, __copy(mod, mode)).get(mod), __copy = ',
 ].join(' ');
 
-/** Writes `outFile` and its source map. Returns the input files. */
+/** Writes `outFile` and its source map, from a file or from source text. Returns the input files. */
 export async function bundleForNode(
-  entry: string,
+  entry: string | StdinOptions,
   outFile: string,
   variant: BuildVariant,
 ): Promise<string[]> {
@@ -87,7 +127,7 @@ export async function bundleForNode(
     // Keeps the paths in the output independent of the current directory.
     absWorkingDir: ROOT,
     metafile: true,
-    entryPoints: [entry],
+    ...(typeof entry === 'string' ? { entryPoints: [entry] } : { stdin: entry }),
     outfile: temporary,
     bundle: true,
     platform: 'node',
@@ -108,7 +148,9 @@ export async function bundleForNode(
       CONCLAVE_TELEMETRY: String(variant.telemetry),
     },
     external: [...Object.keys(dependencies), 'bufferutil', 'utf-8-validate'],
-    plugins: [INLINE_ROCKSDB, EXTERNAL_S3_CLIENT, LAZY_IMPORTS],
+    plugins: [INLINE_ROCKSDB, EXTERNAL_S3_CLIENT, LAZY_IMPORTS].concat(
+      typeof entry === 'string' ? [EXTERNAL_LIBRARIES] : [],
+    ),
     logLevel: 'warning',
     // An inline source map would double the bytes that each start reads.
     sourcemap: 'external',

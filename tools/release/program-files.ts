@@ -20,7 +20,7 @@ export const NATIVE_PACKAGES = Object.keys(
  * flat node_modules/. Returns the names of these packages.
  */
 export function copyProgramFiles(folder: string, arch: string): string[] {
-  const bundles = [...PROGRAMS, 's3-client'].map((name) => `${name}.program.js`);
+  const bundles = [...PROGRAMS, 'libraries', 's3-client'].map((name) => `${name}.program.js`);
   for (const file of [...bundles, ...PROGRAMS.map((name) => `${name}.js`), 'console']) {
     copy(path.join(ROOT, 'dist', file), path.join(folder, 'dist', file));
   }
