@@ -1,5 +1,5 @@
 /**
- * `npm run bench`. The results are in docs/reference/benchmarks.md.
+ * `npm run bench`. The results are in docs/reference/benchmarks.md and RESULTS.md.
  *
  * Exit codes: 0 on success, 1 if a measurement failed, and 2 for a usage error.
  */
@@ -9,11 +9,13 @@ import { failover } from './failover/main.js';
 import { isolation } from './isolation/main.js';
 import { loadCommand } from './key-load.js';
 import { kubernetes } from './kubernetes/main.js';
+import { ordinary } from './ordinary.js';
 import { features, report } from './report/main.js';
 import { soak } from './soak/main.js';
 import { standby } from './standby.js';
 
 const COMMANDS: Record<string, Command> = {
+  ordinary,
   report,
   features,
   kubernetes,

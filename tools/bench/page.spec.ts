@@ -6,22 +6,24 @@ import { BACKUP } from './backup/main.js';
 import { FAILOVER } from './failover/report.js';
 import { ISOLATION } from './isolation/report.js';
 import { KUBERNETES } from './kubernetes/report.js';
-import { type Publication, publish } from './page.js';
+import { ORDINARY } from './ordinary.js';
+import { DETAILS_PAGE, type Publication, RESULTS_FOLDER, SUMMARY_PAGE, publish } from './page.js';
 import { FEATURES, REPORT } from './report/tables.js';
 import { type Point, readResults } from './results.js';
 
-const PAGES = ['reference/benchmarks.md', 'guides/operators/sizing.md'];
+const PAGES = [DETAILS_PAGE, SUMMARY_PAGE, 'docs/guides/operators/sizing.md'];
 const stored = (docs: string, name: string) =>
-  readResults(path.join(docs, `reference/benchmarks/${name}.json`));
+  readResults(path.join(docs, RESULTS_FOLDER, `${name}.json`));
 
 let docs: string;
 beforeEach(() => {
   docs = fs.mkdtempSync(path.join(os.tmpdir(), 'bench-docs-'));
-  for (const page of PAGES) fs.cpSync(path.join(ROOT, 'docs', page), path.join(docs, page));
+  for (const page of PAGES) fs.cpSync(path.join(ROOT, page), path.join(docs, page));
 });
 afterEach(() => fs.rmSync(docs, { recursive: true }));
 
 const PUBLICATIONS = [
+  ORDINARY,
   REPORT,
   FEATURES,
   KUBERNETES,
@@ -31,17 +33,17 @@ const PUBLICATIONS = [
 ] as Publication<Point>[];
 
 test.each(PUBLICATIONS)('the manual shows the results in $name.json', (publication) => {
-  const results = stored(path.join(ROOT, 'docs'), publication.name);
+  const results = stored(ROOT, publication.name);
   publish(publication, results, docs);
   const plots = Object.keys(publication.plots?.(results) ?? {});
-  for (const file of [...PAGES, ...plots.map((name) => `reference/benchmarks/${name}`)]) {
+  for (const file of [...PAGES, ...plots.map((name) => `${RESULTS_FOLDER}/${name}`)]) {
     const read = (folder: string): string => fs.readFileSync(path.join(folder, file), 'utf8');
-    expect(read(docs)).toBe(read(path.join(ROOT, 'docs')));
+    expect(read(docs)).toBe(read(ROOT));
   }
 });
 
 test('publishing a scenario again replaces only that scenario', () => {
-  const before = stored(path.join(ROOT, 'docs'), REPORT.name);
+  const before = stored(ROOT, REPORT.name);
   publish(REPORT, before, docs);
   const again = { 'put-1': [{ x: null, runs: { Conclave: [{ perSecond: 7 }] } }] };
   publish(REPORT, { ...before, scenarios: again }, docs);

@@ -14,12 +14,14 @@ import {
   writeResults,
 } from './results.js';
 
-export const BENCHMARKS_PAGE = 'reference/benchmarks.md';
+export const SUMMARY_PAGE = 'docs/reference/benchmarks.md';
+export const DETAILS_PAGE = 'tools/bench/RESULTS.md';
+export const RESULTS_FOLDER = 'tools/bench/results';
 
 export const RESULT_FLAGS = {
   json: ['', 'The results file, which is updated after each round; a new one by default'],
   from: ['', 'Measure nothing; update the manual from this results file'],
-  docs: ['docs', 'The manual to update'],
+  root: ['.', 'The checkout whose pages are updated'],
 } as const;
 
 export type Format = (n: number) => string;
@@ -57,7 +59,7 @@ export function machineLine({ machine: { cpus, model, memoryGib, node } }: Resul
 /** The lines between `<!-- MARKER: ... -->` and `<!-- end of MARKER -->` on a page. */
 export interface Section {
   readonly marker: string;
-  /** Defaults to the benchmarks page. */
+  /** Defaults to `DETAILS_PAGE`. */
   readonly page?: string;
   readonly lines: readonly string[];
 }
@@ -72,8 +74,8 @@ export interface Publication<P extends Point> {
 }
 
 /** Merges `measured` into the results that the manual stores, and rewrites its sections and plots. */
-export function publish<P extends Point>(how: Publication<P>, measured: Results<P>, docs: string) {
-  const folder = path.resolve(ROOT, docs, 'reference/benchmarks');
+export function publish<P extends Point>(how: Publication<P>, measured: Results<P>, root: string) {
+  const folder = path.resolve(ROOT, root, RESULTS_FOLDER);
   const stored = path.join(folder, `${how.name}.json`);
   const scenarios = { ...readResults<P>(stored).scenarios, ...measured.scenarios };
   const results = { ...measured, scenarios };
@@ -81,8 +83,8 @@ export function publish<P extends Point>(how: Publication<P>, measured: Results<
   for (const [name, svg] of Object.entries(how.plots?.(results) ?? {})) {
     fs.writeFileSync(path.join(folder, name), svg);
   }
-  for (const { marker, page = BENCHMARKS_PAGE, lines } of how.sections(results)) {
-    const file = path.resolve(ROOT, docs, page);
+  for (const { marker, page = DETAILS_PAGE, lines } of how.sections(results)) {
+    const file = path.resolve(ROOT, root, page);
     const text = fs.readFileSync(file, 'utf8');
     const section = new RegExp(`(?<=<!-- ${marker}: .*-->\n)[^]*(?=<!-- end of ${marker} -->)`);
     if (!section.test(text)) throw new Error(`${file} has no section with the marker ${marker}`);
@@ -97,12 +99,12 @@ export function publish<P extends Point>(how: Publication<P>, measured: Results<
 /** Publishes the results of `--from`, or runs `measure` and prints the table that it returns. */
 export async function measureOrPublish<P extends Point>(
   how: Publication<P>,
-  { json, from, docs }: Options<typeof RESULT_FLAGS>,
+  { json, from, root }: Options<typeof RESULT_FLAGS>,
   measure: (file: ResultsFile<P>) => Promise<readonly string[]>,
 ): Promise<void> {
   if (from !== '') {
     if (!fs.existsSync(from)) throw new UsageError(`--from: ${from} does not exist`);
-    return publish(how, readResults(from), docs);
+    return publish(how, readResults(from), root);
   }
   const file = json || path.join(os.tmpdir(), `conclave-${how.name}-${Date.now()}.json`);
   const table = await measure(new ResultsFile(file));

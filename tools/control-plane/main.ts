@@ -1,4 +1,4 @@
-/** `npm run bench:control-plane`: prints the table of docs/reference/control-plane-benchmark.md. */
+/** `npm run bench:control-plane`: prints a table for docs/reference/benchmarks.md. */
 import { Cluster, SERVER_FLAGS, conclaveProgram, etcdProgram } from '../bench/cluster.js';
 import { cell, digits, figuresText, head, row, whole } from '../bench/page.js';
 import { OURS, type Point, figureOf } from '../bench/results.js';

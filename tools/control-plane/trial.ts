@@ -1,4 +1,4 @@
-/** One run on one store. docs/reference/control-plane-benchmark.md describes the phases. */
+/** One run on one store. README.md describes the phases. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {

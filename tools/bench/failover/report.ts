@@ -1,11 +1,21 @@
 /** The table of the `failover` command. */
-import { type Publication, head, machineLine, paragraphs, row, whole } from '../page.js';
+import {
+  type Publication,
+  SUMMARY_PAGE,
+  head,
+  machineLine,
+  paragraphs,
+  row,
+  whole,
+} from '../page.js';
 import { type Figures, OURS, type Point, type Results, median, peerOf, sum } from '../results.js';
 import { LOSSES } from './loss.js';
 
 export const FAILOVER: Publication<Point> = {
   name: 'failover',
-  sections: (all) => [{ marker: 'failover', lines: paragraphs(machineLine(all), table(all)) }],
+  sections: (all) => [
+    { marker: 'failover', page: SUMMARY_PAGE, lines: paragraphs(machineLine(all), table(all)) },
+  ],
 };
 
 export function table(results: Pick<Results, 'scenarios'>): string[] {

@@ -189,7 +189,7 @@ function plotsOf(results: KubernetesResults, profile: string) {
     const lines = [OURS, peerOf(results) ?? ''].map((system) => ({ system, figure }));
     const xTitle = `pods of ${whole(points[0]!.podBytes)} bytes`;
     const file = `kubernetes-${profile}-${id}.svg`;
-    const link = `![${title}: ${unit}](benchmarks/${file})`;
+    const link = `![${title}: ${unit}](results/${file})`;
     return { file, link, svg: plot({ title, unit, xTitle, lines }, points) };
   });
 }
@@ -244,7 +244,7 @@ export const KUBERNETES: Publication<SizedPoint> = {
     const [marker, hardware] = ['kubernetes', machineLine(results)];
     return [
       { marker, lines: paragraphs(hardware, ...tables) },
-      { marker, lines: paragraphs(hardware, ...sizing), page: 'guides/operators/sizing.md' },
+      { marker, lines: paragraphs(hardware, ...sizing), page: 'docs/guides/operators/sizing.md' },
     ];
   },
   plots(results) {

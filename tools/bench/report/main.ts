@@ -58,7 +58,7 @@ function runSuite(
   publication: Publication<Point>,
   options: ReportOptions,
 ): Promise<void> {
-  const { against, only, quick, docs } = options;
+  const { against, only, quick, root } = options;
   const [rowIds, scenarioIds] = [rows.map(({ id }) => id), Object.keys(scenarios)];
   const known = [...new Set([...rowIds, ...scenarioIds])];
   const selected = selection('only', only, known, against === '' ? scenarioIds : rowIds).map(
@@ -87,7 +87,7 @@ function runSuite(
     }
     await stage?.stop();
     if (against !== '') return baselineTable(file.results, rows);
-    if (!quick) publish(publication, file.results, docs);
+    if (!quick) publish(publication, file.results, root);
     return publication.sections(file.results).flatMap(({ lines }) => lines);
   });
 }

@@ -117,7 +117,7 @@ function curvesOf(results: Results) {
     const points = results.scenarios[id];
     if (curve === undefined || points === undefined) return [];
     const lines = curve.lines.map((line) => ({ ...line, system: nameOf(results, line.system) }));
-    const link = `![${curve.title}: ${curve.unit}](benchmarks/${id}.svg)`;
+    const link = `![${curve.title}: ${curve.unit}](results/${id}.svg)`;
     return [{ file: `${id}.svg`, link, svg: plot({ ...curve, lines }, points) }];
   });
 }

@@ -44,13 +44,13 @@ describe('report', () => {
   afterEach(() => rmSync(docs, { recursive: true, force: true }));
 
   it('measures rows against etcd, and publishes the saved results', async () => {
-    const page = join(docs, 'reference/benchmarks.md');
-    cpSync(join(REPO_ROOT, 'docs/reference/benchmarks.md'), page);
+    const page = join(docs, 'tools/bench/RESULTS.md');
+    cpSync(join(REPO_ROOT, 'tools/bench/RESULTS.md'), page);
     const json = join(docs, 'results.json');
     const printed = await bench(`report --quick --only=put-100,deletes --json=${json}`);
     const row = /^\| Put throughput, 100 clients \| [\d,]+\/s \| [\d,]+\/s \| \d+\.\d\d .*$/m;
     expect(printed).toMatch(row);
-    await bench(`report --from=${json} --docs=${docs}`);
+    await bench(`report --from=${json} --root=${docs}`);
     expect(readFileSync(page, 'utf8')).toContain(row.exec(printed)?.[0]);
   });
 });
