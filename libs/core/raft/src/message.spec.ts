@@ -77,7 +77,11 @@ describe('messages', () => {
       readIndexResponse(2, 1, 5, 9, 3),
       { type: MessageType.READ_INDEX_RESPONSE, index: 9, context: 3 },
     ],
-    ['proposal', proposeMessage(2, 1, 5, ENTRIES), { type: MessageType.PROPOSE, entries: ENTRIES }],
+    [
+      'proposal',
+      proposeMessage(2, 1, 5, ENTRIES, true),
+      { type: MessageType.PROPOSE, entries: ENTRIES, context: 1 },
+    ],
     ['snapshot', snapshotMessage(2, 1, 5, META), { type: MessageType.SNAPSHOT, snapshot: META }],
   ])('%s', (_name, message, fields) => {
     expect(message).toEqual({ ...BASE, ...fields });

@@ -129,7 +129,7 @@ export class Replica implements ReplicaView {
       {
         ...shared,
         appliedIndex: () => this.machine.appliedIndex,
-        reachesLeader: () => this.#reachesLeader,
+        reachesLeader: () => this.#role.reachesLeader,
         bindsTerms: () => this.machine.feature >= Feature.FAILOVER,
         timeoutCode: ({ startMs }) => timeoutReason(this, this.#leadership, startMs),
       },
@@ -138,7 +138,7 @@ export class Replica implements ReplicaView {
     );
     this.#reads = new ReadQueue({
       ...shared,
-      requestIndex: (context) => this.#reachesLeader && this.#raft.readIndex(context),
+      requestIndex: (context) => this.#role.reachesLeader && this.#raft.readIndex(context),
       // Reads must not see the leases of a partly staged write, so they wait for its commit.
       applied: () => (this.machine.store.hasMovedLeaseKeys ? -1 : this.machine.appliedIndex),
     });
@@ -197,10 +197,7 @@ export class Replica implements ReplicaView {
         pollScheduler: this.#pollScheduler,
       },
       {
-        softState: (state) => {
-          this.#pollScheduler.markAlert(this.nowMs);
-          this.#role.update(state);
-        },
+        softState: (state) => this.#role.update(state),
         written: () => this.disk.appended(),
         outgoing: (m) =>
           this.history.outgoing(this.slots.idOf(m.to), this.#role.placement.outgoing(m)),
@@ -243,12 +240,6 @@ export class Replica implements ReplicaView {
 
   get electionLeftMs(): number {
     return electionLeftMs(this, this.#leadership, this.nowMs);
-  }
-
-  /** A request that is forwarded without a connection would be lost. */
-  get #reachesLeader(): boolean {
-    const { isLeader, leader } = this.#raft;
-    return isLeader || (leader !== 0 && this.isConnected(this.slots.idOf(leader)));
   }
 
   get isDiskStalled(): boolean {
@@ -322,14 +313,15 @@ export class Replica implements ReplicaView {
   peerState(id: bigint, isReachable: boolean): void {
     if (this.#stopped) return;
     const slot = this.slots.slotOf(id);
-    if (isReachable) this.history.reconnected(id);
-    if (isReachable) this.#raft.reportReachable(slot);
-    else this.#raft.reportUnreachable(slot);
-    this.#pollScheduler.markActive(this.nowMs);
-    if (!isReachable) saveWatermarks(this.#ports.watermarks, this.#raft, this.slots, [id]);
-    else {
+    if (isReachable) {
+      this.history.reconnected(id);
+      this.#raft.reportReachable(slot);
       this.#pollScheduler.markAlert(this.nowMs);
       if (id === this.leaderId) this.#role.resumeRequests();
+    } else {
+      this.#raft.reportUnreachable(slot);
+      this.#pollScheduler.markActive(this.nowMs);
+      saveWatermarks(this.#ports.watermarks, this.#raft, this.slots, [id]);
     }
     this.#driver.wake();
   }
@@ -341,10 +333,7 @@ export class Replica implements ReplicaView {
     this.#driver.wake();
   }
 
-  /**
-   * Returns when `poll` is next due. `wake` is called if it becomes due earlier. `otherMs` is a deadline
-   * of the caller's own periodic work, and is ignored if it has passed.
-   */
+  /** Returns when `poll` is due, at the latest at a future `otherMs`. `wake` reports an earlier time. */
   nextPollMs(wake: () => void, otherMs = 0): number {
     const { nowMs } = this;
     const waiting = this.#proposer.size + this.#reads.size + this.#timers.length;
@@ -354,14 +343,11 @@ export class Replica implements ReplicaView {
     return this.#pollScheduler.nextMs(nowMs, waiting > 0, wake, deadlineMs);
   }
 
-  /**
-   * Runs the timers. Call this at the time that `nextPollMs` returned, after reading the sockets.
-   */
+  /** Runs the timers. Call this at the time that `nextPollMs` returned, after reading the sockets. */
   poll(): void {
     if (this.#stopped) return;
     const nowMs = this.nowMs;
     this.#pollScheduler.polled(nowMs);
-    this.timeline.polled(nowMs);
     this.disk.poll(nowMs, this.#driver.isWriting);
     this.#ports.log.tick(nowMs);
     const lateMs = this.#pollScheduler.advance(nowMs);
@@ -462,9 +448,8 @@ export class Replica implements ReplicaView {
   }
 
   after(delayMs: number, task: () => void): Cancel {
-    const { nowMs } = this;
-    const cancel = this.#timers.at(nowMs + delayMs, task);
-    this.#pollScheduler.pollBy(nowMs + delayMs, nowMs);
+    const cancel = this.#timers.at(this.nowMs + delayMs, task);
+    this.#pollScheduler.pollBy(this.#timers.nextMs, this.nowMs);
     return cancel;
   }
 

@@ -72,6 +72,12 @@ export class LeaderRole {
     );
   }
 
+  /** Whether this member leads or is connected to the leader. Otherwise, a request would be lost. */
+  get reachesLeader(): boolean {
+    const { raft, replica, slots } = this.#parts;
+    return raft.isLeader || (raft.leader !== 0 && replica.isConnected(slots.idOf(raft.leader)));
+  }
+
   /** When the leader's background work is next due. It is in the past in any other role. */
   get dueMs(): number {
     return this.#duties.dueMs;

@@ -23,6 +23,7 @@ function pending(
     deadlineMs: 100,
     repeatable: false,
     proposedTerm: 0,
+    isTermBound: false,
     index: 0,
     origin: NO_ORIGIN,
     span: null,

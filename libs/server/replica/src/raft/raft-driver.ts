@@ -140,7 +140,10 @@ export class RaftDriver {
   #handle(ready: Ready): void {
     const { reads, apply, traces, timeline } = this.#parts;
     const nowMs = this.#ports.clock.monotonicMs();
-    if (ready.softState) this.#events.softState(ready.softState);
+    if (ready.softState) {
+      this.#parts.pollScheduler.markAlert(nowMs);
+      this.#events.softState(ready.softState);
+    }
     this.#queue(ready.messages);
     if (ready.append) this.#append(ready.append);
     if (ready.readsDropped.length > 0) reads.dropped(ready.readsDropped, nowMs);

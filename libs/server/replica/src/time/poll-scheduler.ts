@@ -51,6 +51,7 @@ export class PollScheduler {
   /** Call this at the start of each poll. */
   polled(nowMs: number): void {
     if (!this.#isIdle && nowMs - this.#dueMs >= LATE_MS) this.#alertMs = nowMs;
+    this.#timeline.polled(nowMs);
     this.#polledMs = nowMs;
     this.#dueMs = 0;
   }

@@ -66,7 +66,7 @@ export class FaultDriver {
   }
 
   #inject(fault: FaultKind): void {
-    const { coverage, members, gateways, connections, trace } = this.#cluster;
+    const { coverage, members, gateways, trace } = this.#cluster;
     coverage.count(`fault ${fault}`);
     const alive = members.filter((m) => m.host.isUp);
     const member = this.#victim(alive);
@@ -92,14 +92,8 @@ export class FaultDriver {
       case 'halves':
       case 'one-way':
         return this.#partition(fault);
-      case 'reset': {
-        const all = [...connections];
-        if (all.length === 0) return;
-        trace.note('net', 'a connection is reset');
-        this.#random.pick(all).break();
-        member?.network?.reset(this.#random.pick(this.#cluster.members).id);
-        return;
-      }
+      case 'reset':
+        return this.#reset(member);
       case 'stall':
         if (member === null) return;
         trace.note(member.host.name, 'disk stalls');
@@ -378,6 +372,15 @@ export class FaultDriver {
     const gateway = this.#random.pick(gateways);
     gateway.crash();
     this.#cluster.timeline.after(this.#between(1, 2_000), () => gateway.start());
+  }
+
+  /** Resets a connection that carries calls, and one on which `member` sends Raft messages. */
+  #reset(member: SimMember | null): void {
+    const { connections, members, trace } = this.#cluster;
+    if (connections.size === 0) return;
+    trace.note('net', 'a connection is reset');
+    this.#random.pick([...connections]).break();
+    member?.network?.reset(this.#random.pick(members).id);
   }
 
   #partition(fault: 'isolate' | 'halves' | 'one-way'): void {
