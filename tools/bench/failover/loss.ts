@@ -2,9 +2,11 @@
 import { spawn } from 'node:child_process';
 import * as path from 'node:path';
 import { createInterface } from 'node:readline';
-import { MaintenanceService } from '@conclave/wire';
+import { KvService, MaintenanceService } from '@conclave/wire';
 import { ROOT } from '../../workspace/files.js';
 import { type Cluster, type Member, runCommand } from '../cluster.js';
+import { Load } from '../load.js';
+import { OURS } from '../results.js';
 
 export interface Loss {
   readonly title: string;
@@ -49,6 +51,22 @@ export async function buildClient(): Promise<string> {
   return output;
 }
 
+const WARM_UP_REQUESTS = 3_000;
+const warmProcesses = new WeakSet<Member['process']>();
+
+/** A new Node.js process compiles its code under its first load, which takes most of a core. */
+async function warmUp({ members }: Cluster): Promise<void> {
+  const key = Buffer.from('warm-up');
+  for (const { process, connection } of members.filter((m) => !warmProcesses.has(m.process))) {
+    warmProcesses.add(process);
+    await new Load({ clients: 16, total: WARM_UP_REQUESTS }, (_client, n) =>
+      n % 2 === 0
+        ? connection.call(KvService.put, { key })
+        : connection.call(KvService.range, { key }),
+    ).checked();
+  }
+}
+
 /**
  * Resolves when the load has stopped. `outcome` resolves when its last request has ended. The lost
  * member stays as it is until the next call, because its exit or return could end a waiting request.
@@ -63,6 +81,7 @@ export async function loseLeader(
     await member.process.stop('SIGKILL');
     await cluster.restart(member);
   }
+  if (cluster.program.name === OURS) await warmUp(cluster);
   const { leader } = await cluster.leadership();
   const followers = cluster.members.filter((member) => member !== leader);
   const args = [keyPrefix, ...followers.map(({ clientUrl }) => clientUrl)];

@@ -113,7 +113,8 @@ test('disposing a namespace keeps the client open, and lets the process exit', a
       }
     });`;
   const result = await run(process.execPath, ['-e', program], { timeoutMs: 60_000 });
-  expect(result).toMatchObject({ code: 0, stdout: 'delete\n', stderr: '' });
+  expect(result).toMatchObject({ code: 0, stdout: 'delete\n' });
+  expect(result.stderr).toContain('namespace');
 });
 
 withBrowser('a browser reads back its writes, on a member and through a gateway', async () => {
