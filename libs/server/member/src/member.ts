@@ -193,7 +193,7 @@ export class Member {
 
   /** Returns when `poll` is next due. `wake` is called if it becomes due earlier. */
   nextPollMs(wake: () => void): number {
-    return this.replica.nextPollMs(wake, this.uploader?.dueMs);
+    return this.replica.nextPollMs(wake, this.uploader?.deadlines);
   }
 
   /** Runs the periodic work. Call this at the time that `nextPollMs` returned, or every 10 ms. */

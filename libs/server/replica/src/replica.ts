@@ -333,11 +333,11 @@ export class Replica implements ReplicaView {
     this.#driver.wake();
   }
 
-  /** Returns when `poll` is due, at the latest at a future `otherMs`. `wake` reports an earlier time. */
-  nextPollMs(wake: () => void, otherMs = 0): number {
+  /** Returns when `poll` is due, at the latest at one of `others`. `wake` reports an earlier time. */
+  nextPollMs(wake: () => void, others: readonly number[] = []): number {
     const { nowMs } = this;
     const waiting = this.#proposer.size + this.#reads.size + this.#timers.length;
-    const periodic = [this.#role.dueMs, otherMs].filter((ms) => ms > nowMs);
+    const periodic = [this.#role.dueMs, ...others].filter((ms) => ms > nowMs);
     const sampleMs = this.#driver.isWriting ? nowMs + POLL_MS : Infinity;
     const deadlineMs = Math.min(this.#timers.nextMs, sampleMs, ...periodic);
     return this.#pollScheduler.nextMs(nowMs, waiting > 0, wake, deadlineMs);

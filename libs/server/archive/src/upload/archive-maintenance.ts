@@ -61,6 +61,13 @@ export class ArchiveMaintenance {
     );
   }
 
+  /** The monotonic times of the next retention pass, and of the earliest next full backup. */
+  deadlines({ full }: TimelineCursor): number[] {
+    const { clock, options } = this.#context;
+    const ageMs = clock.wallMs() - (full?.timeMs ?? 0);
+    return [this.#retentionMs, clock.monotonicMs() + options.fullBackupIntervalMs - ageMs];
+  }
+
   /** Call this while the stream is working. */
   poll(nowMs: number, cursor: TimelineCursor, lastChangeIndex: Index): void {
     const { clock, options } = this.#context;

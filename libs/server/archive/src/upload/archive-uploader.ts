@@ -125,9 +125,10 @@ export class ArchiveUploader {
     this.#recorder.applied(applied);
   }
 
-  /** The earliest time of the next upload. */
-  get dueMs(): number {
-    return this.#nextTaskMs;
+  /** The times at which `poll` may have work to start. Some may have passed. */
+  get deadlines(): number[] {
+    const cursor = this.#cursor;
+    return [this.#nextTaskMs, ...(cursor === null ? [] : this.#maintenance.deadlines(cursor))];
   }
 
   poll(nowMs: number): void {

@@ -219,7 +219,8 @@ test('retention keeps every point of the retention period, and the last one inde
     scripted.advance(200);
     const cutoffMs = leader().host.clock.wallMs() - maxAgeMs;
     expect(oldestMs()).toBeLessThanOrEqual(Math.max(startMs, cutoffMs));
-    expect(oldestMs()).toBeGreaterThan(cutoffMs - 2_000);
+    // One interval between full backups, a second for the store's clock to agree, and the requests.
+    expect(oldestMs()).toBeGreaterThan(cutoffMs - 1_000 - 1_000 - 300);
     expect(catalog().holes).toEqual([]);
   }
   expect(scripted.recoverAndCheck()).toBe('');

@@ -166,7 +166,8 @@ describe(`restores (SEED=${SEED})`, () => {
     member.host.clock.stepWall(-30 * DAY_MS);
     const [after, last] = [write('after', 1_000), write('last', 1_000)];
     scripted.advance(1_000);
-    const unclear = { type: 'time', timeMs: after.timeMs } as const;
+    // When the write returned. A moment later, a full backup can make that time unambiguous.
+    const unclear = { type: 'time', timeMs: after.timeMs - 20 } as const;
     expect(restore(intactView(store.objects), { target: unclear })).toBe('untimed');
     for (const { revision, timeMs } of [early, last]) {
       const target = { type: 'time', timeMs } as const;
