@@ -1,4 +1,5 @@
 import { encodeUtf8 } from '@conclave/base';
+import { LocalEnd } from '@conclave/testkit';
 import {
   CompactionRequest,
   LeaseGrantRequest,
@@ -6,6 +7,7 @@ import {
   PutRequest,
   RequestField,
 } from '@conclave/wire';
+import { soleVoterEntry } from './membership/configuration.js';
 import { MiniCluster } from './testing/mini-cluster.js';
 import type { MiniMember } from './testing/mini-cluster.js';
 import type { ProposalResult } from './types.js';
@@ -186,4 +188,21 @@ test("the transport receives a member's new URLs when the update is applied", ()
   cluster.until('all know it', () => {
     return others.every((m) => cluster.network.ends.get(m.id)?.urls.get(3n)?.[0] === peerUrls[0]);
   });
+});
+
+test('a forced member connects to none of its former peers while it replays its log', () => {
+  const cluster = new MiniCluster({ members: 3, seed });
+  const member = leaderOf(cluster);
+  written(cluster, put(member, 'a', '1'));
+  const { log, id } = member;
+  const [term, commit] = [log.hardState.term + 1, log.lastIndex + 1];
+  const entries = [soleVoterEntry(id, term, commit)];
+  log.append({ hardState: { term, vote: 0n, commit }, entries }, () => undefined);
+  cluster.tasks.run();
+  cluster.crash(member);
+  const setPeer = jest.spyOn(LocalEnd.prototype, 'setPeer');
+  cluster.start(member);
+  expect(member.running.machine.members).toMatchObject([{ id }]);
+  expect(setPeer).not.toHaveBeenCalled();
+  setPeer.mockRestore();
 });

@@ -118,6 +118,7 @@ export class Replica implements ReplicaView {
       nowMs: () => this.nowMs,
       stopped: () => this.#stopped,
       wake: () => this.#driver.wake(),
+      forcedIndex: () => this.#epochs.forcedIndex,
     };
     this.history = new ForkGuard(this.#epochs, {
       ...ports,

@@ -1,4 +1,4 @@
-export { type LocalEnd, LocalNetwork } from './local-network.js';
+export { LocalEnd, LocalNetwork } from './local-network.js';
 export { localPorts } from './member-ports.js';
 export { MemoryBlobStore } from './memory-blob-store.js';
 export { MemoryDataDirectory } from './memory-data-directory.js';

@@ -9,6 +9,7 @@ import {
   PROVISIONAL_ID_MIN,
   areOtherEpochs,
 } from '@conclave/wire';
+import { isSoleVoterEntry } from '../membership/configuration.js';
 import type { ReplicaOptions, ReplicaPorts } from '../options.js';
 import { ProvisionalEpochs } from './provisional-epochs.js';
 
@@ -20,6 +21,9 @@ const NO_DATA = new Uint8Array(0);
  * reports each entry as it enters the log, so the list is current between any two messages.
  */
 export class LogEpochs implements LogObserver {
+  /** The last entry that was unapplied at the start and makes this member the only voter, or 0. */
+  forcedIndex: Index = 0;
+  readonly #memberId: bigint;
   readonly #ports: Pick<ReplicaPorts, 'machine' | 'log' | 'clock'>;
   readonly #random: Random;
   readonly #raft: () => RawNode;
@@ -28,10 +32,15 @@ export class LogEpochs implements LogObserver {
 
   constructor(
     ports: Pick<ReplicaPorts, 'machine' | 'log' | 'clock' | 'provisionalIds'>,
-    { seed, stateDigest = null }: Pick<ReplicaOptions, 'seed' | 'stateDigest'>,
+    {
+      memberId,
+      seed,
+      stateDigest = null,
+    }: Pick<ReplicaOptions, 'memberId' | 'seed' | 'stateDigest'>,
     raft: () => RawNode,
   ) {
     this.#ports = ports;
+    this.#memberId = memberId;
     this.#random = new Random(~seed);
     this.#raft = raft;
     this.#provisional = new ProvisionalEpochs(ports.log, stateDigest, ports.provisionalIds);
@@ -57,6 +66,7 @@ export class LogEpochs implements LogObserver {
     const { appliedIndex, history } = this.#ports.machine;
     if (entry.index <= appliedIndex) return;
     this.#provisional.appended(entry);
+    if (isSoleVoterEntry(entry, this.#memberId)) this.forcedIndex = entry.index;
     // The entry replaces any entries from its index on.
     while ((this.#epochs.at(-1)?.index ?? 0) >= entry.index) this.#epochs.pop();
     const epoch = epochOf(entry);

@@ -1,4 +1,12 @@
-import { type Index, type Probe, type Scheduler, type Term, assert, hexId } from '@conclave/base';
+import {
+  type Index,
+  type Probe,
+  type Scheduler,
+  type Term,
+  assert,
+  compareBytes,
+  hexId,
+} from '@conclave/base';
 import type { RawNode } from '@conclave/raft';
 import {
   Feature,
@@ -34,6 +42,8 @@ export interface MembershipSyncPorts {
   readonly scheduler: Scheduler;
   readonly transport: PeerTransport;
   stopped(): boolean;
+  /** See `LogEpochs.forcedIndex`. */
+  forcedIndex(): Index;
   /** Called when this member is removed from the cluster. */
   removed(): void;
 }
@@ -117,6 +127,8 @@ export class MembershipSync {
   #link(): void {
     const { machine, transport } = this.#ports;
     const { members, leaving } = machine;
+    // The earlier members may be a running cluster, of which this member's data is a copy.
+    if (machine.appliedIndex < this.#ports.forcedIndex()) return;
     this.#linked = members;
     transport.membersChanged(leaving.length === 0 ? members : [...members, ...leaving]);
   }
@@ -167,6 +179,10 @@ export function soleVoterEntry(id: bigint, term: Term, index: Index): Entry {
     context: MemberChange.encode(MemberChange.create()),
   });
   return { term, index, type: EntryType.CONF_CHANGE, data };
+}
+
+export function isSoleVoterEntry({ type, data }: Entry, id: bigint): boolean {
+  return type === EntryType.CONF_CHANGE && compareBytes(data, soleVoterEntry(id, 0, 0).data) === 0;
 }
 
 function memberRecord(member: InitialMember): MembershipMember {

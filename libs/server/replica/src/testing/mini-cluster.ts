@@ -149,7 +149,8 @@ export class MiniCluster {
     const clock = { monotonicMs: () => this.nowMs, wallMs: () => this.nowMs };
     const random = this.random.fork();
     const { peerFiles } = home;
-    const given = { clock, scheduler, probe, random, peerFiles, known: initialMembers, fatal };
+    const known = bootstrap === null ? [] : initialMembers;
+    const given = { clock, scheduler, probe, random, peerFiles, known, fatal };
     member.process = new Member(
       assertDefined<OpenedMember>(opened, 'it is open'),
       this.#memberOptions(id),
