@@ -469,11 +469,14 @@ describe('hasleader', () => {
     for (const m of cluster.members) m.hasQuorum = false;
     for (const m of cluster.members) cluster.report(m);
     const start = clock.nowMs;
-    expect(cluster.call(RANGE, { metadata }).request(new Uint8Array(0)).end).toBeNull();
-    clock.run(1_000);
+    const held = cluster.call(RANGE, { metadata }).request(new Uint8Array(0));
+    clock.run(900);
+    expect(held.end).toBeNull();
+    clock.run(200);
+    expect(held.end).toMatchObject({ code: Status.UNAVAILABLE, text: 'etcdserver: no leader' });
     const unary = cluster.call(RANGE, { metadata }).request(new Uint8Array(0));
     expect(unary.end).toMatchObject({ code: Status.UNAVAILABLE, text: 'etcdserver: no leader' });
-    clock.run(1_900);
+    clock.run(1_800);
     expect(stream.end).toBeNull();
     clock.run(300);
     expect(stream.end).toMatchObject({ code: Status.UNAVAILABLE, text: 'etcdserver: no leader' });

@@ -139,7 +139,14 @@ export class Router implements CallHandler {
       ? forwarded
       : this.#metadata.intern(forwarded);
     const address = rule.kind === 'write' ? peer.address : '';
-    return { method, rule, metadata: shared, address, trace };
+    return {
+      method,
+      rule,
+      metadata: shared,
+      address,
+      trace,
+      requiresLeader: wantsLeader(metadata),
+    };
   }
 
   #admit(requiresLeader: boolean): CallRejection | null {

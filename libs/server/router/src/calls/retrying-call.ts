@@ -56,6 +56,8 @@ export interface CallRoute {
   /** The client's address for a write, and otherwise empty. */
   readonly address: string;
   readonly trace: TraceSpan | undefined;
+  /** The client set `hasleader`. */
+  readonly requiresLeader?: boolean;
 }
 
 type Phase = 'request' | 'session' | 'link' | 'newest' | 'delay' | 'running' | 'done';
@@ -178,6 +180,10 @@ export abstract class RetryingCall
     const avoid = this.#attempt?.entry.linkId ?? -1;
     const entry = batch?.entry ?? members.pick(this.#rule.target, avoid, now);
     if (entry === null) {
+      const isLeaderless = members.noLeaderForMs(now) >= this.context.options.electionTimeoutMs;
+      if (this.#route.requiresLeader === true && isLeaderless && !this.#outcomeUnknown) {
+        return this.finish(Status.UNAVAILABLE, EtcdError.NO_LEADER);
+      }
       this.#phase = 'link';
       waiting.add(this);
       return;
