@@ -174,7 +174,8 @@ test('warns about a repeated key, also in a section or in another letter case', 
   expect(loaded.dataDir).toBe('/b');
   expect(warnings).toEqual(
     ['data-dir', 'name', 'socket-options.reuse-address'].map(
-      (key) => `config file: ${key} is set more than once; only one of its values is used`,
+      (key) =>
+        `config file: ${key} is set more than once; only the last value is used, so merge them`,
     ),
   );
 });

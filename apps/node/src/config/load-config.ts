@@ -235,7 +235,9 @@ function parseYaml(text: string, warnings: string[]): Mapping | string | null {
     warnings.push('config file: ignoring all YAML documents after the first');
   }
   for (const key of new Set(repeatedKeys(first.contents))) {
-    warnings.push(`config file: ${key} is set more than once; only one of its values is used`);
+    warnings.push(
+      `config file: ${key} is set more than once; only the last value is used, so merge them`,
+    );
   }
   try {
     const value: unknown = first.toJS() ?? {};

@@ -442,6 +442,9 @@ function refusalText(status: number, body: string): string {
 
 /** A server that rejects a client certificate only closes the connection. */
 function adviceFor({ message }: Error): string {
+  if (message.includes('signed by unknown authority')) {
+    return ' (set --peer-trusted-ca-file to the CA that signed the certificate of that member)';
+  }
   return /socket hang up|ECONNRESET/.test(message)
     ? ' (see the log of the remote member for the reason)'
     : '';

@@ -139,7 +139,11 @@ function addVariables(
       const error = `invalid value ${JSON.stringify(value)} for ${variable}: ${checked.reason}`;
       return comment === null ? error : `${error}; ${comment}`;
     }
-    if (comment !== null) warnings.push(comment);
+    if (comment !== null) {
+      warnings.push(
+        `${comment}. The comment is part of the value in use, so if it names a directory, rename that too`,
+      );
+    }
     settings.set(flag.name, checked.value);
   }
   return null;
