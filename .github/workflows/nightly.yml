@@ -21,6 +21,7 @@ jobs:
           - npm run sim:mutants
           - npm run sim -- --fresh --seeds 50000
           - npm run sim -- --fresh --seeds 2000 --level 2
+          - npm run sim -- --fresh --seeds 500 --failovers
           - npm run sim -- --fresh --seeds 1000 --auto-join
           - npm run sim -- --fresh --seeds 10000 --accidents
           - ALL=1 npx jest sim/src/cluster/crash-points

@@ -23,6 +23,7 @@ pipeline.checkAndTest();
 const SIMULATIONS = [
   'level-1',
   'level-2',
+  'failovers',
   'auto-join',
   'accidents',
   'recoveries',
