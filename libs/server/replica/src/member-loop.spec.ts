@@ -194,6 +194,7 @@ test('a forced member connects to none of its former peers while it replays its 
   const cluster = new MiniCluster({ members: 3, seed });
   const member = leaderOf(cluster);
   written(cluster, put(member, 'a', '1'));
+  cluster.advance(12_000);
   const { log, id } = member;
   const [term, commit] = [log.hardState.term + 1, log.lastIndex + 1];
   const entries = [soleVoterEntry(id, term, commit)];
