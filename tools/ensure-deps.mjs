@@ -28,9 +28,11 @@ function installed() {
 }
 
 const [major, minor] = process.versions.node.split('.').map(Number);
-// Keep in step with `engines` in package.json.
+// These versions cannot work. `engines` in package.json also excludes the untested ones.
 if (!((major === 20 && minor >= 19) || (major === 22 && minor >= 12) || major > 22)) {
-  console.error(`Conclave requires Node.js 20.19+, 22.12+ or 23+, but this is ${process.version}.`);
+  console.error(
+    `Conclave requires Node.js 20.19+, 22.12+, 24 or 26, but this is ${process.version}.`,
+  );
   process.exit(1);
 }
 

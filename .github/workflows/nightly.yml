@@ -1,4 +1,4 @@
-# Checks that take too long for every change. See docs/internals/testing.md.
+# Runs each part of `.ci/run --long` in its own job. See docs/internals/testing.md.
 name: Nightly
 
 on:
@@ -10,35 +10,60 @@ permissions:
   contents: read
 
 jobs:
-  simulate:
-    name: ${{ matrix.command }}
+  debian:
+    name: ${{ matrix.part }}
     runs-on: ubuntu-latest
-    timeout-minutes: 180
+    timeout-minutes: 300
     strategy:
       fail-fast: false
       matrix:
-        command:
-          - npm run sim:mutants
-          - npm run sim -- --fresh --seeds 50000
-          - npm run sim -- --fresh --seeds 2000 --level 2
-          - npm run sim -- --fresh --seeds 500 --failovers
-          - npm run sim -- --fresh --seeds 1000 --auto-join
-          - npm run sim -- --fresh --seeds 10000 --accidents
-          - ALL=1 npx jest sim/src/cluster/crash-points
+        part:
+          - exhaustive
+          - fuzz
+          - mutants
+          - level-1
+          - level-2
+          - failovers
+          - auto-join
+          - accidents
+          - recoveries
+          - soak
+    # The same environment as in ci.yml.
+    container:
+      image: node:20-bookworm
+      options: --init --shm-size=1g
     steps:
       - uses: actions/checkout@v4
         with:
+          fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@v4
+      - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: mamba-org/setup-micromamba@v2
         with:
-          node-version: 24
-      - run: node tools/ensure-deps.mjs
-      - run: ${{ matrix.command }}
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+          generate-run-shell: false
+          post-cleanup: none
+      - uses: actions/setup-go@v5
+        with:
+          go-version: stable
+          cache: false
+      - run: FRESH_SEED=$GITHUB_RUN_NUMBER .ci/run --long --no-skip ${{ matrix.part }}
 
-  linux-release:
-    name: Linux archives and packages
+  # These parts start containers, so they run directly on the runner.
+  host:
+    name: ${{ matrix.part }}
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [compose, helm, kubeadm, linux-release]
+    env:
+      DOCKER_HOST: unix:///var/run/docker.sock
+      HELM_TEST_FLAGS: --kubeconfig /tmp/kubeconfig --image conclave:test --set image.pullPolicy=Never
+      KUBEADM_ETCD: /tmp/etcd-v3.6.17-linux-amd64
+      NODEJS_ORG_MIRROR: https://nodejs.org/dist
     steps:
       - uses: actions/checkout@v4
         with:
@@ -51,32 +76,12 @@ jobs:
           go-version: stable
           cache: false
       - uses: mamba-org/setup-micromamba@v2
-      - run: sudo apt-get update
-      - run: >-
-          sudo apt-get install -y --no-install-recommends
-          busybox-static debian-archive-keyring mmdebstrap patroni postgresql qemu-user-static systemd-container
-      - run: npm run release
-      - run: sudo env "PATH=$PATH" npm run release:test -- --arch x64,arm64
-
-  kubeadm:
-    name: kubeadm
-    runs-on: ubuntu-latest
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@v4
-        with:
-          persist-credentials: false
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 24
-      - uses: mamba-org/setup-micromamba@v2
-      - run: |
-          for version in 1.33.4 1.34.3; do
-            micromamba create -y -p "$RUNNER_TEMP/$version" -c conda-forge kubernetes-{server,node,client}="$version"
-          done
-          curl -fsSL https://github.com/etcd-io/etcd/releases/download/v3.6.17/etcd-v3.6.17-linux-amd64.tar.gz |
-            tar -xz -C "$RUNNER_TEMP"
-      - run: >-
-          npm run kubeadm:test --
-          --kubernetes "$RUNNER_TEMP/1.33.4/bin" --kubernetes "$RUNNER_TEMP/1.34.3/bin"
-          --etcd "$RUNNER_TEMP/etcd-v3.6.17-linux-amd64"
+      - if: matrix.part == 'helm'
+        run: |
+          kind create cluster --kubeconfig /tmp/kubeconfig
+          docker build -t conclave:test .
+          kind load docker-image conclave:test
+      - if: matrix.part == 'kubeadm'
+        run: curl -fsSL https://github.com/etcd-io/etcd/releases/download/v3.6.17/etcd-v3.6.17-linux-amd64.tar.gz | tar -xz -C /tmp
+      - run: sudo git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - run: sudo -E env "PATH=$PATH" .ci/run --long --no-skip ${{ matrix.part }}

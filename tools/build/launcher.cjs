@@ -27,7 +27,9 @@ const CACHE_DELAY_MS = 5_000;
 
 // Node.js 18, 21 and the first releases of 20 and 22 lack this function, which the programs also use.
 if (crc32 === undefined) {
-  console.error(`Conclave requires Node.js 20.19+, 22.12+ or 23+, but this is ${process.version}.`);
+  console.error(
+    `Conclave requires Node.js 20.19+, 22.12+, 24 or 26, but this is ${process.version}.`,
+  );
   process.exit(1);
 }
 

@@ -46,7 +46,7 @@ test('a Node.js version without zlib.crc32 gets an error that names the supporte
   fs.writeFileSync(file('old-node.js'), "delete require('node:zlib').crc32;");
   expect(run('go', {}, ['--require', file('old-node.js')])).toMatchObject({
     status: 1,
-    stderr: expect.stringMatching(/^Conclave requires Node.js 20.19\+, 22.12\+/),
+    stderr: expect.stringMatching(/^Conclave requires Node.js 20.19\+, 22.12\+, 24 or 26,/),
   });
 });
 

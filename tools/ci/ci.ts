@@ -1,43 +1,43 @@
-/** `.ci/run`: `npm test` with the slow tests, simulations with new seeds, and the end-to-end tests. */
+/** `.ci/run`: installs the prerequisites, runs the selected parts, and prints the summary. */
+import { UsageError, messageOf } from '../command.js';
 import { ROOT } from '../workspace/files.js';
 import { Pipeline } from './pipeline.js';
-import { NODE_24_PREFIX, installCondaPackages, installDebianPackages } from './prerequisites.js';
+import { installCondaPackages, installDebianPackages } from './prerequisites.js';
+import { type Selection, selectParts, usage } from './selection.js';
 import { sourceSeed } from './source-seed.js';
 
-// Random tests use this seed. To repeat one of them, pass the value as SEED.
-const seed = process.env['FRESH_SEED'] ?? String(sourceSeed(ROOT));
-console.log(`FRESH_SEED=${seed}`);
-Object.assign(process.env, {
-  CI: 'true',
-  FRESH_SEED: seed,
-  NODE_24: `${NODE_24_PREFIX}/bin/node`,
-  REQUIRE_PREREQUISITES: '1',
-  SLOW: '1',
-});
-
-// A cached result would not show that this run passed.
-const pipeline = new Pipeline(ROOT, ['--skip-nx-cache']);
-pipeline.step('install Debian packages', installDebianPackages);
-pipeline.step('install conda-forge packages', installCondaPackages);
-pipeline.checkAndTest();
-const SIMULATIONS = [
-  'level-1',
-  'level-2',
-  'failovers',
-  'auto-join',
-  'accidents',
-  'recoveries',
-  'crash-points',
-  'regressions',
-  'fuzz',
-  'determinism',
-  'mutants',
-];
-for (const configuration of SIMULATIONS) {
-  pipeline.nx(`simulation: ${configuration}`, 'run', `conclave:simulate:${configuration}`);
+function installPrograms(pipeline: Pipeline): void {
+  pipeline.step('install Debian packages', installDebianPackages);
+  pipeline.step('install conda-forge packages', installCondaPackages);
 }
-pipeline.tests('end-to-end tests', 'e2e');
-pipeline.nx('tests on Node.js 24', 'run', 'conclave:node-24');
-const { summary, exitCode } = pipeline.finish();
-console.log(summary);
-process.exitCode = exitCode;
+
+async function main({ parts, omitted }: Selection): Promise<void> {
+  // Random tests use this seed. To repeat one of them, pass the value as SEED.
+  const seed = process.env['FRESH_SEED'] ?? String(sourceSeed(ROOT));
+  console.log(`FRESH_SEED=${seed}`);
+  Object.assign(process.env, {
+    CI: 'true',
+    FRESH_SEED: seed,
+    REQUIRE_PREREQUISITES: '1',
+    SLOW: '1',
+  });
+
+  // A cached result would not show that this run passed.
+  const pipeline = new Pipeline(ROOT, ['--skip-nx-cache']);
+  if (parts.some((part) => part.needsTestPrograms !== false)) installPrograms(pipeline);
+  for (const part of parts) await pipeline.part(part.name, () => part.run(pipeline));
+  if (omitted.length > 0) pipeline.skip('long parts', omitted);
+  const { summary, exitCode } = pipeline.finish();
+  console.log(summary);
+  process.exitCode = exitCode;
+}
+
+try {
+  const selection = selectParts(process.argv.slice(2));
+  if (selection === null) console.log(usage());
+  else void main(selection);
+} catch (error) {
+  if (!(error instanceof UsageError)) throw error;
+  console.error(`${messageOf(error)}; run .ci/run --help for a list of parts`);
+  process.exitCode = 2;
+}

@@ -1,7 +1,7 @@
 import * as path from 'node:path';
 import { TestWorkspace } from '../testing/workspace.js';
-import { writeAtomically } from '../workspace/files.js';
-import { Pipeline } from './pipeline.js';
+import { readText, writeAtomically } from '../workspace/files.js';
+import { DURATIONS_FOLDER, Pipeline } from './pipeline.js';
 import { RESULTS_FOLDER, writeResults } from './test-results.js';
 
 const PASSED = { passed: 2, failed: [], skipped: ['a'] };
@@ -15,19 +15,20 @@ function createPipeline(results: object | null, exitCode: number): Pipeline {
   const { root } = new TestWorkspace();
   writeResults(root, 'left-by-an-earlier-run', PASSED);
   const write = `mkdir -p ${RESULTS_FOLDER}; echo '${JSON.stringify(results)}' >${RESULTS_FOLDER}/a`;
-  const script = `#!/bin/sh\n${results === null ? '' : write}\nexit ${exitCode}\n`;
+  const script = `#!/bin/sh\n[ $3 = test ] || exit 0\n${results === null ? '' : write}\nexit ${exitCode}\n`;
   writeAtomically(path.join(root, 'node_modules/.bin/nx'), script, 0o755);
   return new Pipeline(root, []);
 }
 
+// The static checks count as one passed test.
 test.each([
-  ['passing tests', PASSED, 0, '2 passed, 0 failed, 1 skipped', 0],
-  ['failing tests', FAILED, 1, '2 passed, 2 failed, 0 skipped', 1],
-  ['an Nx failure without a failing test', PASSED, 1, '2 passed, 1 failed, 1 skipped', 1],
-  ['a run without tests', null, 0, '0 passed, 1 failed, 0 skipped', 1],
+  ['passing tests', PASSED, 0, '3 passed, 0 failed, 1 skipped', 0],
+  ['failing tests', FAILED, 1, '3 passed, 2 failed, 0 skipped', 1],
+  ['an Nx failure without a failing test', PASSED, 1, '3 passed, 1 failed, 1 skipped', 1],
+  ['a run without tests', null, 0, '1 passed, 1 failed, 0 skipped', 1],
 ])('summarizes %s', (_name, results, nxExitCode, lastLine, expectedExitCode) => {
   const pipeline = createPipeline(results, nxExitCode);
-  pipeline.tests('tests', 'e2e');
+  pipeline.checkAndTest();
   const { summary, exitCode } = pipeline.finish();
   expect([summary.split('\n').at(-1), exitCode]).toEqual([lastLine, expectedExitCode]);
 });
@@ -35,11 +36,40 @@ test.each([
 test('a failed installation fails the run, and later stages still run', () => {
   const pipeline = createPipeline(PASSED, 0);
   pipeline.step('install', () => false);
-  pipeline.tests('tests', 'test');
+  pipeline.checkAndTest();
   expect(pipeline.finish()).toEqual({
     summary: expect.stringMatching(
-      /failed: install[^]*skipped: a\n\n2 passed, 1 failed, 1 skipped$/,
+      /failed: install[^]*skipped: a\n\n3 passed, 1 failed, 1 skipped$/,
     ),
     exitCode: 1,
   });
+});
+
+test('commands that run in pairs count as one test each', async () => {
+  const pipeline = new Pipeline(new TestWorkspace().root, []);
+  await pipeline.commandsInPairs(['true', 'exit 3', '[ "$A" = b ]'], { A: 'b' });
+  expect(pipeline.finish().summary).toMatch(/failed: exit 3\n[^]*\n2 passed, 1 failed, 0 skipped$/);
+});
+
+test('a part reports its own results, and records its files longest first', async () => {
+  const { root } = new TestWorkspace();
+  const file = (name: string, endTime: number) => ({
+    name: path.join(root, name),
+    startTime: 0,
+    endTime,
+    assertionResults: [{ status: 'passed' }],
+  });
+  const report = JSON.stringify({ testResults: [file('a', 500), file('b', 2_000)] });
+  const jest = `require('fs').writeFileSync('.nx/jest.${process.pid}.json', '${report}')`;
+  writeAtomically(path.join(root, 'node_modules/.bin/jest'), jest);
+  const pipeline = new Pipeline(root, []);
+  pipeline.step('install', () => true);
+  await pipeline.part('one', () => {
+    pipeline.jest('tests', { node: process.execPath, args: [], env: {} });
+    pipeline.jest('no runtime', { node: path.join(root, 'missing'), args: [], env: {} });
+  });
+  expect(pipeline.finish().summary).toMatch(
+    /\npart one \(\d+ s\): 2 passed, 1 failed, 0 skipped\n3 passed, 1 failed, 0 skipped$/,
+  );
+  expect(readText(root, `${DURATIONS_FOLDER}/one.tsv`)).toBe('2.0\tb\n0.5\ta\n');
 });

@@ -1,7 +1,9 @@
 /** Runs stages one after another, even after a failure, and adds up their results. */
-import { spawnSync } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
+import { type JestRun, spawnJest, summarize } from '../jest/spawn-jest.js';
+import { writeAtomically } from '../workspace/files.js';
 import {
   RESULTS_FOLDER,
   type TestResults,
@@ -10,56 +12,118 @@ import {
   readAllResults,
 } from './test-results.js';
 
+/** Has one file for each part, with the duration of each of its test files. */
+export const DURATIONS_FOLDER = 'dist/test-durations';
+const OUTPUT_BYTES_MAX = 64 << 20;
+
+type Variables = Readonly<Record<string, string>>;
+
+interface Stage {
+  readonly name: string;
+  readonly seconds: number;
+  readonly results: TestResults;
+}
+
+const secondsSince = (startMs: number): number => Math.round((Date.now() - startMs) / 1000);
+
+function oneResult(name: string, ok: boolean): TestResults {
+  return { passed: ok ? 1 : 0, failed: ok ? [] : [name], skipped: [] };
+}
+
 export class Pipeline {
   readonly #root: string;
   readonly #nxFlags: readonly string[];
-  readonly #stages: { name: string; seconds: number; results: TestResults }[] = [];
+  readonly #stages: Stage[] = [];
+  readonly #partLines: string[] = [];
 
   constructor(root: string, nxFlags: readonly string[]) {
     this.#root = root;
     this.#nxFlags = nxFlags;
   }
 
+  /** Times the stages that `run` adds, and records the durations of their test files. */
+  async part(name: string, run: () => void | Promise<void>): Promise<void> {
+    process.stdout.write(`==== part ${name}\n`);
+    const [startMs, first] = [Date.now(), this.#stages.length];
+    await run();
+    const results = mergeResults(this.#stages.slice(first).map((stage) => stage.results));
+    const line = `part ${name} (${secondsSince(startMs)} s): ${formatCounts(results)}`;
+    process.stdout.write(`==== ${line}\n`);
+    this.#partLines.push(line);
+    const rows = (results.durations ?? [])
+      .sort((a, b) => b.seconds - a.seconds)
+      .map(({ file, seconds }) => `${seconds.toFixed(1)}\t${file}\n`);
+    writeAtomically(path.join(this.#root, DURATIONS_FOLDER, `${name}.tsv`), rows.join(''));
+  }
+
   /** Runs a stage that counts as one test. */
   step(name: string, run: () => boolean): void {
-    this.#stage(name, () =>
-      run() ? { passed: 1, failed: [], skipped: [] } : { passed: 0, failed: [name], skipped: [] },
-    );
+    this.#stage(name, () => oneResult(name, run()));
   }
 
-  /** Runs an Nx command that counts as one test. */
-  nx(name: string, ...args: string[]): void {
-    this.step(name, () => this.#runNx(args));
+  /** Like `step`, for a preparation that several parts share. */
+  once(name: string, run: () => boolean): void {
+    if (!this.#stages.some((stage) => stage.name === name)) this.step(name, run);
   }
 
-  /** Runs a Jest target in all projects, and counts its tests. The stage fails if no test ran. */
-  tests(name: string, target: 'test' | 'e2e'): void {
+  skip(name: string, skipped: readonly string[]): void {
+    this.#stage(name, () => ({ passed: 0, failed: [], skipped: [...skipped] }));
+  }
+
+  /** Returns whether a shell command succeeds. */
+  shell(line: string, variables: Variables = {}): boolean {
+    return this.#spawn('sh', ['-c', line], variables);
+  }
+
+  /** Runs shell commands two at a time. Each counts as one test, and prints its output at its end. */
+  async commandsInPairs(lines: readonly string[], variables: Variables): Promise<void> {
+    const env = { ...process.env, ...variables };
+    const options = { cwd: this.#root, env, maxBuffer: OUTPUT_BYTES_MAX };
+    const run = (name: string): Promise<void> =>
+      new Promise((resolve) => {
+        const startMs = Date.now();
+        execFile('sh', ['-c', name], options, (error, stdout, stderr) => {
+          process.stdout.write(`== ${name}\n${stdout}${stderr}`);
+          const results = oneResult(name, error === null);
+          this.#stages.push({ name, seconds: secondsSince(startMs), results });
+          resolve();
+        });
+      });
+    const queue = lines.values();
+    const work = async (): Promise<void> => {
+      for (const line of queue) await run(line);
+    };
+    await Promise.all([work(), work()]);
+  }
+
+  /** Runs Jest and counts its tests. The stage fails if no test ran. */
+  jest(name: string, run: JestRun): void {
     this.#stage(name, () => {
-      fs.rmSync(path.join(this.#root, RESULTS_FOLDER), { recursive: true, force: true });
-      const ok = this.#runNx(['run-many', '-t', target]);
-      const results = readAllResults(this.#root);
-      if (results.failed.length === 0 && (!ok || results.passed === 0)) {
-        results.failed.push(`${name}: ${ok ? 'no test ran' : 'Nx failed'}`);
-      }
-      return results;
+      const files = spawnJest(this.#root, run);
+      return requireTests(name, summarize(files ?? []), files === null ? 'Jest failed' : null);
     });
   }
 
   /** The stages of `npm test`. They are separate so that static checks cannot slow down timed tests. */
-  checkAndTest(): void {
-    this.nx('static checks and build', 'run-many', '-t', 'typecheck', 'lint', 'check', 'build');
-    this.tests('unit tests', 'test');
+  checkAndTest(variables: Variables = {}): void {
+    const targets = ['typecheck', 'lint', 'check', 'build'];
+    this.step('static checks and build', () => this.#runTargets(targets, variables));
+    this.#stage('unit tests', () => {
+      fs.rmSync(path.join(this.#root, RESULTS_FOLDER), { recursive: true, force: true });
+      const ok = this.#runTargets(['test'], variables);
+      return requireTests('unit tests', readAllResults(this.#root), ok ? null : 'Nx failed');
+    });
   }
 
   /** Returns the summary, whose last line is `N passed, N failed, N skipped`, and the exit code. */
   finish(): { summary: string; exitCode: number } {
     const total = mergeResults(this.#stages.map(({ results }) => results));
     const lines = this.#stages.flatMap(({ name, seconds, results }) => [
-      `${name} (${seconds} s): ${results.failed.length > 0 ? 'FAILED' : 'ok'}`,
+      `${name} (${seconds} s): ${outcome(results)}`,
       ...results.failed.map((test) => `  failed: ${test}`),
       ...results.skipped.map((test) => `  skipped: ${test}`),
     ]);
-    const summary = ['', ...lines, '', formatCounts(total)].join('\n');
+    const summary = ['', ...lines, '', ...this.#partLines, formatCounts(total)].join('\n');
     return { summary, exitCode: total.failed.length > 0 ? 1 : 0 };
   }
 
@@ -67,14 +131,31 @@ export class Pipeline {
     process.stdout.write(`== ${name}\n`);
     const startMs = Date.now();
     const results = run();
-    this.#stages.push({ name, seconds: Math.round((Date.now() - startMs) / 1000), results });
+    this.#stages.push({ name, seconds: secondsSince(startMs), results });
   }
 
-  #runNx(args: string[]): boolean {
+  #runTargets(targets: readonly string[], variables: Variables): boolean {
     const nx = path.join(this.#root, 'node_modules/.bin/nx');
+    const args = ['run-many', '-t', ...targets, '--output-style=static', ...this.#nxFlags];
     // By default Nx starts one process per plugin, which takes longer than the plugins themselves.
-    const env = { ...process.env, NX_ISOLATE_PLUGINS: 'false' };
-    const allArgs = [...args, '--output-style=static', ...this.#nxFlags];
-    return spawnSync(nx, allArgs, { cwd: this.#root, env, stdio: ['ignore', 1, 2] }).status === 0;
+    return this.#spawn(nx, args, { ...variables, NX_ISOLATE_PLUGINS: 'false' });
   }
+
+  #spawn(file: string, args: readonly string[], variables: Variables): boolean {
+    const env = { ...process.env, ...variables };
+    return spawnSync(file, args, { cwd: this.#root, env, stdio: ['ignore', 1, 2] }).status === 0;
+  }
+}
+
+/** Adds a failure if the runner had a `problem` that no test explains, or if no test ran. */
+function requireTests(name: string, results: TestResults, problem: string | null): TestResults {
+  if (results.failed.length === 0 && (problem !== null || results.passed === 0)) {
+    results.failed.push(`${name}: ${problem ?? 'no test ran'}`);
+  }
+  return results;
+}
+
+function outcome({ passed, failed }: TestResults): string {
+  if (failed.length > 0) return 'FAILED';
+  return passed > 0 ? 'ok' : 'skipped';
 }

@@ -34,33 +34,58 @@ const CONDA_PACKAGES = [
   'seaweedfs=4.18',
 ];
 const CONDA_PREFIX = path.join(os.tmpdir(), 'conclave-e2e-tools');
-/** The image runs this version. It has its own prefix, so that it is not on the PATH. */
-export const NODE_24_PREFIX = path.join(os.tmpdir(), 'conclave-node-24');
+const RELEASE_TEST_PACKAGES = [
+  'busybox-static',
+  'debian-archive-keyring',
+  'mmdebstrap',
+  'patroni',
+  'postgresql',
+  'qemu-user-static',
+  'systemd-container',
+];
 const INSTALL_TIMEOUT_MS = 600_000;
 
 export function installDebianPackages(): boolean {
   const missing = Object.entries(DEBIAN_PACKAGES)
     .filter(([file]) => !(path.isAbsolute(file) ? fs.existsSync(file) : isOnPath(file)))
     .map(([, name]) => name);
-  if (missing.length === 0) return true;
+  return missing.length === 0 || aptInstall(missing);
+}
+
+export function installReleaseTestPackages(): boolean {
+  return aptInstall(RELEASE_TEST_PACKAGES);
+}
+
+function aptInstall(packages: readonly string[]): boolean {
   // The installation can still succeed if only some package lists were updated.
-  run('apt-get', ['update']);
-  return run('apt-get', ['install', '-y', '--no-install-recommends', ...missing]);
+  install('apt-get', ['update']);
+  return install('apt-get', ['install', '-y', '--no-install-recommends', ...packages]);
 }
 
 /** Also appends the programs to the PATH of this process. */
 export function installCondaPackages(): boolean {
   process.env['PATH'] += path.delimiter + path.join(CONDA_PREFIX, 'bin');
-  const create = (prefix: string, packages: string[]): boolean =>
-    run('micromamba', ['create', '-y', '-q', '-p', prefix, '-c', 'conda-forge', ...packages]);
-  return create(CONDA_PREFIX, CONDA_PACKAGES) && create(NODE_24_PREFIX, ['nodejs=24']);
+  return createCondaPrefix(CONDA_PREFIX, CONDA_PACKAGES);
+}
+
+/** Does nothing if the prefix already has these `NAME=VERSION` packages. */
+export function createCondaPrefix(prefix: string, packages: readonly string[]): boolean {
+  const records = path.join(prefix, 'conda-meta');
+  const installed = fs.existsSync(records) ? fs.readdirSync(records) : [];
+  const isInstalled = (spec: string): boolean =>
+    installed.some((record) => record.startsWith(spec.replace('=', '-')));
+  return (
+    packages.every(isInstalled) ||
+    install('micromamba', ['create', '-y', '-q', '-p', prefix, '-c', 'conda-forge', ...packages])
+  );
 }
 
 function isOnPath(program: string): boolean {
   return spawnSync('which', [program]).status === 0;
 }
 
-function run(command: string, args: string[]): boolean {
+/** Runs one command of an installation, and reports its failure. */
+export function install(command: string, args: readonly string[]): boolean {
   const { status, error } = spawnSync(command, args, {
     stdio: ['ignore', 'ignore', 'inherit'],
     // RUNLEVEL=1 keeps Debian packages from starting their services.

@@ -9,6 +9,7 @@ export interface TestResults {
   /** Test names, each with the start of its error on a second line. */
   readonly failed: string[];
   readonly skipped: string[];
+  readonly durations?: { readonly file: string; readonly seconds: number }[];
 }
 
 export function writeResults(root: string, project: string, results: TestResults): void {
@@ -24,6 +25,7 @@ export function mergeResults(all: readonly TestResults[]): TestResults {
     passed: all.reduce((sum, { passed }) => sum + passed, 0),
     failed: all.flatMap(({ failed }) => failed),
     skipped: all.flatMap(({ skipped }) => skipped),
+    durations: all.flatMap(({ durations = [] }) => durations),
   };
 }
 

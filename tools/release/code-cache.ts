@@ -23,29 +23,44 @@ async function main(): Promise<void> {
   const [client, peer, gateway, discovery] = (await freePorts(4)).map(
     (p) => `http://127.0.0.1:${p}`,
   );
-  spawnSync(process.execPath, [path.join(folder, 'conclavectl.js'), 'version']);
+  const memberFlags = [
+    `--data-dir=${data}/node`,
+    `--listen-client-urls=${client}`,
+    `--advertise-client-urls=${client}`,
+    `--listen-peer-urls=${peer}`,
+    `--initial-advertise-peer-urls=${peer}`,
+    `--initial-cluster=default=${peer}`,
+  ];
   await Promise.all([
-    writeCache('conclave-node', [
-      `--data-dir=${data}/node`,
-      `--listen-client-urls=${client}`,
-      `--advertise-client-urls=${client}`,
-      `--listen-peer-urls=${peer}`,
-      `--initial-advertise-peer-urls=${peer}`,
-      `--initial-cluster=default=${peer}`,
-    ]),
+    writeCache('conclave-node', memberFlags, () => writeCliCache(client as string)),
     writeCache('conclave-gateway', [`--endpoints=${peer}`, `--listen-client-urls=${gateway}`]),
     writeCache('conclave-discovery', [`--data-dir=${data}/d`, `--listen-client-urls=${discovery}`]),
   ]);
 }
 
+/** A cache holds only the functions that have run, so the command sends a request to the member. */
+async function writeCliCache(endpoint: string): Promise<void> {
+  const isHealthy = (): Promise<boolean> =>
+    fetch(`${endpoint}/health`).then(
+      (response) => response.ok,
+      () => false,
+    );
+  const deadlineMs = Date.now() + WAIT_MS;
+  while (!(await isHealthy()) && Date.now() < deadlineMs) await sleep(POLL_MS);
+  fs.rmSync(path.join(folder, 'conclavectl.cache'), { force: true });
+  const args = [path.join(folder, 'conclavectl.js'), `--endpoints=${endpoint}`, 'put', 'a', 'b'];
+  spawnSync(process.execPath, args);
+}
+
 /** Runs a service until it has written its cache. */
-async function writeCache(name: string, flags: string[]): Promise<void> {
+async function writeCache(name: string, flags: string[], use?: () => Promise<void>): Promise<void> {
   const file = path.join(folder, `${name}.cache`);
   // An existing cache may belong to another build.
   fs.rmSync(file, { force: true });
   const args = [path.join(folder, `${name}.js`), ...flags, '--log-level', 'error'];
   const service = spawn(process.execPath, args, { stdio: ['ignore', 'ignore', 'inherit'] });
   const exited = once(service, 'exit');
+  await use?.();
   const deadlineMs = Date.now() + WAIT_MS;
   while (!fs.existsSync(file) && service.exitCode === null && Date.now() < deadlineMs) {
     await sleep(POLL_MS);

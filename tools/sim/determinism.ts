@@ -10,24 +10,27 @@ const FLAGS = {
   from: [1, 'First seed'],
   seeds: [20, 'Number of seeds'],
   otherNode: ['', 'Another Node.js program to compare with'],
+  quick: [false, 'Run fewer seeds, and run level 2 only with the JIT compiler'],
 } as const;
 
 async function checkLevel(
   level: string,
   seedsWithoutJit: number,
-  { from, seeds, otherNode: node }: Options<typeof FLAGS>,
+  { from, seeds, otherNode: node, quick }: Options<typeof FLAGS>,
 ): Promise<void> {
   using bundle = await bundleSimulator(level);
   const job = {
     bundle: bundle.file,
     from,
     seeds,
-    workers: 2,
+    workers: quick ? 1 : 2,
     options: {},
   };
   const variants: Record<string, Partial<Job>> = {
-    '3 workers': { workers: 3 },
-    '--jitless': { seeds: seedsWithoutJit, nodeArguments: ['--jitless'] },
+    'more workers': { workers: job.workers + 1 },
+    ...(seedsWithoutJit > 0 && {
+      '--jitless': { seeds: seedsWithoutJit, nodeArguments: ['--jitless'] },
+    }),
     ...(node !== '' && { [node]: { node } }),
   };
   const expected = new Map<number, string | undefined>();
@@ -44,7 +47,8 @@ async function checkLevel(
 }
 
 const command = defineCommand('Check that simulations are repeatable', FLAGS, async (options) => {
-  await checkLevel('1', 5, options);
-  await checkLevel('2', 1, options);
+  const { quick, seeds } = options;
+  await checkLevel('1', quick ? 1 : 5, { ...options, seeds: quick ? 10 : seeds });
+  await checkLevel('2', quick ? 0 : 1, { ...options, seeds: quick ? 2 : seeds });
 });
 exitAfter(command.run('npm run sim:determinism --', process.argv.slice(2)));

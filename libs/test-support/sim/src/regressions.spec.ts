@@ -1,4 +1,4 @@
-/** Replays saved scenarios that once failed. Level 2 is slow, and runs only with `ALL=1`, as in CI. */
+/** Replays saved scenarios that once failed. Level 2 is slow, and runs only with `SLOW=1`, as in CI. */
 import fs from 'node:fs';
 import path from 'node:path';
 import * as cluster from './cluster/index.js';
@@ -9,15 +9,18 @@ const NAMES = fs
   .readdirSync(DIRECTORY)
   // `accidents.slow.spec.ts` replays these.
   .filter((name) => !name.startsWith('accidents-'))
-  .filter((name) => process.env['ALL'] !== undefined || !name.startsWith('l2-'));
+  .sort();
+const slowTest = process.env['SLOW'] === undefined ? test.skip : test;
 
-test.each(NAMES.sort())(
-  '%s passes',
-  (name) => {
-    const scenario = JSON.parse(fs.readFileSync(path.join(DIRECTORY, name), 'utf8'));
-    const { runScenario } = name.startsWith('l2-') ? cluster : consensus;
-    const { exitCode, message } = runScenario(scenario);
-    expect({ exitCode, message }).toEqual({ exitCode: 0, message: '' });
-  },
-  180_000,
-);
+for (const name of NAMES) {
+  const isLevel2 = name.startsWith('l2-');
+  (isLevel2 ? slowTest : test)(
+    `${name} passes`,
+    () => {
+      const scenario = JSON.parse(fs.readFileSync(path.join(DIRECTORY, name), 'utf8'));
+      const { exitCode, message } = (isLevel2 ? cluster : consensus).runScenario(scenario);
+      expect({ exitCode, message }).toEqual({ exitCode: 0, message: '' });
+    },
+    180_000,
+  );
+}

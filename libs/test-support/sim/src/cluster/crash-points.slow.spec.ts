@@ -8,11 +8,12 @@
  * operations with all outcomes, as CI does, and `ALL=1` tests every operation.
  */
 import type { CrashFate } from '@conclave/testkit';
+import { isExhaustive } from '@conclave/testkit/exhaustive';
 import type { SimMember } from './processes/member.js';
 import { ScriptedCluster } from './testing/scripted-cluster.js';
 
 const FATES: readonly CrashFate[] = ['none', 'half', 'all'];
-const POINTS = process.env['ALL'] === undefined ? process.env['POINTS'] : 'Infinity';
+const POINTS = isExhaustive ? 'Infinity' : process.env['POINTS'];
 const POINTS_MAX = Number(POINTS ?? 1);
 const FATES_PER_POINT = POINTS === undefined ? 1 : FATES.length;
 const SEED = Number(process.env['SEED'] ?? 7);

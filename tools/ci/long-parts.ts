@@ -1,0 +1,117 @@
+/**
+ * The parts of `.ci/run --long`, which the nightly workflow runs. A part that uses a container engine,
+ * a cluster or a download server runs only if a variable names it.
+ */
+import * as os from 'node:os';
+import * as path from 'node:path';
+import { ROOT, listFiles, readText } from '../workspace/files.js';
+import { OLDEST_NODE, SHIPPED_NODE, nodePath } from './node-versions.js';
+import { type Part, build, filesPart, runUnitTests, useNode } from './parts.js';
+import type { Pipeline } from './pipeline.js';
+import { createCondaPrefix, installReleaseTestPackages } from './prerequisites.js';
+
+const DOCKER = { DOCKER_HOST: 'a Docker engine, such as unix:///var/run/docker.sock' };
+/** Oldest first. The kubeadm test upgrades from one to the next. */
+const KUBERNETES_VERSIONS = ['1.33.4', '1.34.3'];
+
+function runCommands(pipeline: Pipeline, ...lines: string[]): void {
+  const env = useNode(pipeline, SHIPPED_NODE);
+  for (const line of lines) pipeline.step(line, () => pipeline.shell(line, env));
+}
+
+function simulation(name: string, flags: string): Part {
+  const line = `npm run -s sim -- --fresh ${flags}`;
+  return {
+    name,
+    summary: `The simulator with ${flags}`,
+    needsTestPrograms: false,
+    run: (pipeline) => runCommands(pipeline, line),
+  };
+}
+
+/** Returns the test files that have more cases with ALL=1. */
+export function exhaustiveFiles(): string[] {
+  return ['libs', 'apps']
+    .flatMap((folder) => listFiles(ROOT, folder))
+    .filter((file) => file.endsWith('.spec.ts'))
+    .filter((file) => readText(ROOT, file).includes("from '@conclave/testkit/exhaustive'"));
+}
+
+function testKubeadm(pipeline: Pipeline): void {
+  const flags = KUBERNETES_VERSIONS.map((version) => {
+    const prefix = path.join(os.tmpdir(), `conclave-kubernetes-${version}`);
+    const packages = ['server', 'node', 'client'].map((one) => `kubernetes-${one}=${version}`);
+    pipeline.step(`install Kubernetes ${version}`, () => createCondaPrefix(prefix, packages));
+    return `--kubernetes ${prefix}/bin`;
+  });
+  runCommands(pipeline, `npm run -s kubeadm:test -- ${flags.join(' ')} --etcd "$KUBEADM_ETCD"`);
+}
+
+export const LONG_PARTS: readonly Part[] = [
+  {
+    name: 'exhaustive',
+    summary: 'Every case of the tests that otherwise run a sample, such as all crash points',
+    run: (pipeline) => filesPart(exhaustiveFiles(), true).run(pipeline),
+  },
+  {
+    name: 'fuzz',
+    summary: 'The gRPC fuzz tests with more inputs, and the complete determinism check',
+    run(pipeline) {
+      const env = { FUZZ_INPUTS: '20000' };
+      runUnitTests(pipeline, OLDEST_NODE, ['grpc/src/server/differential.spec'], env);
+      runCommands(pipeline, `npm run -s sim:determinism -- --other-node ${nodePath(OLDEST_NODE)}`);
+    },
+  },
+  {
+    name: 'mutants',
+    summary: 'All mutants',
+    run: (pipeline) => runCommands(pipeline, 'npm run -s sim:mutants'),
+  },
+  simulation('level-1', '--seeds 50000'),
+  simulation('level-2', '--seeds 2000 --level 2'),
+  simulation('failovers', '--seeds 500 --failovers'),
+  simulation('auto-join', '--seeds 1000 --auto-join'),
+  simulation('accidents', '--seeds 10000 --accidents'),
+  simulation('recoveries', '--seeds 2000 --recoveries'),
+  {
+    name: 'soak',
+    summary: 'One hour of the Kubernetes workload, with kills',
+    needsTestPrograms: false,
+    run(pipeline) {
+      build(pipeline);
+      runCommands(pipeline, 'npm run -s bench -- soak');
+    },
+  },
+  {
+    name: 'compose',
+    summary: 'The image and docker-compose.yml, with and without TLS',
+    needsTestPrograms: false,
+    variables: DOCKER,
+    run: (pipeline) =>
+      runCommands(pipeline, 'npm run -s deploy:test', 'npm run -s deploy:test -- --secure'),
+  },
+  {
+    name: 'helm',
+    summary: 'The Helm chart under continuous writes',
+    needsTestPrograms: false,
+    variables: { HELM_TEST_FLAGS: 'a cluster and an image: "--context NAME --image NAME:TAG"' },
+    run: (pipeline) => runCommands(pipeline, 'npm run -s deploy:test -- --helm $HELM_TEST_FLAGS'),
+  },
+  {
+    name: 'kubeadm',
+    summary: 'The image and the migration with kubeadm',
+    needsTestPrograms: false,
+    variables: { ...DOCKER, KUBEADM_ETCD: 'a folder with etcd and etcdutl, 3.6 or later' },
+    run: testKubeadm,
+  },
+  {
+    name: 'linux-release',
+    summary: 'Builds and tests the Linux archives and packages',
+    needsTestPrograms: false,
+    variables: { NODEJS_ORG_MIRROR: 'https://nodejs.org/dist or a mirror of it' },
+    run(pipeline) {
+      pipeline.step('install the packages of the release tests', installReleaseTestPackages);
+      runCommands(pipeline, 'npm run -s release && npm run -s release:test -- --arch x64,arm64');
+    },
+  },
+];

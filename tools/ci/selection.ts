@@ -1,0 +1,72 @@
+/** The command line of `.ci/run`. */
+import * as fs from 'node:fs';
+import * as path from 'node:path';
+import { UsageError } from '../command.js';
+import { ROOT } from '../workspace/files.js';
+import { LONG_PARTS } from './long-parts.js';
+import { PARTS, type Part, filesPart } from './parts.js';
+
+export interface Selection {
+  readonly parts: readonly Part[];
+  /** The long parts that a complete regular run lists as skipped. */
+  readonly omitted: readonly string[];
+}
+
+const FLAGS = ['--long', '--no-skip', '--help'];
+
+/** Returns null for `--help`. */
+export function selectParts(args: readonly string[], env = process.env): Selection | null {
+  if (args.includes('--help')) return null;
+  const isLong = args.includes('--long');
+  const words = args.filter((arg) => !FLAGS.includes(arg));
+  const files = words.filter((word) => word.endsWith('.spec.ts'));
+  const missingFile = files.find((file) => !fs.existsSync(path.resolve(ROOT, file)));
+  if (missingFile !== undefined) throw new UsageError(`${missingFile} does not exist`);
+
+  const all = isLong ? LONG_PARTS : PARTS;
+  const find = (name: string): Part => {
+    const found = all.find((part) => part.name === name);
+    if (found === undefined) throw new UsageError(`unknown ${isLong ? 'long ' : ''}part "${name}"`);
+    return found;
+  };
+  const named = words.filter((word) => !files.includes(word)).map(find);
+  if (files.length > 0) named.push(filesPart(files, isLong));
+  const isComplete = words.length === 0;
+  const mustRun = args.includes('--no-skip');
+  return {
+    parts: (isComplete ? all : named).map((part) => orSkipped(part, env, mustRun)),
+    omitted: isComplete && !isLong ? LONG_PARTS.map(({ name }) => `.ci/run --long ${name}`) : [],
+  };
+}
+
+/** Replaces a part that lacks one of its variables with one that reports the reason. */
+function orSkipped(part: Part, env: NodeJS.ProcessEnv, mustRun: boolean): Part {
+  const reasons = Object.entries(part.variables ?? {})
+    .filter(([variable]) => !env[variable])
+    .map(([variable, meaning]) => `set ${variable} to ${meaning}`);
+  if (reasons.length === 0) return part;
+  const reason = `${part.name}: ${reasons.join(', and ')}`;
+  return {
+    ...part,
+    needsTestPrograms: false,
+    run: (pipeline) =>
+      mustRun ? pipeline.step(reason, () => false) : pipeline.skip(part.name, [reason]),
+  };
+}
+
+export function usage(): string {
+  const rows = (parts: readonly Part[]): string[] =>
+    parts.map(({ name, summary }) => `  ${name.padEnd(16)}${summary}`);
+  return [
+    'Usage: .ci/run [--long] [--no-skip] [PART | FILE.spec.ts]...',
+    '',
+    'Runs the given parts and test files, or else all parts. With --no-skip, a part that cannot',
+    'run on this machine fails.',
+    '',
+    'Parts:',
+    ...rows(PARTS),
+    '',
+    'Parts of --long:',
+    ...rows(LONG_PARTS),
+  ].join('\n');
+}
