@@ -6,7 +6,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const root = path.dirname(path.dirname(fileURLToPath(import.meta.url)));
-const stampFile = path.join(root, 'node_modules', '.conclave-lock');
+const stampFile = path.join(root, 'node_modules', '.conclave-installed');
 const lockEntries = Object.entries(
   JSON.parse(fs.readFileSync(path.join(root, 'package-lock.json'), 'utf8')).packages,
 );

@@ -3,6 +3,7 @@
 //   node tools/run.cjs FILE.ts [ARGUMENTS]
 //
 // Requiring this file only installs the loader. Types are checked by the `typecheck` target, not here.
+const { execFileSync } = require('node:child_process');
 const { hash, randomUUID } = require('node:crypto');
 const fs = require('node:fs');
 const Module = require('node:module');
@@ -51,6 +52,9 @@ function toSource(request) {
   const [, name, subpath] = /^(@conclave\/[\w-]+)(.*)$/.exec(request) ?? [];
   if (name === undefined) return request;
   const folder = path.join(__dirname, '../node_modules', name);
+  // After a checkout that adds or moves a package, its link is missing or outdated.
+  if (!fs.existsSync(`${folder}/package.json`))
+    execFileSync(process.execPath, [path.join(__dirname, 'ensure-deps.mjs')]);
   const source = require(`${folder}/package.json`).exports?.[`.${subpath}`]?.['@conclave/source'];
   return source === undefined ? request : path.join(folder, source);
 }

@@ -62,12 +62,12 @@ async function bundleApp(app: string, variant: BuildVariant): Promise<string[]> 
 /** Builds `@conclave/client` for the examples and tests. client-package.ts builds the published package. */
 function bundleLocalClient(variant: BuildVariant): Promise<string[]> {
   writeAtomically(path.join(DIST, 'client/package.json'), '{ "name": "@conclave/client" }\n');
-  const entry = path.join(ROOT, 'libs/sdk/src/index.ts');
+  const entry = path.join(ROOT, 'libs/client/sdk/src/index.ts');
   return bundleForNode(entry, path.join(DIST, 'client/index.js'), variant);
 }
 
 function bundleS3Client(variant: BuildVariant): Promise<string[]> {
-  const entry = path.join(ROOT, 'libs/ops/backup/src/store/s3-client.ts');
+  const entry = path.join(ROOT, 'libs/optional/backups/backup/src/store/s3-client.ts');
   return bundleForNode(entry, path.join(DIST, S3_CLIENT_BUNDLE), variant);
 }
 

@@ -1,5 +1,5 @@
-// Builds the npm package @conclave/client from libs/sdk into dist/packages/client (or `--out FOLDER`): an ES
-// module and a CommonJS bundle for Node, a browser bundle, and type declarations. Fails if the browser
+// Builds the npm package @conclave/client from libs/client/sdk into dist/packages/client (or `--out FOLDER`):
+// an ES module and a CommonJS bundle for Node, a browser bundle, and type declarations. Fails if the browser
 // bundle exceeds its size limit. `--pack` also writes the tarball, next to the folder.
 import * as fs from 'node:fs';
 import { isBuiltin } from 'node:module';
@@ -15,9 +15,9 @@ import { compileSdk } from './sdk-declarations.js';
 const BROWSER_BYTES_MAX = 44_000;
 
 const { out, shouldPack } = readPackageFlags('client');
-const sdk = path.join(ROOT, 'libs/sdk');
+const sdk = path.join(ROOT, 'libs/client/sdk');
 
-const entryPoints = ['libs/sdk/src/index.ts'];
+const entryPoints = ['libs/client/sdk/src/index.ts'];
 const NODE = { ...NODE_BUNDLE, entryPoints };
 
 /**
@@ -107,7 +107,7 @@ function declarations(folder: string): void {
   }
 }
 
-/** `libs/protocol/wire/dist/a/b.d.ts` -> `wire/a/b.d.ts` */
+/** `libs/core/protocol/wire/dist/a/b.d.ts` -> `wire/a/b.d.ts` */
 function typesAt(file: string): string {
   const parts = path.relative(ROOT, file).split(path.sep);
   const dist = parts.indexOf('dist');

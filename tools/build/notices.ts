@@ -6,7 +6,7 @@ import type { Manifest } from '../workspace/packages.js';
 
 const LICENSE_FILE = /^(licen[cs]e|copying|notice)/i;
 /** Generated sources that are derived from third-party work. Each has a NOTICE.txt next to it. */
-const DERIVED_SOURCES = ['libs/ops/diff-export/src/kubernetes/generated/schema.ts'];
+const DERIVED_SOURCES = ['libs/client/diff-export/src/kubernetes/generated/schema.ts'];
 
 /** `inputs`: the source files of all bundles, relative to the repository, as is the result. */
 export function bundledPackages(inputs: readonly string[]): string[] {

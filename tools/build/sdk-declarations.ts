@@ -5,5 +5,5 @@ import { ROOT } from '../workspace/files.js';
 
 export function compileSdk(): void {
   const compiler = path.join(ROOT, 'node_modules/.bin/tsc');
-  execFileSync(compiler, ['-b', 'libs/sdk'], { cwd: ROOT, stdio: 'inherit' });
+  execFileSync(compiler, ['-b', 'libs/client/sdk'], { cwd: ROOT, stdio: 'inherit' });
 }

@@ -2,7 +2,7 @@ import { TestWorkspace } from '../testing/workspace.js';
 import { checkBoundaries } from './boundaries.js';
 
 const RAFT = 'libs/core/raft/src';
-const PROCESS = 'libs/platform/process/src';
+const PROCESS = 'libs/core/platform/process/src';
 
 test.each([
   [`${RAFT}/a.ts`, "import { a } from '@conclave/process';", 'imports @conclave/process'],
@@ -10,7 +10,7 @@ test.each([
   [`${RAFT}/a.ts`, "const a = require('@conclave/process');", 'imports @conclave/process'],
   [`${RAFT}/a.ts`, "const a = await import('ws');", 'imports ws'],
   [`${RAFT}/a.ts`, "import { a } from 'node:fs';", 'a pure package imports node:fs'],
-  [`${RAFT}/a.ts`, "export { a } from '../../../base/src/a.js';", 'outside its package'],
+  [`${RAFT}/a.ts`, "export { a } from '../../base/src/a.js';", 'outside its package'],
   [`${PROCESS}/a.ts`, "import 'express';", 'imports express'],
   ['apps/cli/src/a.ts', "import { a } from '@conclave/testkit';", 'imports @conclave/testkit'],
   [`${PROCESS}/a.ts`, 'new Replica(options);', 'only @conclave/member'],
@@ -35,13 +35,14 @@ test.each([
 });
 
 test.each([
-  ['libs/core/a', { '@conclave/process': '*' }, [], 'layer platform, which is above core'],
-  ['libs/ops/a', { '@conclave/process': '*' }, ['pure'], 'is not pure'],
-  ['libs/core/a', { ws: '8.0.0' }, [], 'this package is pure'],
-  ['libs/ops/a', { ws: '^8.0.0' }, [], 'must be pinned'],
-  ['libs/ops/a', { lodash: '1.0.0' }, [], 'missing from the dependency tables'],
+  ['libs/core/state/a', { '@conclave/process': '*' }, [], 'layer platform, which is above state'],
+  ['libs/optional/a', { '@conclave/process': '*' }, ['pure'], 'is not pure'],
+  ['libs/core/state/a', { ws: '8.0.0' }, [], 'this package is pure'],
+  ['libs/optional/a', { ws: '^8.0.0' }, [], 'must be pinned'],
+  ['libs/optional/a', { lodash: '1.0.0' }, [], 'missing from the dependency tables'],
   ['apps/a', { '@conclave/testkit': '*' }, [], 'only for tests'],
   ['apps/a', { '@conclave/cli': '*' }, [], 'is an app'],
+  ['libs/core/a', {}, [], 'a is not a layer'],
   ['libs/other/a', {}, [], 'other is not a layer'],
 ])('rejects %s with the dependencies %j', (directory, dependencies, tags, problem) => {
   const workspace = new TestWorkspace();
@@ -51,9 +52,9 @@ test.each([
 
 test('rejects a dependency cycle within a layer', () => {
   const workspace = new TestWorkspace();
-  workspace.addPackage('libs/ops/a', { '@conclave/b': '*' });
-  workspace.addPackage('libs/ops/b', { '@conclave/a': '*' });
+  workspace.addPackage('libs/optional/a', { '@conclave/b': '*' });
+  workspace.addPackage('libs/optional/b', { '@conclave/a': '*' });
   expect(checkBoundaries(workspace.root)).toEqual([
-    'dependency cycle: libs/ops/a -> libs/ops/b -> libs/ops/a',
+    'dependency cycle: libs/optional/a -> libs/optional/b -> libs/optional/a',
   ]);
 });

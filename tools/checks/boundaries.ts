@@ -6,8 +6,10 @@ import { isBuiltin } from 'node:module';
 import * as path from 'node:path';
 import { readText } from '../workspace/files.js';
 import {
-  LAYERS,
+  CORE_LAYERS,
+  OUTER_LAYERS,
   type WorkspacePackage,
+  isCore,
   isPure,
   layerOf,
   readPackages,
@@ -48,8 +50,9 @@ function checkManifest(
   documented: ReadonlySet<string>,
 ): string[] {
   const file = `${owner.directory}/package.json`;
-  if (!LAYERS.includes(layerOf(owner))) {
-    return [`${file}: ${layerOf(owner)} is not a layer; use one of ${LAYERS.join(', ')}`];
+  const layers = isCore(owner) ? CORE_LAYERS : OUTER_LAYERS;
+  if (!layers.includes(layerOf(owner))) {
+    return [`${file}: ${layerOf(owner)} is not a layer; use one of ${layers.join(', ')}`];
   }
   return Object.entries(owner.manifest.dependencies ?? {}).flatMap(([name, version]) => {
     const dependency = packages.find(({ manifest }) => manifest.name === name);
@@ -64,7 +67,7 @@ function checkWorkspaceDependency(from: WorkspacePackage, to: WorkspacePackage):
   const [fromLayer, toLayer] = [layerOf(from), layerOf(to)];
   if (toLayer === 'apps') return 'is an app, not a library';
   if (toLayer === 'test-support' && fromLayer !== toLayer) return 'is only for tests';
-  if (LAYERS.indexOf(toLayer) > LAYERS.indexOf(fromLayer)) {
+  if (isCore(from) && CORE_LAYERS.indexOf(toLayer) > CORE_LAYERS.indexOf(fromLayer)) {
     return `is in layer ${toLayer}, which is above ${fromLayer}`;
   }
   return isPure(from) && !isPure(to) ? 'is not pure, but this package is' : null;

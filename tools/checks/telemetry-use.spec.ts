@@ -5,7 +5,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { METRIC_CATALOGUE } from '@conclave/base';
-import { KNOWN_MESSAGES } from '../../libs/platform/telemetry/src/logging/messages.js';
+import { KNOWN_MESSAGES } from '../../libs/core/platform/telemetry/src/logging/messages.js';
 
 const ROOT = join(__dirname, '../..');
 

@@ -9,12 +9,12 @@ test('reports each file with an old version until the version is propagated', ()
   workspace.write('package.json', { version: '1.3.0' });
   expect(checkVersions(workspace.root)).toEqual(
     [
-      'libs/base/package.json',
+      'libs/core/base/package.json',
+      'libs/core/platform/process/package.json',
       'libs/core/raft/package.json',
-      'libs/platform/process/package.json',
       'libs/test-support/testkit/package.json',
       'apps/cli/package.json',
-      'libs/platform/process/src/version.ts',
+      'libs/core/platform/process/src/version.ts',
       'deploy/helm/Chart.yaml, version',
       'deploy/helm/Chart.yaml, appVersion',
       'package-lock.json, ""',

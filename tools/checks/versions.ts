@@ -8,7 +8,7 @@ import type { LockFile } from '../generate/workspace-files.js';
 import { formatJson, readJson, readText } from '../workspace/files.js';
 import { type Manifest, readPackages } from '../workspace/packages.js';
 
-const VERSION_FILE = 'libs/platform/process/src/version.ts';
+const VERSION_FILE = 'libs/core/platform/process/src/version.ts';
 const VERSION_LITERAL = /(?<=CONCLAVE_VERSION = ')[^']*(?=')/;
 const CHART_FILE = 'deploy/helm/Chart.yaml';
 const CHART_VERSIONS = /^(version|appVersion): (.*)$/gm;

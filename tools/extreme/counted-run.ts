@@ -10,10 +10,10 @@ import { setImmediate as nextIteration } from 'node:timers/promises';
 import { NO_PROBE, type Random, assertDefined, peerAt } from '@conclave/base';
 import { ClientEndpoints } from '@conclave/client-endpoints';
 import { GrpcChannel } from '@conclave/grpc';
-import { HandlerChannel } from '../../libs/sdk/src/testing/handler-channel.js';
-import { FakeAuth } from '../../libs/server/api/src/testing/fake-auth.js';
-import { JoinCluster } from '../../libs/server/member/src/testing/join-cluster.js';
-import { StubMember } from '../../libs/transport/client-endpoints/src/testing/stub-member.js';
+import { HandlerChannel } from '../../libs/client/sdk/src/testing/handler-channel.js';
+import { FakeAuth } from '../../libs/core/server/api/src/testing/fake-auth.js';
+import { JoinCluster } from '../../libs/core/server/member/src/testing/join-cluster.js';
+import { StubMember } from '../../libs/core/transport/client-endpoints/src/testing/stub-member.js';
 import { REPO_ROOT } from '../../apps/e2e/src/testing/paths.js';
 import {
   type Measurement,

@@ -3,8 +3,8 @@
  * error is undocumented, or if a documented text is no longer in the sources.
  */
 import { Status } from '@conclave/base';
-import { ERROR_TABLE } from '../../libs/server/api/src/error-table.js';
-import { httpStatusOf } from '../../libs/transport/client-endpoints/src/json/json-protocol.js';
+import { ERROR_TABLE } from '../../libs/core/server/api/src/error-table.js';
+import { httpStatusOf } from '../../libs/core/transport/client-endpoints/src/json/json-protocol.js';
 import { ROOT, readText } from '../workspace/files.js';
 import { isTestFile, listSources } from '../workspace/sources.js';
 import {
@@ -41,12 +41,12 @@ function literalsIn(directory: string): Literal[] {
 
 function findProblems(ownErrors: readonly DocumentedError[]): string[] {
   const problems: string[] = [];
-  const api = literalsIn('libs/server/api/src');
+  const api = literalsIn('libs/core/server/api/src');
   const others = [
-    'libs/transport/client-endpoints/src',
-    'libs/transport/grpc/src',
-    'libs/server/snapshot/src',
-    'libs/ops/backup/src',
+    'libs/core/transport/client-endpoints/src',
+    'libs/core/transport/grpc/src',
+    'libs/core/server/snapshot/src',
+    'libs/optional/backups/backup/src',
   ];
   const literals = [...api, ...others.flatMap(literalsIn)];
   const listed = [...EXTENSION_ERRORS, ...TRANSPORT_ERRORS].map(([, text]) => text);

@@ -4,7 +4,7 @@ import {
   GATEWAY_CATALOGUE,
   NODE_CATALOGUE,
   PROCESS_CATALOGUE,
-} from '../../libs/platform/telemetry/src/catalogue.js';
+} from '../../libs/core/platform/telemetry/src/catalogue.js';
 import { cell, code, table } from './markdown.js';
 
 const PROGRAMS = [

@@ -4,7 +4,7 @@ import * as path from 'node:path';
 import { compileSdk } from '../build/sdk-declarations.js';
 import { ROOT } from '../workspace/files.js';
 
-const entry = path.join(ROOT, 'libs/sdk/dist/index.d.ts');
+const entry = path.join(ROOT, 'libs/client/sdk/dist/index.d.ts');
 
 /** Yields `[file, names]` for each re-export in a file. */
 function* exportsOf(file: string): Generator<[string, string[]]> {

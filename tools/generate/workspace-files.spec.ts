@@ -10,7 +10,7 @@ test('derives the TypeScript configuration and the lock entries from package.jso
   expect(read('libs/core/raft/tsconfig.json')).toEqual({
     extends: '../../../tsconfig.pure.json',
     exclude: ['a'],
-    references: [{ path: '../../base' }],
+    references: [{ path: '../base' }],
   });
   expect(read('apps/cli/tsconfig.json').extends).toBe('../../tsconfig.package.json');
   expect(read('tsconfig.json').references).toContainEqual({ path: './apps/cli' });

@@ -16,7 +16,7 @@ import { type ModuleDirectories, type Schema, addRelease } from './messages.js';
 
 /** Oldest first. Module version 0.N is Kubernetes 1.N. Each release removes some alpha and beta APIs. */
 const VERSIONS = ['v0.34.13', 'v0.35.12', 'v0.36.8', 'v0.37.4'];
-const OUTPUT = path.join(ROOT, 'libs/ops/diff-export/src/kubernetes/generated');
+const OUTPUT = path.join(ROOT, 'libs/client/diff-export/src/kubernetes/generated');
 
 function download(version: string): ModuleDirectories {
   const directory = (name: string): string => {

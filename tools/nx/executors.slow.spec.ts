@@ -19,12 +19,16 @@ beforeEach(() => {
   }
   for (const [file, text] of workspaceFiles(workspace.root)) workspace.write(file, text);
   workspace.write('jest.config.cjs', 'module.exports = { transform: {}, maxWorkers: 1 };');
-  workspace.write('libs/base/src/a.ts', 'export async function start(): Promise<void> {}');
+  workspace.write('libs/core/base/src/a.ts', 'export async function start(): Promise<void> {}');
   workspace.write('libs/core/raft/src/a.ts', 'export const a = 1;');
 });
 
 function tasks(target: string): BatchTask[] {
-  return ['libs/base', 'libs/core/raft'].map((project) => ({ project, target, paths: [project] }));
+  return ['libs/core/base', 'libs/core/raft'].map((project) => ({
+    project,
+    target,
+    paths: [project],
+  }));
 }
 
 test('typecheck passes on valid packages that have no tests', () => {
@@ -42,7 +46,7 @@ test('typecheck reports errors in tests and Node.js APIs in a pure package', () 
 });
 
 test('lint reports rules that need type information', () => {
-  workspace.write('libs/base/src/b.ts', "import { start } from './a.js';\nstart();");
+  workspace.write('libs/core/base/src/b.ts', "import { start } from './a.js';\nstart();");
   expect(runLint(workspace.root, tasks('lint'))).toMatchObject([
     { status: 'failure', terminalOutput: expect.stringContaining('no-floating-promises') },
     { status: 'skipped' },
@@ -50,7 +54,7 @@ test('lint reports rules that need type information', () => {
 });
 
 test('runJest counts the results of each project, and a broken file as one failure', () => {
-  workspace.write('libs/base/a.spec.js', "test('a', () => {}); test.skip('b', () => {});");
+  workspace.write('libs/core/base/a.spec.js', "test('a', () => {}); test.skip('b', () => {});");
   workspace.write('libs/core/raft/a.spec.js', "test('c', () => expect(1).toBe(2));");
   workspace.write('libs/core/raft/b.spec.js', "throw new Error('missing prerequisite');");
   const results = runJest(workspace.root, tasks('test'), 'ignore');
@@ -65,7 +69,7 @@ test('runJest fails if Jest cannot start', () => {
 });
 
 test('e2e fails if there are no tests, or if all are skipped', () => {
-  workspace.write('libs/base/a.spec.js', "test.skip('a', () => {});");
+  workspace.write('libs/core/base/a.spec.js', "test.skip('a', () => {});");
   const failure = { success: false, terminalOutput: expect.stringContaining('no end-to-end test') };
   expect(runJest(workspace.root, tasks('e2e'), 'ignore')).toMatchObject([failure, failure]);
 });

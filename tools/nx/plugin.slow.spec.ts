@@ -15,7 +15,7 @@ function affectedTests(file: string): string[] {
 }
 
 test('a source change affects dependents, and packages whose tests import it', () => {
-  const affected = affectedTests('libs/transport/client-endpoints/src/index.ts');
+  const affected = affectedTests('libs/core/transport/client-endpoints/src/index.ts');
   // Only the tests of the SDK import the client endpoints.
   expect(affected).toEqual(expect.arrayContaining(['@conclave/app-gateway', '@conclave/sdk']));
   expect(affected).not.toContain('@conclave/raft');

@@ -12,12 +12,15 @@ export class TestWorkspace {
     this.write('package-lock.json', { packages: { '': { version: '1.2.3' } } });
     this.write('docs/internals/architecture.md', '| `ws`, `@scope/*` | `lodash` | Reason |\n');
     this.write('deploy/helm/Chart.yaml', 'apiVersion: v2\nversion: 1.2.3\nappVersion: 1.2.3\n');
-    this.addPackage('libs/base');
+    this.addPackage('libs/core/base');
     this.addPackage('libs/core/raft', { '@conclave/base': '*' });
-    this.addPackage('libs/platform/process', { '@conclave/raft': '*', ws: '8.0.0' });
+    this.addPackage('libs/core/platform/process', { '@conclave/raft': '*', ws: '8.0.0' });
     this.addPackage('libs/test-support/testkit', { '@conclave/raft': '*' });
     this.addPackage('apps/cli', { '@conclave/process': '*', '@scope/a': '1.0.0' });
-    this.write('libs/platform/process/src/version.ts', "export const CONCLAVE_VERSION = '1.2.3';");
+    this.write(
+      'libs/core/platform/process/src/version.ts',
+      "export const CONCLAVE_VERSION = '1.2.3';",
+    );
   }
 
   write(file: string, content: string | object): void {

@@ -3,22 +3,23 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { readJson } from './files.js';
 
-/** From lowest to highest. `test-support` is above the libraries, but no app may depend on it. */
-export const LAYERS = [
+/** The folders of `libs/core`, from lowest to highest. */
+export const CORE_LAYERS = [
   'base',
   'protocol',
-  'core',
+  'raft',
+  'state',
   'server',
   'transport',
   'platform',
-  'sdk',
-  'ops',
-  'test-support',
-  'apps',
+  'node',
 ];
 
+/** The other folders of `libs`, and `apps`. */
+export const OUTER_LAYERS = ['optional', 'client', 'test-support', 'apps'];
+
 /** Packages in these layers always have the tag `pure`. Others can add it in their package.json. */
-const PURE_LAYERS = ['base', 'protocol', 'core', 'server'];
+const PURE_LAYERS = ['base', 'protocol', 'raft', 'state', 'server'];
 
 export interface Manifest {
   readonly name: string;
@@ -42,8 +43,8 @@ export function readPackages(root: string): WorkspacePackage[] {
     .flatMap((folder) => findPackages(root, folder))
     .map((directory) => {
       const manifest = readJson<Manifest>(root, `${directory}/package.json`);
-      const [top, group = ''] = directory.split('/');
-      const layer = top === 'apps' ? top : group;
+      const [top, part = '', coreLayer = ''] = directory.split('/');
+      const layer = top === 'apps' ? top : part === 'core' ? coreLayer : part;
       const purity = PURE_LAYERS.includes(layer) ? ['pure'] : [];
       const tags = [`layer:${layer}`, ...purity, ...(manifest.nx?.tags ?? [])];
       return { directory, manifest, tags };
@@ -52,6 +53,10 @@ export function readPackages(root: string): WorkspacePackage[] {
 
 export function layerOf({ tags }: WorkspacePackage): string {
   return tags.find((tag) => tag.startsWith('layer:'))?.slice('layer:'.length) ?? '';
+}
+
+export function isCore({ directory }: WorkspacePackage): boolean {
+  return directory.startsWith('libs/core/');
 }
 
 export function isPure({ tags }: WorkspacePackage): boolean {

@@ -14,15 +14,20 @@ import {
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { loadZstd } from '@conclave/storage';
 import { NODE_CATALOGUE } from '@conclave/telemetry';
-import { loadConfig, usage } from './config/load-config.js';
-import type { NodeConfig } from './config/node-config.js';
-import { openFailpoints } from './failpoints/open-failpoints.js';
-import { type NodeHooks, startContext } from './start-context.js';
-import { ConclaveNode } from './node.js';
-import { RejoinLoop } from './rejoin-loop.js';
-import { planStart } from './startup/start-member.js';
-import { makeSelfSigned } from './config/tls-config.js';
-import { isArchiveProcess, runArchiveProcess } from './backup/archive-process.js';
+import {
+  ConclaveNode,
+  type NodeConfig,
+  type NodeHooks,
+  RejoinLoop,
+  isArchiveProcess,
+  loadConfig,
+  makeSelfSigned,
+  openFailpoints,
+  planStart,
+  runArchiveProcess,
+  startContext,
+  usage,
+} from '@conclave/node';
 
 /** Set by the bundler. If it is false, the failpoint code is left out of the bundle. */
 declare const CONCLAVE_FAILPOINTS: boolean;

@@ -1,4 +1,4 @@
-/** Emits `libs/protocol/wire/src/generated` from the .proto files. */
+/** Emits `libs/core/protocol/wire/src/generated` from the .proto files. */
 import * as path from 'node:path';
 import { emitFastCodec, emitType, indent } from './fast-codec.js';
 import {
@@ -15,7 +15,7 @@ import {
   withNested,
 } from './model.js';
 
-const WIRE = 'libs/protocol/wire';
+const WIRE = 'libs/core/protocol/wire';
 const HEAD = `// Generated from ${WIRE}/proto by \`npm run generate\`. Do not edit.`;
 
 /** The names that generated code may use, by module. */

@@ -1,9 +1,9 @@
 /** Mutants of the protections against forks and empty starts. The accident scenarios detect them. */
 import type { Mutant } from './mutant.js';
 
-const HISTORY = 'libs/server/replica/src/history';
-const MEMBER = 'libs/server/member/src';
-const ARCHIVE = 'libs/server/archive/src';
+const HISTORY = 'libs/core/server/replica/src/history';
+const MEMBER = 'libs/core/server/member/src';
+const ARCHIVE = 'libs/optional/backups/archive/src';
 
 /** With this salt, all volumes are missing, and one returns after the restore. */
 const ONE_VOLUME_RETURNS = [{ atMs: 6_000, kind: 'unmount', salt: 18 }];
@@ -103,7 +103,7 @@ export const ACCIDENTS: Mutant[] = [
     what: 'doctor recommends the oldest copy',
     limit: 200,
     draw: { recoveries: true },
-    file: 'libs/ops/diagnostics/src/recovery/recovery-plan.ts',
+    file: 'libs/client/diagnostics/src/recovery/recovery-plan.ts',
     find: 'unknown.length === 0 ? completeCopy(copies) : undefined',
     replace: 'copies.at(-1)',
   },

@@ -1,7 +1,7 @@
 /** Level 2 mutants: gaps and forks in a continuous backup. */
 import type { Mutant } from './mutant.js';
 
-const UPLOAD = 'libs/server/archive/src/upload';
+const UPLOAD = 'libs/optional/backups/archive/src/upload';
 
 /** Frequent leader changes and log cuts, with a store that is slow and sometimes down. */
 function draw(kinds: string[], archive = {}): object {
@@ -67,7 +67,7 @@ export const ARCHIVE: Mutant[] = [
       ...draw(['kill'], { fullBackupIntervalMs: 2_000 }),
       override: { members: 3, changesMembers: false, gateways: 1, access: 'gateways' },
     },
-    file: 'libs/server/snapshot/src/backup/backup-reader.ts',
+    file: 'libs/core/server/snapshot/src/backup/backup-reader.ts',
     find: 'this.#pending.push(row);',
     replace: 'if (row.key[0] === 0x73) continue;\n      this.#pending.push(row);',
   },

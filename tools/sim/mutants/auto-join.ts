@@ -1,8 +1,8 @@
 /** Level 2 mutants: automatic joining. */
 import type { Mutant } from './mutant.js';
 
-const JOIN = 'libs/server/member/src/join';
-const STARTUP = 'libs/server/member/src/startup';
+const JOIN = 'libs/core/server/member/src/join';
+const STARTUP = 'libs/core/server/member/src/startup';
 
 function draw(kinds: string[], autoJoin = {}): object {
   return {

@@ -12,7 +12,7 @@ export const CALL_MUX: Mutant[] = [
     what: 'a response is delivered to the next call',
     limit: 20,
     draw: unaryCalls,
-    file: 'libs/protocol/call-mux/src/mux-client.ts',
+    file: 'libs/core/protocol/call-mux/src/mux-client.ts',
     find: 'const unaryCall = this.#take(callId);\n    if (unaryCall === undefined) return this.#calls.get(callId)?.onResponse(',
     replace:
       'const unaryCall = this.#take(callId + 1) ?? this.#take(callId);\n' +
@@ -25,7 +25,7 @@ export const CALL_MUX: Mutant[] = [
     draw: {
       override: { ...smallLinks.override, clientCreditBytes: 500, readerStallChance: 0.2 },
     },
-    file: 'libs/protocol/call-mux/src/inbound.ts',
+    file: 'libs/core/protocol/call-mux/src/inbound.ts',
     find: 'this.#paused = false;\n    this.#deliver();\n    this.#giveCredit();',
     replace: 'this.#paused = false;\n    this.#deliver();\n    this.#taken = 0;',
   },
@@ -34,7 +34,7 @@ export const CALL_MUX: Mutant[] = [
     what: 'a write loses its session, so a retry is applied twice',
     limit: 100,
     draw: { ...unaryCalls, kinds: ['reset', 'kill', 'gateway-pause'] },
-    file: 'libs/server/api/src/call/unary-call.ts',
+    file: 'libs/core/server/api/src/call/unary-call.ts',
     find: 'return this.scope.session ?? 0n;',
     replace: 'return this.callId % 8 > 0 ? (this.scope.session ?? 0n) : 0n;',
   },
@@ -43,7 +43,7 @@ export const CALL_MUX: Mutant[] = [
     what: 'a write gets the next sequence number of its session',
     limit: 20,
     draw: unaryCalls,
-    file: 'libs/protocol/call-mux/src/mux-server.ts',
+    file: 'libs/core/protocol/call-mux/src/mux-server.ts',
     find: 'handler.handle(this, callId, message, timeoutMs, writeSequence)',
     replace:
       'handler.handle(this, callId, message, timeoutMs,\n' +
@@ -54,7 +54,7 @@ export const CALL_MUX: Mutant[] = [
     what: "a call reuses another call's headers despite different metadata",
     limit: 100,
     draw: { override: { ...unaryCalls.override, changesRights: true } },
-    file: 'libs/protocol/call-mux/src/header-table.ts',
+    file: 'libs/core/protocol/call-mux/src/header-table.ts',
     find: 'for (const [name, value] of known) if (metadata.get(name) !== value) return false;',
     replace: '',
   },
@@ -63,7 +63,7 @@ export const CALL_MUX: Mutant[] = [
     what: 'a link does not resume sending after backpressure',
     limit: 100,
     draw: smallLinks,
-    file: 'libs/protocol/call-mux/src/call-scheduler.ts',
+    file: 'libs/core/protocol/call-mux/src/call-scheduler.ts',
     find: 'this.#waiting = false;\n    this.#flush();',
     replace: '',
   },
@@ -72,7 +72,7 @@ export const CALL_MUX: Mutant[] = [
     what: 'a fragmented message loses a fragment',
     limit: 20,
     draw: smallLinks,
-    file: 'libs/protocol/call-mux/src/inbound.ts',
+    file: 'libs/core/protocol/call-mux/src/inbound.ts',
     find: 'const fragments = this.#fragments;',
     replace:
       'const fragments = this.#fragments.length > 2 ? this.#fragments.slice(1) : this.#fragments;',
@@ -82,7 +82,7 @@ export const CALL_MUX: Mutant[] = [
     what: 'permissions are not checked again after a read is confirmed',
     limit: 100,
     draw: { override: { ...unaryCalls.override, changesRights: true } },
-    file: 'libs/server/api/src/kv/kv.ts',
+    file: 'libs/core/server/api/src/kv/kv.ts',
     find: "api.access.checkKeys(headers, 'range', request)",
     replace: 'null',
   },

@@ -237,7 +237,7 @@ export const CONSENSUS: Mutant[] = [
     what: 'a failed write is ignored and the next one is acknowledged',
     limit: 100,
     draw: { realLogShare: 1 },
-    file: 'libs/server/log/src/segmented-log.ts',
+    file: 'libs/core/server/log/src/segmented-log.ts',
     find: 'if (failure !== null || this.#failure !== null) {\n      const first',
     replace: 'if (failure !== null && this.#failure !== null) {\n      const first',
   },
@@ -246,12 +246,12 @@ export const CONSENSUS: Mutant[] = [
     what: 'a gap in the log is not detected at start-up',
     limit: 300,
     draw: { realLogShare: 1 },
-    file: 'libs/server/log/src/recovery/segment-scan.ts',
+    file: 'libs/core/server/log/src/recovery/segment-scan.ts',
     find: 'if (header === null || header.previousEnd <= end) continue;',
     replace: 'if (header === null || header.previousEnd >= 0) continue;',
     also: [
       {
-        file: 'libs/server/log/src/recovery/recovery.ts',
+        file: 'libs/core/server/log/src/recovery/recovery.ts',
         find: 'const mark = this.#mark;\n    const shorter',
         replace: 'const mark = this.#mark;\n    if (mark.group >= 0) return;\n    const shorter',
       },

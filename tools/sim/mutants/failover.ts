@@ -3,7 +3,7 @@ import type { Mutant } from './mutant.js';
 
 export const FAILOVER_DRAW = { override: { newcomers: true, failovers: true, members: 3 } };
 
-const REPLICA = 'libs/server/replica/src';
+const REPLICA = 'libs/core/server/replica/src';
 const TABLE = `${REPLICA}/proposals/proposal-table.ts`;
 const SIMULATED = { limit: 20, draw: FAILOVER_DRAW };
 const TESTED = { tests: 'replica/src/failover' };
@@ -37,7 +37,7 @@ export const FAILOVER: Mutant[] = [
     id: '293',
     what: 'a forwarded call waits for a deposed leader',
     ...SIMULATED,
-    file: 'libs/server/api/src/forwarding/to-leader.ts',
+    file: 'libs/core/server/api/src/forwarding/to-leader.ts',
     find: 'replica.leaderId === leaderId || !end(failure.message)',
     replace: 'true',
   },
@@ -45,7 +45,7 @@ export const FAILOVER: Mutant[] = [
     id: '294',
     what: 'a call that requires a leader is rejected during an election',
     ...SIMULATED,
-    file: 'libs/server/api/src/call/call-scope.ts',
+    file: 'libs/core/server/api/src/call/call-scope.ts',
     find: ' && replica.electionLeftMs === 0',
     replace: '',
   },

@@ -1,9 +1,9 @@
 /** Level 2 mutants: quotas by prefix. */
 import type { Mutant } from './mutant.js';
 
-const TRACKER = 'libs/core/mvcc/src/usage/usage-tracker.ts';
-const LIMITS = 'libs/core/mvcc/src/usage/size-limits.ts';
-const QUOTAS = 'libs/core/statemachine/src/quotas/quotas.ts';
+const TRACKER = 'libs/core/state/mvcc/src/usage/usage-tracker.ts';
+const LIMITS = 'libs/core/state/mvcc/src/usage/size-limits.ts';
+const QUOTAS = 'libs/core/state/statemachine/src/quotas/quotas.ts';
 
 const override = { members: 3, newcomers: false, prefixQuotas: true };
 const draw = { override };

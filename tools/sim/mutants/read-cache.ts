@@ -1,7 +1,7 @@
 /** Level 2 mutants: the gateway's read cache. */
 import type { Mutant } from './mutant.js';
 
-const CACHE = 'libs/server/router/src/cache';
+const CACHE = 'libs/optional/router/src/cache';
 
 /** Many clients use few keys, at members and at a gateway whose responses have widely varying latency. */
 const draw = {
@@ -70,7 +70,7 @@ export const READ_CACHE: Mutant[] = [
     what: 'a gateway uses a stale permission, because the auth version does not change',
     limit: 40,
     draw: drawWithAuth,
-    file: 'libs/server/api/src/gateway/changes-since.ts',
+    file: 'libs/core/server/api/src/gateway/changes-since.ts',
     find: 'auth.version + 1',
     replace: '1',
   },

@@ -2,11 +2,11 @@
 import type { Mutant } from './mutant.js';
 
 const HASH = {
-  file: 'libs/core/mvcc/src/read/hash-read.ts',
+  file: 'libs/core/state/mvcc/src/read/hash-read.ts',
   tests: 'mvcc/src/(read/hash-read|kv-store)',
 };
 const SCHEDULER = {
-  file: 'libs/server/api/src/scheduling/write-scheduler.ts',
+  file: 'libs/core/server/api/src/scheduling/write-scheduler.ts',
   tests: 'api/src/scheduling/',
 };
 
@@ -43,7 +43,7 @@ export const UNIT: Mutant[] = [
     id: '204',
     what: 'the changes of a transaction are hashed in key order',
     ...HASH,
-    file: 'libs/core/mvcc/src/read/checksum-table.ts',
+    file: 'libs/core/state/mvcc/src/read/checksum-table.ts',
     find: 'for (const column of this.#revision) {',
     replace: 'for (const column of this.#revision.slice(2)) {',
   },

@@ -1,7 +1,7 @@
 /** Mutants of the finalization of an upgrade. */
 import type { Mutant } from './mutant.js';
 
-const file = 'libs/core/statemachine/src/upgrade-progress.ts';
+const file = 'libs/core/state/statemachine/src/upgrade-progress.ts';
 const override = { members: 3, newcomers: false, workers: 1, changesMembers: false, bulkBytes: 0 };
 const draw = { override, kinds: ['kill'], member: { autoFinalizeMs: 2_000 } };
 
@@ -40,7 +40,7 @@ export const UPGRADE_UNIT: Mutant[] = [
     id: '223',
     what: 'a member does not repeat a hold to a leader that missed it',
     tests: 'membership/finalization',
-    file: 'libs/server/replica/src/membership/upgrade-reporter.ts',
+    file: 'libs/core/server/replica/src/membership/upgrade-reporter.ts',
     find: 'held: upgrade.isHeld',
     replace: 'held: false',
   },
@@ -48,7 +48,7 @@ export const UPGRADE_UNIT: Mutant[] = [
     id: '224',
     what: 'a hold is acknowledged although finalization was already proposed',
     tests: 'maintenance/upgrade',
-    file: 'libs/server/api/src/maintenance/upgrade.ts',
+    file: 'libs/core/server/api/src/maintenance/upgrade.ts',
     find: 'write(() => write(reply))',
     replace: 'write(reply)',
   },

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { COMMANDS } from '../commands/command-table.js';
 import { findCommand } from '../commands/find-command.js';
 
-const CHECKS = join(__dirname, '../../../../libs/ops/diagnostics/src');
+const CHECKS = join(__dirname, '../../../../libs/client/diagnostics/src');
 
 test('every conclavectl command in the advice of a finding exists', () => {
   const files = readdirSync(CHECKS).filter((name) => name.startsWith('check-'));

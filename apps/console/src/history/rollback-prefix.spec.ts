@@ -1,7 +1,7 @@
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
 import type { RollbackRules } from '@conclave/diff-export';
 import { Client, KvService, prefix } from '@conclave/sdk';
-import { MemoryMember } from '../../../../libs/sdk/src/testing/memory-member.js';
+import { MemoryMember } from '../../../../libs/client/sdk/src/testing/memory-member.js';
 import { type RollbackPreview, previewRollback, rollBack } from './rollback-prefix.js';
 
 let member: MemoryMember;

@@ -27,8 +27,8 @@ import {
   RandomRequests,
   isReadTxn,
   withoutIgnore,
-} from '../../../../libs/core/mvcc/src/testing/random-requests.js';
-import { StoreHarness } from '../../../../libs/core/mvcc/src/testing/store-harness.js';
+} from '../../../../libs/core/state/mvcc/src/testing/random-requests.js';
+import { StoreHarness } from '../../../../libs/core/state/mvcc/src/testing/store-harness.js';
 import type { RawResult, RawClient } from '../testing/clients/raw-client.js';
 import {
   ReferenceEtcd,

@@ -9,7 +9,7 @@ import { Random, encodeUtf8, fromByteString } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
 import { Feature } from '@conclave/statemachine';
 import { METHODS_BY_PATH, PutRequest, RangeRequest, TxnRequest } from '@conclave/wire';
-import { Bench, requestBytes } from '../../../../libs/server/api/src/testing/bench.js';
+import { Bench, requestBytes } from '../../../../libs/core/server/api/src/testing/bench.js';
 import {
   ReferenceEtcd,
   STOCK_LIMITS,

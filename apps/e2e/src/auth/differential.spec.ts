@@ -8,7 +8,7 @@ import { EMPTY_METADATA, type Metadata, Random, Status } from '@conclave/base';
 import { Feature } from '@conclave/statemachine';
 import { testSeed } from '@conclave/testkit';
 import { AuthenticateResponse, METHODS_BY_PATH } from '@conclave/wire';
-import { Bench, requestBytes } from '../../../../libs/server/api/src/testing/bench.js';
+import { Bench, requestBytes } from '../../../../libs/core/server/api/src/testing/bench.js';
 import { type AuthCall, RandomAuthCalls, USERS } from '../testing/etcd/random-auth-calls.js';
 import { ReferenceEtcd, STOCK_LIMITS, etcdVersion } from '../testing/etcd/reference-etcd.js';
 

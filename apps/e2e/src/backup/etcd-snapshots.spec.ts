@@ -23,7 +23,7 @@ import {
 const seed = testSeed(process.env);
 
 /** Written by a release that stored cluster version 3.7 in its backups. */
-const OLD_BACKUP = join(REPO_ROOT, 'libs/ops/migration/testdata/format-2.backup.gz');
+const OLD_BACKUP = join(REPO_ROOT, 'libs/optional/migration/testdata/format-2.backup.gz');
 
 const cleanups: (() => Promise<void>)[] = [];
 

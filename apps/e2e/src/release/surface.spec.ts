@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DISCOVERY_METRICS } from '@conclave/base';
 import { GATEWAY_CATALOGUE, NODE_CATALOGUE } from '@conclave/telemetry';
-import { loadConfig } from '../../../node/src/config/load-config.js';
+import { loadConfig } from '../../../../libs/core/node/src/config/load-config.js';
 import { sendHttp } from '../testing/clients/json-client.js';
 import { TESTDATA_DIR } from '../testing/paths.js';
 import { freePorts } from '../testing/ports.js';

@@ -10,7 +10,7 @@ import { createHash } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { testSeed } from '@conclave/testkit';
-import { revocationList } from '../../../../libs/transport/sockets/src/testing/certificate-builder.js';
+import { revocationList } from '../../../../libs/core/transport/sockets/src/testing/certificate-builder.js';
 import {
   buildChain,
   type Chain,
@@ -18,11 +18,11 @@ import {
   type Mutation,
   MUTATIONS,
   REVOKED_SERIAL,
-} from '../../../../libs/transport/sockets/src/testing/chain-cases.js';
+} from '../../../../libs/core/transport/sockets/src/testing/chain-cases.js';
 import {
   dialChain,
   isServed,
-} from '../../../../libs/transport/sockets/src/testing/chain-probes.js';
+} from '../../../../libs/core/transport/sockets/src/testing/chain-probes.js';
 import { memberAddressFlags } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
 import { TestProcess, run, startApp, until } from '../testing/process.js';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import {
   type Signed,
   TestAuthority,
-} from '../../../../libs/transport/sockets/src/testing/authority.js';
+} from '../../../../libs/core/transport/sockets/src/testing/authority.js';
 import { memberAddressFlags } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
 import { TestProcess, startApp, until } from '../testing/process.js';

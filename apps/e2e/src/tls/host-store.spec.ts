@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import { TestAuthority } from '../../../../libs/transport/sockets/src/testing/authority.js';
+import { TestAuthority } from '../../../../libs/core/transport/sockets/src/testing/authority.js';
 import { memberAddressFlags } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
 import { runApp, startApp, until } from '../testing/process.js';

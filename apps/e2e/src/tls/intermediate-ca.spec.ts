@@ -7,7 +7,7 @@ import {
   buildChain,
   LOOPBACK,
   MUTATIONS,
-} from '../../../../libs/transport/sockets/src/testing/chain-cases.js';
+} from '../../../../libs/core/transport/sockets/src/testing/chain-cases.js';
 import { memberAddressFlags } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
 import { type TestProcess, runApp, startApp, until } from '../testing/process.js';

@@ -8,7 +8,7 @@ import { ClientEndpoints } from '@conclave/client-endpoints';
 import { API_DEFAULTS, Api } from '@conclave/api';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { V2Service } from '@conclave/wire';
-import { Bench } from '../../../../libs/server/api/src/testing/bench.js';
+import { Bench } from '../../../../libs/core/server/api/src/testing/bench.js';
 import { run } from '../testing/process.js';
 
 const KEYS = Number(process.env['V2_KEYS'] ?? 50_000);

@@ -1,6 +1,6 @@
 import { decodeUtf8, encodeUtf8, equalBytes } from '@conclave/base';
 import { Client, prefix } from '@conclave/sdk';
-import { MemoryMember } from '../../../../../libs/sdk/src/testing/memory-member.js';
+import { MemoryMember } from '../../../../../libs/client/sdk/src/testing/memory-member.js';
 import { changeLease, copyKey, deleteKey, moveKey, saveKey } from './key-changes.js';
 import { deletePrefix, exportKeys, importKeys, validateFile } from './prefix-operations.js';
 

@@ -1,0 +1,116 @@
+/** The components of the state, and their rows. The store manages its own rows. */
+import { AuthStore, Tokens } from '@conclave/auth';
+import { ETCD_DEFAULTS, type EngineOp, type EngineRow } from '@conclave/base';
+import { Lessor, MAX_TTL_SECONDS } from '@conclave/lease';
+import type { KvStore } from '@conclave/mvcc';
+import { V2Store } from '@conclave/v2-service';
+import { Alarms } from './alarms.js';
+import { ArchiveTimeline } from './archive-timeline.js';
+import { authRows, takeAuthOps } from './persistence/auth-rows.js';
+import { History } from './history.js';
+import { Importer } from './apply/importer.js';
+import { Membership } from './membership.js';
+import { LeaseRows } from './persistence/lease-rows.js';
+import { Quotas } from './quotas/quotas.js';
+import { Recovery } from './recovery.js';
+import { type SessionLimits, Sessions } from './sessions.js';
+import { UpgradeProgress, type UpgradeProgressPorts } from './upgrade-progress.js';
+import { takeV2Ops, v2Rows } from './persistence/v2-rows.js';
+
+export interface ComponentOptions {
+  /** For tests only. It must be the same on every member. */
+  readonly sessions?: SessionLimits;
+  /** How long an unused simple token stays valid. Default: 300,000. */
+  readonly tokenTtlMs?: number;
+}
+
+const TOKENS_MAX = 100_000;
+
+export class StateComponents {
+  readonly store: KvStore;
+  /** The minimum TTL must be the same on every member. The proposer applies the configured one. */
+  readonly leases = new Lessor({ minTtlSeconds: 1, maxTtlSeconds: MAX_TTL_SECONDS });
+  readonly leaseRows = new LeaseRows();
+  readonly auth = new AuthStore();
+  readonly tokens: Tokens;
+  readonly v2 = new V2Store();
+  readonly membership = new Membership();
+  readonly alarms = new Alarms();
+  readonly archive = new ArchiveTimeline();
+  readonly history = new History();
+  readonly quotas: Quotas;
+  readonly sessions: Sessions;
+  readonly importer: Importer;
+  readonly upgrade: UpgradeProgress;
+  readonly recovery: Recovery;
+
+  constructor(
+    store: KvStore,
+    options: ComponentOptions,
+    { feature, featureSupported }: Omit<UpgradeProgressPorts, 'members'>,
+  ) {
+    this.store = store;
+    this.tokens = new Tokens({
+      ttlMs: options.tokenTtlMs ?? ETCD_DEFAULTS.tokenTtlMs,
+      tokensMax: TOKENS_MAX,
+    });
+    this.quotas = new Quotas(store.usage);
+    this.sessions = new Sessions(options.sessions);
+    const { leases, leaseRows, auth, tokens } = this;
+    this.importer = new Importer({ store, leases, leaseRows, auth, tokens, feature });
+    this.recovery = new Recovery({ store, auth, v2: this.v2 });
+    const members = () => this.membership.members.filter(({ isStandby }) => !isStandby);
+    this.upgrade = new UpgradeProgress({ feature, featureSupported, members });
+  }
+
+  reset(): void {
+    this.leases.reset();
+    this.leaseRows.reset();
+    this.auth.reset();
+    this.importer.reset();
+    this.tokens.clear();
+    this.v2.reset();
+    this.membership.reset();
+    this.alarms.reset();
+    this.sessions.reset();
+    this.quotas.reset();
+    this.archive.reset();
+    this.history.reset();
+    this.upgrade.reset();
+    this.recovery.reset();
+  }
+
+  /** Appends the changes since the last call to `ops`. */
+  takeOps(ops: EngineOp[]): void {
+    this.leaseRows.takeOps(this.leases, ops);
+    this.membership.takeOps(ops);
+    this.alarms.takeOps(ops);
+    this.sessions.takeOps(ops);
+    takeAuthOps(this.auth, ops);
+    this.importer.takeOps(ops);
+    takeV2Ops(this.v2, ops);
+    this.quotas.takeOps(ops);
+    this.archive.takeOps(ops);
+    this.history.takeOps(ops);
+    this.upgrade.takeOps(ops);
+    this.recovery.takeOps(ops);
+  }
+
+  /** Returns the rows that are equal on all members, in a fixed order. */
+  rows(): EngineRow[] {
+    return this.leaseRows
+      .rows(this.leases)
+      .concat(
+        this.membership.rows(),
+        this.alarms.rows(),
+        this.sessions.rows(),
+        authRows(this.auth),
+        this.importer.rows(),
+        v2Rows(this.v2),
+        this.quotas.rows(),
+        this.archive.rows(),
+        this.history.rows(),
+        this.recovery.rows(),
+      );
+  }
+}

@@ -1,0 +1,154 @@
+/**
+ * Makes the numbers that clients hold unique across a recovery that may have lost writes (ADR 26).
+ *
+ * A restore or `--force-new-cluster` only *starts* a recovery, without reading a clock, so all members
+ * start with the same state. Every member publishes its attributes through the log before it serves
+ * clients, and includes a bound from its clock. The first such entry completes the recovery, so the
+ * members agree on the gap. Writes that precede it are rejected.
+ */
+import type { AuthStore } from '@conclave/auth';
+import {
+  type EngineOp,
+  type EngineRow,
+  NUMBER_MAX,
+  type Probe,
+  type Revision,
+} from '@conclave/base';
+import type { KvStore } from '@conclave/mvcc';
+import type { V2Store } from '@conclave/v2-service';
+import type { RecoveryStart } from '@conclave/wire';
+import type { Command } from './apply/command.js';
+import { MetaKey, decodeNumbers, encodeNumbers } from './persistence/rows.js';
+
+/**
+ * The values of `--revision-gap`. Until an upgrade is finalized, `on` has no effect, because the previous
+ * release could not read the gap. `finalize` gives up the rollback instead.
+ */
+export const GAP_MODES = ['on', 'off', 'finalize'] as const;
+export type GapMode = (typeof GAP_MODES)[number];
+
+export const REUSED_REVISIONS_WARNING =
+  'new writes may get the revisions of lost writes, so client caches and fencing tokens may be wrong';
+export const UNFINALIZED_ADVICE =
+  'the data is from before an upgrade was finalized. Restart all clients that watch or hold locks, ' +
+  'or repeat the recovery with --revision-gap=finalize before they write';
+
+/** These two can never change. The bound has at most 14 digits until the year 2040. */
+const BOUND_START_MS = Date.UTC(2025, 0, 1);
+const REVISIONS_PER_MS = 200;
+/** Used if the clock is behind. It is the bump that etcd's documentation recommends. */
+const FALLBACK_GAP = 1_000_000_000;
+
+/** Returns a revision that no cluster has reached by this time, at 200,000 writes per second. */
+export function revisionBound(wallMs: number): Revision {
+  const bound = Math.floor(wallMs - BOUND_START_MS) * REVISIONS_PER_MS;
+  return Math.max(0, Math.min(bound, Math.floor(NUMBER_MAX / 2)));
+}
+
+/** The commands that issue a revision, a v2 index or an auth revision. */
+const BLOCKED: ReadonlySet<Command['type']> = new Set([
+  'write',
+  'lease-revoke',
+  'lease-expire',
+  'v2',
+  'auth',
+]);
+
+interface RecoveryParts {
+  readonly store: KvStore;
+  readonly auth: AuthStore;
+  readonly v2: V2Store;
+}
+
+export class Recovery {
+  readonly #parts: RecoveryParts;
+  #pending: RecoveryStart | null = null;
+  #stamp = 0;
+  #dirty = false;
+
+  constructor(parts: RecoveryParts) {
+    this.#parts = parts;
+  }
+
+  /** Higher for each later recovery, also on another branch. 0 if this cluster was never recovered. */
+  get stamp(): number {
+    return this.#stamp;
+  }
+
+  blocks({ type }: Command): boolean {
+    return this.#pending !== null && BLOCKED.has(type);
+  }
+
+  start(request: RecoveryStart): void {
+    this.#pending = request;
+    this.#dirty = true;
+  }
+
+  /** The target of an import skips nothing, because its revisions are those of the source. */
+  complete(bound: Revision, isImporting: boolean, probe: Probe): void {
+    const request = this.#pending;
+    if (request === null) return;
+    const end = request.skipsRevisions && !isImporting ? this.#skip(request, bound, probe) : 0;
+    this.#stamp = Math.max(this.#stamp + 1, bound, end);
+    this.#pending = null;
+    this.#dirty = true;
+  }
+
+  /** Returns the end of the gap. */
+  #skip({ highestRevision }: RecoveryStart, bound: Revision, probe: Probe): Revision {
+    const { store, auth, v2 } = this.#parts;
+    const highest = Math.max(highestRevision, store.gaps.writeAfter(store.revision));
+    if (bound <= highest) {
+      probe.log(
+        'warn',
+        'the clock is behind the known revisions; using a revision gap of fixed size',
+        {
+          'highest-revision': highest,
+          size: FALLBACK_GAP,
+        },
+      );
+    }
+    const end = bound > highest ? bound : highest + FALLBACK_GAP;
+    store.addGap(end);
+    auth.skipPast(end);
+    v2.skipTo(end);
+    probe.log('info', 'skipping the revisions that lost writes may have used', {
+      revision: store.revision,
+      'next-revision': end + 1,
+    });
+    return end;
+  }
+
+  restore({ value }: EngineRow): string | null {
+    const [stamp, state, highestRevision = 0] = decodeNumbers(value, 3) ?? [];
+    if (stamp === undefined) return 'state: invalid recovery row';
+    this.#stamp = stamp;
+    this.#pending = state === 0 ? null : { skipsRevisions: state === 2, highestRevision };
+    return null;
+  }
+
+  reset(): void {
+    this.#pending = null;
+    this.#stamp = 0;
+    this.#dirty = false;
+  }
+
+  takeOps(ops: EngineOp[]): void {
+    if (this.#dirty) ops.push({ type: 'put', ...recoveryRow(this.#stamp, this.#pending) });
+    this.#dirty = false;
+  }
+
+  rows(): EngineRow[] {
+    return this.#stamp > 0 || this.#pending !== null
+      ? [recoveryRow(this.#stamp, this.#pending)]
+      : [];
+  }
+}
+
+export function recoveryRow(stamp: number, pending: RecoveryStart | null): EngineRow {
+  const state = pending === null ? 0 : 1 + Number(pending.skipsRevisions);
+  return {
+    key: MetaKey.RECOVERY,
+    value: encodeNumbers(stamp, state, pending?.highestRevision ?? 0),
+  };
+}
