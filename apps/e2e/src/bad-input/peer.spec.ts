@@ -215,9 +215,8 @@ describe.each(['/raft', '/raft/snapshot', '/link'] as PeerPath[])('on %s', (path
 test('a flood of pings gets responses or closes the connection', async () => {
   const peer = await subject.handshake('/raft');
   for (let i = 0; i < 20; i++) peer.raw(repeated(wsFrame(PING, new Uint8Array(100)), 5_000));
-  await new Promise((done) => setTimeout(done, 1_000));
-  peer.destroy();
-  await peer.closed;
+  // The member reads this frame only after all of the pings.
+  await peer.raw(wsFrame(CLOSE, new Uint8Array(0))).closed;
 });
 
 test('afterwards no write is lost, the hashes match, the watch has no gap, and memory is released', async () => {

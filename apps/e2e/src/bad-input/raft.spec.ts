@@ -161,12 +161,11 @@ describe('a Raft frame', () => {
         .slice(from)
         .split('\n')
         .some((line) => line.includes('after an invalid frame') && line.includes(why));
-    // The real third member reconnects, and may replace this link before the frame is read.
-    for (let attempt = 0; attempt < 10 && !said(); attempt++) {
+    // The real third member would reconnect, and could replace this link before the frame is read.
+    await subject.whileThirdIsPaused(async () => {
       const peer = await subject.handshake('/raft');
-      peer.send(bytes());
-      await peer.closed;
-    }
+      await peer.send(bytes()).closed;
+    });
     await until(`the log reports "${why}"`, said);
   });
 
@@ -186,8 +185,8 @@ describe('a Raft frame', () => {
     }
     // An append far beyond the end of the log.
     peer.send(frame({ numbers: [1, 1, 1_000_000, 999_999, 0, 0] }));
-    await new Promise((done) => setTimeout(done, 300));
-    peer.destroy();
+    // The member reads this invalid frame last, and closes the link.
+    await peer.send(frame({ format: 9 })).closed;
     expect((await status.status()).raftTerm - before).toBeLessThanOrEqual(1);
     status.close();
   });

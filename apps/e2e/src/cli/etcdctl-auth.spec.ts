@@ -4,6 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import { type CommandResult, bundle, until } from '../testing/process.js';
 import { SecurePair, startEtcd, startNode } from '../testing/tls/secure-server.js';
 
@@ -19,10 +20,13 @@ function shown({ code, stdout, stderr }: CommandResult): CommandResult {
   };
 }
 
-describe.each([
-  ['etcd', startEtcd],
-  ['a Conclave member', startNode],
-])('against %s', (_name, start) => {
+const againstEach = sampledEach<[string, typeof startNode]>(
+  describe,
+  [['a Conclave member', startNode]],
+  [['etcd', startEtcd]],
+);
+
+againstEach('against %s', (_name, start) => {
   let pair: SecurePair;
 
   beforeAll(async () => {

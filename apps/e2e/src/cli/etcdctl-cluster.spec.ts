@@ -2,6 +2,7 @@
  * Compares the maintenance, membership and user subcommands of conclavectl with etcdctl. Stdout and
  * exit codes must match in every output format, against both etcd and Conclave.
  */
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import {
   CtlPair,
   type StoreKind,
@@ -50,7 +51,9 @@ function maskTimes(text: string): string {
     .replace(/^"RaftTerm" : \d+\n(?="RaftApplied)/gm, '');
 }
 
-describe.each<StoreKind>(['etcd', 'member'])('against two servers of kind %s', (kind) => {
+const againstEach = sampledEach<StoreKind>(describe, ['member'], ['etcd']);
+
+againstEach('against two servers of kind %s', (kind) => {
   let pair: CtlPair;
 
   beforeAll(async () => {

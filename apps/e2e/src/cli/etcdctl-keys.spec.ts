@@ -2,6 +2,7 @@
  * Compares the key subcommands of conclavectl with etcdctl: output in every format, and exit codes.
  * `NEWEST` marks features that etcdctl 3.4 lacks.
  */
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import {
   CtlPair,
   type StoreKind,
@@ -13,7 +14,9 @@ import type { CommandResult } from '../testing/process.js';
 const isNewest = etcdctlMinor() >= 7;
 const FORMS = ['simple', 'json', 'fields'];
 
-describe.each<StoreKind>(['etcd', 'member'])('against two servers of kind %s', (kind) => {
+const againstEach = sampledEach<StoreKind>(describe, ['member'], ['etcd']);
+
+againstEach('against two servers of kind %s', (kind) => {
   let pair: CtlPair;
 
   beforeAll(async () => {

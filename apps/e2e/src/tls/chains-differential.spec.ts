@@ -10,6 +10,7 @@ import { createHash } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { testSeed } from '@conclave/testkit';
+import { isExhaustive } from '@conclave/testkit/exhaustive';
 import { revocationList } from '../../../../libs/core/transport/sockets/src/testing/certificate-builder.js';
 import {
   buildChain,
@@ -30,7 +31,7 @@ import { TestProcess, run, startApp, until } from '../testing/process.js';
 jest.setTimeout(600_000);
 
 const SEED = process.env['TLS_SEED'] ?? String(testSeed(process.env));
-const RANDOM_CHAINS = Number(process.env['TLS_CHAINS'] ?? 150);
+const RANDOM_CHAINS = Number(process.env['TLS_CHAINS'] ?? (isExhaustive ? 300 : 30));
 const ETCDS = [
   'etcd',
   ...(process.env['CONCLAVE_ETCD_DIRS'] ?? '')

@@ -1,8 +1,22 @@
 /**
- * Selects the cases that are too slow for every change. They run only with ALL=1, and are otherwise
- * listed as skipped. `.ci/run --long` sets the variable, and runs every test file that imports this module.
+ * Selects the cases that are too slow for every change. They run only with ALL=1. `.ci/run --long` sets
+ * the variable, and runs every test file that imports this module.
  */
 export const isExhaustive = process.env['ALL'] !== undefined;
 
-export const exhaustiveTest = isExhaustive ? test : test.skip;
-export const describeExhaustive = isExhaustive ? describe : describe.skip;
+type Body<Row> = (...args: Row extends readonly unknown[] ? Row : [Row]) => unknown;
+
+/** Like `runner.each` of all rows, but lists the `others` as skipped unless ALL is set. */
+export function sampledEach<const Row>(
+  runner: jest.It | jest.Describe,
+  sample: readonly Row[],
+  others: readonly NoInfer<Row>[],
+): (name: string, body: Body<Row>, timeoutMs?: number) => void {
+  // A runner that already skips has no `skip`.
+  const otherRunner = isExhaustive ? runner : (runner.skip ?? runner);
+  return (name, body, timeoutMs) => {
+    const untyped = body as (row: Row) => void;
+    if (sample.length > 0) runner.each(sample)(name, untyped, timeoutMs);
+    if (others.length > 0) otherRunner.each(others)(name, untyped, timeoutMs);
+  };
+}

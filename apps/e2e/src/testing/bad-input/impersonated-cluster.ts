@@ -82,6 +82,12 @@ export class ImpersonatedCluster {
     return peer;
   }
 
+  async whileThirdIsPaused(action: () => Promise<void>): Promise<void> {
+    const { process } = this.cluster.members[2] as MemberSlot;
+    process.kill('SIGSTOP');
+    await action().finally(() => process.kill('SIGCONT'));
+  }
+
   waitForLog(text: string): Promise<void> {
     return until(`the log contains ${text}`, () => this.victim.process.output.includes(text));
   }
