@@ -53,6 +53,13 @@ export function watermarkResponse(
   return { ...request, logTerm, index, commit: leading.match, context: leading.term, reject: true };
 }
 
+/**
+ * The context of an empty append that only advances the commit index. The follower responds only
+ * to reject it, which saves a quarter of the messages of a write. If an earlier acknowledgement
+ * was lost, the next heartbeat response makes the leader send an ordinary append.
+ */
+export const COMMIT_ONLY = 1;
+
 export function appendMessage(
   to: Slot,
   from: Slot,
@@ -61,8 +68,9 @@ export function appendMessage(
   prevTerm: Term,
   commit: Index,
   entries: readonly Entry[],
+  context = 0,
 ): RaftMessage {
-  const m = plainMessage(MessageType.APPEND, to, from, term, 0);
+  const m = plainMessage(MessageType.APPEND, to, from, term, context);
   m.logTerm = prevTerm;
   m.index = prevIndex;
   m.commit = commit;

@@ -5,7 +5,7 @@
 import { assertEq, assertLe, type Index, type Term } from '@conclave/base';
 import type { Entry } from '@conclave/wire';
 import { PROBE_BYTES_MAX } from '../config.js';
-import { appendMessage, heartbeatMessage, NO_ENTRIES } from '../message.js';
+import { appendMessage, COMMIT_ONLY, heartbeatMessage, NO_ENTRIES } from '../message.js';
 import type { Progress } from '../tracker/progress.js';
 import { entryBytes, UNKNOWN_TERM } from '../log/raft-log.js';
 import type { Raft } from '../raft.js';
@@ -27,14 +27,16 @@ export function sendAppends(r: Raft, peer: Progress): void {
   }
   // A peer can only commit entries that have been sent to it.
   const useful = Math.min(r.log.commit, peer.next - 1);
-  if (peer.state === 'replicate' && peer.sentCommit < useful) sendAppend(r, peer, true);
+  if (peer.state === 'replicate' && peer.sentCommit < useful) {
+    sendAppend(r, peer, true, COMMIT_ONLY);
+  }
 }
 
 /**
  * Sends one append. Returns false if the peer is paused, there is nothing to send, or the peer
- * first needs a disk read or a snapshot.
+ * first needs a disk read or a snapshot. `context` applies only if the append is empty.
  */
-export function sendAppend(r: Raft, peer: Progress, sendIfEmpty: boolean): boolean {
+export function sendAppend(r: Raft, peer: Progress, sendIfEmpty: boolean, context = 0): boolean {
   if (peer.isPaused) return false;
   const prev = peer.next - 1;
   if (prev < r.log.cutIndex) {
@@ -52,7 +54,7 @@ export function sendAppend(r: Raft, peer: Progress, sendIfEmpty: boolean): boole
   const entries = wanted
     ? r.log.slice(peer.next, r.log.lastIndex + 1, r.config.messageBytesMax)
     : NO_ENTRIES;
-  emitAppend(r, peer, prev, prevTerm, entries);
+  emitAppend(r, peer, prev, prevTerm, entries, wanted ? 0 : context);
   return true;
 }
 
@@ -69,6 +71,7 @@ function emitAppend(
   prev: Index,
   prevTerm: Term,
   entries: readonly Entry[],
+  context = 0,
 ): void {
   let bytes = 0;
   for (const entry of entries) bytes += entryBytes(entry);
@@ -77,7 +80,7 @@ function emitAppend(
   if (peer.state === 'probe' && bytes > Math.min(PROBE_BYTES_MAX, r.config.messageBytesMax)) {
     entries = prev > 0 ? NO_ENTRIES : entries.slice(0, 1);
   }
-  r.send(appendMessage(peer.slot, r.slot, r.term, prev, prevTerm, r.log.commit, entries));
+  r.send(appendMessage(peer.slot, r.slot, r.term, prev, prevTerm, r.log.commit, entries, context));
   peer.sent(prev + entries.length, entries.length, bytes);
   if (r.log.commit > peer.sentCommit) peer.sentCommit = r.log.commit;
 }

@@ -454,3 +454,14 @@ describe('snapshot installation', () => {
     expect(l.committed).toEqual([1, 2]);
   });
 });
+
+test('an append that only advances the commit index gets no response, unless it is rejected', () => {
+  const l = new IsolatedNode(testInitial([1, 2, 3]));
+  const { term } = l.node;
+  l.receive(APPEND, 2, { entries: entries([term, 1]) });
+  l.drain();
+  l.receive(APPEND, 2, { index: 1, logTerm: term, commit: 1, context: 1 });
+  expect([l.drain(), l.node.commit]).toEqual([[], 1]);
+  l.receive(APPEND, 2, { index: 2, logTerm: term, commit: 2, context: 1 });
+  expect(l.drain()).toMatchObject([{ type: APPEND_RESPONSE, reject: true }]);
+});

@@ -362,6 +362,18 @@ describe('append responses', () => {
     expect([l.kinds(), l.node.commit]).toEqual([[], 1]);
   });
 
+  test('are not requested for a new commit index, but are after a heartbeat response', () => {
+    const l = leader(3);
+    for (const slot of [2, 3]) l.receive(APPEND_RESPONSE, slot, { index: 1 });
+    l.drain();
+    l.propose('a');
+    expect(l.drain().map((m) => m.context)).toEqual([0, 0]);
+    l.receive(APPEND_RESPONSE, 2, { index: 2 });
+    expect(l.drain()).toMatchObject([2, 3].map((to) => ({ to, commit: 2, context: 1 })));
+    l.receive(HEARTBEAT_RESPONSE, 3);
+    expect(l.drain()).toMatchObject([{ type: APPEND, to: 3, index: 2, context: 0 }]);
+  });
+
   test('a stale acknowledgement neither ends probing nor sends anything', () => {
     const l = leader(3);
     l.receive(APPEND_RESPONSE, 2, { index: 0 });

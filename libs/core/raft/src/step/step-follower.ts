@@ -3,7 +3,7 @@ import { assertLt, type Index } from '@conclave/base';
 import { MessageType, type RaftMessage } from '@conclave/wire';
 import { followCommit } from '../replication/commit.js';
 import { setLeader, handleTimeoutNow } from '../election/election.js';
-import { appendResponse, plainMessage } from '../message.js';
+import { appendResponse, COMMIT_ONLY, plainMessage } from '../message.js';
 import { UNKNOWN_TERM } from '../log/raft-log.js';
 import type { Raft } from '../raft.js';
 import { handleReadIndexResponse } from '../reads/reads.js';
@@ -64,6 +64,7 @@ function handleAppend(r: Raft, m: RaftMessage): void {
   const agreed = m.index + m.entries.length;
   appendEntries(r, m);
   followCommit(r, m.commit, agreed);
+  if (m.context === COMMIT_ONLY) return;
   r.sendAfterAppend(appendResponse(m.from, r.slot, r.term, agreed, false, 0, 0));
 }
 

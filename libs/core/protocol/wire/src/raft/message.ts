@@ -116,7 +116,7 @@ export interface RaftMessage {
   /**
    * Heartbeats: the leader's read context. READ_INDEX and its response: the request's number. VOTE:
    * 1 during a leadership transfer. PROPOSE: 1 if the entries may be appended only in the message's
-   * term. Otherwise 0. Always a safe integer.
+   * term. APPEND: 1 if it needs no acknowledgement. Otherwise 0. Always a safe integer.
    */
   readonly context: number;
   readonly entries: readonly Entry[];
