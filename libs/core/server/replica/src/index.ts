@@ -42,7 +42,7 @@
  * 6. A client reads `x` at C, which has applied only index 7. `ReadQueue` requests a read index from
  *    A. A confirms with a round of heartbeats that it still leads, and returns 9. The read waits until
  *    C has applied 9, and is then served from C's own store.
- * 7. Within about 50 ms, `StateWriter` writes both changes as one batch: written = 9. After the next
+ * 7. Within about 500 ms, `StateWriter` writes both changes as one batch: written = 9. After the next
  *    flush, flushed = 9, and the log may be cut up to there unless `LogRetention` needs the entries
  *    for a lagging member.
  *

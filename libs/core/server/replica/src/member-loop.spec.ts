@@ -72,8 +72,26 @@ test('a failed state write stops the member', () => {
   written(cluster, put(member, 'a', '1'));
   member.engine.fail({ code: 'EIO', message: 'i/o error' });
   put(member, 'b', '1');
-  expect(() => cluster.advance(200)).toThrow(/cannot write the state: i\/o error/);
+  expect(() => cluster.advance(600)).toThrow(/cannot write the state: i\/o error/);
   expect(put(member, 'c', '1')).toEqual([{ ok: false, code: 'stopped' }]);
+});
+
+test('small changes are written twice a second, and sooner if a caller waits for them', () => {
+  const cluster = new MiniCluster({ members: 1, seed });
+  const member = leaderOf(cluster);
+  const batches = jest.spyOn(member.engine, 'write');
+  for (let i = 0; i < 100; i++) {
+    put(member, 'a', '1');
+    cluster.advance(20);
+  }
+  expect(batches.mock.calls.length).toBeLessThanOrEqual(4);
+  for (let i = 0; i < 3; i++) {
+    written(cluster, put(member, 'a', '2'));
+    const done = jest.fn();
+    member.running.machine.store.whenWritten(done);
+    cluster.advance(150);
+    expect(done).toHaveBeenCalled();
+  }
 });
 
 test('a single member that replays a long log is elected in the next term', () => {

@@ -116,6 +116,10 @@ export class KvStore implements MvccStore {
     return this.#state.records.lookups;
   }
 
+  get isBatchAwaited(): boolean {
+    return this.#state.records.overlay.isAwaited;
+  }
+
   get overlayBytes(): number {
     return this.#state.records.overlay.bytes;
   }

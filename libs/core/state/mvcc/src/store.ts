@@ -112,6 +112,8 @@ export interface MvccStore {
   opsDone(): void;
   /** Estimated memory held by unfinished batches. */
   readonly overlayBytes: number;
+  /** True if a caller waits until the pending changes are in the engine. */
+  readonly isBatchAwaited: boolean;
   /**
    * The sum, modulo 2^32, of the CRC-32C of every record written since the store was loaded or
    * imported. A write increases it by the same amount on every member.

@@ -46,11 +46,15 @@ test('only values that look random or are small skip compression', () => {
   expect([noise, Buffer.alloc(1_023)].map(isCompressible)).toEqual([false, false]);
 });
 
-test.each([1, 12])(
-  '%d sets of values of any size are restored in order, and incompressible ones are left alone',
-  async (sets) => {
+test.each([
+  ['the thread pool', 20],
+  ['the worker thread', 100],
+])(
+  'values of any size from %s are restored in order, and incompressible ones are left alone',
+  async (_path, smallValues) => {
     const compression = new Compression();
-    const sizes = Array.from({ length: sets }, () => [2_000, 300_000, 1_100_000, 1_024]).flat();
+    const mixed = Array.from({ length: 12 }, () => [2_000, 300_000, 1_100_000, 1_024]).flat();
+    const sizes = [...Array.from({ length: smallValues }, () => 2_000), ...mixed];
     const values = sizes.map((size, i) => Buffer.alloc(size, `v${i}`));
     values.splice(2, 0, randomBytes(3_000));
     const compressed = await compression.compress(values);

@@ -13,7 +13,9 @@ import { type ZstdDecoder, loadZstd } from './zstd.js';
 /** Smaller values cost almost as much to compress, and save little. */
 export const COMPRESSED_BYTES_MIN = 1024;
 const LEVEL = 1;
-const POOL_VALUES_MAX = 8;
+const POOL_VALUES_MAX = 64;
+/** Half of the thread pool, so that a write of the log does not wait for a thread. */
+const POOL_TASKS_MAX = 8;
 /** Limits the bytes that are copied in one event-loop iteration. */
 const COMPRESS_STEP_BYTES = 4 * 1024 * 1024;
 /** Just below a power of two, because the addon doubles its output buffer. */
@@ -38,6 +40,18 @@ export function isCompressible(value: Uint8Array): boolean {
     seen[byte >> 5] = word | (1 << (byte & 31));
   }
   return distinct <= DISTINCT_BYTES_MAX;
+}
+
+async function encodeOnPool(
+  encoder: Encoder,
+  values: readonly Uint8Array[],
+): Promise<Uint8Array[]> {
+  const frames: Uint8Array[] = [];
+  for (let at = 0; at < values.length; at += POOL_TASKS_MAX) {
+    const group = values.slice(at, at + POOL_TASKS_MAX);
+    frames.push(...(await Promise.all(group.map((value) => encoder.encode(value as Buffer)))));
+  }
+  return frames;
 }
 
 export class Compression {
@@ -73,8 +87,8 @@ export class Compression {
   #encode(values: readonly Uint8Array[]): Promise<(Uint8Array | null)[]> {
     const encoder = this.#encoder;
     if (encoder === null) return Promise.resolve(values.map(() => null));
-    if (values.length <= POOL_VALUES_MAX) {
-      return Promise.all(values.map((value) => encoder.encode(value as Buffer)));
+    if (this.#thread === null && values.length <= POOL_VALUES_MAX) {
+      return encodeOnPool(encoder, values);
     }
     this.#thread ??= new CompressionThread({
       addon: require.resolve('@toondepauw/node-zstd'),

@@ -6,7 +6,9 @@ import { SpaceReclaim } from '../maintenance/space-reclaim.js';
 
 /** A batch starts once this many bytes are pending, or this long after the last periodic one. */
 const BATCH_BYTES = 512 * 1024;
-const BATCH_MS = 50;
+const BATCH_MS = 500;
+/** The interval while a backup, a snapshot, an import or a compaction waits for the batch. */
+const AWAITED_BATCH_MS = 50;
 /** A flush is due after this share of the state, but not before this share of `flushBytes`. */
 const FLUSH_STATE_SHARE = 1 / 8;
 const FLUSH_SHARE_MIN = 1 / 2;
@@ -151,7 +153,8 @@ export class StateWriter {
 
   /** Starts a batch or a flush if its interval has passed. */
   poll(nowMs: number): void {
-    if (nowMs - this.#batchPolledMs >= BATCH_MS) {
+    const isAwaited = this.#writeWaiters.length > 0 || this.machine.store.isBatchAwaited;
+    if (nowMs - this.#batchPolledMs >= (isAwaited ? AWAITED_BATCH_MS : BATCH_MS)) {
       this.#batchPolledMs = nowMs;
       this.writeBatch();
     }

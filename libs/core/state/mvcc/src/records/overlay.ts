@@ -124,6 +124,11 @@ export class Overlay {
     return isEmpty && !this.#inFlight && this.#pendingDones.length === 0;
   }
 
+  /** True if a call of `whenWritten` waits for the next batch. */
+  get isAwaited(): boolean {
+    return this.#pendingDones.length > 0;
+  }
+
   /** Returns up to `max` rows of a revision, starting at `sub`. */
   rows(main: Revision, sub: number, max: number): readonly EngineRow[] {
     return this.#versions(main).slice(main, sub, max);
