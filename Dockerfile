@@ -40,7 +40,8 @@ RUN --mount=type=cache,target=/var/cache/apt,sharing=locked --mount=type=cache,t
   && mkdir -m 1777 /data /backup /certs && cd /certs && mkdir -m 1777 authority clients discovery gateway member \
   && chown -R node:node /data /backup /certs
 COPY --from=build /image /opt/conclave/
-ENV PATH=/opt/conclave/bin:$PATH NODE_ENV=production
+# tools/release/node-options.ts explains the option.
+ENV PATH=/opt/conclave/bin:$PATH NODE_ENV=production NODE_OPTIONS=--v8-pool-size=0
 
 # A replacement for the image of kubeadm's etcd pod. Like that image, it runs as root, which owns the pod's keys and data.
 # Talos and others run the commands by their paths in that image.

@@ -12,6 +12,7 @@ import {
 } from '../../apps/e2e/src/testing/cluster/cluster.js';
 import { type TestProcess, bundle, httpGet, run } from '../../apps/e2e/src/testing/process.js';
 import { type Options, UsageError, log, messageOf } from '../command.js';
+import { NODE_START_OPTION } from '../release/node-options.js';
 import { Connection, type Server, withConnections } from './connection.js';
 import { residentMib } from './resource-usage.js';
 import { OURS } from './results.js';
@@ -42,8 +43,12 @@ export function conclaveProgram({ node, runtime, nodeFlags, dir }: ServerOptions
   const ctl = [execPath, path.join(path.dirname(file), 'conclavectl.js')];
   return {
     name: OURS,
-    command: [execPath, file],
-    gatewayCommand: [execPath, file.replace(/conclave-node(?=[^/]*$)/, 'conclave-gateway')],
+    command: [execPath, NODE_START_OPTION, file],
+    gatewayCommand: [
+      execPath,
+      NODE_START_OPTION,
+      file.replace(/conclave-node(?=[^/]*$)/, 'conclave-gateway'),
+    ],
     flags: nodeFlags.split(/\s+/).filter(Boolean),
     parentDirectory: dir,
     saveCommand: ctl,

@@ -5,6 +5,7 @@ import { linkedLibraries } from '../../build/linked-libraries.js';
 import { log } from '../../command.js';
 import { ROOT, readJson } from '../../workspace/files.js';
 import { copy, run, temporaryFolder } from '../host.js';
+import { NODE_START_OPTION } from '../node-options.js';
 import { PROGRAMS, copyProgramFiles } from '../program-files.js';
 import { buildPackages } from './packages.js';
 import { type Architecture, GLIBC_VERSION } from './pins.js';
@@ -65,7 +66,7 @@ function writeCommand(folder: string, file: string): void {
   const script = `#!/bin/sh
 self=$(PATH=$PATH:/usr/bin:/bin readlink -f -- "$0") || exit
 root=\${self%/*/*}
-exec "$root/runtime/bin/node" "$root/dist/${path.basename(file)}.js" "$@"
+exec "$root/runtime/bin/node" ${NODE_START_OPTION} "$root/dist/${path.basename(file)}.js" "$@"
 `;
   fs.mkdirSync(path.dirname(path.join(folder, file)), { recursive: true });
   fs.writeFileSync(path.join(folder, file), script, { mode: 0o755 });
