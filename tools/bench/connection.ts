@@ -2,7 +2,7 @@
 import * as http2 from 'node:http2';
 import type { ConnectionOptions } from 'node:tls';
 import { type ClientCall, type ClientCallEvents, EMPTY_METADATA } from '@conclave/base';
-import { GrpcChannel } from '@conclave/grpc';
+import { GrpcChannel } from '@conclave/grpc-client';
 import { dialSocket } from '@conclave/sockets';
 import {
   AuthService,

@@ -1,6 +1,7 @@
 /**
- * Enforces the layers. A package's tags limit the dependencies that its package.json may declare, and its
- * production code may import only those dependencies. Tests may import any package.
+ * Enforces the boundary of the core, and the layers within it. A package's folder and tags limit the
+ * dependencies that its package.json may declare, and its production code may import only those
+ * dependencies. Tests may import any package.
  */
 import { isBuiltin } from 'node:module';
 import * as path from 'node:path';
@@ -27,13 +28,16 @@ import { findCycles } from './cycles.js';
 /** Its table of dependencies gives the reason for each third-party package. */
 const ARCHITECTURE_PAGE = 'docs/internals/architecture.md';
 
+/** The only file of the core that may import optional and client packages. */
+const ASSEMBLY_FILE = 'apps/node/src/features.ts';
+
 export function checkBoundaries(root: string): string[] {
   const packages = readPackages(root);
   const documented = documentedDependencies(root);
   const cycles = findCycles(packages, (one) => workspaceDependencies(one, packages));
   return [
     ...packages.flatMap((one) => checkManifest(one, packages, documented)),
-    ...packages.flatMap((one) => checkSources(root, one)),
+    ...packages.flatMap((one) => checkSources(root, one, packages)),
     ...cycles.map((cycle) => `dependency cycle: ${cycle.map((p) => p.directory).join(' -> ')}`),
   ];
 }
@@ -50,7 +54,7 @@ function checkManifest(
   documented: ReadonlySet<string>,
 ): string[] {
   const file = `${owner.directory}/package.json`;
-  const layers = isCore(owner) ? CORE_LAYERS : OUTER_LAYERS;
+  const layers = owner.directory.startsWith('libs/core/') ? CORE_LAYERS : OUTER_LAYERS;
   if (!layers.includes(layerOf(owner))) {
     return [`${file}: ${layerOf(owner)} is not a layer; use one of ${layers.join(', ')}`];
   }
@@ -67,7 +71,9 @@ function checkWorkspaceDependency(from: WorkspacePackage, to: WorkspacePackage):
   const [fromLayer, toLayer] = [layerOf(from), layerOf(to)];
   if (toLayer === 'apps') return 'is an app, not a library';
   if (toLayer === 'test-support' && fromLayer !== toLayer) return 'is only for tests';
-  if (isCore(from) && CORE_LAYERS.indexOf(toLayer) > CORE_LAYERS.indexOf(fromLayer)) {
+  const rank = CORE_LAYERS.indexOf(fromLayer);
+  if (rank >= 0 && !isCore(to)) return 'is not part of the core, but this package is';
+  if (rank >= 0 && CORE_LAYERS.indexOf(toLayer) > rank) {
     return `is in layer ${toLayer}, which is above ${fromLayer}`;
   }
   return isPure(from) && !isPure(to) ? 'is not pure, but this package is' : null;
@@ -85,11 +91,23 @@ function checkThirdPartyDependency(
   return isDocumented ? null : `is missing from the dependency tables in ${ARCHITECTURE_PAGE}`;
 }
 
-function checkSources(root: string, owner: WorkspacePackage): string[] {
+function checkSources(
+  root: string,
+  owner: WorkspacePackage,
+  packages: readonly WorkspacePackage[],
+): string[] {
+  const outside = packages.filter((one) => !isCore(one)).map(({ manifest }) => manifest.name);
   return listSources(root, `${owner.directory}/src`).flatMap((file) => {
     const source = readText(root, file);
     const imports = isTestFile(file) ? [] : parseImports(source);
-    const problems = imports.map((specifier) => checkImport(owner, file, specifier));
+    const forbidden = isCore(owner) && file !== ASSEMBLY_FILE ? outside : [];
+    const problems = imports.map(
+      (specifier) =>
+        checkImport(owner, file, specifier) ??
+        (forbidden.includes(packageName(specifier))
+          ? `imports ${specifier}, which is not part of the core; attach it in ${ASSEMBLY_FILE}`
+          : null),
+    );
     problems.push(checkMemberAssembly(owner, file, source));
     return problems.flatMap((problem) => (problem === null ? [] : [`${file}: ${problem}`]));
   });

@@ -9,7 +9,9 @@ import { relative } from 'node:path';
 import { setImmediate as nextIteration } from 'node:timers/promises';
 import { NO_PROBE, type Random, assertDefined, peerAt } from '@conclave/base';
 import { ClientEndpoints } from '@conclave/client-endpoints';
-import { GrpcChannel } from '@conclave/grpc';
+import { GrpcChannel } from '@conclave/grpc-client';
+import { jsonEndpoint } from '@conclave/http-api';
+import { v2Endpoint } from '@conclave/v2-http';
 import { HandlerChannel } from '../../libs/client/sdk/src/testing/handler-channel.js';
 import { FakeAuth } from '../../libs/core/server/api/src/testing/fake-auth.js';
 import { JoinCluster } from '../../libs/core/server/member/src/testing/join-cluster.js';
@@ -94,8 +96,9 @@ export async function countedRun(shape: Shape, n: number, random: Random): Promi
   const cluster = startCluster();
   const { api, replica } = assertDefined(cluster.leader.member, 'the leader runs');
   const endpoints = new ClientEndpoints(
-    { v2: true, limits: { messageBytesMax: REQUEST_BYTES_MAX } },
+    { limits: { messageBytesMax: REQUEST_BYTES_MAX } },
     { handler: api, view: new StubMember(), probe: NO_PROBE, exposition: () => '' },
+    [jsonEndpoint, v2Endpoint],
   );
   const endpoint = `127.0.0.1:${(await endpoints.listen('http://127.0.0.1:0')).port}`;
   // The endpoints, not the member, implement the health service.

@@ -4,7 +4,7 @@
  */
 import { Status } from '@conclave/base';
 import { ERROR_TABLE } from '../../libs/core/server/api/src/error-table.js';
-import { httpStatusOf } from '../../libs/core/transport/client-endpoints/src/json/json-protocol.js';
+import { httpStatusOf } from '../../libs/optional/http-api/src/json/json-protocol.js';
 import { ROOT, readText } from '../workspace/files.js';
 import { isTestFile, listSources } from '../workspace/sources.js';
 import {
@@ -41,10 +41,17 @@ function literalsIn(directory: string): Literal[] {
 
 function findProblems(ownErrors: readonly DocumentedError[]): string[] {
   const problems: string[] = [];
-  const api = literalsIn('libs/core/server/api/src');
+  const api = [
+    'libs/core/server/api/src',
+    'libs/optional/console/insight/src',
+    'libs/optional/v2/v2-service/src',
+  ].flatMap(literalsIn);
   const others = [
     'libs/core/transport/client-endpoints/src',
     'libs/core/transport/grpc/src',
+    'libs/client/grpc-client/src',
+    'libs/optional/http-api/src',
+    'libs/optional/v2/v2-http/src',
     'libs/core/server/snapshot/src',
     'libs/optional/backups/backup/src',
   ];

@@ -4,9 +4,10 @@ import { COMMANDS } from '../../apps/cli/src/commands/command-table.js';
 import { CONNECTION, type CliFlag } from '../../apps/cli/src/flags/flag-table.js';
 import { DISCOVERY_FLAGS } from '../../apps/discovery/src/flag-table.js';
 import { GATEWAY_FLAGS } from '../../apps/gateway/src/flag-table.js';
-import { ALIASES, FLAG_GROUPS, OBSOLETE } from '../../libs/core/node/src/config/flag-table.js';
+import { ALIASES, OBSOLETE } from '../../libs/core/node/src/config/flag-table.js';
 import { GATES } from '../../libs/core/node/src/config/feature-gates.js';
 import { cell, code, table } from './markdown.js';
+import { FLAG_GROUPS } from '../../apps/node/src/features.js';
 
 /** `prefix` starts the names of the environment variables. */
 function flagTable(flags: readonly Flag[], prefix: string): string[] {

@@ -1,4 +1,5 @@
 /** Gives each workspace package its tags and targets. `targetDefaults` in nx.json configures the targets. */
+import * as path from 'node:path';
 import type { ProjectConfiguration } from 'nx/src/config/workspace-json-project-json';
 import type { CreateNodes } from 'nx/src/project-graph/plugins/public-api';
 import { readText } from '../workspace/files.js';
@@ -56,10 +57,16 @@ function testImports(
       for (const next of workspaceDependencies(one, packages)) found.add(next);
     return found;
   };
-  const names = listSources(root, owner.directory)
+  const targets = listSources(root, owner.directory)
     .filter(isTestFile)
-    .flatMap((file) => parseImports(readText(root, file)).map(packageName));
-  const imported = packages.filter(({ manifest }) => names.includes(manifest.name));
+    .flatMap((file) =>
+      parseImports(readText(root, file)).map((specifier) =>
+        specifier.startsWith('.') ? path.posix.join(file, '..', specifier) : packageName(specifier),
+      ),
+    );
+  const imported = packages.filter(({ manifest, directory }) =>
+    targets.some((target) => target === manifest.name || target.startsWith(`${directory}/`)),
+  );
   const declared = withDependencies([owner]);
   return [...withDependencies(imported)].filter((one) => !declared.has(one));
 }

@@ -10,8 +10,8 @@ import { completionScript } from '../../apps/cli/src/completion/scripts.js';
 import { CONNECTION, type CliFlag } from '../../apps/cli/src/flags/flag-table.js';
 import { DISCOVERY_FLAGS } from '../../apps/discovery/src/flag-table.js';
 import { GATEWAY_FLAGS } from '../../apps/gateway/src/flag-table.js';
-import { FLAG_GROUPS } from '../../libs/core/node/src/config/flag-table.js';
 import { ROOT, readText, writeAtomically } from '../workspace/files.js';
+import { FLAG_GROUPS } from '../../apps/node/src/features.js';
 
 type FlagGroup = readonly [title: string, flags: readonly Flag[]];
 

@@ -55,8 +55,9 @@ export function layerOf({ tags }: WorkspacePackage): string {
   return tags.find((tag) => tag.startsWith('layer:'))?.slice('layer:'.length) ?? '';
 }
 
+/** The member's program counts as core, although it is also where the optional features are attached. */
 export function isCore({ directory }: WorkspacePackage): boolean {
-  return directory.startsWith('libs/core/');
+  return directory.startsWith('libs/core/') || directory === 'apps/node';
 }
 
 export function isPure({ tags }: WorkspacePackage): boolean {

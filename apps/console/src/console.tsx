@@ -4,7 +4,7 @@ import { formText } from './components/controls.js';
 import { Notice } from './components/layout.js';
 import { findPage } from './pages.js';
 import { route } from './route.js';
-import { openSession, session } from './session.js';
+import { openSession, session } from './login-session.js';
 import { Shell } from './shell.js';
 import './style/console.css';
 

@@ -16,7 +16,7 @@ import {
   permissionsVersion,
   requireNewLogin,
   useClientEffect,
-} from './session.js';
+} from './login-session.js';
 
 export interface QueryState<T> {
   readonly value: T | null;

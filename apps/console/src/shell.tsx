@@ -15,7 +15,7 @@ import {
   refreshIdentity,
   session,
   useClientEffect,
-} from './session.js';
+} from './login-session.js';
 import { nextTheme, theme } from './theme.js';
 
 const THEME_NAMES = { auto: 'system', light: 'light', dark: 'dark' } as const;

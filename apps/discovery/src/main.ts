@@ -1,5 +1,6 @@
 /** The entry point of `conclave-discovery`. */
 import { hostname } from 'node:os';
+import { exportOverOtlp } from '@conclave/otlp';
 import { ownVersionText, runService } from '@conclave/process';
 import { DISCOVERY_CATALOGUE } from '@conclave/telemetry';
 import { type DiscoveryConfig, loadConfig, usage } from './config.js';
@@ -18,6 +19,7 @@ runService<DiscoveryConfig>({
   stopMsMax: (config) => config.shutdownGraceMs + CLOSE_MS_MAX,
   catalogue: DISCOVERY_CATALOGUE,
   refresh: () => service?.refreshGauges(),
+  startExport: exportOverOtlp,
   async start(config, lifecycle, tracer) {
     lifecycle.telemetry.watchEventLoop();
     const fatal = (message: string): void => lifecycle.fatal(message);

@@ -3,13 +3,17 @@
  * and sockets. A gateway has no durable state.
  */
 import { randomBytes } from 'node:crypto';
+import { consoleEndpoint } from '@conclave/console-server';
+import { jsonEndpoint, socketEndpoint } from '@conclave/http-api';
 import { Tls } from '@conclave/sockets';
 import { Random, type Tracer } from '@conclave/base';
 import { GatewayCore, gatewayOptions } from '@conclave/router';
 import { MemberFinder } from '@conclave/discovery';
-import { CONSOLE_FOLDER, ClientEndpoints } from '@conclave/client-endpoints';
+import { ClientEndpoints } from '@conclave/client-endpoints';
 import { Feed } from '@conclave/feed';
-import { type Beat, DEFAULT_LINK_OPTIONS, gatewayDial, startBeat } from '@conclave/peer-links';
+import { type Beat, DEFAULT_LINK_OPTIONS, startBeat } from '@conclave/peer-links';
+import { v2Endpoint } from '@conclave/v2-http';
+import { gatewayDial } from './gateway-dial.js';
 import {
   CONCLAVE_VERSION,
   SYSTEM_CLOCK,
@@ -89,7 +93,6 @@ export class Gateway {
       {
         ...config,
         requestTimeoutMs: options.requestTimeoutMs,
-        consoleFolder: config.console ? CONSOLE_FOLDER : null,
         certificateIsUser: clientTls?.clientCertAuth ?? false,
       },
       {
@@ -102,6 +105,12 @@ export class Gateway {
         tls: clientTls ? new Tls(clientTls, { probe: telemetry, label: 'clients' }) : null,
         exposition: () => telemetry.exposition(),
       },
+      [
+        socketEndpoint,
+        config.console && consoleEndpoint,
+        config.jsonGateway && jsonEndpoint,
+        config.v2 && v2Endpoint,
+      ].filter((endpoint) => endpoint !== false),
     );
   }
 

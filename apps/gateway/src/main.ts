@@ -1,4 +1,5 @@
 /** The entry point of `conclave-gateway`. */
+import { exportOverOtlp } from '@conclave/otlp';
 import { applyMemoryBudget, runService, versionText } from '@conclave/process';
 import { GATEWAY_CATALOGUE } from '@conclave/telemetry';
 import { type GatewayConfig, loadConfig, usage } from './config.js';
@@ -14,6 +15,7 @@ runService<GatewayConfig>({
   show: (what) => (what === 'version' ? versionText() : usage()),
   stopMsMax: (config) => config.shutdownGraceMs + CLOSE_MS_MAX,
   catalogue: GATEWAY_CATALOGUE,
+  startExport: exportOverOtlp,
   async start(config, lifecycle, tracer) {
     applyMemoryBudget(config.memoryLimit, config.memory, lifecycle.telemetry);
     const gateway = await Gateway.start(config, lifecycle.telemetry, tracer);

@@ -1,7 +1,5 @@
 /** The entry point of `conclave-node`. */
 import { existsSync, writeSync } from 'node:fs';
-import { isMainThread } from 'node:worker_threads';
-import { runBackupWorker } from '@conclave/backup';
 import type { Tracer } from '@conclave/base';
 import { describePlan } from '@conclave/member';
 import {
@@ -14,23 +12,18 @@ import {
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { loadZstd } from '@conclave/storage';
 import { NODE_CATALOGUE } from '@conclave/telemetry';
+import { type NodeConfig, type NodeHooks, planStart, startContext, usage } from '@conclave/node';
 import {
-  ConclaveNode,
-  type NodeConfig,
-  type NodeHooks,
-  RejoinLoop,
-  isArchiveProcess,
+  FLAG_GROUPS,
+  type ProgramConfig,
+  STARTUP_FEATURES,
   loadConfig,
-  makeSelfSigned,
-  openFailpoints,
-  planStart,
-  runArchiveProcess,
-  startContext,
-  usage,
-} from '@conclave/node';
+  loadFailpoints,
+  runAsBackupWorker,
+  runMember,
+  startExport,
+} from './features.js';
 
-/** Set by the bundler. If it is false, the failpoint code is left out of the bundle. */
-declare const CONCLAVE_FAILPOINTS: boolean;
 /**
  * Set by the bundler to imitate an older build in tests: the highest supported feature number, or
  * null.
@@ -62,21 +55,21 @@ async function dryRun(
   // A self-signed certificate is created only by a real start.
   const hasFiles = given.selfSigned.every(({ certFile }) => existsSync(certFile));
   const config = hasFiles ? given : { ...given, clientTls: null, peerTls: null };
-  const plan = await planStart(startContext(config, lifecycle.telemetry, hooks));
+  const plan = await planStart(startContext(config, lifecycle.telemetry, hooks), STARTUP_FEATURES);
   writeSync(1, `${describePlan(plan)}\n`);
   lifecycle.scheduleExit(plan.type === 'wait' || plan.type === 'refuse' ? 1 : 0, 0);
   return new Promise(() => undefined);
 }
 
 async function start(
-  config: NodeConfig,
+  config: ProgramConfig,
   lifecycle: ProcessLifecycle,
   tracer: Tracer | null,
 ): Promise<void> {
   const { telemetry } = lifecycle;
   applyMemoryBudget(config.memoryLimit, config.memory, telemetry);
-  const failpoints = CONCLAVE_FAILPOINTS ? await openFailpoints(process.env) : null;
-  if (!CONCLAVE_FAILPOINTS && process.env['GOFAIL_HTTP']) {
+  const failpoints = await loadFailpoints();
+  if (failpoints === null && process.env['GOFAIL_HTTP']) {
     telemetry.log('warn', 'ignoring GOFAIL_HTTP because this build does not include failpoints');
   }
   if (loadZstd().addon === null) {
@@ -90,33 +83,23 @@ async function start(
     failpoints,
     featureSupported: CONCLAVE_FEATURE_MAX ?? FEATURE_SUPPORTED,
   };
-  if (config.dryRun) return dryRun(config, lifecycle, hooks);
-  await makeSelfSigned(config.selfSigned, telemetry);
-  if (config.autoJoin !== null) {
-    const loop = new RejoinLoop(config, telemetry, tracer, hooks);
-    lifecycle.onShutdown(() => loop.stop());
-    return loop.start();
-  }
-  const node = await ConclaveNode.open(config, telemetry, tracer, hooks);
-  await node.listenForPeers();
-  await node.serveClients();
-  lifecycle.onShutdown(() => node.stop());
+  return config.dryRun
+    ? dryRun(config, lifecycle, hooks)
+    : runMember(config, lifecycle, tracer, hooks);
 }
 
 enableNativeCrc32c();
-if (isArchiveProcess()) runArchiveProcess();
-else if (isMainThread) {
-  runService<NodeConfig>({
+if (!runAsBackupWorker()) {
+  runService<ProgramConfig>({
     program: 'conclave-node',
     nameOf: (config) => config.name,
     load: loadConfig,
-    show: (what) => (what === 'version' ? versionText() : usage()),
+    show: (what) => (what === 'version' ? versionText() : usage(FLAG_GROUPS)),
     stopMsMax: () => STOP_MS_MAX,
     catalogue: NODE_CATALOGUE,
     isSilent: !CONCLAVE_TELEMETRY,
+    startExport,
     tracingOf: (config) => config.tracing,
     start,
   });
-} else {
-  void runBackupWorker();
 }

@@ -1,6 +1,6 @@
 /** The load that the API servers of a Kubernetes cluster put on its store. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { GrpcCallError } from '@conclave/grpc';
+import { GrpcCallError } from '@conclave/grpc-client';
 import { type KeyValue, KvService, type TxnResponse } from '@conclave/wire';
 import { until } from '../../../apps/e2e/src/testing/process.js';
 import { messageOf } from '../../command.js';

@@ -1,7 +1,7 @@
 /** Mutants of the protections against forks and empty starts. The accident scenarios detect them. */
 import type { Mutant } from './mutant.js';
 
-const HISTORY = 'libs/core/server/replica/src/history';
+const LINEAGE = 'libs/core/server/replica/src/lineage';
 const MEMBER = 'libs/core/server/member/src';
 const ARCHIVE = 'libs/optional/backups/archive/src';
 
@@ -18,7 +18,7 @@ export const ACCIDENTS: Mutant[] = [
     what: 'a member processes the messages of a peer whose history has forked',
     limit: 150,
     draw: draw(['roll-back'], { backup: 'none' }),
-    file: `${HISTORY}/fork-guard.ts`,
+    file: `${LINEAGE}/fork-guard.ts`,
     find: 'this.#log.conflictsWith(stamp.committed) || this.#differs(message, stamp);',
     replace: 'false;',
   },
@@ -32,15 +32,15 @@ export const ACCIDENTS: Mutant[] = [
       faults: ONE_VOLUME_RETURNS,
     }),
     file: `${MEMBER}/peers/peers.ts`,
-    find: 'replica?.history.explainsRejection(to, stamp, code) === true',
-    replace: 'replica?.leaderId === 0n && replica.history.explainsRejection(to, stamp, code)',
+    find: 'replica?.lineage.explainsRejection(to, stamp, code) === true',
+    replace: 'replica?.leaderId === 0n && replica.lineage.explainsRejection(to, stamp, code)',
   },
   {
     id: '232',
     what: 'an uncommitted entry of an earlier term counts as a fork',
     limit: 150,
     draw: draw(['partition', 'crash'], { backup: 'none' }),
-    file: `${HISTORY}/log-epochs.ts`,
+    file: `${LINEAGE}/log-epochs.ts`,
     find: 'if (index > commit) return isOtherEpoch && term === ownTerm;',
     replace: '',
   },
@@ -123,7 +123,7 @@ export const ACCIDENTS_UNIT: Mutant[] = [
     id: '239a',
     what: 'histories without an epoch are not told apart',
     tests: 'sim/src/cluster/accidents',
-    file: `${HISTORY}/log-epochs.ts`,
+    file: `${LINEAGE}/log-epochs.ts`,
     find: 'id === 0 ? this.#provisional.idAt(index) : id',
     replace: 'id',
   },
@@ -131,8 +131,8 @@ export const ACCIDENTS_UNIT: Mutant[] = [
     id: '240',
     what: 'a cluster with another history replaces abandoned data',
     tests: 'sim/src/cluster/accidents',
-    file: `${MEMBER}/join/admission.ts`,
-    find: 'this.#ports.replica.history.lacks(committed)',
+    file: 'libs/optional/auto-join/admission/src/admission.ts',
+    find: 'this.#ports.replica.lineage.lacks(committed)',
     replace: 'false',
   },
   {

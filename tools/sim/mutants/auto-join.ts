@@ -1,7 +1,7 @@
 /** Level 2 mutants: automatic joining. */
 import type { Mutant } from './mutant.js';
 
-const JOIN = 'libs/core/server/member/src/join';
+const JOIN = 'libs/optional/auto-join/admission/src';
 const STARTUP = 'libs/core/server/member/src/startup';
 
 function draw(kinds: string[], autoJoin = {}): object {

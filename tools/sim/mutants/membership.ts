@@ -275,8 +275,8 @@ export const MEMBERSHIP: Mutant[] = [
     limit: 600,
     draw: ROLL_BACK,
     file: 'libs/core/server/member/src/peers/peers.ts',
-    find: 'this.#ports.replica()?.peerState(to, isUp);',
-    replace: 'if (isUp) this.#ports.replica()?.peerState(to, isUp);',
+    find: 'this.#ports.replica()?.signals.peerState(to, isUp);',
+    replace: 'if (isUp) this.#ports.replica()?.signals.peerState(to, isUp);',
   },
   {
     id: '62',

@@ -1,6 +1,6 @@
 /** The flags that select an archive and a point in it. */
 import { parseStoreUrl } from '@conclave/backup/store';
-import type { ArchiveSource, RestoreTarget } from '@conclave/migration/archive';
+import type { ArchiveSource, RestoreTarget } from '@conclave/backup/restore';
 import { parseTimestamp, parseWaitMs } from '@conclave/process';
 import type { Flags } from '../flags/parse-flags.js';
 import { UsageError, failureText } from '../subcommand/errors.js';

@@ -19,7 +19,7 @@ import {
   verifyTimelines,
   withArchive,
   writeArchivedSnapshot,
-} from '@conclave/migration/archive';
+} from '@conclave/backup/restore';
 import { type CommandRunner, type Outputs, withFormats } from '../commands/command.js';
 import { settingOf } from '../connection/connection-settings.js';
 import {

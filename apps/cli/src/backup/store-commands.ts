@@ -15,7 +15,7 @@ import {
   planRestoreTo,
   pointText,
   withArchive,
-} from '@conclave/migration/archive';
+} from '@conclave/backup/restore';
 import { BACKUP_CHECK, BACKUP_REKEY } from '../flags/flag-table.js';
 import { EXIT_ERROR, UsageError } from '../subcommand/errors.js';
 import { storeCommand } from './backup-commands.js';

@@ -8,7 +8,7 @@
  * code. If a member rejects the token, the client logs in again, once per request.
  */
 import { trimSecret } from '@conclave/base';
-import type { GrpcChannel, GrpcStream } from '@conclave/grpc';
+import type { GrpcChannel, GrpcStream } from '@conclave/grpc-client';
 import type { ClusterConnection } from '@conclave/migration/online';
 import { Client, ClientError, type RequestOptions } from '@conclave/sdk';
 import { AuthService, type MethodDescriptor } from '@conclave/wire';

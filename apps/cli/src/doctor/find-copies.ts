@@ -12,7 +12,7 @@ import {
   selectCluster,
 } from '@conclave/diagnostics';
 import { RECOVERY_PATH, type RecoveryStatus, decodeRecoveryStatus } from '@conclave/member';
-import type { ArchiveSource } from '@conclave/migration/archive';
+import type { ArchiveSource } from '@conclave/backup/restore';
 import type { ConnectionSettings } from '../connection/connection-settings.js';
 import { failureText } from '../subcommand/errors.js';
 import { httpGet } from './inspect-member.js';
@@ -222,7 +222,7 @@ async function readDirectory(directory: string): Promise<MemberCopy> {
 }
 
 async function readArchive(source: ArchiveSource): Promise<ArchiveCopy[]> {
-  const { readLatestPoints, withArchive } = await import('@conclave/migration/archive');
+  const { readLatestPoints, withArchive } = await import('@conclave/backup/restore');
   const points = await withArchive(source, readLatestPoints);
   const { url, keyFile } = source;
   return points.map(({ index, term, timeMs, ...rest }) => {

@@ -12,7 +12,7 @@ import {
   Status,
   type StatusCode,
 } from '@conclave/base';
-import { GrpcChannel, type GrpcChannelOptions } from '@conclave/grpc';
+import { GrpcChannel, type GrpcChannelOptions } from '@conclave/grpc-client';
 
 /** The settings of a connection that determine its hints. */
 export interface HintContext {

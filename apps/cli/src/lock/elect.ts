@@ -5,7 +5,7 @@ import { ElectionService, KvService, RangeResponse } from '@conclave/wire';
 import { ELECT } from '../flags/flag-table.js';
 import { ArgumentError } from '../subcommand/errors.js';
 import { type EtcdctlContext, etcdctlCommand } from '../subcommand/etcdctl-command.js';
-import { DEFAULT_TTL_SECONDS, withSession } from './session.js';
+import { DEFAULT_TTL_SECONDS, withSession } from './lock-session.js';
 
 const RETRY_MS = 500;
 

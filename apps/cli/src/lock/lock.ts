@@ -6,7 +6,7 @@ import { numberOf } from '../flags/parse-flags.js';
 import { ArgumentError, ExitError } from '../subcommand/errors.js';
 import { type EtcdctlContext, etcdctlCommand } from '../subcommand/etcdctl-command.js';
 import { runCommand } from '../terminal/child-process.js';
-import { DEFAULT_TTL_SECONDS, type Session, withSession } from './session.js';
+import { DEFAULT_TTL_SECONDS, type Session, withSession } from './lock-session.js';
 
 export const lockCommand = etcdctlCommand({
   flags: LOCK,

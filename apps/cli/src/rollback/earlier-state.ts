@@ -9,7 +9,7 @@ import {
   type ArchivedRange,
   withArchive,
   withArchivedRange,
-} from '@conclave/migration/archive';
+} from '@conclave/backup/restore';
 import { ClientError } from '@conclave/sdk';
 import { InsightService, type KeyValue } from '@conclave/wire';
 import type { Endpoints } from '../connection/endpoints.js';

@@ -1,7 +1,7 @@
 /** Parses the arguments of `conclavectl rollback`. */
 import { encodeUtf8, prefixRangeEnd } from '@conclave/base';
 import type { RollbackRules } from '@conclave/diff-export';
-import type { ArchiveSource, RestoreTarget } from '@conclave/migration/archive';
+import type { ArchiveSource, RestoreTarget } from '@conclave/backup/restore';
 import { readArchiveSource, readRestoreTarget } from '../backup/archive-flags.js';
 import { readTxnOps } from '../data/import-store.js';
 import type { Flags } from '../flags/parse-flags.js';

@@ -10,7 +10,7 @@ import { QueryView } from '../components/query-view.js';
 import { fieldToParam, paramToField, paramToKey } from '../key-param.js';
 import { useQuery } from '../query.js';
 import { route, updateParams } from '../route.js';
-import { currentUser, openSession, session } from '../session.js';
+import { currentUser, openSession, session } from '../login-session.js';
 import { AccessContext, type AccessPageContext, addUser, grantRole, useAccess } from './dialogs.js';
 import { RolePermissions, Roles, Users } from './lists.js';
 import {

@@ -15,7 +15,7 @@ import { Field, LabeledSelect, type SelectProps } from '../components/controls.j
 import { Dialog, type DialogAction } from '../components/dialog.js';
 import { Notice } from '../components/layout.js';
 import { updateParams } from '../route.js';
-import { openSession, session } from '../session.js';
+import { openSession, session } from '../login-session.js';
 import {
   type AccessState,
   type KeySelection,

@@ -5,7 +5,7 @@
 import { type RenderableProps, type VNode, createContext } from 'preact';
 import { useContext } from 'preact/hooks';
 import { useQuery } from '../query.js';
-import { session } from '../session.js';
+import { session } from '../login-session.js';
 import { type AccessState, type KeySelection, writeDenialReason } from './permissions.js';
 import { fetchOwnAccess } from './requests.js';
 

@@ -4,7 +4,7 @@ import { useRef } from 'preact/hooks';
 import { useRerender } from '../components/hooks.js';
 import { keyToParam } from '../key-param.js';
 import { useQuery } from '../query.js';
-import { useClientEffect } from '../session.js';
+import { useClientEffect } from '../login-session.js';
 import { fetchAuthors } from './authors.js';
 
 /** Returns the author of a change. Returns null while loading, or if no member has a record of it. */

@@ -10,7 +10,7 @@ import { Card, Command, Notice, Tag } from '../components/layout.js';
 import { ErrorNotice, QueryView } from '../components/query-view.js';
 import { agoText, countOf, countText, formatBytes, spanText, timeText } from '../format/units.js';
 import { toClientError, useQuery } from '../query.js';
-import { requireClient } from '../session.js';
+import { requireClient } from '../login-session.js';
 import { backupChunks } from './backup-chunks.js';
 import {
   type BackupRow,

@@ -5,7 +5,7 @@ import { Client, type ClientError } from '@conclave/sdk';
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { toClientError } from '../query.js';
-import { requireClient } from '../session.js';
+import { requireClient } from '../login-session.js';
 import { ErrorNotice } from './query-view.js';
 
 export type DialogAction = (client: Client, signal: AbortSignal) => Promise<unknown>;

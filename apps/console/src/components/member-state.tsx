@@ -12,7 +12,7 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { countOf } from '../format/units.js';
 import { type ClusterSnapshot, restartEvidence } from '../overview/cluster-snapshot.js';
-import { isDisconnected } from '../session.js';
+import { isDisconnected } from '../login-session.js';
 import { Tag } from './layout.js';
 
 /** A smaller lag is normal, because entries are always in flight. */

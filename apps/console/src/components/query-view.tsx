@@ -2,7 +2,7 @@
 import type { ClientError } from '@conclave/sdk';
 import type { ComponentChildren, VNode } from 'preact';
 import type { QueryState } from '../query.js';
-import { currentUser, errorMessage } from '../session.js';
+import { currentUser, errorMessage } from '../login-session.js';
 import { Notice } from './layout.js';
 
 export interface ErrorNoticeProps {

@@ -5,7 +5,7 @@ import { InsightService } from '@conclave/wire';
 import { useState } from 'preact/hooks';
 import { paramToKey } from '../key-param.js';
 import { toClientError } from '../query.js';
-import { useClientEffect } from '../session.js';
+import { useClientEffect } from '../login-session.js';
 import { ChangeFeed, type ChangeSource, RevisionTimes } from './change-feed.js';
 
 export interface WatchFilter {

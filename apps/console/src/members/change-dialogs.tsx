@@ -27,7 +27,7 @@ import { ErrorNotice } from '../components/query-view.js';
 import type { ClusterSnapshot } from '../overview/cluster-snapshot.js';
 import { toClientError } from '../query.js';
 import { route, updateParams } from '../route.js';
-import { useClientEffect } from '../session.js';
+import { useClientEffect } from '../login-session.js';
 import { addLearner, clientUrlFor, promoteMember, removeMember } from './changes.js';
 
 export type MembershipChange =

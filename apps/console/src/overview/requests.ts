@@ -13,7 +13,7 @@ import {
 } from '@conclave/wire';
 import { lacksLeader } from '../leader.js';
 import { toClientError } from '../query.js';
-import { errorMessage } from '../session.js';
+import { errorMessage } from '../login-session.js';
 import {
   type ClusterSnapshot,
   type KeyspaceUsage,

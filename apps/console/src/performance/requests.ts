@@ -13,7 +13,7 @@ import {
 import { type Client, ClientError, type RequestOptions } from '@conclave/sdk';
 import { ClusterService, InsightService } from '@conclave/wire';
 import { toClientError } from '../query.js';
-import { errorMessage } from '../session.js';
+import { errorMessage } from '../login-session.js';
 import { type SlowRequest, describeSlowCall } from './slow-request.js';
 
 const REQUEST_TIMEOUT_MS = 5_000;

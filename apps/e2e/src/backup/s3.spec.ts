@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { type ObjectStore, openObjectStore } from '@conclave/backup/store';
 import { Random, assertDefined, encodeUtf8 } from '@conclave/base';
-import { ArchiveState, planRestoreTo, withArchive } from '@conclave/migration/archive';
+import { ArchiveState, planRestoreTo, withArchive } from '@conclave/backup/restore';
 import { MemoryEngine, testSeed } from '@conclave/testkit';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { encodeUtf8 } from '@conclave/base';
-import { GrpcChannel, type GrpcStream } from '@conclave/grpc';
+import { GrpcChannel, type GrpcStream } from '@conclave/grpc-client';
 import { Client, prefix } from '@conclave/sdk';
 import {
   KvService,

@@ -10,13 +10,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DISCOVERY_METRICS } from '@conclave/base';
 import { GATEWAY_CATALOGUE, NODE_CATALOGUE } from '@conclave/telemetry';
-import { loadConfig } from '../../../../libs/core/node/src/config/load-config.js';
 import { sendHttp } from '../testing/clients/json-client.js';
 import { TESTDATA_DIR } from '../testing/paths.js';
 import { freePorts } from '../testing/ports.js';
 import { type Bundle, type TestProcess, bundle, run, startApp } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { probeMethod, waitUntilServing } from '../testing/release/releases.js';
+import { loadConfig } from '../../../node/src/features.js';
 
 type Service = 'node' | 'gateway' | 'discovery';
 type Table<T> = Record<string, T>;

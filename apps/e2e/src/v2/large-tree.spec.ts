@@ -7,6 +7,8 @@ import { NO_PROBE, Random } from '@conclave/base';
 import { ClientEndpoints } from '@conclave/client-endpoints';
 import { API_DEFAULTS, Api } from '@conclave/api';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
+import { v2Endpoint } from '@conclave/v2-http';
+import { v2Attachment } from '@conclave/v2-service';
 import { V2Service } from '@conclave/wire';
 import { Bench } from '../../../../libs/core/server/api/src/testing/bench.js';
 import { run } from '../testing/process.js';
@@ -35,6 +37,7 @@ test(`${KEYS} keys are read as one tree`, async () => {
     sizeBytes: () => bench.size,
     newMemberId: () => 1n,
   });
+  api.attach(v2Attachment(bench.replica));
   const view = {
     clusterId: () => 'c1a5',
     versions: () => ({ server: '3.6.9', cluster: null, storage: null }),
@@ -43,8 +46,9 @@ test(`${KEYS} keys are read as one tree`, async () => {
     isLearner: () => false,
   };
   const edge = new ClientEndpoints(
-    { v2: true },
+    {},
     { handler: api, view, probe: NO_PROBE, exposition: () => '' },
+    [v2Endpoint],
   );
   const { port } = await edge.listen('http://127.0.0.1:0');
   const url = `http://127.0.0.1:${port}/v2/keys/v1/actual?recursive=true`;

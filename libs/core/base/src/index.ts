@@ -53,18 +53,19 @@ export {
 export { shellWord } from './text/shell-word.js';
 export { formatBytes, formatCount, parseBytes } from './text/size-text.js';
 export { sortSliced } from './collections/sliced-sort.js';
-export { STATUS_NAMES } from './calls/status.js';
-export { TIMER_MS_MAX, timerMs } from './timer-ms.js';
+export { type EndOrigin, STATUS_NAMES, Status, type StatusCode } from './calls/status.js';
+export { timerMs } from './timer-ms.js';
 export { type Index, NUMBER_MAX, type Revision, type Term, hexId } from './units.js';
 export { decodeUtf8, encodeUtf8, utf8Length, writeUtf8 } from './utf8.js';
 export type { BlobStore } from './ports/blob-store.js';
 export {
   BACKUP_POSITION,
-  ExtensionMetadata,
-  type RequestHeaders,
   EMPTY_METADATA,
+  ExtensionMetadata,
   type HttpOrigin,
   type Metadata,
+  RESUMABLE,
+  type RequestHeaders,
 } from './calls/request-headers.js';
 export {
   type CallHandler,
@@ -77,7 +78,6 @@ export {
   rejectCall,
   sendChunked,
 } from './calls/call.js';
-export { type EndOrigin, Status, type StatusCode } from './calls/status.js';
 export { MESSAGE_PREFIX_BYTES, putMessagePrefix, sendFramed } from './calls/framed-messages.js';
 export { AS_ROOT, CallerMetadata } from './calls/caller.js';
 export type {
@@ -91,18 +91,18 @@ export type {
   StateFile,
 } from './ports/data-directory.js';
 export { type Clock, type Scheduler, yieldToBackground } from './ports/clock.js';
-export type {
-  Engine,
-  EngineInsert,
-  EngineOp,
-  EngineReader,
-  EngineRow,
-  EngineSnapshot,
-  EngineSize,
-  StoredValue,
-  StoredValueReader,
+export {
+  CompressedValue,
+  type Engine,
+  type EngineInsert,
+  type EngineOp,
+  type EngineReader,
+  type EngineRow,
+  type EngineSize,
+  type EngineSnapshot,
+  type StoredValue,
+  type StoredValueReader,
 } from './ports/engine.js';
-export { CompressedValue } from './ports/engine.js';
 export type { DiskDone, DiskFailure, LogDisk } from './ports/log-disk.js';
 export type { PasswordError, Passwords } from './ports/passwords.js';
 export {
@@ -123,7 +123,7 @@ export {
   SESSION_WINDOW,
   SessionMetadata,
   withWriteSequence,
-} from './calls/session.js';
+} from './calls/session-protocol.js';
 export type {
   FragmentFlow,
   UnaryServerCall,
@@ -146,15 +146,15 @@ export {
   PROCESS_METRICS,
 } from './metrics/catalogue.js';
 export { counter, gauge, histogram, type MetricSpec } from './metrics/metric-spec.js';
-export { RESUMABLE } from './calls/request-headers.js';
 export type { RollingFile } from './ports/rolling-file.js';
 export {
-  NO_TLS_FILES,
   type CertificateNames,
-  peerAt,
+  NO_TLS_FILES,
   type PeerIdentity,
+  type SelfSignedSpec,
   type TlsFiles,
   type TlsVersion,
+  peerAt,
 } from './ports/tls.js';
 export {
   TRACE_CONTEXT_BYTES,
@@ -162,7 +162,7 @@ export {
   type TraceSpan,
   type TraceValue,
 } from './ports/trace.js';
-export { type Tracer, withTraceSpan } from './ports/tracer.js';
+export type { Tracer } from './ports/tracer.js';
 export { prefixEnd, prefixRangeEnd } from './prefix.js';
 export { ETCD_DEFAULTS } from './defaults.js';
 export { REPLACE_MEMBER_ADVICE } from './text/replace-advice.js';

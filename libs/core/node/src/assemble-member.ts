@@ -1,16 +1,8 @@
 /** Connects a `Member` to the real clock, files, network and monitoring, and to its listeners. */
 import { createHash, randomBytes, randomInt } from 'node:crypto';
 import { join } from 'node:path';
-import { VerificationHistory, formatId } from '@conclave/archive';
-import { BackupDirectory, BackupSchedule, verifyBackupInWorker } from '@conclave/backup';
-import { Random, hexId } from '@conclave/base';
-import {
-  CONSOLE_FOLDER,
-  ClientEndpoints,
-  type NodeView,
-  debugVars,
-  versionsJson,
-} from '@conclave/client-endpoints';
+import { Random } from '@conclave/base';
+import { ClientEndpoints, versionsJson } from '@conclave/client-endpoints';
 import { Member, type MemberPorts, type PollLoop, memberOptions } from '@conclave/member';
 import { SharedBeats, persistAddresses } from '@conclave/peer-links';
 import {
@@ -20,122 +12,79 @@ import {
   loadSocketCalls,
 } from '@conclave/process';
 import type { Sha256 } from '@conclave/snapshot';
-import { historySummaryOf } from '@conclave/statemachine';
-import { FileBlobStore, RollingFiles, memberId } from '@conclave/storage';
+import { lineageSummaryOf } from '@conclave/statemachine';
+import { FileBlobStore, memberId } from '@conclave/storage';
 import { type Http1Handler, PortListener, type Tls } from '@conclave/sockets';
-import { PROCESS_FILES, pprofPage } from '@conclave/telemetry';
-import { ArchiveBrowser } from './backup/archive-browser.js';
-import { ArchiveJobs } from './backup/archive-jobs.js';
-import { VerificationStatus } from './backup/verification-status.js';
+import { PROCESS_FILES } from '@conclave/telemetry';
 import { Gauges } from './monitoring/gauges.js';
 import { heartbeat } from './heartbeat.js';
 import { type NodeContext, requestTimeoutMs } from './node-context.js';
-import { nodeView, processView } from './monitoring/node-view.js';
-import { joinHttp, joinTransport } from './peers/join-http.js';
+import { nodeView } from './monitoring/node-view.js';
 import { fetchCluster, fetchHashes, peerHttp } from './peers/peer-http.js';
 import { LinkNetwork } from './peers/peer-network.js';
 import { recoveryPage, recoveryStatus } from './monitoring/recovery-page.js';
-import { DEPTH_DEFAULT, TopReporter, topPage } from './monitoring/top.js';
-import { TrafficCounter } from './monitoring/traffic.js';
 import type { NodeConfig } from './config/node-config.js';
 import { PeerServer } from './peers/peer-server.js';
+import type { AssembledNode, NodeAttachment, PreparedFeatures } from './node-features.js';
 
 /** How long another member may take to hash its state for a corruption check. */
 const HASH_TIMEOUT_MS = 60_000;
 
-export interface MemberParts {
-  readonly member: Member;
-  readonly network: LinkNetwork;
+export interface MemberParts extends AssembledNode {
   /** Drives all periodic work. It has not been started. */
   readonly heartbeat: PollLoop;
-  readonly view: NodeView;
-  readonly traffic: TrafficCounter;
-  readonly top: TopReporter;
-  /** Absent without `--backup-url`. */
-  readonly archiveJobs: ArchiveJobs | undefined;
-  /** Returns the current metrics, optionally only those whose names have one of the prefixes. */
-  readonly exposition: (prefixes?: readonly string[]) => string;
+  readonly attachments: readonly NodeAttachment[];
+  readonly observeCalls: PreparedFeatures['observeCalls'];
 }
 
-export function assembleMember(context: NodeContext): MemberParts {
+export function assembleMember(context: NodeContext, features: PreparedFeatures): MemberParts {
   const { config, telemetry: probe, tracer, opened, addresses, peerTls: tls } = context;
+  const { observeCalls } = features;
   const version = config.versionOverride || ETCD_VERSION;
   const beats = new SharedBeats();
-  const traffic = new TrafficCounter(clock, DEPTH_DEFAULT, config.debugTop);
-  const backups = createBackups(context, () => member);
-  const archiveJobs = createArchiveJobs(context, () => member);
   const host = hostPorts(context);
   persistAddresses(addresses, host.peerFiles, probe);
   // `Member` creates the network in its constructor.
   let network!: LinkNetwork;
-  const member: Member = new Member(
+  const member = new Member(
     opened,
     memberOptions(config, version),
     {
       ...host,
       network: (side) => {
-        const ports = { clock, random: newRandom(), probe, tracer, tls, addresses, traffic };
+        const ports = { clock, random: newRandom(), probe, tracer, tls, addresses, observeCalls };
         const own = { startBeat: beats.start, fallbackHost: config.peerFallbackHost };
         return (network = new LinkNetwork({ ...ports, ...own }, side));
       },
-      process: processView({
-        dataDirectory: opened.home.path,
-        wantsCertificate: config.clientTls?.clientCertAuth ?? false,
-        metrics: (prefixes) => exposition(prefixes),
-        vars: () => debugVars(view),
-        load: (sinceMs) => probe.load.history(sinceMs),
-        gateways: () => network.gateways(),
-        top: (depth, limit, done) => top.get(depth, limit, done),
-      }),
-      backupFiles: backups?.directory,
-      archiveBrowser:
-        archiveJobs &&
-        new ArchiveBrowser(archiveJobs, () => formatId(opened.machine.archive.timelineId)),
-      archiveStore: context.archiveStore ?? undefined,
     },
     context.hooks.failpoints,
   );
   const view = nodeView(member.replica, version);
-  const gauges = new Gauges(probe, member.replica, view, config);
-  const top = new TopReporter({
-    store: opened.machine.store,
-    watches: member.watches,
-    clock,
-    traffic,
+  const gauges = new Gauges(probe, member.replica, view, config, () => {
+    for (const attachment of attachments) attachment.collectMetrics?.();
   });
   const exposition = (prefixes: readonly string[] = []): string => {
     gauges.collect();
-    member.uploader?.report();
     return probe.exposition(prefixes);
   };
+  const node = { ...context, member, network, view, exposition };
+  const attachments = features.attach(node);
   const periodic = {
     nextPollMs: (wake: () => void) => member.nextPollMs(wake),
     poll: () => {
       const nowMs = clock.monotonicMs();
       member.poll();
-      backups?.schedule.tick(nowMs);
       gauges.tick(nowMs);
       beats.pass(nowMs);
     },
   };
   const pulse = heartbeat(periodic, config.heartbeatMs, { clock, probe });
-  return { member, network, heartbeat: pulse, view, traffic, top, exposition, archiveJobs };
-}
-
-function createArchiveJobs(
-  { config, telemetry, opened, archiveStore }: NodeContext,
-  member: () => Member,
-): ArchiveJobs | undefined {
-  if (archiveStore === null) return undefined;
-  const history = new VerificationHistory(archiveStore, opened.machine);
-  const status = new VerificationStatus(history, config.backupVerifyIntervalMs, telemetry);
-  return new ArchiveJobs(config, member, status);
+  return { ...node, heartbeat: pulse, attachments, observeCalls };
 }
 
 /** The ports that do not refer back to the member. */
-function hostPorts(context: NodeContext): Omit<MemberPorts, 'network' | 'process' | 'backupFiles'> {
+function hostPorts(context: NodeContext): Omit<MemberPorts, 'network'> {
   const { telemetry: probe, opened, hooks, addresses, peerTls: tls } = context;
-  const { autoJoin } = context.config;
   return {
     clock,
     scheduler: SYSTEM_SCHEDULER,
@@ -144,7 +93,6 @@ function hostPorts(context: NodeContext): Omit<MemberPorts, 'network' | 'process
     random: newRandom(),
     later: (task, ms) => void (ms > 0 ? setTimeout(task, ms) : setImmediate(task)),
     peerFiles: new FileBlobStore(join(opened.home.path, 'member', 'peers')),
-    auditFile: new RollingFiles(join(opened.home.path, 'member'), 'trail'),
     known: opened.known,
     configuredMembers: opened.initialMembers,
     seeds: opened.initialMembers.flatMap(({ name, peerURLs }) =>
@@ -159,42 +107,16 @@ function hostPorts(context: NodeContext): Omit<MemberPorts, 'network' | 'process
     requestHashes: (revision, done) => {
       const others = opened.machine.members.filter(({ id }) => id !== opened.memberId);
       const request = { clusterId: opened.clusterId, revision, timeoutMs: HASH_TIMEOUT_MS, tls };
-      const history = historySummaryOf(opened.machine);
-      void fetchHashes(others, { ...request, history, addresses }, probe).then(done);
+      const lineage = lineageSummaryOf(opened.machine);
+      void fetchHashes(others, { ...request, lineage, addresses }, probe).then(done);
     },
     sha256,
     newBackupId: () => randomBytes(8).toString('hex'),
     newMemberId: (urls) => memberId(urls, String(Math.floor(clock.wallMs() / 1_000))),
     auth: context.auth,
-    autoJoin:
-      autoJoin === null
-        ? undefined
-        : { ...autoJoin, transport: joinTransport(tls, addresses), store: opened.home.joinFile },
     fatal: hooks.fatal,
     removed: hooks.removed,
   };
-}
-
-/** Returns null if `--backup-dir` is not set. */
-function createBackups(
-  { config, telemetry: probe, opened }: NodeContext,
-  member: () => Member,
-): { directory: BackupDirectory; schedule: BackupSchedule } | null {
-  if (config.backupDir === '') return null;
-  const intervalMs = config.backupIntervalMs;
-  const directory = new BackupDirectory(
-    { directory: config.backupDir, intervalMs, retention: config.backupRetention },
-    {
-      clusterId: hexId(opened.clusterId),
-      backups: () => member().backups,
-      verify: verifyBackupInWorker,
-      clock,
-      probe,
-    },
-  );
-  const isLeader = (): boolean => member().replica.isLeader;
-  const schedule = new BackupSchedule(intervalMs, { directory, clock, probe, isLeader });
-  return { directory, schedule };
 }
 
 function newRandom(): Random {
@@ -209,22 +131,19 @@ function sha256(): Sha256 {
   };
 }
 
-/** The client side of a member: the gRPC, HTTP and WebSocket endpoints, and the debug pages. */
-export function createClientEndpoints(
-  { config, telemetry, tracer, clientTls }: NodeContext,
-  { member, view, traffic, top, exposition }: MemberParts,
-): ClientEndpoints {
+/** The client side of a member: gRPC, health and metrics, and the endpoints of optional features. */
+export function createClientEndpoints(parts: MemberParts): ClientEndpoints {
+  const { config, telemetry, tracer, clientTls, member, view, exposition } = parts;
   const recovery = recoveryPage(() => recoveryStatus(config.name, member, 'client'));
-  const pages = [topPage(config.debugTop ? top : null), ...(config.pprof ? [pprofPage()] : [])];
+  const optional = parts.attachments.flatMap(({ endpoints = [] }) => endpoints);
   return new ClientEndpoints(
     {
       ...config,
       requestTimeoutMs: requestTimeoutMs(config),
-      consoleFolder: config.console ? CONSOLE_FOLDER : null,
       certificateIsUser: config.clientTls?.clientCertAuth ?? false,
     },
     {
-      handler: traffic.counted(member.api),
+      handler: parts.observeCalls(member.api),
       view,
       probe: telemetry,
       tracer,
@@ -232,9 +151,8 @@ export function createClientEndpoints(
       socketCalls: loadSocketCalls(),
       tls: clientTls,
       exposition,
-      extension: (request, response, path) =>
-        recovery(request, response) || pages.some((page) => page(request, response, path)),
     },
+    [...optional, () => ({ handle: recovery })],
   );
 }
 
@@ -252,13 +170,10 @@ export async function checkPortsFree(config: NodeConfig, tls: Tls | null): Promi
   }
 }
 
-/** Serves etcd's plain HTTP routes and `/join`, and passes WebSocket upgrades to the network. */
-export function memberPeerServer(
-  context: NodeContext,
-  { member, network, view }: MemberParts,
-): PeerServer {
-  const { config, opened, addresses } = context;
-  const { autoJoin, replica } = member;
+/** Serves the plain HTTP routes, and passes WebSocket upgrades to the network. */
+export function memberPeerServer(parts: MemberParts): PeerServer {
+  const { config, opened, member, network, view } = parts;
+  const { replica } = member;
   const recovery = recoveryPage(() => recoveryStatus(config.name, member, 'peer'));
   const etcdRoutes = peerHttp(
     () => opened.clusterId,
@@ -268,11 +183,9 @@ export function memberPeerServer(
   );
   const routes: Http1Handler = (...call) => void (recovery(...call) || etcdRoutes(...call));
   const server = new PeerServer(
-    context,
+    parts,
     {
-      handler: autoJoin
-        ? joinHttp(config, addresses, autoJoin.handle.bind(autoJoin), routes)
-        : routes,
+      handler: parts.attachments.reduce((next, one) => one.peerRoutes?.(next) ?? next, routes),
       upgrade: (request, socket, head) => network.handleUpgrade(request, socket, head),
     },
     // Until the first entry is applied, only the flags and other members list the peers.

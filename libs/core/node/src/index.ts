@@ -1,10 +1,37 @@
 /** A member as a process: its flags, start-up, listeners and shutdown. See README.md. */
-export { loadConfig, usage } from './config/load-config.js';
 export type { NodeConfig } from './config/node-config.js';
-export { openFailpoints } from './failpoints/open-failpoints.js';
-export { type NodeHooks, startContext } from './start-context.js';
-export { ConclaveNode } from './node.js';
-export { RejoinLoop } from './rejoin-loop.js';
+export {
+  type FailpointHooks,
+  type NodeHooks,
+  type StartContext,
+  startContext,
+} from './start-context.js';
 export { planStart } from './startup/start-member.js';
-export { makeSelfSigned } from './config/tls-config.js';
-export { isArchiveProcess, runArchiveProcess } from './backup/archive-process.js';
+export {
+  type LoadResult,
+  type OptionalConfig,
+  loadNodeConfig,
+  usage,
+} from './config/load-config.js';
+export { readBody, requestPeer, unexpectedResponseText } from './peers/peer-request.js';
+export {
+  type Bootstrap,
+  type InitialMember,
+  type RestoreConfig,
+  type V3Discovery,
+  hasTlsListener,
+  parseInitialCluster,
+} from './config/bootstrap-config.js';
+export { ConclaveNode } from './node.js';
+export { FailedCheck } from './startup/initial-hash-check.js';
+export type {
+  AssembledNode,
+  DynamicBootstrap,
+  MemberSource,
+  NodeAttachment,
+  NodeFeatures,
+  StartupFeatures,
+} from './node-features.js';
+export { serveWaitingProbes } from './startup/waiting-server.js';
+export { type FlagGroup, flagGroups } from './config/flag-table.js';
+export { within } from './within.js';

@@ -1,16 +1,23 @@
 import type { AuthPorts } from '@conclave/api';
-import type { SealedStore } from '@conclave/backup';
 import type { Tracer } from '@conclave/base';
+import type { KnownPeer, OpenedMember } from '@conclave/member';
+import type { MemberDirectory } from '@conclave/storage';
 import type { NodeConfig } from './config/node-config.js';
 import type { StartContext } from './start-context.js';
-import type { OpenedNode } from './startup/start-member.js';
+import type { InitialMember } from './config/bootstrap-config.js';
+
+export interface OpenedNode extends OpenedMember {
+  readonly home: MemberDirectory;
+  /** The members that are known before the log is applied. Empty after a restart. */
+  readonly known: readonly KnownPeer[];
+  /** The initial cluster, from the flags or from discovery. */
+  readonly initialMembers: readonly InitialMember[];
+}
 
 /** Everything that is loaded before the member is assembled. */
 export interface NodeContext extends StartContext {
   readonly tracer: Tracer | null;
   readonly auth: AuthPorts;
-  /** Null without `--backup-url`. */
-  readonly archiveStore: SealedStore | null;
   readonly opened: OpenedNode;
 }
 

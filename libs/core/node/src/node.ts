@@ -1,10 +1,6 @@
 /** Starts and stops one member. The order of the steps is described in README.md. */
-import { SealedStore } from '@conclave/backup';
-import { openObjectStore, readBackupKey } from '@conclave/backup/store';
-import { type Probe, type Tracer, hexId } from '@conclave/base';
+import { type Tracer, hexId } from '@conclave/base';
 import type { ClientEndpoints } from '@conclave/client-endpoints';
-import type { MembershipPublisher } from '@conclave/discovery';
-import { Feed } from '@conclave/feed';
 import type { UnusableData } from '@conclave/member';
 import { CONCLAVE_VERSION, SYSTEM_CLOCK, logListening } from '@conclave/process';
 import type { Replica } from '@conclave/replica';
@@ -19,21 +15,19 @@ import {
 import { authPorts } from './auth/auth-ports.js';
 import { enableAuthentication, readRootPassword } from './auth/root-user.js';
 import type { NodeConfig } from './config/node-config.js';
-import { startDiscoveryPublisher } from './startup/discover-members.js';
 import { checkInitialHash } from './startup/initial-hash-check.js';
-import { type NodeContext, requestTimeoutMs } from './node-context.js';
+import { type NodeContext, type OpenedNode, requestTimeoutMs } from './node-context.js';
 import { type NodeHooks, startContext } from './start-context.js';
-import { type OpenedNode, startMember } from './startup/start-member.js';
+import { startMember } from './startup/start-member.js';
 import type { PeerServer } from './peers/peer-server.js';
-import { verifyPeriodically } from './backup/backup-verification.js';
 import { welcomeText } from './welcome.js';
+import type { NodeFeatures, PreparedFeatures } from './node-features.js';
+import { within } from './within.js';
 
 const LEADER_TRANSFER_MS = 500;
 const DRAIN_MS = 1_000;
 /** How long shutdown waits for a snapshot read that is in progress. */
 const CLOSE_MS = 1_000;
-/** How long shutdown waits for the last changes to reach the continuous backup. */
-const UPLOAD_MS = 1_500;
 /** Delays the welcome text until a new member has logged its start-up lines. */
 const WELCOME_MS = 1_000;
 
@@ -44,15 +38,17 @@ export class ConclaveNode {
   readonly #clients: ClientEndpoints;
   readonly #peers: PeerServer;
   readonly #rootPassword: string | null;
-  #feed: Feed | null = null;
-  #publisher: MembershipPublisher | null = null;
 
-  private constructor(context: NodeContext, rootPassword: string | null) {
+  private constructor(
+    context: NodeContext,
+    features: PreparedFeatures,
+    rootPassword: string | null,
+  ) {
     this.#rootPassword = rootPassword;
     this.#context = context;
-    this.#parts = assembleMember(context);
-    this.#clients = createClientEndpoints(context, this.#parts);
-    this.#peers = memberPeerServer(context, this.#parts);
+    this.#parts = assembleMember(context, features);
+    this.#clients = createClientEndpoints(this.#parts);
+    this.#peers = memberPeerServer(this.#parts);
   }
 
   /** Opens the data, or replaces it if it is `unusable`. Call `listenForPeers` next. */
@@ -61,6 +57,7 @@ export class ConclaveNode {
     telemetry: Telemetry,
     tracer: Tracer | null,
     hooks: NodeHooks,
+    features: NodeFeatures,
     unusable: UnusableData | null = null,
   ): Promise<ConclaveNode> {
     // Read certificates and keys first, so that a bad file does not leave a half-created member.
@@ -68,9 +65,9 @@ export class ConclaveNode {
     const start = startContext(config, telemetry, hooks);
     const auth = authPorts(config.auth, SYSTEM_CLOCK, probe);
     const rootPassword = readRootPassword(config.rootPasswordFile, probe);
-    const archiveStore = openArchiveStore(config, probe);
+    const prepared = features.prepare(start);
     await checkPortsFree(config, start.clientTls);
-    const opened = await startMember(start, unusable);
+    const opened = await startMember(start, features.startup, unusable);
     hooks.failpoints?.member(opened);
     if (config.initialCorruptCheck && !opened.bootstrapped) {
       await checkInitialHash(opened, requestTimeoutMs(config), probe, start.peerTls).catch(
@@ -81,7 +78,7 @@ export class ConclaveNode {
         },
       );
     }
-    return new ConclaveNode({ ...start, tracer, auth, opened, archiveStore }, rootPassword);
+    return new ConclaveNode({ ...start, tracer, auth, opened }, prepared, rootPassword);
   }
 
   get opened(): OpenedNode {
@@ -92,8 +89,8 @@ export class ConclaveNode {
     return this.#parts.member.replica.published;
   }
 
-  get committed(): Replica['history']['committed'] {
-    return this.#parts.member.replica.history.committed;
+  get committed(): Replica['lineage']['committed'] {
+    return this.#parts.member.replica.lineage.committed;
   }
 
   /** Starts to take part in the cluster. */
@@ -141,13 +138,7 @@ export class ConclaveNode {
     await this.#listen(config.listenClientHttpURLs, 'http');
     // Scripts connect as soon as they see this line, so every listener must be bound first.
     telemetry.log('info', 'ready to serve client requests');
-    this.#startFeed();
-    const { archiveJobs: jobs } = this.#parts;
-    if (jobs !== undefined && config.backupVerifyIntervalMs > 0) {
-      const ports = { jobs, replica: member.replica, probe: telemetry };
-      void verifyPeriodically(config.backupVerifyIntervalMs, ports);
-    }
-    this.#publisher = startDiscoveryPublisher(config.bootstrap, member.replica, telemetry);
+    for (const attachment of this.#parts.attachments) attachment.serving?.();
     if (opened.bootstrapped && config.allowsWelcome && process.stderr.isTTY) {
       setTimeout(() => this.#welcome(), WELCOME_MS).unref();
     }
@@ -171,77 +162,36 @@ export class ConclaveNode {
     process.stderr.write(welcomeText({ dataDirectory, clientUrl, script: __filename, searchPath }));
   }
 
-  /** The feed reads the store like any other client, so the member never waits for it. */
-  #startFeed(): void {
-    const { config, telemetry, opened } = this.#context;
-    if (config.feed === null) return;
-    this.#feed = new Feed(config.feed, {
-      handler: this.#parts.member.api,
-      probe: telemetry,
-      nowMs: () => SYSTEM_CLOCK.monotonicMs(),
-      name: `${config.name} ${hexId(opened.memberId)}`,
-    });
-  }
-
   /**
    * Transfers leadership, drains calls and closes the storage. Takes less than 5 seconds. With
    * `abandonsData`, the state is not flushed.
    */
   async stop({ abandonsData = false } = {}): Promise<void> {
-    const { member, network, heartbeat } = this.#parts;
+    const { member, network, heartbeat, attachments, telemetry } = this.#parts;
     const { replica } = member;
     this.#context.opened.home.ignoreCopies();
-    this.#publisher?.close();
-    this.#parts.archiveJobs?.stop();
-    const feedStopped = this.#feed?.stop();
-    member.uploader?.beginShutdown();
+    const prepared = Promise.all(attachments.map(async (one) => one.beginShutdown?.()));
     await new Promise<void>((resolve) => replica.handOver(LEADER_TRANSFER_MS, resolve));
-    await feedStopped;
+    await prepared;
     await Promise.all([
       new Promise<void>((resolve) => this.#clients.shutdown(DRAIN_MS, resolve)),
       network.drain(DRAIN_MS),
     ]);
-    const { uploader } = member;
-    const notUploaded = 'shutting down before all changes were backed up';
-    if (uploader) await this.#within(UPLOAD_MS, notUploaded, (done) => uploader.flush(done));
+    await Promise.all(attachments.flatMap((one) => one.drained?.() ?? []));
     heartbeat.stop();
-    const recorded = new Promise<void>((resolve) =>
-      member.history ? member.history.stop(resolve) : resolve(),
-    );
     this.#peers.stopListening();
     const stillRead = 'shutting down while a snapshot is still being read';
-    const released = this.#within(CLOSE_MS, stillRead, (done) => member.close(done));
-    this.#context.archiveStore?.close();
+    const released = within(CLOSE_MS, telemetry, stillRead, (done) => member.close(done));
+    const stopped = Promise.all(attachments.map(async (one) => one.stopped?.()));
     network.close('the member is stopping');
     await new Promise<void>((done) => (abandonsData ? replica.abandon(done) : replica.stop(done)));
     if (!abandonsData) this.#context.opened.home.markStopped(replica.machine.appliedIndex);
     // Everything is flushed by now, so an engine that still has readers can be left open.
     if (await released) await new Promise<void>((resolve) => replica.engine.close(() => resolve()));
-    await recorded;
+    await stopped;
     await this.#context.opened.home.close();
     this.#peers.close();
   }
-
-  /** Resolves to false, with a warning, if `start` has not called back within `timeoutMs`. */
-  #within(timeoutMs: number, warning: string, start: (done: () => void) => void): Promise<boolean> {
-    return new Promise((resolve) => {
-      const timer = setTimeout(() => {
-        this.#context.telemetry.log('warn', warning);
-        resolve(false);
-      }, timeoutMs);
-      start(() => {
-        clearTimeout(timer);
-        resolve(true);
-      });
-    });
-  }
-}
-
-/** Reads the key file, but does not contact the store. Returns null without `--backup-url`. */
-function openArchiveStore(config: NodeConfig, probe: Probe): SealedStore | null {
-  if (config.backupUrl === '') return null;
-  const key = config.backupKeyFile === '' ? null : readBackupKey(config.backupKeyFile);
-  return new SealedStore(openObjectStore(config.backupUrl), key, probe);
 }
 
 /** Resolves when the member's name and client URLs have been applied. */

@@ -1,9 +1,14 @@
+import type { MemberTestHooks, OpenedMember } from '@conclave/member';
 import { PeerAddresses } from '@conclave/peer-links';
 import { SYSTEM_CLOCK } from '@conclave/process';
 import { Tls } from '@conclave/sockets';
 import type { Telemetry } from '@conclave/telemetry';
 import type { NodeConfig } from './config/node-config.js';
-import type { FailpointHooks } from './failpoints/hooks.js';
+
+/** Each hook is called once, before the objects that it receives are used. */
+export interface FailpointHooks extends MemberTestHooks {
+  member(parts: OpenedMember): void;
+}
 
 /** What a member needs from its process and its build. */
 export interface NodeHooks {

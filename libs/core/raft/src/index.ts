@@ -44,7 +44,6 @@
  * The transcripts in `testdata/` show many more exchanges message by message.
  */
 export {
-  changeConf,
   type ConfChangeErrorCode,
   type ConfChangeResult,
   EMPTY_CONF_STATE,
@@ -52,13 +51,7 @@ export {
   type SlotChange,
   type SlotConfChange,
 } from './membership/conf-change.js';
-export {
-  type CampaignRefusal,
-  type IgnoreReason,
-  NO_RAFT_PROBE,
-  type RaftEvent,
-  type RaftProbe,
-} from './event.js';
+export type { CampaignRefusal, IgnoreReason, RaftEvent, RaftProbe } from './event.js';
 export { isTermBound } from './message.js';
 export { RawNode } from './raw-node.js';
 export {

@@ -7,3 +7,4 @@ export {
 } from './certificate.js';
 export { type PairFiles, readCertificate, writePair, writeFileAtomically } from './pair-files.js';
 export { type Revocation, createRevocationList, readRevocationList } from './revocation-list.js';
+export { makeSelfSigned } from './self-signed.js';

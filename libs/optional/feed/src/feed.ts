@@ -25,7 +25,7 @@ import { PublisherClaim } from './claim.js';
 import type { FeedChange, FeedItem, FeedMessage } from './message.js';
 import type { NatsStream, PreparedStream } from './nats-stream.js';
 import { FEED_LIMITS, type FeedOptions, RESERVED_PREFIX } from './options.js';
-import { PublishSession, type SessionEnd, type SessionOptions } from './session.js';
+import { PublishSession, type SessionEnd, type SessionOptions } from './publish-session.js';
 import { StoreWatch, callStore } from './store-calls.js';
 
 export interface FeedPorts {

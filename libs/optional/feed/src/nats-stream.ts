@@ -24,7 +24,7 @@ import {
 import { type FeedMessage, HEADERS_BYTES_MAX, readPosition } from './message.js';
 import { accessOptions } from './nats-access.js';
 import type { FeedOptions } from './options.js';
-import type { PublishExpectation, PublishResult, StreamTail } from './session.js';
+import type { PublishExpectation, PublishResult, StreamTail } from './publish-session.js';
 
 /** `refused` errors persist until an operator intervenes. */
 export type FeedErrorCode = 'refused';

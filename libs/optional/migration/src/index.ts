@@ -2,11 +2,19 @@ export { parseRelease } from './etcd-files/etcd-release.js';
 export type { ProgressReporter } from './progress-reporter.js';
 export { EtcdDirectoryState } from './restore/directory-state.js';
 export {
+  type FilledState,
   type NewMember,
   type NewMemberReport,
+  type StateSource,
   createRestoredMember,
   fillMember,
 } from './restore/new-member.js';
-export { type RestoreOptions, restoreSnapshot } from './restore/restore-snapshot.js';
-export { convertRestoredDirectory, needsConversion } from './restore/restored-directory.js';
-export { messageOfDamage, readDirectory, readState } from './offline/summarize-directory.js';
+export {
+  type RestoreOptions,
+  rejectNewerBackup,
+  restoreSnapshot,
+} from './restore/restore-snapshot.js';
+export { needsConversion } from './restore/restored-directory.js';
+
+export { RowWriter, writeOps } from './restore/state-rows.js';
+export { convertEtcdData } from './restore/convert-at-start.js';

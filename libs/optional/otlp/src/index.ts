@@ -1,3 +1,2 @@
 /** Exports traces and metrics to an OpenTelemetry collector. */
-export { NO_TRACING_FLAGS, otlpSettings, type TracingFlags } from './settings.js';
-export { startOtlp } from './start-otlp.js';
+export { exportOverOtlp } from './start-otlp.js';

@@ -1,6 +1,7 @@
 import { NO_PROBE } from '@conclave/base';
+import { NO_TRACING_FLAGS } from '@conclave/process';
 import { openSdk } from './sdk.js';
-import { NO_TRACING_FLAGS, type OtlpSettings, otlpSettings } from './settings.js';
+import { type OtlpSettings, otlpSettings } from './settings.js';
 
 const SELF = { name: 'n1', version: '1' };
 

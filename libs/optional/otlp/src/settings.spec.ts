@@ -1,4 +1,5 @@
-import { NO_TRACING_FLAGS, otlpSettings } from './settings.js';
+import { NO_TRACING_FLAGS } from '@conclave/process';
+import { otlpSettings } from './settings.js';
 
 const ENDPOINT = { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://c:4318' };
 const of = (env: Record<string, string>, flags = {}): ReturnType<typeof otlpSettings> =>

@@ -1,4 +1,5 @@
 import type { Probe } from '@conclave/base';
+import type { TracingFlags } from '@conclave/process';
 import type { MetricReading } from '@conclave/telemetry';
 
 /**
@@ -11,16 +12,6 @@ import type { MetricReading } from '@conclave/telemetry';
  * rate of etcd's flag, which defaults to 0.
  */
 export type Environment = Readonly<Record<string, string | undefined>>;
-
-/** etcd's tracing flags. Each is null if it is not set. */
-export interface TracingFlags {
-  readonly enabled: boolean;
-  /** The host:port of an OTLP collector. */
-  readonly address: string | null;
-  readonly serviceName: string | null;
-  readonly instanceId: string | null;
-  readonly samplesPerMillion: number | null;
-}
 
 export interface Sampling {
   /** Follow the caller's sampling decision. If false, only the ratio applies. */
@@ -48,14 +39,6 @@ export interface OtlpSettings {
   /** Unsupported settings and how they are handled, to be logged. */
   readonly warnings: readonly string[];
 }
-
-export const NO_TRACING_FLAGS: TracingFlags = Object.freeze({
-  enabled: false,
-  address: null,
-  serviceName: null,
-  instanceId: null,
-  samplesPerMillion: null,
-});
 
 const PER_MILLION = 1e6;
 const GRPC_PORT = '4317';

@@ -1,21 +1,18 @@
 /** Starts the OTLP export. The SDK is slow to load, so it is imported only if it is needed. */
-import type { Tracer } from '@conclave/base';
-import type { OtlpPorts, OtlpProcess, OtlpSettings } from './settings.js';
+import type { StartExport, TelemetryExport } from '@conclave/process';
+import { type OtlpPorts, type OtlpProcess, type OtlpSettings, otlpSettings } from './settings.js';
 
-export interface Otlp {
-  /** Null if tracing is disabled. */
-  readonly tracer: Tracer | null;
-  /** Exports what is queued, for at most `timeoutMs`. Never rejects. */
-  close(timeoutMs: number): Promise<void>;
-}
+const NOTHING: TelemetryExport = Object.freeze({ tracer: null, close: () => Promise.resolve() });
 
-const NOTHING: Otlp = Object.freeze({ tracer: null, close: () => Promise.resolve() });
+/** Exports as the flags and the environment variables of this process specify. */
+export const exportOverOtlp: StartExport = (flags, self, ports) =>
+  startOtlp(otlpSettings(process.env, flags, self.program), self, ports);
 
 export async function startOtlp(
   settings: OtlpSettings | null,
   self: OtlpProcess,
   ports: OtlpPorts,
-): Promise<Otlp> {
+): Promise<TelemetryExport> {
   if (settings === null) return NOTHING;
   for (const warning of settings.warnings) ports.probe.log('warn', warning);
   if (settings.traces === null && settings.metrics === null) return NOTHING;

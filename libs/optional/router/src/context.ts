@@ -7,7 +7,7 @@ import {
   withJitter,
 } from '@conclave/base';
 import type { ReadCache } from './cache/read-cache.js';
-import type { SessionPool } from './calls/session.js';
+import type { SessionPool } from './calls/session-pool.js';
 import type { LinkEntry } from './members/member-link.js';
 import type { MemberTable } from './members/member-table.js';
 import type { ReadBalancer } from './members/read-balancer.js';

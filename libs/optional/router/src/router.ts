@@ -35,7 +35,7 @@ import type { RouterOptions, RouterPorts } from './options.js';
 import { ReadBalancer } from './members/read-balancer.js';
 import { RouterUnaryHandler } from './calls/unary-handler.js';
 import { RevisionFloor, leaderLostMs } from './members/revision-floor.js';
-import { type Session, SessionPool } from './calls/session.js';
+import { type Session, SessionPool } from './calls/session-pool.js';
 import { relayBudget } from './calls/response-relay.js';
 import type { CallRoute } from './calls/retrying-call.js';
 import { RoutedServerStream } from './calls/server-stream.js';
@@ -184,7 +184,7 @@ export class Router implements CallHandler {
   }
 
   /** Discards everything that refers to revisions of the previous history. */
-  historyChanged(): void {
+  lineageChanged(): void {
     this.#context.cache.clear();
     this.#context.floor.reset();
   }

@@ -4,7 +4,9 @@ import { setImmediate as nextIteration } from 'node:timers/promises';
 import type { AuthPorts } from '@conclave/api';
 import { type Clock, NO_PROBE, Random, hexId } from '@conclave/base';
 import { ClientEndpoints, type NodeView } from '@conclave/client-endpoints';
+import { jsonEndpoint, socketEndpoint } from '@conclave/http-api';
 import { ALARM_NAMES, type Member, SETTINGS_DEFAULT, memberOptions } from '@conclave/member';
+import { IMPORT_SERVICE } from '@conclave/migration/rpc';
 import { ETCD_VERSION, SYSTEM_CLOCK, SYSTEM_SCHEDULER } from '@conclave/process';
 import { type Proposal, type Replica, memberProposal } from '@conclave/replica';
 import { type SoleMemberPorts, openSoleMember } from '@conclave/testkit';
@@ -42,7 +44,10 @@ export class TestMember {
     const clock = new OffsetClock();
     const settings = { ...SETTINGS_DEFAULT, advertiseClientURLs: [clientUrl] };
     const member = await new Promise<Member>((resolve) =>
-      openSoleMember(memberOptions(settings, ETCD_VERSION), hostPorts(clock), resolve),
+      openSoleMember(memberOptions(settings, ETCD_VERSION), hostPorts(clock), (opened) => {
+        opened.attach(IMPORT_SERVICE);
+        resolve(opened);
+      }),
     );
     setInterval(() => member.poll(), POLL_MS);
     const { replica } = member;
@@ -59,7 +64,8 @@ export class TestMember {
   async listen(): Promise<number> {
     const { api, replica } = this.#member;
     const ports = { handler: api, view: viewOf(replica), probe: NO_PROBE, exposition: () => '' };
-    return (await new ClientEndpoints({}, ports).listen('http://127.0.0.1:0')).port;
+    const endpoints = new ClientEndpoints({}, ports, [socketEndpoint, jsonEndpoint]);
+    return (await endpoints.listen('http://127.0.0.1:0')).port;
   }
 
   /**

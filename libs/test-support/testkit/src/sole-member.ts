@@ -1,5 +1,6 @@
-/** Bootstraps a cluster of one member on in-memory storage. */
+/** Bootstraps a cluster of one member on in-memory storage, with the V2 and Insight services. */
 import { NO_PROBE } from '@conclave/base';
+import { attachInsight } from '@conclave/insight';
 import {
   Member,
   type MemberOptions,
@@ -8,6 +9,7 @@ import {
   openMember,
 } from '@conclave/member';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
+import { V2Keys, v2Attachment } from '@conclave/v2-service';
 import { LocalNetwork } from './local-network.js';
 import { localPorts } from './member-ports.js';
 import { MemoryHome } from './memory-home.js';
@@ -33,11 +35,14 @@ export function openSoleMember(
     home,
     { identity, initialLog: newClusterLog(known) },
     { logSegmentBytes: LOG_SEGMENT_BYTES, store: {}, featureSupported: FEATURE_SUPPORTED },
-    ports,
+    { ...ports, v2: new V2Keys() },
     (failure, opened) => {
       if (opened === null) return given.fatal(`cannot open the member: ${failure?.message}`);
       const defaults = localPorts(1n, new LocalNetwork(scheduler), ports);
-      done(new Member(opened, options, { ...defaults, ...given }));
+      const member = new Member(opened, options, { ...defaults, ...given });
+      member.attach(v2Attachment(member.replica));
+      attachInsight(member);
+      done(member);
     },
   );
 }

@@ -14,7 +14,7 @@ import { countOf, countText, formatBytes } from '../../format/units.js';
 import { describePrefix, paramToKey } from '../../key-param.js';
 import { toClientError, useQuery } from '../../query.js';
 import { routeRevision, updateParams } from '../../route.js';
-import { requireClient } from '../../session.js';
+import { requireClient } from '../../login-session.js';
 import { notifySuccess } from '../action-notice.js';
 import {
   type DeletionProgress,

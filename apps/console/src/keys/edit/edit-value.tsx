@@ -10,7 +10,7 @@ import { ErrorNotice } from '../../components/query-view.js';
 import { ValueDiff } from '../../components/value-diff.js';
 import { agoText, countText } from '../../format/units.js';
 import { toClientError } from '../../query.js';
-import { requireClient } from '../../session.js';
+import { requireClient } from '../../login-session.js';
 import { notifySuccess } from '../action-notice.js';
 import { saveKey } from '../changes/key-changes.js';
 import { Code } from './code.js';

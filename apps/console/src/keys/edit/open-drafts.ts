@@ -2,7 +2,7 @@
 import { type ReadonlySignal, signal } from '@preact/signals';
 import type { Entry } from '@conclave/sdk';
 import { keyToParam } from '../../key-param.js';
-import { session } from '../../session.js';
+import { session } from '../../login-session.js';
 import { type DraftForm, type Language, toDraft } from './draft.js';
 import { detectValueKind } from '../value/value-kind.js';
 

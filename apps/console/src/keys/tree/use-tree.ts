@@ -7,7 +7,7 @@ import { paramToKey } from '../../key-param.js';
 import { restartOnLeaderLoss } from '../../leader.js';
 import { toClientError } from '../../query.js';
 import { route, routeRevision } from '../../route.js';
-import { useClientEffect } from '../../session.js';
+import { useClientEffect } from '../../login-session.js';
 import { completedActions } from '../action-notice.js';
 import { LongScroll } from './long-scroll.js';
 import { RecentRevisions, TreeFollower } from './tree-follower.js';

@@ -22,7 +22,7 @@ import { keyToParam, paramToKey } from '../../key-param.js';
 import { lacksLeader } from '../../leader.js';
 import { useQuery } from '../../query.js';
 import { route, routeHref, routeRevision, updateParams } from '../../route.js';
-import { useClientEffect } from '../../session.js';
+import { useClientEffect } from '../../login-session.js';
 import { ChangeLease, CopyOrMoveKey, DeleteKey } from '../changes/key-dialogs.js';
 import { EditValue } from '../edit/edit-value.js';
 import { beginDraft, drafts } from '../edit/open-drafts.js';

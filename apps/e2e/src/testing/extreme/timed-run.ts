@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Random } from '@conclave/base';
-import { GrpcChannel } from '@conclave/grpc';
+import { GrpcChannel } from '@conclave/grpc-client';
 import { MaintenanceService, V2Service } from '@conclave/wire';
 import { type MemberSlot, TestCluster } from '../cluster/cluster.js';
 import { freePorts } from '../ports.js';

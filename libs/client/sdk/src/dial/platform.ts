@@ -3,7 +3,7 @@
  * builds replace this module with `platform-browser.ts`.
  */
 import type { ConnectionOptions } from 'node:tls';
-import { GrpcChannel } from '@conclave/grpc';
+import { GrpcChannel } from '@conclave/grpc-client';
 import { httpDialOptions } from '@conclave/sockets';
 import type { ClientOptions } from 'ws';
 import type { Dial } from '../calls/channels.js';

@@ -5,6 +5,7 @@ import { type Server, createServer } from 'node:http';
 import * as net from 'node:net';
 import { EMPTY_METADATA, type EndOrigin, NO_PROBE, type ServerCall, Status } from '@conclave/base';
 import { ClientEndpoints } from '@conclave/client-endpoints';
+import { socketEndpoint } from '@conclave/http-api';
 import { freePorts } from '@conclave/testkit/ports';
 import { KvService, WatchService } from '@conclave/wire';
 import { WebSocketServer } from 'ws';
@@ -33,6 +34,7 @@ async function createEndpoints(
   const endpoints = new ClientEndpoints(
     {},
     { handler, view: VIEW, probe: NO_PROBE, exposition: String },
+    [socketEndpoint],
   );
   cleanups.push(() => new Promise<void>((done) => endpoints.shutdown(0, done)));
   return endpoints;
@@ -229,6 +231,7 @@ test('close() also ends calls on a draining connection', async () => {
   const endpoints = new ClientEndpoints(
     {},
     { handler: flood, view: VIEW, probe: NO_PROBE, exposition: String },
+    [socketEndpoint],
   );
   const channel = channelTo(await urlOf(endpoints));
   const pending = callOnce(channel, WatchService.watch.path, null);

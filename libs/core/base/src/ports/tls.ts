@@ -63,3 +63,12 @@ export interface CertificateNames {
 export function peerAt(address: string): PeerIdentity {
   return { address, certificate: null };
 }
+
+/** A self-signed certificate, which is generated unless a valid one exists. */
+export interface SelfSignedSpec {
+  readonly certFile: string;
+  readonly keyFile: string;
+  /** The listen URLs, whose hosts become the subject alternative names. */
+  readonly urls: readonly string[];
+  readonly years: number;
+}

@@ -1,9 +1,9 @@
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { loadConfig } from './load-config.js';
 import type { NodeConfig } from './node-config.js';
 import { peerUrlError } from './bootstrap-config.js';
+import { loadConfig } from '../../../../../apps/node/src/features.js';
 
 function config(args: string[]): NodeConfig {
   const loaded = loadConfig(args, {});

@@ -2,7 +2,6 @@
  * Reads how a new member finds the others: `--initial-cluster`, a v2 or v3 discovery token, or DNS.
  * At most one method may be set. The error messages are etcd's.
  */
-import type { RestoreTarget } from '@conclave/archive';
 import {
   type DialFiles,
   httpUrlErrors,
@@ -11,7 +10,6 @@ import {
   parseTimestamp,
   readDialFiles,
 } from '@conclave/process';
-import { parseStoreUrl } from '@conclave/backup/store';
 import type { NodeFlag, NodeFlags } from './flag-table.js';
 
 export interface V3Discovery extends DialFiles {
@@ -219,6 +217,11 @@ export function hasTlsListener(urls: readonly string[]): boolean {
   return urls.some((url) => /^(https|unixs):/i.test(url));
 }
 
+type RestoreTarget =
+  | { readonly type: 'latest' }
+  | { readonly type: 'revision'; readonly revision: number }
+  | { readonly type: 'time'; readonly timeMs: number };
+
 export interface RestoreConfig {
   readonly url: string;
   readonly keyFile: string | null;
@@ -250,11 +253,6 @@ export function readRestoreConfig(read: NodeFlags, errors: string[]): RestoreCon
     errors.push('--restore-to-revision and --restore-to-time require --restore-from');
   }
   if (url === '') return null;
-  try {
-    parseStoreUrl(url);
-  } catch (error) {
-    errors.push(`--restore-from: ${(error as Error).message}`);
-  }
   const timeline = read.text('restore-timeline');
   const choice = /^([1-9]\d{0,5})-of-([1-9]\d{0,5})$/.exec(timeline);
   if (timeline !== '' && choice === null) {

@@ -2,11 +2,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { SETTINGS_DEFAULT } from '@conclave/member';
 import { parseDurationMs } from '@conclave/process';
-import { loadConfig, parseConfigFile } from './load-config.js';
+import { parseConfigFile } from './load-config.js';
 import { DEFAULT_FLAGS } from './flag-table.js';
-import type { NodeConfig } from './node-config.js';
+import { type ProgramConfig, loadConfig } from '../../../../../apps/node/src/features.js';
 
-function config(args: string[], environment: Record<string, string> = {}): NodeConfig {
+function config(args: string[], environment: Record<string, string> = {}): ProgramConfig {
   const loaded = loadConfig(args, environment);
   if (loaded.type !== 'run') throw new Error(JSON.stringify(loaded));
   return loaded.config;

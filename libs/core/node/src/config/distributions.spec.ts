@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { canReusePort } from '@conclave/sockets';
-import { loadConfig } from './load-config.js';
+import { loadConfig } from '../../../../../apps/node/src/features.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-distributions-'));
 afterAll(() => rmSync(directory, { recursive: true }));

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { loadConfig } from './load-config.js';
+import { loadConfig } from '../../../../../apps/node/src/features.js';
 
 interface EtcdFlag {
   readonly since: string;

@@ -1,12 +1,11 @@
 /** The flags of a member: every flag of etcd 3.4 to 3.8, and Conclave's own. */
-import { FEED_FLAGS } from '@conclave/feed';
 import {
   type ConfigProblems,
   type Flag,
   FlagReader,
+  type ServerFlag,
   type ServerFlagTable,
   type Settings,
-  defineFlags,
   parseDurationMs,
 } from '@conclave/process';
 import { CLUSTERING } from './flags/clustering.js';
@@ -64,20 +63,22 @@ const GROUPS = [
   ['Clustering', CLUSTERING],
   ['Security', SECURITY],
   ['Monitoring and logging', MONITORING],
-  ['Change feed', defineFlags(FEED_FLAGS)],
   ['Other', OTHER],
 ] as const;
 
 export type NodeFlag = (typeof GROUPS)[number][1][number];
 export type NodeFlags = FlagReader<NodeFlag>;
 
-/** All flags, in the order of the help text. */
-export const FLAG_GROUPS: readonly (readonly [title: string, flags: readonly NodeFlag[]])[] =
-  GROUPS;
+export type FlagGroup = readonly [title: string, flags: readonly ServerFlag[]];
+
+/** Returns all flags in the order of the help text, including the groups that optional features add. */
+export function flagGroups(added: readonly FlagGroup[]): readonly FlagGroup[] {
+  return [...GROUPS.slice(0, -1), ...added, ...GROUPS.slice(-1)];
+}
 
 export const FLAG_TABLE: ServerFlagTable<NodeFlag> = {
   program: 'conclave-node',
-  flags: FLAG_GROUPS.flatMap(([, flags]) => flags),
+  flags: GROUPS.flatMap(([, flags]): readonly NodeFlag[] => flags),
   envPrefixes: ['CONCLAVE_', 'ETCD_'],
   followsEtcd: true,
   aliases: ALIASES,

@@ -1,8 +1,9 @@
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type LoadResult, loadConfig } from './load-config.js';
+import type { LoadResult } from './load-config.js';
 import type { NodeConfig } from './node-config.js';
+import { loadConfig } from '../../../../../apps/node/src/features.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-config-'));
 

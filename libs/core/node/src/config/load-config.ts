@@ -4,6 +4,8 @@ import {
   type ConfigResult,
   type Environment,
   type Flag,
+  type ServerFlagTable,
+  type Settings,
   type SettingsResult,
   checkValue,
   configError,
@@ -20,32 +22,46 @@ import { isMap, isScalar, parseAllDocuments } from 'yaml';
 import {
   ALIASES,
   DEFAULT_FLAGS,
-  FLAG_GROUPS,
   FLAG_TABLE,
+  type FlagGroup,
   type NodeFlag,
   OBSOLETE,
+  flagGroups,
 } from './flag-table.js';
 import { type NodeConfig, buildConfig } from './node-config.js';
 
-export type LoadResult = ConfigResult<NodeConfig>;
+export type LoadResult<Added = object> = ConfigResult<NodeConfig & Added>;
+
+/** What optional features add to the configuration. */
+export interface OptionalConfig<Added> {
+  readonly flagGroups: readonly FlagGroup[];
+  /** Reads those flags, and validates the values in `config` that only a feature can interpret. */
+  read(config: NodeConfig, settings: Settings, errors: string[]): Added;
+}
 
 const SEE_HELP = "See 'conclave-node --help'.";
 
 /**
  * Loads the configuration from flags and variables, or from a file, with etcd's precedence rules.
  */
-export function loadConfig(args: readonly string[], environment: Environment): LoadResult {
+export function loadNodeConfig<Added>(
+  args: readonly string[],
+  environment: Environment,
+  optional: OptionalConfig<Added>,
+): LoadResult<Added> {
   if (args[0] === 'grpc-proxy' || args[0] === 'gateway') {
     const advice =
       "use conclave-gateway with the peer URLs of the members. See 'conclave-gateway --help'.";
     return configError(`the ${args[0]} command is not supported; ${advice}`, 1);
   }
   const file = configFilePath(args, environment);
+  const flags = flagGroups(optional.flagGroups).flatMap(([, group]) => group);
+  const table = { ...FLAG_TABLE, flags };
   const given =
     file === null
-      ? readServerSettings(FLAG_TABLE, args, environment)
-      : withDryRun(readFile(file), args);
-  const result = finish(given);
+      ? readServerSettings(table, args, environment)
+      : withDryRun(readFile(file, table), args);
+  const result = finish(given, optional);
   if (result.type !== 'error') return result;
   const format =
     (given.type === 'read' ? given.settings.get('log-format') : undefined) ??
@@ -70,15 +86,15 @@ function withDryRun(result: SettingsResult, args: readonly string[]): SettingsRe
   return { ...result, settings: new Map([...result.settings, ['dry-run', 'true']]) };
 }
 
-function readFile(file: string): SettingsResult {
+function readFile(file: string, table: ServerFlagTable): SettingsResult {
   try {
-    return parseConfigFile(readFileSync(file));
+    return parseConfigFile(readFileSync(file), table);
   } catch (error) {
     return configError(`cannot read the config file: ${(error as Error).message}`, 1);
   }
 }
 
-function finish(parsed: SettingsResult): LoadResult {
+function finish<Added>(parsed: SettingsResult, optional: OptionalConfig<Added>): LoadResult<Added> {
   if (parsed.type === 'show') return parsed;
   if (parsed.type === 'error') {
     // etcd prints its usage here, about 300 lines in which the error is hard to find.
@@ -86,13 +102,14 @@ function finish(parsed: SettingsResult): LoadResult {
     return exitCode === 2 ? configError(`${text}\n${SEE_HELP}`) : parsed;
   }
   const problems: ConfigProblems = { errors: [], warnings: [...parsed.warnings] };
-  const config = buildConfig(parsed.settings, problems);
+  const own = buildConfig(parsed.settings, problems);
+  const config = Object.freeze({ ...own, ...optional.read(own, parsed.settings, problems.errors) });
   if (problems.errors.length === 0) return { type: 'run', config, warnings: problems.warnings };
   const text = problems.errors.map((error) => `error verifying flags, ${error}`).join('\n');
   return configError(`${text}\n${SEE_HELP}`, 1);
 }
 
-export function usage(): string {
+export function usage(groups: readonly FlagGroup[]): string {
   const lines = [
     'Usage:',
     '',
@@ -102,7 +119,7 @@ export function usage(): string {
     'Each flag can also be set with an environment variable: --data-dir is CONCLAVE_DATA_DIR or ETCD_DATA_DIR.',
     '',
   ];
-  for (const [title, flags] of FLAG_GROUPS) {
+  for (const [title, flags] of groups) {
     lines.push(`${title}:`, ...formatFlagHelp(flags), '');
   }
   lines.push(
@@ -150,12 +167,6 @@ const SECTION_KEYS: ReadonlyMap<string, NodeFlag['name']> = new Map([
   ['discovery-config.client.auth.password', 'discovery-password'],
 ]);
 
-const KNOWN_KEYS = [
-  ...FLAG_TABLE.flags.map(({ name }) => name),
-  ...ALIASES.keys(),
-  ...SECTION_KEYS.keys(),
-];
-
 /** The booleans of YAML 1.1 other than `true` and `false`. */
 const BOOLEANS: ReadonlyMap<string, string> = new Map([
   ['yes', 'true'],
@@ -173,7 +184,10 @@ type Mapping = Readonly<Record<string, unknown>>;
  * some are in sections. Values may be `yes` or `on`, integers with `_`, or durations in
  * nanoseconds. etcd ignores an unknown key, so it only causes a warning.
  */
-export function parseConfigFile(bytes: Uint8Array): SettingsResult {
+export function parseConfigFile(
+  bytes: Uint8Array,
+  table: ServerFlagTable = FLAG_TABLE,
+): SettingsResult {
   const file = fileText(bytes);
   if (!file.ok) return fail(`cannot read the config file: ${file.reason}`);
   const warnings: string[] = [];
@@ -185,7 +199,7 @@ export function parseConfigFile(bytes: Uint8Array): SettingsResult {
   const errors: string[] = [];
   for (const [key, value] of flattenSections(document)) {
     const name = SECTION_KEYS.get(key) ?? key;
-    const flag = findFlag(FLAG_TABLE, name);
+    const flag = findFlag(table, name);
     if (flag !== undefined) {
       const problem = readValue(settings, flag, value);
       if (problem !== null) errors.push(`config file: ${key}: ${problem}`);
@@ -194,7 +208,8 @@ export function parseConfigFile(bytes: Uint8Array): SettingsResult {
     } else if (OBSOLETE.has(name)) {
       warnings.push(`config file: ${obsoleteFlagWarning(key)}`);
     } else {
-      const near = nearest(key, KNOWN_KEYS);
+      const names = table.flags.map((one) => one.name);
+      const near = nearest(key, [...names, ...ALIASES.keys(), ...SECTION_KEYS.keys()]);
       const hint = near === null ? '' : ` (did you mean ${near}?)`;
       warnings.push(`config file: unknown key ${key} is ignored${hint}`);
     }

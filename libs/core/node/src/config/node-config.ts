@@ -1,9 +1,4 @@
 import { isIP } from 'node:net';
-import { type FeedOptions, feedOptions } from '@conclave/feed';
-import { parseStoreUrl } from '@conclave/backup/store';
-import { canReusePort } from '@conclave/sockets';
-import { type MemberSettings, SETTINGS_DEFAULT, WRITE_BYTES_MAX } from '@conclave/member';
-import { NO_TRACING_FLAGS, type TracingFlags } from '@conclave/otlp';
 import {
   type ConfigProblems,
   type EndpointConfig,
@@ -11,13 +6,17 @@ import {
   type LogConfig,
   type MemberBudget,
   type MemoryLimit,
+  NO_TRACING_FLAGS,
   type Settings,
+  type TracingFlags,
   memberBudget,
   parseDurationMs,
   readEndpointConfig,
   readLogConfig,
   readMemoryLimit,
 } from '@conclave/process';
+import { canReusePort } from '@conclave/sockets';
+import { type MemberSettings, SETTINGS_DEFAULT, WRITE_BYTES_MAX } from '@conclave/member';
 import { GAP_MODES, type GapMode } from '@conclave/statemachine';
 import { holdsMember } from '@conclave/storage';
 import { type AutoCompactionPolicy, PERIOD_MS_MAX } from '@conclave/replica';
@@ -55,6 +54,10 @@ export interface NodeConfig extends MemberSettings, EndpointConfig, LogConfig, T
   /** Empty if scheduled backups are disabled. */
   readonly backupDir: string;
   readonly backupRetention: number;
+  readonly backupIntervalMs: number;
+  /** 0 retains everything. */
+  readonly backupMaxAgeMs: number;
+  readonly backupMinCount: number;
   /** Empty if continuous backup is disabled. */
   readonly backupUrl: string;
   readonly backupKeyFile: string;
@@ -106,8 +109,6 @@ export interface NodeConfig extends MemberSettings, EndpointConfig, LogConfig, T
   readonly initialCorruptCheck: boolean;
   /** The etcd version to report, or '' for the built-in one. */
   readonly versionOverride: string;
-  /** Null if the change feed is disabled. */
-  readonly feed: FeedOptions | null;
 }
 
 const ELECTION_MS_MAX = 50_000;
@@ -215,7 +216,6 @@ export function buildConfig(settings: Settings, problems: ConfigProblems): NodeC
       ? read.durationMs('compact-hash-check-time')
       : 0,
     versionOverride: read.text('version-override'),
-    feed: feedOptions(read, errors),
   });
   // With --auto-join, a new member may list only the existing ones.
   if (config.autoJoin === null) checkLocalName(name, initialCluster, bootstrapErrors);
@@ -320,11 +320,6 @@ function checkBackupConfig(config: NodeConfig, errors: string[]): void {
   if (config.backupMinCount < 1) errors.push('--backup-min-count must be at least 1');
   if (config.backupMaxAgeMs < 0) {
     errors.push('--backup-max-age must not be negative; use 0 to retain everything');
-  }
-  try {
-    if (config.backupUrl !== '') parseStoreUrl(config.backupUrl);
-  } catch (error) {
-    errors.push(`--backup-url: ${(error as Error).message}`);
   }
 }
 

@@ -1,5 +1,5 @@
-import { loadConfig } from './load-config.js';
 import type { NodeConfig } from './node-config.js';
+import { loadConfig } from '../../../../../apps/node/src/features.js';
 
 function run(args: readonly string[]): { config: NodeConfig; warnings: readonly string[] } {
   const loaded = loadConfig(args, {});

@@ -1,14 +1,12 @@
 /** Reads the TLS flags for clients and peers, including those for self-signed certificates. */
-import { dirname, join } from 'node:path';
-import { existsSync, mkdirSync, readFileSync } from 'node:fs';
-import type { Probe, TlsFiles } from '@conclave/base';
+import { join } from 'node:path';
+import type { SelfSignedSpec, TlsFiles } from '@conclave/base';
 import {
   type ConfigProblems,
   checkListeners,
   readClientTls,
   readTlsFiles,
 } from '@conclave/process';
-import { createCertificate, readCertificate, writePair } from '@conclave/certs';
 import type { NodeFlags } from './flag-table.js';
 
 export interface TlsConfig {
@@ -21,15 +19,6 @@ export interface TlsConfig {
   readonly peerSkipClientSan: boolean;
   /** The certificates to generate before listening. */
   readonly selfSigned: readonly SelfSignedSpec[];
-}
-
-/** A self-signed certificate, which is generated unless a valid one exists. */
-export interface SelfSignedSpec {
-  readonly certFile: string;
-  readonly keyFile: string;
-  /** The listen URLs, whose hosts become the subject alternative names. */
-  readonly urls: readonly string[];
-  readonly years: number;
 }
 
 export function readTlsConfig(
@@ -68,45 +57,4 @@ export function readTlsConfig(
     peerSkipClientSan: read.bool('peer-skip-client-san-verification'),
     selfSigned,
   };
-}
-
-/**
- * Generates the certificates for `--auto-tls` and `--peer-auto-tls`, in the same paths as etcd.
- *
- * Keeps a certificate that has not expired, because clients may have pinned it.
- */
-export async function makeSelfSigned(
-  certificates: readonly SelfSignedSpec[],
-  probe: Probe,
-): Promise<void> {
-  for (const spec of certificates) {
-    if (isValid(spec)) continue;
-    const generated = await createCertificate(
-      {
-        subject: { commonName: '', organization: 'conclave' },
-        hosts: [...new Set(spec.urls.flatMap(hostOf))],
-        isServer: true,
-        isClient: true,
-        days: spec.years * 365,
-      },
-      null,
-    );
-    mkdirSync(dirname(spec.certFile), { recursive: true, mode: 0o700 });
-    writePair(spec, generated);
-    const { validTo } = readCertificate(generated.certificate);
-    probe.log('warn', 'automatically generate certificates', {
-      'cert-file': spec.certFile,
-      'certificate-validity-bound-not-after': validTo.toISOString(),
-    });
-  }
-}
-
-function isValid({ certFile, keyFile }: SelfSignedSpec): boolean {
-  if (!existsSync(certFile) || !existsSync(keyFile)) return false;
-  return readCertificate(readFileSync(certFile, 'utf8')).validTo.getTime() > Date.now();
-}
-
-function hostOf(url: string): string[] {
-  if (!URL.canParse(url) || url.startsWith('unix')) return ['localhost'];
-  return [new URL(url).hostname.replace(/^\[|\]$/g, '')];
 }

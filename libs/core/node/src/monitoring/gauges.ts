@@ -1,4 +1,3 @@
-import { formatId } from '@conclave/archive';
 import { hexId } from '@conclave/base';
 import type { NodeView } from '@conclave/client-endpoints';
 import { ALARM_NAMES } from '@conclave/member';
@@ -26,16 +25,24 @@ export class Gauges {
   readonly #replica: Replica;
   readonly #view: NodeView;
   readonly #quotaBytes: number;
+  readonly #collectOptional: () => void;
   /** Keyed by member and alarm. The value is 1 while the alarm is active. */
   readonly #alarms = new Map<string, 0 | 1>();
   readonly #standbyLag = new StandbyLag();
   #clusterVersion: string | null = null;
   #nextMs = 0;
 
-  constructor(probe: Telemetry, replica: Replica, view: NodeView, config: NodeConfig) {
+  constructor(
+    probe: Telemetry,
+    replica: Replica,
+    view: NodeView,
+    config: NodeConfig,
+    collectOptional: () => void,
+  ) {
     this.#probe = probe;
     this.#replica = replica;
     this.#view = view;
+    this.#collectOptional = collectOptional;
     this.#quotaBytes = config.quotaBytes;
     probe.info('etcd_server_version', { server_version: view.versions().server });
     probe.info('etcd_server_go_version', { server_go_version: process.version });
@@ -69,20 +76,13 @@ export class Gauges {
     probe.gauge('conclave_supported_feature_number', featureSupported);
     collectUpgrade(probe, this.#replica.machine);
     this.#collectAlarms(alarms);
-    this.#collectTimeline();
+    this.#collectOptional();
     this.#standbyLag.collect(probe, this.#replica);
     collectQuotas(probe, this.#replica.machine.quotas, this.#quotaBytes);
     const { cluster } = this.#view.versions();
     if (cluster === null || cluster === this.#clusterVersion) return;
     this.#clusterVersion = cluster;
     probe.info('etcd_cluster_version', { cluster_version: cluster.replace(/\.\d+$/, '') });
-  }
-
-  #collectTimeline(): void {
-    const { archiveId, timelineId, isOpen } = this.#replica.machine.archive;
-    if (!isOpen) return this.#probe.clear('conclave_archive_timeline');
-    const labels = { archive_id: formatId(archiveId), timeline_id: formatId(timelineId) };
-    this.#probe.info('conclave_archive_timeline', labels);
   }
 
   /** As in etcd, the series of a disarmed alarm remains, with the value 0. */

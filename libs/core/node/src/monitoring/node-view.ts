@@ -1,10 +1,7 @@
-import { statfs } from 'node:fs';
 import { hexId } from '@conclave/base';
 import type { NodeVersions, NodeView } from '@conclave/client-endpoints';
 import { ALARM_NAMES } from '@conclave/member';
 import type { Replica } from '@conclave/replica';
-import type { ProcessView } from '@conclave/api';
-import { CONCLAVE_VERSION } from '@conclave/process';
 
 /** The member state that the health, version and debug endpoints report. */
 export function nodeView(replica: Replica, etcdVersion: string): NodeView {
@@ -38,29 +35,5 @@ function raftStatus(replica: Replica): object {
     raftState: replica.isLeader ? 'StateLeader' : 'StateFollower',
     applied: replica.appliedIndex,
     progress,
-  };
-}
-
-export interface ProcessViewPorts extends Pick<
-  ProcessView,
-  'metrics' | 'vars' | 'load' | 'gateways' | 'top' | 'wantsCertificate'
-> {
-  readonly dataDirectory: string;
-}
-
-/** Process and disk information for Insight.Report and Insight.Top. */
-export function processView({ dataDirectory, ...ports }: ProcessViewPorts): ProcessView {
-  return {
-    ...ports,
-    version: CONCLAVE_VERSION,
-    startedMs: Math.round(Date.now() - process.uptime() * 1_000),
-    wallMs: () => Date.now(),
-    disk: (done) => {
-      statfs(dataDirectory, (error, found) => {
-        if (error !== null) return done(null);
-        const { bsize, bavail, blocks } = found;
-        done({ free: bavail * bsize, total: blocks * bsize });
-      });
-    },
   };
 }

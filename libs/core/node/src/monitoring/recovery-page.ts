@@ -41,7 +41,7 @@ export function recoveryStatus(
     lastIndex: log.lastIndex,
     lastTerm: log.term(log.lastIndex) ?? log.cut.term,
     commitIndex: Math.min(commitIndex, log.lastIndex),
-    epochs: replica.history.epochs,
+    epochs: replica.lineage.epochs,
     members: machine.members.map((member) => ({
       id: member.id,
       name: member.name,

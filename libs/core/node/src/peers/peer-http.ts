@@ -6,11 +6,11 @@ import {
   decodeRecoveryStatus,
 } from '@conclave/member';
 import type { PeerAddresses } from '@conclave/peer-links';
-import { type Machine, type MemberRecord, historySummaryOf } from '@conclave/statemachine';
+import { type Machine, type MemberRecord, lineageSummaryOf } from '@conclave/statemachine';
 import { type Probe, type Revision, hexId } from '@conclave/base';
 import type { HashResult } from '@conclave/mvcc';
 import type { MemberHash, StateHash } from '@conclave/replica';
-import { EtcdError, type HistorySummary, haveForked } from '@conclave/wire';
+import { EtcdError, type LineageSummary, haveForked } from '@conclave/wire';
 import { PLAIN_TEXT, sendBody } from '@conclave/client-endpoints';
 import {
   readBody,
@@ -19,7 +19,7 @@ import {
   unexpectedResponseText,
 } from './peer-request.js';
 
-type HashedState = Pick<Machine, 'store' | 'history' | 'appliedIndex'>;
+type HashedState = Pick<Machine, 'store' | 'lineage' | 'appliedIndex'>;
 
 const FETCH_MS = 5_000;
 const CLUSTER_ID_HEADER = 'x-etcd-cluster-id';
@@ -170,7 +170,7 @@ function parseMembers(body: string): RemoteCluster['members'] {
 }
 
 const PEER_HASH_PATH = '/members/hashkv';
-const HISTORY_HEADER = 'x-conclave-history';
+const LINEAGE_HEADER = 'x-conclave-history';
 const REQUEST_BYTES_MAX = 4_096;
 /** etcd sends the store's own message here, without the `etcdserver: ` prefix. */
 const ERROR_MESSAGES: Readonly<Record<string, string>> = {
@@ -182,7 +182,7 @@ const ERROR_MESSAGES: Readonly<Record<string, string>> = {
  * etcd's HashKV protocol on the peer port: `GET /members/hashkv` with a JSON body. It needs no
  * link, so a member can compare its state with the others before it joins Raft.
  *
- * The response includes the history, so that a fork is not mistaken for corruption.
+ * The response includes the lineage, so that a fork is not mistaken for corruption.
  */
 export function peerHashHttp(clusterId: () => bigint, machine: () => HashedState): Http1Handler {
   return (request, response) => {
@@ -201,7 +201,7 @@ export function peerHashHttp(clusterId: () => bigint, machine: () => HashedState
       const revision = parseRevision(body);
       if (revision === null) return send(400, 'error unmarshalling request\n');
       machine().store.hashKv(revision, (result) => {
-        response.setHeader(HISTORY_HEADER, JSON.stringify(historySummaryOf(machine())));
+        response.setHeader(LINEAGE_HEADER, JSON.stringify(lineageSummaryOf(machine())));
         if (result.ok) send(200, responseJson(result));
         else send(400, `${ERROR_MESSAGES[result.code] ?? result.code}\n`);
       });
@@ -229,8 +229,8 @@ function responseJson(result: Extract<HashResult, { ok: true }>): string {
 
 export interface PeerHashRequest {
   readonly clusterId: bigint;
-  /** The caller's. The hash of a member with another history is not comparable. */
-  readonly history: HistorySummary;
+  /** The caller's. The hash of a member with another lineage is not comparable. */
+  readonly lineage: LineageSummary;
   readonly revision: Revision;
   readonly timeoutMs: number;
   readonly tls?: Tls | null;
@@ -280,8 +280,8 @@ async function fetchHash(url: string, request: PeerHashRequest): Promise<StateHa
     addresses: { fallbacks: () => addresses?.tunnels(url) ?? [] },
   });
   if (status !== 200) throw new Error(body.trim() || `unexpected HTTP status ${status}`);
-  const history = JSON.parse(String(headers[HISTORY_HEADER] ?? null)) as HistorySummary | null;
-  if (history !== null && haveForked(history, request.history)) {
+  const lineage = JSON.parse(String(headers[LINEAGE_HEADER] ?? null)) as LineageSummary | null;
+  if (lineage !== null && haveForked(lineage, request.lineage)) {
     throw new Error('the histories have forked');
   }
   const parsed = JSON.parse(body) as {

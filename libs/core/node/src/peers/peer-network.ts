@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import type { Channel, Clock, Probe, Random, Tracer } from '@conclave/base';
+import type { CallHandler, Channel, Clock, Probe, Random, Tracer } from '@conclave/base';
 import {
   DEFAULT_LINK_OPTIONS,
   LinkHost,
@@ -17,7 +17,6 @@ import type { PeerNetwork, PeerNetworkEvents } from '@conclave/member';
 import type { OutgoingEvents, OutgoingStream } from '@conclave/snapshot';
 import { tracedHandler } from '@conclave/telemetry';
 import type { GatewayLink, RaftMessage } from '@conclave/wire';
-import type { TrafficCounter } from '../monitoring/traffic.js';
 
 export interface PeerNetworkPorts {
   readonly clock: Clock;
@@ -29,8 +28,8 @@ export interface PeerNetworkPorts {
   readonly addresses: PeerAddresses;
   readonly fallbackHost: string;
   readonly startBeat: SharedBeats['start'];
-  /** Counts the requests from gateways. */
-  readonly traffic: TrafficCounter;
+  /** Wraps the handler for the calls of gateways. */
+  readonly observeCalls: (handler: CallHandler) => CallHandler;
 }
 
 /** All WebSocket links of a member: to other members and from gateways. */
@@ -42,7 +41,7 @@ export class LinkNetwork implements PeerNetwork {
   readonly #host: LinkHost;
   readonly #server: LinkServer;
 
-  constructor({ tracer, traffic, ...ports }: PeerNetworkPorts, side: PeerNetworkEvents) {
+  constructor({ tracer, observeCalls, ...ports }: PeerNetworkPorts, side: PeerNetworkEvents) {
     const handler = tracedHandler(side.handler, tracer, false);
     const shared = {
       ...ports,
@@ -57,7 +56,7 @@ export class LinkNetwork implements PeerNetwork {
     this.#snapshots = new SnapshotLinks(options, shared, side.acceptSnapshot);
     this.#host = new LinkHost(options, {
       ...ports,
-      handler: traffic.counted(handler),
+      handler: observeCalls(handler),
       members: () => side.members(),
     });
     this.#server = new LinkServer(options, {

@@ -9,7 +9,7 @@ import {
   type StartupDisk,
   openMember,
 } from '@conclave/member';
-import { readDirectory } from '@conclave/migration';
+import { readDirectory } from '@conclave/storage/inspect';
 import { SYSTEM_SCHEDULER } from '@conclave/process';
 import {
   MemberDirectory,
@@ -22,20 +22,22 @@ import {
   syncDirectorySync,
 } from '@conclave/storage';
 import type { StartContext } from '../start-context.js';
-import { restoreMember } from './backups.js';
-import { convertEtcdData, inspectEtcdData } from './etcd-data.js';
+import { refuseEtcdData } from './etcd-data.js';
 import { type MixedInspection, inspectMixed } from './mixed-directory.js';
 import { asPromise, settle } from './settle.js';
+import type { StartupFeatures } from '../node-features.js';
 
 export class DataDirectory implements StartupDisk {
   readonly #context: StartContext;
+  readonly #features: StartupFeatures;
   readonly #isDryRun: boolean;
   readonly #path: string;
   #home: MemberDirectory | null = null;
   #mixed: MixedInspection | null = null;
 
-  constructor(context: StartContext, isDryRun: boolean) {
+  constructor(context: StartContext, features: StartupFeatures, isDryRun: boolean) {
     this.#context = context;
+    this.#features = features;
     this.#isDryRun = isDryRun;
     this.#path = path.resolve(context.config.dataDir);
   }
@@ -69,12 +71,12 @@ export class DataDirectory implements StartupDisk {
     settle(this.#moveAside(cause), done);
 
   readonly convert: StartupDisk['convert'] = (done) =>
-    settle(convertEtcdData(this.#context.config, this.#context.telemetry), done);
+    settle(this.#features.etcdData.convert(this.#context.config, this.#context.telemetry), done);
 
   readonly restore: StartupDisk['restore'] = (identity, known, point, done) =>
     settle(
       this.#load().then((home) =>
-        restoreMember(this.#context, point, home, { ...identity, members: known }),
+        this.#features.backups.restore(this.#context, point, home, { ...identity, members: known }),
       ),
       done,
     );
@@ -106,7 +108,9 @@ export class DataDirectory implements StartupDisk {
 
   async #inspect(): Promise<DataFacts> {
     const { config } = this.#context;
-    const etcd = await inspectEtcdData(config);
+    if (await this.#features.etcdData.needsConversion(config))
+      return { type: 'etcd', refusal: null };
+    const etcd = refuseEtcdData(config);
     if (etcd !== null) return etcd;
     if (this.#isDryRun) checkDataDirectory(this.#path);
     else await this.#lock();
@@ -146,7 +150,12 @@ export class DataDirectory implements StartupDisk {
       skipEntry: config.skipEntry,
     };
     const home = await this.#load();
-    const ports = { probe, scheduler: SYSTEM_SCHEDULER, fatal: hooks.fatal };
+    const ports = {
+      probe,
+      scheduler: SYSTEM_SCHEDULER,
+      fatal: hooks.fatal,
+      v2: this.#features.newV2State?.(),
+    };
     return asPromise((done) =>
       openMember(home, bootstrap, options, ports, (failure, member) =>
         done(member ?? (failure as Error)),

@@ -1,12 +1,10 @@
 /**
- * Handles etcd's files in the data directory. A directory made by `etcdutl snapshot restore` is converted.
- * One that etcd has run on is rejected: members stop at different indexes, so all new members must be
- * created from the same directory.
+ * Rejects a data directory that etcd has run on. Its members stop at different indexes, so all new members
+ * must be created from the same directory.
  */
 import * as path from 'node:path';
-import { type Probe, shellWord } from '@conclave/base';
+import { shellWord } from '@conclave/base';
 import type { DataFacts } from '@conclave/member';
-import { convertRestoredDirectory, needsConversion } from '@conclave/migration';
 import { holdsEtcd } from '@conclave/storage';
 import { DEFAULT_FLAGS } from '../config/flag-table.js';
 import type { NodeConfig } from '../config/node-config.js';
@@ -19,30 +17,13 @@ type MigrationFlags = Pick<
 const DEFAULT_URL = DEFAULT_FLAGS.text('initial-advertise-peer-urls');
 
 /** Returns null if the directory has no files of etcd. */
-export async function inspectEtcdData(config: MigrationFlags): Promise<DataFacts | null> {
-  if (await needsConversion(config)) return { type: 'etcd', refusal: null };
+export function refuseEtcdData(config: MigrationFlags): DataFacts | null {
   if (!holdsEtcd(config.dataDir)) return null;
   const walDir = config.walDir === null ? '' : ' and without --wal-dir';
   const refusal =
     `data directory ${config.dataDir} contains etcd data; to convert a copy of it, run ` +
     `\`${migrateCommand(config)}\`, then start with --data-dir ${shellWord(convertedDataDir(config))}${walDir}`;
   return { type: 'etcd', refusal };
-}
-
-export async function convertEtcdData(config: MigrationFlags, probe: Probe): Promise<void> {
-  const conversion = await convertRestoredDirectory(config, () =>
-    probe.log('info', 'converting a data directory restored by etcdutl', {
-      'data-dir': config.dataDir,
-    }),
-  );
-  if (conversion !== null) {
-    const { revision, keys, retained } = conversion;
-    probe.log('info', 'converted a data directory restored by etcdutl', {
-      revision,
-      keys,
-      advice: `etcd's files were moved to ${retained}; delete them when they are no longer needed`,
-    });
-  }
 }
 
 /** Returns the command, quoted for a shell. Flags that have their default value are omitted. */

@@ -5,7 +5,7 @@
 import { ConclaveError } from '@conclave/base';
 import { type LogContinuation, MixedLog } from '@conclave/log';
 import { type MixedData, readContents } from '@conclave/member';
-import { messageOfDamage, readState } from '@conclave/migration';
+import { messageOfDamage, readState } from '@conclave/storage/inspect';
 import type { StateSummary } from '@conclave/statemachine';
 import {
   FileLogDisk,

@@ -2,8 +2,6 @@
 import { randomBytes } from 'node:crypto';
 import * as path from 'node:path';
 import {
-  type KnownPeer,
-  type OpenedMember,
   type Plan,
   type StartFlags,
   type StartedMember,
@@ -12,27 +10,17 @@ import {
   type UnusableData,
 } from '@conclave/member';
 import { SYSTEM_CLOCK } from '@conclave/process';
-import { type MemberDirectory, clusterId, holdsMember, memberId } from '@conclave/storage';
-import type { InitialMember } from '../config/bootstrap-config.js';
+import { clusterId, holdsMember, memberId } from '@conclave/storage';
 import { DEFAULT_FLAGS } from '../config/flag-table.js';
 import type { NodeConfig } from '../config/node-config.js';
 import type { StartContext } from '../start-context.js';
-import { joinTransport } from '../peers/join-http.js';
 import { queryPeer } from '../peers/peer-http.js';
-import { readBackupEnd, readBackups, restoreFlags } from './backups.js';
 import { DataDirectory } from './data-directory.js';
-import { discoverInitialMembers, joinCandidates } from './discover-members.js';
 import { findByPeerUrls } from './peer-url-match.js';
 import { asPromise, settle } from './settle.js';
 import { serveWhileWaiting } from './waiting-server.js';
-
-export interface OpenedNode extends OpenedMember {
-  readonly home: MemberDirectory;
-  /** The members that are known before the log is applied. Empty after a restart. */
-  readonly known: readonly KnownPeer[];
-  /** The initial cluster, from the flags or from discovery. */
-  readonly initialMembers: readonly InitialMember[];
-}
+import type { MemberSource, StartupFeatures } from '../node-features.js';
+import type { OpenedNode } from '../node-context.js';
 
 /**
  * Opens or creates the data directory. Errors have a one-line message for the operator. `abandoned`
@@ -40,9 +28,10 @@ export interface OpenedNode extends OpenedMember {
  */
 export function startMember(
   context: StartContext,
+  features: StartupFeatures,
   abandoned: UnusableData | null,
 ): Promise<OpenedNode> {
-  return withStartup(context, false, async (startup, disk) => {
+  return withStartup(context, features, false, async (startup, disk) => {
     const { opened, known } = await asPromise<StartedMember>((done) =>
       startup.start(abandoned, done),
     );
@@ -51,24 +40,20 @@ export function startMember(
 }
 
 /** Returns what `startMember` would do now. It changes nothing, and listens on no port. */
-export function planStart(context: StartContext): Promise<Plan> {
-  return withStartup(context, true, (startup) => asPromise((done) => startup.plan(done)));
+export function planStart(context: StartContext, features: StartupFeatures): Promise<Plan> {
+  return withStartup(context, features, true, (startup) => asPromise((done) => startup.plan(done)));
 }
 
 async function withStartup<T>(
   context: StartContext,
+  features: StartupFeatures,
   isDryRun: boolean,
   use: (startup: Startup, disk: DataDirectory) => Promise<T>,
 ): Promise<T> {
-  const { config, telemetry: probe, peerTls, addresses } = context;
+  const { config, telemetry: probe, peerTls } = context;
   if (!holdsMember(config.dataDir)) await checkAdvertised(config);
-  const disk = new DataDirectory(context, isDryRun);
-  // Without `--auto-join`, discovery waits for all members, as in etcd.
-  const candidates = config.autoJoin || isDryRun ? joinCandidates(config, probe, isDryRun) : null;
-  const discover = async () => ({
-    members: await discoverInitialMembers(config, probe),
-    isComplete: true,
-  });
+  const disk = new DataDirectory(context, features, isDryRun);
+  const source = memberSource(context, features, isDryRun);
   let stopWaiting = (): void => undefined;
   const ports: StartupPorts = {
     clock: SYSTEM_CLOCK,
@@ -77,32 +62,43 @@ async function withStartup<T>(
     disk,
     listen: (done) =>
       settle(
-        serveWhileWaiting(context, startup).then((stop) => void (stopWaiting = stop)),
+        serveWhileWaiting(context, features, startup).then((stop) => void (stopWaiting = stop)),
         done,
       ),
-    transport: joinTransport(peerTls, addresses),
+    transport: features.autoJoin.transport(context),
     queryPeer: (url, timeoutMs, done) => settle(queryPeer(url, timeoutMs, peerTls), done),
-    resolve: (done) => settle(candidates?.resolve() ?? discover(), done),
+    resolve: (done) => settle(source.resolve(), done),
     findSelf: (members, done) => settle(findByPeerUrls(config.advertisePeerURLs, members), done),
-    readBackups: (done) => settle(readBackups(config, probe), done),
-    readBackupEnd: (done) => settle(readBackupEnd(config), done),
+    readBackups: (done) => settle(features.backups.read(config, probe), done),
+    readBackupEnd: (done) => settle(features.backups.readEnd(config), done),
     newIncarnation: () => randomBytes(8).readBigUInt64BE() | 1n,
     deriveMemberId: (urls) => memberId(urls, config.initialClusterToken),
     deriveClusterId: clusterId,
   };
-  const startup = new Startup(startFlags(context), ports, isDryRun);
+  const startup = new Startup(startFlags(context, features), ports, isDryRun);
   try {
     return await use(startup, disk);
   } catch (error) {
     await disk.unlock();
     throw error;
   } finally {
-    candidates?.close();
+    source.close();
     stopWaiting();
   }
 }
 
-function startFlags({ config, hooks }: StartContext): StartFlags {
+function memberSource(
+  { config, telemetry }: StartContext,
+  features: StartupFeatures,
+  isDryRun: boolean,
+): MemberSource {
+  const { bootstrap, initialCluster: members } = config;
+  if (bootstrap.type !== 'static')
+    return features.findMembers(config, bootstrap, telemetry, isDryRun);
+  return { resolve: () => Promise.resolve({ members, isComplete: true }), close() {} };
+}
+
+function startFlags({ config, hooks }: StartContext, { backups }: StartupFeatures): StartFlags {
   const { name, advertisePeerURLs, initialCluster, autoJoin, skipEntry, backupUrl } = config;
   const isDefault = config.initialClusterToken === DEFAULT_FLAGS.text('initial-cluster-token');
   const usesDiscovery = config.bootstrap.type === 'v2' || config.bootstrap.type === 'v3';
@@ -119,7 +115,7 @@ function startFlags({ config, hooks }: StartContext): StartFlags {
     tokenKind: usesDiscovery ? 'discovery' : isDefault ? 'default' : 'custom',
     force: config.forceNewCluster,
     standby: config.standby,
-    restore: restoreFlags(config),
+    restore: backups.restoreFlags(config),
     feature: hooks.featureSupported,
   };
 }

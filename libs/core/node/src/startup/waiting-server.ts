@@ -7,15 +7,16 @@ import type { Telemetry } from '@conclave/telemetry';
 import type { NodeConfig } from '../config/node-config.js';
 import { recoveryPage } from '../monitoring/recovery-page.js';
 import type { StartContext } from '../start-context.js';
-import { joinHttp } from '../peers/join-http.js';
 import { PeerServer } from '../peers/peer-server.js';
+import type { StartupFeatures } from '../node-features.js';
 
 /** Serves the plan, automatic joining and the health probes. Resolves to a function that stops that. */
 export async function serveWhileWaiting(
   context: StartContext,
+  features: StartupFeatures,
   startup: Startup,
 ): Promise<() => void> {
-  const { config, telemetry, addresses } = context;
+  const { config, telemetry } = context;
   const recovery = recoveryPage(() => startup.status);
   const routes: Http1Handler = (request, response) => {
     if (recovery(request, response)) return;
@@ -23,7 +24,7 @@ export async function serveWhileWaiting(
     sendBody(response, 503, PLAIN_TEXT, 'this member is waiting to join a cluster\n');
   };
   const handler = config.autoJoin
-    ? joinHttp(config, addresses, startup.handle.bind(startup), routes)
+    ? features.autoJoin.routes(context, startup.handle.bind(startup), routes)
     : routes;
   const peers = new PeerServer(context, { handler }, () => {
     const { status, configured } = startup;

@@ -81,3 +81,9 @@ export {
 } from './config/tls-flags.js';
 export { loadSocketCalls } from './socket-calls.js';
 export { CONCLAVE_VERSION, ETCD_VERSION, ownVersionText, versionText } from './version.js';
+export {
+  NO_TRACING_FLAGS,
+  type StartExport,
+  type TelemetryExport,
+  type TracingFlags,
+} from './telemetry-export.js';

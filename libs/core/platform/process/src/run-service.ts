@@ -1,11 +1,11 @@
 /** Sets up logging, metrics and tracing for a server, and runs it. */
 import type { MetricSpec, Tracer } from '@conclave/base';
-import { NO_TRACING_FLAGS, type TracingFlags, otlpSettings, startOtlp } from '@conclave/otlp';
 import { trustHostStore } from '@conclave/sockets';
 import { SilentTelemetry, Telemetry } from '@conclave/telemetry';
 import type { LogConfig } from './config/log-flags.js';
 import { type ProcessLifecycle, type Program, runProgram } from './lifecycle.js';
 import { CONCLAVE_VERSION } from './version.js';
+import { NO_TRACING_FLAGS, type StartExport, type TracingFlags } from './telemetry-export.js';
 
 export interface Service<Config> extends Omit<
   Program<Config>,
@@ -18,6 +18,7 @@ export interface Service<Config> extends Omit<
   readonly catalogue: readonly MetricSpec[];
   /** Disables metrics and traces, for the build that measures their cost. */
   readonly isSilent?: boolean;
+  readonly startExport: StartExport;
   tracingOf?(config: Config): TracingFlags;
   /** Updates gauges before they are exported. */
   refresh?(): void;
@@ -26,7 +27,7 @@ export interface Service<Config> extends Omit<
 }
 
 /** How long shutdown waits for the collector to accept the last traces and metrics. */
-const OTLP_FLUSH_MS = 500;
+const EXPORT_FLUSH_MS = 500;
 
 export function runService<Config extends LogConfig>(service: Service<Config>): void {
   trustHostStore();
@@ -45,16 +46,20 @@ export function runService<Config extends LogConfig>(service: Service<Config>): 
       const { telemetry } = lifecycle;
       if (service.isSilent) return service.start(config, lifecycle, null);
       const flags = service.tracingOf?.(config) ?? NO_TRACING_FLAGS;
-      const self = { name: service.nameOf(config), version: CONCLAVE_VERSION };
-      const otlp = await startOtlp(otlpSettings(process.env, flags, service.program), self, {
+      const self = {
+        program: service.program,
+        name: service.nameOf(config),
+        version: CONCLAVE_VERSION,
+      };
+      const exported = await service.startExport(flags, self, {
         probe: telemetry,
         readings: () => {
           service.refresh?.();
           return telemetry.readings();
         },
       });
-      lifecycle.onShutdown(() => otlp.close(OTLP_FLUSH_MS));
-      await service.start(config, lifecycle, otlp.tracer);
+      lifecycle.onShutdown(() => exported.close(EXPORT_FLUSH_MS));
+      await service.start(config, lifecycle, exported.tracer);
     },
   });
 }

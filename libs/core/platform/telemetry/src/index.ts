@@ -4,6 +4,5 @@ export { connectUnixSocket, resolveLogRotation } from './logging/log-output.js';
 export { LOG_ROTATION_DEFAULT, type LogRotation } from './logging/log-rotation.js';
 export { type MetricPoint, type MetricReading, MetricRegistry } from './metrics/registry.js';
 export { PROCESS_FILES } from './metrics/process-metrics.js';
-export { pprofPage } from './profiling/pprof-page.js';
 export { SilentTelemetry, Telemetry } from './telemetry.js';
 export { tracedHandler } from './traced-handler.js';

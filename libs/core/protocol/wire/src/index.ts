@@ -16,10 +16,9 @@ export type { Codec, MethodDescriptor } from './protobuf/codec.js';
 export { describeRequest } from './describe-request.js';
 export type { EnumShape, FieldKind, FieldShape, MessageShape } from './protobuf/shape.js';
 export { DecodeError } from './protobuf/decode-error.js';
-export { MESSAGE_DEPTH_MAX } from './protobuf/reader.js';
 export { sizeBigint, writeBigint } from './protobuf/writer.js';
 export { ByteReader } from './format/byte-reader.js';
-export { ByteWriter, putNumber, putU32, putU64, sizeOfNumber } from './format/byte-writer.js';
+export { ByteWriter, putNumber, sizeOfNumber } from './format/byte-writer.js';
 export {
   type InternalRequestView,
   RequestField,
@@ -79,10 +78,8 @@ export {
   ENTRY_BYTES_MIN,
   ENTRY_DATA_BYTES_MAX,
   LARGE_ENTRY_BYTES,
-  readEntry,
   sizeOfEntry,
   sizeOfEntryHeader,
-  writeEntry,
   writeEntryHeader,
 } from './raft/entry.js';
 export {
@@ -92,7 +89,6 @@ export {
 } from './watch-response-batch.js';
 export {
   RAFT_FRAME_BYTES_MAX,
-  RAFT_FRAME_MESSAGES_MAX,
   type RaftFrameHeader,
   decodeRaftFrame,
   decodeRaftFrameHeader,
@@ -101,26 +97,21 @@ export {
 } from './raft/frame.js';
 export {
   type EpochId,
-  type HistoryPosition,
-  type HistoryStamp,
-  type HistorySummary,
+  type LineagePosition,
+  type LineageStamp,
+  type LineageSummary,
   SUMMARY_EPOCHS_MAX,
   PROVISIONAL_ID_MIN,
   areOtherEpochs,
   haveForked,
   withoutProvisionalIds,
-} from './raft/history.js';
+} from './raft/lineage.js';
 export {
-  CONF_CHANGES_MAX,
-  CONF_CONTEXT_BYTES_MAX,
-  CONF_IDS_MAX,
   decodeConfChange,
   decodeConfState,
   encodeConfChange,
   encodeConfState,
-  putConfState,
   putSnapshotMeta,
-  readConfState,
   readSnapshotMeta,
 } from './raft/state.js';
 export {

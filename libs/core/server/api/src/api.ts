@@ -11,6 +11,7 @@ import {
   type ServerCallEvents,
   Status,
   type UnaryHandler,
+  assert,
   collectUnary,
   rejectCall,
 } from '@conclave/base';
@@ -23,29 +24,47 @@ import { ApiContext } from './context.js';
 import { failureOf } from './error-table.js';
 import { MethodHandler } from './call/method-handler.js';
 import type { ApiOptions, ApiPorts } from './options.js';
-import { type StreamingCallClass, METHOD_IMPLEMENTATIONS } from './methods.js';
+import { type StreamingCallClass, type MethodImplementation, CORE_METHODS } from './methods.js';
+import type { CallListener } from './call/unary-call.js';
 
 const SERVICES: ReadonlySet<string> = new Set(METHODS.map((method) => method.service));
 
+/** What an optional feature adds to the API. */
+export interface ApiAttachment {
+  /** See `implement`. A method that is not attached returns UNIMPLEMENTED. */
+  readonly methods?: readonly (readonly [path: string, MethodImplementation])[];
+  /** Receives every unary call that has finished. */
+  readonly callListener?: CallListener;
+}
+
 export class Api implements CallHandler {
-  readonly #api: ApiContext;
+  readonly context: ApiContext;
+  readonly #methods = new Map(CORE_METHODS);
   readonly #leaderLoss: LeaderLoss;
 
   constructor(options: ApiOptions, ports: ApiPorts) {
-    this.#api = new ApiContext(options, ports);
+    this.context = new ApiContext(options, ports);
     this.#leaderLoss = new LeaderLoss(ports.replica);
   }
 
+  attach({ methods = [], callListener }: ApiAttachment): void {
+    for (const [path, method] of methods) {
+      assert(!this.#methods.has(path), 'a method has one implementation');
+      this.#methods.set(path, method);
+    }
+    if (callListener) this.context.listeners.push(callListener);
+  }
+
   unary(headers: RequestHeaders): UnaryHandler | null {
-    const served = METHOD_IMPLEMENTATIONS.get(headers.method);
+    const served = this.#methods.get(headers.method);
     if (served === undefined || served.unary === null) return null;
-    return new MethodHandler(this.#api, new CallScope(served.row, headers), served.unary);
+    return new MethodHandler(this.context, new CallScope(served.row, headers), served.unary);
   }
 
   open(call: ServerCall): ServerCallEvents {
-    const api = this.#api;
+    const api = this.context;
     const { method, timeoutMs } = call.headers;
-    const served = METHOD_IMPLEMENTATIONS.get(method);
+    const served = this.#methods.get(method);
     if (served === undefined) {
       return rejectCall(call, Status.UNIMPLEMENTED, unknownMethodText(method));
     }
@@ -64,18 +83,18 @@ export class Api implements CallHandler {
 
   /** Call this if a peer reports that this member was removed. */
   removed(): void {
-    confirmOwnRemoval(this.#api);
+    confirmOwnRemoval(this.context);
   }
 
   /** Runs background work. Call it periodically, from the moment when the member has caught up. */
   poll(): void {
-    this.#api.tokenSync.poll();
-    this.#api.writeScheduler.poll();
+    this.context.tokenSync.poll();
+    this.context.writeScheduler.poll();
   }
 
   #startStream(Stream: StreamingCallClass, scope: CallScope, call: ServerCall): ServerCallEvents {
-    const release = scope.row.rule.kind === 'stream' ? this.#api.holdToken(scope.headers) : null;
-    const stream = new Stream(this.#api, call);
+    const release = scope.row.rule.kind === 'stream' ? this.context.holdToken(scope.headers) : null;
+    const stream = new Stream(this.context, call);
     if (release !== null) stream.onEnd(release);
     if (scope.requiresLeader) stream.onEnd(this.#leaderLoss.watch(() => stream.fail('no-leader')));
     return stream;

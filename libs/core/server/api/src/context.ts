@@ -31,8 +31,6 @@ import {
 import { Access } from './auth/access.js';
 import { Durations } from './call/durations.js';
 import { HeaderEncoder } from './call/header-encoder.js';
-import { Outlines } from './diagnostics/outlines.js';
-import { SlowCalls } from './diagnostics/slow-calls.js';
 import { appliedErrorOf } from './error-table.js';
 import { type ApiOptions, type ApiPorts, QUOTA_BYTES_DEFAULT } from './options.js';
 import { QuotaAdmission } from './quota/quota-admission.js';
@@ -40,9 +38,14 @@ import { originOf } from './call/call-scope.js';
 import { WriteScheduler } from './scheduling/write-scheduler.js';
 import { PROPOSAL_ATTEMPTS_MAX, SharedReads, WriteBatcher } from './call/batching.js';
 import { TokenSync } from './auth/token-sync.js';
-import type { CallRecorder, ReadStep, UnaryCall, WriteCallback } from './call/unary-call.js';
+import type {
+  CallListener,
+  CallRecorder,
+  ReadStep,
+  UnaryCall,
+  WriteCallback,
+} from './call/unary-call.js';
 import { LockQueues } from './concurrency/lock-queues.js';
-import { V2Times } from './v2/v2-times.js';
 
 /** etcd's request timeout is this plus two election timeouts. */
 const REQUEST_TIMEOUT_BASE_MS = 5_000;
@@ -66,9 +69,8 @@ export class ApiContext implements CallRecorder {
   readonly access: Access;
   readonly quotas: QuotaAdmission;
   readonly tokenSync: TokenSync;
-  readonly v2Times: V2Times;
-  readonly outlines: Outlines;
-  readonly slow: SlowCalls;
+  /** Attached by optional features. */
+  readonly listeners: CallListener[] = [];
   readonly writes = new WriteBatcher(this);
   readonly lockQueues = new LockQueues(this);
   /** The MemberRemove calls for this member. Some may have finished. */
@@ -89,9 +91,6 @@ export class ApiContext implements CallRecorder {
     this.access = new Access(ports.replica, ports.auth);
     this.quotas = new QuotaAdmission(ports, this.access, this.quotaBytes);
     this.tokenSync = new TokenSync(ports.replica);
-    this.v2Times = new V2Times(ports.replica);
-    this.outlines = new Outlines(ports.replica, ports.scheduler);
-    this.slow = new SlowCalls(ports.replica, this.access);
     this.writeScheduler = new WriteScheduler(
       {
         probe: ports.probe,
@@ -123,9 +122,7 @@ export class ApiContext implements CallRecorder {
     const tookMs = nowMs - call.startMs;
     const { metricType } = call;
     if (metricType !== '') this.durations.requestDone(metricType, code === Status.OK, tookMs);
-    if (this.slow.mayBeSlow(call.row, tookMs, nowMs)) {
-      this.slow.keepIfSlow(call, tookMs, code, responseBytes);
-    }
+    for (const listener of this.listeners) listener.record(call, code, responseBytes, nowMs);
   }
 
   /** Keeps the caller's simple token, if there is one, from expiring until the result is called. */

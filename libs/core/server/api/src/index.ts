@@ -1,5 +1,5 @@
 /** etcd's RPCs, independent of the client protocol. See README.md. */
-export { Api } from './api.js';
+export { Api, type ApiAttachment } from './api.js';
 export {
   type MembershipChange,
   type MembershipContext,
@@ -12,15 +12,15 @@ export {
   removal,
 } from './cluster/membership-change.js';
 export { type ApiErrorCode, failureOf } from './error-table.js';
-export {
-  API_DEFAULTS,
-  type ApiOptions,
-  type AuthPorts,
-  type ProcessView,
-  type ArchiveBrowserPort,
-  type BackupFiles,
-  type BackupFilesDone,
-  type BackupFilesResult,
-  QUOTA_BYTES_DEFAULT,
-  type TopResult,
-} from './options.js';
+export { API_DEFAULTS, type ApiOptions, type AuthPorts, QUOTA_BYTES_DEFAULT } from './options.js';
+export { ApiContext, type UnaryMethod } from './context.js';
+export { wasForwarded } from './forwarding/to-leader.js';
+export { type CallListener, UnaryCall, type WaitPhase } from './call/unary-call.js';
+export { queryOtherMembers, serveAtMember } from './forwarding/to-member.js';
+export { firstUnder } from './concurrency/lock.js';
+export { serveAtLessor } from './lease/lease.js';
+export { moveLeaderFromAnywhere, statusOf } from './maintenance/maintenance.js';
+export { Access, type AccessErrorCode } from './auth/access.js';
+export { pollUntil, tryDecode } from './forwarding/member-link.js';
+export { ServerStreamingCall } from './call/streaming-call.js';
+export { implement } from './methods.js';

@@ -5,8 +5,6 @@ import {
   ChangesService,
   ClusterService,
   ElectionService,
-  ImportService,
-  InsightService,
   KvService,
   LeaseService,
   LockService,
@@ -17,7 +15,6 @@ import {
   SessionService,
   TokensService,
   UpgradeService,
-  V2Service,
   WatchService,
 } from '@conclave/wire';
 import * as auth from './auth/auth.js';
@@ -25,26 +22,18 @@ import * as cluster from './cluster/cluster.js';
 import type { ApiContext, UnaryMethod } from './context.js';
 import * as maintenance from './maintenance/maintenance.js';
 import * as election from './concurrency/election.js';
-import { importState, importStep } from './maintenance/import.js';
 import { finalize, hold } from './maintenance/upgrade.js';
-import * as report from './diagnostics/report.js';
-import * as backups from './diagnostics/backups.js';
 import { changesSince } from './gateway/changes-since.js';
-import { authors, moments } from './diagnostics/authors.js';
-import { changes } from './diagnostics/changes.js';
-import { tree } from './diagnostics/tree.js';
-import { leases, locks } from './diagnostics/locks.js';
 import { KeepAliveCall } from './lease/keep-alive.js';
 import * as kv from './kv/kv.js';
 import * as lease from './lease/lease.js';
 import { lock, unlock } from './concurrency/lock.js';
 import { quotaList, quotaRemove, quotaSet } from './quota/quota.js';
 import { RangeStream } from './kv/range-stream.js';
-import { sessionClose, sessionOpen } from './gateway/session.js';
+import { sessionClose, sessionOpen } from './gateway/session-service.js';
 import { SnapshotCall } from './maintenance/snapshot-call.js';
 import type { StreamingCall } from './call/streaming-call.js';
 import { fetchTokens, renewTokens } from './auth/token-service.js';
-import { V2WaitCall, doV2, v2Stats } from './v2/v2.js';
 import { WatchCall } from './watch/watch.js';
 
 export type StreamingCallClass = new (api: ApiContext, call: ServerCall) => StreamingCall;
@@ -60,7 +49,8 @@ interface Stream {
 
 type Service = Readonly<Record<string, { readonly path: string }>>;
 
-function serve<Of extends Service>(
+/** Returns the methods of a service by gRPC path. */
+export function implement<Of extends Service>(
   service: Of,
   handlers: Readonly<Record<keyof Of, UnaryMethod | Stream>>,
 ): [string, MethodImplementation][] {
@@ -76,34 +66,23 @@ function serve<Of extends Service>(
 }
 
 /**
- * The implementations by gRPC path. A module provides the methods after which its exports are named.
- * The client endpoints implement the health service.
+ * The methods of the core. A module provides the methods after which its exports are named. The client
+ * endpoints implement the health service, and optional features attach the other services.
  */
-export const METHOD_IMPLEMENTATIONS: ReadonlyMap<string, MethodImplementation> = new Map([
-  ...serve(KvService, { ...kv, rangeStream: { stream: RangeStream } }),
-  ...serve(WatchService, { watch: { stream: WatchCall } }),
-  ...serve(LeaseService, { ...lease, leaseKeepAlive: { stream: KeepAliveCall } }),
-  ...serve(ClusterService, cluster),
-  ...serve(MaintenanceService, { ...maintenance, snapshot: { stream: SnapshotCall } }),
-  ...serve(AuthService, auth),
-  ...serve(LockService, { lock, unlock }),
-  ...serve(ElectionService, { ...election, observe: { stream: election.ObserveCall } }),
-  ...serve(ImportService, { step: importStep, state: importState }),
-  ...serve(QuotaService, { set: quotaSet, remove: quotaRemove, list: quotaList }),
-  ...serve(UpgradeService, { finalize, hold }),
-  ...serve(InsightService, {
-    tree,
-    authors,
-    changes,
-    moments,
-    ...report,
-    ...backups,
-    moveLeader: maintenance.moveLeaderFromAnywhere,
-    leases,
-    locks,
-  }),
-  ...serve(V2Service, { do: doV2, wait: { stream: V2WaitCall }, stats: v2Stats }),
-  ...serve(ChangesService, { since: changesSince }),
-  ...serve(SessionService, { open: sessionOpen, close: sessionClose }),
-  ...serve(TokensService, { renew: renewTokens, fetch: fetchTokens }),
+export const CORE_METHODS: ReadonlyMap<string, MethodImplementation> = new Map([
+  ...implement(KvService, { ...kv, rangeStream: { stream: RangeStream } }),
+  ...implement(WatchService, { watch: { stream: WatchCall } }),
+  ...implement(LeaseService, { ...lease, leaseKeepAlive: { stream: KeepAliveCall } }),
+  ...implement(ClusterService, cluster),
+  ...implement(MaintenanceService, { ...maintenance, snapshot: { stream: SnapshotCall } }),
+  ...implement(AuthService, auth),
+  ...implement(LockService, { lock, unlock }),
+  ...implement(ElectionService, { ...election, observe: { stream: election.ObserveCall } }),
+
+  ...implement(QuotaService, { set: quotaSet, remove: quotaRemove, list: quotaList }),
+  ...implement(UpgradeService, { finalize, hold }),
+
+  ...implement(ChangesService, { since: changesSince }),
+  ...implement(SessionService, { open: sessionOpen, close: sessionClose }),
+  ...implement(TokensService, { renew: renewTokens, fetch: fetchTokens }),
 ]);

@@ -7,17 +7,7 @@ import {
   type Random,
   type Scheduler,
 } from '@conclave/base';
-import type { ReplicaView, AuditLog } from '@conclave/replica';
-import type {
-  ArchivePiece,
-  ArchiveRangesResponse,
-  BackupPiece,
-  ReadArchiveRequest,
-  BackupsResponse,
-  ClusterEvent,
-  GatewayLink,
-  LoadHistory,
-} from '@conclave/wire';
+import type { ReplicaView } from '@conclave/replica';
 
 export interface ApiOptions {
   /** The etcd version that Status reports. Clients enable features based on it. */
@@ -80,30 +70,6 @@ export interface BackupSource {
   close(reading: BackupBytes, mayResume: boolean): void;
 }
 
-export type BackupFilesResult<T> =
-  | { readonly ok: true; readonly value: T }
-  /** `busy`: too many operations are in progress. `missing`: the backup does not exist. */
-  | { readonly ok: false; readonly code: 'busy' | 'missing' | 'failed'; readonly text: string };
-
-export type BackupFilesDone<T> = (result: BackupFilesResult<T>) => void;
-
-/**
- * The backup directory of this member. `take` and `check` complete as soon as the work has started.
- */
-export interface BackupFiles {
-  list(done: BackupFilesDone<BackupsResponse>): void;
-  take(done: BackupFilesDone<BackupsResponse>): void;
-  check(name: string, done: BackupFilesDone<BackupsResponse>): void;
-  /** Reads one chunk of a file, starting at `offset`. */
-  read(name: string, offset: number, done: BackupFilesDone<BackupPiece>): void;
-}
-
-/** Reads the continuous backup. See the RPCs `ArchiveRanges` and `ReadArchive`. */
-export interface ArchiveBrowserPort {
-  ranges(): ArchiveRangesResponse;
-  read(request: ReadArchiveRequest, done: BackupFilesDone<ArchivePiece>): void;
-}
-
 /** The ports that authentication needs. */
 export interface AuthPorts {
   readonly passwords: Passwords;
@@ -115,44 +81,9 @@ export interface AuthPorts {
   wallMs(): number;
 }
 
-/** Information about the process and its host, for diagnostics. */
-export interface ProcessView {
-  /**
-   * Returns the content of `/metrics`. It includes at least the metrics whose names start with one
-   * of `wanted`, or all metrics if that is empty.
-   */
-  metrics(wanted: readonly string[]): string;
-  vars(): string;
-  /** The load samples that start at or after `sinceMs` (Unix milliseconds). */
-  load(sinceMs: number): LoadHistory;
-  gateways(): GatewayLink[];
-  /** The Conclave version. */
-  readonly version: string;
-  /** Unix time in milliseconds. */
-  readonly startedMs: number;
-  wallMs(): number;
-  /** True if clients must present a certificate. */
-  readonly wantsCertificate: boolean;
-  /** Reports the size in bytes of the file system that holds the data, or null if it is unknown. */
-  disk(done: (space: { readonly free: number; readonly total: number } | null) => void): void;
-  /**
-   * Returns the content of `/debug/top`, or null if too many requests are pending. `depth` is the
-   * number of path segments in a prefix, and `limit` the number of rows per list.
-   */
-  top(depth: number, limit: number, done: (top: TopResult | null) => void): void;
-}
-
-export interface TopResult {
-  readonly json: string;
-  /** How long requests had been counted. */
-  readonly countedMs: number;
-}
-
 export interface ApiPorts {
   readonly replica: ReplicaView;
   readonly probe: Probe;
-  /** The audit log. Without it, this member does not record the authors of changes. */
-  readonly trail?: AuditLog;
   /** Generates lease IDs. */
   readonly random: Random;
   readonly scheduler: Scheduler;
@@ -160,16 +91,8 @@ export interface ApiPorts {
   readonly sizeBytes: () => { readonly total: number; readonly inUse: number };
   /** Without it, Maintenance.Snapshot returns UNIMPLEMENTED. */
   readonly backups?: BackupSource;
-  /** Absent if the member has no backup directory. */
-  readonly backupFiles?: BackupFiles | undefined;
-  /** Absent without `--backup-url`. */
-  readonly archiveBrowser?: ArchiveBrowserPort | undefined;
   /** Without it, passwords can be neither set nor verified. */
   readonly auth?: AuthPorts | undefined;
-  /** Without it, Insight.Report and Insight.Top return UNIMPLEMENTED. */
-  readonly process?: ProcessView | undefined;
-  /** The member's event history, oldest first. */
-  readonly events?: () => readonly ClusterEvent[];
   /**
    * Returns the ID for a new member: as in etcd, a SHA-1 of the sorted URLs and the current time.
    */

@@ -2,7 +2,6 @@
 export {
   type DumpedEntry,
   FIRST_SEGMENT,
-  SEGMENT_BYTES_DEFAULT,
   createLogSync,
   dumpLine,
   dumpLog,

@@ -16,7 +16,6 @@ import {
 import { SegmentedLog } from './segmented-log.js';
 import type { DurableLog, LogErrorCode, LogOptions, OpenLogResult } from './types.js';
 
-export const SEGMENT_BYTES_DEFAULT = 64 * 1024 * 1024;
 const SEGMENT_BYTES_MIN = 16 * 1024;
 const SEGMENT_BYTES_MAX = 1024 * 1024 * 1024;
 /** The first segment is small, because bootstrap waits while it is preallocated. */

@@ -1,6 +1,6 @@
 import { type LogFields, NO_PROBE, type Probe } from '@conclave/base';
 import type { Alarm, MemberRecord } from '@conclave/statemachine';
-import { ClusterLog } from './event-history.js';
+import { ClusterLog } from './cluster-log.js';
 import { PeerProber } from './peers/peer-prober.js';
 
 interface Line {

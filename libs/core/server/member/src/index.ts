@@ -1,5 +1,5 @@
 /** Bootstrap, assembly and peer admission for one member. See README.md. */
-export { ALARM_NAMES } from './event-history.js';
+export { ALARM_NAMES, membershipChanges } from './cluster-log.js';
 export {
   type InitialLog,
   type BootstrapFlags,
@@ -24,23 +24,44 @@ export type {
   Unknown,
 } from './startup/facts.js';
 export { type Decision, type NewMember, type Plan, describePlan } from './startup/plan.js';
-export { type Done, type StartupDisk, type StartupPorts, dataProblemOf } from './startup/ports.js';
+export type { Done, StartupDisk, StartupPorts } from './startup/ports.js';
 export { type StartedMember, Startup } from './startup/startup.js';
-export type { AutoJoinHostPorts } from './join/auto-join.js';
-export { type JoinStore, type UnusableData, damageOf, markUnusable } from './join/join-record.js';
+export {
+  type JoinRecord,
+  type JoinStore,
+  type UnusableData,
+  damageOf,
+  markUnusable,
+  readJoinRecord,
+  writeJoinRecord,
+} from './join/join-record.js';
 export { encodeJson as encodeJoinMessage } from './join/json-schema.js';
 export {
+  type AddRequest,
+  CHANGE_TIMEOUT_MS,
   type JoinHandler,
   type JoinReply,
   type JoinRequest,
   type JoinResponse,
   type JoinTransport,
+  type MemberStatus,
+  type PromoteRequest,
+  STATUS_TIMEOUT_MS,
+  checkToken,
   decodeJoinRequest,
   decodeJoinResponse,
+  describeReply,
+  wait,
 } from './join/messages.js';
 export { type KnownMember, validateHelloResponse, validateHello } from './peers/handshake.js';
 export type { KnownPeer } from './peers/known-peers.js';
-export { Member, type MemberPorts, type MemberTestHooks, NOT_READY } from './member.js';
+export {
+  Member,
+  type MemberAttachment,
+  type MemberPorts,
+  type MemberTestHooks,
+  NOT_READY,
+} from './member.js';
 export {
   type MemberOptions,
   type MemberSettings,
@@ -63,3 +84,5 @@ export {
 export { PollLoop, type PollableMember } from './poll-loop.js';
 export type { PeerNetwork, PeerNetworkEvents, RemoteCluster } from './peers/peers.js';
 export { createBackups } from './snapshots/backup-service.js';
+export { findPredecessor, isPermanentLearner, stillRunning } from './join/join-rule.js';
+export { WaitLog } from './join/wait-log.js';

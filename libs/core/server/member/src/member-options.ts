@@ -1,7 +1,6 @@
 /** A member's settings, and the options for each package that are derived from them. */
 import { ETCD_DEFAULTS } from '@conclave/base';
 import { API_DEFAULTS, type ApiOptions, QUOTA_BYTES_DEFAULT } from '@conclave/api';
-import { ARCHIVE_DEFAULTS, type ArchiveOptions } from '@conclave/archive';
 import type {
   AutoCompactionPolicy,
   CorruptionCheckOptions,
@@ -43,10 +42,6 @@ export interface MemberSettings {
   readonly corruptCheckMs: number;
   readonly compactHashCheckMs: number;
   readonly scrubIntervalMs: number;
-  readonly backupIntervalMs: number;
-  /** 0 retains everything. */
-  readonly backupMaxAgeMs: number;
-  readonly backupMinCount: number;
   /** The replica's shares of `--memory-limit`. */
   readonly memory: {
     readonly raftCacheBytes: number;
@@ -78,7 +73,6 @@ export interface MemberOptions {
   readonly autoCompaction: AutoCompactionPolicy | null;
   readonly scrubIntervalMs: number;
   readonly corruption: CorruptionCheckOptions;
-  readonly archive: ArchiveOptions;
 }
 
 const THROTTLE = { bytesPerSecondMin: 8 * MIB };
@@ -167,12 +161,6 @@ export function memberOptions(settings: MemberSettings, version: string): Member
       stateEveryMs: settings.corruptCheckMs,
       compactionsEveryMs: settings.compactHashCheckMs,
     },
-    archive: {
-      ...ARCHIVE_DEFAULTS,
-      fullBackupIntervalMs: settings.backupIntervalMs,
-      maxAgeMs: settings.backupMaxAgeMs,
-      fullBackupsMin: settings.backupMinCount,
-    },
   };
 }
 
@@ -201,9 +189,6 @@ export const SETTINGS_DEFAULT: MemberSettings = Object.freeze({
   corruptCheckMs: 0,
   compactHashCheckMs: 0,
   scrubIntervalMs: 24 * 60 * 60_000,
-  backupIntervalMs: 60 * 60_000,
-  backupMaxAgeMs: 7 * 24 * 60 * 60_000,
-  backupMinCount: 3,
   memory: {
     raftCacheBytes: 16 * MIB,
     pendingProposalBytes: 256 * MIB,

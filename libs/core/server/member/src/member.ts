@@ -1,46 +1,43 @@
 /**
  * Assembles one member from its storage, peers and API. The host provides the ports, polls the
- * member, and exits the process when `fatal` or `removed` is called.
+ * member, and exits the process when `fatal` or `removed` is called. Optional features
+ * are attached afterwards.
  */
-import {
-  Api,
-  type ArchiveBrowserPort,
-  type AuthPorts,
-  type BackupFiles,
-  type ProcessView,
-} from '@conclave/api';
-import { type ArchiveStore, ArchiveUploader } from '@conclave/archive';
+import { Api, type ApiAttachment, type AuthPorts } from '@conclave/api';
 import {
   type BlobStore,
   type CallHandler,
   type Clock,
   type Engine,
+  type Index,
   type Probe,
   type Random,
   type Revision,
-  type RollingFile,
   type Scheduler,
   Status,
   type Tracer,
+  assertEq,
   rejectCall,
 } from '@conclave/base';
 import { legacyRows } from '@conclave/mvcc';
 import {
+  type ApplyObserver,
   AutoCompaction,
   CorruptionCheck,
-  Scrub,
+  type LeaderTask,
+  type LogArchiver,
   type MemberHash,
   type PeerTransport,
   Replica,
+  type ReplicaHooks,
+  Scrub,
   type SnapshotTransfer,
-  AuditLog,
 } from '@conclave/replica';
 import type { Backups, Throttle, Sha256 } from '@conclave/snapshot';
 import { type WatchHub, WatchDispatcher } from '@conclave/watch';
 import { EtcdError } from '@conclave/wire';
 import { createBackups } from './snapshots/backup-service.js';
-import { ClusterLog, EventHistory } from './event-history.js';
-import { AutoJoin, type AutoJoinHostPorts } from './join/auto-join.js';
+import { ClusterLog } from './cluster-log.js';
 import { openProvisionalStore } from './peers/provisional-store.js';
 import { openWatermarkStore } from './peers/watermark-store.js';
 import { Incarnations } from './peers/peer-table.js';
@@ -63,8 +60,6 @@ export interface MemberPorts extends PeerHostPorts {
   later(task: () => void, ms: number): void;
   /** Small files with data about the peers. */
   readonly peerFiles: BlobStore;
-  /** The audit log's file. If absent, the audit log is kept only in memory. */
-  readonly auditFile?: RollingFile;
   /** The peers that are known before the log lists them. */
   readonly known: readonly KnownPeer[];
   sha256(): Sha256;
@@ -74,16 +69,9 @@ export interface MemberPorts extends PeerHostPorts {
   newMemberId(peerURLs: readonly string[]): bigint;
   /** If absent, password authentication is unavailable. */
   readonly auth?: AuthPorts;
-  /** If absent, no process statistics are reported. */
-  readonly process?: ProcessView;
-  readonly backupFiles?: BackupFiles | undefined;
-  readonly archiveBrowser?: ArchiveBrowserPort | undefined;
-  /** If absent, continuous backup is disabled. */
-  readonly archiveStore?: ArchiveStore | undefined;
   /** Requests the state hash from all other members. Calls `done` once, within a bounded time. */
   requestHashes(revision: Revision, done: (hashes: readonly MemberHash[]) => void): void;
-  /** Absent without `--auto-join`. */
-  readonly autoJoin?: AutoJoinHostPorts | undefined;
+
   /**
    * Called on an unrecoverable failure. The member must stop. `cause` is set if its data must not be
    * used again.
@@ -91,6 +79,21 @@ export interface MemberPorts extends PeerHostPorts {
   fatal(message: string, cause?: 'corrupt' | 'rolled-back'): void;
   /** Called when the member is removed from the cluster. Exit permanently after `delayMs`. */
   removed(delayMs: number): void;
+}
+
+/**
+ * What an optional feature adds to a member (ADR 28). It can read the state, but changes it only by
+ * proposing entries.
+ */
+export interface MemberAttachment extends ApiAttachment {
+  readonly archiver?: LogArchiver;
+  readonly observer?: ApplyObserver;
+  readonly leaderTask?: LeaderTask;
+  /** Runs at the end of each poll. */
+  readonly poll?: (nowMs: number) => void;
+  /** The times at which `poll` may have work to start. Some may have passed. */
+  readonly deadlines?: () => readonly number[];
+  readonly close?: (done: () => void) => void;
 }
 
 /** Lets a member that applied its own removal send its last acknowledgements. */
@@ -109,16 +112,14 @@ export class Member {
   readonly api: Api;
   readonly watches: WatchDispatcher;
   readonly backups: Backups;
-  /** Null without a `ProcessView`. The host calls its `stop` during a clean shutdown. */
-  readonly history: EventHistory | null;
-  /** Null without `--auto-join`. */
-  readonly autoJoin: AutoJoin | null;
-  readonly uploader: ArchiveUploader | undefined;
-  readonly #options: MemberOptions;
-  readonly #ports: MemberPorts;
+  readonly options: MemberOptions;
+  readonly ports: MemberPorts;
+  readonly incarnations: Incarnations;
   readonly #peers: Peers;
   readonly #snapshots: SnapshotTraffic;
-  readonly #auditLog: AuditLog;
+  readonly #attachments: MemberAttachment[] = [];
+  readonly #hooks: ReplicaHooks = { archivers: [], observers: [], leaderTasks: [] };
+  readonly #openedIndex: Index;
   readonly #periodicTasks: readonly ((nowMs: number) => void)[];
   /** The parts refer to each other, so these two are set only once they have been constructed. */
   #running: Replica | null = null;
@@ -131,8 +132,9 @@ export class Member {
     hooks: Partial<MemberTestHooks> | null = null,
   ) {
     this.opened = opened;
-    this.#options = options;
-    this.#ports = ports;
+    this.#openedIndex = opened.machine.appliedIndex;
+    this.options = options;
+    this.ports = ports;
     const { scheduler, probe, random } = ports;
     const { throttle } = options;
     this.backups = createBackups({
@@ -146,28 +148,22 @@ export class Member {
       fatal: (message) => ports.fatal(message),
     });
     this.#snapshots = this.#newSnapshots(this.#newThrottle(throttle.members));
-    this.uploader = ports.archiveStore && this.#newUploader(ports.archiveStore);
-    const incarnations = new Incarnations(ports.peerFiles, (message) => ports.fatal(message));
-    this.#peers = this.#newPeers(incarnations);
+    this.incarnations = new Incarnations(ports.peerFiles, (message) => ports.fatal(message));
+    this.#peers = this.#newPeers();
     this.watches = new WatchDispatcher(options.watch, {
       store: opened.machine.store,
       scheduler,
       probe,
       random: random.fork(),
     });
-    const { clock, auditFile: file = null } = ports;
-    this.#auditLog = new AuditLog({ clock, file, probe, lastIndex: opened.log.lastIndex });
     hooks?.watches?.(this.watches);
     hooks?.links?.(this.#peers, this.#snapshots, () => this.#running?.isLeader ?? false);
     this.replica = this.#newReplica();
     this.#running = this.replica;
     hooks?.replica?.(this.replica);
     this.replica.onLeaderChange(() => this.#peers.changed());
-    this.history = this.#newHistory();
     this.api = new Api(options.api, {
       replica: this.replica,
-      trail: this.#auditLog,
-      events: () => this.history?.events ?? [],
       probe,
       random: random.fork(),
       scheduler,
@@ -175,15 +171,22 @@ export class Member {
       backups: this.backups,
       newMemberId: (urls) => ports.newMemberId(urls),
       auth: ports.auth,
-      process: ports.process,
-      backupFiles: ports.backupFiles,
-      archiveBrowser: ports.archiveBrowser,
     });
     this.#handler = this.api;
     // Listeners are also notified when the member has published itself, before it reports ready.
     this.replica.onLeaderChange(() => this.#pollApi());
-    this.autoJoin = this.#newAutoJoin(incarnations);
     this.#periodicTasks = this.#newPeriodicTasks();
+  }
+
+  /** Call this in the event-loop iteration that constructs the member, before any entry is applied. */
+  attach(attachment: MemberAttachment): void {
+    assertEq(this.replica.appliedIndex, this.#openedIndex, 'attach: before the first entry');
+    const { archiver, observer, leaderTask } = attachment;
+    if (archiver) this.#hooks.archivers.push(archiver);
+    if (observer) this.#hooks.observers.push(observer);
+    if (leaderTask) this.#hooks.leaderTasks.push(leaderTask);
+    this.api.attach(attachment);
+    this.#attachments.push(attachment);
   }
 
   /** Resumes a partially received snapshot. Serve peers only after `done`. */
@@ -193,20 +196,25 @@ export class Member {
 
   /** Returns when `poll` is next due. `wake` is called if it becomes due earlier. */
   nextPollMs(wake: () => void): number {
-    return this.replica.nextPollMs(wake, this.uploader?.deadlines);
+    const deadlines = this.#attachments.flatMap((one) => one.deadlines?.() ?? []);
+    return this.replica.nextPollMs(wake, deadlines);
   }
 
   /** Runs the periodic work. Call this at the time that `nextPollMs` returned, or every 10 ms. */
   poll(): void {
-    const nowMs = this.#ports.clock.monotonicMs();
+    const nowMs = this.ports.clock.monotonicMs();
     for (const task of this.#periodicTasks) task(nowMs);
+    for (const attachment of this.#attachments) attachment.poll?.(nowMs);
   }
 
-  /** Aborts snapshot transfers and backups, and calls `done` once they have released the engine. */
+  /** Aborts transfers, backups and attachments, and calls `done` once they have released the engine. */
   close(done: () => void): void {
-    this.uploader?.close();
+    const closers = this.#attachments.flatMap((one) => one.close ?? []);
+    let left = closers.length + 1;
+    const closed = (): void => void (--left === 0 && done());
+    for (const close of closers) close(closed);
     this.#peers.close();
-    this.#snapshots.close(() => this.#auditLog.close(done));
+    this.#snapshots.close(closed);
   }
 
   #pollApi(): void {
@@ -219,7 +227,7 @@ export class Member {
   }
 
   #newThrottle(options: ThrottleOptions): Throttle {
-    const { clock, later } = this.#ports;
+    const { clock, later } = this.ports;
     const throttle = new AdaptiveThrottle(options, {
       monotonicMs: () => clock.monotonicMs(),
       latencies: () => {
@@ -234,8 +242,8 @@ export class Member {
 
   #newSnapshots(throttle: Throttle): SnapshotTraffic {
     const { clusterId, machine, log, home } = this.opened;
-    const { clock, probe, random } = this.#ports;
-    const { sender, receiver } = this.#options.snapshots;
+    const { clock, probe, random } = this.ports;
+    const { sender, receiver } = this.options.snapshots;
     const feature = machine.featureSupported;
     return new SnapshotTraffic(
       { sender: { ...sender, clusterId }, receiver: { ...receiver, clusterId, feature } },
@@ -255,44 +263,15 @@ export class Member {
     );
   }
 
-  #newUploader(store: ArchiveStore): ArchiveUploader {
-    const { machine, log } = this.opened;
-    const { clock, probe } = this.#ports;
-    return new ArchiveUploader(this.#options.archive, {
-      store,
-      machine,
-      log,
-      backups: this.backups,
-      replica: () => this.replica,
-      clock,
-      probe,
-      newId: () => this.#ports.newBackupId(),
-    });
-  }
-
-  #newAutoJoin(incarnations: Incarnations): AutoJoin | null {
-    const { autoJoin, probe } = this.#ports;
-    if (autoJoin === undefined) return null;
-    return new AutoJoin({
-      ...autoJoin,
-      probe,
-      replica: this.replica,
-      options: this.#options.api,
-      peerURLs: this.#options.peerURLs,
-      incarnationOf: (id) => incarnations.of(id),
-      corrupt: (message) => this.#ports.fatal(message, 'corrupt'),
-    });
-  }
-
-  #newPeers(incarnations: Incarnations): Peers {
+  #newPeers(): Peers {
     const { clusterId, memberId, incarnation, machine } = this.opened;
-    const { name, peerURLs } = this.#options;
-    const ports = this.#ports;
+    const { name, peerURLs } = this.options;
+    const ports = this.ports;
     const feature = machine.featureSupported;
     return new Peers(
       {
         ...ports,
-        incarnations,
+        incarnations: this.incarnations,
         identity: { clusterId, memberId, incarnation, feature, name, peerURLs },
         replica: () => this.#running,
         removed: (delayMs) => {
@@ -312,8 +291,8 @@ export class Member {
   #newReplica(): Replica {
     const { clusterId, memberId, incarnation, machine, log, engine, home, bootstrapped } =
       this.opened;
-    const ports = this.#ports;
-    const { name, replica } = this.#options;
+    const ports = this.ports;
+    const { name, replica } = this.options;
     const identity = { clusterId, memberId, incarnation, name };
     const { skippedIndex, stateDigest } = this.opened;
     return new Replica(
@@ -335,8 +314,7 @@ export class Member {
         engine,
         machine,
         watches: this.watches,
-        auditLog: this.#auditLog,
-        archiver: this.uploader,
+        hooks: this.#hooks,
         directory: home,
         transport: this.#peers,
         snapshots: this.#snapshots,
@@ -347,20 +325,10 @@ export class Member {
     );
   }
 
-  #newHistory(): EventHistory | null {
-    const { clock, probe, peerFiles: files, process: host } = this.#ports;
-    if (host === undefined) return null;
-    const self = { name: this.#options.name, version: host.version };
-    const history = new EventHistory(self, { clock, probe, files }, this.replica);
-    this.replica.onLeaderChange(() => history.leaderChanged());
-    history.leaderChanged();
-    return history;
-  }
-
   #newPeriodicTasks(): ((nowMs: number) => void)[] {
     const { replica } = this;
-    const { probe, clock, requestHashes } = this.#ports;
-    const { autoCompaction, corruption, scrubIntervalMs } = this.#options;
+    const { probe, clock, requestHashes } = this.ports;
+    const { autoCompaction, corruption, scrubIntervalMs } = this.options;
     const nowMs = clock.monotonicMs();
     const compaction =
       autoCompaction && new AutoCompaction(autoCompaction, { replica, probe }, nowMs);
@@ -374,7 +342,6 @@ export class Member {
       isConnected: (id) => replica.isConnected(id),
     });
     return [
-      (now) => this.#auditLog.tick(now),
       () => replica.poll(),
       () => this.#pollApi(),
       (now) => this.opened.machine.store.pollResponses(now),
@@ -382,11 +349,8 @@ export class Member {
       (now) => check.poll(now),
       (now) => scrub.poll(now),
       (now) => this.#snapshots.tick(now),
-      (now) => this.uploader?.poll(now),
       () => clusterLog.poll(),
-      () => this.history?.poll(),
       (now) => prober.poll(now),
-      (now) => this.autoJoin?.poll(now),
     ];
   }
 }

@@ -75,14 +75,19 @@ export {
 } from './maintenance/corruption-check.js';
 export { bootstrapLog, soleVoterEntry } from './membership/configuration.js';
 export { proposal as memberProposal } from './proposals/member-proposal.js';
-export { describeFork } from './history/fork-guard.js';
-export { lockNameOf } from './audit/lock-capacities.js';
+export { describeFork } from './lineage/fork-guard.js';
 export { type WatermarkStore, REPLACE_ADVICE } from './raft/watermarks.js';
 export { PROPOSAL_GROUP_MAX } from './proposals/proposer.js';
 export { Replica } from './replica.js';
-export { AuditLog } from './audit/audit-log.js';
-export type { AuditRecord } from './audit/audit-segment.js';
-export type { PeerTransport, ReplicaOptions, SnapshotTransfer } from './options.js';
+export type {
+  ApplyObserver,
+  LeaderTask,
+  LogArchiver,
+  PeerTransport,
+  ReplicaHooks,
+  ReplicaOptions,
+  SnapshotTransfer,
+} from './options.js';
 export { LatencyMeter, LatencyTimeline, type ReadRound } from './telemetry/timeline.js';
 export {
   type CallFailure,
@@ -97,4 +102,4 @@ export {
   type ReplicaErrorCode,
   type ReplicaView,
 } from './types.js';
-export type { ProvisionalIds, ProvisionalStore } from './history/provisional-epochs.js';
+export type { ProvisionalIds, ProvisionalStore } from './lineage/provisional-epochs.js';

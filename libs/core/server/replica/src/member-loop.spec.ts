@@ -159,7 +159,10 @@ test("a paused leader does not expire leases in its successor's term", () => {
   written(cluster, propose(old, FIELD_LEASE_GRANT, grant));
   // Pause the leader: it gets no ticks or messages, and is unaware that it was replaced.
   const stopped = old.running;
-  const [receive, poll] = [stopped.receive.bind(stopped), stopped.poll.bind(stopped)];
+  const [receive, poll] = [
+    stopped.signals.receive.bind(stopped.signals),
+    stopped.poll.bind(stopped),
+  ];
   stopped.poll = () => undefined;
   const others = cluster.members.filter((m) => m !== old);
   for (const { id } of others) cluster.network.cut.add(`${id}>${old.id}`).add(`${old.id}>${id}`);
@@ -174,7 +177,7 @@ test("a paused leader does not expire leases in its successor's term", () => {
   renewFor(4_000);
   // Resume it, so that it polls immediately after the first message of the new term.
   cluster.network.cut.clear();
-  stopped.receive = (from, messages) => {
+  stopped.signals.receive = (from, messages) => {
     receive(from, messages);
     stopped.poll = poll;
     poll();

@@ -12,9 +12,9 @@ import type { DurableLog } from '@conclave/log';
 import type { Applied, MemberRecord, StateMachine } from '@conclave/statemachine';
 import type { WatchHub } from '@conclave/watch';
 import type { RaftMessage, SnapshotMeta } from '@conclave/wire';
-import type { ProvisionalStore } from './history/provisional-epochs.js';
+import type { ProvisionalStore } from './lineage/provisional-epochs.js';
 import type { WatermarkStore } from './raft/watermarks.js';
-import type { AuditLog } from './audit/audit-log.js';
+import type { Cancel, Proposal, ProposalResult, RequestOrigin } from './types.js';
 
 export interface ReplicaOptions {
   readonly clusterId: bigint;
@@ -118,12 +118,29 @@ export interface ReceivedState {
   readonly engine: Engine;
 }
 
-/** Copies committed entries from the log to a continuous backup. `archive` implements it. */
+/** Copies committed entries from the log, as a continuous backup does. */
 export interface LogArchiver {
-  /** Called after each entry, in order. */
+  /** Called after each entry, in order, before its response is sent. */
   applied(applied: Applied): void;
   /** The log should retain the entries after this index. Null if it need not retain any. */
   readonly retainedIndex: Index | null;
+}
+
+export interface ApplyObserver {
+  /** Called after each entry and its response. `origin` is empty unless this member received the request. */
+  applied(applied: Applied, origin: RequestOrigin): void;
+}
+
+/** Runs on the leader, with each pass over the leases. */
+export type LeaderTask = (
+  propose: (proposal: Proposal, done: (result: ProposalResult) => void) => Cancel,
+) => void;
+
+/** The parts of optional features. The lists may grow until the first entry is applied. */
+export interface ReplicaHooks {
+  readonly archivers: LogArchiver[];
+  readonly observers: ApplyObserver[];
+  readonly leaderTasks: LeaderTask[];
 }
 
 export interface ReplicaPorts {
@@ -141,12 +158,9 @@ export interface ReplicaPorts {
   readonly snapshots: SnapshotTransfer;
   /** If absent, the peers' watermarks are not persisted. */
   readonly watermarks?: WatermarkStore;
-  /** If absent, the provisional IDs of the history are not persisted. */
+  /** If absent, the provisional IDs of the lineage are not persisted. */
   readonly provisionalIds?: ProvisionalStore;
-  /** If absent, no audit log is recorded. */
-  readonly auditLog?: AuditLog;
-  /** Absent if continuous backup is disabled. */
-  readonly archiver?: LogArchiver | undefined;
+  readonly hooks: ReplicaHooks;
   /** Called on a disk failure or a broken invariant. The process must exit. */
   readonly fatal: (message: string, cause?: 'rolled-back') => void;
   /** Called when this member is removed from the cluster. */

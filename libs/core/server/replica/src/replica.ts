@@ -4,39 +4,36 @@ import {
   type Clock,
   type Engine,
   type Index,
-  SLOW_DISK_MS,
   type Term,
   type TraceSpan,
 } from '@conclave/base';
 import type { RawNode } from '@conclave/raft';
 import { Feature, type StateMachine } from '@conclave/statemachine';
 import type { WatchHub } from '@conclave/watch';
-import type { ConfChange, RaftMessage } from '@conclave/wire';
+import type { ConfChange } from '@conclave/wire';
 import { AppliedWaiters, Timers } from './time/timers.js';
 import { ApplyEffects } from './apply/apply-effects.js';
 import { ApplyLoop } from './apply/apply-loop.js';
 import { MemberPublisher, MembershipSync } from './membership/configuration.js';
 import { UpgradeReporter } from './membership/upgrade-reporter.js';
-import { GapCrossing } from './maintenance/gap-crossing.js';
 import { EntryTraces } from './telemetry/entry-traces.js';
-import { ForkGuard } from './history/fork-guard.js';
-import { LogEpochs } from './history/log-epochs.js';
+import { ForkGuard } from './lineage/fork-guard.js';
+import { LogEpochs } from './lineage/log-epochs.js';
 import { DiskMeter } from './leadership/disk-meter.js';
 import { LeaderRole } from './leadership/leader-role.js';
 import { Leadership, electionLeftMs, timeoutReason } from './leadership/leadership.js';
 import { LogRetention } from './snapshots/log-retention.js';
 import { requestTimeoutMs } from './proposals/member-proposal.js';
 import type { ReplicaOptions, ReplicaPorts } from './options.js';
-import { rollbackMessage, saveWatermarks } from './raft/watermarks.js';
+import { rollbackMessage } from './raft/watermarks.js';
 import { PhysicalCompaction } from './maintenance/physical-compaction.js';
 import { Proposer } from './proposals/proposer.js';
 import { RaftDriver } from './raft/raft-driver.js';
 import { ReadQueue } from './reads/read-queue.js';
 import { campaignIfAlone, newRaft } from './raft/recovery.js';
-import { reportGauges, reportLateHeartbeat } from './telemetry/reports.js';
 import { SlotTable } from './raft/slot-table.js';
 import { StateWriter } from './apply/state-writer.js';
-import { POLL_MS, PollScheduler } from './time/poll-scheduler.js';
+import { PollScheduler } from './time/poll-scheduler.js';
 import { LatencyTimeline } from './telemetry/timeline.js';
 import type {
   Cancel,
@@ -47,9 +44,9 @@ import type {
   ReplicaDone,
   ReplicaView,
 } from './types.js';
+import { PeerSignals } from './raft/peer-signals.js';
+import { ReplicaPoller } from './time/replica-poller.js';
 
-/** The interval between checks of proposal and read deadlines. No poll of an active member skips one. */
-const EXPIRE_MS = 90;
 const NOTHING = (): void => undefined;
 
 /**
@@ -69,34 +66,30 @@ export class Replica implements ReplicaView {
   readonly electionMs: number;
   readonly slots = new SlotTable();
   readonly timeline = new LatencyTimeline();
+  readonly signals: PeerSignals;
   readonly #pollScheduler: PollScheduler;
   readonly clock: Clock;
-  readonly #options: ReplicaOptions;
   readonly #ports: ReplicaPorts;
   readonly #raft: RawNode;
   readonly #proposer: Proposer;
   readonly #reads: ReadQueue;
   readonly #apply: ApplyLoop;
   readonly #writer: StateWriter;
-  readonly #retention: LogRetention;
   readonly #timers = new Timers();
   readonly #driver: RaftDriver;
   readonly #leadership: Leadership;
   readonly #publisher: MemberPublisher;
-  readonly #upgrade: UpgradeReporter;
-  readonly #crossing = new GapCrossing(this);
+  readonly #poller: ReplicaPoller;
   readonly #waiters = new AppliedWaiters(this.#timers);
   readonly #role: LeaderRole;
   readonly disk: DiskMeter;
   readonly #epochs: LogEpochs;
-  readonly history: ForkGuard;
+  readonly lineage: ForkGuard;
   readonly #configuration: MembershipSync;
   #stopped = false;
   #failed = false;
-  #expireMs = 0;
 
   constructor(options: ReplicaOptions, ports: ReplicaPorts) {
-    this.#options = options;
     this.#ports = ports;
     this.clusterId = options.clusterId;
     this.memberId = options.memberId;
@@ -120,7 +113,7 @@ export class Replica implements ReplicaView {
       wake: () => this.#driver.wake(),
       forcedIndex: () => this.#epochs.forcedIndex,
     };
-    this.history = new ForkGuard(this.#epochs, {
+    this.lineage = new ForkGuard(this.#epochs, {
       ...ports,
       ...shared,
       rolledBack: (from, index) => rolledBack(rollbackMessage(from, index, this.commitIndex)),
@@ -146,12 +139,12 @@ export class Replica implements ReplicaView {
     const traces = ports.tracer ? new EntryTraces(ports.tracer) : null;
     const retention = new LogRetention({
       ...ports,
+      archivers: ports.hooks.archivers,
       stateBytes: () => this.engine.sizeBytes().inUse,
       progress: () => this.#raft.status().progress,
       slot: this.slots.slotOf(options.memberId),
       isConnected: (slot) => ports.transport.connectedSinceMs(this.slots.idOf(slot)) !== null,
     });
-    this.#retention = retention;
     const fatal = (message: string): void => this.#fatal(message);
     this.#writer = new StateWriter(options, { ...ports, fatal }, this.machine.appliedIndex, {
       cutLimit: (wanted) => retention.limit(wanted),
@@ -183,7 +176,7 @@ export class Replica implements ReplicaView {
       waiters: this.#waiters,
       compaction,
       role: this.#role,
-      ports,
+      hooks: ports.hooks,
     });
     this.#apply = new ApplyLoop(options, { ...ports, traces }, effects);
     this.#driver = new RaftDriver(
@@ -201,7 +194,7 @@ export class Replica implements ReplicaView {
         softState: (state) => this.#role.update(state),
         written: () => this.disk.appended(),
         outgoing: (m) =>
-          this.history.outgoing(this.slots.idOf(m.to), this.#role.placement.outgoing(m)),
+          this.lineage.outgoing(this.slots.idOf(m.to), this.#role.placement.outgoing(m)),
         installed: () => {
           this.#epochs.reset();
           effects.snapshotInstalled();
@@ -218,8 +211,30 @@ export class Replica implements ReplicaView {
       published: () => this.#leadership.notifyListeners(),
       refused: fatal,
     });
-    this.#upgrade = new UpgradeReporter(options, this.machine, (p) => {
+    const upgrade = new UpgradeReporter(options, this.machine, (p) => {
       this.#proposer.proposeInternal(p, requestTimeoutMs(this.electionMs), () => undefined);
+    });
+    const parts = {
+      ...shared,
+      lineage: this.lineage,
+      role: this.#role,
+      pollScheduler: this.#pollScheduler,
+    };
+    this.signals = new PeerSignals(this, ports, parts);
+    this.#poller = new ReplicaPoller(this, options, ports, {
+      ...parts,
+      disk: this.disk,
+      driver: this.#driver,
+      leadership: this.#leadership,
+      timers: this.#timers,
+      writer: this.#writer,
+      configuration: this.#configuration,
+      publisher: this.#publisher,
+      proposer: this.#proposer,
+      reads: this.#reads,
+      epochs: this.#epochs,
+      retention,
+      upgrade,
     });
     this.#configuration.loaded();
     campaignIfAlone(this.#raft, this.machine.confState, this.memberId);
@@ -290,94 +305,14 @@ export class Replica implements ReplicaView {
     return this.#raft;
   }
 
-  /** Handles messages from a peer that has passed the handshake. `from` is its member ID. */
-  receive(from: bigint, messages: readonly RaftMessage[]): void {
-    if (this.#stopped || this.machine.isRemoved(from)) return;
-    this.#pollScheduler.beforeMessages(messages, this.nowMs);
-    for (const message of messages) {
-      if (!this.history.admits(from, message) || this.#role.relay.take(message)) continue;
-      this.#raft.step(message, this.slots.snapshotOf(message));
-      this.#role.placement.incoming(from, message);
-    }
-    this.#driver.wake();
-  }
-
-  /** Reports that a message from a peer is arriving slowly. */
-  peerSending(id: bigint): void {
-    if (this.#stopped || this.machine.isRemoved(id) || this.history.isForked(id)) return;
-    this.#pollScheduler.beforeMessages([], this.nowMs);
-    this.#raft.reportSending(this.slots.slotOf(id));
-    this.#driver.wake();
-  }
-
-  /** Reports that a peer became unreachable or reachable. */
-  peerState(id: bigint, isReachable: boolean): void {
-    if (this.#stopped) return;
-    const slot = this.slots.slotOf(id);
-    if (isReachable) {
-      this.history.reconnected(id);
-      this.#raft.reportReachable(slot);
-      this.#pollScheduler.markAlert(this.nowMs);
-      if (id === this.leaderId) this.#role.resumeRequests();
-    } else {
-      this.#raft.reportUnreachable(slot);
-      this.#pollScheduler.markActive(this.nowMs);
-      saveWatermarks(this.#ports.watermarks, this.#raft, this.slots, [id]);
-    }
-    this.#driver.wake();
-  }
-
-  /** Reports that the connection on which a peer sends has closed, and that none replaces it. */
-  peerClosed(id: bigint): void {
-    if (this.#stopped || this.slots.idOf(this.#raft.leader) !== id) return;
-    this.#role.election.leaderDisconnected(id);
-    this.#driver.wake();
-  }
-
   /** Returns when `poll` is due, at the latest at one of `others`. `wake` reports an earlier time. */
   nextPollMs(wake: () => void, others: readonly number[] = []): number {
-    const { nowMs } = this;
-    const waiting = this.#proposer.size + this.#reads.size + this.#timers.length;
-    const periodic = [this.#role.dueMs, ...others].filter((ms) => ms > nowMs);
-    const sampleMs = this.#driver.isWriting ? nowMs + POLL_MS : Infinity;
-    const deadlineMs = Math.min(this.#timers.nextMs, sampleMs, ...periodic);
-    return this.#pollScheduler.nextMs(nowMs, waiting > 0, wake, deadlineMs);
+    return this.#poller.nextMs(wake, others);
   }
 
   /** Runs the timers. Call this at the time that `nextPollMs` returned, after reading the sockets. */
   poll(): void {
-    if (this.#stopped) return;
-    const nowMs = this.nowMs;
-    this.#pollScheduler.polled(nowMs);
-    this.disk.poll(nowMs, this.#driver.isWriting);
-    this.#ports.log.tick(nowMs);
-    const lateMs = this.#pollScheduler.advance(nowMs);
-    if (this.isLeader) reportLateHeartbeat(this.#ports.probe, this, this.#options.tickMs, lateMs);
-    this.#leadership.setDiskStalled(this.isDiskStalled);
-    this.#role.enforceLeaseDeadlines(nowMs, lateMs > 0);
-    this.#timers.poll(nowMs);
-    this.watches.tick(nowMs);
-    this.#writer.poll(nowMs);
-    // Checked on every poll, because the member serves no clients until it is published.
-    const self = this.leaderId === 0n ? null : this.#configuration.self;
-    if (self) this.#publisher.poll(nowMs, self, this.machine.feature);
-    if (nowMs >= this.#expireMs) {
-      this.#expireMs = nowMs + EXPIRE_MS;
-      this.#proposer.expire(nowMs);
-      this.#reads.poll(nowMs);
-      this.#reads.pollConfirmed(nowMs);
-      this.#proposer.proposeWaiting();
-      this.#retention.poll(nowMs);
-      if (this.published && this.leaderId !== 0n) this.#upgrade.poll(nowMs);
-      this.#crossing.poll();
-      // Clients of a member with a slow disk then wait only for the quorum.
-      this.#raft.applyAhead(this.disk.latencyMs >= SLOW_DISK_MS);
-      reportGauges(this.#ports.probe, this, this.#proposer.size);
-    }
-    this.#epochs.poll();
-    this.history.poll(nowMs);
-    this.#role.poll(nowMs);
-    this.#driver.drain();
+    if (!this.#stopped) this.#poller.poll();
   }
 
   propose(p: Proposal, timeoutMs: number, done: (result: ProposalResult) => void): Cancel {

@@ -2,7 +2,7 @@ import type { Caller } from '@conclave/auth';
 import type { Channel, Clock, Index, StatusCode, Term, TraceSpan } from '@conclave/base';
 import type { ApplyResult, Epoch, Machine } from '@conclave/statemachine';
 import type { WatchHub } from '@conclave/watch';
-import type { ConfChange, HistoryPosition } from '@conclave/wire';
+import type { ConfChange, LineagePosition } from '@conclave/wire';
 import type { LatencyTimeline } from './telemetry/timeline.js';
 
 /** Why a proposal or read failed. `api` maps these codes to etcd's errors. */
@@ -67,7 +67,7 @@ export type GroupDone = (result: ProposalResult, at: number) => void;
 /** Cancels the proposal at this position. */
 export type GroupCancel = (at: number) => void;
 
-/** A peer whose history has forked from this member's. */
+/** A peer whose lineage has forked from this member's. */
 export interface Fork {
   readonly peerId: bigint;
   /** The peer's commit index when the fork was last observed, or 0 if it is unknown. */
@@ -78,13 +78,13 @@ export interface Fork {
   readonly hasOtherStart: boolean;
 }
 
-export interface ReplicaHistory {
+export interface ReplicaLineage {
   /** The epochs of the whole log. */
   readonly epochs: readonly Epoch[];
-  readonly committed: HistoryPosition;
+  readonly committed: LineagePosition;
   readonly forks: readonly Fork[];
   /** Reports whether this member lacks an entry that another one has committed. */
-  lacks(position: HistoryPosition): boolean;
+  lacks(position: LineagePosition): boolean;
 }
 
 /** The replica as `api` uses it. Completion callbacks run at most once, possibly synchronously. */
@@ -93,7 +93,7 @@ export interface ReplicaView {
   readonly memberId: bigint;
   readonly machine: Machine;
   readonly watches: WatchHub;
-  readonly history: ReplicaHistory;
+  readonly lineage: ReplicaLineage;
   readonly term: Term;
   /** 0n if the leader is unknown. */
   readonly leaderId: bigint;

@@ -51,25 +51,29 @@
  * for a read or a hash. To install a snapshot, call `reset`, `attach` and `load`. Reads in flight then
  * restart, and a staged write is discarded. store.ts and kv-store.ts document the methods.
  */
-export { type KeyChange, changesBetween, changesOf } from './key-index/key-changes.js';
-export { compactionMark } from './encoding/rows.js';
+export {
+  STORE_KINDS,
+  VERSION_KIND,
+  bumpedRevisionRow,
+  compactionMark,
+  readCompactions,
+  rowAfter,
+} from './encoding/rows.js';
 export type { VersionPosition } from './key-index/key-index.js';
 export type { ScrubSlice } from './read/hash-read.js';
 export { legacyRows } from './migration/legacy-rows.js';
-export { KeyCoverage } from './ranges/key-range.js';
+export { KeyCoverage, RangeSet, inRange, keyRangeOf } from './ranges/key-range.js';
 export { KeyGlob } from './ranges/key-glob.js';
-export { RangeSet, inRange, keyRangeOf } from './ranges/key-range.js';
-export { bumpedRevisionRow, readCompactions } from './encoding/rows.js';
-export { STORE_KINDS, VERSION_KIND, rowAfter } from './encoding/rows.js';
 export { type EtcdCompactions, EtcdVersionConverter } from './migration/etcd-versions.js';
 export { KvStore } from './kv-store.js';
-export type { OutlineResult } from './browse/outline.js';
-export type { Outline, TreeLevel, TreeRow } from './browse/outline.js';
-export type { PrefixSizes } from './browse/prefix-survey.js';
 export { KV_OPTIONS, type KvOptions, type KvPorts } from './state.js';
-export type { PrefixUsage } from './usage/usage-tracker.js';
+export {
+  type PrefixUsage,
+  type UsageTracker,
+  currentBytes,
+  oldestRecordBytes,
+} from './usage/usage-tracker.js';
 export { putKeys } from './usage/size-limits.js';
-export type { UsageTracker } from './usage/usage-tracker.js';
 export type { MvccStore } from './store.js';
 export type {
   HashResult,
@@ -97,3 +101,7 @@ export {
   writeVarint,
 } from './encoding/record.js';
 export { GAPS_ROW, RevisionGaps, readEtcdCompactions } from './revision-gaps.js';
+export { KeyHistory } from './key-index/key-history.js';
+export type { ActiveRead } from './read/active-reads.js';
+export { readRevision } from './read/range-read.js';
+export { IndexReader } from './read/index-reader.js';

@@ -19,8 +19,6 @@ import {
   assertDefined,
 } from '@conclave/base';
 import type { ImportVersion, RangeRequest, TxnRequest } from '@conclave/wire';
-import { OutlineBuild, type OutlineEvents, type TreeLevel } from './browse/outline.js';
-import { type PrefixSizes, PrefixSurvey } from './browse/prefix-survey.js';
 import { type CompactionHash, Compactor } from './compactor.js';
 import { FORMAT, allRows, initialMeta, metaRow, putMeta } from './encoding/rows.js';
 import { FIRST_VERSION, type VersionPosition } from './key-index/key-index.js';
@@ -63,10 +61,12 @@ import type {
 } from './types.js';
 import type { UsageTracker } from './usage/usage-tracker.js';
 import { WriteTxn, copiedBytes, readAhead } from './write/write-txn.js';
+import { IndexReader } from './read/index-reader.js';
 
 const EMPTY_INDEX = { checkpoint: 0, changes: 0 };
 
 export class KvStore implements MvccStore {
+  readonly index: IndexReader;
   readonly #state: StoreState;
   readonly #compactor: Compactor;
   readonly #hashes: HashQueue;
@@ -78,6 +78,7 @@ export class KvStore implements MvccStore {
 
   constructor(options: Partial<KvOptions>, ports: KvPorts) {
     this.#state = createState(options, ports);
+    this.index = new IndexReader(this.#state, () => this.#loaded);
     this.#hashes = new HashQueue(this.#state);
     this.#checkpoint = new IndexCheckpoint(this.#state);
     this.#compactor = new Compactor(this.#state, this.#hashes, this.#checkpoint);
@@ -246,17 +247,6 @@ export class KvStore implements MvccStore {
   /** Visits every live key that is attached to a lease, to restore the lessor after a load. */
   leasedKeys(visit: (key: ByteString, lease: bigint) => void): void {
     this.#state.index.leasedKeys(visit);
-  }
-
-  /** Counts keys by their first `depth` path segments. Runs in slices in the background. */
-  survey(depth: number, done: (sizes: PrefixSizes) => void): void {
-    new PrefixSurvey(this.#state, depth, done).start();
-  }
-
-  outline(level: TreeLevel, revision: Revision, events: OutlineEvents): () => void {
-    const build = new OutlineBuild(this.#state, level, revision, events);
-    startRead(this.#state, this.#loaded, build);
-    return () => build.cancel();
   }
 
   range(
@@ -440,10 +430,6 @@ export class KvStore implements MvccStore {
     if (this.#loaded) return scrubSlice(this.#state, from ?? FIRST_VERSION, done);
     done(null);
     return null;
-  }
-
-  walk(...args: Parameters<MvccStore['walk']>): ByteString | null {
-    return this.#state.index.walk(...args);
   }
 
   get historyFloor(): Revision {

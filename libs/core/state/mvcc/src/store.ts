@@ -1,9 +1,7 @@
 /** The store's interface, for `statemachine` (writes), `api` (reads) and `watch` (history). */
 import type { ByteString, EngineOp, Revision } from '@conclave/base';
 import type { RangeRequest, TxnRequest } from '@conclave/wire';
-import type { OutlineEvents, TreeLevel } from './browse/outline.js';
 import type { CompactionHash } from './compactor.js';
-import type { KeyHistory } from './key-index/key-history.js';
 import type { VersionPosition } from './key-index/key-index.js';
 import type { KeyGlob } from './ranges/key-glob.js';
 import type { ScrubSlice } from './read/hash-read.js';
@@ -22,6 +20,7 @@ import type {
   WriteOutcome,
   WriteRequest,
 } from './types.js';
+import type { IndexReader } from './read/index-reader.js';
 
 export interface MvccStore {
   /** 1 for a new store. */
@@ -48,9 +47,6 @@ export interface MvccStore {
     glob?: KeyGlob | null,
     acceptsStream?: boolean,
   ): PendingRead | null;
-
-  /** Builds an outline at `revision`, or at the current one if 0. Returns a cancel function. */
-  outline(level: TreeLevel, revision: Revision, events: OutlineEvents): () => void;
 
   /** Serves a transaction that contains only ranges. It runs like `range`. */
   readTxn(
@@ -143,13 +139,7 @@ export interface MvccStore {
    */
   retainHistory(revision: Revision): void;
 
-  /** Walks the key index. See `KeyIndex.walk`. */
-  walk(
-    from: ByteString,
-    end: ByteString | null,
-    max: number,
-    visit: (history: KeyHistory) => boolean,
-  ): ByteString | null;
+  readonly index: IndexReader;
 
   /** Reads the record of an event's `previous` version. The result is null if it is compacted. */
   record(version: Version, key: ByteString, done: (kv: Uint8Array | null) => void): void;

@@ -3,11 +3,10 @@ import { AuthStore, Tokens } from '@conclave/auth';
 import { ETCD_DEFAULTS, type EngineOp, type EngineRow } from '@conclave/base';
 import { Lessor, MAX_TTL_SECONDS } from '@conclave/lease';
 import type { KvStore } from '@conclave/mvcc';
-import { V2Store } from '@conclave/v2-service';
 import { Alarms } from './alarms.js';
 import { ArchiveTimeline } from './archive-timeline.js';
 import { authRows, takeAuthOps } from './persistence/auth-rows.js';
-import { History } from './history.js';
+import { Lineage } from './lineage.js';
 import { Importer } from './apply/importer.js';
 import { Membership } from './membership.js';
 import { LeaseRows } from './persistence/lease-rows.js';
@@ -15,7 +14,7 @@ import { Quotas } from './quotas/quotas.js';
 import { Recovery } from './recovery.js';
 import { type SessionLimits, Sessions } from './sessions.js';
 import { UpgradeProgress, type UpgradeProgressPorts } from './upgrade-progress.js';
-import { takeV2Ops, v2Rows } from './persistence/v2-rows.js';
+import type { V2State } from './v2-state.js';
 
 export interface ComponentOptions {
   /** For tests only. It must be the same on every member. */
@@ -33,11 +32,11 @@ export class StateComponents {
   readonly leaseRows = new LeaseRows();
   readonly auth = new AuthStore();
   readonly tokens: Tokens;
-  readonly v2 = new V2Store();
+  readonly v2: V2State;
   readonly membership = new Membership();
   readonly alarms = new Alarms();
   readonly archive = new ArchiveTimeline();
-  readonly history = new History();
+  readonly lineage = new Lineage();
   readonly quotas: Quotas;
   readonly sessions: Sessions;
   readonly importer: Importer;
@@ -46,10 +45,12 @@ export class StateComponents {
 
   constructor(
     store: KvStore,
+    v2: V2State,
     options: ComponentOptions,
     { feature, featureSupported }: Omit<UpgradeProgressPorts, 'members'>,
   ) {
     this.store = store;
+    this.v2 = v2;
     this.tokens = new Tokens({
       ttlMs: options.tokenTtlMs ?? ETCD_DEFAULTS.tokenTtlMs,
       tokensMax: TOKENS_MAX,
@@ -58,7 +59,7 @@ export class StateComponents {
     this.sessions = new Sessions(options.sessions);
     const { leases, leaseRows, auth, tokens } = this;
     this.importer = new Importer({ store, leases, leaseRows, auth, tokens, feature });
-    this.recovery = new Recovery({ store, auth, v2: this.v2 });
+    this.recovery = new Recovery({ store, auth, v2 });
     const members = () => this.membership.members.filter(({ isStandby }) => !isStandby);
     this.upgrade = new UpgradeProgress({ feature, featureSupported, members });
   }
@@ -75,7 +76,7 @@ export class StateComponents {
     this.sessions.reset();
     this.quotas.reset();
     this.archive.reset();
-    this.history.reset();
+    this.lineage.reset();
     this.upgrade.reset();
     this.recovery.reset();
   }
@@ -88,10 +89,10 @@ export class StateComponents {
     this.sessions.takeOps(ops);
     takeAuthOps(this.auth, ops);
     this.importer.takeOps(ops);
-    takeV2Ops(this.v2, ops);
+    this.v2.takeOps(ops);
     this.quotas.takeOps(ops);
     this.archive.takeOps(ops);
-    this.history.takeOps(ops);
+    this.lineage.takeOps(ops);
     this.upgrade.takeOps(ops);
     this.recovery.takeOps(ops);
   }
@@ -106,10 +107,10 @@ export class StateComponents {
         this.sessions.rows(),
         authRows(this.auth),
         this.importer.rows(),
-        v2Rows(this.v2),
+        this.v2.rows(),
         this.quotas.rows(),
         this.archive.rows(),
-        this.history.rows(),
+        this.lineage.rows(),
         this.recovery.rows(),
       );
   }

@@ -36,8 +36,8 @@ export const Feature = {
   ISOLATION: 8,
   /** The timeline of a continuous backup. */
   TIMELINE: 9,
-  /** Leaders start epochs, which identify the history. The first number that needs finalization. */
-  HISTORY: 10,
+  /** Leaders start epochs, which identify the lineage. The first number that needs finalization. */
+  LINEAGE: 10,
   /** A recovery skips the revisions that lost writes may have used. */
   REVISION_GAP: 11,
   /** A learner can be a standby. */
@@ -58,7 +58,7 @@ export function needsFinalization(feature: number): boolean {
 
 /** What each feature that requires finalization enables. `conclavectl upgrade status` shows it. */
 export const FEATURE_SUMMARIES: ReadonlyMap<number, string> = new Map([
-  [Feature.HISTORY, 'detection of forked histories, for example after disks were rolled back'],
+  [Feature.LINEAGE, 'detection of forked histories, for example after disks were rolled back'],
   [
     Feature.REVISION_GAP,
     'revisions that stay unique after a recovery that loses writes, --standby, and failover without errors',

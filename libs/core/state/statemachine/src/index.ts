@@ -18,17 +18,25 @@ export {
 } from './features.js';
 export {
   type Epoch,
-  type HistoryView,
-  type LogHistory,
+  type LineageView,
+  type LogLineage,
   epochEntryData,
   epochIdAt,
   epochOf,
-  historySummaryOf,
+  lineageSummaryOf,
   lastCommonIndex,
-} from './history.js';
+} from './lineage.js';
 export { type TableHashes, hashTables } from './persistence/state-hash.js';
 export { forgetOldCluster, restoredRows, survivesRestore } from './backup/restored-state.js';
-export { RowKind, STATE_FORMAT, readSnapshotHead, readStateMeta } from './persistence/rows.js';
+export {
+  RowKind,
+  STATE_FORMAT,
+  V2_HEAD_KEY,
+  keyId,
+  nameKey,
+  numberKey,
+  readSnapshotHead,
+} from './persistence/rows.js';
 export { digestState } from './persistence/state-digest.js';
 export {
   type StateSummary,
@@ -43,7 +51,6 @@ export {
   timelineRow,
 } from './backup/from-etcd-buckets.js';
 export { type Priority, type QuotaView, effectivePriority, isValidQuota } from './quotas/quotas.js';
-export { v2Rows } from './persistence/v2-rows.js';
 export type {
   Alarm,
   Applied,
@@ -59,3 +66,4 @@ export {
   UNFINALIZED_ADVICE,
   revisionBound,
 } from './recovery.js';
+export { type V2State, V2_EVENTS_MAX } from './v2-state.js';

@@ -1,4 +1,5 @@
 import { EMPTY_BYTES } from '@conclave/base';
+import { v2StoreOf } from '@conclave/v2-service';
 import {
   AuthRoleAddRequest,
   ClusterMemberAttrSetRequest,
@@ -55,7 +56,7 @@ test('the auth revision and the v2 index skip too', () => {
   member.write();
   const { auth, v2 } = member.load();
   expect(auth.revision).toBeGreaterThan(BOUND);
-  expect(v2.index).toBe(BOUND);
+  expect(v2StoreOf({ v2 }).index).toBe(BOUND);
 });
 
 test('a crossing advances the revision once', () => {
@@ -84,7 +85,7 @@ test('a recovery without a gap still gets a stamp', () => {
 });
 
 test('before finalization, a recovery stores nothing that the previous release cannot read', () => {
-  const { member, publish, write } = recovering({}, Feature.HISTORY);
+  const { member, publish, write } = recovering({}, Feature.LINEAGE);
   publish(BOUND);
   expect([write().revision, member.machine.recoveryStamp]).toEqual([3, null]);
   member.write();

@@ -15,10 +15,10 @@ import {
   type Revision,
 } from '@conclave/base';
 import type { KvStore } from '@conclave/mvcc';
-import type { V2Store } from '@conclave/v2-service';
 import type { RecoveryStart } from '@conclave/wire';
 import type { Command } from './apply/command.js';
 import { MetaKey, decodeNumbers, encodeNumbers } from './persistence/rows.js';
+import type { V2State } from './v2-state.js';
 
 /**
  * The values of `--revision-gap`. Until an upgrade is finalized, `on` has no effect, because the previous
@@ -57,7 +57,7 @@ const BLOCKED: ReadonlySet<Command['type']> = new Set([
 interface RecoveryParts {
   readonly store: KvStore;
   readonly auth: AuthStore;
-  readonly v2: V2Store;
+  readonly v2: V2State;
 }
 
 export class Recovery {

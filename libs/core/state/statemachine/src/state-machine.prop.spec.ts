@@ -4,6 +4,7 @@
  */
 import { Random, encodeUtf8 } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
+import { v2StoreOf } from '@conclave/v2-service';
 import {
   type Entry,
   LeaseExpire,
@@ -50,7 +51,8 @@ class RandomLog {
     if (first !== undefined) return first;
     this.#authRevision = authRevision;
     if (random.chance(0.2)) return randomAuthEntry(log, random, authRevision);
-    if (random.chance(0.3)) return randomV2Entry(log, random, v2.index, this.#header());
+    if (random.chance(0.3))
+      return randomV2Entry(log, random, v2StoreOf({ v2 }).index, this.#header());
     if (random.chance(0.02)) log.term++;
     const id = BigInt(random.below(6));
     switch (random.below(16)) {

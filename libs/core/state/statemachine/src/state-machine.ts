@@ -32,7 +32,6 @@ import {
 } from '@conclave/base';
 import type { Lessor } from '@conclave/lease';
 import { type KvOptions, type KvPorts, KvStore, type MvccEvent } from '@conclave/mvcc';
-import type { V2Store } from '@conclave/v2-service';
 import {
   type ConfChange,
   ConfChangeTransition,
@@ -46,7 +45,7 @@ import {
 } from '@conclave/wire';
 import { Applier } from './apply/applier.js';
 import type { ArchiveTimelineView } from './archive-timeline.js';
-import { type HistoryView, epochOf } from './history.js';
+import { type LineageView, epochOf } from './lineage.js';
 import { type ComponentOptions, StateComponents } from './components.js';
 import { FEATURE_SUPPORTED, Feature, featureTooLow } from './features.js';
 import { loadState } from './persistence/load-state.js';
@@ -65,6 +64,7 @@ import type {
   ApplyEffects,
 } from './types.js';
 import type { UpgradeView } from './upgrade-progress.js';
+import { V2IndexOnly, type V2State, V2_UNSUPPORTED } from './v2-state.js';
 
 /** Local settings. They do not affect apply results. */
 export interface StateMachineOptions extends ComponentOptions {
@@ -75,6 +75,8 @@ export interface StateMachineOptions extends ComponentOptions {
 
 export interface StateMachinePorts extends KvPorts {
   readonly probe: Probe;
+  /** Without it, the state machine stops at any v2 entry or key. */
+  readonly v2?: V2State | undefined;
 }
 
 /**
@@ -96,7 +98,7 @@ export class StateMachine implements Machine {
   readonly leases: Lessor;
   readonly auth: AuthStore;
   readonly tokens: Tokens;
-  readonly v2: V2Store;
+  readonly v2: V2State;
   readonly quotas: QuotaView;
   readonly upgrade: UpgradeView;
   readonly featureSupported: number;
@@ -124,11 +126,11 @@ export class StateMachine implements Machine {
     this.#failed = ports.failed ?? throwFailure;
     this.store = new KvStore(options.store, ports);
     const features = { feature: () => this.#feature, featureSupported: this.featureSupported };
-    this.#parts = new StateComponents(this.store, options, features);
+    this.v2 = ports.v2 ?? new V2IndexOnly();
+    this.#parts = new StateComponents(this.store, this.v2, options, features);
     this.leases = this.#parts.leases;
     this.auth = this.#parts.auth;
     this.tokens = this.#parts.tokens;
-    this.v2 = this.#parts.v2;
     this.quotas = this.#parts.quotas;
     this.upgrade = this.#parts.upgrade;
     this.#applier = new Applier(this.#parts, {
@@ -171,8 +173,8 @@ export class StateMachine implements Machine {
     return this.#parts.archive.view;
   }
 
-  get history(): HistoryView {
-    return this.#parts.history;
+  get lineage(): LineageView {
+    return this.#parts.lineage;
   }
 
   get recoveryStamp(): number | null {
@@ -248,6 +250,10 @@ export class StateMachine implements Machine {
       this.#failed(featureTooLow(unsupported, this.featureSupported));
       return false;
     }
+    if (command.type === 'v2' && this.v2 instanceof V2IndexOnly) {
+      this.#failed(V2_UNSUPPORTED);
+      return false;
+    }
     if (command.type === 'import') return this.#parts.importer.prefetch(command.request, ready);
     if (header.session !== 0n && !this.#parts.sessions.isNew(header)) return true;
     const write = this.#applier.writeOf(decoded, entry);
@@ -278,7 +284,7 @@ export class StateMachine implements Machine {
     if (entry.type === EntryType.CONF_CHANGE) return this.#applyConfChange(entry);
     const effects: ApplyEffects = noEffects();
     const epoch = epochOf(entry);
-    if (epoch !== null) this.#parts.history.start(epoch);
+    if (epoch !== null) this.#parts.lineage.start(epoch);
     if (epoch !== null || entry.data.length === 0) {
       return this.#applied(NO_HEADER, '', this.#done(), effects, null);
     }

@@ -2,12 +2,12 @@ import type { AuthErrorCode, AuthStore, Tokens } from '@conclave/auth';
 import type { EngineOp, Index, Revision, Term } from '@conclave/base';
 import type { LargeRevision, MvccEvent, MvccStore, WriteOutcome } from '@conclave/mvcc';
 import type { Leases } from '@conclave/lease';
-import type { V2Store } from '@conclave/v2-service';
 import type { ConfChange, ConfState, Entry, TxnRequest } from '@conclave/wire';
 import type { ArchiveTimelineView } from './archive-timeline.js';
-import type { HistoryView } from './history.js';
+import type { LineageView } from './lineage.js';
 import type { QuotaErrorCode, QuotaView } from './quotas/quotas.js';
 import type { UpgradeView } from './upgrade-progress.js';
+import type { V2State } from './v2-state.js';
 
 /** The errors of a committed request. The `api` package maps them to etcd's codes and messages. */
 export type ApplyErrorCode =
@@ -135,10 +135,10 @@ export interface Machine {
   /** Local to this member and not replicated. */
   readonly tokens: Tokens;
   /** etcd's v2 keys, which are separate from the v3 keys. */
-  readonly v2: V2Store;
+  readonly v2: V2State;
   readonly quotas: QuotaView;
   readonly archive: ArchiveTimelineView;
-  readonly history: HistoryView;
+  readonly lineage: LineageView;
   /** See `Recovery.stamp`. Null until the feature number allows recoveries to be recorded. */
   readonly recoveryStamp: number | null;
   readonly appliedIndex: Index;

@@ -1,8 +1,7 @@
 /**
- * The endpoints that clients connect to: gRPC, JSON, v2, WebSocket, health and metrics. All of them
+ * The endpoints that clients connect to: gRPC, health and metrics, and any optional ones. All of them
  * forward calls to one handler, which is a member's API or a gateway's router.
  */
-import type { ServerResponse } from 'node:http';
 import type { CallHandler, Probe, Tracer } from '@conclave/base';
 import {
   createGrpcServer,
@@ -19,23 +18,16 @@ import {
   PortListener,
   type SocketCalls,
   type Tls,
-  type UpgradeHook,
 } from '@conclave/sockets';
 import { ElectionService, EtcdError, WatchService } from '@conclave/wire';
 import { etcdServices } from './services/etcd-services.js';
-import { redirect, sendError } from './http/http-response.js';
 import { HealthHttp, type StoreCheck, storeCheck } from './health/health-http.js';
 import { HealthHandler } from './health/health-service.js';
 import { HttpGuard } from './http/http-guard.js';
 import { Http2Bridge } from './http/http2-bridge.js';
 import { type HttpExtension, httpRouter } from './http/http-router.js';
-import { JsonGateway } from './json/json-gateway.js';
-import { jsonGatewayLimits } from './json/json-protocol.js';
 import type { NodeView } from './node-view.js';
-import { PageFiles } from './http/page-files.js';
-import { CLIENT_SOCKET_PATH, ClientSockets, socketLimits } from './socket/client-sockets.js';
-import { V2Http } from './v2/v2-http.js';
-import { v2Limits } from './v2/v2-limits.js';
+import type { Endpoint, EndpointFactory } from './endpoint.js';
 
 export interface ClientEndpointsOptions {
   readonly limits?: Partial<GrpcLimits>;
@@ -45,14 +37,8 @@ export interface ClientEndpointsOptions {
   readonly extensiveMetrics?: boolean;
   /** `--warning-unary-request-duration`, in milliseconds; 0 or absent: slow requests are not logged. */
   readonly warningRequestMs?: number;
-  /** Timeout for health checks and v2 writes. */
+  /** The timeout for health checks, and for writes that have no deadline. */
   readonly requestTimeoutMs?: number;
-  /** Serves JSON under `/v3/` (`--enable-grpc-gateway`). On by default. */
-  readonly jsonGateway?: boolean;
-  /** Serves etcd's v2 API under `/v2/` (`--enable-v2`). Off by default. */
-  readonly v2?: boolean;
-  /** The console's files. Null or absent disables the console (`--console=false`). */
-  readonly consoleFolder?: string | null;
   /** Uses a client certificate's common name as the user (`--client-cert-auth`). Off by default. */
   readonly certificateIsUser?: boolean;
   /** Ports may be shared with other processes (`--socket-reuse-port`). */
@@ -72,10 +58,6 @@ export interface ClientEndpointsPorts {
   readonly tls?: Tls | null;
   /** The body of `/metrics`. */
   readonly exposition: () => string;
-  /** HTTP/1.1 Upgrade requests on client ports, for links that share a port. */
-  readonly upgrade?: UpgradeHook;
-  /** Serves additional HTTP paths. */
-  readonly extension?: HttpExtension;
 }
 
 /** The protocols that a URL serves. */
@@ -83,7 +65,7 @@ export type EndpointProtocols = 'all' | 'grpc' | 'http' | 'metrics';
 
 const ANY = ['*'] as const;
 const REQUEST_TIMEOUT_MS = 7000;
-/** Extra time for JSON streams that are aborted at shutdown to send their error line. */
+/** Extra time for HTTP streams that are aborted at shutdown to send their error line. */
 const ABORT_FLUSH_MS = 200;
 const PAUSABLE_METHODS = [WatchService.watch.path, ElectionService.observe.path];
 /** etcd never closes an idle connection, and some HTTP clients fail if they reuse a closed one. */
@@ -93,10 +75,8 @@ export class ClientEndpoints {
   readonly #grpc: GrpcServer;
   readonly #http: Http1Server;
   readonly #metricsHttp: Http1Server;
-  readonly #sockets: ClientSockets;
+  readonly #optional: readonly Endpoint[];
   readonly #health = new HealthHandler();
-  readonly #json: JsonGateway | null;
-  readonly #v2: V2Http | null;
   readonly #probe: Probe;
   readonly #reusePort: boolean;
   readonly #files: OpenFiles | undefined;
@@ -106,7 +86,11 @@ export class ClientEndpoints {
   readonly #listeners = new Map<EndpointProtocols, PortListener>();
   #servesClients = false;
 
-  constructor(options: ClientEndpointsOptions, ports: ClientEndpointsPorts) {
+  constructor(
+    options: ClientEndpointsOptions,
+    ports: ClientEndpointsPorts,
+    optional: readonly EndpointFactory[] = [],
+  ) {
     const { handler, view, probe, exposition } = ports;
     this.#probe = probe;
     this.#reusePort = options.reusePort ?? false;
@@ -124,13 +108,7 @@ export class ClientEndpoints {
       options.certificateIsUser ?? false,
     );
     const limits = grpcLimits({ pausableMethods: PAUSABLE_METHODS, ...options.limits });
-    const json =
-      options.jsonGateway === false ? null : new JsonGateway(jsonGatewayLimits(limits), services);
-    this.#json = json;
     const requestTimeoutMs = options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS;
-    const v2Ports = { services, clusterId: () => view.clusterId() };
-    const v2 = options.v2 === true ? new V2Http(v2Limits(requestTimeoutMs), v2Ports) : null;
-    this.#v2 = v2;
     const store = storeCheck(handler, requestTimeoutMs);
     // The metrics port opens before the client ports, and must not report readiness yet.
     const check: StoreCheck = (serializable, done) => {
@@ -139,24 +117,14 @@ export class ClientEndpoints {
     };
     const routes = { health: new HealthHttp(view, check, probe), view, probe, exposition };
     const guard = new HttpGuard({ cors: options.cors ?? ANY, hosts: options.hostWhitelist ?? ANY });
-    const version = (): string => view.versions().server;
-    const sockets = new ClientSockets(socketLimits(limits), { guard, services, probe, version });
-    this.#sockets = sockets;
-    const { consoleFolder = null } = options;
-    const pages = consoleFolder === null ? null : consoleHttp(new PageFiles(consoleFolder));
-    const extension: HttpExtension = (request, response, path) => {
-      if (path === CLIENT_SOCKET_PATH) return requireUpgrade(response);
-      if (pages?.(request, response, path) === true) return true;
-      if (json?.handle(request, response, path) === true) return true;
-      if (v2?.handle(request, response, path) === true) return true;
-      return ports.extension?.(request, response, path) ?? false;
-    };
+    const context = { services, limits, requestTimeoutMs, guard, view, probe };
+    this.#optional = optional.map((create) => create(context));
+    const extension: HttpExtension = (...request) =>
+      this.#optional.some((one) => one.handle(...request));
     this.#http = new Http1Server({
       handler: httpRouter({ guard, metricsOnly: false, extension }, routes),
       limits: HTTP_LIMITS,
-      upgrade: (request, socket, upgradeHead) =>
-        sockets.handleUpgrade(request, socket, upgradeHead) ||
-        (ports.upgrade?.(request, socket, upgradeHead) ?? false),
+      upgrade: (...request) => this.#optional.some((one) => one.upgrade?.(...request)),
     });
     this.#grpc = createGrpcServer({
       services: new Map([...services, [HTTP_SERVICE, new Http2Bridge(this.#http)]]),
@@ -204,11 +172,14 @@ export class ClientEndpoints {
   }
 
   get callCount(): number {
-    return this.#grpc.callCount + this.#sockets.callCount + (this.#json?.callCount ?? 0);
+    return this.#optional.reduce((n, one) => n + (one.callCount?.() ?? 0), this.#grpc.callCount);
   }
 
   get connectionCount(): number {
-    return this.#grpc.connectionCount + this.#sockets.connectionCount;
+    return this.#optional.reduce(
+      (n, one) => n + (one.connectionCount?.() ?? 0),
+      this.#grpc.connectionCount,
+    );
   }
 
   /**
@@ -218,43 +189,18 @@ export class ClientEndpoints {
   shutdown(graceMs: number, done: () => void): void {
     this.setServing(false);
     for (const listener of this.#listeners.values()) listener.close();
-    let open = 4;
+    const shutdowns = this.#optional.flatMap((one) => one.shutdown ?? []);
+    let open = 3 + shutdowns.length;
     const closed = (): void => {
       if (--open === 0) done();
     };
-    // A v2 wait never ends by itself.
-    this.#v2?.endWaits();
-    const abortTimer = setTimeout(() => this.#json?.endCalls(EtcdError.STOPPED), graceMs);
+    for (const shutdown of shutdowns) shutdown(graceMs, closed);
+    const abortTimer = setTimeout(() => this.#optional.forEach((one) => one.abort?.()), graceMs);
     this.#grpc.shutdown(graceMs, closed);
-    this.#sockets.shutdown(graceMs, EtcdError.STOPPED, closed);
     this.#http.shutdown(graceMs + ABORT_FLUSH_MS, () => {
       clearTimeout(abortTimer);
       closed();
     });
     this.#metricsHttp.shutdown(graceMs, closed);
   }
-}
-
-/** Responds to a request for the WebSocket path that is not an upgrade. */
-function requireUpgrade(response: ServerResponse): true {
-  response.setHeader('Upgrade', 'websocket');
-  sendError(response, 426, '426 Upgrade Required: this path accepts only WebSocket connections');
-  return true;
-}
-
-const CONSOLE_PATH = '/console/';
-
-/**
- * Serves the console under `/console/`. The page calls the client WebSocket with its user's
- * permissions.
- */
-function consoleHttp(files: PageFiles): HttpExtension {
-  return (request, response, path) => {
-    if (path === '/console') {
-      redirect(request, response, 'console/');
-      return true;
-    }
-    if (!path.startsWith(CONSOLE_PATH)) return false;
-    return files.send(request, response, path.slice(CONSOLE_PATH.length) || 'console.html');
-  };
 }

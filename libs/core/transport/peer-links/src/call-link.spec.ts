@@ -15,7 +15,7 @@ import { validateHello } from '@conclave/member';
 import type { DialHandle } from '@conclave/router';
 import { until } from '@conclave/testkit/until';
 import type { MembersFrame } from '@conclave/wire';
-import { gatewayDial } from './gateway-dial.js';
+import { gatewayDial } from '../../../../../apps/gateway/src/gateway-dial.js';
 import { LinkHost } from './link-host.js';
 import { LinkServer } from './link-server.js';
 import { MemberLinks } from './member-links.js';

@@ -21,7 +21,7 @@ import {
 import {
   type Hello,
   type HelloResponse,
-  type HistoryStamp,
+  type LineageStamp,
   type Refusal,
   type RefusalCode,
   encodeLinkFrames,
@@ -42,7 +42,7 @@ import {
   LinkVersion,
   legacyVersion,
   negotiatedVersion,
-  withHistoryIfSupported,
+  withLineageIfSupported,
 } from './link-version.js';
 import type { LinkOptions } from './options.js';
 import type { PeerAddresses } from './peer-addresses.js';
@@ -91,7 +91,7 @@ export interface DialerEvents {
   /** The handshake succeeded. Returns the socket's event handler, or a reason to reject it. */
   up(socket: FrameSocket, response: HelloResponse, url: string): FrameSocketEvents | string;
   /** The peer refused the handshake. The dialer retries, because the peer's state may change. */
-  refused(code: RefusalCode, text: string, history?: HistoryStamp): void;
+  refused(code: RefusalCode, text: string, lineage?: LineageStamp): void;
   /** The connection attempt failed. */
   failed(text: string): void;
 }
@@ -288,7 +288,7 @@ export class Dialer {
         attempt.race.next(new Error(reason));
       },
     });
-    socket.send(encodeLinkFrames([withHistoryIfSupported(this.#target.hello(), version)]));
+    socket.send(encodeLinkFrames([withLineageIfSupported(this.#target.hello(), version)]));
   }
 
   #onHelloResponse(
@@ -388,7 +388,7 @@ export class Dialer {
       return this.#failed(`${url}: ${error.message}${adviceFor(error)}`);
     }
     if (error.refusal !== null) {
-      const { code, text, history } = error.refusal;
+      const { code, text, lineage } = error.refusal;
       this.#logOnce.log(`refused ${code}`, 'warn', 'connection rejected by member', {
         to: this.#target.label,
         url,
@@ -396,7 +396,7 @@ export class Dialer {
         code,
         error: text,
       });
-      this.#events.refused(code, text, history);
+      this.#events.refused(code, text, lineage);
     }
     this.#wait(this.#nextDelayMs());
   }

@@ -11,7 +11,7 @@ import { MuxServer } from '@conclave/call-mux';
 import type { LinkPorts } from './dialer.js';
 import { whenDrained } from './drain.js';
 import type { FrameSocket, FrameSocketEvents } from './frame-socket.js';
-import { LinkVersion, withHistoryIfSupported } from './link-version.js';
+import { LinkVersion, withLineageIfSupported } from './link-version.js';
 import { LINK_CALLS_PORTS, type LinkOptions } from './options.js';
 
 export interface LinkHostPorts extends LinkPorts {
@@ -126,6 +126,6 @@ export class LinkHost {
 
 function forVersion(frame: MembersFrame, version: number): MembersFrame {
   if (version >= LinkVersion.PROVISIONAL_IDS) return frame;
-  const known = withHistoryIfSupported({ ...frame, recoveryStamp: undefined }, version);
+  const known = withLineageIfSupported({ ...frame, recoveryStamp: undefined }, version);
   return version >= LinkVersion.STATE_FILES ? known : { ...known, diskLatencyMs: 0 };
 }

@@ -33,7 +33,7 @@ import {
   RELEASE_HEADER,
   legacyVersion,
   negotiatedVersion,
-  withHistoryIfSupported,
+  withLineageIfSupported,
 } from './link-version.js';
 import type { LinkOptions } from './options.js';
 
@@ -204,7 +204,7 @@ export class LinkServer {
     const fields = { 'remote-peer': peer, path, code: reason.code, error: reason.text };
     this.#logOnce.log(cause, 'warn', 'rejected peer or gateway connection', fields);
     const refusal = { ...reason, type: 'refusal' } as const;
-    socket.send(encodeLinkFrames([withHistoryIfSupported(refusal, socket.linkVersion)]));
+    socket.send(encodeLinkFrames([withLineageIfSupported(refusal, socket.linkVersion)]));
     this.#sockets.delete(socket);
     socket.setEvents(IGNORED);
     socket.close(reason.code);

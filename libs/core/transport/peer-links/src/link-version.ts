@@ -6,7 +6,7 @@
  * the listener responds with the version that both ends use.
  */
 import type { IncomingHttpHeaders } from 'node:http';
-import { type HistoryStamp, type HistorySummary, withoutProvisionalIds } from '@conclave/wire';
+import { type LineageStamp, type LineageSummary, withoutProvisionalIds } from '@conclave/wire';
 
 export const LinkVersion = {
   /** Every call uses `open`, `data`, `half-close` and `end` frames. */
@@ -25,8 +25,8 @@ export const LinkVersion = {
   RAFT_FRAGMENTS: 4,
   /** The listener of `/raft` may request reverse connections. */
   REVERSE_CONNECTIONS: 5,
-  /** Raft messages, handshakes and `members` frames may carry positions in the history. */
-  HISTORY: 6,
+  /** Raft messages, handshakes and `members` frames may carry positions in the lineage. */
+  LINEAGE: 6,
   /** Positions before the first epoch may have provisional IDs, and `members` frames a recovery stamp. */
   PROVISIONAL_IDS: 7,
 } as const;
@@ -56,12 +56,12 @@ export function legacyVersion(feature: number): number {
   return feature >= LEGACY_UNARY_FEATURE ? LinkVersion.UNARY_FRAMES : LinkVersion.BASE;
 }
 
-/** Returns the frame or message with as much of its `history` field as the link's version supports. */
-export function withHistoryIfSupported<
-  T extends { readonly history?: HistoryStamp | HistorySummary | undefined },
+/** Returns the frame or message with as much of its `lineage` field as the link's version supports. */
+export function withLineageIfSupported<
+  T extends { readonly lineage?: LineageStamp | LineageSummary | undefined },
 >(value: T, version: number | null): T {
-  const { history } = value;
-  if (history === undefined || (version ?? 0) >= LinkVersion.PROVISIONAL_IDS) return value;
-  if (version !== LinkVersion.HISTORY) return { ...value, history: undefined };
-  return 'committed' in history ? { ...value, history: withoutProvisionalIds(history) } : value;
+  const { lineage } = value;
+  if (lineage === undefined || (version ?? 0) >= LinkVersion.PROVISIONAL_IDS) return value;
+  if (version !== LinkVersion.LINEAGE) return { ...value, lineage: undefined };
+  return 'committed' in lineage ? { ...value, lineage: withoutProvisionalIds(lineage) } : value;
 }

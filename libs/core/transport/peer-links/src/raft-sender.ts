@@ -16,7 +16,7 @@ import {
   encodeRaftFrameChunks,
   encodeRaftFrames,
 } from '@conclave/wire';
-import { LinkVersion, withHistoryIfSupported } from './link-version.js';
+import { LinkVersion, withLineageIfSupported } from './link-version.js';
 import type { LinkOptions } from './options.js';
 
 /** The limit on fragments that the operating system has not yet accepted. */
@@ -49,7 +49,7 @@ export class RaftSender {
   send(given: readonly RaftMessage[]): number {
     const { peerBufferedBytesMax, peerMessagesMax } = this.#options;
     const { bufferedBytes, linkVersion } = this.socket;
-    const messages = given.map((m) => withHistoryIfSupported(m, linkVersion));
+    const messages = given.map((m) => withLineageIfSupported(m, linkVersion));
     if (bufferedBytes > peerBufferedBytesMax || messages.length > peerMessagesMax) {
       return messages.length;
     }

@@ -2,7 +2,7 @@
 import { type Channel, EMPTY_METADATA, NO_PROBE, Status, crc32c } from '@conclave/base';
 import { until } from '@conclave/testkit/until';
 import type { MembersFrame } from '@conclave/wire';
-import { gatewayDial } from './gateway-dial.js';
+import { gatewayDial } from '../../../../../apps/gateway/src/gateway-dial.js';
 import { LinkHost } from './link-host.js';
 import { LinkServer } from './link-server.js';
 import { type PeerEvents, PeerLinks } from './peer-links.js';

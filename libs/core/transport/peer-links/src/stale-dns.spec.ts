@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { Worker } from 'node:worker_threads';
 import { until } from '@conclave/testkit/until';
-import { gatewayDial } from './gateway-dial.js';
+import { gatewayDial } from '../../../../../apps/gateway/src/gateway-dial.js';
 import {
   type Member,
   OPTIONS,

@@ -23,7 +23,6 @@ export {
   parseGap,
   parseSegment,
   parseTimeline,
-  segmentsFrom,
   timelineName,
   timelinePrefix,
 } from './format/object-names.js';
@@ -69,4 +68,5 @@ export {
 } from './upload/ports.js';
 export { deleteTimeline } from './upload/retention.js';
 export { type ReadContext, type Steps, TaskSlot, forEachSegment, listAll } from './upload/task.js';
-export { VerificationHistory } from './verification-history.js';
+export { LastVerification } from './last-verification.js';
+export { attachUploader } from './upload/attach-uploader.js';

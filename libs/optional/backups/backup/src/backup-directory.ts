@@ -10,8 +10,8 @@
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import type { BackupFiles, BackupFilesDone } from '@conclave/api';
 import type { Clock, Probe } from '@conclave/base';
+import type { BackupFiles, BackupFilesDone } from '@conclave/insight';
 import type { Backups } from '@conclave/snapshot';
 import { Backup, BackupCheck, BackupPiece, BackupWork, BackupsResponse } from '@conclave/wire';
 import type { BackupVerifier } from './backup-verifier.js';

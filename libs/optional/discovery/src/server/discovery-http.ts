@@ -17,16 +17,9 @@ import {
   type Tracer,
   peerAt,
 } from '@conclave/base';
-import {
-  CONSOLE_FOLDER,
-  type KeyError,
-  KeyErrorCode,
-  KeysHttp,
-  PageFiles,
-  onlyMethods,
-  sendKeyError,
-  v2Limits,
-} from '@conclave/client-endpoints';
+import { CONSOLE_FOLDER, PageFiles } from '@conclave/console-server';
+import { type KeyError, KeyErrorCode, KeysHttp, sendKeyError, v2Limits } from '@conclave/v2-http';
+import { onlyMethods } from '@conclave/client-endpoints';
 import { isToken } from '../names.js';
 import { type RegistryStore, StoreError } from '../registry/registry-store.js';
 import { AddressLimiter } from './address-limiter.js';

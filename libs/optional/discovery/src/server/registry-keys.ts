@@ -18,7 +18,7 @@ import {
   Status,
   encodeUtf8,
 } from '@conclave/base';
-import { KeyErrorCode } from '@conclave/client-endpoints';
+import { KeyErrorCode } from '@conclave/v2-http';
 import { V2Request, V2Response, V2Service } from '@conclave/wire';
 import { isMemberId, isToken } from '../names.js';
 import {

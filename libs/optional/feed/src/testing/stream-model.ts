@@ -4,7 +4,7 @@
  * never.
  */
 import { type FeedMessage, type HeaderReader, readPosition } from '../message.js';
-import type { PublishExpectation, PublishResult, StreamTail } from '../session.js';
+import type { PublishExpectation, PublishResult, StreamTail } from '../publish-session.js';
 
 export interface Stored {
   readonly sequence: number;

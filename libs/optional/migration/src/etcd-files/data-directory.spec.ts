@@ -111,7 +111,7 @@ test('v2 keys come from the latest intact snapshot and the entries after it', as
   saved(3, JSON.stringify({ ...store, CurrentIndex: 9 }), 1);
   const keys = await opened((directory) => {
     const v2 = readV2Keys(directory.saved, directory.wal, directory.committed);
-    const events = [...(v2?.history.events ?? [])].map((event) => decodeUtf8(event.json));
+    const events = [...(v2?.window.events ?? [])].map((event) => decodeUtf8(event.json));
     return [v2?.index, [...(v2?.tree.root.children?.values() ?? [])].map((n) => n.value), events];
   });
   expect(keys).toEqual([3, ['saved', '2'], [expect.stringContaining('"key":"/b"')]]);

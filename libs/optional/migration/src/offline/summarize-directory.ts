@@ -1,30 +1,9 @@
 /** Describes a member's data directory. It takes no lock and modifies none of the member's files. */
-import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import * as path from 'node:path';
-import { ConclaveError } from '@conclave/base';
-import { FIRST_SEGMENT, dumpLog } from '@conclave/log';
-import {
-  type Contents,
-  type DataSummary,
-  FORCE_RECORD,
-  type LogScan,
-  damageOf,
-  readContents,
-} from '@conclave/member';
-import { PROGRESS_KEY } from '@conclave/snapshot';
-import { type StateSummary, readStateSummary } from '@conclave/statemachine';
-import {
-  type StateVersion,
-  readMemberFilesSync,
-  readRemainingFilesSync,
-  withStateCopy,
-} from '@conclave/storage';
-import { FrozenLogDisk } from './read-member-log.js';
-
-/** A running member may replace its log between two reads. */
-const ATTEMPTS = 3;
+import { type DataSummary, FORCE_RECORD } from '@conclave/member';
+import { readMemberFilesSync } from '@conclave/storage';
+import { readDirectory } from '@conclave/storage/inspect';
 
 /** Throws if the directory is damaged or is not a member's. */
 export async function summarizeDirectory(directory: string): Promise<DataSummary> {
@@ -38,65 +17,4 @@ export async function summarizeDirectory(directory: string): Promise<DataSummary
   }
   const hasForceRecord = fs.existsSync(path.join(dataDir, 'member', FORCE_RECORD));
   return { ...identity, ...contents, dataDir, commitIndex: committed.index, hasForceRecord };
-}
-
-/** Reads as much as damage permits. Throws on any other error, which shows nothing about the data. */
-export async function readDirectory(dataDir: string, scratch = newScratch()): Promise<Contents> {
-  for (let left = ATTEMPTS - 1; ; left--) {
-    const {
-      identity,
-      firstSegment = FIRST_SEGMENT,
-      state,
-      logDirectory,
-    } = readRemainingFilesSync(dataDir);
-    const summary = state ? await readState({ directory: state }, scratch) : 'the state is missing';
-    const scan: LogScan = (visit) => {
-      if (!identity || !fs.existsSync(logDirectory))
-        return { commit: 0, term: 0, damage: 'the WAL cannot be read' };
-      const disk = new FrozenLogDisk(logDirectory);
-      try {
-        const result = dumpLog(disk, identity, firstSegment, visit);
-        return { ...result, damage: result.ok ? null : messageOfDamage(result) };
-      } finally {
-        disk.closeSync();
-      }
-    };
-    const contents = readContents(summary, scan);
-    if (contents.damage === null || left === 0) return contents;
-  }
-}
-
-/** Returns the reason if the state is damaged. */
-export function readState(
-  version: StateVersion,
-  scratch = newScratch(),
-): Promise<StateSummary | string> {
-  const summary = withStateCopy(
-    version,
-    scratch,
-    (reader) =>
-      new Promise<StateSummary>((resolve, reject) => {
-        reader.get([PROGRESS_KEY], (failure, [progress]) => {
-          if (failure !== null) return reject(new ConclaveError(failure.code, failure.message));
-          if (progress) return reject(new ConclaveError('missing', 'the snapshot is incomplete'));
-          readStateSummary(reader, (error, state) =>
-            state ? resolve(state) : reject(new Error(`cannot load the state: ${error}`)),
-          );
-        });
-      }),
-  );
-  return summary.catch(messageOfDamage);
-}
-
-/** Throws unless the error is damage. An I/O error or a newer format is no reason to skip data. */
-export function messageOfDamage(error: {
-  readonly code: string;
-  readonly message: string;
-}): string {
-  if (damageOf(error) !== null || error.code === 'other-member') return error.message;
-  throw error instanceof Error ? error : new ConclaveError(error.code, error.message);
-}
-
-function newScratch(): string {
-  return path.join(tmpdir(), `conclave-state-${randomUUID()}`);
 }

@@ -32,6 +32,7 @@ import {
   restoredRows,
 } from '@conclave/statemachine';
 import type { EtcdDatabase } from '@conclave/storage';
+import { V2Keys } from '@conclave/v2-service';
 import {
   AlarmMember,
   type AuthRoleGrantPermissionRequest,
@@ -286,7 +287,7 @@ export class ReplayMachine {
     return new Promise((resolve, reject) => {
       const failed = (text: string): void => reject(new Error(text));
       const scheduler = { yieldTo: (task: () => void) => void setImmediate(task) };
-      const ports = { engine, scheduler, probe: NO_PROBE, failed };
+      const ports = { engine, scheduler, probe: NO_PROBE, failed, v2: new V2Keys() };
       const machine = new StateMachine({ store: {} }, ports);
       machine.load((failure) => {
         if (failure === null) resolve(new ReplayMachine(engine, machine));

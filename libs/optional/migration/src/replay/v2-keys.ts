@@ -57,7 +57,7 @@ export function readV2Keys(
     }
   }
   const hasKeys = (store.tree.root.children?.size ?? 0) > 0;
-  const hadKeys = store.history.events.next().done !== true;
+  const hadKeys = store.window.events.next().done !== true;
   return hasKeys || hadKeys ? store : null;
 }
 

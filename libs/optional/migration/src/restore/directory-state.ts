@@ -1,6 +1,7 @@
 /** The state in an etcd data directory: its database, plus the WAL entries after it. */
 import type { Engine, Revision } from '@conclave/base';
-import { FEATURE_SUPPORTED, v2Rows } from '@conclave/statemachine';
+import { FEATURE_SUPPORTED } from '@conclave/statemachine';
+import { v2Rows } from '@conclave/v2-service';
 import { EtcdDirectory, type EtcdPaths } from '../etcd-files/data-directory.js';
 import { type EtcdRelease, findInstalledEtcd } from '../etcd-files/etcd-release.js';
 import type { ProgressReporter } from '../progress-reporter.js';

@@ -34,6 +34,7 @@ import {
   memberId,
   syncDirectorySync,
 } from '@conclave/storage';
+import { V2Keys } from '@conclave/v2-service';
 import type { ProgressReporter } from '../progress-reporter.js';
 import { whenWritten, writeRows } from './state-rows.js';
 
@@ -250,7 +251,7 @@ async function readBack(engine: Engine): Promise<StateReport> {
     const refuse = (text: string): void => reject(new Error(text));
     const machine = new StateMachine(
       { store: {} },
-      { engine: snapshot, scheduler, probe: NO_PROBE, failed: refuse },
+      { engine: snapshot, scheduler, probe: NO_PROBE, failed: refuse, v2: new V2Keys() },
     );
     machine.load((failure) => {
       if (failure !== null) return refuse(`cannot load the restored state: ${failure}`);

@@ -10,6 +10,7 @@ import { NO_PROBE } from '@conclave/base';
 import { restoredLog } from '@conclave/member';
 import { StateMachine, restoredRows } from '@conclave/statemachine';
 import { MemoryEngine } from '@conclave/testkit';
+import { V2Keys, v2StoreOf } from '@conclave/v2-service';
 import { NO_PROGRESS } from '../progress-reporter.js';
 import { EtcdSnapshot } from './restore-snapshot.js';
 import { writeRows } from './state-rows.js';
@@ -34,7 +35,7 @@ async function restored(name: string): Promise<StateMachine> {
   await writeRows(engine, rows);
   return new Promise((resolve, reject) => {
     const failed = (text: string): void => reject(new Error(text));
-    const ports = { engine, scheduler: SCHEDULER, probe: NO_PROBE, failed };
+    const ports = { engine, scheduler: SCHEDULER, probe: NO_PROBE, failed, v2: new V2Keys() };
     const machine = new StateMachine({ store: {} }, ports);
     machine.load((failure) => (failure === null ? resolve(machine) : failed(failure)));
   });
@@ -42,7 +43,8 @@ async function restored(name: string): Promise<StateMachine> {
 
 test('a backup of format 2 has its keys, lease, users and v2 keys', async () => {
   const machine = await restored('format-2.backup');
-  const { store, leases, auth, v2 } = machine;
+  const { store, leases, auth } = machine;
+  const v2 = v2StoreOf(machine);
   const hash = new Promise((resolve) => store.hashKv(0, resolve));
   expect(await hash).toMatchObject({ ok: true, hash: 1_336_826_177 });
   expect([store.revision, store.compactRevision, store.keyCount]).toEqual([12, 5, 8]);

@@ -34,7 +34,7 @@ import { type LinkWaiter, type RouterContext, shouldMove, retryDelayMs } from '.
 import type { LinkEntry, LinkUser } from '../members/member-link.js';
 import { classify, wantsLeaseId, withLeaseId } from './methods.js';
 import type { RevisionWaiter } from '../members/revision-floor.js';
-import type { SessionSlot, SessionWaiter } from './session.js';
+import type { SessionSlot, SessionWaiter } from './session-pool.js';
 import type { Timer } from '../timer-wheel.js';
 
 /** Errors that a member returns before it proposes a write: quota, load and authentication. */

@@ -15,9 +15,9 @@ import { type Channel, type Clock, type Probe, hexId } from '@conclave/base';
 import type { HelloResponse, MembersFrame, RefusalCode } from '@conclave/wire';
 import type { RouterOptions } from '../options.js';
 import type { Router } from '../router.js';
-import { ServedHistory } from './served-history.js';
+import { ServedLineage } from './served-lineage.js';
 
-type LinkRouter = Pick<Router, 'linkUp' | 'linkDown' | 'memberReport' | 'historyChanged'>;
+type LinkRouter = Pick<Router, 'linkUp' | 'linkDown' | 'memberReport' | 'lineageChanged'>;
 
 /** Dials `url` immediately, and again after each failure or disconnect, until it is closed. */
 export type Dial = (url: string, owner: DialOwner) => DialHandle;
@@ -79,9 +79,9 @@ export class LinkPool {
   readonly #options: Pick<RouterOptions, 'orphanMs'>;
   readonly #ports: LinkPoolPorts;
   readonly #router: LinkRouter;
-  readonly #history = new ServedHistory();
+  readonly #lineage = new ServedLineage();
   readonly #endpoints = new Map<string, PeerEndpoint>();
-  /** The link ID of each member. A link to another history is not listed. */
+  /** The link ID of each member. A link to another lineage is not listed. */
   readonly #linked = new Map<bigint, number>();
   /** The links whose member has reported a nonzero applied index. */
   readonly #linksWithIndex = new Set<number>();
@@ -228,7 +228,7 @@ export class LinkPool {
       },
       closed: (error) => {
         this.#linksWithIndex.delete(linkId);
-        this.#history.linkClosed(linkId);
+        this.#lineage.linkClosed(linkId);
         endpoint.memberId = 0n;
         const level = this.#closed ? 'info' : 'warn';
         probe.log(level, 'lost connection to member', { 'member-id': id, url, error });
@@ -240,7 +240,7 @@ export class LinkPool {
   }
 
   #isServed(linkId: number, memberId: string, frame: MembersFrame, incarnation: bigint): boolean {
-    const result = this.#history.check(linkId, frame, this.#ports.clock.monotonicMs(), incarnation);
+    const result = this.#lineage.check(linkId, frame, this.#ports.clock.monotonicMs(), incarnation);
     if (result !== 'changed') return result === 'same';
     this.#ports.probe.log('warn', 'the cluster has continued with another history', {
       'member-id': memberId,
@@ -248,7 +248,7 @@ export class LinkPool {
     });
     this.#listTerm = 0;
     this.#listIndex = 0;
-    this.#router.historyChanged();
+    this.#router.lineageChanged();
     return true;
   }
 

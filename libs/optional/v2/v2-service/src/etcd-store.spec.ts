@@ -2,7 +2,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { decodeUtf8 } from '@conclave/base';
 import { V2Request } from '@conclave/wire';
-import { V2Listing, V2StoreError, V2Store, applyEtcdRequest, readEtcdStore } from './index.js';
+import { V2Listing } from './listing.js';
+import { V2StoreError } from './types.js';
+import { V2Store } from './store.js';
+import { applyEtcdRequest, readEtcdStore } from './etcd-store.js';
 
 const S = 1_000_000_000n;
 /** The `data` of a `member/snap` file written by etcd 3.4. */
@@ -48,10 +51,10 @@ test('a snapshot plus later WAL requests yields the same listing as etcd', () =>
   expect(store.counts).toMatchObject({ setsSuccess: 7, createSuccess: 3, expireCount: 1 });
 });
 
-test("a wait can resume from an index in etcd's history", () => {
+test("a wait can resume from an index in etcd's window", () => {
   const store = read();
   const find = (path: string, since: number): unknown => {
-    const found = store.history.find(store.queryOf(V2Request.create({ path, since })));
+    const found = store.window.find(store.queryOf(V2Request.create({ path, since })));
     return found === null || found instanceof V2StoreError ? found : decodeUtf8(found.json);
   };
   expect(find('/app/name', 1)).toBe(

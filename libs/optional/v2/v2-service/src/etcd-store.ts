@@ -38,7 +38,7 @@ interface SavedStore {
   readonly Root: SavedNode;
   readonly CurrentIndex: number;
   readonly WatcherHub: {
-    readonly EventHistory: {
+    readonly EventWindow: {
       readonly StartIndex: number;
       readonly Queue: { readonly Events: readonly (SavedEvent | null)[] };
     };
@@ -46,7 +46,7 @@ interface SavedStore {
   readonly Stats: Readonly<Record<string, number>>;
 }
 
-/** Returns the store with its keys, indexes and history, or an error message. */
+/** Returns the store with its keys, indexes and window, or an error message. */
 export function readEtcdStore(json: string): V2Store | string {
   const store = new V2Store();
   try {
@@ -72,7 +72,7 @@ export function applyEtcdRequest(store: V2Store, request: V2Request): void {
 }
 
 function fill(store: V2Store, { Root, CurrentIndex, WatcherHub, Stats }: SavedStore): void {
-  const { StartIndex, Queue } = WatcherHub.EventHistory;
+  const { StartIndex, Queue } = WatcherHub.EventWindow;
   const counts = V2Counts.create();
   for (const name of Object.keys(counts) as (keyof V2Counts)[]) counts[name] = Stats[name] ?? 0;
   store.restoreHead(CurrentIndex, Math.max(1, StartIndex), counts);
@@ -100,7 +100,7 @@ function addEvent(store: V2Store, { action, node, prevNode, refresh }: SavedEven
   if (!key.startsWith(`${KEYS}/`)) return;
   const isGone = action === 'delete' || action === 'expire';
   const before = prevNode === undefined ? {} : { prevNode: named(prevNode) };
-  store.history.add({
+  store.window.add({
     index,
     path: withoutKeys(key),
     json: encodeUtf8(jsonText({ action, node: named(node), ...before })),

@@ -1,7 +1,8 @@
 import { type Scheduler, type StreamedMessage, decodeUtf8 } from '@conclave/base';
 import { V2Request } from '@conclave/wire';
-import { V2Listing, V2StoreError, V2StoreErrorCode, V2Store, validateV2Request } from './index.js';
-import { EXPIRED_PER_ENTRY } from './store.js';
+import { EXPIRED_PER_ENTRY, V2Store, validateV2Request } from './store.js';
+import { V2Listing } from './listing.js';
+import { V2StoreError, V2StoreErrorCode } from './types.js';
 
 const S = 1_000_000_000n;
 /** 2026-01-01T00:00:00Z */
@@ -201,7 +202,7 @@ describe('TTL', () => {
     put('/early', 1n);
     expect(store.expire(NOW)).toBe(0);
     expect(store.expire(NOW + 2n * S)).toBe(2);
-    const events = [...store.history.events].slice(-2).map(({ json }) => decodeUtf8(json));
+    const events = [...store.window.events].slice(-2).map(({ json }) => decodeUtf8(json));
     expect(events).toEqual([
       expect.stringMatching(/^\{"action":"expire","node":\{"key":"\/early","modifiedIndex":5,/),
       expect.stringMatching(

@@ -7,7 +7,7 @@
 import { encodeUtf8 } from '@conclave/base';
 import { V2Counts, type V2Request } from '@conclave/wire';
 import { type Action, type NodeFields, eventText, nodeFields } from './event-json.js';
-import { EventHistory, type HistoryChanges, type WaitQuery } from './history.js';
+import { EventWindow, type WindowChanges, type WaitQuery } from './event-window.js';
 import { V2Node } from './node.js';
 import { joinPath, splitPath } from './path.js';
 import { NodeTree, type TreeChanges } from './tree.js';
@@ -31,7 +31,7 @@ export type V2Outcome =
 
 export interface V2Changes {
   readonly tree: TreeChanges;
-  readonly history: HistoryChanges;
+  readonly window: WindowChanges;
 }
 
 /** An event before it is encoded. */
@@ -59,7 +59,7 @@ export function validateV2Request({ method, path }: V2Request): V2StoreError | n
 
 export class V2Store {
   readonly tree = new NodeTree();
-  readonly history = new EventHistory();
+  readonly window = new EventWindow();
   readonly waits = new Waits();
   #counts = V2Counts.create();
   #index = 0;
@@ -104,7 +104,7 @@ export class V2Store {
     if (index <= this.#index) return;
     this.#isChanged = true;
     this.#index = index;
-    this.history.skipTo(index);
+    this.window.skipTo(index);
   }
 
   /**
@@ -144,26 +144,26 @@ export class V2Store {
   takeChanges(): V2Changes | null {
     if (!this.#isChanged) return null;
     this.#isChanged = false;
-    return { tree: this.tree.takeChanges(), history: this.history.takeChanges() };
+    return { tree: this.tree.takeChanges(), window: this.window.takeChanges() };
   }
 
   restoreHead(index: number, historyStart: number, counts: V2Counts): void {
     this.#index = index;
     this.#counts = counts;
-    this.history.restoreStart(historyStart);
+    this.window.restoreStart(historyStart);
   }
 
-  /** Call once, after the head, `tree` and `history` have been restored. */
+  /** Call once, after the head, `tree` and `window` have been restored. */
   restored(): void {
-    this.history.skipTo(this.#index);
-    this.history.takeChanges();
+    this.window.skipTo(this.#index);
+    this.window.takeChanges();
     this.tree.takeChanges();
     this.waits.wakeAll();
   }
 
   reset(): void {
     this.tree.reset();
-    this.history.reset();
+    this.window.reset();
     this.#index = 0;
     this.#isChanged = false;
     this.#counts = V2Counts.create();
@@ -285,7 +285,7 @@ export class V2Store {
       isRefresh,
       isDirGone: removed?.isDir ?? false,
     };
-    this.history.add(event);
+    this.window.add(event);
     this.waits.notify(event, event.isDirGone ? removed : null);
     const isCreated = action === 'create' || (action === 'set' && previous === null);
     return { ok: true, event, isCreated };

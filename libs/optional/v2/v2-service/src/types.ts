@@ -23,7 +23,7 @@ export class V2StoreError {
   }
 }
 
-/** One change, as stored in the history and delivered to waits. */
+/** One change, as stored in the window and delivered to waits. */
 export interface V2Event {
   readonly index: number;
   readonly path: string;

@@ -1,5 +1,6 @@
 import { V2Request } from '@conclave/wire';
-import { type V2Event, V2StoreError, V2Store } from './index.js';
+import { type V2Event, V2StoreError } from './types.js';
+import { V2Store } from './store.js';
 
 const S = 1_000_000_000n;
 
@@ -14,7 +15,7 @@ class TestStore {
   wait(path: string, fields: Partial<V2Request> = {}): string[] {
     const received: string[] = [];
     const query = this.store.queryOf(V2Request.create({ path, ...fields }));
-    const found = this.store.history.find(query);
+    const found = this.store.window.find(query);
     const notify = (event: V2Event | null): void => {
       received.push(event === null ? 'again' : `${event.index} ${event.path}`);
     };
@@ -50,7 +51,7 @@ test('deleting a directory notifies waits on nodes that existed in it', () => {
   expect(fixture.wait('/ab', { since: 2 })).toEqual([]);
 });
 
-test('hidden keys match direct waits, and history lookups that are not resumed', () => {
+test('hidden keys match direct waits, and window lookups that are not resumed', () => {
   const fixture = new TestStore();
   const above = fixture.wait('/d', { recursive: true });
   const at = fixture.wait('/d/_h', { recursive: true });
@@ -63,7 +64,7 @@ test('hidden keys match direct waits, and history lookups that are not resumed',
   ]);
 });
 
-test('a refresh matches neither a pending wait nor a history lookup', () => {
+test('a refresh matches neither a pending wait nor a window lookup', () => {
   const fixture = new TestStore();
   fixture.apply('PUT', '/k', { val: '1' });
   const waiting = fixture.wait('/k');
@@ -78,7 +79,7 @@ test('a wait for a future index ignores earlier changes', () => {
   expect(received).toEqual(['3 /k']);
 });
 
-test('the history holds the last 1,000 changes of the whole store', () => {
+test('the window holds the last 1,000 changes of the whole store', () => {
   const fixture = new TestStore();
   for (let i = 0; i < 1_002; i++) fixture.apply('PUT', i === 2 ? '/k' : '/other');
   expect(fixture.wait('/k', { since: 3 })).toEqual(['3 /k']);
@@ -87,13 +88,13 @@ test('the history holds the last 1,000 changes of the whole store', () => {
   ]);
 });
 
-test('large values shorten the history', () => {
+test('large values shorten the window', () => {
   const fixture = new TestStore();
   const val = 'x'.repeat(20 * 1024 * 1024);
   for (let i = 0; i < 3; i++) fixture.apply('PUT', `/${i}`, { val });
-  expect(fixture.store.history.start).toBe(1);
+  expect(fixture.store.window.start).toBe(1);
   fixture.apply('PUT', '/4', { val });
-  expect(fixture.store.history.start).toBe(2);
+  expect(fixture.store.window.start).toBe(2);
 });
 
 test('waits are woken when the state is replaced', () => {

@@ -2,15 +2,15 @@
  * The pending v2 watches (`?wait=true`) on this member, indexed by path. They are not replicated.
  *
  * A wait ends after one event, and the client starts another at the next index. A slow client
- * therefore needs no queue: it finds missed events in the history, or gets an error if they were
+ * therefore needs no queue: it finds missed events in the window, or gets an error if they were
  * cleared.
  */
-import type { WaitQuery } from './history.js';
+import type { WaitQuery } from './event-window.js';
 import type { V2Node } from './node.js';
 import { isHidden, splitPath } from './path.js';
 import type { V2Event } from './types.js';
 
-/** Receives null if the state was replaced. The caller must then search the history again. */
+/** Receives null if the state was replaced. The caller must then search the window again. */
 export type WaitCallback = (event: V2Event | null) => void;
 
 interface PendingWait {
@@ -82,7 +82,7 @@ export class Waits {
     }
   }
 
-  /** Ends every wait with null, so that its caller searches the history again. */
+  /** Ends every wait with null, so that its caller searches the window again. */
   wakeAll(): void {
     const all: PendingWait[] = [];
     const stack = [this.#root];

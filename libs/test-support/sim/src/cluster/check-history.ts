@@ -1,5 +1,6 @@
 /** Runs all checkers on the recorded history. The first finding becomes the run's failure. */
 import { encodeUtf8, prefixRangeEnd, toByteString } from '@conclave/base';
+import { v2StoreOf } from '@conclave/v2-service';
 import { DecodeError } from '@conclave/wire';
 import { ExitCode, type ExitCode as Code } from '../failure.js';
 import type { Cluster } from './cluster.js';
@@ -66,7 +67,8 @@ function exitCodeFor(rule: string): Code {
 function finalQueue({ members }: Cluster): QueueItem[] {
   const applied = (member: SimMember): number => member.replica?.appliedIndex ?? -1;
   const [newest] = members.toSorted((a, b) => applied(b) - applied(a));
-  const queue = newest?.replica?.machine.v2.tree.root.children?.get(QUEUE)?.children;
+  const queue =
+    newest?.replica && v2StoreOf(newest.replica.machine).tree.root.children?.get(QUEUE)?.children;
   const items = [...(queue?.values() ?? [])];
   return items
     .map(({ name, value }) => ({ index: Number(name), value }))

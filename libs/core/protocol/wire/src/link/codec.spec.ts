@@ -51,7 +51,7 @@ const FRAMES: LinkFrame[] = [
     type: 'refusal',
     code: 'removed',
     text: '',
-    history: { committed: { index: 9, term: 2, id: 2 ** 52 - 1 }, matchId: null, isForked: false },
+    lineage: { committed: { index: 9, term: 2, id: 2 ** 52 - 1 }, matchId: null, isForked: false },
   },
   OPEN,
   { ...OPEN, callId: 1, timeoutMs: null, metadata: new Map() },
@@ -110,7 +110,7 @@ const FRAMES: LinkFrame[] = [
     appliedIndex: 9,
     members: [],
     diskLatencyMs: 200,
-    history: { origin: 5, appliedIndex: 9, epochs: [{ index: 4, id: 5 }] },
+    lineage: { origin: 5, appliedIndex: 9, epochs: [{ index: 4, id: 5 }] },
   },
   {
     type: 'snapshot-begin',

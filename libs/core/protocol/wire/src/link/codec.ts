@@ -258,7 +258,7 @@ function readFrame(r: ByteReader): LinkFrame {
     case FrameType.MEMBERS:
     case FrameType.MEMBERS_DATED:
     case FrameType.DISK_LATENCY:
-    case FrameType.HISTORY_SUMMARY:
+    case FrameType.LINEAGE_SUMMARY:
     case FrameType.RECOVERY_STAMP:
       return readMembers(r, type);
     case FrameType.SNAPSHOT_BEGIN:

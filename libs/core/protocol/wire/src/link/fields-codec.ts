@@ -37,10 +37,10 @@ export const FrameType = {
   DISK_LATENCY: 25,
   LENGTH: 26,
   /** A prefix of a `hello` or `refusal` frame. */
-  HISTORY_STAMP: 27,
+  LINEAGE_STAMP: 27,
   /** A prefix of a `members` frame, before `DISK_LATENCY`. */
-  HISTORY_SUMMARY: 28,
-  /** A prefix of a `members` frame, before `HISTORY_SUMMARY`. */
+  LINEAGE_SUMMARY: 28,
+  /** A prefix of a `members` frame, before `LINEAGE_SUMMARY`. */
   RECOVERY_STAMP: 29,
 } as const;
 

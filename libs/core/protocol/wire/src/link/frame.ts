@@ -1,5 +1,5 @@
 import type { Index, Metadata, StatusCode, Term, WriteSequence } from '@conclave/base';
-import type { HistoryStamp, HistorySummary } from '../raft/history.js';
+import type { LineageStamp, LineageSummary } from '../raft/lineage.js';
 import type { SnapshotMeta } from '../raft/message.js';
 
 /**
@@ -44,7 +44,7 @@ export interface Hello {
   /** Lets a member that does not recognize the dialer fetch its membership. Empty for a gateway. */
   readonly peerURLs: readonly string[];
   /** Absent for a gateway, and below link version 6. */
-  readonly history?: HistoryStamp | undefined;
+  readonly lineage?: LineageStamp | undefined;
 }
 
 /** The identity that a member presents in a handshake. */
@@ -58,7 +58,7 @@ export interface LinkIdentity {
   /** The advertised peer URLs. Absent for a gateway. */
   readonly peerURLs?: readonly string[];
   /** Returns the stamp for a handshake with member `to`. */
-  readonly stampFor?: (to: bigint) => HistoryStamp | undefined;
+  readonly stampFor?: (to: bigint) => LineageStamp | undefined;
 }
 
 export interface HelloResponse {
@@ -87,7 +87,7 @@ export interface RefusalReason {
   readonly code: RefusalCode;
   readonly text: string;
   /** Only in response to a `hello` that has one. */
-  readonly history?: HistoryStamp | undefined;
+  readonly lineage?: LineageStamp | undefined;
 }
 
 /** Rejects a `hello`. The connection is then closed. */
@@ -258,7 +258,7 @@ export interface MembersFrame {
    */
   readonly diskLatencyMs?: number;
   /** Requires link protocol version 6. */
-  readonly history?: HistorySummary | undefined;
+  readonly lineage?: LineageSummary | undefined;
 }
 
 /** Offers a snapshot. The `snapshot-ack` reply selects the first chunk to send. */

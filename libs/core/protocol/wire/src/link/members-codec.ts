@@ -2,7 +2,7 @@
 import { assertLe } from '@conclave/base';
 import type { ByteReader } from '../format/byte-reader.js';
 import type { ByteWriter } from '../format/byte-writer.js';
-import { putSummary, readSummary } from '../raft/history.js';
+import { putSummary, readSummary } from '../raft/lineage.js';
 import { FrameType, NAME_BYTES_MAX, putUrls, readUrls, truncate } from './fields-codec.js';
 import type { LinkMember, MembersFrame } from './frame.js';
 
@@ -11,14 +11,14 @@ const URLS_MAX = 64;
 
 export function putMembers(frame: MembersFrame, w: ByteWriter): void {
   assertLe(frame.members.length, MEMBERS_MAX, 'members in a frame');
-  const { diskLatencyMs = 0, history, recoveryStamp } = frame;
+  const { diskLatencyMs = 0, lineage, recoveryStamp } = frame;
   if (recoveryStamp !== undefined) {
     w.u8(FrameType.RECOVERY_STAMP);
     w.number(recoveryStamp);
   }
-  if (history !== undefined) {
-    w.u8(FrameType.HISTORY_SUMMARY);
-    putSummary(history, w);
+  if (lineage !== undefined) {
+    w.u8(FrameType.LINEAGE_SUMMARY);
+    putSummary(lineage, w);
   }
   if (diskLatencyMs > 0) {
     w.u8(FrameType.DISK_LATENCY);
@@ -42,15 +42,15 @@ export function putMembers(frame: MembersFrame, w: ByteWriter): void {
 
 /** `type` is the frame's first byte. */
 export function readMembers(r: ByteReader, type: number): MembersFrame {
-  if (type !== FrameType.RECOVERY_STAMP) return readWithHistory(r, type);
+  if (type !== FrameType.RECOVERY_STAMP) return readWithLineage(r, type);
   const recoveryStamp = r.number();
-  return { ...readWithHistory(r, r.u8()), recoveryStamp };
+  return { ...readWithLineage(r, r.u8()), recoveryStamp };
 }
 
-function readWithHistory(r: ByteReader, type: number): MembersFrame {
-  if (type !== FrameType.HISTORY_SUMMARY) return readWithLatency(r, type);
-  const history = readSummary(r);
-  return { ...readWithLatency(r, r.u8()), history };
+function readWithLineage(r: ByteReader, type: number): MembersFrame {
+  if (type !== FrameType.LINEAGE_SUMMARY) return readWithLatency(r, type);
+  const lineage = readSummary(r);
+  return { ...readWithLatency(r, r.u8()), lineage };
 }
 
 function readWithLatency(r: ByteReader, type: number): MembersFrame {

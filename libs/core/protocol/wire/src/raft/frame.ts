@@ -9,7 +9,7 @@ import {
   writeEntry,
   writeEntryHeader,
 } from './entry.js';
-import { STAMP_BYTES_MAX, putStamp, readStamp } from './history.js';
+import { STAMP_BYTES_MAX, putStamp, readStamp } from './lineage.js';
 import { type Entry, MessageType, type RaftMessage } from './message.js';
 import { putSnapshotMeta, readSnapshotMeta } from './state.js';
 
@@ -18,7 +18,7 @@ import { putSnapshotMeta, readSnapshotMeta } from './state.js';
  *
  *   format (1 byte) | cluster ID | from | to (8 bytes each) | count | count x message
  *   message: type (1) | flags (1) | term logTerm index commit rejectHint context (varints)
- *            [history stamp] [entry count, entries] [snapshot metadata]
+ *            [lineage stamp] [entry count, entries] [snapshot metadata]
  *
  * Member IDs appear once, in the header. The `raft` package identifies members by local slot
  * numbers, so the caller passes the two slots to the decoder. The caller must also translate a slot
@@ -43,7 +43,7 @@ const MESSAGE_BYTES_MIN = 8;
 const HAS_REJECT = 1;
 const HAS_ENTRIES = 2;
 const HAS_SNAPSHOT = 4;
-const HAS_HISTORY = 8;
+const HAS_LINEAGE = 8;
 const FLAGS_END = 16;
 
 export interface RaftFrameHeader {
@@ -151,7 +151,7 @@ function putFields(m: RaftMessage, w: ByteWriter): void {
     (m.reject ? HAS_REJECT : 0) |
       (entries.length > 0 ? HAS_ENTRIES : 0) |
       (snapshot === null ? 0 : HAS_SNAPSHOT) |
-      (m.history === undefined ? 0 : HAS_HISTORY),
+      (m.lineage === undefined ? 0 : HAS_LINEAGE),
   );
   w.number(m.term);
   w.number(m.logTerm);
@@ -159,7 +159,7 @@ function putFields(m: RaftMessage, w: ByteWriter): void {
   w.number(m.commit);
   w.number(m.rejectHint);
   w.number(m.context);
-  if (m.history !== undefined) putStamp(m.history, w);
+  if (m.lineage !== undefined) putStamp(m.lineage, w);
   if (entries.length > 0) w.number(entries.length);
 }
 
@@ -198,7 +198,7 @@ function readMessage(r: ByteReader, from: number, to: number): RaftMessage {
   const commit = r.number();
   const rejectHint = r.number();
   const context = r.number();
-  const history = (flags & HAS_HISTORY) === 0 ? undefined : readStamp(r);
+  const lineage = (flags & HAS_LINEAGE) === 0 ? undefined : readStamp(r);
   const entries = (flags & HAS_ENTRIES) === 0 ? NO_ENTRIES : readEntries(r, type, term, index);
   const hasSnapshot = (flags & HAS_SNAPSHOT) !== 0;
   if (hasSnapshot !== (type === MessageType.SNAPSHOT))
@@ -218,7 +218,7 @@ function readMessage(r: ByteReader, from: number, to: number): RaftMessage {
     context,
     entries,
     snapshot,
-    history,
+    lineage,
   };
 }
 

@@ -1,5 +1,5 @@
 import type { Index, Term } from '@conclave/base';
-import type { HistoryStamp } from './history.js';
+import type { LineageStamp } from './lineage.js';
 
 /**
  * The types of Raft's messages and persistent state.
@@ -122,5 +122,5 @@ export interface RaftMessage {
   readonly entries: readonly Entry[];
   readonly snapshot: SnapshotMeta | null;
   /** Added and checked by the replica; Raft ignores it. Released builds neither send nor accept it. */
-  readonly history?: HistoryStamp | undefined;
+  readonly lineage?: LineageStamp | undefined;
 }

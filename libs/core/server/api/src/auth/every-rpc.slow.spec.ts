@@ -4,6 +4,7 @@
  * denied call has no effect.
  */
 import { EMPTY_BYTES, EMPTY_METADATA, type Metadata, encodeUtf8 } from '@conclave/base';
+import { v2StoreOf } from '@conclave/v2-service';
 import {
   AlarmAction,
   AlarmType,
@@ -192,7 +193,7 @@ describe.each([
       const metadata = metadataOf(bench, caller);
       const { revision } = bench.replica.machine.auth;
       const before = bench.replica.machine.store.revision;
-      const v2Before = bench.replica.machine.v2.counts.deleteFail;
+      const v2Before = v2StoreOf(bench.replica.machine).counts.deleteFail;
       const actual = outcome(bench, path, metadata);
       if (expected === null) {
         if (path !== '/etcdserverpb.Auth/Authenticate')
@@ -208,7 +209,7 @@ describe.each([
       expect(bench.replica.machine.auth.revision).toBe(revision);
       expect(bench.replica.machine.auth.enabled).toBe(true);
       expect(bench.replica.machine.store.revision).toBe(before);
-      expect(bench.replica.machine.v2.counts.deleteFail).toBe(v2Before);
+      expect(v2StoreOf(bench.replica.machine).counts.deleteFail).toBe(v2Before);
     }
   });
 });

@@ -23,8 +23,7 @@ import type { Cancel, GroupCancel, RequestOrigin, Proposal, ReadRound } from '@c
 import type { MethodRow, RangeRequest } from '@conclave/wire';
 import type { CallScope } from './call-scope.js';
 import { type ApiErrorCode, failureOf } from '../error-table.js';
-import type { FinishedCall } from '../diagnostics/slow-calls.js';
-import type { WaitPhase } from '../diagnostics/call-phases.js';
+
 import type { Flow, ScheduledWrite } from '../scheduling/flow.js';
 
 /** Receives the result of a write: the response without its header, and the header's revision. */
@@ -34,13 +33,18 @@ export type WriteCallback = (body: Uint8Array, revision: Revision) => void;
 export type ReadStep<Context> = (api: Context, call: UnaryCall, nowMs: number) => void;
 
 /** Measures the duration of calls. */
-export interface CallRecorder {
-  readonly nowMs: number;
+export interface CallListener {
   /** Runs before the response is sent. */
   record(call: UnaryCall, code: StatusCode, responseBytes: number, nowMs: number): void;
 }
 
-export class UnaryCall implements UnaryServerCall, Proposal, FinishedCall, ScheduledWrite {
+export interface CallRecorder extends CallListener {
+  readonly nowMs: number;
+}
+
+export type WaitPhase = '' | 'propose' | 'read index' | 'ask leader';
+
+export class UnaryCall implements UnaryServerCall, Proposal, ScheduledWrite {
   readonly scope: CallScope;
   readonly callId: number;
   readonly request: Uint8Array;

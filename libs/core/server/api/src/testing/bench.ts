@@ -1,4 +1,4 @@
-/** An `Api` on a fake replica, with helpers that act as its client. */
+/** An `Api` with all optional services on a fake replica, with helpers that act as its client. */
 import {
   assert,
   type RequestHeaders,
@@ -11,9 +11,11 @@ import {
   type ServerCallEvents,
   type StatusCode,
 } from '@conclave/base';
-import type { Codec } from '@conclave/wire';
-import { LoadHistory, METHODS_BY_PATH } from '@conclave/wire';
-import { API_DEFAULTS, Api, type ApiOptions, type AuthPorts, type ProcessView } from '../index.js';
+import { type ProcessView, insightService } from '@conclave/insight';
+import { IMPORT_SERVICE } from '@conclave/migration/rpc';
+import { v2Attachment } from '@conclave/v2-service';
+import { type Codec, LoadHistory, METHODS_BY_PATH } from '@conclave/wire';
+import { API_DEFAULTS, Api, type ApiOptions, type AuthPorts } from '../index.js';
 import type { BackupSource } from '../options.js';
 import { FakeAuth } from './fake-auth.js';
 import { FakeReplica } from './fake-replica.js';
@@ -90,17 +92,19 @@ export class Bench {
       { ...API_DEFAULTS, ...options },
       {
         replica: this.replica,
-        trail: this.replica.trail,
         probe: NO_PROBE,
         random: new Random(7),
         scheduler: this.replica.tasks,
         sizeBytes: () => this.size,
         newMemberId: () => this.memberIds++,
         auth: this.auth,
-        process: PROCESS,
         ...(backups === undefined ? {} : { backups }),
       },
     );
+    const insight = { auditLog: this.replica.trail, process: PROCESS, events: () => [] };
+    this.api.attach(insightService(this.api.context, insight));
+    this.api.attach(v2Attachment(this.replica));
+    this.api.attach(IMPORT_SERVICE);
   }
 
   open(

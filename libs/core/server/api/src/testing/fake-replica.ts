@@ -15,10 +15,11 @@ import {
   type ReplicaErrorCode,
   type ReplicaView,
   LatencyTimeline,
-  AuditLog,
 } from '@conclave/replica';
+import { AuditLog } from '@conclave/insight';
 import { StateMachine } from '@conclave/statemachine';
 import { MemoryEngine, TaskQueue, VirtualClock } from '@conclave/testkit';
+import { V2Keys } from '@conclave/v2-service';
 import { WatchDispatcher, publishEntry } from '@conclave/watch';
 import {
   ClusterMemberAttrSetRequest,
@@ -39,7 +40,7 @@ export const CLUSTER_ID = 77n;
 export const BOOTSTRAP_MS = 1_700_000_000_000;
 
 export class FakeReplica implements ReplicaView {
-  history: ReplicaView['history'] = {
+  lineage: ReplicaView['lineage'] = {
     epochs: [],
     committed: { index: 0, term: 0, id: 0 },
     forks: [],
@@ -88,7 +89,7 @@ export class FakeReplica implements ReplicaView {
 
   constructor() {
     const engine = new MemoryEngine(this.tasks);
-    const ports = { engine, scheduler: this.tasks, probe: NO_PROBE };
+    const ports = { engine, scheduler: this.tasks, probe: NO_PROBE, v2: new V2Keys() };
     this.machine = new StateMachine({ store: {} }, ports);
     this.machine.load((failure) => assert(failure === null, 'the state loads'));
     this.tasks.run();

@@ -6,7 +6,7 @@
  * bootstrap decision.
  */
 import { crc32c, decodeUtf8, encodeUtf8 } from '@conclave/base';
-import type { HistoryPosition } from '@conclave/wire';
+import type { LineagePosition } from '@conclave/wire';
 import {
   count,
   decodeJson,
@@ -38,7 +38,7 @@ export interface UnusableData {
   /** The code of the error, for the log. It is not stored. */
   readonly code?: string | undefined;
   /** Only a cluster that has this entry may replace the data. Absent if it is unknown. */
-  readonly committed?: HistoryPosition | undefined;
+  readonly committed?: LineagePosition | undefined;
 }
 
 export interface JoinRecord {

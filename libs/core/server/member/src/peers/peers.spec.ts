@@ -105,7 +105,7 @@ function replicaOf({
   const state = {
     memberId: 1n,
     machine: { members, leaving, feature, isRemoved },
-    history: { explainsRejection: () => false, isForked: () => false, stampFor: () => undefined },
+    lineage: { explainsRejection: () => false, isForked: () => false, stampFor: () => undefined },
     slots: { slotOf: (id: bigint) => Number(id) },
   };
   return state as unknown as Replica;

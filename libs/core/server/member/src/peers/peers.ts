@@ -11,11 +11,11 @@ import type {
   OutgoingEvents,
   OutgoingStream,
 } from '@conclave/snapshot';
-import { type MemberRecord, historySummaryOf } from '@conclave/statemachine';
+import { type MemberRecord, lineageSummaryOf } from '@conclave/statemachine';
 import type {
   Hello,
   HelloResponse,
-  HistoryStamp,
+  LineageStamp,
   LinkIdentity,
   MembersFrame,
   RaftMessage,
@@ -69,7 +69,7 @@ export interface PeerNetworkEvents {
   connected(to: bigint, isUp: boolean): void;
   /** The connection on which this peer sends has closed, and none has replaced it. */
   closed(from: bigint): void;
-  refused(to: bigint, code: RefusalCode, text: string, history?: HistoryStamp): void;
+  refused(to: bigint, code: RefusalCode, text: string, lineage?: LineageStamp): void;
   /** This member has opened a connection on behalf of a peer that cannot reach it. */
   dialedInReverse(): void;
   acceptSnapshot(from: bigint, stream: IncomingStream): IncomingEvents;
@@ -140,7 +140,7 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
 
   constructor(ports: PeersPorts, known: readonly KnownPeer[]) {
     this.#ports = ports;
-    this.#identity = { ...ports.identity, stampFor: (to) => ports.replica()?.history.stampFor(to) };
+    this.#identity = { ...ports.identity, stampFor: (to) => ports.replica()?.lineage.stampFor(to) };
     this.handler = ports.handler;
     this.acceptSnapshot = ports.acceptSnapshot;
     this.#network = ports.network(this);
@@ -161,7 +161,7 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
   }
 
   connectedSinceMs(id: bigint): number | null {
-    if (this.#ports.replica()?.history.isForked(id) === true) return null;
+    if (this.#ports.replica()?.lineage.isForked(id) === true) return null;
     return this.#connectedSinceMs.get(id) ?? null;
   }
 
@@ -195,7 +195,7 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
     const feature = this.#ports.replica()?.machine.feature ?? 0;
     const reason = validateHello(hello, identity, path, (id) => this.#lookup(id), feature);
     if (reason?.code === 'unknown-member') this.#fetchMembers(hello.peerURLs);
-    if (reason !== null) return done(this.#withHistory(reason, hello));
+    if (reason !== null) return done(this.#withLineage(reason, hello));
     if (hello.role !== 'member') return done(null);
     const active = this.#activeUrls(hello.from);
     if (active !== undefined && active.join() !== hello.peerURLs.join()) {
@@ -213,14 +213,14 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
   }
 
   /** Lets the dialer distinguish a fork from a reason to exit. */
-  #withHistory(reason: RefusalReason, hello: Hello): RefusalReason {
-    const history = this.#ports.replica()?.history;
-    if (history === undefined || hello.history === undefined || !endsMember(reason.code)) {
+  #withLineage(reason: RefusalReason, hello: Hello): RefusalReason {
+    const lineage = this.#ports.replica()?.lineage;
+    if (lineage === undefined || hello.lineage === undefined || !endsMember(reason.code)) {
       return reason;
     }
-    const isForked = history.explainsRejection(hello.from, hello.history, null);
+    const isForked = lineage.explainsRejection(hello.from, hello.lineage, null);
     const text = isForked ? `the history of member ${hexId(hello.from)} has forked` : reason.text;
-    return { code: reason.code, text, history: { ...history.stampFor(hello.from), isForked } };
+    return { code: reason.code, text, lineage: { ...lineage.stampFor(hello.from), isForked } };
   }
 
   validateHelloResponse(response: HelloResponse, id: bigint): string | null {
@@ -229,36 +229,36 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
 
   receiving(from: bigint): void {
     this.#heardMs.set(from, this.#ports.clock.monotonicMs());
-    this.#ports.replica()?.peerSending(from);
+    this.#ports.replica()?.signals.peerSending(from);
   }
 
   messages(from: bigint, messages: readonly RaftMessage[]): void {
     this.#heardMs.set(from, this.#ports.clock.monotonicMs());
-    this.#ports.replica()?.receive(from, messages);
+    this.#ports.replica()?.signals.receive(from, messages);
   }
 
   unreachable(to: bigint): void {
-    this.#ports.replica()?.peerState(to, false);
+    this.#ports.replica()?.signals.peerState(to, false);
   }
 
   connected(to: bigint, isUp: boolean): void {
     if (isUp) this.#connectedSinceMs.set(to, this.#ports.clock.monotonicMs());
     else this.#connectedSinceMs.delete(to);
-    this.#ports.replica()?.peerState(to, isUp);
+    this.#ports.replica()?.signals.peerState(to, isUp);
   }
 
   closed(from: bigint): void {
-    this.#ports.replica()?.peerClosed(from);
+    this.#ports.replica()?.signals.peerClosed(from);
   }
 
-  refused(to: bigint, code: RefusalCode, text: string, stamp?: HistoryStamp): void {
+  refused(to: bigint, code: RefusalCode, text: string, stamp?: LineageStamp): void {
     if (code === 'feature-too-low') {
       return this.#ports.fatal(`a peer rejected this member: ${text}`);
     }
     if (code === 'other-cluster') return this.#warnOtherCluster(to, text);
     if (!endsMember(code)) return;
     const replica = this.#ports.replica();
-    if (replica?.history.explainsRejection(to, stamp, code) === true) return;
+    if (replica?.lineage.explainsRejection(to, stamp, code) === true) return;
     if (code === 'removed' && replica !== null && ![0n, to].includes(replica.leaderId)) {
       return this.#verifyRemoval(replica, to, stamp);
     }
@@ -306,20 +306,20 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
       appliedIndex: replica?.machine.appliedIndex ?? 0,
       members,
       diskLatencyMs: replica?.disk.latencyMs ?? 0,
-      history: replica === null ? undefined : historySummaryOf(replica.machine),
+      lineage: replica === null ? undefined : lineageSummaryOf(replica.machine),
       recoveryStamp: replica?.machine.recoveryStamp ?? undefined,
     };
   }
 
   /**
-   * A peer that was forced into a new cluster must not stop a working quorum. In one history, a read
+   * A peer that was forced into a new cluster must not stop a working quorum. In one lineage, a read
    * that starts after the rejection sees the removal. If the read fails, this member loses its leader
    * or applies the removal, and the peer repeats its rejection.
    */
-  #verifyRemoval(replica: Replica, peer: bigint, stamp: HistoryStamp | undefined): void {
+  #verifyRemoval(replica: Replica, peer: bigint, stamp: LineageStamp | undefined): void {
     replica.linearizableRead(replica.electionMs, (error) => {
       if (error !== null || replica.machine.isRemoved(replica.memberId)) return;
-      replica.history.removalDisproved(peer, stamp);
+      replica.lineage.removalDisproved(peer, stamp);
     });
   }
 

@@ -1,7 +1,7 @@
 /** Summarizes a member's state and log. Damage to one of them does not hide what the other holds. */
 import type { Index, Term } from '@conclave/base';
 import { type StateSummary, changesSummary, epochIdAt, epochOf } from '@conclave/statemachine';
-import type { Entry, HistoryPosition } from '@conclave/wire';
+import type { Entry, LineagePosition } from '@conclave/wire';
 import type { DataSummary } from '../recovery-status.js';
 
 export interface Contents extends Pick<
@@ -9,7 +9,7 @@ export interface Contents extends Pick<
   'lastIndex' | 'lastTerm' | 'epochs' | 'members'
 > {
   /** The last entry that is known to be committed. */
-  readonly committed: HistoryPosition;
+  readonly committed: LineagePosition;
   /** Why the member cannot run on this data, or null. */
   readonly damage: string | null;
 }

@@ -15,7 +15,13 @@ import {
 } from '@conclave/base';
 import { createLogSync, type DurableLog, FIRST_SEGMENT, openLog } from '@conclave/log';
 import { KV_OPTIONS } from '@conclave/mvcc';
-import { StateMachine, describeEntry, digestState, entryId } from '@conclave/statemachine';
+import {
+  StateMachine,
+  type V2State,
+  describeEntry,
+  digestState,
+  entryId,
+} from '@conclave/statemachine';
 import { type Entry, EntryType, type HardState } from '@conclave/wire';
 import type { InitialLog, MemberIdentity } from './initial-log.js';
 
@@ -55,6 +61,8 @@ export interface OpenMemberPorts {
   readonly probe: Probe;
   readonly scheduler: Scheduler;
   readonly fatal: (message: string) => void;
+  /** Absent in a build without the v2 API. */
+  readonly v2?: V2State | undefined;
   /** For tests: creates an instrumented state machine. */
   readonly newMachine?: (...parts: ConstructorParameters<typeof StateMachine>) => StateMachine;
 }
@@ -210,7 +218,7 @@ function loadState(
   home: MemberDirectory,
   parts: Pick<OpenedMember, 'log' | 'engine' | 'bootstrapped'>,
   { store, featureSupported, tokenTtlMs, skipEntry }: OpenMemberOptions,
-  { scheduler, probe, fatal, newMachine }: OpenMemberPorts,
+  { scheduler, probe, fatal, v2, newMachine }: OpenMemberPorts,
   done: OpenMemberDone,
 ): void {
   const { log, engine } = parts;
@@ -220,7 +228,7 @@ function loadState(
       featureSupported,
       ...(tokenTtlMs === undefined ? {} : { tokenTtlMs }),
     },
-    { engine, scheduler, probe, failed: fatal },
+    { engine, scheduler, probe, failed: fatal, v2 },
   ] as const;
   const machine = newMachine?.(...machineArgs) ?? new StateMachine(...machineArgs);
   machine.load((error) => {

@@ -1,5 +1,8 @@
 /** Real members that start with automatic joining, on in-memory disks and a virtual clock. */
+import { type AutoJoin, attachAutoJoin } from '@conclave/admission';
 import { NO_PROBE, type Probe, Random, assertDefined } from '@conclave/base';
+import { attachInsight } from '@conclave/insight';
+import { IMPORT_SERVICE } from '@conclave/migration/rpc';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import {
   ISOLATED_STARTUP,
@@ -11,6 +14,7 @@ import {
   localPorts,
   memoryStartupDisk,
 } from '@conclave/testkit';
+import { V2Keys, v2Attachment } from '@conclave/v2-service';
 import type { JoinStore, UnusableData } from '../join/join-record.js';
 import { encodeJson } from '../join/json-schema.js';
 import {
@@ -59,6 +63,7 @@ export class JoinHost {
   record: Uint8Array | null = null;
   startup: Startup | null = null;
   member: Member | null = null;
+  autoJoin: AutoJoin | null = null;
   outcome: Plan | Error | null = null;
   /** The point of the last restore that has begun. */
   restoring: string | null = null;
@@ -161,7 +166,7 @@ export class JoinCluster {
     host.run++;
     if (host.member !== null) this.network.leave(host.member.replica.memberId);
     host.startup = null;
-    host.member = null;
+    host.member = host.autoJoin = null;
     host.home.crash(true);
   }
 
@@ -231,7 +236,7 @@ export class JoinCluster {
     const disk = memoryStartupDisk(() => home, ports.scheduler, {
       joinRecord: host.store,
       open: (bootstrap, done) =>
-        openMember(home, bootstrap, options, ports, (failure, opened) =>
+        openMember(home, bootstrap, options, { ...ports, v2: new V2Keys() }, (failure, opened) =>
           done(opened ?? (failure as Error)),
         ),
       // The backups of these tests are empty.
@@ -291,8 +296,11 @@ export class JoinCluster {
     host.member = new Member(opened, memberOptions(settings, '3.7.1'), {
       ...ports,
       ...given.ports,
-      autoJoin,
     });
+    host.member.attach(v2Attachment(host.member.replica));
+    host.member.attach(IMPORT_SERVICE);
+    attachInsight(host.member);
+    host.autoJoin = autoJoin ? attachAutoJoin(host.member, autoJoin) : null;
     host.member.resume(() => undefined);
     host.startup = null;
   }
@@ -310,9 +318,9 @@ export class JoinCluster {
         };
         const to = [...this.#hosts.values()].find((host) => host.url === url);
         const delayMs = to === undefined ? null : this.route(from, to, request);
-        const handler = to?.member?.autoJoin ?? to?.startup;
+        const handler = to?.autoJoin ?? to?.startup;
         if (delayMs === null) return reply({ type: 'unreachable', error: 'no route' }, 1);
-        if (to?.member?.autoJoin === null) return reply({ type: 'unsupported' }, 1);
+        if (to?.member && to.autoJoin === null) return reply({ type: 'unsupported' }, 1);
         if (!handler) return reply({ type: 'unreachable', error: 'connection refused' }, 1);
         reply({ type: 'unreachable', error: 'timed out' }, timeoutMs);
         handler.handle(assertDefined(decodeJoinRequest(encodeJson(request)), 'valid'), (response) =>

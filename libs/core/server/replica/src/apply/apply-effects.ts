@@ -11,7 +11,7 @@ import { Proposer } from '../proposals/proposer.js';
 import { ReadQueue } from '../reads/read-queue.js';
 import { campaignIfAlone } from '../raft/recovery.js';
 import type { ReplicaView } from '../types.js';
-import type { ReplicaPorts } from '../options.js';
+import type { ReplicaHooks } from '../options.js';
 import { LeaderRole } from '../leadership/leader-role.js';
 
 export interface ApplyEffectsParts {
@@ -23,7 +23,7 @@ export interface ApplyEffectsParts {
   readonly waiters: AppliedWaiters;
   readonly compaction: PhysicalCompaction;
   readonly role: LeaderRole;
-  readonly ports: Pick<ReplicaPorts, 'auditLog' | 'archiver'>;
+  readonly hooks: ReplicaHooks;
   /** Schedules a drain of Raft's output. */
   wake(): void;
 }
@@ -37,7 +37,7 @@ export class ApplyEffects implements ApplyEvents {
   }
 
   applied(entry: Entry, applied: Applied): void {
-    const { replica, role, configuration, compaction, proposer, ports } = this.#parts;
+    const { replica, role, configuration, compaction, proposer, hooks } = this.#parts;
     const { watches } = replica;
     if (replica.isLeader && entry.term === replica.term) role.appliedOwn(entry.term);
     if (entry.type === EntryType.CONF_CHANGE) configuration.applied(applied);
@@ -50,9 +50,9 @@ export class ApplyEffects implements ApplyEvents {
       compaction.start();
     }
     // Before the response, so that a write's recorded time precedes its acknowledgement.
-    ports.archiver?.applied(applied);
+    for (const archiver of hooks.archivers) archiver.applied(applied);
     const origin = proposer.applied(entry, applied, replica.term);
-    ports.auditLog?.applied(applied, origin);
+    for (const observer of hooks.observers) observer.applied(applied, origin);
   }
 
   sliceDone(index: Index): void {

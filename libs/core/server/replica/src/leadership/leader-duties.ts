@@ -1,9 +1,10 @@
 import type { Term } from '@conclave/base';
 import { Feature, type MemberRecord } from '@conclave/statemachine';
-import { ClusterVersionSetRequest, FeatureSet, RequestField, V2Request } from '@conclave/wire';
+import { ClusterVersionSetRequest, FeatureSet, RequestField } from '@conclave/wire';
 import { LeaseExpiry } from '../leases/lease-expiry.js';
 import { proposal } from '../proposals/member-proposal.js';
 import type { Cancel, Proposal, ProposalResult, ReplicaView } from '../types.js';
+import type { LeaderTask } from '../options.js';
 
 /** etcd's interval between lease expiry passes. */
 const LEASE_PASS_MS = 500;
@@ -11,17 +12,16 @@ const VERSION_RETRY_MS = 1_000;
 const FEATURE_RETRY_MS = 1_000;
 const LEAVING_RETRY_MS = 1_000;
 
-const NS_PER_MS = 1_000_000n;
-
 export interface LeaderDutiesPorts {
   readonly replica: Pick<ReplicaView, 'machine' | 'isConnected' | 'clock' | 'after'>;
   readonly propose: (proposal: Proposal, done: (result: ProposalResult) => void) => Cancel;
+  readonly tasks: readonly LeaderTask[];
   /** Proposes the removal of a demoted member, and calls `done` when the proposal completes. */
   removeLeaving(id: bigint, done: () => void): void;
 }
 
 /**
- * The leader's background work: expiring leases and v2 keys, checkpointing leases, setting the
+ * The leader's background work: expiring and checkpointing leases, setting the
  * cluster version, raising the feature number, and removing members that were demoted in order to
  * leave. All of it is proposed through the log.
  */
@@ -34,7 +34,6 @@ export class LeaderDuties {
   #cancelFeature: Cancel | null = null;
   #versionProposedMs = Number.NEGATIVE_INFINITY;
   #removalProposedMs = Number.NEGATIVE_INFINITY;
-  #v2InFlight = false;
 
   constructor(ports: LeaderDutiesPorts, options: { clusterVersion: string; leaseRetryMs: number }) {
     this.#ports = ports;
@@ -58,7 +57,7 @@ export class LeaderDuties {
       this.#dueMs = nowMs + LEASE_PASS_MS;
       this.#raiseFeature(nowMs);
       if (!isImporting) this.#leases.proposeCheckpoints(nowMs);
-      this.#expireV2();
+      for (const task of this.#ports.tasks) task(this.#ports.propose);
       this.#leases.startPass();
     }
     if (!isImporting) this.#leases.proposeExpiries(nowMs);
@@ -69,21 +68,6 @@ export class LeaderDuties {
     // If the proposal were forwarded, it could follow a hold that the next leader has acknowledged.
     this.#cancelFeature?.();
     this.#removalProposedMs = Number.NEGATIVE_INFINITY;
-  }
-
-  /** Proposes etcd's SYNC, but only when a key is due, so that an idle cluster writes nothing. */
-  #expireV2(): void {
-    const { machine, clock } = this.#ports.replica;
-    if (this.#v2InFlight) return;
-    const time = BigInt(Math.floor(clock.wallMs())) * NS_PER_MS;
-    if (machine.v2.tree.due(time) === null) return;
-    this.#v2InFlight = true;
-    const body = V2Request.encode(V2Request.create({ method: 'SYNC', time }));
-    this.#ports.propose(proposal(RequestField.V2, body), (result) => {
-      this.#v2InFlight = false;
-      // One entry expires a limited number of keys, so more may be due.
-      if (result.ok && result.result.ok) this.#expireV2();
-    });
   }
 
   /**

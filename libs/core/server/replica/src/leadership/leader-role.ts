@@ -63,6 +63,7 @@ export class LeaderRole {
       {
         replica,
         propose: (p, done) => proposer.proposeInternal(p, timeoutMs, done),
+        tasks: ports.hooks.leaderTasks,
         removeLeaving: (id, done) => {
           const requestId = proposer.nextRequestId();
           proposer.proposeConfChange(removalChange(id, requestId), requestId, timeoutMs, done);

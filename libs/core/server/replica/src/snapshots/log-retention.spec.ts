@@ -38,7 +38,7 @@ function setup() {
       },
       setUrgent: (isUrgent) => (state.isUrgent = isUrgent),
     },
-    archiver: state.archiver,
+    archivers: [state.archiver],
     progress: () => state.peers,
     slot: SELF,
     isConnected: (slot) => state.connected.has(slot),

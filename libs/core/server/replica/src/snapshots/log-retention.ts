@@ -21,7 +21,7 @@ export interface LogRetentionPorts {
   readonly probe: Probe;
   readonly log: Pick<DurableLog, 'cut' | 'lastIndex' | 'cutIndexFor'>;
   readonly snapshots: Pick<SnapshotTransfer, 'retainedIndex' | 'setUrgent'>;
-  readonly archiver?: Pick<LogArchiver, 'retainedIndex'> | undefined;
+  readonly archivers: readonly Pick<LogArchiver, 'retainedIndex'>[];
   /** The progress of all members. Empty unless this member is the leader. */
   progress(): readonly PeerProgress[];
   /** This member's slot. */
@@ -93,8 +93,9 @@ export class LogRetention {
 
   /** A backup that is behind the cut has a gap anyway, so nothing is retained for it. */
   #archivedIndex(): Index {
-    const index = this.#ports.archiver?.retainedIndex ?? -1;
-    return index < this.#ports.log.cut.index ? Number.POSITIVE_INFINITY : index;
+    const { archivers, log } = this.#ports;
+    const indexes = archivers.map(({ retainedIndex }) => retainedIndex ?? -1);
+    return Math.min(...indexes.filter((index) => index >= log.cut.index));
   }
 
   #cutIndexFor(bytes: number): Index {

@@ -23,6 +23,7 @@ import {
   TaskQueue,
   localPorts,
 } from '@conclave/testkit';
+import { V2Keys, v2Attachment } from '@conclave/v2-service';
 import type { SnapshotTransfer } from '../options.js';
 import type { Replica } from '../replica.js';
 
@@ -139,7 +140,7 @@ export class MiniCluster {
       home,
       bootstrap,
       { logSegmentBytes: 64 * 1024, store: {}, featureSupported },
-      { probe, scheduler, fatal },
+      { probe, scheduler, fatal, v2: new V2Keys() },
       (failure, parts) => {
         if (failure !== null) throw failure;
         opened = parts;
@@ -157,6 +158,7 @@ export class MiniCluster {
       localPorts(id, this.network, given),
       { links: (_transport, snapshots) => void (member.snapshots = snapshots) },
     );
+    member.process.attach(v2Attachment(member.process.replica));
     member.process.resume(() => undefined);
     this.tasks.run();
   }

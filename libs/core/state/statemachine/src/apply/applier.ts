@@ -45,7 +45,6 @@ import type { StateComponents } from '../components.js';
 import type { DecodedEntry } from './decoded-entry.js';
 import { Feature, needsFinalization } from '../features.js';
 import { REUSED_REVISIONS_WARNING, UNFINALIZED_ADVICE } from '../recovery.js';
-import { addsV2Keys, changeV2 } from './v2-command.js';
 import type { Alarm, ApplyErrorCode, ApplyResult, ApplyEffects } from '../types.js';
 
 const VERSION = /^\d+\.\d+\.\d+$/;
@@ -206,7 +205,7 @@ export class Applier {
       command.type === 'lease-grant' ||
       (command.type === 'write' && command.puts) ||
       (command.type === 'import' && command.request.versions.length > 0) ||
-      (command.type === 'v2' && addsV2Keys(command.request));
+      (command.type === 'v2' && ['PUT', 'POST'].includes(command.request.method));
     return adds && alarms.has(AlarmType.NOSPACE) ? 'no-space' : null;
   }
 
@@ -304,7 +303,7 @@ export class Applier {
 
   #changeV2(request: V2Request): ApplyResult {
     if (this.#ports.feature() < Feature.V2) return this.#fail('unknown-request');
-    const body = changeV2(this.#parts.v2, request);
+    const body = this.#parts.v2.apply(request);
     return body === null ? this.#fail('unknown-request') : this.#ok(body);
   }
 

@@ -9,7 +9,6 @@ import type { StateComponents } from '../components.js';
 import { featureTooLow } from '../features.js';
 import { restoreLease } from './lease-rows.js';
 import { MetaKey, RowKind, type StateMeta, readStateMeta, scanRows } from './rows.js';
-import { restoreV2Event, restoreV2Head, restoreV2Node } from './v2-rows.js';
 
 export function loadState(
   reader: EngineReader,
@@ -60,18 +59,16 @@ function restoreRow(kind: number, row: EngineRow, parts: StateComponents): strin
       case RowKind.IMPORT:
         return parts.importer.restore(row);
       case RowKind.V2_HEAD:
-        return restoreV2Head(row, parts.v2);
       case RowKind.V2_NODE:
-        return restoreV2Node(row, parts.v2);
       case RowKind.V2_EVENT:
-        return restoreV2Event(row, parts.v2);
+        return parts.v2.restore(row);
       case RowKind.QUOTA:
         return parts.quotas.restore(row);
       case RowKind.TIMELINE:
       case RowKind.TIMELINE_OPEN:
         return parts.archive.restore(row);
       case RowKind.EPOCH:
-        return parts.history.restore(row);
+        return parts.lineage.restore(row);
       default:
         if (equalBytes(row.key, MetaKey.RECOVERY)) return parts.recovery.restore(row);
         // The other metadata rows have already been read.

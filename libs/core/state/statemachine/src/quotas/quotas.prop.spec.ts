@@ -134,7 +134,7 @@ function expectUsage({ machine, tasks }: Member, model: Model): void {
   tasks.run();
   const expected = [...model.quotas.keys()].sort().map((prefix) => {
     let historyBytes = 0;
-    machine.store.walk('', null, KEYS.length, (history) => {
+    machine.store.index.walk('', null, KEYS.length, (history) => {
       const versions = history.key.startsWith(prefix) ? history.length - Number(history.alive) : 0;
       for (let i = 0; i < versions; i++) historyBytes += history.sizeAt(i);
       return true;

@@ -1,6 +1,7 @@
 /** A state machine on an in-memory engine, and a builder for log entries. */
 import { EMPTY_BYTES, NO_PROBE, assert, assertDefined, encodeUtf8 } from '@conclave/base';
 import { MemoryEngine, TaskQueue } from '@conclave/testkit';
+import { V2Keys } from '@conclave/v2-service';
 import {
   AlarmRequest,
   type Codec,
@@ -32,6 +33,7 @@ export interface MemberSettings {
   readonly writeSliceKeys?: number;
   readonly sessions?: SessionLimits;
   readonly featureSupported?: number;
+  readonly hasV2?: boolean;
 }
 
 export class Member {
@@ -51,7 +53,7 @@ export class Member {
 
   /** Loads a new state machine from the engine, as after a restart. */
   load(): StateMachine {
-    const { sessions, featureSupported, ...store } = this.settings;
+    const { sessions, featureSupported, hasV2 = true, ...store } = this.settings;
     const options = {
       store,
       ...(sessions === undefined ? {} : { sessions }),
@@ -61,6 +63,7 @@ export class Member {
       engine: this.engine,
       scheduler: this.tasks,
       probe: NO_PROBE,
+      v2: hasV2 ? new V2Keys() : undefined,
       failed: (message) => void (this.failure = message),
     });
     let effects: string | null | undefined;

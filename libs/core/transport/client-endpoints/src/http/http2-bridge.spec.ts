@@ -2,6 +2,7 @@
 import { request as httpRequest } from 'node:http';
 import { type ClientHttp2Session, type IncomingHttpHeaders, connect } from 'node:http2';
 import { NO_PROBE, Random } from '@conclave/base';
+import { jsonEndpoint, socketEndpoint } from '@conclave/http-api';
 import { testSeed } from '@conclave/testkit';
 import { until } from '@conclave/testkit/until';
 import { ClientEndpoints } from '../client-endpoints.js';
@@ -32,6 +33,7 @@ beforeEach(async () => {
   endpoints = new ClientEndpoints(
     {},
     { handler: member, view: member, probe: NO_PROBE, exposition },
+    [socketEndpoint, jsonEndpoint],
   );
   port = (await endpoints.listen('http://127.0.0.1:0')).port;
   session = connect(`http://127.0.0.1:${port}`);

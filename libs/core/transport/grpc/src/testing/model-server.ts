@@ -6,8 +6,8 @@ import { Duplex } from 'node:stream';
 
 import type { ClientCall, Metadata, StatusCode } from '@conclave/base';
 
-import { ClientConnectionPool } from '../client/grpc-channel.js';
-import type { ClientConnectionOptions } from '../client/client-connection.js';
+import { ClientConnectionPool } from '../../../../../client/grpc-client/src/grpc-channel.js';
+import type { ClientConnectionOptions } from '../../../../../client/grpc-client/src/client-connection.js';
 import { Flag, Frame } from '../http2/frames.js';
 import { HpackDecoder, huffmanScratch } from '../hpack/hpack-decoder.js';
 import { framesOf, PREFACE, type SentFrame } from './wire.js';

@@ -306,14 +306,14 @@ function* describeStart(
   }
   const inherits = isRestored ? {} : yield* inheritFrom(context, others, formatId(parentId));
   const createdMs = Math.floor(context.clock.wallMs());
-  const origin = formatId(BigInt(context.machine.history.origin));
+  const origin = formatId(BigInt(context.machine.lineage.origin));
   return { createdMs, origin, startIndex, isCopy, sharedRevision, supersedes, inherits };
 }
 
 /** A restore gives the history a new origin, and `--force-new-cluster` does not. False if it is unknown. */
 function* hasOtherOrigin(context: UploadContext, parent: Named<TimelineName>): Steps<boolean> {
   const { origin } = decodeTimelineRecord(yield* readObject(context, parent.name));
-  return origin !== null && origin !== formatId(BigInt(context.machine.history.origin));
+  return origin !== null && origin !== formatId(BigInt(context.machine.lineage.origin));
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
  * Checks from outside the protocol that a cluster either continues with every acknowledged write, or
- * reports what it found (I51 to I57; `HistoryTree` checks I50).
+ * reports what it found (I51 to I57; `LineageTree` checks I50).
  *
  * A member cannot know about a write of which it can reach no committed copy. Such a loss is only
  * counted. A member reaches the peers that it lists or that list it, if they have its cluster ID,
@@ -13,7 +13,7 @@ import type { Coverage } from '../../coverage.js';
 import { failSafety } from '../../failure.js';
 import type { Timeline } from '../timeline.js';
 import type { Deployment } from './deployment.js';
-import type { HistoryNode, HistoryTree } from './history-tree.js';
+import type { LineageNode, LineageTree } from './lineage-tree.js';
 import { type NewData, timelinesOf } from './restore.js';
 import type { Server, ServerEvents } from './server.js';
 
@@ -35,7 +35,7 @@ const REPORTS = [
 
 /** The operator has learned that `node` and its descendants lack the writes of other histories. */
 interface Report {
-  readonly node: HistoryNode;
+  readonly node: LineageNode;
   readonly atMs: number;
   readonly kind: 'reported' | 'forced' | 'restored';
 }
@@ -43,13 +43,13 @@ interface Report {
 /** A peer or an object of the archive. */
 interface Copy {
   readonly name: string;
-  readonly node: HistoryNode;
+  readonly node: LineageNode;
 }
 
 export interface CheckedWorld {
   readonly timeline: Timeline;
   readonly coverage: Coverage;
-  readonly tree: HistoryTree;
+  readonly tree: LineageTree;
   readonly servers: readonly Server[];
   /** The machines of the cluster to which the accidents happen. */
   readonly members: readonly Server[];
@@ -65,7 +65,7 @@ export class AccidentChecker implements ServerEvents {
   readonly #created = new Set<bigint>();
   /** The IDs that have had several directories, or several processes at once. */
   readonly #ambiguous = new Set<bigint>();
-  readonly #acknowledged = new Map<HistoryNode, Deployment>();
+  readonly #acknowledged = new Map<LineageNode, Deployment>();
   readonly #uploaded: Copy[] = [];
   /** By leader or by restore point: what the archive held when it was chosen. */
   readonly #archivedAt = new Map<Member | string, readonly Copy[]>();
@@ -85,7 +85,7 @@ export class AccidentChecker implements ServerEvents {
   /** Whether the cluster has applied entries of more than one history. */
   get hasForked(): boolean {
     const { tree, members } = this.#world;
-    const isOwn = (node: HistoryNode): boolean => members.some((one) => one.node.includes(node));
+    const isOwn = (node: LineageNode): boolean => members.some((one) => one.node.includes(node));
     return tree.nodes.some((node) => node !== tree.root && node.children.size > 1 && isOwn(node));
   }
 
@@ -124,7 +124,7 @@ export class AccidentChecker implements ServerEvents {
     return (point) => this.#archivedAt.set(`${deployment.number} ${point}`, archived);
   }
 
-  creating({ host, deployment }: Server, plan: NewData, restored: HistoryNode | null): void {
+  creating({ host, deployment }: Server, plan: NewData, restored: LineageNode | null): void {
     const { coverage, tree, members } = this.#world;
     const { clusterId, memberId } = plan.identity;
     if ((this.#clusters.get(clusterId) ?? deployment) !== deployment) {
@@ -159,7 +159,7 @@ export class AccidentChecker implements ServerEvents {
     if (restored !== null) this.#reports.push({ node: state, atMs: this.#nowMs, kind: 'restored' });
   }
 
-  replaced(server: Server, node: HistoryNode): void {
+  replaced(server: Server, node: LineageNode): void {
     const write = node.lastAcknowledged();
     const { servers, coverage } = this.#world;
     coverage.count('state replaced');
@@ -197,11 +197,11 @@ export class AccidentChecker implements ServerEvents {
   /** The member has completed a linearizable read that began at `startMs`. */
   served(server: Server, member: Member, startMs: number): void {
     const { host, node, context, deployment } = server;
-    const { clusterId, leaderId, term, isLeader, history } = member.replica;
+    const { clusterId, leaderId, term, isLeader, lineage } = member.replica;
     const firstMs = this.#served.get(member)?.firstMs ?? this.#nowMs;
     this.#served.set(member, { firstMs, lastMs: this.#nowMs });
     this.#forcing.delete(server);
-    if (history.forks.length > 0) this.#report(server, 'reported');
+    if (lineage.forks.length > 0) this.#report(server, 'reported');
     const leaders = this.#world.servers.filter(
       (one) => one.context === context && one.id === leaderId && one.member?.replica.term === term,
     );
@@ -298,7 +298,7 @@ export class AccidentChecker implements ServerEvents {
     this.#reports.push({ node, atMs: this.#nowMs, kind });
   }
 
-  #reportsOf(state: HistoryNode, write: HistoryNode): Report[] {
+  #reportsOf(state: LineageNode, write: LineageNode): Report[] {
     return this.#reports.filter(({ node }) => state.includes(node) && !node.includes(write));
   }
 
@@ -335,6 +335,6 @@ export class AccidentChecker implements ServerEvents {
   }
 }
 
-function forksOf({ member }: Server): Replica['history']['forks'] {
-  return member?.replica.history.forks ?? [];
+function forksOf({ member }: Server): Replica['lineage']['forks'] {
+  return member?.replica.lineage.forks ?? [];
 }

@@ -27,7 +27,7 @@ import { decoded } from '../archive/replay.js';
 import type { Host } from '../processes/host.js';
 import { ARCHIVE_SETTINGS } from './accident-scenario.js';
 import type { Deployment } from './deployment.js';
-import { type HistoryNode, type HistoryTree, TaggedMachine, tagOf } from './history-tree.js';
+import { type LineageNode, type LineageTree, TaggedMachine, tagOf } from './lineage-tree.js';
 
 type Objects = ReadonlyMap<string, Uint8Array>;
 
@@ -73,11 +73,11 @@ export function readBackups(
 
 /** Returns the state of a member that starts from a backup, or the reason why the restore fails. */
 export function restoredState(
-  tree: HistoryTree,
+  tree: LineageTree,
   objects: Objects,
   { restorePoint, identity }: NewData,
   members: readonly KnownPeer[],
-): { readonly node: HistoryNode; readonly rows: readonly EngineRow[] } | string {
+): { readonly node: LineageNode; readonly rows: readonly EngineRow[] } | string {
   const [id, last] = (restorePoint ?? '').split(' ');
   const timeline = timelinesOf(objects).find((one) => one.id === id);
   const catalog = timeline && catalogOf(objects, timeline);

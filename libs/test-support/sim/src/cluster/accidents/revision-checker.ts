@@ -5,11 +5,11 @@
 import type { Coverage } from '../../coverage.js';
 import { failSafety } from '../../failure.js';
 import type { Deployment } from './deployment.js';
-import type { HistoryNode } from './history-tree.js';
+import type { LineageNode } from './lineage-tree.js';
 
 interface AcknowledgedWrite {
   readonly deployment: Deployment;
-  readonly node: HistoryNode;
+  readonly node: LineageNode;
   readonly revision: number;
 }
 
@@ -23,7 +23,7 @@ export class RevisionChecker {
 
   acknowledged(write: AcknowledgedWrite): void {
     const { deployment, node, revision } = write;
-    let recovery: HistoryNode | null = node;
+    let recovery: LineageNode | null = node;
     while (recovery !== null && !recovery.isRecovery) recovery = recovery.parent;
     for (const earlier of this.#writes) {
       if (earlier.deployment !== deployment || earlier.node.number > (recovery?.number ?? 0))

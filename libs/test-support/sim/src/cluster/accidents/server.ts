@@ -25,6 +25,7 @@ import {
 } from '@conclave/member';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { ISOLATED_STARTUP, START_FLAGS, memoryStartupDisk } from '@conclave/testkit';
+import { V2Keys } from '@conclave/v2-service';
 import { joinTransport } from '../auto-join/join-transport.js';
 import { type PeerContext, SimPeerNetwork } from '../network/peer-network.js';
 import { Host, type HostPorts } from '../processes/host.js';
@@ -32,8 +33,9 @@ import { checksum } from '../processes/member.js';
 import { type DiskImage, MemberDisk } from '../processes/member-disk.js';
 import { type DrawnMemberSettings, toMemberOptions } from '../processes/member-settings.js';
 import type { Deployment } from './deployment.js';
-import { type HistoryNode, type HistoryTree, TaggedMachine } from './history-tree.js';
+import { type LineageNode, type LineageTree, TaggedMachine } from './lineage-tree.js';
 import { type NewData, readBackups, restoredState } from './restore.js';
+import { attachFeatures } from '../processes/optional-features.js';
 
 /** Half a tick. The production interval of 10 ms would dominate the cost of a run. */
 const POLL_MS = 100;
@@ -43,9 +45,9 @@ export interface ServerEvents {
   /** The server begins to read the archive. It passes the point that it chooses to the result. */
   choosing(server: Server): (point: string | null) => void;
   /** The server creates its data, from a backup if `restored` is set. */
-  creating(server: Server, data: NewData, restored: HistoryNode | null): void;
+  creating(server: Server, data: NewData, restored: LineageNode | null): void;
   /** The server has replaced the state `node` by itself. */
-  replaced(server: Server, node: HistoryNode): void;
+  replaced(server: Server, node: LineageNode): void;
   /** The member stops by itself. */
   exiting(server: Server, reason: string): void;
   logged(server: Server, message: string): void;
@@ -55,13 +57,13 @@ export interface ServerContext extends PeerContext {
   readonly hostPorts: HostPorts;
   readonly settings: DrawnMemberSettings;
   readonly replaceDeadMs: number | undefined;
-  readonly tree: HistoryTree;
+  readonly tree: LineageTree;
   readonly events: ServerEvents;
   at(url: string): Server | undefined;
 }
 
 export interface Volume extends DiskImage {
-  readonly node: HistoryNode;
+  readonly node: LineageNode;
 }
 
 export class Server {
@@ -86,7 +88,7 @@ export class Server {
   /** The number of faults that keep the machine off. */
   #holds = 0;
   /** The state of the last process that used this disk. */
-  #node: HistoryNode;
+  #node: LineageNode;
 
   constructor(
     context: ServerContext,
@@ -127,7 +129,7 @@ export class Server {
   }
 
   /** What this machine has applied. Its disk holds these entries, even while it is off. */
-  get node(): HistoryNode {
+  get node(): LineageNode {
     return this.machine?.node ?? this.#node;
   }
 
@@ -213,7 +215,7 @@ export class Server {
     trace.note(this.host.name, `exits: ${reason}`);
     events.exiting(this, reason);
     const rejoins = this.deployment.bootstrap !== 'static' && cause !== undefined;
-    const committed = cause === 'removed' ? undefined : this.member?.replica.history.committed;
+    const committed = cause === 'removed' ? undefined : this.member?.replica.lineage.committed;
     const unusable = rejoins ? { cause, message: reason, committed } : null;
     if (unusable !== null && cause !== 'removed') markUnusable(this.#store, unusable);
     // The member's code is still on the stack, so kill the process in a separate event.
@@ -350,6 +352,7 @@ export class Server {
         probe: this.#probe,
         scheduler: host.scheduler,
         fatal: (message) => this.#exit(message),
+        v2: new V2Keys(),
         newMachine: (...parts) => new TaggedMachine(tree, host.name, ...parts),
       },
       (failure, opened) => done(opened ?? (failure as Error)),
@@ -361,7 +364,7 @@ export class Server {
     this.id = opened.memberId;
     const options = toMemberOptions(context.settings, this.id, flags.name, flags.advertisePeerURLs);
     let network: SimPeerNetwork | null = null;
-    const autoJoin = {
+    const joining = {
       token: deployment.token,
       replaceDeadMs: context.replaceDeadMs,
       transport: this.#joinTransport(),
@@ -379,21 +382,25 @@ export class Server {
       seeds: this.#seeds,
       network: (side) => (network = new SimPeerNetwork(context, this, side)),
       fetchMembers: this.#fetchMembers,
-      archiveStore: deployment.archive?.connect(host),
       sha256: checksum,
       newBackupId: () => this.#random.uint64().toString(16).padStart(16, '0'),
       newMemberId: () => this.#random.uint64() | 1n,
       requestHashes: (_revision, done) => done([]),
-      autoJoin: deployment.bootstrap === 'static' ? undefined : autoJoin,
       fatal: (message, cause) => this.#exit(message, cause),
       removed: () => this.#exit('it was removed', 'removed'),
     });
+    const { autoJoin } = attachFeatures(
+      member,
+      context.settings,
+      deployment.archive?.connect(host),
+      deployment.bootstrap === 'static' ? undefined : joining,
+    );
     this.member = member;
     (opened.machine as TaggedMachine).onReplaced = (node) => context.events.replaced(this, node);
     member.resume(() => {
       this.network = network;
       this.waiting = null;
-      this.joinHandler = member.autoJoin?.handle.bind(member.autoJoin) ?? null;
+      this.joinHandler = autoJoin?.handle.bind(autoJoin) ?? null;
       host.every(POLL_MS, () => {
         member.poll();
         network?.sweep();

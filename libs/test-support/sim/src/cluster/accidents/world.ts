@@ -16,7 +16,7 @@ import { putRequest } from '../workload/requests.js';
 import { AccidentChecker } from './accident-checker.js';
 import { ARCHIVE_SETTINGS, type AccidentScenario, memberSettings } from './accident-scenario.js';
 import { Deployment } from './deployment.js';
-import { HistoryTree } from './history-tree.js';
+import { LineageTree } from './lineage-tree.js';
 import { RevisionChecker } from './revision-checker.js';
 import { Server, type ServerContext } from './server.js';
 
@@ -27,7 +27,7 @@ export class World {
   readonly scenario: AccidentScenario;
   readonly timeline = new Timeline();
   readonly coverage = new Coverage();
-  readonly tree = new HistoryTree();
+  readonly tree = new LineageTree();
   readonly servers: Server[] = [];
   readonly checker: AccidentChecker;
   readonly trace: Trace;

@@ -10,6 +10,7 @@ import {
 import { NO_PROBE, assert, assertDefined } from '@conclave/base';
 import { type Applied, StateMachine } from '@conclave/statemachine';
 import { MemoryEngine, TaskQueue } from '@conclave/testkit';
+import { V2Keys } from '@conclave/v2-service';
 import type { Entry } from '@conclave/wire';
 import type { Oracle } from '../oracle.js';
 
@@ -48,7 +49,10 @@ export function loadFullBackup(
   const rows = full.partNames.flatMap((name) => decoded(objects, name, decodePart));
   if (rows.length !== count) return `${full.name} has ${rows.length} of ${count} rows`;
   const engine = MemoryEngine.of(scheduler, rows);
-  const machine = new StateMachine({ store: {} }, { engine, scheduler, probe: NO_PROBE });
+  const machine = new StateMachine(
+    { store: {} },
+    { engine, scheduler, probe: NO_PROBE, v2: new V2Keys() },
+  );
   let result: StateMachine | string = `${full.name} does not match its name and hash`;
   machine.load((failure) => {
     if (failure !== null) return void (result = `${full.name}: ${failure}`);

@@ -1,7 +1,7 @@
 /** Starts a member that has `--auto-join` with the production start-up, and reports it to the checker. */
 import type { Probe } from '@conclave/base';
+import type { AutoJoinHostPorts } from '@conclave/admission';
 import {
-  type AutoJoinHostPorts,
   type BootstrapFlags,
   type JoinHandler,
   type JoinStore,

@@ -169,7 +169,7 @@ export class SimPeerNetwork implements PeerNetwork {
     this.#exchangeHellos(id, target, '/raft', (reason) => {
       if (this.#peers.get(id) !== peer) return;
       peer.helloSentMs = Number.NEGATIVE_INFINITY;
-      if (reason !== null) return this.#side.refused(id, reason.code, reason.text, reason.history);
+      if (reason !== null) return this.#side.refused(id, reason.code, reason.text, reason.lineage);
       peer.session = { member: target, generation: target.host.generation };
       this.#side.connected(id, true);
     });

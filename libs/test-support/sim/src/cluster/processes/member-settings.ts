@@ -100,7 +100,7 @@ export function toMemberOptions(
       overlayBytesMax,
       manualLeaderHoldMs: 5_000,
     },
-    archive: shape.archive ?? defaults.archive,
+
     watch: {
       ...defaults.watch,
       fragmentBytesMax,

@@ -28,6 +28,7 @@ import {
   START_FLAGS,
   memoryStartupDisk,
 } from '@conclave/testkit';
+import { V2Keys } from '@conclave/v2-service';
 import type { MemberArchive } from '../archive/object-store.js';
 import type { JoinContext } from '../auto-join/join-context.js';
 import { JoinStartup } from '../auto-join/join-startup.js';
@@ -44,6 +45,7 @@ import {
 } from './member-settings.js';
 import { ObservedMachine, type ApplyObserver } from './observed-machine.js';
 import { type PeerContext, SimPeerNetwork } from '../network/peer-network.js';
+import { type AttachedFeatures, attachFeatures } from './optional-features.js';
 
 export interface MemberContext extends PeerContext {
   readonly clusterId: bigint;
@@ -107,6 +109,7 @@ export class SimMember {
   /** Whether it started with an empty log and has not installed a snapshot yet. */
   #isJoining: boolean;
   #running: Member | null = null;
+  #features: AttachedFeatures | null = null;
   #network: SimPeerNetwork | null = null;
   #isListening = false;
   #wasServing = false;
@@ -142,7 +145,7 @@ export class SimMember {
   }
 
   get uploader(): ArchiveUploader | null {
-    return this.#running?.uploader ?? null;
+    return this.#features?.uploader ?? null;
   }
 
   get log(): DurableLog | null {
@@ -160,7 +163,7 @@ export class SimMember {
   }
 
   get joinHandler(): JoinHandler | null {
-    const autoJoin = this.#isListening ? this.#running?.autoJoin : null;
+    const autoJoin = this.#isListening ? this.#features?.autoJoin : null;
     return autoJoin?.handle.bind(autoJoin) ?? this.joining?.handler ?? null;
   }
 
@@ -225,7 +228,7 @@ export class SimMember {
     this.#isInstalling = false;
     if (!power) this.#network?.exit();
     this.host.kill();
-    this.#running = null;
+    this.#running = this.#features = null;
     this.#network = null;
     this.#isListening = false;
     this.#wasServing = false;
@@ -372,6 +375,7 @@ export class SimMember {
         probe: NO_PROBE,
         scheduler: this.host.scheduler,
         fatal: (message) => this.#context.fatal(this, message),
+        v2: new V2Keys(),
         newMachine: (options, ports) => new ObservedMachine(this, observer, options, ports),
       },
       (failure, opened) => done(opened ?? (failure as Error)),
@@ -390,6 +394,8 @@ export class SimMember {
     );
     this.#running = new Member(opened, options, this.#createPorts(known));
     const running = this.#running;
+    const store = this.#context.archive?.store.connect(host);
+    this.#features = attachFeatures(running, this.#context.shape, store, this.joining?.ports);
     new WatchRetentionChecker(host.name, () => this.#isInstalling).observe(running.watches);
     running.resume(() => {
       this.#isListening = true;
@@ -420,12 +426,10 @@ export class SimMember {
         return this.#network;
       },
       fetchMembers: (urls, done) => this.#network?.fetchMembers(urls, done),
-      archiveStore: this.#context.archive?.store.connect(host),
       sha256: checksum,
       newBackupId: () => this.#random.uint64().toString(16),
       newMemberId: (urls) => idOf(urls),
       requestHashes: (_revision, done) => done([]),
-      autoJoin: this.joining?.ports,
       fatal: (message, cause) => {
         if (this.joining === null || cause === undefined) this.#context.fatal(this, message);
         else this.joining.abandon({ cause, message });

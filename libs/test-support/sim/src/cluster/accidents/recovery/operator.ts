@@ -16,7 +16,7 @@ import {
 import { failLiveness, failSafety } from '../../../failure.js';
 import { Host } from '../../processes/host.js';
 import type { Recovery } from '../accident-scenario.js';
-import type { HistoryNode } from '../history-tree.js';
+import type { LineageNode } from '../lineage-tree.js';
 import type { Server } from '../server.js';
 import type { World } from '../world.js';
 import { strike } from './disasters.js';
@@ -37,9 +37,9 @@ export class Operator {
   readonly #host: Host;
   readonly #isWhole: () => boolean;
   /** The writes that the recovered cluster must have. */
-  #required: HistoryNode[] = [];
+  #required: LineageNode[] = [];
   /** The states whose loss `doctor` has announced. */
-  #givenUp: HistoryNode[] = [];
+  #givenUp: LineageNode[] = [];
   /** The machines that were restarted on their data in this recovery. */
   readonly #restarted = new Set<Server>();
 
@@ -141,7 +141,7 @@ export class Operator {
     return steps;
   }
 
-  #require(node: HistoryNode, isChosen: boolean): void {
+  #require(node: LineageNode, isChosen: boolean): void {
     const write = node.lastAcknowledged();
     if (write === null || (!isChosen && this.#givenUp.some((one) => one.includes(write)))) return;
     this.#required.push(write);

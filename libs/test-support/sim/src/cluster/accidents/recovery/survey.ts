@@ -60,7 +60,7 @@ function copyOf(server: Server): MemberCopy | null {
     lastIndex,
     lastTerm: opened.log.term(lastIndex) ?? cut.term,
     commitIndex: Math.min(replica.commitIndex, lastIndex),
-    epochs: replica.history.epochs,
+    epochs: replica.lineage.epochs,
     members: replica.machine.members,
   };
 }

@@ -1,0 +1,84 @@
+/** Connects a gateway to members, and reconnects when a link closes. */
+import { randomBytes } from 'node:crypto';
+import type { Clock } from '@conclave/base';
+import type { Dial, LinkOwner } from '@conclave/router';
+import type { Hello, MembersFrame } from '@conclave/wire';
+import { MuxClient, type MuxClientEvents } from '@conclave/call-mux';
+import {
+  Dialer,
+  type FrameSocket,
+  LEGACY_UNARY_FEATURE,
+  LINK_CALLS_PORTS,
+  type LinkOptions,
+  type LinkPorts,
+  LinkVersion,
+  PeerAddresses,
+  RELEASE_HEADER,
+  whenDrained,
+} from '@conclave/peer-links';
+
+/** `name` and `version` identify the gateway in the members' logs and reports. */
+export function gatewayDial(
+  options: LinkOptions,
+  ports: LinkPorts,
+  name: string,
+  version = '',
+): Dial {
+  const { payloadBytesMax } = options;
+  const feature = LEGACY_UNARY_FEATURE;
+  // Lets the console recognize one gateway in the reports of several members.
+  const incarnation = randomBytes(8).readBigUInt64BE() | 1n;
+  const ids = { from: 0n, to: 0n, incarnation, session: 0n };
+  const headers = { [RELEASE_HEADER]: version };
+  // Any linked member reports the addresses of the others.
+  const shared = { ...ports, addresses: new PeerAddresses(ports.clock) };
+  return (url, owner) => {
+    const hello = (): Hello => {
+      const clusterId = owner.clusterId();
+      return { type: 'hello', role: 'gateway', clusterId, ...ids, feature, name, peerURLs: [] };
+    };
+    const target = { label: url, path: '/link', payloadBytesMax, headers, hello };
+    let client: MuxClient | null = null;
+    const dialer = new Dialer(options, shared, target, [url], {
+      up(socket, response) {
+        const link = owner.connected(response);
+        if (typeof link === 'string') return link;
+        const events = repeatingReports(link, socket, options, ports.clock);
+        client = new MuxClient(socket, options, events, LINK_CALLS_PORTS);
+        if (socket.linkVersion >= LinkVersion.UNARY_FRAMES) client.allowUnary();
+        link.up(client);
+        return client;
+      },
+      refused: (code) => owner.refused(code),
+      failed() {},
+    });
+    // A call in flight may be the one that has removed this member.
+    const isDrained = (): boolean => client?.hasUnaryCalls !== true;
+    return {
+      // Deferred, because this may run inside a dialer callback.
+      close: (reason) =>
+        queueMicrotask(() => whenDrained(isDrained, options.drainMs, () => dialer.close(reason))),
+    };
+  };
+}
+
+/**
+ * Repeats a member's last report while the next one is queued behind responses that are arriving.
+ * Otherwise the router would regard the member as silent, and start its transfers again elsewhere.
+ */
+function repeatingReports(
+  link: LinkOwner,
+  socket: FrameSocket,
+  { reportMs }: LinkOptions,
+  clock: Clock,
+): MuxClientEvents {
+  let last: { readonly frame: MembersFrame; readonly atMs: number } | null = null;
+  const members = (frame: MembersFrame): void => {
+    last = { frame, atMs: clock.monotonicMs() };
+    link.members(frame);
+  };
+  socket.onProgress = (nowMs) => {
+    if (last !== null && nowMs - last.atMs > 2 * reportMs) members({ ...last.frame, members: [] });
+  };
+  return { members, closed: (reason) => link.closed(reason) };
+}

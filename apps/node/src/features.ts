@@ -1,0 +1,177 @@
+/**
+ * The one file in which the core meets the optional features (ADR 28). `npm run check` rejects an import
+ * of an optional or client package from any other file of the core.
+ */
+import { isMainThread } from 'node:worker_threads';
+import { runBackupWorker } from '@conclave/backup';
+import {
+  BACKUPS_AT_STARTUP,
+  attachBackups,
+  checkStoreUrls,
+  isArchiveProcess,
+  openArchiveStore,
+  runArchiveProcess,
+} from '@conclave/backup/node';
+import { type Tracer, hexId } from '@conclave/base';
+import { makeSelfSigned } from '@conclave/certs';
+import { attachConsole, newTrafficCounter } from '@conclave/console-server/node';
+import { attachPublisher, findMembers } from '@conclave/discovery/node';
+import { openFailpoints } from '@conclave/failpoints';
+import { FEED_FLAGS, Feed, type FeedOptions, feedOptions } from '@conclave/feed';
+import { jsonEndpoint, socketEndpoint } from '@conclave/http-api';
+import { JOIN_AT_STARTUP, RejoinLoop, attachJoining } from '@conclave/join-node';
+import { convertEtcdData, needsConversion } from '@conclave/migration';
+import { IMPORT_SERVICE } from '@conclave/migration/rpc';
+import {
+  type AssembledNode,
+  ConclaveNode,
+  type FailpointHooks,
+  type FlagGroup,
+  type LoadResult,
+  type NodeAttachment,
+  type NodeConfig,
+  type NodeFeatures,
+  type NodeHooks,
+  type OptionalConfig,
+  type StartupFeatures,
+  flagGroups,
+  loadNodeConfig,
+} from '@conclave/node';
+import { exportOverOtlp } from '@conclave/otlp';
+import { pprofPage } from '@conclave/pprof';
+import {
+  type Environment,
+  FlagReader,
+  type ProcessLifecycle,
+  SYSTEM_CLOCK,
+  type StartExport,
+  defineFlags,
+} from '@conclave/process';
+import { v2Endpoint } from '@conclave/v2-http';
+import { V2Keys, v2Attachment } from '@conclave/v2-service';
+
+/** Set by the bundler. If it is false, the failpoint code is left out of the bundle. */
+declare const CONCLAVE_FAILPOINTS: boolean;
+
+interface FeatureConfig {
+  /** Null if the change feed is disabled. */
+  readonly feed: FeedOptions | null;
+}
+
+export type ProgramConfig = NodeConfig & FeatureConfig;
+
+const FEED = defineFlags(FEED_FLAGS);
+
+const OPTIONAL_CONFIG: OptionalConfig<FeatureConfig> = {
+  flagGroups: [['Change feed', FEED]],
+  read(config, settings, errors) {
+    const feed = feedOptions(new FlagReader(FEED, settings), errors);
+    checkStoreUrls(config, errors);
+    return { feed };
+  },
+};
+
+export const FLAG_GROUPS: readonly FlagGroup[] = flagGroups(OPTIONAL_CONFIG.flagGroups);
+
+export function loadConfig(
+  args: readonly string[],
+  environment: Environment,
+): LoadResult<FeatureConfig> {
+  return loadNodeConfig(args, environment, OPTIONAL_CONFIG);
+}
+
+export const startExport: StartExport = exportOverOtlp;
+
+export const STARTUP_FEATURES: StartupFeatures = {
+  // `--enable-v2` selects only the endpoint. Another member may have it, so all members hold the keys.
+  newV2State: () => new V2Keys(),
+  findMembers,
+  backups: BACKUPS_AT_STARTUP,
+  etcdData: { needsConversion, convert: convertEtcdData },
+  autoJoin: JOIN_AT_STARTUP,
+};
+
+/** Resolves when the member serves clients. */
+export async function runMember(
+  config: ProgramConfig,
+  lifecycle: ProcessLifecycle,
+  tracer: Tracer | null,
+  hooks: NodeHooks,
+): Promise<void> {
+  const { telemetry } = lifecycle;
+  const features = nodeFeatures(config);
+  await makeSelfSigned(config.selfSigned, telemetry);
+  if (config.autoJoin !== null) {
+    const loop = new RejoinLoop(config, telemetry, tracer, hooks, features);
+    lifecycle.onShutdown(() => loop.stop());
+    return loop.start();
+  }
+  const node = await ConclaveNode.open(config, telemetry, tracer, hooks, features);
+  await node.listenForPeers();
+  await node.serveClients();
+  lifecycle.onShutdown(() => node.stop());
+}
+
+function nodeFeatures(config: ProgramConfig): NodeFeatures {
+  return {
+    startup: STARTUP_FEATURES,
+    prepare({ telemetry }) {
+      const archiveStore = openArchiveStore(config, telemetry);
+      const traffic = newTrafficCounter(config);
+      return {
+        observeCalls: (handler) => traffic.counted(handler),
+        attach(node) {
+          node.member.attach(v2Attachment(node.member.replica));
+          node.member.attach(IMPORT_SERVICE);
+          const backups = attachBackups(node, archiveStore);
+          return [
+            endpoints(config),
+            attachFeed(node, config.feed),
+            backups,
+            attachConsole(node, traffic, backups),
+            attachJoining(node),
+            attachPublisher(node),
+          ];
+        },
+      };
+    },
+  };
+}
+
+function endpoints({ jsonGateway, v2, pprof }: NodeConfig): NodeAttachment {
+  const profiles = () => ({ handle: pprofPage() });
+  const all = [socketEndpoint, jsonGateway && jsonEndpoint, v2 && v2Endpoint, pprof && profiles];
+  return { endpoints: all.filter((endpoint) => endpoint !== false) };
+}
+
+/** The feed reads the store like any other client, so the member never waits for it. */
+function attachFeed(
+  { config, member, telemetry }: AssembledNode,
+  options: FeedOptions | null,
+): NodeAttachment {
+  if (options === null) return {};
+  const ports = {
+    handler: member.api,
+    probe: telemetry,
+    nowMs: () => SYSTEM_CLOCK.monotonicMs(),
+    name: `${config.name} ${hexId(member.replica.memberId)}`,
+  };
+  let feed: Feed | null = null;
+  return {
+    serving: () => void (feed = new Feed(options, ports)),
+    beginShutdown: () => feed?.stop(),
+  };
+}
+
+/** Resolves to null unless this is a build with failpoints. */
+export async function loadFailpoints(): Promise<FailpointHooks | null> {
+  return CONCLAVE_FAILPOINTS ? openFailpoints(process.env) : null;
+}
+
+/** Backups run this program again as a child process or a thread. Returns false in a member's own thread. */
+export function runAsBackupWorker(): boolean {
+  if (isArchiveProcess()) runArchiveProcess();
+  else if (!isMainThread) void runBackupWorker();
+  else return false;
+  return true;
+}

@@ -1,0 +1,3 @@
+/** A gRPC client. See README.md. */
+export { GrpcChannel, type GrpcChannelOptions } from './grpc-channel.js';
+export { GrpcCallError, GrpcStream } from './grpc-stream.js';

@@ -1,0 +1,3 @@
+/** Reads a data directory without locking or changing it. */
+export { messageOfDamage, readDirectory, readState } from './read-directory.js';
+export { FrozenLogDisk } from './frozen-log-disk.js';

@@ -1,0 +1,101 @@
+/** The positions that members exchange to detect that their lineages have forked (ADR 23). */
+import type { Index, Term } from '@conclave/base';
+import type { ByteReader } from '../format/byte-reader.js';
+import type { ByteWriter } from '../format/byte-writer.js';
+
+/** The ID of an entry's epoch, or null if it is unknown. Before the first epoch, it is provisional or 0. */
+export type EpochId = number | null;
+
+/** The IDs of epochs are below this number. */
+export const PROVISIONAL_ID_MIN = 2 ** 52;
+
+/** Reports whether two IDs for the same index prove that the entries differ. */
+export function areOtherEpochs(a: EpochId, b: EpochId): boolean {
+  if (a === null || b === null || a === b) return false;
+  return Math.min(a, b) > 0 || Math.max(a, b) < PROVISIONAL_ID_MIN;
+}
+
+export interface LineagePosition {
+  readonly index: Index;
+  /** 0 if it is unknown. */
+  readonly term: Term;
+  readonly id: EpochId;
+}
+
+/** Accompanies every Raft message, and the handshake of a member. */
+export interface LineageStamp {
+  /** The sender's last committed entry. */
+  readonly committed: LineagePosition;
+  /** The epoch of the entry up to which the message claims that both logs match. */
+  readonly matchId: EpochId;
+  /** The sender has found that the receiver's lineage has forked from its own. */
+  readonly isForked: boolean;
+}
+
+/** Returns the stamp for a peer that would take a provisional ID for another epoch. */
+export function withoutProvisionalIds(stamp: LineageStamp): LineageStamp {
+  const plain = (id: EpochId): EpochId => (id !== null && id >= PROVISIONAL_ID_MIN ? 0 : id);
+  const committed = { ...stamp.committed, id: plain(stamp.committed.id) };
+  return { ...stamp, committed, matchId: plain(stamp.matchId) };
+}
+
+export const STAMP_BYTES_MAX = 4 * 8 + 1;
+
+export function putStamp({ committed, matchId, isForked }: LineageStamp, w: ByteWriter): void {
+  w.number(committed.index);
+  w.number(committed.term);
+  putEpochId(committed.id, w);
+  putEpochId(matchId, w);
+  w.bool(isForked);
+}
+
+export function readStamp(r: ByteReader): LineageStamp {
+  const committed = { index: r.number(), term: r.number(), id: readEpochId(r) };
+  return { committed, matchId: readEpochId(r), isForked: r.bool() };
+}
+
+function putEpochId(id: EpochId, w: ByteWriter): void {
+  w.number(id === null ? 0 : id + 1);
+}
+
+function readEpochId(r: ByteReader): EpochId {
+  const value = r.number();
+  return value === 0 ? null : value - 1;
+}
+
+/** The end of a member's applied lineage, for processes that have no log to compare it with. */
+export interface LineageSummary {
+  /** The ID of the first epoch, or 0 before it. */
+  readonly origin: number;
+  readonly appliedIndex: Index;
+  /** The newest epochs, oldest first. */
+  readonly epochs: readonly { readonly index: Index; readonly id: number }[];
+}
+
+export const SUMMARY_EPOCHS_MAX = 16;
+
+/** Reports whether the summaries prove that neither lineage is a prefix of the other. */
+export function haveForked(a: LineageSummary, b: LineageSummary): boolean {
+  if (a.origin !== 0 && b.origin !== 0 && a.origin !== b.origin) return true;
+  const common = Math.min(a.appliedIndex, b.appliedIndex);
+  const [ours, theirs] = [a, b].map(({ epochs }) => epochs.findLast((e) => e.index <= common));
+  return ours !== undefined && theirs !== undefined && ours.id !== theirs.id;
+}
+
+export function putSummary({ origin, appliedIndex, epochs }: LineageSummary, w: ByteWriter): void {
+  w.number(origin);
+  w.number(appliedIndex);
+  w.number(epochs.length);
+  for (const { index, id } of epochs) {
+    w.number(index);
+    w.number(id);
+  }
+}
+
+export function readSummary(r: ByteReader): LineageSummary {
+  const origin = r.number();
+  const appliedIndex = r.number();
+  const length = r.count(SUMMARY_EPOCHS_MAX, 2);
+  const epochs = Array.from({ length }, () => ({ index: r.number(), id: r.number() }));
+  return { origin, appliedIndex, epochs };
+}

@@ -1,0 +1,286 @@
+/**
+ * Keeps a member apart from peers whose lineage has forked from its own (ADR 23).
+ *
+ * Every outgoing Raft message is stamped with this member's committed position, and every incoming
+ * one is checked before Raft sees it. The member with the higher commit index can always verify the
+ * other's. After a fork, it exchanges nothing with that peer but a periodic notice. Neither side
+ * changes the other's data, and Raft lets only a side with a quorum serve.
+ *
+ * Invariant: there are no false positives. Logs that obey Raft's log matching property never conflict.
+ */
+import { type Index, type Probe, hexId } from '@conclave/base';
+import type { RawNode } from '@conclave/raft';
+import { type Epoch, type Machine, epochOf } from '@conclave/statemachine';
+import {
+  type LineagePosition,
+  type LineageStamp,
+  MessageType,
+  type RaftMessage,
+  areOtherEpochs,
+} from '@conclave/wire';
+import type { PeerTransport } from '../options.js';
+import type { Fork, ReplicaLineage } from '../types.js';
+import type { LogEpochs } from './log-epochs.js';
+import { provisionalIdAfter } from './provisional-epochs.js';
+
+const NOTICE_MS = 1_000;
+const LOG_MS = 30_000;
+/** Evidence about a process that is not a member expires this long after its last connection attempt. */
+const CONTACT_MS = 10_000;
+/** Bounds the records of processes that are not members. */
+const FORKS_MAX = 100;
+
+interface ForkRecord extends Fork {
+  /** False if only the peer has seen the evidence. It then withholds its messages itself. */
+  readonly isVerified: boolean;
+  readonly seenMs: number;
+}
+
+export interface ForkGuardPorts {
+  readonly raft: RawNode;
+  readonly machine: Pick<Machine, 'members'>;
+  readonly transport: Pick<PeerTransport, 'send'>;
+  readonly probe: Probe;
+  nowMs(): number;
+  /** This member's log lacks the entry at `index`, which it had acknowledged to `from`. */
+  rolledBack(from: bigint, index: Index): void;
+}
+
+export class ForkGuard implements ReplicaLineage {
+  readonly #log: LogEpochs;
+  readonly #ports: ForkGuardPorts;
+  readonly #forks = new Map<bigint, ForkRecord>();
+  #noticeMs = 0;
+  #logMs = 0;
+
+  constructor(log: LogEpochs, ports: ForkGuardPorts) {
+    this.#log = log;
+    this.#ports = ports;
+  }
+
+  get epochs(): readonly Epoch[] {
+    return this.#log.epochs;
+  }
+
+  get committed(): LineagePosition {
+    return this.#log.committed;
+  }
+
+  get forks(): readonly Fork[] {
+    return [...this.#forks.values()];
+  }
+
+  isForked(id: bigint): boolean {
+    return this.#forks.has(id);
+  }
+
+  /** Reports whether this member lacks an entry that another one has committed. */
+  lacks(position: LineagePosition): boolean {
+    return position.index > this.#ports.raft.commit || this.#log.conflictsWith(position);
+  }
+
+  /** Returns the stamp for a handshake with `to`. */
+  stampFor(to: bigint): LineageStamp {
+    const fork = this.#forks.get(to);
+    // A quorum that continues after its removal is a fork, even if the logs do not prove it.
+    const isForked =
+      fork !== undefined &&
+      (fork.isVerified || (fork.hasRemovedUs && this.#ports.raft.leader !== 0));
+    return { committed: this.committed, matchId: null, isForked };
+  }
+
+  /** Returns the message to send, or null to drop it. */
+  outgoing(to: bigint, message: RaftMessage): RaftMessage | null {
+    if (this.#isWithheld(to, message)) return null;
+    // In a later term, the entries that the message refers to may have been replaced.
+    const index = message.term === this.#ports.raft.term ? matchIndexOf(message) : null;
+    const matchId = index === null ? null : this.#log.idAt(index);
+    return { ...message, lineage: { committed: this.committed, matchId, isForked: false } };
+  }
+
+  /** Returns whether Raft may process the message. */
+  admits(from: bigint, message: RaftMessage): boolean {
+    const { lineage: stamp } = message;
+    if (stamp === undefined) return !this.#isWithheld(from, message);
+    const isVerified = this.#log.conflictsWith(stamp.committed) || this.#differs(message, stamp);
+    if (isVerified || stamp.isForked) {
+      this.#record(from, stamp, isVerified, false);
+      return false;
+    }
+    if (this.#forks.get(from)?.isVerified === false) this.#forks.delete(from);
+    if (this.#isUnverifiable(from, message, stamp)) {
+      this.#ports.transport.send(from, [notice(this.stampFor(from))]);
+    }
+    return !this.#isWithheld(from, message) && !this.#reportsRollback(from, message, stamp);
+  }
+
+  /**
+   * Call this if a handshake between this member and `peer` was rejected, because one of them is
+   * removed or has an unexpected data directory. Returns whether a fork is the reason.
+   */
+  explainsRejection(
+    peer: bigint,
+    stamp: LineageStamp | undefined,
+    ownFault: 'removed' | 'other-incarnation' | null,
+  ): boolean {
+    // A wiped member has only the initial entries, because no leader accepts it.
+    const isVerified =
+      (ownFault === 'other-incarnation' && this.#hasRun) ||
+      (stamp !== undefined && this.#log.conflictsWith(stamp.committed));
+    if (!isVerified && stamp?.isForked !== true) return false;
+    this.#record(peer, stamp, isVerified, ownFault === 'removed');
+    return true;
+  }
+
+  /** Call this if `peer` has removed this member, but a quorum has since confirmed its membership. */
+  removalDisproved(peer: bigint, stamp: LineageStamp | undefined): void {
+    // The logs need not conflict. If this member loses its leader before they do, it is just removed.
+    this.#record(peer, stamp, false, true);
+  }
+
+  /** The peer may have restarted with other data, so its messages are checked again. */
+  reconnected(id: bigint): void {
+    // A learner does not campaign, so the two might otherwise exchange no messages. New members
+    // compare their states before the first election.
+    if (!this.#forks.delete(id) && this.#hasRun) return;
+    this.#ports.transport.send(id, [notice(this.stampFor(id))]);
+  }
+
+  poll(nowMs: number): void {
+    if (nowMs < this.#noticeMs) return;
+    this.#noticeMs = nowMs + NOTICE_MS;
+    const { machine, transport, probe } = this.#ports;
+    for (const [id, fork] of this.#forks) {
+      const isMember = machine.members.some((member) => member.id === id);
+      const isStale = nowMs - fork.seenMs >= CONTACT_MS;
+      if (isStale && !isMember) this.#forks.delete(id);
+      else if (isStale) this.#forks.set(id, { ...fork, hasRemovedUs: false });
+      if (fork.isVerified && isMember) transport.send(id, [notice(this.stampFor(id))]);
+    }
+    probe.gauge('conclave_server_forked_peers', this.#forks.size);
+    if (nowMs >= this.#logMs) this.#logForks(nowMs);
+  }
+
+  /** Only the initial entries have term 1. */
+  get #hasRun(): boolean {
+    return this.#log.termAt(this.#ports.raft.lastIndex) > 1;
+  }
+
+  #record(
+    peerId: bigint,
+    stamp: LineageStamp | undefined,
+    isVerified: boolean,
+    hasRemovedUs: boolean,
+  ): void {
+    const known = this.#forks.get(peerId);
+    if (known === undefined && this.#forks.size >= FORKS_MAX) return;
+    this.#forks.set(peerId, {
+      peerId,
+      peerCommit: stamp?.committed.index ?? 0,
+      hasRemovedUs: hasRemovedUs || known?.hasRemovedUs === true,
+      hasOtherStart: !hasRemovedUs && (!this.#hasRun || stamp?.committed.term === 1),
+      isVerified: isVerified || known?.isVerified === true,
+      seenMs: this.#ports.nowMs(),
+    });
+    if (known === undefined) this.#noticeMs = 0;
+  }
+
+  #logForks(nowMs: number): void {
+    for (const fork of this.#forks.values()) {
+      this.#logMs = nowMs + LOG_MS;
+      this.#ports.probe.log('error', 'the history of this member has diverged from a peer', {
+        'remote-peer-id': hexId(fork.peerId),
+        'local-commit-index': this.#ports.raft.commit,
+        'remote-commit-index': fork.peerCommit,
+        error: describeFork(fork),
+        advice: fork.hasOtherStart ? OTHER_START_ADVICE : FORK_ADVICE,
+      });
+    }
+  }
+
+  /**
+   * Members that the other side has removed take part in no election, because that side is meant to
+   * replace them. They do not exit, so a working quorum continues for as long as its leader does.
+   * A new cluster holds no first election while a member with another state is connected.
+   */
+  #isWithheld(peer: bigint, { type }: RaftMessage): boolean {
+    if (this.#forks.size === 0) return false;
+    if (this.#forks.get(peer)?.isVerified === true) return true;
+    const isVote = type === MessageType.VOTE || type === MessageType.PRE_VOTE;
+    const suspends = ({ hasRemovedUs, hasOtherStart, seenMs }: ForkRecord): boolean =>
+      hasRemovedUs || (hasOtherStart && !this.#hasRun && this.#ports.nowMs() - seenMs < CONTACT_MS);
+    return isVote && [...this.#forks.values()].some(suspends);
+  }
+
+  /**
+   * A candidate that was added in another lineage gets no heartbeats, and a member with a leader ignores
+   * its requests. If it is ahead, only it can compare the two logs, and it needs a position for that.
+   */
+  #isUnverifiable(from: bigint, { type }: RaftMessage, { committed }: LineageStamp): boolean {
+    const { raft, machine } = this.#ports;
+    if (type !== MessageType.PRE_VOTE && type !== MessageType.VOTE) return false;
+    return committed.index > raft.lastIndex && !machine.members.some(({ id }) => id === from);
+  }
+
+  /** Reports whether Raft would wrongly conclude from the message that the two logs match. */
+  #differs(m: RaftMessage, { matchId }: LineageStamp): boolean {
+    const { raft } = this.#ports;
+    const index = matchIndexOf(m);
+    if (index === null || matchId === null || m.term < raft.term) return false;
+    if (m.type === MessageType.APPEND_RESPONSE) {
+      if (!raft.isLeader || m.term !== raft.term) return false;
+      return index > raft.lastIndex || areOtherEpochs(matchId, this.#log.idAt(index));
+    }
+    let id = matchId;
+    if (this.#log.conflictsWith({ index, term: m.snapshot?.term ?? m.logTerm, id })) return true;
+    for (const entry of m.entries) {
+      if (entry.index > raft.lastIndex) break;
+      id = epochOf(entry)?.id ?? provisionalIdAfter(id, entry);
+      if (this.#log.conflictsWith({ index: entry.index, term: entry.term, id })) return true;
+    }
+    return false;
+  }
+
+  /**
+   * A heartbeat commits entries that this member has acknowledged. An older copy of its disk may have
+   * other, uncommitted entries at those indexes.
+   */
+  #reportsRollback(from: bigint, m: RaftMessage, { matchId }: LineageStamp): boolean {
+    const { raft } = this.#ports;
+    if (m.type !== MessageType.HEARTBEAT || matchId === null || m.term < raft.term) return false;
+    if (m.commit > raft.lastIndex || !areOtherEpochs(matchId, this.#log.idAt(m.commit)))
+      return false;
+    this.#ports.rolledBack(from, m.commit);
+    return true;
+  }
+}
+
+/** Returns the index up to which the message claims that both logs match, or null. */
+function matchIndexOf(m: RaftMessage): Index | null {
+  if (m.type === MessageType.HEARTBEAT) return m.commit;
+  const isMatch =
+    m.type === MessageType.APPEND || (m.type === MessageType.APPEND_RESPONSE && !m.reject);
+  return isMatch ? m.index : (m.snapshot?.index ?? null);
+}
+
+/** Without a fork, it reaches Raft as a request for a watermark, which is harmless. */
+function notice(lineage: LineageStamp): RaftMessage {
+  const zeros = { to: 0, from: 0, term: 0, logTerm: 0, index: 0, commit: 0, rejectHint: 0 };
+  const empty = { context: 0, reject: false, entries: [], snapshot: null };
+  return { type: MessageType.HEARTBEAT_RESPONSE, ...zeros, ...empty, lineage };
+}
+
+const FORK_ADVICE =
+  'each side may hold writes that the other lacks, so do not delete either data directory; ' +
+  'run `conclavectl doctor` with the endpoints of all members';
+
+const OTHER_START_ADVICE =
+  'every member must be restored from the same backup with the same flags; stop the members that ' +
+  'were not, move their data aside, and restore them again';
+
+/** The text for `Status.errors`, which `conclavectl doctor` recognizes. */
+export function describeFork({ peerId, hasRemovedUs, hasOtherStart }: Fork): string {
+  const fork = `conclave: the history has forked from that of member ${hexId(peerId)}`;
+  if (hasRemovedUs) return `${fork}, which has removed this member; elections are suspended`;
+  return hasOtherStart ? `${fork}, which started from a different state` : fork;
+}

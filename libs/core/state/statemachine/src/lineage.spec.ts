@@ -1,0 +1,65 @@
+import { EntryType } from '@conclave/wire';
+import { survivesRestore } from './backup/restored-state.js';
+import {
+  EPOCHS_MAX,
+  Lineage,
+  epochEntryData,
+  epochIdAt,
+  epochOf,
+  lastCommonIndex,
+} from './lineage.js';
+import { Member } from './testing/member.js';
+
+const entry = (index: number, data: Uint8Array) => ({
+  index,
+  term: 2,
+  type: EntryType.NORMAL,
+  data,
+});
+
+test('an entry starts an epoch, which is stored and does not survive a restore', () => {
+  const member = new Member();
+  member.apply(entry(1, new Uint8Array(0)));
+  member.apply(entry(2, epochEntryData(77)));
+  member.apply(entry(3, epochEntryData(2 ** 52 - 1)));
+  member.write();
+  const { lineage } = member.load();
+  expect(lineage.origin).toBe(77);
+  expect([1, 2, 3, 9].map((index) => epochIdAt(lineage.epochs, index))).toEqual([
+    0,
+    77,
+    2 ** 52 - 1,
+    2 ** 52 - 1,
+  ]);
+  expect((lineage as Lineage).rows().map(survivesRestore)).toEqual([false, false]);
+});
+
+test('other entries of the same length do not start an epoch', () => {
+  const data = epochEntryData(1).slice();
+  data[3] = 0;
+  expect(epochOf(entry(1, data))).toBeNull();
+});
+
+test('old epochs are forgotten, apart from the origin', () => {
+  const member = new Member();
+  for (let i = 1; i <= EPOCHS_MAX + 2; i++) member.apply(entry(i, epochEntryData(i)));
+  member.write();
+  const { epochs, origin } = member.load().lineage;
+  expect([origin, epochs.length]).toEqual([1, EPOCHS_MAX]);
+  expect([1, 2, 4, 5].map((index) => epochIdAt(epochs, index))).toEqual([1, null, null, 5]);
+});
+
+const log = (lastIndex: number, ...starts: [index: number, id: number][]) => ({
+  lastIndex,
+  epochs: starts.map(([index, id]) => ({ index, term: 2, id })),
+});
+
+test.each([
+  ['an ancestor', log(7, [4, 1]), log(20, [4, 1], [10, 2]), 7],
+  ['a fork', log(15, [4, 1], [12, 3]), log(20, [4, 1], [10, 2]), 9],
+  ['a longer epoch', log(15, [4, 1]), log(20, [4, 1], [10, 2]), 9],
+  ['another origin', log(15, [4, 5]), log(20, [4, 1]), 0],
+  ['no epochs', log(15), log(20), 0],
+])('the last common index with %s', (_name, a, b, expected) => {
+  expect([lastCommonIndex(a, b), lastCommonIndex(b, a)]).toEqual([expected, expected]);
+});

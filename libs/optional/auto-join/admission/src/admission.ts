@@ -1,0 +1,278 @@
+/**
+ * The leader's side of automatic joining. A request makes at most one membership change, which is
+ * derived from the current membership alone. The applicant repeats its request until it has been
+ * added, so a crash or a leader change at any step needs no recovery.
+ *
+ * The checks are those of the Cluster service. A dead member is removed before its replacement is
+ * added, so the quorum size never increases.
+ */
+import {
+  type ApiErrorCode,
+  type MembershipChange,
+  type MembershipContext,
+  addition,
+  failureOf,
+  mayAdd,
+  mayPromote,
+  mayRemove,
+  promotion,
+  proposeChange,
+  removal,
+} from '@conclave/api';
+import { type Probe, hexId, parsePeerUrls } from '@conclave/base';
+import { type ProposalResult, memberProposal } from '@conclave/replica';
+import { type MemberRecord, featureTooLow } from '@conclave/statemachine';
+import { AlarmAction, AlarmRequest, AlarmType, RequestField } from '@conclave/wire';
+import {
+  type AddRequest,
+  CHANGE_TIMEOUT_MS,
+  type JoinResponse,
+  type PromoteRequest,
+  findPredecessor,
+  isPermanentLearner,
+  stillRunning,
+  wait,
+} from '@conclave/member';
+
+/** A member is dead once it has been disconnected for this many election timeouts. */
+const DEAD_ELECTIONS = 5;
+const STEP_TIMEOUT_MS = CHANGE_TIMEOUT_MS / 2;
+
+const REMOVING = wait('it is removing a member');
+const OTHER_LINEAGE = wait(
+  "this member's data has committed entries that the cluster lacks, so it is not replaced " +
+    'automatically; do not delete it, and run `conclavectl doctor` with its data directory',
+);
+
+type Respond = (response: JoinResponse) => void;
+
+export interface AdmissionPorts extends MembershipContext {
+  readonly probe: Probe;
+  /** The incarnation that has connected to this member under that ID, or null if none has. */
+  incarnationOf(id: bigint): bigint | null;
+  /** If positive, a new member of any name replaces one that has been dead for this long. */
+  readonly replaceDeadMs?: number | undefined;
+}
+
+export class Admission {
+  readonly #ports: AdmissionPorts;
+  /** When each member was last connected, or else when it was first seen in the member list. */
+  #aliveMs = new Map<bigint, number>();
+  #isBusy = false;
+  /** The last learner for which a dead voter of another name was removed. */
+  #replacementId = 0n;
+
+  constructor(ports: AdmissionPorts) {
+    this.#ports = ports;
+  }
+
+  /** Call this several times per second, in any role. */
+  poll(nowMs: number): void {
+    const { replica } = this.#ports;
+    const aliveMs = (id: bigint): number =>
+      replica.isConnected(id) ? nowMs : (this.#aliveMs.get(id) ?? nowMs);
+    this.#aliveMs = new Map(replica.machine.members.map(({ id }) => [id, aliveMs(id)]));
+  }
+
+  handle(request: AddRequest | PromoteRequest, respond: Respond): void {
+    const { replica } = this.#ports;
+    if (request.clusterId !== replica.clusterId) return respond(wait('it is in another cluster'));
+    if (!replica.isLeader) return respond(wait('it is not the leader'));
+    if (this.#isBusy) return respond(wait('another membership change is in progress'));
+    this.#isBusy = true;
+    const finish: Respond = (response) => {
+      this.#isBusy = false;
+      respond(response);
+    };
+    // This confirms the quorum, and that the local membership is current.
+    replica.linearizableRead(STEP_TIMEOUT_MS, (error) => {
+      if (error !== null) finish(wait(`it cannot confirm that it has a quorum (${error})`));
+      else if (!replica.isLeader) finish(wait('it is not the leader'));
+      else if (request.type === 'add') this.#admit(request, finish);
+      else this.#promote(request, finish);
+    });
+  }
+
+  #admit(request: AddRequest, respond: Respond): void {
+    const { machine } = this.#ports.replica;
+    const { name, feature, staysLearner } = request;
+    // The ID of a permanent learner differs from its incarnation. See `isPermanentLearner`.
+    const memberId = staysLearner ? BigInt.asUintN(64, ~request.memberId) : request.memberId;
+    const peerURLs = parsePeerUrls(request.peerURLs);
+    if (peerURLs === null || name === '' || memberId === 0n) {
+      return respond({ type: 'rejected', reason: 'the name, ID or peer URLs are invalid' });
+    }
+    if (feature < machine.feature) {
+      return respond({ type: 'rejected', reason: featureTooLow(machine.feature, feature) });
+    }
+    if (this.#lacksEntriesOf(request)) return respond(OTHER_LINEAGE);
+    const own = machine.members.find(({ id }) => id === memberId);
+    if (own !== undefined && this.#isUnusedLearner(own)) {
+      return respond({ type: 'added', memberId, promotes: !staysLearner });
+    }
+    if (own !== undefined || machine.isRemoved(memberId)) return respond({ type: 'id-used' });
+    if (machine.leaving.length > 0) return respond(REMOVING);
+    const predecessor = findPredecessor(machine.members, { name, peerURLs });
+    if (typeof predecessor === 'string') return respond(wait(predecessor));
+    if (predecessor?.name === '' && this.#isUnusedLearner(predecessor)) {
+      return respond({ type: 'added', memberId: predecessor.id, promotes: false });
+    }
+    // A new member that died before its promotion would otherwise block all later ones.
+    const replaced =
+      predecessor ?? this.#replaceable().find((m) => m.isLearner && this.#isExpired(m));
+    const obstacle = this.#checkDead(predecessor) ?? this.#checkLearnerLimit(replaced);
+    if (obstacle !== null) respond(wait(obstacle));
+    else if (replaced === undefined) this.#add({ ...request, memberId, peerURLs }, respond);
+    // Continues at once, so that the role is not lost if the applicant crashes.
+    else if (staysLearner) this.#remove(replaced, respond, () => this.#admit(request, respond));
+    else this.#remove(replaced, respond);
+  }
+
+  /**
+   * The disconnected members that one of another name may replace, longest dead first. A forked member
+   * is not among them, because it may hold the only copy of some writes.
+   */
+  #replaceable(): MemberRecord[] {
+    const { replica, replaceDeadMs = 0 } = this.#ports;
+    if (replaceDeadMs <= 0) return [];
+    return replica.machine.members
+      .filter((member) => !replica.isConnected(member.id) && !isPermanentLearner(member))
+      .filter(({ id }) => !replica.lineage.forks.some(({ peerId }) => peerId === id))
+      .sort((a, b) => this.#deadForMs(b) - this.#deadForMs(a));
+  }
+
+  #isExpired(member: MemberRecord): boolean {
+    const { replaceDeadMs = 0 } = this.#ports;
+    return this.#checkDead(member) === null && this.#deadForMs(member) >= replaceDeadMs;
+  }
+
+  #deadForMs({ id }: MemberRecord): number {
+    const { nowMs } = this.#ports.replica;
+    return nowMs - (this.#aliveMs.get(id) ?? nowMs);
+  }
+
+  /** The applicant's data may then be the only copy of acknowledged writes. */
+  #lacksEntriesOf({ committed }: AddRequest): boolean {
+    return committed !== undefined && this.#ports.replica.lineage.lacks(committed);
+  }
+
+  #isUnusedLearner({ id, isLearner, incarnation }: MemberRecord): boolean {
+    return isLearner && incarnation === 0n && this.#ports.incarnationOf(id) === null;
+  }
+
+  #checkDead(member: MemberRecord | null): string | null {
+    if (member === null) return null;
+    const { replica } = this.#ports;
+    if (replica.isConnected(member.id)) return stillRunning(member);
+    const deadMs = DEAD_ELECTIONS * replica.electionMs;
+    if (this.#deadForMs(member) >= deadMs) return null;
+    return `member ${hexId(member.id)} will be replaced once it has been disconnected for ${deadMs} ms`;
+  }
+
+  /** Checked before the removal too, so that a member is not removed without a replacement. */
+  #checkLearnerLimit(predecessor: MemberRecord | undefined): string | null {
+    const { options, replica } = this.#ports;
+    const learners = replica.machine.members.filter(
+      (m) => m.isLearner && !m.isStandby && m !== predecessor,
+    );
+    if (options.maxLearners <= 0 || learners.length < options.maxLearners) return null;
+    const ids = learners.map(({ id }) => hexId(id)).join(', ');
+    return `--max-learners is ${options.maxLearners}; learner ${ids} must first be promoted or removed`;
+  }
+
+  #remove(
+    { id, name }: MemberRecord,
+    respond: Respond,
+    removed = (): void => respond(REMOVING),
+  ): void {
+    const { replica, probe } = this.#ports;
+    const change = removal(replica.machine, id);
+    this.#change(change, mayRemove(this.#ports, id), respond, () => {
+      probe.log('warn', 'removing a dead member, because its replacement has started', {
+        'remote-peer-id': hexId(id),
+        name,
+      });
+      removed();
+    });
+  }
+
+  /**
+   * The learner has its name from the start, so that it can itself be replaced by name. A permanent one
+   * is added as an operator would add it, which is how `isPermanentLearner` recognizes it.
+   */
+  #add({ memberId, name, peerURLs, staysLearner }: AddRequest, respond: Respond): void {
+    const change = addition(memberId, peerURLs, true, staysLearner ? '' : name);
+    // That check expects the number of voters to grow, which a replacement does not cause.
+    const rejection = this.#replaceable().length > 0 ? null : mayAdd(this.#ports, true);
+    this.#change(change, rejection, respond, () => {
+      respond({ type: 'added', memberId, promotes: !staysLearner });
+    });
+  }
+
+  #promote({ memberId, isSuccessor }: PromoteRequest, respond: Respond): void {
+    const { replica, probe } = this.#ports;
+    const member = replica.machine.members.find(({ id }) => id === memberId);
+    if (member?.isLearner === false) return respond({ type: 'ok' });
+    // A learner publishes its incarnation through the log, so it has caught up with that entry.
+    if (member === undefined || member.incarnation === 0n || !replica.isConnected(memberId)) {
+      return respond(wait('the learner is not connected, or has not caught up'));
+    }
+    if (replica.machine.leaving.length > 0) return respond(REMOVING);
+    const rejection = mayPromote(this.#ports, memberId);
+    const dead = this.#replaceable().find(({ isLearner }) => !isLearner);
+    const hasReplaced = isSuccessor === true || this.#replacementId === memberId;
+    if (rejection === null && dead !== undefined && !hasReplaced) {
+      return this.#replace(dead, memberId, respond);
+    }
+    this.#disarmRemovedMembers();
+    this.#change(promotion(memberId), rejection, respond, () => {
+      probe.count('etcd_server_learner_promote_successes');
+      respond({ type: 'ok' });
+    });
+  }
+
+  /** The learner is ready. It waits until the voter has returned or is removed, which costs no tolerance. */
+  #replace(dead: MemberRecord, learnerId: bigint, respond: Respond): void {
+    if (!this.#isExpired(dead)) {
+      return respond(
+        wait(
+          `member ${hexId(dead.id)} will be replaced unless it returns within --replace-dead-after`,
+        ),
+      );
+    }
+    this.#remove(dead, respond, () => {
+      this.#replacementId = learnerId;
+      respond(REMOVING);
+    });
+  }
+
+  /** The CORRUPT alarm of a replaced member would block writes until an operator disarms it. */
+  #disarmRemovedMembers(): void {
+    const { replica } = this.#ports;
+    for (const { alarm, memberId: memberID } of replica.machine.alarms) {
+      if (alarm !== AlarmType.CORRUPT || !replica.machine.isRemoved(memberID)) continue;
+      const body = AlarmRequest.encode({ action: AlarmAction.DEACTIVATE, memberID, alarm });
+      replica.propose(memberProposal(RequestField.ALARM, body), STEP_TIMEOUT_MS, () => undefined);
+    }
+  }
+
+  #change(
+    change: MembershipChange,
+    rejection: ApiErrorCode | null,
+    respond: Respond,
+    applied: () => void,
+  ): void {
+    const fail = (code: ApiErrorCode): void => respond(wait(explain(code)));
+    if (rejection !== null) return fail(rejection);
+    proposeChange(this.#ports, change, STEP_TIMEOUT_MS, (result: ProposalResult) => {
+      if (!result.ok) fail(result.code);
+      else if (!result.result.ok) fail(result.result.code);
+      else applied();
+    });
+  }
+}
+
+function explain(code: ApiErrorCode): string {
+  if (code !== 'unhealthy-cluster') return failureOf(code).message;
+  return 'too few voting members have been connected for 5 s to form a quorum after the change';
+}

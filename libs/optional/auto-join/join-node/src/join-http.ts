@@ -1,0 +1,121 @@
+/** Carries the messages of automatic joining as JSON in `POST /join` on the peer port. */
+import type { IncomingMessage } from 'node:http';
+import type { TLSSocket } from 'node:tls';
+import {
+  type JoinHandler,
+  type JoinReply,
+  type JoinRequest,
+  type JoinResponse,
+  type JoinTransport,
+  decodeJoinRequest,
+  decodeJoinResponse,
+  encodeJoinMessage,
+} from '@conclave/member';
+import type { PeerAddresses } from '@conclave/peer-links';
+import {
+  type Http1Handler,
+  type Tls,
+  identityOf,
+  matchesHost,
+  parseDialUrl,
+  peerCertificate,
+} from '@conclave/sockets';
+import { sendBody } from '@conclave/client-endpoints';
+import {
+  type NodeConfig,
+  hasTlsListener,
+  readBody,
+  requestPeer,
+  unexpectedResponseText,
+} from '@conclave/node';
+
+const PATH = '/join';
+const JSON_TYPE = 'application/json';
+/** Lets members that cannot resolve each other's names meet through a third one. */
+const ADDRESSES_HEADER = 'x-conclave-addresses';
+const REQUEST_BYTES_MAX = 64 * 1024;
+
+type JoinPolicy = Pick<NodeConfig, 'listenPeerURLs' | 'peerSkipClientSan'>;
+
+/** Serves `/join` with `handle`, and passes all other requests to `next`. */
+export function joinHttp(
+  policy: JoinPolicy,
+  addresses: PeerAddresses,
+  handle: JoinHandler,
+  next: Http1Handler,
+): Http1Handler {
+  return (request, response) => {
+    if (request.url !== PATH) return next(request, response);
+    const send = (status: number, message: JoinResponse): void =>
+      sendBody(response, status, JSON_TYPE, encodeJoinMessage(message));
+    readBody(request, REQUEST_BYTES_MAX, (body) => {
+      // A web page cannot send this content type to another origin.
+      const isJson = request.method === 'POST' && request.headers['content-type'] === JSON_TYPE;
+      const message = isJson && body.length <= REQUEST_BYTES_MAX ? decodeJoinRequest(body) : null;
+      if (message === null) return send(400, { type: 'wait', reason: 'the request is invalid' });
+      const denial = authorize(policy, request, message);
+      if (denial !== null) return send(403, { type: 'wait', reason: denial });
+      addresses.requestedFrom(message.peerURLs, request.socket.remoteAddress ?? '');
+      response.setHeader(
+        ADDRESSES_HEADER,
+        Buffer.from(addresses.encodeRequesters()).toString('base64'),
+      );
+      handle(message, (result) => send(200, result));
+    });
+  };
+}
+
+/** Returns why the request is denied, or null. The listener has verified any certificate. */
+function authorize(
+  { listenPeerURLs, peerSkipClientSan }: JoinPolicy,
+  { socket }: IncomingMessage,
+  { type, peerURLs }: JoinRequest,
+): string | null {
+  if (!hasTlsListener(listenPeerURLs)) return null;
+  const isVerified = identityOf(socket).certificate !== null;
+  const certificate = isVerified ? peerCertificate(socket as TLSSocket) : null;
+  if (certificate === null) return 'it requires a peer certificate; use an https peer URL';
+  if (peerSkipClientSan || (type !== 'add' && type !== 'promote')) return null;
+  const isCovered = peerURLs.some((url) => {
+    const target = parseDialUrl(url);
+    return target.ok && target.tlsHost !== null && matchesHost(certificate, target.tlsHost);
+  });
+  return isCovered ? null : `the peer certificate is not valid for ${peerURLs.join()}`;
+}
+
+export function joinTransport(tls: Tls | null, addresses: PeerAddresses): JoinTransport {
+  return {
+    send: (urls, request, timeoutMs, done) => {
+      // The callback runs outside the promise, so that an exception in it is not swallowed.
+      void sendToAny(urls, request, timeoutMs, { tls, addresses }).then((reply) =>
+        process.nextTick(done, reply),
+      );
+    },
+  };
+}
+
+async function sendToAny(
+  urls: readonly string[],
+  request: JoinRequest,
+  timeoutMs: number,
+  ports: { readonly tls: Tls | null; readonly addresses: PeerAddresses },
+): Promise<JoinReply> {
+  const message = { headers: { 'Content-Type': JSON_TYPE }, body: encodeJoinMessage(request) };
+  const errors: string[] = [];
+  for (const url of urls) {
+    try {
+      const init = { ...message, ...ports, method: 'POST', path: PATH, timeoutMs } as const;
+      const { status, headers, body } = await requestPeer(url, init);
+      ports.addresses.learn(
+        Buffer.from(String(headers[ADDRESSES_HEADER] ?? ''), 'base64').toString(),
+      );
+      if (status === 404) return { type: 'unsupported' };
+      const response = decodeJoinResponse(body);
+      if (response !== null) return response;
+      errors.push(unexpectedResponseText({ status, headers, body }));
+    } catch (error) {
+      errors.push((error as Error).message);
+    }
+  }
+  return { type: 'unreachable', error: errors.join('; ') };
+}

@@ -1,0 +1,2 @@
+/** Attaches discovery to a member's process. */
+export { attachPublisher, findMembers } from './discover-members.js';

@@ -1,0 +1,2 @@
+/** etcd's failpoints, for test builds. See README.md. */
+export { openFailpoints } from './open-failpoints.js';

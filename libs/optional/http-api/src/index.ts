@@ -1,0 +1,4 @@
+/** The JSON and WebSocket endpoints. See README.md. */
+export { jsonEndpoint, socketEndpoint } from './endpoints.js';
+export { hexValue } from './json/json-values.js';
+export { readJsonHeaders } from './json/json-protocol.js';

@@ -1,0 +1,20 @@
+import type { Probe } from '@conclave/base';
+import type { EtcdPaths } from '../etcd-files/data-directory.js';
+import { convertRestoredDirectory } from './restored-directory.js';
+
+/** Converts the directory of a member that is starting, and logs the result. */
+export async function convertEtcdData(config: EtcdPaths, probe: Probe): Promise<void> {
+  const conversion = await convertRestoredDirectory(config, () =>
+    probe.log('info', 'converting a data directory restored by etcdutl', {
+      'data-dir': config.dataDir,
+    }),
+  );
+  if (conversion !== null) {
+    const { revision, keys, retained } = conversion;
+    probe.log('info', 'converted a data directory restored by etcdutl', {
+      revision,
+      keys,
+      advice: `etcd's files were moved to ${retained}; delete them when they are no longer needed`,
+    });
+  }
+}

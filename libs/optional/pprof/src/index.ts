@@ -1,0 +1,2 @@
+/** Profiles in Go's pprof format. See README.md. */
+export { pprofPage } from './pprof-page.js';

@@ -1,0 +1,109 @@
+import type { MembersFrame } from '@conclave/wire';
+import { ServedLineage } from './served-lineage.js';
+
+/** A report at `appliedIndex`, from a lineage whose epochs start at indexes 10, 20 and so on. */
+function report(ids: readonly number[], appliedIndex: number, leaderId = 1n): MembersFrame {
+  const epochs = ids.map((id, i) => ({ index: 10 * (i + 1), id }));
+  const lineage = { origin: ids[0] ?? 0, appliedIndex, epochs };
+  return {
+    type: 'members',
+    term: 2,
+    leaderId,
+    appliedTerm: 2,
+    appliedIndex,
+    members: voters(1n, 2n),
+    lineage,
+    recoveryStamp: 0,
+  };
+}
+
+function voters(...ids: bigint[]): MembersFrame['members'] {
+  return ids.map((id) => ({ id, name: '', linkUrls: [], learner: false }));
+}
+
+const recovered = (frame: MembersFrame, recoveryStamp = 100) => ({ ...frame, recoveryStamp });
+
+function serving(): ServedLineage {
+  const served = new ServedLineage();
+  served.check(1, report([7, 8], 25), 0);
+  return served;
+}
+
+test.each([
+  ['lags', report([7], 15), 'same'],
+  ['is ahead', report([7, 8, 9], 35), 'same'],
+  ['has no epoch yet', report([], 3), 'same'],
+  ['runs an earlier release', { ...report([], 3), lineage: undefined }, 'same'],
+  ['has forked', report([7, 5], 22), 'other'],
+  ['has continued an epoch that has ended', report([7], 99), 'other'],
+  ['was restored', report([5], 10), 'other'],
+])('a member that %s', (_name, frame, expected) => {
+  expect(serving().check(2, frame, 100)).toBe(expected);
+});
+
+test('a recovered history is served only after the current one has had no leader for a while', () => {
+  const served = serving();
+  served.check(1, report([7, 8], 25, 0n), 5_000);
+  expect(served.check(2, recovered(report([7, 5], 22)), 9_999)).toBe('other');
+  expect(served.check(2, recovered(report([7, 5], 22)), 10_000)).toBe('changed');
+  expect(served.check(2, recovered(report([7, 5], 23)), 10_001)).toBe('same');
+  expect(served.check(1, report([7, 8], 26), 10_002)).toBe('other');
+});
+
+test('after all members have stopped, the first history with a leader is served', () => {
+  const served = serving();
+  served.linkClosed(1);
+  expect(served.check(2, report([4], 12, 0n), 100)).toBe('other');
+  expect(served.check(3, report([5], 12), 100)).toBe('changed');
+});
+
+const FORK = report([7, 5], 22);
+const UNFINALIZED = { ...FORK, recoveryStamp: undefined };
+
+test.each([
+  ['a clone or a rolled-back disk', FORK, 'other'],
+  ['a clone that has written more', report([7, 5], 999), 'other'],
+  ['a clone from before a member was added', { ...FORK, members: voters(1n) }, 'other'],
+  ['a clone before finalization', UNFINALIZED, 'other'],
+  ['a forced member', recovered(FORK), 'changed'],
+  ['a forced member that is not ready', { ...recovered(FORK), members: [] }, 'other'],
+  ['a forced member before finalization', { ...UNFINALIZED, members: voters(1n) }, 'changed'],
+])('the only leader that is left is %s', (_name, frame, expected) => {
+  const served = serving();
+  served.linkClosed(1);
+  expect(served.check(2, frame, 60_000)).toBe(expected);
+});
+
+test.each([0, 100])('the history before a restore is never served again (stamp %i)', (stamp) => {
+  const served = serving();
+  served.linkClosed(1);
+  expect(served.check(2, recovered(report([5], 12), stamp), 100)).toBe('changed');
+  served.linkClosed(2);
+  expect(served.check(3, report([7, 8], 999), 60_000)).toBe('other');
+});
+
+test('a gateway that starts after a restore ignores an earlier restore', () => {
+  const served = new ServedLineage();
+  served.check(1, recovered(report([5], 12), 200), 0);
+  served.linkClosed(1);
+  expect(served.check(2, recovered(report([4], 999), 100), 60_000)).toBe('other');
+});
+
+test('a leader from before the listed epochs is ignored, but a follower that lags is not', () => {
+  const epochs = Array.from({ length: 16 }, (_, i) => ({ index: 100 + i, id: 100 + i }));
+  const lineage = { origin: 7, appliedIndex: 200, epochs };
+  const served = new ServedLineage();
+  served.check(1, { ...report([7], 200), term: 30, lineage }, 0);
+  expect(served.check(2, FORK, 100)).toBe('other');
+  expect(served.check(3, { ...report([7], 15), term: 30 }, 100)).toBe('same');
+});
+
+test.each([
+  ['a clone from before the first epoch', 41n, 'other'],
+  ['a restored member', 42n, 'changed'],
+])('the only leader that is left has another origin, and is %s', (_name, incarnation, expected) => {
+  const served = new ServedLineage();
+  served.check(1, report([7, 8], 25), 0, 41n);
+  served.linkClosed(1);
+  expect(served.check(2, report([5], 12), 60_000, incarnation)).toBe(expected);
+});

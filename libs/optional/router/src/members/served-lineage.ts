@@ -1,0 +1,103 @@
+/**
+ * The lineage that this gateway serves (ADR 23). Two clusters can have the same ID, for example after
+ * a restore or `--force-new-cluster`, and clients must not see the data of both in turn.
+ *
+ * The reports of a member with another lineage are ignored, so the router does not use it. The gateway
+ * changes to that lineage only if a later recovery created it, it has a leader, and the current one has
+ * had none for a while. It never changes to a clone, a rolled-back disk or a lineage that it has left.
+ */
+import {
+  type LineageSummary,
+  type MembersFrame,
+  SUMMARY_EPOCHS_MAX,
+  haveForked,
+} from '@conclave/wire';
+
+/** Longer than an election. */
+const LEADERLESS_MS = 10_000;
+const LEFT_ORIGINS_MAX = 64;
+const INCARNATIONS_MAX = 64;
+
+export class ServedLineage {
+  /** The most recent summary of the lineage. */
+  #summary: LineageSummary | null = null;
+  #recoveryStamp = 0;
+  #term = 0;
+  #voters: readonly bigint[] = [];
+  readonly #leftOrigins: number[] = [];
+  /** Of the members that have served. A restore creates new ones, and a clone keeps its own. */
+  readonly #incarnations: bigint[] = [];
+  /** For each link to a member of the lineage, when it last reported a leader. */
+  readonly #leaderMs = new Map<number, number>();
+
+  /** Returns `changed` if the frame's lineage has become the one that is served. */
+  check(
+    linkId: number,
+    frame: MembersFrame,
+    nowMs: number,
+    incarnation = 0n,
+  ): 'same' | 'other' | 'changed' {
+    const { lineage, leaderId, members, recoveryStamp = 0 } = frame;
+    if (lineage === undefined) return 'same';
+    const summary = this.#summary;
+    const isOther =
+      summary !== null && (haveForked(summary, lineage) || this.#isFarBehind(frame, summary));
+    if (isOther) {
+      this.#leaderMs.delete(linkId);
+      const isActive = [...this.#leaderMs.values()].some((ms) => nowMs - ms < LEADERLESS_MS);
+      if (isActive || leaderId === 0n || !this.#isRecovered(frame, lineage, summary, incarnation))
+        return 'other';
+      if (this.#leftOrigins.push(summary.origin) > LEFT_ORIGINS_MAX) this.#leftOrigins.shift();
+    }
+    const known = this.#incarnations;
+    if (
+      incarnation !== 0n &&
+      !known.includes(incarnation) &&
+      known.push(incarnation) > INCARNATIONS_MAX
+    )
+      known.shift();
+    if (leaderId === 0n) return 'same';
+    this.#leaderMs.set(linkId, nowMs);
+    this.#recoveryStamp = Math.max(this.#recoveryStamp, recoveryStamp);
+    if (isOther || lineage.appliedIndex >= (summary?.appliedIndex ?? 0)) {
+      this.#summary = lineage;
+      this.#term = frame.term;
+      if (members.length > 0) this.#voters = members.flatMap((m) => (m.learner ? [] : m.id));
+    }
+    return isOther ? 'changed' : 'same';
+  }
+
+  linkClosed(linkId: number): void {
+    this.#leaderMs.delete(linkId);
+  }
+
+  /** Reports whether an operator created the frame's lineage in order to replace the served one. */
+  #isRecovered(
+    frame: MembersFrame,
+    { origin }: LineageSummary,
+    served: LineageSummary,
+    incarnation: bigint,
+  ): boolean {
+    const { members, recoveryStamp } = frame;
+    // A member sends no list until it has published itself, which completes a recovery.
+    if (members.length === 0) return false;
+    const stamp = recoveryStamp ?? 0;
+    if (stamp !== this.#recoveryStamp) return stamp > this.#recoveryStamp;
+    if (stamp > 0 || origin === 0) return false;
+    // A clone from before the first epoch has another origin too.
+    if (origin !== served.origin && !this.#incarnations.includes(incarnation))
+      return !this.#leftOrigins.includes(origin);
+    // Before finalization, the only trace of `--force-new-cluster` is that it removed voters.
+    const hasAllVoters = this.#voters.every((id) => members.some((member) => member.id === id));
+    return recoveryStamp === undefined && !hasAllVoters;
+  }
+
+  /** Detects a leader from before the oldest listed epoch, for which the summaries show no fork. */
+  #isFarBehind(
+    { leaderId, term, appliedIndex }: MembersFrame,
+    { epochs }: LineageSummary,
+  ): boolean {
+    if (epochs.length < SUMMARY_EPOCHS_MAX || leaderId === 0n) return false;
+    return term < this.#term && appliedIndex < (epochs[0]?.index ?? 0);
+  }
+}

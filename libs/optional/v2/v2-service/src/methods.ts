@@ -1,0 +1,301 @@
+/**
+ * etcd's v2 key API. Errors of the v2 store are part of the response, while cluster
+ * failures are the status of the call.
+ */
+import type { ReplicaView } from '@conclave/replica';
+import { type V2Event, V2StoreError, V2StoreErrorCode } from './types.js';
+import { V2Listing } from './listing.js';
+import { validateV2Request } from './store.js';
+import type { WaitQuery } from './event-window.js';
+import { timeText } from './time-text.js';
+import { Feature } from '@conclave/statemachine';
+import {
+  RequestField,
+  V2Request,
+  V2Response,
+  V2StatsRequest,
+  V2StatsResponse,
+  putNumber,
+  sizeOfNumber,
+} from '@conclave/wire';
+import { Status, concatBytes, hexId, quoteText } from '@conclave/base';
+import { type ApiContext, ServerStreamingCall, type UnaryCall, pollUntil } from '@conclave/api';
+import { v2StoreOf } from './v2-keys.js';
+import type { V2Times } from './v2-times.js';
+
+const NS_PER_MS = 1_000_000n;
+/** Every member holds all v2 keys in memory. */
+const KEYS_BYTES_MAX = 512 * 1024 * 1024;
+const FEATURE_POLL_MS = 50;
+const EVENT_FIELD = 4;
+
+export function doV2(api: ApiContext, call: UnaryCall, body: Uint8Array, times: V2Times): void {
+  const request = V2Request.decode(body);
+  call.hold(() =>
+    whenV2(api, (isSupported) => {
+      if (!isSupported) call.fail('unknown-request');
+      else if (request.method === 'GET' || request.method === 'HEAD')
+        get(api, call, request, times);
+      else change(api, call, request);
+    }),
+  );
+}
+
+/**
+ * Waits until the cluster supports the v2 API, which takes about a second after bootstrap. Fails
+ * immediately if a member of an older release prevents it.
+ */
+function whenV2(api: ApiContext, done: (isSupported: boolean) => void): () => void {
+  const { replica } = api;
+  const isSupported = (): boolean => replica.machine.feature >= Feature.V2;
+  const isDecided = (): boolean =>
+    isSupported() ||
+    replica.machine.members.some(({ feature }) => feature > 0 && feature < Feature.V2);
+  const timing = { intervalMs: FEATURE_POLL_MS, timeoutMs: api.requestTimeoutMs };
+  return pollUntil(replica, timing, isDecided, () => done(isSupported()));
+}
+
+export function nowNs({ clock }: ReplicaView): bigint {
+  return BigInt(Math.floor(clock.wallMs())) * NS_PER_MS;
+}
+
+/** Encodes a response with the current Raft index and term. */
+function v2Response(api: ApiContext, response: Partial<V2Response>): Uint8Array {
+  const { commitIndex, term } = api.replica;
+  return V2Response.encode(
+    V2Response.create({ ...response, raftIndex: commitIndex, raftTerm: term }),
+  );
+}
+
+function v2Failure(api: ApiContext, { code, cause }: V2StoreError): Uint8Array {
+  const { index } = v2StoreOf(api.replica.machine);
+  return v2Response(api, { etcdIndex: index, error: { code, cause, index } });
+}
+
+function get(api: ApiContext, call: UnaryCall, request: V2Request, times: V2Times): void {
+  call.metricType = 'V2Get';
+  if (request.quorum) api.linearizable(call, () => read(api, call, request, times));
+  else read(api, call, request, times);
+}
+
+function read(api: ApiContext, call: UnaryCall, request: V2Request, { gets }: V2Times): void {
+  const store = v2StoreOf(api.replica.machine);
+  const node = store.nodeAt(request.path);
+  if (node instanceof V2StoreError) {
+    gets.fail++;
+    return call.reply(v2Failure(api, node));
+  }
+  gets.success++;
+  const { index } = store;
+  const options = {
+    isRecursive: request.recursive,
+    isSorted: request.sorted,
+    nowNs: nowNs(api.replica),
+    prefix: (length: number) =>
+      concatBytes([v2Response(api, { etcdIndex: index }), eventTag(length)]),
+  };
+  const { scheduler } = api.ports;
+  call.hold(() =>
+    new V2Listing(options, scheduler, (response) => call.reply(response)).start(node),
+  );
+}
+
+/**
+ * Encodes the tag and length of `V2Response.event`, so that a large listing can be appended in
+ * chunks.
+ */
+function eventTag(length: number): Uint8Array {
+  const out = new Uint8Array(1 + sizeOfNumber(length));
+  out[0] = EVENT_FIELD * 8 + 2;
+  putNumber(length, out, 1);
+  return out;
+}
+
+function change(api: ApiContext, call: UnaryCall, request: V2Request): void {
+  const { method } = request;
+  if (method !== 'PUT' && method !== 'POST' && method !== 'DELETE') {
+    return call.fail('unknown-method');
+  }
+  const error = validateV2Request(request);
+  if (error !== null) return call.reply(v2Failure(api, error));
+  if (method !== 'DELETE') {
+    const cost = request.path.length + request.val.length;
+    if (!api.quotas.admitV2(call, cost) || !api.checkQuota(call, cost)) return;
+    if (v2StoreOf(api.replica.machine).bytes + cost > KEYS_BYTES_MAX) return call.fail('no-space');
+  }
+  const body = V2Request.encode(rebaseExpiration(request, nowNs(api.replica)));
+  api.write(call, RequestField.V2, body, (response) => {
+    // Concatenating protobuf messages merges them: the applied result, and the Raft index and term.
+    call.reply(concatBytes([response, v2Response(api, {})]));
+  });
+}
+
+/** Rebases the expiration time from the caller's clock to this member's clock. */
+function rebaseExpiration(request: V2Request, time: bigint): V2Request {
+  const { expiration, time: callerTime } = request;
+  const isCounted = expiration !== 0n && callerTime !== 0n;
+  // Wraps around as an int64, so that an excessive TTL behaves as in etcd.
+  const moved = isCounted ? BigInt.asIntN(64, expiration + time - callerTime) : expiration;
+  return { ...request, ID: 0n, time, expiration: moved };
+}
+
+const WAITS_MAX = 131_072;
+
+/**
+ * A v2 watch (`wait=true`): sends the current index immediately, and then one event, or all events
+ * if `stream` is set.
+ *
+ * Nothing is queued for a slow client. Missed events are read from the window, and the stream ends
+ * if they are no longer there.
+ */
+export class V2WaitCall extends ServerStreamingCall<V2Request> {
+  protected readonly codec = V2Request;
+  #request: V2Request | null = null;
+  /** The query for the next event, or null before the watch has started. */
+  #query: WaitQuery | null = null;
+  #isFull = false;
+  #cancel: (() => void) | null = null;
+
+  protected start(request: V2Request): void {
+    this.#request = request;
+    const stop = whenV2(this.api, (isSupported) => {
+      if (this.isEnded) return;
+      if (isSupported) this.#begin(request);
+      else this.fail('unknown-request');
+    });
+    // If the watch started synchronously, it has already set its own cancel function.
+    this.#cancel ??= stop;
+  }
+
+  drained(): void {
+    if (!this.#isFull) return;
+    this.#isFull = false;
+    this.#next();
+  }
+
+  protected release(): void {
+    this.#cancel?.();
+  }
+
+  #begin(request: V2Request): void {
+    const v2 = v2StoreOf(this.api.replica.machine);
+    if (v2.waits.size >= WAITS_MAX) return this.fail('too-many-requests');
+    const error = validateV2Request(request);
+    const query = v2.queryOf(request);
+    const first = error ?? v2.window.find(query);
+    if (first instanceof V2StoreError) return this.#endWithError(first);
+    this.#query = { ...query, isResumed: true };
+    this.#send(v2Response(this.api, { etcdIndex: v2.index }));
+    if (first !== null) this.#sendEvent(first);
+    this.#next();
+  }
+
+  /** Sends the events that are in the window, and then waits for the next one. */
+  #next(): void {
+    const v2 = v2StoreOf(this.api.replica.machine);
+    while (!this.isEnded && !this.#isFull) {
+      const query = this.#query as WaitQuery;
+      const event = v2.window.find(query);
+      if (event instanceof V2StoreError) {
+        return this.#endWithError(new V2StoreError(V2StoreErrorCode.WATCHER_CLEARED, event.cause));
+      }
+      if (event === null) {
+        this.#cancel = v2.waits.park(query, (parkedEvent) => {
+          if (parkedEvent !== null) this.#sendEvent(parkedEvent);
+          this.#next();
+        });
+        return;
+      }
+      this.#sendEvent(event);
+    }
+  }
+
+  #sendEvent(event: V2Event): void {
+    const { index, json } = event;
+    // A caller that has lost its permission must not see later events.
+    const { access } = this.api;
+    const denial = access.isEnforced ? access.checkMethod('admin', this.call.headers) : null;
+    if (denial !== null) return this.fail(denial);
+    this.#query = { ...(this.#query as WaitQuery), since: index + 1 };
+    this.#send(v2Response(this.api, { etcdIndex: index, event: json }));
+    if (this.#request?.stream !== true) this.end(Status.OK, '');
+  }
+
+  #send(response: Uint8Array): void {
+    if (!this.call.send(response)) this.#isFull = true;
+  }
+
+  #endWithError(error: V2StoreError): void {
+    this.#send(v2Failure(this.api, error));
+    this.end(Status.OK, '');
+  }
+}
+
+/**
+ * etcd's `/v2/stats/self`, `/v2/stats/leader` and `/v2/stats/store`, with the fields that apply to
+ * Conclave.
+ */
+export function v2Stats(api: ApiContext, call: UnaryCall, body: Uint8Array, times: V2Times): void {
+  const { name } = V2StatsRequest.decode(body);
+  const json =
+    name === 'store' ? store(api, times) : name === 'leader' ? leader(api) : self(api, times);
+  call.reply(V2StatsResponse.encode({ json }));
+}
+
+function self({ replica }: ApiContext, times: V2Times): string {
+  const { machine, memberId, leaderId } = replica;
+  const name = machine.members.find(({ id }) => id === memberId)?.name ?? '';
+  const { startedMs, leaderSinceMs } = times;
+  const uptime = uptimeText(replica.clock.wallMs() - leaderSinceMs);
+  return (
+    `{"name":${quoteText(name)},"id":"${hexId(memberId)}",` +
+    `"state":"${replica.isLeader ? 'StateLeader' : 'StateFollower'}",` +
+    `"startTime":"${wallText(startedMs)}","leaderInfo":{"leader":"${hexId(leaderId)}",` +
+    `"uptime":"${uptime}","startTime":"${wallText(leaderSinceMs)}"}}`
+  );
+}
+
+/** Returns an empty string if this member is not the leader. */
+function leader({ replica }: ApiContext): string {
+  if (!replica.isLeader) return '';
+  const { machine, memberId } = replica;
+  const others = machine.members.filter(({ id }) => id !== memberId);
+  const followers = others.map(({ id }) => `"${hexId(id)}":{}`).join(',');
+  return `{"leader":"${hexId(memberId)}","followers":{${followers}}}`;
+}
+
+function store({ replica }: ApiContext, times: V2Times): string {
+  const { counts, waits } = v2StoreOf(replica.machine);
+  const { gets } = times;
+  return JSON.stringify({
+    getsSuccess: gets.success,
+    getsFail: gets.fail,
+    setsSuccess: counts.setsSuccess,
+    setsFail: counts.setsFail,
+    deleteSuccess: counts.deleteSuccess,
+    deleteFail: counts.deleteFail,
+    updateSuccess: counts.updateSuccess,
+    updateFail: counts.updateFail,
+    createSuccess: counts.createSuccess,
+    createFail: counts.createFail,
+    compareAndSwapSuccess: counts.compareAndSwapSuccess,
+    compareAndSwapFail: counts.compareAndSwapFail,
+    compareAndDeleteSuccess: counts.compareAndDeleteSuccess,
+    compareAndDeleteFail: counts.compareAndDeleteFail,
+    expireCount: counts.expireCount,
+    watchers: waits.size,
+  });
+}
+
+/** Formats a duration as Go does, for example `1h2m3.5s`. */
+function uptimeText(ms: number): string {
+  const hours = Math.floor(ms / 3_600_000);
+  const minutes = Math.floor(ms / 60_000) % 60;
+  const seconds = `${(ms % 60_000) / 1_000}s`;
+  if (hours > 0) return `${hours}h${minutes}m${seconds}`;
+  return minutes > 0 ? `${minutes}m${seconds}` : seconds;
+}
+
+function wallText(ms: number): string {
+  return timeText(BigInt(Math.floor(ms)) * NS_PER_MS);
+}

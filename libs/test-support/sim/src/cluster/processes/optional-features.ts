@@ -1,0 +1,33 @@
+/** Attaches the optional features to a simulated member, as the production assembly does. */
+import { type AutoJoin, type AutoJoinHostPorts, attachAutoJoin } from '@conclave/admission';
+import { type ArchiveStore, type ArchiveUploader, attachUploader } from '@conclave/archive';
+import { assertDefined } from '@conclave/base';
+import { attachInsight } from '@conclave/insight';
+import type { Member } from '@conclave/member';
+import { v2Attachment } from '@conclave/v2-service';
+import type { DrawnMemberSettings } from './member-settings.js';
+
+export interface AttachedFeatures {
+  readonly uploader: ArchiveUploader | null;
+  readonly autoJoin: AutoJoin | null;
+}
+
+export function attachFeatures(
+  member: Member,
+  { archive }: DrawnMemberSettings,
+  store: ArchiveStore | undefined,
+  joining: AutoJoinHostPorts | undefined,
+): AttachedFeatures {
+  member.attach(v2Attachment(member.replica));
+  attachInsight(member);
+  return {
+    uploader: store
+      ? attachUploader(
+          member,
+          store,
+          assertDefined(archive, 'a scenario with a store has its settings'),
+        )
+      : null,
+    autoJoin: joining ? attachAutoJoin(member, joining) : null,
+  };
+}
