@@ -36,6 +36,7 @@ import {
 } from '@conclave/storage';
 import { V2Keys } from '@conclave/v2-service';
 import type { ProgressReporter } from '../progress-reporter.js';
+import { changeOwner, inheritedOwner, missingDirectories } from './directory-owner.js';
 import { whenWritten, writeRows } from './state-rows.js';
 
 /**
@@ -119,8 +120,15 @@ export async function createRestoredMember(
   const source = await open();
   const created: string[] = [];
   try {
+    const owner = inheritedOwner(dataDir);
+    const walRoot =
+      walDir === undefined ? [] : missingDirectories(path.resolve(walDir)).slice(0, 1);
     makeDirectories(dataDir, created);
     const report = await build(path.join(dataDir, RESTORING), source, member, bar);
+    if (owner !== null) {
+      for (const root of [...walRoot, created[0] ?? path.join(dataDir, RESTORING)])
+        changeOwner(root, owner);
+    }
     fs.renameSync(path.join(dataDir, RESTORING, 'member'), path.join(dataDir, 'member'));
     for (const directory of [dataDir, path.join(dataDir, RESTORING)])
       syncDirectorySync(NODE_FS, directory);
@@ -153,9 +161,7 @@ function requireEmptyDirectory(dataDir: string): void {
 
 /** Appends the directories that it creates to `created`, outermost first. */
 function makeDirectories(dataDir: string, created: string[]): void {
-  const missing: string[] = [];
-  for (let at = dataDir; !fs.existsSync(at); at = path.dirname(at)) missing.unshift(at);
-  for (const directory of missing) {
+  for (const directory of missingDirectories(dataDir)) {
     fs.mkdirSync(directory, { mode: 0o700 });
     created.push(directory);
   }

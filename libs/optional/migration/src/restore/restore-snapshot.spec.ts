@@ -71,6 +71,18 @@ test('each restored snapshot has the HashKV that etcd reported', async () => {
   }
 });
 
+test.each(['new/data', '.'])('a restore into %s keeps the owner of the directory', async (name) => {
+  // Only root can give a file to another user.
+  const uid = process.getuid?.() || 54_321;
+  fs.mkdirSync(at('restored'));
+  fs.chownSync(at('restored'), uid, -1);
+  const directories = { dataDir: at(`restored/${name}`), walDir: at('restored/logs/wal') };
+  await restore(sampleFile(names[0] as string), directories);
+  const files = fs.readdirSync(at('restored'), { recursive: true, encoding: 'utf8' });
+  expect(files).toEqual(expect.arrayContaining([join(name, 'member'), 'logs/wal']));
+  expect(files.filter((file) => fs.statSync(at(`restored/${file}`)).uid !== uid)).toEqual([]);
+});
+
 test('a copy of member/snap/db has no SHA-256, and requires --skip-hash-check', async () => {
   const copy = sample(names[0] as string).subarray(0, -32);
   expect(await rejection(copy)).toContain('pass --skip-hash-check');
