@@ -14,6 +14,7 @@
 import { hexId } from '@conclave/base';
 import {
   findReplacement,
+  joinEnvironment,
   otherFlagsText,
   plaintextPeerWarning,
   replacementBlocker,
@@ -175,5 +176,7 @@ export function startingText(name: string, added: Member, members: readonly Memb
     'Start the new member with an empty data directory and its own client URLs:',
     ...startCommandLines(start, added, members).map((line) => `  ${line}`),
     otherFlagsText(members),
+    'With systemd, set these variables in /etc/default/conclave-node instead, with its listen and client URLs:',
+    joinEnvironment(name, added, members).replaceAll(/^/gm, '  '),
   ].join('\n');
 }

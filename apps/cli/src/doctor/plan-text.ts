@@ -179,6 +179,7 @@ export function formatRecoveryPlan({ copies, notes, choices }: RecoveryPlan): st
   ]);
   const legend = [
     "USUAL-FLAGS are all of the member's flags, including TLS. The flags that follow replace those of the same name.",
+    'With systemd, set each flag as a variable in /etc/default/conclave-node, such as ETCD_FORCE_NEW_CLUSTER=true, and restart the unit.',
     'If authentication is enabled, run conclavectl as a user with the root role.',
   ];
   return [
