@@ -60,6 +60,56 @@ export function filesOf(directory: string, name: string): PairFiles {
   return { certFile: join(directory, `${name}.crt`), keyFile: join(directory, `${name}.key`) };
 }
 
+export function exportFileOf(directory: string, user: string): string {
+  return join(directory, `user-${user}.p12`);
+}
+
+export type Server = keyof typeof SERVERS;
+/** A flag's name and value. A boolean flag has no value. */
+export type Setting = readonly [flag: string, value?: string];
+
+export function isServer(name: string): name is Server {
+  return Object.hasOwn(SERVERS, name);
+}
+
+/** Returns the settings with which a server uses its files, in groups that fit on a line. */
+export function serverSettings(directory: string, server: Server): Setting[][] {
+  const ca = filesOf(directory, 'ca').certFile;
+  const { certFile, keyFile } = filesOf(directory, server);
+  const pair = (prefix: string): Setting[] => [
+    [`${prefix}cert-file`, certFile],
+    [`${prefix}key-file`, keyFile],
+  ];
+  if (server === 'discovery') return [pair('')];
+  const common: Setting[][] = [
+    pair(''),
+    [['client-cert-auth'], ['trusted-ca-file', ca]],
+    pair('peer-'),
+  ];
+  const trust: Setting = ['peer-trusted-ca-file', ca];
+  if (server === 'gateway') return [...common, [trust]];
+  return [
+    ...common,
+    [['peer-client-cert-auth'], trust],
+    [['peer-cert-allowed-hostname', PEER_NAME]],
+  ];
+}
+
+export function revocationSettings(directory: string, server: Server): Setting[] {
+  const kinds = { member: ['client', 'peer'], gateway: ['client'], discovery: [] }[server];
+  return kinds.map((kind) => [`${kind}-crl-file`, listIn(directory)]);
+}
+
+/** `name` is the stem of the user's files, such as `user-root`. */
+export function userSettings(directory: string, name: string): Setting[] {
+  const { certFile, keyFile } = filesOf(directory, name);
+  return [
+    ['cacert', filesOf(directory, 'ca').certFile],
+    ['cert', certFile],
+    ['key', keyFile],
+  ];
+}
+
 /** Returns an error message, or null if the host is valid in a certificate. */
 export function validateHost(host: string): string | null {
   const isName = /^(\*\.)?[a-z\d_]([a-z\d_-]*[a-z\d_])?(\.[a-z\d_]([a-z\d_-]*[a-z\d_])?)*$/i;
@@ -183,7 +233,8 @@ export async function revokeCertificates(options: RevocationOptions): Promise<Re
   await write(directory, [...all.values()], ca, days);
   for (const name of names) {
     const { certFile, keyFile } = filesOf(directory, `user-${name}`);
-    for (const file of [certFile, keyFile]) rmSync(file, { force: true });
+    for (const file of [certFile, keyFile, exportFileOf(directory, name)])
+      rmSync(file, { force: true });
   }
   return { file: listIn(directory), count: all.size };
 }
@@ -195,7 +246,7 @@ export async function renewRevocations(directory: string, days: number): Promise
   await write(directory, await revocationsIn(directory), ca, days);
 }
 
-function listIn(directory: string): string {
+export function listIn(directory: string): string {
   return join(directory, 'revoked.crl');
 }
 

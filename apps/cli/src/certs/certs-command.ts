@@ -1,5 +1,5 @@
 /** `conclavectl certs init|renew|revoke`. Each prints the flags that use the resulting files. */
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { formatCount } from '@conclave/base';
 import type { CommandCall } from '../commands/command.js';
 import { CERTS } from '../flags/flag-table.js';
@@ -8,14 +8,18 @@ import { failureText, orUsageError, withFileErrors } from '../subcommand/errors.
 import {
   type CertificateOptions,
   type IssuedCertificates,
-  PEER_NAME,
   type RevocationOptions,
   type RevocationSummary,
+  type Server,
+  type Setting,
   filesOf,
   initCertificates,
   renewCertificates,
   renewRevocations,
+  revocationSettings,
   revokeCertificates,
+  serverSettings,
+  userSettings,
   validateHost,
   validateUserName,
 } from './certificate-directory.js';
@@ -88,45 +92,35 @@ function readDays(flags: Flags): number | string {
   return `--days must be an integer from 1 to ${DAYS_MAX}, got ${days}`;
 }
 
+function flagsText(settings: readonly Setting[]): string {
+  return settings.map((setting) => `--${setting.join('=')}`).join(' ');
+}
+
 function revocationText({ file, count }: RevocationSummary): string {
   return [
     `${file} lists ${formatCount(count, 'revoked certificate')}`,
-    `conclave-node: --client-crl-file=${file} --peer-crl-file=${file}`,
-    `conclave-gateway: --client-crl-file=${file}`,
+    `conclave-node: ${flagsText(revocationSettings(dirname(file), 'member'))}`,
+    `conclave-gateway: ${flagsText(revocationSettings(dirname(file), 'gateway'))}`,
     'With these flags, later revocations apply without a restart. Existing connections stay open.',
   ].join('\n');
 }
 
 function reportOf({ directory, users, validTo }: IssuedCertificates): string {
-  const ca = filesOf(directory, 'ca');
-  const member = filesOf(directory, 'member');
-  const gateway = filesOf(directory, 'gateway');
-  const discovery = filesOf(directory, 'discovery');
-  const serving = ({ certFile, keyFile }: typeof member): string[] => [
-    `--cert-file=${certFile} --key-file=${keyFile}`,
-    `--client-cert-auth --trusted-ca-file=${ca.certFile}`,
-    `--peer-cert-file=${certFile} --peer-key-file=${keyFile}`,
-  ];
-  const trust = `--peer-trusted-ca-file=${ca.certFile}`;
-  const part = (title: string, flags: readonly string[]): string => {
-    return `${title}:\n${flags.map((line) => `  ${line}`).join(' \\\n')}`;
+  const part = (title: string, lines: readonly Setting[][]): string => {
+    return `${title}:\n${lines.map((line) => `  ${flagsText(line)}`).join(' \\\n')}`;
   };
+  const server = (program: string, name: Server): string =>
+    part(`${program} flags (use https URLs)`, serverSettings(directory, name));
   return [
     `Wrote certificates to ${directory}, valid until ${validTo.toISOString().slice(0, 10)}`,
-    part('conclave-node flags (use https URLs)', [
-      ...serving(member),
-      `--peer-client-cert-auth ${trust}`,
-      `--peer-cert-allowed-hostname=${PEER_NAME}`,
-    ]),
-    part('conclave-gateway flags (use https URLs)', [...serving(gateway), trust]),
-    part('conclave-discovery flags (use https URLs)', [
-      `--cert-file=${discovery.certFile} --key-file=${discovery.keyFile}`,
-    ]),
-    ...users.map((user) => {
-      const { certFile, keyFile } = filesOf(directory, `user-${user}`);
-      const files = `--cacert=${ca.certFile} --cert=${certFile} --key=${keyFile}`;
-      return part(`etcdctl and conclavectl as ${user}`, [files]);
-    }),
-    `${ca.keyFile} is the CA's private key. Store it securely; members do not need it.`,
+    server('conclave-node', 'member'),
+    server('conclave-gateway', 'gateway'),
+    server('conclave-discovery', 'discovery'),
+    ...users.map((user) =>
+      part(`etcdctl and conclavectl as ${user}`, [userSettings(directory, `user-${user}`)]),
+    ),
+    'With systemd, use `conclavectl certs install` on each host instead of these flags.\n' +
+      'For the web console, `conclavectl certs export` creates a certificate that browsers import.',
+    `${filesOf(directory, 'ca').keyFile} is the CA's private key. Store it securely; members do not need it.`,
   ].join('\n\n');
 }

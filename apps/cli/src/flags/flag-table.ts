@@ -359,6 +359,16 @@ export const CERTS = flagsOf([
   ['days', 'N', '365', 'validity of certificates and revocation lists, in days'],
 ]);
 
+export const CERTS_INSTALL = flagsOf([
+  ['dest', 'DIR', '/etc/conclave', 'directory to install the files in'],
+  [
+    'owner',
+    'USER',
+    'conclave',
+    "name or ID of the user that runs the server, and owns the server's key",
+  ],
+]);
+
 export const DIFF = [
   ...flagsOf([
     ['rev', 'N', '', 'revision to compare from; repeat the flag for the revision to compare to'],

@@ -1,6 +1,6 @@
 /** Writes `NAME.crt` and `NAME.key`. Only the owner can read the key. */
 import { X509Certificate } from 'node:crypto';
-import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from 'node:fs';
+import * as fs from 'node:fs';
 import { isIP } from 'node:net';
 import type { CertificatePair, CertificateSpec } from './certificate.js';
 
@@ -12,23 +12,46 @@ export interface PairFiles {
 const KEY_MODE = 0o600;
 const CERTIFICATE_MODE = 0o644;
 
+export interface FileAccess {
+  readonly mode: number;
+  /** By default, the current user owns the file. */
+  readonly uid?: number;
+  readonly gid?: number;
+}
+
 /** Replaces each of the two files atomically. */
 export function writePair({ certFile, keyFile }: PairFiles, pair: CertificatePair): void {
-  writeFileAtomically(keyFile, pair.key, KEY_MODE);
+  writeFileAtomically(keyFile, pair.key, accessOf(keyFile, KEY_MODE));
   writeFileAtomically(certFile, pair.certificate);
 }
 
-export function writeFileAtomically(file: string, text: string, mode = CERTIFICATE_MODE): void {
+export function writeFileAtomically(
+  file: string,
+  content: string | Uint8Array,
+  { mode, uid = -1, gid = -1 }: FileAccess = accessOf(file, CERTIFICATE_MODE),
+): void {
   const temporary = `${file}.part`;
-  rmSync(temporary, { force: true });
-  const fd = openSync(temporary, 'wx', mode);
+  fs.rmSync(temporary, { force: true });
+  const fd = fs.openSync(temporary, 'wx', KEY_MODE);
   try {
-    writeSync(fd, text);
-    fsyncSync(fd);
+    const created = fs.fstatSync(fd);
+    const isSame = [-1, created.uid].includes(uid) && [-1, created.gid].includes(gid);
+    if (!isSame) fs.fchownSync(fd, uid, gid);
+    if ((created.mode & 0o777) !== mode) fs.fchmodSync(fd, mode);
+    fs.writeFileSync(fd, content);
+    fs.fsyncSync(fd);
   } finally {
-    closeSync(fd);
+    fs.closeSync(fd);
   }
-  renameSync(temporary, file);
+  fs.renameSync(temporary, file);
+}
+
+/** If root replaces a file, the server that uses it must still be able to read it. */
+function accessOf(file: string, mode: number): FileAccess {
+  const old = process.getuid?.() === 0 ? fs.statSync(file, { throwIfNoEntry: false }) : undefined;
+  return old === undefined
+    ? { mode }
+    : { mode: mode | (old.mode & 0o040), uid: old.uid, gid: old.gid };
 }
 
 /**

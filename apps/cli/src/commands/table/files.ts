@@ -7,6 +7,7 @@ import {
   BACKUP_RESTORE,
   BACKUP_VERIFY,
   CERTS,
+  CERTS_INSTALL,
   FILE_HASH,
   LOG_DUMP,
   MIGRATE_FILES,
@@ -20,6 +21,7 @@ import { type Command, loaderFor, localCommands } from '../command.js';
 const backupStore = loaderFor(() => import('../../backup/store-commands.js'));
 const snapshot = loaderFor(() => import('../../snapshot/snapshot-commands.js'));
 const backup = loaderFor(() => import('../../backup/backup-commands.js'));
+const certsFiles = loaderFor(() => import('../../certs/certs-install.js'));
 const migrate: Command['load'] = async () =>
   (await import('../../migrate/migrate-command.js')).migrateCommand;
 const certs: Command['load'] = async () =>
@@ -48,7 +50,8 @@ etcd snapshot.`,
   'snapshot restore FILE --data-dir DIR': {
     summary: 'Restores a backup into a new data directory',
     flags: RESTORE,
-    about: 'Creates one member of a new cluster. Restore every member from the same file.',
+    about: `Creates one member of a new cluster. Restore every member from the same file. If root runs
+the command, the files get the owner of DIR, or of its nearest existing parent.`,
     examples: ['snapshot restore backup.db --data-dir /var/lib/conclave'],
     words: ['file', 'none'],
     load: snapshot('snapshotRestore'),
@@ -183,6 +186,24 @@ the member can be running.`,
     examples: ['certs init certs --hosts a.example.org,10.0.0.1 --users root,alice'],
     words: ['dir', 'none'],
     load: certs,
+  },
+  'certs install DIR NAME...': {
+    summary: 'Installs certificates on this host, for systemd and for conclavectl',
+    flags: CERTS_INSTALL,
+    about: `NAME is member, gateway, discovery or user-USER. Copies its certificate and key, ca.crt and any
+revocation list from DIR, and writes the TLS settings to NAME.env. The systemd units read that file
+from /etc/conclave, and a shell can source a user's. Run it again to install renewed certificates.`,
+    examples: ['certs install pki member user-root'],
+    words: ['dir', ['member', 'gateway', 'discovery', 'user-root']],
+    load: certsFiles('certsInstall'),
+  },
+  'certs export DIR USER': {
+    summary: "Exports a user's certificate for a browser",
+    about: `Writes DIR/user-USER.p12 in the PKCS #12 format, and prints its random password. A browser needs
+it to open the console of a member or gateway that requires client certificates.`,
+    examples: ['certs export pki root'],
+    words: ['dir', 'none'],
+    load: certsFiles('certsExport'),
   },
   'certs renew DIR [--hosts LIST] [--users LIST]': {
     summary: 'Reissues all certificates with the existing CA',

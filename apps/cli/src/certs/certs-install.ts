@@ -1,0 +1,128 @@
+/**
+ * `certs install` and `certs export`, which put existing certificates to use.
+ *
+ * systemd reads the installed environment files as root. The service user therefore owns only its key, and
+ * cannot write to the directory.
+ */
+import { execFileSync } from 'node:child_process';
+import { X509Certificate, createPrivateKey, randomBytes } from 'node:crypto';
+import { chmodSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { shellWord } from '@conclave/base';
+import { type CertificatePair, createPkcs12, writeFileAtomically } from '@conclave/certs';
+import { readPemFile } from '@conclave/sockets';
+import type { CommandCall } from '../commands/command.js';
+import { CERTS_INSTALL } from '../flags/flag-table.js';
+import { readFlags } from '../flags/parse-flags.js';
+import { UsageError, failureText, orUsageError, withFileErrors } from '../subcommand/errors.js';
+import {
+  CertificateError,
+  type Server,
+  exportFileOf,
+  filesOf,
+  isServer,
+  listIn,
+  revocationSettings,
+  serverSettings,
+  userSettings,
+  validateUserName,
+} from './certificate-directory.js';
+
+const PREFIXES: Record<Server, string> = {
+  member: 'ETCD_',
+  gateway: 'CONCLAVE_GATEWAY_',
+  discovery: 'CONCLAVE_DISCOVERY_',
+};
+const PUBLIC = { mode: 0o644 };
+
+export const certsInstall = withFileErrors('certs', install, failureText);
+export const certsExport = withFileErrors('certs', exportUser, failureText);
+
+async function install({ args, out }: CommandCall): Promise<void> {
+  const flags = orUsageError(readFlags(args, CERTS_INSTALL));
+  const [source = '', ...names] = flags.words;
+  const isUser = (name: string): boolean =>
+    name.startsWith('user-') && validateUserName(name.slice('user-'.length)) === null;
+  if (names.length === 0 || !names.every((name) => isServer(name) || isUser(name))) {
+    const expected = 'DIR and one or more of member, gateway, discovery and user-NAME';
+    throw new UsageError(`certs install requires ${expected}, got "${flags.words.join(' ')}"`);
+  }
+  const target = resolve(flags.text('dest'));
+  // Everything is read first, so that a mistake does not leave a running server with half of its files.
+  const ca = readPemFile(filesOf(source, 'ca').certFile, 'certificate');
+  const pairs = names.map((name) => ({ name, pair: readPair(source, name) }));
+  const uid = names.some(isServer) ? userIdOf(flags.text('owner')) : null;
+
+  if (!existsSync(target)) {
+    mkdirSync(target, { recursive: true });
+    chmodSync(target, 0o755);
+  }
+  writeFileAtomically(filesOf(target, 'ca').certFile, ca, PUBLIC);
+  if (existsSync(listIn(source))) {
+    writeFileAtomically(listIn(target), readFileSync(listIn(source)), PUBLIC);
+  }
+  for (const { name, pair } of pairs) {
+    const { certFile, keyFile } = filesOf(target, name);
+    const owner = isServer(name) && uid !== null ? { uid } : {};
+    writeFileAtomically(keyFile, pair.key, { mode: 0o600, ...owner });
+    writeFileAtomically(certFile, pair.certificate, PUBLIC);
+    const file = join(target, `${name}.env`);
+    writeFileAtomically(file, environmentOf(target, name), PUBLIC);
+    out.line(`Installed ${certFile} and its key; the settings are in ${file}`);
+  }
+}
+
+function readPair(directory: string, name: string): CertificatePair {
+  const { certFile, keyFile } = filesOf(directory, name);
+  const certificate = readPemFile(certFile, 'certificate').toString();
+  const key = readPemFile(keyFile, 'key').toString();
+  if (new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key))) {
+    return { certificate, key };
+  }
+  throw new CertificateError(`${keyFile} does not match ${certFile}; copy both files again`);
+}
+
+/** Returns null for the current user. `id` also finds the users of LDAP and other name services. */
+function userIdOf(owner: string): number | null {
+  let text = owner;
+  try {
+    if (!/^\d{1,9}$/.test(owner)) {
+      text = execFileSync('id', ['-u', '--', owner], { encoding: 'utf8', stdio: 'pipe' });
+    }
+  } catch {
+    const advice = 'create it, or set --owner to the user that runs the server';
+    throw new CertificateError(`user "${owner}" does not exist; ${advice}`);
+  }
+  const own = process.getuid?.();
+  if (Number(text) === own) return null;
+  if (own === 0) return Number(text);
+  throw new CertificateError(`only root can give a key to user "${owner}"; run this as root`);
+}
+
+/** A server's file is for systemd, and a user's is for a shell. */
+function environmentOf(directory: string, name: string): string {
+  const hasList = existsSync(listIn(directory));
+  const settings = isServer(name)
+    ? [...serverSettings(directory, name), hasList ? revocationSettings(directory, name) : []]
+    : [userSettings(directory, name)];
+  const prefix = isServer(name) ? PREFIXES[name] : 'export ETCDCTL_';
+  const lines = settings.flat().map(([flag, value = 'true']) => {
+    return `${prefix}${flag.toUpperCase().replaceAll('-', '_')}=${shellWord(value)}\n`;
+  });
+  return `# Written by conclavectl certs install, which replaces any changes.\n${lines.join('')}`;
+}
+
+async function exportUser({ args, out }: CommandCall): Promise<void> {
+  const [directory = '', user, surplus] = orUsageError(readFlags(args, [])).words;
+  if (user === undefined) throw new UsageError('certs export requires DIR and USER arguments');
+  if (surplus !== undefined) throw new UsageError(`unexpected argument: ${surplus}`);
+  const error = validateUserName(user);
+  if (error !== null) throw new UsageError(error);
+  const pair = readPair(directory, `user-${user}`);
+  const file = exportFileOf(directory, user);
+  const password = randomBytes(16).toString('hex');
+  writeFileAtomically(file, createPkcs12(pair, `Conclave ${user}`, password), { mode: 0o600 });
+  out.line(`Wrote ${file} with the password ${password}`);
+  const ca = filesOf(directory, 'ca').certFile;
+  out.line(`Import it into the browser as a personal certificate, and ${ca} as an authority.`);
+}
