@@ -8,7 +8,7 @@
 #   CERTS_HOSTS    Additional host names and addresses of the gateways, such as 10.0.0.1,etcd.example.org.
 #   CERTS_USERS    Users to generate client certificates for, such as root,ann.
 #
-# See docs/guides/operators/tls.md.
+# See docs/guides/operators/security.md.
 
 x-needs-certs: &needs-certs
   certs: { condition: service_completed_successfully }

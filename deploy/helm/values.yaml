@@ -152,7 +152,7 @@ backup:
   # A Secret whose entry `key` encrypts the backup.
   encryptionSecret: ''
 
-# Makes this release a standby of another one, with members.replicas=1. See docs/guides/operators/standby.md.
+# Makes this release a standby of another one, with members.replicas=1. See docs/guides/operators/membership.md.
 standby:
   # The members of the primary, as in its ConfigMap: NAME-0=URL,NAME-1=URL.
   of: ''

@@ -4,7 +4,9 @@ import * as path from 'node:path';
 import { listFiles, readText } from '../workspace/files.js';
 
 export function checkDocLinks(root: string): string[] {
-  const nested = ['libs', 'apps', 'tools', 'docs'].flatMap((folder) => listFiles(root, folder));
+  const nested = ['libs', 'apps', 'tools', 'docs', 'deploy', 'examples'].flatMap((folder) =>
+    listFiles(root, folder),
+  );
   return [...fs.readdirSync(root), ...nested]
     .filter((file) => file.endsWith('.md'))
     .flatMap((page) => checkPage(root, page));

@@ -1,6 +1,6 @@
 /**
  * The Compose scenarios in which volumes disappear and return. Each follows the steps in
- * docs/guides/operators/troubleshooting.md.
+ * docs/guides/operators/emergencies.md.
  */
 import * as assert from 'node:assert/strict';
 import * as fs from 'node:fs';

@@ -39,7 +39,7 @@ export const ADVICE: Readonly<Record<string, string>> = {
   'upgrade-not-finalized':
     'Finalize the upgrade once you no longer need to [roll it back](../guides/operators/upgrade.md#roll-back-an-upgrade).',
   'upgrade-finalized':
-    'Hold an upgrade after the first member runs the new release. To return to the previous release now, [downgrade](../guides/operators/downgrade.md).',
+    'Hold an upgrade after the first member runs the new release. To return to the previous release now, [downgrade](../guides/operators/upgrade.md#downgrade-after-finalization).',
   'downgrade-unsupported':
     'See [Roll back an upgrade](../guides/operators/upgrade.md#roll-back-an-upgrade).',
   'session-unknown':

@@ -109,7 +109,7 @@ export function errorsPage(): string {
     'This page lists the errors of the v3 API, with the gRPC status and the status that the [HTTP API](http-api.md) returns. It is generated',
     'by `npm run generate`. In error texts, `<name>` marks a variable part.',
     '',
-    'For log messages and start-up errors, see [Troubleshooting](../guides/operators/troubleshooting.md). The [v2 API](v2-api.md) uses',
+    'For log messages and start-up errors, see [Troubleshooting](../guides/operators/troubleshooting.md). The [v2 API](http-api.md#v2-api) uses',
     "the error codes of etcd's v2 API instead.",
     '',
     '## Conclave errors',

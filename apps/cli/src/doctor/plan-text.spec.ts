@@ -6,7 +6,7 @@ import { START_FLAGS } from '@conclave/testkit';
 import { defaultPeerUrl } from './find-copies.js';
 import { describeStep } from './plan-text.js';
 
-const MANUAL = join(__dirname, '../../../../docs/guides/operators/disaster-recovery.md');
+const MANUAL = join(__dirname, '../../../../docs/guides/operators/emergencies.md');
 
 function copyOf(n: number): MemberCopy {
   return {
@@ -39,7 +39,7 @@ function commandsOf(copy: MemberCopy): string[] {
 }
 
 test('the manual has the commands that doctor prints for one survivor', () => {
-  const section = /^## Continue from one survivor$(.*?)^## /ms.exec(readFileSync(MANUAL, 'utf8'));
+  const section = /^### Continue without systemd$(.*?)^## /ms.exec(readFileSync(MANUAL, 'utf8'));
   const documented = [...(section?.[1] ?? '').matchAll(/```sh\n(.*?)\n *```/gs)].flatMap(
     ([, block = '']) => block.split('\n').map((line) => line.trim()),
   );

@@ -26,7 +26,7 @@ test('the example in the guide restores a deleted prefix, but only after a confi
   await kv.put('app/port', '8080');
   await kv.put('app/flag', 'on');
   await kv.delete(prefix('app/'));
-  const step = consoleSteps('docs/guides/operators/rollback.md', 'A prefix was deleted')[1];
+  const step = consoleSteps('docs/guides/operators/backup.md', 'Roll back a prefix')[1];
   const words = step?.command.replace('conclavectl rollback ', '') ?? '';
 
   const dryRun = await rollback(`${words} --dry-run`);

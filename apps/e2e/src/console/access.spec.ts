@@ -260,7 +260,7 @@ async function leadingMember(): Promise<SecureCluster['members'][number]> {
 }
 
 withBrowser('works behind nginx at another path, with the documented configuration', async () => {
-  const manual = readFileSync(join(REPO_ROOT, 'docs/reference/websocket-api.md'), 'utf8');
+  const manual = readFileSync(join(REPO_ROOT, 'docs/reference/http-api.md'), 'utf8');
   const block = /```nginx\n(location [^`]*\/db\/[^`]+)```/.exec(manual)?.[1] ?? '';
   const [port = 0] = await freePorts(1);
   const { certFile, keyFile } = cluster.files('g2');

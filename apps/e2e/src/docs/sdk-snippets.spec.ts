@@ -36,11 +36,9 @@ afterEach(() => jest.restoreAllMocks());
 afterAll(() => cluster?.stop());
 
 test.each(
-  [
-    'README.md',
-    'docs/guides/developers/sdk.md',
-    'docs/guides/developers/migrate-from-etcd3.md',
-  ].flatMap(snippetsOf),
+  ['README.md', 'docs/guides/developers/sdk.md', 'libs/client/sdk/migrate-from-etcd3.md'].flatMap(
+    snippetsOf,
+  ),
 )('$page:$line runs', async ({ code }) => {
   const client = new sdk.Client(cluster.endpoints);
   // Redirects snippets that create their own client to the test member.

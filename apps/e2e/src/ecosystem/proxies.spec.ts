@@ -69,7 +69,7 @@ backend members
 
 /** Uses the configuration block from the documentation. */
 const NGINX_SOCKETS = (port: number, member: string): string => {
-  const manual = readFileSync(join(REPO_ROOT, 'docs/reference/websocket-api.md'), 'utf8');
+  const manual = readFileSync(join(REPO_ROOT, 'docs/reference/http-api.md'), 'utf8');
   const [, block = ''] = /```nginx\n([^`]+)```/.exec(manual) ?? [];
   return `
 daemon off; master_process off; pid nginx.pid; error_log stderr; events { worker_connections 1024; }

@@ -156,7 +156,7 @@ test('a dead member is replaced with the command and the variables that doctor p
   Object.assign(fresh.env, Object.fromEntries(exported), { CONCLAVECTL_PASSWORD });
   const replace = /conclavectl member replace .*/.exec(report)?.[0] ?? '';
   await fresh.follow([
-    `${documentedCommands('disaster-recovery.md', "Move a member's data aside")[0]}  # on m3`,
+    `${documentedCommands('membership.md', "Move a member's data aside")[0]}  # on m3`,
     replace.replace('NEW-ADDRESS:2380', new URL(m3.peerUrl).host),
     'conclave-node USUAL-FLAGS --initial-cluster-state existing  # on m3',
   ]);
@@ -172,7 +172,7 @@ test('one survivor continues twice in a row: as doctor prints it, and as the man
   await expectRecovered();
 
   await stop();
-  const documented = documentedCommands('disaster-recovery.md', 'Continue from one survivor');
+  const documented = documentedCommands('emergencies.md', 'Continue without systemd');
   await operator.follow(documented.map(localize));
   await expectRecovered();
 });
@@ -221,7 +221,7 @@ test("a fork is resolved twice in a row, with each of doctor's choices", async (
 });
 
 test('a cluster that is gone is restored twice in a row', async () => {
-  const [flags] = documentedCommands('restore.md', 'The cluster is gone');
+  const [flags] = documentedCommands('backup.md', 'Restore at startup');
   for (let round = 1; round <= 2; round++) {
     await stop();
     loseAllData();
@@ -253,7 +253,7 @@ async function restoreEverywhere(restore: string): Promise<void> {
   await expectRecovered();
 }
 
-const [FROM_FILE = ''] = documentedCommands('restore.md', 'Restore a backup');
+const [FROM_FILE = ''] = documentedCommands('backup.md', 'Restore a backup');
 
 test('the backup is restored twice in a row: as doctor prints it, and to a point in time', async () => {
   // A clean stop stores the names of the members.
@@ -266,7 +266,7 @@ test('the backup is restored twice in a row: as doctor prints it, and to a point
   await followDoctor(printed, (line) => line.replace('NEW-DIR', 'DATA-DIR'));
   await expectRecovered();
 
-  const [toTime = ''] = documentedCommands('restore.md', 'Restore to a point in time');
+  const [toTime = ''] = documentedCommands('backup.md', 'Restore to a point in time');
   const clusterFlags = FROM_FILE.slice(FROM_FILE.indexOf('--initial-cluster-token'));
   const time = `--to-time ${new Date().toISOString()}`;
   await write();

@@ -1,4 +1,4 @@
-/** The procedure of docs/guides/operators/standby.md, with TLS and authentication. */
+/** The procedure of docs/guides/operators/membership.md, with TLS and authentication. */
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client } from '@conclave/sdk';

@@ -1,4 +1,4 @@
-/** The procedure of docs/guides/operators/downgrade.md, into the real previous release. */
+/** The procedure of docs/guides/operators/upgrade.md, into the real previous release. */
 import { assertDefined, encodeUtf8 } from '@conclave/base';
 import { LeaseService, QuotaPriority, QuotaService } from '@conclave/wire';
 import { RawClient } from '../testing/clients/raw-client.js';

@@ -60,11 +60,11 @@ beforeAll(async () => {
 afterAll(() => rmSync(project, { recursive: true, force: true }));
 
 test('node:test, without native modules, including the example in the guide', async () => {
-  const guide = readFileSync(join(REPO_ROOT, 'docs/guides/developers/test-server.md'), 'utf8');
+  const guide = readFileSync(join(REPO_ROOT, 'docs/guides/developers/sdk.md'), 'utf8');
   const source = `import { test } from 'node:test';${IMPORTS}${scenario('const', 'await server.close();')}`;
   const files = [
     write('node.mjs', source),
-    write('guide.mjs', /```js\n(.*?)```/s.exec(guide)![1]!),
+    write('guide.mjs', /```mjs\n(.*?)```/s.exec(guide)![1]!),
   ];
   const output = await succeeds(process.execPath, '--test', '--test-reporter=tap', ...files);
   expect(output).toContain('# pass 3');

@@ -7,7 +7,7 @@ import { isMemberUp, quorumSize } from './member-state.js';
 type Advice = Pick<Finding, 'cure' | 'isBlocked'>;
 
 const COMPARE_WITH_BACKUP: Advice = {
-  cure: 'keep every data directory, and compare each member with a backup to find the correct data (see docs/guides/operators/troubleshooting.md)',
+  cure: 'keep every data directory, and compare each member with a backup to find the correct data (see docs/guides/operators/emergencies.md)',
   isBlocked: true,
 };
 

@@ -235,7 +235,7 @@ function checkAccess({
       code: 'open-to-all',
       what: `authentication is disabled on ${open.map(memberDisplayName).join(', ')}`,
       why: 'any client that can connect can read, change and delete all data',
-      cure: 'create a user for each application, then run: conclavectl user add root && conclavectl auth enable; clients without credentials are then rejected. Alternatively, require client certificates with --client-cert-auth (see docs/guides/operators/authentication.md)',
+      cure: 'create a user for each application, then run: conclavectl user add root && conclavectl auth enable; clients without credentials are then rejected. Alternatively, require client certificates with --client-cert-auth (see docs/guides/operators/security.md)',
     },
   ];
 }

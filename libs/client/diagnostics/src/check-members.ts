@@ -232,7 +232,7 @@ function checkStandby(one: MemberFacts, all: readonly MemberFacts[]): readonly F
       cure:
         isBehind || one.status === null
           ? 'check that it is running, and check the network between the sites'
-          : 'none is needed; to fail over to it, see docs/guides/operators/standby.md',
+          : 'none is needed; to fail over to it, see docs/guides/operators/membership.md',
     },
   ];
 }

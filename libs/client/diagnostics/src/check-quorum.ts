@@ -49,7 +49,7 @@ export function checkForks(members: readonly MemberFacts[]): readonly Finding[] 
   if (members.some(({ member }) => ids.has(member.ID))) return [finding];
   const cure =
     'these members were removed, but still run on their old data; stop them, and move their data aside without deleting it. ' +
-    'To read the writes that only they have, start a copy as described in docs/guides/operators/disaster-recovery.md';
+    'To read the writes that only they have, start a copy as described in docs/guides/operators/membership.md';
   return [{ ...finding, cure }];
 }
 

@@ -97,7 +97,7 @@ export function rollbackText({ state, canRollBack, feature }: UpgradeStatus): st
   if (canRollBack === null) return 'unknown';
   if (canRollBack) return `possible, to a release that supports feature number ${feature}`;
   return state === 'finalized'
-    ? 'not possible; see docs/guides/operators/downgrade.md'
+    ? 'not possible; see docs/guides/operators/upgrade.md'
     : 'possible only by replacing the upgraded members; see docs/guides/operators/upgrade.md';
 }
 

@@ -70,6 +70,6 @@ export function featureTooLow(needed: number, supported: number): string {
   return (
     `this cluster uses feature number ${needed}, but this build supports up to ${supported}; ` +
     `run a release that supports ${needed}. The upgrade is finalized, so it cannot be rolled back ` +
-    'with this data directory; see docs/guides/operators/downgrade.md'
+    'with this data directory; see docs/guides/operators/upgrade.md'
   );
 }
