@@ -16,9 +16,9 @@ export function codeBlocks(page: string, language: string, heading?: string): st
     heading === undefined
       ? text
       : text.split(/^##+ /m).find((part) => part.startsWith(`${heading}\n`));
-  const blocks = [...(section ?? '').matchAll(/^```(\w+)\n(.*?)^```$/gms)]
-    .filter((match) => match[1] === language)
-    .map((match) => match[2] as string);
+  const blocks = [...(section ?? '').matchAll(/^( *)```(\w+)\n(.*?)^ *```$/gms)]
+    .filter((match) => match[2] === language)
+    .map(([, indent, , code = '']) => code.replaceAll(new RegExp(`^${indent}`, 'gm'), ''));
   if (blocks.length === 0) {
     throw new Error(`${page} has no ${language} block in ${heading ?? 'any section'}`);
   }
