@@ -51,7 +51,7 @@ test('a snapshot plus later WAL requests yields the same listing as etcd', () =>
   expect(store.counts).toMatchObject({ setsSuccess: 7, createSuccess: 3, expireCount: 1 });
 });
 
-test("a wait can resume from an index in etcd's window", () => {
+test("a wait can resume from an index in etcd's events", () => {
   const store = read();
   const find = (path: string, since: number): unknown => {
     const found = store.window.find(store.queryOf(V2Request.create({ path, since })));

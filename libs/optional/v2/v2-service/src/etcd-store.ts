@@ -38,7 +38,7 @@ interface SavedStore {
   readonly Root: SavedNode;
   readonly CurrentIndex: number;
   readonly WatcherHub: {
-    readonly EventWindow: {
+    readonly EventHistory: {
       readonly StartIndex: number;
       readonly Queue: { readonly Events: readonly (SavedEvent | null)[] };
     };
@@ -72,7 +72,7 @@ export function applyEtcdRequest(store: V2Store, request: V2Request): void {
 }
 
 function fill(store: V2Store, { Root, CurrentIndex, WatcherHub, Stats }: SavedStore): void {
-  const { StartIndex, Queue } = WatcherHub.EventWindow;
+  const { StartIndex, Queue } = WatcherHub.EventHistory;
   const counts = V2Counts.create();
   for (const name of Object.keys(counts) as (keyof V2Counts)[]) counts[name] = Stats[name] ?? 0;
   store.restoreHead(CurrentIndex, Math.max(1, StartIndex), counts);
