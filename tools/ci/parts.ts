@@ -40,7 +40,7 @@ export const RUNTIME_UNIT_TESTS = [
   'grpc/src/server/grpc-server.spec',
 ];
 /** Starts members and clients with mutual TLS. */
-const SMOKE_TEST = `${E2E}/tls/secure-cluster.spec`;
+const SMOKE_TEST = `${E2E}/tls/smoke.spec`;
 /** Together, these cover each program and each transport. */
 export const OLDEST_NODE_E2E_TESTS = [
   `${E2E}/api/json-gateway.spec`,
@@ -48,6 +48,7 @@ export const OLDEST_NODE_E2E_TESTS = [
   `${E2E}/cluster/rolling-restart.spec`,
   `${E2E}/discovery/tls.spec`,
   `${E2E}/sdk/transports.spec`,
+  `${E2E}/tls/secure-cluster.spec`,
   SMOKE_TEST,
 ];
 
