@@ -2,3 +2,4 @@
 export { jsonEndpoint, socketEndpoint } from './endpoints.js';
 export { hexValue } from './json/json-values.js';
 export { readJsonHeaders } from './json/json-protocol.js';
+export { HttpOutput } from './http-output.js';

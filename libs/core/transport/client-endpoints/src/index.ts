@@ -2,6 +2,5 @@ export { ClientEndpoints } from './client-endpoints.js';
 export { type HttpExtension, debugVars } from './http/http-router.js';
 export { PLAIN_TEXT, onlyMethods, redirect, sendBody, sendError } from './http/http-response.js';
 export { type AlarmName, type NodeVersions, type NodeView, versionsJson } from './node-view.js';
-export { HttpOutput } from './http/http-output.js';
 export { HttpGuard } from './http/http-guard.js';
 export type { EndpointFactory } from './endpoint.js';

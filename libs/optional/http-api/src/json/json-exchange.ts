@@ -21,7 +21,7 @@ import {
   timerMs,
 } from '@conclave/base';
 import type { MethodDescriptor } from '@conclave/wire';
-import { HttpOutput } from '@conclave/client-endpoints';
+import { HttpOutput } from '../http-output.js';
 import { JsonBody } from './json-body.js';
 import { type JsonGatewayLimits, errorBody, errorLine, httpStatusOf } from './json-protocol.js';
 import type { MessagePlan } from './message-plan.js';

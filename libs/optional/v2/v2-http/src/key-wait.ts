@@ -18,7 +18,7 @@ import {
 import type { LocalCaller } from '@conclave/sockets';
 import { EtcdError, V2Request, V2Response, V2Service } from '@conclave/wire';
 
-import { HttpOutput } from '@conclave/client-endpoints';
+import { HttpOutput } from '@conclave/http-api';
 import { JSON_TYPE, type KeyError, toKeyError, setIndexes } from './key-error.js';
 import type { V2Limits } from './v2-limits.js';
 

@@ -13,7 +13,7 @@ import {
 import { type LocalCaller, callOnce } from '@conclave/sockets';
 import { EtcdError, V2Request, V2Response, V2Service } from '@conclave/wire';
 
-import { HttpOutput } from '@conclave/client-endpoints';
+import { HttpOutput } from '@conclave/http-api';
 import type { V2Authenticator } from './v2-authenticator.js';
 import { readForm, readKeyRequest } from './key-request.js';
 import {
