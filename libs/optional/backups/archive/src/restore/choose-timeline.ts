@@ -57,19 +57,22 @@ export function* chooseTimeline(
   const latest = yield* latestOf(context, all);
   if (latest.type === 'none' || target.type === 'latest') return latest;
   const ends = latest.type === 'found' ? [latest] : latest.candidates;
-  const lineages = ends.map(({ timeline }) => lineageOf(all, timeline));
+  const ancestries = ends.map(({ timeline }) => ancestryOf(all, timeline));
   if (target.type === 'revision') {
     if (latest.type !== 'found') return latest;
-    return yield* chooseByRevision(context, lineages[0] as Timeline[], target.revision);
+    return yield* chooseByRevision(context, ancestries[0] as Timeline[], target.revision);
   }
   const started = all.filter((timeline) => startMs(timeline) <= target.timeMs);
   const then = yield* latestOf(context, started);
   if (then.type === 'none')
     return { type: 'found', timeline: started.at(-1) ?? (all[0] as Timeline) };
   if (then.type === 'ambiguous') return then;
-  if (lineages.every((lineage) => lineage.some(({ id }) => id === then.timeline.id))) return then;
+  if (ancestries.every((ancestry) => ancestry.some(({ id }) => id === then.timeline.id)))
+    return then;
   const ids = [then, ...ends].map(({ timeline }) => timeline.id);
-  const others = lineages.flatMap((lineage) => lineage.find((one) => started.includes(one)) ?? []);
+  const others = ancestries.flatMap(
+    (ancestry) => ancestry.find((one) => started.includes(one)) ?? [],
+  );
   return yield* ambiguousBetween(
     context,
     all.filter((one) => ids.includes(one.id) || others.includes(one)),
@@ -77,15 +80,15 @@ export function* chooseTimeline(
 }
 
 /** Returns a timeline and its ancestors, newest first. */
-function lineageOf(all: readonly Timeline[], { id }: TimelineName): Timeline[] {
-  const lineage: Timeline[] = [];
+function ancestryOf(all: readonly Timeline[], { id }: TimelineName): Timeline[] {
+  const ancestry: Timeline[] = [];
   let next = all.find((one) => one.id === id);
-  while (next !== undefined && !lineage.includes(next)) {
-    lineage.push(next);
+  while (next !== undefined && !ancestry.includes(next)) {
+    ancestry.push(next);
     const { parentId } = next;
     next = all.find((one) => one.id === parentId);
   }
-  return lineage;
+  return ancestry;
 }
 
 function startMs({ createdMs, fullBackups }: Timeline): number {
@@ -95,11 +98,11 @@ function startMs({ createdMs, fullBackups }: Timeline): number {
 /** Revisions repeat: after the point at which a timeline branched, its parent's are different ones. */
 function* chooseByRevision(
   context: ReadContext,
-  lineage: readonly Timeline[],
+  ancestry: readonly Timeline[],
   revision: Revision,
 ): Steps<LatestTimeline> {
-  for (const [at, timeline] of lineage.entries()) {
-    const parent = lineage[at + 1];
+  for (const [at, timeline] of ancestry.entries()) {
+    const parent = ancestry[at + 1];
     if (parent === undefined || timeline.fullBackups.some((full) => full.revision <= revision)) {
       return { type: 'found', timeline };
     }
