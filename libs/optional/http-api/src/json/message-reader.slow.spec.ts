@@ -13,10 +13,10 @@ function method(path: string): MethodDescriptor<object, object> {
 }
 
 /** Parses a request for `/v3/<path>`, and returns it as JSON or returns the error text. */
-function read(path: string, json: string): string {
+function read(path: string, json: string, wrap = (bytes: Uint8Array) => bytes): string {
   const plan = PLANS.of(method(`/v3/${path}`).request.typeName);
   const body = new JsonBody(1 << 24);
-  body.push(encodeUtf8(json));
+  body.push(wrap(encodeUtf8(json)));
   body.end();
   const result = body.next(plan);
   if (result.type === 'message') return writeMessage(plan, result.message);
@@ -163,21 +163,28 @@ test('rejects deep nesting before the stack overflows', () => {
   expect(read('kv/txn', nested(3_000))).toBe('messages nested too deeply');
 });
 
+/** Like `read`, but also checks that the parser reads each byte of the input only a few times. */
+function readInLinearTime(path: string, json: string): string {
+  let reads = 0;
+  const get = (bytes: Uint8Array, property: string | symbol): unknown => {
+    if (++reads > 8 * json.length) throw new Error('more than 8 reads for each byte');
+    const value: unknown = Reflect.get(bytes, property);
+    return typeof value === 'function' ? value.bind(bytes) : value;
+  };
+  const result = read(path, json, (bytes) => new Proxy(bytes, { get }));
+  expect(reads).toBeGreaterThanOrEqual(json.length);
+  return result;
+}
+
 test('skips nested arrays in linear time', () => {
   const deep = '['.repeat(9_000) + ']'.repeat(9_000);
   const many = Array.from({ length: 25 }, (_, i) => `"x${i}":${deep}`).join(',');
-  const start = process.cpuUsage();
-  expect(read('kv/range', `{${many},"key":"YQ=="}`)).toBe('{"key":"YQ=="}');
-  // This takes about 50 ms. Rescanning at each level would take 9,000 times as long.
-  expect(process.cpuUsage(start).user).toBeLessThan(5_000_000);
+  expect(readInLinearTime('kv/range', `{${many},"key":"YQ=="}`)).toBe('{"key":"YQ=="}');
 });
 
 test('reads many small messages in linear time', () => {
-  const many = Array.from({ length: 100_000 }, () => '{"request_range":{"key":"YQ=="}}').join(',');
-  const start = process.cpuUsage();
-  expect(read('kv/txn', `{"success":[${many}]}`)).toHaveLength(many.length + 14);
-  // Quadratic work would take minutes. CPU time does not depend on machine load.
-  expect(process.cpuUsage(start).user).toBeLessThan(10_000_000);
+  const many = Array.from({ length: 10_000 }, () => '{"request_range":{"key":"YQ=="}}').join(',');
+  expect(readInLinearTime('kv/txn', `{"success":[${many}]}`)).toHaveLength(many.length + 14);
 });
 
 test('limits the number of values in objects, arrays and byte arrays', () => {

@@ -1,7 +1,10 @@
 import { type ModelClient, TIMEOUT_MS, WritePipeline } from '../testing/write-pipeline.js';
-import { BATCHING_MS, BATCHING_WINDOW, WINDOW_MAX } from './latency-window.js';
 
 const KIB = 1_024;
+// These repeat the scheduler's constants on purpose, so that changing one of those fails a test.
+const BATCHING_MS = 75;
+const BATCHING_WINDOW = 768;
+const WINDOW_MAX = 4_096;
 
 /** Returns a member on which a light client has been writing 500 times per second. */
 function withLightClient(latencyMs = 2) {

@@ -331,15 +331,34 @@ test('allows a client to reset streams that the server ended early', () => {
   expect(wire.rejections).toEqual([]);
 });
 
+/** A spy would retain the arguments of every call. */
+function countCopiedBytes(run: () => void): number {
+  const typedArray = Object.getPrototypeOf(Uint8Array.prototype) as Pick<Uint8Array, 'set'>;
+  const { set } = typedArray;
+  let bytes = 0;
+  typedArray.set = function (source, offset) {
+    bytes += source.length;
+    set.call(this, source, offset);
+  };
+  try {
+    run();
+  } finally {
+    typedArray.set = set;
+  }
+  return bytes;
+}
+
 test('buffers at most one window for a paused call, even with tiny frames', () => {
   const wire = new Wire().feed(HELLO, headers(1, HANG));
   wire.calls[0]?.call.pauseInput();
   const chunk = data(1, [0]);
   const many = Buffer.concat(Array.from({ length: 2048 }, () => chunk));
-  const begin = process.cpuUsage();
-  for (let i = 0; i < 128; i++) wire.feed(many);
-  // Quadratic work would take minutes. CPU time does not depend on machine load.
-  expect(process.cpuUsage(begin).user).toBeLessThan(5_000_000);
+  const copiedBytes = countCopiedBytes(() => {
+    for (let i = 0; i < 128; i++) wire.feed(many);
+  });
+  // Copying the buffered input for each frame would be quadratic.
+  expect(copiedBytes).toBeGreaterThan(128 * 2048);
+  expect(copiedBytes).toBeLessThan(4 * 128 * 2048);
   expect(wire.transcript().some((line) => line.startsWith('RST'))).toBe(false);
   expect(wire.feed(chunk).transcript()).toEqual(['RST 1 FLOW_CONTROL_ERROR']);
 });
