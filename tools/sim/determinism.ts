@@ -10,7 +10,7 @@ const FLAGS = {
   from: [1, 'First seed'],
   seeds: [20, 'Number of seeds'],
   otherNode: ['', 'Another Node.js program to compare with'],
-  quick: [false, 'Run fewer seeds, and run level 2 only with the JIT compiler'],
+  quick: [false, 'Run fewer and shorter scenarios, and run level 2 only with the JIT compiler'],
 } as const;
 
 async function checkLevel(
@@ -24,7 +24,7 @@ async function checkLevel(
     from,
     seeds,
     workers: quick ? 1 : 2,
-    options: {},
+    options: quick ? { durationMsMax: 5_000 } : {},
   };
   const variants: Record<string, Partial<Job>> = {
     'more workers': { workers: job.workers + 1 },
