@@ -5,11 +5,20 @@ import Sequencer from '@jest/test-sequencer';
 /** Longest first. The other files follow in Jest's order: by previous duration, or else by size. */
 export const LONGEST_FILES = [
   'recovery-procedures.spec.ts',
-  's3.spec.ts',
   'snapshot.spec.ts',
   'install.spec.ts',
+  's3.spec.ts',
   'stored-data.spec.ts',
   'doctor.spec.ts',
+  'etcdctl-mirror-check.spec.ts',
+  'etcdctl-keys.spec.ts',
+  'etcdctl-auth.spec.ts',
+  'etcd-snapshots.spec.ts',
+  'reversible-upgrade.spec.ts',
+  'faults.spec.ts',
+  'helm-chart.spec.ts',
+  'control-plane.spec.ts',
+  'large-writes.spec.ts',
 ];
 
 type Tests = Parameters<Sequencer['sort']>[0];

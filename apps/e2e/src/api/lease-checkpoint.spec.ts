@@ -94,7 +94,7 @@ test('a lease keeps its remaining TTL across four leader changes, and a renewed 
 
 test('the remaining TTL survives a restart of all members', async () => {
   await client(0).leaseGrant(73n, 300);
-  await pause(5_000);
+  await until('some of the TTL has passed', async () => (await remaining(73n)) < 295);
   await Promise.all(cluster.members.map((member) => member.process.stop('SIGKILL')));
   for (const member of cluster.members) cluster.startMember(member);
   await cluster.ready();

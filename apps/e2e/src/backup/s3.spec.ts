@@ -8,6 +8,7 @@ import { type ObjectStore, openObjectStore } from '@conclave/backup/store';
 import { Random, assertDefined, encodeUtf8 } from '@conclave/base';
 import { ArchiveState, planRestoreTo, withArchive } from '@conclave/backup/restore';
 import { MemoryEngine, testSeed } from '@conclave/testkit';
+import { isExhaustive } from '@conclave/testkit/exhaustive';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { archived } from '../testing/cluster/continuous-backup.js';
@@ -21,6 +22,7 @@ jest.setTimeout(600_000);
 const SEED = testSeed(process.env);
 const MIB = 1024 * 1024;
 const WAIT_MS = 90_000;
+const REVISIONS = isExhaustive ? 100 : 20;
 
 let s3: S3Server;
 
@@ -168,7 +170,7 @@ describe(`under faults (SEED=${SEED})`, () => {
    */
   async function sampleHashes(after: number): Promise<number> {
     const last = await revision();
-    for (const wanted = hashes.size + 50; hashes.size < wanted;) {
+    for (const wanted = hashes.size + REVISIONS / 2; hashes.size < wanted;) {
       const at = after + 1 + random.below(last - after - 1);
       hashes.set(at, assertDefined((await hashesAt([front], at, WAIT_MS))[0], 'a hash') >>> 0);
     }
@@ -184,7 +186,7 @@ describe(`under faults (SEED=${SEED})`, () => {
     );
   }
 
-  test('100 random revisions restore with the hash that the cluster had', async () => {
+  test(`${REVISIONS} random revisions restore with the hash that the cluster had`, async () => {
     fs.writeFileSync(keyFile, randomBytes(32).toString('base64'));
     const url = s3.url('cluster');
     const flags = ['--backup-url', url, '--backup-key-file', keyFile, '--backup-interval', '3s'];
@@ -216,7 +218,7 @@ describe(`under faults (SEED=${SEED})`, () => {
         restored.set(point.revision, point.hash);
       }
     });
-    expect(restored.size).toBe(100);
+    expect(restored.size).toBe(REVISIONS);
     expect(restored).toEqual(hashes);
 
     const args = ['backup', 'verify', '--from', url, '--backup-key-file', keyFile, '-w', 'json'];

@@ -5,11 +5,12 @@
  * Each failpoint takes seconds, so only a few run by default. Set `ALL=1` to run all of them, or
  * `ONLY=walBeforeSync,afterCommit` to choose.
  */
-import { setTimeout as pause } from 'node:timers/promises';
 import { Random } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
+import { isExhaustive, sampledEach } from '@conclave/testkit/exhaustive';
 import { type MemberSlot, type TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { ChaosCluster } from '../testing/chaos/chaos-cluster.js';
+import { RawClient } from '../testing/clients/raw-client.js';
 import { memberIds } from '../testing/cluster/membership.js';
 import { bundleFailpoints, httpGet, until } from '../testing/process.js';
 
@@ -59,9 +60,16 @@ const OF_ALL_LOAD = [
   'beforeSendWatchResponse',
 ];
 const FEW = ['raftBeforeLeaderSend', 'walBeforeSync', 'afterCommit', 'compactBeforeCommitBatch'];
-const EVERY = [...OF_ALL_LOAD, ...OF_COMPACTIONS, ...OF_MEMBERSHIP, ...OF_SNAPSHOTS];
-const only = process.env['ONLY']?.split(',');
-const wanted = only ?? (process.env['ALL'] ? EVERY : FEW);
+const wanted = process.env['ONLY']?.split(',') ?? FEW;
+
+function testEach(names: readonly string[]) {
+  const others = names.filter((name) => !wanted.includes(name));
+  return sampledEach(
+    test,
+    names.filter((name) => wanted.includes(name)),
+    others,
+  );
+}
 
 let chaos: ChaosCluster;
 let learnerId: string | null = null;
@@ -69,7 +77,8 @@ let learnerId: string | null = null;
 beforeAll(async () => {
   console.log(`seed ${SEED}`);
   await bundleFailpoints();
-  chaos = await ChaosCluster.start({ build: 'node-failpoints', flags: FLAGS }, new Random(SEED));
+  const options = { build: 'node-failpoints', flags: FLAGS } as const;
+  chaos = await ChaosCluster.start(options, new Random(SEED), isExhaustive ? 4 : 30);
 });
 
 afterAll(() => chaos?.stop());
@@ -136,9 +145,9 @@ async function removeLearner(): Promise<void> {
   learnerId = null;
 }
 
-const lives = wanted.filter((name) => !OF_SNAPSHOTS.includes(name));
-if (lives.length > 0) {
-  test.each(lives)('a member that panics at %s recovers without data loss', async (name) => {
+testEach([...OF_ALL_LOAD, ...OF_COMPACTIONS, ...OF_MEMBERSHIP])(
+  'a member that panics at %s recovers without data loss',
+  async (name) => {
     const victim = await victimOf(chaos.cluster, name);
     await arm(victim, name, OF_MEMBERSHIP.includes(name) ? 'panic' : '3*off->panic');
     let panicked = false;
@@ -151,29 +160,33 @@ if (lives.length > 0) {
     chaos.cluster.startMember(victim);
     await chaos.settle();
     if (learnerId !== null) await removeLearner();
-  });
+  },
+);
+
+/** Waits until the other members have truncated their logs past the last entry of `absent`. */
+async function waitForTruncation(absent: MemberSlot): Promise<void> {
+  const client = new RawClient((await victimOf(chaos.cluster, 'raftBeforeLeaderSend')).clientUrl);
+  const { raftIndex } = await client.status().finally(() => client.close());
+  const isTruncated = ({ process }: MemberSlot): boolean =>
+    [...process.output.matchAll(/"compact-index":"?(\d+)/g)].some(
+      ([, at]) => Number(at) > raftIndex,
+    );
+  const others = chaos.cluster.members.filter((member) => member !== absent);
+  await until('the logs are truncated', () => others.every(isTruncated), 120_000);
 }
 
-const ofSnapshots = wanted.filter((name) => OF_SNAPSHOTS.includes(name));
-if (ofSnapshots.length > 0) {
-  test.each(ofSnapshots)(
-    'a member that panics at %s while receiving a snapshot recovers without data loss',
-    async (name) => {
-      const victim = await victimOf(chaos.cluster, 'raftBeforeFollowerSend');
-      let panicked = false;
-      for (let i = 0; i < 4 && !panicked; i++) {
-        await victim.process.stop('SIGKILL');
-        // Wait until the other members have truncated their logs past the victim's last entry.
-        await pause(12_000);
-        chaos.cluster.startMember(victim, [], { GOFAIL_FAILPOINTS: `${name}=panic` });
-        panicked = await endedByPanic(victim, name, 8_000);
-      }
-      expect({ name, panicked }).toEqual({ name, panicked: true });
-      chaos.cluster.startMember(victim);
-      await chaos.settle();
-    },
-  );
-}
+testEach(OF_SNAPSHOTS)(
+  'a member that panics at %s while receiving a snapshot recovers without data loss',
+  async (name) => {
+    const victim = await victimOf(chaos.cluster, 'raftBeforeFollowerSend');
+    await victim.process.stop('SIGKILL');
+    await waitForTruncation(victim);
+    chaos.cluster.startMember(victim, [], { GOFAIL_FAILPOINTS: `${name}=panic` });
+    expect(await endedByPanic(victim, name, HIT_MS)).toBe(true);
+    chaos.cluster.startMember(victim);
+    await chaos.settle();
+  },
+);
 
 test('raftDropPeer cuts the links to the named members, and DELETE restores them', async () => {
   const { cluster } = chaos;

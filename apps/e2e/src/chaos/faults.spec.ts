@@ -3,25 +3,33 @@
  * every response, every watch, the leases and the hashes of all members.
  */
 import { testSeed } from '@conclave/testkit';
+import { isExhaustive, sampledEach } from '@conclave/testkit/exhaustive';
 import { FAULT_NAMES, reportLines, runChaos } from '../testing/chaos/run.js';
 
 const SEED = testSeed(process.env);
 const TEST_MS = 120_000;
+const PACING = { restMs: 100, pauseMs: isExhaustive ? 4 : 30 };
 
-test.each([
-  ['kill', 3, 2],
-  ['sigstop', 3, 1],
-  ['partition-one-way', 3, 2],
-  ['disk-eio', 3, 1],
-  ['power-loss', 3, 1],
-  ['disk-stall', 3, 1],
-  ['disk-stall', 1, 1],
-])(
+sampledEach<[fault: string, members: number, rounds: number]>(
+  test,
+  [
+    ['kill', 3, 2],
+    ['partition-one-way', 3, 2],
+    ['disk-eio', 3, 1],
+    ['power-loss', 3, 1],
+    ['disk-stall', 3, 1],
+  ],
+  [
+    // The tests of start-up and of doctor also pause a member and stall the disk of a single member.
+    ['sigstop', 3, 1],
+    ['disk-stall', 1, 1],
+  ],
+)(
   'nothing is lost under %s, %i members',
   async (fault, members, rounds) => {
     const lines: string[] = [];
     const log = (line: string): number => lines.push(line);
-    const options = { fault, members, rounds, minutes: 1, seed: SEED, restMs: 100, log };
+    const options = { fault, members, rounds, minutes: 1, seed: SEED, log, ...PACING };
     const report = await runChaos(options).catch((error: Error) => {
       throw new Error(`SEED=${SEED}: ${error.message}\n${lines.join('\n')}`);
     });

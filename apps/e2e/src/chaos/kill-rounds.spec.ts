@@ -4,8 +4,10 @@
  *
  * Set `ROUNDS=200 SEED=1` for a long run.
  */
+import { setTimeout as pause } from 'node:timers/promises';
 import { Random } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
+import { isExhaustive } from '@conclave/testkit/exhaustive';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import type { GatewaySlot, MemberSlot } from '../testing/cluster/cluster.js';
 import {
@@ -21,7 +23,8 @@ import { RawClient } from '../testing/clients/raw-client.js';
 import { ReferenceEtcd } from '../testing/etcd/reference-etcd.js';
 import { until } from '../testing/process.js';
 
-const ROUNDS = Number(process.env['ROUNDS'] ?? 6);
+const ROUNDS = Number(process.env['ROUNDS'] ?? (isExhaustive ? 50 : 6));
+const PAUSE_MS = isExhaustive ? 2 : 15;
 const SEED = testSeed(process.env);
 /** The store is compared with etcd at this interval and at the end. */
 const REFERENCE_ROUNDS = 20;
@@ -36,8 +39,8 @@ test(`${ROUNDS} rounds of kill -9 lose no write, apply none twice and leave no g
   const reference = await ReferenceEtcd.start();
   const gateways = cluster.gateways.map((g) => g.clientUrl);
   const endpoint = (i: number): string => gateways[i % gateways.length] as string;
-  const writers = [0, 1, 2, 3].map((i) => new Writer(`w${i}`, endpoint(i)).start());
-  const counters = [0, 1].map((i) => new Incrementer(`counter${i}`, endpoint(i)).start());
+  const writers = [0, 1, 2, 3].map((i) => new Writer(`w${i}`, endpoint(i), PAUSE_MS).start());
+  const counters = [0, 1].map((i) => new Incrementer(`counter${i}`, endpoint(i), PAUSE_MS).start());
   const watchers = gateways.map((g) => new FullWatcher(g));
   const members = cluster.members.map((m) => new RawClient(m.clientUrl, { deadlineMs: 60_000 }));
   const feeder = reference.replicateFrom(gateways);
@@ -129,11 +132,9 @@ async function killOnce(
   for (const writer of writers) writer.recent = [];
   const killedMs = performance.now();
   await victim.process.stop('SIGKILL');
-  setTimeout(() => {
-    if ('peerUrl' in victim) cluster.startMember(victim);
-    else cluster.startGateway(victim);
-  }, RESTART_MS);
-  await new Promise((done) => setTimeout(done, RESTART_MS + 50));
+  await pause(RESTART_MS);
+  if ('peerUrl' in victim) cluster.startMember(victim);
+  else cluster.startGateway(victim);
   const firstAck = (): number =>
     Math.min(
       ...writers.flatMap((w) => w.recent.filter((r) => r.startMs > killedMs).map((r) => r.endMs)),

@@ -227,7 +227,7 @@ describe('signals', () => {
         'it serves',
         async () => (await httpGet(`${at.clientUrl}/health`)).status === 200,
       );
-      const writers = [1, 2].map((i) => new Writer(`w${i}`, at.clientUrl).start());
+      const writers = [1, 2].map((i) => new Writer(`w${i}`, at.clientUrl, 2).start());
       const watcher = new FullWatcher(at.clientUrl);
       const idle = new RawClient(at.clientUrl);
       const watch = idle.watch({ response: () => undefined, end: () => undefined });

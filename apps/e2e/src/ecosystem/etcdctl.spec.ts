@@ -225,7 +225,10 @@ test('lock runs a command while it holds the lock, and the next one waits', asyn
   const first = follow(ours.endpoints, ['lock', 'mutex']);
   await until('the first holds it', () => /^mutex\/[\da-f]+\n/.test(first.output));
   const second = follow(ours.endpoints, ['lock', 'mutex', 'echo', 'mine']);
-  await new Promise((done) => setTimeout(done, 300));
+  await until('the second is queued', async () => {
+    const { stdout } = await ours.etcdctl(['get', 'mutex/', '--prefix', '--keys-only']);
+    return stdout.match(/^mutex\//gm)?.length === 2;
+  });
   expect(second.output).toBe('');
   first.child.kill('SIGINT');
   await first.ended;

@@ -1,5 +1,4 @@
 /** Pauses the feed's publisher with SIGSTOP until its claim expires, and then resumes it. */
-import { setTimeout as pause } from 'node:timers/promises';
 import { testSeed } from '@conclave/testkit';
 import type { MemberSlot } from '../testing/cluster/cluster.js';
 import { caughtUp, publisherOf, storeView } from '../testing/feed/load.js';
@@ -22,9 +21,16 @@ test(`a publisher that was paused for longer than its lease publishes no duplica
       const name = await publisherOf(client).catch(() => null);
       return others.some((m) => m.name === name);
     });
-    await pause(1_000);
+    const hasLogged = ({ process }: MemberSlot, message: string, from = 0): boolean =>
+      process.output.slice(from).includes(`feed: ${message}`);
+    await until('the successor has started', () =>
+      feedCluster.cluster.members.some((m) => m !== first && hasLogged(m, 'started publishing')),
+    );
+    const pausedAt = first.process.output.length;
     first.process.kill('SIGCONT');
-    await pause(1_500);
+    await until('the first steps down', () =>
+      hasLogged(first, 'no longer the publisher', pausedAt),
+    );
     await feedCluster.stopWrites();
     const view = await feedCluster.onAnyMember((client) => caughtUp(feedCluster.nats, client));
     const store = await feedCluster.onAnyMember(storeView);

@@ -1,8 +1,9 @@
 /**
  * Replays kube-apiserver's storage calls on a member and through a gateway, including the lease
- * renewals of 5,000 nodes while the leader is killed.
+ * renewals of 1,200 nodes (5,000 with ALL=1) while the leader is killed.
  */
 import { setTimeout as pause } from 'node:timers/promises';
+import { isExhaustive } from '@conclave/testkit/exhaustive';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { KubeCache } from '../testing/kubernetes/watch-cache.js';
 import { KubeNodes, NODE_LEASES } from '../testing/kubernetes/kubelets.js';
@@ -12,7 +13,7 @@ import type { RawWatch } from '../testing/clients/raw-client.js';
 
 jest.setTimeout(600_000);
 
-const NODES = Number(process.env['NODES'] ?? 5_000);
+const NODES = Number(process.env['NODES'] ?? (isExhaustive ? 5_000 : 1_200));
 /** A kubelet renews every 10 s. */
 const RENEWAL_SECONDS = 10;
 const LIST_MS = 2_000;

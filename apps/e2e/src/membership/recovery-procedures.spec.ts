@@ -5,6 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { cpSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { Operator, documentedCommands } from '../testing/cluster/operator.js';
 import { healthy, httpGet, until } from '../testing/process.js';
@@ -220,16 +221,17 @@ test("a fork is resolved twice in a row, with each of doctor's choices", async (
   }
 });
 
-test('a cluster that is gone is restored twice in a row', async () => {
+/** The second restore meets the records that the first has left. */
+const testTwice = sampledEach<string>(test, ['once'], ['a second time']);
+
+testTwice('a cluster that is gone is restored %s', async () => {
   const [flags] = documentedCommands('backup.md', 'Restore at startup');
-  for (let round = 1; round <= 2; round++) {
-    await stop();
-    loseAllData();
-    await operator.follow(
-      [1, 2, 3].map((n) => localize(`conclave-node USUAL-FLAGS ${flags}  # on n${n}`)),
-    );
-    await expectRecovered();
-  }
+  await stop();
+  loseAllData();
+  await operator.follow(
+    [1, 2, 3].map((n) => localize(`conclave-node USUAL-FLAGS ${flags}  # on n${n}`)),
+  );
+  await expectRecovered();
 });
 
 /** Follows "Restore a backup" on every host, with `restore` as the command. */
@@ -274,9 +276,7 @@ test('the backup is restored twice in a row: as doctor prints it, and to a point
   await restoreEverywhere(toTime.replace(/--to-time \S+/, time).replace('...', clusterFlags));
 });
 
-test('a backup file is restored twice in a row', async () => {
-  for (let round = 1; round <= 2; round++) {
-    await ctl('snapshot save today.backup');
-    await restoreEverywhere(FROM_FILE);
-  }
+testTwice('a backup file is restored %s', async () => {
+  await ctl('snapshot save today.backup');
+  await restoreEverywhere(FROM_FILE);
 });

@@ -4,6 +4,7 @@
  * finalizes the upgrade by itself.
  */
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { type GatewaySlot, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { featuresOf } from '../testing/release/features.js';
@@ -40,7 +41,12 @@ async function upgrade(slot: MemberSlot | GatewaySlot): Promise<void> {
   await cluster.ready();
 }
 
-testWithCommits(...RELEASES).each(RELEASES)(
+// feature-upgrade.spec.ts also upgrades from the first release under load.
+sampledEach<Release>(
+  testWithCommits(...RELEASES),
+  RELEASES.slice(1),
+  RELEASES.slice(0, 1),
+)(
   'an upgrade from %s loses no write, applies none twice and leaves no gap in a watch',
   async (release) => {
     cluster = await startRelease(release);

@@ -1,5 +1,6 @@
 /** A snapshot is sent in each direction between this build and each release, as rows. */
 import { encodeUtf8 } from '@conclave/base';
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { type MemberSlot, TestCluster, etcdctl } from '../testing/cluster/cluster.js';
@@ -70,33 +71,34 @@ async function idOf(via: MemberSlot, name: string): Promise<string> {
   return (await memberIds(via.clientUrl)).get(name) as string;
 }
 
-testWithCommits(...RELEASES).each(RELEASES)(
-  'a member of this build joins a leader of %s, and the reverse',
-  async (release) => {
-    await bundleRelease(release);
-    cluster = await TestCluster.start({ members: 1, build: `node-${release}`, flags: FLAGS });
-    const [old] = cluster.members as [MemberSlot];
-    await writeHistory(old, 'old', 1n);
-    // A member flushes its state and truncates its log when it stops.
-    await old.process.stop('SIGTERM');
-    cluster.startMember(old);
-    await cluster.ready();
+sampledEach(
+  testWithCommits(...RELEASES),
+  RELEASES.slice(0, 1),
+  RELEASES.slice(1),
+)('a member of this build joins a leader of %s, and the reverse', async (release) => {
+  await bundleRelease(release);
+  cluster = await TestCluster.start({ members: 1, build: `node-${release}`, flags: FLAGS });
+  const [old] = cluster.members as [MemberSlot];
+  await writeHistory(old, 'old', 1n);
+  // A member flushes its state and truncates its log when it stops.
+  await old.process.stop('SIGTERM');
+  cluster.startMember(old);
+  await cluster.ready();
 
-    const current = await join(old, 'm2', 'node');
-    expect(current.process.output).toContain('"format":"rows"');
-    await eventually(old, 'move-leader', await idOf(old, 'm2'));
-    await writeHistory(current, 'current', 2n);
-    await join(current, 'm3', `node-${release}`);
+  const current = await join(old, 'm2', 'node');
+  expect(current.process.output).toContain('"format":"rows"');
+  await eventually(old, 'move-leader', await idOf(old, 'm2'));
+  await writeHistory(current, 'current', 2n);
+  await join(current, 'm3', `node-${release}`);
 
-    await cluster.ready();
-    const members = cluster.members.map(connect);
-    const [first, ...others] = await Promise.all(members.map((client) => client.range(ALL_KEYS)));
-    expect(first?.kvs).toHaveLength(38);
-    for (const other of others)
-      expect(JSON.stringify(other.kvs, text)).toBe(JSON.stringify(first?.kvs, text));
-    expect(new Set(await hashesAt(members, first?.header?.revision ?? 0)).size).toBe(1);
-  },
-);
+  await cluster.ready();
+  const members = cluster.members.map(connect);
+  const [first, ...others] = await Promise.all(members.map((client) => client.range(ALL_KEYS)));
+  expect(first?.kvs).toHaveLength(38);
+  for (const other of others)
+    expect(JSON.stringify(other.kvs, text)).toBe(JSON.stringify(first?.kvs, text));
+  expect(new Set(await hashesAt(members, first?.header?.revision ?? 0)).size).toBe(1);
+});
 
 function text(_name: string, value: unknown): unknown {
   if (value instanceof Uint8Array) return Buffer.from(value).toString('hex');

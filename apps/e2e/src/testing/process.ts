@@ -198,7 +198,8 @@ export function httpGet(url: string, tls?: ClientTls): Promise<{ status: number;
 
 /** Builds the programs of a release, unless they are up to date. */
 export async function bundleRelease(release: Release): Promise<void> {
-  const built = await run(process.execPath, [...tool('build/previous-release.ts'), release]);
+  const args = [...tool('build/previous-release.ts'), release];
+  const built = await run(process.execPath, args, { timeoutMs: 180_000 });
   if (built.code !== 0) throw new Error(`cannot build ${release}: ${built.stderr}`);
 }
 

@@ -3,7 +3,10 @@ import { setTimeout as pause } from 'node:timers/promises';
 
 /** Only detects a hang, just before Jest's default timeout does. */
 const TIMEOUT_MS = 50_000;
-const POLL_MS_MAX = 20;
+const POLL_MS = 20;
+/** A slower check probably starts a process. Repeating it at once would occupy a whole core. */
+const CHEAP_CHECK_MS_MAX = 100;
+const SLOW_POLL_MS = 500;
 
 type Check = () => boolean | Promise<boolean>;
 
@@ -13,9 +16,11 @@ export async function until(
 ): Promise<void> {
   const [what, check, timeoutMs = TIMEOUT_MS] = args.length === 1 ? [args[0], args[0]] : args;
   const startMs = performance.now();
-  while (!(await check())) {
-    const waitedMs = performance.now() - startMs;
+  for (let checkedMs = startMs; !(await check()); checkedMs = performance.now()) {
+    const nowMs = performance.now();
+    const waitedMs = nowMs - startMs;
     if (waitedMs > timeoutMs) throw new Error(`waited ${timeoutMs} ms for: ${String(what)}`);
-    await pause(Math.min(waitedMs / 4, POLL_MS_MAX));
+    const pollMs = nowMs - checkedMs > CHEAP_CHECK_MS_MAX ? SLOW_POLL_MS : POLL_MS;
+    await pause(Math.min(waitedMs / 4, pollMs));
   }
 }

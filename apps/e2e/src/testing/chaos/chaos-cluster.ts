@@ -16,6 +16,8 @@ const WRITES_BACK_MS = 20_000;
 const HEAD_MS = 30_000;
 const LEASES_GONE_MS = 40_000;
 const HASHES_MS = 20_000;
+/** The pause between two requests of one client. */
+const PAUSE_MS = 4;
 const COMPACT_MS = 3_000;
 /** The number of revisions retained before the slowest watch. */
 const COMPACT_BEHIND = 500;
@@ -43,11 +45,13 @@ export class ChaosCluster {
   readonly #keepers: readonly LeaseKeeper[];
   readonly #readers: RawClient[];
   readonly #onAck: (startMs: number, endMs: number) => void;
+  readonly #pauseMs: number;
   readonly #compactor: NodeJS.Timeout;
   #acks: { readonly startMs: number; readonly endMs: number }[] = [];
   #stopped = false;
 
-  private constructor(cluster: TestCluster, random: Random, revision: number) {
+  private constructor(cluster: TestCluster, random: Random, revision: number, pauseMs: number) {
+    this.#pauseMs = pauseMs;
     this.cluster = cluster;
     this.random = random;
     this.checker = new HistoryChecker(revision);
@@ -61,7 +65,7 @@ export class ChaosCluster {
       (p) => new CheckedWatch(p.name, p.clientUrl, this.checker, revision),
     );
     this.#clients = fronts.map((d) =>
-      new RecordedClient(d, this.checker, random.fork(), onAck).start(),
+      new RecordedClient(d, this.checker, random.fork(), onAck, pauseMs).start(),
     );
     this.#keepers = [...gateways, ...members.slice(0, 1)].map((p) =>
       new LeaseKeeper(p.clientUrl, this.checker, random.fork()).start(),
@@ -71,7 +75,11 @@ export class ChaosCluster {
   }
 
   /** Starts three members and two gateways whose peer traffic passes through proxies. */
-  static async start(options: Partial<ClusterOptions>, random: Random): Promise<ChaosCluster> {
+  static async start(
+    options: Partial<ClusterOptions>,
+    random: Random,
+    pauseMs = PAUSE_MS,
+  ): Promise<ChaosCluster> {
     const size = { members: 3, gateways: 2 };
     const cluster = await TestCluster.start({
       ...size,
@@ -82,7 +90,7 @@ export class ChaosCluster {
     const client = new RawClient(cluster.members[0]?.clientUrl as string);
     const revision = (await client.range({ key: Uint8Array.of(1) })).header?.revision ?? 1;
     client.close();
-    return new ChaosCluster(cluster, random, revision);
+    return new ChaosCluster(cluster, random, revision, pauseMs);
   }
 
   /** Adds a new member to the workload. */
@@ -90,7 +98,9 @@ export class ChaosCluster {
     const { checker, random } = this;
     const url = member.clientUrl;
     this.watches.push(new CheckedWatch(member.name, url, checker, checker.head));
-    this.#clients.push(new RecordedClient(url, checker, random.fork(), this.#onAck).start());
+    this.#clients.push(
+      new RecordedClient(url, checker, random.fork(), this.#onAck, this.#pauseMs).start(),
+    );
     this.#readers.push(new RawClient(url, { deadlineMs: 10_000 }));
   }
 

@@ -17,7 +17,6 @@ import {
 } from './history-checker.js';
 import { SteadyClient, modRevisionEquals, putOp, rangeOp } from '../cluster/steady-client.js';
 
-const PAUSE_MS = 4;
 const DEADLINE_MS = 4_000;
 const HOT_KEYS = Array.from({ length: 10 }, (_, i) => `hot/${i}`);
 const HOT_PREFIX = 'hot/';
@@ -49,8 +48,14 @@ export class RecordedClient extends SteadyClient {
   readonly #random: Random;
   readonly #onAck: OnAck;
 
-  constructor(endpoint: string, checker: HistoryChecker, random: Random, onAck: OnAck) {
-    super(endpoint, PAUSE_MS, { deadlineMs: DEADLINE_MS });
+  constructor(
+    endpoint: string,
+    checker: HistoryChecker,
+    random: Random,
+    onAck: OnAck,
+    pauseMs: number,
+  ) {
+    super(endpoint, pauseMs, { deadlineMs: DEADLINE_MS });
     this.#checker = checker;
     this.#random = random;
     this.#onAck = onAck;

@@ -29,6 +29,8 @@ export interface ChaosOptions {
   readonly members?: number;
   /** Pause between healing a fault and the next injection. */
   readonly restMs?: number;
+  /** Pause between two requests of one client. */
+  readonly pauseMs?: number;
   log(line: string): void;
 }
 
@@ -104,6 +106,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport | str
     chaos = await ChaosCluster.start(
       { flags: FLAGS, members: options.members ?? 3, ...firstDataDir },
       random,
+      options.pauseMs,
     );
     return await rounds(chaos, options, faultPicker(options.fault, shims));
   } catch (error) {

@@ -7,7 +7,8 @@ import { decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { RawClient, type RawCallError, type RawWatch } from '../clients/raw-client.js';
 import { SteadyClient, modRevisionEquals, putOf, putOp } from './steady-client.js';
 
-const PAUSE_MS = 2;
+/** With a shorter pause, the load would occupy every core while a test waits for a timer. */
+const PAUSE_MS = 25;
 const ALL = Uint8Array.of(0);
 
 export interface RequestFailure {

@@ -6,6 +6,17 @@ import { join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { until } from '../process.js';
 
+const UNUSED_FEATURES = [
+  'InitialWebUI',
+  'MediaRouter',
+  'OptimizationHints',
+  'PreloadTopChromeWebUI',
+  'SpareRendererForSitePerProcess',
+  'Translate',
+  'WebUIOmniboxAimPopup',
+  'WebUIOmniboxPopup',
+  'WebUIReloadButton',
+];
 /** These flags also prevent background network requests at start-up. */
 const FLAGS = [
   '--headless',
@@ -17,6 +28,12 @@ const FLAGS = [
   '--disable-component-update',
   '--disable-sync',
   '--remote-debugging-pipe',
+  // The browser's own pages and extensions would triple the CPU time of each start.
+  '--no-startup-window',
+  '--disable-extensions',
+  '--disable-default-apps',
+  '--disable-component-extensions-with-background-pages',
+  `--disable-features=${UNUSED_FEATURES.join()}`,
 ];
 const START_MS = 60_000;
 
