@@ -1,6 +1,7 @@
 /** `.ci/run`: installs the prerequisites, runs the selected parts, and prints the summary. */
 import { UsageError, messageOf } from '../command.js';
 import { ROOT } from '../workspace/files.js';
+import { installEtcd } from './etcd.js';
 import { Pipeline } from './pipeline.js';
 import { installCondaPackages, installDebianPackages } from './prerequisites.js';
 import { type Selection, selectParts, usage } from './selection.js';
@@ -9,6 +10,7 @@ import { sourceSeed } from './source-seed.js';
 function installPrograms(pipeline: Pipeline): void {
   pipeline.step('install Debian packages', installDebianPackages);
   pipeline.step('install conda-forge packages', installCondaPackages);
+  pipeline.step('build etcd', installEtcd);
 }
 
 async function main({ parts, omitted }: Selection): Promise<void> {

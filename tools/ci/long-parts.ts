@@ -4,9 +4,10 @@
  */
 import * as os from 'node:os';
 import * as path from 'node:path';
+import { OLDER_ETCDS } from '../../apps/e2e/src/testing/etcd/releases.js';
 import { ROOT, listFiles, readText } from '../workspace/files.js';
 import { OLDEST_NODE, SHIPPED_NODE, nodePath } from './node-versions.js';
-import { type Part, build, filesPart, runUnitTests, useNode } from './parts.js';
+import { type Part, build, filesPart, runEndToEnd, runUnitTests, useNode } from './parts.js';
 import type { Pipeline } from './pipeline.js';
 import { createCondaPrefix, installReleaseTestPackages } from './prerequisites.js';
 
@@ -52,6 +53,17 @@ export const LONG_PARTS: readonly Part[] = [
     name: 'exhaustive',
     summary: 'Every case of the tests that otherwise run a sample, such as all crash points',
     run: (pipeline) => filesPart(exhaustiveFiles(), true).run(pipeline),
+  },
+  {
+    name: 'older-etcd',
+    summary: 'The comparisons of random requests with etcd 3.4, 3.5 and 3.6',
+    run(pipeline) {
+      for (const { name } of OLDER_ETCDS) {
+        runEndToEnd(pipeline, SHIPPED_NODE, ['apps/e2e/src/api/.*-differential'], {
+          CONCLAVE_ETCD: name,
+        });
+      }
+    },
   },
   {
     name: 'fuzz',

@@ -80,7 +80,7 @@ export function createCondaPrefix(prefix: string, packages: readonly string[]): 
   );
 }
 
-function isOnPath(program: string): boolean {
+export function isOnPath(program: string): boolean {
   return spawnSync('which', [program]).status === 0;
 }
 

@@ -1,6 +1,7 @@
 /**
  * Sends the same JSON gateway requests to a member, a gateway and etcd. Unless a row specifies a
- * response, etcd's is the expected one.
+ * response, etcd's is the expected one. Conclave uses the formats of etcd 3.4 and 3.5, so only 3.4 is
+ * compared byte by byte.
  */
 import { encodeUtf8 } from '@conclave/base';
 import { postHttp2 } from '../testing/clients/http2-request.js';
@@ -13,6 +14,7 @@ import {
 } from '../testing/clients/json-client.js';
 import { until } from '../testing/process.js';
 import { type Target, DifferentialTargets } from '../testing/etcd/differential-targets.js';
+import { ETCD_3_4 } from '../testing/etcd/releases.js';
 
 /** Allowed memory growth after large requests. */
 const EXTRA_BYTES = 256 << 20;
@@ -20,7 +22,7 @@ const EXTRA_BYTES = 256 << 20;
 let targets: DifferentialTargets;
 
 beforeAll(async () => {
-  targets = await DifferentialTargets.start();
+  targets = await DifferentialTargets.start([], ETCD_3_4);
 });
 
 afterAll(() => targets.stop());
@@ -245,6 +247,30 @@ test.each(named(GOOD))('$path $what returns the same response as etcd', ({ path,
 
 test.each(named(BAD))('$path $what is rejected as by etcd', ({ path, body, ours }) => {
   return compare({ path: `/v3/${path}`, body }, ours);
+});
+
+test('a request that the newest etcd can parse has the same result there', async () => {
+  const newest = await DifferentialTargets.start();
+  const result = async ({ client }: Target, path: string, body: string) => {
+    const response = await sendHttp(client.endpoint, { path: `/v3/${path}`, body });
+    // Newer releases add spaces at random, and omit the `error` field.
+    const text = JSON.stringify({ ...(JSON.parse(response.body) as object), error: undefined });
+    const { status, body: compared } = short({ ...response, body: text });
+    return { path, body, status, response: JSON.parse(compared) as { message?: string } };
+  };
+  let compared = 0;
+  try {
+    for (const [path, body, ours] of GOOD) {
+      if (ours !== undefined) continue;
+      const wanted = await result(newest.etcd, path, body);
+      if (wanted.response.message?.startsWith('proto:') === true) continue;
+      for (const target of newest.ours) expect(await result(target, path, body)).toEqual(wanted);
+      compared++;
+    }
+  } finally {
+    await newest.stop();
+  }
+  expect(compared).toBeGreaterThan(GOOD.length / 2);
 });
 
 test('data written through JSON is the same in all three stores', async () => {

@@ -1,17 +1,18 @@
 /**
- * Compares the streams of the JSON gateway (watch, keepalive, observe, snapshot) with etcd's, line
- * by line. Also covers clients that stop reading, disconnect or exceed their deadline.
+ * Compares the streams of the JSON gateway (watch, keepalive, observe, snapshot) with those of etcd 3.4,
+ * whose format Conclave uses, line by line. Also covers clients that stop reading, disconnect or exceed their deadline.
  */
 import { JsonStream, sendHttp, comparable, sendRawBytes } from '../testing/clients/json-client.js';
 import { until } from '../testing/process.js';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { type Target, DifferentialTargets } from '../testing/etcd/differential-targets.js';
+import { ETCD_3_4 } from '../testing/etcd/releases.js';
 
 let targets: DifferentialTargets;
 const open: JsonStream[] = [];
 
 beforeAll(async () => {
-  targets = await DifferentialTargets.start();
+  targets = await DifferentialTargets.start([], ETCD_3_4);
 });
 
 afterEach(() => {

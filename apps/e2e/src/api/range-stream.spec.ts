@@ -18,27 +18,27 @@ import { featuresOf } from '../testing/release/features.js';
 import { leaderOf } from '../testing/cluster/membership.js';
 import { until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
-import { ReferenceEtcd, STOCK_LIMITS, etcdMinor } from '../testing/etcd/reference-etcd.js';
+import { ReferenceEtcd, STOCK_LIMITS } from '../testing/etcd/reference-etcd.js';
 import { outcomeOf, plain } from '../testing/etcd/differential-targets.js';
+import { NEWEST_ETCD } from '../testing/etcd/releases.js';
 
 const KEYS = 100;
 const b = encodeUtf8;
 const ALL = { key: b('k'), rangeEnd: b('l') };
 const LEASE = 77n;
 
-const isNewest = etcdMinor() >= 7;
-const fronts = ['member', 'gateway', ...(isNewest ? ['etcd'] : [])];
+const fronts = ['member', 'gateway', 'etcd'];
 const clients = new Map<string, RawClient>();
 let cluster: TestCluster;
 let reference: ReferenceEtcd | null = null;
 
 beforeAll(async () => {
   cluster = await TestCluster.start({ members: 1, gateways: 1 });
-  if (isNewest) reference = await ReferenceEtcd.start(STOCK_LIMITS);
+  reference = await ReferenceEtcd.start(STOCK_LIMITS, NEWEST_ETCD);
   const [member, gateway] = [cluster.members[0], cluster.gateways[0]] as [MemberSlot, GatewaySlot];
   clients.set('member', new RawClient(member.clientUrl));
   clients.set('gateway', new RawClient(gateway.clientUrl));
-  if (reference !== null) clients.set('etcd', new RawClient(reference.endpoint));
+  clients.set('etcd', new RawClient(reference.endpoint));
   for (const [front, client] of clients) {
     if (front === 'gateway') continue;
     await client.leaseGrant(LEASE, 600);

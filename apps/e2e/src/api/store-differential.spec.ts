@@ -30,15 +30,11 @@ import {
 } from '../../../../libs/core/state/mvcc/src/testing/random-requests.js';
 import { StoreHarness } from '../../../../libs/core/state/mvcc/src/testing/store-harness.js';
 import type { RawResult, RawClient } from '../testing/clients/raw-client.js';
-import {
-  ReferenceEtcd,
-  STOCK_LIMITS,
-  etcdMinor,
-  etcdVersion,
-} from '../testing/etcd/reference-etcd.js';
+import { ReferenceEtcd, STOCK_LIMITS } from '../testing/etcd/reference-etcd.js';
+import { PEER_ETCD } from '../testing/etcd/releases.js';
 
 const REQUESTS = Number(process.env['REQUESTS'] ?? 4_000);
-const MINOR = etcdMinor();
+const MINOR = PEER_ETCD.minor;
 const SEED = testSeed(process.env);
 /** etcd's sort is stable only up to this many rows. */
 const STABLE_MAX = 12;
@@ -345,7 +341,7 @@ function encodeEvent(event: {
   ]);
 }
 
-describe(`KvStore against etcd ${etcdVersion()}`, () => {
+describe(`KvStore against etcd ${PEER_ETCD.name}`, () => {
   let etcd: ReferenceEtcd;
 
   beforeAll(async () => {

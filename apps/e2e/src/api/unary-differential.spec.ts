@@ -10,12 +10,8 @@ import { testSeed } from '@conclave/testkit';
 import { Feature } from '@conclave/statemachine';
 import { METHODS_BY_PATH, PutRequest, RangeRequest, TxnRequest } from '@conclave/wire';
 import { Bench, requestBytes } from '../../../../libs/core/server/api/src/testing/bench.js';
-import {
-  ReferenceEtcd,
-  STOCK_LIMITS,
-  etcdMinor,
-  etcdVersion,
-} from '../testing/etcd/reference-etcd.js';
+import { ReferenceEtcd, STOCK_LIMITS } from '../testing/etcd/reference-etcd.js';
+import { PEER_ETCD } from '../testing/etcd/releases.js';
 
 const REQUESTS = 3_000;
 const b = encodeUtf8;
@@ -206,7 +202,7 @@ function key(rev: bigint, lease: bigint): object {
   return { name: b('el'), key: b('el/3ea'), rev: Number(rev), lease };
 }
 
-const MINOR = etcdMinor();
+const MINOR = PEER_ETCD.minor;
 
 /** Creates a member that behaves like the installed etcd version. */
 function benchLike(): Bench {
@@ -224,7 +220,7 @@ function hasOtherOrder(method: string, text: string): boolean {
   return isOld && method === `${KV}Txn` && /(key|lease) not found|required revision/.test(text);
 }
 
-describe(`against etcd ${etcdVersion()}`, () => {
+describe(`against etcd ${PEER_ETCD.name}`, () => {
   let etcd: ReferenceEtcd;
   beforeEach(async () => {
     etcd = await ReferenceEtcd.start(STOCK_LIMITS);

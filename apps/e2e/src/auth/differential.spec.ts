@@ -10,7 +10,8 @@ import { testSeed } from '@conclave/testkit';
 import { AuthenticateResponse, METHODS_BY_PATH } from '@conclave/wire';
 import { Bench, requestBytes } from '../../../../libs/core/server/api/src/testing/bench.js';
 import { type AuthCall, RandomAuthCalls, USERS } from '../testing/etcd/random-auth-calls.js';
-import { ReferenceEtcd, STOCK_LIMITS, etcdVersion } from '../testing/etcd/reference-etcd.js';
+import { ReferenceEtcd, STOCK_LIMITS } from '../testing/etcd/reference-etcd.js';
+import { PEER_ETCD } from '../testing/etcd/releases.js';
 
 const CALLS = Number(process.env['CALLS'] ?? 4_000);
 const OUTCOMES = ['allowed', 'off', 'etcdserver: permission denied'];
@@ -88,7 +89,7 @@ function comparable(method: string, code: number, text: string, body: Uint8Array
   return { code, response: { ...response, header: header?.revision ?? null } };
 }
 
-describe(`against etcd ${etcdVersion()}`, () => {
+describe(`against etcd ${PEER_ETCD.name}`, () => {
   let etcd: ReferenceEtcd;
   beforeAll(async () => {
     etcd = await ReferenceEtcd.start([...STOCK_LIMITS, '--bcrypt-cost', '4']);

@@ -1,15 +1,16 @@
 /**
  * Edge cases of authentication, on a member and through a gateway. The expected results are those of
- * etcd 3.7 and later, and are checked against each such etcd in CONCLAVE_ETCD_DIRS. The cases that
+ * the newest etcd, and are checked against it. The cases that
  * docs/reference/differences-from-etcd.md declares list etcd's result separately.
  */
-import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
 import { join } from 'node:path';
 import { encodeUtf8 as b } from '@conclave/base';
 import {
+  AlarmAction,
+  AlarmType,
   AuthService,
   Compare,
   DeleteRangeRequest,
@@ -27,6 +28,7 @@ import { freePorts } from '../testing/ports.js';
 import { TestProcess, until } from '../testing/process.js';
 import { type RawCallError, RawClient } from '../testing/clients/raw-client.js';
 import { SecureCluster, isReady } from '../testing/tls/secure-cluster.js';
+import { NEWEST_ETCD } from '../testing/etcd/releases.js';
 
 const OK = 'ok';
 const DENIED = '7 etcdserver: permission denied';
@@ -37,18 +39,12 @@ const INVALID = { token: 'AbCdEfGhIjKlMnOp.1' };
 /** The name of the certificate that has no common name. */
 const NAMELESS = '';
 
-const ETCDS = (process.env['CONCLAVE_ETCD_DIRS'] ?? '')
-  .split(':')
-  .filter((directory) => directory !== '')
-  .map((directory) => join(directory, 'etcd'))
-  .filter((file) => !/Version: 3\.[0-6]\./.test(execFileSync(file, ['--version']).toString()));
-
 let cluster: SecureCluster;
 const clients: RawClient[] = [];
 
 beforeAll(async () => {
   cluster = await SecureCluster.start(['--client-cert-auth']);
-  for (const name of ['ann', NAMELESS]) await cluster.certify(name);
+  for (const name of ['root', 'ann', NAMELESS]) await cluster.certify(name);
   await enableAuth(cluster.gatewayUrl);
 });
 
@@ -69,7 +65,7 @@ function connect(url: string, name: string): RawClient {
   return client;
 }
 
-/** The user ann may read and write the keys in [m, p). */
+/** The user ann may read and write the keys in [m, p), and read the key z. */
 async function enableAuth(url: string): Promise<void> {
   const client = connect(url, 'client');
   for (const name of ['root', 'ann']) {
@@ -79,6 +75,8 @@ async function enableAuth(url: string): Promise<void> {
   }
   const perm = { permType: PermissionType.READWRITE, key: b('m'), rangeEnd: b('p') };
   await client.call(AuthService.roleGrantPermission, { name: 'ann', perm });
+  const single = { permType: PermissionType.READ, key: b('z'), rangeEnd: b('') };
+  await client.call(AuthService.roleGrantPermission, { name: 'ann', perm: single });
   await client.put({ key: b('n'), value: b('kept') });
   await client.call(AuthService.authEnable, {});
 }
@@ -173,14 +171,39 @@ async function results(url: string): Promise<Record<string, unknown>> {
     }),
     'inverted range: permitted key': await invertedResults(ann, 'n'),
     'inverted range: other key': await invertedResults(ann, 'p'),
+    'inverted range: single key': await grpc(ann.range({ key: b('z'), rangeEnd: b('aa') })),
     'inverted range: keys left': (await ann.range({ key: b('n') })).count,
     'inverted watch: permitted key': await watchResult(ann, { key: b('n'), rangeEnd: b('a') }),
     'inverted watch: other key': await watchResult(ann, { key: b('p'), rangeEnd: b('a') }),
+    ...(await resultsWithoutSpace(url, ann)),
   };
 }
 
+async function resultsWithoutSpace(url: string, ann: RawClient): Promise<Record<string, string>> {
+  const root = connect(url, 'root');
+  const { header } = await root.call(MaintenanceService.status, {});
+  const alarm = { memberID: header?.memberId ?? 0n, alarm: AlarmType.NOSPACE };
+  await root.call(MaintenanceService.alarm, { ...alarm, action: AlarmAction.ACTIVATE });
+  const key = Buffer.from('n').toString('base64');
+  const found = {
+    'NOSPACE: anonymous put': await json(`${url}/v3/kv/put`, { key }),
+    'NOSPACE: anonymous txn': await json(`${url}/v3/kv/txn`, {
+      success: [{ request_put: { key } }],
+    }),
+    'NOSPACE: denied put': await grpc(ann.put({ key: b('a') })),
+    'NOSPACE: permitted put': await grpc(ann.put({ key: b('o') })),
+  };
+  await root.call(MaintenanceService.alarm, { ...alarm, action: AlarmAction.DEACTIVATE });
+  return found;
+}
+
 const JSON_ANONYMOUS = '400 etcdserver: user name is empty';
+const NO_SPACE = 'etcdserver: mvcc: database space exceeded';
 const EXPECTED = {
+  'NOSPACE: anonymous put': JSON_ANONYMOUS,
+  'NOSPACE: anonymous txn': JSON_ANONYMOUS,
+  'NOSPACE: denied put': `8 ${NO_SPACE}`,
+  'NOSPACE: permitted put': `8 ${NO_SPACE}`,
   'JSON, no common name: range': JSON_ANONYMOUS,
   'JSON, no common name: put': JSON_ANONYMOUS,
   'JSON, no common name: user list': JSON_ANONYMOUS,
@@ -203,6 +226,7 @@ const EXPECTED = {
   'nested empty txn: anonymous': JSON_ANONYMOUS,
   'inverted range: permitted key': [OK],
   'inverted range: other key': [DENIED],
+  'inverted range: single key': OK,
   'inverted range: keys left': 1,
   'inverted watch: permitted key': 'mvcc: watcher range is empty',
   'inverted watch: other key':
@@ -210,6 +234,9 @@ const EXPECTED = {
 };
 
 const ETCD_DIFFERS = {
+  'NOSPACE: anonymous put': `429 ${NO_SPACE}`,
+  'NOSPACE: anonymous txn': `429 ${NO_SPACE}`,
+  'inverted range: single key': DENIED,
   'gRPC, no common name: user list': ANONYMOUS,
   'gRPC, no common name: status': OK,
   'gRPC, no common name: lease grant': OK,
@@ -224,21 +251,19 @@ test('a member and a gateway return the expected results', async () => {
   }
 });
 
-(ETCDS.length > 0 ? test : test.skip)('etcd 3.7 and later return the same results', async () => {
-  for (const [i, file] of ETCDS.entries()) {
-    const [clientPort, peerPort] = await freePorts(2);
-    const clientUrl = `https://127.0.0.1:${clientPort}`;
-    const peerUrl = `https://127.0.0.1:${peerPort}`;
-    const dataDir = join(cluster.directory, `etcd-${i}`);
-    const etcd = new TestProcess(file, [
-      ...memberAddressFlags({ name: 'etcd', dataDir, clientUrl, peerUrl }),
-      '--initial-cluster',
-      `etcd=${peerUrl}`,
-      ...cluster.flagsOf('m1'),
-    ]);
-    cluster.started.push(etcd);
-    await until('etcd is ready', () => isReady(etcd));
-    await enableAuth(clientUrl);
-    expect({ file, ...(await results(clientUrl)) }).toEqual({ file, ...EXPECTED, ...ETCD_DIFFERS });
-  }
+test('etcd returns the same results', async () => {
+  const [clientPort, peerPort] = await freePorts(2);
+  const clientUrl = `https://127.0.0.1:${clientPort}`;
+  const peerUrl = `https://127.0.0.1:${peerPort}`;
+  const dataDir = join(cluster.directory, 'etcd');
+  const etcd = new TestProcess(NEWEST_ETCD.etcd, [
+    ...memberAddressFlags({ name: 'etcd', dataDir, clientUrl, peerUrl }),
+    '--initial-cluster',
+    `etcd=${peerUrl}`,
+    ...cluster.flagsOf('m1'),
+  ]);
+  cluster.started.push(etcd);
+  await until('etcd is ready', () => isReady(etcd));
+  await enableAuth(clientUrl);
+  expect(await results(clientUrl)).toEqual({ ...EXPECTED, ...ETCD_DIFFERS });
 });

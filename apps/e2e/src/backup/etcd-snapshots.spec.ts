@@ -1,17 +1,18 @@
 /**
  * Snapshots move between Conclave and etcd in both directions, with equal keys, revisions, leases,
- * users, roles and HashKV. Runs against the etcd on PATH and each release in CONCLAVE_ETCD_DIRS.
+ * users, roles and HashKV.
  */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { assertDefined, encodeUtf8 } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import { type CommandResult, runApp } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
-import { type EtcdRelease, StockEtcd, etcdReleases } from '../testing/etcd/stock-etcd.js';
+import { StockEtcd } from '../testing/etcd/stock-etcd.js';
 import {
   ANN,
   ROOT,
@@ -19,6 +20,7 @@ import {
   observeState,
   writeSampleState,
 } from '../testing/etcd/sample-state.js';
+import { type EtcdRelease, NEWEST_ETCD, OLDER_ETCDS } from '../testing/etcd/releases.js';
 
 const seed = testSeed(process.env);
 
@@ -74,7 +76,11 @@ async function save({ directory, endpoints }: TestCluster | StockEtcd): Promise<
   return file;
 }
 
-describe.each(etcdReleases())(`etcd from $name (SEED=${seed})`, (release) => {
+sampledEach(
+  describe,
+  [NEWEST_ETCD],
+  OLDER_ETCDS,
+)(`etcd $name (SEED=${seed})`, (release) => {
   test('restores a backup and writes to it, and Conclave restores the result', async () => {
     const [conclave, etcd] = [await startConclave(), await startEtcd(release)];
     await writeSampleState(conclave.endpoints, 400, seed);

@@ -1,17 +1,20 @@
-/**
- * Members start on directories that etcd's own tools restored. Runs against the etcd on PATH and each release
- * in CONCLAVE_ETCD_DIRS.
- */
+/** Members start on directories that etcd's own tools restored. */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { testSeed } from '@conclave/testkit';
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import { TestCluster } from '../testing/cluster/cluster.js';
-import { StockEtcd, etcdReleases } from '../testing/etcd/stock-etcd.js';
+import { StockEtcd } from '../testing/etcd/stock-etcd.js';
 import { ROOT, addUsers, observeState, writeSampleState } from '../testing/etcd/sample-state.js';
+import { NEWEST_ETCD, OLDER_ETCDS } from '../testing/etcd/releases.js';
 
 const seed = testSeed(process.env);
 
-describe.each(etcdReleases())(`a restore by etcd $name (SEED=${seed})`, (release) => {
+sampledEach(
+  describe,
+  [NEWEST_ETCD],
+  OLDER_ETCDS,
+)(`a restore by etcd $name (SEED=${seed})`, (release) => {
   let etcd: StockEtcd;
   let conclave: TestCluster | undefined;
   let file = '';

@@ -12,8 +12,9 @@ import { archived } from '../testing/cluster/continuous-backup.js';
 import { hashesAt } from '../testing/cluster/load.js';
 import { putOf } from '../testing/cluster/steady-client.js';
 import { ROOT, addUsers, observeState, writeSampleState } from '../testing/etcd/sample-state.js';
-import { StockEtcd, etcdReleases } from '../testing/etcd/stock-etcd.js';
+import { StockEtcd } from '../testing/etcd/stock-etcd.js';
 import { type CommandResult, runApp, startApp, until } from '../testing/process.js';
+import { ETCD_RELEASES } from '../testing/etcd/releases.js';
 
 const SEED = testSeed(process.env);
 const WAIT_MS = 90_000;
@@ -112,7 +113,7 @@ describe(`conclavectl backup (SEED=${SEED})`, () => {
     expect(await observeState(cluster.endpoints, ROOT)).toEqual(before.state);
   });
 
-  test.each(etcdReleases())('writes a snapshot that etcd $name restores', async (release) => {
+  test.each(ETCD_RELEASES)('writes a snapshot that etcd $name restores', async (release) => {
     const file = join(directory, 'point.db');
     const args = [
       'restore',

@@ -1,7 +1,4 @@
-/**
- * Sends invalid KV requests to a member, a gateway and etcd 3.4.23, and checks the exact responses.
- * Where 3.4 and 3.6 differ, Conclave follows 3.6. Requests that crash 3.4.23 are not sent to it.
- */
+/** Sends invalid KV requests to a member, a gateway and etcd, and checks the exact responses. */
 import { encodeUtf8 } from '@conclave/base';
 import {
   type Compare,
@@ -96,7 +93,6 @@ function compare(fields: Partial<Compare>): Compare {
   return { result: 0, target: 0, key: key('warm'), rangeEnd: NONE, targetUnion: null, ...fields };
 }
 
-const ANY = { ok: expect.anything() };
 const WARM = expect.objectContaining({ key: 'warm' });
 
 const KEYS_AND_VALUES: BadInputCase[] = [
@@ -251,25 +247,22 @@ const RANGES: BadInputCase[] = [
     expected: FUTURE,
   },
   {
-    what: 'unknown sort order (3.4 ignores it)',
+    what: 'unknown sort order',
     ask: range({ key: key('warm'), sortOrder: 7 as SortOrder }),
     expected: BAD_SORT,
-    etcd: ANY,
   },
   {
-    what: 'unknown sort target (3.4 crashes)',
+    what: 'unknown sort target',
     ask: range({ key: key('warm'), sortTarget: 9 as SortTarget }),
     expected: BAD_SORT,
-    etcd: null,
   },
   {
-    what: 'unknown sort target of a range in a transaction (3.4 crashes)',
+    what: 'unknown sort target of a range in a transaction',
     ask: bytes(
       KvService.txn,
       bytesField(2, bytesField(1, message(bytesField(1, 'warm'), varintField(6, -1)))),
     ),
     expected: BAD_SORT,
-    etcd: null,
   },
   {
     what: 'filters that exclude each other',

@@ -1,5 +1,5 @@
 /**
- * Sends invalid and extreme lease requests to a member, a gateway and etcd 3.4.23. Set
+ * Sends invalid and extreme lease requests to a member, a gateway and etcd. Set
  * `GRANTS=1000000` for a long run.
  */
 import { encodeUtf8 } from '@conclave/base';
@@ -155,14 +155,6 @@ const ROWS: [string, RequestFn, Outcome][] = [
     },
     { ok: { refusedOrGone: true } },
   ],
-  [
-    'garbage instead of a grant',
-    (target) => target.client.callBytes(LeaseService.leaseGrant.path, bytesField(1, 'x')),
-    {
-      code: 13,
-      text: 'grpc: error unmarshalling request: proto: wrong wireType = 2 for field TTL',
-    },
-  ],
 ];
 
 test.each(ROWS)('%s', async (_what, ask, expected) => {
@@ -172,9 +164,20 @@ test.each(ROWS)('%s', async (_what, ask, expected) => {
   }
 });
 
+// etcd 3.7 ignores a field of the wrong wire type, so these two tests leave it out.
+test('garbage instead of a grant is rejected', async () => {
+  for (const { client } of targets.ours) {
+    const grant = client.callBytes(LeaseService.leaseGrant.path, bytesField(1, 'x'));
+    expect(await outcomeOf(grant)).toEqual({
+      code: 13,
+      text: 'grpc: error unmarshalling request: proto: wrong wireType = 2 for field TTL',
+    });
+  }
+});
+
 test('garbage on a keepalive stream ends only that stream', async () => {
   const outcomes = await Promise.all(
-    targets.all.map(
+    targets.ours.map(
       (target) =>
         new Promise<{ code: number; details: string }>((resolve) => {
           const stream = target.client.streamBytes(LeaseService.leaseKeepAlive.path);

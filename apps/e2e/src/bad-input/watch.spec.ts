@@ -1,7 +1,4 @@
-/**
- * Sends invalid and extreme watch requests to a member, a gateway and etcd 3.4.23. Where 3.4 and
- * 3.6 differ, Conclave follows 3.6.
- */
+/** Sends invalid and extreme watch requests to a member, a gateway and etcd. */
 import { encodeUtf8 } from '@conclave/base';
 import { FilterType, type WatchCreateRequest, WatchRequest, WatchService } from '@conclave/wire';
 import { until } from '../testing/process.js';
@@ -87,8 +84,6 @@ interface Row {
   readonly what: string;
   readonly play: (session: Session) => void | Promise<unknown>;
   readonly expected: readonly unknown[];
-  /** The responses of etcd 3.4.23, if they differ. Null skips etcd. */
-  readonly etcd?: readonly unknown[] | null;
 }
 
 const create = (...requests: Fields[]): Row['play'] => {
@@ -161,10 +156,9 @@ const ROWS: Row[] = [
     ],
   },
   {
-    what: 'start -1 (3.4: created, then cancelled)',
+    what: 'start -1',
     play: create({ key: key('h/'), rangeEnd: key('h0'), startRevision: -1 }),
     expected: [{ ...NOT_CREATED, cancelReason: COMPACTED_REASON }],
-    etcd: [{ created: true }, { canceled: true, compactRevision: 4 }],
   },
   {
     what: 'a start that is compacted',
@@ -270,8 +264,7 @@ test('writes the history that the following tests use', async () => {
 
 test.each(ROWS.map((row) => [row.what, row] as const))('%s', async (_what, row) => {
   for (const target of targets.all) {
-    const expected = target.name === 'etcd' && row.etcd !== undefined ? row.etcd : row.expected;
-    if (expected === null) continue;
+    const { expected } = row;
     const session = new Session(target);
     await session.fence();
     await row.play(session);
@@ -297,7 +290,8 @@ test.each([
   ],
   ['a truncated create ends the stream', Uint8Array.of(0x0a, 50, 1), /unexpected EOF$/],
 ])('%s', async (_what, body, error) => {
-  for (const target of targets.all) {
+  // etcd 3.7 ignores a field of the wrong wire type, and has other texts for malformed messages.
+  for (const target of error === null ? targets.all : targets.ours) {
     const stream = target.client.streamBytes(WatchService.watch.path);
     const ended = new Promise<{ code: number; details: string }>((resolve) => {
       stream.on('error', (e) => resolve(e as never));

@@ -1,5 +1,5 @@
 /**
- * Sends malformed protobuf to the KV service of a member, a gateway and etcd 3.4.23, and checks the
+ * Sends malformed protobuf to the KV service of a member, a gateway and etcd, and checks the
  * exact responses. None of the requests changes the store.
  */
 import { encodeUtf8 } from '@conclave/base';
@@ -10,6 +10,7 @@ import {
   INTERNAL,
   REQUEST_BYTES_MAX,
   type BadInputCase,
+  NO_KEY,
   TOO_LARGE,
   TOO_MANY,
   runCase,
@@ -46,6 +47,9 @@ afterAll(async () => {
   await (targets as DifferentialTargets | undefined)?.stop();
 });
 
+/** Conclave has the texts of etcd 3.6. etcd 3.7 has one, and ignores fields of the wrong wire type. */
+const MALFORMED = undecodable(/cannot parse invalid wire-format data$/);
+
 const WIRES: BadInputCase[] = [
   {
     what: 'unknown fields of every wire type',
@@ -80,11 +84,13 @@ const WIRES: BadInputCase[] = [
     what: 'a varint where a key should be',
     ask: bytes(KvService.range, varintField(1, 5)),
     expected: undecodable('proto: wrong wireType = 0 for field Key'),
+    etcd: NO_KEY,
   },
   {
     what: 'bytes where a revision should be',
     ask: bytes(KvService.range, bytesField(4, 'x')),
     expected: undecodable('proto: wrong wireType = 2 for field Revision'),
+    etcd: NO_KEY,
   },
   {
     what: 'a varint of 11 bytes',
@@ -93,37 +99,43 @@ const WIRES: BadInputCase[] = [
       message(tag(4, 0), repeated(Uint8Array.of(0x80), 10), Uint8Array.of(1)),
     ),
     expected: undecodable('proto: integer overflow'),
+    etcd: MALFORMED,
   },
   {
     what: 'a tag of 11 bytes',
     ask: bytes(KvService.put, repeated(Uint8Array.of(0xff), 11)),
     expected: undecodable('proto: integer overflow'),
+    etcd: MALFORMED,
   },
   {
     what: 'a length beyond the end',
     ask: bytes(KvService.put, message(tag(1, 2), varint(100), key('abc'))),
     expected: undecodable('unexpected EOF'),
+    etcd: MALFORMED,
   },
   {
     what: 'a length of 2^64 - 1',
     ask: bytes(KvService.put, message(tag(1, 2), varint(2n ** 64n - 1n))),
     expected: undecodable('proto: negative length found during unmarshaling'),
+    etcd: MALFORMED,
   },
   {
-    what: 'a length of 2^63 - 1 (3.4 crashes)',
+    what: 'a length of 2^63 - 1',
     ask: bytes(KvService.put, message(tag(1, 2), varint(INT64_MAX))),
     expected: undecodable('unexpected EOF'),
-    etcd: null,
+    etcd: MALFORMED,
   },
   {
     what: 'a message cut inside a tag',
     ask: bytes(KvService.put, Uint8Array.of(0x80)),
     expected: undecodable('unexpected EOF'),
+    etcd: MALFORMED,
   },
   {
     what: 'the end of a group that never began',
     ask: bytes(KvService.put, tag(1, WIRE.END_GROUP)),
     expected: undecodable('proto: PutRequest: wiretype end group for non-group'),
+    etcd: MALFORMED,
   },
   {
     what: 'a group that never ends',
@@ -134,11 +146,13 @@ const WIRES: BadInputCase[] = [
     what: 'field number 0',
     ask: bytes(KvService.put, Uint8Array.of(0x02, 0x00)),
     expected: undecodable('proto: PutRequest: illegal tag 0 (wire type 2)'),
+    etcd: MALFORMED,
   },
   {
     what: 'wire type 7',
     ask: bytes(KvService.put, tag(900, 7)),
     expected: undecodable('proto: illegal wireType 7'),
+    etcd: MALFORMED,
   },
   {
     what: '10^6 empty compares',
@@ -180,6 +194,7 @@ const WIRES: BadInputCase[] = [
     what: 'HashKV with garbage',
     ask: bytes(MaintenanceService.hashKV, Uint8Array.of(0x0a, 0x01, 0x41)),
     expected: undecodable('proto: wrong wireType = 2 for field Revision'),
+    etcd: { ok: { bytes: true } },
   },
 ];
 

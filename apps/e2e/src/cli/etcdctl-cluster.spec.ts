@@ -3,17 +3,11 @@
  * exit codes must match in every output format, against both etcd and Conclave.
  */
 import { sampledEach } from '@conclave/testkit/exhaustive';
-import {
-  CtlPair,
-  type StoreKind,
-  etcdctlMinor,
-  masked,
-  reported,
-} from '../testing/etcd/ctl-pair.js';
+import { CtlPair, type StoreKind, masked, reported } from '../testing/etcd/ctl-pair.js';
 import { type CommandResult, run } from '../testing/process.js';
+import { PEER_ETCD } from '../testing/etcd/releases.js';
 
-/** Features that etcdctl 3.4 to 3.6 lack are checked only if a newer one is on PATH. */
-const minor = etcdctlMinor();
+const { minor } = PEER_ETCD;
 const FORMS = ['simple', 'json', 'fields', 'table', 'protobuf'];
 
 /** Indexes of the columns that etcdctl 3.6 added to `endpoint status` and `hashkv`. */

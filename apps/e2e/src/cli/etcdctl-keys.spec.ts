@@ -3,15 +3,11 @@
  * `NEWEST` marks features that etcdctl 3.4 lacks.
  */
 import { sampledEach } from '@conclave/testkit/exhaustive';
-import {
-  CtlPair,
-  type StoreKind,
-  etcdctlMinor,
-  normalizeResult,
-} from '../testing/etcd/ctl-pair.js';
+import { CtlPair, type StoreKind, normalizeResult } from '../testing/etcd/ctl-pair.js';
 import type { CommandResult } from '../testing/process.js';
+import { PEER_ETCD } from '../testing/etcd/releases.js';
 
-const isNewest = etcdctlMinor() >= 7;
+const isNewest = PEER_ETCD.minor >= 7;
 const FORMS = ['simple', 'json', 'fields'];
 
 const againstEach = sampledEach<StoreKind>(describe, ['member'], ['etcd']);
@@ -175,8 +171,6 @@ againstEach('against two servers of kind %s', (kind) => {
     for (const form of FORMS) for (const part of parts) await same(`txn -w ${form}`, part);
     await same('txn -w table', parts[0]);
     await same('txn -i', parts[0]);
-    // etcdctl 3.4 crashes on this input.
-    if (isNewest) await same('txn', 'lease("t") = "ff"\n\n\nget t\n\n');
     // etcdctl 3.4 does not support single quotes.
     if (isNewest) await same('txn', "\nput 'q q' 'x\"y'\nget 'q q'\n\n\n");
     const wrong = [

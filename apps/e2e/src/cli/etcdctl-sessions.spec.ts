@@ -7,14 +7,14 @@ import {
   type ArgsOf,
   CtlPair,
   type StoreKind,
-  etcdctlMinor,
   normalizeVersion,
   masked,
   normalizeResult,
 } from '../testing/etcd/ctl-pair.js';
 import { type CommandResult, type TestProcess, bundle, run, until } from '../testing/process.js';
+import { PEER_ETCD } from '../testing/etcd/releases.js';
 
-const isNewest = etcdctlMinor() >= 7;
+const isNewest = PEER_ETCD.minor >= 7;
 
 describe.each<StoreKind>(['etcd', 'member'])('against two servers of kind %s', (kind) => {
   let pair: CtlPair;
@@ -157,7 +157,7 @@ describe.each<StoreKind>(['etcd', 'member'])('against two servers of kind %s', (
     const outputs = ['', ''];
     const both = pair.endpoints.map((endpoint, i) => {
       const env = { ...process.env, ETCDCTL_ENDPOINTS: endpoint };
-      const [file, ...args] = i === 0 ? ['etcdctl'] : [process.execPath, bundle('cli')];
+      const [file, ...args] = i === 0 ? [PEER_ETCD.etcdctl] : [process.execPath, bundle('cli')];
       const child = spawn(file as string, [...args, 'watch', '-i'], { env });
       child.stdout.on('data', (chunk) => (outputs[i] += String(chunk)));
       child.stderr.on('data', (chunk) => (outputs[i] += String(chunk)));

@@ -12,6 +12,7 @@ import {
 import { freePorts } from '../testing/ports.js';
 import { type TestProcess, healthy, httpGet, startApp, until } from '../testing/process.js';
 import { ReferenceEtcd } from '../testing/etcd/reference-etcd.js';
+import { ETCD_3_4 } from '../testing/etcd/releases.js';
 
 describe('Conclave members', () => {
   let environment: DiscoveryEnvironment;
@@ -118,7 +119,7 @@ describe('Conclave members', () => {
   });
 
   it('bootstrap through the v2 keys of etcd', async () => {
-    const registry = await ReferenceEtcd.start(['--enable-v2=true']);
+    const registry = await ReferenceEtcd.start(['--enable-v2=true'], ETCD_3_4);
     try {
       const url = `http://${registry.endpoint}/v2/keys/_etcd/registry/by-stock-etcd`;
       expect((await http('PUT', `${url}/_config/size`, 'value=3')).status).toBe(201);

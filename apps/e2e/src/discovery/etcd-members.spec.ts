@@ -11,6 +11,7 @@ import {
 import { freePorts } from '../testing/ports.js';
 import { healthy, httpGet, until } from '../testing/process.js';
 import { ReferenceEtcd } from '../testing/etcd/reference-etcd.js';
+import { ETCD_3_4 } from '../testing/etcd/releases.js';
 
 interface Cluster {
   readonly registered: number;
@@ -120,7 +121,7 @@ describe('etcd members with conclave-discovery', () => {
   it("the service responds to the discovery protocol as etcd's v2 keys API does", async () => {
     const [port = 0] = await freePorts(1);
     await environment.startDiscovery(port);
-    const stock = await ReferenceEtcd.start(['--enable-v2=true']);
+    const stock = await ReferenceEtcd.start(['--enable-v2=true'], ETCD_3_4);
     try {
       const bases = [`http://${stock.endpoint}`, `http://127.0.0.1:${port}`];
       const first: number[] = [];

@@ -25,6 +25,7 @@ import {
   observeState,
   writeSampleState,
 } from '../testing/etcd/sample-state.js';
+import { ETCD_3_4 } from '../testing/etcd/releases.js';
 
 const seed = testSeed(process.env);
 /** Makes etcd commit its database rarely, so that recent writes exist only in its WAL. */
@@ -116,7 +117,7 @@ test(`the data directory of a killed etcd is migrated with its users and without
 });
 
 test('the v2 keys of a killed etcd are migrated with their indexes and history', async () => {
-  etcd = await StockEtcd.start(1, ['--enable-v2', '--snapshot-count', '20']);
+  etcd = await StockEtcd.start(1, ['--enable-v2', '--snapshot-count', '20'], ETCD_3_4);
   const ask = async (endpoint: string, path: string, body = ''): Promise<unknown> => {
     const headers = { 'content-type': 'application/x-www-form-urlencoded' };
     const method = body === '' ? 'GET' : 'PUT';

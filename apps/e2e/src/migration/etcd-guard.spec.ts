@@ -2,13 +2,13 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { TestCluster, memberAddressFlags } from '../testing/cluster/cluster.js';
-import { etcdReleases } from '../testing/etcd/stock-etcd.js';
 import { TestProcess, healthy } from '../testing/process.js';
+import { ETCD_RELEASES } from '../testing/etcd/releases.js';
 
 let cluster: TestCluster;
 afterEach(() => cluster.stop());
 
-test.each(etcdReleases())("etcd ($name) exits on a member's data directory", async ({ etcd }) => {
+test.each(ETCD_RELEASES)("etcd ($name) exits on a member's data directory", async ({ etcd }) => {
   cluster = await TestCluster.start({ members: 1 });
   const member = cluster.members[0]!;
   const startEtcd = async (...more: string[]): Promise<void> => {

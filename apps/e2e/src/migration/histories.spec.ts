@@ -1,17 +1,16 @@
-/**
- * Live migration from sources with unusual histories. Runs against the etcd on PATH and each
- * release in CONCLAVE_ETCD_DIRS.
- */
+/** Live migration from sources with unusual histories. */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { encodeUtf8 } from '@conclave/base';
 import { InsightService, type KeyValue } from '@conclave/wire';
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { TESTDATA_DIR } from '../testing/paths.js';
 import { runApp, startApp, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
-import { type EtcdRelease, StockEtcd, etcdReleases } from '../testing/etcd/stock-etcd.js';
+import { StockEtcd } from '../testing/etcd/stock-etcd.js';
+import { type EtcdRelease, NEWEST_ETCD, OLDER_ETCDS } from '../testing/etcd/releases.js';
 
 /**
  * Keys a, b and c, saved by etcd 3.5 after a restore with `--bump-revision 16000000000
@@ -70,7 +69,11 @@ const HISTORIES: readonly History[] = [
   },
 ];
 
-describe.each(etcdReleases())('live migration from the etcd in $name', (release) => {
+sampledEach(
+  describe,
+  [NEWEST_ETCD],
+  OLDER_ETCDS,
+)('live migration from etcd $name', (release) => {
   test.concurrent.each(HISTORIES)('$name', async (history) => {
     const cleanups: (() => unknown)[] = [];
     try {

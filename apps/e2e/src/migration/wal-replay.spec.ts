@@ -1,7 +1,4 @@
-/**
- * `migrate --from-data-dir` gives every WAL entry the outcome that it had in etcd. Runs against the etcd on
- * PATH and each release in CONCLAVE_ETCD_DIRS.
- */
+/** `migrate --from-data-dir` gives every WAL entry the outcome that it had in etcd. */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { encodeUtf8 } from '@conclave/base';
@@ -18,8 +15,9 @@ import {
 import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { runApp, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
-import { type EtcdSlot, StockEtcd, etcdReleases } from '../testing/etcd/stock-etcd.js';
+import { type EtcdSlot, StockEtcd } from '../testing/etcd/stock-etcd.js';
 import { ROOT, addUsers, observeState } from '../testing/etcd/sample-state.js';
+import { ETCD_RELEASES } from '../testing/etcd/releases.js';
 
 const QUOTA_BYTES = 1_000_000;
 const FLAGS = ['--auto-compaction-retention', '1s', '--quota-backend-bytes', `${QUOTA_BYTES}`];
@@ -77,7 +75,7 @@ async function stateOf(endpoint: string): Promise<unknown> {
   return { ...state, revision: hashes[0]?.[2], isCompacted: old.stderr.includes('compacted') };
 }
 
-test.each(etcdReleases())(
+test.each(ETCD_RELEASES)(
   'the WAL of etcd $name is replayed as that release applied it',
   async (release) => {
     const etcd = await StockEtcd.start(1, [], release);

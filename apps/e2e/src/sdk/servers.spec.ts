@@ -6,8 +6,8 @@ import { Client, type ClientOptions, prefix, put, when } from '@conclave/sdk';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
 import { TestProcess } from '../testing/process.js';
-import { etcdVersion } from '../testing/etcd/reference-etcd.js';
 import { StockEtcd } from '../testing/etcd/stock-etcd.js';
+import { PEER_ETCD } from '../testing/etcd/releases.js';
 
 interface Server {
   readonly endpoints: string;
@@ -16,7 +16,7 @@ interface Server {
 
 const SERVERS: Readonly<Record<string, () => Promise<Server>>> = {
   conclave: () => TestCluster.start({ members: 1 }),
-  [`etcd ${etcdVersion()}`]: async () => {
+  [`etcd ${PEER_ETCD.name}`]: async () => {
     const etcd = await StockEtcd.start();
     return { endpoints: etcd.endpoints, stop: () => etcd.remove() };
   },

@@ -2,8 +2,7 @@
  * Presents generated certificate chains to etcd, whose verifier is Go's, and compares the results
  * with those of a member and of the dialer that members, gateways, the CLI and the SDK share.
  *
- * TLS_SEED repeats a run, TLS_CHAINS sets the number of random chains, and CONCLAVE_ETCD_DIRS names
- * further etcd versions. Run it under each supported Node version, because their OpenSSL differs.
+ * TLS_SEED repeats a run, and TLS_CHAINS sets the number of random chains.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createHash } from 'node:crypto';
@@ -27,18 +26,12 @@ import {
 import { memberAddressFlags } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
 import { TestProcess, run, startApp, until } from '../testing/process.js';
+import { PEER_ETCD } from '../testing/etcd/releases.js';
 
 jest.setTimeout(600_000);
 
 const SEED = process.env['TLS_SEED'] ?? String(testSeed(process.env));
 const RANDOM_CHAINS = Number(process.env['TLS_CHAINS'] ?? (isExhaustive ? 300 : 30));
-const ETCDS = [
-  'etcd',
-  ...(process.env['CONCLAVE_ETCD_DIRS'] ?? '')
-    .split(':')
-    .filter((folder) => folder !== '')
-    .map((folder) => join(folder, 'etcd')),
-];
 
 let draws = 0;
 function pick<T>(items: readonly T[]): T {
@@ -123,7 +116,8 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-test.each(ETCDS)(`the same chains are accepted as by %s (TLS_SEED=${SEED})`, async (etcd) => {
+test(`the same chains are accepted as by etcd (TLS_SEED=${SEED})`, async () => {
+  const { etcd } = PEER_ETCD;
   const goMinor = Number(/go1\.(\d+)/.exec((await run(etcd, ['--version'])).stdout)?.[1]);
   expect(goMinor).toBeGreaterThanOrEqual(18);
   const expected = await servedBy((args) => new TestProcess(etcd, args));

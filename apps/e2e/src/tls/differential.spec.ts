@@ -10,6 +10,7 @@ import {
 import { memberAddressFlags } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
 import { TestProcess, startApp, until } from '../testing/process.js';
+import { PEER_ETCD } from '../testing/etcd/releases.js';
 
 const authority = new TestAuthority();
 const server = authority.sign('server');
@@ -55,7 +56,7 @@ async function start(kind: 'etcd' | 'node', flags: readonly string[]): Promise<r
     server.key,
     ...flags,
   ];
-  const process = kind === 'etcd' ? new TestProcess('etcd', args) : startApp('node', args);
+  const process = kind === 'etcd' ? new TestProcess(PEER_ETCD.etcd, args) : startApp('node', args);
   started.push(process);
   await until(`${kind} serves`, () => /ready to serve client requests/.test(process.output));
   return ports;
@@ -88,7 +89,8 @@ async function served(kind: 'etcd' | 'node', flags: readonly string[]): Promise<
 }
 
 const CA = ['--trusted-ca-file', authority.cert, '--peer-trusted-ca-file', authority.cert];
-const list = authority.revoke([revoked]);
+// etcd 3.7 rejects every client if the list is in PEM format.
+const list = authority.revoke([revoked], 'DER');
 
 test.each([
   ['without a CA', []],

@@ -49,8 +49,8 @@ export interface BadInputCase {
   readonly what: string;
   readonly ask: RequestFn;
   readonly expected: Outcome;
-  /** The outcome on etcd 3.4.23, if it differs. Null skips etcd. */
-  readonly etcd?: Outcome | null;
+  /** The outcome on etcd, if it differs. */
+  readonly etcd?: Outcome;
 }
 
 export const put = (fields: Partial<PutRequest>): RequestFn => {
@@ -113,7 +113,6 @@ export async function runCase(
   for (const target of targets.all) {
     const isEtcd = target.name === 'etcd';
     const expected = isEtcd && row.etcd !== undefined ? row.etcd : row.expected;
-    if (expected === null) continue;
     const got = await outcomeOf(row.ask(target));
     let wanted = expected;
     if ('text' in expected && expected.text instanceof RegExp) {

@@ -1,23 +1,17 @@
 /**
- * Runs the etcdctl on PATH and conclavectl against separate servers of the same kind. The same
+ * Runs etcdctl and conclavectl against separate servers of the same kind. The same
  * commands must produce the same output and exit codes.
  */
-import { execFileSync } from 'node:child_process';
 import { TestCluster } from '../cluster/cluster.js';
 import { type CommandResult, TestProcess, run, runApp, startApp } from '../process.js';
 import { ReferenceEtcd, STOCK_LIMITS } from './reference-etcd.js';
+import { PEER_ETCD } from './releases.js';
 
 export type StoreKind = 'etcd' | 'member';
 
 interface Store {
   readonly endpoint: string;
   stop(): Promise<void>;
-}
-
-/** Returns the minor version, such as 4 for 3.4.23. */
-export function etcdctlMinor(): number {
-  const text = execFileSync('etcdctl', ['version'], { encoding: 'utf8' });
-  return Number(/version: 3\.(\d+)/.exec(text)?.[1]);
 }
 
 async function startStore(kind: StoreKind): Promise<Store> {
@@ -113,7 +107,7 @@ export class CtlPair {
   ): Promise<[CommandResult, CommandResult]> {
     const [theirs, own] = this.#calls(args, env);
     return Promise.all([
-      run('etcdctl', theirs.args, { input, env: theirs.env }),
+      run(PEER_ETCD.etcdctl, theirs.args, { input, env: theirs.env }),
       runApp('cli', own.args, { input, env: own.env }),
     ]);
   }
@@ -122,7 +116,7 @@ export class CtlPair {
   started(args: ArgsOf, env: Record<string, string> = {}): [TestProcess, TestProcess] {
     const [theirs, own] = this.#calls(args, env);
     return [
-      new TestProcess('etcdctl', theirs.args, theirs.env),
+      new TestProcess(PEER_ETCD.etcdctl, theirs.args, theirs.env),
       startApp('cli', own.args, own.env),
     ];
   }
@@ -131,7 +125,7 @@ export class CtlPair {
   crossed(args: readonly string[]): [TestProcess, TestProcess] {
     const [theirs, own] = this.#calls(args, {});
     return [
-      new TestProcess('etcdctl', theirs.args, own.env),
+      new TestProcess(PEER_ETCD.etcdctl, theirs.args, own.env),
       startApp('cli', own.args, theirs.env),
     ];
   }

@@ -1,6 +1,6 @@
 /**
  * Three targets that receive the same requests: a member, a gateway in front of another member, and
- * the etcd on PATH. Each has its own store, so equal responses must lead to equal hashes.
+ * etcd. Each has its own store, so equal responses must lead to equal hashes.
  */
 import { readFileSync } from 'node:fs';
 import { encodeUtf8 } from '@conclave/base';
@@ -8,6 +8,7 @@ import { TestCluster } from '../cluster/cluster.js';
 import { RawCallError, RawClient } from '../clients/raw-client.js';
 import { ReferenceEtcd, STOCK_LIMITS } from './reference-etcd.js';
 import { until } from '../process.js';
+import { PEER_ETCD } from './releases.js';
 
 export interface Target {
   readonly name: 'member' | 'gateway' | 'etcd';
@@ -41,11 +42,14 @@ export class DifferentialTargets {
     this.#stop = stop;
   }
 
-  static async start(flags: readonly string[] = []): Promise<DifferentialTargets> {
+  static async start(
+    flags: readonly string[] = [],
+    release = PEER_ETCD,
+  ): Promise<DifferentialTargets> {
     const starting = [
       TestCluster.start({ members: 1, flags }),
       TestCluster.start({ members: 1, gateways: 1, flags }),
-      ReferenceEtcd.start([...STOCK_LIMITS, ...flags]),
+      ReferenceEtcd.start([...STOCK_LIMITS, ...flags], release),
     ] as const;
     const started = await Promise.allSettled(starting);
     const failed = started.find((one) => one.status === 'rejected');

@@ -1,4 +1,4 @@
-/** Runs the etcd on PATH as a reference. The same history must produce the same HashKV. */
+/** Runs etcd as a reference. The same history must produce the same HashKV. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,6 +8,7 @@ import { freePorts } from '../ports.js';
 import { TestProcess, healthy } from '../process.js';
 import { RawClient } from '../clients/raw-client.js';
 import { WatchReplicator } from './watch-replicator.js';
+import { type EtcdRelease, PEER_ETCD } from './releases.js';
 
 /**
  * etcd's default limits. The reference uses higher limits unless it is started with these flags.
@@ -15,17 +16,6 @@ import { WatchReplicator } from './watch-replicator.js';
 export const STOCK_LIMITS = ['--max-txn-ops', '128', '--max-request-bytes', '1572864'] as const;
 const REQUEST_BYTES_MAX = 64 * 1024 * 1024;
 const QUOTA_BYTES = 8 * 1024 * 1024 * 1024;
-
-/** Returns the version of the etcd on PATH, such as `3.4.23`. */
-export function etcdVersion(): string {
-  const text = execFileSync('etcd', ['--version'], { encoding: 'utf8' });
-  return /etcd Version: (\S+)/.exec(text)?.[1] ?? '?';
-}
-
-/** Returns the minor version, such as 4 for 3.4.23. */
-export function etcdMinor(): number {
-  return Number(etcdVersion().split('.')[1]);
-}
 
 export class ReferenceEtcd {
   /** `host:port`. */
@@ -43,16 +33,20 @@ export class ReferenceEtcd {
   }
 
   /** Starts one member on free ports. Its data is kept in /dev/shm if possible. */
-  static start(flags: readonly string[] = []): Promise<ReferenceEtcd> {
-    return ReferenceEtcd.#start(flags, null);
+  static start(flags: readonly string[] = [], release = PEER_ETCD): Promise<ReferenceEtcd> {
+    return ReferenceEtcd.#start(flags, null, release);
   }
 
   /** Starts one member from a snapshot. */
   static restore(snapshot: string, flags: readonly string[] = []): Promise<ReferenceEtcd> {
-    return ReferenceEtcd.#start(flags, snapshot);
+    return ReferenceEtcd.#start(flags, snapshot, PEER_ETCD);
   }
 
-  static async #start(flags: readonly string[], snapshot: string | null): Promise<ReferenceEtcd> {
+  static async #start(
+    flags: readonly string[],
+    snapshot: string | null,
+    release: EtcdRelease,
+  ): Promise<ReferenceEtcd> {
     const base = existsSync('/dev/shm') ? '/dev/shm' : tmpdir();
     const parent = mkdtempSync(join(base, 'conclave-reference-'));
     const directory = join(parent, 'data');
@@ -63,9 +57,12 @@ export class ReferenceEtcd {
       const member = ['--name', 'reference', '--initial-cluster', `reference=${peer}`];
       const place = ['--data-dir', directory, '--initial-advertise-peer-urls', peer];
       const args = ['snapshot', 'restore', snapshot, ...member, ...place];
-      execFileSync('etcdctl', args, { env: { ...process.env, ETCDCTL_API: '3' }, stdio: 'pipe' });
+      execFileSync(release.etcdutl ?? release.etcdctl, args, {
+        env: { ...process.env, ETCDCTL_API: '3' },
+        stdio: 'pipe',
+      });
     }
-    const etcd = new TestProcess('etcd', [
+    const etcd = new TestProcess(release.etcd, [
       ...memberAddressFlags({
         name: 'reference',
         dataDir: directory,

@@ -1,39 +1,17 @@
 /** A real etcd cluster whose members can be stopped, killed, restored and restarted on their data. */
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { etcdctl, memberAddressFlags } from '../cluster/cluster.js';
 import { freePorts } from '../ports.js';
 import { type CommandResult, TestProcess, healthy, run } from '../process.js';
+import { type EtcdRelease, PEER_ETCD } from './releases.js';
 
 export interface EtcdSlot {
   readonly name: string;
   readonly dataDir: string;
   readonly clientUrl: string;
   readonly peerUrl: string;
-}
-
-/** The programs of one etcd release. */
-export interface EtcdRelease {
-  readonly name: string;
-  readonly etcd: string;
-  readonly etcdctl: string;
-  /** Null for etcd 3.4, where etcdctl restores snapshots. */
-  readonly etcdutl: string | null;
-}
-
-const ON_PATH: EtcdRelease = { name: 'PATH', etcd: 'etcd', etcdctl: 'etcdctl', etcdutl: null };
-
-/** The etcd on PATH, then one release for each folder in CONCLAVE_ETCD_DIRS (colon-separated). */
-export function etcdReleases(): EtcdRelease[] {
-  const folders = (process.env['CONCLAVE_ETCD_DIRS'] ?? '').split(':').filter(Boolean);
-  const others = folders.map((folder) => ({
-    name: basename(folder),
-    etcd: join(folder, 'etcd'),
-    etcdctl: join(folder, 'etcdctl'),
-    etcdutl: existsSync(join(folder, 'etcdutl')) ? join(folder, 'etcdutl') : null,
-  }));
-  return [ON_PATH, ...others];
 }
 
 export class StockEtcd {
@@ -56,7 +34,7 @@ export class StockEtcd {
   static async start(
     members = 1,
     flags: readonly string[] = [],
-    release = ON_PATH,
+    release = PEER_ETCD,
   ): Promise<StockEtcd> {
     const etcd = new StockEtcd(members, await freePorts(2 * members), release);
     try {

@@ -15,6 +15,7 @@ import {
   until,
 } from '../process.js';
 import { runOnTerminal } from '../terminal.js';
+import { PEER_ETCD } from '../etcd/releases.js';
 
 export interface SecureServer {
   /** `host:port`. */
@@ -50,7 +51,7 @@ async function started(
 }
 
 export const startEtcd: StartServer = (dataDir, flags) =>
-  started((all) => new TestProcess('etcd', all), dataDir, flags);
+  started((all) => new TestProcess(PEER_ETCD.etcd, all), dataDir, flags);
 
 export const startNode: StartServer = (dataDir, flags) =>
   started((all) => startApp('node', all), dataDir, flags);
@@ -95,7 +96,6 @@ export class SecurePair {
   #variables(server: SecureServer, more: Variables): Variables {
     const { cert } = this.authority;
     return {
-      ETCDCTL_API: '3',
       ETCDCTL_ENDPOINTS: server.endpoint,
       ETCDCTL_CACERT: cert,
       ...more,
@@ -103,7 +103,7 @@ export class SecurePair {
   }
 
   etcdctl(args: readonly string[], input = '', more: Variables = {}): Promise<CommandResult> {
-    return run('etcdctl', args, { input, env: this.#variables(this.#theirs, more) });
+    return run(PEER_ETCD.etcdctl, args, { input, env: this.#variables(this.#theirs, more) });
   }
 
   conclavectl(args: readonly string[], input = '', more: Variables = {}): Promise<CommandResult> {
@@ -120,7 +120,7 @@ export class SecurePair {
     const on = (server: SecureServer, command: readonly string[]): Promise<CommandResult> =>
       runOnTerminal([...command, ...args], inputs, this.#variables(server, { NO_COLOR: '1' }));
     return Promise.all([
-      on(this.#theirs, ['etcdctl']),
+      on(this.#theirs, [PEER_ETCD.etcdctl]),
       on(this.#own, [process.execPath, bundle('cli')]),
     ]);
   }

@@ -9,6 +9,7 @@ import {
 } from '../clients/json-client.js';
 import { until } from '../process.js';
 import { type Target, DifferentialTargets } from '../etcd/differential-targets.js';
+import { ETCD_3_4 } from '../etcd/releases.js';
 
 interface Node {
   key?: string;
@@ -132,7 +133,7 @@ export class V2Targets {
   }
 
   static async start(): Promise<V2Targets> {
-    const made = new V2Targets(await DifferentialTargets.start(['--enable-v2=true']));
+    const made = new V2Targets(await DifferentialTargets.start(['--enable-v2=true'], ETCD_3_4));
     await made.#align();
     return made;
   }
