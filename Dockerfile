@@ -28,6 +28,8 @@ COPY --from=manifests /src/libs libs
 COPY --from=manifests /src/tools/ensure-deps.mjs tools/
 RUN --mount=type=cache,target=/root/.npm node tools/ensure-deps.mjs
 COPY . .
+# The build context has no Git history. Without this argument, the programs report an unknown commit.
+ARG CONCLAVE_COMMIT
 RUN node tools/run.cjs tools/build/bundle.ts \
   && node tools/run.cjs tools/release/image-files.ts /image \
   && node tools/run.cjs tools/release/code-cache.ts /image/dist \

@@ -19,6 +19,7 @@ jobs:
       matrix:
         part:
           - exhaustive
+          - older-etcd
           - fuzz
           - mutants
           - level-1

@@ -4,6 +4,7 @@ import * as path from 'node:path';
 import { type Plugin, type StdinOptions, build } from 'esbuild';
 import { ROOT, readJson, writeAtomically } from '../workspace/files.js';
 import type { Manifest } from '../workspace/packages.js';
+import { buildCommit } from './commit.js';
 
 /** The values of the compile-time constants that select a test build. */
 export interface BuildVariant {
@@ -11,6 +12,8 @@ export interface BuildVariant {
   readonly featureMax: number | null;
   readonly telemetry: boolean;
 }
+
+const COMMIT = buildCommit(ROOT, process.env);
 
 const LOAD_ROCKSDB_ADDON = `
   const folder = require('node:path').dirname(require.resolve('rocksdb-native/package'));
@@ -143,6 +146,7 @@ export async function bundleForNode(
       mainFields: ['module', 'main'],
     }),
     define: {
+      CONCLAVE_BUILD_COMMIT: JSON.stringify(COMMIT),
       CONCLAVE_FAILPOINTS: String(variant.failpoints),
       CONCLAVE_FEATURE_MAX: String(variant.featureMax),
       CONCLAVE_TELEMETRY: String(variant.telemetry),

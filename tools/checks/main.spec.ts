@@ -9,7 +9,7 @@ function check({ root }: TestWorkspace): { status: number | null; stdout: string
 
 test('passes on a valid workspace', () => {
   const { status, stdout } = check(new TestWorkspace());
-  expect(stdout).toMatch(/^(ok .*\n){6}$/);
+  expect(stdout).toMatch(/^(ok .*\n){7}$/);
   expect(status).toBe(0);
 });
 
@@ -39,6 +39,6 @@ test('runs every check and reports every problem', () => {
   workspace.write('package.json', { version: '2.0.0' });
   const { status, stdout } = check(workspace);
   for (const [, , problem] of violations) expect(stdout).toContain(problem);
-  expect(stdout.match(/^FAIL/gm)).toHaveLength(6);
+  expect(stdout.match(/^FAIL/gm)).toHaveLength(7);
   expect(status).toBe(1);
 });

@@ -5,7 +5,7 @@ import { checkImportCycles } from './cycles.js';
 import { checkDocLinks } from './doc-links.js';
 import { checkReferences } from './references.js';
 import { checkStyle } from './style.js';
-import { checkVersions } from './versions.js';
+import { checkFeatureNumber, checkVersions } from './versions.js';
 
 const CHECKS = {
   'package boundaries': checkBoundaries,
@@ -14,6 +14,7 @@ const CHECKS = {
   'file references': checkReferences,
   'documentation links': checkDocLinks,
   versions: checkVersions,
+  'feature number': checkFeatureNumber,
 };
 
 for (const [name, check] of Object.entries(CHECKS)) {

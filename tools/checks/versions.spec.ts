@@ -1,5 +1,5 @@
 import { TestWorkspace } from '../testing/workspace.js';
-import { checkVersions, propagateVersion } from './versions.js';
+import { checkFeatureNumber, checkVersions, propagateVersion } from './versions.js';
 
 test('reports each file with an old version until the version is propagated', () => {
   const workspace = new TestWorkspace();
@@ -32,4 +32,20 @@ test('reports a dependency whose version differs from the one that the root inst
   expect(checkVersions(workspace.root)).toEqual([
     'apps/cli/package.json: koffi 3.1.0, but package.json has 3.0.0',
   ]);
+});
+
+test('the feature number cannot rise without a new version', () => {
+  const workspace = new TestWorkspace();
+  const released = '## 1.2.3 (feature number 4)\n';
+  workspace.write('CHANGELOG.md', released);
+  expect(checkFeatureNumber(workspace.root, 4)).toEqual([]);
+  expect(checkFeatureNumber(workspace.root, 5)).toEqual([
+    expect.stringContaining('raise the version'),
+  ]);
+  workspace.write('package.json', { version: '1.3.0' });
+  expect(checkFeatureNumber(workspace.root, 5)).toEqual([
+    'CHANGELOG.md: the first section must be "## 1.3.0 (feature number 5)"',
+  ]);
+  workspace.write('CHANGELOG.md', `## 1.3.0 (feature number 5)\n${released}`);
+  expect(checkFeatureNumber(workspace.root, 5)).toEqual([]);
 });

@@ -4,12 +4,14 @@
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
+import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import type { LockFile } from '../generate/workspace-files.js';
 import { formatJson, readJson, readText } from '../workspace/files.js';
 import { type Manifest, readPackages } from '../workspace/packages.js';
 
 const VERSION_FILE = 'libs/core/platform/process/src/version.ts';
 const VERSION_LITERAL = /(?<=CONCLAVE_VERSION = ')[^']*(?=')/;
+const RELEASE_HEADING = /^## (\S+) \(feature number (\d+)\)$/m;
 const CHART_FILE = 'deploy/helm/Chart.yaml';
 const CHART_VERSIONS = /^(version|appVersion): (.*)$/gm;
 
@@ -34,6 +36,22 @@ export function checkVersions(root: string): string[] {
     compare(`package-lock.json, "${key}":`, entry.version);
   }
   return problems;
+}
+
+/** The version's section of the changelog records its feature number, which must not change later. */
+export function checkFeatureNumber(root: string, supported = FEATURE_SUPPORTED): string[] {
+  const { version } = readJson<Manifest>(root, 'package.json');
+  const [, newest, feature] = RELEASE_HEADING.exec(readText(root, 'CHANGELOG.md')) ?? [];
+  if (newest !== version) {
+    return [
+      `CHANGELOG.md: the first section must be "## ${version} (feature number ${supported})"`,
+    ];
+  }
+  if (Number(feature) === supported) return [];
+  return [
+    `version ${version} has feature number ${feature}, but the source supports ${supported}; ` +
+      'raise the version with npm version, and add its section to CHANGELOG.md',
+  ];
 }
 
 /** Writes the root's version to all other files that contain it. */

@@ -8,7 +8,7 @@ import { docker, run, until } from '../deploy/engine.js';
 import { temporaryFolder } from '../release/host.js';
 import { ROOT } from '../workspace/files.js';
 
-export const CONCLAVE_IMAGE = 'localhost/conclave/etcd:0.1.0';
+export const CONCLAVE_IMAGE = 'localhost/conclave/etcd:0.2.0';
 /** The same image, so that an upgrade replaces the pod. */
 export const NEWER_CONCLAVE_IMAGE = 'localhost/conclave/etcd:0.1.1';
 export const ETCD_IMAGE = 'localhost/upstream/etcd:3.6.0';

@@ -66,12 +66,13 @@ function pack(from: string): void {
 function nextSteps(npmPackages: readonly string[]): string {
   const tag = `v${version}`;
   const isTagged = git('tag', '--points-at', 'HEAD').split('\n').includes(tag);
+  const build = `docker buildx build --platform linux/amd64,linux/arm64 --build-arg CONCLAVE_COMMIT=${git('rev-parse', 'HEAD')}`;
   const steps = [
     ...(isTagged ? [] : [`git tag ${tag}`]),
     `git push origin HEAD ${tag}`,
     ...npmPackages.map((file) => `npm publish --access public dist/release/${file}`),
-    `docker buildx build --platform linux/amd64,linux/arm64 --tag REGISTRY/conclave:${version} --push .`,
-    `docker buildx build --platform linux/amd64,linux/arm64 --target etcd --tag REGISTRY/conclave/etcd:${version} --push .`,
+    `${build} --tag REGISTRY/conclave:${version} --push .`,
+    `${build} --target etcd --tag REGISTRY/conclave/etcd:${version} --push .`,
     `helm push dist/release/${chart} oci://REGISTRY/charts`,
     `gh release create ${tag} dist/release/*`,
   ];

@@ -2,6 +2,7 @@
 import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
+import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { formatJson, writeAtomically } from '../workspace/files.js';
 
 export class TestWorkspace {
@@ -11,6 +12,7 @@ export class TestWorkspace {
     this.write('package.json', { version: '1.2.3' });
     this.write('package-lock.json', { packages: { '': { version: '1.2.3' } } });
     this.write('docs/internals/architecture.md', '| `ws`, `@scope/*` | `lodash` | Reason |\n');
+    this.write('CHANGELOG.md', `## 1.2.3 (feature number ${FEATURE_SUPPORTED})\n`);
     this.write('deploy/helm/Chart.yaml', 'apiVersion: v2\nversion: 1.2.3\nappVersion: 1.2.3\n');
     this.addPackage('libs/core/base');
     this.addPackage('libs/core/raft', { '@conclave/base': '*' });

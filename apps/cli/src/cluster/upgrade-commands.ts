@@ -4,6 +4,8 @@ import {
   type GatewayRow,
   MetricsText,
   UPGRADE_METRICS,
+  commitOf,
+  releaseText,
   type UpgradeStatus,
   compareMemberNames,
   enablesText,
@@ -98,7 +100,7 @@ async function printStatus({ endpoints, isJson, out, err }: NativeContext): Prom
   const members = reports.toSorted(compareMemberNames);
   if (members.every(({ metrics }) => metrics === null)) {
     throw new Error(
-      'no member reported its release; this command requires Conclave 8a0dfd4 or later, not etcd',
+      'no member reported its release; this command requires Conclave with feature number 6 or higher, not etcd',
     );
   }
   const status = upgradeStatus(members);
@@ -128,6 +130,7 @@ function statusFields(
       id: hexId(one.member.ID),
       name: one.member.name,
       version: one.version,
+      commit: commitOf(one.metrics),
       supported_feature: supportedFeature(one),
     })),
     gateways: gateways.map(({ name, addresses, version }) => {
@@ -152,7 +155,7 @@ function statusLines(
   const memberRows = members.map((one) => [
     memberDisplayName(one),
     one.member.isLearner ? 'learner' : 'member',
-    escapeText(one.version ?? 'no response'),
+    one.version === null ? 'no response' : escapeText(releaseText(one.version, one.metrics)),
     String(supportedFeature(one) ?? '-'),
   ]);
   // Only an upgraded member records a gateway's version.
@@ -174,5 +177,5 @@ function stateText({ state, silentMembers }: UpgradeStatus): string {
   if (state === 'in-progress') return 'in progress, not finalized';
   return silentMembers.length > 0
     ? `unknown, because there is no response from ${silentMembers.join(', ')}`
-    : 'none in progress; every member runs release 356e954 or earlier';
+    : 'none in progress; every member runs version 0.1.0 with feature number 9 or lower';
 }

@@ -1,5 +1,5 @@
 /** `help`, `options`, `completion` and `version`. */
-import { CONCLAVE_VERSION, ETCD_VERSION } from '@conclave/process';
+import { CONCLAVE_COMMIT, CONCLAVE_VERSION, ETCD_VERSION } from '@conclave/process';
 import { SCRIPTS, completionScript } from '../completion/scripts.js';
 import { CONNECTION, CONNECTION_SWITCHES, linesOf } from '../flags/flag-table.js';
 import { readFlags } from '../flags/parse-flags.js';
@@ -77,7 +77,8 @@ export const runCompletion: CommandRunner = async (call) => {
 
 const printVersion = printing(({ program }) => {
   const version = program === 'conclavectl' ? CONCLAVE_VERSION : ETCD_VERSION;
-  return `${program} version: ${version}\nAPI version: ${API_VERSION}`;
+  const commit = program === 'conclavectl' ? `\nGit SHA: ${CONCLAVE_COMMIT}` : '';
+  return `${program} version: ${version}\nAPI version: ${API_VERSION}${commit}`;
 });
 
 export const runVersion: CommandRunner = async (call) => {

@@ -12,6 +12,7 @@ import {
   hasCorruption,
   latestBackup,
   memberDisplayName,
+  releaseText,
 } from '@conclave/diagnostics';
 import type { ReportResponse } from '@conclave/wire';
 import type { ComponentChildren, VNode } from 'preact';
@@ -196,7 +197,7 @@ function MemberCard({ one, all, evidence, isBlocked }: MemberCardProps): VNode {
           of={[
             ['Raft log', lagText(facts, all)],
             ['Disk', diskText(report.diskFreeBytes, report.diskTotalBytes)],
-            ['Version', report.version],
+            ['Version', releaseText(report.version, facts.metrics)],
             ['Uptime', spanText(report.nowMs - report.startedMs)],
           ]}
         />

@@ -8,7 +8,9 @@ describe('conclavectl', () => {
   it('prints its version and help', async () => {
     const version = await conclavectl('version');
     expect(version).toMatchObject({ code: 0, stderr: '' });
-    expect(version.stdout).toMatch(/^conclavectl version: \d+\.\d+\.\d+\nAPI version: 3\.\d+\n$/);
+    expect(version.stdout).toMatch(
+      /^conclavectl version: \d+\.\d+\.\d+\nAPI version: 3\.\d+\nGit SHA: [\da-f]{8}(-dirty)?\n$/,
+    );
     expect((await conclavectl('help', 'log', 'dump')).stdout).toContain(
       'conclavectl log dump --data-dir DIR',
     );

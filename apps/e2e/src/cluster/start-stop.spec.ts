@@ -86,7 +86,7 @@ describe('command line', () => {
     const { code, stdout } = await run(process.execPath, [bundle('node'), '--version']);
     expect(code).toBe(0);
     expect(stdout).toMatch(
-      /^etcd Version: 3\.7\.\d+\nConclave Version: \d+\.\d+\.\d+\nNode Version: \d+\.\d+\.\d+\nNode OS\/Arch: \w+\/\w+\n$/,
+      /^etcd Version: 3\.7\.\d+\nConclave Version: \d+\.\d+\.\d+\nGit SHA: [\da-f]{8}(-dirty)?\nNode Version: \d+\.\d+\.\d+\nNode OS\/Arch: \w+\/\w+\n$/,
     );
   });
 

@@ -184,7 +184,14 @@ async function upgrade(): Promise<void> {
     state: 'in-progress',
     can_roll_back: true,
     finalize_in_seconds: null,
-    members: [FEATURE_SUPPORTED, OLD_FEATURE, OLD_FEATURE].map((n) => ({ supported_feature: n })),
+    members: [
+      {
+        version: CONCLAVE_VERSION,
+        commit: expect.stringMatching(/^[\da-f]{8}/),
+        supported_feature: FEATURE_SUPPORTED,
+      },
+      ...[m2, m3].map(() => ({ version: '0.1.0', commit: null, supported_feature: OLD_FEATURE })),
+    ],
   });
   const early = await runApp('cli', ['upgrade', 'finalize', '--endpoints', m1.clientUrl]);
   expect(early.code).toBe(1);

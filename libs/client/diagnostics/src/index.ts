@@ -85,6 +85,8 @@ export { type RestartEvidence, assessRestart, faultTolerance } from './fault-tol
 export { type LatencyCause, type SlowCallExplanation, explainSlowCall } from './slow-call.js';
 export {
   UPGRADE_METRICS,
+  commitOf,
+  releaseText,
   type UpgradeStatus,
   enablesText,
   finalizationText,

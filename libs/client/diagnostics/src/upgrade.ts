@@ -3,9 +3,11 @@ import { escapeText } from '@conclave/base';
 import { type Finding, type MemberFacts, memberDisplayName } from './facts.js';
 import { isStandby } from './member-state.js';
 import { listOf, plural } from './wording.js';
+import type { MetricsText } from './metrics-text.js';
 
 /** The prefixes of the metrics from which the status is derived. */
 export const UPGRADE_METRICS = [
+  'conclave_build_info',
   'conclave_cluster_feature_number',
   'conclave_standby_',
   'conclave_supported_feature_number',
@@ -143,4 +145,15 @@ export function checkUpgrade(members: readonly UpgradeMember[]): readonly Findin
       cure: `check the details with: conclavectl upgrade status; once you trust the release, run: conclavectl upgrade finalize${hold}`,
     },
   ];
+}
+
+/** Returns null for version 0.1.0, which does not report its commit. */
+export function commitOf(metrics: MetricsText | null): string | null {
+  return metrics?.label('conclave_build_info', 'commit') ?? null;
+}
+
+/** Formats a member's version with its commit, such as `0.2.0 (1a2b3c4d)`. */
+export function releaseText(version: string, metrics: MetricsText | null): string {
+  const commit = commitOf(metrics);
+  return commit === null ? version : `${version} (${commit})`;
 }

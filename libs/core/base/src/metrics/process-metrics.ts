@@ -19,6 +19,10 @@ export const PROCESS_METRICS = [
   gauge('process_start_time_seconds', 'Start time of the process since unix epoch in seconds.'),
   gauge('os_fd_used', 'The number of used file descriptors.'),
   gauge('os_fd_limit', 'The file descriptor limit.'),
+  gauge('conclave_build_info', 'The version and commit of Conclave. The value is always 1.', {
+    version: null,
+    commit: null,
+  }),
   gauge('go_info', 'Information about the Node.js runtime.', { version: null }),
   gauge('go_threads', 'Number of OS threads created.'),
   gauge('go_memstats_alloc_bytes', 'Number of bytes allocated and still in use.'),

@@ -4,8 +4,8 @@ import { trustHostStore } from '@conclave/sockets';
 import { SilentTelemetry, Telemetry } from '@conclave/telemetry';
 import type { LogConfig } from './config/log-flags.js';
 import { type ProcessLifecycle, type Program, runProgram } from './lifecycle.js';
-import { CONCLAVE_VERSION } from './version.js';
 import { NO_TRACING_FLAGS, type StartExport, type TracingFlags } from './telemetry-export.js';
+import { CONCLAVE_COMMIT, CONCLAVE_VERSION } from './version.js';
 
 export interface Service<Config> extends Omit<
   Program<Config>,
@@ -44,6 +44,7 @@ export function runService<Config extends LogConfig>(service: Service<Config>): 
       }),
     async start(config, lifecycle) {
       const { telemetry } = lifecycle;
+      telemetry.info('conclave_build_info', { version: CONCLAVE_VERSION, commit: CONCLAVE_COMMIT });
       if (service.isSilent) return service.start(config, lifecycle, null);
       const flags = service.tracingOf?.(config) ?? NO_TRACING_FLAGS;
       const self = {

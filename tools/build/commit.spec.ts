@@ -1,0 +1,24 @@
+import { execFileSync } from 'node:child_process';
+import { TestWorkspace } from '../testing/workspace.js';
+import { buildCommit } from './commit.js';
+
+test('a checkout reports its commit, also if it is tagged, and whether it has changes', () => {
+  const workspace = new TestWorkspace();
+  const identity = ['-c', 'user.name=test', '-c', 'user.email=test@example.org'];
+  const git = (...args: string[]): string =>
+    execFileSync('git', [...identity, ...args], { cwd: workspace.root, stdio: 'pipe' }).toString();
+  git('init');
+  git('add', '.');
+  git('commit', '-m', 'first');
+  git('tag', '-a', 'v1.2.3', '-m', 'release');
+  const commit = git('rev-parse', 'HEAD').slice(0, 8);
+  expect(buildCommit(workspace.root, {})).toBe(commit);
+  workspace.write('package.json', { version: '1.2.4' });
+  expect(buildCommit(workspace.root, {})).toBe(`${commit}-dirty`);
+});
+
+test('sources without a history report the commit that the environment names', () => {
+  const { root } = new TestWorkspace();
+  expect(buildCommit(root, { CONCLAVE_COMMIT: '0123456789abcdef' })).toBe('01234567');
+  expect(buildCommit(root, { CONCLAVE_COMMIT: '' })).toBe('unknown');
+});
