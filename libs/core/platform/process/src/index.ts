@@ -80,7 +80,13 @@ export {
   readTlsFiles,
 } from './config/tls-flags.js';
 export { loadSocketCalls } from './socket-calls.js';
-export { CONCLAVE_COMMIT, CONCLAVE_VERSION, ETCD_VERSION, ownVersionText, versionText } from './version.js';
+export {
+  CONCLAVE_COMMIT,
+  CONCLAVE_VERSION,
+  ETCD_VERSION,
+  ownVersionText,
+  versionText,
+} from './version.js';
 export {
   NO_TRACING_FLAGS,
   type StartExport,

@@ -19,6 +19,7 @@ import type { CallScope } from './call-scope.js';
 import type { ApiContext, UnaryMethod } from '../context.js';
 import type { WriteRunner } from '../scheduling/write-scheduler.js';
 import { UnaryCall } from './unary-call.js';
+import { checkEncodedTxn } from '../kv/validation.js';
 
 const NO_TIME = -1;
 
@@ -97,8 +98,13 @@ export class MethodHandler implements UnaryHandler, WriteRunner<UnaryCall> {
     if (release !== null) call.onFinished(release);
     call.isStarted = true;
     if (!this.#isScheduled) return this.start(call);
-    const { replica, writeScheduler } = this.#api;
-    const priority = writePriority(replica.machine.quotas, this.#scope.row.path, call.request);
+    const { replica, writeScheduler, options } = this.#api;
+    const priority = writePriority(
+      replica.machine.quotas,
+      this.#scope.row.path,
+      call.request,
+      options.maxTxnOps,
+    );
     writeScheduler.submit(call, call.clientAddress, priority, this);
   }
 
@@ -131,7 +137,12 @@ const ASCENDING: readonly Priority[] = ['low', 'normal', 'high'];
 type Priorities = Pick<QuotaView, 'hasPriorities' | 'priorityOf'>;
 
 /** A transaction has the lowest priority of the keys that it may write. */
-export function writePriority(quotas: Priorities, path: string, body: Uint8Array): Priority {
+export function writePriority(
+  quotas: Priorities,
+  path: string,
+  body: Uint8Array,
+  maxTxnOps: number,
+): Priority {
   if (!quotas.hasPriorities) return 'normal';
   try {
     if (path === KvService.put.path) return quotas.priorityOf(PutRequest.decode(body).key);
@@ -139,7 +150,7 @@ export function writePriority(quotas: Priorities, path: string, body: Uint8Array
       const { key, rangeEnd } = DeleteRangeRequest.decode(body);
       return quotas.priorityOf(key, rangeEnd);
     }
-    if (path !== KvService.txn.path) return 'normal';
+    if (path !== KvService.txn.path || checkEncodedTxn(body, maxTxnOps) !== null) return 'normal';
     const found = txnPriorities(quotas, TxnRequest.decode(body));
     return ASCENDING.find((priority) => found.includes(priority)) ?? 'normal';
   } catch (error) {

@@ -104,6 +104,22 @@ describe('bad input: KV', () => {
 
   const many = (n: number): object[] => Array.from({ length: n }, (_, i) => put(`k${i}`));
 
+  test('a large transaction with too many operations is rejected before it is decoded', () => {
+    const bench = new Bench();
+    const decode = jest.spyOn(TxnRequest, 'decode');
+    const empty = Array.from({ length: 40_000 }, () => ({ request: null }));
+    const requestTxn = TxnRequest.create({ failure: empty });
+    const compare = empty.map(() => Compare.create());
+    const nested = [{ request: { $case: 'requestTxn', requestTxn } }];
+    for (const request of [{ success: empty }, { compare }, { success: nested }]) {
+      expect(bench.status(TXN, request)).toBe(TOO_MANY);
+    }
+    expect(decode).not.toHaveBeenCalled();
+    decode.mockRestore();
+    const large = put('large', { value: new Uint8Array(70_000) });
+    expect(bench.ok(TXN, { success: [large, ...many(127)] }).succeeded).toBe(true);
+  });
+
   test.each<[string, string, object, string]>([
     ['empty key', RANGE, {}, EMPTY],
     ['empty key', PUT, { value: b('v') }, EMPTY],

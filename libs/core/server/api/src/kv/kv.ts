@@ -22,6 +22,7 @@ import { withCompareProbes, withFailedCompares } from './failed-compares.js';
 import { GLOB_READS_ONLY, narrowToGlob } from './key-glob.js';
 import {
   checkDelete,
+  checkEncodedTxn,
   checkPut,
   checkRange,
   checkTxn,
@@ -98,6 +99,8 @@ export function txn(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
     return isAllowed ? serveTxn(api, call, TxnRequest.create()) : call.fail(denial);
   }
   if (call.scope.hasGlob) return call.end(Status.INVALID_ARGUMENT, GLOB_READS_ONLY);
+  const excess = checkEncodedTxn(body, api.options.maxTxnOps);
+  if (excess !== null) return call.fail(excess);
   const request = TxnRequest.decode(body);
   if (api.quotas.isActive && api.quotas.admit(call, { type: 'txn', request }) === null) return;
   if (!api.checkQuota(call, txnCost(request))) return;

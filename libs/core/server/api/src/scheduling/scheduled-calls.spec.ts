@@ -75,7 +75,7 @@ test('rejects a write without applying it if the queue is full', () => {
 test('gives a request the lowest priority of the keys that it writes', () => {
   const { quotas } = new GatewayBench().replica.machine;
   const priority = (path: string, fields: object) =>
-    writePriority(quotas, path, requestBytes(path, fields));
+    writePriority(quotas, path, requestBytes(path, fields), 128);
   const put = (key: string) => ({
     request: { $case: 'requestPut', requestPut: PutRequest.create({ key: b(key) }) },
   });
@@ -85,5 +85,5 @@ test('gives a request the lowest priority of the keys that it writes', () => {
   expect(priority(TXN, {})).toBe('normal');
   expect(priority(DELETE, { key: b('high/a') })).toBe('high');
   expect(priority(DELETE, { key: b('high/a'), rangeEnd: b('z') })).toBe('normal');
-  expect(writePriority(quotas, PUT, Uint8Array.of(0xff))).toBe('normal');
+  expect(writePriority(quotas, PUT, Uint8Array.of(0xff), 128)).toBe('normal');
 });
