@@ -13,6 +13,7 @@ const KEY_MODE = 0o600;
 const CERTIFICATE_MODE = 0o644;
 
 export interface FileAccess {
+  /** Must include the owner's read and write permissions. */
   readonly mode: number;
   /** By default, the current user owns the file. */
   readonly uid?: number;
@@ -34,16 +35,34 @@ export function writeFileAtomically(
   fs.rmSync(temporary, { force: true });
   const fd = fs.openSync(temporary, 'wx', KEY_MODE);
   try {
-    const created = fs.fstatSync(fd);
-    const isSame = [-1, created.uid].includes(uid) && [-1, created.gid].includes(gid);
-    if (!isSame) fs.fchownSync(fd, uid, gid);
-    if ((created.mode & 0o777) !== mode) fs.fchmodSync(fd, mode);
-    fs.writeFileSync(fd, content);
-    fs.fsyncSync(fd);
-  } finally {
-    fs.closeSync(fd);
+    try {
+      const created = fs.fstatSync(fd);
+      const isSame = [-1, created.uid].includes(uid) && [-1, created.gid].includes(gid);
+      if (!isSame) fs.fchownSync(fd, uid, gid);
+      if ((created.mode & 0o777) !== mode) widenMode(fd, mode);
+      fs.writeFileSync(fd, content);
+      fs.fsyncSync(fd);
+    } finally {
+      fs.closeSync(fd);
+    }
+    fs.renameSync(temporary, file);
+  } catch (error) {
+    fs.rmSync(temporary, { force: true });
+    throw error;
   }
-  fs.renameSync(temporary, file);
+}
+
+/**
+ * The file was opened with `KEY_MODE`, so it is already as private as the file system allows. CIFS and vfat
+ * take all modes from the mount options, and reject chmod.
+ */
+function widenMode(fd: number, mode: number): void {
+  try {
+    fs.fchmodSync(fd, mode);
+  } catch (error) {
+    const { code = '' } = error as NodeJS.ErrnoException;
+    if (!['EPERM', 'EACCES', 'ENOTSUP', 'ENOSYS', 'EINVAL'].includes(code)) throw error;
+  }
 }
 
 /** If root replaces a file, the server that uses it must still be able to read it. */
