@@ -4,7 +4,7 @@ import { type Copy, type MemberCopy, type RecoveryPlan, planRecovery } from '@co
 import { type StartFacts, type StartFlags, decideStart } from '@conclave/member';
 import { START_FLAGS } from '@conclave/testkit';
 import { defaultPeerUrl } from './find-copies.js';
-import { describeStep } from './plan-text.js';
+import { describeStep, formatRecoveryPlan } from './plan-text.js';
 
 const MANUAL = join(__dirname, '../../../../docs/guides/operators/emergencies.md');
 
@@ -47,6 +47,12 @@ test('the manual has the commands that doctor prints for one survivor', () => {
     line.replaceAll('DATA-DIR', '/var/lib/conclave'),
   );
   expect(documented).toEqual(printed);
+});
+
+test('the legend says to remove the variable that forces a new cluster', () => {
+  const survey = { copies: [copyOf(1)], uncompared: [], unreadable: [], notes: [] };
+  const text = formatRecoveryPlan(planRecovery(survey, false, false) as RecoveryPlan);
+  expect(text).toMatch(/ETCD_FORCE_NEW_CLUSTER=true.*\n.*Do not leave ETCD_FORCE_NEW_CLUSTER/);
 });
 
 test('a name or directory that a member reports cannot add a command', () => {

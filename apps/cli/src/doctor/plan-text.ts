@@ -180,6 +180,7 @@ export function formatRecoveryPlan({ copies, notes, choices }: RecoveryPlan): st
   const legend = [
     "USUAL-FLAGS are all of the member's flags, including TLS. The flags that follow replace those of the same name.",
     'With systemd, set each flag as a variable in /etc/default/conclave-node, such as ETCD_FORCE_NEW_CLUSTER=true, and restart the unit.',
+    'When a step restarts the member without a flag, delete its variable. Do not leave ETCD_FORCE_NEW_CLUSTER in the file.',
     'If authentication is enabled, run conclavectl as a user with the root role.',
   ];
   return [
