@@ -129,6 +129,7 @@ async function restoreMember(
   );
   const lines = newMemberLines('restored', member, options);
   printRestored(context, point, lines, { ...member, dataDir: options.dataDir });
+  if (member.ownerWarning !== undefined) err.line(member.ownerWarning);
   const warning = reusedRevisionsWarning(member, options);
   if (warning !== null) err.line(warning);
 }

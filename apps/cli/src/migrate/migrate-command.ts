@@ -42,5 +42,6 @@ async function migrateFiles({ args, out, err }: CommandCall): Promise<void> {
     (state = await EtcdDirectoryState.open(source, progress));
   const report = await createRestoredMember(member, open, progress);
   for (const line of newMemberLines('migrated', report, member)) out.line(line);
+  if (report.ownerWarning !== undefined) err.line(report.ownerWarning);
   for (const line of state?.notices ?? []) err.line(line);
 }

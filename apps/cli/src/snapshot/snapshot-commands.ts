@@ -54,6 +54,7 @@ export const snapshotRestore = withFileErrors('snapshot', async ({ args, out, er
   const options = restoreOptions(orUsageError(readFlags(args, [...RESTORE, ...CONNECTION])));
   const report = await restoreSnapshot(options, progressBar('restoring', err));
   for (const line of newMemberLines('restored', report, options)) out.line(line);
+  if (report.ownerWarning !== undefined) err.line(report.ownerWarning);
   const warning = reusedRevisionsWarning(report, options);
   if (warning !== null) err.line(warning);
 });

@@ -36,7 +36,7 @@ import {
 } from '@conclave/storage';
 import { V2Keys } from '@conclave/v2-service';
 import type { ProgressReporter } from '../progress-reporter.js';
-import { changeOwner, inheritedOwner, missingDirectories } from './directory-owner.js';
+import { OwnerChange, missingDirectories } from './directory-owner.js';
 import { whenWritten, writeRows } from './state-rows.js';
 
 /**
@@ -102,6 +102,8 @@ export interface NewMemberReport {
   readonly keys: number;
   /** False if new writes can get the revisions of lost writes. */
   readonly hasRevisionGap: boolean;
+  /** Set if root could not give the files to the owner of the data directory. */
+  readonly ownerWarning?: string;
 }
 
 /**
@@ -117,31 +119,35 @@ export async function createRestoredMember(
   requireEmptyDirectory(dataDir);
   const { walDir } = member;
   if (walDir !== undefined && fs.existsSync(walDir)) throw new Error(`wal-dir "${walDir}" exists`);
+  const owner = OwnerChange.forDirectory(dataDir);
   const source = await open();
   const created: string[] = [];
   try {
-    const owner = inheritedOwner(dataDir);
     const walRoot =
       walDir === undefined ? [] : missingDirectories(path.resolve(walDir)).slice(0, 1);
-    makeDirectories(dataDir, created);
-    const report = await build(path.join(dataDir, RESTORING), source, member, bar);
+    makeDirectories(dataDir, owner, created);
+    const restoring = path.join(dataDir, RESTORING);
+    discardCrashedRun(restoring);
     if (owner !== null) {
-      for (const root of [...walRoot, created[0] ?? path.join(dataDir, RESTORING)])
-        changeOwner(root, owner);
+      // `build` would create these, but their owner can be changed only if they are opened while empty.
+      makeDirectories(restoring, owner);
+      if (walDir !== undefined) makeDirectories(path.resolve(walDir), owner);
     }
-    fs.renameSync(path.join(dataDir, RESTORING, 'member'), path.join(dataDir, 'member'));
-    for (const directory of [dataDir, path.join(dataDir, RESTORING)])
-      syncDirectorySync(NODE_FS, directory);
-    fs.rmdirSync(path.join(dataDir, RESTORING));
+    const report = await build(restoring, source, member, bar);
+    const ownerWarning = owner?.apply([created[0] ?? dataDir, ...walRoot]) ?? null;
+    fs.renameSync(path.join(restoring, 'member'), path.join(dataDir, 'member'));
+    for (const directory of [dataDir, restoring]) syncDirectorySync(NODE_FS, directory);
+    fs.rmdirSync(restoring);
     for (const directory of [dataDir, ...created.map((name) => path.dirname(name))])
       syncDirectorySync(NODE_FS, directory);
-    return report;
+    return ownerWarning === null ? report : { ...report, ownerWarning };
   } catch (error) {
     fs.rmSync(path.join(dataDir, RESTORING), { recursive: true, force: true });
     for (const directory of created.reverse()) fs.rmdirSync(directory);
     if (walDir !== undefined) fs.rmSync(walDir, { recursive: true, force: true });
     throw error;
   } finally {
+    owner?.close();
     bar.end();
     source.close();
   }
@@ -160,11 +166,20 @@ function requireEmptyDirectory(dataDir: string): void {
 }
 
 /** Appends the directories that it creates to `created`, outermost first. */
-function makeDirectories(dataDir: string, created: string[]): void {
-  for (const directory of missingDirectories(dataDir)) {
+function makeDirectories(target: string, owner: OwnerChange | null, created: string[] = []): void {
+  for (const directory of missingDirectories(target)) {
     fs.mkdirSync(directory, { mode: 0o700 });
     created.push(directory);
+    owner?.add(directory);
   }
+}
+
+/** `restoring` is removed last, because it marks `member` as unused. */
+function discardCrashedRun(restoring: string): void {
+  makeDirectory(restoring);
+  syncDirectorySync(NODE_FS, path.dirname(restoring));
+  const moved = path.join(path.dirname(restoring), 'member');
+  for (const left of [moved, restoring]) fs.rmSync(left, { recursive: true, force: true });
 }
 
 async function build(
@@ -173,12 +188,6 @@ async function build(
   { name, token, walDir, ...flags }: NewMember,
   bar: ProgressReporter,
 ): Promise<NewMemberReport> {
-  // Discard the remains of a crashed run. `directory` is removed last, because it marks `member` as
-  // unused.
-  makeDirectory(directory);
-  syncDirectorySync(NODE_FS, path.dirname(directory));
-  const moved = path.join(path.dirname(directory), 'member');
-  for (const left of [moved, directory]) fs.rmSync(left, { recursive: true, force: true });
   const home = await MemberDirectory.open(directory, walDir ?? null);
   try {
     const members = resolveInitialMembers(flags, (urls) => memberId(urls, token));

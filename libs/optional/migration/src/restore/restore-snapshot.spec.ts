@@ -77,7 +77,8 @@ test.each(['new/data', '.'])('a restore into %s keeps the owner of the directory
   fs.mkdirSync(at('restored'));
   fs.chownSync(at('restored'), uid, -1);
   const directories = { dataDir: at(`restored/${name}`), walDir: at('restored/logs/wal') };
-  await restore(sampleFile(names[0] as string), directories);
+  const report = await restore(sampleFile(names[0] as string), directories);
+  expect(report).not.toHaveProperty('ownerWarning');
   const files = fs.readdirSync(at('restored'), { recursive: true, encoding: 'utf8' });
   expect(files).toEqual(expect.arrayContaining([join(name, 'member'), 'logs/wal']));
   expect(files.filter((file) => fs.statSync(at(`restored/${file}`)).uid !== uid)).toEqual([]);
