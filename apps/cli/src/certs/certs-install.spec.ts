@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createSecureContext } from 'node:tls';
 import { TestCli } from '../testing/cli.js';
+import { requireTraversable } from './install-checks.js';
 
 /** Only root can give a file to another user. */
 const OWNER = process.getuid?.() || 54_321;
@@ -24,10 +25,12 @@ const install = (...args: string[]): ReturnType<TestCli['run']> =>
 
 beforeEach(async () => {
   root = fs.mkdtempSync(join(tmpdir(), 'conclave-certs-'));
+  fs.chmodSync(root, 0o755);
   await (cli = new TestCli()).start();
   await certs('init', '--hosts', 'a', '--users', 'root,ann');
 });
 afterEach(() => {
+  jest.restoreAllMocks();
   cli.stop();
   fs.rmSync(root, { recursive: true });
 });
@@ -75,6 +78,94 @@ test.each([
   const { code, err } = await install(...args);
   expect(err).toContain(text);
   expect([code === 0, fs.existsSync(at('etc'))]).toEqual([false, false]);
+});
+
+const installFrom = (source: string, ...args: string[]): ReturnType<TestCli['run']> =>
+  cli.run([
+    'certs',
+    'install',
+    at(source),
+    'member',
+    '--dest',
+    at('etc'),
+    '--owner',
+    String(OWNER),
+    ...args,
+  ]);
+
+async function expectRejected(source: string, text: string): Promise<void> {
+  const installed = (): string[] => fs.readdirSync(at('etc')).map((file) => read(`etc/${file}`));
+  const before = installed();
+  expect(await installFrom(source)).toMatchObject({ code: 1, err: expect.stringContaining(text) });
+  expect(installed()).toEqual(before);
+}
+
+test('a CA rotation retains the old CA and its revocations until --drop-ca', async () => {
+  await certs('revoke', 'ann');
+  await installFrom('pki');
+  await cli.run(['certs', 'init', at('new'), '--hosts', 'a', '--users', 'bob']);
+  const newCa = read('new/ca.crt');
+  fs.appendFileSync(at('pki/ca.crt'), newCa);
+  expect((await installFrom('pki')).code).toBe(0);
+  await expectRejected('new', 'pass --drop-ca');
+
+  fs.copyFileSync(at('pki/ca.crt'), at('new/ca.crt'));
+  expect((await installFrom('new')).code).toBe(0);
+  await cli.run(['certs', 'revoke', at('new'), 'bob']);
+  await expectRejected('new', 'concatenate the lists');
+  const newList = read('new/revoked.crl');
+  fs.appendFileSync(at('new/revoked.crl'), read('pki/revoked.crl'));
+  expect((await installFrom('new')).code).toBe(0);
+
+  fs.writeFileSync(at('new/ca.crt'), newCa);
+  fs.writeFileSync(at('new/revoked.crl'), newList);
+  expect((await installFrom('new', '--drop-ca')).code).toBe(0);
+  expect([read('etc/ca.crt'), read('etc/revoked.crl')]).toEqual([newCa, newList]);
+});
+
+test('an expired CA is dropped without a flag', async () => {
+  await installFrom('pki');
+  await cli.run(['certs', 'init', at('new'), '--hosts', 'a']);
+  jest.spyOn(Date, 'now').mockReturnValue(Date.now() + 3_651 * 86_400_000);
+  expect((await installFrom('new')).code).toBe(0);
+  expect(read('etc/ca.crt')).toBe(read('new/ca.crt'));
+});
+
+test('install replaces a revocation list only with a complete one', async () => {
+  await certs('revoke', 'ann');
+  const older = read('pki/revoked.crl');
+  expect((await installFrom('pki')).out).toContain('Installed the revocation list');
+  await certs('revoke', 'root');
+  expect((await installFrom('pki')).out).toContain('Replaced the revocation list');
+  fs.writeFileSync(at('pki/revoked.crl'), older);
+  await expectRejected('pki', 'lacks serial');
+  fs.writeFileSync(at('pki/revoked.crl'), older.slice(0, 100));
+  await expectRejected('pki', 'cannot compare');
+});
+
+test('install creates every missing directory with mode 0755', async () => {
+  const umask = process.umask(0o077);
+  await install('member', '--dest', at('a/b')).finally(() => process.umask(umask));
+  expect([access('a')[1], access('a/b')[1]]).toEqual([0o755, 0o755]);
+});
+
+test('the directories that a service user cannot traverse are named in a chmod command', () => {
+  fs.mkdirSync(at('a/b'), { recursive: true, mode: 0o700 });
+  fs.symlinkSync(at('a/b'), at('link'));
+  const check = (): void => requireTraversable(at('link/new'), '54322', 54_322);
+  const closed = ['a', 'a/b'].map((name) => fs.realpathSync(at(name)));
+  expect(check).toThrow(closed.join(' '));
+  for (const directory of closed) fs.chmodSync(directory, 0o711);
+  expect(check).not.toThrow();
+});
+
+test("install writes no server's files to a directory that the server cannot traverse", async () => {
+  fs.mkdirSync(at('etc'), { mode: 0o700 });
+  jest.spyOn(process, 'getuid').mockReturnValue(0);
+  const { err } = await install('member', '--owner', '54322');
+  expect(err).toContain(`run: chmod a+x ${fs.realpathSync(at('etc'))}\n`);
+  expect(fs.readdirSync(at('etc'))).toEqual([]);
+  expect((await install('user-root')).code).toBe(0);
 });
 
 test('a renewed key keeps its owner', async () => {

@@ -6,7 +6,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { X509Certificate, createPrivateKey, randomBytes } from 'node:crypto';
-import { chmodSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { shellWord } from '@conclave/base';
 import { type CertificatePair, createPkcs12, writeFileAtomically } from '@conclave/certs';
@@ -27,6 +27,11 @@ import {
   userSettings,
   validateUserName,
 } from './certificate-directory.js';
+import {
+  requireInstalledCas,
+  requireInstalledRevocations,
+  requireTraversable,
+} from './install-checks.js';
 
 const PREFIXES: Record<Server, string> = {
   member: 'ETCD_',
@@ -52,14 +57,17 @@ async function install({ args, out }: CommandCall): Promise<void> {
   const ca = readPemFile(filesOf(source, 'ca').certFile, 'certificate');
   const pairs = names.map((name) => ({ name, pair: readPair(source, name) }));
   const uid = names.some(isServer) ? userIdOf(flags.text('owner')) : null;
+  const list = existsSync(listIn(source)) ? readFileSync(listIn(source)) : null;
+  if (!flags.bool('drop-ca')) requireInstalledCas(source, target);
+  await requireInstalledRevocations(source, target);
+  if (uid !== null) requireTraversable(target, flags.text('owner'), uid);
 
-  if (!existsSync(target)) {
-    mkdirSync(target, { recursive: true });
-    chmodSync(target, 0o755);
-  }
+  makePublicDirectory(target);
   writeFileAtomically(filesOf(target, 'ca').certFile, ca, PUBLIC);
-  if (existsSync(listIn(source))) {
-    writeFileAtomically(listIn(target), readFileSync(listIn(source)), PUBLIC);
+  if (list !== null) {
+    const verb = existsSync(listIn(target)) ? 'Replaced' : 'Installed';
+    writeFileAtomically(listIn(target), list, PUBLIC);
+    out.line(`${verb} the revocation list ${listIn(target)}`);
   }
   for (const { name, pair } of pairs) {
     const { certFile, keyFile } = filesOf(target, name);
@@ -69,6 +77,16 @@ async function install({ args, out }: CommandCall): Promise<void> {
     const file = join(target, `${name}.env`);
     writeFileAtomically(file, environmentOf(target, name), PUBLIC);
     out.line(`Installed ${certFile} and its key; the settings are in ${file}`);
+  }
+}
+
+/** Every missing component gets mode 0755, whatever the caller's umask is. */
+function makePublicDirectory(directory: string): void {
+  const umask = process.umask(0o022);
+  try {
+    mkdirSync(directory, { recursive: true });
+  } finally {
+    process.umask(umask);
   }
 }
 

@@ -367,6 +367,7 @@ export const CERTS_INSTALL = flagsOf([
     'conclave',
     "name or ID of the user that runs the server, and owns the server's key",
   ],
+  ['drop-ca', '', '', 'stop trusting installed CAs that DIR/ca.crt lacks, to finish a CA rotation'],
 ]);
 
 export const DIFF = [

@@ -7,5 +7,10 @@ export {
 } from './certificate.js';
 export { type PairFiles, readCertificate, writePair, writeFileAtomically } from './pair-files.js';
 export { createPkcs12 } from './pkcs12.js';
-export { type Revocation, createRevocationList, readRevocationList } from './revocation-list.js';
+export {
+  type Revocation,
+  createRevocationList,
+  lostRevocations,
+  readRevocationList,
+} from './revocation-list.js';
 export { makeSelfSigned } from './self-signed.js';

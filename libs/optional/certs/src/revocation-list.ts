@@ -47,3 +47,41 @@ export async function readRevocationList(pem: string): Promise<readonly Revocati
     return { serial: serialNumber, since: revocationDate };
   });
 }
+
+/** Identifies a CA. The CAs of a rotation can have the same name, and key identifiers are optional. */
+interface Issuer {
+  readonly name: string;
+  readonly keyId: string | undefined;
+}
+
+/**
+ * Returns the serial numbers that would become valid again if `next` replaced `current`. Entries are ignored
+ * if their CA neither is in `trusted` nor issued a list in `next`. Each file is one DER list, or any number of
+ * PEM lists. Throws if one cannot be parsed.
+ */
+export async function lostRevocations(
+  current: Buffer,
+  next: Buffer,
+  trusted: readonly string[],
+): Promise<string[]> {
+  const x509 = await loadX509();
+  const listsIn = (file: Buffer): (Issuer & { serials: string[] })[] => {
+    const blocks = x509.PemConverter.decode(file.toString());
+    return (blocks.length > 0 ? blocks : [new Uint8Array(file)]).map((der) => {
+      const list = new x509.X509Crl(der);
+      const keyId = list.getExtension(x509.AuthorityKeyIdentifierExtension)?.keyId;
+      return { name: list.issuer, keyId, serials: list.entries.map((one) => one.serialNumber) };
+    });
+  };
+  const lists = listsIn(next);
+  const cas = trusted.map((pem): Issuer => {
+    const ca = new x509.X509Certificate(pem);
+    return { name: ca.subject, keyId: ca.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId };
+  });
+  const isSame = (a: Issuer, b: Issuer): boolean =>
+    a.name === b.name && (a.keyId === undefined || b.keyId === undefined || a.keyId === b.keyId);
+  const retained = new Set(lists.flatMap(({ serials }) => serials));
+  return listsIn(current)
+    .filter((list) => [...cas, ...lists].some((issuer) => isSame(issuer, list)))
+    .flatMap(({ serials }) => serials.filter((serial) => !retained.has(serial)));
+}
