@@ -266,7 +266,6 @@ test('a backup under load contains all writes up to one revision, and none after
       );
       expect(saved).toMatchObject({ code: 0 });
       const status = await statusOf(file);
-      if (round === 0) await until('writes go on', () => true);
       expect(await hashes(addresses(source), status.revision)).toEqual(
         new Array(3).fill(status.hash),
       );

@@ -4,11 +4,11 @@
  * downgraded, unless its state was migrated to a newer format. Afterwards the older build can
  * neither start on the data nor join, and quotas can be set.
  */
-import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { ETCD_VERSION } from '@conclave/process';
 import { AUTOMATIC_FEATURE_MAX, FEATURE_SUPPORTED } from '@conclave/statemachine';
+import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { type GatewaySlot, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { featuresOf } from '../testing/release/features.js';
 import {
@@ -24,7 +24,6 @@ import {
   memberIds,
   waitForRemoval,
 } from '../testing/cluster/membership.js';
-import { REPO_ROOT } from '../testing/paths.js';
 import { freePorts } from '../testing/ports.js';
 import { type MemberBuild, httpGet, run, startApp, tool, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
@@ -53,128 +52,125 @@ async function refusalOf(member: Pick<MemberSlot, 'process'>): Promise<string> {
 }
 
 const RELEASE = 'e6a71f5';
-/** A shallow clone lacks the release commit. */
-const isThere = spawnSync('git', ['cat-file', '-e', RELEASE], { cwd: REPO_ROOT }).status === 0;
 
 const BUILDS = [
   ['a build without features', 'node-feature-0', 0, ['build/bundle.ts', '--feature-max', '0']],
   ['the first release', `node-${RELEASE}`, 2, ['build/previous-release.ts', RELEASE]],
 ] as const;
 
-describe.each(BUILDS.slice(0, isThere ? 2 : 1))(
-  'from %s',
-  (_name, older, had, [script, ...args]) => {
-    const isMigrated = older === `node-${RELEASE}`;
-    // The first release words this message slightly differently.
-    const refused = new RegExp(
-      `this cluster uses feature number ${FEATURE_SUPPORTED}, (but )?this build supports up to ${had}` +
-        `(: start a build|; run a release) that supports ${FEATURE_SUPPORTED}`,
-    );
+const withHistory = testWithCommits(RELEASE) === test ? describe : describe.skip;
 
-    beforeAll(async () => {
-      const built = await run(process.execPath, [...tool(script), ...args], { timeoutMs: 50_000 });
-      if (built.code !== 0) throw new Error(`the older build cannot be made: ${built.stderr}`);
-      cluster = await TestCluster.start({ members: 4, gateways: 2, build: older });
-    });
+withHistory.each(BUILDS)('from %s', (_name, older, had, [script, ...args]) => {
+  const isMigrated = older === `node-${RELEASE}`;
+  // The first release words this message slightly differently.
+  const refused = new RegExp(
+    `this cluster uses feature number ${FEATURE_SUPPORTED}, (but )?this build supports up to ${had}` +
+      `(: start a build|; run a release) that supports ${FEATURE_SUPPORTED}`,
+  );
 
-    afterAll(() => cluster.stop());
+  beforeAll(async () => {
+    const built = await run(process.execPath, [...tool(script), ...args], { timeoutMs: 50_000 });
+    if (built.code !== 0) throw new Error(`the older build cannot be made: ${built.stderr}`);
+    cluster = await TestCluster.start({ members: 4, gateways: 2, build: older });
+  });
 
-    test('the cluster raises its feature number after the last member is upgraded under load', async () => {
-      const [m1, m2, m3, m4] = cluster.members as [MemberSlot, MemberSlot, MemberSlot, MemberSlot];
-      const endpoint = (i: number): string => (cluster.gateways[i % 2] as GatewaySlot).clientUrl;
-      const writers = [0, 1].map((i) => new Writer(`w${i}`, endpoint(i)).start());
-      const counters = [0, 1].map((i) => new Incrementer(`counter${i}`, endpoint(i)).start());
-      const reader = new RawClient(endpoint(0));
-      const members = [m1, m2, m3].map((m) => new RawClient(m.clientUrl));
-      try {
-        await until('the older build uses all it has', async () => {
-          return (await featuresOf(m1)).every((feature) => feature === had);
-        });
-        await until('the cluster has a version', async () => {
-          return (await versionsOf(m1)).etcdcluster !== 'not_decided';
-        });
-        const before = await versionsOf(m1);
-        await restart(m1, 'node', FEATURE_SUPPORTED);
+  afterAll(() => cluster.stop());
+
+  test('the cluster raises its feature number after the last member is upgraded under load', async () => {
+    const [m1, m2, m3, m4] = cluster.members as [MemberSlot, MemberSlot, MemberSlot, MemberSlot];
+    const endpoint = (i: number): string => (cluster.gateways[i % 2] as GatewaySlot).clientUrl;
+    const writers = [0, 1].map((i) => new Writer(`w${i}`, endpoint(i)).start());
+    const counters = [0, 1].map((i) => new Incrementer(`counter${i}`, endpoint(i)).start());
+    const reader = new RawClient(endpoint(0));
+    const members = [m1, m2, m3].map((m) => new RawClient(m.clientUrl));
+    try {
+      await until('the older build uses all it has', async () => {
+        return (await featuresOf(m1)).every((feature) => feature === had);
+      });
+      await until('the cluster has a version', async () => {
+        return (await versionsOf(m1)).etcdcluster !== 'not_decided';
+      });
+      const before = await versionsOf(m1);
+      await restart(m1, 'node', FEATURE_SUPPORTED);
+      await restart(m2, 'node', FEATURE_SUPPORTED);
+      // With mixed builds, the number is not raised, and lease grants and snapshots still work.
+      expect(await versionsOf(m1)).toEqual({ ...before, etcdserver: ETCD_VERSION });
+      expect((await cluster.etcdctl(['lease', 'grant', '600'])).code).toBe(0);
+      expect(await featuresOf(m1)).toEqual([had, FEATURE_SUPPORTED]);
+      const setQuota = ({ clientUrl }: MemberSlot) =>
+        conclavectl(clientUrl, ['quota', 'set', 'a/', '--keys', '1', '--command-timeout', '30s']);
+      expect((await setQuota(m1)).stderr).toContain('run conclavectl upgrade status');
+      if (isMigrated) expect((await setQuota(m3)).stderr).toContain('does not support quotas');
+      // A voter must be removed in the older build's way, or that build would keep it as a
+      // learner.
+      const id = (await memberIds(cluster.endpoints)).get(m4.name) as string;
+      expect(await changeMembership(m1, ['member', 'remove', id])).toMatchObject({ code: 0 });
+      await waitForRemoval(m4);
+      cluster.forget(m4);
+      if (!isMigrated) {
+        await restart(m2, older, had);
+        expect(await featuresOf(m2)).toEqual([had, had]);
         await restart(m2, 'node', FEATURE_SUPPORTED);
-        // With mixed builds, the number is not raised, and lease grants and snapshots still work.
-        expect(await versionsOf(m1)).toEqual({ ...before, etcdserver: ETCD_VERSION });
-        expect((await cluster.etcdctl(['lease', 'grant', '600'])).code).toBe(0);
-        expect(await featuresOf(m1)).toEqual([had, FEATURE_SUPPORTED]);
-        const setQuota = ({ clientUrl }: MemberSlot) =>
-          conclavectl(clientUrl, ['quota', 'set', 'a/', '--keys', '1', '--command-timeout', '30s']);
-        expect((await setQuota(m1)).stderr).toContain('run conclavectl upgrade status');
-        if (isMigrated) expect((await setQuota(m3)).stderr).toContain('does not support quotas');
-        // A voter must be removed in the older build's way, or that build would keep it as a
-        // learner.
-        const id = (await memberIds(cluster.endpoints)).get(m4.name) as string;
-        expect(await changeMembership(m1, ['member', 'remove', id])).toMatchObject({ code: 0 });
-        await waitForRemoval(m4);
-        cluster.forget(m4);
-        if (!isMigrated) {
-          await restart(m2, older, had);
-          expect(await featuresOf(m2)).toEqual([had, had]);
-          await restart(m2, 'node', FEATURE_SUPPORTED);
-        }
-        await restart(m3, 'node', FEATURE_SUPPORTED);
-        await until('the number is raised on every member', async () => {
-          const all = await Promise.all(cluster.members.map(featuresOf));
-          return all.every(([feature]) => feature === AUTOMATIC_FEATURE_MAX);
-        });
-        const etcdcluster = ETCD_VERSION.replace(/\d+$/, '0');
-        await until('the version of the cluster is that of the present build', async () => {
-          return (await versionsOf(m3)).etcdcluster === etcdcluster;
-        });
-        expect(await setQuota(m1)).toMatchObject({ code: 0 });
-        expect(await conclavectl(m1.clientUrl, ['upgrade', 'finalize'])).toMatchObject({ code: 0 });
-
-        await m1.process.stop('SIGTERM');
-        m1.build = older;
-        cluster.startMember(m1);
-        expect(await refusalOf(m1)).toMatch(isMigrated ? /CONCLAVE-FORMAT.* 2\b/ : refused);
-        m1.build = 'node';
-        cluster.startMember(m1);
-        await cluster.ready();
-
-        const load = [...writers, ...counters];
-        await Promise.all(load.map((one) => one.stop()));
-        expect(load.flatMap((one) => one.failures)).toEqual([]);
-        for (const writer of writers) expect(await missingWrites(reader, writer)).toEqual([]);
-        for (const counter of counters) {
-          expect(await counterValue(reader, counter.key)).toBe(counter.acknowledged);
-        }
-        const revision = (await reader.range({ key: Uint8Array.of(1) })).header?.revision ?? 0;
-        expect(new Set(await hashesAt(members, revision)).size).toBe(1);
-      } finally {
-        await Promise.all([...writers, ...counters].map((one) => one.stop()));
-        for (const client of [...members, reader]) client.close();
       }
-    });
+      await restart(m3, 'node', FEATURE_SUPPORTED);
+      await until('the number is raised on every member', async () => {
+        const all = await Promise.all(cluster.members.map(featuresOf));
+        return all.every(([feature]) => feature === AUTOMATIC_FEATURE_MAX);
+      });
+      const etcdcluster = ETCD_VERSION.replace(/\d+$/, '0');
+      await until('the version of the cluster is that of the present build', async () => {
+        return (await versionsOf(m3)).etcdcluster === etcdcluster;
+      });
+      expect(await setQuota(m1)).toMatchObject({ code: 0 });
+      expect(await conclavectl(m1.clientUrl, ['upgrade', 'finalize'])).toMatchObject({ code: 0 });
 
-    test('an older build fails to join, logs the reason, and creates no data directory', async () => {
-      const [peerPort, clientPort] = await freePorts(2);
-      const peerUrl = `http://127.0.0.1:${peerPort}`;
-      // Refused until all members have been connected for five seconds.
-      const add = ['member', 'add', 'm5', '--learner', '--peer-urls', peerUrl];
-      await until('a learner is added', async () => (await cluster.etcdctl(add)).code === 0);
-      const initial = [...cluster.members, { name: 'm5', peerUrl }];
-      const dataDir = join(cluster.directory, 'm5');
-      const start = (build: MemberBuild): MemberSlot['process'] =>
-        startApp(build, [
-          '--name=m5',
-          `--data-dir=${dataDir}`,
-          '--initial-cluster-state=existing',
-          `--listen-peer-urls=${peerUrl}`,
-          `--initial-advertise-peer-urls=${peerUrl}`,
-          `--listen-client-urls=http://127.0.0.1:${clientPort}`,
-          `--advertise-client-urls=http://127.0.0.1:${clientPort}`,
-          `--initial-cluster=${initial.map((m) => `${m.name}=${m.peerUrl}`).join(',')}`,
-        ]);
-      const refusing = start(older);
-      expect(await refusalOf({ process: refusing })).toMatch(refused);
-      expect(existsSync(join(dataDir, 'member', 'identity'))).toBe(false);
-      const present = start('node');
-      await until('the present build has joined', () => present.output.includes('ready to serve'));
-      await present.stop('SIGKILL');
-    });
-  },
-);
+      await m1.process.stop('SIGTERM');
+      m1.build = older;
+      cluster.startMember(m1);
+      expect(await refusalOf(m1)).toMatch(isMigrated ? /CONCLAVE-FORMAT.* 2\b/ : refused);
+      m1.build = 'node';
+      cluster.startMember(m1);
+      await cluster.ready();
+
+      const load = [...writers, ...counters];
+      await Promise.all(load.map((one) => one.stop()));
+      expect(load.flatMap((one) => one.failures)).toEqual([]);
+      for (const writer of writers) expect(await missingWrites(reader, writer)).toEqual([]);
+      for (const counter of counters) {
+        expect(await counterValue(reader, counter.key)).toBe(counter.acknowledged);
+      }
+      const revision = (await reader.range({ key: Uint8Array.of(1) })).header?.revision ?? 0;
+      expect(new Set(await hashesAt(members, revision)).size).toBe(1);
+    } finally {
+      await Promise.all([...writers, ...counters].map((one) => one.stop()));
+      for (const client of [...members, reader]) client.close();
+    }
+  });
+
+  test('an older build fails to join, logs the reason, and creates no data directory', async () => {
+    const [peerPort, clientPort] = await freePorts(2);
+    const peerUrl = `http://127.0.0.1:${peerPort}`;
+    // Refused until all members have been connected for five seconds.
+    const add = ['member', 'add', 'm5', '--learner', '--peer-urls', peerUrl];
+    await until('a learner is added', async () => (await cluster.etcdctl(add)).code === 0);
+    const initial = [...cluster.members, { name: 'm5', peerUrl }];
+    const dataDir = join(cluster.directory, 'm5');
+    const start = (build: MemberBuild): MemberSlot['process'] =>
+      startApp(build, [
+        '--name=m5',
+        `--data-dir=${dataDir}`,
+        '--initial-cluster-state=existing',
+        `--listen-peer-urls=${peerUrl}`,
+        `--initial-advertise-peer-urls=${peerUrl}`,
+        `--listen-client-urls=http://127.0.0.1:${clientPort}`,
+        `--advertise-client-urls=http://127.0.0.1:${clientPort}`,
+        `--initial-cluster=${initial.map((m) => `${m.name}=${m.peerUrl}`).join(',')}`,
+      ]);
+    const refusing = start(older);
+    expect(await refusalOf({ process: refusing })).toMatch(refused);
+    expect(existsSync(join(dataDir, 'member', 'identity'))).toBe(false);
+    const present = start('node');
+    await until('the present build has joined', () => present.output.includes('ready to serve'));
+    await present.stop('SIGKILL');
+  });
+});
