@@ -55,7 +55,9 @@ beforeAll(async () => {
   }
   write('package.json', '{ "private": true }');
   const tarballs = readdirSync(packages).map((file) => join(packages, file));
-  await succeeds('npm', 'install', '--ignore-scripts', '--no-audit', VITEST, ...tarballs);
+  // Without the cache, npm revalidates the metadata of every platform's optional packages.
+  const flags = ['--ignore-scripts', '--no-audit', '--prefer-offline'];
+  await succeeds('npm', 'install', ...flags, VITEST, ...tarballs);
 });
 afterAll(() => rmSync(project, { recursive: true, force: true }));
 
