@@ -70,7 +70,7 @@ test.each([
   [[], 'certs install requires DIR and one or more of member'],
   [['ca'], 'certs install requires DIR and one or more of member'],
   [['user-../ca'], 'certs install requires DIR and one or more of member'],
-  [['member', 'user-bob'], 'user-bob.crt'],
+  [['member', 'user-bob'], 'lacks user-bob.crt, user-bob.key; check the path, or copy them'],
   [['member', 'gateway'], 'gateway.key does not match'],
   [['member', '--owner', 'no-such-user'], 'user "no-such-user" does not exist'],
 ])('install rejects %j, and writes nothing', async (args, text) => {
@@ -100,17 +100,17 @@ async function expectRejected(source: string, text: string): Promise<void> {
   expect(installed()).toEqual(before);
 }
 
-test('a CA rotation retains the old CA and its revocations until --drop-ca', async () => {
+test('a CA rotation retains the old CA and its revocations until --replace-ca', async () => {
   await certs('revoke', 'ann');
   await installFrom('pki');
   await cli.run(['certs', 'init', at('new'), '--hosts', 'a', '--users', 'bob']);
   const newCa = read('new/ca.crt');
   fs.appendFileSync(at('pki/ca.crt'), newCa);
-  expect((await installFrom('pki')).code).toBe(0);
-  await expectRejected('new', 'pass --drop-ca');
+  expect((await installFrom('pki')).out).toContain('Added a CA');
+  await expectRejected('new', 'pass --replace-ca');
 
   fs.copyFileSync(at('pki/ca.crt'), at('new/ca.crt'));
-  expect((await installFrom('new')).code).toBe(0);
+  expect((await installFrom('new')).out).toMatch(/^Installed /);
   await cli.run(['certs', 'revoke', at('new'), 'bob']);
   await expectRejected('new', 'concatenate the lists');
   const newList = read('new/revoked.crl');
@@ -119,14 +119,34 @@ test('a CA rotation retains the old CA and its revocations until --drop-ca', asy
 
   fs.writeFileSync(at('new/ca.crt'), newCa);
   fs.writeFileSync(at('new/revoked.crl'), newList);
-  expect((await installFrom('new', '--drop-ca')).code).toBe(0);
+  expect((await installFrom('new', '--replace-ca')).out).toContain('Removed a CA');
   expect([read('etc/ca.crt'), read('etc/revoked.crl')]).toEqual([newCa, newList]);
+  await expectRejected('pki', `${at('etc/ca.crt')} does not verify`);
+});
+
+test('the certificates of another cluster require --replace-ca, even with both CAs', async () => {
+  await installFrom('pki');
+  await cli.run(['certs', 'init', at('other'), '--hosts', 'a']);
+  const advice = `check that ${at('other')} has this cluster's current certificates. To rotate`;
+  await expectRejected('other', advice);
+  fs.appendFileSync(at('other/ca.crt'), read('pki/ca.crt'));
+  await expectRejected('other', advice);
+  expect((await installFrom('other', '--replace-ca')).code).toBe(0);
+});
+
+test('no flag installs a certificate that has expired, or that DIR/ca.crt did not sign', async () => {
+  await cli.run(['certs', 'init', at('other'), '--hosts', 'a']);
+  fs.copyFileSync(at('pki/ca.crt'), at('other/ca.crt'));
+  expect((await installFrom('other', '--replace-ca')).err).toContain('unknown authority');
+  jest.spyOn(Date, 'now').mockReturnValue(Date.now() + 3_000 * 86_400_000);
+  expect((await installFrom('pki', '--replace-ca')).err).toMatch(/has expired.*renew/);
+  expect(fs.existsSync(at('etc'))).toBe(false);
 });
 
 test('an expired CA is dropped without a flag', async () => {
   await installFrom('pki');
-  await cli.run(['certs', 'init', at('new'), '--hosts', 'a']);
   jest.spyOn(Date, 'now').mockReturnValue(Date.now() + 3_651 * 86_400_000);
+  await cli.run(['certs', 'init', at('new'), '--hosts', 'a']);
   expect((await installFrom('new')).code).toBe(0);
   expect(read('etc/ca.crt')).toBe(read('new/ca.crt'));
 });

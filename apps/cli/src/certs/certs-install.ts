@@ -28,9 +28,13 @@ import {
   validateUserName,
 } from './certificate-directory.js';
 import {
+  casOnlyIn,
+  describeCa,
+  requireFiles,
   requireInstalledCas,
   requireInstalledRevocations,
   requireTraversable,
+  requireValidCertificate,
 } from './install-checks.js';
 
 const PREFIXES: Record<Server, string> = {
@@ -41,7 +45,7 @@ const PREFIXES: Record<Server, string> = {
 const PUBLIC = { mode: 0o644 };
 
 export const certsInstall = withFileErrors('certs', install, failureText);
-export const certsExport = withFileErrors('certs', exportUser, failureText);
+export const certsExport = withFileErrors('certs', exportUser);
 
 async function install({ args, out }: CommandCall): Promise<void> {
   const flags = orUsageError(readFlags(args, CERTS_INSTALL));
@@ -54,16 +58,22 @@ async function install({ args, out }: CommandCall): Promise<void> {
   }
   const target = resolve(flags.text('dest'));
   // Everything is read first, so that a mistake does not leave a running server with half of its files.
+  requireFiles(source, names);
   const ca = readPemFile(filesOf(source, 'ca').certFile, 'certificate');
   const pairs = names.map((name) => ({ name, pair: readPair(source, name) }));
   const uid = names.some(isServer) ? userIdOf(flags.text('owner')) : null;
   const list = existsSync(listIn(source)) ? readFileSync(listIn(source)) : null;
-  if (!flags.bool('drop-ca')) requireInstalledCas(source, target);
+  for (const name of names) requireValidCertificate(source, name);
+  if (!flags.bool('replace-ca')) requireInstalledCas(source, target, names);
   await requireInstalledRevocations(source, target);
   if (uid !== null) requireTraversable(target, flags.text('owner'), uid);
 
+  const [added, dropped] = [casOnlyIn(source, target), casOnlyIn(target, source)];
+  const caFile = filesOf(target, 'ca').certFile;
   makePublicDirectory(target);
-  writeFileAtomically(filesOf(target, 'ca').certFile, ca, PUBLIC);
+  writeFileAtomically(caFile, ca, PUBLIC);
+  for (const one of added) out.line(`Added a CA to ${caFile} (${describeCa(one)})`);
+  for (const one of dropped) out.line(`Removed a CA from ${caFile} (${describeCa(one)})`);
   if (list !== null) {
     const verb = existsSync(listIn(target)) ? 'Replaced' : 'Installed';
     writeFileAtomically(listIn(target), list, PUBLIC);

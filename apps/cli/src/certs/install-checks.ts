@@ -2,31 +2,101 @@
 import { spawnSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { basename, dirname, resolve } from 'node:path';
 import { shellWord } from '@conclave/base';
 import { lostRevocations } from '@conclave/certs';
-import { CERTIFICATES, CertificateError, filesOf, listIn } from './certificate-directory.js';
+import { parseAnchors, verifyIssuers, verifyLeaf } from '@conclave/sockets';
+import {
+  CERTIFICATES,
+  CertificateError,
+  filesOf,
+  isServer,
+  listIn,
+} from './certificate-directory.js';
 
 function casIn(directory: string): string[] {
   const file = filesOf(directory, 'ca').certFile;
   return existsSync(file) ? (readFileSync(file, 'utf8').match(CERTIFICATES) ?? []) : [];
 }
 
-/** A CA that was reissued with the same name and key still verifies its certificates. */
-export function requireInstalledCas(source: string, target: string): void {
-  const parse = (directory: string): X509Certificate[] =>
-    casIn(directory).map((pem) => new X509Certificate(pem));
-  const next = parse(source);
-  const dropped = parse(target).find(
-    ({ subject, publicKey, validTo }) =>
-      Date.parse(validTo) > Date.now() &&
-      !next.some((ca) => ca.subject === subject && ca.publicKey.equals(publicKey)),
+export function requireFiles(source: string, names: readonly string[]): void {
+  const pairs = names.map((name) => filesOf(source, name));
+  const missing = [
+    filesOf(source, 'ca').certFile,
+    ...pairs.flatMap(({ certFile, keyFile }) => [certFile, keyFile]),
+  ].filter((file) => !existsSync(file));
+  if (missing.length === 0) return;
+  const list = missing.map((file) => basename(file)).join(', ');
+  throw new CertificateError(
+    `${resolve(source)} lacks ${list}; check the path, or copy ${missing.length === 1 ? 'it' : 'them'} ` +
+      'from the directory that `conclavectl certs init` created. Nothing was changed',
   );
+}
+
+/** Verifies a certificate in `source` as a TLS peer would. Returns null if the CAs in `trusted` accept it. */
+function verificationError(source: string, name: string, trusted: string): string | null {
+  const { certFile } = filesOf(source, name);
+  const [leaf, ...intermediates] = parseAnchors([readFileSync(certFile)]);
+  if (leaf === undefined) return `${certFile} is malformed`;
+  const purpose = isServer(name) ? 'server' : 'client';
+  try {
+    verifyLeaf(leaf, purpose, Date.now());
+    verifyIssuers(leaf, intermediates, parseAnchors(casIn(trusted)), purpose, Date.now());
+    return null;
+  } catch (error) {
+    return `${filesOf(trusted, 'ca').certFile} does not verify ${certFile}: ${(error as Error).message}`;
+  }
+}
+
+export function requireValidCertificate(source: string, name: string): void {
+  const error = verificationError(source, name, source);
+  if (error === null) return;
+  const advice = error.includes('expired or is not yet valid')
+    ? 'check the clock, and renew the certificates or rotate an expired CA'
+    : "copy ca.crt, the certificate and its key again from this cluster's certificate directory";
+  throw new CertificateError(`${error}; ${advice}. Nothing was changed`);
+}
+
+/** Returns the CAs that only `directory` has. A CA that was reissued with the same name and key is the same. */
+export function casOnlyIn(directory: string, other: string): X509Certificate[] {
+  const others = casIn(other).map((pem) => new X509Certificate(pem));
+  return casIn(directory)
+    .map((pem) => new X509Certificate(pem))
+    .filter(
+      ({ subject, publicKey }) =>
+        !others.some((ca) => ca.subject === subject && ca.publicKey.equals(publicKey)),
+    );
+}
+
+export function describeCa({ serialNumber, validTo }: X509Certificate): string {
+  return `serial ${serialNumber}, valid until ${validTo}`;
+}
+
+function isUnexpired({ validTo }: X509Certificate): boolean {
+  return Date.parse(validTo) > Date.now();
+}
+
+/** The installed CAs stand for those of the other hosts, which must accept the new certificates. */
+export function requireInstalledCas(
+  source: string,
+  target: string,
+  names: readonly string[],
+): void {
+  if (!casIn(target).some((pem) => isUnexpired(new X509Certificate(pem)))) return;
+  const check = `check that ${resolve(source)} has this cluster's current certificates`;
+  const [error] = names.flatMap((name) => verificationError(source, name, target) ?? []);
+  if (error !== undefined) {
+    throw new CertificateError(
+      `${error}; ${check}. To rotate the CA, first install the new CA with the old certificates on every host. ` +
+        'To move this host to another cluster, pass --replace-ca. Nothing was changed',
+    );
+  }
+  const dropped = casOnlyIn(target, source).find(isUnexpired);
   if (dropped === undefined) return;
   const [from, to] = [source, target].map((directory) => filesOf(directory, 'ca').certFile);
   throw new CertificateError(
-    `${from} lacks a CA that ${to} trusts (serial ${dropped.serialNumber}, valid until ${dropped.validTo}); ` +
-      'append that CA, or pass --drop-ca if no server or client uses its certificates. Nothing was changed',
+    `${from} lacks a CA that ${to} trusts (${describeCa(dropped)}); ${check}. If so, ` +
+      'append that CA, or pass --replace-ca if no server or client uses its certificates. Nothing was changed',
   );
 }
 

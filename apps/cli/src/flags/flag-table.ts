@@ -367,7 +367,12 @@ export const CERTS_INSTALL = flagsOf([
     'conclave',
     "name or ID of the user that runs the server, and owns the server's key",
   ],
-  ['drop-ca', '', '', 'stop trusting installed CAs that DIR/ca.crt lacks, to finish a CA rotation'],
+  [
+    'replace-ca',
+    '',
+    '',
+    'allow removing an installed CA, and installing certificates that no installed CA has signed',
+  ],
 ]);
 
 export const DIFF = [

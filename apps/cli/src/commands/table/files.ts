@@ -193,7 +193,8 @@ the member can be running.`,
     about: `NAME is member, gateway, discovery or user-USER. Copies its certificate and key, ca.crt and any
 revocation list from DIR, and writes the TLS settings to NAME.env. The systemd units read that file
 from /etc/conclave, and a shell can source a user's. Run it again to install renewed certificates.
-It changes nothing if an unexpired CA or a revocation would be lost.`,
+It changes nothing if DIR/ca.crt or the installed ca.crt does not verify a certificate, or if an
+unexpired CA or a revocation would be lost.`,
     examples: ['certs install pki member user-root'],
     words: ['dir', ['member', 'gateway', 'discovery', 'user-root']],
     load: certsFiles('certsInstall'),

@@ -27,4 +27,5 @@ export { defaultCertificates, trustHostStore } from './tls/host-store.js';
 export { Tls } from './tls/tls.js';
 export { LOG_BURST, LOGS_PER_SECOND, TokenBucket } from './token-bucket.js';
 export { matchesHost } from './x509/certificate-rules.js';
+export { parseAnchors, verifyIssuers, verifyLeaf } from './x509/verify-chain.js';
 export { peerCertificate } from './tls/verify-peer.js';
