@@ -20,6 +20,7 @@ import { httpGet } from './inspect-member.js';
 /** Far more than a cluster has. */
 const URLS_MAX = 200;
 const REASON_LENGTH_MAX = 2_000;
+const CONNECT_ERROR = /^(ECONNREFUSED|E(HOST|NET)UNREACH|ENOTFOUND|EAI_AGAIN)$/;
 
 export interface CopySources {
   readonly connection: ConnectionSettings;
@@ -62,8 +63,12 @@ export async function findCopies(
   );
   await scan.follow([...listed, ...stored.filter(isOurs).flatMap(membersOf)], isOurs);
   if (isWithheld()) {
+    const action =
+      sources.peerURLs.length === 0
+        ? 'add --peer-urls'
+        : 'check that --peer-urls lists every running member, and that each one responds';
     notes.push(
-      'with authentication, only peer ports report addresses and directories; to fill in the placeholders, add --peer-urls',
+      `with authentication, only peer ports report addresses and directories; to fill in the placeholders, ${action}`,
     );
   }
   const { running } = scan;
@@ -113,6 +118,8 @@ class MemberScan {
   /** The waiting processes that have data. */
   readonly unreadable = new Set<string>();
   readonly #rejections = new Map<string, string>();
+  /** The error codes of the URLs to which no TCP connection could be opened. */
+  readonly #connectErrors = new Map<string, string>();
   readonly #sources: CopySources;
   readonly #statuses = new Map<string, RecoveryStatus | null>();
 
@@ -126,7 +133,11 @@ class MemberScan {
       .filter((url) => /^https?:/.test(url) && URL.canParse(url) && !this.#statuses.has(url))
       .slice(0, URLS_MAX - this.#statuses.size);
     const pages = await Promise.all(
-      fresh.map((url) => httpGet(url.replace(/\/$/, '') + RECOVERY_PATH, connection)),
+      fresh.map((url) =>
+        httpGet(url.replace(/\/$/, '') + RECOVERY_PATH, connection, ({ code = '' }) => {
+          if (CONNECT_ERROR.test(code)) this.#connectErrors.set(url, code);
+        }),
+      ),
     );
     for (const [i, url] of fresh.entries()) {
       const status = decodeRecoveryStatus(pages[i]?.body ?? '');
@@ -161,9 +172,17 @@ class MemberScan {
   silence(url: string): string[] {
     if (this.#statuses.get(url)) return [];
     const reason = this.#rejections.get(url)?.trim().slice(0, REASON_LENGTH_MAX);
-    if (reason !== undefined) return [`${url} rejected the request: ${escapeText(reason)}`];
+    if (reason !== undefined) {
+      const action = reason.includes('certificate')
+        ? "; pass a member's certificate with --peer-cert and --peer-key"
+        : '';
+      return [`${url} rejected the request: ${escapeText(reason)}${action}`];
+    }
+    const action = 'check the URL, and that the member is running';
+    const code = this.#connectErrors.get(url);
+    if (code !== undefined) return [`cannot connect to ${url} (${code}); ${action}`];
     return [
-      `${url} did not respond; if it uses TLS, check --peer-cacert, --peer-cert and --peer-key`,
+      `${url} did not respond; ${action}. If it uses TLS, check --peer-cacert, --peer-cert and --peer-key`,
     ];
   }
 

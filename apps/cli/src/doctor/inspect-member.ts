@@ -23,8 +23,12 @@ export interface HttpPage {
   readonly certificateEndMs: number | null;
 }
 
-/** Sends an HTTP GET. Returns null if there is no response, for any reason. */
-export function httpGet(url: string, { tls }: ConnectionSettings): Promise<HttpPage | null> {
+/** Sends an HTTP GET. Returns null if there is no response, and passes any socket error to `onError`. */
+export function httpGet(
+  url: string,
+  { tls }: ConnectionSettings,
+  onError?: (error: NodeJS.ErrnoException) => void,
+): Promise<HttpPage | null> {
   const target = new URL(url);
   const isTls = target.protocol === 'https:';
   const host = target.hostname.replace(/^\[|\]$/g, '');
@@ -36,7 +40,10 @@ export function httpGet(url: string, { tls }: ConnectionSettings): Promise<HttpP
       const request = (isTls ? tlsRequest : plainRequest)(target, options);
       const deadline = setTimeout(() => request.destroy(), 2 * TIMEOUT_MS);
       request.on('timeout', () => request.destroy());
-      request.on('error', none);
+      request.on('error', (error) => {
+        onError?.(error);
+        none();
+      });
       request.on('close', () => {
         clearTimeout(deadline);
         none();

@@ -1,6 +1,7 @@
-import { Status } from '@conclave/base';
-import { hintFor } from './connection-hints.js';
-import type { CallFailure } from './failure-log.js';
+import { type ClientCall, Status, type StatusCode } from '@conclave/base';
+import { GrpcChannel } from '@conclave/grpc-client';
+import { connectionHints, hintFor } from './connection-hints.js';
+import { type CallFailure, ObservedChannel } from './failure-log.js';
 
 const failure: CallFailure = {
   url: 'https://127.0.0.1:1',
@@ -22,4 +23,21 @@ test.each([
 test("a server's report of its own TLS problem gets no hint", async () => {
   const message = 'peer: tls: bad certificate';
   expect(await hintFor({ ...failure, message, isFromServer: true })).toBeNull();
+});
+
+test('--cacert is not suggested once it has verified another endpoint', async () => {
+  const call = (url: string, code: StatusCode, message = ''): void => {
+    const open = jest.spyOn(GrpcChannel.prototype, 'open').mockReturnValue({} as ClientCall);
+    const events = { message: jest.fn(), drained: jest.fn(), ended: jest.fn() };
+    new ObservedChannel(url, {}, {}).open('/a/b', new Map(), null, events);
+    open.mock.calls[0]?.[3].ended(code, message, 'unsent');
+    open.mockRestore();
+  };
+  call(failure.url, Status.UNAVAILABLE, 'x509: certificate signed by unknown authority');
+  call('http://127.0.0.1:2', Status.OK);
+  expect(await connectionHints()).toEqual([expect.stringContaining('--cacert')]);
+  call('https://127.0.0.1:3', Status.OK);
+  expect(await connectionHints()).toEqual([
+    `other endpoints passed verification, so check the certificate of ${failure.url}.`,
+  ]);
 });

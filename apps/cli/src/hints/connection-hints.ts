@@ -30,6 +30,8 @@ export async function hintFor(failure: CallFailure): Promise<string | null> {
   if (await lacksLeader(failure)) return NO_QUORUM;
   if (isFromServer || code !== Status.UNAVAILABLE) return null;
   if (UNKNOWN_CA.test(message)) {
+    if (failure.isCaProven)
+      return `other endpoints passed verification, so check the certificate of ${url}.`;
     return `pass the CA certificate that signed the server's certificate with ${flag('cacert')} FILE.`;
   }
   const certificateHint =

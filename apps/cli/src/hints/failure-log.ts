@@ -27,15 +27,24 @@ export interface CallFailure extends HintContext {
   readonly message: string;
   /** True if the server returned the error, false if the connection failed. */
   readonly isFromServer: boolean;
+  /** True if a call to another TLS endpoint has succeeded with the same flags. */
+  readonly isCaProven?: boolean;
   /** Opens a new channel to the endpoint, with the same TLS settings. */
   readonly reconnect?: () => GrpcChannel;
 }
 
 /** By endpoint URL, for the endpoints whose most recent call failed. */
 const lastFailures = new Map<string, CallFailure>();
+/** The TLS endpoints at which a call has succeeded, with the prefix of their flags. */
+const verified = new Map<string, string | undefined>();
 
 export function recentFailures(): readonly CallFailure[] {
-  return [...lastFailures.values()];
+  return [...lastFailures.values()].map((failure) => ({
+    ...failure,
+    isCaProven: [...verified].some(
+      ([url, prefix]) => url !== failure.url && prefix === failure.flagPrefix,
+    ),
+  }));
 }
 
 export class ObservedChannel extends GrpcChannel {
@@ -59,8 +68,10 @@ export class ObservedChannel extends GrpcChannel {
       message: (bytes) => events.message(bytes),
       drained: () => events.drained(),
       ended: (code, message, origin = 'handler') => {
-        if (code === Status.OK) lastFailures.delete(url);
-        else if (!this.#isClosed && code !== Status.CANCELLED) {
+        if (code === Status.OK) {
+          lastFailures.delete(url);
+          if (url.startsWith('https:')) verified.set(url, this.#context.flagPrefix);
+        } else if (!this.#isClosed && code !== Status.CANCELLED) {
           const isFromServer = origin === 'handler';
           lastFailures.set(url, { ...this.#context, url, code, message, isFromServer });
         }

@@ -33,7 +33,7 @@ export function checkMembers(facts: ClusterFacts): readonly Finding[] {
     ...(hasQuorum ? [] : [noQuorumFinding(voters.length, unreachable.map(memberDisplayName))]),
     ...members.flatMap((one) =>
       isHidden(one)
-        ? [hidden(one)]
+        ? [hidden(one, members)]
         : checkReachability(one, members, { voters: voters.length, alive }),
     ),
     ...(hasQuorum ? checkLeader(facts) : []),
@@ -43,14 +43,27 @@ export function checkMembers(facts: ClusterFacts): readonly Finding[] {
   ];
 }
 
-function hidden(one: MemberFacts): Finding {
+function hidden(one: MemberFacts, all: readonly MemberFacts[]): Finding {
   return {
     level: 'warning',
     code: 'not-from-here',
     what: `${memberDisplayName(one)} cannot be checked from this host: ${whyUnreachable(one)}`,
     why: 'the cluster has a quorum, but the state of this member is unknown',
-    cure: "run the check on a host that can reach the members' client URLs, such as a member's own host or container",
+    cure:
+      certificateAdvice(one, all) ??
+      "run the check on a host that can reach the members' client URLs, such as a member's own host or container",
   };
+}
+
+/** Returns null unless the member's certificate failed verification, which shows that it is listening. */
+function certificateAdvice({ faults }: MemberFacts, all: readonly MemberFacts[]): string | null {
+  if (!faults.some((fault) => fault.includes('x509: '))) return null;
+  const isCaProven = all.some((one) => one.url?.startsWith('https:') && one.faults.length === 0);
+  return (
+    (isCaProven ? '' : 'check --cacert; if it is correct, ') +
+    "install a certificate on that member that is unexpired, is signed by the cluster's CA and lists " +
+    "the member's address; with systemd, run there: conclavectl certs install DIR member"
+  );
 }
 
 function whyUnreachable({ faults }: MemberFacts): string {
@@ -101,7 +114,9 @@ function checkReachability(
         code: 'not-from-here',
         what: `${memberDisplayName(one)} is not responding, although its peers are still connected to it: ${reason}`,
         why: 'clients may be unable to use this member',
-        cure: 'check that the process is not stalled, then check its --listen-client-urls and any firewall in between',
+        cure:
+          certificateAdvice(one, all) ??
+          'check that the process is not stalled, then check its --listen-client-urls and any firewall in between',
       },
     ];
   }
@@ -117,10 +132,11 @@ function checkReachability(
       what: `${memberDisplayName(one)} is unreachable: ${reason}`,
       why: member.isLearner ? 'a learner does not affect quorum' : impactOfFailure(spare),
       cure:
+        certificateAdvice(one, all) ??
         'check the end of its log, then restart it with its existing data directory. ' +
-        (spare < 0
-          ? 'It cannot be replaced until the cluster has a quorum'
-          : `If its host is permanently lost, run: ${replacement}`),
+          (spare < 0
+            ? 'It cannot be replaced until the cluster has a quorum'
+            : `If its host is permanently lost, run: ${replacement}`),
     },
   ];
 }

@@ -117,6 +117,20 @@ test('counts a member that its peers can reach toward the quorum', () => {
   expect(codesOf(diagnose(dead, failing))).toEqual(['no-quorum', 'member-down', 'member-down']);
 });
 
+test.each([
+  ['not-from-here', 'etcd_network_active_peers{Remote="3"} 1', 'signed by unknown authority'],
+  ['not-from-here', 'etcd_network_active_peers{Remote="3"} 1', 'is valid for a, not b'],
+  ['member-down', '', 'has expired'],
+])('%s advises installing a certificate after an x509 error (%#)', (code, metrics, error) => {
+  const rejected = memberOf(3, { url: null, status: null, faults: [`x509: certificate ${error}`] });
+  const cureWith = (url: string): string | undefined =>
+    diagnose([memberOf(1, { metrics, url }), memberOf(2, { url }), rejected]).find(
+      (finding) => finding.code === code,
+    )?.cure;
+  expect(cureWith('https://n1:2379')).toMatch(/^install a certificate on that member/);
+  expect(cureWith('http://n1:2379')).toMatch(/^check --cacert; if it is correct, install/);
+});
+
 test('without a quorum, no finding advises a command that needs one', () => {
   const alarms = [{ memberID: 1n, alarm: AlarmType.CORRUPT }];
   const findings = diagnose(clusterOf('oxxxl'), { readFault: 'x', writeFault: 'x', alarms });
