@@ -89,7 +89,7 @@ async function served(kind: 'etcd' | 'node', flags: readonly string[]): Promise<
 }
 
 const CA = ['--trusted-ca-file', authority.cert, '--peer-trusted-ca-file', authority.cert];
-// etcd 3.7 rejects every client if the list is in PEM format.
+// etcd 3.7 rejects every client unless the list has version 2 and is in DER format.
 const list = authority.revoke([revoked], 'DER');
 
 test.each([

@@ -67,14 +67,17 @@ export class TestAuthority {
     return { cert: `${at}.crt`, key: `${at}.key` };
   }
 
-  /** Writes a revocation list with these certificates, and returns its path. */
+  /** Writes a revocation list with these certificates, and returns its path. Only a DER list has version 2. */
   revoke(certificates: readonly Signed[], form: 'PEM' | 'DER' = 'PEM'): string {
     const config = this.file('ca.cnf');
     const database = this.file('index.txt');
     writeFileSync(database, '');
+    const numberFile = this.file('crlnumber');
+    writeFileSync(numberFile, '01\n');
+    const extension = form === 'DER' ? `crlnumber=${numberFile}\n` : '';
     writeFileSync(
       config,
-      `[ca]\ndefault_ca=a\n[a]\ndatabase=${database}\ndefault_md=sha256\ndefault_crl_days=2\n`,
+      `[ca]\ndefault_ca=a\n[a]\ndatabase=${database}\ndefault_md=sha256\ndefault_crl_days=2\n${extension}`,
     );
     const own = ['-config', config, '-cert', this.cert, '-keyfile', this.#key];
     for (const { cert } of certificates) openssl(['ca', ...own, '-revoke', cert]);
