@@ -112,7 +112,8 @@ test('a member catches up after a crash at any point of an installation', () => 
     points++;
     const { stateNumber } = follower.current;
     expect([old, old + 1]).toContain(stateNumber);
-    const step = `${stateNumber === old ? 'old' : 'new'} state, ${follower.lines.at(-1) ?? ''}`;
+    const logged = follower.lines.findLast((line) => line.endsWith(' snapshot'));
+    const step = `${stateNumber === old ? 'old' : 'new'} state, ${logged ?? ''}`;
     outcomes.set(step, (outcomes.get(step) ?? 0) + 1);
     cluster.advance(300);
     cluster.start(follower);
