@@ -114,7 +114,7 @@ export const ACCIDENTS_UNIT: Mutant[] = [
   {
     id: '239',
     what: 'a member with a working quorum exits when a forced peer rejects it as removed',
-    tests: 'sim/src/cluster/accidents',
+    tests: 'member/src/peers/peers.spec',
     file: `${MEMBER}/peers/peers.ts`,
     find: '![0n, to].includes(replica.leaderId)',
     replace: 'false',
@@ -122,7 +122,7 @@ export const ACCIDENTS_UNIT: Mutant[] = [
   {
     id: '239a',
     what: 'histories without an epoch are not told apart',
-    tests: 'sim/src/cluster/accidents',
+    tests: 'replica/src/lineage/',
     file: `${LINEAGE}/log-epochs.ts`,
     find: 'id === 0 ? this.#provisional.idAt(index) : id',
     replace: 'id',

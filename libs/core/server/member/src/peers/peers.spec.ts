@@ -24,6 +24,8 @@ interface FakeReplicaState {
   readonly leaving?: readonly { readonly id: bigint; readonly incarnation: bigint }[];
   readonly removed?: readonly bigint[];
   readonly feature?: number;
+  readonly leaderId?: bigint;
+  readonly linearizableRead?: () => void;
 }
 
 /** Member 1 of cluster 7, to which members 2 and 3 were reported. */
@@ -100,10 +102,14 @@ function replicaOf({
   leaving = [],
   removed = [],
   feature = 0,
+  leaderId = 0n,
+  linearizableRead,
 }: FakeReplicaState): Replica {
   const isRemoved = (id: bigint): boolean => removed.includes(id);
   const state = {
     memberId: 1n,
+    leaderId,
+    linearizableRead,
     machine: { members, leaving, feature, isRemoved },
     lineage: { explainsRejection: () => false, isForked: () => false, stampFor: () => undefined },
     slots: { slotOf: (id: bigint) => Number(id) },
@@ -195,4 +201,15 @@ test('a second process at other URLs is rejected while the first one sends messa
   ]);
   fixture.nowMs += 1_000;
   expect(fixture.handshake({ from: 2n })).toBe('welcome');
+});
+
+test.each([
+  ['a follower', 3n, { ends: [], reads: 1 }],
+  ['the leader', 2n, { ends: ['removed, 0'], reads: 0 }],
+  ['any peer, without a leader', 0n, { ends: ['removed, 0'], reads: 0 }],
+])('a rejection as removed by %s ends the member or is verified', (_peer, leaderId, expected) => {
+  const linearizableRead = jest.fn();
+  const { peers, ends } = new Fixture({ leaderId, linearizableRead });
+  peers.refused(2n, 'removed', 'the member was removed');
+  expect({ ends, reads: linearizableRead.mock.calls.length }).toEqual(expected);
 });
