@@ -30,24 +30,11 @@ describe('HeapSizer', () => {
     expect(collected(2, 10)).toEqual(['--semi-space-growth-factor=2']);
   });
 
-  it('lets the young generation exceed 16 MiB only while scavenges are frequent', () => {
-    const flags: string[] = [];
-    const sizer = new HeapSizer({ ...BUDGET, youngGenerationBytes: 32 * MIB }, (f) =>
-      flags.push(f),
-    );
-    const factorAt = (nowMs: number): string | undefined => {
-      sizer.scavenged(nowMs);
-      sizer.adjust({ youngBytes: 16 * MIB, oldBytes: 10 * MIB, externalBytes: 0 });
-      return flags.findLast((flag) => flag.startsWith('--semi-space'))?.split('=')[1];
-    };
-    expect([1_000, 1_500, 1_550, 2_000].map(factorAt)).toEqual(['1', '1', '2', '1']);
-  });
-
   it('raises the growth while full collections displace scavenges, and lowers it afterwards', () => {
     let flag = '';
     const sizer = new HeapSizer(BUDGET, (set) => (flag = set));
     const percentAfter = (scavenges: number): number => {
-      for (let i = 0; i < scavenges; i++) sizer.scavenged(0);
+      for (let i = 0; i < scavenges; i++) sizer.scavenged();
       sizer.fullyCollected();
       sizer.adjust({ youngBytes: MIB, oldBytes: 16 * MIB, externalBytes: 0 });
       return Number(flag.split('=')[1] ?? 0);

@@ -55,7 +55,7 @@ function observeCollections(budget: HeapBudget): void {
   new PerformanceObserver((list) => {
     for (const entry of list.getEntries()) {
       const { kind } = (entry as unknown as { detail: NodeGCPerformanceDetail }).detail;
-      if (kind === constants.NODE_PERFORMANCE_GC_MINOR) sizer?.scavenged(entry.startTime);
+      if (kind === constants.NODE_PERFORMANCE_GC_MINOR) sizer?.scavenged();
       else if (kind === constants.NODE_PERFORMANCE_GC_MAJOR) sizer?.fullyCollected();
     }
     const usage = heapUsage();
@@ -85,9 +85,6 @@ const SCAVENGES_MIN = 4;
 const SCAVENGES_MAX = 16;
 /** V8 also runs up to this many full collections in a row when a server becomes idle. */
 const IDLE_COLLECTIONS_MAX = 3;
-/** The young generation grows beyond this size only while scavenges are this frequent. */
-const YOUNG_BYTES_MIN = 16 * 2 ** 20;
-const BUSY_SCAVENGE_MS = 100;
 /** V8 reports a capacity without page headers, which is slightly below a power of two. */
 const CAPACITY_TOLERANCE = 0.9;
 
@@ -100,9 +97,6 @@ const CAPACITY_TOLERANCE = 0.9;
  * second, while a large heap grows to four times its live size. Growth therefore follows the
  * retained buffers, and rises if short-lived buffers trigger full collections before scavenges can
  * free them.
- *
- * V8 enlarges the young generation whenever enough objects have survived, which cached values do at
- * any write rate. At a low rate, that only retains dead buffers for longer, so this class prevents it.
  *
  * V8 allocates directly in the old generation wherever most objects have survived a collection. After
  * one burst of queued requests, that applies to all later requests and the buffers that they
@@ -120,8 +114,6 @@ export class HeapSizer {
   #growthBytesMin = GROWTH_BYTES_MIN;
   /** Since the last full collection. */
   #scavenges = 0;
-  #scavengedMs = 0;
-  #isBusy = false;
   /** Consecutive full collections that followed fewer than `SCAVENGES_MIN` scavenges. */
   #earlyCollections = 0;
 
@@ -130,9 +122,7 @@ export class HeapSizer {
     this.#setFlag = setFlag;
   }
 
-  scavenged(nowMs: number): void {
-    this.#isBusy = nowMs - this.#scavengedMs < BUSY_SCAVENGE_MS;
-    this.#scavengedMs = nowMs;
+  scavenged(): void {
     this.#scavenges++;
   }
 
@@ -151,8 +141,7 @@ export class HeapSizer {
   adjust(usage: HeapUsage): void {
     const { youngBytes, oldBytes } = usage;
     const { youngGenerationBytes, oldGenerationGrowthBytes } = this.#budget;
-    const youngBytesMax = Math.min(youngGenerationBytes, this.#isBusy ? Infinity : YOUNG_BYTES_MIN);
-    const isYoungFull = youngBytes >= youngBytesMax * CAPACITY_TOLERANCE;
+    const isYoungFull = youngBytes >= youngGenerationBytes * CAPACITY_TOLERANCE;
     if (isYoungFull !== this.#isYoungFull) {
       this.#isYoungFull = isYoungFull;
       this.#setFlag(`--semi-space-growth-factor=${isYoungFull ? 1 : 2}`);
