@@ -1,6 +1,7 @@
 import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
+import { CONTROL_PLANE } from '../control-plane/report.js';
 import { ROOT } from '../workspace/files.js';
 import { BACKUP } from './backup/main.js';
 import { FAILOVER } from './failover/report.js';
@@ -24,6 +25,7 @@ afterEach(() => fs.rmSync(docs, { recursive: true }));
 
 const PUBLICATIONS = [
   ORDINARY,
+  CONTROL_PLANE,
   REPORT,
   FEATURES,
   KUBERNETES,
