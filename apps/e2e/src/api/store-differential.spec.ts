@@ -265,11 +265,23 @@ class Differential {
     }
     const real = HashKVResponse.decode(theirs.body);
     if (!this.#physical && this.#noneAlive(revision)) return;
+    if (MINOR >= 5 && this.#areAllNew(revision || store.revision)) return;
     this.#count('hash');
     const where = `HashKV(${revision}) of ${store.revision}:`;
     expect(`${where} ${ours.hash} ${ours.compactRevision}`).toBe(
       `${where} ${real.hash} ${real.compactRevision}`,
     );
+  }
+
+  /**
+   * Since 3.5.16, etcd overlooks a key that the hashed revision deleted and created again. If there
+   * is no other key, it hashes the store as if it were empty. Conclave's hash is that of 3.4.23.
+   */
+  #areAllNew(revision: number): boolean {
+    const everything = { key: new Uint8Array([0]), rangeEnd: new Uint8Array([0]) };
+    const result = this.ours.range(RangeRequest.create({ ...everything, revision }));
+    const kvs = result.ok ? RangeResponse.decode(result.body).kvs : [];
+    return kvs.length > 0 && kvs.every((kv) => kv.createRevision === revision);
   }
 
   #noneAlive(revision: number): boolean {
