@@ -151,9 +151,10 @@ export const MEMBERSHIP: Mutant[] = [
     replace:
       'if (successor === null) return remove();\n' +
       '  if (!api.replica.isLeader) {\n' +
-      '    return forwardUnary(api, call, body, MemberRemoveResponse, (response) => {\n' +
+      '    return forwardUnary(api, call, body, { codec: MemberRemoveResponse,\n' +
+      '      serve: remove, onResponse: (response) => {\n' +
       '      const own = MemberRemoveResponse.encode({ ...response, header: null });\n' +
-      '      api.replyWithoutRevision(call, own);\n    });\n  }',
+      '      api.replyWithoutRevision(call, own);\n    } });\n  }',
   },
   {
     id: '46',
