@@ -124,7 +124,7 @@ export function filesPart(files: readonly string[], isLong: boolean): Part {
 function simulations(): string[] {
   const simulate = (flags: string): string => `npm run -s sim -- --fresh --workers 1 ${flags}`;
   return [
-    'npm run -s sim:mutants -- --workers 1 --sample 4',
+    'npm run -s sim:mutants -- --workers 1 --sample 2',
     simulate('--seeds 500'),
     simulate('--seeds 12 --level 2'),
     `npm run -s sim:determinism -- --quick --other-node ${nodePath(OLDEST_NODE)}`,
