@@ -124,13 +124,11 @@ export function filesPart(files: readonly string[], isLong: boolean): Part {
 function simulations(): string[] {
   const simulate = (flags: string): string => `npm run -s sim -- --fresh --workers 1 ${flags}`;
   return [
-    'npm run -s sim:mutants -- --workers 1 --sample 2',
+    'npm run -s sim:mutants -- --workers 1 --sample 4',
     simulate('--seeds 500'),
     simulate('--seeds 12 --level 2'),
     `npm run -s sim:determinism -- --quick --other-node ${nodePath(OLDEST_NODE)}`,
-    simulate('--seeds 3 --failovers'),
-    // A known failure: after the leader is paused, a RangeStream fails with "no leader" (C11).
-    'npm run -s sim -- --failovers --seed 178859003; test $? -eq 3 # expected failure',
+    simulate('--seeds 4 --failovers'),
     simulate('--seeds 6 --auto-join'),
     simulate('--seeds 20 --recoveries'),
     simulate('--seeds 40 --accidents'),

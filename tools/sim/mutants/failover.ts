@@ -92,4 +92,12 @@ export const FAILOVER_UNIT: Mutant[] = [
     find: 'proposal.isTermBound && proposal.proposedTerm < term',
     replace: 'proposal.isTermBound',
   },
+  {
+    id: '300',
+    what: 'a split vote after an election timeout waits for the next timeout',
+    ...TESTED,
+    file: `${REPLICA}/leadership/fast-election.ts`,
+    find: 'if (this.#canAttempt(voters)) this.#start(voters);',
+    replace: '',
+  },
 ];

@@ -139,24 +139,6 @@ export const MEMBERSHIP: Mutant[] = [
     replace: '',
   },
   {
-    id: '45',
-    what: 'the leader of two members removes itself and cannot respond',
-    limit: 100,
-    draw: small(
-      { ...CHANGES, members: 1, gateways: 0, access: 'members' },
-      { member: { strictReconfig: false }, kinds: [] },
-    ),
-    file: 'libs/core/server/api/src/cluster/cluster.ts',
-    find: 'if (successor === null) return remove();',
-    replace:
-      'if (successor === null) return remove();\n' +
-      '  if (!api.replica.isLeader) {\n' +
-      '    return forwardUnary(api, call, body, { codec: MemberRemoveResponse,\n' +
-      '      serve: remove, onResponse: (response) => {\n' +
-      '      const own = MemberRemoveResponse.encode({ ...response, header: null });\n' +
-      '      api.replyWithoutRevision(call, own);\n    } });\n  }',
-  },
-  {
     id: '46',
     what: 'a gateway returns an older revision than before',
     limit: 30,

@@ -89,4 +89,12 @@ export const UNIT: Mutant[] = [
     find: ' || this.#remote.hasLightClient(nowMs)',
     replace: '',
   },
+  {
+    id: '45',
+    what: 'the leader of two voters removes itself without transferring leadership',
+    tests: 'server/api/src/api.spec',
+    file: 'libs/core/server/api/src/cluster/cluster.ts',
+    find: 'if (successor === null) return remove();',
+    replace: 'return remove();',
+  },
 ];

@@ -1,5 +1,5 @@
 /**
- * A directory that stands in for one host of the production guide. It runs the manual's shell blocks with
+ * A directory that simulates one host of the production guide. It runs the manual's shell blocks with
  * local paths and loopback addresses, and starts the member as its systemd unit does.
  */
 import * as fs from 'node:fs';

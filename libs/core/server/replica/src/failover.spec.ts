@@ -72,10 +72,13 @@ test('requests survive a crash of the leader, which is replaced before the elect
   expect(applied()).toBe(1);
 });
 
-test('a split vote is repeated at once', () => {
+test.each([
+  ['whose connections closed', close],
+  ['that timed out', (cluster: MiniCluster, leader: MiniMember) => cluster.crash(leader)],
+])('a split vote after the loss of a leader %s is repeated at once', (_name, lose) => {
   const { cluster, leader, origin, other } = start();
   const { term } = leader.running;
-  close(cluster, leader);
+  lose(cluster, leader);
   for (const { running } of [origin, other]) running.raft.campaign();
   cluster.advance(200);
   expect(cluster.leader?.running.term).toBe(term + 2);

@@ -5,6 +5,8 @@
  * The follower forgets the leader, so it queues its requests and is free to vote. It campaigns with
  * PreVote only. If just this connection broke, the other members ignore the request, and the next
  * heartbeat restores the leader in the same term.
+ *
+ * A split vote is repeated at the same pace, also if the election timeout started that election.
  */
 import type { Term } from '@conclave/base';
 import type { RawNode } from '@conclave/raft';
@@ -22,7 +24,7 @@ const DURATION = 2;
 type Options = Pick<ReplicaOptions, 'preVote' | 'tickMs'>;
 
 interface Attempt {
-  /** The term of the lost leader. */
+  /** The term of the lost leader, or of the split vote. */
   readonly lostTerm: Term;
   readonly endMs: number;
   /** The time from the start of a term's first round to this member's campaign. */
@@ -38,6 +40,8 @@ export class FastElection {
   readonly #raft: RawNode;
   readonly #replica: ReplicaView;
   #attempt: Attempt | null = null;
+  /** Whether an attempt has started since the last leader was known. A split vote starts no second one. */
+  #hasAttempted = false;
 
   constructor(options: Options, raft: RawNode, replica: ReplicaView) {
     this.#options = options;
@@ -47,16 +51,29 @@ export class FastElection {
 
   /** Call this when the connection on which Raft's current leader sends has closed. */
   leaderDisconnected(leaderId: bigint): void {
-    const { preVote, tickMs } = this.#options;
-    const { machine, memberId, nowMs, electionMs, term } = this.#replica;
-    if (!preVote || machine.feature < Feature.FAILOVER) return;
-    const voters = machine.confState.voters.filter(
-      (id) => id !== leaderId && this.#replica.isConnected(id),
-    );
-    if (!voters.includes(memberId)) return;
+    const voters = this.#connectedVoters().filter((id) => id !== leaderId);
+    if (!this.#canAttempt(voters)) return;
     this.#raft.forgetLeader();
+    this.#start(voters);
+  }
+
+  #connectedVoters(): bigint[] {
+    return this.#replica.machine.confState.voters.filter((id) => this.#replica.isConnected(id));
+  }
+
+  #canAttempt(voters: readonly bigint[]): boolean {
+    const { machine, memberId } = this.#replica;
+    const isEnabled = this.#options.preVote && machine.feature >= Feature.FAILOVER;
+    return isEnabled && voters.includes(memberId);
+  }
+
+  #start(voters: readonly bigint[]): void {
+    const { tickMs } = this.#options;
+    const { machine, memberId, nowMs, electionMs } = this.#replica;
+    const { term } = this.#raft;
     const rank = voters.filter((id) => id < memberId).length;
     const delayMs = (FIRST_DELAY + rank * RANK_DELAY) * tickMs;
+    this.#hasAttempted = true;
     this.#attempt = {
       lostTerm: term,
       endMs: nowMs + DURATION * electionMs,
@@ -69,9 +86,14 @@ export class FastElection {
   }
 
   poll(nowMs: number): void {
+    const raft = this.#raft;
+    if (raft.leader !== 0) this.#hasAttempted = false;
+    else if (!this.#hasAttempted && raft.role === 'candidate' && raft.isVoteRejected) {
+      const voters = this.#connectedVoters();
+      if (this.#canAttempt(voters)) this.#start(voters);
+    }
     const attempt = this.#attempt;
     if (attempt === null) return;
-    const raft = this.#raft;
     if (raft.leader !== 0 || nowMs >= attempt.endMs) {
       this.#attempt = null;
       return;
