@@ -3,11 +3,13 @@ import * as http from 'node:http';
 import * as https from 'node:https';
 import { join } from 'node:path';
 import { until } from '@conclave/testkit/until';
+import { type CommandOptions, type CommandResult, canReuseProcess, runPooled } from './cli-pool.js';
 import { REPO_ROOT } from './paths.js';
 
-export { until };
+export { type CommandResult, until };
 
 const OUTPUT_MAX = 1_000_000;
+const COMMAND_TIMEOUT_MS = 60_000;
 /** Detects a hang. On a busy machine, a healthy server can stall for a few seconds. */
 const HTTP_TIMEOUT_MS = 10_000;
 
@@ -98,19 +100,18 @@ export function startApp(
   return new TestProcess(process.execPath, [bundle(app), ...args], env, uid);
 }
 
-export interface CommandResult {
-  readonly code: number | null;
-  readonly stdout: string;
-  readonly stderr: string;
+function timeoutError(line: readonly string[], ms: number, stdout: string, stderr: string): Error {
+  const output = `stdout:\n${stdout.slice(-3_000)}\nstderr:\n${stderr.slice(-3_000)}`;
+  return new Error(`${line.join(' ')} did not exit within ${ms} ms\n${output}`);
 }
 
 /** Runs a command to completion, or kills it after `timeoutMs` and rejects with its output. */
 export function run(
   command: string,
   args: readonly string[],
-  options: { input?: string; env?: Record<string, string>; timeoutMs?: number; cwd?: string } = {},
+  options: CommandOptions = {},
 ): Promise<CommandResult> {
-  const { timeoutMs = 60_000, cwd } = options;
+  const { timeoutMs = COMMAND_TIMEOUT_MS, cwd } = options;
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, { cwd, env: { ...process.env, ...options.env } });
     let stdout = '';
@@ -119,9 +120,7 @@ export function run(
     child.stderr.setEncoding('utf8').on('data', (chunk: string) => (stderr += chunk));
     const timer = setTimeout(() => {
       child.kill('SIGKILL');
-      const line = [command, ...args].join(' ');
-      const output = `stdout:\n${stdout.slice(-3_000)}\nstderr:\n${stderr.slice(-3_000)}`;
-      reject(new Error(`${line} did not exit within ${timeoutMs} ms\n${output}`));
+      reject(timeoutError([command, ...args], timeoutMs, stdout, stderr));
     }, timeoutMs);
     child.on('error', (error) => (stderr += String(error)));
     child.on('close', (code) => {
@@ -133,13 +132,19 @@ export function run(
   });
 }
 
-/** Runs `node <bundle> args` to completion. */
-export function runApp(
+/** Runs `node <bundle> args` to completion. The current conclavectl runs in a reused process. */
+export async function runApp(
   app: Bundle,
   args: readonly string[],
-  options?: Parameters<typeof run>[2],
+  options: CommandOptions = {},
 ): Promise<CommandResult> {
-  return run(process.execPath, [bundle(app), ...args], options);
+  if (app !== 'cli' || !canReuseProcess(options)) {
+    return run(process.execPath, [bundle(app), ...args], options);
+  }
+  const { timeoutMs = COMMAND_TIMEOUT_MS } = options;
+  const { isTimedOut, ...result } = await runPooled(bundle(app), args, { ...options, timeoutMs });
+  if (isTimedOut) throw timeoutError([app, ...args], timeoutMs, result.stdout, result.stderr);
+  return result;
 }
 
 /** A CA, a client certificate and its key in PEM format. */

@@ -77,6 +77,11 @@ export interface ClusterOptions {
  * would start an election that the test does not expect. This also raises the minimum lease TTL to 5 s.
  */
 export const STABLE_LEADER = '--election-timeout=3000';
+/**
+ * Preallocating a segment of the default size takes a tenth of the CPU time of a short-lived member.
+ * Benchmarks keep the default.
+ */
+export const SEGMENT_FLAGS = process.env['CONCLAVE_E2E'] ? [`--log-segment-bytes=${4 << 20}`] : [];
 
 type Ports = readonly number[];
 const PORTS_PER_MEMBER = 4;
@@ -193,6 +198,7 @@ export class TestCluster {
       ...memberAddressFlags(member),
       `--initial-cluster=${initial}`,
       ...this.#tlsFlags,
+      ...(this.#options.command === undefined ? SEGMENT_FLAGS : []),
       ...(this.#options.flags ?? []),
       ...member.flags,
       ...flags,
