@@ -5,6 +5,7 @@ import * as path from 'node:path';
 import { linkedLibraries, linkedNotices } from '../build/linked-libraries.js';
 import { ROOT, readJson, readText } from '../workspace/files.js';
 import { chartArchive } from './chart-archive.js';
+import { digest } from './host.js';
 import { NODE_VERSION } from './linux/pins.js';
 
 interface LockEntry {
@@ -24,6 +25,14 @@ test('the chart archive is a tar file with the content of linked files', () => {
   } finally {
     fs.rmSync(folder, { recursive: true });
   }
+});
+
+// If a release changes a configuration file that the user has edited, dpkg stops the upgrade with a
+// question. One of the answers replaces the member's settings.
+test('the configuration file of the packages is the same as in version 0.1.0', () => {
+  expect(digest(path.join(ROOT, 'deploy/systemd/conclave-node.default'))).toBe(
+    '1fd14dcc6f0b6c3a4627015016730134677a95f097321cc09311b4070e210f40',
+  );
 });
 
 // npm can drop the optional packages of other platforms when it updates the lock file.

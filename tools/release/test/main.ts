@@ -5,7 +5,6 @@ import { defineCommand, exitAfter, log, selection } from '../../command.js';
 import { ROOT } from '../../workspace/files.js';
 import { run, temporaryFolder } from '../host.js';
 import { archiveName } from '../linux/archive.js';
-import { buildPackages } from '../linux/packages.js';
 import { ARCHITECTURES, type Architecture } from '../linux/pins.js';
 import { checkSymbolVersions } from '../linux/symbol-versions.js';
 import { BootedContainer } from './container.js';
@@ -16,10 +15,12 @@ import { testLifecycle } from './package-lifecycle.js';
 const RELEASE = path.join(ROOT, 'dist/release');
 /** These run only on the archive's own architecture. */
 const NATIVE_TESTS = ['packages', 'patroni'];
+/** The last commit of version 0.1.0. */
+const PREVIOUS_RELEASE = 'e0f528a5';
 
 const archive = (arch: Architecture): string => `${RELEASE}/${archiveName(arch)}.tar.gz`;
 
-const TESTS: Record<string, (arch: Architecture) => unknown> = {
+const TESTS: Record<string, (arch: Architecture, previous: string) => unknown> = {
   checksums: () => run('env', ['--chdir', RELEASE, 'sha256sum', '--check', 'SHA256SUMS']),
   symbols: (arch) => checkSymbolVersions(unpack(arch), arch),
   'minimal-root': (arch) => testMinimalRoot(archive(arch), arch),
@@ -36,6 +37,7 @@ const command = defineCommand(
   {
     arch: ['', `architectures, among ${ARCHITECTURES.join(', ')} (that of this machine)`],
     only: ['', `tests, among ${Object.keys(TESTS).join(', ')} (all)`],
+    previous: ['', `folder with the packages to upgrade from (built from ${PREVIOUS_RELEASE})`],
   },
   async (options) => {
     const names = selection('only', options.only, Object.keys(TESTS));
@@ -44,7 +46,7 @@ const command = defineCommand(
     for (const arch of architectures as Architecture[]) {
       for (const name of names) {
         const isSkipped = arch !== process.arch && NATIVE_TESTS.includes(name);
-        if (!isSkipped) await TESTS[name]!(arch);
+        if (!isSkipped) await TESTS[name]!(arch, options.previous);
         log(`${arch} ${name}: ${isSkipped ? `skipped, needs an ${arch} machine` : 'passed'}`);
       }
     }
@@ -58,9 +60,18 @@ function unpack(arch: Architecture): string {
   return path.join(folder, archiveName(arch));
 }
 
-async function testPackages(arch: Architecture): Promise<void> {
-  const [root, old] = [path.join(temporaryFolder(), 'debian'), temporaryFolder()];
-  buildPackages({ folder: unpack(arch), arch, version: '0.0.1', timeSeconds: 1e9 }, old);
+/** Returns the folder with the release files. */
+function buildPreviousRelease(arch: Architecture): string {
+  const checkout = temporaryFolder();
+  run('git', ['clone', '--quiet', '--no-checkout', ROOT, checkout]);
+  run('git', ['-C', checkout, 'checkout', '--quiet', PREVIOUS_RELEASE]);
+  run('env', ['--chdir', checkout, 'npm', 'run', 'release', '--', '--arch', arch]);
+  return path.join(checkout, 'dist/release');
+}
+
+async function testPackages(arch: Architecture, previous: string): Promise<void> {
+  const root = path.join(temporaryFolder(), 'debian');
+  const old = previous === '' ? buildPreviousRelease(arch) : path.resolve(previous);
   run('mmdebstrap', [
     ...['--variant=apt', '--include=systemd,adduser,openssl,rpm'],
     '--customize-hook=chroot "$1" sh -c "mkdir /etcd && cd /etcd && apt-get download etcd-server etcd-client"',
