@@ -20,3 +20,8 @@ export function sampledEach<const Row>(
     if (others.length > 0) otherRunner.each(others)(name, untyped, timeoutMs);
   };
 }
+
+/** Adds a skipped test unless ALL is set. For a file that uses `isExhaustive` to reduce a count. */
+export function listOmittedCases(name: string): void {
+  if (!isExhaustive) test.skip.each([name])('%s', () => undefined);
+}

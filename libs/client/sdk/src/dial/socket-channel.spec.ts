@@ -248,15 +248,20 @@ test('applies backpressure for a slow consumer without losing responses', async 
   const flood = new FloodHandler();
   const channel = channelTo(await urlOf(await createEndpoints(flood)));
   let read = 0;
+  let others = 0;
+  /** Gives the server time to send more, if flow control allowed it. */
+  const roundTrips = async (): Promise<void> => {
+    for (; others < 30; others++) await callOnce(channel, RANGE);
+  };
   const ended = new Promise<number>((resolve) => {
     const call = channel.open(KvService.rangeStream.path, EMPTY_METADATA, null, {
       message: () => {
         read++;
         call.pauseInput();
-        if (read === 5) setTimeout(() => call.resumeInput(), 100);
+        if (read === 5) void roundTrips().then(() => call.resumeInput());
         else setImmediate(() => call.resumeInput());
         // The 256 KiB flow-control window keeps the server far below all 200 responses.
-        expect(flood.sent - read).toBeLessThan(20);
+        expect(flood.sent - others - read).toBeLessThan(20);
       },
       ended: resolve,
       drained() {},

@@ -1,5 +1,6 @@
 /** Tests the client endpoints on a real port, with a fake member. */
 import { type IncomingHttpHeaders, request as httpRequest } from 'node:http';
+import { connect } from 'node:http2';
 import { NO_PROBE, type Probe, Status } from '@conclave/base';
 import { until } from '@conclave/testkit/until';
 import {
@@ -155,19 +156,17 @@ describe('gRPC', () => {
     await until(() => member.requestHeaders.length === 1);
     const labels = 'grpc_server_handled_total Watch etcdserverpb.Watch bidi_stream';
     const counted = (code: string): number => counts.get(`${labels} ${code}`) ?? 0;
-    // The client's timer starts first, so its cancellation may arrive just before the server's
-    // deadline. On a busy machine, a short deadline may also expire before the call arrives.
-    for (let waitMs = 60; counted('DeadlineExceeded') === 0; waitMs *= 2) {
-      const deadline = Date.now() + waitMs;
-      const late = client.makeBidiStreamRequest(method, raw, raw, new Metadata(), { deadline });
-      late.on('error', () => undefined);
-      await new Promise((end) => late.on('status', end));
-      await until(() => member.cancelled === member.requestHeaders.length - 1);
-    }
-    const before = counted('Canceled');
+    // A gRPC client would have its own timer, whose cancellation races with the server's deadline.
+    const session = connect(`http://127.0.0.1:${port}`);
+    const headers = { 'content-type': 'application/grpc', 'grpc-timeout': '60m', te: 'trailers' };
+    const late = session.request({ ':method': 'POST', ':path': method, ...headers });
+    await new Promise((end) => late.on('response', end).resume());
+    session.destroy();
+    await until(() => member.cancelled === 1);
+    expect([counted('DeadlineExceeded'), counted('Canceled')]).toEqual([1, 0]);
     cancelled.cancel();
-    await until(() => member.cancelled === member.requestHeaders.length);
-    expect(counted('Canceled')).toBe(before + 1);
+    await until(() => member.cancelled === 2);
+    expect([counted('DeadlineExceeded'), counted('Canceled')]).toEqual([1, 1]);
   });
 
   test('the health service serves only the empty name and notifies watchers of changes', async () => {

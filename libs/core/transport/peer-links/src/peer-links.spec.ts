@@ -1,5 +1,7 @@
 // Tests the peer and snapshot links of two members over loopback sockets.
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { NO_PROBE, type Probe } from '@conclave/base';
@@ -221,10 +223,17 @@ test('does not log a brief connection failure', async () => {
 test('logs an unreachable peer once, by ID if it has no name', async () => {
   const { lines, probe } = logging();
   const a = new Member(identity(1n), { ...TEST_OPTIONS, failingMs: 50 }, probe);
-  a.peers.setPeer(2n, '', ['http://127.0.0.1:1']);
+  let attempts = 0;
+  const server = createServer((socket) => {
+    attempts++;
+    socket.destroy();
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  a.peers.setPeer(2n, '', [`http://127.0.0.1:${(server.address() as AddressInfo).port}`]);
   await until(() => lines.length > 0);
-  const endMs = performance.now() + 5 * TEST_OPTIONS.backoffMaxMs;
-  await until(() => performance.now() > endMs);
+  const attemptsAtFirstLine = attempts;
+  await until(() => attempts >= attemptsAtFirstLine + 5);
+  server.close();
   expect(lines).toEqual(['failed to connect to member 2']);
 });
 

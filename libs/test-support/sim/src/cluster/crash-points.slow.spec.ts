@@ -8,7 +8,7 @@
  * operations with all outcomes, as CI does, and `ALL=1` tests every operation.
  */
 import type { CrashFate } from '@conclave/testkit';
-import { isExhaustive } from '@conclave/testkit/exhaustive';
+import { isExhaustive, listOmittedCases } from '@conclave/testkit/exhaustive';
 import type { SimMember } from './processes/member.js';
 import { ScriptedCluster } from './testing/scripted-cluster.js';
 
@@ -176,6 +176,8 @@ const SCRIPTS: Readonly<Record<string, CrashScript>> = {
     victim: ({ cluster }) => cluster.member(4n),
   },
 };
+
+listOmittedCases('a crash at every disk operation');
 
 test.each(Object.keys(SCRIPTS))(
   'loses nothing after a crash at any disk operation: %s',
