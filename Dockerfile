@@ -28,7 +28,7 @@ COPY --from=manifests /src/libs libs
 COPY --from=manifests /src/tools/ensure-deps.mjs tools/
 RUN --mount=type=cache,target=/root/.npm node tools/ensure-deps.mjs
 COPY . .
-# The build context has no Git history. Without this argument, the programs report an unknown commit.
+# The commit that the programs report, if the build context is not a Git clone.
 ARG CONCLAVE_COMMIT
 RUN node tools/run.cjs tools/build/bundle.ts \
   && node tools/run.cjs tools/release/image-files.ts /image \

@@ -17,6 +17,22 @@ test('a checkout reports its commit, also if it is tagged, and whether it has ch
   expect(buildCommit(workspace.root, {})).toBe(`${commit}-dirty`);
 });
 
+const COMMIT = '0123456789abcdef0123456789abcdef01234567';
+const BRANCH = 'ref: refs/heads/main\n';
+
+test.each([
+  ['a detached HEAD', { HEAD: `${COMMIT}\n` }],
+  ['a branch', { HEAD: BRANCH, 'refs/heads/main': COMMIT, 'packed-refs': 'f00d refs/heads/main' }],
+  [
+    'a packed branch',
+    { HEAD: BRANCH, 'packed-refs': `f00d refs/heads/a\n${COMMIT} refs/heads/main` },
+  ],
+])("the image's build context reports the commit of %s", (_name, files) => {
+  const workspace = new TestWorkspace();
+  for (const [file, text] of Object.entries(files)) workspace.write(`.git/${file}`, text);
+  expect(buildCommit(workspace.root, {})).toBe('01234567');
+});
+
 test('sources without a history report the commit that the environment names', () => {
   const { root } = new TestWorkspace();
   expect(buildCommit(root, { CONCLAVE_COMMIT: '0123456789abcdef' })).toBe('01234567');
