@@ -20,7 +20,7 @@ let page: ConsolePage | null = null;
 const open = { url: '', process: null as unknown as TestProcess };
 
 beforeAll(async () => {
-  cluster = await SecureCluster.start(['--client-cert-auth']);
+  cluster = await SecureCluster.start(['--client-cert-auth'], ['--bcrypt-cost=4']);
   const [port] = await freePorts(1);
   open.url = `https://127.0.0.1:${port}`;
   await cluster.certify('g2');

@@ -27,7 +27,7 @@ let cluster: TestCluster;
 let client: Client;
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ members: 3, gateways: 1 });
+  cluster = await TestCluster.start({ members: 3, gateways: 1, flags: ['--bcrypt-cost=4'] });
   await ctl('role add app', 'role grant-permission app --prefix=true readwrite app/');
   await ctl('user add root:secret', 'user grant-role root root');
   await ctl('user add ann:secret', 'user grant-role ann app', 'auth enable');

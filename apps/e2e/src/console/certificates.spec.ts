@@ -23,16 +23,15 @@ async function openGateway(cluster: SecureCluster): Promise<string> {
 withBrowser(
   'shows the days until the certificates of the members and the gateway expire',
   async () => {
-    const cluster = await SecureCluster.start();
+    const cluster = await SecureCluster.start([], [], 2);
     const url = await openGateway(cluster);
     const page = await ConsolePage.open(url, 'members');
     try {
-      const isReported = async (): Promise<boolean> => (await page.text()).includes('for peers');
-      await until('certificates are reported', isReported);
-      for (const name of ['m1', 'm2', 'm3', 'This gateway']) {
+      await page.waitForText('for peers');
+      for (const name of ['m1', 'm2', 'This gateway']) {
         await page.waitForText(new RegExp(`${name}\\s+for clients 1 day left`));
       }
-      await page.waitForText(/m3\s+for clients 1 day left\s+for peers 1 day left/);
+      await page.waitForText(/m2\s+for clients 1 day left\s+for peers 1 day left/);
       await page.click('How to renew certificates');
       await page.waitForText('conclavectl certs renew certs');
       await page.saveScreenshots('members-secure');

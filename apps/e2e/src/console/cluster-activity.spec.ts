@@ -18,14 +18,6 @@ afterEach(async () => {
   await cluster?.stop();
 });
 
-async function waitFor(pattern: RegExp): Promise<void> {
-  await until(String(pattern), async () => pattern.test(await page.text()), WAIT_MS).catch(
-    async (error: Error) => {
-      throw new Error(`${error.message}, but:\n${await page.text()}`);
-    },
-  );
-}
-
 withBrowser('shows gateways, and events from before the page was opened', async () => {
   cluster = await TestCluster.start({ members: 3, gateways: 2 });
   const [m1, m2, m3] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
@@ -50,15 +42,15 @@ withBrowser('shows gateways, and events from before the page was opened', async 
   );
 
   page = await ConsolePage.open(m1.clientUrl, 'members?events=all');
-  await waitFor(/m\d was elected leader in term \d+/);
-  await waitFor(/m3 restarted after an unclean shutdown/);
-  await waitFor(new RegExp(`was added as a learner at ${peerUrl}`));
-  await waitFor(/g1\s+127\.0\.0\.1 · connected for [^]*?Connected to m1, m2, m3\s+g2/);
+  await page.waitForText(/m\d was elected leader in term \d+/);
+  await page.waitForText(/m3 restarted after an unclean shutdown/);
+  await page.waitForText(new RegExp(`was added as a learner at ${peerUrl}`));
+  await page.waitForText(/g1\s+127\.0\.0\.1 · connected for [^]*?Connected to m1, m2, m3\s+g2/);
 
   await cluster.gateways[1]?.process.stop();
   await m2.process.stop();
-  await waitFor(/g1\s+127[^\n]*\s+Connected to m1, m3\s+No response from m2\./);
-  await waitFor(/Events may be missing\. No response from m2\./);
+  await page.waitForText(/g1\s+127[^\n]*\s+Connected to m1, m3\s+No response from m2\./);
+  await page.waitForText(/Events may be missing\. No response from m2\./);
   await page.saveScreenshots('members-activity');
   expect(await page.violations()).toEqual([]);
 });

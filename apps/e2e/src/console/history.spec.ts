@@ -13,7 +13,7 @@ let member: SecureMember;
 let pageUrl = '';
 
 beforeAll(async () => {
-  cluster = await SecureCluster.start();
+  cluster = await SecureCluster.start([], ['--bcrypt-cost=4'], 1);
   member = cluster.members[0] as SecureMember;
   await as('', 'user add root:root');
   await as('', 'user grant-role root root');

@@ -1,6 +1,6 @@
 /** The console's key tree: 100,000 keys, unusual names, old revisions and live changes. */
 import { Client, put } from '@conclave/sdk';
-import { hasProgram, testWithPrograms } from '@conclave/testkit/prerequisites';
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { ConsolePage } from '../testing/console/console-page.js';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { until } from '../testing/process.js';
@@ -8,14 +8,14 @@ import { until } from '../testing/process.js';
 jest.setTimeout(600_000);
 const withBrowser = testWithPrograms('chromium');
 const KEYS = 100_000;
+const TXN_KEYS = 2_000;
 const ODD = ['<b>bold', '<img src=x onerror=alert(1)>', 'line\nend', 'ключ', '{{x}}'];
 
 let cluster: TestCluster;
 let client: Client;
 
 beforeAll(async () => {
-  if (!hasProgram('chromium')) return;
-  cluster = await TestCluster.start({ members: 1 });
+  cluster = await TestCluster.start({ members: 1, flags: [`--max-txn-ops=${TXN_KEYS}`] });
   client = new Client({ endpoints: [url()] });
   const many = Array.from({ length: KEYS }, (_, i) => `many/k${String(i).padStart(6, '0')}`);
   const some = Array.from({ length: 60 }, (_, i) => `app/${i % 6}/config-${i}`);
@@ -31,8 +31,8 @@ afterAll(async () => {
 const url = (): string => cluster.members[0]?.clientUrl ?? '';
 
 async function putAll(keys: readonly string[]): Promise<void> {
-  for (let at = 0; at < keys.length; at += 2_000) {
-    await Promise.all(keys.slice(at, at + 2_000).map((key) => client.kv.put(key, 'x')));
+  for (let at = 0; at < keys.length; at += TXN_KEYS) {
+    await client.kv.txn({ do: keys.slice(at, at + TXN_KEYS).map((key) => put(key, 'x')) });
   }
 }
 

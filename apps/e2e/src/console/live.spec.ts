@@ -12,7 +12,7 @@ let client: Client;
 const processes: TestProcess[] = [];
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ members: 1, gateways: 1 });
+  cluster = await TestCluster.start({ members: 1, gateways: 1, flags: ['--bcrypt-cost=4'] });
   client = new Client(memberUrl());
 });
 
@@ -118,8 +118,7 @@ withBrowser('typed text stays in its field while changes arrive', async () => {
 withBrowser('thousands of changes per second neither freeze the page nor grow it', async () => {
   const page = await ConsolePage.open(memberUrl(), 'live?at=flood/');
   await page.waitForText('Watching');
-  // Measure the thread's CPU time, which does not depend on the machine's load.
-  await page.browser.command('Performance.enable', { timeDomain: 'threadTicks' });
+  await page.browser.command('Performance.enable');
   const many = 40_000;
   const write = async (from: number): Promise<void> => {
     for (let i = from; i < many; i += 800) {
@@ -128,8 +127,7 @@ withBrowser('thousands of changes per second neither freeze the page nor grow it
     }
   };
   await Promise.all(Array.from({ length: 8 }, (_, i) => write(i * 100)));
-  const isWhole = async (): Promise<boolean> => (await page.text()).includes('40,000 total');
-  await until('all have come', isWhole);
+  await page.waitForText('40,000 total');
   const texts = `[...document.querySelectorAll('.feed .short')].map((one) => one.innerText)`;
   expect(await page.browser.evaluate<string[]>(texts)).not.toContain('');
   expect(await keysOn(page)).toHaveLength(100);

@@ -1,7 +1,7 @@
 /** The console's Members and Backups pages: membership changes, leadership transfer and backup files. */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { hasProgram, testWithPrograms } from '@conclave/testkit/prerequisites';
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { ConsolePage } from '../testing/console/console-page.js';
 import { TestProcess, bundle, runApp, until } from '../testing/process.js';
@@ -13,9 +13,9 @@ let page: ConsolePage;
 const started: TestProcess[] = [];
 
 beforeAll(async () => {
-  if (!hasProgram('chromium')) return;
   cluster = await TestCluster.start({
     members: 3,
+    flags: ['--bcrypt-cost=4'],
     before: ({ members, directory }) => {
       const flags = ['--backup-dir', join(directory, 'backups')];
       for (const member of members) Object.assign(member, { flags });

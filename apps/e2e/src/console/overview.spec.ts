@@ -20,7 +20,7 @@ let cluster: TestCluster;
 let client: Client;
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ members: 3, gateways: 1 });
+  cluster = await TestCluster.start({ members: 3, gateways: 1, flags: ['--bcrypt-cost=4'] });
   client = new Client({ endpoints: [gatewayUrl()], timeoutMs: 60_000 });
   const value = 'x'.repeat(2_000);
   const puts = Array.from({ length: 600 }, (_, i) => client.kv.put(`shop/carts/${i}`, value));

@@ -9,7 +9,7 @@ const withBrowser = testWithPrograms('chromium');
 let cluster: TestCluster;
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ members: 1 });
+  cluster = await TestCluster.start({ members: 1, flags: ['--bcrypt-cost=4'] });
 });
 afterAll(() => cluster?.stop());
 

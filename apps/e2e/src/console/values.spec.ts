@@ -16,7 +16,7 @@ let cluster: TestCluster;
 let client: Client;
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ members: 1 });
+  cluster = await TestCluster.start({ members: 1, flags: ['--bcrypt-cost=4'] });
   client = new Client(cluster.members[0]?.clientUrl ?? '');
 });
 

@@ -136,8 +136,10 @@ export class ConsolePage {
 
   /** Returns the serious and critical accessibility violations of the page. */
   async violations(): Promise<Violation[]> {
-    const source = readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8');
-    await this.browser.evaluate(`globalThis.axe === undefined && void (() => { ${source} })()`);
+    if (await this.browser.evaluate('globalThis.axe === undefined')) {
+      const source = readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8');
+      await this.browser.evaluate(`void (() => { ${source} })()`);
+    }
     const found = await this.browser.evaluate<Violation[]>(
       `axe.run(document, { resultTypes: ['violations'] }).then(({ violations }) => violations.map(
         ({ id, impact, help, nodes }) => ({ id, impact, help, nodes: nodes.map((one) => one.html) })))`,

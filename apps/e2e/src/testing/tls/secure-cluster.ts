@@ -1,11 +1,9 @@
-/**
- * Three members and a gateway that use TLS for clients and peers, with certificates from one CA.
- */
+/** Members and a gateway that use TLS for clients and peers, with certificates from one CA. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type CertificatePair, createCa, createCertificate, writePair } from '@conclave/certs';
-import { STABLE_LEADER, etcdctl, memberAddressFlags } from '../cluster/cluster.js';
+import { SEGMENT_FLAGS, STABLE_LEADER, etcdctl, memberAddressFlags } from '../cluster/cluster.js';
 import { freePorts } from '../ports.js';
 import { type CommandResult, type TestProcess, startApp, until } from '../process.js';
 
@@ -21,8 +19,6 @@ export interface Files {
   readonly certFile: string;
   readonly keyFile: string;
 }
-
-const MEMBERS = 3;
 
 export class SecureCluster {
   readonly directory = mkdtempSync(join(tmpdir(), 'conclave-secure-'));
@@ -44,13 +40,14 @@ export class SecureCluster {
   static async start(
     flags: readonly string[] = [],
     memberFlags: readonly string[] = [],
+    members = 3,
   ): Promise<SecureCluster> {
     const cluster = new SecureCluster(flags, memberFlags);
     cluster.#authority = await createCa(subject('authority'), 2);
     writeFileSync(cluster.caFile, cluster.#authority.certificate);
-    const ports = await freePorts(2 * MEMBERS + 1);
+    const ports = await freePorts(2 * members + 1);
     const url = (): string => `https://127.0.0.1:${ports.shift()}`;
-    for (let i = 1; i <= MEMBERS; i++) {
+    for (let i = 1; i <= members; i++) {
       const name = `m${i}`;
       await cluster.certify(name);
       const place = { name, dataDir: join(cluster.directory, name, 'data') };
@@ -106,6 +103,7 @@ export class SecureCluster {
       ...memberAddressFlags(member),
       `--initial-cluster=${initial}`,
       STABLE_LEADER,
+      ...SEGMENT_FLAGS,
       ...this.#memberFlags,
     ];
     member.process = startApp('node', [...flags, ...this.flagsOf(member.name)]);
