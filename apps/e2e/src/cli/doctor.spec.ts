@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Random, encodeUtf8 } from '@conclave/base';
+import { testWithCommits } from '@conclave/testkit/prerequisites';
 import {
   AlarmAction,
   AlarmType,
@@ -23,11 +24,12 @@ import {
 import { freePorts } from '../testing/ports.js';
 import {
   type CommandResult,
+  PREVIOUS_RELEASE,
   bundle,
+  bundleRelease,
   healthy,
   httpGet,
   run,
-  tool,
   until,
 } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
@@ -105,18 +107,25 @@ async function applyFix(endpoints: string, { cure }: Finding, client: RawClient)
   expect(await codesOf(endpoints)).not.toContain('no-space');
 }
 
-test('reports failed members and frequent leader changes', async () => {
-  const cluster = await start({ members: 3 });
+test('reports frequent leader changes, a member that its peers cannot reach, and failed members', async () => {
+  const cluster = await start({ members: 3, proxied: new Random(1) });
   const [first, second, third] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   const well = await runDoctor(cluster.endpoints);
   expect(well).toMatchObject({ code: FINE, found: [{ code: 'no-backup', level: 'note' }] });
+  const ids = await memberIds(address(first));
   for (let i = 0; i < 6; i++) {
     const leader = await leaderOf(cluster);
     const next = cluster.members.find((one) => one !== leader) as MemberSlot;
-    const id = (await memberIds(address(first))).get(next.name) ?? '';
-    await conclavectl(cluster.endpoints, ['move-leader', id]);
+    await conclavectl(cluster.endpoints, ['move-leader', ids.get(next.name) ?? '']);
   }
   await finding(cluster.endpoints, 'leader-changes');
+  for (const other of ['m1', 'm2']) {
+    cluster.mesh.set('m3', other, { blocked: true });
+    cluster.mesh.set(other, 'm3', { blocked: true });
+  }
+  const cut = await finding(cluster.endpoints, 'cut-off');
+  expect(cut.what).toContain('m3: disconnected from the leader');
+  expect(cut.cure).toContain(first.peerUrl);
   await third.process.stop('SIGKILL');
   // One endpoint is enough, because the member list supplies the others.
   const down = await finding(address(first), 'member-down');
@@ -124,7 +133,7 @@ test('reports failed members and frequent leader changes', async () => {
     level: 'trouble',
     what: expect.stringContaining('m3 is unreachable'),
   });
-  expect(down.cure).toContain(`member replace ${(await memberIds(address(first))).get('m3')} `);
+  expect(down.cure).toContain(`member replace ${ids.get('m3')} `);
   expect((await runDoctor(address(first))).code).toBe(TROUBLE);
   const [port] = await freePorts(1);
   const silent = await finding(`${address(first)},127.0.0.1:${port}`, 'silent-endpoint');
@@ -256,25 +265,10 @@ test('examines an etcd cluster too', async () => {
   await applyFix(etcd.endpoints, full, client);
 });
 
-test('reports a member that the client can reach but its peers cannot', async () => {
-  const cluster = await start({ members: 3, proxied: new Random(1) });
-  for (const other of ['m1', 'm2']) {
-    cluster.mesh.set('m3', other, { blocked: true });
-    cluster.mesh.set(other, 'm3', { blocked: true });
-  }
-  const cut = await finding(cluster.endpoints, 'cut-off');
-  expect(cut.what).toContain('m3: disconnected from the leader');
-  expect(cut.cure).toContain(cluster.members[0]?.peerUrl);
-});
-
 test('reports an unreachable endpoint', async () => {
-  const cluster = await start({ members: 1 });
-  const [member] = cluster.members as [MemberSlot];
   const [port] = await freePorts(1);
-  await member.process.stop('SIGTERM');
-  cluster.startMember(member, ['--advertise-client-urls', `http://127.0.0.1:${port}`]);
-  await healthy(member);
-  const dead = await finding(address(member), 'dead-url');
+  const flags = ['--advertise-client-urls', `http://127.0.0.1:${port}`];
+  const dead = await finding((await start({ members: 1, flags })).endpoints, 'dead-url');
   expect(dead.what).toContain(`http://127.0.0.1:${port}`);
 });
 
@@ -293,40 +287,42 @@ test('reports a member whose data differs, with and without an alarm', async () 
   expect(corrupt.what).toContain('CORRUPT alarm is active: the data on m1 differs');
 });
 
-test('reports mixed builds and a slow disk', async () => {
-  const bundles = tool('build/bundle.ts');
-  for (const args of [['--feature-max', '0'], ['--failpoints']]) {
-    const built = await run(process.execPath, [...bundles, ...args], { timeoutMs: 60_000 });
-    expect(built).toMatchObject({ code: 0 });
-  }
-  const cluster = await start({ members: 1, build: 'node-failpoints' });
-  const [member] = cluster.members as [MemberSlot];
-  const url = `http://${member.failpoints}/walBeforeSync`;
-  expect((await fetch(url, { method: 'PUT', body: 'sleep(150)' })).status).toBe(204);
-  const client = clientOf(cluster.endpoints);
-  for (let i = 0; i < 50; i++) await client.put({ key: encodeUtf8('k') });
-  expect((await finding(cluster.endpoints, 'slow-disk')).cure).toContain('--wal-dir');
-  const mixed = await start({ members: 3, build: 'node-feature-0' });
-  const [first] = mixed.members as [MemberSlot];
-  await first.process.stop('SIGTERM');
-  first.build = 'node';
-  mixed.startMember(first);
-  expect((await finding(mixed.endpoints, 'versions-differ')).what).toContain('feature number 0');
+testWithCommits(PREVIOUS_RELEASE)('reports mixed builds', async () => {
+  await bundleRelease(PREVIOUS_RELEASE);
+  const { endpoints } = await start({
+    members: 2,
+    before: async ({ members }) => {
+      (members[1] as MemberSlot).build = `node-${PREVIOUS_RELEASE}`;
+    },
+  });
+  expect((await finding(endpoints, 'versions-differ')).what).toMatch(/m2: [^;]*feature number 9\b/);
 });
 
 const onLinux = process.platform === 'linux' ? test : test.skip;
 
-onLinux('a single member with a stalled disk still leads, but rejects writes', async () => {
+onLinux('reports a slow disk, and a single member that still leads on a stalled disk', async () => {
   const shims = new Shims();
   open.push(() => shims.remove());
   expect(shims.missing).toBeNull();
-  const cluster = await start({ members: 1 });
-  const [member] = cluster.members as [MemberSlot];
-  const stallFile = join(shims.directory, 'stall');
-  await member.process.stop('SIGTERM');
-  const faults = { FAULT_PATH: member.dataDir, FAULT_STALL_FILE: stallFile };
-  cluster.startMember(member, [], { LD_PRELOAD: shims.disk, ...faults });
-  await healthy(member);
+  const [delayFile, stallFile] = [join(shims.directory, 'delay'), join(shims.directory, 'stall')];
+  const cluster = await start({
+    members: 1,
+    before: async ({ members }) => {
+      const member = members[0] as MemberSlot;
+      member.env = {
+        LD_PRELOAD: shims.disk,
+        FAULT_PATH: member.dataDir,
+        FAULT_DELAY_MS: '150',
+        FAULT_DELAY_FILE: delayFile,
+        FAULT_STALL_FILE: stallFile,
+      };
+    },
+  });
+  writeFileSync(delayFile, '');
+  const client = clientOf(cluster.endpoints);
+  for (let i = 0; i < 50; i++) await client.put({ key: encodeUtf8('k') });
+  expect((await finding(cluster.endpoints, 'slow-disk')).cure).toContain('--wal-dir');
+
   writeFileSync(stallFile, '');
   open.push(() => rmSync(stallFile));
   // The first check finds the stall only through its own test write.

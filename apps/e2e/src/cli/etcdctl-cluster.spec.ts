@@ -63,7 +63,7 @@ againstEach('against two servers of kind %s', (kind) => {
     const env = { ETCDCTL_ENDPOINTS: pair.endpoints[1] };
     const [theirs, own] = await pair.both(line.split(' '), '', env);
     // etcdctl 3.4 panics on an etcd 3.4 response that has no header.
-    if (theirs.stderr.startsWith('panic: ')) return;
+    if (minor === 4 && theirs.stderr.startsWith('panic: ')) return;
     const shown = ({ code, stdout, stderr }: CommandResult, text: string): object => {
       return { line, code, stdout: maskTimes(text || stdout), stderr: reported(stderr) };
     };

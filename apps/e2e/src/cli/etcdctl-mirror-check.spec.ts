@@ -1,4 +1,5 @@
 /** Compares the `make-mirror` and `check` subcommands of conclavectl with etcdctl. */
+import { isExhaustive } from '@conclave/testkit/exhaustive';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { CtlPair, normalizeResult } from '../testing/etcd/ctl-pair.js';
 import { type CommandResult, TestProcess, bundle, runApp, until } from '../testing/process.js';
@@ -83,24 +84,32 @@ test('make-mirror and check reject what etcdctl rejects', async () => {
   await both('del /etcdctl-check- --prefix');
 });
 
-test('checks report their measurements and leave no keys', async () => {
-  const [, endpoint] = pair.endpoints;
-  const ask = (...args: readonly string[]): Promise<CommandResult> =>
-    runApp('cli', ['--endpoints', endpoint, ...args], {
-      timeoutMs: 120_000,
-    });
+function ask(...args: readonly string[]): Promise<CommandResult> {
+  return runApp('cli', ['--endpoints', pair.endpoints[1], ...args], { timeoutMs: 120_000 });
+}
+
+async function expectNoKeysLeft(): Promise<void> {
+  const left = await ask('get', '/etcdctl-check-', '--prefix', '--keys-only');
+  expect(left).toMatchObject({ code: 0, stdout: '' });
+}
+
+test('check datascale reports its measurement and leaves no keys', async () => {
   const scale = await ask('check', 'datascale', '--auto-compact', '--auto-defrag');
   expect(scale.stdout).toMatch(
     /^Start data scale check for work load \[10000 key-value pairs, 1024 bytes per key-value, 50 concurrent clients\]\.\nCompacting with revision \d+\nCompacted with revision \d+\nDefragmenting "\S+"\nDefragmented "\S+"\nPASS: Approximate system memory used : -?[\d.]+ MB\.\n$/,
   );
+  await expectNoKeysLeft();
+});
+
+// As in etcdctl, the check always writes for a minute.
+(isExhaustive ? test : test.skip)('check perf reports its verdict and leaves no keys', async () => {
   const perf = await ask('check', 'perf');
   // The check may fail on a busy machine, in which case it must report the failure.
   const isPassed = !/too (low|long|high)/.test(perf.stdout);
   expect(perf.stdout).toMatch(/Throughput.* \d+ writes\/s\n.*request took.*\d+\.\d{6}s\n.*Stddev/);
   expect(perf.stdout.endsWith(isPassed ? '\nPASS\n' : '\nFAIL\n')).toBe(true);
   expect(perf.code).toBe(isPassed ? 0 : 1);
-  const left = await ask('get', '/etcdctl-check-', '--prefix', '--keys-only');
-  expect(left).toMatchObject({ code: 0, stdout: '' });
+  await expectNoKeysLeft();
 });
 
 test.each(['perf', 'datascale'])('an interrupted check %s does not pass', async (check) => {

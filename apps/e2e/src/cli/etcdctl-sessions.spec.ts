@@ -3,6 +3,7 @@
  * their exit codes, and the commands that they run.
  */
 import { spawn } from 'node:child_process';
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import {
   type ArgsOf,
   CtlPair,
@@ -16,7 +17,9 @@ import { PEER_ETCD } from '../testing/etcd/releases.js';
 
 const isNewest = PEER_ETCD.minor >= 7;
 
-describe.each<StoreKind>(['etcd', 'member'])('against two servers of kind %s', (kind) => {
+const againstEach = sampledEach<StoreKind>(describe, ['member'], ['etcd']);
+
+againstEach('against two servers of kind %s', (kind) => {
   let pair: CtlPair;
   const running: TestProcess[] = [];
 

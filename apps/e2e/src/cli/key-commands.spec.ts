@@ -1,16 +1,18 @@
 /** Tests the key subcommands that etcdctl lacks, against Conclave and etcd. */
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Random, decodeUtf8, encodeUtf8, toHex } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
+import { isExhaustive } from '@conclave/testkit/exhaustive';
 import { type KeyValue, PutRequest } from '@conclave/wire';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { type CommandResult, bundle, run, runApp } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { StockEtcd } from '../testing/etcd/stock-etcd.js';
 
-const KEYS = 10_000;
+/** More than the largest page of an export, which has 4,096 keys. */
+const KEYS = 5_000;
 const PUTS_TOGETHER = 100;
 const SEED = testSeed(process.env);
 
@@ -128,7 +130,8 @@ describe.each([
     });
   });
 
-  describe('edit', () => {
+  // Editing uses only plain reads and transactions, and each edit starts several processes.
+  (name === 'etcd' && !isExhaustive ? describe.skip : describe)('edit', () => {
     /** Creates an editor that runs the shell commands `lines` with the file as $1. */
     function editor(...lines: readonly string[]): Record<string, string> {
       const script = join(directory, 'editor.sh');
@@ -352,6 +355,5 @@ describe.each([
     const result = await run('sh', ['-c', `(${command}; echo "code $?" >&2) | head -n 1`]);
     expect(result.stdout).toContain('"keys":50');
     expect(result.stderr).toBe('code 0\n');
-    expect(existsSync(bundle('cli'))).toBe(true);
   });
 });

@@ -1,12 +1,15 @@
 /**
  * Guarantees of conclavectl beyond etcdctl's: locks that survive failures, pipes, and binary data.
  */
-import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
+import { encodeUtf8 } from '@conclave/base';
+import { RawClient } from '../testing/clients/raw-client.js';
+import { type MemberSlot, TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import {
   type CommandResult,
   type TestProcess,
   bundle,
   run,
+  runApp,
   startApp,
   until,
 } from '../testing/process.js';
@@ -23,8 +26,7 @@ afterAll(async () => {
 });
 
 function ctl(args: readonly string[], input = ''): Promise<CommandResult> {
-  const all = [bundle('cli'), '--endpoints', cluster.endpoints, ...args];
-  return run(process.execPath, all, { input });
+  return runApp('cli', ['--endpoints', cluster.endpoints, ...args], { input });
 }
 
 function lock(): TestProcess {
@@ -42,36 +44,45 @@ test('a lock survives paused and killed members, and is never held twice', async
     const { stdout } = await ctl(['get', 'l/', '--prefix', '--keys-only']);
     return stdout.split('\n').length === 5;
   });
-  const [asked, ...others] = cluster.members;
-  const alive = others.map(({ clientUrl }) => clientUrl.replace('http://', '')).join();
-  const remaining = async (): Promise<number> => {
-    const { stdout } = await etcdctl(alive, [
-      'lease',
-      'timetolive',
-      lease,
-      '--command-timeout=15s',
-    ]);
-    return Number(/remaining\((\d+)s\)/.exec(stdout)?.[1] ?? -1);
-  };
-  // The connected member stops responding without closing the connection.
-  asked?.process.kill('SIGSTOP');
-  const stopped = performance.now();
-  await until('it has lived three times as long as without renewals', async () => {
-    expect(await remaining()).toBeGreaterThanOrEqual(0);
-    return performance.now() - stopped > 30_000;
+  const [asked, other] = cluster.members as [MemberSlot, MemberSlot];
+  // This lease expires when the lock has lived three times as long as it would without renewals.
+  const client = new RawClient(other.clientUrl);
+  const key = encodeUtf8('timer');
+  const { header } = await client.put({ key, lease: (await client.leaseGrant(0n, 30)).ID });
+  let isExpired = false;
+  const watch = client.watch({
+    response: ({ events }) => void (isExpired ||= events.length > 0),
+    end: () => undefined,
   });
-  await asked?.process.stop('SIGKILL');
+  watch.create({ key, startRevision: (header?.revision ?? 0) + 1 });
+  // The connected member stops responding without closing the connection.
+  asked.process.kill('SIGSTOP');
+  await until('a lease without renewals expires', () => isExpired, 200_000).finally(() => {
+    watch.close();
+    client.close();
+  });
+  const ttl = await etcdctl(other.clientUrl, [
+    'lease',
+    'timetolive',
+    lease,
+    '--command-timeout=15s',
+  ]);
+  expect(ttl.stdout).toMatch(/remaining\(\d+s\)/);
+  await asked.process.stop('SIGKILL');
   expect([first.exit, second.output]).toEqual([null, '']);
   const end = await first.stop('SIGTERM');
   expect([end.code, first.output]).toEqual([0, `l/${lease}\n\n`]);
   await until('the second holds it', () => second.output.startsWith('l/'));
-  if (asked !== undefined) cluster.startMember(asked);
+  cluster.startMember(asked);
   await cluster.ready();
 });
 
 test('a closed pipe ends the output quietly, and a slow reader receives all of it', async () => {
   const value = 'x'.repeat(500_000);
-  for (let i = 0; i < 8; i++) await ctl(['put', `big/${i}`], value);
+  // The standard input of this process is a pipe, which delivers the value in several chunks.
+  const put = [bundle('cli'), '--endpoints', cluster.endpoints, 'put', 'big/0'];
+  await run(process.execPath, put, { input: value });
+  for (let i = 1; i < 8; i++) await ctl(['put', `big/${i}`], value);
   const command = `"${process.execPath}" "${bundle('cli')}" --endpoints ${cluster.endpoints} get big/ --prefix`;
   const cut = await run('sh', ['-c', `{ ${command}; echo "ended $?" >&2; } | head -c 5`]);
   expect(cut).toEqual({ code: 0, stdout: 'big/0', stderr: 'ended 0\n' });

@@ -20,7 +20,7 @@ let memberUrl: string;
 let gatewayUrl: string;
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ members: 3, gateways: 1 });
+  cluster = await TestCluster.start({ members: 2, gateways: 1, flags: ['--bcrypt-cost=4'] });
   memberUrl = cluster.members[0]?.clientUrl ?? '';
   gatewayUrl = cluster.gateways[0]?.clientUrl ?? '';
   client = new Client({ endpoints: [gatewayUrl], timeoutMs: 30_000 });
@@ -113,8 +113,7 @@ testWithPrograms('chromium')('the console shows the quotas and their findings', 
   await succeed('quota set jobs/ --bytes 4MiB --keys 2 --priority high');
   const page = await ConsolePage.open(gatewayUrl);
   try {
-    const hasLoaded = async () => (await page.text()).includes('Quotas by prefix');
-    await until('the page shows the quotas', hasLoaded, 90_000);
+    await page.waitForText('Quotas by prefix');
     await page.waitForText(/full\/\s+full\s+10 B of 10 B \(100%\)/);
     await page.waitForText('has reached its byte limit');
     await page.saveScreenshots('quotas');

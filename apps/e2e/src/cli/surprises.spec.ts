@@ -1,6 +1,6 @@
 /** Surplus arguments, control characters on a terminal, TTLs with units, and a lost quorum. */
 import { TestCluster } from '../testing/cluster/cluster.js';
-import { type CommandResult, bundle, runApp, until } from '../testing/process.js';
+import { type CommandResult, bundle, run, runApp, until } from '../testing/process.js';
 import { runOnTerminal } from '../testing/terminal.js';
 
 let cluster: TestCluster;
@@ -12,7 +12,6 @@ afterAll(() => cluster?.stop());
 
 const environment = (): Record<string, string> => ({
   ETCDCTL_ENDPOINTS: cluster.members[0]?.clientUrl ?? '',
-  NO_COLOR: '1',
 });
 
 function ctl(line: string, input = ''): Promise<CommandResult> {
@@ -55,10 +54,10 @@ test('keys, values and names are escaped on a terminal, and unchanged in a pipe'
   ];
   for (const line of lines) {
     const command = [process.execPath, bundle('cli'), ...line.split(' ')];
-    const shown = (await runOnTerminal(command, [], environment())).stdout;
+    const shown = (await runOnTerminal(command, [], { ...environment(), NO_COLOR: '1' })).stdout;
     expect(shown).toMatch(/x\\x1b\]0;title\\x07(\\xc2)?\\x9b2J/);
     expect(shown.replaceAll('\r\n', '')).not.toMatch(/\p{Cc}/u);
-    const piped = await ctl(line);
+    const piped = await run(process.execPath, command.slice(1), { env: environment() });
     expect(piped.stdout + piped.stderr).toContain(name);
   }
   expect((await ctl('__complete role get --command-timeout 30s ')).stdout).toBe(':4\n');

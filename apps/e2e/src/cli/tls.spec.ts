@@ -3,14 +3,18 @@
  * their error messages, and authentication by common name.
  */
 import { join } from 'node:path';
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import { TestCa, type Certificate } from '../testing/tls/certificates.js';
 import type { CommandResult } from '../testing/process.js';
 import { SecurePair, startEtcd, startNode } from '../testing/tls/secure-server.js';
 
-describe.each([
-  ['etcd', startEtcd],
-  ['a Conclave member', startNode],
-])('against %s', (_name, start) => {
+const againstEach = sampledEach<[string, typeof startNode]>(
+  describe,
+  [['a Conclave member', startNode]],
+  [['etcd', startEtcd]],
+);
+
+againstEach('against %s', (_name, start) => {
   let pair: SecurePair;
   let ann: Certificate;
   let root: Certificate;

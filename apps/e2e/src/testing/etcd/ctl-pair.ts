@@ -15,8 +15,9 @@ interface Store {
 }
 
 async function startStore(kind: StoreKind): Promise<Store> {
-  if (kind === 'etcd') return ReferenceEtcd.start([...STOCK_LIMITS]);
-  const cluster = await TestCluster.start({ members: 1 });
+  const flags = ['--bcrypt-cost=4'];
+  if (kind === 'etcd') return ReferenceEtcd.start([...STOCK_LIMITS, ...flags]);
+  const cluster = await TestCluster.start({ members: 1, flags });
   return { endpoint: cluster.endpoints, stop: () => cluster.stop() };
 }
 

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { TestCa, type Certificate } from './certificates.js';
-import { memberAddressFlags } from '../cluster/cluster.js';
+import { SEGMENT_FLAGS, memberAddressFlags } from '../cluster/cluster.js';
 import { freePorts } from '../ports.js';
 import {
   type CommandResult,
@@ -54,7 +54,7 @@ export const startEtcd: StartServer = (dataDir, flags) =>
   started((all) => new TestProcess(PEER_ETCD.etcd, all), dataDir, flags);
 
 export const startNode: StartServer = (dataDir, flags) =>
-  started((all) => startApp('node', all), dataDir, flags);
+  started((all) => startApp('node', [...all, ...SEGMENT_FLAGS]), dataDir, flags);
 
 type Variables = Record<string, string>;
 
