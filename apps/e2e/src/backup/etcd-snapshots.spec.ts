@@ -63,8 +63,8 @@ async function startConclave(snapshot?: string): Promise<TestCluster> {
     ];
     await ok(runApp('cli', args));
   };
-  const gateways = snapshot === undefined ? 1 : 0;
-  const cluster = await TestCluster.start({ members: 1, gateways, before: restore });
+  const flags = ['--bcrypt-cost=4'];
+  const cluster = await TestCluster.start({ members: 1, flags, before: restore });
   cleanups.push(() => cluster.stop());
   return cluster;
 }
@@ -113,7 +113,13 @@ sampledEach(
     const etcd = await startEtcd(release);
     await writeSampleState(etcd.endpoints, 400, seed);
     await addUsers(etcd.endpoints);
-    const conclave = await startConclave(await save(etcd));
+    const file = await save(etcd);
+    const hashAndRevision = async (status: Promise<CommandResult>): Promise<string[]> =>
+      (await ok(status)).split(', ').slice(0, 2);
+    expect(await hashAndRevision(runApp('cli', ['snapshot', 'status', file]))).toEqual(
+      await hashAndRevision(etcd.etcdctl('snapshot', 'status', file)),
+    );
+    const conclave = await startConclave(file);
     expect(await observeState(conclave.endpoints, ROOT)).toEqual(
       await observeState(etcd.endpoints, ROOT),
     );
@@ -141,7 +147,10 @@ test('a backup taken while clients write is consistent at one revision', async (
   const etcd = await startEtcd();
   const client = new RawClient(conclave.endpoints);
   const value = new Uint8Array(2_000).fill(7);
-  for (let i = 0; i < 2_000; i++) await client.put({ key: encodeUtf8(`old-${i}`), value });
+  for (let at = 0; at < 2_000; at += 100) {
+    const keys = Array.from({ length: 100 }, (_, i) => encodeUtf8(`old-${at + i}`));
+    await Promise.all(keys.map((key) => client.put({ key, value })));
+  }
   let writes = 0;
   let isOver = false;
   const writing = (async () => {

@@ -36,6 +36,7 @@ sampledEach(
   async function startRestored(members: number, flags: readonly string[]): Promise<TestCluster> {
     conclave = await TestCluster.start({
       members,
+      flags: ['--bcrypt-cost=4'],
       before: async (cluster) => {
         const initial = cluster.members.map((m) => `${m.name}=${m.peerUrl}`).join();
         for (const member of cluster.members) {

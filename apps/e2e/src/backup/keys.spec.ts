@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { encodeUtf8 } from '@conclave/base';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import { httpGet, runApp, until } from '../testing/process.js';
+import { archived } from '../testing/cluster/continuous-backup.js';
+import { runApp } from '../testing/process.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-keys-'));
 const url = `file://${directory}/archive`;
@@ -28,10 +29,7 @@ async function uploadChange({ clientUrl }: MemberSlot): Promise<number> {
   const client = new RawClient(clientUrl);
   const revision = (await client.put({ key: encodeUtf8('k') })).header?.revision ?? 0;
   client.close();
-  const line = `\nconclave_archive_revision ${revision}\n`;
-  await until('the upload', async () =>
-    (await httpGet(`${clientUrl}/metrics`)).body.includes(line),
-  );
+  await archived(cluster, revision);
   return revision;
 }
 

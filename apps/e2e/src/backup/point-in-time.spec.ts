@@ -63,7 +63,7 @@ beforeAll(async () => {
   fs.writeFileSync(keyFile, randomBytes(32).toString('base64'));
   const cluster = await start({
     members: 1,
-    flags: ['--backup-url', `file://${original}`, ...KEY],
+    flags: ['--backup-url', `file://${original}`, ...KEY, '--bcrypt-cost=4'],
   });
   await archived(cluster, 1);
   await writeSampleState(cluster.endpoints, 200, SEED);

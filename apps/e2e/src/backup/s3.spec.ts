@@ -8,11 +8,12 @@ import { type ObjectStore, openObjectStore } from '@conclave/backup/store';
 import { Random, assertDefined, encodeUtf8 } from '@conclave/base';
 import { ArchiveState, planRestoreTo, withArchive } from '@conclave/backup/restore';
 import { MemoryEngine, testSeed } from '@conclave/testkit';
-import { isExhaustive } from '@conclave/testkit/exhaustive';
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import { archived } from '../testing/cluster/continuous-backup.js';
+import { archived, metric, untilState } from '../testing/cluster/continuous-backup.js';
 import { hashesAt } from '../testing/cluster/load.js';
+import { leaderOf } from '../testing/cluster/membership.js';
 import { SteadyClient, modRevisionEquals, putOf, putOp } from '../testing/cluster/steady-client.js';
 import { runApp, until } from '../testing/process.js';
 import { S3Server } from '../testing/s3-server.js';
@@ -22,7 +23,6 @@ jest.setTimeout(600_000);
 const SEED = testSeed(process.env);
 const MIB = 1024 * 1024;
 const WAIT_MS = 90_000;
-const REVISIONS = isExhaustive ? 100 : 20;
 
 let s3: S3Server;
 
@@ -32,6 +32,21 @@ beforeAll(async () => {
 });
 
 afterAll(() => s3.stop());
+
+/** Repeats a request, which can fail during an election. */
+async function eventually<T>(what: string, attempt: () => Promise<T | null>): Promise<T> {
+  let result: T | null = null;
+  await until(what, async () => (result = await attempt().catch(() => null)) !== null, WAIT_MS);
+  return result as T;
+}
+
+/** Verifies an archive, and returns its timelines. */
+async function verify(url: string, ...flags: string[]): Promise<unknown> {
+  const args = ['backup', 'verify', '--from', url, ...flags, '-w', 'json'];
+  const { code, stdout, stderr } = await runApp('cli', args, { timeoutMs: 200_000 });
+  expect([code, stderr]).toEqual([0, '']);
+  return JSON.parse(stdout).timelines;
+}
 
 describe('the S3 store', () => {
   let store: ObjectStore;
@@ -81,13 +96,47 @@ describe('the S3 store', () => {
   });
 });
 
+test('after an outage of S3, a new leader uploads the changes that its predecessor held', async () => {
+  const url = s3.url('outage');
+  // Without retention for the backup, these flags would cut the log after every flush.
+  const flags = ['--backup-url', url, '--snapshot-count', '1', '--snapshot-catchup-entries', '1'];
+  const cluster = await TestCluster.start({ members: 3, flags });
+  /** Retries during an election. Returns the revision of the write. */
+  const put = async ({ clientUrl }: MemberSlot, value = 'v'): Promise<number> => {
+    const client = new RawClient(clientUrl);
+    const written = eventually('a write', () => client.put(putOf('k', value)));
+    return (await written.finally(() => client.close())).header?.revision ?? 0;
+  };
+  try {
+    const first = cluster.members[0] as MemberSlot;
+    await archived(cluster, await put(first));
+    s3.setAvailable(false);
+    // A small state is flushed every 16 MiB.
+    for (let i = 0; i < 20; i++) await put(first, 'x'.repeat(MIB));
+    await untilState(cluster, 'failing');
+    const isLagging = async () => (await metric(cluster, 'conclave_archive_lag_seconds')) > 1;
+    await until('the lag is reported', isLagging, WAIT_MS);
+
+    const leader = await leaderOf(cluster);
+    await leader.process.stop('SIGKILL');
+    const revision = await put(cluster.members.find((m) => m !== leader) as MemberSlot);
+    s3.setAvailable(true);
+    await archived(cluster, revision);
+    await until('the lag ends', async () => !(await isLagging()), WAIT_MS);
+    expect(await verify(url)).toMatchObject([{ gaps: [], ranges: [{ last: { revision } }] }]);
+  } finally {
+    s3.setAvailable(true);
+    await cluster.stop();
+  }
+});
+
 /** Puts, deletions, transactions that often fail their comparison, and leases that expire. */
 class MixedLoad extends SteadyClient {
   acknowledged = 0;
   readonly #random: Random;
 
   constructor(endpoint: string, random: Random) {
-    super(endpoint, 20, { deadlineMs: 2_000 });
+    super(endpoint, 100, { deadlineMs: 2_000 });
     this.#random = random;
   }
 
@@ -106,7 +155,13 @@ class MixedLoad extends SteadyClient {
   }
 }
 
-describe(`under faults (SEED=${SEED})`, () => {
+const underLoad = sampledEach<{ writes: number; revisions: number }>(
+  describe,
+  [{ writes: 40, revisions: 20 }],
+  [{ writes: 150, revisions: 100 }],
+);
+
+underLoad(`with $writes writes during each fault (SEED=${SEED})`, ({ writes, revisions }) => {
   const random = new Random(SEED);
   const keyFile = join(tmpdir(), 'backup.key');
   const hashes = new Map<number, number>();
@@ -120,20 +175,13 @@ describe(`under faults (SEED=${SEED})`, () => {
     await cluster?.stop();
   });
 
-  /** Repeats a request, which can fail during an election. */
-  async function eventually<T>(what: string, attempt: () => Promise<T | null>): Promise<T> {
-    let result: T | null = null;
-    await until(what, async () => (result = await attempt().catch(() => null)) !== null, WAIT_MS);
-    return result as T;
-  }
-
   const leader = (): Promise<MemberSlot> => eventually('a leader', () => cluster.leader());
   const revision = (): Promise<number> =>
     eventually('a read', async () => (await front.range(putOf('x', ''))).header?.revision ?? null);
 
   async function moreWrites(): Promise<void> {
     const count = (): number => loads.reduce((sum, load) => sum + load.acknowledged, 0);
-    const wanted = count() + 150;
+    const wanted = count() + writes;
     await until('more writes are acknowledged', () => count() >= wanted, WAIT_MS);
   }
 
@@ -170,7 +218,7 @@ describe(`under faults (SEED=${SEED})`, () => {
    */
   async function sampleHashes(after: number): Promise<number> {
     const last = await revision();
-    for (const wanted = hashes.size + REVISIONS / 2; hashes.size < wanted;) {
+    for (const wanted = hashes.size + revisions / 2; hashes.size < wanted;) {
       const at = after + 1 + random.below(last - after - 1);
       hashes.set(at, assertDefined((await hashesAt([front], at, WAIT_MS))[0], 'a hash') >>> 0);
     }
@@ -186,9 +234,9 @@ describe(`under faults (SEED=${SEED})`, () => {
     );
   }
 
-  test(`${REVISIONS} random revisions restore with the hash that the cluster had`, async () => {
+  test(`${revisions} random revisions restore with the hash that the cluster had`, async () => {
     fs.writeFileSync(keyFile, randomBytes(32).toString('base64'));
-    const url = s3.url('cluster');
+    const url = s3.url(`cluster-${writes}`);
     const flags = ['--backup-url', url, '--backup-key-file', keyFile, '--backup-interval', '3s'];
     cluster = await TestCluster.start({ members: 3, gateways: 1, flags, proxied: random });
     front = new RawClient(cluster.endpoints);
@@ -218,13 +266,10 @@ describe(`under faults (SEED=${SEED})`, () => {
         restored.set(point.revision, point.hash);
       }
     });
-    expect(restored.size).toBe(REVISIONS);
+    expect(restored.size).toBe(revisions);
     expect(restored).toEqual(hashes);
 
-    const args = ['backup', 'verify', '--from', url, '--backup-key-file', keyFile, '-w', 'json'];
-    const { code, stdout, stderr } = await runApp('cli', args, { timeoutMs: 200_000 });
-    expect([code, stderr]).toEqual([0, '']);
-    expect(JSON.parse(stdout).timelines).toMatchObject([
+    expect(await verify(url, '--backup-key-file', keyFile)).toMatchObject([
       { gaps: [], ranges: [{ first: { revision: 1 } }] },
     ]);
   });

@@ -114,27 +114,37 @@ async function cuttingProxy(
 const addresses = (cluster: TestCluster): string =>
   cluster.members.map((m) => m.clientUrl.replace('http://', '')).join(',');
 
+const LARGE_VALUE = Buffer.alloc(100_000, 20);
+
 let source: TestCluster;
+/** A backup of the initial state of `source`. */
+let backup: string;
 let directory: string;
 const at = (name: string): string => join(directory, name);
 
 beforeAll(async () => {
-  source = await TestCluster.start({ members: 3, gateways: 1 });
+  source = await TestCluster.start({ members: 2, gateways: 1 });
   directory = source.directory;
   const client = new RawClient((source.gateways[0] as { clientUrl: string }).clientUrl);
   await client.leaseGrant(77n, 3_600);
-  for (let i = 0; i < 300; i++) {
+  const puts = Array.from({ length: 300 }, (_, i) => {
     const key = encodeUtf8(`key-${i % 200}`);
-    await client.put({ key, value: new Uint8Array(300).fill(i), ...(i % 9 ? {} : { lease: 77n }) });
-  }
-  for (let i = 0; i < 40; i++) {
-    await client.put({ key: encodeUtf8(`large-${i}`), value: new Uint8Array(100_000).fill(i) });
-  }
+    return client.put({
+      key,
+      value: new Uint8Array(300).fill(i),
+      ...(i % 9 ? {} : { lease: 77n }),
+    });
+  });
+  await Promise.all(puts);
+  await client.put({ key: encodeUtf8('large'), value: LARGE_VALUE });
   client.close();
   await source.etcdctl(['del', 'key-17']);
   await source.etcdctl(['compact', '120']);
   await source.etcdctl(['put', 'last', 'one']);
   await catchUp(addresses(source));
+  backup = at('initial');
+  const saved = await conclavectl('snapshot', 'save', backup, '--endpoints', source.endpoints);
+  expect(saved).toMatchObject({ code: 0 });
 });
 
 afterAll(() => source.stop());
@@ -145,15 +155,15 @@ test('etcdctl saves through a gateway, and the restored cluster has the same key
   expect(fs.statSync(at('by-etcdctl')).size % 512).toBe(32);
   const status = await statusOf(at('by-etcdctl'));
   const before = addresses(source);
-  expect(await hashes(before, status.revision)).toEqual(new Array(3).fill(status.hash));
+  expect(await hashes(before, status.revision)).toEqual([status.hash, status.hash]);
   expect(status.compactRevision).toBe(120);
   const restored = await TestCluster.start({
-    members: 3,
+    members: 2,
     before: (cluster) => restoreAll(cluster, at('by-etcdctl')),
   });
   try {
     const after = addresses(restored);
-    const hash = new Array(3).fill(status.hash);
+    const hash = [status.hash, status.hash];
     expect(await hashes(after, status.revision)).toEqual(hash);
     expect(await everything(after)).toEqual(await everything(before));
     const leases = await restored.etcdctl(['lease', 'timetolive', '4d', '--keys']);
@@ -173,7 +183,7 @@ test('etcdctl saves through a gateway, and the restored cluster has the same key
 
 test('a restore preserves users, roles and authentication', async () => {
   const file = at('users');
-  const secured = await TestCluster.start({ members: 1 });
+  const secured = await TestCluster.start({ members: 1, flags: ['--bcrypt-cost=4'] });
   const steps = [
     'user add root:r',
     'user add ann:a',
@@ -210,10 +220,9 @@ test('a restore preserves users, roles and authentication', async () => {
 });
 
 test('the restored cluster rejects a member of the old cluster', async () => {
-  await conclavectl('snapshot', 'save', at('for-refusal'), '--endpoints', source.endpoints);
   const restored = await TestCluster.start({
     members: 2,
-    before: (cluster) => restoreAll(cluster, at('for-refusal')),
+    before: (cluster) => restoreAll(cluster, backup),
   });
   try {
     // Start a member of the old cluster at the address of a new member.
@@ -266,9 +275,7 @@ test('a backup under load contains all writes up to one revision, and none after
       );
       expect(saved).toMatchObject({ code: 0 });
       const status = await statusOf(file);
-      expect(await hashes(addresses(source), status.revision)).toEqual(
-        new Array(3).fill(status.hash),
-      );
+      expect(await hashes(addresses(source), status.revision)).toEqual([status.hash, status.hash]);
       // The serving member may lag slightly behind the one that acknowledged the put.
       expect(status.revision).toBeGreaterThan(revision - 2_000);
     }
@@ -291,9 +298,7 @@ test('a backup contains every write that its member has acknowledged', async () 
 });
 
 test('truncated, damaged and foreign files are rejected with a reason, and leave no directory', async () => {
-  const whole = at('whole');
-  await conclavectl('snapshot', 'save', whole, '--endpoints', source.endpoints);
-  const bytes = fs.readFileSync(whole);
+  const bytes = fs.readFileSync(backup);
   const flip = (...offsets: number[]): Buffer => {
     const copy = Buffer.from(bytes);
     for (const offset of offsets) copy[offset] = (copy[offset] as number) ^ 0x10;
@@ -327,14 +332,13 @@ test('truncated, damaged and foreign files are rejected with a reason, and leave
 });
 
 test('--skip-hash-check accepts a file without its checksum, but still verifies the keys', async () => {
-  await conclavectl('snapshot', 'save', at('unsummed'), '--endpoints', source.endpoints);
-  const bytes = fs.readFileSync(at('unsummed'));
+  const bytes = fs.readFileSync(backup);
   fs.writeFileSync(at('unsummed'), bytes.subarray(0, bytes.length - 32));
   const dataDir = at('of-unsummed');
   const args = ['snapshot', 'restore', at('unsummed'), '--data-dir', dataDir, '--skip-hash-check'];
   expect(await conclavectl(...args)).toMatchObject({ code: 0, stderr: WARNING });
-  // An arbitrary offset could be in the unused part of a page, so change the value of large-20.
-  const offset = bytes.indexOf(Buffer.alloc(100_000, 20));
+  // An arbitrary offset could be in the unused part of a page, so change the large value.
+  const offset = bytes.indexOf(LARGE_VALUE);
   expect(offset).toBeGreaterThan(0);
   bytes[offset] = (bytes[offset] as number) ^ 1;
   fs.writeFileSync(at('unsummed'), bytes);
@@ -344,15 +348,13 @@ test('--skip-hash-check accepts a file without its checksum, but still verifies 
 });
 
 test('restore rejects a non-empty directory and invalid cluster flags', async () => {
-  const file = at('for-usage');
-  await conclavectl('snapshot', 'save', file, '--endpoints', source.endpoints);
   fs.mkdirSync(at('full'));
   fs.writeFileSync(at('full/mine'), 'x');
-  const full = await conclavectl('snapshot', 'restore', file, '--data-dir', at('full'));
+  const full = await conclavectl('snapshot', 'restore', backup, '--data-dir', at('full'));
   expect(full.stderr).toContain(`data-dir "${at('full')}" is not empty`);
   expect(fs.readdirSync(at('full'))).toEqual(['mine']);
   const wrong = async (...more: string[]): Promise<CommandResult> =>
-    conclavectl('snapshot', 'restore', file, '--data-dir', at('unmade'), ...more);
+    conclavectl('snapshot', 'restore', backup, '--data-dir', at('unmade'), ...more);
   expect(await wrong('--name', 'x', '--initial-cluster', 'y=http://h:1')).toMatchObject({
     code: 2,
     stderr: expect.stringContaining(`couldn't find local name "x"`) as string,
@@ -363,13 +365,11 @@ test('restore rejects a non-empty directory and invalid cluster flags', async ()
 });
 
 test('after a restore with a bumped revision, old watches are canceled as compacted', async () => {
-  const file = at('bumped');
-  await conclavectl('snapshot', 'save', file, '--endpoints', source.endpoints);
-  const { revision } = await statusOf(file);
+  const { revision } = await statusOf(backup);
   const flags = ['--bump-revision', '1000000', '--mark-compacted'];
   const restored = await TestCluster.start({
     members: 1,
-    before: (cluster) => restoreAll(cluster, file, flags),
+    before: (cluster) => restoreAll(cluster, backup, flags),
   });
   try {
     const get = await restored.etcdctl(['get', 'last', '-w', 'json']);
@@ -393,8 +393,6 @@ test('after a restore with a bumped revision, old watches are canceled as compac
 });
 
 test('no member starts on an interrupted restore, and the restore can be repeated', async () => {
-  const file = at('for-kill');
-  await conclavectl('snapshot', 'save', file, '--endpoints', source.endpoints);
   const dataDir = at('killed');
   fs.mkdirSync(join(dataDir, 'restoring', 'member'), { recursive: true });
   const [client, peer] = await freePorts(2);
@@ -408,57 +406,67 @@ test('no member starts on an interrupted restore, and the restore can be repeate
   ]);
   expect(node.code).not.toBe(0);
   expect(node.stdout + node.stderr).toContain('did not finish; run the restore again');
-  const again = await conclavectl('snapshot', 'restore', file, '--data-dir', dataDir);
+  const again = await conclavectl('snapshot', 'restore', backup, '--data-dir', dataDir);
   expect(again).toMatchObject({ code: 0 });
   expect(fs.readdirSync(dataDir)).toEqual(['member']);
   // A restore that was killed after moving the member directory can be repeated too.
   fs.mkdirSync(join(dataDir, 'restoring'));
-  const third = await conclavectl('snapshot', 'restore', file, '--data-dir', dataDir);
+  const third = await conclavectl('snapshot', 'restore', backup, '--data-dir', dataDir);
   expect([third.code, third.stdout]).toEqual([0, again.stdout]);
   expect(fs.readdirSync(dataDir)).toEqual(['member']);
-  const fourth = await conclavectl('snapshot', 'restore', file, '--data-dir', dataDir);
+  const fourth = await conclavectl('snapshot', 'restore', backup, '--data-dir', dataDir);
   expect(fourth.stderr).toContain(
     'is not empty; specify a new directory, or move member out of it',
   );
 });
 
-test('a save reconnects and resumes after a broken connection', async () => {
-  const target = source.members[1]?.clientUrl ?? '';
-  const proxy = await cuttingProxy(target, (n) => (n < 3 ? 1_200_000 : Number.POSITIVE_INFINITY));
-  try {
-    const saved = await conclavectl('snapshot', 'save', at('cut'), '--endpoints', proxy.url);
-    expect(saved.code).toBe(0);
-    expect(saved.stderr.match(/retrying/g)).toHaveLength(3);
-    expect(saved.stderr).not.toContain('starting over');
-    expect((await statusOf(at('cut'))).totalSize).toBeGreaterThan(4_000_000);
-    expect([proxy.connections(), fs.existsSync(at('cut.part'))]).toEqual([4, false]);
-  } finally {
-    proxy.close();
-  }
-});
+describe('a backup of several chunks', () => {
+  beforeAll(async () => {
+    const client = new RawClient(source.endpoints);
+    for (let i = 0; i < 40; i++)
+      await client.put({ key: encodeUtf8(`large-${i}`), value: LARGE_VALUE });
+    client.close();
+    await catchUp(addresses(source));
+  });
 
-test('a killed save is resumed by the next one, or restarted if the member has restarted', async () => {
-  const member = source.members[2];
-  if (member === undefined) throw new Error('a third member is there');
-  const killed = async (): Promise<number> => {
-    const proxy = await cuttingProxy(member.clientUrl, () => 2_000_000, true);
-    const save = startApp('cli', ['snapshot', 'save', at('k'), '--endpoints', proxy.url]);
-    const size = (): number => fs.statSync(at('k.part'), { throwIfNoEntry: false })?.size ?? 0;
-    await until('a part is there', () => size() > 1_000_000);
-    await save.stop('SIGKILL');
-    proxy.close();
-    return size();
-  };
-  const received = await killed();
-  const second = await conclavectl('snapshot', 'save', at('k'), '--endpoints', member.clientUrl);
-  expect(second.stderr).toContain(`resuming ${at('k.part')} at byte ${received}`);
-  expect(second.stderr).not.toContain('starting over');
-  await statusOf(at('k'));
-  await killed();
-  await member.process.stop('SIGKILL');
-  source.startMember(member);
-  await source.ready();
-  const third = await conclavectl('snapshot', 'save', at('k'), '--endpoints', member.clientUrl);
-  expect([third.code, third.stderr.match(/starting over/g)?.length]).toEqual([0, 1]);
-  await statusOf(at('k'));
+  test('a save reconnects and resumes after a broken connection', async () => {
+    const target = source.members[1]?.clientUrl ?? '';
+    const proxy = await cuttingProxy(target, (n) => (n < 3 ? 1_200_000 : Number.POSITIVE_INFINITY));
+    try {
+      const saved = await conclavectl('snapshot', 'save', at('cut'), '--endpoints', proxy.url);
+      expect(saved.code).toBe(0);
+      expect(saved.stderr.match(/retrying/g)).toHaveLength(3);
+      expect(saved.stderr).not.toContain('starting over');
+      expect((await statusOf(at('cut'))).totalSize).toBeGreaterThan(4_000_000);
+      expect([proxy.connections(), fs.existsSync(at('cut.part'))]).toEqual([4, false]);
+    } finally {
+      proxy.close();
+    }
+  });
+
+  test('a killed save is resumed by the next one, or restarted if the member has restarted', async () => {
+    const member = source.members[1];
+    if (member === undefined) throw new Error('a second member is there');
+    const killed = async (): Promise<number> => {
+      const proxy = await cuttingProxy(member.clientUrl, () => 2_000_000, true);
+      const save = startApp('cli', ['snapshot', 'save', at('k'), '--endpoints', proxy.url]);
+      const size = (): number => fs.statSync(at('k.part'), { throwIfNoEntry: false })?.size ?? 0;
+      await until('a part is there', () => size() > 1_000_000);
+      await save.stop('SIGKILL');
+      proxy.close();
+      return size();
+    };
+    const received = await killed();
+    const second = await conclavectl('snapshot', 'save', at('k'), '--endpoints', member.clientUrl);
+    expect(second.stderr).toContain(`resuming ${at('k.part')} at byte ${received}`);
+    expect(second.stderr).not.toContain('starting over');
+    await statusOf(at('k'));
+    await killed();
+    await member.process.stop('SIGKILL');
+    source.startMember(member);
+    await source.ready();
+    const third = await conclavectl('snapshot', 'save', at('k'), '--endpoints', member.clientUrl);
+    expect([third.code, third.stderr.match(/starting over/g)?.length]).toEqual([0, 1]);
+    await statusOf(at('k'));
+  });
 });

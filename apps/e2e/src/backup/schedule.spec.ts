@@ -3,6 +3,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
+import { Writer } from '../testing/cluster/load.js';
 import { httpGet, runApp, until } from '../testing/process.js';
 
 test('the leader takes backups and retains the configured number, and the next leader continues', async () => {
@@ -18,15 +19,11 @@ test('the leader takes backups and retains the configured number, and the next l
       .sort();
   const tookOf = (): number[] =>
     cluster.members.map((m) => m.process.output.match(/saved scheduled backup/g)?.length ?? 0);
-  const newRevision = async (): Promise<void> => {
-    await cluster.etcdctl(['put', 'a', String(Date.now())]);
-  };
+  const writer = new Writer('a', cluster.members[0]?.clientUrl ?? '', 250).start();
   try {
     await until('the first is there', () => files().length > 0);
-    await until('older backups are deleted', async () => {
-      await newRevision();
-      return tookOf().some((took) => took >= 4);
-    });
+    await until('older backups are deleted', () => tookOf().some((took) => took >= 4));
+    await writer.stop();
     expect(files().length).toBeLessThanOrEqual(3);
     expect(tookOf().filter((took) => took > 0)).toHaveLength(1);
     // Copy the file, because retention deletes it after two more backups.
@@ -41,6 +38,7 @@ test('the leader takes backups and retains the configured number, and the next l
     await leader?.process.stop('SIGKILL');
     await until('another member takes them', () => tookOf().filter((n) => n > 0).length === 2);
   } finally {
+    await writer.stop();
     await cluster.stop();
   }
 });

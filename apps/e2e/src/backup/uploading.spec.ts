@@ -10,13 +10,11 @@ import {
   timelinePrefix,
 } from '@conclave/archive';
 import { openObjectStore, readObject } from '@conclave/backup/store';
-import { assertDefined } from '@conclave/base';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { type ClusterOptions, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import { archived } from '../testing/cluster/continuous-backup.js';
+import { archived, metric, untilState } from '../testing/cluster/continuous-backup.js';
 import { putOf } from '../testing/cluster/steady-client.js';
 import { httpGet, runApp, until } from '../testing/process.js';
-import { S3Server } from '../testing/s3-server.js';
 
 const WAIT_MS = 90_000;
 const cleanups: (() => Promise<void> | void)[] = [];
@@ -43,29 +41,11 @@ async function start(url: string, options: Partial<ClusterOptions> = {}): Promis
 
 const first = ({ members }: TestCluster): MemberSlot => members[0] as MemberSlot;
 
-/** Retries during an election. Returns the revision of the write. */
-async function put({ clientUrl }: MemberSlot, value = 'v'): Promise<number> {
+/** Returns the revision of the write. */
+async function put({ clientUrl }: MemberSlot): Promise<number> {
   const client = new RawClient(clientUrl);
-  let revision = 0;
-  const attempt = async (): Promise<boolean> => {
-    revision = (await client.put(putOf('k', value)).catch(() => null))?.header?.revision ?? 0;
-    return revision > 0;
-  };
-  await until('a write succeeds', attempt, WAIT_MS).finally(() => client.close());
-  return revision;
-}
-
-/** Returns the highest value of a series on any running member. */
-async function metric({ members }: TestCluster, series: string): Promise<number> {
-  const pages = await Promise.all(members.map((m) => httpGet(`${m.clientUrl}/metrics`)));
-  const lines = pages.flatMap(({ body }) => body.split('\n'));
-  const matching = lines.filter((line) => line.startsWith(`${series} `));
-  return Math.max(...matching.map((line) => Number(line.slice(series.length))));
-}
-
-function untilState(cluster: TestCluster, state: string): Promise<void> {
-  const series = `conclave_archive_state{state="${state}"}`;
-  return until(series, async () => (await metric(cluster, series)) === 1, WAIT_MS);
+  const { header } = await client.put(putOf('k', 'v')).finally(() => client.close());
+  return header?.revision ?? 0;
 }
 
 async function names(url: string, prefix = ''): Promise<string[]> {
@@ -91,39 +71,8 @@ async function restart(cluster: TestCluster, flags: readonly string[] = []): Pro
   await cluster.ready(WAIT_MS);
 }
 
-test('after an outage of S3, a new leader uploads the changes that its predecessor held', async () => {
-  const s3 = await S3Server.start();
-  cleanups.push(() => s3.stop());
-  Object.assign(process.env, s3.env);
-  const url = s3.url('outage');
-  // Without retention for the backup, these flags would cut the log after every flush.
-  const flags = ['--snapshot-count', '1', '--snapshot-catchup-entries', '1'];
-  const cluster = await start(url, { members: 3, flags, env: s3.env });
-  await archived(cluster, await put(first(cluster)));
-  s3.setAvailable(false);
-  // The state is flushed every 32 MiB.
-  for (let i = 0; i < 40; i++) await put(first(cluster), 'x'.repeat(1024 * 1024));
-  await untilState(cluster, 'failing');
-  const isLagging = async () => (await metric(cluster, 'conclave_archive_lag_seconds')) > 1;
-  await until('the lag is reported', isLagging, WAIT_MS);
-
-  let leader: MemberSlot | null = null;
-  await until('a leader', async () => (leader = await cluster.leader()) !== null, WAIT_MS);
-  const survivor = assertDefined(
-    cluster.members.find((m) => m !== leader),
-    'a follower',
-  );
-  await (leader as MemberSlot | null)?.process.stop('SIGKILL');
-  const revision = await put(survivor);
-  s3.setAvailable(true);
-  await archived(cluster, revision);
-  await until('the lag ends', async () => !(await isLagging()), WAIT_MS);
-  expect(await catalogs(url)).toMatchObject([{ gaps: [], ranges: [{ last: { revision } }] }]);
-  await expectCli(['backup', 'verify', '--from', url]);
-});
-
 test('logins and keepalives upload nothing, and the archive holds no password or token', async () => {
-  const cluster = await start(fileUrl);
+  const cluster = await start(fileUrl, { flags: ['--bcrypt-cost=4'] });
   await archived(cluster, 1);
   const password = 'correct-horse-battery';
   for (const args of [`user add root:${password}`, 'user grant-role root root', 'auth enable']) {
@@ -167,8 +116,9 @@ test('a shutdown uploads the last changes', async () => {
   const { process: member } = first(cluster);
   await member.stop('SIGTERM');
   // On an overloaded machine, the member may give up and report that.
-  if (member.output.includes('shutting down before all changes were backed up')) return;
-  expect(await catalogs(fileUrl)).toMatchObject([{ ranges: [{ last: { revision } }] }]);
+  const isReported = member.output.includes('shutting down before all changes were backed up');
+  const last = (await catalogs(fileUrl))[0]?.ranges.at(-1)?.last.revision;
+  expect([revision, 'reported']).toContain(isReported ? 'reported' : last);
 });
 
 test('a new cluster with the same flags and cluster ID is refused, and keeps serving', async () => {

@@ -21,7 +21,9 @@ import {
 import { RawClient } from '../testing/clients/raw-client.js';
 import { ReferenceEtcd, STOCK_LIMITS } from '../testing/etcd/reference-etcd.js';
 
-const KEYS = 16_000;
+/** Together, these keys exceed the 1 MiB that a migration replicates as one revision. */
+const KEYS = 1_100;
+const KEY_BYTES = 1_000;
 const OPS = 128;
 
 const conclavectl = (...args: string[]): Promise<CommandResult> =>
@@ -33,7 +35,7 @@ async function putMany(client: RawClient, prefix: string): Promise<void> {
   for (let at = 0; at < KEYS; at += OPS) {
     const success: RequestOp[] = [];
     for (let i = at; i < Math.min(KEYS, at + OPS); i++) {
-      const key = Buffer.from(`${prefix}${i}`);
+      const key = Buffer.from(`${prefix}${i}`.padEnd(KEY_BYTES, '.'));
       success.push({ request: { $case: 'requestPut', requestPut: { key, value, ...flags } } });
     }
     await client.txn({ success });
@@ -46,7 +48,7 @@ describe('a live migration', () => {
   const running: { stop(): Promise<unknown> }[] = [];
 
   beforeEach(async () => {
-    source = await ReferenceEtcd.start(STOCK_LIMITS);
+    source = await ReferenceEtcd.start([...STOCK_LIMITS, '--bcrypt-cost=4']);
     cluster = await TestCluster.start({ members: 1, gateways: 1 });
   }, 60_000);
 

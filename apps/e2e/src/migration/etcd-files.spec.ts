@@ -1,5 +1,5 @@
 /**
- * Migrates from etcd snapshots and data directories, including those of a killed etcd. Every
+ * Migrates from etcd data directories, including those of a killed etcd. Every
  * acknowledged write must be present, and HashKV must match.
  */
 import { createHash } from 'node:crypto';
@@ -46,7 +46,7 @@ function sumOf(directory: string): string {
   return sha.digest('hex');
 }
 
-/** Returns the flags that identify a new member to `snapshot restore` and `migrate`. */
+/** Returns the flags that identify a new member to `migrate`. */
 function memberFlags(cluster: TestCluster, member: TestCluster['members'][number]): string[] {
   const initial = cluster.members.map((m) => `${m.name}=${m.peerUrl}`).join();
   return [
@@ -57,14 +57,19 @@ function memberFlags(cluster: TestCluster, member: TestCluster['members'][number
   ];
 }
 
-/** Starts a cluster whose data directories are created by the conclavectl command `args`. */
-function clusterOf(members: number, ...args: string[]): Promise<TestCluster> {
+/** Starts a cluster whose members are all migrated from one data directory of etcd. */
+function clusterOf(members: number, dataDir: string): Promise<TestCluster> {
   return TestCluster.start({
     members,
     flags: ['--enable-v2'],
     before: async (cluster) => {
       for (const member of cluster.members) {
-        const made = await conclavectl(...args, ...memberFlags(cluster, member));
+        const made = await conclavectl(
+          'migrate',
+          '--from-data-dir',
+          dataDir,
+          ...memberFlags(cluster, member),
+        );
         const stderr = made.stderr.replace(
           /^(skipped WAL requests|Warning: new writes) .*\n/gm,
           '',
@@ -101,7 +106,7 @@ test(`the data directory of a killed etcd is migrated with its users and without
   expect(fs.existsSync(`${dataDir}x`)).toBe(false);
   await etcd.stop('SIGKILL');
   const before = sumOf(dataDir);
-  const conclave = await clusterOf(1, 'migrate', '--from-data-dir', dataDir);
+  const conclave = await clusterOf(1, dataDir);
   try {
     expect(sumOf(dataDir)).toBe(before);
     await etcd.start();
@@ -134,7 +139,7 @@ test('the v2 keys of a killed etcd are migrated with their indexes and history',
   expect(JSON.stringify(there)).toContain('/app/key-6');
   await etcd.stop('SIGKILL');
   const { dataDir } = etcd.members[0] as EtcdSlot;
-  const conclave = await clusterOf(1, 'migrate', '--from-data-dir', dataDir);
+  const conclave = await clusterOf(1, dataDir);
   try {
     expect(await asked(addressOf(conclave))).toEqual(there);
   } finally {
@@ -150,50 +155,12 @@ test(`three members start from the directory of one member of a three-member etc
   // A linearizable read waits until this member has every write.
   expect(await etcdctl(clientUrl, ['get', 'last'])).toMatchObject({ code: 0 });
   await etcd.stop();
-  const conclave = await clusterOf(3, 'migrate', '--from-data-dir', dataDir);
+  const conclave = await clusterOf(3, dataDir);
   try {
     expect(await observeState(addressOf(conclave))).toEqual(there);
     expect(await conclave.etcdctl(['put', 'new', 'life'])).toMatchObject({ code: 0 });
   } finally {
     await conclave.stop();
-  }
-});
-
-test('an etcd snapshot is restored, and damaged, truncated or foreign files leave no directory', async () => {
-  etcd = await StockEtcd.start();
-  const file = join(etcd.directory, 'snapshot');
-  await writeSampleState(etcd.endpoints, 300, seed);
-  await addUsers(etcd.endpoints);
-  expect(await etcd.etcdctl(...ROOT, 'snapshot', 'save', file)).toMatchObject({ code: 0 });
-  const reported = await run('etcdctl', ['snapshot', 'status', file], {
-    env: { ETCDCTL_API: '3' },
-  });
-  const status = await conclavectl('snapshot', 'status', file);
-  expect(status.stdout.split(', ').slice(0, 2)).toEqual(reported.stdout.split(', ').slice(0, 2));
-  const conclave = await clusterOf(1, 'snapshot', 'restore', file);
-  try {
-    expect(await observeState(addressOf(conclave), ROOT)).toEqual(
-      await observeState(etcd.endpoints, ROOT),
-    );
-  } finally {
-    await conclave.stop();
-  }
-  const whole = fs.readFileSync(file);
-  const damaged = Buffer.from(whole);
-  damaged[30_000] = (damaged[30_000] as number) ^ 1;
-  const bad = {
-    damaged: [damaged, 'SHA-256 checksum mismatch: the file is corrupt'],
-    cut: [whole.subarray(0, whole.length / 2), 'the file is truncated'],
-    foreign: [Buffer.alloc(40_000, 'no database'), 'cannot use '],
-  } as const;
-  for (const [name, [bytes, reason]] of Object.entries(bad)) {
-    const [from, to] = [join(etcd.directory, name), join(etcd.directory, `${name}.new`)];
-    fs.writeFileSync(from, bytes);
-    const refused = await conclavectl('snapshot', 'restore', from, '--data-dir', to);
-    expect(refused.code).toBe(1);
-    expect(refused.stderr).toContain(from);
-    expect(refused.stderr).toContain(reason);
-    expect(fs.existsSync(to)).toBe(false);
   }
 });
 

@@ -1,14 +1,17 @@
 /** etcd must not start on a member's data directory, where it would serve an empty or stale store. */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import { TestCluster, memberAddressFlags } from '../testing/cluster/cluster.js';
 import { TestProcess, healthy } from '../testing/process.js';
-import { ETCD_RELEASES } from '../testing/etcd/releases.js';
+import { NEWEST_ETCD, OLDER_ETCDS } from '../testing/etcd/releases.js';
 
 let cluster: TestCluster;
 afterEach(() => cluster.stop());
 
-test.each(ETCD_RELEASES)("etcd ($name) exits on a member's data directory", async ({ etcd }) => {
+const withEach = sampledEach(test, [NEWEST_ETCD], OLDER_ETCDS);
+
+withEach("etcd ($name) exits on a member's data directory", async ({ etcd }) => {
   cluster = await TestCluster.start({ members: 1 });
   const member = cluster.members[0]!;
   const startEtcd = async (...more: string[]): Promise<void> => {

@@ -5,6 +5,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { Random } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
 import { AuthService, EventType, LeaseService, type RequestOp } from '@conclave/wire';
@@ -17,6 +18,7 @@ import { ReferenceEtcd, STOCK_LIMITS } from '../testing/etcd/reference-etcd.js';
 const SEED = testSeed(process.env);
 const LEASE = 0x7000_0000_0000_0001n;
 const LASTING = 0x7000_0000_0000_0002n;
+const PAUSE_MS = 50;
 const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 
 /** Sends random puts, transactions, deletes and lease revocations until it is stopped. */
@@ -26,6 +28,8 @@ class Writer {
   readonly #done: Promise<void>;
   #isStopped = false;
   #written = 0;
+  /** The writer pauses between writes unless the test waits for this count. */
+  #awaited = 0;
   #failure: Error | null = null;
 
   constructor(endpoint: string, random: Random) {
@@ -36,10 +40,10 @@ class Writer {
 
   /** Waits until `writes` more writes are acknowledged. */
   async waitForWrites(writes: number): Promise<void> {
-    const end = this.#written + writes;
+    this.#awaited = this.#written + writes;
     await until(`${writes} more writes`, () => {
       if (this.#failure !== null) throw this.#failure;
-      return this.#written >= end;
+      return this.#written >= this.#awaited;
     });
   }
 
@@ -51,7 +55,10 @@ class Writer {
   }
 
   async #run(): Promise<void> {
-    for (; !this.#isStopped; this.#written++) await this.#write();
+    for (; !this.#isStopped; this.#written++) {
+      if (this.#written >= this.#awaited) await pause(PAUSE_MS);
+      await this.#write();
+    }
   }
 
   async #write(): Promise<void> {

@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Client, KvService } from '@conclave/sdk';
 import { TestCluster } from './cluster/cluster.js';
-import { type CommandResult, httpGet, runApp, until } from './process.js';
+import { archived } from './cluster/continuous-backup.js';
+import { type CommandResult, runApp } from './process.js';
 
 const TIMEOUT_MS = 90_000;
 
@@ -25,7 +26,7 @@ export class ArchivedCluster {
   /** Resolves when the first full backup is complete, so that every later revision is restorable. */
   static async start(): Promise<ArchivedCluster> {
     const directory = mkdtempSync(join(tmpdir(), 'conclave-archive-'));
-    const flags = ['--backup-url', pathToFileURL(directory).href];
+    const flags = ['--backup-url', pathToFileURL(directory).href, '--bcrypt-cost=4'];
     const started = new ArchivedCluster(await TestCluster.start({ members: 1, flags }), directory);
     await started.uploaded();
     return started;
@@ -43,11 +44,7 @@ export class ArchivedCluster {
   /** Waits until the current revision is in the backup, and returns it. */
   async uploaded(): Promise<number> {
     const revision = await this.revision();
-    const isUploaded = async (): Promise<boolean> => {
-      const { body } = await httpGet(`${this.clientUrl}/metrics`);
-      return Number(/^conclave_archive_revision (\S+)$/m.exec(body)?.[1]) >= revision;
-    };
-    await until(`revision ${revision} is uploaded`, isUploaded, TIMEOUT_MS);
+    await archived(this.cluster, revision);
     return revision;
   }
 

@@ -4,6 +4,19 @@ import type { TestCluster } from './cluster.js';
 
 const UPLOAD_MS = 90_000;
 
+/** Returns the highest value of a series on any running member. */
+export async function metric({ members }: TestCluster, series: string): Promise<number> {
+  const pages = await Promise.all(members.map((m) => httpGet(`${m.clientUrl}/metrics`)));
+  const lines = pages.flatMap(({ body }) => body.split('\n'));
+  const matching = lines.filter((line) => line.startsWith(`${series} `));
+  return Math.max(...matching.map((line) => Number(line.slice(series.length))));
+}
+
+export function untilState(cluster: TestCluster, state: string): Promise<void> {
+  const series = `conclave_archive_state{state="${state}"}`;
+  return until(series, async () => (await metric(cluster, series)) === 1, UPLOAD_MS);
+}
+
 /** Resolves when `revision` can be restored. */
 export function archived(cluster: TestCluster, revision: number): Promise<void> {
   const isArchived = async (): Promise<boolean> => {

@@ -93,6 +93,7 @@ export class StockEtcd {
           this.#initialCluster,
           '--log-level',
           'error',
+          '--bcrypt-cost=4',
           ...flags,
         ]),
     );
