@@ -9,7 +9,7 @@ let cluster: SecureCluster;
 afterEach(async () => cluster?.stop());
 
 test('the peer certificate authorizes a replacement, and only for its own host', async () => {
-  cluster = await SecureCluster.start([], AUTO_JOIN);
+  cluster = await SecureCluster.start([], [...AUTO_JOIN, '--bcrypt-cost=4']);
   const [first, , victim] = cluster.members as [SecureMember, SecureMember, SecureMember];
   const root = ['--user', 'root:secret'];
   const steps = [

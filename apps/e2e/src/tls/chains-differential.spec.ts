@@ -2,14 +2,14 @@
  * Presents generated certificate chains to etcd, whose verifier is Go's, and compares the results
  * with those of a member and of the dialer that members, gateways, the CLI and the SDK share.
  *
- * TLS_SEED repeats a run, and TLS_CHAINS sets the number of random chains.
+ * TLS_SEED repeats a run, and TLS_CHAINS sets the number of random chains in the first test.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createHash } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { testSeed } from '@conclave/testkit';
-import { isExhaustive } from '@conclave/testkit/exhaustive';
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import { revocationList } from '../../../../libs/core/transport/sockets/src/testing/certificate-builder.js';
 import {
   buildChain,
@@ -31,7 +31,7 @@ import { PEER_ETCD } from '../testing/etcd/releases.js';
 jest.setTimeout(600_000);
 
 const SEED = process.env['TLS_SEED'] ?? String(testSeed(process.env));
-const RANDOM_CHAINS = Number(process.env['TLS_CHAINS'] ?? (isExhaustive ? 300 : 30));
+const RANDOM_CHAINS = Number(process.env['TLS_CHAINS'] ?? 30);
 
 let draws = 0;
 function pick<T>(items: readonly T[]): T {
@@ -41,15 +41,8 @@ function pick<T>(items: readonly T[]): T {
 
 // Most mutations invalidate a chain and would hide the others, so each chain has few of those.
 const HARMLESS = MUTATIONS.filter(({ isAccepted }) => isAccepted);
-const CASES: readonly (readonly Mutation[])[] = [
-  ...MUTATIONS.map((mutation) => [mutation]),
-  ...Array.from({ length: RANDOM_CHAINS }, () => [
-    pick(HARMLESS),
-    pick(MUTATIONS),
-    pick(HARMLESS),
-    pick(HARMLESS),
-  ]),
-].filter((mutations) => {
+
+function isComparable(mutations: readonly Mutation[]): boolean {
   const names = mutations.map(({ name }) => name).join();
   // Go ignores the signature of a trusted leaf, but OpenSSL does not send a leaf whose signature
   // algorithm is missing from the list that recent Go servers announce.
@@ -58,13 +51,23 @@ const CASES: readonly (readonly Mutation[])[] = [
   return !(
     /trusted/.test(names) && /secp256k1|negative serial|critical key identifier/.test(names)
   );
-});
+}
+
+/** Returns each mutation alone, followed by random combinations. */
+function generateCases(randomChains: number): (readonly Mutation[])[] {
+  return [
+    ...MUTATIONS.map((mutation) => [mutation]),
+    ...Array.from({ length: randomChains }, () => [
+      pick(HARMLESS),
+      pick(MUTATIONS),
+      pick(HARMLESS),
+      pick(HARMLESS),
+    ]),
+  ].filter(isComparable);
+}
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-chains-'));
-const clients = CASES.map((mutations, i) => buildChain(`n${i}`, 'client', mutations));
 const started: TestProcess[] = [];
-let memberResults: boolean[];
-let dialerResults: boolean[];
 
 function file(name: string, content: string | Buffer): string {
   writeFileSync(join(directory, name), content);
@@ -72,7 +75,10 @@ function file(name: string, content: string | Buffer): string {
 }
 
 /** Starts a server and returns which of the clients it serves. */
-async function servedBy(start: (args: string[]) => TestProcess): Promise<boolean[]> {
+async function servedBy(
+  clients: readonly Chain[],
+  start: (args: string[]) => TestProcess,
+): Promise<boolean[]> {
   const own = buildChain('own', 'server', []);
   const [port = 0, peerPort] = await freePorts(2);
   const [clientUrl, peerUrl] = [`https://127.0.0.1:${port}`, `http://127.0.0.1:${peerPort}`];
@@ -100,28 +106,30 @@ async function servedBy(start: (args: string[]) => TestProcess): Promise<boolean
   return results;
 }
 
-beforeAll(async () => {
-  memberResults = await servedBy((args) => startApp('node', args));
-  dialerResults = [];
-  for (const mutations of CASES) {
-    // Go verifies a server like a client with an allowed hostname, with the key usages swapped.
-    const chain = buildChain('a', 'server', mutations);
-    const ca = [chain.trusted || (clients[0] as Chain).trusted];
-    dialerResults.push((await dialChain(chain, { ca, servername: HOST })).hasCommunicated);
-  }
-});
-
 afterAll(async () => {
   await Promise.all(started.map((server) => server.stop()));
   rmSync(directory, { recursive: true, force: true });
 });
 
-test(`the same chains are accepted as by etcd (TLS_SEED=${SEED})`, async () => {
+const withEach = sampledEach<number>(test, [RANDOM_CHAINS], [300]);
+
+withEach(`the same chains are accepted as by etcd (%i random, TLS_SEED=${SEED})`, async (count) => {
+  const cases = generateCases(count);
+  const clients = cases.map((mutations, i) => buildChain(`n${i}`, 'client', mutations));
+  const memberResults = await servedBy(clients, (args) => startApp('node', args));
+  const dialerResults: boolean[] = [];
+  for (const mutations of cases) {
+    // Go verifies a server like a client with an allowed hostname, with the key usages swapped.
+    const chain = buildChain('a', 'server', mutations);
+    const ca = [chain.trusted || (clients[0] as Chain).trusted];
+    dialerResults.push((await dialChain(chain, { ca, servername: HOST })).hasCommunicated);
+  }
+
   const { etcd } = PEER_ETCD;
   const goMinor = Number(/go1\.(\d+)/.exec((await run(etcd, ['--version'])).stdout)?.[1]);
   expect(goMinor).toBeGreaterThanOrEqual(18);
-  const expected = await servedBy((args) => new TestProcess(etcd, args));
-  const differences = CASES.flatMap((mutations, i) => {
+  const expected = await servedBy(clients, (args) => new TestProcess(etcd, args));
+  const differences = cases.flatMap((mutations, i) => {
     if (goMinor < 26 && mutations.some(({ needsNewGo }) => needsNewGo)) return [];
     const name = mutations.map((mutation) => mutation.name).join(' + ');
     // This dialer has no revocation list.
@@ -132,6 +140,6 @@ test(`the same chains are accepted as by etcd (TLS_SEED=${SEED})`, async () => {
       : [`${name}: ${JSON.stringify(results)}`];
   });
   expect(differences).toEqual([]);
-  expect(expected.filter(Boolean).length).toBeGreaterThan(CASES.length / 4);
-  expect(expected.filter(Boolean).length).toBeLessThan((CASES.length * 3) / 4);
+  expect(expected.filter(Boolean).length).toBeGreaterThan(cases.length / 4);
+  expect(expected.filter(Boolean).length).toBeLessThan((cases.length * 3) / 4);
 });

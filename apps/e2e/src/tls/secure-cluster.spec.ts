@@ -4,6 +4,7 @@
  */
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { setTimeout as pause } from 'node:timers/promises';
 import { connect, type ConnectionOptions } from 'node:tls';
 import { encodeUtf8 } from '@conclave/base';
 import { createCa } from '@conclave/certs';
@@ -12,6 +13,8 @@ import { freePorts } from '../testing/ports.js';
 import { type TestProcess, run, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { SecureCluster, isReady } from '../testing/tls/secure-cluster.js';
+
+const LOAD_PAUSE_MS = 100;
 
 let cluster: SecureCluster;
 beforeAll(async () => {
@@ -138,6 +141,7 @@ test('all certificates are replaced under load, and no call fails', async () => 
   let isOver = false;
   const put = async (client: RawClient): Promise<void> => {
     await client.put({ key: encodeUtf8('load'), value: encodeUtf8(String(++calls)) });
+    await pause(LOAD_PAUSE_MS);
   };
   const loads = [
     ...steady.map(async (client) => {

@@ -3,7 +3,7 @@ import { SecureCluster } from '../testing/tls/secure-cluster.js';
 
 let cluster: SecureCluster;
 beforeAll(async () => {
-  cluster = await SecureCluster.start(['--client-cert-auth']);
+  cluster = await SecureCluster.start(['--client-cert-auth'], [], 2);
 });
 afterAll(() => cluster?.stop());
 
@@ -26,7 +26,7 @@ const COMMANDS: readonly (readonly [command: string, output: RegExp])[] = [
   ['lease list', /found 1 leases/],
   ['lease revoke $LEASE', /revoked/],
   ['lock app/lock echo held', /^held\n$/],
-  ['member list', /m3/],
+  ['member list', /m2/],
   ['endpoint status', /https:/],
   ['endpoint health', /is healthy/],
   ['endpoint hashkv', /https:/],

@@ -18,7 +18,7 @@ beforeAll(async () => {
     members: 3,
     failover: true,
     gateways: 1,
-    flags: ['--enable-v2'],
+    flags: ['--enable-v2', '--bcrypt-cost=4'],
   });
 });
 afterAll(async () => {
