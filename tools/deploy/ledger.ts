@@ -12,7 +12,8 @@ import { until } from './engine.js';
 export type ClientSecrets = Readonly<Record<'ca' | 'cert' | 'key', Buffer>>;
 
 const WRITERS_PER_GATEWAY = 4;
-const PAUSE_MS = 10;
+/** Limits each gateway to 100 writes per second, which leaves two cores enough time for the scenarios. */
+const PAUSE_MS = 40;
 const FAILURE_PAUSE_MS = 100;
 const PAGE = 1000;
 /** A fault-handling policy for `etcd3` that neither retries nor opens a circuit breaker. */

@@ -241,7 +241,7 @@ async function degradedUpgrade(release: Release): Promise<string> {
     await until(`${needed} waits`, WAIT_S, async () =>
       (await namespace.kubectl('logs', needed)).includes(`quorum: waiting for ${down}`),
     );
-    await ledger.more(10_000, WAIT_S);
+    await ledger.more(2_500, WAIT_S);
     await namespace.kubectl('delete', 'pod', down);
   });
   return `${needed} serves until ${down} is repaired`;

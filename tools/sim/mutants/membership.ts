@@ -80,22 +80,6 @@ export const MEMBERSHIP: Mutant[] = [
     ],
   },
   {
-    id: '40',
-    what: 'a gateway opens sessions lazily and not again after a leader change',
-    limit: 100,
-    draw: small({ newcomers: true, ...GATEWAYS }),
-    file: 'libs/optional/router/src/router.ts',
-    find: 'this.#context.sessions.prepare();',
-    replace: '',
-    also: [
-      {
-        file: 'libs/optional/router/src/router.ts',
-        find: 'if (members.leaderTerm !== term) this.#resendSessionCalls();',
-        replace: '',
-      },
-    ],
-  },
-  {
     id: '41',
     what: 'space is not reclaimed after compaction',
     limit: 30,

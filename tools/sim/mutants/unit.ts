@@ -10,6 +10,8 @@ const SCHEDULER = {
   tests: 'api/src/scheduling/',
 };
 
+const ROUTER = { tests: 'router/src/router.spec', file: 'libs/optional/router/src/router.ts' };
+
 export const UNIT: Mutant[] = [
   {
     id: '200',
@@ -96,5 +98,19 @@ export const UNIT: Mutant[] = [
     file: 'libs/core/server/api/src/cluster/cluster.ts',
     find: 'if (successor === null) return remove();',
     replace: 'return remove();',
+  },
+  {
+    id: '40',
+    what: 'a gateway opens its first session only when a write needs it',
+    ...ROUTER,
+    find: 'this.#context.sessions.prepare();',
+    replace: '',
+  },
+  {
+    id: '40b',
+    what: 'a gateway does not open a session again after a leader change',
+    ...ROUTER,
+    find: 'if (members.leaderTerm !== term) this.#resendSessionCalls();',
+    replace: '',
   },
 ];
