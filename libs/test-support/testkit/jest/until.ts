@@ -4,8 +4,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 /** Only detects a hang, just before Jest's default timeout does. */
 const TIMEOUT_MS = 50_000;
 const POLL_MS = 20;
-/** A slower check probably starts a process. Repeating it at once would occupy a whole core. */
-const CHEAP_CHECK_MS_MAX = 100;
+/** A check that opens a connection or starts a process would otherwise occupy most of a core. */
+const PAUSE_PER_CHECK_TIME = 8;
 const SLOW_POLL_MS = 500;
 
 type Check = () => boolean | Promise<boolean>;
@@ -20,7 +20,7 @@ export async function until(
     const nowMs = performance.now();
     const waitedMs = nowMs - startMs;
     if (waitedMs > timeoutMs) throw new Error(`waited ${timeoutMs} ms for: ${String(what)}`);
-    const pollMs = nowMs - checkedMs > CHEAP_CHECK_MS_MAX ? SLOW_POLL_MS : POLL_MS;
-    await pause(Math.min(waitedMs / 4, pollMs));
+    const pollMs = Math.max(POLL_MS, PAUSE_PER_CHECK_TIME * (nowMs - checkedMs));
+    await pause(Math.min(waitedMs / 4, pollMs, SLOW_POLL_MS));
   }
 }
