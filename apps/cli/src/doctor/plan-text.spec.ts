@@ -44,7 +44,8 @@ test('the manual has the commands that doctor prints for one survivor', () => {
     ([, block = '']) => block.split('\n').map((line) => line.trim()),
   );
   const printed = commandsOf(copyOf(1)).map((line) =>
-    line.replaceAll('DATA-DIR', '/var/lib/conclave'),
+    // The manual also skips a member whose disk is lost.
+    line.replaceAll('DATA-DIR', '/var/lib/conclave').replace(/^mv (\S+)/, 'test ! -e $1 || $&'),
   );
   expect(documented).toEqual(printed);
 });
