@@ -1,7 +1,7 @@
 /**
- * Sends the same JSON gateway requests to a member, a gateway and etcd. Unless a row specifies a
- * response, etcd's is the expected one. Conclave uses the formats of etcd 3.4 and 3.5, so only 3.4 is
- * compared byte by byte.
+ * Sends the same JSON gateway requests to a member, a gateway and etcd. Responses must equal those of etcd
+ * 3.7 except for the declared differences. They must also keep their released format, which is that of etcd
+ * 3.4 byte by byte unless a row specifies a response.
  */
 import { encodeUtf8 } from '@conclave/base';
 import { postHttp2 } from '../testing/clients/http2-request.js';
@@ -14,24 +14,30 @@ import {
 } from '../testing/clients/json-client.js';
 import { until } from '../testing/process.js';
 import { type Target, DifferentialTargets } from '../testing/etcd/differential-targets.js';
-import { ETCD_3_4 } from '../testing/etcd/releases.js';
+import { inNewestFormat } from '../testing/etcd/json-formats.js';
+import {
+  BAD,
+  GOOD,
+  NEWEST_DIFFERS,
+  type Row,
+  SINCE_3_6,
+  type Short,
+  WRONG,
+} from '../testing/etcd/json-requests.js';
+import { ETCD_3_4, NEWEST_ETCD } from '../testing/etcd/releases.js';
 
 /** Allowed memory growth after large requests. */
 const EXTRA_BYTES = 256 << 20;
 
 let targets: DifferentialTargets;
+let older: Target;
 
 beforeAll(async () => {
-  targets = await DifferentialTargets.start([], ETCD_3_4);
+  targets = await DifferentialTargets.start([], [NEWEST_ETCD, ETCD_3_4]);
+  older = targets.etcds[1] as Target;
 });
 
 afterAll(() => targets.stop());
-
-interface Short {
-  readonly status: number;
-  readonly type: string;
-  readonly body: string;
-}
 
 /** Returns the compared parts of a response. Only Debian's etcd maps FAILED_PRECONDITION to 412. */
 function short({ status, headers, body }: HttpResult): Short {
@@ -41,241 +47,52 @@ function short({ status, headers, body }: HttpResult): Short {
   return { status: status === 412 ? 400 : status, type, body: text };
 }
 
-/**
- * A path below `/v3/`, a body, and the expected response if it differs from etcd's, which is then
- * skipped.
- */
-type Row = readonly [string, string, Partial<Short>?];
-
 /** Converts rows to objects, because Jest passes `done` for a parameter that a row omits. */
 function named(rows: readonly Row[]) {
   return rows.map(([path, body, ours]) => ({ path, body, ours, what: body.slice(0, 80) }));
 }
 
-const WRONG = (text: string, code = 3): string => {
-  const quoted = JSON.stringify(text);
-  return `{"error":${quoted},"message":${quoted},"code":${code}}`;
-};
-
-async function compare(request: HttpRequestSpec, ours?: Partial<Short>): Promise<void> {
-  const wanted = ours ?? short(await sendHttp(targets.etcd.client.endpoint, request));
+/** `differs` is the response of etcd 3.7 if that is a declared difference, or null if it sends none. */
+async function compare(
+  request: HttpRequestSpec,
+  ours?: Partial<Short>,
+  differs?: Partial<Short> | null,
+): Promise<void> {
+  const wanted = ours ?? short(await sendHttp(older.client.endpoint, request));
+  const responses: Short[] = [];
   for (const target of targets.ours) {
-    const got = short(await sendHttp(target.client.endpoint, request));
-    expect({ target: target.name, ...got }).toMatchObject({ target: target.name, ...wanted });
+    const response = await sendHttp(target.client.endpoint, request);
+    expect({ target: target.name, ...short(response) }).toMatchObject({
+      target: target.name,
+      ...wanted,
+    });
+    responses.push(converted(response));
   }
+  if (differs === null) return;
+  const newest = converted(await sendHttp(targets.etcd.client.endpoint, request));
+  // The text of a decoding error comes from the JSON library, which etcd replaced in 3.6.
+  const body = newest.body.startsWith('{"code":3,"message":"proto:')
+    ? expect.stringMatching(/^\{"code":3,/)
+    : newest.body;
+  if (differs === undefined) expect(responses).toEqual(responses.map(() => ({ ...newest, body })));
+  else expect(newest).toMatchObject(differs);
 }
 
-const GOOD: readonly Row[] = [
-  ['kv/put', '{"key":"YQ==","value":"MQ=="}'],
-  ['kv/put', '{"key":"YQ==","value":"Mg==","prev_kv":true}'],
-  ['kv/put', '{"key":"YQ==","value":"Mw==","prevKv":true}'],
-  ['kv/range', '{"key":"YQ=="}'],
-  ['kv/range', '{"key":"bm9uZQ=="}'],
-  [
-    'kv/range',
-    '{"key":"YQ==","range_end":"eg==","limit":"2","sort_order":"DESCEND","sort_target":"MOD"}',
-  ],
-  ['kv/range', '{"key":"YQ==","rangeEnd":"eg==","countOnly":true}'],
-  ['kv/range', '{"key":"YQ==","revision":2}'],
-  ['kv/range', '{"key":[97]}'],
-  ['kv/range', '{"key":"YQ==","limit":" 1 ","sort_order":1,"unknown":{"x":[1,2,{}]}}'],
-  ['kv/range', '{"key":"YQ==","limit":"null","sort_order":null}'],
-  ['kv/range', '{"key":"YQ=="} trailing'],
-  ['kv/range', '{"key":"YQ=="}}}'],
-  ['kv/range', '{"key":"YQ==","key":"Yg=="}'],
-  ['kv/range', '{"key":"Y\\nQ=="}'],
-  ['kv/range', '{"key":"YR=="}'],
-  ['kv/range', '{"key":"Y\\u0051=="}'],
-  ['kv/txn', '{}'],
-  ['kv/txn', ''],
-  ['kv/txn', 'null'],
-  [
-    'kv/txn',
-    '{"compare":[{"key":"YQ==","target":"VERSION","version":"3"},{"key":"YQ==","target":3,"value":"Mw=="}],' +
-      '"success":[{"request_put":{"key":"dA==","value":"MQ=="}},{"requestRange":{"key":"dA=="}},' +
-      '{"request_delete_range":{"key":"dA=="}},{"request_txn":{"success":[{"request_range":{"key":"YQ=="}}]}}]}',
-  ],
-  [
-    'kv/txn',
-    '{"compare":[{"key":"YQ==","target":"CREATE","create_revision":"0"}],"failure":[{"request_range":{"key":"YQ=="}}]}',
-  ],
-  [
-    'kv/txn',
-    '{"compare":[{"key":"YQ==","result":"NOT_EQUAL","target":"MOD","mod_revision":null}]}',
-  ],
-  ['kv/deleterange', '{"key":"YQ==","prev_kv":true}'],
-  ['kv/deleterange', '{"key":"YQ=="}'],
-  ['kv/compaction', '{"revision":"3"}'],
-  ['lease/grant', '{"TTL":"100","ID":1234}'],
-  ['lease/grant', '{"TTL":100,"ID":"1235"}'],
-  ['kv/put', '{"key":"bA==","lease":"1234"}'],
-  ['lease/timetolive', '{"ID":1234,"keys":true}'],
-  ['kv/lease/timetolive', '{"ID":"1234"}'],
-  ['lease/timetolive', '{"ID":777}'],
-  ['lease/revoke', '{"ID":1235}'],
-  ['lease/leases', ''],
-  ['kv/lease/leases', '{}'],
-  ['kv/lease/revoke', '{"ID":1234}'],
-  // This lease expires within seconds, so no later row may depend on it.
-  ['lease/grant', '{"TTL":1,"ID":"1236"}'],
-  ['lease/grant', '{"TTL":100,"ID":51}'],
-  ['lock/lock', '{"name":"bG9jaw==","lease":51}'],
-  ['lock/unlock', '{"key":"bG9jay8zMw=="}'],
-  ['election/campaign', '{"name":"ZQ==","lease":51,"value":"PD4="}'],
-  ['election/leader', '{"name":"ZQ=="}'],
-  [
-    'election/proclaim',
-    '{"leader":{"name":"ZQ==","key":"ZS8zMw==","rev":"13","lease":"51"},"value":"Mg=="}',
-  ],
-  ['election/resign', '{"leader":{"name":"ZQ==","key":"ZS8zMw==","rev":"13","lease":"51"}}'],
-  // Up to etcd 3.5, this response has no header.
-  ['maintenance/alarm', '{"action":"GET","alarm":"CORRUPT"}', { status: 200 }],
-  ['maintenance/alarm', '{"action":0}', { status: 200 }],
-  ['maintenance/defragment', ''],
-];
-
-const BAD: readonly Row[] = [
-  ['kv/range', ''],
-  ['kv/range', '   '],
-  ['kv/range', 'null'],
-  ['kv/range', '{'],
-  ['kv/range', '{"key"'],
-  ['kv/range', '{"key":"YQ==" "x"'],
-  ['kv/range', '{"key":tru3}'],
-  ['kv/range', '{"key":"\\x"}'],
-  ['kv/range', '{"key":"\u0001"}'],
-  ['kv/range', '{"key":01}'],
-  ['kv/range', '[]'],
-  ['kv/range', '"x"'],
-  ['kv/range', '5'],
-  ['kv/range', '\u00e9'],
-  ['kv/range', '{"key":"YQ==YQ=="}'],
-  ['kv/range', '{"key":"Y\\nQ="}'],
-  ['kv/range', '{"key":1}'],
-  ['kv/range', '{"key":{}}'],
-  ['kv/range', '{"key":true}'],
-  ['kv/range', '{"key":[97,300]}'],
-  ['kv/range', '{"key":["a"]}'],
-  ['kv/range', '{"key":[1.5]}'],
-  ['kv/range', '{"key":[[]]}'],
-  ['kv/range', '{"limit":"x"}'],
-  ['kv/range', '{"limit":""}'],
-  ['kv/range', '{"limit":"1 2"}'],
-  ['kv/range', '{"limit":"\\""}'],
-  ['kv/range', '{"limit":1.5}'],
-  ['kv/range', '{"limit":"9223372036854775808"}'],
-  ['kv/range', `{"limit":${'9'.repeat(300)}}`],
-  ['kv/range', '{"limit":true}'],
-  ['kv/range', '{"limit":{}}'],
-  ['kv/range', '{"limit":[1]}'],
-  ['kv/range', '{"serializable":"true"}'],
-  ['kv/range', '{"serializable":1}'],
-  ['kv/range', '{"sort_order":1.5}'],
-  ['kv/range', '{"sort_order":99999999999}'],
-  ['kv/range', '{"sort_order":["NONE"]}'],
-  ['kv/range', '{"key":"YQ==","revision":"99999"}'],
-  ['kv/range', '{"key":"YQ==","revision":"1"}'],
-  ['kv/put', '{}'],
-  ['kv/put', '{"key":"YQ==","lease":"-9223372036854775808"}'],
-  ['kv/put', '{"key":"YQ==","lease":9223372036854775807}'],
-  ['kv/txn', '{"success":{}}'],
-  ['kv/txn', '{"success":[{}]}'],
-  ['kv/txn', '{"success":[1]}'],
-  ['kv/txn', '{"success":[{"request_put":null}]}'],
-  // etcd drops the connection.
-  [
-    'kv/txn',
-    '{"success":[null]}',
-    { status: 400, body: WRONG('null is not a valid element of success') },
-  ],
-  ['kv/txn', `${'{"success":[{"request_txn":'.repeat(200)}{}${'}]}'.repeat(200)}`],
-  [
-    'kv/txn',
-    `${'{"success":[{"request_txn":'.repeat(3000)}{}${'}]}'.repeat(3000)}`,
-    { status: 400, body: WRONG('messages nested too deeply') },
-  ],
-  ['kv/txn', `{"x":${'['.repeat(9998)}${']'.repeat(9998)}}`],
-  ['kv/txn', `{"x":${'['.repeat(10001)}${']'.repeat(10001)}}`],
-  ['kv/compaction', '{"revision":"9999"}'],
-  ['lease/grant', '{"TTL":100,"ID":51}'],
-  ['lease/grant', '{"TTL":"9000000001"}'],
-  ['lease/revoke', '{"ID":77}'],
-  ['lock/lock', '{"name":5}'],
-  ['election/leader', '{"name":"bm9ib2R5"}'],
-  ['election/resign', '{}'],
-  ['election/campaign', '{"name":"ZQ==","lease":"99"}'],
-  ['cluster/member/add', '{"peerURLs":["http://x:1",2]}'],
-  ['cluster/member/add', '{"peerURLs":"http://x:1"}'],
-  ['cluster/member/add', '{"peerURLs":[null]}'],
-  ['cluster/member/remove', '{"ID":"-1"}'],
-  ['cluster/member/remove', '{"ID":18446744073709551615}'],
-  ['cluster/member/remove', '{"ID":18446744073709551616}'],
-  ['cluster/member/remove', '{"id":5}'],
-  ['cluster/member/update', '{"ID":5,"peerURLs":["http://127.0.0.1:1"]}'],
-  ['cluster/member/promote', '{"ID":5}'],
-  ['maintenance/transfer-leadership', '{"targetID":"1"}'],
-  ['auth/authenticate', '{"name":"a","password":"b"}'],
-  ['auth/user/add', '{"name":1}'],
-  ['maintenance/snapshot', '{'],
-  ['election/observe', '{"name":5}'],
-  ['watch', '{'],
-  ['watch', '[]'],
-  ['watch', '{"create_request":5}'],
-  ['lease/keepalive', '{"ID":"x"}'],
-];
-
-/** Bodies that etcd accepts only since 3.6, each with an equivalent that 3.4 accepts. */
-const SINCE_3_6: readonly (readonly [string, string, string])[] = [
-  ['kv/range', '{"key":"YQ"}', '{"key":[97]}'],
-  ['kv/range', '{"key":"bmU","range_end":"bm__"}', '{"key":"bmU=","range_end":"bm//"}'],
-  [
-    'kv/range',
-    '{"key":"AA","range_end":"AA","limit":2.0}',
-    '{"key":"AA==","range_end":"AA==","limit":2}',
-  ],
-  ['kv/range', '{"key":"YQ==","revision":"1e1"}', '{"key":"YQ==","revision":10}'],
-  ['kv/range', '{"key":"YQ==","sort_target":"FOO"}', '{"key":"YQ=="}'],
-  ['kv/range', '{"key":"YQ==","sort_order":"\\u0041SCEND"}', '{"key":"YQ==","sort_order":1}'],
-  ['kv/put', '{"key":"YQ==","lease":1.0}', '{"key":"YQ==","lease":1}'],
-  ['kv/txn', '{"compare":[{"key":"YQ==","target":"BAD"}]}', '{"compare":[{"key":"YQ=="}]}'],
-  ['maintenance/alarm', '{"action":"GETX"}', '{}'],
-];
+function converted(response: HttpResult): Short {
+  return short({ ...response, body: inNewestFormat(response.body) });
+}
 
 test.each(named(GOOD))('$path $what returns the same response as etcd', ({ path, body, ours }) => {
-  return compare({ path: `/v3/${path}`, body }, ours);
+  return compare({ path: `/v3/${path}`, body }, ours, NEWEST_DIFFERS.get(`${path} ${body}`));
 });
 
 test.each(named(BAD))('$path $what is rejected as by etcd', ({ path, body, ours }) => {
-  return compare({ path: `/v3/${path}`, body }, ours);
+  return compare({ path: `/v3/${path}`, body }, ours, NEWEST_DIFFERS.get(`${path} ${body}`));
 });
 
-test('a request that the newest etcd can parse has the same result there', async () => {
-  const newest = await DifferentialTargets.start();
-  const result = async ({ client }: Target, path: string, body: string) => {
-    const response = await sendHttp(client.endpoint, { path: `/v3/${path}`, body });
-    // Newer releases add spaces at random, and omit the `error` field.
-    const text = JSON.stringify({ ...(JSON.parse(response.body) as object), error: undefined });
-    const { status, body: compared } = short({ ...response, body: text });
-    return { path, body, status, response: JSON.parse(compared) as { message?: string } };
-  };
-  let compared = 0;
-  try {
-    for (const [path, body, ours] of GOOD) {
-      if (ours !== undefined) continue;
-      const wanted = await result(newest.etcd, path, body);
-      if (wanted.response.message?.startsWith('proto:') === true) continue;
-      for (const target of newest.ours) expect(await result(target, path, body)).toEqual(wanted);
-      compared++;
-    }
-  } finally {
-    await newest.stop();
-  }
-  expect(compared).toBeGreaterThan(GOOD.length / 2);
-});
-
-test('data written through JSON is the same in all three stores', async () => {
-  const [member, gateway, etcd] = await targets.hashes();
-  expect([member, gateway]).toEqual([etcd, etcd]);
+test('data written through JSON is the same in all stores', async () => {
+  const hashes = await targets.hashes();
+  expect(hashes).toEqual(hashes.map(() => hashes[0]));
 });
 
 test.each(SINCE_3_6)('%s %s is read as %s', async (path, body, same) => {
@@ -284,6 +101,7 @@ test.each(SINCE_3_6)('%s %s is read as %s', async (path, body, same) => {
   for (const target of targets.ours) {
     expect(await response(target, body)).toEqual(await response(target, same));
   }
+  await compare({ path: `/v3/${path}`, body }, {});
 });
 
 const P = '/v3/kv/range';
@@ -293,7 +111,7 @@ const K = '{"key":"YQ=="}';
 const NO_METHOD = { status: 501, type: 'application/json', body: WRONG('Method Not Allowed', 12) };
 const NO_PATH = { status: 404, type: 'application/json', body: WRONG('Not Found', 5) };
 
-test.each<[string, HttpRequestSpec, Partial<Short>?]>([
+test.each<[string, HttpRequestSpec, Partial<Short>?, Partial<Short>?]>([
   ['GET', { path: P, method: 'GET' }, NO_METHOD],
   ['PUT', { path: P, method: 'PUT', body: K }, NO_METHOD],
   ['HEAD', { path: P, method: 'HEAD' }, { ...NO_METHOD, body: '' }],
@@ -322,6 +140,7 @@ test.each<[string, HttpRequestSpec, Partial<Short>?]>([
     'a long timeout',
     { path: P, body: K, headers: { 'Grpc-Timeout': '99999999H' } },
     { status: 200 },
+    { status: 504 },
   ],
   ['a bad timeout', { path: P, body: K, headers: { 'Grpc-Timeout': 'xx' } }],
   ['hasleader', { path: P, body: K, headers: { 'Grpc-Metadata-hasleader': 'true' } }],
@@ -337,7 +156,7 @@ test.each<[string, HttpRequestSpec, Partial<Short>?]>([
     { path: '/v3/maintenance/hashkv', body: '{"revision":"3"}' },
     { status: 200, type: 'application/json' },
   ],
-])('%s returns the same response as etcd', (...row) => compare(row[1], row[2]));
+])('%s returns the same response as etcd', (...row) => compare(row[1], row[2], row[3]));
 
 test('response headers match those of etcd', async () => {
   const names = [
@@ -354,9 +173,13 @@ test('response headers match those of etcd', async () => {
     return names.map((name) => headers[name]);
   };
   for (const path of ['/v3/kv/compaction', '/v3/watch']) {
-    const wanted = await headersOf(targets.etcd, path);
+    const wanted = await headersOf(older, path);
     for (const target of targets.ours) expect(await headersOf(target, path)).toEqual(wanted);
   }
+  // The error body of etcd 3.7 is shorter.
+  const newest = await headersOf(targets.etcd, '/v3/kv/compaction');
+  const own = await headersOf(targets.ours[0] as Target, '/v3/kv/compaction');
+  expect(own).toEqual(newest.with(names.indexOf('content-length'), expect.any(String)));
   const good = await sendHttp(targets.ours[0]?.client.endpoint as string, { path: P, body: K });
   expect(good.headers).toMatchObject({
     'content-type': 'application/json',
@@ -376,13 +199,15 @@ test('the status has the same fields as in etcd, and members are listed', async 
       return `${name} ${value.replace(/\d/, '0')[0]}`;
     });
   };
-  for (const path of ['maintenance/hash', 'cluster/member/list']) {
-    const wanted = await fields(targets.etcd, path);
-    for (const target of targets.ours) expect(await fields(target, path)).toEqual(wanted);
-  }
-  const etcd = await fields(targets.etcd, 'maintenance/status');
-  for (const target of targets.ours) {
-    expect(await fields(target, 'maintenance/status')).toEqual(expect.arrayContaining(etcd));
+  for (const etcd of targets.etcds) {
+    for (const path of ['maintenance/hash', 'cluster/member/list']) {
+      const wanted = await fields(etcd, path);
+      for (const target of targets.ours) expect(await fields(target, path)).toEqual(wanted);
+    }
+    const status = await fields(etcd, 'maintenance/status');
+    for (const target of targets.ours) {
+      expect(await fields(target, 'maintenance/status')).toEqual(expect.arrayContaining(status));
+    }
   }
 });
 
@@ -417,8 +242,10 @@ const post = (path: string, body: string, more = '', version = '1.1'): string =>
 /** Returns the status lines and JSON bodies of all responses on a connection. */
 function shown(text: string): string[] {
   const found =
-    text.match(/HTTP\/1\.[01] \d+|\{"(header|error|result)".*?\}(?=\r?\n|HTTP|$)/g) ?? [];
-  return found.map((part) => comparable(part).replace('HTTP/1.0', 'HTTP/1.1'));
+    text.match(/HTTP\/1\.[01] \d+|\{"(header|error|result|code)".*?\}(?=\r?\n|HTTP|$)/g) ?? [];
+  return found.map((part) =>
+    comparable(part.replaceAll(', "', ',"')).replace('HTTP/1.0', 'HTTP/1.1'),
+  );
 }
 
 test.each([
@@ -441,7 +268,10 @@ test.each([
   const requests = parts.join('').split('POST ').length - 1;
   // Each response has a status line and a body.
   const isComplete = (text: string): boolean => !isClosed && shown(text).length >= 2 * requests;
-  const wanted = await sendRawBytes(targets.etcd.client.endpoint, parts, { isComplete });
+  const wanted = await sendRawBytes(older.client.endpoint, parts, { isComplete });
+  const newest = await sendRawBytes(targets.etcd.client.endpoint, parts, { isComplete });
+  expect(shown(newest.text).map(inNewestFormat)).toEqual(shown(wanted.text).map(inNewestFormat));
+  expect(newest.isClosed).toBe(isClosed);
   expect(wanted.isClosed).toBe(isClosed);
   for (const target of targets.ours) {
     const got = await sendRawBytes(target.client.endpoint, parts, { isComplete });
@@ -465,7 +295,7 @@ test('an incomplete body is awaited, and released when its connection closes', a
 });
 
 test('JSON is served over plaintext HTTP/2, where etcd accepts only gRPC', async () => {
-  await expect(postHttp2(targets.etcd.client.endpoint, P, K)).rejects.toThrow(/PROTOCOL_ERROR/);
+  expect(await postHttp2(targets.etcd.client.endpoint, P, K)).toMatchObject({ status: 415 });
   for (const target of targets.ours) {
     const response = await postHttp2(target.client.endpoint, P, K);
     expect(response).toMatchObject({ status: 200 });

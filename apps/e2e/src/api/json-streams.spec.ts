@@ -1,18 +1,20 @@
 /**
- * Compares the streams of the JSON gateway (watch, keepalive, observe, snapshot) with those of etcd 3.4,
- * whose format Conclave uses, line by line. Also covers clients that stop reading, disconnect or exceed their deadline.
+ * Compares the streams of the JSON gateway (watch, keepalive, observe, snapshot) with those of etcd 3.7, and
+ * byte by byte with those of etcd 3.4, whose format Conclave keeps. Also covers clients that stop reading,
+ * disconnect or exceed their deadline.
  */
 import { JsonStream, sendHttp, comparable, sendRawBytes } from '../testing/clients/json-client.js';
 import { until } from '../testing/process.js';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { type Target, DifferentialTargets } from '../testing/etcd/differential-targets.js';
-import { ETCD_3_4 } from '../testing/etcd/releases.js';
+import { inNewestFormat } from '../testing/etcd/json-formats.js';
+import { ETCD_3_4, NEWEST_ETCD } from '../testing/etcd/releases.js';
 
 let targets: DifferentialTargets;
 const open: JsonStream[] = [];
 
 beforeAll(async () => {
-  targets = await DifferentialTargets.start([], ETCD_3_4);
+  targets = await DifferentialTargets.start([], [NEWEST_ETCD, ETCD_3_4]);
 });
 
 afterEach(() => {
@@ -36,13 +38,36 @@ async function put(key: string, value = 'MQ=='): Promise<void> {
   }
 }
 
+interface StreamOutput {
+  readonly status: number;
+  readonly type: string | undefined;
+  readonly lines: readonly string[];
+}
+
 /** Returns the output of a stream after `count` lines, or at its end. */
-async function shown(made: JsonStream, count: number): Promise<unknown> {
+async function shown(made: JsonStream, count: number): Promise<StreamOutput> {
   await until(`${count} lines`, () => made.isOver || made.lines.length >= count).catch((error) => {
     throw new Error(`${String(error)}; there were ${made.lines.length}: ${made.text}`);
   });
   const type = made.headers['content-type'];
-  return { status: made.status, type, lines: made.lines.slice(0, count).map(comparable) };
+  return { status: made.status, type, lines: made.lines.slice(0, count) };
+}
+
+/** Compares the first `count` lines of one stream for each of `targets.all`. */
+async function expectSame(streams: readonly JsonStream[], count: number): Promise<void> {
+  const outputs = await Promise.all(streams.map((made) => shown(made, count)));
+  const [member, gateway, , older] = outputs.map((one) => ({
+    ...one,
+    lines: one.lines.map(comparable),
+  }));
+  expect([member, gateway]).toEqual([older, older]);
+  // etcd 3.7 can respond to a progress request before it confirms an earlier watch.
+  const isProgress = (line: string): number => Number(line.includes('"watch_id":"-1"'));
+  const [own, , newest] = outputs.map((one) => ({
+    ...one,
+    lines: one.lines.map(inNewestFormat).sort((a, b) => isProgress(a) - isProgress(b)),
+  }));
+  expect(own).toEqual(newest);
 }
 
 const A = '{"create_request":{"key":"YQ=="}}';
@@ -70,42 +95,36 @@ test.each<[string, string, string, number]>([
   ['no keepalive', 'lease/keepalive', '', 0],
   ['a wrong second keepalive', 'lease/keepalive', '{"ID":"5"}{"ID":"x"}', 1],
 ])('%s returns the same response as etcd', async (_, path, body, count) => {
-  const wanted = await shown(stream(targets.etcd, path, body), count);
-  for (const target of targets.ours) {
-    expect(await shown(stream(target, path, body), count)).toEqual(wanted);
-  }
+  await expectSame(
+    targets.all.map((target) => stream(target, path, body)),
+    count,
+  );
 });
 
-test('a deadline ends a stream as in etcd: with a final line, or with an error status if it is the first', async () => {
-  const asked = [
-    // This watch must be created before its deadline, even if the server stalls.
-    ['watch', A, '3S'],
-    ['watch', '{}', '300m'],
-    ['election/observe', '{"name":"bm9ib2R5"}', '300m'],
-  ] as const;
-  for (const [path, body, timeout] of asked) {
-    const of = async (target: Target): Promise<unknown> => {
-      const made = stream(target, path, body, { 'Grpc-Timeout': timeout });
-      await until('the stream is over', () => made.isOver);
-      // Two contexts expire together in etcd, and it sometimes reports the one without a status
-      // code.
-      const text = comparable(made.text)
-        .replace('"grpc_code":2,"http_code":500', '"grpc_code":4,"http_code":504')
-        .replace('Internal Server Error', 'Gateway Timeout');
-      return [
-        made.status === 500 ? 504 : made.status,
-        text.replace('"code":2}', '"code":4}').trim(),
-      ];
-    };
-    // etcd also reports the deadline either before or after the stream has started.
-    const seen = new Set<string>();
-    for (const target of targets.ours) {
-      const ours = JSON.stringify(await of(target));
-      for (let i = 0; i < 10 && !seen.has(ours); i++)
-        seen.add(JSON.stringify(await of(targets.etcd)));
-      expect([...seen]).toContain(ours);
-    }
+const EXCEEDED = '"context deadline exceeded"';
+const LAST_LINE = `{"error":{"grpc_code":4,"http_code":504,"message":${EXCEEDED},"http_status":"Gateway Timeout"}}`;
+const ERROR_BODY = `{"error":${EXCEEDED},"message":${EXCEEDED},"code":4}`;
+
+test.each([
+  // This watch must be created before its deadline, even if the server stalls.
+  ['watch', A, '3S', 200, LAST_LINE],
+  ['watch', '{}', '300m', 504, ERROR_BODY],
+  ['election/observe', '{"name":"bm9ib2R5"}', '300m', 504, ERROR_BODY],
+])('%s %s ends after %s with status %i', async (path, body, timeout, status, error) => {
+  const streams = targets.all.map((target) =>
+    stream(target, path, body, { 'Grpc-Timeout': timeout }),
+  );
+  await until('the streams are over', () => streams.every(({ isOver }) => isOver));
+  const lastLine = ({ text }: JsonStream): string => text.trim().split('\n').at(-1) ?? '';
+  for (const own of streams.slice(0, 2))
+    expect([own.status, lastLine(own)]).toEqual([status, error]);
+  // Two contexts expire together in etcd, so it reports code 2 or 4, before or after the stream has started.
+  for (const theirs of streams.slice(2)) {
+    expect(inNewestFormat(lastLine(theirs))).toMatch(
+      /"code":(4,|2,"message":"context deadline exceeded")/,
+    );
   }
+  if (status === 200) await expectSame(streams, 1);
 });
 
 test('a stream accepts requests while it responds, and delivers events immediately', async () => {
@@ -120,8 +139,7 @@ test('a stream accepts requests while it responds, and delivers events immediate
     made.request.write('{"create_request":{"key":"b3RoZXI="');
     made.request.write('}}');
   }
-  const [member, gateway, etcd] = await Promise.all(streams.map((made) => shown(made, 3)));
-  expect([member, gateway]).toEqual([etcd, etcd]);
+  await expectSame(streams, 3);
 });
 
 test('observe shows each leader', async () => {
@@ -133,9 +151,8 @@ test('observe shows each leader', async () => {
     await sendHttp(at, { path: '/v3/election/campaign', body });
     streams.push(stream(target, 'election/observe', '{"name":"b2Jz"}'));
   }
-  const [member, gateway, etcd] = await Promise.all(streams.map((made) => shown(made, 1)));
-  expect(etcd).toMatchObject({ status: 200 });
-  expect([member, gateway]).toEqual([etcd, etcd]);
+  await expectSame(streams, 1);
+  expect(streams[0]?.status).toBe(200);
 });
 
 test('a snapshot arrives as base64 lines, complete and with its digest', async () => {

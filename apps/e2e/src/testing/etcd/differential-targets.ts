@@ -31,6 +31,8 @@ export type Outcome =
 export class DifferentialTargets {
   readonly all: readonly Target[];
   readonly ours: readonly Target[];
+  /** One target for each release that `start` was given. */
+  readonly etcds: readonly Target[];
   readonly etcd: Target;
   readonly #stop: (() => Promise<void>)[];
   #bases = new Map<Target, number>();
@@ -38,18 +40,19 @@ export class DifferentialTargets {
   private constructor(all: readonly Target[], stop: (() => Promise<void>)[]) {
     this.all = all;
     this.ours = all.filter((w) => w.name !== 'etcd');
-    this.etcd = all.find((w) => w.name === 'etcd') as Target;
+    this.etcds = all.filter((w) => w.name === 'etcd');
+    this.etcd = this.etcds[0] as Target;
     this.#stop = stop;
   }
 
   static async start(
     flags: readonly string[] = [],
-    release = PEER_ETCD,
+    releases = [PEER_ETCD],
   ): Promise<DifferentialTargets> {
     const starting = [
       TestCluster.start({ members: 1, flags }),
       TestCluster.start({ members: 1, gateways: 1, flags }),
-      ReferenceEtcd.start([...STOCK_LIMITS, ...flags], release),
+      ...releases.map((release) => ReferenceEtcd.start([...STOCK_LIMITS, ...flags], release)),
     ] as const;
     const started = await Promise.allSettled(starting);
     const failed = started.find((one) => one.status === 'rejected');
@@ -58,25 +61,25 @@ export class DifferentialTargets {
       for (const one of started) if (one.status === 'fulfilled') await one.value.stop();
       throw failed.reason;
     }
-    const [direct, fronted, reference] = await Promise.all(starting);
+    const [direct, fronted, ...references] = await Promise.all(starting);
     const targets = [
       conclaveTarget('member', direct),
       conclaveTarget('gateway', fronted),
-      {
+      ...references.map((reference) => ({
         name: 'etcd' as const,
         client: reference.client,
         store: reference.client,
         pids: [reference.process.pid],
         output: () => reference.process.output,
         alive: () => reference.process.exit === null,
-      },
+      })),
     ];
-    const stop = [() => direct.stop(), () => fronted.stop(), () => reference.stop()];
+    const stop = [direct, fronted, ...references].map((one) => () => one.stop());
     const made = new DifferentialTargets(targets, stop);
-    for (const target of made.ours) {
+    for (const target of made.all) {
       await target.client.put({ key: encodeUtf8('warm'), value: encodeUtf8('up') });
     }
-    await made.etcd.client.put({ key: encodeUtf8('warm'), value: encodeUtf8('up') });
+
     for (const target of made.ours) made.#bases.set(target, residentBytes(target));
     return made;
   }

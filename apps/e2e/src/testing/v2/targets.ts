@@ -133,7 +133,7 @@ export class V2Targets {
   }
 
   static async start(): Promise<V2Targets> {
-    const made = new V2Targets(await DifferentialTargets.start(['--enable-v2=true'], ETCD_3_4));
+    const made = new V2Targets(await DifferentialTargets.start(['--enable-v2=true'], [ETCD_3_4]));
     await made.#align();
     return made;
   }
