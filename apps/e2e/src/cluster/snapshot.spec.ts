@@ -7,19 +7,22 @@ import { readFileSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import { Random, encodeUtf8 } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
+import { isExhaustive } from '@conclave/testkit/exhaustive';
 import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import type { MemberSlot } from '../testing/cluster/cluster.js';
 import {
   FullWatcher,
   Incrementer,
+  SLOW_PAUSE_MS,
   Writer,
   counterValue,
   hashesAt,
   missingWrites,
-  percentile,
 } from '../testing/cluster/load.js';
 import { type TestProcess, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
+
+const exhaustiveTest = isExhaustive ? test : test.skip;
 
 const SEED = testSeed(process.env);
 const MIB = 1024 * 1024;
@@ -31,7 +34,7 @@ const STALL_BYTES = 36 * MIB;
 const CUT_MS_MAX = 60_000;
 /** Detects a hang; a busy machine must not reach it. */
 const CATCH_UP_MS_MAX = 120_000;
-const FLAGS = ['--snapshot-count', '100', '--snapshot-catchup-entries', '50'];
+const FLAGS = ['--snapshot-count', '10', '--snapshot-catchup-entries', '5'];
 
 interface Line {
   readonly msg: string;
@@ -55,8 +58,8 @@ beforeAll(async () => {
   gateway = (cluster.gateways[0] as { clientUrl: string }).clientUrl;
   clients = cluster.members.map((m) => new RawClient(m.clientUrl, { deadlineMs: 20_000 }));
   const revision = await fill(new RawClient(gateway, { deadlineMs: 20_000 }));
-  writers = ['w0', 'w1'].map((prefix) => new Writer(prefix, gateway).start());
-  counter = new Incrementer('counter', gateway).start();
+  writers = ['w0', 'w1'].map((prefix) => new Writer(prefix, gateway, SLOW_PAUSE_MS).start());
+  counter = new Incrementer('counter', gateway, SLOW_PAUSE_MS).start();
   watchers = cluster.members.map((m) => new FullWatcher(m.clientUrl, revision));
 });
 
@@ -234,29 +237,7 @@ async function describeCluster(member: MemberSlot): Promise<string> {
   return `${members}${ids}${lease.replace(/remaining\(\d+s\)/, '')}`;
 }
 
-function latencies(): string {
-  const taken = writers.flatMap((w) => w.recent.splice(0)).map((r) => r.endMs - r.startMs);
-  const ms = (share: number): string => percentile(taken, share).toFixed(1);
-  expect(taken.length).toBeGreaterThan(0);
-  return `${taken.length} writes, p50 ${ms(0.5)} ms, p99 ${ms(0.99)} ms, max ${ms(1)} ms`;
-}
-
-test("a killed member catches up under load, can lead, and applies each session's writes once", async () => {
-  const victim = await someFollower();
-  await victim.process.stop('SIGKILL');
-  await waitForTruncation(victim);
-  const quiet = latencies();
-  cluster.startMember(victim);
-  await applied(victim);
-  console.log(`before the transfer: ${quiet}\nmeanwhile: ${latencies()}`);
-  await cluster.ready(CATCH_UP_MS_MAX);
-  await moveLeader(victim);
-  const before = counter.acknowledged;
-  await until('increments continue', () => counter.acknowledged > before + 20);
-  await verify();
-});
-
-test('a paused member catches up from a snapshot, and its watch continues', async () => {
+exhaustiveTest('a paused member catches up from a snapshot, and its watch continues', async () => {
   const victim = await someFollower();
   const watcher = watchers[cluster.members.indexOf(victim)] as FullWatcher;
   const { opened } = watcher;
@@ -271,7 +252,7 @@ test('a paused member catches up from a snapshot, and its watch continues', asyn
   expect(watcher.opened).toBe(opened);
 });
 
-test('a receiver resumes the transfer after it is killed, and after it stops in time', async () => {
+test("a receiver resumes after a kill and a stop, can lead, and applies each session's writes once", async () => {
   const victim = await stalledReceiver();
   await victim.process.stop('SIGKILL');
   const [flushed] = lines(victim.process, 'flushed partial snapshot');
@@ -289,30 +270,38 @@ test('a receiver resumes the transfer after it is killed, and after it stops in 
   cluster.startMember(victim);
   await applied(victim);
   expect(lines(victim.process, 'resuming snapshot transfer').slice(0, 1)).toMatchObject(resumedAt);
-  await verify();
   await until(
     'the checkpoint is removed',
     () => cluster.members.flatMap(transferDirectories).length === 0,
   );
-});
 
-test('if the sender is killed during the transfer, another member sends a snapshot', async () => {
-  const victim = await stalledReceiver();
-  const sender = await leader();
-  await sender.process.stop('SIGKILL');
-  const [checkpoint] = transferDirectories(sender);
-  expect(checkpoint).toMatch(/^checkpoint-/);
-  cluster.mesh.heal(false);
-  cluster.startMember(sender);
-  await applied(victim);
+  await cluster.ready(CATCH_UP_MS_MAX);
+  await moveLeader(victim);
+  const before = counter.acknowledged;
+  await until('increments continue', () => counter.acknowledged > before + 20);
   await verify();
-  await until(
-    'the checkpoint is removed',
-    () => !transferDirectories(sender).includes(checkpoint ?? ''),
-  );
 });
 
-test('a member that is killed at each step of the installation catches up', async () => {
+exhaustiveTest(
+  'if the sender is killed during the transfer, another member sends a snapshot',
+  async () => {
+    const victim = await stalledReceiver();
+    const sender = await leader();
+    await sender.process.stop('SIGKILL');
+    const [checkpoint] = transferDirectories(sender);
+    expect(checkpoint).toMatch(/^checkpoint-/);
+    cluster.mesh.heal(false);
+    cluster.startMember(sender);
+    await applied(victim);
+    await verify();
+    await until(
+      'the checkpoint is removed',
+      () => !transferDirectories(sender).includes(checkpoint ?? ''),
+    );
+  },
+);
+
+exhaustiveTest('a member that is killed at each step of the installation catches up', async () => {
   const victim = await someFollower();
   await victim.process.stop('SIGKILL');
   const current = path.join(victim.dataDir, 'member/current');

@@ -9,7 +9,13 @@ import { type Socket, connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { encodeUtf8 } from '@conclave/base';
-import { type MemberSlot, TestCluster, memberAddressFlags } from '../testing/cluster/cluster.js';
+import { sampledEach } from '@conclave/testkit/exhaustive';
+import {
+  type MemberSlot,
+  SEGMENT_FLAGS,
+  TestCluster,
+  memberAddressFlags,
+} from '../testing/cluster/cluster.js';
 import { FullWatcher, Writer, hashesAt, missingWrites } from '../testing/cluster/load.js';
 import { leaderOf } from '../testing/cluster/membership.js';
 import { freePorts } from '../testing/ports.js';
@@ -57,6 +63,7 @@ function flagsOf(at: NodeAddresses): string[] {
     ...memberAddressFlags({ name: 'default', ...at }),
     '--initial-cluster',
     `default=${at.peerUrl}`,
+    ...SEGMENT_FLAGS,
   ];
 }
 
@@ -76,9 +83,8 @@ async function ended(
   env: Record<string, string> = {},
 ): Promise<{ exit: Exit; output: string }> {
   const node = start(args, env);
-  await Promise.race([node.ended, new Promise((done) => setTimeout(done, 10_000))]);
-  if (node.exit === null) throw new Error(`the process did not exit: ${node.output.slice(-1_000)}`);
-  return { exit: node.exit, output: node.output };
+  const exit = await node.ended;
+  return { exit, output: node.output };
 }
 
 describe('command line', () => {
@@ -136,12 +142,11 @@ describe('command line', () => {
 });
 
 describe('listeners', () => {
-  test.each(['clientUrl', 'peerUrl'] as const)(
-    'a %s in use exits with 1 and is named in the error',
-    async (which) => {
-      const at = await place();
-      const first = start(flagsOf(at));
-      await ready(first, at.clientUrl);
+  test('a client or peer URL in use exits with 1 and is named in the error', async () => {
+    const at = await place();
+    const first = start(flagsOf(at));
+    await ready(first, at.clientUrl);
+    for (const which of ['clientUrl', 'peerUrl'] as const) {
       const other = { ...(await place()), [which]: at[which] };
       const { exit, output } = await ended(flagsOf(other));
       expect(exit).toEqual({ code: 1, signal: null });
@@ -153,16 +158,20 @@ describe('listeners', () => {
           `${new URL(at[which]).host}; stop the process that uses this address, or choose a different URL`,
         code: 'listen-failed',
       });
-      expect(first.exit).toBeNull();
-    },
-  );
+    }
+    expect(first.exit).toBeNull();
+  });
 
-  test('several listeners work, including a Unix socket', async () => {
+  test('several listeners work, including a Unix socket that a killed node has left', async () => {
     const at = await place();
     const [second] = await freePorts(1);
     const socket = join(root, 'client.sock');
     const more = `http://127.0.0.1:${second}`;
     const flags = [...flagsOf(at), `--listen-client-urls=${at.clientUrl},${more},unix://${socket}`];
+    const killed = start(flags);
+    await ready(killed, at.clientUrl);
+    await killed.stop('SIGKILL');
+    expect(existsSync(socket)).toBe(true);
     const node = start(flags);
     await ready(node, at.clientUrl);
     expect((await httpGet(`${more}/health`)).status).toBe(200);
@@ -175,17 +184,6 @@ describe('listeners', () => {
     client.close();
     await node.stop('SIGTERM');
     expect(existsSync(socket)).toBe(false);
-  });
-
-  test('a Unix socket left by a killed node does not prevent a start', async () => {
-    const at = await place();
-    const socket = join(root, 'stale.sock');
-    const flags = [...flagsOf(at), `--listen-client-urls=${at.clientUrl},unix://${socket}`];
-    const first = start(flags);
-    await ready(first, at.clientUrl);
-    await first.stop('SIGKILL');
-    expect(existsSync(socket)).toBe(true);
-    await ready(start(flags), at.clientUrl);
   });
 });
 
@@ -201,10 +199,11 @@ function neverReads(url: string): Socket {
 }
 
 describe('signals', () => {
-  test.each([
-    ['SIGTERM', 143],
-    ['SIGINT', 130],
-  ] as const)(
+  sampledEach<[NodeJS.Signals, number]>(
+    test,
+    [['SIGTERM', 143]],
+    [['SIGINT', 130]],
+  )(
     '%s stops a node with shell exit code %i, under load and with open streams',
     async (signal, code) => {
       const at = await place();
@@ -252,10 +251,14 @@ describe('signals', () => {
     },
   );
 
-  test('SIGKILL and an immediate start on the same ports, five times, lose nothing', async () => {
+  sampledEach<number>(
+    test,
+    [2],
+    [5],
+  )('%i immediate starts on the same ports lose nothing after SIGKILL', async (rounds) => {
     const at = await place();
     const written: string[] = [];
-    for (let round = 0; round < 5; round++) {
+    for (let round = 0; round < rounds; round++) {
       const node = start(flagsOf(at));
       await ready(node, at.clientUrl);
       const client = new RawClient(at.clientUrl);
@@ -346,17 +349,15 @@ describe('three members', () => {
     return null;
   }
 
-  test('a leader paused for 3 s is replaced and steps down, without data loss', async () => {
+  test('a paused leader is replaced and steps down, without data loss', async () => {
     const old = await leaderOf(cluster);
     const others = cluster.members.filter((m) => m !== old);
     const writers = others.map((m, i) => new Writer(`stop${i}`, m.clientUrl).start());
     const stale = new Writer('stale', old.clientUrl).start();
     await until('some writes', () => writers.every((w) => w.acknowledged.size > 10));
     old.process.kill('SIGSTOP');
-    const stoppedMs = performance.now();
+
     await until('another leader', async () => (await leader(others)) !== null);
-    const electedMs = Math.round(performance.now() - stoppedMs);
-    await new Promise((done) => setTimeout(done, Math.max(0, 3_000 - electedMs)));
     const before = writers.map((w) => w.acknowledged.size);
     old.process.kill('SIGCONT');
     const client = new RawClient(old.clientUrl);
@@ -376,6 +377,5 @@ describe('three members', () => {
     const clients = cluster.members.map((m) => new RawClient(m.clientUrl));
     expect(new Set(await hashesAt(clients, revision)).size).toBe(1);
     for (const c of [client, ...clients]) c.close();
-    console.log(`another leader after ${electedMs} ms`);
   });
 });

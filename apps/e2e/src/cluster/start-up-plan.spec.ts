@@ -2,6 +2,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { Client } from '@conclave/sdk';
+import { isExhaustive } from '@conclave/testkit/exhaustive';
 import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { AUTO_JOIN, logged, wipe } from '../testing/cluster/auto-join.js';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
@@ -52,7 +53,12 @@ describe('three members', () => {
       fs.writeFileSync(join(directory, 'password'), PASSWORD);
       for (const member of members) member.flags = [`--root-password-file=${directory}/password`];
     };
-    cluster = await TestCluster.start({ members: 3, tls: true, before });
+    cluster = await TestCluster.start({
+      members: 3,
+      tls: true,
+      flags: ['--bcrypt-cost=4'],
+      before,
+    });
     await withClient(cluster.members[0] as MemberSlot, ({ kv }) => kv.put('key', 'production'));
   });
   afterAll(() => cluster.stop());
@@ -132,48 +138,47 @@ describe('three members', () => {
   });
 });
 
-testWithCommits('e0f528a5')(
-  'a join and a restore that release e0f528a5 began are finished',
-  async () => {
-    await bundleRelease('e0f528a5');
-    const before = async ({ directory, members }: TestCluster): Promise<void> => {
-      const url = `file://${directory}/archive`;
-      for (const member of members) member.flags = ['--backup-url', url, '--restore-from', url];
-    };
-    cluster = await TestCluster.start({
-      members: 2,
-      build: 'node-e0f528a5',
-      flags: AUTO_JOIN,
-      before,
-    });
-    try {
-      const [a, b] = cluster.members as Three;
-      await archived(cluster, (await withClient(a, ({ kv }) => kv.put('key', 'value'))).revision);
-      await Promise.all([a, b].map(wipe));
-      // Damage interrupts the restore after the decision is stored.
-      const archive = join(cluster.directory, 'archive');
-      const parts = fs
-        .readdirSync(archive, { recursive: true, withFileTypes: true })
-        .filter((found) => found.isFile() && found.parentPath.includes('/parts'))
-        .map(
-          ({ parentPath, name }) =>
-            [join(parentPath, name), fs.readFileSync(join(parentPath, name))] as const,
-        );
-      for (const [file] of parts) fs.writeFileSync(file, 'damaged');
-      for (const member of [a, b]) cluster.startMember(member);
-      await Promise.race([a.process.ended, b.process.ended]);
-      await stopAll();
-      const records = [a, b].map(({ dataDir }) =>
-        fs.readFileSync(join(dataDir, 'member', 'join'), 'utf8'),
-      );
-      expect(records.join()).toContain('"restorePoint":"{');
+const testWithRelease = isExhaustive ? testWithCommits('e0f528a5') : test.skip;
 
-      for (const [file, bytes] of parts) fs.writeFileSync(file, bytes);
-      for (const member of [a, b]) cluster.startMember(Object.assign(member, { build: 'node' }));
-      await cluster.ready();
-      expect(await valueAt(b)).toBe('value');
-    } finally {
-      await cluster.stop();
-    }
-  },
-);
+testWithRelease('a join and a restore that release e0f528a5 began are finished', async () => {
+  await bundleRelease('e0f528a5');
+  const before = async ({ directory, members }: TestCluster): Promise<void> => {
+    const url = `file://${directory}/archive`;
+    for (const member of members) member.flags = ['--backup-url', url, '--restore-from', url];
+  };
+  cluster = await TestCluster.start({
+    members: 2,
+    build: 'node-e0f528a5',
+    flags: AUTO_JOIN,
+    before,
+  });
+  try {
+    const [a, b] = cluster.members as Three;
+    await archived(cluster, (await withClient(a, ({ kv }) => kv.put('key', 'value'))).revision);
+    await Promise.all([a, b].map(wipe));
+    // Damage interrupts the restore after the decision is stored.
+    const archive = join(cluster.directory, 'archive');
+    const parts = fs
+      .readdirSync(archive, { recursive: true, withFileTypes: true })
+      .filter((found) => found.isFile() && found.parentPath.includes('/parts'))
+      .map(
+        ({ parentPath, name }) =>
+          [join(parentPath, name), fs.readFileSync(join(parentPath, name))] as const,
+      );
+    for (const [file] of parts) fs.writeFileSync(file, 'damaged');
+    for (const member of [a, b]) cluster.startMember(member);
+    await Promise.race([a.process.ended, b.process.ended]);
+    await stopAll();
+    const records = [a, b].map(({ dataDir }) =>
+      fs.readFileSync(join(dataDir, 'member', 'join'), 'utf8'),
+    );
+    expect(records.join()).toContain('"restorePoint":"{');
+
+    for (const [file, bytes] of parts) fs.writeFileSync(file, bytes);
+    for (const member of [a, b]) cluster.startMember(Object.assign(member, { build: 'node' }));
+    await cluster.ready();
+    expect(await valueAt(b)).toBe('value');
+  } finally {
+    await cluster.stop();
+  }
+});

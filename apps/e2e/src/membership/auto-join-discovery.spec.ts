@@ -1,5 +1,6 @@
 /** Members with `--auto-join` that find each other through a discovery token or DNS. */
 import { join } from 'node:path';
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import { AUTO_JOIN, PROMOTED, logged, wipe } from '../testing/cluster/auto-join.js';
 import { memberIds } from '../testing/cluster/membership.js';
 import { DiscoveryEnvironment, type JoiningMember } from '../testing/discovery/environment.js';
@@ -17,7 +18,9 @@ afterEach(async () => {
   dns = undefined;
 });
 
-test.each(['token', 'DNS'])('members bootstrap, rejoin and join through a %s', async (method) => {
+const testMethods = sampledEach<string>(test, ['token'], ['DNS']);
+
+testMethods('members bootstrap, rejoin and join through a %s', async (method) => {
   const ports = await freePorts(9);
   const url = (): string => `http://127.0.0.1:${ports.shift()}`;
   const all = ['m1', 'm2', 'm3', 'm4'].map(

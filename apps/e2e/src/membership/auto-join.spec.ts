@@ -1,15 +1,18 @@
 /** Members with `--auto-join` and `--initial-cluster`. */
 import { cpSync, existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isExhaustive } from '@conclave/testkit/exhaustive';
 import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { AUTO_JOIN, PROMOTED, logged, wipe } from '../testing/cluster/auto-join.js';
 import { type MemberSlot, TestCluster, etcdctl } from '../testing/cluster/cluster.js';
-import { Writer } from '../testing/cluster/load.js';
+import { SLOW_PAUSE_MS, Writer } from '../testing/cluster/load.js';
 import { address, memberIds, verifyWrites, waitForRemoval } from '../testing/cluster/membership.js';
 import { freePorts } from '../testing/ports.js';
 import { type MemberBuild, bundleRelease, healthy, httpGet, until } from '../testing/process.js';
 
 type Three = [MemberSlot, MemberSlot, MemberSlot];
+
+const exhaustiveTest = isExhaustive ? test : test.skip;
 
 let cluster: TestCluster;
 afterEach(async () => cluster?.stop());
@@ -39,7 +42,7 @@ test('rolled-back and corrupt members replace themselves, and a removed one stay
   const early = new Writer('early', victim.clientUrl).start();
   await until('writes', () => early.acknowledged.size > 50);
   await early.stop();
-  const writer = new Writer('w', first.clientUrl).start();
+  const writer = new Writer('w', first.clientUrl, SLOW_PAUSE_MS).start();
 
   await wipe(victim);
   cpSync(copy, victim.dataDir, { recursive: true });
@@ -66,36 +69,39 @@ test('rolled-back and corrupt members replace themselves, and a removed one stay
   expect(movedAside(victim)).toHaveLength(2);
 });
 
-test('two wiped members wait for the third, and the cluster regrows from it', async () => {
-  cluster = await TestCluster.start({ members: 3, failover: true, flags: AUTO_JOIN });
-  const [first, second, survivor] = cluster.members as Three;
-  await succeeds(survivor, ['put', 'k', 'v']);
-  await survivor.process.stop('SIGTERM');
-  const probes = `http://127.0.0.1:${(await freePorts(1))[0]}`;
-  first.flags = ['--listen-metrics-urls', probes];
-  for (const member of [first, second]) await wipe(member);
-  for (const member of [first, second]) cluster.startMember(member);
-  for (const member of [first, second]) {
-    await logged(member, `${survivor.peerUrl}: it is unreachable`);
-  }
-  await until('liveness', async () => (await httpGet(`${probes}/livez`)).status === 200);
-  await until('no readiness', async () => (await httpGet(`${probes}/readyz`)).status === 503);
+exhaustiveTest(
+  'two wiped members wait for the third, and the cluster regrows from it',
+  async () => {
+    cluster = await TestCluster.start({ members: 3, failover: true, flags: AUTO_JOIN });
+    const [first, second, survivor] = cluster.members as Three;
+    await succeeds(survivor, ['put', 'k', 'v']);
+    await survivor.process.stop('SIGTERM');
+    const probes = `http://127.0.0.1:${(await freePorts(1))[0]}`;
+    first.flags = ['--listen-metrics-urls', probes];
+    for (const member of [first, second]) await wipe(member);
+    for (const member of [first, second]) cluster.startMember(member);
+    for (const member of [first, second]) {
+      await logged(member, `${survivor.peerUrl}: it is unreachable`);
+    }
+    await until('liveness', async () => (await httpGet(`${probes}/livez`)).status === 200);
+    await until('no readiness', async () => (await httpGet(`${probes}/readyz`)).status === 503);
 
-  cluster.startMember(survivor);
-  await logged(first, 'membership cannot change without a quorum');
-  expect(await first.process.stop('SIGTERM')).toEqual({ code: null, signal: 'SIGTERM' });
-  for (const { dataDir } of [first, second]) {
-    expect(existsSync(join(dataDir, 'member', 'identity'))).toBe(false);
-  }
+    cluster.startMember(survivor);
+    await logged(first, 'membership cannot change without a quorum');
+    expect(await first.process.stop('SIGTERM')).toEqual({ code: null, signal: 'SIGTERM' });
+    for (const { dataDir } of [first, second]) {
+      expect(existsSync(join(dataDir, 'member', 'identity'))).toBe(false);
+    }
 
-  await survivor.process.stop('SIGKILL');
-  cluster.startMember(survivor, ['--force-new-cluster']);
-  cluster.startMember(first);
-  for (const member of [first, second]) await logged(member, PROMOTED);
-  await cluster.ready();
-  const read = await etcdctl(address(first), ['get', 'k', '--consistency=s']);
-  expect(read.stdout).toBe('k\nv\n');
-});
+    await survivor.process.stop('SIGKILL');
+    cluster.startMember(survivor, ['--force-new-cluster']);
+    cluster.startMember(first);
+    for (const member of [first, second]) await logged(member, PROMOTED);
+    await cluster.ready();
+    const read = await etcdctl(address(first), ['get', 'k', '--consistency=s']);
+    expect(read.stdout).toBe('k\nv\n');
+  },
+);
 
 test('with --rejoin-after-removal, a removed member idles until it is restarted', async () => {
   const flags = [...AUTO_JOIN, '--rejoin-after-removal'];
@@ -131,7 +137,9 @@ async function expectNoAdmission(build: MemberBuild): Promise<void> {
 
 test('a member without the flag admits no member', () => expectNoAdmission('node'));
 
-testWithCommits('8a0dfd4')('a member of an earlier release admits no member', async () => {
+const testWithRelease = isExhaustive ? testWithCommits('8a0dfd4') : test.skip;
+
+testWithRelease('a member of an earlier release admits no member', async () => {
   await bundleRelease('8a0dfd4');
   await expectNoAdmission('node-8a0dfd4');
 });

@@ -2,11 +2,14 @@
 import { cpSync, renameSync, rmSync } from 'node:fs';
 import { decodeUtf8 } from '@conclave/base';
 import { Client } from '@conclave/sdk';
+import { isExhaustive } from '@conclave/testkit/exhaustive';
 import type { RangeResponse } from '@conclave/wire';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { conclavectl } from '../testing/cluster/membership.js';
 import { healthy, httpGet, until } from '../testing/process.js';
+
+const exhaustiveTest = isExhaustive ? test : test.skip;
 
 const DIVERGED = 'the history of this member has diverged from a peer';
 
@@ -117,27 +120,30 @@ test('a rolled-back majority reports the intact member, whose writes can be reco
   expect([a.process.exit, b.process.exit]).toEqual([null, null]);
 });
 
-test('an old volume that returns to a rebuilt cluster does not stop the other members', async () => {
-  cluster = await TestCluster.start({ members: 3, failover: true, flags: ['--auto-join'] });
-  const [a, b, c] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
-  await haveEpochs([a, b, c]);
-  await stop([a, b, c]);
-  for (const { dataDir } of [a, b, c]) renameSync(dataDir, `${dataDir}.old`);
-  await start([a, b, c]);
-  await haveEpochs([a, b, c]);
-  await put([a, b, c], 'rebuilt');
-  await stop([a, b, c]);
-  putBack(c);
-  cluster.startMember(c);
-  await logged(c, 'restarting local member');
-  await start([a, b]);
-  await logged(c, DIVERGED);
-  for (const member of [a, b]) await forkedPeers(member, 1);
-  expect(await keysAt(a.clientUrl)).toBe('rebuilt');
+exhaustiveTest(
+  'an old volume that returns to a rebuilt cluster does not stop the other members',
+  async () => {
+    cluster = await TestCluster.start({ members: 3, failover: true, flags: ['--auto-join'] });
+    const [a, b, c] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
+    await haveEpochs([a, b, c]);
+    await stop([a, b, c]);
+    for (const { dataDir } of [a, b, c]) renameSync(dataDir, `${dataDir}.old`);
+    await start([a, b, c]);
+    await haveEpochs([a, b, c]);
+    await put([a, b, c], 'rebuilt');
+    await stop([a, b, c]);
+    putBack(c);
+    cluster.startMember(c);
+    await logged(c, 'restarting local member');
+    await start([a, b]);
+    await logged(c, DIVERGED);
+    for (const member of [a, b]) await forkedPeers(member, 1);
+    expect(await keysAt(a.clientUrl)).toBe('rebuilt');
 
-  await stop([c]);
-  renameSync(c.dataDir, `${c.dataDir}.old`);
-  await start([c]);
-  await forkedPeers(a, 0);
-  expect(await keysAt(c.clientUrl)).toBe('rebuilt');
-});
+    await stop([c]);
+    renameSync(c.dataDir, `${c.dataDir}.old`);
+    await start([c]);
+    await forkedPeers(a, 0);
+    expect(await keysAt(c.clientUrl)).toBe('rebuilt');
+  },
+);

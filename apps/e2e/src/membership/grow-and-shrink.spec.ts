@@ -10,6 +10,7 @@ import {
   memberIds,
   waitForRemoval,
 } from '../testing/cluster/membership.js';
+import { until } from '../testing/process.js';
 
 let cluster: TestCluster;
 afterEach(async () => cluster?.stop());
@@ -17,7 +18,7 @@ afterEach(async () => cluster?.stop());
 test('a cluster grows from one member to five and shrinks again under load, and removed members log why they exit', async () => {
   cluster = await TestCluster.start({ members: 1 });
   const first = cluster.members[0] as MemberSlot;
-  const writers = [new Writer('grow', first.clientUrl).start()];
+  const writers = [new Writer('grow', first.clientUrl, 100).start()];
   for (const name of ['m2', 'm3', 'm4', 'm5']) await grow(cluster, name, first);
   // Remove both leaders and followers, through the member itself or through another one.
   for (let left = 5; left > 1; left--) {
@@ -36,6 +37,7 @@ test('a cluster grows from one member to five and shrinks again under load, and 
     cluster.forget(victim);
     expect((await memberIds(address(first))).size).toBe(left - 1);
   }
+  await until('enough writes', () => (writers[0]?.acknowledged.size ?? 0) > 50);
   const writes = await verifyWrites(cluster, writers);
   console.log(`${writes} acknowledged writes through 8 changes, all there`);
   expect(writes).toBeGreaterThan(50);

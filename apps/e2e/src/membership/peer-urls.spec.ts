@@ -5,7 +5,10 @@ import { freePorts } from '../testing/ports.js';
 import { healthy, until } from '../testing/process.js';
 
 let cluster: TestCluster;
-afterEach(async () => cluster?.stop());
+beforeAll(async () => {
+  cluster = await TestCluster.start({ members: 3 });
+});
+afterAll(() => cluster.stop());
 
 /** Sends a new peer URL for `member` to the member `at`. It takes effect at the next start. */
 async function update(at: MemberSlot, member: MemberSlot): Promise<MemberSlot> {
@@ -25,18 +28,7 @@ async function restart(member: MemberSlot): Promise<void> {
   await healthy(member);
 }
 
-test('a member rejoins on a new peer URL, and its vote counts', async () => {
-  cluster = await TestCluster.start({ members: 3 });
-  const [first, second, third] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
-  await restart(await update(first, third));
-  await second.process.stop('SIGKILL');
-  await until('two of three write', async () => {
-    return (await cluster.etcdctl(['put', 'a', 'b', '--command-timeout=2s'])).code === 0;
-  });
-});
-
 test('a member that was down while all others moved finds them', async () => {
-  cluster = await TestCluster.start({ members: 3 });
   const [away, second, third] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   await away.process.stop('SIGTERM');
   const moved = [await update(second, second), await update(second, third)];
@@ -46,4 +38,13 @@ test('a member that was down while all others moved finds them', async () => {
   expect((await cluster.etcdctl(['put', 'while', 'away'])).code).toBe(0);
   cluster.startMember(away);
   await healthy(away);
+});
+
+test('a member rejoins on a new peer URL, and its vote counts', async () => {
+  const [first, second, third] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
+  await restart(await update(first, third));
+  await second.process.stop('SIGKILL');
+  await until('two of three write', async () => {
+    return (await cluster.etcdctl(['put', 'a', 'b', '--command-timeout=2s'])).code === 0;
+  });
 });

@@ -5,15 +5,17 @@
 import { randomBytes } from 'node:crypto';
 import { cpSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { sampledEach } from '@conclave/testkit/exhaustive';
+import { isExhaustive, sampledEach } from '@conclave/testkit/exhaustive';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { Operator, documentedCommands } from '../testing/cluster/operator.js';
-import { healthy, httpGet, until } from '../testing/process.js';
+import { healthy, httpGet, runApp, until } from '../testing/process.js';
 
 interface Choice {
   readonly title: string;
   readonly steps: readonly { readonly type: string; readonly commands: readonly string[] }[];
 }
+
+const exhaustiveTest = isExhaustive ? test : test.skip;
 
 let cluster: TestCluster;
 let operator: Operator;
@@ -90,7 +92,8 @@ async function expectRecovered(): Promise<void> {
   expect(rows.map((row) => row.split(', ').slice(2).join()).sort()).toEqual(
     cluster.members.map((one) => `${one.name},${one.peerUrl},${one.clientUrl},false`),
   );
-  const anonymous = await operator.shell('CONCLAVECTL_USER= conclavectl get key-01');
+  const env = { ...operator.env, CONCLAVECTL_USER: '' };
+  const anonymous = await runApp('cli', ['get', 'key-01'], { env });
   expect(anonymous.stderr).toContain('user name is empty');
   await write();
 }
@@ -173,6 +176,8 @@ test('one survivor continues twice in a row: as doctor prints it, and as the man
   await expectRecovered();
 
   await stop();
+  // m2 keeps its outdated data, and m3 has lost its disk.
+  rmSync(m3.dataDir, { recursive: true });
   const documented = documentedCommands('emergencies.md', 'Continue without systemd');
   await operator.follow(documented.map(localize));
   await expectRecovered();
@@ -201,17 +206,20 @@ async function fork(): Promise<string[]> {
   return minority;
 }
 
-test("a fork is resolved twice in a row, with each of doctor's choices", async () => {
+test('a fork is resolved in favor of the majority', async () => {
   await fork();
   await followDoctor(await choice(/^Keep the history of m[12]/));
   await expectRecovered();
+});
 
+exhaustiveTest('a second fork is resolved in favor of the minority', async () => {
   const minority = await fork();
   await followDoctor(await choice(/^Continue from m3/));
   keys = minority;
   await expectRecovered();
+});
 
-  // The discarded writes remain in the backup, and a restore would ask which history to use.
+test('the discarded writes remain in the backup until their timelines are expired', async () => {
   const source = `--from ${backupUrl} --backup-key-file backup.key`;
   const { stderr } = await operator.shell(`conclavectl backup restore ${source} --snapshot unused`);
   const newest = Number(/or --timeline (\d+)$/m.exec(stderr)?.[1]);
@@ -257,7 +265,7 @@ async function restoreEverywhere(restore: string): Promise<void> {
 
 const [FROM_FILE = ''] = documentedCommands('backup.md', 'Restore a backup');
 
-test('the backup is restored twice in a row: as doctor prints it, and to a point in time', async () => {
+test('the backup is restored as doctor prints it', async () => {
   // A clean stop stores the names of the members.
   await m3.process.stop('SIGTERM');
   await write();
@@ -267,7 +275,9 @@ test('the backup is restored twice in a row: as doctor prints it, and to a point
   loseAllData();
   await followDoctor(printed, (line) => line.replace('NEW-DIR', 'DATA-DIR'));
   await expectRecovered();
+});
 
+exhaustiveTest('the backup is restored again, to a point in time', async () => {
   const [toTime = ''] = documentedCommands('backup.md', 'Restore to a point in time');
   const clusterFlags = FROM_FILE.slice(FROM_FILE.indexOf('--initial-cluster-token'));
   const time = `--to-time ${new Date().toISOString()}`;

@@ -1,4 +1,5 @@
 /** A successful removal is reported as successful, whichever member serves the request. */
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import {
   address,
@@ -11,14 +12,18 @@ import {
 let cluster: TestCluster;
 afterEach(async () => cluster?.stop());
 
-test.each([
-  [2, 'leader', 'another member'],
-  [2, 'leader', 'the removed member'],
-  [2, 'leader', 'a gateway'],
-  [2, 'follower', 'the removed member'],
-  [3, 'leader', 'another member'],
-  [3, 'leader', 'the removed member'],
-])('with %i members, the %s is removed through %s', async (members, role, who) => {
+sampledEach<[number, string, string]>(
+  test,
+  [
+    [2, 'leader', 'the removed member'],
+    [2, 'leader', 'a gateway'],
+  ],
+  [
+    [2, 'leader', 'another member'],
+    [2, 'follower', 'the removed member'],
+    [3, 'leader', 'another member'],
+  ],
+)('with %i members, the %s is removed through %s', async (members, role, who) => {
   cluster = await TestCluster.start({ members, gateways: who === 'a gateway' ? 1 : 0 });
   const ids = await memberIds(cluster.endpoints);
   const leader = await leaderOf(cluster);

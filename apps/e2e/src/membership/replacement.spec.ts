@@ -1,6 +1,6 @@
 /** Removes the leader, and replaces a failed member with one command, under load. */
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import { Writer } from '../testing/cluster/load.js';
+import { SLOW_PAUSE_MS, Writer } from '../testing/cluster/load.js';
 import {
   EXISTING,
   address,
@@ -14,33 +14,16 @@ import {
 import { healthy, until } from '../testing/process.js';
 
 let cluster: TestCluster;
-afterEach(async () => cluster?.stop());
-
-test('after the leader is removed, another member leads and nothing is lost', async () => {
+beforeAll(async () => {
   cluster = await TestCluster.start({ members: 3, failover: true });
-  const leader = await leaderOf(cluster);
-  const others = cluster.members.filter((m) => m !== leader);
-  const writers = others.map((m) => new Writer(m.name, m.clientUrl).start());
-  const ids = await memberIds(cluster.endpoints);
-  const result = await changeMembership(leader, [
-    'member',
-    'remove',
-    ids.get(leader.name) as string,
-  ]);
-  expect(result.stdout).toMatch(/^Member +[\da-f]+ removed from cluster +[\da-f]+\n$/);
-  await waitForRemoval(leader);
-  cluster.forget(leader);
-  const before = writers.map((w) => w.acknowledged.size);
-  await until('writes go on', () =>
-    writers.every((w, i) => w.acknowledged.size > (before[i] ?? 0)),
-  );
-  await verifyWrites(cluster, writers);
 });
+afterAll(() => cluster.stop());
 
 test('one command replaces a failed member, and resumes after an interruption', async () => {
-  cluster = await TestCluster.start({ members: 3, failover: true });
   const [first, second, dead] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
-  const writers = [first, second].map((m) => new Writer(m.name, m.clientUrl).start());
+  const writers = [first, second].map((m) =>
+    new Writer(m.name, m.clientUrl, SLOW_PAUSE_MS).start(),
+  );
   const ids = await memberIds(cluster.endpoints);
   const id = ids.get(dead.name) as string;
   const replace = (slot: MemberSlot, more: readonly string[] = [], which = id) =>
@@ -84,5 +67,27 @@ test('one command replaces a failed member, and resumes after an interruption', 
   // The failed member detects its removal when it restarts.
   cluster.startMember(dead);
   await waitForRemoval(dead);
+  await verifyWrites(cluster, writers);
+});
+
+test('after the leader is removed, another member leads and nothing is lost', async () => {
+  const leader = await leaderOf(cluster);
+  const others = cluster.members.filter((m) => m !== leader);
+  const writers = others.map((m) =>
+    new Writer(`after-${m.name}`, m.clientUrl, SLOW_PAUSE_MS).start(),
+  );
+  const ids = await memberIds(cluster.endpoints);
+  const result = await changeMembership(leader, [
+    'member',
+    'remove',
+    ids.get(leader.name) as string,
+  ]);
+  expect(result.stdout).toMatch(/^Member +[\da-f]+ removed from cluster +[\da-f]+\n$/);
+  await waitForRemoval(leader);
+  cluster.forget(leader);
+  const before = writers.map((w) => w.acknowledged.size);
+  await until('writes go on', () =>
+    writers.every((w, i) => w.acknowledged.size > (before[i] ?? 0)),
+  );
   await verifyWrites(cluster, writers);
 });

@@ -9,6 +9,8 @@ import { SteadyClient, modRevisionEquals, putOf, putOp } from './steady-client.j
 
 /** With a shorter pause, the load would occupy every core while a test waits for a timer. */
 const PAUSE_MS = 25;
+/** For a load that runs while a test waits for timers of several seconds. */
+export const SLOW_PAUSE_MS = 150;
 const ALL = Uint8Array.of(0);
 
 export interface RequestFailure {

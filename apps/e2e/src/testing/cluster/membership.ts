@@ -1,7 +1,7 @@
 /** Helpers for tests that change the membership. */
 import { type MemberSlot, type TestCluster, etcdctl } from './cluster.js';
 import { Writer, hashesAt, missingWrites } from './load.js';
-import { type CommandResult, bundle, healthy, run, until } from '../process.js';
+import { type CommandResult, healthy, runApp, until } from '../process.js';
 import { RawClient } from '../clients/raw-client.js';
 
 export const EXISTING = ['--initial-cluster-state', 'existing'] as const;
@@ -11,11 +11,7 @@ export function conclavectl(
   args: readonly string[],
   timeoutMs = 40_000,
 ): Promise<CommandResult> {
-  const all = [bundle('cli'), '--endpoints', endpoints, ...args];
-  // The subcommand comes first, followed by the flags.
-  const [file = '', flag = '', list = '', ...rest] = all;
-  const [command = '', ...more] = rest;
-  return run(process.execPath, [file, command, ...more, flag, list], { timeoutMs });
+  return runApp('cli', [...args, '--endpoints', endpoints], { timeoutMs });
 }
 
 export function address(member: Pick<MemberSlot, 'clientUrl'>): string {

@@ -2,10 +2,20 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { REPO_ROOT } from '../paths.js';
-import { type CommandResult, TestProcess, bundle, healthy, run, until } from '../process.js';
+import {
+  type CommandResult,
+  TestProcess,
+  bundle,
+  healthy,
+  run,
+  runApp,
+  until,
+} from '../process.js';
 import type { MemberSlot, TestCluster } from './cluster.js';
 
 const FUNCTION = `conclavectl() { exec '${process.execPath}' '${bundle('cli')}' "$@"; }`;
+/** A command that a shell would only split at spaces. It can run in a reused process. */
+const PLAIN_COMMAND = /^conclavectl ([\w ,./:=@-]+?) *(?: # .*)?$/;
 /** These commands return once the member that they add has started and caught up. */
 const WAITS_FOR_MEMBER = /^conclavectl member (replace|add(?!.* --learner))/;
 
@@ -35,6 +45,8 @@ export class Operator {
 
   shell(line: string): Promise<CommandResult> {
     const options = { env: this.env, cwd: this.#cluster.directory };
+    const args = PLAIN_COMMAND.exec(line)?.[1]?.split(/ +/);
+    if (args !== undefined) return runApp('cli', args, options);
     return run('sh', ['-c', `${FUNCTION}; ${line}`], options);
   }
 
