@@ -2,28 +2,31 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { type ClientHttp2Stream, connect } from 'node:http2';
+import { isExhaustive } from '@conclave/testkit/exhaustive';
 import { KvService, PutRequest, RangeRequest, RangeResponse } from '@conclave/wire';
 import { sendHttp } from '../testing/clients/json-client.js';
 import { RawClient } from '../testing/clients/raw-client.js';
-import { type GatewaySlot, TestCluster } from '../testing/cluster/cluster.js';
+import { type GatewaySlot, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { leaderOf } from '../testing/cluster/membership.js';
 import { until } from '../testing/process.js';
+
+const exhaustiveTest = isExhaustive ? test : test.skip;
 
 const MIB = 2 ** 20;
 const KEYS = 180;
 const VALUE_BYTES = 100_000;
 const ALL = RangeRequest.create({ key: Buffer.from('k'), rangeEnd: Buffer.from('l') });
+const ENV = { CONCLAVE_MEMORY_LIMIT: '256MiB', CONCLAVE_GATEWAY_MEMORY_LIMIT: '256MiB' };
 const valueOf = (i: number): Buffer => Buffer.alloc(VALUE_BYTES, i);
 const keyOf = (i: number): Buffer => Buffer.from(`k${1000 + i}`);
 
 let cluster: TestCluster;
 let client: RawClient;
 let gatewayUrl: string;
-const cleanups: (() => void)[] = [];
+const cleanups: (() => unknown)[] = [];
 
 beforeAll(async () => {
-  const env = { CONCLAVE_MEMORY_LIMIT: '256MiB', CONCLAVE_GATEWAY_MEMORY_LIMIT: '256MiB' };
-  cluster = await TestCluster.start({ members: 3, gateways: 1, env });
+  cluster = await TestCluster.start({ members: 3, gateways: 1, env: ENV });
   gatewayUrl = (cluster.gateways[0] as GatewaySlot).clientUrl;
   client = new RawClient(gatewayUrl, { deadlineMs: 60_000 });
   for (let from = 0; from < KEYS; from += 10) {
@@ -35,8 +38,8 @@ beforeAll(async () => {
   }
 });
 
-afterEach(() => {
-  for (const cleanup of cleanups.splice(0)) cleanup();
+afterEach(async () => {
+  for (const cleanup of cleanups.splice(0)) await cleanup();
 });
 
 afterAll(async () => {
@@ -96,43 +99,52 @@ describe.each(['member', 'gateway'])('at a %s', (kind) => {
   });
 });
 
-test('cached values stay correct for slow readers across eviction, writes and compaction', async () => {
-  // The values compress to about half, and then still exceed the caches.
-  const count = 8_000;
-  const text = createHash('shake256', { outputLength: 3 * count }).digest('hex');
-  const pod = (i: number, version: number) => ({
-    key: Buffer.from(`p${10_000 + i}`),
-    value: Buffer.from(text.slice(i + version * count).slice(0, 4_096)),
-  });
-  const write = async (version: number, keys: number): Promise<void> => {
-    for (let from = 0; from < keys; from += 100) {
-      const success = Array.from({ length: 100 }, (_, i) => {
-        const requestPut = PutRequest.create(pod(from + i, version));
-        return { request: { $case: 'requestPut' as const, requestPut } };
-      });
-      await client.txn({ success });
-    }
-  };
-  const { clientUrl } = await leaderOf(cluster);
-  const pods = RangeRequest.create({ key: Buffer.from('p'), rangeEnd: Buffer.from('q') });
-  const expectPods = async (stream: ClientHttp2Stream, updated: number): Promise<void> => {
-    const { kvs } = RangeResponse.decode(Buffer.concat(await stream.toArray()).subarray(5));
-    const correct = kvs.filter(({ value }, i) => pod(i, i < updated ? 1 : 0).value.equals(value));
-    expect(correct.length).toBe(count);
-  };
-  await write(0, count);
-  await expectPods(await startList(clientUrl, pods), 0);
-  const slow = await startList(clientUrl, pods);
-  (await startList(clientUrl, pods)).session?.destroy();
-  await write(1, count / 2);
-  // Different values take over the cache on their second read.
-  for (let i = 0; i < 2; i++) await expectPods(await startList(clientUrl, pods), count / 2);
-  const { header } = await client.range({ key: pods.key });
-  await client.compact({ revision: Number(header?.revision) });
-  await expectPods(slow, 0);
-  await expectPods(await startList(clientUrl, pods), count / 2);
-  await until('the memory to be freed', async () => (await reservedBytes(clientUrl)) === 0);
-});
+exhaustiveTest(
+  'cached values stay correct for slow readers across eviction, writes and compaction',
+  async () => {
+    const single = await TestCluster.start({ members: 1, env: ENV });
+    const { clientUrl } = single.members[0] as MemberSlot;
+    const direct = new RawClient(clientUrl, { deadlineMs: 60_000 });
+    cleanups.push(
+      () => direct.close(),
+      () => single.stop(),
+    );
+    // The values compress to about half, and then still exceed the caches.
+    const count = 8_000;
+    const text = createHash('shake256', { outputLength: 3 * count }).digest('hex');
+    const pod = (i: number, version: number) => ({
+      key: Buffer.from(`p${10_000 + i}`),
+      value: Buffer.from(text.slice(i + version * count).slice(0, 4_096)),
+    });
+    const write = async (version: number, keys: number): Promise<void> => {
+      for (let from = 0; from < keys; from += 100) {
+        const success = Array.from({ length: 100 }, (_, i) => {
+          const requestPut = PutRequest.create(pod(from + i, version));
+          return { request: { $case: 'requestPut' as const, requestPut } };
+        });
+        await direct.txn({ success });
+      }
+    };
+    const pods = RangeRequest.create({ key: Buffer.from('p'), rangeEnd: Buffer.from('q') });
+    const expectPods = async (stream: ClientHttp2Stream, updated: number): Promise<void> => {
+      const { kvs } = RangeResponse.decode(Buffer.concat(await stream.toArray()).subarray(5));
+      const correct = kvs.filter(({ value }, i) => pod(i, i < updated ? 1 : 0).value.equals(value));
+      expect(correct.length).toBe(count);
+    };
+    await write(0, count);
+    await expectPods(await startList(clientUrl, pods), 0);
+    const slow = await startList(clientUrl, pods);
+    (await startList(clientUrl, pods)).session?.destroy();
+    await write(1, count / 2);
+    // Different values take over the cache on their second read.
+    for (let i = 0; i < 2; i++) await expectPods(await startList(clientUrl, pods), count / 2);
+    const { header } = await direct.range({ key: pods.key });
+    await direct.compact({ revision: Number(header?.revision) });
+    await expectPods(slow, 0);
+    await expectPods(await startList(clientUrl, pods), count / 2);
+    await until('the memory to be freed', async () => (await reservedBytes(clientUrl)) === 0);
+  },
+);
 
 test('a relayed response continues at its revision when the member is killed', async () => {
   const stream = await startList(gatewayUrl);

@@ -1,10 +1,13 @@
 /** A delete that is staged in slices, written to RocksDB in parts and watched through history. */
+import { isExhaustive } from '@conclave/testkit/exhaustive';
 import { PutRequest, RangeRequest, type WatchResponse } from '@conclave/wire';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { type GatewaySlot, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { hashesAt } from '../testing/cluster/load.js';
 import { leaderOf } from '../testing/cluster/membership.js';
 import { until } from '../testing/process.js';
+
+const exhaustiveTest = isExhaustive ? test : test.skip;
 
 const KEYS = 12_000;
 const TXN_KEYS = 1_000;
@@ -116,29 +119,32 @@ test('large responses and revisions reach clients despite a compaction, also thr
   }
 });
 
-test('a large delete is applied once if the leader crashes and then needs a snapshot', async () => {
-  const gateway = connect(cluster.gateways[0] as GatewaySlot);
-  await gateway.deleteRange(ALL);
-  const filled = await fill(gateway, 5 * KEYS);
-  const leader = await leaderOf(cluster);
-  const direct = connect(leader);
-  const { raftIndex } = await direct.status();
-  const deletion = gateway.deleteRange({ ...ALL, prevKv: true });
-  // Status is served between slices, so this normally ends while the entry is being staged.
-  while ((await direct.status()).raftIndex === raftIndex);
-  await leader.process.stop('SIGKILL');
-  const { deleted, prevKvs, header } = await deletion;
-  expect([deleted, prevKvs.length, header?.revision]).toEqual([5 * KEYS, 5 * KEYS, filled + 1]);
+exhaustiveTest(
+  'a large delete is applied once if the leader crashes and then needs a snapshot',
+  async () => {
+    const gateway = connect(cluster.gateways[0] as GatewaySlot);
+    await gateway.deleteRange(ALL);
+    const filled = await fill(gateway, 5 * KEYS);
+    const leader = await leaderOf(cluster);
+    const direct = connect(leader);
+    const { raftIndex } = await direct.status();
+    const deletion = gateway.deleteRange({ ...ALL, prevKv: true });
+    // Status is served between slices, so this normally ends while the entry is being staged.
+    while ((await direct.status()).raftIndex === raftIndex);
+    await leader.process.stop('SIGKILL');
+    const { deleted, prevKvs, header } = await deletion;
+    expect([deleted, prevKvs.length, header?.revision]).toEqual([5 * KEYS, 5 * KEYS, filled + 1]);
 
-  const others = cluster.members.filter((member) => member !== leader);
-  const before = others.map(({ process }) => process.output.length);
-  await fill(gateway, 5 * KEYS);
-  const isCut = ({ process }: MemberSlot, i: number): boolean =>
-    process.output.slice(before[i]).includes('compacted Raft logs');
-  await until('the logs are cut', () => others.every(isCut), WAIT_MS);
-  cluster.startMember(leader);
-  // The snapshot is taken while this delete is staged or written to RocksDB in parts.
-  const revision = (await gateway.deleteRange(ALL)).header?.revision ?? 0;
-  await cluster.ready();
-  expect(new Set(await hashesAt(cluster.members.map(connect), revision, WAIT_MS)).size).toBe(1);
-});
+    const others = cluster.members.filter((member) => member !== leader);
+    const before = others.map(({ process }) => process.output.length);
+    await fill(gateway, 5 * KEYS);
+    const isCut = ({ process }: MemberSlot, i: number): boolean =>
+      process.output.slice(before[i]).includes('compacted Raft logs');
+    await until('the logs are cut', () => others.every(isCut), WAIT_MS);
+    cluster.startMember(leader);
+    // The snapshot is taken while this delete is staged or written to RocksDB in parts.
+    const revision = (await gateway.deleteRange(ALL)).header?.revision ?? 0;
+    await cluster.ready();
+    expect(new Set(await hashesAt(cluster.members.map(connect), revision, WAIT_MS)).size).toBe(1);
+  },
+);

@@ -12,19 +12,13 @@ import { RawClient } from '../testing/clients/raw-client.js';
 const TTL_S = 20;
 const CHANGES = 4;
 const CHANGE_EVERY_MS = 4_000;
-const FLAGS = [
-  '--heartbeat-interval=50',
-  '--election-timeout=500',
-  '--experimental-enable-lease-checkpoint=true',
-  '--lease-checkpoint-interval',
-  '1s',
-];
+const FLAGS = ['--experimental-enable-lease-checkpoint=true', '--lease-checkpoint-interval', '1s'];
 
 let cluster: TestCluster;
 let clients: RawClient[] = [];
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ members: 3, flags: FLAGS });
+  cluster = await TestCluster.start({ members: 3, failover: true, flags: FLAGS });
   clients = cluster.members.map((member) => new RawClient(member.clientUrl));
 });
 

@@ -4,6 +4,7 @@
  */
 import { Random, toHex } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import {
   CompactionRequest,
   DeleteRangeRequest,
@@ -33,7 +34,7 @@ import type { RawResult, RawClient } from '../testing/clients/raw-client.js';
 import { ReferenceEtcd, STOCK_LIMITS } from '../testing/etcd/reference-etcd.js';
 import { PEER_ETCD } from '../testing/etcd/releases.js';
 
-const REQUESTS = Number(process.env['REQUESTS'] ?? 4_000);
+const REQUESTS = Number(process.env['REQUESTS'] ?? 1_000);
 const MINOR = PEER_ETCD.minor;
 const SEED = testSeed(process.env);
 /** etcd's sort is stable only up to this many rows. */
@@ -356,18 +357,22 @@ function encodeEvent(event: {
 describe(`KvStore against etcd ${PEER_ETCD.name}`, () => {
   let etcd: ReferenceEtcd;
 
-  beforeAll(async () => {
+  beforeEach(async () => {
     etcd = await ReferenceEtcd.start(STOCK_LIMITS);
   });
 
-  afterAll(async () => {
+  afterEach(async () => {
     await etcd.stop();
   });
 
-  it(`matches etcd's bytes, hashes and history for ${REQUESTS} random requests`, async () => {
+  sampledEach<number>(
+    it,
+    [REQUESTS],
+    [4_000],
+  )("matches etcd's bytes, hashes and history for %i random requests", async (requests) => {
     const run = new Differential(etcd.client);
     try {
-      for (let i = 0; i < REQUESTS; i++) await run.step();
+      for (let i = 0; i < requests; i++) await run.step();
       run.counts['history'] = await run.history();
     } catch (error) {
       throw new Error(`SEED=${SEED}: ${(error as Error).message}`, { cause: error });

@@ -8,12 +8,12 @@
 import { Random, encodeUtf8, fromByteString } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
 import { Feature } from '@conclave/statemachine';
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import { METHODS_BY_PATH, PutRequest, RangeRequest, TxnRequest } from '@conclave/wire';
 import { Bench, requestBytes } from '../../../../libs/core/server/api/src/testing/bench.js';
 import { ReferenceEtcd, STOCK_LIMITS } from '../testing/etcd/reference-etcd.js';
 import { PEER_ETCD } from '../testing/etcd/releases.js';
 
-const REQUESTS = 3_000;
 const b = encodeUtf8;
 
 const KV = '/etcdserverpb.KV/';
@@ -256,12 +256,16 @@ describe(`against etcd ${PEER_ETCD.name}`, () => {
     for (const [method, fields] of SCRIPT) await compare(bench, method, fields, `call ${i++}`);
   });
 
-  test('random calls return the same results', async () => {
+  sampledEach<number>(
+    test,
+    [1_000],
+    [3_000],
+  )('%i random calls return the same results', async (requests) => {
     const seed = testSeed(process.env);
     console.log(`api-differential: SEED=${seed}`);
     const bench = benchLike();
     const calls = new RandomCalls(new Random(seed));
-    for (let i = 0; i < REQUESTS; i++) {
+    for (let i = 0; i < requests; i++) {
       const [method, fields] = calls.next(bench.replica.machine.store.revision);
       await compare(bench, method, fields, `SEED=${seed} call ${i}`);
     }

@@ -9,7 +9,7 @@ import { SecureCluster } from '../testing/tls/secure-cluster.js';
 
 let cluster: SecureCluster;
 beforeAll(async () => {
-  cluster = await SecureCluster.start(['--client-cert-auth']);
+  cluster = await SecureCluster.start(['--client-cert-auth'], ['--bcrypt-cost=4']);
   for (const name of ['root', 'ann', 'eve']) await cluster.certify(name);
   const commands = [
     ['user', 'add', 'root', '--no-password'],

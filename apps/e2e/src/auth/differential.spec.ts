@@ -7,13 +7,14 @@
 import { EMPTY_METADATA, type Metadata, Random, Status } from '@conclave/base';
 import { Feature } from '@conclave/statemachine';
 import { testSeed } from '@conclave/testkit';
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import { AuthenticateResponse, METHODS_BY_PATH } from '@conclave/wire';
 import { Bench, requestBytes } from '../../../../libs/core/server/api/src/testing/bench.js';
 import { type AuthCall, RandomAuthCalls, USERS } from '../testing/etcd/random-auth-calls.js';
 import { ReferenceEtcd, STOCK_LIMITS } from '../testing/etcd/reference-etcd.js';
 import { PEER_ETCD } from '../testing/etcd/releases.js';
 
-const CALLS = Number(process.env['CALLS'] ?? 4_000);
+const CALLS = Number(process.env['CALLS'] ?? 1_500);
 const OUTCOMES = ['allowed', 'off', 'etcdserver: permission denied'];
 const AUTHENTICATE = '/etcdserverpb.Auth/Authenticate';
 const WRONG = 'AbCdEfGhIjKlMnOp.1';
@@ -91,31 +92,38 @@ function comparable(method: string, code: number, text: string, body: Uint8Array
 
 describe(`against etcd ${PEER_ETCD.name}`, () => {
   let etcd: ReferenceEtcd;
-  beforeAll(async () => {
+  beforeEach(async () => {
     etcd = await ReferenceEtcd.start([...STOCK_LIMITS, '--bcrypt-cost', '4']);
   });
-  afterAll(async () => {
+  afterEach(async () => {
     await etcd.stop();
   });
 
-  test('random users with random permissions get the same responses', async () => {
-    const seed = testSeed(process.env);
-    console.log(`auth-differential: SEED=${seed}`);
-    const random = new Random(seed);
-    const calls = new RandomAuthCalls(random.fork());
-    const pair = new Pair(etcd);
-    const outcomes = new Map<string, number>();
-    const rare = (): string[] => OUTCOMES.filter((text) => (outcomes.get(text) ?? 0) <= CALLS / 50);
-    // Some seeds need more calls to cover each important outcome.
-    for (let i = 0; i < CALLS || (i < 5 * CALLS && rare().length > 0); i++) {
-      if (pair.isOn && random.chance(0.05)) await pair.login(random.pick(USERS));
-      const call = calls.next(pair.isOn);
-      const { ours, theirs } = await pair.ask(call);
-      const note = { at: `SEED=${seed} call ${i}`, ...call };
-      expect({ ...note, got: ours }).toEqual({ ...note, got: theirs });
-      const text = (ours as { text?: string }).text ?? (pair.isOn ? 'allowed' : 'off');
-      outcomes.set(text, (outcomes.get(text) ?? 0) + 1);
-    }
-    expect(rare()).toEqual([]);
-  }, 600_000);
+  const testCalls = sampledEach<number>(test, [CALLS], [4_000]);
+
+  testCalls(
+    '%i calls of random users get the same responses',
+    async (count) => {
+      const seed = testSeed(process.env);
+      console.log(`auth-differential: SEED=${seed}`);
+      const random = new Random(seed);
+      const calls = new RandomAuthCalls(random.fork());
+      const pair = new Pair(etcd);
+      const outcomes = new Map<string, number>();
+      const rare = (): string[] =>
+        OUTCOMES.filter((text) => (outcomes.get(text) ?? 0) <= count / 50);
+      // Some seeds need more calls to cover each important outcome.
+      for (let i = 0; i < count || (i < 20_000 && rare().length > 0); i++) {
+        if (pair.isOn && random.chance(0.05)) await pair.login(random.pick(USERS));
+        const call = calls.next(pair.isOn);
+        const { ours, theirs } = await pair.ask(call);
+        const note = { at: `SEED=${seed} call ${i}`, ...call };
+        expect({ ...note, got: ours }).toEqual({ ...note, got: theirs });
+        const text = (ours as { text?: string }).text ?? (pair.isOn ? 'allowed' : 'off');
+        outcomes.set(text, (outcomes.get(text) ?? 0) + 1);
+      }
+      expect(rare()).toEqual([]);
+    },
+    600_000,
+  );
 });

@@ -7,11 +7,14 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { encodeUtf8 } from '@conclave/base';
+import { isExhaustive } from '@conclave/testkit/exhaustive';
 import { AuthService, KvService, PermissionType, type WatchResponse } from '@conclave/wire';
 import { type MemberSlot, TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { DifferentialTargets } from '../testing/etcd/differential-targets.js';
+
+const exhaustiveTest = isExhaustive ? test : test.skip;
 
 const b = encodeUtf8;
 
@@ -20,6 +23,7 @@ function mask(text: string): string {
   return text.replace(/\{"level":"warn".*\n?/g, '').replace(/127\.0\.0\.1:\d+/g, 'HOST');
 }
 
+const CHEAP_HASHES = ['--bcrypt-cost=4'];
 const ROOT = ['--user', 'root:top'];
 const ANN = ['--user', 'ann:secret'];
 
@@ -72,7 +76,7 @@ const COMMANDS: readonly (readonly string[])[] = [
 ];
 
 test('etcdctl manages users, roles and permissions as it does on etcd', async () => {
-  const worlds = await DifferentialTargets.start();
+  const worlds = await DifferentialTargets.start(CHEAP_HASHES);
   try {
     for (const args of COMMANDS) {
       const result = await Promise.all(
@@ -94,7 +98,7 @@ test('etcdctl manages users, roles and permissions as it does on etcd', async ()
 });
 
 test('a login, a grant and a revocation apply on every member and gateway', async () => {
-  const cluster = await TestCluster.start({ members: 3, gateways: 2 });
+  const cluster = await TestCluster.start({ members: 3, gateways: 2, flags: CHEAP_HASHES });
   const fronts = [...cluster.members, ...cluster.gateways];
   const clients = fronts.map(({ clientUrl }) => new RawClient(clientUrl));
   try {
@@ -142,13 +146,13 @@ test('a login, a grant and a revocation apply on every member and gateway', asyn
   }
 });
 
-test('a signed token is valid on every member, including a restarted one', async () => {
+exhaustiveTest('a signed token is valid on every member, including a restarted one', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'conclave-jwt-'));
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'prime256v1' });
   const file = join(directory, 'key.pem');
   writeFileSync(file, privateKey.export({ type: 'pkcs8', format: 'pem' }));
   const flags = ['--auth-token', `jwt,sign-method=ES256,priv-key=${file},ttl=10m`];
-  const cluster = await TestCluster.start({ members: 3, flags: [...flags, '--bcrypt-cost', '4'] });
+  const cluster = await TestCluster.start({ members: 3, flags: [...flags, ...CHEAP_HASHES] });
   const clients = cluster.members.map(({ clientUrl }) => new RawClient(clientUrl));
   try {
     const [first, second] = clients as [RawClient, RawClient];

@@ -1,4 +1,5 @@
 /** The lifetime of simple tokens across leader changes and restarts, through a gateway. */
+import { setTimeout as pause } from 'node:timers/promises';
 import { encodeUtf8 } from '@conclave/base';
 import { AuthService, KvService, MaintenanceService, type WatchResponse } from '@conclave/wire';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
@@ -7,6 +8,7 @@ import { type RawCallError, RawClient } from '../testing/clients/raw-client.js';
 
 /** No request renews a token during an election, which can take 4 s after a split vote. */
 const TTL_SECONDS = 8;
+const PUT_INTERVAL_MS = 200;
 const key = encodeUtf8('a');
 
 test('tokens in use survive the loss of every member in turn, and an unused one expires', async () => {
@@ -40,7 +42,7 @@ test('tokens in use survive the loss of every member in turn, and an unused one 
     const putWhile = async (work: Promise<unknown>): Promise<void> => {
       let isDone = false;
       const finished = work.finally(() => (isDone = true));
-      while (!isDone) await put();
+      while (!isDone) await Promise.all([put(), pause(PUT_INTERVAL_MS)]);
       await finished;
     };
     const expiredMs = Date.now() + 1_500 * TTL_SECONDS;

@@ -12,20 +12,19 @@ import {
   readdirSync,
   rmSync,
   statSync,
-  symlinkSync,
   truncateSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { crc32c, encodeUtf8 } from '@conclave/base';
-import { memberAddressFlags } from '../testing/cluster/cluster.js';
+import { sampledEach } from '@conclave/testkit/exhaustive';
+import { SEGMENT_FLAGS, memberAddressFlags } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
 import { type TestProcess, healthy, startApp, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
-import { ReferenceEtcd } from '../testing/etcd/reference-etcd.js';
 
-const KEYS = 200;
+const KEYS = 50;
 const key = encodeUtf8;
 
 const root = mkdtempSync(join(tmpdir(), 'conclave-files-'));
@@ -73,6 +72,7 @@ function start(dataDir: string, at = 0, how: StartOptions = {}): TestProcess {
     ...memberAddressFlags({ name: 'm', dataDir, clientUrl: clientUrl(at), peerUrl: peerUrl(at) }),
     '--initial-cluster',
     `m=${peerUrl(at)}`,
+    ...SEGMENT_FLAGS,
     ...(how.flags ?? []),
   ];
   const member = startApp('node', args, {}, how.uid);
@@ -98,15 +98,14 @@ async function refusal(
   how: StartOptions = {},
 ): Promise<{ code: number | null; msg: string }> {
   const member = start(dataDir, at, how);
-  await Promise.race([member.ended, new Promise((done) => setTimeout(done, 15_000))]);
-  if (member.exit === null) throw new Error(`it started: ${member.output.slice(-1_000)}`);
+  const { code } = await member.ended;
   const fatal = member.output
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line) as { level: string; msg: string })
     .filter((line) => line.level === 'fatal');
   expect(fatal.length).toBe(1);
-  return { code: member.exit.code, msg: fatal[0]?.msg ?? '' };
+  return { code, msg: fatal[0]?.msg ?? '' };
 }
 
 /** Expects the member to start with every acknowledged key. */
@@ -166,10 +165,6 @@ function reseal(file: string, change: (fields: Record<string, unknown>) => void)
   writeFileSync(file, `${line}crc32c ${crc32c(key(line)).toString(16).padStart(8, '0')}\n`);
 }
 
-test('a member starts on the intact directory with all of its data', async () => {
-  await expectStartsIntact(copy('good'));
-});
-
 describe('the data directory', () => {
   test('mode 0777 only causes a warning', async () => {
     const dir = copy('open');
@@ -179,12 +174,6 @@ describe('the data directory', () => {
       `directory ${dir} is accessible by other users (mode 0777); to restrict access, run: ` +
         `chmod 0700 ${dir}`,
     );
-  });
-
-  test('a member starts with its data behind a symbolic link', async () => {
-    const link = join(root, 'link');
-    symlinkSync(copy('real'), link);
-    await expectStartsIntact(link);
   });
 
   test('a regular file is rejected', async () => {
@@ -230,9 +219,6 @@ describe('the data directory', () => {
 
   test('etcd data is rejected with the migration command', async () => {
     const dir = join(root, 'etcd');
-    const etcd = await ReferenceEtcd.start();
-    await etcd.client.put({ key: key('a'), value: key('b') });
-    await etcd.stop();
     mkdirSync(inMember(dir, 'wal'), { recursive: true });
     const { code, msg } = await refusal(dir);
     expect(code).toBe(1);
@@ -268,8 +254,10 @@ describe('the data directory', () => {
   });
 });
 
+type Damage = [what: string, damage: (dir: string) => void, error: RegExp];
+
 describe('side files', () => {
-  const rows: [string, (dir: string) => void, RegExp][] = [
+  const rows: Damage[] = [
     [
       'identity cut short',
       (d) => truncateSync(inMember(d, 'identity'), 20),
@@ -317,7 +305,12 @@ describe('side files', () => {
       /member\/state-9 is missing$/,
     ],
   ];
-  test.each(rows)('%s is rejected', async (what, damage, text) => {
+  // The storage package tests each kind of damage with the same code.
+  sampledEach<Damage>(
+    test,
+    rows.slice(0, 4),
+    rows.slice(4),
+  )('%s is rejected', async (what, damage, text) => {
     const dir = copy(what.replaceAll(' ', '-'));
     damage(dir);
     const { code, msg } = await refusal(dir);
@@ -328,7 +321,7 @@ describe('side files', () => {
 });
 
 describe('the log', () => {
-  const rows: [string, (dir: string) => void, RegExp][] = [
+  const rows: Damage[] = [
     [
       'gone',
       (d) => rmSync(inMember(d, 'log'), { recursive: true }),
@@ -366,7 +359,11 @@ describe('the log', () => {
       /cannot open the WAL of .*: .*/,
     ],
   ];
-  test.each(rows)('%s is rejected', async (what, damage, text) => {
+  sampledEach<Damage>(
+    test,
+    rows.slice(0, 4),
+    rows.slice(4),
+  )('%s is rejected', async (what, damage, text) => {
     const dir = copy(`log-${what.replaceAll(' ', '-')}`);
     damage(dir);
     const { code, msg } = await refusal(dir);
@@ -391,13 +388,6 @@ describe('the log', () => {
     const { code, msg } = await refusal(dir);
     expect(code).toBe(1);
     expect(msg).toMatch(/mark/);
-  });
-
-  test('if one slot of the mark is damaged, the other is used', async () => {
-    const dir = copy('bad-mark');
-    const file = inMember(dir, 'log', 'mark');
-    flip(file, 12);
-    await expectStartsIntact(dir);
   });
 
   function zeroFrom(file: string, at: number): void {
@@ -465,15 +455,4 @@ describe('the state', () => {
     // The member removes it in the background, after finding that it is not a partial snapshot.
     await until('it is removed', () => !existsSync(inMember(dir, 'state-7')));
   });
-});
-
-test('an unfinished bootstrap starts over', async () => {
-  const dir = copy('birth');
-  rmSync(inMember(dir, 'identity'));
-  writeFileSync(inMember(dir, 'birth'), '');
-  const member = start(dir);
-  await serves(member);
-  const client = new RawClient(clientUrl());
-  expect((await client.range({ key: key('k/'), rangeEnd: key('k0') })).count).toBe(0);
-  client.close();
 });

@@ -1,5 +1,6 @@
 /** Sends invalid KV requests to a member, a gateway and etcd, and checks the exact responses. */
 import { encodeUtf8 } from '@conclave/base';
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import {
   type Compare,
   KvService,
@@ -40,7 +41,7 @@ import {
   outcomeOf,
 } from '../testing/etcd/differential-targets.js';
 
-const KEYS = Number(process.env['KEYS'] ?? 100_000);
+const KEYS = Number(process.env['KEYS'] ?? 10_000);
 const MESSAGE_BYTES_MAX = REQUEST_BYTES_MAX + 512 * 1024;
 const MIB = 1024 * 1024;
 
@@ -436,19 +437,23 @@ describe.each([
   });
 });
 
-test(`a sort by value over ${KEYS} keys`, async () => {
+sampledEach<number>(
+  test,
+  [KEYS],
+  [100_000],
+)('a sort by value over %i keys', async (keys) => {
   const fill = async (target: Target): Promise<void> => {
-    for (let i = 0; i < KEYS; i += OPS_MAX) {
-      const success = Array.from({ length: Math.min(OPS_MAX, KEYS - i) }, (_, j) =>
-        putOp(`s/${i + j}`, { value: key(String(((i + j) * 7_919) % 100_003)) }),
+    for (let i = 0; i < keys; i += OPS_MAX) {
+      const success = Array.from({ length: Math.min(OPS_MAX, keys - i) }, (_, j) =>
+        putOp(`s${keys}/${i + j}`, { value: key(String(((i + j) * 7_919) % 100_003)) }),
       );
       await target.client.txn({ success });
     }
   };
   await Promise.all(targets.all.map(fill));
   const sorted = range({
-    key: key('s/'),
-    rangeEnd: key('s0'),
+    key: key(`s${keys}/`),
+    rangeEnd: key(`s${keys}0`),
     sortTarget: SortTarget.VALUE,
     sortOrder: SortOrder.DESCEND,
     limit: 2,
@@ -459,7 +464,7 @@ test(`a sort by value over ${KEYS} keys`, async () => {
       return { ...ok, kvs: ok.kvs.map((kv) => kv.value) };
     }),
   );
-  expect(answers[0]).toMatchObject({ count: KEYS, more: true });
+  expect(answers[0]).toMatchObject({ count: keys, more: true });
   expect(answers[0]).toEqual(answers[2]);
   expect(answers[1]).toEqual(answers[2]);
 });

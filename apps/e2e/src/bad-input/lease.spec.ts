@@ -3,6 +3,7 @@
  * `GRANTS=1000000` for a long run.
  */
 import { encodeUtf8 } from '@conclave/base';
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import {
   LeaseGrantRequest,
   LeaseKeepAliveRequest,
@@ -19,9 +20,9 @@ import {
   outcomeOf,
 } from '../testing/etcd/differential-targets.js';
 
-const GRANTS = Number(process.env['GRANTS'] ?? 10_000);
-const ATTACHED = Number(process.env['ATTACHED'] ?? 20_000);
-const KEEP_ALIVES = 20_000;
+const GRANTS = Number(process.env['GRANTS'] ?? 1_100);
+/** More keys than one slice of a write or of a RocksDB batch holds. */
+const ATTACHED = Number(process.env['ATTACHED'] ?? 9_000);
 const PARALLEL = 100;
 const OPS_MAX = 128;
 const MIB = 1024 * 1024;
@@ -196,23 +197,31 @@ test('garbage on a keepalive stream ends only that stream', async () => {
   }
 });
 
-test(`${KEEP_ALIVES} keepalives on one stream all get responses, in order`, async () => {
+sampledEach<number>(
+  test,
+  [1_000],
+  [20_000],
+)('%i keepalives on one stream all get responses, in order', async (total) => {
   for (const target of targets.ours) {
-    const ids = Array.from({ length: KEEP_ALIVES }, (_, i) =>
+    const ids = Array.from({ length: total }, (_, i) =>
       i % 2 === 0 ? 7n : BigInt(10_000_000 + i),
     );
     const answers = await keepAlives(target, ids);
-    expect(answers.length).toBe(KEEP_ALIVES);
+    expect(answers.length).toBe(total);
     expect(answers.every((a, i) => a.ID === ids[i] && a.TTL === (a.ID === 7n ? LONG : 0))).toBe(
       true,
     );
   }
 });
 
-test(`${GRANTS} leases are granted and revoked`, async () => {
+sampledEach<number>(
+  test,
+  [GRANTS],
+  [10_000],
+)('%i leases are granted and revoked', async (total) => {
   const first = 1_000_000n;
   const grants = async (target: Target): Promise<void> => {
-    await inParallel(GRANTS, async (i) => {
+    await inParallel(total, async (i) => {
       const body = LeaseGrantRequest.encode({ ID: first + BigInt(i), TTL: LONG });
       await target.client.callBytes(LeaseService.leaseGrant.path, body);
     });
@@ -220,37 +229,44 @@ test(`${GRANTS} leases are granted and revoked`, async () => {
   await Promise.all(targets.ours.map(grants));
   for (const target of targets.ours) {
     const { leases } = await target.client.call(LeaseService.leaseLeases, {});
-    const ours = leases.filter((l) => l.ID >= first && l.ID < first + BigInt(GRANTS));
-    expect(ours.length).toBe(GRANTS);
-    await inParallel(GRANTS, async (i) => {
+    const ours = leases.filter((l) => l.ID >= first && l.ID < first + BigInt(total));
+    expect(ours.length).toBe(total);
+    await inParallel(total, async (i) => {
       await target.client.leaseRevoke(first + BigInt(i));
     });
     const left = await target.client.call(LeaseService.leaseLeases, {});
-    expect(left.leases.some((l) => l.ID >= first && l.ID < first + BigInt(GRANTS))).toBe(false);
+    expect(left.leases.some((l) => l.ID >= first && l.ID < first + BigInt(total))).toBe(false);
   }
   await targets.waitForMemoryRelease(300 * MIB);
 });
 
-test(`a lease with ${ATTACHED} keys is revoked in one revision without blocking the event loop`, async () => {
-  const revisions = await Promise.all(
-    targets.all.map(async (target) => {
-      await target.client.leaseGrant(40n, LONG);
-      for (let i = 0; i < ATTACHED; i += OPS_MAX) {
-        const count = Math.min(OPS_MAX, ATTACHED - i);
-        const success = Array.from({ length: count }, (_, j) => attach(`held/${i + j}`, 40n));
-        await target.client.txn({ success });
-      }
-      const before = (await target.client.range({ key: key('held/0') })).header?.revision ?? 0;
-      const after = (await target.client.leaseRevoke(40n)).header?.revision ?? 0;
-      const range = { key: key('held/'), rangeEnd: key('held0'), countOnly: true };
-      expect((await target.client.range(range)).count).toBe(0);
-      return after - before;
-    }),
-  );
-  expect(revisions).toEqual([1, 1, 1]);
-  const lag = targets.ours.map((w) => /event loop was blocked.*?took":"(\d+)ms/.exec(w.output()));
-  console.log(`loop held up: ${lag.map((m) => m?.[1] ?? 'no').join(', ')}`);
-});
+sampledEach<number>(
+  test,
+  [ATTACHED],
+  [20_000],
+)(
+  'a lease with %i keys is revoked in one revision without blocking the event loop',
+  async (total) => {
+    const revisions = await Promise.all(
+      targets.all.map(async (target) => {
+        await target.client.leaseGrant(40n, LONG);
+        for (let i = 0; i < total; i += OPS_MAX) {
+          const count = Math.min(OPS_MAX, total - i);
+          const success = Array.from({ length: count }, (_, j) => attach(`held/${i + j}`, 40n));
+          await target.client.txn({ success });
+        }
+        const before = (await target.client.range({ key: key('held/0') })).header?.revision ?? 0;
+        const after = (await target.client.leaseRevoke(40n)).header?.revision ?? 0;
+        const range = { key: key('held/'), rangeEnd: key('held0'), countOnly: true };
+        expect((await target.client.range(range)).count).toBe(0);
+        return after - before;
+      }),
+    );
+    expect(revisions).toEqual([1, 1, 1]);
+    const lag = targets.ours.map((w) => /event loop was blocked.*?took":"(\d+)ms/.exec(w.output()));
+    console.log(`loop held up: ${lag.map((m) => m?.[1] ?? 'no').join(', ')}`);
+  },
+);
 
 function attach(name: string, lease: bigint): RequestOp {
   const flags = { value: NONE, prevKv: false, ignoreValue: false, ignoreLease: false };

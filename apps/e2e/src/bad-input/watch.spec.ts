@@ -1,13 +1,15 @@
 /** Sends invalid and extreme watch requests to a member, a gateway and etcd. */
 import { encodeUtf8 } from '@conclave/base';
-import { FilterType, type WatchCreateRequest, WatchRequest, WatchService } from '@conclave/wire';
+import { sampledEach } from '@conclave/testkit/exhaustive';
+import { FilterType, WatchCreateRequest, WatchRequest, WatchService } from '@conclave/wire';
 import { until } from '../testing/process.js';
 import { bytesField, varintField } from '../testing/bad-input/proto-bytes.js';
 import { RawClient, type RawCallError, type RawWatch } from '../testing/clients/raw-client.js';
 import { type Target, DifferentialTargets, plain } from '../testing/etcd/differential-targets.js';
 
-const WATCHES = Number(process.env['WATCHES'] ?? 100_000);
-const STORM = 10_000;
+const WATCHES = Number(process.env['WATCHES'] ?? 5_000);
+/** More than the 1,024 progress requests that a gateway tracks. */
+const STORM = 2_000;
 const MIB = 1024 * 1024;
 const FRAGMENT_BYTES_MAX = 2 * MIB;
 const FENCE_ID = 1_000_000;
@@ -79,6 +81,11 @@ class Session {
 }
 
 type Fields = Partial<WatchCreateRequest>;
+
+function createRequest(fields: Fields): Uint8Array {
+  const request = WatchCreateRequest.create(fields);
+  return WatchRequest.encode({ requestUnion: { $case: 'createRequest', createRequest: request } });
+}
 
 interface Row {
   readonly what: string;
@@ -299,21 +306,7 @@ test.each([
     let answers = 0;
     stream.on('data', () => answers++);
     stream.write(body);
-    const next = WatchRequest.create({});
-    next.requestUnion = {
-      $case: 'createRequest',
-      createRequest: {
-        key: key('a'),
-        rangeEnd: new Uint8Array(0),
-        startRevision: 0,
-        progressNotify: false,
-        filters: [],
-        prevKv: false,
-        watchId: 0,
-        fragment: false,
-      },
-    };
-    stream.write(WatchRequest.encode(next));
+    stream.write(createRequest({ key: key('a') }));
     if (error === null) {
       await until('the next create response', () => answers === 1);
       stream.cancel();
@@ -401,7 +394,9 @@ test(`a flood of ${STORM} progress requests gets ordered responses, which may be
   }
 });
 
-test(`with ${WATCHES} watches on one stream, an event reaches the right watch`, async () => {
+const testWatches = sampledEach<number>(test, [WATCHES], [100_000]);
+
+testWatches('with %i watches on one stream, an event reaches the right watch', async (total) => {
   for (const target of targets.ours) {
     let created = 0;
     const events: number[] = [];
@@ -412,12 +407,12 @@ test(`with ${WATCHES} watches on one stream, an event reaches the right watch`, 
       },
       end: () => undefined,
     });
-    for (let i = 1; i <= WATCHES; i++) {
+    for (let i = 1; i <= total; i++) {
       watch.create({ key: key(`w/${i}`), watchId: i, prevKv: true });
       if (i % 10_000 === 0) await until(`${i} watches`, () => created >= i);
     }
-    await until('all watches', () => created === WATCHES);
-    const one = Math.floor(WATCHES / 3);
+    await until('all watches', () => created === total);
+    const one = Math.floor(total / 3);
     await target.client.put({ key: key(`w/${one}`) });
     await until('the event', () => events.length === 1);
     expect(events).toEqual([one]);
@@ -426,51 +421,42 @@ test(`with ${WATCHES} watches on one stream, an event reaches the right watch`, 
   await targets.waitForMemoryRelease(400 * MIB);
 });
 
-test('a client that does not read uses bounded memory, and loses nothing when it resumes', async () => {
-  const writes = 200;
-  for (const target of targets.ours) {
-    // The new connection may be established after the first writes.
-    const { header } = await target.client.range({ key: key('lazy') });
-    const lazy = new RawClient(target.client.endpoint);
-    const stream = lazy.streamBytes(WatchService.watch.path);
-    stream.on('error', () => undefined);
-    const request = WatchRequest.create({});
-    request.requestUnion = {
-      $case: 'createRequest',
-      createRequest: {
-        key: key('lazy'),
-        rangeEnd: new Uint8Array(0),
-        startRevision: (header?.revision ?? 0) + 1,
-        progressNotify: false,
-        filters: [],
-        prevKv: true,
-        watchId: 0,
-        fragment: false,
-      },
-    };
-    stream.pause();
-    stream.write(WatchRequest.encode(request));
-    const value = new Uint8Array(256 * 1024).fill(7);
-    // The deadline of each write checks that other clients are still served.
-    for (let i = 0; i < writes; i++) await target.client.put({ key: key('lazy'), value });
-    let revision = 0;
-    let events = 0;
-    let gap = false;
-    stream.on('data', (body: Uint8Array) => {
-      for (const event of WatchService.watch.response.decode(body).events) {
-        const at = event.kv?.modRevision ?? 0;
-        if (revision !== 0 && at !== revision + 1) gap = true;
-        revision = at;
-        events++;
-      }
-    });
-    stream.resume();
-    await until('the last event', () => events >= writes);
-    expect({ target: target.name, gap }).toEqual({ target: target.name, gap: false });
-    lazy.close();
-  }
-  await targets.waitForMemoryRelease(500 * MIB);
-});
+const testWrites = sampledEach<number>(test, [30], [200]);
+
+testWrites(
+  'a client that does not read %i events uses bounded memory, and loses none',
+  async (writes) => {
+    for (const target of targets.ours) {
+      // The new connection may be established after the first writes.
+      const { header } = await target.client.range({ key: key('lazy') });
+      const lazy = new RawClient(target.client.endpoint);
+      const stream = lazy.streamBytes(WatchService.watch.path);
+      stream.on('error', () => undefined);
+      const startRevision = (header?.revision ?? 0) + 1;
+      stream.pause();
+      stream.write(createRequest({ key: key('lazy'), startRevision, prevKv: true }));
+      const value = new Uint8Array(256 * 1024).fill(7);
+      // The deadline of each write checks that other clients are still served.
+      for (let i = 0; i < writes; i++) await target.client.put({ key: key('lazy'), value });
+      let revision = 0;
+      let events = 0;
+      let gap = false;
+      stream.on('data', (body: Uint8Array) => {
+        for (const event of WatchService.watch.response.decode(body).events) {
+          const at = event.kv?.modRevision ?? 0;
+          if (revision !== 0 && at !== revision + 1) gap = true;
+          revision = at;
+          events++;
+        }
+      });
+      stream.resume();
+      await until('the last event', () => events >= writes);
+      expect({ target: target.name, gap }).toEqual({ target: target.name, gap: false });
+      lazy.close();
+    }
+    await targets.waitForMemoryRelease(500 * MIB);
+  },
+);
 
 test('a client with the usual 4 MiB message limit catches up on a larger history', async () => {
   const value = Buffer.alloc(600_000, 65);

@@ -2,6 +2,7 @@
  * Bootstraps Conclave members with each discovery method: conclave-discovery, etcd's v2 keys, v3
  * discovery on etcd and on Conclave, and two services on one backend. Gateways use the same token.
  */
+import { isExhaustive } from '@conclave/testkit/exhaustive';
 import { etcdctl } from '../testing/cluster/cluster.js';
 import {
   DiscoveryEnvironment,
@@ -14,6 +15,8 @@ import { type TestProcess, healthy, httpGet, startApp, until } from '../testing/
 import { ReferenceEtcd } from '../testing/etcd/reference-etcd.js';
 import { ETCD_3_4 } from '../testing/etcd/releases.js';
 
+const exhaustiveTest = isExhaustive ? test : test.skip;
+
 describe('Conclave members', () => {
   let environment: DiscoveryEnvironment;
 
@@ -23,7 +26,7 @@ describe('Conclave members', () => {
 
   afterEach(() => environment.stop());
 
-  async function three(
+  async function startAll(
     flags: readonly string[],
     kinds: readonly MemberKind[],
   ): Promise<JoiningMember[]> {
@@ -35,7 +38,7 @@ describe('Conclave members', () => {
     return members;
   }
 
-  const OURS: readonly MemberKind[] = ['conclave', 'conclave', 'conclave'];
+  const TWO: readonly MemberKind[] = ['conclave', 'conclave'];
 
   async function writesAndReads(endpoint: string): Promise<void> {
     expect((await etcdctl(endpoint, ['put', 'key', 'value'])).stdout).toBe('OK\n');
@@ -52,7 +55,7 @@ describe('Conclave members', () => {
     const service = await environment.startDiscovery(port);
     const url = (await httpGet(`http://127.0.0.1:${port}/new?size=3`)).body;
     const flags = ['--discovery', url];
-    const members = await three(flags, OURS);
+    const members = await startAll(flags, [...TWO, 'conclave']);
     const [first, second] = members as [JoiningMember, JoiningMember, JoiningMember];
     await writesAndReads(first.clientUrl);
     const registered = JSON.parse((await httpGet(url)).body) as {
@@ -105,7 +108,7 @@ describe('Conclave members', () => {
     const [port = 0] = await freePorts(1);
     await environment.startDiscovery(port);
     const url = (await httpGet(`http://127.0.0.1:${port}/new?size=1`)).body;
-    const [ours] = (await three(['--discovery', url], ['conclave'])) as [JoiningMember];
+    const [ours] = (await startAll(['--discovery', url], ['conclave'])) as [JoiningMember];
     const [id] = await memberIds(ours.clientUrl);
     await ours.process.stop('SIGTERM');
     const token = url.slice(url.lastIndexOf('/'));
@@ -118,12 +121,12 @@ describe('Conclave members', () => {
     expect(await memberIds(stock.clientUrl)).toEqual([id]);
   });
 
-  it('bootstrap through the v2 keys of etcd', async () => {
+  exhaustiveTest('bootstrap through the v2 keys of etcd', async () => {
     const registry = await ReferenceEtcd.start(['--enable-v2=true'], ETCD_3_4);
     try {
       const url = `http://${registry.endpoint}/v2/keys/_etcd/registry/by-stock-etcd`;
-      expect((await http('PUT', `${url}/_config/size`, 'value=3')).status).toBe(201);
-      const [first] = (await three(['--discovery', url], OURS)) as [JoiningMember];
+      expect((await http('PUT', `${url}/_config/size`, 'value=2')).status).toBe(201);
+      const [first] = (await startAll(['--discovery', url], TWO)) as [JoiningMember];
       await writesAndReads(first.clientUrl);
     } finally {
       await registry.stop();
@@ -133,10 +136,10 @@ describe('Conclave members', () => {
   it('bootstrap through v3 discovery on etcd', async () => {
     const registry = await ReferenceEtcd.start();
     try {
-      const size = ['put', '/_etcd/registry/tok3/_config/size', '3'];
+      const size = ['put', '/_etcd/registry/tok3/_config/size', '2'];
       await etcdctl(registry.endpoint, size);
       const flags = ['--discovery-token', 'tok3', '--discovery-endpoints', registry.endpoint];
-      const [first] = (await three(flags, OURS)) as [JoiningMember];
+      const [first] = (await startAll(flags, TWO)) as [JoiningMember];
       await writesAndReads(first.clientUrl);
       const late = await environment.startMember('conclave', 'c4', flags);
       expect(await late.process.ended).toMatchObject({ code: 1 });
@@ -147,7 +150,7 @@ describe('Conclave members', () => {
   });
 
   it('bootstrap through v3 discovery on a Conclave member, and through two services backed by it', async () => {
-    const [registry] = (await three([], ['conclave'])) as [JoiningMember];
+    const [registry] = (await startAll([], ['conclave'])) as [JoiningMember];
     const [one = 0, two = 0] = await freePorts(2);
     const backend = ['--backend', registry.clientUrl, '--token-ttl', '1h'];
     await environment.startDiscovery(one, backend);
@@ -190,11 +193,11 @@ describe('Conclave members', () => {
   it('are found by gateways through the token, including members that are added later', async () => {
     const [port = 0, one = 0, two = 0] = await freePorts(3);
     const service = await environment.startDiscovery(port);
-    const url = (await httpGet(`http://127.0.0.1:${port}/new?size=3`)).body;
+    const url = (await httpGet(`http://127.0.0.1:${port}/new?size=2`)).body;
     const gatewayUrl = (at: number): string => `http://127.0.0.1:${at}`;
     // One gateway starts before the members, and one after them.
     const early = startGateway(gatewayUrl(one), ['--discovery', url]);
-    const members = await three(['--discovery', url], OURS);
+    const members = await startAll(['--discovery', url], TWO);
     const late = startGateway(gatewayUrl(two), ['--discovery', url]);
     for (const at of [one, two]) {
       await until('the gateway is healthy', async () => {

@@ -4,6 +4,7 @@
  */
 import { join } from 'node:path';
 import { Client } from '@conclave/sdk';
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import { logged } from '../testing/cluster/auto-join.js';
 import { conclavectl } from '../testing/cluster/membership.js';
 import {
@@ -122,11 +123,14 @@ async function restore(source: JoiningMember, flags: readonly string[]): Promise
   return restored;
 }
 
-test.each([
-  ['v2', 'local'],
-  ['v2', 'cluster'],
-  ['v3', 'cluster'],
-] as const)('%s discovery with the %s store follows a restore', async (protocol, store) => {
+sampledEach<['v2' | 'v3', 'local' | 'cluster']>(
+  test,
+  [
+    ['v2', 'local'],
+    ['v3', 'cluster'],
+  ],
+  [['v2', 'cluster']],
+)('%s discovery with the %s store follows a restore', async (protocol, store) => {
   const flags = await createToken(protocol, store);
   const first = await environment.startMember('conclave', 'first', flags);
   await waitUntilPublished('first');

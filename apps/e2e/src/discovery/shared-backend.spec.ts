@@ -68,7 +68,7 @@ describe('two services on one backend', () => {
   let one = '';
   let two = '';
 
-  beforeEach(async () => {
+  beforeAll(async () => {
     environment = new DiscoveryEnvironment();
     backend = await ReferenceEtcd.start();
     const [a = 0, b = 0] = await freePorts(2);
@@ -79,26 +79,12 @@ describe('two services on one backend', () => {
     await environment.startDiscovery(b, flags);
   });
 
-  afterEach(async () => {
+  afterAll(async () => {
     await environment.stop();
     await backend.stop();
   });
 
-  it('an etcd cluster forms with each member using a different service', async () => {
-    const path = new URL((await httpGet(`${two}/new?size=2`)).body).pathname;
-    // The URL salts the member IDs, so all members of a cluster must use the same one. Both
-    // services return the same content.
-    const flags = ['--discovery', `${one}${path}`];
-    const first = await environment.startMember('etcd', 'n1', flags);
-    await until('the other service sees the first', async () => {
-      return (await httpGet(`${two}${path}`)).body.includes('n1=');
-    });
-    const waiting = await waitAt(`${two}${path}`);
-    const second = await environment.startMember('etcd', 'n2', flags);
-    expect((await waiting.response).body).toContain('n2=');
-    await healthy([first, second]);
-  });
-
+  // The tests that expect an empty backend come first, and the one that enables authentication last.
   it('concurrent registrations of one ID, or creations of one token, have one winner', async () => {
     const make = (base: string): ReturnType<typeof http> =>
       http('PUT', `${base}/race-for-it/${SIZE}`, 'value=5');
@@ -119,24 +105,6 @@ describe('two services on one backend', () => {
     const left = await etcdctl(backend.endpoint, ['get', '--prefix', '/_etcd', '--keys-only']);
     expect(left.stdout.trim()).toBe('');
     expect((await etcdctl(backend.endpoint, ['lease', 'list'])).stdout).not.toMatch(/[0-9a-f]{16}/);
-  });
-
-  it('the service logs in to a backend that has authentication enabled', async () => {
-    const as = (...args: string[]): ReturnType<typeof etcdctl> => etcdctl(backend.endpoint, args);
-    await as('user', 'add', 'root:secret');
-    await as('user', 'grant-role', 'root', 'root');
-    expect((await as('auth', 'enable')).code).toBe(0);
-    expect((await httpGet(`${one}/new`)).body).toBe('unable to generate token\n');
-    const [port = 0] = await freePorts(1);
-    const flags = ['--backend', backend.endpoint, '--backend-user', 'root:secret'];
-    await environment.startDiscovery(port, flags);
-    const url = (await httpGet(`http://127.0.0.1:${port}/new?size=3`)).body;
-    expect((await http('PUT', `${url}/1?prevExist=false`, 'value=n=http://h:1')).status).toBe(201);
-    const waiting = await waitAt(url);
-    await until('the second is taken', async () => {
-      return (await http('PUT', `${url}/2`, 'value=m=http://h:2')).status < 300;
-    });
-    expect((await waiting.response).body).toContain('m=http://h:2');
   });
 
   it('a JWT that a user change invalidated is renewed, also for the watch', async () => {
@@ -181,6 +149,22 @@ describe('two services on one backend', () => {
     expect(left.stdout.trim()).toBe('');
   });
 
+  it('an etcd cluster forms with each member using a different service', async () => {
+    const path = new URL((await httpGet(`${two}/new?size=2`)).body).pathname;
+    // The URL salts the member IDs, so all members of a cluster must use the same one. Both
+    // services return the same content.
+    const flags = ['--discovery', `${one}${path}`];
+    const first = await environment.startMember('etcd', 'n1', flags);
+    await until('the other service sees the first', async () => {
+      return (await httpGet(`${two}${path}`)).body.includes('n1=');
+    });
+    const waiting = await waitAt(`${two}${path}`);
+    const second = await environment.startMember('etcd', 'n2', flags);
+    expect((await waiting.response).body).toContain('n2=');
+    await healthy([first, second]);
+    await Promise.all([first, second].map(({ process }) => process.stop()));
+  });
+
   it('a service is ready once its backend responds, and reports the reason until then', async () => {
     backend.process.kill('SIGSTOP');
     const [port = 0] = await freePorts(1);
@@ -207,5 +191,23 @@ describe('two services on one backend', () => {
       return (await http('PUT', `${two}${path}/1`, 'value=n=http://h:1')).status < 300;
     });
     expect((await waiting.response).body).toContain('http://h:1');
+  });
+
+  it('the service logs in to a backend that has authentication enabled', async () => {
+    const as = (...args: string[]): ReturnType<typeof etcdctl> => etcdctl(backend.endpoint, args);
+    await as('user', 'add', 'root:secret');
+    await as('user', 'grant-role', 'root', 'root');
+    expect((await as('auth', 'enable')).code).toBe(0);
+    expect((await httpGet(`${one}/new`)).body).toBe('unable to generate token\n');
+    const [port = 0] = await freePorts(1);
+    const flags = ['--backend', backend.endpoint, '--backend-user', 'root:secret'];
+    await environment.startDiscovery(port, flags);
+    const url = (await httpGet(`http://127.0.0.1:${port}/new?size=3`)).body;
+    expect((await http('PUT', `${url}/1?prevExist=false`, 'value=n=http://h:1')).status).toBe(201);
+    const waiting = await waitAt(url);
+    await until('the second is taken', async () => {
+      return (await http('PUT', `${url}/2`, 'value=m=http://h:2')).status < 300;
+    });
+    expect((await waiting.response).body).toContain('m=http://h:2');
   });
 });

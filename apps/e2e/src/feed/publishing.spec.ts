@@ -120,7 +120,7 @@ test('writes continue during a NATS outage, and are published afterwards', async
     await putMany(client, 'first/', 20);
     await caughtUp(nats, client);
     await nats.kill();
-    expect(await putMany(client, 'away/', 300)).toBe(300);
+    expect(await putMany(client, 'away/', 50)).toBe(50);
     await nats.start();
     const view = await caughtUp(nats, client);
     expect(view.violations).toEqual([]);

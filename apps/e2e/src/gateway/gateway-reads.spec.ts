@@ -2,9 +2,13 @@
  * Reads through a gateway, which spreads them over the members and serves many from its cache, while
  * values, permissions and the set of running members change.
  */
+import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { isExhaustive } from '@conclave/testkit/exhaustive';
 import {
   AuthService,
   KvService,
@@ -15,41 +19,35 @@ import {
 } from '@conclave/wire';
 import { type ClusterOptions, TestCluster } from '../testing/cluster/cluster.js';
 import { leaderOf } from '../testing/cluster/membership.js';
-import {
-  RELEASES,
-  TestProcess,
-  bundleRelease,
-  httpGet,
-  run,
-  tool,
-  until,
-} from '../testing/process.js';
+import { bundleRelease, httpGet, run, tool, until } from '../testing/process.js';
 import { RawCallError, RawClient } from '../testing/clients/raw-client.js';
 import { putOf } from '../testing/cluster/steady-client.js';
 import { testWithCommits } from '@conclave/testkit/prerequisites';
 
 const BENCH = tool('bench/main.ts');
-/** Background load, whose responses are not checked. The small values are cacheable; the large are not. */
-const LOADS = [
-  ['--key-size', '8', '--val-size', '100'],
-  ['--key-size', '9', '--val-size', '5000'],
-].map((sizes) => ['--clients', '500', '--keys', '100', '--seconds', '100', ...sizes]);
+/** A gateway sends reads to followers only while 256 are pending. */
+const BURST_GETS = 1_000;
+const BURST_PAUSE_MS = 100;
+const READ_PAUSE_MS = 50;
 const READERS = 20;
 const KEY = 'count';
 const RANGE = RangeRequest.create({ key: Buffer.from(KEY) });
+
+const exhaustiveWithCommit = (commit: string) =>
+  isExhaustive ? testWithCommits(commit) : test.skip;
 
 type Credentials = Readonly<Record<string, string>>;
 
 let cluster: TestCluster;
 const clients: RawClient[] = [];
-const loads: TestProcess[] = [];
+let load: Promise<void> | undefined;
 let isOver = false;
 
 afterEach(async () => {
   isOver = true;
   for (const client of clients.splice(0)) client.close();
-  await Promise.all(loads.splice(0).map((load) => load.stop()));
   await cluster?.stop();
+  await load;
 });
 
 function connect(url: string | undefined): RawClient {
@@ -70,10 +68,32 @@ describe('under load', () => {
   async function start(options: Partial<ClusterOptions> = {}): Promise<void> {
     isOver = false;
     cluster = await TestCluster.start({ members: 3, gateways: 1, ...options });
-    for (const load of LOADS) {
-      const args = [...BENCH, 'get', '--endpoints', cluster.endpoints, ...load];
-      loads.push(new TestProcess(process.execPath, args));
+    const member = connect(cluster.members[0]?.clientUrl);
+    await member.put(putOf('cacheable', 'x'.repeat(100)));
+    await member.put(putOf('too-large', 'x'.repeat(5_000)));
+    load = sendBursts(cluster.gateways[0]?.clientUrl as string);
+  }
+
+  /** Background load, whose responses are not checked. */
+  async function sendBursts(url: string): Promise<void> {
+    const session = connectHttp2(url).on('error', () => {});
+    while (!isOver && !session.destroyed) {
+      for (const key of ['cacheable', 'too-large']) await sendBurst(session, key);
+      await pause(BURST_PAUSE_MS);
     }
+    session.destroy();
+  }
+
+  async function sendBurst(session: ClientHttp2Session, key: string): Promise<void> {
+    const request = RangeRequest.encode(RangeRequest.create({ key: Buffer.from(key) }));
+    const body = Buffer.concat([Uint8Array.of(0, 0, 0, 0, request.length), request]);
+    const headers = {
+      ':method': 'POST',
+      ':path': KvService.range.path,
+      'content-type': 'application/grpc',
+    };
+    const send = async () => once(session.request(headers).end(body).resume(), 'close');
+    await Promise.allSettled(Array.from({ length: BURST_GETS }, send));
   }
 
   /** Increments `KEY` directly at a member, and reads it through the gateway. */
@@ -91,7 +111,7 @@ describe('under load', () => {
         if (!isDone) continue;
         written++;
         // Pause, so that some reads of the key are cache hits.
-        if (written % 20 === 0) await moreReads(READERS);
+        if (written % 20 === 0) await moreReads(3 * READERS);
       }
     };
     const read = async (client: RawClient): Promise<void> => {
@@ -101,6 +121,7 @@ describe('under load', () => {
         const value = Number(Buffer.from(kvs[0]?.value ?? []).toString());
         if (value < least) errors.push(`${value} was read after ${least} had been written`);
         reads++;
+        await pause(READ_PAUSE_MS);
       }
     };
     const moreReads = (count: number): Promise<void> => {
@@ -134,15 +155,18 @@ describe('under load', () => {
     expect(errors).toEqual([]);
   });
 
-  testWithCommits(...RELEASES)('the cache is bypassed for members of release e6a71f5', async () => {
-    await bundleRelease('e6a71f5');
-    await start({ build: 'node-e6a71f5' });
-    const { errors, moreReads } = incrementAndRead(connect(cluster.members[0]?.clientUrl));
-    await moreReads(20 * READERS);
-    isOver = true;
-    expect(errors).toEqual([]);
-    expect(await cacheHits()).toBe(0);
-  });
+  exhaustiveWithCommit('e6a71f5')(
+    'the cache is bypassed for members of release e6a71f5',
+    async () => {
+      await bundleRelease('e6a71f5');
+      await start({ build: 'node-e6a71f5' });
+      const { errors, moreReads } = incrementAndRead(connect(cluster.members[0]?.clientUrl));
+      await moreReads(20 * READERS);
+      isOver = true;
+      expect(errors).toEqual([]);
+      expect(await cacheHits()).toBe(0);
+    },
+  );
 });
 
 describe('with authentication', () => {
@@ -261,28 +285,39 @@ describe('with authentication', () => {
     }
   });
 
-  testWithCommits(...RELEASES).each([
-    { build: 'node-8a0dfd4', gatewayBuild: 'gateway' },
-    { build: 'node', gatewayBuild: 'gateway-8a0dfd4' },
-  ] as const)('$gatewayBuild bypasses its cache in front of $build', async (builds) => {
-    await bundleRelease('8a0dfd4');
-    await start(builds);
-    // The older gateway caches only requests that arrive in one piece, as those of the benchmark do.
-    const load = async (...flags: string[]): Promise<number> => {
-      const size = ['--clients', '100', '--keys', '10', '--seconds', '1'];
-      const args = [...BENCH, 'get', '--endpoints', gateway.endpoint, ...size, ...flags];
-      expect(await run(process.execPath, args, { timeoutMs: 60_000 })).toMatchObject({ code: 0 });
-      return cacheHits();
-    };
-    let hits = 0;
-    await until('the cache serves gets', async () => (hits = await load()) > 0);
+  /** Enables authentication, and checks the results for a permitted user and for another. */
+  async function checkPermissions(): Promise<void> {
     await member.call(AuthService.authEnable, {});
     const [ann, eve] = [await login('ann'), await login('eve')];
     for (let i = 0; i < 10; i++) {
       expect(await burst(ann)).toEqual([OK]);
       expect(await rejection(eve)).toBe(DENIED);
     }
-    expect(await load('--user', 'root:root')).toBe(hits);
+  }
+
+  testWithCommits('8a0dfd4')('the cache is bypassed for members of release 8a0dfd4', async () => {
+    await bundleRelease('8a0dfd4');
+    await start({ build: 'node-8a0dfd4' });
+    await untilCached({});
+    const hits = await cacheHits();
+    await checkPermissions();
+    expect(await cacheHits()).toBe(hits);
+  });
+
+  exhaustiveWithCommit('8a0dfd4')('a gateway of release 8a0dfd4 bypasses its cache', async () => {
+    await bundleRelease('8a0dfd4');
+    await start({ gatewayBuild: 'gateway-8a0dfd4' });
+    // The older gateway caches only requests that arrive in one piece, as those of the benchmark do.
+    const bench = async (...flags: string[]): Promise<number> => {
+      const size = ['--clients', '100', '--keys', '10', '--seconds', '1'];
+      const args = [...BENCH, 'get', '--endpoints', gateway.endpoint, ...size, ...flags];
+      expect(await run(process.execPath, args, { timeoutMs: 60_000 })).toMatchObject({ code: 0 });
+      return cacheHits();
+    };
+    let hits = 0;
+    await until('the cache serves gets', async () => (hits = await bench()) > 0);
+    await checkPermissions();
+    expect(await bench('--user', 'root:root')).toBe(hits);
   });
 
   /** Prints the distinct results of 2,000 gets, each with its own metadata and deadline. */

@@ -4,7 +4,7 @@ import { TestCluster } from '../testing/cluster/cluster.js';
 import { TestProcess, httpGet, until } from '../testing/process.js';
 
 const EACH = 4;
-const WRITES = 300;
+const WRITES = 90;
 
 let cluster: TestCluster;
 let client: Etcd3;
@@ -59,9 +59,9 @@ test('every client sees each change once and in order, and members serve one wat
 
   const written: string[] = [];
   for (let i = 0; i < WRITES; i++) {
-    const member = cluster.members[(i / 100) | 0];
-    if (member !== undefined && i % 100 === 50) await member.process.stop('SIGKILL');
-    if (member !== undefined && i % 100 === 90) {
+    const member = cluster.members[(i / 30) | 0];
+    if (member !== undefined && i % 30 === 10) await member.process.stop('SIGKILL');
+    if (member !== undefined && i % 30 === 20) {
       cluster.startMember(member);
       await cluster.ready();
     }

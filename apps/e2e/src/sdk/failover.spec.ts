@@ -15,6 +15,7 @@ import { until } from '../testing/process.js';
 const KILLS = Number(process.env['KILLS'] ?? 4);
 const SEED = testSeed(process.env);
 const WRITERS = 4;
+const WRITE_PAUSE_MS = 100;
 
 jest.setTimeout(90_000 + KILLS * 30_000);
 
@@ -50,6 +51,7 @@ class Writer {
         expect(['unavailable', 'timeout', 'unknown']).toContain(error.code);
         this.unsure++;
       }
+      await pause(WRITE_PAUSE_MS);
     }
   }
 
@@ -113,7 +115,6 @@ test(`${KILLS} member kills lose no event or write, duplicate none, and expire n
       );
       cluster.startMember(victim);
       await cluster.ready();
-      await pause(random.below(500));
     }
     for (const writer of writers) await writer.stop();
     expect(lease.signal.aborted).toBe(false);

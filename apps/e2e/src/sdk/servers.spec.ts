@@ -15,9 +15,9 @@ interface Server {
 }
 
 const SERVERS: Readonly<Record<string, () => Promise<Server>>> = {
-  conclave: () => TestCluster.start({ members: 1 }),
+  conclave: () => TestCluster.start({ members: 1, flags: ['--bcrypt-cost=4'] }),
   [`etcd ${PEER_ETCD.name}`]: async () => {
-    const etcd = await StockEtcd.start();
+    const etcd = await StockEtcd.start(1, ['--bcrypt-cost=4']);
     return { endpoints: etcd.endpoints, stop: () => etcd.remove() };
   },
 };

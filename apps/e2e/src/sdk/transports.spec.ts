@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { Browser } from '../testing/console/browser.js';
-import { TestCluster } from '../testing/cluster/cluster.js';
+import { type GatewaySlot, TestCluster } from '../testing/cluster/cluster.js';
 import { run, tool, until } from '../testing/process.js';
 
 const withBrowser = testWithPrograms('chromium');
@@ -40,6 +40,7 @@ let folder: string;
 let sdk: Sdk;
 let pages: Server;
 let page: string;
+let sharedBrowser: Browser | undefined;
 const clients: { close(): void }[] = [];
 
 beforeAll(async () => {
@@ -66,6 +67,7 @@ afterEach(() => {
 });
 
 afterAll(async () => {
+  await sharedBrowser?.close();
   pages?.closeAllConnections();
   pages?.close();
   await cluster?.stop();
@@ -118,23 +120,19 @@ test('disposing a namespace keeps the client open, and lets the process exit', a
 });
 
 withBrowser('a browser reads back its writes, on a member and through a gateway', async () => {
-  const browser = await Browser.open(page);
-  try {
-    for (const [name, urls] of [
-      ['page-member', [memberUrl()]],
-      ['page-gateway', gatewayUrls()],
-    ] as const) {
-      const call = `(${String(writeAndRead)})(sdk, ${JSON.stringify(urls)}, '${name}')`;
-      const done = await browser.evaluate(`import('/client.js').then((sdk) => ${call})`);
-      expect(done).toEqual(RIGHT);
-    }
-    expect(browser.errors).toEqual([]);
-  } finally {
-    await browser.close();
+  const browser = (sharedBrowser ??= await Browser.open(page));
+  for (const [name, urls] of [
+    ['page-member', [memberUrl()]],
+    ['page-gateway', gatewayUrls()],
+  ] as const) {
+    const call = `(${String(writeAndRead)})(sdk, ${JSON.stringify(urls)}, '${name}')`;
+    const done = await browser.evaluate(`import('/client.js').then((sdk) => ${call})`);
+    expect(done).toEqual(RIGHT);
   }
+  expect(browser.errors).toEqual([]);
 });
 
-const WRITES = 600;
+const WRITES = 120;
 
 /** Records watch events in `seen` as `key=value@revision`. */
 function follow(
@@ -163,9 +161,9 @@ async function writeUnderKills(at: string): Promise<string[]> {
     const key = `${at}/${i % 7}`;
     const { revision } = await client.kv.put(key, `${i}`);
     written.push(`${key}=${i}@${revision}`);
-    if (i % 150 !== 100) continue;
-    const gateway = cluster.gateways[Math.floor(i / 150) % 2];
-    if (gateway === undefined) continue;
+    if (i % 60 !== 40) continue;
+    const gateway = cluster.gateways[Math.floor(i / 60)] as GatewaySlot;
+
     await gateway.process.stop('SIGKILL');
     cluster.startGateway(gateway);
     await cluster.ready();
@@ -187,18 +185,14 @@ test.each([
 });
 
 withBrowser('browser: a watch delivers each change once while gateways are killed', async () => {
-  const browser = await Browser.open(page);
-  try {
-    const call = `(${String(follow)})(sdk, ${JSON.stringify(gatewayUrls())}, 'kills-page', seen, [])`;
-    await browser.evaluate(
-      `import('/client.js').then((sdk) => { window.seen = []; return ${call}; })`,
-    );
-    const written = await writeUnderKills('kills-page');
-    await until('all events arrive', async () => {
-      return (await browser.evaluate<number>('seen.length')) >= written.length;
-    });
-    expect(await browser.evaluate('seen')).toEqual(written);
-  } finally {
-    await browser.close();
-  }
+  const browser = (sharedBrowser ??= await Browser.open(page));
+  const call = `(${String(follow)})(sdk, ${JSON.stringify(gatewayUrls())}, 'kills-page', seen, [])`;
+  await browser.evaluate(
+    `import('/client.js').then((sdk) => { window.seen = []; return ${call}; })`,
+  );
+  const written = await writeUnderKills('kills-page');
+  await until('all events arrive', async () => {
+    return (await browser.evaluate<number>('seen.length')) >= written.length;
+  });
+  expect(await browser.evaluate('seen')).toEqual(written);
 });

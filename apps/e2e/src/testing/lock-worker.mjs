@@ -3,6 +3,7 @@
 // Repeatedly acquires a lock and increments two counters: one in the store, by transactions that
 // require the lock, and one in an external resource that checks fencing tokens. The test checks the
 // printed results, and can pause the process at any point with SIGSTOP.
+import { setTimeout as pause } from 'node:timers/promises';
 import { Client, put } from '@conclave/client';
 
 const [endpoints = '', resource = ''] = process.argv.slice(2);
@@ -15,6 +16,7 @@ for (;;) {
       say('token', token);
       // Hold the lock long enough for the test to inject a fault.
       for (let i = 0; i < 5; i++) {
+        await pause(25);
         await countInStore(held);
         await countOutside(token);
       }

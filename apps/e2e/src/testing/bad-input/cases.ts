@@ -32,7 +32,7 @@ export class BackgroundReader {
       const startMs = performance.now();
       await client.range({ key: encodeUtf8('warm') });
       this.tookMs.push(performance.now() - startMs);
-      await new Promise((done) => setTimeout(done, 10));
+      await new Promise((done) => setTimeout(done, 100));
     }
   }
 

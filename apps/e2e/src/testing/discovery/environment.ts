@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { memberAddressFlags } from '../cluster/cluster.js';
+import { SEGMENT_FLAGS, memberAddressFlags } from '../cluster/cluster.js';
 import { freePorts } from '../ports.js';
 import { type HttpServerProcess, TestProcess, bundle, healthy, startApp } from '../process.js';
 
@@ -94,7 +94,7 @@ export class DiscoveryEnvironment {
     joiner.process =
       kind === 'etcd'
         ? new TestProcess('etcd', args, env)
-        : new TestProcess(process.execPath, [bundle('node'), ...args], env);
+        : new TestProcess(process.execPath, [bundle('node'), ...SEGMENT_FLAGS, ...args], env);
     this.#started.push(joiner.process);
   }
 

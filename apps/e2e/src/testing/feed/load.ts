@@ -8,7 +8,7 @@ import { until } from '../process.js';
 import type { RawClient } from '../clients/raw-client.js';
 import { SteadyClient, putOf, putOp } from '../cluster/steady-client.js';
 
-const PAUSE_MS = 20;
+const PAUSE_MS = 75;
 const KEYS = 60;
 const LEASE_TTL_S = 2;
 /** The prefix of the feed's internal keys. */
