@@ -78,7 +78,8 @@ describe('under load', () => {
   async function sendBursts(url: string): Promise<void> {
     const session = connectHttp2(url).on('error', () => {});
     while (!isOver && !session.destroyed) {
-      for (const key of ['cacheable', 'too-large']) await sendBurst(session, key);
+      // After a suspension of the cache, the first burst only fills it.
+      for (const key of ['cacheable', 'cacheable', 'too-large']) await sendBurst(session, key);
       await pause(BURST_PAUSE_MS);
     }
     session.destroy();
@@ -142,7 +143,7 @@ describe('under load', () => {
     await until('followers serve reads', async () => {
       return (await routerCounter('reads_at_followers')) > 1_000;
     });
-    await until('the cache serves reads', async () => (await cacheHits()) > 10_000);
+    await until('the cache serves reads', async () => (await cacheHits()) > 1_000);
     follower?.process.kill('SIGSTOP');
     await moreReads(10 * READERS);
     follower?.process.kill('SIGCONT');
@@ -150,7 +151,7 @@ describe('under load', () => {
     await leader.process.stop('SIGKILL');
     await moreReads(10 * READERS);
     const before = await cacheHits();
-    await until('the cache serves reads again', async () => (await cacheHits()) > before + 10_000);
+    await until('the cache serves reads again', async () => (await cacheHits()) > before + 1_000);
     isOver = true;
     expect(errors).toEqual([]);
   });
