@@ -18,11 +18,11 @@ import { inNewestFormat } from '../testing/etcd/json-formats.js';
 import {
   BAD,
   GOOD,
-  NEWEST_DIFFERS,
   type Row,
   SINCE_3_6,
   type Short,
   WRONG,
+  nestedTxn,
 } from '../testing/etcd/json-requests.js';
 import { ETCD_3_4, NEWEST_ETCD } from '../testing/etcd/releases.js';
 
@@ -51,6 +51,27 @@ function short({ status, headers, body }: HttpResult): Short {
 function named(rows: readonly Row[]) {
   return rows.map(([path, body, ours]) => ({ path, body, ours, what: body.slice(0, 80) }));
 }
+
+const UNDECODABLE = { status: 400, body: expect.stringContaining('"message":"proto:') };
+
+/** The responses of etcd 3.7 that are declared differences, by path and body. Null means no response. */
+const NEWEST_DIFFERS = new Map<string, Partial<Short> | null>([
+  ['kv/range {"key":[97]}', UNDECODABLE],
+  ['kv/range {"key":"YQ==","limit":" 1 ","sort_order":1,"unknown":{"x":[1,2,{}]}}', UNDECODABLE],
+  ['kv/range {"key":"YQ==","limit":"null","sort_order":null}', UNDECODABLE],
+  ['kv/range {"key":"YQ==","key":"Yg=="}', UNDECODABLE],
+  ['kv/range {"key":"Y\\nQ=="}', UNDECODABLE],
+  ['kv/txn null', UNDECODABLE],
+  ['kv/range {"limit":"1 2"}', { body: expect.stringContaining('key is not provided') }],
+  [
+    `kv/txn ${nestedTxn(3000)}`,
+    { status: 400, body: expect.stringContaining('too many operations') },
+  ],
+  ['watch {', null],
+  ['watch []', null],
+  ['watch {"create_request":5}', null],
+  ['lease/keepalive {"ID":"x"}', { status: 200, body: '' }],
+]);
 
 /** `differs` is the response of etcd 3.7 if that is a declared difference, or null if it sends none. */
 async function compare(

@@ -17,7 +17,7 @@ export const WRONG = (text: string, code = 3): string => {
   return `{"error":${quoted},"message":${quoted},"code":${code}}`;
 };
 
-const nestedTxn = (depth: number): string =>
+export const nestedTxn = (depth: number): string =>
   `${'{"success":[{"request_txn":'.repeat(depth)}{}${'}]}'.repeat(depth)}`;
 
 export const GOOD: readonly Row[] = [
@@ -191,24 +191,3 @@ export const SINCE_3_6: readonly (readonly [string, string, string])[] = [
   ['kv/txn', '{"compare":[{"key":"YQ==","target":"BAD"}]}', '{"compare":[{"key":"YQ=="}]}'],
   ['maintenance/alarm', '{"action":"GETX"}', '{}'],
 ];
-
-const UNDECODABLE = { status: 400, body: expect.stringContaining('"message":"proto:') };
-
-/** The responses of etcd 3.7 that are declared differences, by path and body. Null means no response. */
-export const NEWEST_DIFFERS = new Map<string, Partial<Short> | null>([
-  ['kv/range {"key":[97]}', UNDECODABLE],
-  ['kv/range {"key":"YQ==","limit":" 1 ","sort_order":1,"unknown":{"x":[1,2,{}]}}', UNDECODABLE],
-  ['kv/range {"key":"YQ==","limit":"null","sort_order":null}', UNDECODABLE],
-  ['kv/range {"key":"YQ==","key":"Yg=="}', UNDECODABLE],
-  ['kv/range {"key":"Y\\nQ=="}', UNDECODABLE],
-  ['kv/txn null', UNDECODABLE],
-  ['kv/range {"limit":"1 2"}', { body: expect.stringContaining('key is not provided') }],
-  [
-    `kv/txn ${nestedTxn(3000)}`,
-    { status: 400, body: expect.stringContaining('too many operations') },
-  ],
-  ['watch {', null],
-  ['watch []', null],
-  ['watch {"create_request":5}', null],
-  ['lease/keepalive {"ID":"x"}', { status: 200, body: '' }],
-]);
