@@ -1,6 +1,6 @@
 /**
  * Bundles each app that has a src/main.ts into dist/NAME.program.js, next to its launcher dist/NAME.js.
- * Each of these options instead builds one variant of the member, for tests:
+ * Each of these options instead builds one variant of the member, for tests, unless it is up to date:
  *
  *   --failpoints      conclave-node-failpoints.js, with failpoints
  *   --feature-max N   conclave-node-feature-N.js, limited to feature numbers up to N
@@ -10,6 +10,8 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { parseArgs } from 'node:util';
 import { ROOT, formatJson, readText, writeAtomically } from '../workspace/files.js';
+import { buildOnce } from './build-once.js';
+import { buildCommit } from './commit.js';
 import { bundleConsole } from './console-bundle.js';
 import { linkedNotices } from './linked-libraries.js';
 import {
@@ -71,12 +73,20 @@ function bundleS3Client(variant: BuildVariant): Promise<string[]> {
   return bundleForNode(entry, path.join(DIST, S3_CLIENT_BUNDLE), variant);
 }
 
+function bundleVariant(variant: BuildVariant): Promise<void> {
+  const name = `conclave-node${nameSuffix(variant)}`;
+  const stamp = path.join(DIST, 'stamps', `${name}.json`);
+  return buildOnce(stamp, buildCommit(ROOT, process.env), async () => {
+    const inputs = await bundleApp('node', variant);
+    const scripts = fs.readdirSync(__dirname).map((file) => path.join(__dirname, file));
+    const files = [...inputs, ...scripts, `dist/${name}.js`, `dist/${name}.program.js`];
+    return files.map((file) => path.resolve(ROOT, file));
+  });
+}
+
 async function main(): Promise<void> {
   const variant = readVariant();
-  if (nameSuffix(variant) !== '') {
-    await bundleApp('node', variant);
-    return;
-  }
+  if (nameSuffix(variant) !== '') return bundleVariant(variant);
   const started = new Date();
   const inputs = await Promise.all([
     ...fs.readdirSync(path.join(ROOT, 'apps')).map((app) => bundleApp(app, variant)),

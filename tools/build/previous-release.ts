@@ -3,7 +3,7 @@
  * dist/conclave-node-COMMIT.js, dist/conclavectl-COMMIT.js and so on. It uses the installed
  * dependencies.
  *
- *   npm run build:release -- e6a71f5
+ *   npm run build:release -- e6a71f5 [node] [gateway] [discovery] [cli]      by default, all four
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -11,54 +11,78 @@ import * as os from 'node:os';
 import * as path from 'node:path';
 import { ROOT, writeAtomically } from '../workspace/files.js';
 import { readPackages } from '../workspace/packages.js';
+import { buildOnce } from './build-once.js';
+import type { bundleForNode } from './node-bundle.js';
 
-const PROGRAMS = ['conclave-node', 'conclave-gateway', 'conclave-discovery', 'conclavectl'];
+const APPS = ['node', 'gateway', 'discovery', 'cli'];
+/** Writing these files would take a large part of the build time. */
+const UNUSED = ['docs', 'apps/e2e/src', '*/testdata/*', '*.spec.ts', '*.md'];
 
-const commit = process.argv[2] ?? '';
-if (spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: ROOT }).status !== 0) {
+const [commit = '', ...named] = process.argv.slice(2);
+const apps = named.length > 0 ? named : APPS;
+const resolved = spawnSync('git', ['rev-parse', '--verify', `${commit}^{commit}`], { cwd: ROOT });
+if (resolved.status !== 0) {
   console.error(`commit "${commit}" not found; in a shallow clone, run git fetch --unshallow`);
   process.exit(2);
 }
+if (!apps.every((app) => APPS.includes(app))) {
+  console.error(`the programs must be among ${APPS.join(', ')}, got ${apps.join(', ')}`);
+  process.exit(2);
+}
 
-if (isUpToDate()) process.exit(0);
-
-const tree = fs.mkdtempSync(path.join(os.tmpdir(), 'conclave-release-'));
-try {
-  const archive = execFileSync('git', ['archive', commit], { cwd: ROOT, maxBuffer: 1 << 30 });
-  execFileSync('tar', ['-x', '-C', tree], { input: archive });
-  linkPackages();
-  // Older commits have a different build script.
-  const build = fs.existsSync(path.join(tree, 'tools/build/bundle.ts'))
-    ? ['tools/run.cjs', 'tools/build/bundle.ts']
-    : ['tools/bundle.mjs'];
-  execFileSync(process.execPath, build, { cwd: tree, stdio: 'inherit' });
-  for (const name of PROGRAMS) {
-    // Older commits have no separate launcher.
-    if (fs.existsSync(path.join(tree, 'dist', `${name}.program.js`)))
-      copyToDist(name, '.program.js');
-    copyToDist(name, '.js');
+const version = `${resolved.stdout.toString().trim()} ${apps.join()}`;
+void buildOnce(path.join(ROOT, 'dist/stamps', `${commit}.json`), version, async () => {
+  const tree = fs.mkdtempSync(path.join(os.tmpdir(), 'conclave-release-'));
+  try {
+    const args = ['archive', commit, '.', ...UNUSED.map((pattern) => `:!${pattern}`)];
+    const archive = execFileSync('git', args, { cwd: ROOT, maxBuffer: 1 << 30 });
+    execFileSync('tar', ['-x', '-C', tree], { input: archive });
+    linkPackages(tree);
+    await bundlePrograms(tree);
+    const outputs = apps.flatMap((app) => copyToDist(tree, programName(app)));
+    return [...outputs, path.join(ROOT, 'package-lock.json'), __filename];
+  } finally {
+    fs.rmSync(tree, { recursive: true, force: true });
   }
-} finally {
-  fs.rmSync(tree, { recursive: true, force: true });
+});
+
+function programName(app: string): string {
+  return app === 'cli' ? 'conclavectl' : `conclave-${app}`;
 }
 
-/** Several test files need the same release. A name such as `HEAD` can move, so it is always built. */
-function isUpToDate(): boolean {
-  const modifiedMs = (file: string): number =>
-    fs.statSync(path.resolve(ROOT, file), { throwIfNoEntry: false })?.mtimeMs ?? 0;
-  const outputs = PROGRAMS.map((name) => `dist/${name}-${commit}.js`);
-  const inputsMs = Math.max(modifiedMs('package-lock.json'), modifiedMs(__filename));
-  return /^[\da-f]{7,40}$/.test(commit) && outputs.every((file) => modifiedMs(file) > inputsMs);
+/** Uses the commit's own bundler settings. */
+async function bundlePrograms(tree: string): Promise<void> {
+  const entry = (app: string): string => path.join(tree, 'apps', app, 'src/main.ts');
+  const bundler = path.join(tree, 'tools/build/node-bundle.ts');
+  if (!fs.existsSync(bundler)) {
+    // Older commits have only a script, which builds each app that has an entry point.
+    for (const app of APPS) if (!apps.includes(app)) fs.rmSync(entry(app));
+    execFileSync(process.execPath, ['tools/bundle.mjs'], { cwd: tree, stdio: 'inherit' });
+    return;
+  }
+  const own: { bundleForNode: typeof bundleForNode } = require(bundler);
+  const variant = { failpoints: false, featureMax: null, telemetry: true };
+  for (const app of apps) {
+    const output = path.join(tree, 'dist', programName(app));
+    await own.bundleForNode(entry(app), `${output}.program.js`, variant);
+    fs.copyFileSync(path.join(tree, 'tools/build/launcher.cjs'), `${output}.js`);
+  }
 }
 
-/** From dist/, the bundle can resolve the installed packages that have native addons. */
-function copyToDist(name: string, extension: string): void {
-  const bytes = fs.readFileSync(path.join(tree, 'dist', name + extension));
-  writeAtomically(path.join(ROOT, 'dist', `${name}-${commit}${extension}`), bytes, 0o755);
+/** From dist/, a bundle can resolve the installed packages that have native addons. */
+function copyToDist(tree: string, name: string): string[] {
+  return ['.program.js', '.js'].flatMap((extension) => {
+    const source = path.join(tree, 'dist', name + extension);
+    // The first release has no separate launcher.
+    if (!fs.existsSync(source)) return [];
+    const target = path.join(ROOT, 'dist', `${name}-${commit}${extension}`);
+    writeAtomically(target, fs.readFileSync(source), 0o755);
+    return target;
+  });
 }
 
 /** Links the installed third-party packages, and the commit's own workspace packages. */
-function linkPackages(): void {
+function linkPackages(tree: string): void {
   const own = path.join(tree, 'node_modules', '@conclave');
   fs.mkdirSync(own, { recursive: true });
   for (const name of fs.readdirSync(path.join(ROOT, 'node_modules'))) {

@@ -22,8 +22,8 @@ export type Release = (typeof RELEASES)[number] | typeof PREVIOUS_RELEASE | 'e0f
 /** A member build: the current one, an older one, or one with failpoints (see `tools/build`). */
 export type MemberBuild = 'node' | 'node-feature-0' | `node-${Release}` | 'node-failpoints';
 export type GatewayBuild = 'gateway' | `gateway-${Release}`;
-export type CliBuild = 'cli' | `cli-${Release}`;
-export type DiscoveryBuild = 'discovery' | `discovery-${Release}`;
+export type CliBuild = 'cli' | `cli-${typeof PREVIOUS_RELEASE}`;
+export type DiscoveryBuild = 'discovery' | `discovery-${typeof PREVIOUS_RELEASE}`;
 export type Bundle = MemberBuild | GatewayBuild | CliBuild | DiscoveryBuild;
 
 /** Returns the path of an app's bundle. `E2E_DIST` overrides the directory. */
@@ -203,7 +203,8 @@ export function httpGet(url: string, tls?: ClientTls): Promise<{ status: number;
 
 /** Builds the programs of a release, unless they are up to date. */
 export async function bundleRelease(release: Release): Promise<void> {
-  const args = [...tool('build/previous-release.ts'), release];
+  const apps = release === PREVIOUS_RELEASE ? [] : ['node', 'gateway'];
+  const args = [...tool('build/previous-release.ts'), release, ...apps];
   const built = await run(process.execPath, args, { timeoutMs: 180_000 });
   if (built.code !== 0) throw new Error(`cannot build ${release}: ${built.stderr}`);
 }
