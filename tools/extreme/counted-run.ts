@@ -1,5 +1,5 @@
 /**
- * Runs a shape against three members in this process, on in-memory disks and a virtual clock. The
+ * Runs a shape against members in this process, on in-memory disks and a virtual clock. The
  * work is the number of blocks of production code that ran, so it does not depend on the machine.
  * It omits the work inside built-in functions, such as copying.
  */
@@ -57,9 +57,9 @@ async function takeCount(): Promise<{ work: number; detail: string }> {
   return { work, detail };
 }
 
-function startCluster(): JoinCluster {
-  const cluster = new JoinCluster(3);
-  for (const number of [1, 2, 3]) {
+function startCluster(numbers: readonly number[]): JoinCluster {
+  const cluster = new JoinCluster(numbers.length);
+  for (const number of numbers) {
     cluster.start(number, {
       settings: {
         maxRequestBytes: REQUEST_BYTES_MAX,
@@ -74,7 +74,7 @@ function startCluster(): JoinCluster {
       },
     });
   }
-  cluster.untilVoting(1, 2, 3);
+  cluster.untilVoting(...numbers);
   // Lets the leader raise the feature number.
   cluster.advance(2_000);
   return cluster;
@@ -92,8 +92,14 @@ async function drive<T>(cluster: JoinCluster, target: Target, work: Promise<T>):
   return work;
 }
 
-export async function countedRun(shape: Shape, n: number, random: Random): Promise<Measurement> {
-  const cluster = startCluster();
+export async function countedRun(
+  shape: Shape,
+  n: number,
+  random: Random,
+  isSingle: boolean,
+): Promise<Measurement> {
+  const numbers = isSingle && shape.needsFollowers !== true ? [1] : [1, 2, 3];
+  const cluster = startCluster(numbers);
   const { api, replica } = assertDefined(cluster.leader.member, 'the leader runs');
   const endpoints = new ClientEndpoints(
     { limits: { messageBytesMax: REQUEST_BYTES_MAX } },
@@ -119,7 +125,7 @@ export async function countedRun(shape: Shape, n: number, random: Random): Promi
   }
   const count = await takeCount();
   if (!target.movesLeader && replica.term !== term) failures.push('election');
-  for (const { fatal } of [1, 2, 3].map((number) => cluster.host(number))) {
+  for (const { fatal } of numbers.map((number) => cluster.host(number))) {
     if (fatal !== null) failures.push(`crash: ${fatal}`);
   }
   socket.close();

@@ -6,7 +6,7 @@ import { countedRun, startCounting } from './counted-run.js';
 import { SHAPES } from '../../apps/e2e/src/testing/extreme/shapes.js';
 import { timedRun } from '../../apps/e2e/src/testing/extreme/timed-run.js';
 
-const USAGE = 'usage: npm run extreme -- [--quick] [--shape REGEXP] [--seed S]';
+const USAGE = 'usage: npm run extreme -- [--quick [--single]] [--shape REGEXP] [--seed S]';
 /** Ten, with a margin for the logarithmic factor of sorting and of trees. */
 const RATIO_MAX = 20;
 
@@ -21,9 +21,16 @@ const COUNTED = {
 
 async function main(): Promise<number> {
   const { values } = parseArgs({
-    options: { quick: { type: 'boolean' }, shape: { type: 'string' }, seed: { type: 'string' } },
+    options: {
+      quick: { type: 'boolean' },
+      single: { type: 'boolean' },
+      shape: { type: 'string' },
+      seed: { type: 'string' },
+    },
   });
   const isQuick = values.quick === true;
+  const isSingle = values.single === true;
+  if (isSingle && !isQuick) throw new Error('--single requires --quick');
   const seed = Number(values.seed ?? process.env['FRESH_SEED'] ?? Date.now() % 1_000_000);
   const pattern = new RegExp(values.shape ?? '');
   const shapes = SHAPES.filter((one) => pattern.test(one.name) && (isQuick || !one.isInternal));
@@ -36,8 +43,8 @@ async function main(): Promise<number> {
   const failed: string[] = [];
   for (const shape of shapes) {
     const n = scale(shape.size);
-    const small = await run(shape, n, new Random(seed));
-    const large = await run(shape, 10 * n, new Random(seed));
+    const small = await run(shape, n, new Random(seed), isSingle);
+    const large = await run(shape, 10 * n, new Random(seed), isSingle);
     for (const path of large.called) called.add(path);
     const ratio = large.work / Math.max(small.work, noise);
     const failures = new Set([...small.failures, ...large.failures]);

@@ -1,12 +1,17 @@
 /** Runs `npm run extreme -- --quick`. Its output names the seed and each shape that failed. */
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import { run, tool } from '../testing/process.js';
 
-const TIMEOUT_MS = 300_000;
+const TIMEOUT_MS = 900_000;
 
-test(
-  'every RPC has an extreme shape, and the work of each shape grows linearly',
-  async () => {
-    const args = [...tool('extreme/main.ts'), '--quick'];
+sampledEach<[name: string, flags: string[]]>(
+  test,
+  [['one member', ['--single']]],
+  [['three members', []]],
+)(
+  'every RPC has an extreme shape, and the work of each shape grows linearly on %s',
+  async (_name, flags) => {
+    const args = [...tool('extreme/main.ts'), '--quick', ...flags];
     const { code, stdout, stderr } = await run(process.execPath, args, { timeoutMs: TIMEOUT_MS });
     const problems = `${stdout}${stderr}`
       .split('\n')

@@ -77,8 +77,12 @@ let learnerId: string | null = null;
 beforeAll(async () => {
   console.log(`seed ${SEED}`);
   await bundleFailpoints();
-  const options = { build: 'node-failpoints', flags: FLAGS } as const;
-  chaos = await ChaosCluster.start(options, new Random(SEED), isExhaustive ? 4 : 30);
+  const options = {
+    build: 'node-failpoints',
+    flags: FLAGS,
+    gateways: isExhaustive ? 2 : 1,
+  } as const;
+  chaos = await ChaosCluster.start(options, new Random(SEED), isExhaustive ? 4 : 60);
 });
 
 afterAll(() => chaos?.stop());

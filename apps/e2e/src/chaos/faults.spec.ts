@@ -3,39 +3,37 @@
  * every response, every watch, the leases and the hashes of all members.
  */
 import { testSeed } from '@conclave/testkit';
-import { isExhaustive, sampledEach } from '@conclave/testkit/exhaustive';
+import { sampledEach } from '@conclave/testkit/exhaustive';
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { FAULT_NAMES, reportLines, runChaos } from '../testing/chaos/run.js';
 
 const SEED = testSeed(process.env);
-const TEST_MS = 120_000;
-const PACING = { restMs: 100, pauseMs: isExhaustive ? 4 : 30 };
+const TEST_MS = 300_000;
 
-sampledEach<[fault: string, members: number, rounds: number]>(
-  test,
+sampledEach<[faults: string, members: number, pauseMs: number]>(
+  testWithPrograms('gcc'),
+  [['partition-one-way disk-eio power-loss disk-stall', 3, 60]],
   [
-    ['kill', 3, 2],
-    ['partition-one-way', 3, 2],
-    ['disk-eio', 3, 1],
-    ['power-loss', 3, 1],
-    ['disk-stall', 3, 1],
-  ],
-  [
-    // The tests of start-up and of doctor also pause a member and stall the disk of a single member.
-    ['sigstop', 3, 1],
-    ['disk-stall', 1, 1],
+    // kill-rounds.spec.ts also kills members. The tests of start-up and of doctor also pause a member
+    // and stall the disk of a single member.
+    ['kill kill sigstop', 3, 4],
+    ['partition-one-way partition-one-way disk-eio power-loss disk-stall', 3, 4],
+    ['disk-stall', 1, 4],
   ],
 )(
-  'nothing is lost under %s, %i members',
-  async (fault, members, rounds) => {
+  'nothing is lost under %s, with %i members and %i ms between requests',
+  async (names, members, pauseMs) => {
     const lines: string[] = [];
     const log = (line: string): number => lines.push(line);
-    const options = { fault, members, rounds, minutes: 1, seed: SEED, log, ...PACING };
+    const faults = names.split(' ');
+    const length = { rounds: faults.length, minutes: Infinity, restMs: 100 };
+    const options = { faults, members, pauseMs, seed: SEED, log, ...length };
     const report = await runChaos(options).catch((error: Error) => {
       throw new Error(`SEED=${SEED}: ${error.message}\n${lines.join('\n')}`);
     });
-    // Disk faults are skipped if gcc is missing.
-    console.log(typeof report === 'string' ? report : reportLines(options, report).join('\n'));
-    if (typeof report !== 'string') expect(report.writes).toBeGreaterThan(0);
+    if (typeof report === 'string') throw new Error(report);
+    console.log(reportLines(options, report).join('\n'));
+    expect(report.writes).toBeGreaterThan(0);
   },
   TEST_MS,
 );

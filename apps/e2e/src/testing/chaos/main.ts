@@ -24,7 +24,7 @@ function readOptions(args: readonly string[]): ChaosOptions | null {
   if (!FAULT_NAMES.includes(fault) || !(minutes > 0) || !(rounds > 0)) return null;
   const members = number('members', 3);
   if (!Number.isSafeInteger(seed) || !Number.isSafeInteger(members) || members < 1) return null;
-  return { fault, minutes, rounds, members, seed, log: (line) => console.log(line) };
+  return { faults: [fault], minutes, rounds, members, seed, log: (line) => console.log(line) };
 }
 
 async function main(): Promise<number> {
@@ -33,11 +33,11 @@ async function main(): Promise<number> {
     console.error(USAGE);
     return 2;
   }
-  console.log(`chaos: ${options.fault}, seed ${options.seed}`);
+  console.log(`chaos: ${options.faults.join()}, seed ${options.seed}`);
   try {
     const report = await runChaos(options);
     if (typeof report === 'string') {
-      console.log(`${options.fault} is skipped: ${report}`);
+      console.log(`${options.faults.join()} is skipped: ${report}`);
       return 3;
     }
     for (const line of reportLines(options, report)) console.log(line);

@@ -20,7 +20,8 @@ import { type ChaosTotals, ChaosCluster } from './chaos-cluster.js';
 import { percentile } from '../cluster/load.js';
 
 export interface ChaosOptions {
-  readonly fault: string;
+  /** Injected in turn. */
+  readonly faults: readonly string[];
   readonly minutes: number;
   /** Maximum number of injections. */
   readonly rounds?: number;
@@ -96,19 +97,19 @@ function mountSmall(seed: number): string {
 export async function runChaos(options: ChaosOptions): Promise<ChaosReport | string> {
   const random = new Random(options.seed);
   const shims = new Shims();
-  const reason = unsupportedReason(options.fault, shims);
+  const [reason] = options.faults.flatMap((fault) => unsupportedReason(fault, shims) ?? []);
   let small: string | null = null;
   let chaos: ChaosCluster | null = null;
   try {
-    if (reason !== null) return reason;
-    if (options.fault === SMALL_FS) small = mountSmall(options.seed);
+    if (reason !== undefined) return reason;
+    if (options.faults.includes(SMALL_FS)) small = mountSmall(options.seed);
     const firstDataDir = small === null ? {} : { firstDataDir: join(small, 'm1') };
     chaos = await ChaosCluster.start(
       { flags: FLAGS, members: options.members ?? 3, ...firstDataDir },
       random,
       options.pauseMs,
     );
-    return await rounds(chaos, options, faultPicker(options.fault, shims));
+    return await rounds(chaos, options, shims);
   } catch (error) {
     if (chaos !== null) printLogs(chaos, options);
     throw error;
@@ -119,30 +120,28 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport | str
   }
 }
 
-function faultPicker(name: string, shims: Shims): (chaos: ChaosCluster) => [string, FaultInjector] {
-  if (name === MEMBERSHIP) return () => [name, membership];
+function pickFault(name: string, shims: Shims, random: Random): [string, FaultInjector] {
+  if (name === MEMBERSHIP) return [name, membership];
   const below = systemFaults(shims);
   const known: Readonly<Record<string, FaultInjector>> = { ...PLAIN_FAULTS, ...below };
-  if (name !== 'mixed') return () => [name, known[name] as FaultInjector];
+  if (name !== 'mixed') return [name, known[name] as FaultInjector];
   const excluded = new Set([SMALL_FS, 'slow-disk', 'clock', 'partition-one-way']);
   const names = Object.keys(shims.missing === null ? known : PLAIN_FAULTS);
-  const mixed = names.filter((one) => !excluded.has(one));
-  return (chaos) => {
-    const picked = chaos.random.pick(mixed);
-    return [picked, known[picked] as FaultInjector];
-  };
+  const picked = random.pick(names.filter((one) => !excluded.has(one)));
+  return [picked, known[picked] as FaultInjector];
 }
 
 async function rounds(
   chaos: ChaosCluster,
   options: ChaosOptions,
-  next: (chaos: ChaosCluster) => [string, FaultInjector],
+  shims: Shims,
 ): Promise<ChaosReport> {
   const endMs = performance.now() + options.minutes * 60_000;
   let count = 0;
   await pause(500);
   while (count < (options.rounds ?? Infinity) && performance.now() < endMs) {
-    const [name, fault] = next(chaos);
+    const wanted = options.faults[count % options.faults.length] as string;
+    const [name, fault] = pickFault(wanted, shims, chaos.random);
     count++;
     const startMs = performance.now();
     try {
@@ -173,7 +172,7 @@ export function reportLines(options: ChaosOptions, report: ChaosReport): string[
   const ms = (list: readonly number[], share: number): string =>
     `${Math.round(percentile(list, share))} ms`;
   return [
-    `${options.fault}, seed ${options.seed}: ${report.rounds} rounds, nothing lost`,
+    `${options.faults.join()}, seed ${options.seed}: ${report.rounds} rounds, nothing lost`,
     `${report.writes} writes, ${report.reads} reads, ${report.keepalives} keepalives checked, ` +
       `to revision ${report.revision}`,
     ...[...report.gapsMs].map(

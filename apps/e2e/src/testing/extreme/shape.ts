@@ -9,6 +9,8 @@ export interface Shape {
   readonly size: number;
   /** The shape calls RPCs that only members and gateways may call, so it runs only in process. */
   readonly isInternal?: boolean;
+  /** The shape runs on three members even with `--single`. */
+  readonly needsFollowers?: boolean;
   /** Creates the data in a new cluster, and returns the requests to measure. */
   prepare(target: Target, n: number): Promise<() => Promise<unknown>>;
 }

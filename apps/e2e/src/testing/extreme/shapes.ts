@@ -344,14 +344,17 @@ const OPERATIONS: Shape[] = [
     await t.call(Maintenance.status);
     await t.each(n, (i) => alarm(AlarmAction.DEACTIVATE, i));
   }),
-  shape('move-leader-with-many-leases', 3_000, grantLeases, async (t) => {
-    t.movesLeader = true;
-    const { members } = await t.call(Cluster.memberList);
-    const { leader, header } = await t.call(Maintenance.status);
-    await t.call(Insight.moveLeader, { targetID: header?.memberId ?? 0n });
-    const other = members.find(({ ID }) => ID !== leader && ID !== header?.memberId);
-    await t.call(Maintenance.moveLeader, { targetID: other?.ID ?? 0n });
-  }),
+  {
+    ...shape('move-leader-with-many-leases', 3_000, grantLeases, async (t) => {
+      t.movesLeader = true;
+      const { members } = await t.call(Cluster.memberList);
+      const { leader, header } = await t.call(Maintenance.status);
+      await t.call(Insight.moveLeader, { targetID: header?.memberId ?? 0n });
+      const other = members.find(({ ID }) => ID !== leader && ID !== header?.memberId);
+      await t.call(Maintenance.moveLeader, { targetID: other?.ID ?? 0n });
+    }),
+    needsFollowers: true,
+  },
   shape('member-many-urls', 100, null, async (t, n) => {
     const peerURLs = times(Math.min(n, PEER_URLS_MAX), () => t.unusedUrl);
     const { member } = await t.call(Cluster.memberAdd, { peerURLs, isLearner: true });
