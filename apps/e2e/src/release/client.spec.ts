@@ -92,7 +92,7 @@ test('the declarations have every released entry point, name, member and literal
 });
 
 test('8a0dfd4/l-program: a program written for the release prints the same output', async () => {
-  extractRelease('8a0dfd4', project);
+  extractRelease('8a0dfd4', project, 'l-program');
   const directory = join(project, '8a0dfd4/l-program');
   const [client = '', peer = ''] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
   const member = startApp('node', memberFlags(join(directory, 'data'), client, peer));

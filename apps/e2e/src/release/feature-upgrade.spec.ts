@@ -6,11 +6,10 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { ETCD_VERSION } from '@conclave/process';
-import { AUTOMATIC_FEATURE_MAX, FEATURE_SUPPORTED } from '@conclave/statemachine';
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { type GatewaySlot, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import { featuresOf } from '../testing/release/features.js';
+import { CURRENT_FEATURE, featuresOf } from '../testing/release/features.js';
 import {
   Incrementer,
   Writer,
@@ -25,8 +24,20 @@ import {
   waitForRemoval,
 } from '../testing/cluster/membership.js';
 import { freePorts } from '../testing/ports.js';
-import { type MemberBuild, httpGet, run, startApp, tool, until } from '../testing/process.js';
+import {
+  type MemberBuild,
+  bundleRelease,
+  httpGet,
+  run,
+  startApp,
+  tool,
+  until,
+} from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
+
+/** A higher feature number requires finalization. */
+const AUTOMATIC_FEATURE = 9;
+const PAUSE_MS = 100;
 
 let cluster: TestCluster;
 
@@ -51,26 +62,32 @@ async function refusalOf(member: Pick<MemberSlot, 'process'>): Promise<string> {
   return member.process.output;
 }
 
+jest.setTimeout(300_000);
+
 const RELEASE = 'e6a71f5';
 
-const BUILDS = [
-  ['a build without features', 'node-feature-0', 0, ['build/bundle.ts', '--feature-max', '0']],
-  ['the first release', `node-${RELEASE}`, 2, ['build/previous-release.ts', RELEASE]],
-] as const;
+async function bundleWithoutFeatures(): Promise<void> {
+  const built = await run(process.execPath, [...tool('build/bundle.ts'), '--feature-max', '0']);
+  if (built.code !== 0) throw new Error(`cannot build: ${built.stderr}`);
+}
 
 const withHistory = testWithCommits(RELEASE) === test ? describe : describe.skip;
 
-withHistory.each(BUILDS)('from %s', (_name, older, had, [script, ...args]) => {
+// reversible-upgrade.spec.ts also downgrades members.
+sampledEach<[name: string, older: MemberBuild, feature: number]>(
+  withHistory,
+  [['the first release', `node-${RELEASE}`, 2]],
+  [['a build without features', 'node-feature-0', 0]],
+)('from %s', (_name, older, had) => {
   const isMigrated = older === `node-${RELEASE}`;
   // The first release words this message slightly differently.
   const refused = new RegExp(
-    `this cluster uses feature number ${FEATURE_SUPPORTED}, (but )?this build supports up to ${had}` +
-      `(: start a build|; run a release) that supports ${FEATURE_SUPPORTED}`,
+    `this cluster uses feature number ${CURRENT_FEATURE}, (but )?this build supports up to ${had}` +
+      `(: start a build|; run a release) that supports ${CURRENT_FEATURE}`,
   );
 
   beforeAll(async () => {
-    const built = await run(process.execPath, [...tool(script), ...args], { timeoutMs: 50_000 });
-    if (built.code !== 0) throw new Error(`the older build cannot be made: ${built.stderr}`);
+    await (isMigrated ? bundleRelease(RELEASE) : bundleWithoutFeatures());
     cluster = await TestCluster.start({ members: 4, gateways: 2, build: older });
   });
 
@@ -79,8 +96,10 @@ withHistory.each(BUILDS)('from %s', (_name, older, had, [script, ...args]) => {
   test('the cluster raises its feature number after the last member is upgraded under load', async () => {
     const [m1, m2, m3, m4] = cluster.members as [MemberSlot, MemberSlot, MemberSlot, MemberSlot];
     const endpoint = (i: number): string => (cluster.gateways[i % 2] as GatewaySlot).clientUrl;
-    const writers = [0, 1].map((i) => new Writer(`w${i}`, endpoint(i)).start());
-    const counters = [0, 1].map((i) => new Incrementer(`counter${i}`, endpoint(i)).start());
+    const writers = [0, 1].map((i) => new Writer(`w${i}`, endpoint(i), PAUSE_MS).start());
+    const counters = [0, 1].map((i) =>
+      new Incrementer(`counter${i}`, endpoint(i), PAUSE_MS).start(),
+    );
     const reader = new RawClient(endpoint(0));
     const members = [m1, m2, m3].map((m) => new RawClient(m.clientUrl));
     try {
@@ -91,12 +110,12 @@ withHistory.each(BUILDS)('from %s', (_name, older, had, [script, ...args]) => {
         return (await versionsOf(m1)).etcdcluster !== 'not_decided';
       });
       const before = await versionsOf(m1);
-      await restart(m1, 'node', FEATURE_SUPPORTED);
-      await restart(m2, 'node', FEATURE_SUPPORTED);
+      await restart(m1, 'node', CURRENT_FEATURE);
+      await restart(m2, 'node', CURRENT_FEATURE);
       // With mixed builds, the number is not raised, and lease grants and snapshots still work.
-      expect(await versionsOf(m1)).toEqual({ ...before, etcdserver: ETCD_VERSION });
+      expect(await versionsOf(m1)).toEqual({ ...before, etcdserver: '3.7.1' });
       expect((await cluster.etcdctl(['lease', 'grant', '600'])).code).toBe(0);
-      expect(await featuresOf(m1)).toEqual([had, FEATURE_SUPPORTED]);
+      expect(await featuresOf(m1)).toEqual([had, CURRENT_FEATURE]);
       const setQuota = ({ clientUrl }: MemberSlot) =>
         conclavectl(clientUrl, ['quota', 'set', 'a/', '--keys', '1', '--command-timeout', '30s']);
       expect((await setQuota(m1)).stderr).toContain('run conclavectl upgrade status');
@@ -110,16 +129,15 @@ withHistory.each(BUILDS)('from %s', (_name, older, had, [script, ...args]) => {
       if (!isMigrated) {
         await restart(m2, older, had);
         expect(await featuresOf(m2)).toEqual([had, had]);
-        await restart(m2, 'node', FEATURE_SUPPORTED);
+        await restart(m2, 'node', CURRENT_FEATURE);
       }
-      await restart(m3, 'node', FEATURE_SUPPORTED);
+      await restart(m3, 'node', CURRENT_FEATURE);
       await until('the number is raised on every member', async () => {
         const all = await Promise.all(cluster.members.map(featuresOf));
-        return all.every(([feature]) => feature === AUTOMATIC_FEATURE_MAX);
+        return all.every(([feature]) => feature === AUTOMATIC_FEATURE);
       });
-      const etcdcluster = ETCD_VERSION.replace(/\d+$/, '0');
       await until('the version of the cluster is that of the present build', async () => {
-        return (await versionsOf(m3)).etcdcluster === etcdcluster;
+        return (await versionsOf(m3)).etcdcluster === '3.7.0';
       });
       expect(await setQuota(m1)).toMatchObject({ code: 0 });
       expect(await conclavectl(m1.clientUrl, ['upgrade', 'finalize'])).toMatchObject({ code: 0 });

@@ -1,6 +1,7 @@
 /** Installs from the packed tarball and from a git URL as an unprivileged user. */
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isExhaustive } from '@conclave/testkit/exhaustive';
 import { UnprivilegedUser } from '../testing/release/unprivileged-user.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import { freePorts } from '../testing/ports.js';
@@ -8,6 +9,9 @@ import { healthy, run, tool } from '../testing/process.js';
 
 // Allows for downloading and unpacking packages.
 jest.setTimeout(600_000);
+
+/** Each of these tests installs all dependencies again. */
+const slowTest = isExhaustive ? test : test.skip;
 
 const user = new UnprivilegedUser();
 let tarball = '';
@@ -26,7 +30,8 @@ client.close();
 beforeAll(async () => {
   tarball = await pack(REPO_ROOT);
   prefix = user.folder('global');
-  await user.run(user.home, 'npm', 'install', '--global', '--prefix', prefix, `./${tarball}`);
+  const flags = ['--global', '--ignore-scripts', '--prefix', prefix];
+  await user.run(user.home, 'npm', 'install', ...flags, `./${tarball}`);
   user.makeReadOnly(prefix);
 });
 afterAll(() => user.remove());
@@ -110,22 +115,25 @@ test('the systemd units in the tarball pass verification', async () => {
   }
 });
 
-test('in a project installed without scripts, the SDK reads what conclavectl wrote', async () => {
-  const client = join(user.home, 'client');
-  await done(process.execPath, ...tool('build/client-package.ts'), '--out', client);
-  const packages = [tarball, await pack(client)].map((name) => join('..', name));
-  const folder = user.folder('project');
-  await user.run(folder, 'npm', 'install', '--ignore-scripts', ...packages);
-  writeFileSync(join(folder, 'program.mjs'), PROGRAM);
-  await withMember(folder, ['npx', 'conclave-node'], async (clientUrl) => {
-    const tool = ['npx', 'conclavectl', '--endpoints', clientUrl];
-    expect(await user.run(folder, ...tool, 'put', 'greeting', 'hello')).toBe('OK\n');
-    expect(await user.run(folder, 'node', 'program.mjs', clientUrl)).toBe('hello\n');
-    expect(await user.run(folder, ...tool, 'get', 'answer')).toBe('answer\nhello yourself\n');
-  });
-});
+slowTest(
+  'in a project installed without scripts, the SDK reads what conclavectl wrote',
+  async () => {
+    const client = join(user.home, 'client');
+    await done(process.execPath, ...tool('build/client-package.ts'), '--out', client);
+    const packages = [tarball, await pack(client)].map((name) => join('..', name));
+    const folder = user.folder('project');
+    await user.run(folder, 'npm', 'install', '--ignore-scripts', ...packages);
+    writeFileSync(join(folder, 'program.mjs'), PROGRAM);
+    await withMember(folder, ['npx', 'conclave-node'], async (clientUrl) => {
+      const tool = ['npx', 'conclavectl', '--endpoints', clientUrl];
+      expect(await user.run(folder, ...tool, 'put', 'greeting', 'hello')).toBe('OK\n');
+      expect(await user.run(folder, 'node', 'program.mjs', clientUrl)).toBe('hello\n');
+      expect(await user.run(folder, ...tool, 'get', 'answer')).toBe('answer\nhello yourself\n');
+    });
+  },
+);
 
-test('npx runs a member and conclavectl from the tarball', async () => {
+slowTest('npx runs a member and conclavectl from the tarball', async () => {
   const npx = ['npx', '--yes'];
   const file = join('..', tarball);
   await expectReadAndWrite(
@@ -135,7 +143,7 @@ test('npx runs a member and conclavectl from the tarball', async () => {
   );
 });
 
-test('an installation from a git URL builds the bundles', async () => {
+slowTest('an installation from a git URL builds the bundles', async () => {
   const repository = join(user.home, 'conclave.git');
   await done('git', 'clone', '--bare', '--depth', '1', `file://${REPO_ROOT}`, repository);
   user.own(repository);

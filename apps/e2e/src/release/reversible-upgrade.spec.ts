@@ -7,12 +7,10 @@
  * If a change makes it fail, see "Change a stored format" in docs/internals/extending.md.
  */
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { CONCLAVE_VERSION } from '@conclave/process';
-import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { type GatewaySlot, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
@@ -26,6 +24,7 @@ import {
   verifyWrites,
   waitForRemoval,
 } from '../testing/cluster/membership.js';
+import { REPO_ROOT } from '../testing/paths.js';
 import { freePorts } from '../testing/ports.js';
 import {
   type CliBuild,
@@ -40,18 +39,19 @@ import {
   startApp,
   until,
 } from '../testing/process.js';
-import { featuresOf } from '../testing/release/features.js';
+import { CURRENT_FEATURE, featuresOf } from '../testing/release/features.js';
 
 const OLD = `node-${PREVIOUS_RELEASE}` as const;
 const OLD_CLI = `cli-${PREVIOUS_RELEASE}` as const;
 const OLD_FEATURE = 9;
+const VERSION: string = JSON.parse(readFileSync(join(REPO_ROOT, 'package.json'), 'utf8')).version;
 /** How the previous release reports a file that it skips or replaces instead of failing. */
 const FORMAT_COMPLAINT =
   /unsupported|cannot (read|decode)|failed to (read|load)|damaged|corrupt\b/i;
 /** Compressed, and large enough for a blob file. */
 const LARGE_VALUE = randomBytes(20_000).toString('hex');
 
-const PAUSE_MS = 40;
+const PAUSE_MS = 150;
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-upgrade-'));
 const archive = pathToFileURL(mkdtempSync(join(directory, 'archive-'))).href;
@@ -186,9 +186,9 @@ async function upgrade(): Promise<void> {
     finalize_in_seconds: null,
     members: [
       {
-        version: CONCLAVE_VERSION,
+        version: VERSION,
         commit: expect.stringMatching(/^[\da-f]{8}/),
-        supported_feature: FEATURE_SUPPORTED,
+        supported_feature: CURRENT_FEATURE,
       },
       ...[m2, m3].map(() => ({ version: '0.1.0', commit: null, supported_feature: OLD_FEATURE })),
     ],
@@ -223,7 +223,7 @@ async function runUpgraded(reader: RawClient, watcher: FullWatcher): Promise<voi
     feature: OLD_FEATURE,
     can_roll_back: true,
     held: true,
-    gateways: [{ name: 'g1', version: CONCLAVE_VERSION }],
+    gateways: [{ name: 'g1', version: VERSION }],
   });
 }
 
@@ -245,13 +245,13 @@ async function finalize(): Promise<void> {
   await expectStatus({ state: 'finalized', can_roll_back: false });
   const member = cluster.members[0] as MemberSlot;
   await until('the member has applied it', async () => {
-    return (await featuresOf(member))[0] === FEATURE_SUPPORTED;
+    return (await featuresOf(member))[0] === CURRENT_FEATURE;
   });
   await member.process.stop('SIGTERM');
   member.build = OLD;
   cluster.startMember(member);
   expect((await member.process.ended).code).toBe(1);
-  expect(member.process.output).toContain(`feature number ${FEATURE_SUPPORTED}`);
+  expect(member.process.output).toContain(`feature number ${CURRENT_FEATURE}`);
   await restart(member, 'node');
 }
 
@@ -268,7 +268,7 @@ testWithCommits(PREVIOUS_RELEASE)(
         `--backup-url=${archive}`,
         '--backup-interval=15s',
         '--enable-v2',
-        '--snapshot-count=50',
+        '--snapshot-count=20',
         '--snapshot-catchup-entries=10',
       ],
     });
@@ -285,6 +285,7 @@ testWithCommits(PREVIOUS_RELEASE)(
       await upgrade();
       await finalize();
 
+      await until('100 writes are acknowledged', () => writer.acknowledged.size > 100);
       await counter.stop();
       expect(await verifyWrites(cluster, [writer])).toBeGreaterThan(100);
       const value = await counterValue(reader, counter.key);

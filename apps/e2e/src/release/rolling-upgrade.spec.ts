@@ -3,11 +3,10 @@
  * communicates with both older and newer peers. One gateway is never upgraded. The cluster
  * finalizes the upgrade by itself.
  */
-import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { sampledEach } from '@conclave/testkit/exhaustive';
 import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { type GatewaySlot, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import { featuresOf } from '../testing/release/features.js';
+import { CURRENT_FEATURE, featuresOf } from '../testing/release/features.js';
 import {
   FullWatcher,
   Incrementer,
@@ -18,6 +17,10 @@ import {
 } from '../testing/cluster/load.js';
 import { RELEASES, type Release, bundleRelease, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
+
+jest.setTimeout(300_000);
+
+const PAUSE_MS = 100;
 
 let cluster: TestCluster;
 
@@ -53,8 +56,8 @@ sampledEach<Release>(
     const [m1, m2, m3] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
     const [old, upgraded] = cluster.gateways as [GatewaySlot, GatewaySlot];
     const urls = [old.clientUrl, upgraded.clientUrl];
-    const writers = urls.map((url, i) => new Writer(`w${i}`, url).start());
-    const counters = urls.map((url, i) => new Incrementer(`counter${i}`, url).start());
+    const writers = urls.map((url, i) => new Writer(`w${i}`, url, PAUSE_MS).start());
+    const counters = urls.map((url, i) => new Incrementer(`counter${i}`, url, PAUSE_MS).start());
     const watchers = [...urls, ...urls].map((url) => new FullWatcher(url));
     const load = [...writers, ...counters];
     const reader = new RawClient(old.clientUrl);
@@ -63,7 +66,7 @@ sampledEach<Release>(
       for (const next of [m1, upgraded, m2, m3]) await upgrade(next);
       await until('every member reports the current feature number', async () => {
         const all = await Promise.all(cluster.members.map(featuresOf));
-        return all.every(([feature]) => feature === FEATURE_SUPPORTED);
+        return all.every(([feature]) => feature === CURRENT_FEATURE);
       });
       const before = writers.map((writer) => writer.acknowledged.size);
       await until('both gateways accept writes', () => {

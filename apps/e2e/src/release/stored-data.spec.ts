@@ -9,6 +9,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Status } from '@conclave/base';
+import { isExhaustive } from '@conclave/testkit/exhaustive';
 import {
   type Credentials,
   type JsonRangeResponse,
@@ -23,6 +24,7 @@ import {
   sha256,
 } from '../testing/release/observed-state.js';
 import { sendHttp } from '../testing/clients/json-client.js';
+import { SEGMENT_FLAGS } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
 import {
   RELEASES,
@@ -72,6 +74,8 @@ interface StoredCluster extends StoredState {
   readonly following?: boolean;
 }
 
+jest.setTimeout(TIMEOUT_MS);
+
 const NEW_ENTRY = { key: base64('written-by-a-later-build'), value: base64('x') };
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-release-'));
@@ -80,8 +84,6 @@ const running: TestProcess[] = [];
 beforeAll(() => {
   for (const release of RELEASES) extractRelease(release, directory);
 });
-
-afterEach(() => stopAll('SIGKILL'));
 
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
@@ -108,7 +110,11 @@ async function startNewMember(backup?: string): Promise<string> {
   if (backup !== undefined) {
     await conclavectl('snapshot', 'restore', backup, ...identityFlags(dataDir, peer));
   }
-  const member = start('node', [...memberFlags(dataDir, client, peer), '--enable-v2']);
+  const member = start('node', [
+    ...memberFlags(dataDir, client, peer),
+    ...SEGMENT_FLAGS,
+    '--enable-v2',
+  ]);
   await waitUntilServing(member, client);
   return client;
 }
@@ -210,7 +216,10 @@ async function enableWrites(admin: UserSession, stored: StoredCluster): Promise<
   }
 }
 
-test.each([
+/** These cases cover both releases, log replay and a moved log. The others restart only with ALL=1. */
+const ALWAYS_RESTARTED = ['e6a71f5/b-killed', '8a0dfd4/b-killed', '8a0dfd4/e-wal-dir'];
+
+describe.each([
   ['e6a71f5/a-clean-stop', 'a member that was stopped'],
   ['e6a71f5/b-killed', 'a member that was killed during writes'],
   ['e6a71f5/c-cluster', 'a cluster with a replaced member and a learner'],
@@ -222,108 +231,125 @@ test.each([
   ['8a0dfd4/f-from-etcd', 'a member that was restored from an etcd snapshot'],
   ['8a0dfd4/g-following', 'the target of an unfinished migration'],
   ['8a0dfd4/h-cluster', 'a cluster with a replaced member and a learner'],
-])('%s: %s keeps its state through a start, a write and a restart', async (name) => {
-  const stored = readCluster(name);
-  const { members, wal, expected } = stored;
-  const voter = members.find(({ learner }) => !learner) as StoredMember;
-  const endpoint = endpointOf(voter);
+])('%s: %s', (name) => {
+  let stored: StoredCluster;
+  let endpoint: string;
+  let written: number;
 
-  if (wal !== undefined) await expectMissingWalError(name, voter, wal.recorded);
-  await startCluster(name, stored, wal && ['--wal-dir', join(directory, name, wal.dir)]);
-  for (const member of members) {
-    await (member.learner ? expectLearnerCatchesUp : expectUnchanged)(endpointOf(member), stored);
-  }
+  afterAll(() => stopAll('SIGKILL'));
 
-  let admin = await UserSession.open(endpoint, stored.admin);
-  await enableWrites(admin, stored);
-  await expectPermissions(endpoint, stored);
-  const written = (await currentRevision(admin)) + 1;
-  expect((await admin.call('kv/put', NEW_ENTRY)).header.revision).toBe(String(written));
-  if (expected.v2) await admin.v2('/later', 'x');
+  test('opens with its whole state, and accepts a write', async () => {
+    stored = readCluster(name);
+    const { members, wal, expected } = stored;
+    const voter = members.find(({ learner }) => !learner) as StoredMember;
+    endpoint = endpointOf(voter);
 
-  await stopAll('SIGTERM');
-  // No `--wal-dir` this time: the member has recorded the new location.
-  await startCluster(name, stored);
-  admin = await UserSession.open(endpoint, stored.admin);
-  await expectState(admin, stored);
-  expect(await admin.call<JsonRangeResponse>('kv/range', { key: NEW_ENTRY.key })).toMatchObject({
-    header: { revision: String(written) },
-    kvs: [NEW_ENTRY],
+    if (wal !== undefined) await expectMissingWalError(name, voter, wal.recorded);
+    await startCluster(name, stored, wal && ['--wal-dir', join(directory, name, wal.dir)]);
+    for (const member of members) {
+      await (member.learner ? expectLearnerCatchesUp : expectUnchanged)(endpointOf(member), stored);
+    }
+
+    const admin = await UserSession.open(endpoint, stored.admin);
+    await enableWrites(admin, stored);
+    await expectPermissions(endpoint, stored);
+    written = (await currentRevision(admin)) + 1;
+    expect((await admin.call('kv/put', NEW_ENTRY)).header.revision).toBe(String(written));
+    if (expected.v2) await admin.v2('/later', 'x');
   });
-  if (expected.v2) expect((await admin.v2('/later?quorum=true')).node?.value).toBe('x');
-  await expectPermissions(endpoint, stored);
 
-  // Keys are still attached to their lease.
-  const [lease] = expected.leases;
-  const keysBefore = (await listKeys(admin)).length;
-  await admin.call('lease/revoke', { ID: lease?.id });
-  expect(keysBefore - (await listKeys(admin)).length).toBe(lease?.keys);
+  const testRestart = isExhaustive || ALWAYS_RESTARTED.includes(name) ? test : test.skip;
+
+  testRestart('keeps its state through a restart', async () => {
+    const { expected } = stored;
+    await stopAll('SIGTERM');
+    // No `--wal-dir` this time: the member has recorded the new location.
+    await startCluster(name, stored);
+    const admin = await UserSession.open(endpoint, stored.admin);
+    await expectState(admin, stored);
+    expect(await admin.call<JsonRangeResponse>('kv/range', { key: NEW_ENTRY.key })).toMatchObject({
+      header: { revision: String(written) },
+      kvs: [NEW_ENTRY],
+    });
+    if (expected.v2) expect((await admin.v2('/later?quorum=true')).node?.value).toBe('x');
+    await expectPermissions(endpoint, stored);
+
+    // Keys are still attached to their lease.
+    const [lease] = expected.leases;
+    const keysBefore = (await listKeys(admin)).length;
+    await admin.call('lease/revoke', { ID: lease?.id });
+    expect(keysBefore - (await listKeys(admin)).length).toBe(lease?.keys);
+  });
 });
 
-test.each([
-  ['e6a71f5/d-backups', 'conclavectl.backup'],
-  ['e6a71f5/d-backups', 'etcdctl.backup'],
-  ['8a0dfd4/i-backups', 'conclavectl.backup'],
-  ['8a0dfd4/i-backups', 'etcdctl.backup'],
-  ['8a0dfd4/i-backups', 'scheduled.backup'],
-])('%s: %s is restored completely', async (name, file) => {
-  type Backup = StoredState & { status?: object };
-  // e6a71f5 recorded one state for all of its backups.
-  const all = readExpected<Backup & { files?: Record<string, Backup> }>(join(directory, name));
-  const stored = all.files?.[file] ?? all;
-  const backup = join(directory, name, file);
-  if (stored.status !== undefined) {
-    const status = await conclavectl('snapshot', 'status', backup, '-w', 'json');
-    expect(JSON.parse(status)).toMatchObject(stored.status);
-  }
-  const endpoint = await startNewMember(backup);
-  await expectUnchanged(endpoint, stored);
-  await expectPermissions(endpoint, stored);
-});
+describe('backups, exports and discovery registries', () => {
+  afterEach(() => stopAll('SIGKILL'));
 
-test.each(['all.jsonl', 'prefix.jsonl'])('8a0dfd4/j-export: %s is imported', async (file) => {
-  const exports = join(directory, '8a0dfd4/j-export');
-  const endpoint = await startNewMember();
-  const connection = ['--endpoints', endpoint, '--command-timeout', '30s'];
-  await conclavectl('import', join(exports, file), ...connection);
-  const kvs = await listKeys(new UserSession(endpoint));
-  expect({
-    keys: kvs.length,
-    sha256OfKeysAndValues: sha256(kvs.map(({ key, value = '' }) => [key, value])),
-  }).toEqual(readExpected<{ files: Record<string, object> }>(exports).files[file]);
-});
-
-test.each(['e6a71f5/e-discovery', '8a0dfd4/k-discovery'])(
-  '%s: tokens are unchanged, and an incomplete one accepts its remaining members',
-  async (name) => {
-    type Token = { url: string; index: number; size: number; registered: number };
-    type Registry = { told: Record<string, Token>; half: string; removed?: string };
-    const { told: tokens, half, removed } = readExpected<Registry>(join(directory, name));
-    const endpoint = `127.0.0.1:${(await freePorts(1))[0]}`;
-    const flags = [`--listen-client-urls=http://${endpoint}`, '--token-ttl=0'];
-    const service = start('discovery', [...flags, '--data-dir', join(directory, name, 'data')]);
-    await waitUntilServing(service, endpoint);
-    const get = (token: string) => httpGet(`http://${endpoint}/v1/clusters/${token}`);
-
-    for (const [token, { index, ...expected }] of Object.entries(tokens)) {
-      const actual = JSON.parse((await get(token)).body) as Token;
-      expect(actual).toMatchObject({ ...expected, url: `http://${endpoint}/${token}` });
-      // `index` counts changes to the whole registry. Only 8a0dfd4 recorded its final value.
-      if (name.startsWith('8a0dfd4')) expect(actual.index).toBe(index);
+  test.each([
+    ['e6a71f5/d-backups', 'conclavectl.backup'],
+    ['e6a71f5/d-backups', 'etcdctl.backup'],
+    ['8a0dfd4/i-backups', 'conclavectl.backup'],
+    ['8a0dfd4/i-backups', 'etcdctl.backup'],
+    ['8a0dfd4/i-backups', 'scheduled.backup'],
+  ])('%s: %s is restored completely', async (name, file) => {
+    type Backup = StoredState & { status?: object };
+    // e6a71f5 recorded one state for all of its backups.
+    const all = readExpected<Backup & { files?: Record<string, Backup> }>(join(directory, name));
+    const stored = all.files?.[file] ?? all;
+    const backup = join(directory, name, file);
+    if (stored.status !== undefined) {
+      const status = await conclavectl('snapshot', 'status', backup, '-w', 'json');
+      expect(JSON.parse(status)).toMatchObject(stored.status);
     }
-    if (removed !== undefined) expect((await get(removed)).status).toBe(404);
+    const endpoint = await startNewMember(backup);
+    await expectUnchanged(endpoint, stored);
+    await expectPermissions(endpoint, stored);
+  });
 
-    const { registered, size } = tokens[half] as Token;
-    for (let i = registered + 1; i <= size; i++) {
-      const { status } = await sendHttp(endpoint, {
-        path: `/${half}/def00${i}?prevExist=false`,
-        method: 'PUT',
-        headers: { 'content-type': 'application/x-www-form-urlencoded' },
-        body: String(new URLSearchParams({ value: `late${i}=http://127.72.11.${100 + i}:2380` })),
-      });
-      expect(status).toBe(201);
-    }
-    const completed = JSON.parse((await get(half)).body);
-    expect(completed).toMatchObject({ isComplete: true, registered: size });
-  },
-);
+  test.each(['all.jsonl', 'prefix.jsonl'])('8a0dfd4/j-export: %s is imported', async (file) => {
+    const exports = join(directory, '8a0dfd4/j-export');
+    const endpoint = await startNewMember();
+    const connection = ['--endpoints', endpoint, '--command-timeout', '30s'];
+    await conclavectl('import', join(exports, file), ...connection);
+    const kvs = await listKeys(new UserSession(endpoint));
+    expect({
+      keys: kvs.length,
+      sha256OfKeysAndValues: sha256(kvs.map(({ key, value = '' }) => [key, value])),
+    }).toEqual(readExpected<{ files: Record<string, object> }>(exports).files[file]);
+  });
+
+  test.each(['e6a71f5/e-discovery', '8a0dfd4/k-discovery'])(
+    '%s: tokens are unchanged, and an incomplete one accepts its remaining members',
+    async (name) => {
+      type Token = { url: string; index: number; size: number; registered: number };
+      type Registry = { told: Record<string, Token>; half: string; removed?: string };
+      const { told: tokens, half, removed } = readExpected<Registry>(join(directory, name));
+      const endpoint = `127.0.0.1:${(await freePorts(1))[0]}`;
+      const flags = [`--listen-client-urls=http://${endpoint}`, '--token-ttl=0'];
+      const service = start('discovery', [...flags, '--data-dir', join(directory, name, 'data')]);
+      await waitUntilServing(service, endpoint);
+      const get = (token: string) => httpGet(`http://${endpoint}/v1/clusters/${token}`);
+
+      for (const [token, { index, ...expected }] of Object.entries(tokens)) {
+        const actual = JSON.parse((await get(token)).body) as Token;
+        expect(actual).toMatchObject({ ...expected, url: `http://${endpoint}/${token}` });
+        // `index` counts changes to the whole registry. Only 8a0dfd4 recorded its final value.
+        if (name.startsWith('8a0dfd4')) expect(actual.index).toBe(index);
+      }
+      if (removed !== undefined) expect((await get(removed)).status).toBe(404);
+
+      const { registered, size } = tokens[half] as Token;
+      for (let i = registered + 1; i <= size; i++) {
+        const { status } = await sendHttp(endpoint, {
+          path: `/${half}/def00${i}?prevExist=false`,
+          method: 'PUT',
+          headers: { 'content-type': 'application/x-www-form-urlencoded' },
+          body: String(new URLSearchParams({ value: `late${i}=http://127.72.11.${100 + i}:2380` })),
+        });
+        expect(status).toBe(201);
+      }
+      const completed = JSON.parse((await get(half)).body);
+      expect(completed).toMatchObject({ isComplete: true, registered: size });
+    },
+  );
+});

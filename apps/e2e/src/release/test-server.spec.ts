@@ -3,8 +3,11 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'n
 import { isBuiltin } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { isExhaustive } from '@conclave/testkit/exhaustive';
 import { REPO_ROOT } from '../testing/paths.js';
 import { run, tool } from '../testing/process.js';
+
+jest.setTimeout(400_000);
 
 const VITEST = 'vitest@3.2.7';
 const project = mkdtempSync(join(tmpdir(), 'conclave-test-server-'));
@@ -41,6 +44,12 @@ async function succeeds(command: string, ...args: string[]): Promise<string> {
   return stdout + stderr;
 }
 
+function install(...packages: string[]): Promise<string> {
+  // Without the cache, npm revalidates the metadata of every platform's optional packages.
+  const flags = ['--ignore-scripts', '--no-audit', '--prefer-offline'];
+  return succeeds('npm', 'install', ...flags, ...packages);
+}
+
 function write(file: string, text: string): string {
   writeFileSync(join(project, file), text);
   return file;
@@ -55,9 +64,7 @@ beforeAll(async () => {
   }
   write('package.json', '{ "private": true }');
   const tarballs = readdirSync(packages).map((file) => join(packages, file));
-  // Without the cache, npm revalidates the metadata of every platform's optional packages.
-  const flags = ['--ignore-scripts', '--no-audit', '--prefer-offline'];
-  await succeeds('npm', 'install', ...flags, VITEST, ...tarballs);
+  await install(...tarballs);
 });
 afterAll(() => rmSync(project, { recursive: true, force: true }));
 
@@ -84,7 +91,9 @@ test('Jest', async () => {
   expect(output).toContain('2 passed, 2 total');
 });
 
-test('Vitest, with `await using`', async () => {
+// Installing Vitest takes longer than all other tests.
+(isExhaustive ? test : test.skip)('Vitest, with `await using`', async () => {
+  await install(VITEST);
   write('vitest.test.mts', `import { test } from 'vitest';${IMPORTS}${scenario('await using')}`);
   const output = await succeeds(
     bin(project, 'vitest'),

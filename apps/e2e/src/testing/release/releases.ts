@@ -13,9 +13,10 @@ export const TIMEOUT_MS = 200_000;
 
 const TESTDATA = join(TESTDATA_DIR, 'release');
 
-/** Extracts the stored cases of a release to `directory/RELEASE/CASE`. */
-export function extractRelease(release: Release, directory: string): void {
-  execFileSync('tar', ['-xJf', join(TESTDATA, `${release}.tar.xz`), '-C', directory]);
+/** Extracts the stored cases of a release, or only the named ones, to `directory/RELEASE/CASE`. */
+export function extractRelease(release: Release, directory: string, ...cases: string[]): void {
+  const paths = cases.map((name) => `${release}/${name}`);
+  execFileSync('tar', ['-xJf', join(TESTDATA, `${release}.tar.xz`), '-C', directory, ...paths]);
 }
 
 export function readExpected<T>(caseDirectory: string): T {
