@@ -15,6 +15,16 @@ jest.setTimeout(600_000);
 const withKubernetes = testWithPrograms('kube-apiserver', 'kube-controller-manager', 'kubectl');
 const GUIDE = 'docs/guides/operators/kubernetes.md';
 const REPLICAS = 30;
+/** The other controllers would be idle, because the tests create none of their objects. */
+const CONTROLLERS = [
+  'deployment',
+  'replicaset',
+  'namespace',
+  'garbagecollector',
+  'serviceaccount',
+  'serviceaccount-token',
+  'root-ca-cert-publisher',
+];
 /** Some control plane actions wait for leases to expire. */
 const SETTLE_MS = 90_000;
 
@@ -32,7 +42,7 @@ beforeAll(async () => {
   }
   const guide = consoleSteps(GUIDE, 'Recommended quotas');
   for (const { command } of guide) await conclavectl(...command.split(' ').slice(1));
-  servers[1]?.startControllers(cluster);
+  servers[1]?.startControllers(cluster, `--controllers=${CONTROLLERS.join()}`);
 });
 
 afterAll(() => cluster?.stop());

@@ -5,6 +5,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { isExhaustive } from '@conclave/testkit/exhaustive';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { memberAddressFlags } from '../testing/cluster/cluster.js';
 import { ApiServer, type Workspace } from '../testing/kubernetes/control-plane.js';
@@ -85,6 +86,7 @@ async function startMember(extraFlags: readonly string[]): Promise<void> {
     '--initial-cluster',
     `m=${peerUrl}`,
     ...(tlsFlags ?? []),
+    '--bcrypt-cost=4',
     ...extraFlags,
   ]);
   workspace.started.push(member);
@@ -115,19 +117,22 @@ withKubernetes('with authentication enabled, the API server compacts the history
   expect(server.process.output).not.toContain('permission denied');
 });
 
-withKubernetes('with a restricted role, the member compacts the history', async () => {
-  await startMember(['--auto-compaction-retention=1s']);
-  const restricted = [
-    'etcdctl role add all-keys',
-    "etcdctl role grant-permission all-keys readwrite --prefix ''",
-    'etcdctl user grant-role kube-apiserver all-keys',
-    'etcdctl user revoke-role kube-apiserver root',
-  ];
-  for (const command of [...commands('Enable authentication'), ...restricted]) {
-    await succeed(command);
-  }
-  const server = await startApiServer('0');
-  await server.reported('create', 'namespace', 'demo');
-  await until('the history is compacted', isCompacted);
-  expect(server.process.output).not.toContain('permission denied');
-});
+(isExhaustive ? withKubernetes : test.skip)(
+  'with a restricted role, the member compacts the history',
+  async () => {
+    await startMember(['--auto-compaction-retention=1s']);
+    const restricted = [
+      'etcdctl role add all-keys',
+      "etcdctl role grant-permission all-keys readwrite --prefix ''",
+      'etcdctl user grant-role kube-apiserver all-keys',
+      'etcdctl user revoke-role kube-apiserver root',
+    ];
+    for (const command of [...commands('Enable authentication'), ...restricted]) {
+      await succeed(command);
+    }
+    const server = await startApiServer('0');
+    await server.reported('create', 'namespace', 'demo');
+    await until('the history is compacted', isCompacted);
+    expect(server.process.output).not.toContain('permission denied');
+  },
+);

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { parse, parseAllDocuments } from 'yaml';
 import { TestCluster } from '../testing/cluster/cluster.js';
-import { ApiServer } from '../testing/kubernetes/control-plane.js';
+import { ApiServer, RARE_GC } from '../testing/kubernetes/control-plane.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import {
   type Bundle,
@@ -76,12 +76,20 @@ afterAll(() => rmSync(directory, { recursive: true, force: true }));
 function helm(values: object, ...args: string[]): Promise<CommandResult> {
   const file = join(directory, 'values.json');
   writeFileSync(file, JSON.stringify(values));
-  const env = { KUBECONFIG: join(directory, 'none'), HOME: directory };
+  const env = { KUBECONFIG: join(directory, 'none'), HOME: directory, ...RARE_GC };
   return run('helm', [...args, '--values', file], { env, timeoutMs: 120_000 });
 }
 
-const template = (values: object): Promise<CommandResult> =>
-  helm(values, 'template', 'kv', CHART, '--namespace', 'data');
+const templates = new Map<string, CommandResult>();
+
+/** Several tests use the same values, and generating certificates is slow. */
+async function template(values: object): Promise<CommandResult> {
+  const key = JSON.stringify(values);
+  const result =
+    templates.get(key) ?? (await helm(values, 'template', 'kv', CHART, '--namespace', 'data'));
+  templates.set(key, result);
+  return result;
+}
 
 /** Returns the objects by kind and name, such as `Service/kv-conclave`. */
 async function render(values: object): Promise<Record<string, Manifest>> {
@@ -357,7 +365,9 @@ testWithPrograms(
 
 function upgrade(values: object, ...flags: string[]): Promise<CommandResult> {
   const target = ['--kubeconfig', join(directory, 'api/kubeconfig'), '--namespace', 'data'];
-  return helm(values, 'upgrade', '--install', 'kv', CHART, '--no-hooks', ...target, ...flags);
+  // kubectl validates the objects. Helm would download and parse the API's schema at every call.
+  const options = ['--no-hooks', '--disable-openapi-validation', ...target, ...flags];
+  return helm(values, 'upgrade', '--install', 'kv', CHART, ...options);
 }
 
 /** No controller runs, so this function writes the status of the StatefulSet. */

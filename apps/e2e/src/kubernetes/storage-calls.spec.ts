@@ -1,9 +1,9 @@
 /**
  * Replays kube-apiserver's storage calls on a member and through a gateway, including the lease
- * renewals of 1,200 nodes (5,000 with ALL=1) while the leader is killed.
+ * renewals of 600 nodes (5,000 with ALL=1) while the leader is killed.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { isExhaustive } from '@conclave/testkit/exhaustive';
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { KubeCache } from '../testing/kubernetes/watch-cache.js';
 import { KubeNodes, NODE_LEASES } from '../testing/kubernetes/kubelets.js';
@@ -13,7 +13,8 @@ import type { RawWatch } from '../testing/clients/raw-client.js';
 
 jest.setTimeout(600_000);
 
-const NODES = Number(process.env['NODES'] ?? (isExhaustive ? 5_000 : 1_200));
+/** More than one page of a list. */
+const NODES = Number(process.env['NODES'] ?? 600);
 /** A kubelet renews every 10 s. */
 const RENEWAL_SECONDS = 10;
 const LIST_MS = 2_000;
@@ -144,57 +145,66 @@ function storeUrl(place: 'member' | 'gateway'): string {
   return front?.clientUrl ?? '';
 }
 
-it('keeps watch caches equal to the store while all nodes renew and the leader is killed', async () => {
-  const urls = [...cluster.members, ...cluster.gateways].map(({ clientUrl }) => clientUrl);
-  const nodes = new KubeNodes(urls.map(storeAt), NODES);
-  await nodes.create();
-  const caches = await Promise.all(
-    [...cluster.members, ...cluster.gateways].map(({ name, clientUrl }) =>
-      KubeCache.open(name, clientUrl, NODE_LEASES),
-    ),
-  );
-  nodes.start(RENEWAL_SECONDS);
-  let isOver = false;
-  const differences: string[] = [];
-  const compared = caches.map(async (cache, i) => {
-    // Every endpoint must return the same state.
-    const other = storeAt(urls[(i + 1) % urls.length]);
-    let reads = 0;
-    while (!isOver) {
-      const { revision, items } = await cache.read();
-      const stored = await again(() => {
-        if (i % 2 === 0) return other.list(NODE_LEASES, 500, revision);
-        return other.listStream(NODE_LEASES, revision);
-      });
-      differences.push(...differencesOf(cache.name, revision, items, stored.items));
-      reads++;
-      await pause(LIST_MS);
-    }
-    return reads;
-  });
-  const running = Promise.all(compared);
-  await until('a third has renewed', () => nodes.alive > NODES / 3, 120_000);
-  const killed = await cluster.leader(30_000);
-  if (killed === null) throw new Error('no leader');
-  await killed.process.stop('SIGKILL');
-  const before = nodes.renewed;
-  await until('renewals go on', () => nodes.renewed > before + NODES / 10);
-  cluster.startMember(killed);
-  await until('every node has renewed', () => nodes.alive === NODES, 300_000);
-  nodes.stop();
-  await until('the last responses', () => nodes.idle);
-  isOver = true;
-  const reads = await running;
-  expect(differences).toEqual([]);
-  for (const cache of caches) expect(cache).toMatchObject({ violations: [], lists: 1 });
-  const last = await (caches[0] as KubeCache).read();
-  expect(nodes.verify(last.items)).toEqual([]);
-  expect(Math.min(...reads)).toBeGreaterThan(1);
-  for (const cache of caches) cache.close();
-  console.log(
-    `${nodes.renewed} renewals, ${nodes.failed} without a response; reads ${reads.join(' ')}`,
-  );
-});
+sampledEach(
+  it,
+  [NODES],
+  [5_000],
+)(
+  'keeps watch caches equal to the store while %i nodes renew and the leader is killed',
+  async (count) => {
+    await cluster.ready();
+    const urls = [...cluster.members, ...cluster.gateways].map(({ clientUrl }) => clientUrl);
+    expect((await cluster.etcdctl(['del', '--prefix', NODE_LEASES])).code).toBe(0);
+    const nodes = new KubeNodes(urls.map(storeAt), count);
+    await nodes.create();
+    const caches = await Promise.all(
+      [...cluster.members, ...cluster.gateways].map(({ name, clientUrl }) =>
+        KubeCache.open(name, clientUrl, NODE_LEASES),
+      ),
+    );
+    nodes.start(RENEWAL_SECONDS);
+    let isOver = false;
+    const differences: string[] = [];
+    const compared = caches.map(async (cache, i) => {
+      // Every endpoint must return the same state.
+      const other = storeAt(urls[(i + 1) % urls.length]);
+      let reads = 0;
+      while (!isOver) {
+        const { revision, items } = await cache.read();
+        const stored = await again(() => {
+          if (i % 2 === 0) return other.list(NODE_LEASES, 500, revision);
+          return other.listStream(NODE_LEASES, revision);
+        });
+        differences.push(...differencesOf(cache.name, revision, items, stored.items));
+        reads++;
+        await pause(LIST_MS);
+      }
+      return reads;
+    });
+    const running = Promise.all(compared);
+    await until('a third has renewed', () => nodes.alive > count / 3, 120_000);
+    const killed = await cluster.leader(30_000);
+    if (killed === null) throw new Error('no leader');
+    await killed.process.stop('SIGKILL');
+    const before = nodes.renewed;
+    await until('renewals go on', () => nodes.renewed > before + count / 10);
+    cluster.startMember(killed);
+    await until('every node has renewed', () => nodes.alive === count, 300_000);
+    nodes.stop();
+    await until('the last responses', () => nodes.idle);
+    isOver = true;
+    const reads = await running;
+    expect(differences).toEqual([]);
+    for (const cache of caches) expect(cache).toMatchObject({ violations: [], lists: 1 });
+    const last = await (caches[0] as KubeCache).read();
+    expect(nodes.verify(last.items)).toEqual([]);
+    expect(Math.min(...reads)).toBeGreaterThan(1);
+    for (const cache of caches) cache.close();
+    console.log(
+      `${nodes.renewed} renewals, ${nodes.failed} without a response; reads ${reads.join(' ')}`,
+    );
+  },
+);
 
 function differencesOf(
   name: string,

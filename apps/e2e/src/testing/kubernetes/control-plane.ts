@@ -1,6 +1,7 @@
 /** Runs kube-apiserver, kube-controller-manager and kubectl against a Conclave cluster. */
 import { generateKeyPairSync } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
+import { get } from 'node:https';
 import { join } from 'node:path';
 import { freePorts } from '../ports.js';
 import { type CommandResult, TestProcess, run, until } from '../process.js';
@@ -9,6 +10,10 @@ import type { SecureCluster } from '../tls/secure-cluster.js';
 /** The administrator's bearer token on the test's API servers. */
 export const TOKEN = 'administrator';
 const READY_MS = 120_000;
+/** Garbage collection is a large part of the CPU time of a Go program that has just started. */
+export const RARE_GC = { GOGC: '400' };
+/** The benchmarks keep the default settings. */
+const IS_TEST = process.env['CONCLAVE_E2E'] !== undefined;
 
 /** A directory for files, and the list of processes that the test stops at its end. */
 export type Workspace = Pick<SecureCluster, 'directory' | 'started'>;
@@ -82,10 +87,19 @@ export class ApiServer {
     );
     const isReady = async (): Promise<boolean> => {
       if (server.process.exit !== null) throw new Error(server.process.output.slice(-3_000));
-      return (await server.kubectl('get', '--raw', '/readyz')).stdout === 'ok';
+      return server.#isReady();
     };
     await until(`${name} is ready`, isReady, READY_MS);
     return server;
+  }
+
+  #isReady(): Promise<boolean> {
+    const options = { headers: { authorization: `Bearer ${TOKEN}` }, rejectUnauthorized: false };
+    return new Promise((resolve) => {
+      get(`${this.url}/readyz`, options, (response) => {
+        resolve(response.resume().statusCode === 200);
+      }).on('error', () => resolve(false));
+    });
   }
 
   /** Starts a controller manager that connects to this API server. */
@@ -108,7 +122,10 @@ export class ApiServer {
   }
 
   kubectl(...args: readonly string[]): Promise<CommandResult> {
-    return run('kubectl', ['--kubeconfig', this.#configFile, ...args], { timeoutMs: 90_000 });
+    return run('kubectl', ['--kubeconfig', this.#configFile, ...args], {
+      timeoutMs: 90_000,
+      env: RARE_GC,
+    });
   }
 
   /** Runs kubectl and returns its stdout. Throws if it fails. */
@@ -134,7 +151,7 @@ export class ApiServer {
 
 /** Starts a process that is stopped with the cluster. */
 function started(cluster: Workspace, file: string, flags: readonly string[]): TestProcess {
-  const process = new TestProcess(file, flags);
+  const process = new TestProcess(file, flags, IS_TEST ? RARE_GC : {});
   cluster.started.push(process);
   return process;
 }
