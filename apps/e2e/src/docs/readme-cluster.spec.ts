@@ -2,6 +2,7 @@
 import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import { consoleSteps, outputPattern } from '../testing/doc-blocks.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import { freeBasePort } from '../testing/ports.js';
@@ -57,9 +58,13 @@ test('the README starts the same cluster as the tutorial', () => {
   expect(README_STEPS[0]?.command).toBe(START);
 });
 
-test.each(['the first member', 'the leader'])(
-  'a write succeeds after %s is killed, in a new and in a restarted cluster',
-  async (target) => {
+sampledEach<[string, string]>(
+  test,
+  [['the leader', 'the first member']],
+  [['the first member', 'the leader']],
+)(
+  'a write succeeds after %s is killed in a new cluster, and %s in the restarted one',
+  async (first, second) => {
     const directory = mkdtempSync(join(tmpdir(), 'conclave-readme-'));
     const demonstration = { directory, port: await freeBasePort() };
     const shell = (command: string): ReturnType<typeof run> => {
@@ -67,7 +72,10 @@ test.each(['the first member', 'the leader'])(
       const env = { ETCDCTL_API: '3', ETCDCTL_ENDPOINTS };
       return run('sh', ['-c', `cd ${directory} && ${command}`], { env });
     };
-    for (const isRestart of [false, true]) {
+    for (const [isRestart, target] of [
+      [false, first],
+      [true, second],
+    ] as const) {
       expect(existsSync(join(directory, 'cluster-data'))).toBe(isRestart);
       const cluster = await start(demonstration);
       try {

@@ -1,4 +1,5 @@
 /** Runs Patroni on Conclave, with one server connected to the members and one to a gateway. */
+import { setTimeout as pause } from 'node:timers/promises';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { PatroniServer, TTL_SECONDS } from '../testing/patroni.js';
 import { until } from '../testing/process.js';
@@ -6,6 +7,8 @@ import { until } from '../testing/process.js';
 const ADD = 'INSERT INTO said VALUES';
 const COUNT = 'SELECT count(*) FROM said';
 const START_MS = 60_000;
+/** The interval of Patroni's own loop. */
+const WRITE_INTERVAL_MS = 1_000;
 /** `E2E_BIN` selects the commands of an installation instead of the bundles. */
 const BIN = process.env['E2E_BIN'];
 const INSTALLED =
@@ -45,6 +48,7 @@ test('the primary keeps its role when the Conclave leader is killed', async () =
     expect(await first.leads()).toBe(true);
     expect(await first.sql(`${ADD} ('${written}')`)).toMatchObject({ code: 0 });
     written++;
+    await pause(WRITE_INTERVAL_MS);
   }
   expect((await first.sql(COUNT)).stdout.trim()).toBe(String(written));
   if (dead !== null) cluster.startMember(dead);

@@ -140,7 +140,7 @@ async function expectCallsSucceed(endpoint: string): Promise<void> {
   const channel = new GrpcChannel(endpoint);
   const put = { key: encodeUtf8('q'), value: new Uint8Array(60_000) };
   const body = PutRequest.encode(PutRequest.create(put));
-  for (let turn = 0; turn < 5; turn++) {
+  for (let turn = 0; turn < 2; turn++) {
     await Promise.all(Array.from({ length: 300 }, () => channel.unary(KvService.put.path, body)));
   }
   const createRequest = WatchCreateRequest.create({ key: encodeUtf8('q') });

@@ -5,6 +5,7 @@
 import { encodeUtf8 } from '@conclave/base';
 import { KvService, type PutRequest, type PutResponse } from '@conclave/wire';
 import { TestCluster } from '../testing/cluster/cluster.js';
+import { Writer } from '../testing/cluster/load.js';
 import { DiscoveryEnvironment, http } from '../testing/discovery/environment.js';
 import { OtlpReceiver, type ReceivedSpan } from '../testing/otlp-receiver.js';
 import { freePorts } from '../testing/ports.js';
@@ -14,15 +15,28 @@ import { RawClient } from '../testing/clients/raw-client.js';
 const MEMBERS = ['m1', 'm2', 'm3'];
 const OPENED: (() => unknown)[] = [];
 
+let receiver: OtlpReceiver;
+let cluster: TestCluster;
+
+beforeAll(async () => {
+  receiver = await OtlpReceiver.start();
+  const env = {
+    OTEL_EXPORTER_OTLP_ENDPOINT: receiver.url,
+    OTEL_BSP_SCHEDULE_DELAY: '100',
+    OTEL_METRIC_EXPORT_INTERVAL: '2000',
+    OTEL_METRIC_EXPORT_TIMEOUT: '2000',
+  };
+  cluster = await TestCluster.start({ members: 3, gateways: 1, env });
+});
+
 afterEach(async () => {
   for (const close of OPENED.splice(0).reverse()) await close();
 });
 
-async function startCluster(env: Record<string, string>): Promise<TestCluster> {
-  const cluster = await TestCluster.start({ members: 3, gateways: 1, env });
-  OPENED.push(() => cluster.stop());
-  return cluster;
-}
+afterAll(async () => {
+  await cluster?.stop();
+  receiver?.close();
+});
 
 function client(url: string): RawClient {
   const raw = new RawClient(url);
@@ -49,14 +63,6 @@ function path(spans: readonly ReceivedSpan[], span: ReceivedSpan): string {
 }
 
 test('one trace follows a write through the gateway, leader, logs, quorum and apply', async () => {
-  const receiver = await OtlpReceiver.start();
-  OPENED.push(() => receiver.close());
-  const cluster = await startCluster({
-    OTEL_EXPORTER_OTLP_ENDPOINT: receiver.url,
-    OTEL_BSP_SCHEDULE_DELAY: '100',
-    OTEL_METRIC_EXPORT_INTERVAL: '300',
-    OTEL_METRIC_EXPORT_TIMEOUT: '300',
-  });
   const gateway = client(cluster.gateways[0]?.clientUrl as string);
   await put(gateway, {});
 
@@ -122,12 +128,6 @@ test('one trace follows a write through the gateway, leader, logs, quorum and ap
 });
 
 test('one trace follows an HTTP request through the gateway, leader, logs, quorum and apply', async () => {
-  const receiver = await OtlpReceiver.start();
-  OPENED.push(() => receiver.close());
-  const cluster = await startCluster({
-    OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: `${receiver.url}/v1/traces`,
-    OTEL_BSP_SCHEDULE_DELAY: '100',
-  });
   const front = cluster.gateways[0]?.clientUrl as string;
   const body = JSON.stringify({ key: 'aw==', value: 'dg==' });
   const post = (headers: Record<string, string>): ReturnType<typeof http> => {
@@ -173,13 +173,14 @@ test('one trace follows an HTTP request through the gateway, leader, logs, quoru
 });
 
 test("a discovery service continues the caller's trace", async () => {
-  const receiver = await OtlpReceiver.start();
-  OPENED.push(() => receiver.close());
+  const own = await OtlpReceiver.start();
+  OPENED.push(() => own.close());
   const world = new DiscoveryEnvironment();
   OPENED.push(() => world.stop());
   const [port] = await freePorts(1);
   await world.startDiscovery(port as number, [], 'discovery', {
-    OTEL_EXPORTER_OTLP_ENDPOINT: receiver.url,
+    OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: `${own.url}/v1/traces`,
+    OTEL_EXPORTER_OTLP_METRICS_ENDPOINT: `${own.url}/v1/metrics`,
     OTEL_BSP_SCHEDULE_DELAY: '100',
     OTEL_METRIC_EXPORT_INTERVAL: '300',
     OTEL_METRIC_EXPORT_TIMEOUT: '300',
@@ -192,26 +193,20 @@ test("a discovery service continues the caller's trace", async () => {
   await http('GET', `${url}/${token}/_config/size`, '', 'text/plain', headers);
   await http('GET', `${url}/health`, '', 'text/plain', headers);
   await http('GET', `${url}/new`);
-  await until('both spans came', () => receiver.spansOf(trace.id).length >= 2);
-  const spans = receiver.spansOf(trace.id);
+  await until('both spans came', () => own.spansOf(trace.id).length >= 2);
+  const spans = own.spansOf(trace.id);
   expect(spans.map((s) => [s.service, s.name, s.parentSpanId])).toEqual([
     ['conclave-discovery', 'POST /new', trace.span],
     ['conclave-discovery', 'GET /{token}/_config/size', trace.span],
   ]);
   expect(spans[0]?.attributes).toMatchObject({ 'http.response.status_code': 200 });
-  expect(JSON.stringify(receiver.spans.map((s) => [s.name, s.attributes]))).not.toContain(token);
-  await until('metrics came', () => receiver.metrics.length > 0);
-  expect(receiver.metrics.map((m) => m.name)).toContain('conclave_discovery_tokens');
-  expect(new Set(receiver.spans.map((s) => s.traceId))).toEqual(new Set([trace.id]));
+  expect(JSON.stringify(own.spans.map((s) => [s.name, s.attributes]))).not.toContain(token);
+  await until('metrics came', () => own.metrics.length > 0);
+  expect(own.metrics.map((m) => m.name)).toContain('conclave_discovery_tokens');
+  expect(new Set(own.spans.map((s) => s.traceId))).toEqual(new Set([trace.id]));
 });
 
 test('a write through a follower and a read show where each waited', async () => {
-  const receiver = await OtlpReceiver.start();
-  OPENED.push(() => receiver.close());
-  const cluster = await startCluster({
-    OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: `${receiver.url}/v1/traces`,
-    OTEL_BSP_SCHEDULE_DELAY: '100',
-  });
   const raw = cluster.members.map((m) => client(m.clientUrl));
   const leaderId = (await (raw[0] as RawClient).status()).leader;
   const ids = await Promise.all(raw.map((r) => r.status()));
@@ -240,25 +235,27 @@ test('a write through a follower and a read show where each waited', async () =>
 
 test('an unavailable collector affects no request, and is logged once', async () => {
   const [port] = await freePorts(1);
-  const cluster = await startCluster({
+  const env = {
     OTEL_EXPORTER_OTLP_ENDPOINT: `http://127.0.0.1:${port}`,
     OTEL_EXPORTER_OTLP_TIMEOUT: '2500',
     OTEL_TRACES_SAMPLER: 'always_on',
     OTEL_BSP_SCHEDULE_DELAY: '50',
-  });
-  const gateway = client(cluster.gateways[0]?.clientUrl as string);
-  const leader = cluster.members.find((m) => m.name === 'm1');
+  };
+  const single = await TestCluster.start({ members: 1, gateways: 1, env });
+  OPENED.push(() => single.stop());
+  const [leader] = single.members;
   const reported = (): string[] => {
     const lines = (leader?.process.output ?? '').split('\n');
     return lines.filter((line) => /OTLP export failed.*"signal":"traces"/.test(line));
   };
-  let end = Number.POSITIVE_INFINITY;
-  const giveUp = Date.now() + 20_000;
-  while (Date.now() < Math.min(end, giveUp)) {
-    // After the first log line, continue for two seconds so that another batch is sent.
-    if (reported().length > 0) end = Math.min(end, Date.now() + 2_000);
-    await put(gateway, {});
-  }
+  const writer = new Writer('w', single.gateways[0]?.clientUrl as string, 100).start();
+  OPENED.push(() => writer.stop());
+  await until('the failure is logged', () => reported().length > 0);
+  // These writes outlast the export timeout, so another batch fails.
+  const count = writer.acknowledged.size + 30;
+  await until('more writes succeed', () => writer.acknowledged.size > count);
+  await writer.stop();
+  expect(writer.failures).toEqual([]);
   expect(reported()).toHaveLength(1);
   // A shutdown that waited for the collector would time out, and exit with code 1.
   const exit = await leader?.process.stop('SIGTERM');

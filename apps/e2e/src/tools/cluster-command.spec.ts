@@ -103,16 +103,13 @@ test('starts a cluster, restarts failed processes, lists their addresses, and st
 
 test('a removed member is not restarted, and the output explains how to add it again', async () => {
   const data = mkdtempSync(join(tmpdir(), 'conclave-cluster-'));
-  const command = await startCluster(data);
+  const command = await startCluster(data, '--gateways=1', '--', '--strict-reconfig-check=false');
   try {
     const { gateways }: ClusterFile = JSON.parse(readFileSync(join(data, 'cluster.json'), 'utf8'));
     const gateway = (gateways[0] as Listed).url.replace('http://', '');
     const { stdout } = await etcdctl(gateway, ['member', 'list']);
     const id = /^([0-9a-f]+), started, m3,/m.exec(stdout)?.[1] ?? '';
-    const remove = async (): Promise<boolean> =>
-      (await etcdctl(gateway, ['member', 'remove', id])).code === 0;
-    // Removal is rejected until the members have been connected for five seconds.
-    await until('it may be removed', remove);
+    expect((await etcdctl(gateway, ['member', 'remove', id])).code).toBe(0);
     await until('the instructions are printed', () =>
       command.output.includes('--initial-cluster-state existing'),
     );
@@ -142,7 +139,7 @@ function statusFor(url: string, certs: string, name: string): Promise<number> {
 
 test('with --tls, prints the client flags and rejects other clients', async () => {
   const data = mkdtempSync(join(tmpdir(), 'conclave-cluster-'));
-  const command = await startCluster(data, '--tls');
+  const command = await startCluster(data, '--tls', '--gateways=1');
   try {
     const needed = /connect with (.+)$/m;
     await until('the client flags are printed', () => needed.test(command.output));
