@@ -51,7 +51,7 @@ const FORMAT_COMPLAINT =
 /** Compressed, and large enough for a blob file. */
 const LARGE_VALUE = randomBytes(20_000).toString('hex');
 
-const PAUSE_MS = 150;
+const PAUSE_MS = 300;
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-upgrade-'));
 const archive = pathToFileURL(mkdtempSync(join(directory, 'archive-'))).href;
