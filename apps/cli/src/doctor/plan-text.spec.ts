@@ -44,8 +44,7 @@ test('the manual has the commands that doctor prints for one survivor', () => {
     ([, block = '']) => block.split('\n').map((line) => line.trim()),
   );
   const printed = commandsOf(copyOf(1)).map((line) =>
-    // The manual also skips a member whose disk is lost.
-    line.replaceAll('DATA-DIR', '/var/lib/conclave').replace(/^mv (\S+)/, 'test ! -e $1 || $&'),
+    line.replaceAll('DATA-DIR', '/var/lib/conclave'),
   );
   expect(documented).toEqual(printed);
 });

@@ -44,9 +44,11 @@ function endpointsOf({ clientURLs }: ListedMember): string {
 }
 
 /** The data directory itself may be a mount point. A new name keeps the data of an earlier recovery. */
-function saveData(tool: string, member: StepTarget): string {
+function saveData(tool: 'cp -a' | 'mv', member: StepTarget): string {
   const directory = directoryOf(member);
-  return on(member, `${tool} ${directory}/member "$(mktemp -d ${directory}/saved.XXXXXX)"`);
+  const save = `${tool} ${directory}/member "$(mktemp -d ${directory}/saved.XXXXXX)"`;
+  // A member that has lost its disk has nothing to move.
+  return on(member, tool === 'mv' ? `test ! -e ${directory}/member || ${save}` : save);
 }
 
 export function describeStep(step: RecoveryStep): StepText {
