@@ -60,6 +60,7 @@ export const LONG_PARTS: readonly Part[] = [
     run(pipeline) {
       for (const { name } of OLDER_ETCDS) {
         runEndToEnd(pipeline, SHIPPED_NODE, ['apps/e2e/src/api/.*-differential'], {
+          ALL: '1',
           CONCLAVE_ETCD: name,
         });
       }

@@ -24,10 +24,9 @@ export interface Part {
 
 const E2E = 'apps/e2e/src';
 
-/** The folders of three end-to-end parts. The fourth part has all other folders. */
-const CLIENT_FOLDERS = ['api', 'auth', 'bad-input', 'cli', 'sdk', 'tls', 'v2'];
-const RECOVERY_FOLDERS = ['backup', 'membership', 'migration'];
-const CLUSTER_FOLDERS = ['chaos', 'cluster', 'console', 'discovery', 'feed', 'gateway'];
+/** The folders of two end-to-end parts. The third part has all other folders. */
+const CLIENT_FOLDERS = ['api', 'auth', 'bad-input', 'cli', 'feed', 'gateway', 'sdk', 'tls', 'v2'];
+const RECOVERY_FOLDERS = ['backup', 'chaos', 'cluster', 'discovery', 'membership', 'migration'];
 
 /** Tests of code that depends on the runtime's version. */
 export const RUNTIME_UNIT_TESTS = [
@@ -100,7 +99,7 @@ function endToEndPart(name: string, folders: readonly string[]): Part {
 }
 
 function otherFolders(): string[] {
-  const assigned = [...CLIENT_FOLDERS, ...RECOVERY_FOLDERS, ...CLUSTER_FOLDERS];
+  const assigned = [...CLIENT_FOLDERS, ...RECOVERY_FOLDERS];
   return fs.readdirSync(path.join(ROOT, E2E)).filter((folder) => !assigned.includes(folder));
 }
 
@@ -151,7 +150,6 @@ export const PARTS: readonly Part[] = [
   },
   endToEndPart('e2e-clients', CLIENT_FOLDERS),
   endToEndPart('e2e-recovery', RECOVERY_FOLDERS),
-  endToEndPart('e2e-cluster', CLUSTER_FOLDERS),
   endToEndPart('e2e-other', otherFolders()),
   {
     name: 'node-versions',

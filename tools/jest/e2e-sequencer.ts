@@ -1,24 +1,33 @@
-/** Starts the longest end-to-end test files first, so that both workers finish at about the same time. */
+/** Starts the longest end-to-end test files first, so that the workers finish at about the same time. */
 import * as path from 'node:path';
 import Sequencer from '@jest/test-sequencer';
 
 /** Longest first. The other files follow in Jest's order: by previous duration, or else by size. */
 export const LONGEST_FILES = [
-  'recovery-procedures.spec.ts',
-  'snapshot.spec.ts',
-  'install.spec.ts',
-  's3.spec.ts',
   'stored-data.spec.ts',
-  'doctor.spec.ts',
-  'etcdctl-mirror-check.spec.ts',
-  'etcdctl-keys.spec.ts',
-  'etcdctl-auth.spec.ts',
-  'etcd-snapshots.spec.ts',
+  'control-plane.spec.ts',
   'reversible-upgrade.spec.ts',
+  'recovery-procedures.spec.ts',
+  's3.spec.ts',
+  'doctor.spec.ts',
+  'gateway-reads.spec.ts',
+  'extreme-requests.spec.ts',
+  'save-and-restore.spec.ts',
+  'snapshot.spec.ts',
+  'auto-join.spec.ts',
+  'live.spec.ts',
   'faults.spec.ts',
   'helm-chart.spec.ts',
-  'control-plane.spec.ts',
+  'access.spec.ts',
+  'large-responses.spec.ts',
+  'watch.spec.ts',
+  'disaster-recovery.spec.ts',
+  'feature-upgrade.spec.ts',
+  'point-in-time.spec.ts',
   'large-writes.spec.ts',
+  'install.spec.ts',
+  'etcdctl-sessions.spec.ts',
+  'etcdctl-mirror-check.spec.ts',
 ];
 
 type Tests = Parameters<Sequencer['sort']>[0];

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { type ClientHttp2Stream, connect } from 'node:http2';
-import { isExhaustive } from '@conclave/testkit/exhaustive';
+import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
 import { KvService, PutRequest, RangeRequest, RangeResponse } from '@conclave/wire';
 import { sendHttp } from '../testing/clients/json-client.js';
 import { RawClient } from '../testing/clients/raw-client.js';
@@ -10,7 +10,7 @@ import { type GatewaySlot, type MemberSlot, TestCluster } from '../testing/clust
 import { leaderOf } from '../testing/cluster/membership.js';
 import { until } from '../testing/process.js';
 
-const exhaustiveTest = isExhaustive ? test : test.skip;
+const exhaustiveTest = exhaustiveOnly(test);
 
 const MIB = 2 ** 20;
 const KEYS = 180;

@@ -1,5 +1,5 @@
 /** A delete that is staged in slices, written to RocksDB in parts and watched through history. */
-import { isExhaustive } from '@conclave/testkit/exhaustive';
+import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
 import { PutRequest, RangeRequest, type WatchResponse } from '@conclave/wire';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { type GatewaySlot, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
@@ -7,7 +7,7 @@ import { hashesAt } from '../testing/cluster/load.js';
 import { leaderOf } from '../testing/cluster/membership.js';
 import { until } from '../testing/process.js';
 
-const exhaustiveTest = isExhaustive ? test : test.skip;
+const exhaustiveTest = exhaustiveOnly(test);
 
 const KEYS = 12_000;
 const TXN_KEYS = 1_000;

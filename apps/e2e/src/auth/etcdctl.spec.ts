@@ -7,14 +7,14 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { encodeUtf8 } from '@conclave/base';
-import { isExhaustive } from '@conclave/testkit/exhaustive';
+import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
 import { AuthService, KvService, PermissionType, type WatchResponse } from '@conclave/wire';
 import { type MemberSlot, TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { DifferentialTargets } from '../testing/etcd/differential-targets.js';
 
-const exhaustiveTest = isExhaustive ? test : test.skip;
+const exhaustiveTest = exhaustiveOnly(test);
 
 const b = encodeUtf8;
 

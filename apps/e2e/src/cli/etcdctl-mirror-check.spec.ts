@@ -1,5 +1,5 @@
 /** Compares the `make-mirror` and `check` subcommands of conclavectl with etcdctl. */
-import { isExhaustive } from '@conclave/testkit/exhaustive';
+import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { CtlPair, normalizeResult } from '../testing/etcd/ctl-pair.js';
 import { type CommandResult, TestProcess, bundle, runApp, until } from '../testing/process.js';
@@ -102,7 +102,7 @@ test('check datascale reports its measurement and leaves no keys', async () => {
 });
 
 // As in etcdctl, the check always writes for a minute.
-(isExhaustive ? test : test.skip)('check perf reports its verdict and leaves no keys', async () => {
+exhaustiveOnly(test)('check perf reports its verdict and leaves no keys', async () => {
   const perf = await ask('check', 'perf');
   // The check may fail on a busy machine, in which case it must report the failure.
   const isPassed = !/too (low|long|high)/.test(perf.stdout);

@@ -7,7 +7,7 @@ import { readFileSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import { Random, encodeUtf8 } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
-import { isExhaustive } from '@conclave/testkit/exhaustive';
+import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
 import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import type { MemberSlot } from '../testing/cluster/cluster.js';
 import {
@@ -22,7 +22,7 @@ import {
 import { type TestProcess, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 
-const exhaustiveTest = isExhaustive ? test : test.skip;
+const exhaustiveTest = exhaustiveOnly(test);
 
 const SEED = testSeed(process.env);
 const MIB = 1024 * 1024;

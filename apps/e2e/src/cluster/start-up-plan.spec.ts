@@ -2,7 +2,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { Client } from '@conclave/sdk';
-import { isExhaustive } from '@conclave/testkit/exhaustive';
+import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
 import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { AUTO_JOIN, logged, wipe } from '../testing/cluster/auto-join.js';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
@@ -138,7 +138,7 @@ describe('three members', () => {
   });
 });
 
-const testWithRelease = isExhaustive ? testWithCommits('e0f528a5') : test.skip;
+const testWithRelease = exhaustiveOnly(testWithCommits('e0f528a5'));
 
 testWithRelease('a join and a restore that release e0f528a5 began are finished', async () => {
   await bundleRelease('e0f528a5');

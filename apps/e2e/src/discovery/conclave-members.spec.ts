@@ -2,7 +2,7 @@
  * Bootstraps Conclave members with each discovery method: conclave-discovery, etcd's v2 keys, v3
  * discovery on etcd and on Conclave, and two services on one backend. Gateways use the same token.
  */
-import { isExhaustive } from '@conclave/testkit/exhaustive';
+import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
 import { etcdctl } from '../testing/cluster/cluster.js';
 import {
   DiscoveryEnvironment,
@@ -15,7 +15,7 @@ import { type TestProcess, healthy, httpGet, startApp, until } from '../testing/
 import { ReferenceEtcd } from '../testing/etcd/reference-etcd.js';
 import { ETCD_3_4 } from '../testing/etcd/releases.js';
 
-const exhaustiveTest = isExhaustive ? test : test.skip;
+const exhaustiveTest = exhaustiveOnly(test);
 
 describe('Conclave members', () => {
   let environment: DiscoveryEnvironment;

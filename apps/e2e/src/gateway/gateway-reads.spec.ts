@@ -8,7 +8,7 @@ import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { isExhaustive } from '@conclave/testkit/exhaustive';
+import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
 import {
   AuthService,
   KvService,
@@ -33,8 +33,7 @@ const READERS = 20;
 const KEY = 'count';
 const RANGE = RangeRequest.create({ key: Buffer.from(KEY) });
 
-const exhaustiveWithCommit = (commit: string) =>
-  isExhaustive ? testWithCommits(commit) : test.skip;
+const exhaustiveWithCommit = (commit: string) => exhaustiveOnly(testWithCommits(commit));
 
 type Credentials = Readonly<Record<string, string>>;
 

@@ -5,7 +5,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { isExhaustive } from '@conclave/testkit/exhaustive';
+import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { memberAddressFlags } from '../testing/cluster/cluster.js';
 import { ApiServer, type Workspace } from '../testing/kubernetes/control-plane.js';
@@ -117,7 +117,7 @@ withKubernetes('with authentication enabled, the API server compacts the history
   expect(server.process.output).not.toContain('permission denied');
 });
 
-(isExhaustive ? withKubernetes : test.skip)(
+exhaustiveOnly(withKubernetes)(
   'with a restricted role, the member compacts the history',
   async () => {
     await startMember(['--auto-compaction-retention=1s']);

@@ -1,7 +1,7 @@
 /** Members with `--auto-join` and `--initial-cluster`. */
 import { cpSync, existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { isExhaustive } from '@conclave/testkit/exhaustive';
+import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
 import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { AUTO_JOIN, PROMOTED, logged, wipe } from '../testing/cluster/auto-join.js';
 import { type MemberSlot, TestCluster, etcdctl } from '../testing/cluster/cluster.js';
@@ -12,7 +12,7 @@ import { type MemberBuild, bundleRelease, healthy, httpGet, until } from '../tes
 
 type Three = [MemberSlot, MemberSlot, MemberSlot];
 
-const exhaustiveTest = isExhaustive ? test : test.skip;
+const exhaustiveTest = exhaustiveOnly(test);
 
 let cluster: TestCluster;
 afterEach(async () => cluster?.stop());
@@ -137,7 +137,7 @@ async function expectNoAdmission(build: MemberBuild): Promise<void> {
 
 test('a member without the flag admits no member', () => expectNoAdmission('node'));
 
-const testWithRelease = isExhaustive ? testWithCommits('8a0dfd4') : test.skip;
+const testWithRelease = exhaustiveOnly(testWithCommits('8a0dfd4'));
 
 testWithRelease('a member of an earlier release admits no member', async () => {
   await bundleRelease('8a0dfd4');

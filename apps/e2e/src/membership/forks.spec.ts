@@ -2,14 +2,14 @@
 import { cpSync, renameSync, rmSync } from 'node:fs';
 import { decodeUtf8 } from '@conclave/base';
 import { Client } from '@conclave/sdk';
-import { isExhaustive } from '@conclave/testkit/exhaustive';
+import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
 import type { RangeResponse } from '@conclave/wire';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { conclavectl } from '../testing/cluster/membership.js';
 import { healthy, httpGet, until } from '../testing/process.js';
 
-const exhaustiveTest = isExhaustive ? test : test.skip;
+const exhaustiveTest = exhaustiveOnly(test);
 
 const DIVERGED = 'the history of this member has diverged from a peer';
 

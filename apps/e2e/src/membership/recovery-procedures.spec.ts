@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { cpSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { isExhaustive, sampledEach } from '@conclave/testkit/exhaustive';
+import { exhaustiveOnly, sampledEach } from '@conclave/testkit/exhaustive';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { Operator, documentedCommands } from '../testing/cluster/operator.js';
 import { healthy, httpGet, runApp, until } from '../testing/process.js';
@@ -15,7 +15,7 @@ interface Choice {
   readonly steps: readonly { readonly type: string; readonly commands: readonly string[] }[];
 }
 
-const exhaustiveTest = isExhaustive ? test : test.skip;
+const exhaustiveTest = exhaustiveOnly(test);
 
 let cluster: TestCluster;
 let operator: Operator;

@@ -1,7 +1,7 @@
 /** Installs from the packed tarball and from a git URL as an unprivileged user. */
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { isExhaustive } from '@conclave/testkit/exhaustive';
+import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
 import { UnprivilegedUser } from '../testing/release/unprivileged-user.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import { freePorts } from '../testing/ports.js';
@@ -11,7 +11,7 @@ import { healthy, run, tool } from '../testing/process.js';
 jest.setTimeout(600_000);
 
 /** Each of these tests installs all dependencies again. */
-const slowTest = isExhaustive ? test : test.skip;
+const slowTest = exhaustiveOnly(test);
 
 const user = new UnprivilegedUser();
 let tarball = '';

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'n
 import { isBuiltin } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { isExhaustive } from '@conclave/testkit/exhaustive';
+import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
 import { REPO_ROOT } from '../testing/paths.js';
 import { run, tool } from '../testing/process.js';
 
@@ -92,7 +92,7 @@ test('Jest', async () => {
 });
 
 // Installing Vitest takes longer than all other tests.
-(isExhaustive ? test : test.skip)('Vitest, with `await using`', async () => {
+exhaustiveOnly(test)('Vitest, with `await using`', async () => {
   await install(VITEST);
   write('vitest.test.mts', `import { test } from 'vitest';${IMPORTS}${scenario('await using')}`);
   const output = await succeeds(

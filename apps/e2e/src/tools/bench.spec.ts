@@ -2,7 +2,7 @@
 import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { isExhaustive } from '@conclave/testkit/exhaustive';
+import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
 import { etcdctl } from '../testing/cluster/cluster.js';
 import { ReferenceEtcd } from '../testing/etcd/reference-etcd.js';
 import { REPO_ROOT } from '../testing/paths.js';
@@ -39,7 +39,7 @@ describe('load on a running etcd', () => {
   });
 });
 
-(isExhaustive ? describe : describe.skip)('report', () => {
+exhaustiveOnly(describe)('report', () => {
   let docs: string;
   beforeEach(() => (docs = mkdtempSync(join(tmpdir(), 'bench-report-'))));
   afterEach(() => rmSync(docs, { recursive: true, force: true }));

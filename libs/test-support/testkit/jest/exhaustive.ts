@@ -4,6 +4,12 @@
  */
 export const isExhaustive = process.env['ALL'] !== undefined;
 
+/** Returns a runner whose tests are listed as skipped unless ALL is set. */
+export function exhaustiveOnly<Runner extends jest.It | jest.Describe>(runner: Runner): Runner {
+  // A runner that already skips has no `skip`.
+  return isExhaustive ? runner : ((runner.skip as Runner | undefined) ?? runner);
+}
+
 type Body<Row> = (...args: Row extends readonly unknown[] ? Row : [Row]) => unknown;
 
 /** Like `runner.each` of all rows, but lists the `others` as skipped unless ALL is set. */
@@ -12,8 +18,7 @@ export function sampledEach<const Row>(
   sample: readonly Row[],
   others: readonly NoInfer<Row>[],
 ): (name: string, body: Body<Row>, timeoutMs?: number) => void {
-  // A runner that already skips has no `skip`.
-  const otherRunner = isExhaustive ? runner : (runner.skip ?? runner);
+  const otherRunner = exhaustiveOnly(runner);
   return (name, body, timeoutMs) => {
     const untyped = body as (row: Row) => void;
     if (sample.length > 0) runner.each(sample)(name, untyped, timeoutMs);
