@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { isExhaustive } from '@conclave/testkit/exhaustive';
+import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
 import { run, tool } from '../testing/process.js';
 
 const TIMEOUT_MS = 180_000;
@@ -44,7 +44,7 @@ describe('bench with the Kubernetes workload', () => {
     2 * TIMEOUT_MS,
   );
 
-  (isExhaustive ? it : it.skip)(
+  exhaustiveOnly(it)(
     'passes a soak test with both kinds of kill and a replacement',
     async () => {
       const { stdout } = await bench(`soak ${SMALL} --minutes 0.02 --rate 50 --down-seconds 0.1`);
