@@ -15,7 +15,12 @@ const CACHE = path.join(__dirname, '../.nx/compiled');
 /** Mutation tests replace this function to change a source before it is compiled. */
 exports.transform = (_file, source) => source;
 
-Module._extensions['.ts'] = (module, file) => module._compile(compile(file), file);
+Module._extensions['.ts'] = (module, file) => {
+  module._compile(compile(file), file);
+  // esbuild exports each name through a chain of getters, which V8 cannot inline. A copy of the values is
+  // equivalent, because the workspace has no import cycles and no exported variables.
+  module.exports = Object.defineProperty({ ...module.exports }, '__esModule', { value: true });
+};
 
 /** Starting esbuild and calling it for every file takes longer than most tools do, hence the cache. */
 function compile(file) {
