@@ -88,3 +88,11 @@ test('bounds the length for long fields, and for wide and deep transactions', ()
 test('reports a malformed request', () => {
   expect(describeRequest(PutRequest, Uint8Array.of(0x0a, 9))).toBe('malformed request');
 });
+
+test.each([
+  ['', []],
+  [' that ends in malformed bytes', [0x12, 0x7f]],
+])('does not decode a transaction of 50,000 empty operations%s', (_name, end) => {
+  const body = Buffer.concat([Buffer.alloc(100_000, Uint8Array.of(0x12, 0)), Uint8Array.from(end)]);
+  expect(describeRequest(TxnRequest, body)).toBe('transaction with too many operations to show');
+});

@@ -7,6 +7,7 @@
 import { encodeUtf8, escapeBytes } from '@conclave/base';
 import type { Codec } from './protobuf/codec.js';
 import { DecodeError } from './protobuf/decode-error.js';
+import { isTxnInspectable } from './protobuf/txn-lists.js';
 
 const TEXT_CHARS_MAX = 1_024;
 const FIELD_BYTES_MAX = 256;
@@ -25,7 +26,13 @@ const SHOWN = new Set([
 const SIZED = new Set(['value', 'val', 'prevValue']);
 
 /** Returns about `TEXT_CHARS_MAX` characters at most. Decodes the whole request. */
-export function describeRequest(codec: Pick<Codec<unknown>, 'decode'>, bytes: Uint8Array): string {
+export function describeRequest(
+  codec: Pick<Codec<unknown>, 'decode' | 'typeName'>,
+  bytes: Uint8Array,
+): string {
+  if (codec.typeName === 'etcdserverpb.TxnRequest' && !isTxnInspectable(bytes)) {
+    return 'transaction with too many operations to show';
+  }
   let text = '';
   const addFields = (message: object): void => {
     for (const [property, value] of Object.entries(message)) add(property, value);

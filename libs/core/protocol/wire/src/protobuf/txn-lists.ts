@@ -1,16 +1,33 @@
 /** Counts the operations of an encoded transaction without decoding them. */
+import { DecodeError } from './decode-error.js';
 import { Reader } from './reader.js';
 
 /** The tags of `compare`, `success` and `failure` in TxnRequest, and of `request_txn` in RequestOp. */
 const LIST_TAGS = [10, 18, 26];
 const NESTED_TXN_TAG = 34;
 
+/** A smaller transaction is cheap to decode, whatever it contains. */
+const SCANNED_BYTES_MIN = 64 * 1024;
+const INSPECTED_OPERATIONS_MAX = 10_000;
+
 /**
- * Returns the length of the longest list in a TxnRequest, at any depth. An empty operation takes two
- * bytes, and a hundred times as many when it is decoded. Throws a DecodeError for malformed input.
+ * Whether a large TxnRequest exceeds a limit on operations. As in etcd, the longest list at each level of
+ * nesting counts. An empty operation takes two bytes, and a hundred times as many when it is decoded.
+ * Throws a DecodeError for malformed input.
  */
-export function longestTxnList(body: Uint8Array): number {
-  return longestInTxn(new Reader(body, 0, body.length));
+export function exceedsTxnOperations(body: Uint8Array, operationsMax: number): boolean {
+  if (body.length < SCANNED_BYTES_MIN) return false;
+  return longestInTxn(new Reader(body, 0, body.length)) > operationsMax;
+}
+
+/** Whether logs and statistics may decode a TxnRequest. They also receive the rejected ones. */
+export function isTxnInspectable(body: Uint8Array): boolean {
+  try {
+    return !exceedsTxnOperations(body, INSPECTED_OPERATIONS_MAX);
+  } catch (error) {
+    if (error instanceof DecodeError) return false;
+    throw error;
+  }
 }
 
 function longestInTxn(r: Reader): number {
@@ -19,11 +36,11 @@ function longestInTxn(r: Reader): number {
   while (r.pos < r.end) {
     const tag = r.tag();
     const list = LIST_TAGS.indexOf(tag);
-    if (list >= 0) longest = Math.max(longest, ++(lengths[list] as number));
+    if (list >= 0) (lengths[list] as number)++;
     if (list > 0) longest = Math.max(longest, longestInOperation(r));
     else r.skip(tag & 7);
   }
-  return longest;
+  return Math.max(...lengths) + longest;
 }
 
 function longestInOperation(r: Reader): number {

@@ -13,7 +13,7 @@ import {
   SortOrder,
   SortTarget,
   type TxnRequest,
-  longestTxnList,
+  exceedsTxnOperations,
 } from '@conclave/wire';
 import { type ByteString, toByteString } from '@conclave/base';
 import { KeyCoverage, type KeyRange } from '@conclave/mvcc';
@@ -40,13 +40,9 @@ export function checkDelete(request: DeleteRangeRequest): ValidationError {
   return request.key.length === 0 ? 'empty-key' : null;
 }
 
-/** A smaller transaction is cheap to decode, whatever it contains. */
-const SCANNED_TXN_BYTES_MIN = 64 * 1024;
-
 /** Finds an excess of operations before decoding them would block the member and exhaust its memory. */
 export function checkEncodedTxn(body: Uint8Array, maxOps: number): ValidationError {
-  const isExcessive = body.length >= SCANNED_TXN_BYTES_MIN && longestTxnList(body) > maxOps;
-  return isExcessive ? 'too-many-operations' : null;
+  return exceedsTxnOperations(body, maxOps) ? 'too-many-operations' : null;
 }
 
 export function checkTxn(request: TxnRequest, maxOps: number): ValidationError {

@@ -16,7 +16,13 @@ import {
   observeUnary,
   toByteString,
 } from '@conclave/base';
-import { type Codec, DecodeError, KvService, type TxnRequest } from '@conclave/wire';
+import {
+  type Codec,
+  DecodeError,
+  KvService,
+  type TxnRequest,
+  isTxnInspectable,
+} from '@conclave/wire';
 
 const { range, put, deleteRange, txn } = KvService;
 /** Protobuf field 1, length-delimited. */
@@ -164,7 +170,7 @@ export class TrafficCounter {
       if (method === range.path) this.#firstKey(range.request, bytes, false);
       else if (method === put.path) this.#firstKey(put.request, bytes, true);
       else if (method === deleteRange.path) this.#firstKey(deleteRange.request, bytes, true);
-      else if (method === txn.path) this.#txn(txn.request.decode(bytes));
+      else if (method === txn.path && isTxnInspectable(bytes)) this.#txn(txn.request.decode(bytes));
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
     }

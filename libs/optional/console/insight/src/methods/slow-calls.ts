@@ -30,6 +30,7 @@ import {
   type TxnRequest,
   V2Request,
   V2Service,
+  isTxnInspectable,
 } from '@conclave/wire';
 import { type CallTiming, callPhases } from './call-phases.js';
 
@@ -233,6 +234,7 @@ const NONE: FirstKey = { key: EMPTY_BYTES, rangeEnd: EMPTY_BYTES };
 
 /** Extracts the first key that a request names, to identify it in the slow-request log. */
 function firstKeyOf(path: string, body: Uint8Array): FirstKey {
+  if (path === KvService.txn.path && !isTxnInspectable(body)) return NONE;
   const method = METHODS_BY_PATH.get(path);
   const request = method === undefined ? null : tryDecode(method.request, body);
   if (request === null) return NONE;

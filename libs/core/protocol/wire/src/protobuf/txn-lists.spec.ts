@@ -1,0 +1,13 @@
+import { type RequestOp, TxnRequest, exceedsTxnOperations } from '../index.js';
+
+/** Returns a transaction whose lists have these lengths, from the outermost level inwards. */
+function nested([length = 0, ...inner]: readonly number[]): TxnRequest {
+  const request = { $case: 'requestTxn', requestTxn: inner.length > 0 && nested(inner) };
+  const operation = (inner.length > 0 ? { request } : {}) as RequestOp;
+  return TxnRequest.create({ success: Array.from({ length }, () => operation) });
+}
+
+test('the longest list of each level counts against the limit', () => {
+  const body = TxnRequest.encode(nested([40, 40, 30]));
+  expect([109, 110].map((limit) => exceedsTxnOperations(body, limit))).toEqual([true, false]);
+});
