@@ -180,9 +180,9 @@ export class RawNode {
     campaign(this.#raft);
   }
 
-  /** Whether a voter has rejected the current campaign, as after a split vote. */
-  get isVoteRejected(): boolean {
-    return [...this.#raft.tracker.votes.values()].includes(false);
+  /** The number of voters that have rejected the current campaign. */
+  get voteRejections(): number {
+    return [...this.#raft.tracker.votes.values()].filter((granted) => !granted).length;
   }
 
   /** Returns why `change` is invalid in the current configuration, or null if it is valid. */

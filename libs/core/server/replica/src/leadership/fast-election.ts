@@ -70,6 +70,8 @@ export class FastElection {
   #start(voters: readonly bigint[]): void {
     const { tickMs } = this.#options;
     const { machine, memberId, nowMs, electionMs } = this.#replica;
+    // Without a quorum, the campaigns would only fill the log.
+    if (2 * voters.length <= machine.confState.voters.length) return;
     const { term } = this.#raft;
     const rank = voters.filter((id) => id < memberId).length;
     const delayMs = (FIRST_DELAY + rank * RANK_DELAY) * tickMs;
@@ -81,14 +83,20 @@ export class FastElection {
       roundMs: voters.length * RANK_DELAY * tickMs,
       next: { term, dueMs: nowMs + delayMs },
     };
-    // Without a quorum, the campaigns would only fill the log.
-    if (2 * voters.length <= machine.confState.voters.length) this.#attempt = null;
+  }
+
+  /** Whether the rejections leave a candidate no quorum, given that the lost leader does not vote. */
+  #isVoteSplit(): boolean {
+    const rejections = this.#raft.voteRejections;
+    if (rejections === 0) return false;
+    const all = this.#replica.machine.confState.voters.length;
+    return 2 * (Math.min(this.#connectedVoters().length, all - 1) - rejections) <= all;
   }
 
   poll(nowMs: number): void {
     const raft = this.#raft;
     if (raft.leader !== 0) this.#hasAttempted = false;
-    else if (!this.#hasAttempted && raft.role === 'candidate' && raft.isVoteRejected) {
+    else if (!this.#hasAttempted && raft.role === 'candidate' && this.#isVoteSplit()) {
       const voters = this.#connectedVoters();
       if (this.#canAttempt(voters)) this.#start(voters);
     }
@@ -101,7 +109,7 @@ export class FastElection {
     // An election that can still succeed is never interrupted, however slow the disks or links are.
     const isElecting =
       raft.role === 'candidate'
-        ? !raft.isVoteRejected
+        ? !this.#isVoteSplit()
         : raft.role === 'follower' && raft.term > attempt.lostTerm;
     if (isElecting) attempt.next = null;
     else if (attempt.next?.term !== raft.term) {
