@@ -59,7 +59,7 @@ export const LONG_PARTS: readonly Part[] = [
     summary: 'The comparisons of random requests with etcd 3.4, 3.5 and 3.6',
     run(pipeline) {
       for (const { name } of OLDER_ETCDS) {
-        runEndToEnd(pipeline, SHIPPED_NODE, ['apps/e2e/src/api/.*-differential'], {
+        runEndToEnd(pipeline, SHIPPED_NODE, ['apps/e2e/src/(api/.*-|auth/)differential'], {
           ALL: '1',
           CONCLAVE_ETCD: name,
         });
@@ -71,7 +71,12 @@ export const LONG_PARTS: readonly Part[] = [
     summary: 'The gRPC fuzz tests with more inputs, and the complete determinism check',
     run(pipeline) {
       const env = { FUZZ_INPUTS: '20000' };
-      runUnitTests(pipeline, OLDEST_NODE, ['grpc/src/server/differential.spec'], env);
+      runUnitTests(
+        pipeline,
+        OLDEST_NODE,
+        ['grpc/src/server/differential.spec', 'grpc-client/src/differential.slow.spec'],
+        env,
+      );
       runCommands(pipeline, `npm run -s sim:determinism -- --other-node ${nodePath(OLDEST_NODE)}`);
     },
   },
@@ -108,7 +113,11 @@ export const LONG_PARTS: readonly Part[] = [
     summary: 'The Helm chart under continuous writes',
     needsTestPrograms: false,
     variables: { HELM_TEST_FLAGS: 'a cluster and an image: "--context NAME --image NAME:TAG"' },
-    run: (pipeline) => runCommands(pipeline, 'npm run -s deploy:test -- --helm $HELM_TEST_FLAGS'),
+    run(pipeline) {
+      runCommands(pipeline, 'npm run -s deploy:test -- --helm $HELM_TEST_FLAGS');
+      if (process.env['HELM_TEST_FLAGS']?.includes('--backup-url')) return;
+      pipeline.skip('Helm restores', ['helm: add --backup-url to HELM_TEST_FLAGS']);
+    },
   },
   {
     name: 'kubeadm',

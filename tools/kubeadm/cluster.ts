@@ -10,7 +10,7 @@ import { ROOT } from '../workspace/files.js';
 
 export const CONCLAVE_IMAGE = 'localhost/conclave/etcd:0.2.0';
 /** The same image, so that an upgrade replaces the pod. */
-export const NEWER_CONCLAVE_IMAGE = 'localhost/conclave/etcd:0.1.1';
+export const NEWER_CONCLAVE_IMAGE = 'localhost/conclave/etcd:0.2.1';
 export const ETCD_IMAGE = 'localhost/upstream/etcd:3.6.0';
 export const PAUSE_IMAGE = 'localhost/pause:test';
 export const MANIFEST = '/etc/kubernetes/manifests/etcd.yaml';
