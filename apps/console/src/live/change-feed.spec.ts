@@ -1,7 +1,8 @@
 import { encodeUtf8 } from '@conclave/base';
 import type { WatchBatch } from '@conclave/sdk';
 import { ChangeFeed, type ChangeSource, RevisionTimes } from './change-feed.js';
-import { ROWS_MAX } from './change-log.js';
+
+const ROWS_MAX = 1_000;
 
 const NOW = 99_000;
 

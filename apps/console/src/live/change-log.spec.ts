@@ -1,6 +1,9 @@
 import { encodeUtf8 } from '@conclave/base';
 import type { WatchEvent } from '@conclave/sdk';
-import { ChangeLog, ROWS_MAX, VALUE_BYTES_MAX } from './change-log.js';
+import { ChangeLog } from './change-log.js';
+
+const ROWS_MAX = 1_000;
+const VALUE_BYTES_MAX = 64 * 1_024;
 
 const event = (key: string, value = '', version = 1): WatchEvent =>
   ({

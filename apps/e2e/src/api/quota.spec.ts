@@ -10,8 +10,16 @@ const QUOTA = 6 * MIB;
 const VALUE = new Uint8Array(MIB / 4).fill(7);
 
 /** Writes until a put is rejected, and returns the number of accepted puts. */
-async function fill(client: RawClient, prefix: string, max: number): Promise<number> {
+async function fill(
+  client: RawClient,
+  member: MemberSlot,
+  prefix: string,
+  max: number,
+): Promise<number> {
   for (let i = 0; i < max; i++) {
+    // The size includes a put once its batch is written to RocksDB.
+    const bytes = i * VALUE.length;
+    if (bytes > QUOTA - MIB) await until(async () => (await inUse(member)) >= bytes);
     try {
       await client.put({ key: encodeUtf8(`${prefix}${i}`), value: VALUE });
     } catch (error) {
@@ -38,7 +46,7 @@ test('deletes and a compaction free space on every member, with or without a res
     return result.stdout;
   };
   try {
-    const taken = await fill(client, 'big/', 40);
+    const taken = await fill(client, first, 'big/', 40);
     expect(taken * VALUE.length).toBeGreaterThan(QUOTA / 2);
     expect(taken * VALUE.length).toBeLessThanOrEqual(QUOTA);
     await until('the alarm', async () => (await ctl('alarm', 'list')).includes('NOSPACE'));
@@ -59,7 +67,7 @@ test('deletes and a compaction free space on every member, with or without a res
       );
     }
     await ctl('alarm', 'disarm');
-    expect(await fill(client, 'more/', taken - 1)).toBe(taken - 1);
+    expect(await fill(client, first, 'more/', taken - 1)).toBe(taken - 1);
     expect(await ctl('alarm', 'list')).toBe('');
   } finally {
     client.close();

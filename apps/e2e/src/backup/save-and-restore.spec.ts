@@ -256,34 +256,6 @@ test('the restored cluster rejects a member of the old cluster', async () => {
   }
 });
 
-test('a backup under load contains all writes up to one revision, and none after it', async () => {
-  const writers = ['a', 'b'].map((prefix) =>
-    new Writer(prefix, (source.gateways[0] as { clientUrl: string }).clientUrl).start(),
-  );
-  try {
-    for (let round = 0; round < 3; round++) {
-      const file = at(`load-${round}`);
-      const put = await source.etcdctl(['put', `mark-${round}`, 'x', '-w', 'json']);
-      const { revision } = JSON.parse(put.stdout).header as { revision: number };
-      const [member] = source.members;
-      const saved = await conclavectl(
-        'snapshot',
-        'save',
-        file,
-        '--endpoints',
-        member?.clientUrl ?? '',
-      );
-      expect(saved).toMatchObject({ code: 0 });
-      const status = await statusOf(file);
-      expect(await hashes(addresses(source), status.revision)).toEqual([status.hash, status.hash]);
-      // The serving member may lag slightly behind the one that acknowledged the put.
-      expect(status.revision).toBeGreaterThan(revision - 2_000);
-    }
-  } finally {
-    await Promise.all(writers.map((writer) => writer.stop()));
-  }
-});
-
 test('a backup contains every write that its member has acknowledged', async () => {
   const [member] = source.members;
   const client = new RawClient(member?.clientUrl ?? '');
@@ -427,6 +399,37 @@ describe('a backup of several chunks', () => {
       await client.put({ key: encodeUtf8(`large-${i}`), value: LARGE_VALUE });
     client.close();
     await catchUp(addresses(source));
+  });
+
+  test('a backup under load contains all writes up to one revision, and none after it', async () => {
+    const writers = ['a', 'b'].map((prefix) =>
+      new Writer(prefix, (source.gateways[0] as { clientUrl: string }).clientUrl).start(),
+    );
+    try {
+      for (let round = 0; round < 3; round++) {
+        const file = at(`load-${round}`);
+        const put = await source.etcdctl(['put', `mark-${round}`, 'x', '-w', 'json']);
+        const { revision } = JSON.parse(put.stdout).header as { revision: number };
+        const [member] = source.members;
+        const saved = await conclavectl(
+          'snapshot',
+          'save',
+          file,
+          '--endpoints',
+          member?.clientUrl ?? '',
+        );
+        expect(saved).toMatchObject({ code: 0 });
+        const status = await statusOf(file);
+        expect(await hashes(addresses(source), status.revision)).toEqual([
+          status.hash,
+          status.hash,
+        ]);
+        // The serving member may lag slightly behind the one that acknowledged the put.
+        expect(status.revision).toBeGreaterThan(revision - 2_000);
+      }
+    } finally {
+      await Promise.all(writers.map((writer) => writer.stop()));
+    }
   });
 
   test('a save reconnects and resumes after a broken connection', async () => {

@@ -7,7 +7,7 @@
  */
 import { Random } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
-import { isExhaustive, sampledEach } from '@conclave/testkit/exhaustive';
+import { isExhaustive, listOmittedCases, sampledEach } from '@conclave/testkit/exhaustive';
 import { type MemberSlot, type TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { ChaosCluster } from '../testing/chaos/chaos-cluster.js';
 import { RawClient } from '../testing/clients/raw-client.js';
@@ -227,3 +227,5 @@ test('the complete history passes the checker', async () => {
   const totals = await chaos.finish();
   console.log(`${totals.writes} writes, ${totals.reads} reads checked`);
 });
+
+listOmittedCases('two gateways and the full load');

@@ -11,7 +11,7 @@ import { type CommandResult, bundle, run, runApp } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { StockEtcd } from '../testing/etcd/stock-etcd.js';
 
-/** More than the largest page of an export, which has 4,096 keys. */
+/** Many times the largest page of an export, which has 256 keys. */
 const KEYS = 5_000;
 const PUTS_TOGETHER = 100;
 const SEED = testSeed(process.env);

@@ -58,6 +58,7 @@ withBrowser(
     await page.waitForText(/Request latency \(p99\)\s+reads \S+( m?s)?\s+writes \d/);
     await page.waitForText(HEALTHY);
     await page.waitForText('3 of 3 voting members available; quorum requires 2');
+    await page.waitForText(/Version\s+\d+\.\d+\.\d+ \([\da-f]{8}/);
     await page.waitForText('Safe to restart? Yes, it transfers leadership first');
     await page.waitForText('Safe to restart? Yes, the other members keep quorum');
     await page.waitForText(/Storage usage[^]*shop\/carts\/\s+1\.\d MiB in 600 keys/);

@@ -1,6 +1,6 @@
 /** Grows and shrinks a cluster under load, and checks that no acknowledged write is lost. */
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import { Writer } from '../testing/cluster/load.js';
+import { Writer, nextWrite } from '../testing/cluster/load.js';
 import {
   address,
   changeMembership,
@@ -10,7 +10,6 @@ import {
   memberIds,
   waitForRemoval,
 } from '../testing/cluster/membership.js';
-import { until } from '../testing/process.js';
 
 let cluster: TestCluster;
 afterEach(async () => cluster?.stop());
@@ -18,8 +17,11 @@ afterEach(async () => cluster?.stop());
 test('a cluster grows from one member to five and shrinks again under load, and removed members log why they exit', async () => {
   cluster = await TestCluster.start({ members: 1 });
   const first = cluster.members[0] as MemberSlot;
-  const writers = [new Writer('grow', first.clientUrl, 100).start()];
-  for (const name of ['m2', 'm3', 'm4', 'm5']) await grow(cluster, name, first);
+  const writer = new Writer('grow', first.clientUrl, 100).start();
+  for (const name of ['m2', 'm3', 'm4', 'm5']) {
+    await grow(cluster, name, first);
+    await nextWrite(writer);
+  }
   // Remove both leaders and followers, through the member itself or through another one.
   for (let left = 5; left > 1; left--) {
     const leader = await leaderOf(cluster);
@@ -36,9 +38,7 @@ test('a cluster grows from one member to five and shrinks again under load, and 
     await waitForRemoval(victim);
     cluster.forget(victim);
     expect((await memberIds(address(first))).size).toBe(left - 1);
+    await nextWrite(writer);
   }
-  await until('enough writes', () => (writers[0]?.acknowledged.size ?? 0) > 50);
-  const writes = await verifyWrites(cluster, writers);
-  console.log(`${writes} acknowledged writes through 8 changes, all there`);
-  expect(writes).toBeGreaterThan(50);
+  await verifyWrites(cluster, [writer]);
 });

@@ -14,7 +14,13 @@ import { pathToFileURL } from 'node:url';
 import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { type GatewaySlot, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import { FullWatcher, Incrementer, Writer, counterValue } from '../testing/cluster/load.js';
+import {
+  FullWatcher,
+  Incrementer,
+  Writer,
+  counterValue,
+  nextWrite,
+} from '../testing/cluster/load.js';
 import {
   address,
   changeMembership,
@@ -279,15 +285,14 @@ testWithCommits(PREVIOUS_RELEASE)(
     const watcher = new FullWatcher(clientUrl);
     const reader = new RawClient(clientUrl);
     try {
-      await upgrade();
-      await runUpgraded(reader, watcher);
-      await rollBack();
-      await upgrade();
-      await finalize();
+      const upgraded = (): Promise<void> => runUpgraded(reader, watcher);
+      for (const phase of [upgrade, upgraded, rollBack, upgrade, finalize]) {
+        await phase();
+        await nextWrite(writer);
+      }
 
-      await until('100 writes are acknowledged', () => writer.acknowledged.size > 100);
       await counter.stop();
-      expect(await verifyWrites(cluster, [writer])).toBeGreaterThan(100);
+      await verifyWrites(cluster, [writer]);
       const value = await counterValue(reader, counter.key);
       expect(value).toBeGreaterThanOrEqual(counter.acknowledged);
       expect(value).toBeLessThanOrEqual(counter.acknowledged + counter.unknown);

@@ -161,8 +161,8 @@ async function writeUnderKills(at: string): Promise<string[]> {
     const key = `${at}/${i % 7}`;
     const { revision } = await client.kv.put(key, `${i}`);
     written.push(`${key}=${i}@${revision}`);
-    if (i % 60 !== 40) continue;
-    const gateway = cluster.gateways[Math.floor(i / 60)] as GatewaySlot;
+    if (i % 40 !== 20) continue;
+    const gateway = cluster.gateways[Math.floor(i / 40) % 2] as GatewaySlot;
 
     await gateway.process.stop('SIGKILL');
     cluster.startGateway(gateway);

@@ -33,6 +33,7 @@ function takeHost(): ChildProcess {
   if (host === undefined) {
     return fork(join(__dirname, 'cli-host.cjs'), { execArgv: [], stdio: 'ignore' });
   }
+  if (host.killed || !host.connected) return takeHost();
   host.ref();
   host.channel?.ref();
   return host;

@@ -1,5 +1,7 @@
 import { type ByteString, toByteString, encodeUtf8 } from '@conclave/base';
-import { HEADERS_BYTES_MAX, buildMessage } from './message.js';
+import { buildMessage } from './message.js';
+
+const HEADERS_BYTES_MAX = 1_024;
 
 const NUMBER = Number.MAX_SAFE_INTEGER;
 

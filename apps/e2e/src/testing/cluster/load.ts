@@ -6,6 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { RawClient, type RawCallError, type RawWatch } from '../clients/raw-client.js';
 import { SteadyClient, modRevisionEquals, putOf, putOp } from './steady-client.js';
+import { until } from '../process.js';
 
 /** With a shorter pause, the load would occupy every core while a test waits for a timer. */
 const PAUSE_MS = 25;
@@ -194,4 +195,10 @@ export function percentile(numbers: readonly number[], share: number): number {
   const sorted = [...numbers].sort((a, b) => a - b);
   if (sorted.length === 0) return 0;
   return sorted[Math.min(sorted.length - 1, Math.floor(share * sorted.length))] as number;
+}
+
+/** Waits until one more write is acknowledged. */
+export function nextWrite({ acknowledged }: Writer): Promise<void> {
+  const { size } = acknowledged;
+  return until('a write is acknowledged', () => acknowledged.size > size);
 }

@@ -1,14 +1,9 @@
 import { EntryType } from '@conclave/wire';
 import { survivesRestore } from './backup/restored-state.js';
-import {
-  EPOCHS_MAX,
-  Lineage,
-  epochEntryData,
-  epochIdAt,
-  epochOf,
-  lastCommonIndex,
-} from './lineage.js';
+import { Lineage, epochEntryData, epochIdAt, epochOf, lastCommonIndex } from './lineage.js';
 import { Member } from './testing/member.js';
+
+const EPOCHS_MAX = 10_000;
 
 const entry = (index: number, data: Uint8Array) => ({
   index,

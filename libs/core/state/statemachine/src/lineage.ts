@@ -33,7 +33,7 @@ export interface LineageView {
 }
 
 /** At one election per day, this is 27 years. */
-export const EPOCHS_MAX = 10_000;
+const EPOCHS_MAX = 10_000;
 const FORGOTTEN = -1;
 
 /** Returns the data of the entry that starts an epoch. */

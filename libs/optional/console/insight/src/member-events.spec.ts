@@ -2,7 +2,9 @@ import { NO_PROBE, type Probe } from '@conclave/base';
 import type { MemberRecord } from '@conclave/statemachine';
 import { MemoryBlobStore, TaskQueue, VirtualClock } from '@conclave/testkit';
 import { ClusterEventType } from '@conclave/wire';
-import { EVENTS_PER_TYPE_MAX, MemberEvents } from './member-events.js';
+import { MemberEvents } from './member-events.js';
+
+const EVENTS_PER_TYPE_MAX = 50;
 
 function member(id: number, fields: Partial<MemberRecord> = {}): MemberRecord {
   const urls = { peerURLs: [`http://h${id}:2380`], clientURLs: [] };

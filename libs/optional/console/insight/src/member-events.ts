@@ -16,7 +16,7 @@ import { membershipChanges } from '@conclave/member';
 const FILE = 'events';
 const FORMAT = 1;
 /** The limit applies to each type, so that many elections do not displace the other events. */
-export const EVENTS_PER_TYPE_MAX = 50;
+const EVENTS_PER_TYPE_MAX = 50;
 
 const EVENT_TYPES = {
   added: ClusterEventType.MEMBER_ADDED,

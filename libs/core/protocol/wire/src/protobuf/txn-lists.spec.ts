@@ -2,8 +2,9 @@ import { type RequestOp, TxnRequest, exceedsTxnOperations } from '../index.js';
 
 /** Returns a transaction whose lists have these lengths, from the outermost level inwards. */
 function nested([length = 0, ...inner]: readonly number[]): TxnRequest {
-  const request = { $case: 'requestTxn', requestTxn: inner.length > 0 && nested(inner) };
-  const operation = (inner.length > 0 ? { request } : {}) as RequestOp;
+  const operation: RequestOp = {
+    request: inner.length > 0 ? { $case: 'requestTxn', requestTxn: nested(inner) } : null,
+  };
   return TxnRequest.create({ success: Array.from({ length }, () => operation) });
 }
 

@@ -1,12 +1,10 @@
 import { Socket } from 'node:net';
-import {
-  FLUSHES_PER_BATCH,
-  FlushQueue,
-  LARGE_FLUSHES_MAX,
-  LARGE_FLUSH_BYTES,
-  OutBuffer,
-  SOCKET_BUFFER_BYTES_MAX,
-} from './out-buffer.js';
+import { FlushQueue, OutBuffer } from './out-buffer.js';
+
+const FLUSHES_PER_BATCH = 1024;
+const LARGE_FLUSHES_MAX = 16;
+const LARGE_FLUSH_BYTES = 1024 * 1024;
+const SOCKET_BUFFER_BYTES_MAX = 128 * 1024;
 
 /** A socket whose kernel accepts either every write or none. */
 class FakeSocket extends Socket {

@@ -22,9 +22,9 @@ export const SOCKET_BUFFER_BYTES_MAX = 128 * 1024;
  * The limit for a flush to an idle socket. A TLS socket completes one flush per event-loop
  * iteration, so this must exceed the watch events of an iteration.
  */
-export const LARGE_FLUSH_BYTES = 1024 * 1024;
+const LARGE_FLUSH_BYTES = 1024 * 1024;
 /** At most this many sockets hold a large flush, which bounds the memory for slow clients. */
-export const LARGE_FLUSHES_MAX = 16;
+const LARGE_FLUSHES_MAX = 16;
 /** Enough for a large flush, which ends one write quantum after its limit. */
 const SPARE_BUFFERS_MAX = LARGE_FLUSH_BYTES / BUFFER_BYTES + 2;
 
@@ -136,7 +136,7 @@ interface Flushable {
 }
 
 /** Each flush is a system call, so an event for thousands of connections would block the event loop. */
-export const FLUSHES_PER_BATCH = 1024;
+const FLUSHES_PER_BATCH = 1024;
 
 /**
  * Flushes connections into one shared `OutBuffer` at the end of each event-loop iteration. Those that
