@@ -29,7 +29,10 @@ export function validateHello(
   if (!anyCluster && hello.clusterId !== self.clusterId) {
     return { code: 'other-cluster', text: mismatch('cluster', hello.clusterId, self.clusterId) };
   }
-  if (hello.to !== 0n && hello.to !== self.memberId) {
+  // If all the peers of a removed member have been replaced, only their successors can notify it.
+  const areBothRemoved = (): boolean =>
+    hello.role === 'member' && [hello.from, hello.to].every((id) => lookup(id).state === 'removed');
+  if (hello.to !== 0n && hello.to !== self.memberId && !areBothRemoved()) {
     return { code: 'other-member', text: mismatch('member', hello.to, self.memberId) };
   }
   if (hello.role === 'gateway') return null;

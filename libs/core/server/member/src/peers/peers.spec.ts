@@ -156,6 +156,13 @@ test('rejects a removed member even if peers report it', () => {
   expect([fixture.handshake(), fixture.fetches.length]).toEqual(['removed', 0]);
 });
 
+test('notifies a removed member that dials the member which this one has replaced', () => {
+  const fixture = new Fixture({ removed: [4n, 5n] });
+  expect(fixture.handshake({ from: 4n, to: 5n })).toBe('removed');
+  expect(fixture.handshake({ from: 4n, to: 2n })).toBe('other-member');
+  expect(fixture.handshake({ from: 2n, to: 5n })).toBe('other-member');
+});
+
 test('admits a leaving member with the incarnation in the log', () => {
   const fixture = new Fixture({ leaving: [{ id: 3n, incarnation: 33n }] });
   expect(fixture.handshake({ from: 3n, incarnation: 33n })).toBe('welcome');
