@@ -1,7 +1,7 @@
-import * as path from 'node:path';
 import { ROOT, listFiles } from '../workspace/files.js';
 import { LONGEST_FILES } from './e2e-sequencer.js';
 
-test.each(LONGEST_FILES)('%s is an end-to-end test file', (name) => {
-  expect(listFiles(ROOT, 'apps/e2e/src').map((file) => path.basename(file))).toContain(name);
+test('the list of the longest files has only end-to-end test files', () => {
+  const files = listFiles(ROOT, 'apps/e2e/src');
+  expect(LONGEST_FILES.filter((name) => !files.includes(`apps/e2e/src/${name}`))).toEqual([]);
 });

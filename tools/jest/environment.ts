@@ -29,6 +29,7 @@ export class SharedEnvironment implements JestEnvironment {
   readonly fakeTimers = null;
   readonly fakeTimersModern: ModernFakeTimers;
   readonly #directory = fs.mkdtempSync(path.join(os.tmpdir(), 'conclave-'));
+  readonly #workingDirectory = process.cwd();
   readonly #variables = { ...process.env };
   readonly #restoreStackTraces = save(Error, 'prepareStackTrace', 'stackTraceLimit');
   readonly #restore = [save(globalThis, 'console'), save(process, 'exit', 'exitCode')];
@@ -61,6 +62,7 @@ export class SharedEnvironment implements JestEnvironment {
       if (!(name in this.#variables)) delete process.env[name];
     }
     Object.assign(process.env, this.#variables);
+    process.chdir(this.#workingDirectory);
     fs.rmSync(this.#directory, { recursive: true, force: true, maxRetries: 10 });
   }
 }

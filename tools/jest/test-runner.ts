@@ -3,6 +3,7 @@
  * A worker then loads and optimizes each package once, not once for every test file. In exchange,
  * `jest.mock` does not exist, and a test must restore any module-level state that it changes.
  */
+import { AsyncLocalStorage } from 'node:async_hooks';
 import type Runtime from 'jest-runtime';
 
 type TestRunner = (
@@ -21,6 +22,28 @@ const REGISTRY_FUNCTION = /mock$|Modules|^require|FromModule/i;
 function loadAgain(file: string): unknown {
   delete require.cache[file];
   return require(file);
+}
+
+/**
+ * Each copy of the framework stores its tests in a global variable, and enables an `AsyncLocalStorage`.
+ * Node.js 20 and 22 update every enabled storage for every promise, so each file would slow down all
+ * later files. Returns a function that releases both.
+ */
+function trackFramework(): () => void {
+  const { prototype } = AsyncLocalStorage;
+  const { run } = prototype;
+  const storages = new Set<AsyncLocalStorage<unknown>>();
+  prototype.run = function (this: AsyncLocalStorage<unknown>, ...args: Parameters<typeof run>) {
+    storages.add(this);
+    return run.apply(this, args);
+  } as typeof run;
+  return () => {
+    prototype.run = run;
+    for (const storage of storages) storage.disable();
+    for (const key of Object.getOwnPropertySymbols(globalThis)) {
+      if (key.description === 'JEST_STATE_SYMBOL') Reflect.deleteProperty(globalThis, key);
+    }
+  };
 }
 
 export const runTestFile: TestRunner = (globalConfig, config, environment, runtime, ...rest) => {
@@ -42,5 +65,7 @@ export const runTestFile: TestRunner = (globalConfig, config, environment, runti
     }) as Runtime['requireModule'],
     unstable_shouldLoadAsEsm: () => false,
   };
-  return runCircus(globalConfig, config, environment, Object.assign(runtime, overrides), ...rest);
+  Object.assign(runtime, overrides);
+  const release = trackFramework();
+  return runCircus(globalConfig, config, environment, runtime, ...rest).finally(release);
 };

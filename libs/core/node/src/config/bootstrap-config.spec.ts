@@ -5,6 +5,9 @@ import type { NodeConfig } from './node-config.js';
 import { peerUrlError } from './bootstrap-config.js';
 import { loadConfig } from '../../../../../apps/node/src/features.js';
 
+// Validation reads the default data directory, which `npm start` creates in the repository.
+beforeAll(() => process.chdir(tmpdir()));
+
 function config(args: string[]): NodeConfig {
   const loaded = loadConfig(args, {});
   if (loaded.type !== 'run') throw new Error(JSON.stringify(loaded));

@@ -1,10 +1,14 @@
 import { readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SETTINGS_DEFAULT } from '@conclave/member';
 import { parseDurationMs } from '@conclave/process';
 import { parseConfigFile } from './load-config.js';
 import { DEFAULT_FLAGS } from './flag-table.js';
 import { type ProgramConfig, loadConfig } from '../../../../../apps/node/src/features.js';
+
+// Validation reads the default data directory, which `npm start` creates in the repository.
+beforeAll(() => process.chdir(tmpdir()));
 
 function config(args: string[], environment: Record<string, string> = {}): ProgramConfig {
   const loaded = loadConfig(args, environment);
