@@ -11,22 +11,24 @@ interface ToolRun {
   readonly output: string;
 }
 
-/** Builds each package with its own settings, then checks the tests and the tools as one program. */
+/** Each additional checker repeats much of the work, and the linter already uses the other cores. */
+const TSC_FLAGS = ['--pretty', 'false', '--checkers', '1'];
+
+/**
+ * Builds each package with its own settings. Then checks the tests and the tools as one program, against
+ * the declarations of those packages.
+ */
 export function runTypecheck(root: string, tasks: readonly BatchTask[]): TaskResult[] {
   const folders = tasks.flatMap(({ paths }) => paths);
   const packages = folders.filter((folder) => folder !== 'tools');
-  const runs =
-    packages.length > 0 ? [run(root, 'tsc', ['-b', '--pretty', 'false', ...packages])] : [];
+  const runs = packages.length > 0 ? [run(root, 'tsc', ['-b', ...TSC_FLAGS, ...packages])] : [];
   const config = path.join(root, `.nx/tsconfig.${process.pid}.json`);
   const include = folders.flatMap((folder) =>
     (folder === 'tools' ? ['*.ts'] : ['*.spec.ts']).map((f) => `../${folder}/**/${f}`),
   );
-  // An empty `references` list keeps the compiler from rejecting a batch that has no tests.
-  writeAtomically(
-    config,
-    formatJson({ extends: '../tsconfig.spec.json', include, references: [] }),
-  );
-  runs.push(run(root, 'tsc', ['-p', config, '--pretty', 'false']));
+  const references = packages.map((folder) => ({ path: `../${folder}` }));
+  writeAtomically(config, formatJson({ extends: '../tsconfig.spec.json', include, references }));
+  runs.push(run(root, 'tsc', ['-p', config, ...TSC_FLAGS]));
   fs.rmSync(config);
   return assignResults(tasks, {
     ok: runs.every(({ ok }) => ok),
