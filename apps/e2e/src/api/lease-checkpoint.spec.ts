@@ -2,7 +2,6 @@
  * With lease checkpoints, a lease expires after its TTL despite leader changes and restarts: never
  * earlier, and later by at most the slack of the checkpoints.
  */
-import { setTimeout as pause } from 'node:timers/promises';
 import { encodeUtf8 } from '@conclave/base';
 import { LeaseTimeToLiveRequest, LeaseTimeToLiveResponse } from '@conclave/wire';
 import { type MemberSlot, TestCluster, etcdctl } from '../testing/cluster/cluster.js';
@@ -11,7 +10,7 @@ import { RawClient } from '../testing/clients/raw-client.js';
 
 const TTL_S = 20;
 const CHANGES = 4;
-const CHANGE_EVERY_MS = 4_000;
+const CHANGE_EVERY_S = 3;
 const FLAGS = ['--experimental-enable-lease-checkpoint=true', '--lease-checkpoint-interval', '1s'];
 
 let cluster: TestCluster;
@@ -60,13 +59,14 @@ async function exists(key: string): Promise<boolean> {
 test('a lease keeps its remaining TTL across four leader changes, and a renewed one survives', async () => {
   const startMs = performance.now();
   await client(0).leaseGrant(71n, TTL_S);
-  await client(0).leaseGrant(72n, 10);
+  await client(0).leaseGrant(72n, 15);
   await client(0).put({ key: encodeUtf8('short'), lease: 71n });
   await client(0).put({ key: encodeUtf8('kept'), lease: 72n });
   const keeper = await cluster.etcdctl(['lease', 'keep-alive', '--once', '48']);
   expect(keeper.code).toBe(0);
   for (let change = 1; change <= CHANGES; change++) {
-    await pause(startMs + change * CHANGE_EVERY_MS - performance.now());
+    const goalS = TTL_S - change * CHANGE_EVERY_S;
+    await until(`at most ${goalS} s remain`, async () => (await remaining(71n)) <= goalS);
     await changeLeader();
     const left = await remaining(71n);
     const ageMsMax = performance.now() - startMs;
@@ -76,10 +76,10 @@ test('a lease keeps its remaining TTL across four leader changes, and a renewed 
     const renewalMs = performance.now();
     // The lease has a checkpoint by now. The renewal must clear it and restore the full TTL.
     expect((await cluster.etcdctl(['lease', 'keep-alive', '--once', '48'])).stdout).toMatch(
-      /TTL\(10\)/,
+      /TTL\(15\)/,
     );
     const renewed = await remaining(72n);
-    expect(renewed).toBeGreaterThanOrEqual(10 - Math.ceil((performance.now() - renewalMs) / 1_000));
+    expect(renewed).toBeGreaterThanOrEqual(15 - Math.ceil((performance.now() - renewalMs) / 1_000));
   }
   await until('the lease ends', async () => !(await exists('short')));
   const livedMs = performance.now() - startMs;

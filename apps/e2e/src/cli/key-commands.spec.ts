@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Random, decodeUtf8, encodeUtf8, toHex } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
-import { isExhaustive } from '@conclave/testkit/exhaustive';
+import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
 import { type KeyValue, PutRequest } from '@conclave/wire';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { type CommandResult, bundle, run, runApp } from '../testing/process.js';
@@ -131,7 +131,7 @@ describe.each([
   });
 
   // Editing uses only plain reads and transactions, and each edit starts several processes.
-  (name === 'etcd' && !isExhaustive ? describe.skip : describe)('edit', () => {
+  (name === 'etcd' ? exhaustiveOnly(describe) : describe)('edit', () => {
     /** Creates an editor that runs the shell commands `lines` with the file as $1. */
     function editor(...lines: readonly string[]): Record<string, string> {
       const script = join(directory, 'editor.sh');

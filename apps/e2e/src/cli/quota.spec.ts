@@ -4,13 +4,12 @@
  */
 import { join } from 'node:path';
 import { Client, type ClientError } from '@conclave/sdk';
-import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { type MemberSlot, TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { ConsolePage } from '../testing/console/console-page.js';
 import { consoleSteps } from '../testing/doc-blocks.js';
 import { type CommandResult, runApp, until } from '../testing/process.js';
-import { featuresOf } from '../testing/release/features.js';
+import { CURRENT_FEATURE, featuresOf } from '../testing/release/features.js';
 
 const TIMEOUT = '--command-timeout=30s';
 
@@ -25,7 +24,7 @@ beforeAll(async () => {
   gatewayUrl = cluster.gateways[0]?.clientUrl ?? '';
   client = new Client({ endpoints: [gatewayUrl], timeoutMs: 30_000 });
   for (const member of cluster.members) {
-    const isEnabled = async () => (await featuresOf(member))[0] === FEATURE_SUPPORTED;
+    const isEnabled = async () => (await featuresOf(member))[0] === CURRENT_FEATURE;
     await until('quotas are enabled', isEnabled);
   }
 });

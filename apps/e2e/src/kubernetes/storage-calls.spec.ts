@@ -171,11 +171,16 @@ sampledEach(
       let reads = 0;
       while (!isOver) {
         const { revision, items } = await cache.read();
-        const stored = await again(() => {
-          if (i % 2 === 0) return other.list(NODE_LEASES, 500, revision);
-          return other.listStream(NODE_LEASES, revision);
+        const list = () =>
+          i % 2 === 0
+            ? other.list(NODE_LEASES, 500, revision)
+            : other.listStream(NODE_LEASES, revision);
+        // The endpoint may be the member that was killed.
+        await until(`revision ${revision} is listed for ${cache.name}`, async () => {
+          const stored = await list().catch(() => null);
+          if (stored) differences.push(...differencesOf(cache.name, revision, items, stored.items));
+          return stored !== null;
         });
-        differences.push(...differencesOf(cache.name, revision, items, stored.items));
         reads++;
         await pause(LIST_MS);
       }
@@ -222,16 +227,4 @@ function differencesOf(
   const at = cached.findIndex((item, i) => !isSame(item, i));
   const what = `${cached[at]?.key} at ${cached[at]?.revision}, not ${stored[at]?.revision}`;
   return [`${name} at ${revision}: ${cached.length} of ${stored.length}, ${what}`];
-}
-
-/** Retries a request, which fails if its member was killed. */
-async function again<T>(ask: () => Promise<T>): Promise<T> {
-  for (let left = 200; ; left--) {
-    try {
-      return await ask();
-    } catch (error) {
-      if (left === 0) throw error;
-      await pause(100);
-    }
-  }
 }

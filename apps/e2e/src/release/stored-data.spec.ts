@@ -9,7 +9,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Status } from '@conclave/base';
-import { isExhaustive } from '@conclave/testkit/exhaustive';
+import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
 import {
   type Credentials,
   type JsonRangeResponse,
@@ -258,7 +258,7 @@ describe.each([
     if (expected.v2) await admin.v2('/later', 'x');
   });
 
-  const testRestart = isExhaustive || ALWAYS_RESTARTED.includes(name) ? test : test.skip;
+  const testRestart = ALWAYS_RESTARTED.includes(name) ? test : exhaustiveOnly(test);
 
   testRestart('keeps its state through a restart', async () => {
     const { expected } = stored;
