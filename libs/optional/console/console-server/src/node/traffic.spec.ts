@@ -67,6 +67,15 @@ test('reports rates per second by host, gateway and prefix', () => {
   expect([traffic.clients(5), traffic.prefixes(5)]).toEqual([[], []]);
 });
 
+test('counts a transaction with 20,000 operations without decoding it', () => {
+  const traffic = new TrafficCounter(clock, 2, true);
+  const success = Array(20_000).fill({ request: { $case: 'requestPut', requestPut: put('a/b') } });
+  const body = TxnRequest.encode(TxnRequest.create({ success }));
+  sendCall(traffic, '10.0.0.1:1', KvService.txn.path, body);
+  nowMs += PERIOD_MS;
+  expect([traffic.clients(5).length, traffic.prefixes(5)]).toEqual([1, []]);
+});
+
 test('includes the current period, with the same weight as the last one', () => {
   const traffic = new TrafficCounter(clock, 2, true);
   for (let i = 0; i < 10; i++)

@@ -222,6 +222,15 @@ describe('Insight.Slow', () => {
     expect(toByteString(calls[0]?.rangeEnd ?? k(''))).toBe('app0');
   });
 
+  test('does not decode a transaction with 20,000 operations to find its key', () => {
+    const bench = new Bench({ maxTxnOps: 20_000 });
+    const compare = Array(20_000).fill(Compare.create({ key: k('x') }));
+    slowly(bench, `${KV}/Txn`, { compare }, 30);
+    expect(slowest(bench).map(({ method, key }) => [method, key.length])).toEqual([
+      [`${KV}/Txn`, 0],
+    ]);
+  });
+
   test('retains a slow write despite slower reads, and for more than an hour', () => {
     const bench = new Bench();
     slowly(bench, `${KV}/Put`, { key: k('mine') }, 40);
