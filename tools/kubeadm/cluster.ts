@@ -6,6 +6,7 @@ import { spawnSync } from 'node:child_process';
 import * as path from 'node:path';
 import { docker, run, until } from '../deploy/engine.js';
 import { temporaryFolder } from '../release/host.js';
+import { NODE_VERSION } from '../release/linux/pins.js';
 import { ROOT } from '../workspace/files.js';
 
 export const CONCLAVE_IMAGE = 'localhost/conclave/etcd:0.2.0';
@@ -54,8 +55,11 @@ export async function buildImages(kubernetes: readonly string[], etcd: string): 
     saved.push(...tags);
     return docker('build', ...tags.map((tag) => `--tag=${tag}`), ...args);
   };
-  const context = path.join(ROOT, 'tools/kubeadm');
-  await docker('build', `--tag=${NODE_IMAGE}`, '--target=node', context);
+  const context = [
+    `--build-arg=NODE_TAG=${NODE_VERSION}-bookworm-slim`,
+    path.join(ROOT, 'tools/kubeadm'),
+  ];
+  await docker('build', `--tag=${NODE_IMAGE}`, '--target=node', ...context);
   await build([CONCLAVE_IMAGE, NEWER_CONCLAVE_IMAGE], '--target=etcd', ROOT);
   const releases: KubernetesRelease[] = [];
   for (const folder of kubernetes.map((one) => path.resolve(one))) {
@@ -69,7 +73,7 @@ export async function buildImages(kubernetes: readonly string[], etcd: string): 
       tags,
       `--build-context=kubernetes=${folder}`,
       `--build-context=etcd=${etcd}`,
-      context,
+      ...context,
     );
     releases.push({ folder, version });
   }
