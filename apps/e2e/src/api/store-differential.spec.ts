@@ -89,6 +89,7 @@ class Differential {
   readonly etcd: RawClient;
   #nextLease = 1n;
   #physical = true;
+  readonly #compactedRevisions = new Set<number>();
   readonly #compactions = this.random.pick([1, 0.1]);
 
   constructor(etcd: RawClient) {
@@ -241,6 +242,7 @@ class Differential {
     const theirs = await this.etcd.tryCallBytes('/etcdserverpb.KV/Compact', bytes);
     // A rejected request does not wait for an earlier compaction.
     if (theirs.ok) this.#physical = physical;
+    if (theirs.ok) this.#compactedRevisions.add(revision);
     const result = store.compact(revision);
     const body = new Uint8Array(0);
     const ours: Ours = result.ok ? { ok: true, revision: store.revision, body } : result;
@@ -248,14 +250,15 @@ class Differential {
   }
 
   /**
-   * etcd 3.4.23 rejects the compacted revision itself, and its hash can reflect an unfinished
-   * compaction.
+   * For the revision of a compaction, etcd 3.4.23 returns an error, and later versions return a hash
+   * that they have retained. The hash of 3.4.23 can also reflect an unfinished compaction.
    */
   async #hash(): Promise<void> {
     const { store } = this.ours;
     const lo = store.compactRevision - 1;
     const revision = lo + this.random.below(store.revision + 3 - lo);
     if (revision === store.compactRevision || (revision === 0 && lo === -2)) return;
+    if (this.#compactedRevisions.has(revision)) return;
     const request = HashKVRequest.encode(HashKVRequest.create({ revision }));
     const theirs = await this.etcd.tryCallBytes('/etcdserverpb.Maintenance/HashKV', request);
     const ours = this.ours.hashKv(revision);
