@@ -11,7 +11,7 @@ import { isExhaustive, listOmittedCases, sampledEach } from '@conclave/testkit/e
 import { type MemberSlot, type TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { ChaosCluster } from '../testing/chaos/chaos-cluster.js';
 import { RawClient } from '../testing/clients/raw-client.js';
-import { memberIds } from '../testing/cluster/membership.js';
+import { address, conclavectl, memberIds } from '../testing/cluster/membership.js';
 import { bundleFailpoints, httpGet, until } from '../testing/process.js';
 
 const SEED = testSeed(process.env);
@@ -123,6 +123,17 @@ async function provoke(name: string): Promise<void> {
   if (OF_MEMBERSHIP.includes(name) && learnerId === null) await addLearner();
 }
 
+/** Restores the role that the failpoint requires, which an election may have changed. */
+async function restoreRole(victim: MemberSlot, name: string): Promise<void> {
+  const mustLead = name === 'raftBeforeLeaderSend';
+  if (!mustLead && name !== 'raftBeforeFollowerSend') return;
+  const { cluster } = chaos;
+  const leader = await cluster.leader();
+  if (leader === null || (leader === victim) === mustLead) return;
+  const next = mustLead ? victim : (cluster.members.find((m) => m !== victim) as MemberSlot);
+  await conclavectl(address(leader), ['move-leader', next.name]);
+}
+
 /** Adds a learner that is never started, and records its ID in hex. */
 async function addLearner(): Promise<void> {
   const front = chaos.cluster.gateways[0]?.clientUrl as string;
@@ -159,6 +170,7 @@ testEach([...OF_ALL_LOAD, ...OF_COMPACTIONS, ...OF_MEMBERSHIP])(
     while (!panicked && Date.now() < endMs) {
       await provoke(name);
       panicked = await endedByPanic(victim, name, 1_500);
+      if (!panicked) await restoreRole(victim, name);
     }
     expect({ name, panicked }).toEqual({ name, panicked: true });
     chaos.cluster.startMember(victim);
