@@ -86,7 +86,9 @@ test('a closed pipe ends the output quietly, and a slow reader receives all of i
   const command = `"${process.execPath}" "${bundle('cli')}" --endpoints ${cluster.endpoints} get big/ --prefix`;
   const cut = await run('sh', ['-c', `{ ${command}; echo "ended $?" >&2; } | head -c 5`]);
   expect(cut).toEqual({ code: 0, stdout: 'big/0', stderr: 'ended 0\n' });
-  const slow = await run('sh', ['-c', `${command} | { read first; sleep 1; echo $first; wc -c; }`]);
+  // Small reads keep the pipe full.
+  const reader = 'read first; echo $first; dd ibs=4 obs=65536 | wc -c';
+  const slow = await run('sh', ['-c', `${command} | { ${reader}; }`]);
   expect(slow.stdout.split('\n').slice(0, 2)).toEqual(['big/0', String(8 * 500_007 - 6)]);
 });
 

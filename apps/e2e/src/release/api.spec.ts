@@ -168,8 +168,6 @@ test.each(CLUSTER_SERVICES)('%s serves every released gRPC method', async (servi
   const unknown = '/etcdserverpb.KV/Unknown';
   const client = new RawClient(endpoints[service], { deadlineMs: 60_000 });
   try {
-    // Connect first, so that a slow connection is not mistaken for an open stream.
-    await client.status();
     const paths = [unknown, ...surfaceLines(`rpcs-${service}`)];
     const results = await Promise.all(paths.map((path) => probeMethod(client, path)));
     const unimplemented = paths.filter((_, i) => results[i] === `status ${Status.UNIMPLEMENTED}`);

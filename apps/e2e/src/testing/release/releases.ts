@@ -70,6 +70,8 @@ export async function waitUntilServing(
 
 /** Unary methods that can block until a lock is released. */
 const BLOCKING_METHODS = new Set(['/v3electionpb.Election/Campaign', '/v3lockpb.Lock/Lock']);
+/** Ends a call that an empty request would leave open. */
+const MALFORMED_MESSAGE = Uint8Array.of(0xff);
 
 /**
  * Sends an empty request and returns `message` or `status CODE`. For a method that can stay open, it
@@ -86,22 +88,11 @@ export async function probeMethod(client: RawClient, path: string): Promise<stri
   }
   const stream = client.streamBytes(path);
   return new Promise((resolve) => {
-    // An unknown method is rejected immediately, so a stream that stays silent is implemented.
-    let timer: NodeJS.Timeout | undefined;
-    let isEnded = false;
-    const startTimer = (): void => {
-      if (!isEnded) timer = setTimeout(() => stream.cancel(), 1_000);
-    };
     stream.on('data', () => stream.cancel());
-    stream.on('end', () => undefined);
     stream.on('error', () => undefined);
-    stream.on('status', ({ code }: { code: number }) => {
-      isEnded = true;
-      clearTimeout(timer);
-      resolve(code === Status.UNIMPLEMENTED ? `status ${code}` : 'stream');
-    });
-    stream.end(new Uint8Array(0));
-    // Silence counts only after the server has responded to a later request on this connection.
-    client.status().then(startTimer, startTimer);
+    stream.on('status', ({ code }: { code: number }) =>
+      resolve(code === Status.UNIMPLEMENTED ? `status ${code}` : 'stream'),
+    );
+    stream.end(MALFORMED_MESSAGE);
   });
 }
