@@ -28,11 +28,12 @@ jobs:
           - auto-join
           - accidents
           - recoveries
+          - extreme
           - soak
-    # The same environment as in ci.yml.
+    # The same environment as in ci.yml, except that the fault small-fs may mount a file system.
     container:
       image: node:20-bookworm
-      options: --init --shm-size=1g
+      options: --init --shm-size=1g --cap-add=SYS_ADMIN --security-opt=apparmor=unconfined
     steps:
       - uses: actions/checkout@v4
         with:
@@ -63,7 +64,6 @@ jobs:
     env:
       DOCKER_HOST: unix:///var/run/docker.sock
       HELM_TEST_FLAGS: --kubeconfig /tmp/kubeconfig --image conclave:test --set image.pullPolicy=Never
-      KUBEADM_ETCD: /tmp/etcd-v3.6.17-linux-amd64
       NODEJS_ORG_MIRROR: https://nodejs.org/dist
     steps:
       - uses: actions/checkout@v4
@@ -83,7 +83,7 @@ jobs:
           kind create cluster --kubeconfig /tmp/kubeconfig
           docker build -t conclave:test .
           kind load docker-image conclave:test
-      - if: matrix.part == 'kubeadm'
-        run: curl -fsSL https://github.com/etcd-io/etcd/releases/download/v3.6.17/etcd-v3.6.17-linux-amd64.tar.gz | tar -xz -C /tmp
+      - if: matrix.part == 'compose'
+        run: docker compose --profile observe pull --ignore-buildable
       - run: sudo git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - run: sudo -E env "PATH=$PATH" .ci/run --long --no-skip ${{ matrix.part }}

@@ -4,8 +4,9 @@
  */
 import * as os from 'node:os';
 import * as path from 'node:path';
-import { OLDER_ETCDS } from '../../apps/e2e/src/testing/etcd/releases.js';
+import { OLDER_ETCDS, etcdFolder } from '../../apps/e2e/src/testing/etcd/releases.js';
 import { ROOT, listFiles, readText } from '../workspace/files.js';
+import { installEtcd } from './etcd.js';
 import { OLDEST_NODE, SHIPPED_NODE, nodePath } from './node-versions.js';
 import { type Part, build, filesPart, runEndToEnd, runUnitTests, useNode } from './parts.js';
 import type { Pipeline } from './pipeline.js';
@@ -17,7 +18,7 @@ const KUBERNETES_VERSIONS = ['1.33.4', '1.34.3'];
 
 function runCommands(pipeline: Pipeline, ...lines: string[]): void {
   const env = useNode(pipeline, SHIPPED_NODE);
-  for (const line of lines) pipeline.step(line, () => pipeline.shell(line, env));
+  for (const line of lines) pipeline.command(line, env);
 }
 
 function simulation(name: string, flags: string): Part {
@@ -45,7 +46,11 @@ function testKubeadm(pipeline: Pipeline): void {
     pipeline.step(`install Kubernetes ${version}`, () => createCondaPrefix(prefix, packages));
     return `--kubernetes ${prefix}/bin`;
   });
-  runCommands(pipeline, `npm run -s kubeadm:test -- ${flags.join(' ')} --etcd "$KUBEADM_ETCD"`);
+  pipeline.once('build etcd', installEtcd);
+  runCommands(
+    pipeline,
+    `npm run -s kubeadm:test -- ${flags.join(' ')} --etcd "${etcdFolder('3.6')}"`,
+  );
 }
 
 export const LONG_PARTS: readonly Part[] = [
@@ -92,6 +97,15 @@ export const LONG_PARTS: readonly Part[] = [
   simulation('accidents', '--seeds 10000 --accidents'),
   simulation('recoveries', '--seeds 2000 --recoveries'),
   {
+    name: 'extreme',
+    summary: 'The extreme requests on real members',
+    needsTestPrograms: false,
+    run(pipeline) {
+      build(pipeline);
+      runCommands(pipeline, 'npm run -s extreme');
+    },
+  },
+  {
     name: 'soak',
     summary: 'One hour of the Kubernetes workload, with kills',
     needsTestPrograms: false,
@@ -102,28 +116,29 @@ export const LONG_PARTS: readonly Part[] = [
   },
   {
     name: 'compose',
-    summary: 'The image and docker-compose.yml, with and without TLS',
+    summary: 'The image and docker-compose.yml, with and without TLS, and its observe profile',
     needsTestPrograms: false,
     variables: DOCKER,
     run: (pipeline) =>
-      runCommands(pipeline, 'npm run -s deploy:test', 'npm run -s deploy:test -- --secure'),
+      runCommands(
+        pipeline,
+        'npm run -s deploy:test',
+        'npm run -s deploy:test -- --secure',
+        'npm run -s deploy:test -- --observe',
+      ),
   },
   {
     name: 'helm',
     summary: 'The Helm chart under continuous writes',
     needsTestPrograms: false,
     variables: { HELM_TEST_FLAGS: 'a cluster and an image: "--context NAME --image NAME:TAG"' },
-    run(pipeline) {
-      runCommands(pipeline, 'npm run -s deploy:test -- --helm $HELM_TEST_FLAGS');
-      if (process.env['HELM_TEST_FLAGS']?.includes('--backup-url')) return;
-      pipeline.skip('Helm restores', ['helm: add --backup-url to HELM_TEST_FLAGS']);
-    },
+    run: (pipeline) => runCommands(pipeline, 'npm run -s deploy:test -- --helm $HELM_TEST_FLAGS'),
   },
   {
     name: 'kubeadm',
     summary: 'The image and the migration with kubeadm',
     needsTestPrograms: false,
-    variables: { ...DOCKER, KUBEADM_ETCD: 'a folder with etcd and etcdutl, 3.6 or later' },
+    variables: DOCKER,
     run: testKubeadm,
   },
   {

@@ -1,6 +1,6 @@
 import * as path from 'node:path';
 import { TestWorkspace } from '../testing/workspace.js';
-import { readText, writeAtomically } from '../workspace/files.js';
+import { ROOT, readText, writeAtomically } from '../workspace/files.js';
 import { DURATIONS_FOLDER, Pipeline } from './pipeline.js';
 import { RESULTS_FOLDER, writeResults } from './test-results.js';
 
@@ -43,6 +43,17 @@ test('a failed installation fails the run, and later stages still run', () => {
     ),
     exitCode: 1,
   });
+});
+
+test('the summary lists the cases that a command skips', () => {
+  const workspace = new TestWorkspace();
+  workspace.write('skip.cjs', `require('${ROOT}/tools/ci/skipped.ts').reportSkipped('a', 'no b');`);
+  const pipeline = new Pipeline(workspace.root, []);
+  pipeline.command(`node "${ROOT}/tools/run.cjs" skip.cjs`, {});
+  pipeline.command('false', {});
+  expect(pipeline.finish().summary).toMatch(
+    /skipped: a: no b\n[^]*\n1 passed, 1 failed, 1 skipped$/,
+  );
 });
 
 test('commands that run in pairs count as one test each', async () => {

@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { type JestRun, spawnJest, summarize } from '../jest/spawn-jest.js';
 import { writeAtomically } from '../workspace/files.js';
+import { SKIPPED_FILE_VARIABLE } from './skipped.js';
 import {
   RESULTS_FOLDER,
   type TestResults,
@@ -73,6 +74,18 @@ export class Pipeline {
   /** Returns whether a shell command succeeds. */
   shell(line: string, variables: Variables = {}): boolean {
     return this.#spawn('sh', ['-c', line], variables);
+  }
+
+  /** Runs a shell command that counts as one test, and lists the cases that it reports as skipped. */
+  command(line: string, variables: Variables): void {
+    this.#stage(line, () => {
+      const file = path.join(this.#root, `.nx/skipped.${process.pid}.txt`);
+      writeAtomically(file, '');
+      const ok = this.shell(line, { ...variables, [SKIPPED_FILE_VARIABLE]: file });
+      const skipped = fs.readFileSync(file, 'utf8').split('\n').slice(0, -1);
+      fs.rmSync(file);
+      return { ...oneResult(line, ok), skipped };
+    });
   }
 
   /** Runs shell commands two at a time. Each counts as one test, and prints its output at its end. */

@@ -5,6 +5,7 @@ import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
 import { bundle, httpGet } from '../../apps/e2e/src/testing/process.js';
+import { reportSkipped } from '../ci/skipped.js';
 import { NODES, Project, docker, run, until } from './engine.js';
 import { type ClientSecrets, Ledger } from './ledger.js';
 import { PASSWORD } from './observe.js';
@@ -59,7 +60,7 @@ export class Deployment {
       ...Object.fromEntries(PORT_VARIABLES.map((name, i) => [`${name}_PORT`, `${ports[i]}`])),
     });
     this.gateways = ports.slice(0, 2).map((port) => this.url('127.0.0.1', port));
-    this.ledger = new Ledger(this.gateways, true);
+    this.ledger = new Ledger(this.gateways, this.gateways.length);
   }
 
   get initialCluster(): string {
@@ -117,7 +118,7 @@ export class Deployment {
 
   async checkEtcdctl(): Promise<string | void> {
     if ((await run('etcdctl', ['version']).catch(() => null)) === null)
-      return 'skipped: not installed';
+      return reportSkipped('etcdctl', 'not installed');
     for (const gateway of [0, 1]) {
       const key = `deploy-ctl/${gateway}`;
       await this.client('etcdctl', gateway, 'put', key, 'a');
@@ -128,10 +129,12 @@ export class Deployment {
     }
   }
 
-  /** Sets variables, and recreates one container after another. */
+  /** Sets variables, and recreates one container after another. No write may fail. */
   async restartWith(variables: Record<string, string>): Promise<void> {
     Object.assign(this.project.env, variables);
+    const { failures } = this.ledger;
     await this.project.rollingUpdate();
+    assert.equal(this.ledger.failures, failures, `a write failed: ${this.ledger.lastFailure}`);
     const containers = await this.project.compose('ps', '-q');
     await this.project.up();
     assert.equal(await this.project.compose('ps', '-q'), containers, '`up` recreated containers');
@@ -222,7 +225,7 @@ async function oneWayPartition({ project, ledger }: Deployment): Promise<string 
   const iptables = (action: string, ...rule: string[]) =>
     run('iptables', [action, 'DOCKER-USER', ...rule]);
   if ((await iptables('-nL').catch(() => null)) === null)
-    return 'skipped: iptables is not available';
+    return reportSkipped('one-way', 'iptables is not available');
   const address = (node: string): Promise<string> =>
     project.inspect(node, '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}');
   const leader = await project.leader();

@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { freePorts } from '@conclave/testkit/ports';
 import { runApp } from '../../apps/e2e/src/testing/process.js';
+import { reportSkipped } from '../ci/skipped.js';
 import { ROOT } from '../workspace/files.js';
 import type { Deployment, Scenarios } from './deployment.js';
 import { Project, docker, until } from './engine.js';
@@ -51,7 +52,7 @@ async function checkAnyUid({ image }: Deployment): Promise<string> {
 
 /** Tests deploy/three-machines.yml. Each machine is a Compose project with its own loopback address. */
 async function threeMachines({ project, folder }: Deployment): Promise<string> {
-  if (process.platform !== 'linux') return 'skipped: host networking requires Linux';
+  if (process.platform !== 'linux') return reportSkipped('three-machines', 'requires Linux');
   // Root must not own the certificates, because that would hide permission errors.
   const owner = process.getuid!() === 0 ? USER : `${process.getuid!()}:${process.getgid!()}`;
   const [uid, gid] = owner.split(':').map(Number) as [number, number];

@@ -34,17 +34,17 @@ export class Ledger {
   #next = 0;
   #lastResponseMs = 0;
 
-  /** With `retries`, a put counts as failed only after the client's own retries. */
+  /** A put counts as failed after `attempts` attempts, each with the next endpoint. */
   constructor(
     readonly endpoints: readonly string[],
-    readonly retries: boolean,
+    readonly attempts: number,
   ) {}
 
   /** Starts the writers on new connections. They must not be running. */
   start(tls: ClientSecrets | null): void {
     const options: Omit<IOptions, 'hosts'> = {
       dialTimeout: 2000,
-      faultHandling: this.retries ? {} : { global: ONE_ATTEMPT, host: () => ONE_ATTEMPT },
+      faultHandling: { global: ONE_ATTEMPT, host: () => ONE_ATTEMPT },
       ...(tls && {
         credentials: { rootCertificate: tls.ca, certChain: tls.cert, privateKey: tls.key },
       }),
@@ -53,8 +53,8 @@ export class Ledger {
     this.#clients = this.endpoints.map((hosts) => new Etcd3({ hosts, ...options }));
     this.#isStopping = false;
     this.mark();
-    this.#writers = this.#clients.flatMap((client, gateway) =>
-      Array.from({ length: WRITERS_PER_GATEWAY }, () => this.#write(client, gateway)),
+    this.#writers = this.#clients.flatMap((_, gateway) =>
+      Array.from({ length: WRITERS_PER_GATEWAY }, () => this.#write(gateway)),
     );
   }
 
@@ -95,12 +95,21 @@ export class Ledger {
     console.log(`  all ${expected.length} acknowledged writes are stored`);
   }
 
-  async #write(client: Etcd3, gateway: number): Promise<void> {
+  async #put(gateway: number, key: string, value: string, attempts: number): Promise<void> {
+    try {
+      await this.#clients[gateway % this.#clients.length]!.put(key).value(value);
+    } catch (error) {
+      if (attempts === 1) throw error;
+      await this.#put(gateway + 1, key, value, attempts - 1);
+    }
+  }
+
+  async #write(gateway: number): Promise<void> {
     for (; !this.#isStopping; await sleep(PAUSE_MS)) {
       const n = this.#next++;
       const [key, value] = [`deploy/${gateway}/${String(n).padStart(8, '0')}`, `value ${n}`];
       try {
-        await client.put(key).value(value);
+        await this.#put(gateway, key, value, this.attempts);
         this.#acknowledged.set(key, value);
         const gapMs = Date.now() - this.#lastResponseMs;
         this.#lastResponseMs += gapMs;

@@ -5,6 +5,7 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { freePorts } from '@conclave/testkit/ports';
+import { reportSkipped } from '../ci/skipped.js';
 import { type Options, defineCommand, exitAfter, messageOf, selection } from '../command.js';
 import { CLUSTER_SCENARIOS, Deployment, PORT_VARIABLES } from './deployment.js';
 import { DISASTER_SCENARIOS } from './disasters.js';
@@ -25,13 +26,13 @@ const FLAGS = {
   keep: [false, 'Leave the containers running at the end'],
 } as const;
 
-const passed: string[] = [];
+const results: string[] = [];
 
 async function step(title: string, body: () => Promise<string | void>): Promise<void> {
   console.log(`* ${title}`);
   let note: string | void = undefined;
   const time = await seconds(async () => (note = await body()));
-  passed.push(`${title.padEnd(24)} ${[`${time} s`, note ?? []].flat().join(', ')}`);
+  results.push(`${title.padEnd(24)} ${[`${time} s`, note ?? []].flat().join(', ')}`);
 }
 
 async function testScenarios(deployment: Deployment, selected: readonly string[]): Promise<void> {
@@ -63,7 +64,9 @@ async function testObservers(deployment: Deployment): Promise<void> {
   const started = await startObservers(project);
   for (const [service, check] of Object.entries(OBSERVERS)) {
     await step(service, async () =>
-      started.includes(service) ? check(project, started) : 'SKIPPED: no image',
+      started.includes(service)
+        ? check(project, started)
+        : reportSkipped(service, `run docker compose pull ${service}`),
     );
   }
   await ledger.stop();
@@ -97,7 +100,7 @@ async function testCompose(flags: Options<typeof FLAGS>) {
       await docker('image', 'rm', '-f', deployment.image, deployment.upgradeImage).catch(() => '');
     }
   }
-  console.log(`\n${passed.join('\n')}\n${passed.length} passed, ${process.exitCode ?? 0} failed`);
+  console.log(`\n${results.join('\n')}`);
 }
 
 const args = process.argv.slice(2);

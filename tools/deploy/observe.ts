@@ -1,6 +1,6 @@
 /**
  * Tests the `observe` profile with real containers: spans and metrics arrive, all targets are scraped, no
- * alert fires, and every dashboard query returns data. A service whose image is unavailable is skipped.
+ * alert fires, and every dashboard query returns data. A service whose image has not been pulled is skipped.
  */
 import * as assert from 'node:assert/strict';
 import { ROOT, readJson } from '../workspace/files.js';
@@ -36,8 +36,7 @@ export async function startObservers(project: Project): Promise<string[]> {
   const started: string[] = [];
   for (const service of Object.keys(OBSERVERS)) {
     const { image } = config.services[service];
-    const found = docker('image', 'inspect', image).catch(() => docker('pull', image));
-    if ((await found.catch(() => null)) !== null) started.push(service);
+    if ((await docker('image', 'ls', '--quiet', image)) !== '') started.push(service);
   }
   const flags = started.includes('prometheus') ? [] : ['--no-deps'];
   if (started.length > 0) await project.up(...flags, ...started);

@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
+import { reportSkipped } from '../../ci/skipped.js';
 import { defineCommand, messageOf } from '../../command.js';
 import { seconds, until } from '../engine.js';
 import { Namespace } from './namespace.js';
@@ -31,9 +32,10 @@ async function install(release: Release): Promise<string> {
   return `ready after ${time} s`;
 }
 
-async function runScenario(release: Release, scenario: Scenario): Promise<string> {
+async function runScenario(release: Release, name: string): Promise<string> {
+  const scenario = SCENARIOS[name] as Scenario;
   const reason = scenario.skips?.(release);
-  if (reason) return `skipped: ${reason}`;
+  if (reason) return reportSkipped(name, reason);
   const { ledger } = release;
   const failuresBefore = ledger.failures;
   ledger.mark();
@@ -61,7 +63,7 @@ async function runProfile(profile: string, options: HelmOptions): Promise<void> 
     report(profile, step, await install(release));
     for (step of options.scenarios) {
       console.log(`* ${profile}: ${step}`);
-      report(profile, step, await runScenario(release, SCENARIOS[step] as Scenario));
+      report(profile, step, await runScenario(release, step));
     }
     fs.rmSync(directory, { recursive: true });
   } catch (error) {

@@ -106,7 +106,7 @@ export class Release {
     const url = `${this.isSecure ? 'https://localhost' : 'http://127.0.0.1'}:${this.relay.port}`;
     this.client = new Client({ endpoints: [url], ...(secrets && { tls: secrets }) });
     // Each entry is one connection, which the Service routes to any gateway.
-    this.ledger ??= new Ledger([url, url], false);
+    this.ledger ??= new Ledger([url, url], 1);
     this.ledger.start(secrets);
   }
 

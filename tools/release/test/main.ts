@@ -1,6 +1,7 @@
 /** `npm run release:test`: tests the Linux files in dist/release. See docs/internals/releasing.md. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
+import { reportSkipped } from '../../ci/skipped.js';
 import { defineCommand, exitAfter, log, selection } from '../../command.js';
 import { ROOT } from '../../workspace/files.js';
 import { run, temporaryFolder } from '../host.js';
@@ -47,7 +48,8 @@ const command = defineCommand(
       for (const name of names) {
         const isSkipped = arch !== process.arch && NATIVE_TESTS.includes(name);
         if (!isSkipped) await TESTS[name]!(arch, options.previous);
-        log(`${arch} ${name}: ${isSkipped ? `skipped, needs an ${arch} machine` : 'passed'}`);
+        const result = isSkipped ? reportSkipped(name, `requires an ${arch} machine`) : 'passed';
+        log(`${arch} ${name}: ${result}`);
       }
     }
   },

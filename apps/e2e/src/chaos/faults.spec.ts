@@ -1,5 +1,5 @@
 /**
- * A short run of the most important faults; `npm run chaos` offers all of them. Each run checks
+ * A short run of the most important faults of `npm run chaos`, or of all of them. Each run checks
  * every response, every watch, the leases and the hashes of all members.
  */
 import { testSeed } from '@conclave/testkit';
@@ -10,14 +10,15 @@ import { FAULT_NAMES, reportLines, runChaos } from '../testing/chaos/run.js';
 const SEED = testSeed(process.env);
 const TEST_MS = 300_000;
 
-sampledEach<[faults: string, members: number, pauseMs: number]>(
+type Row = [faults: string, members: number, pauseMs: number];
+
+sampledEach<Row>(
   testWithPrograms('gcc'),
   [['partition-one-way disk-eio power-loss disk-stall', 3, 60]],
   [
     // kill-rounds.spec.ts also kills members. The tests of start-up and of doctor also pause a member
     // and stall the disk of a single member.
-    ['kill kill sigstop', 3, 4],
-    ['partition-one-way partition-one-way disk-eio power-loss disk-stall', 3, 4],
+    ...FAULT_NAMES.map((name): Row => [`${name} ${name}`, 3, 4]),
     ['disk-stall', 1, 4],
   ],
 )(
