@@ -118,7 +118,7 @@ test('ratio sampling uses the trace ID, so that all processes agree', () => {
 test('resumes the context of a log entry only if it is valid and sampled', () => {
   const { of, spans } = tracer({ parentBased: true, ratio: 0 });
   const bytes = of.call(headers({ traceparent: PARENT }), true)?.contextBytes() as Uint8Array;
-  expect(bytes).toHaveLength(TRACE_CONTEXT_BYTES);
+  expect(bytes).toHaveLength(25);
   of.resume(bytes, 'apply')?.end();
   expect(spans[0]).toMatchObject({ traceId: TRACE, name: 'apply', hasRemoteParent: true });
   expect(of.resume(new Uint8Array(TRACE_CONTEXT_BYTES), 'apply')).toBeNull();

@@ -10,7 +10,7 @@ import {
   peerAt,
   sendChunked,
 } from '@conclave/base';
-import { encodeLinkFrames, LINK_FRAME_BYTES_MAX, LINK_UNARY_BYTES_MAX } from '@conclave/wire';
+import { encodeLinkFrames, LINK_UNARY_BYTES_MAX } from '@conclave/wire';
 import { MuxServer } from './mux-server.js';
 import { MuxClient } from './mux-client.js';
 import { TEST_CALLS, TestSocket, FakeEventLoop } from './testing/pair.js';
@@ -342,7 +342,7 @@ test('limits the batch size when every call has different headers', () => {
   ends.loop.run();
   const bytes = ends.clientSocket.sent.map((frames) => encodeLinkFrames(frames).length);
   expect(bytes.length).toBeGreaterThan(1);
-  expect(Math.max(...bytes)).toBeLessThan(TEST_CALLS.callBatchBytes + LINK_FRAME_BYTES_MAX);
+  expect(Math.max(...bytes)).toBeLessThan(TEST_CALLS.callBatchBytes + 65_536);
 });
 
 test('accepts a timeout that is too large to encode', () => {

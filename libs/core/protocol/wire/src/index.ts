@@ -89,7 +89,6 @@ export {
   WatchResponseBatch,
 } from './watch-response-batch.js';
 export {
-  RAFT_FRAME_BYTES_MAX,
   type RaftFrameHeader,
   decodeRaftFrame,
   decodeRaftFrameHeader,

@@ -1,6 +1,5 @@
 /** Tests the individual rules for leaders, including both sides of every limit. */
 import { ConfChangeType, MessageType } from '@conclave/wire';
-import { APPLYING_FACTOR } from '../config.js';
 import { entryBytes } from '../log/raft-log.js';
 import { Role } from '../types.js';
 import { testEntry, testInitial, testMessage } from '../testing/fixtures.js';
@@ -470,7 +469,7 @@ describe('committed entries', () => {
       committedBytesMax: size,
     });
     l.lead();
-    expect(l.committed).toEqual(Array.from({ length: APPLYING_FACTOR }, (_, at) => at + 1));
+    expect(l.committed).toEqual([1, 2]);
     l.node.appliedTo(1);
     l.drain();
     expect(l.committed).toEqual([1, 2, 3]);

@@ -1,6 +1,6 @@
 import { type Scheduler, type StreamedMessage, decodeUtf8 } from '@conclave/base';
 import { V2Request } from '@conclave/wire';
-import { EXPIRED_PER_ENTRY, V2Store, validateV2Request } from './store.js';
+import { V2Store, validateV2Request } from './store.js';
 import { V2Listing } from './listing.js';
 import { V2StoreError, V2StoreErrorCode } from './types.js';
 
@@ -213,16 +213,12 @@ describe('TTL', () => {
     expect(store.tree.root.children?.size).toBe(0);
   });
 
-  test('one call expires at most EXPIRED_PER_ENTRY nodes', () => {
+  test('one call expires at most 250 nodes', () => {
     const { store } = new TestStore();
-    for (let i = 0; i <= EXPIRED_PER_ENTRY; i++) {
+    for (let i = 0; i <= 250; i++) {
       store.change(V2Request.create({ method: 'PUT', path: `/${i}`, expiration: NOW }));
     }
-    expect([store.expire(NOW), store.expire(NOW), store.expire(NOW)]).toEqual([
-      EXPIRED_PER_ENTRY,
-      1,
-      0,
-    ]);
+    expect([store.expire(NOW), store.expire(NOW), store.expire(NOW)]).toEqual([250, 1, 0]);
   });
 
   test('is rounded up, omitted at 0, and ignored for an expiration before 2000', () => {

@@ -15,7 +15,7 @@ import { type V2Event, V2StoreError, V2StoreErrorCode } from './types.js';
 import { Waits } from './waits.js';
 
 /** The maximum number of nodes that one log entry expires. The rest wait for the next entry. */
-export const EXPIRED_PER_ENTRY = 250;
+const EXPIRED_PER_ENTRY = 250;
 /** Limits path depth, because each directory's row key contains its full path. */
 const DEPTH_MAX = 256;
 /** Bounds the row keys that one request creates. No path that fits into HTTP headers exceeds it. */

@@ -3,7 +3,6 @@ import { testSeed } from '@conclave/testkit';
 import {
   DecodeError,
   LINK_FRAGMENT_BYTES_MAX,
-  LINK_FRAME_BYTES_MAX,
   type LinkFrame,
   type OpenFrame,
   decodeLinkFrames,
@@ -158,7 +157,7 @@ describe('link frames', () => {
   test('keeps data frames within 64 KiB and estimates their size', () => {
     const frame = FRAMES.find((f) => f.type === 'data' && f.fragment.length > 0) as LinkFrame;
     const bytes = encodeLinkFrames([{ ...frame, callId: 2 ** 32 - 1 } as LinkFrame]);
-    expect(bytes.length).toBeLessThanOrEqual(LINK_FRAME_BYTES_MAX);
+    expect(bytes.length).toBeLessThanOrEqual(65_536);
     for (const f of FRAMES) {
       expect(encodeLinkFrames([f]).length - 1).toBeLessThanOrEqual(sizeOfLinkFrame(f) + 64);
     }

@@ -5,7 +5,6 @@ import {
   DecodeError,
   type Entry,
   MessageType,
-  RAFT_FRAME_BYTES_MAX,
   type RaftMessage,
   decodeRaftFrame,
   decodeRaftFrameHeader,
@@ -114,7 +113,7 @@ describe('Raft frames', () => {
       .flatMap((f) => decodeRaftFrame(f, FROM, TO))
       .map((m) => [m.index, m.entries[0]?.data.length]);
     expect(sizes).toEqual(messages.map((m) => [m.index, m.entries[0]?.data.length]));
-    for (const f of frames.slice(1)) expect(f.length).toBeLessThanOrEqual(RAFT_FRAME_BYTES_MAX);
+    for (const f of frames.slice(1)) expect(f.length).toBeLessThanOrEqual(4 << 20);
     expect(encodeRaftFrames(HEAD, [])).toEqual([]);
   });
 

@@ -30,7 +30,7 @@ import { putSnapshotMeta, readSnapshotMeta } from './state.js';
  */
 
 /** A frame exceeds this size only if its first message does. */
-export const RAFT_FRAME_BYTES_MAX = 4 * 1024 * 1024;
+const RAFT_FRAME_BYTES_MAX = 4 * 1024 * 1024;
 export const RAFT_FRAME_MESSAGES_MAX = 65_536;
 const RAFT_MESSAGE_ENTRIES_MAX = 1_048_576;
 
