@@ -56,7 +56,10 @@ export class Namespace {
     await this.createObject('Namespace', this.name, { metadata: { name: this.name, labels } });
   }
 
+  /** If members were still running, their long grace period would delay the deletion by minutes. */
   async delete(): Promise<void> {
+    await this.kubectl('delete', 'statefulsets,deployments,services', '--all');
+    await this.kubectl('delete', 'pods', '--all', '--ignore-not-found', '--timeout=5m');
     await this.kubectl('delete', 'namespace', this.name, '--timeout=5m');
   }
 

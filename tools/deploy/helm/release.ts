@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import * as path from 'node:path';
 import { Client } from '@conclave/sdk';
 import { ClusterService, MaintenanceService, type Member } from '@conclave/wire';
-import { ROOT } from '../../workspace/files.js';
+import { ROOT, readText } from '../../workspace/files.js';
 import { until } from '../engine.js';
 import { type ClientSecrets, Ledger } from '../ledger.js';
 import type { Namespace, Pod } from './namespace.js';
@@ -148,6 +148,13 @@ export class Release {
       const pods = await this.namespace.pods(MEMBERS);
       return pods.length === size && pods.every(isReady);
     });
+  }
+
+  /** Waits until the pod's preStop hook would return. DNS may still have the old address of a peer. */
+  async mayStop(pod: string): Promise<void> {
+    const peerUrl = `${this.isSecure ? 'https' : 'http'}://127.0.0.1:2380`;
+    const hook = ['node', '-e', readText(ROOT, 'deploy/wait-for-quorum.js'), pod, peerUrl];
+    await this.namespace.kubectl('exec', pod, '--', 'timeout', `${WAIT_S}`, ...hook);
   }
 
   /** Throws if a container has exited, for example because it exceeded its memory limit. */

@@ -78,6 +78,7 @@ async function wipe(release: Release, secondsMax: number): Promise<string> {
   const old = await release.leader();
   const votes = ({ ID, name, isLearner }: Member): boolean =>
     name === old.name && ID !== old.ID && !isLearner;
+  await release.mayStop(old.name);
   const time = await seconds(async () => {
     const objects = [`pvc/data-${old.name}`, `pod/${old.name}`];
     await release.namespace.kubectl('delete', '--wait=false', ...objects);
