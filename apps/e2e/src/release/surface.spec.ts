@@ -148,6 +148,8 @@ function expectUnchanged<T>(now: Table<T>, promised: Table<T>): void {
 
 test('each method returns its released result for an empty request', async () => {
   const client = new RawClient(endpoints.node, { deadlineMs: 60_000 });
+  // The Leader method fails unless the election has a leader.
+  await client.callBytes('/v3electionpb.Election/Campaign', new Uint8Array(0));
   for (const path of Object.keys(PROMISED.rpcs)) {
     seen.rpcs[path] = await probeMethod(client, path);
   }
