@@ -245,7 +245,7 @@ function checkFullBackups(facts: ClusterFacts): readonly Finding[] {
       level: 'note',
       code: 'no-backup',
       what: 'no backup recorded',
-      why: 'replication does not protect against accidental deletion',
+      why: 'replication does not protect against accidental deletion. A manual snapshot is recorded only until its member restarts',
       cure: 'enable continuous backup with --backup-url, or take a backup now: conclavectl snapshot save FILE',
     },
   ];

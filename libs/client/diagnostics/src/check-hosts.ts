@@ -131,7 +131,12 @@ function checkBuilds(members: readonly MemberFacts[]): readonly Finding[] {
     const feature = one.metrics?.value('conclave_supported_feature_number') ?? null;
     versions.add(version);
     if (feature !== null) features.add(feature);
-    const build = version + (feature === null ? '' : `, feature number ${feature}`);
+    // Status returns the version of the etcd API. Only version 0.1.0 lacks the metric.
+    const release = one.metrics?.label('conclave_build_info', 'version') ?? '0.1.0';
+    const build =
+      feature === null
+        ? `etcd API ${version}`
+        : `Conclave ${release}, feature number ${feature}, etcd API ${version}`;
     builds.set(build, [...(builds.get(build) ?? []), memberDisplayName(one)]);
   }
   // Versions and feature numbers are compared separately, because a member's metrics may be

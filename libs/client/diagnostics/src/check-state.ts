@@ -115,15 +115,14 @@ function checkSpace({ members, alarms, prefixes }: ClusterFacts): readonly Findi
  * ensures that it is free before the alarm is disarmed.
  */
 function spaceAdvice(members: readonly MemberFacts[], isFull: boolean, isNear: boolean): string {
+  const disarm = 'conclavectl alarm disarm';
+  // After a migration, the alarm is all that keeps clients from writing to both clusters.
+  if (!isNear)
+    return `unless a migration with --stop-writes has replaced this cluster, run: ${disarm}`;
   const revision = Math.max(...members.map(({ status }) => status?.header?.revision ?? 0));
-  const steps = [
-    ...(isNear ? [`conclavectl compaction ${revision}`, 'conclavectl defrag --cluster'] : []),
-    ...(isFull ? ['conclavectl alarm disarm'] : []),
-  ];
-  const more = isNear
-    ? '; if this does not free enough space, delete keys first or raise --quota-backend-bytes'
-    : '';
-  return steps.join(' && ') + more;
+  const steps = [`conclavectl compaction ${revision}`, 'conclavectl defrag --cluster'];
+  if (isFull) steps.push(disarm);
+  return `${steps.join(' && ')}; if this does not free enough space, delete keys first or raise --quota-backend-bytes`;
 }
 
 function checkCounts({ members, leases }: ClusterFacts): readonly Finding[] {

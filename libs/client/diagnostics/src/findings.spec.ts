@@ -191,7 +191,7 @@ test('attributes a hash mismatch to the minority, at the same compaction revisio
 test('recommends commands according to quota usage', () => {
   const alarms = [{ memberID: 3n, alarm: AlarmType.NOSPACE }];
   const [empty] = diagnose(three(), { alarms });
-  expect(empty?.cure).toBe('conclavectl alarm disarm');
+  expect(empty?.cure).toMatch(/^unless a migration .*, run: conclavectl alarm disarm$/);
   const status = { ...(memberOf(3).status as StatusResponse), dbSizeInUse: 900, dbSize: 900 };
   const [near] = diagnose(three({ status }));
   expect(near).toMatchObject({ code: 'quota-near', level: 'warning' });

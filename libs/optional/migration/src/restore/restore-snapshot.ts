@@ -152,7 +152,7 @@ export function rejectNewerBackup(head: BackupHeader, file: string): void {
   if (head.feature > FEATURE_SUPPORTED) {
     throw new Error(
       `backup ${file} requires feature number ${head.feature}, but this build supports up to ` +
-        `${FEATURE_SUPPORTED}; restore it with the release that created it (${head.version}) or a newer one`,
+        `${FEATURE_SUPPORTED}; restore it with the release that created it or a newer one`,
     );
   }
 }
