@@ -272,13 +272,13 @@ async function upgrade(deployment: Deployment): Promise<string> {
   const status = await project.conclavectl('node1', 'upgrade', 'status');
   console.log(status.replaceAll(/^(?=.)/gm, '  '));
   // The cluster is already finalized if both images support the same feature number.
-  const state = /^Upgrade: +(finalized|not finalized)$/m.exec(status)?.[1];
+  const state = /^Upgrade: +(none in progress|not finalized)$/m.exec(status)?.[1];
   assert.ok(state, 'the rollout is incomplete');
-  if (state !== 'finalized') assert.match(status, /^Rollback: +possible, /m);
+  if (state === 'not finalized') assert.match(status, /^Rollback: +possible, /m);
   await project.compose('stop', 'node2');
   await change(image);
   await change(upgradeImage);
-  return `rolled back while ${state}`;
+  return `upgrade status before the rollback: ${state}`;
 }
 
 async function downAndUp(deployment: Deployment): Promise<void> {

@@ -11,25 +11,22 @@ import {
   LINK_CALLS_PORTS,
   type LinkOptions,
   type LinkPorts,
+  COMMIT_HEADER,
   LinkVersion,
   PeerAddresses,
   RELEASE_HEADER,
   whenDrained,
 } from '@conclave/peer-links';
+import { CONCLAVE_COMMIT, CONCLAVE_VERSION } from '@conclave/process';
 
-/** `name` and `version` identify the gateway in the members' logs and reports. */
-export function gatewayDial(
-  options: LinkOptions,
-  ports: LinkPorts,
-  name: string,
-  version = '',
-): Dial {
+/** `name` identifies the gateway in the members' logs and reports. */
+export function gatewayDial(options: LinkOptions, ports: LinkPorts, name: string): Dial {
   const { payloadBytesMax } = options;
   const feature = LEGACY_UNARY_FEATURE;
   // Lets the console recognize one gateway in the reports of several members.
   const incarnation = randomBytes(8).readBigUInt64BE() | 1n;
   const ids = { from: 0n, to: 0n, incarnation, session: 0n };
-  const headers = { [RELEASE_HEADER]: version };
+  const headers = { [RELEASE_HEADER]: CONCLAVE_VERSION, [COMMIT_HEADER]: CONCLAVE_COMMIT };
   // Any linked member reports the addresses of the others.
   const shared = { ...ports, addresses: new PeerAddresses(ports.clock) };
   return (url, owner) => {

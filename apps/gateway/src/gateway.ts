@@ -14,13 +14,7 @@ import { Feed } from '@conclave/feed';
 import { type Beat, DEFAULT_LINK_OPTIONS, startBeat } from '@conclave/peer-links';
 import { v2Endpoint } from '@conclave/v2-http';
 import { gatewayDial } from './gateway-dial.js';
-import {
-  CONCLAVE_VERSION,
-  SYSTEM_CLOCK,
-  SYSTEM_SCHEDULER,
-  logListening,
-  loadSocketCalls,
-} from '@conclave/process';
+import { SYSTEM_CLOCK, SYSTEM_SCHEDULER, logListening, loadSocketCalls } from '@conclave/process';
 import { PROCESS_FILES, type Telemetry } from '@conclave/telemetry';
 import { ClusterView } from './cluster-view.js';
 import { type GatewayConfig, tokenClient } from './config.js';
@@ -69,12 +63,7 @@ export class Gateway {
     };
     const { clientTls, peerTls, peerTlsAnyServer: anyServer } = config;
     const tls = peerTls ? new Tls(peerTls, { probe: telemetry, anyServer }) : null;
-    const dial = gatewayDial(
-      DEFAULT_LINK_OPTIONS,
-      { ...ports, tls },
-      config.name,
-      CONCLAVE_VERSION,
-    );
+    const dial = gatewayDial(DEFAULT_LINK_OPTIONS, { ...ports, tls }, config.name);
     const ready = (): void => this.#ready();
     const core = new GatewayCore(options, { ...ports, dial, ready }, config.endpoints);
     this.#core = core;

@@ -18,9 +18,9 @@ import {
 } from '@conclave/diagnostics';
 import { safeJson } from '@conclave/diff-export';
 import { InsightService, type Member, type MethodDescriptor, UpgradeService } from '@conclave/wire';
-import { type Endpoints, hasCode, isUnavailable } from '../connection/endpoints.js';
+import { type Endpoints, hasCode } from '../connection/endpoints.js';
 import { columnLines } from '../print/table.js';
-import { LoginError, UsageError, failureText } from '../subcommand/errors.js';
+import { LoginError, UsageError } from '../subcommand/errors.js';
 import { type NativeContext, nativeCommand } from '../subcommand/native-command.js';
 import { listMembers } from './member-id.js';
 
@@ -64,10 +64,7 @@ async function requestUpgraded<R>(
     try {
       return await endpoints.request(method, {});
     } catch (error) {
-      if (hasCode(error, 'unimplemented')) continue;
-      if (!isUnavailable(error)) throw error;
-      const advice = 'this command requires a quorum; check the cluster with "conclavectl doctor"';
-      throw new Error(`${failureText(error)}; ${advice}`);
+      if (!hasCode(error, 'unimplemented')) throw error;
     }
   }
   throw new Error(
@@ -133,8 +130,8 @@ function statusFields(
       commit: commitOf(one.metrics),
       supported_feature: supportedFeature(one),
     })),
-    gateways: gateways.map(({ name, addresses, version }) => {
-      return { name, addresses, version: version || null };
+    gateways: gateways.map(({ name, addresses, version, commit }) => {
+      return { name, addresses, version: version || null, commit: commit || null };
     }),
   };
 }
@@ -155,7 +152,9 @@ function statusLines(
   const memberRows = members.map((one) => [
     memberDisplayName(one),
     one.member.isLearner ? 'learner' : 'member',
-    one.version === null ? 'no response' : escapeText(releaseText(one.version, one.metrics)),
+    one.version === null
+      ? 'no response'
+      : escapeText(releaseText(one.version, commitOf(one.metrics))),
     String(supportedFeature(one) ?? '-'),
   ]);
   // Only an upgraded member records a gateway's version.
@@ -165,14 +164,15 @@ function statusLines(
   const gatewayCells = gateways.map((row) => [
     `${escapeText(row.name)} (${row.addresses.join(', ')})`,
     'gateway',
-    escapeText(row.version) || (isOlder(row) ? 'older release' : 'unknown'),
+    escapeText(releaseText(row.version, row.commit)) ||
+      (isOlder(row) ? 'older release' : 'unknown'),
     '-',
   ]);
   return [...columnLines(summary), '', ...columnLines([HEADERS, ...memberRows, ...gatewayCells])];
 }
 
 function stateText({ state, silentMembers }: UpgradeStatus): string {
-  if (state === 'finalized') return 'finalized';
+  if (state === 'finalized') return 'none in progress';
   if (state === 'pending') return 'not finalized';
   if (state === 'in-progress') return 'in progress, not finalized';
   return silentMembers.length > 0

@@ -12,6 +12,7 @@ import {
   hasCorruption,
   latestBackup,
   memberDisplayName,
+  commitOf,
   releaseText,
 } from '@conclave/diagnostics';
 import type { ReportResponse } from '@conclave/wire';
@@ -197,7 +198,7 @@ function MemberCard({ one, all, evidence, isBlocked }: MemberCardProps): VNode {
           of={[
             ['Raft log', lagText(facts, all)],
             ['Disk', diskText(report.diskFreeBytes, report.diskTotalBytes)],
-            ['Version', releaseText(report.version, facts.metrics)],
+            ['Version', releaseText(report.version, commitOf(facts.metrics))],
             ['Uptime', spanText(report.nowMs - report.startedMs)],
           ]}
         />

@@ -6,6 +6,8 @@ export interface GatewayRow {
   readonly name: string;
   /** Empty if the gateway, or every member that lists it, runs release 356e954 or earlier. */
   readonly version: string;
+  /** Empty if the gateway, or every member that lists it, runs version 0.1.0. */
+  readonly commit: string;
   /** Several, if the gateway reaches members from different addresses. */
   readonly addresses: readonly string[];
   /** The names of the members that it is connected to. */
@@ -23,7 +25,7 @@ export function gatewayRows(
   const rows = new Map<string, GatewayRow>();
   for (const { name: member, response } of reports) {
     const counts = new Map<string, number>();
-    for (const { instance, name, address, connectedMs, version } of response.gateways) {
+    for (const { instance, name, address, connectedMs, version, commit } of response.gateways) {
       // Older gateways have no instance ID, so those that share a name and a host are counted.
       const origin = `${name} ${address}`;
       if (instance === 0n) counts.set(origin, (counts.get(origin) ?? 0) + 1);
@@ -33,6 +35,7 @@ export function gatewayRows(
         key,
         name,
         version: version || (known?.version ?? ''),
+        commit: commit || (known?.commit ?? ''),
         addresses: [...new Set([...(known?.addresses ?? []), address])],
         members: [...new Set([...(known?.members ?? []), member])],
         connectedMs: Math.max(known?.connectedMs ?? 0, connectedMs),

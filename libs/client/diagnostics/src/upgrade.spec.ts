@@ -8,6 +8,7 @@ const PENDING = 'conclave_upgrade_pending 1\n';
 const UPGRADED = `${numbers(9, 10)}${PENDING}conclave_upgrade_pending_feature{number="10",summary="x"} 1\n`;
 const METRICS: Readonly<Record<string, string>> = {
   o: numbers(9, 9),
+  b: numbers(9, 9) + PENDING,
   n: UPGRADED,
   s: `${UPGRADED}conclave_upgrade_finalize_in_seconds{number="10"} 7500`,
   h: `${UPGRADED}conclave_upgrade_held 1`,
@@ -17,8 +18,8 @@ const METRICS: Readonly<Record<string, string>> = {
 };
 
 /**
- * One character per member: old, new, scheduled, held, finalized, ancient (8a0dfd4), migrated from that
- * release, or `x` for no response.
+ * One character per member: old, beside a newer member, new, scheduled, held, finalized, ancient
+ * (8a0dfd4), migrated from that release, or `x` for no response.
  */
 function membersOf(kinds: string): Parameters<typeof upgradeStatus>[0] {
   return [...kinds].map((kind, i) => {
@@ -29,6 +30,7 @@ function membersOf(kinds: string): Parameters<typeof upgradeStatus>[0] {
 
 test.each([
   ['noo', 'in-progress', /^possible, .* 9$/, 'not scheduled until you upgrade n2 and n3'],
+  ['xbb', 'in-progress', /^possible, .* 9$/, 'not scheduled until you upgrade n2 and n3'],
   ['maa', 'in-progress', /^possible only by replacing/, 'not scheduled until you upgrade'],
   ['sss', 'pending', /^possible,/, 'automatic, in 2 hours 5 minutes'],
   ['nnn', 'pending', /^possible,/, '--auto-finalize-after=never'],
@@ -41,6 +43,7 @@ test.each([
   expect(finalizationText(status)).toContain(finalization);
   const [finding] = checkUpgrade(membersOf(kinds));
   expect(finding).toMatchObject({ level: 'note', what: expect.stringContaining(finalization) });
+  expect(finding?.why).toMatch(/enables \w/);
 });
 
 test.each([

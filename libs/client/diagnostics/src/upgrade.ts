@@ -50,7 +50,10 @@ export function upgradeStatus(members: readonly UpgradeMember[]): UpgradeStatus 
   const current = members.filter((one) => {
     return one.metrics?.value('conclave_cluster_feature_number') === feature;
   });
-  const target = Math.max(0, ...values('conclave_supported_feature_number'));
+  const pending = values('conclave_upgrade_pending', current);
+  // The only members that support a higher number may be those that did not respond.
+  const targetMin = pending.includes(1) ? (feature ?? 0) + 1 : 0;
+  const target = Math.max(targetMin, ...values('conclave_supported_feature_number'));
   const older = members.filter((one) => (supportedFeature(one) ?? target) < target);
   const silent = members.filter(
     (one) => supportedFeature(one) === null && !isStandby(one, members),
@@ -58,7 +61,6 @@ export function upgradeStatus(members: readonly UpgradeMember[]): UpgradeStatus 
   const voters = members.filter(({ member }) => !member.isLearner);
   const hasQuorum = 2 * voters.filter((one) => !silent.includes(one)).length > voters.length;
 
-  const pending = values('conclave_upgrade_pending', current);
   let state: UpgradeStatus['state'] = older.length > 0 ? 'in-progress' : 'pending';
   if (!pending.includes(1)) state = 'finalized';
   // The members that did not respond may have finalized the upgrade.
@@ -119,6 +121,7 @@ export function finalizationText(status: UpgradeStatus): string {
 }
 
 export function enablesText({ enables }: UpgradeStatus): string {
+  if (enables.length === 0) return 'the features of the new release';
   return enables.map(({ number, summary }) => `feature number ${number} (${summary})`).join(', ');
 }
 
@@ -152,8 +155,7 @@ export function commitOf(metrics: MetricsText | null): string | null {
   return metrics?.label('conclave_build_info', 'commit') ?? null;
 }
 
-/** Formats a member's version with its commit, such as `0.2.0 (1a2b3c4d)`. */
-export function releaseText(version: string, metrics: MetricsText | null): string {
-  const commit = commitOf(metrics);
-  return commit === null ? version : `${version} (${commit})`;
+/** Formats a version with its commit, such as `0.2.0 (1a2b3c4d)`. */
+export function releaseText(version: string, commit: string | null): string {
+  return commit ? `${version} (${commit})` : version;
 }

@@ -77,8 +77,8 @@ export class FrameSocket implements MessageSocket {
   sentBytes: ProbeSeries | null = null;
   /** The negotiated protocol version. It is set when the handshake of a link completes. */
   linkVersion: number = LinkVersion.BASE;
-  /** The Conclave version of a gateway that dialed this connection, if it sent one. */
-  release = '';
+  /** The release of a gateway that dialed this connection, if it sent one. */
+  release = { version: '', commit: '' };
 
   /** `ws` must be open. */
   constructor(ws: WebSocket, liveness: Liveness, events: FrameSocketEvents) {

@@ -10,4 +10,9 @@ export { DEFAULT_LINK_OPTIONS, LINK_CALLS_PORTS, type LinkOptions } from './opti
 export { PeerLinks } from './peer-links.js';
 export { SnapshotLinks } from './snapshot-links.js';
 export { whenDrained } from './drain.js';
-export { LEGACY_UNARY_FEATURE, LinkVersion, RELEASE_HEADER } from './link-version.js';
+export {
+  COMMIT_HEADER,
+  LEGACY_UNARY_FEATURE,
+  LinkVersion,
+  RELEASE_HEADER,
+} from './link-version.js';

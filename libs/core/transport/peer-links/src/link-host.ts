@@ -66,12 +66,7 @@ export class LinkHost {
     const { clock } = this.#ports;
     if (hello.role === 'gateway') {
       const address = peer.replace(/:\d+$/, '');
-      const gateway = {
-        instance: hello.incarnation,
-        name: hello.name,
-        address,
-        version: socket.release,
-      };
+      const gateway = { instance: hello.incarnation, name: hello.name, address, ...socket.release };
       this.#gateways.set(link, { ...gateway, sinceMs: clock.monotonicMs() });
     }
     this.#beat ??= startBeat(clock, this.#options.reportMs, () => this.#heartbeat());

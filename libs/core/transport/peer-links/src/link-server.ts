@@ -28,6 +28,7 @@ import {
 } from './frame-socket.js';
 import { LogOnce, readHello } from './handshake.js';
 import {
+  COMMIT_HEADER,
   LINK_VERSION_HEADER,
   LinkVersion,
   RELEASE_HEADER,
@@ -107,7 +108,9 @@ export class LinkServer {
     const version = negotiatedVersion(request.headers);
     server.handleUpgrade(request, socket, head, (ws) => {
       const link = this.#handshake(ws, socket, path as LinkPath, peer, version);
-      link.release = String(request.headers[RELEASE_HEADER] ?? '').slice(0, RELEASE_CHARS_MAX);
+      const read = (name: string): string =>
+        String(request.headers[name] ?? '').slice(0, RELEASE_CHARS_MAX);
+      link.release = { version: read(RELEASE_HEADER), commit: read(COMMIT_HEADER) };
     });
     return true;
   }

@@ -35,8 +35,9 @@ export const LINK_VERSION_MAX = LinkVersion.PROVISIONAL_IDS;
 
 export const LINK_VERSION_HEADER = 'conclave-link-version';
 
-/** A gateway sends its Conclave version in this header, for `conclavectl upgrade status`. */
+/** A gateway sends its Conclave version and commit in these headers, for `conclavectl upgrade status`. */
 export const RELEASE_HEADER = 'conclave-version';
+export const COMMIT_HEADER = 'conclave-commit';
 
 /**
  * Builds that predate the header enable unary frames if the other end announces at least this feature

@@ -460,8 +460,9 @@ export interface GatewayLink {
   address: string;
   connectedMs: number;
   version: string;
+  commit: string;
 }
-export const GatewayLink: Codec<GatewayLink> = /* @__PURE__ */ tableCodec('conclave.GatewayLink', 'instance:L1 name:s2 address:s3 connectedMs:N4 version:s5');
+export const GatewayLink: Codec<GatewayLink> = /* @__PURE__ */ tableCodec('conclave.GatewayLink', 'instance:L1 name:s2 address:s3 connectedMs:N4 version:s5 commit:s6');
 
 /** `conclave.GatewaysResponse` */
 export interface GatewaysResponse {

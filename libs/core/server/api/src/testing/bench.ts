@@ -66,7 +66,9 @@ const PROCESS: ProcessView = {
   metrics: () => '# HELP up\nup 1\ndown{a="b"} 2\n',
   vars: () => '{}',
   load: (sinceMs) => LoadHistory.create({ startMs: sinceMs }),
-  gateways: () => [{ instance: 7n, name: 'g1', address: '10.0.0.9', connectedMs: 3, version: '' }],
+  gateways: () => [
+    { instance: 7n, name: 'g1', address: '10.0.0.9', connectedMs: 3, version: '', commit: '' },
+  ],
   version: '0.1.0',
   startedMs: 5,
   wallMs: () => 9,
