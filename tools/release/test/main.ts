@@ -1,6 +1,7 @@
 /** `npm run release:test`: tests the Linux files in dist/release. See docs/internals/releasing.md. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
+import { PREVIOUS_RELEASE } from '../../../apps/e2e/src/testing/process.js';
 import { reportSkipped } from '../../ci/skipped.js';
 import { defineCommand, exitAfter, log, selection } from '../../command.js';
 import { ROOT } from '../../workspace/files.js';
@@ -16,8 +17,6 @@ import { testLifecycle } from './package-lifecycle.js';
 const RELEASE = path.join(ROOT, 'dist/release');
 /** These run only on the archive's own architecture. */
 const NATIVE_TESTS = ['packages', 'patroni'];
-/** The last commit of version 0.1.0. */
-const PREVIOUS_RELEASE = 'e0f528a5';
 
 const archive = (arch: Architecture): string => `${RELEASE}/${archiveName(arch)}.tar.gz`;
 

@@ -295,7 +295,9 @@ testWithCommits(PREVIOUS_RELEASE)('reports mixed builds', async () => {
       (members[1] as MemberSlot).build = `node-${PREVIOUS_RELEASE}`;
     },
   });
-  expect((await finding(endpoints, 'versions-differ')).what).toMatch(/m2: [^;]*feature number 9\b/);
+  expect((await finding(endpoints, 'versions-differ')).what).toMatch(
+    /m1: Conclave (?!0\.1\.0).*m2: Conclave 0\.1\.0, feature number 10\b/,
+  );
 });
 
 const onLinux = process.platform === 'linux' ? test : test.skip;

@@ -14,7 +14,7 @@ import { REPO_ROOT } from '../testing/paths.js';
 import {
   type Bundle,
   type CommandResult,
-  PREVIOUS_RELEASE,
+  OLDEST_REVERSIBLE_RELEASE,
   type TestProcess,
   bundle,
   bundleRelease,
@@ -129,8 +129,8 @@ withHelm(
   },
 );
 
-withHelm('this release and the previous one accept every flag that the chart passes', async () => {
-  await bundleRelease(PREVIOUS_RELEASE);
+withHelm('this release and release 356e954 accept every flag that the chart passes', async () => {
+  await bundleRelease(OLDEST_REVERSIBLE_RELEASE);
   const programs = [
     ['StatefulSet/kv-conclave', 'node'],
     ['Deployment/kv-conclave-gateway', 'gateway'],
@@ -142,7 +142,7 @@ withHelm('this release and the previous one accept every flag that the chart pas
       one[name] ? containerOf(one[name]).args : [],
     );
     expect(args.length).toBeGreaterThan(3);
-    for (const build of [program, `${program}-${PREVIOUS_RELEASE}`] satisfies Bundle[]) {
+    for (const build of [program, `${program}-${OLDEST_REVERSIBLE_RELEASE}`] satisfies Bundle[]) {
       const help = (await runApp(build, ['--help'])).stdout.split(/[\s,']+/);
       expect(args.filter((arg) => !help.includes(arg.split('=')[0] as string))).toEqual([]);
     }

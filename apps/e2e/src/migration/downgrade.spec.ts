@@ -1,9 +1,16 @@
-/** The procedure of docs/guides/operators/upgrade.md, into the real previous release. */
+/** The procedure of docs/guides/operators/upgrade.md, into the real builds of earlier releases. */
 import { assertDefined, encodeUtf8 } from '@conclave/base';
+import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { LeaseService, QuotaPriority, QuotaService } from '@conclave/wire';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { TestCluster } from '../testing/cluster/cluster.js';
-import { PREVIOUS_RELEASE, bundleRelease, runApp } from '../testing/process.js';
+import {
+  type MemberBuild,
+  OLDEST_REVERSIBLE_RELEASE,
+  PREVIOUS_RELEASE,
+  bundleRelease,
+  runApp,
+} from '../testing/process.js';
 
 const ROOT = ['--user', 'root:secret'];
 const KEY = encodeUtf8('a');
@@ -17,9 +24,8 @@ interface V2Node {
 
 const cleanups: (() => unknown)[] = [];
 afterAll(() => Promise.all(cleanups.map((cleanup) => cleanup())));
-beforeAll(() => bundleRelease(PREVIOUS_RELEASE));
 
-async function start(build: 'node' | `node-${typeof PREVIOUS_RELEASE}`) {
+async function start(build: MemberBuild) {
   const flags = ['--enable-v2', '--bcrypt-cost=4'];
   const cluster = await TestCluster.start({ members: 1, build, flags });
   const { clientUrl } = assertDefined(cluster.members[0], 'there is a member');
@@ -45,8 +51,12 @@ async function start(build: 'node' | `node-${typeof PREVIOUS_RELEASE}`) {
   return { clientUrl, client, ctl, v2 };
 }
 
-test('migrate switch moves all data into the previous release, and lists the rest', async () => {
-  const [source, target] = await Promise.all([start('node'), start(`node-${PREVIOUS_RELEASE}`)]);
+const TARGETS = [PREVIOUS_RELEASE, OLDEST_REVERSIBLE_RELEASE] as const;
+const testEach = testWithCommits(...TARGETS).each(TARGETS);
+
+testEach('migrate switch moves all data into release %s, and lists the rest', async (release) => {
+  await bundleRelease(release);
+  const [source, target] = await Promise.all([start('node'), start(`node-${release}`)]);
   await source.client.leaseGrant(7n, 600);
   for (const value of ['1', '2', '3']) {
     await source.client.put({ key: KEY, value: encodeUtf8(value), lease: 7n });

@@ -11,6 +11,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { sampledEach } from '@conclave/testkit/exhaustive';
 import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { type GatewaySlot, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
@@ -36,7 +37,9 @@ import {
   type CliBuild,
   type DiscoveryBuild,
   type MemberBuild,
+  OLDEST_REVERSIBLE_RELEASE,
   PREVIOUS_RELEASE,
+  type ReversibleRelease,
   type TestProcess,
   bundleRelease,
   healthy,
@@ -47,9 +50,8 @@ import {
 } from '../testing/process.js';
 import { CURRENT_FEATURE, featuresOf } from '../testing/release/features.js';
 
-const OLD = `node-${PREVIOUS_RELEASE}` as const;
-const OLD_CLI = `cli-${PREVIOUS_RELEASE}` as const;
-const OLD_FEATURE = 9;
+const FEATURES: Record<ReversibleRelease, number> = { '356e954': 9, e0f528a5: 10 };
+const COMMIT = expect.stringMatching(/^[\da-f]{8}/);
 const VERSION: string = JSON.parse(readFileSync(join(REPO_ROOT, 'package.json'), 'utf8')).version;
 /** How the previous release reports a file that it skips or replaces instead of failing. */
 const FORMAT_COMPLAINT =
@@ -59,14 +61,19 @@ const LARGE_VALUE = randomBytes(20_000).toString('hex');
 
 const PAUSE_MS = 300;
 
-const directory = mkdtempSync(join(tmpdir(), 'conclave-upgrade-'));
-const archive = pathToFileURL(mkdtempSync(join(directory, 'archive-'))).href;
 const running: { stop(): Promise<unknown> }[] = [];
 let cluster: TestCluster;
+let old: ReversibleRelease;
+let directory: string;
+let archive: string;
 
-afterAll(async () => {
-  await Promise.all(running.map((one) => one.stop()));
-  await cluster?.stop();
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), 'conclave-upgrade-'));
+  archive = pathToFileURL(mkdtempSync(join(directory, 'archive-'))).href;
+});
+
+afterEach(async () => {
+  await Promise.all(running.splice(0).map((one) => one.stop()));
   rmSync(directory, { recursive: true, force: true });
 });
 
@@ -99,7 +106,7 @@ async function restart(member: MemberSlot, build: MemberBuild, signal: NodeJS.Si
   member.build = build;
   cluster.startMember(member);
   await cluster.ready();
-  if (build === OLD) expect(member.process.output).not.toMatch(FORMAT_COMPLAINT);
+  if (build === `node-${old}`) expect(member.process.output).not.toMatch(FORMAT_COMPLAINT);
 }
 
 async function restartGateway(build: GatewaySlot['build']): Promise<void> {
@@ -153,7 +160,7 @@ async function archiveMetric(name: string): Promise<number> {
 async function expectRestorable(cli: CliBuild, args: string[], revision: number, hash: number) {
   const restored = await TestCluster.start({
     members: 1,
-    build: OLD,
+    build: `node-${old}`,
     flags: ['--enable-v2'],
     before: async ({ members: [member] }) => {
       const { name, dataDir, peerUrl } = member as MemberSlot;
@@ -177,10 +184,11 @@ async function expectBackupsRestorable(reader: RawClient): Promise<void> {
   const revision = header?.revision ?? 0;
   const file = join(directory, 'new.backup');
   await conclavectl('snapshot', 'save', file);
-  await expectRestorable(OLD_CLI, ['snapshot', 'restore', file], revision, hash);
+  await expectRestorable(`cli-${old}`, ['snapshot', 'restore', file], revision, hash);
   await until('the archive is current', async () => (await archiveMetric('revision')) >= revision);
   const restore = ['backup', 'restore', '--from', archive, `--to-revision=${revision}`];
-  for (const cli of [OLD_CLI, 'cli'] as const) await expectRestorable(cli, restore, revision, hash);
+  for (const cli of [`cli-${old}`, 'cli'] as const)
+    await expectRestorable(cli, restore, revision, hash);
 }
 
 async function upgrade(): Promise<void> {
@@ -191,12 +199,8 @@ async function upgrade(): Promise<void> {
     can_roll_back: true,
     finalize_in_seconds: null,
     members: [
-      {
-        version: VERSION,
-        commit: expect.stringMatching(/^[\da-f]{8}/),
-        supported_feature: CURRENT_FEATURE,
-      },
-      ...[m2, m3].map(() => ({ version: '0.1.0', commit: null, supported_feature: OLD_FEATURE })),
+      { version: VERSION, commit: COMMIT, supported_feature: CURRENT_FEATURE },
+      ...[m2, m3].map(() => ({ version: '0.1.0', commit: null, supported_feature: FEATURES[old] })),
     ],
   });
   const early = await runApp('cli', ['upgrade', 'finalize', '--endpoints', m1.clientUrl]);
@@ -226,23 +230,25 @@ async function runUpgraded(reader: RawClient, watcher: FullWatcher): Promise<voi
   await expectBackupsRestorable(reader);
   await expectStatus({
     state: 'pending',
-    feature: OLD_FEATURE,
+    feature: FEATURES[old],
     can_roll_back: true,
     held: true,
-    gateways: [{ name: 'g1', version: VERSION }],
+    gateways: [{ name: 'g1', version: VERSION, commit: COMMIT }],
   });
 }
 
 /** One member is killed, so the previous release replays its log. Another receives a snapshot. */
 async function rollBack(): Promise<void> {
   const [first, second, third] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
-  const replaced = await replace(first, 'm5', OLD);
-  await restart(second, OLD, 'SIGKILL');
-  await restart(third, OLD);
-  expect(await statusOutput()).toMatch(/none in progress[^]*gateway +unknown/);
-  await restartGateway(`gateway-${PREVIOUS_RELEASE}`);
+  const replaced = await replace(first, 'm5', `node-${old}`);
+  await restart(second, `node-${old}`, 'SIGKILL');
+  await restart(third, `node-${old}`);
+  // Release 356e954 does not record the version of a gateway.
+  const gatewayVersion = old === '356e954' ? 'unknown' : VERSION;
+  expect(await statusOutput()).toMatch(RegExp(`none in progress[^]*gateway +${gatewayVersion}`));
+  await restartGateway(`gateway-${old}`);
   for (const member of [replaced, second, third]) await expectEverything(member, 'new');
-  await succeed(OLD_CLI, 'backup', 'verify', '--from', archive, '--latest');
+  await succeed(`cli-${old}`, 'backup', 'verify', '--from', archive, '--latest');
 }
 
 async function finalize(): Promise<void> {
@@ -254,22 +260,29 @@ async function finalize(): Promise<void> {
     return (await featuresOf(member))[0] === CURRENT_FEATURE;
   });
   await member.process.stop('SIGTERM');
-  member.build = OLD;
+  member.build = `node-${old}`;
   cluster.startMember(member);
   expect((await member.process.ended).code).toBe(1);
   expect(member.process.output).toContain(`feature number ${CURRENT_FEATURE}`);
   await restart(member, 'node');
 }
 
-testWithCommits(PREVIOUS_RELEASE)(
-  'an upgrade is rolled back, repeated and finalized without losing a write or a watch event',
-  async () => {
-    await bundleRelease(PREVIOUS_RELEASE);
+const testEach = sampledEach<ReversibleRelease>(
+  testWithCommits(PREVIOUS_RELEASE, OLDEST_REVERSIBLE_RELEASE),
+  [PREVIOUS_RELEASE],
+  [OLDEST_REVERSIBLE_RELEASE],
+);
+
+testEach(
+  'an upgrade from %s is rolled back, repeated and finalized without losing a write or an event',
+  async (release) => {
+    old = release;
+    await bundleRelease(old);
     cluster = await TestCluster.start({
       members: 3,
       gateways: 1,
-      build: OLD,
-      gatewayBuild: `gateway-${PREVIOUS_RELEASE}`,
+      build: `node-${old}`,
+      gatewayBuild: `gateway-${old}`,
       flags: [
         `--backup-url=${archive}`,
         '--backup-interval=15s',
@@ -278,6 +291,7 @@ testWithCommits(PREVIOUS_RELEASE)(
         '--snapshot-catchup-entries=10',
       ],
     });
+    running.push(cluster);
     const { clientUrl } = cluster.gateways[0] as GatewaySlot;
     await storeEverything('old');
     const writer = new Writer('w', clientUrl, PAUSE_MS).start();
@@ -311,8 +325,8 @@ testWithCommits(PREVIOUS_RELEASE)(
   900_000,
 );
 
-testWithCommits(PREVIOUS_RELEASE)('the previous release opens the discovery registry', async () => {
-  await bundleRelease(PREVIOUS_RELEASE);
+testEach('release %s opens the discovery registry', async (release) => {
+  await bundleRelease(release);
   const clientUrl = `http://127.0.0.1:${(await freePorts(1))[0]}`;
   const flags = ['--listen-client-urls', clientUrl, '--data-dir', join(directory, 'registry')];
   const start = async (build: DiscoveryBuild): Promise<TestProcess> => {
@@ -326,6 +340,6 @@ testWithCommits(PREVIOUS_RELEASE)('the previous release opens the discovery regi
   const registration = await fetch(`${token}/a1?value=m1=http://127.0.0.1:1`, { method: 'PUT' });
   expect(registration.status).toBe(201);
   await upgraded.stop();
-  await start(`discovery-${PREVIOUS_RELEASE}`);
+  await start(`discovery-${release}`);
   expect((await httpGet(token)).body).toContain('m1=http://127.0.0.1:1');
 });

@@ -16,14 +16,17 @@ const HTTP_TIMEOUT_MS = 10_000;
 /** The released commits that this build must stay compatible with. */
 export const RELEASES = ['e6a71f5', '8a0dfd4'] as const;
 /** The latest release. An upgrade from it can be rolled back until it is finalized. */
-export const PREVIOUS_RELEASE = '356e954';
-export type Release = (typeof RELEASES)[number] | typeof PREVIOUS_RELEASE | 'e0f528a5';
+export const PREVIOUS_RELEASE = 'e0f528a5';
+/** The oldest release to which an upgrade can be rolled back. */
+export const OLDEST_REVERSIBLE_RELEASE = '356e954';
+export type ReversibleRelease = typeof OLDEST_REVERSIBLE_RELEASE | typeof PREVIOUS_RELEASE;
+export type Release = (typeof RELEASES)[number] | ReversibleRelease;
 
 /** A member build: the current one, an older one, or one with failpoints (see `tools/build`). */
 export type MemberBuild = 'node' | 'node-feature-0' | `node-${Release}` | 'node-failpoints';
 export type GatewayBuild = 'gateway' | `gateway-${Release}`;
-export type CliBuild = 'cli' | `cli-${typeof PREVIOUS_RELEASE}`;
-export type DiscoveryBuild = 'discovery' | `discovery-${typeof PREVIOUS_RELEASE}`;
+export type CliBuild = 'cli' | `cli-${ReversibleRelease}`;
+export type DiscoveryBuild = 'discovery' | `discovery-${ReversibleRelease}`;
 export type Bundle = MemberBuild | GatewayBuild | CliBuild | DiscoveryBuild;
 
 /** Returns the path of an app's bundle. `E2E_DIST` overrides the directory. */
@@ -203,7 +206,7 @@ export function httpGet(url: string, tls?: ClientTls): Promise<{ status: number;
 
 /** Builds the programs of a release, unless they are up to date. */
 export async function bundleRelease(release: Release): Promise<void> {
-  const apps = release === PREVIOUS_RELEASE ? [] : ['node', 'gateway'];
+  const apps = RELEASES.some((one) => one === release) ? ['node', 'gateway'] : [];
   const args = [...tool('build/previous-release.ts'), release, ...apps];
   const built = await run(process.execPath, args, { timeoutMs: 180_000 });
   if (built.code !== 0) throw new Error(`cannot build ${release}: ${built.stderr}`);
