@@ -38,7 +38,9 @@ import { startTestServer } from '@conclave/test-server';`;
 const REQUIRES = IMPORTS.replace(/import (.*) from (.*);/g, 'const $1 = require($2);');
 
 async function succeeds(command: string, ...args: string[]): Promise<string> {
-  const options = { cwd: project, timeoutMs: 200_000, env: { NO_COLOR: '1' } };
+  // The package registry may need the machine's CA configuration; see tools/jest/environment.ts.
+  const env = { NO_COLOR: '1', NODE_EXTRA_CA_CERTS: process.env['HOST_EXTRA_CA_CERTS'] ?? '' };
+  const options = { cwd: project, timeoutMs: 200_000, env };
   const { code, stdout, stderr } = await run(command, args, options);
   if (code !== 0) throw new Error(`${command} exited with code ${code}:\n${stdout}${stderr}`);
   return stdout + stderr;

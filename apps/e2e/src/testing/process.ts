@@ -1,4 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
+import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import * as http from 'node:http';
 import * as https from 'node:https';
 import { join } from 'node:path';
@@ -45,6 +46,18 @@ export interface Exit {
   readonly signal: NodeJS.Signals | null;
 }
 
+function hasActiveThread(pid: number): boolean {
+  const threads = `/proc/${pid}/task`;
+  try {
+    return readdirSync(threads).some((id) =>
+      /^State:\s+[RSD]/m.test(readFileSync(`${threads}/${id}/status`, 'utf8')),
+    );
+  } catch {
+    // A thread or the whole process has exited.
+    return existsSync(threads);
+  }
+}
+
 /** A child process whose output is captured. */
 export class TestProcess {
   readonly child: ChildProcess;
@@ -83,8 +96,15 @@ export class TestProcess {
     return this.child.pid ?? -1;
   }
 
+  /** After SIGSTOP, other threads can still serve a request, so this returns once all have stopped. */
   kill(signal: NodeJS.Signals): void {
-    if (this.exit === null) this.child.kill(signal);
+    if (this.exit !== null) return;
+    this.child.kill(signal);
+    const deadline = performance.now() + COMMAND_TIMEOUT_MS;
+    if (signal !== 'SIGSTOP') return;
+    while (hasActiveThread(this.pid)) {
+      if (performance.now() > deadline) throw new Error(`process ${this.pid} does not stop`);
+    }
   }
 
   async stop(signal: NodeJS.Signals = 'SIGKILL'): Promise<Exit> {
