@@ -49,11 +49,13 @@ async function deleteVolumes(project: Project): Promise<void> {
   await docker('volume', 'rm', ...NODES.map((node) => `${project.name}_${node}-data`));
 }
 
-/** Starts the members, and checks that each one logs `reason` and serves no client. */
+/** Starts the members, and checks that each one logs `reason` and serves no client. Then stops them. */
 async function startWaiting(project: Project, reason: RegExp): Promise<void> {
   await project.compose('up', '-d');
   for (const node of NODES) await logged(project, node, reason);
   await assert.rejects(project.conclavectl('node1', 'get', 'none', '--command-timeout=3s'));
+  // `up --wait` would fail at once if a gateway had become unhealthy.
+  await project.compose('stop');
 }
 
 async function missingVolumes(deployment: Deployment): Promise<void> {
