@@ -25,6 +25,7 @@ interface FakeReplicaState {
   readonly removed?: readonly bigint[];
   readonly feature?: number;
   readonly leaderId?: bigint;
+  readonly committedTerm?: number;
   readonly linearizableRead?: () => void;
 }
 
@@ -36,6 +37,7 @@ class Fixture {
   remote: RemoteCluster | null = null;
   /** The calls to `removed` and `fatal`. */
   readonly ends: string[] = [];
+  readonly logs: string[] = [];
   nowMs = 0;
   readonly #tasks = new TaskQueue();
 
@@ -44,7 +46,7 @@ class Fixture {
     this.peers = new Peers(
       {
         clock: { monotonicMs: () => this.nowMs, wallMs: () => 0 },
-        probe: NO_PROBE,
+        probe: { ...NO_PROBE, log: (_level, message) => void this.logs.push(message) },
         incarnations: new Incarnations(new MemoryBlobStore(this.#tasks), fail),
         configuredMembers: [],
         seeds: ['http://seed:1'],
@@ -103,6 +105,7 @@ function replicaOf({
   removed = [],
   feature = 0,
   leaderId = 0n,
+  committedTerm = 1,
   linearizableRead,
 }: FakeReplicaState): Replica {
   const isRemoved = (id: bigint): boolean => removed.includes(id);
@@ -111,7 +114,12 @@ function replicaOf({
     leaderId,
     linearizableRead,
     machine: { members, leaving, feature, isRemoved },
-    lineage: { explainsRejection: () => false, isForked: () => false, stampFor: () => undefined },
+    lineage: {
+      committed: { term: committedTerm },
+      explainsRejection: () => false,
+      isForked: () => false,
+      stampFor: () => undefined,
+    },
     slots: { slotOf: (id: bigint) => Number(id) },
   };
   return state as unknown as Replica;
@@ -220,3 +228,15 @@ test.each([
   peers.refused(2n, 'removed', 'the member was removed');
   expect({ ends, reads: linearizableRead.mock.calls.length }).toEqual(expected);
 });
+
+test.each([
+  [1, ['this member was bootstrapped into a different cluster than its peers']],
+  [2, []],
+])(
+  'only a member that has never had a leader is advised to join the cluster of a peer (term %i)',
+  (committedTerm, logs) => {
+    const fixture = new Fixture({ committedTerm });
+    fixture.peers.refused(2n, 'other-cluster', 'cluster ID mismatch');
+    expect(fixture.logs).toEqual(logs);
+  },
+);

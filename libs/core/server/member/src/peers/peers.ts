@@ -406,10 +406,10 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
 
   /**
    * Usually this member was meant to join a cluster, but was started with --initial-cluster-state
-   * new.
+   * new. If it has ever had a leader, it has data, and the peer is more likely to be wrong.
    */
   #warnOtherCluster(to: bigint, text: string): void {
-    if (this.#wasRefused || this.#ports.replica()?.published === true) return;
+    if (this.#wasRefused || (this.#ports.replica()?.lineage.committed.term ?? 0) > 1) return;
     this.#wasRefused = true;
     this.#ports.probe.log(
       'warn',
