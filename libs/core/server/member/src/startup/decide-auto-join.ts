@@ -31,12 +31,12 @@ import { type Decision, observe, refuse, waitToJoin, warn } from './plan.js';
 const ANNOUNCEMENT_WAIT_MS = 3_000;
 
 export function decideAutoJoin(facts: StartFacts, unusable: UnusableData | null): Decision {
-  const { configured, contacts, namedClusters, joinRecord } = facts;
+  const { configured, contacts, namedClusters } = facts;
   if (configured === undefined) return observe('configured');
   if (contacts === undefined) return observe('contacts');
   const reported = contacts.map(({ reply }) => ('decision' in reply ? reply.decision : null));
   for (const decision of unusable === null ? [storedDecision(facts), ...reported] : []) {
-    const own = decision?.members.find((one) => one.incarnation === joinRecord?.incarnation);
+    const own = decision && ownEntry(facts, decision);
     if (decision && own) return follow(facts.flags, decision, own.id);
   }
   const replies = contacts.map((contact) => {
@@ -52,6 +52,16 @@ export function decideAutoJoin(facts: StartFacts, unusable: UnusableData | null)
   const own = consent(facts, unusable);
   if (typeof own !== 'string') return decideBootstrap(facts, own, configured.members, replies);
   return waitToJoin(`cannot bootstrap, because ${own}; ${findLeader(replies) as string}`);
+}
+
+/** The clone of a waiting member's disk has the same incarnation, so the peer URLs come first. */
+function ownEntry(
+  { flags, joinRecord }: StartFacts,
+  { members }: BootstrapDecision,
+): InitialIncarnation | undefined {
+  const atUrls = members.filter(({ peerURLs }) => sharesUrl(peerURLs, flags.advertisePeerURLs));
+  const candidates = atUrls.length > 0 ? atUrls : members;
+  return candidates.find((one) => one.incarnation === joinRecord?.incarnation);
 }
 
 /** Summarizes the flags that a bootstrap decision came from. */
