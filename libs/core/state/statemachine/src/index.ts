@@ -22,6 +22,7 @@ export {
   type LogLineage,
   epochEntryData,
   epochIdAt,
+  epochIdFrom,
   epochOf,
   lineageSummaryOf,
   lastCommonIndex,

@@ -10,6 +10,7 @@ import {
   type Entry,
   EntryType,
   type LineageSummary,
+  PROVISIONAL_ID_MIN,
   SUMMARY_EPOCHS_MAX,
   RequestField,
   RequestHeader,
@@ -35,6 +36,10 @@ export interface LineageView {
 /** At one election per day, this is 27 years. */
 const EPOCHS_MAX = 10_000;
 const FORGOTTEN = -1;
+
+export function epochIdFrom(random: bigint): number {
+  return Number(random % BigInt(PROVISIONAL_ID_MIN)) || 1;
+}
 
 /** Returns the data of the entry that starts an epoch. */
 export function epochEntryData(id: number): Uint8Array {

@@ -14,7 +14,7 @@ import { newClusterLog } from './initial-log.js';
 import { becomeSoleVoter } from './sole-voter.js';
 
 /** Forces the first of two members, whose release supported `feature`, and starts it. */
-function forced(feature: number, gap: GapMode): StateMachine {
+function forced(feature: number, gap: GapMode, epochId: number | null = null): StateMachine {
   const members = [1n, 2n].map((id) => ({ id, name: '', peerURLs: [`http://m${id}:2380`] }));
   const entries = [...newClusterLog(members).entries];
   const add = (field: number, body: Uint8Array): void => {
@@ -31,7 +31,12 @@ function forced(feature: number, gap: GapMode): StateMachine {
   add(RequestField.FEATURE_SET, FeatureSet.encode({ feature, report: null }));
   const append: DurableLog['append'] = (write) => void entries.push(...write.entries);
   const log = { hardState: { term: 1 }, lastIndex: entries.length, append } as DurableLog;
-  becomeSoleVoter({ log, clusterId: 7n, memberId: 1n, incarnation: 1n }, gap, NO_PROBE, () => {});
+  becomeSoleVoter(
+    { log, clusterId: 7n, memberId: 1n, incarnation: 1n },
+    { gap, epochId },
+    NO_PROBE,
+    () => {},
+  );
   publish(1n, Feature.REVISION_GAP);
 
   const scheduler = new TaskQueue();
@@ -58,3 +63,9 @@ test.each<[number, GapMode, number, number]>([
     expect([feature, store.gaps.writeAfter(store.revision)]).toEqual([after, revision]);
   },
 );
+
+test('no forced entry belongs to the epoch of the previous leader', () => {
+  // The log had five entries of term 1.
+  expect(forced(10, 'on', 77).lineage.epochs).toEqual([{ index: 6, term: 2, id: 77 }]);
+  expect(forced(9, 'on', null).lineage.epochs).toEqual([]);
+});

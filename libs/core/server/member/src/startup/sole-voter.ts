@@ -2,9 +2,10 @@
 import { type Probe, hexId } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
 import { soleVoterEntry } from '@conclave/replica';
-import { Feature, type GapMode } from '@conclave/statemachine';
+import { Feature, type GapMode, epochEntryData } from '@conclave/statemachine';
 import {
   ClusterMemberAttrSetRequest,
+  type Entry,
   EntryType,
   FeatureSet,
   RecoveryStart,
@@ -16,12 +17,16 @@ import type { MemberIdentity } from './initial-log.js';
 
 /**
  * Appends an entry that makes this member the only voter, and commits the whole log with it,
- * because no other member can confirm which entries were acknowledged. The entry has a new term, so
- * that it cannot be confused with another member's entry. The entries after it start a recovery.
+ * because no other member can confirm which entries were acknowledged. The entries after it start a
+ * recovery.
+ *
+ * The other members may commit writes at the same indexes. A new term distinguishes these entries from
+ * theirs only until the log is compacted, so they also start an epoch. `epochId` is null if the log has
+ * no epochs yet.
  */
 export function becomeSoleVoter(
   member: MemberIdentity & { readonly log: DurableLog },
-  gap: GapMode,
+  { gap, epochId }: { readonly gap: GapMode; readonly epochId: number | null },
   probe: Probe,
   done: (failure: Error | null) => void,
 ): void {
@@ -35,10 +40,12 @@ export function becomeSoleVoter(
     'last-index': index,
     advice: 'all other members were removed; remove --force-new-cluster from the configuration',
   });
-  const entries = [soleVoterEntry(memberId, term, index)];
-  for (const data of recoveryRequests(member, gap)) {
-    entries.push({ term, index: index + entries.length, type: EntryType.NORMAL, data });
-  }
+  const entries: Entry[] = [];
+  const add = (data: Uint8Array): void =>
+    void entries.push({ term, index: index + entries.length, type: EntryType.NORMAL, data });
+  if (epochId !== null) add(epochEntryData(epochId));
+  entries.push(soleVoterEntry(memberId, term, index + entries.length));
+  recoveryRequests(member, gap).forEach(add);
   const commit = index + entries.length - 1;
   log.append({ hardState: { term, vote: 0n, commit }, entries }, (failure) => {
     done(failure && new Error(`cannot write the WAL: ${failure.message}`));

@@ -7,6 +7,7 @@
  * After a crash at any step, the next start decides again.
  */
 import { ConclaveError, hexId } from '@conclave/base';
+import { epochIdFrom } from '@conclave/statemachine';
 import {
   type JoinRecord,
   type UnusableData,
@@ -26,6 +27,7 @@ import {
 import { WaitLog } from '../join/wait-log.js';
 import type { KnownPeer } from '../peers/known-peers.js';
 import type { RecoveryStatus } from '../recovery-status.js';
+import type { Contents } from './contents.js';
 import { decideStart, problemOf } from './decide.js';
 import { consent, flagsDigest, storedDecision } from './decide-auto-join.js';
 import { forceOutcome } from './decide-force.js';
@@ -82,8 +84,7 @@ export class Startup {
     const { facts } = this.#observer;
     const { flags, data, forceRecord } = facts;
     const start = { name: flags.name, plan: this.#plan?.type, reason: this.#plan?.reason };
-    const contents =
-      data.type === 'member' ? (data.mixed?.point?.contents ?? facts.contents) : null;
+    const contents = this.#contents;
     if (data.type !== 'member' || !contents || this.#isJoining) {
       return { type: 'waiting', ...start, hasData: data.type !== 'empty' };
     }
@@ -244,7 +245,11 @@ export class Startup {
     const isCopy = (wasCopy || type === 'copy') && this.#flags.backupUrl === '';
     if (isCopy !== wasCopy) writeJoinRecord(disk.joinRecord, { ...record, isCopy });
     if (type !== 'continue') {
-      yield* perform((done) => becomeSoleVoter(opened, this.#flags.revisionGap, probe, done));
+      const epochId = this.#contents?.epochs.length
+        ? epochIdFrom(this.#ports.newIncarnation())
+        : null;
+      const options = { gap: this.#flags.revisionGap, epochId };
+      yield* perform((done) => becomeSoleVoter(opened, options, probe, done));
       if (type === 'copy')
         yield* perform((done) => moveMember(opened, this.#flags.advertisePeerURLs, done));
       this.#recordForce('done');
@@ -311,6 +316,11 @@ export class Startup {
     const member = { clusterId, memberId: reply.memberId, known };
     probe.log('info', 'joining the cluster as a learner', identityFields(member));
     return yield* this.#create(plan, member, null);
+  }
+
+  get #contents(): Contents | undefined {
+    const { data, contents } = this.#observer.facts;
+    return data.type === 'member' ? (data.mixed?.point?.contents ?? contents) : undefined;
   }
 
   get #incarnation(): bigint {

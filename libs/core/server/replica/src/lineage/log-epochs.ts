@@ -1,19 +1,24 @@
 import { type Index, Random, type Term } from '@conclave/base';
 import type { LogObserver, RawNode } from '@conclave/raft';
-import { type Epoch, Feature, epochEntryData, epochIdAt, epochOf } from '@conclave/statemachine';
+import {
+  type Epoch,
+  Feature,
+  epochEntryData,
+  epochIdAt,
+  epochIdFrom,
+  epochOf,
+} from '@conclave/statemachine';
 import {
   type Entry,
   EntryType,
   type EpochId,
   type LineagePosition,
-  PROVISIONAL_ID_MIN,
   areOtherEpochs,
 } from '@conclave/wire';
 import { isSoleVoterEntry } from '../membership/configuration.js';
 import type { ReplicaOptions, ReplicaPorts } from '../options.js';
 import { ProvisionalEpochs } from './provisional-epochs.js';
 
-const ID_END = PROVISIONAL_ID_MIN;
 const NO_DATA = new Uint8Array(0);
 
 /**
@@ -76,10 +81,10 @@ export class LogEpochs implements LogObserver {
   }
 
   firstEntry(): Uint8Array {
-    if (this.#ports.machine.feature < Feature.LINEAGE) return NO_DATA;
+    if (this.#ports.machine.feature < Feature.LINEAGE && this.#epochs.length === 0) return NO_DATA;
     // A process that is resumed from a memory snapshot repeats its random numbers, but not the time.
-    const random = Number(this.#random.uint64() % BigInt(ID_END));
-    return epochEntryData((random + Math.floor(this.#ports.clock.wallMs())) % ID_END || 1);
+    const time = BigInt(Math.floor(this.#ports.clock.wallMs()));
+    return epochEntryData(epochIdFrom(this.#random.uint64() + time));
   }
 
   /** Starts the epoch of a leader that was elected before it applied the feature number. */
