@@ -77,7 +77,7 @@ export function describeStep(step: RecoveryStep): StepText {
       );
     case 'copy-data':
       return stepText(
-        `Copy the data of ${nameOf(step.member)}, including any --wal-dir.`,
+        `Copy the data of ${nameOf(step.member)}, including any --wal-dir. If the directory is on another host, first copy it to the host of ${nameOf(step.member)}.`,
         saveData('cp -a', step.member),
       );
     case 'force':

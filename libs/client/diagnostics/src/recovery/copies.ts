@@ -68,14 +68,16 @@ export function retainedIndex(choice: Copy, other: Copy): Index {
   const hasEpochs = choice.epochs.length > 0 && other.epochs.length > 0;
   if (hasEpochs) return lastCommonIndex(choice, other);
   // The point at which they diverged is then unknown.
-  return lacksEpochOf(choice, other) || lacksEpochOf(other, choice)
-    ? 0
-    : retainedByTerm(choice, other);
+  return provesFork(choice, other) || provesFork(other, choice) ? 0 : retainedByTerm(choice, other);
 }
 
-/** Whether `copy`, which has no epochs, has committed another entry where `other` has committed one. */
-function lacksEpochOf(copy: MemberCopy, other: MemberCopy): boolean {
-  return other.epochs.some(({ index }) => index <= Math.min(copy.commitIndex, other.commitIndex));
+/**
+ * For copies of which one has no epochs. `copy` proves a fork if it has found one, or if it starts an
+ * epoch where `other` has committed another entry.
+ */
+function provesFork(copy: MemberCopy, other: MemberCopy): boolean {
+  if (copy.forkedPeers?.includes(other.memberId)) return true;
+  return copy.epochs.some(({ index }) => index <= Math.min(copy.commitIndex, other.commitIndex));
 }
 
 /** Without epochs, this relies on Raft: a log with a later term has all earlier committed entries. */

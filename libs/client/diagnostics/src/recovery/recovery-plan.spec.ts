@@ -195,3 +195,20 @@ test('a forked directory under the identity of a running member is reported whil
     /^\/data\/m3 has writes that the cluster lacks/,
   );
 });
+
+test('a short history without epochs is a fork if a member has found one', () => {
+  const short = copyOf(3, 3, { epochs: [] });
+  expect(codes(copyOf(1, 30, { hasLeader: true }), short)).toEqual([]);
+  expect(codes(copyOf(1, 30, { hasLeader: true, forkedPeers: [3n] }), short)).toEqual(['forked']);
+});
+
+test('entries that may be acknowledged are reported before a start overwrites them', () => {
+  const epochs = [FIRST, { index: 16, term: 3, id: 12 }];
+  const notesWith = (lastIndex: number) =>
+    plan(
+      copyOf(1, 30, { epochs, hasLeader: true }),
+      copyOf(3, lastIndex, { type: 'directory', commitIndex: 15 }),
+    ).notes;
+  expect(notesWith(15)).toEqual([]);
+  expect(notesWith(17)).toEqual([expect.stringContaining('will overwrite (index 16 to 17)')]);
+});

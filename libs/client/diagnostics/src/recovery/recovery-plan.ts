@@ -81,6 +81,7 @@ export function planRecovery(
       `${label} has writes that the cluster lacks, and may be their only copy; keep it if you replace a member`,
     );
   }
+  notes.push(...uncommittedNotes(situation));
   let choices: RecoveryChoice[] = [];
   if (serving !== undefined && forked.length > 0) choices = forkChoices(situation, serving, forked);
   else if (!hasQuorum) choices = outageChoices(situation, notes);
@@ -98,6 +99,20 @@ export function planRecovery(
     );
   }
   return { copies: copies.map(describe), notes, choices };
+}
+
+/** The commit index on disk is a lower bound, so the last write before a crash can look uncommitted. */
+function uncommittedNotes({ copies, serving }: Situation): string[] {
+  if (serving === undefined) return [];
+  return copies.flatMap((copy) => {
+    const retained = retainedIndex(serving, copy);
+    const isReplaced = retained < Math.min(copy.lastIndex, serving.commitIndex);
+    if (copy.type === 'archive' || !isReplaced || areForked(serving, copy)) return [];
+    return (
+      `${copy.label} has log entries that the cluster will overwrite (index ${retained + 1} to ${copy.lastIndex}). ` +
+      'This is normal after a crash. If the other members were rolled back or forced, they may be acknowledged writes, so copy the data first'
+    );
+  });
 }
 
 /** Returns the newest copy, unless another has committed entries that it lacks. */

@@ -42,6 +42,7 @@ export function recoveryStatus(
     lastTerm: log.term(log.lastIndex) ?? log.cut.term,
     commitIndex: Math.min(commitIndex, log.lastIndex),
     epochs: replica.lineage.epochs,
+    forkedPeers: replica.lineage.forks.map(({ peerId }) => peerId),
     members: machine.members.map((member) => ({
       id: member.id,
       name: member.name,

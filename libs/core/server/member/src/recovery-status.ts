@@ -40,6 +40,8 @@ export interface DataSummary {
   readonly members: readonly ListedMember[];
   /** Whether `--force-new-cluster` would be refused because of an earlier start. */
   readonly hasForceRecord: boolean;
+  /** The peers with which a running member has found a fork. Earlier releases omit it. */
+  readonly forkedPeers?: readonly bigint[] | undefined;
 }
 
 /** The plan of a process that waits to start, and its reason. Earlier releases omit both. */
@@ -76,6 +78,7 @@ const SCHEMA = union<RecoveryStatus>({
     epochs: list(object<Epoch>({ index: count, term: count, id: integer }), EPOCHS_MAX),
     members: list(object<ListedMember>(MEMBER)),
     hasForceRecord: flag,
+    forkedPeers: optional(list(id)),
     isForcing: optional(flag),
     ...START,
   }),

@@ -111,17 +111,21 @@ export class Operator {
     const plan = planRecovery(survey, serving !== undefined, false);
     const choice = this.#choose(plan?.choices ?? [], random);
     const surveyed = members.filter(({ host }) => survey.copies.some((c) => c.label === host.name));
+    for (const { host, node } of surveyed) {
+      const warning = `${host.name} has log entries that the cluster will overwrite`;
+      if (plan?.notes.some((note) => note.startsWith(warning))) this.#givenUp.push(node);
+    }
     const isForked = surveyFindings(survey).some(({ code }) => code === 'forked');
     if (choice === undefined ? isForked : !choice.isRecommended) {
       this.#givenUp.push(...members.map(({ node }) => node));
       this.#required = [];
-      const kept = choice?.steps.find((step) => step.type === 'force');
-      const source = kept
-        ? this.#runner.hostsOf(kept)
-        : serving && !choice?.steps.some(({ type }) => type === 'restore')
-          ? [serving]
-          : [];
-      for (const { node } of source) this.#require(node, true);
+      // Both sides of a fork may be serving, so only the title tells which one is kept.
+      const kept = members.filter((one) =>
+        choice === undefined
+          ? one === serving
+          : new RegExp(` ${one.host.name}\\b`).test(choice.title),
+      );
+      for (const { node } of kept) this.#require(node, true);
     } else for (const { node } of surveyed) this.#require(node, false);
     if (choice === undefined && serving !== undefined) return this.#repairSteps(serving);
     if (choice === undefined) {

@@ -86,7 +86,9 @@ export class StepRunner {
     switch (step.type) {
       case 'save-snapshot':
       case 'save-log':
+        return true;
       case 'copy-data':
+        for (const server of hosts) this.#fetchDirectory(server, step.member.dataDir);
         return true;
       case 'stop':
       case 'stop-all':
@@ -134,6 +136,14 @@ export class StepRunner {
   empty(server: Server): void {
     this.stop(server);
     server.mount(null);
+  }
+
+  /** Copies a data directory that is on another machine. */
+  #fetchDirectory(server: Server, dataDir: string): void {
+    const source = this.#world.members.find(({ host }) => host.name === dataDir);
+    if (source === undefined || source === server) return;
+    this.stop(server);
+    server.mount(source.image());
   }
 
   #listOf(step: Step): Server['flags']['initialCluster'] {

@@ -61,6 +61,7 @@ function copyOf(server: Server): MemberCopy | null {
     lastTerm: opened.log.term(lastIndex) ?? cut.term,
     commitIndex: Math.min(replica.commitIndex, lastIndex),
     epochs: replica.lineage.epochs,
+    forkedPeers: replica.lineage.forks.map(({ peerId }) => peerId),
     members: replica.machine.members,
   };
 }
