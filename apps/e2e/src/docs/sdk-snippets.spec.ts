@@ -59,7 +59,7 @@ test.each(
   if (code.includes('for await')) {
     running.catch((error: unknown) => printed.push(error));
     await until('the loop prints a change', async () => {
-      for (const key of ['app/config', 'service/api/1', 'a/1']) await client.kv.put(key, '{}');
+      for (const key of ['app/config', 'a/1']) await client.kv.put(key, '{}');
       return printed.length > 0;
     });
     client.close();
