@@ -376,8 +376,10 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
     const urls = [...known, ...this.#ports.seeds, ...unknownUrls];
     if (urls.length === 0) return;
     this.#fetching = true;
-    // The first peer to respond may also be behind, so start with a different one each time.
-    const from = this.#fetches++ % urls.length;
+    // The first peer to respond may also be behind, so start with a different one each time. After a
+    // fork, none of them may know the member, so every second request starts with that member.
+    const starts = urls.flatMap((_, i) => (unknownUrls.length > 0 ? [i, -unknownUrls.length] : i));
+    const from = starts[this.#fetches++ % starts.length];
     this.#ports.fetchMembers([...urls.slice(from), ...urls.slice(0, from)], (failure, remote) => {
       this.#fetching = false;
       if (remote !== null) return this.#addReported(remote);

@@ -241,7 +241,7 @@ export class AccidentChecker implements ServerEvents {
         if (this.#ambiguous.has(id) || this.#ambiguous.has(server.id)) continue;
         const peers = servers.filter((one) => one.id === id);
         const isFork = (peer: Server): boolean =>
-          peer.member === null || peer.node.isForkOf(server.node);
+          peer.member === null || peer.node.isForkOf(server.node) || haveRivalLeaders(server, peer);
         if (peers.length === 0 || peers.some(isFork)) continue;
         failSafety('I57', `${server.host.name} reports a fork from member ${id}, but has none`);
       }
@@ -333,6 +333,14 @@ export class AccidentChecker implements ServerEvents {
   #isUnique(server: Server): boolean {
     return !this.#world.servers.some((one) => one.id === server.id && server.reaches(one));
   }
+}
+
+/** Two leaders of one term are a fork that Raft cannot repair, even if an entry is never applied. */
+function haveRivalLeaders(...pair: [Server, Server]): boolean {
+  const [ours = [], theirs = []] = pair.map(({ member }) => member?.replica.lineage.epochs);
+  return ours.some((a) =>
+    theirs.some((b) => a.index === b.index && a.term === b.term && a.id !== b.id),
+  );
 }
 
 function forksOf({ member }: Server): Replica['lineage']['forks'] {
