@@ -132,12 +132,7 @@ export type {
   UnaryHandler,
   WriteSequence,
 } from './calls/unary-call.js';
-export {
-  type CallObserver,
-  type CallStatus,
-  observeCall,
-  observeUnary,
-} from './calls/call-observer.js';
+export { type CallObserver, observeCall, observeUnary } from './calls/call-observer.js';
 export { collectUnary } from './calls/unary-adapter.js';
 export {
   DISCOVERY_METRICS,

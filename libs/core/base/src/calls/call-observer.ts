@@ -13,11 +13,6 @@ import { withTraceSpan } from '../ports/tracer.js';
 import type { UnaryHandler, UnaryResponder, UnaryServerCall, WriteSequence } from './unary-call.js';
 import { collectUnary } from './unary-adapter.js';
 
-export interface CallStatus {
-  readonly code: StatusCode;
-  readonly text: string;
-}
-
 /** Receives the events of all calls that share one set of request headers. */
 export interface CallObserver {
   /** The headers that the handler receives. */
@@ -26,25 +21,24 @@ export interface CallObserver {
   readonly isActive?: boolean;
   /** If true, a second request message is ignored, and a missing one ends the call, as in etcd. */
   readonly takesOneMessage?: boolean;
-  /** Returns the `startMs` for `ended` and `cancelStatus`. */
-  startTime?(timeoutMs: number | null): number;
+  /** Returns the `startMs` for `ended`. */
+  startTime?(): number;
   /** Returns the span of the call if it is sampled. The span is ended with the call. */
   started(): TraceSpan | null;
   received?(message: Uint8Array): void;
   sent?(messages: number, bytes: number): void;
-  /** Returns the status to record for a cancelled call. */
-  cancelStatus?(timeoutMs: number | null, startMs: number): CallStatus;
   /** `request` is empty unless the call takes one message and has received it. */
   ended?(code: StatusCode, startMs: number, request: Uint8Array, responseBytes: number): void;
   /** A batch of unary calls has been dispatched. */
   flushed?(): void;
 }
 
-const EOF: CallStatus = { code: Status.UNKNOWN, text: 'EOF' };
-const CANCELLED: CallStatus = {
-  code: Status.CANCELLED,
-  text: 'canceled by the client or deadline exceeded',
-};
+/** The status that is recorded for a call that its handler did not end. */
+const INCOMPLETE = {
+  eof: { code: Status.UNKNOWN, text: 'EOF' },
+  cancelled: { code: Status.CANCELLED, text: 'canceled by the client' },
+  expired: { code: Status.DEADLINE_EXCEEDED, text: 'deadline exceeded' },
+} as const;
 
 /** Implements `CallHandler.unary` for an observed `handler`. */
 export function observeUnary(handler: CallHandler, observer: CallObserver): UnaryHandler | null {
@@ -59,23 +53,14 @@ export function observeCall(
   call: ServerCall,
 ): ServerCallEvents {
   if (observer.isActive === false) return handler.open(call);
-  const { timeoutMs } = call.headers;
-  const startMs = observer.startTime?.(timeoutMs) ?? 0;
+  const startMs = observer.startTime?.() ?? 0;
   const unary = observeUnary(handler, observer);
   if (unary === null) return new ObservedStream(call, observer, startMs).open(handler);
   return collectUnary(unary, call, (reason) => {
-    const { code, text } = reason === 'eof' ? EOF : cancelStatus(observer, timeoutMs, startMs);
+    const { code, text } = INCOMPLETE[reason];
     endSpan(observer.started(), code, text);
     observer.ended?.(code, startMs, EMPTY_BYTES, 0);
   });
-}
-
-function cancelStatus(
-  observer: CallObserver,
-  timeoutMs: number | null,
-  startMs: number,
-): CallStatus {
-  return observer.cancelStatus?.(timeoutMs, startMs) ?? CANCELLED;
 }
 
 function endSpan(span: TraceSpan | null, code: StatusCode, text: string): void {
@@ -108,7 +93,7 @@ class ObservedUnaryHandler implements UnaryHandler {
     }
     const span = observer.started();
     observer.received?.(message);
-    const call = new ObservedUnaryCall(responder, callId, message, timeoutMs, observer, span);
+    const call = new ObservedUnaryCall(responder, callId, message, observer, span);
     const inner = span === null ? this.#inner : this.#tracedHandler(span);
     call.inner = inner.handle(call, callId, message, timeoutMs, writeSequence);
     if (span !== null) inner.flush();
@@ -136,7 +121,6 @@ class ObservedUnaryCall implements UnaryResponder, UnaryServerCall {
   inner: UnaryServerCall | null = null;
   readonly #request: Uint8Array;
   readonly #responder: UnaryResponder;
-  readonly #timeoutMs: number | null;
   readonly #observer: CallObserver;
   readonly #span: TraceSpan | null;
   readonly #startMs: number;
@@ -145,7 +129,6 @@ class ObservedUnaryCall implements UnaryResponder, UnaryServerCall {
     responder: UnaryResponder,
     callId: number,
     request: Uint8Array,
-    timeoutMs: number | null,
     observer: CallObserver,
     span: TraceSpan | null,
   ) {
@@ -153,10 +136,9 @@ class ObservedUnaryCall implements UnaryResponder, UnaryServerCall {
     this.callId = callId;
     this.requestBytes = request.length;
     this.#request = request;
-    this.#timeoutMs = timeoutMs;
     this.#observer = observer;
     this.#span = span;
-    this.#startMs = observer.startTime?.(timeoutMs) ?? 0;
+    this.#startMs = observer.startTime?.() ?? 0;
   }
 
   onResponse(_call: UnaryServerCall, message: Uint8Array | ChunkedMessage): void {
@@ -173,11 +155,11 @@ class ObservedUnaryCall implements UnaryResponder, UnaryServerCall {
     this.#responder.onError(this, code, text);
   }
 
-  cancel(): void {
+  cancel(isExpired?: boolean): void {
     if (this.isFinished) return;
-    const { code, text } = cancelStatus(this.#observer, this.#timeoutMs, this.#startMs);
+    const { code, text } = isExpired ? INCOMPLETE.expired : INCOMPLETE.cancelled;
     this.#finish(code, text, 0);
-    this.inner?.cancel();
+    this.inner?.cancel(isExpired);
   }
 
   #finish(code: StatusCode, text: string, responseBytes: number): void {
@@ -268,16 +250,16 @@ class ObservedStream implements ServerCall, ServerCallEvents {
   halfClosed(): void {
     const events = this.#events;
     if (this.#hasMessage || !this.#observer.takesOneMessage) return events?.halfClosed();
-    this.end(EOF.code, EOF.text);
+    this.end(INCOMPLETE.eof.code, INCOMPLETE.eof.text);
     events?.cancelled();
   }
 
-  cancelled(): void {
+  cancelled(isExpired?: boolean): void {
     if (this.#isFinished) return;
     const events = this.#events;
-    const { code, text } = cancelStatus(this.#observer, this.headers.timeoutMs, this.#startMs);
+    const { code, text } = isExpired ? INCOMPLETE.expired : INCOMPLETE.cancelled;
     this.#finish(code, text);
-    events?.cancelled();
+    events?.cancelled(isExpired);
   }
 
   drained(): void {

@@ -55,8 +55,8 @@ export interface ServerCallEvents {
   message(bytes: Uint8Array): void;
   /** The client will send no more messages. */
   halfClosed(): void;
-  /** The client disconnected or cancelled, or the deadline passed. The handler must stop. */
-  cancelled(): void;
+  /** The client disconnected or cancelled, or the deadline passed (`isExpired`). The handler must stop. */
+  cancelled(isExpired?: boolean): void;
   drained(): void;
 }
 

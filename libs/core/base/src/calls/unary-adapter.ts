@@ -17,7 +17,7 @@ import type { UnaryHandler, UnaryResponder, UnaryServerCall } from './unary-call
 export function collectUnary(
   handler: UnaryHandler,
   call: ServerCall,
-  onIncomplete: ((reason: 'eof' | 'cancelled') => void) | null = null,
+  onIncomplete: ((reason: 'eof' | 'cancelled' | 'expired') => void) | null = null,
 ): ServerCallEvents {
   return new UnaryAdapter(handler, call, onIncomplete);
 }
@@ -25,15 +25,15 @@ export function collectUnary(
 class UnaryAdapter implements ServerCallEvents, UnaryResponder {
   readonly #handler: UnaryHandler;
   readonly #call: ServerCall;
-  readonly #onIncomplete: ((reason: 'eof' | 'cancelled') => void) | null;
+  readonly #onIncomplete: ((reason: 'eof' | 'cancelled' | 'expired') => void) | null;
   #state: 'waiting' | 'started' | 'finished' = 'waiting';
   /** The handler's call, or its response while that is being collected. */
-  #started: { cancel(): void } | null = null;
+  #started: { cancel(isExpired?: boolean): void } | null = null;
 
   constructor(
     handler: UnaryHandler,
     call: ServerCall,
-    onIncomplete: ((reason: 'eof' | 'cancelled') => void) | null,
+    onIncomplete: ((reason: 'eof' | 'cancelled' | 'expired') => void) | null,
   ) {
     this.#handler = handler;
     this.#call = call;
@@ -55,11 +55,11 @@ class UnaryAdapter implements ServerCallEvents, UnaryResponder {
     this.#call.end(Status.UNKNOWN, 'EOF');
   }
 
-  cancelled(): void {
+  cancelled(isExpired?: boolean): void {
     const state = this.#state;
     this.#state = 'finished';
-    if (state === 'waiting') this.#onIncomplete?.('cancelled');
-    else if (state === 'started') this.#started?.cancel();
+    if (state === 'waiting') this.#onIncomplete?.(isExpired ? 'expired' : 'cancelled');
+    else if (state === 'started') this.#started?.cancel(isExpired);
   }
 
   /** The single response is sent regardless of flow-control credit. */

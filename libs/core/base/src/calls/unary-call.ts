@@ -49,8 +49,8 @@ export interface UnaryServerCall {
   readonly requestBytes: number;
   /** True once the call has a result or was cancelled. */
   readonly isFinished: boolean;
-  /** Stops the work without a response, because the client left or the deadline passed. */
-  cancel(): void;
+  /** Stops the work without a response, because the client left or the deadline passed (`isExpired`). */
+  cancel(isExpired?: boolean): void;
 }
 
 /** Receives exactly one result for each call that is not cancelled. */

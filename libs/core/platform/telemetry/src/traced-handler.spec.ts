@@ -89,7 +89,7 @@ test('ends the span with the reason if the call fails or is cancelled', () => {
   handler.open(call()).cancelled();
   expect(lines).toEqual([
     'rpc.grpc.status_code=1',
-    'end canceled by the client or deadline exceeded',
+    'end canceled by the client',
     'handler cancelled',
   ]);
 });

@@ -185,7 +185,7 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
     if (this.#isFinished) return;
     const events = this.#events;
     this.end(status, message);
-    events?.cancelled();
+    events?.cancelled(status === Status.DEADLINE_EXCEEDED);
   }
 
   deadlineExceeded(): void {

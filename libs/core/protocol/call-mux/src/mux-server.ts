@@ -133,7 +133,7 @@ export class MuxServer implements FrameSocketEvents, UnaryResponder {
   }
 
   #abort(call: UnaryServerCall, status: StatusCode, reason: string): void {
-    call.cancel();
+    call.cancel(status === Status.DEADLINE_EXCEEDED);
     this.onError(call, status, reason);
   }
 

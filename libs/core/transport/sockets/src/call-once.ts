@@ -47,7 +47,7 @@ export function callOnce(
   const timer = setTimeout(() => {
     const open = isEnded ? null : events;
     end(Status.DEADLINE_EXCEEDED, 'context deadline exceeded');
-    open?.cancelled();
+    open?.cancelled(true);
   }, timerMs(timeoutMs));
   const call: ServerCall = {
     headers: { method, timeoutMs, ...caller },

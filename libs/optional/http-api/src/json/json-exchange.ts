@@ -270,8 +270,9 @@ export class JsonExchange implements ServerCall {
 
   #abortOpenCall(code: StatusCode, message: string): void {
     const events = this.#events;
-    this.#end(code, message, code === Status.DEADLINE_EXCEEDED);
-    events?.cancelled();
+    const isExpired = code === Status.DEADLINE_EXCEEDED;
+    this.#end(code, message, isExpired);
+    events?.cancelled(isExpired);
   }
 
   /** Rejects a request for which no call was opened. */

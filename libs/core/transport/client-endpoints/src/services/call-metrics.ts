@@ -2,14 +2,12 @@
 import { isUtf8 } from 'node:buffer';
 import {
   type CallObserver,
-  type CallStatus,
   type Metadata,
   type MetricName,
   type Probe,
   type ProbeSeries,
   type RequestHeaders,
   STATUS_NAMES,
-  Status,
   type StatusCode,
   type TraceSpan,
   type Tracer,
@@ -135,9 +133,6 @@ function zeroCounter(
   return seriesOf(probe, name, labels);
 }
 
-const DEADLINE_EXCEEDED: CallStatus = { code: Status.DEADLINE_EXCEEDED, text: 'deadline exceeded' };
-const CANCELLED: CallStatus = { code: Status.CANCELLED, text: 'canceled by the client' };
-
 /** Records the metrics of client calls that share one set of request headers, and samples traces. */
 export class ClientCallObserver implements CallObserver {
   readonly headers: RequestHeaders;
@@ -161,8 +156,8 @@ export class ClientCallObserver implements CallObserver {
   }
 
   /** Reads the clock only if the duration will be needed. */
-  startTime(timeoutMs: number | null): number {
-    return this.#meter.isTimed || timeoutMs !== null ? this.#meter.nowMs() : 0;
+  startTime(): number {
+    return this.#meter.isTimed ? this.#meter.nowMs() : 0;
   }
 
   started(): TraceSpan | null {
@@ -179,11 +174,6 @@ export class ClientCallObserver implements CallObserver {
   sent(messages: number, bytes: number): void {
     this.#meter.sent.add(messages);
     this.#meter.sentBytes.add(bytes);
-  }
-
-  cancelStatus(timeoutMs: number | null, startMs: number): CallStatus {
-    const isLate = timeoutMs !== null && this.#meter.nowMs() - startMs >= timeoutMs;
-    return isLate ? DEADLINE_EXCEEDED : CANCELLED;
   }
 
   ended(code: StatusCode, startMs: number, request: Uint8Array, responseBytes: number): void {

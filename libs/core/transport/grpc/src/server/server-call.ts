@@ -198,10 +198,10 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
   }
 
   /** Notifies the handler that the stream ended without it. */
-  cancel(): void {
+  cancel(isExpired?: boolean): void {
     const events = this.#events;
     this.#events = null;
-    events?.cancelled();
+    events?.cancelled(isExpired);
   }
 
   protected override dataWritten(): void {

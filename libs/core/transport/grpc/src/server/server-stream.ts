@@ -81,7 +81,7 @@ export class ServerStream implements UnaryResponder, Expiring, StreamWriter {
   areHeadersSent = false;
   protected readonly host: ServerCallHost;
   /** Cancelled if the stream ends before the handler has finished. */
-  protected work: { cancel(): void } | null = null;
+  protected work: { cancel(isExpired?: boolean): void } | null = null;
   protected httpStatus = 200;
   /** The headers of a response that is not gRPC. */
   protected httpFields = NO_FIELDS;
@@ -212,7 +212,7 @@ export class ServerStream implements UnaryResponder, Expiring, StreamWriter {
   abort(code: StatusCode, message: string): void {
     const { work } = this;
     this.end(code, message);
-    work?.cancel();
+    work?.cancel(code === Status.DEADLINE_EXCEEDED);
   }
 
   /** Closes a stream that either side has reset. Discards its output and cancels its handler. */
