@@ -15,7 +15,8 @@ import { address, conclavectl, memberIds } from '../testing/cluster/membership.j
 import { bundleFailpoints, httpGet, until } from '../testing/process.js';
 
 const SEED = testSeed(process.env);
-const HIT_MS = 40_000;
+/** Detects a hang. On a busy machine, the writes that fill four WAL segments can take a minute. */
+const HIT_MS = 200_000;
 const PANIC_EXIT_CODE = 2;
 /** Small segments and early log truncation, so that a member that was down needs a snapshot. */
 const FLAGS = [
