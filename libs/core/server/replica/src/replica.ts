@@ -114,6 +114,7 @@ export class Replica implements ReplicaView {
       forcedIndex: () => this.#epochs.forcedIndex,
     };
     this.lineage = new ForkGuard(this.#epochs, {
+      memberId: options.memberId,
       ...ports,
       ...shared,
       rolledBack: (from, index) => rolledBack(rollbackMessage(from, index, this.commitIndex)),

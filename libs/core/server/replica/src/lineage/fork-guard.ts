@@ -37,6 +37,7 @@ interface ForkRecord extends Fork {
 }
 
 export interface ForkGuardPorts {
+  readonly memberId: bigint;
   readonly raft: RawNode;
   readonly machine: Pick<Machine, 'members'>;
   readonly transport: Pick<PeerTransport, 'send'>;
@@ -157,8 +158,17 @@ export class ForkGuard implements ReplicaLineage {
       else if (isStale) this.#forks.set(id, { ...fork, hasRemovedUs: false });
       if (fork.isVerified && isMember) transport.send(id, [notice(this.stampFor(id))]);
     }
+    this.#probeAsLearner();
     probe.gauge('conclave_server_forked_peers', this.#forks.size);
     if (nowMs >= this.#logMs) this.#logForks(nowMs);
+  }
+
+  /** A learner does not campaign, and gets no heartbeats from a lineage in which it was not added. */
+  #probeAsLearner(): void {
+    const { raft, machine, transport, memberId } = this.#ports;
+    const voters = machine.members.filter(({ isLearner }) => !isLearner);
+    if (raft.leader !== 0 || voters.some(({ id }) => id === memberId)) return;
+    for (const { id } of voters) transport.send(id, [notice(this.stampFor(id))]);
   }
 
   /** Only the initial entries have term 1. */
