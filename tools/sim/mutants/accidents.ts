@@ -128,6 +128,14 @@ export const ACCIDENTS_UNIT: Mutant[] = [
     replace: 'id',
   },
   {
+    id: '239b',
+    what: 'the entries of --force-new-cluster continue the epoch of the previous leader',
+    tests: 'member/src/startup/sole-voter',
+    file: 'libs/core/server/member/src/startup/sole-voter.ts',
+    find: 'if (epochId !== null) add(epochEntryData(epochId));',
+    replace: '',
+  },
+  {
     id: '240',
     what: 'a cluster with another history replaces abandoned data',
     tests: 'sim/src/cluster/accidents',

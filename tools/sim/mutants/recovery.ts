@@ -1,4 +1,4 @@
-/** Mutants of the revision gap and of --force-new-cluster. */
+/** Mutants of the revision gap. */
 import type { Mutant } from './mutant.js';
 
 const LOSSY = { members: 3, isMild: false, writeChance: 1, backup: 'none' };
@@ -21,13 +21,5 @@ export const RECOVERY: Mutant[] = [
     file: 'libs/core/state/statemachine/src/recovery.ts',
     find: 'bound > highest ? bound : highest + FALLBACK_GAP',
     replace: 'highest + FALLBACK_GAP',
-  },
-  {
-    id: '281a',
-    what: 'the entries of --force-new-cluster continue the epoch of the previous leader',
-    tests: 'cluster/accidents/',
-    file: 'libs/core/server/member/src/startup/sole-voter.ts',
-    find: 'if (epochId !== null) add(epochEntryData(epochId));',
-    replace: '',
   },
 ];
