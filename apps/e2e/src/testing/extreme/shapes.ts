@@ -84,7 +84,7 @@ const KEYS: Shape[] = [
   shape('range-sorted', 5_000, fillKib, async (t) => {
     for (const sortTarget of [SortTarget.MOD, SortTarget.VALUE]) {
       const request = { ...ALL_KEYS, sortTarget, sortOrder: SortOrder.DESCEND };
-      await orRejected(TOO_LARGE, t.call(Kv.range, request));
+      await orRejected(/sorting this range needs more/, t.call(Kv.range, request));
     }
   }),
   shape('range-pages', 10_000, fill, (t, n) =>
