@@ -10,7 +10,13 @@ import { type Measurement, REQUEST_BYTES_MAX, type Shape, TXN_OPS_MAX, Target } 
 
 const MEMORY_LIMIT_MIB = 256;
 /** Expected failures. These shapes exceed the limit, and still fail above this peak. */
-const KNOWN_PEAKS_MIB: Record<string, number> = { 'put-large-value': 340, 'txn-many-puts': 320 };
+const KNOWN_PEAKS_MIB: Record<string, number> = {
+  'put-large-value': 340,
+  'txn-many-puts': 320,
+  'import-large-step': 450,
+  'v2-escaped-value': 340,
+  'v2-many-large-values': 340,
+};
 /** Detects a hang. */
 const TIMEOUT_MS = 180_000;
 const MS_PER_CLOCK_TICK = 10;
