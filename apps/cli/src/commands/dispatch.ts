@@ -1,4 +1,5 @@
 /** Runs the subcommand that the command line names, or prints its help. */
+import { clearFailureLog } from '../hints/failure-log.js';
 import { CONNECTION_SWITCHES } from '../flags/flag-table.js';
 import { EXIT_USAGE } from '../subcommand/errors.js';
 import { printHint } from '../terminal/output.js';
@@ -43,6 +44,7 @@ export async function dispatch(call: Invocation): Promise<number> {
 }
 
 async function runCommand(command: Command, call: CommandCall): Promise<number> {
+  clearFailureLog();
   const run = await command.load();
   const exitCode =
     command.connects === true && namesDomain(call.args, call.environment)

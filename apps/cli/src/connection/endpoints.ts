@@ -12,7 +12,7 @@ import type { GrpcChannel, GrpcStream } from '@conclave/grpc-client';
 import type { ClusterConnection } from '@conclave/migration/online';
 import { Client, ClientError, type RequestOptions } from '@conclave/sdk';
 import { AuthService, type MethodDescriptor } from '@conclave/wire';
-import { ObservedChannel } from '../hints/failure-log.js';
+import { ObservedChannel } from '../hints/observed-channel.js';
 import { LoginError, failureText } from '../subcommand/errors.js';
 import { promptSecret } from '../terminal/standard-input.js';
 import type { ConnectionSettings } from './connection-settings.js';

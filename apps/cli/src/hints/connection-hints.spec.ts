@@ -1,7 +1,10 @@
 import { type ClientCall, Status, type StatusCode } from '@conclave/base';
 import { GrpcChannel } from '@conclave/grpc-client';
 import { connectionHints, hintFor } from './connection-hints.js';
-import { type CallFailure, ObservedChannel } from './failure-log.js';
+import { type CallFailure, clearFailureLog } from './failure-log.js';
+import { ObservedChannel } from './observed-channel.js';
+
+beforeEach(clearFailureLog);
 
 const failure: CallFailure = {
   url: 'https://127.0.0.1:1',

@@ -5,14 +5,8 @@
  * every command hints, whichever way it reports the error. A process runs one command, so one log
  * serves the whole process.
  */
-import {
-  type ClientCall,
-  type ClientCallEvents,
-  type Metadata,
-  Status,
-  type StatusCode,
-} from '@conclave/base';
-import { GrpcChannel, type GrpcChannelOptions } from '@conclave/grpc-client';
+import type { StatusCode } from '@conclave/base';
+import type { GrpcChannel } from '@conclave/grpc-client';
 
 /** The settings of a connection that determine its hints. */
 export interface HintContext {
@@ -47,41 +41,17 @@ export function recentFailures(): readonly CallFailure[] {
   }));
 }
 
-export class ObservedChannel extends GrpcChannel {
-  readonly #context: HintContext & Pick<CallFailure, 'reconnect'>;
-  /** Closing the channel ends its calls, which is not a failure of the endpoint. */
-  #isClosed = false;
+export function recordSuccess(url: string, { flagPrefix }: HintContext): void {
+  lastFailures.delete(url);
+  if (url.startsWith('https:')) verified.set(url, flagPrefix);
+}
 
-  constructor(url: string, options: GrpcChannelOptions, context: HintContext) {
-    super(url, options);
-    this.#context = { ...context, reconnect: () => new GrpcChannel(url, options) };
-  }
+export function recordFailure(failure: CallFailure): void {
+  lastFailures.set(failure.url, failure);
+}
 
-  override open(
-    method: string,
-    metadata: Metadata,
-    timeoutMs: number | null,
-    events: ClientCallEvents,
-  ): ClientCall {
-    const { url } = this;
-    return super.open(method, metadata, timeoutMs, {
-      message: (bytes) => events.message(bytes),
-      drained: () => events.drained(),
-      ended: (code, message, origin = 'handler') => {
-        if (code === Status.OK) {
-          lastFailures.delete(url);
-          if (url.startsWith('https:')) verified.set(url, this.#context.flagPrefix);
-        } else if (!this.#isClosed && code !== Status.CANCELLED) {
-          const isFromServer = origin === 'handler';
-          lastFailures.set(url, { ...this.#context, url, code, message, isFromServer });
-        }
-        events.ended(code, message, origin);
-      },
-    });
-  }
-
-  override close(): void {
-    this.#isClosed = true;
-    super.close();
-  }
+/** Tests run several commands in one process. */
+export function clearFailureLog(): void {
+  lastFailures.clear();
+  verified.clear();
 }
