@@ -110,7 +110,7 @@ function uncommittedNotes({ copies, serving }: Situation): string[] {
     if (copy.type === 'archive' || !isReplaced || areForked(serving, copy)) return [];
     return (
       `${copy.label} has log entries that the cluster will overwrite (index ${retained + 1} to ${copy.lastIndex}). ` +
-      'This is normal after a crash. If the other members were rolled back or forced, they may be acknowledged writes, so copy the data first'
+      'This is normal after a crash. If the other members were rolled back or forced, these entries may be acknowledged writes, so copy the data first'
     );
   });
 }

@@ -47,3 +47,16 @@ test(`the slower of two clones leaves the timeline that they share (seed ${SEED}
   runUntil(30_000);
   expect(timelines()).toBe(2);
 });
+
+test(`--force-new-cluster starts an epoch with its first entry (seed ${SEED})`, () => {
+  const world = new World(drawScenario(SEED, { override: { members: 1 } }), null);
+  const server = assertDefined(world.members[0], 'the cluster has a member');
+  while (world.timeline.step(6_000));
+  const release = server.hold();
+  server.forceNewCluster = true;
+  world.checker.forcing(server);
+  release();
+  while (world.timeline.step(9_000));
+  // The first leader, the forced entries, and the next leader.
+  expect(server.machine?.lineage.epochs.map(({ term }) => term)).toEqual([2, 3, 4]);
+});

@@ -119,7 +119,7 @@ export class Operator {
     if (choice === undefined ? isForked : !choice.isRecommended) {
       this.#givenUp.push(...members.map(({ node }) => node));
       this.#required = [];
-      // Both sides of a fork may be serving, so only the title tells which one is kept.
+      // Both sides of a fork may have a quorum. The title of the choice identifies the surviving side.
       const kept = members.filter((one) =>
         choice === undefined
           ? one === serving
