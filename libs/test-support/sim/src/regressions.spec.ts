@@ -24,8 +24,3 @@ for (const name of NAMES) {
     180_000,
   );
 }
-
-// The peer URL of the only member is updated, but it restarts at the previous one.
-slowTest.failing('expected failure: a gateway reaches a member whose move is incomplete', () => {
-  expect(cluster.runScenario(cluster.drawScenario(248_668_903)).message).toBe('');
-});

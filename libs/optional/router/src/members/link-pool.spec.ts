@@ -166,8 +166,27 @@ test('keeps the link to a member that moves until it stops, and then dials its n
   fixture.report('a', [3, 10], 'a', 'after');
   expect(fixture.linked).toBe('a before');
   fixture.stop('before');
+  fixture.report('after', [3, 9], 'a', 'before');
   expect([fixture.linked, fixture.dialled]).toEqual(['a after', 'a after']);
 });
+
+test.each(['before', 'after'])(
+  'dials the previous URL of a member that stops %s its URL is updated, until it is removed',
+  (when) => {
+    const fixture = new PoolFixture({ a: 1n, old: 99n }, 'a');
+    fixture.report('a', [3, 9], 'a', 'old');
+    if (when === 'before') fixture.stop('old');
+    // Nothing listens at this URL, so it is reported as that of member 99.
+    fixture.report('a', [3, 10], 'a', 'new');
+    fixture.stop('old');
+    fixture.start('old', 99n);
+    fixture.clock.run(1_000);
+    expect([fixture.linked, fixture.dialled]).toEqual(['a old', 'a new old']);
+    fixture.stop('old');
+    fixture.report('a', [3, 11], 'a');
+    expect(fixture.dialled).toBe('a');
+  },
+);
 
 test('uses one of two URLs for the same member, and falls back to the other', () => {
   const fixture = new PoolFixture({ url: 1n, alias: 1n }, 'url', 'alias');

@@ -61,10 +61,10 @@ export interface LinkPoolPorts {
 interface PeerEndpoint {
   readonly url: string;
   readonly isSeed: boolean;
-  /** False if the member has moved to another URL. This URL is dropped when its link ends. */
+  /** False if the newest member list omits the URL. */
   isListed: boolean;
-  /** The URL has led to a member of this cluster. */
-  wasLinked: boolean;
+  /** The member of this cluster that was last linked through the URL, or 0n. */
+  lastMemberId: bigint;
   /** Null while the URL is parked. */
   dial: DialHandle | null;
   /** The member that this URL is linked to, or for which it is parked. */
@@ -132,7 +132,7 @@ export class LinkPool {
     const known = this.#endpoints.get(url);
     if (known !== undefined) known.isListed = true;
     if (this.#closed || known !== undefined || this.#endpoints.size >= ENDPOINTS_MAX) return;
-    const state = { isListed: true, wasLinked: false, dial: null, memberId: 0n };
+    const state = { isListed: true, lastMemberId: 0n, dial: null, memberId: 0n };
     const endpoint: PeerEndpoint = { url, isSeed, ...state };
     this.#endpoints.set(url, endpoint);
     this.#dial(endpoint);
@@ -155,7 +155,7 @@ export class LinkPool {
    * long that all streams have ended. A learned URL is no evidence, because addresses are reused.
    */
   #forgetReplacedCluster(endpoint: PeerEndpoint): void {
-    if (!endpoint.isSeed || !endpoint.wasLinked || !this.#isOrphaned()) return;
+    if (!endpoint.isSeed || endpoint.lastMemberId === 0n || !this.#isOrphaned()) return;
     this.#forgetCluster('the endpoint now belongs to a different cluster', endpoint.url);
   }
 
@@ -170,7 +170,7 @@ export class LinkPool {
     this.#list = [];
     this.#listTerm = 0;
     this.#listIndex = 0;
-    for (const each of this.#endpoints.values()) each.wasLinked = false;
+    for (const each of this.#endpoints.values()) each.lastMemberId = 0n;
   }
 
   #connected(
@@ -193,7 +193,7 @@ export class LinkPool {
       return 'already connected to this member';
     }
     endpoint.memberId = memberId;
-    endpoint.wasLinked = true;
+    endpoint.lastMemberId = memberId;
     probe.log('info', 'connected to member', { 'member-id': hexId(memberId), name, url });
     return this.#link(endpoint, memberId, incarnation);
   }
@@ -224,6 +224,7 @@ export class LinkPool {
         this.#linked.set(memberId, linkId);
         const isCurrent = this.#isCurrentList(linkId, frame);
         if (isCurrent) this.#applyList(frame);
+        else this.#dropUnlisted();
         this.#router.memberReport(linkId, isCurrent ? frame : { ...frame, members: [] });
       },
       closed: (error) => {
@@ -233,7 +234,6 @@ export class LinkPool {
         const level = this.#closed ? 'info' : 'warn';
         probe.log(level, 'lost connection to member', { 'member-id': id, url, error });
         this.#router.linkDown(linkId);
-        if (!endpoint.isListed) this.#forget(endpoint);
         this.#release(memberId, linkId);
       },
     };
@@ -292,14 +292,22 @@ export class LinkPool {
   #applyList({ members }: MembersFrame): void {
     this.#list = members;
     const listed = new Set(members.flatMap((member) => member.linkUrls));
-    for (const [url, endpoint] of this.#endpoints) {
-      if (endpoint.isSeed || listed.has(url)) continue;
-      // A member whose URL was updated listens on the old URL until it restarts.
-      const moves = members.some(({ id }) => id === endpoint.memberId);
-      if (moves && endpoint.dial !== null) endpoint.isListed = false;
-      else this.#forget(endpoint);
-    }
+    for (const [url, endpoint] of this.#endpoints) endpoint.isListed = listed.has(url);
+    this.#dropUnlisted();
     for (const url of listed) this.#add(url, false);
+  }
+
+  /**
+   * A member whose URL was updated listens on the previous one until its flags are changed, so that
+   * URL is retained until the member is reached at another one.
+   */
+  #dropUnlisted(): void {
+    for (const endpoint of this.#endpoints.values()) {
+      const { isSeed, isListed, dial, memberId, lastMemberId } = endpoint;
+      if (isSeed || isListed) continue;
+      const hasMoved = dial === null || (memberId === 0n && this.#linked.has(lastMemberId));
+      if (hasMoved || !this.#list.some(({ id }) => id === lastMemberId)) this.#forget(endpoint);
+    }
   }
 
   #forget(endpoint: PeerEndpoint): void {
