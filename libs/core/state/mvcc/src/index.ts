@@ -52,10 +52,12 @@
  * restart, and a staged write is discarded. store.ts and kv-store.ts document the methods.
  */
 export {
+  FIRST_PAGE_ROWS,
   STORE_KINDS,
   VERSION_KIND,
   bumpedRevisionRow,
   compactionMark,
+  nextPageRows,
   readCompactions,
   rowAfter,
 } from './encoding/rows.js';

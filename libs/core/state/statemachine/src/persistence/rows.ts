@@ -32,7 +32,7 @@ import {
   type Term,
   encodeUtf8,
 } from '@conclave/base';
-import { rowAfter } from '@conclave/mvcc';
+import { FIRST_PAGE_ROWS, nextPageRows, rowAfter } from '@conclave/mvcc';
 import { type ConfState, DecodeError, type SnapshotMeta, decodeConfState } from '@conclave/wire';
 
 /** The format version of these rows. A state with another version is rejected. */
@@ -154,7 +154,8 @@ export function decodeNumbers(bytes: Uint8Array, count: number): readonly number
   return out;
 }
 
-const SCAN_ROWS = 1_000;
+const PAGE_ROWS_MAX = 1_000;
+const PAGE_BYTES = 1024 * 1024;
 
 /** Visits all rows of each kind, in order. `visit` returns an error message to stop, or null. */
 export function scanRows(
@@ -166,19 +167,20 @@ export function scanRows(
   const [kind, ...rest] = kinds;
   if (kind === undefined) return done(null);
   const hi = new Uint8Array([kind + 1]);
-  const step = (lo: Uint8Array): void => {
-    reader.scan(lo, hi, SCAN_ROWS, (failure, rows) => {
+  const step = (lo: Uint8Array, limit: number): void => {
+    reader.scan(lo, hi, limit, (failure, rows) => {
       if (failure !== null) return done(`${failure.code}: ${failure.message}`);
       for (const row of rows) {
         const error = visit(kind, row);
         if (error !== null) return done(error);
       }
       const last = rows[rows.length - 1];
-      if (last === undefined || rows.length < SCAN_ROWS) scanRows(reader, rest, visit, done);
-      else step(rowAfter(last.key));
+      if (last === undefined || rows.length < limit) scanRows(reader, rest, visit, done);
+      else step(rowAfter(last.key), nextPageRows(rows, PAGE_BYTES, PAGE_ROWS_MAX));
     });
   };
-  step(new Uint8Array([kind]));
+  const hasValues = kind === RowKind.V2_NODE || kind === RowKind.V2_EVENT;
+  step(new Uint8Array([kind]), hasValues ? FIRST_PAGE_ROWS : PAGE_ROWS_MAX);
 }
 
 /** The contents of the metadata rows. `format` is null for an empty state. */
