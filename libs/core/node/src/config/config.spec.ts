@@ -363,3 +363,16 @@ test('flag names and types are checked at compile time', () => {
   // @ts-expect-error -- --heartbeat-interval is an integer
   expect(DEFAULT_FLAGS.durationMs('heartbeat-interval')).toBe(0);
 });
+
+test.each([
+  ['--memory-limit=128MiB', null],
+  ['--memory-limit=256MiB --max-request-bytes=10485760', null],
+  ['--memory-limit=256MiB --max-request-bytes=33554432', /^--max-request-bytes .* least 640 MiB$/],
+  ['--memory-limit=640MiB --max-request-bytes=33554432', null],
+  ['--memory-limit=256MiB --max-txn-ops=102400', /^--max-txn-ops .* least 400 MiB$/],
+  ['--memory-limit=1GiB --max-txn-ops=100000000', null],
+])('warns only if a request can need more than half of the memory: %s', (flags, warning) => {
+  expect(loadConfig(flags.split(' '), {})).toMatchObject({
+    warnings: warning === null ? [] : [expect.stringMatching(warning)],
+  });
+});

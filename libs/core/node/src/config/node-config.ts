@@ -121,7 +121,6 @@ export function buildConfig(settings: Settings, problems: ConfigProblems): NodeC
   /** Errors in the flags that apply only at bootstrap. */
   const bootstrapErrors: string[] = [];
   const read = new FlagReader(FLAG_TABLE.flags, settings);
-  checkRequestBytes(read, warnings);
   checkSupport(settings, problems);
   const name = read.text('name');
   const advertisePeerURLs = read.urls('initial-advertise-peer-urls');
@@ -139,6 +138,7 @@ export function buildConfig(settings: Settings, problems: ConfigProblems): NodeC
   }
   const dataDir = read.text('data-dir') || `${name}.etcd`;
   const memoryLimit = readMemoryLimit(read, errors);
+  checkRequestLimits(read, memoryLimit, warnings);
   const config: NodeConfig = Object.freeze({
     name,
     featureGates: gates,
@@ -334,9 +334,28 @@ function progressMs(read: NodeFlags, warnings: string[]): number {
   return PROGRESS_MS_MIN;
 }
 
-function checkRequestBytes(read: NodeFlags, warnings: string[]): void {
-  if (read.number('max-request-bytes') <= WRITE_BYTES_MAX) return;
-  warnings.push(`--max-request-bytes: a write cannot exceed ${WRITE_BYTES_MAX} bytes (63 MiB)`);
+/** Measured with the shapes `put-large-value` and `txn-many-puts` of `npm run extreme`. */
+const MEMORY_PER_REQUEST_BYTE = 10;
+const MEMORY_PER_PUT = 2_048;
+const ENCODED_PUT_BYTES_MIN = 8;
+
+function checkRequestLimits(read: NodeFlags, limit: MemoryLimit, warnings: string[]): void {
+  const bytes = Math.min(read.number('max-request-bytes'), WRITE_BYTES_MAX);
+  if (bytes < read.number('max-request-bytes')) {
+    warnings.push(`--max-request-bytes: a write cannot exceed ${WRITE_BYTES_MAX} bytes (63 MiB)`);
+  }
+  const puts = Math.min(read.number('max-txn-ops'), bytes / ENCODED_PUT_BYTES_MIN);
+  for (const [flag, neededBytes] of [
+    ['max-request-bytes', bytes * MEMORY_PER_REQUEST_BYTE],
+    ['max-txn-ops', puts * MEMORY_PER_PUT],
+  ] as const) {
+    if (2 * neededBytes <= limit.bytes) continue;
+    const mib = Math.ceil(neededBytes / 2 ** 20);
+    warnings.push(
+      `--${flag} ${read.number(flag)} allows a request that needs about ${mib} MiB of memory; ` +
+        `lower it, or raise the member's memory limit to at least ${2 * mib} MiB`,
+    );
+  }
 }
 
 /** k3s and RKE2 always set this. Ignoring it is safe, because a port that is in use fails the start. */
