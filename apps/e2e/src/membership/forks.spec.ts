@@ -120,6 +120,28 @@ test('a rolled-back majority reports the intact member, whose writes can be reco
   expect([a.process.exit, b.process.exit]).toEqual([null, null]);
 });
 
+test('a write that --force-new-cluster missed is reported after the log is compacted', async () => {
+  cluster = await TestCluster.start({ members: 3 });
+  await haveEpochs(cluster.members);
+  await put(cluster.members, 'shared');
+  const leader = (await cluster.leader()) as MemberSlot;
+  const [forced, other] = cluster.members.filter((m) => m !== leader) as [MemberSlot, MemberSlot];
+  await stop([forced]);
+  await put([leader, other], 'missed');
+  // The leader stops last, so that it cannot transfer its leadership and start another epoch.
+  await stop([other]);
+  await leader.process.stop('SIGKILL');
+
+  forced.flags = ['--snapshot-count=5', '--snapshot-catchup-entries=1'];
+  await start([forced], ['--force-new-cluster']);
+  for (let i = 0; i < 20; i++) await put([forced], 'later');
+  await logged(forced, 'compacted Raft logs');
+  cluster.startMember(other);
+  await forkedPeers(forced, 1);
+  await logged(other, 'elections are suspended');
+  expect([other.process.exit, await keysAt(forced.clientUrl)]).toEqual([null, 'later shared']);
+});
+
 exhaustiveTest(
   'an old volume that returns to a rebuilt cluster does not stop the other members',
   async () => {
