@@ -369,7 +369,8 @@ test.each([
   ['--memory-limit=256MiB --max-request-bytes=10485760', null],
   ['--memory-limit=256MiB --max-request-bytes=33554432', /^--max-request-bytes .* least 640 MiB$/],
   ['--memory-limit=640MiB --max-request-bytes=33554432', null],
-  ['--memory-limit=256MiB --max-txn-ops=102400', /^--max-txn-ops .* least 400 MiB$/],
+  ['--memory-limit=256MiB --max-txn-ops=102400', /^--max-txn-ops .* to 65536, .* least 400 MiB$/],
+  ['--memory-limit=256MiB --max-txn-ops=65536', null],
   ['--memory-limit=1GiB --max-txn-ops=100000000', null],
 ])('warns only if a request can need more than half of the memory: %s', (flags, warning) => {
   expect(loadConfig(flags.split(' '), {})).toMatchObject({

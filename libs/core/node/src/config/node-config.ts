@@ -345,15 +345,16 @@ function checkRequestLimits(read: NodeFlags, limit: MemoryLimit, warnings: strin
     warnings.push(`--max-request-bytes: a write cannot exceed ${WRITE_BYTES_MAX} bytes (63 MiB)`);
   }
   const puts = Math.min(read.number('max-txn-ops'), bytes / ENCODED_PUT_BYTES_MIN);
-  for (const [flag, neededBytes] of [
-    ['max-request-bytes', bytes * MEMORY_PER_REQUEST_BYTE],
-    ['max-txn-ops', puts * MEMORY_PER_PUT],
+  for (const [flag, count, bytesEach] of [
+    ['max-request-bytes', bytes, MEMORY_PER_REQUEST_BYTE],
+    ['max-txn-ops', puts, MEMORY_PER_PUT],
   ] as const) {
-    if (2 * neededBytes <= limit.bytes) continue;
-    const mib = Math.ceil(neededBytes / 2 ** 20);
+    const countMax = Math.floor(limit.bytes / 2 / bytesEach);
+    if (count <= countMax) continue;
+    const mib = Math.ceil((count * bytesEach) / 2 ** 20);
     warnings.push(
       `--${flag} ${read.number(flag)} allows a request that needs about ${mib} MiB of memory; ` +
-        `lower it, or raise the member's memory limit to at least ${2 * mib} MiB`,
+        `lower it to ${countMax}, or raise --memory-limit and any container limit to at least ${2 * mib} MiB`,
     );
   }
 }
