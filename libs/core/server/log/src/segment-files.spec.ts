@@ -55,3 +55,18 @@ test('recovery after a crash during a copy moves the mark back to its own file',
   loseSecondEntry();
   expect(h.restart()).toMatchObject({ ok: false, code: 'shorter-than-mark' });
 });
+
+test('a power loss after a process crash damages at most one copy of the mark', () => {
+  for (let seed = 1; seed <= 100; seed++) {
+    const h = new LogHarness(seed);
+    const startMark = (index: number): void => {
+      h.append([entry(index, 1)]);
+      h.log.tick((h.nowMs += 100));
+    };
+    startMark(1);
+    h.restart();
+    startMark(2);
+    h.disk.losePower();
+    expect([seed, h.restart()]).toMatchObject([seed, { ok: true, recovered: { lastIndex: 2 } }]);
+  }
+});

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import * as fs from 'node:fs';
+import fs from 'node:fs';
 import * as path from 'node:path';
 import { FileBlobStore } from '../files/file-blob-store.js';
 import { makeDataDirectory } from '../files/make-directory.js';
@@ -87,7 +87,13 @@ test('a state switch is durable, and the old state is removed at the next start'
   const next = { stateNumber: 2, firstSegment: 9 };
   expect(await outcome((done) => directory.switchTo(next, done))).toBe('ok');
   await directory.close();
-  directory = await open(dataDirectory);
+  const oldState = path.join(dataDirectory, 'member', 'state-1');
+  const sync = jest.spyOn(fs, 'fsyncSync');
+  const existsAtSync: boolean[] = [];
+  sync.mockImplementation(() => void existsAtSync.push(fs.existsSync(oldState)));
+  directory = await open(dataDirectory).finally(() => sync.mockRestore());
+  // The previous process could have crashed before it synced the switch.
+  expect(existsAtSync).toEqual([true, false]);
   expect(directory.current).toEqual(next);
   const states = fs
     .readdirSync(path.join(dataDirectory, 'member'))

@@ -137,6 +137,8 @@ export class MemberDirectory implements DataDirectory {
       if (this.#walDirFlag !== null) this.warnings.push(...makeDataDirectory(this.#walDirFlag));
       return;
     }
+    // After a process crash, `current` may not be durable yet. The old state is needed until it is.
+    syncDirectorySync(NODE_FS, this.#member);
     this.#identity = layout.identity;
     this.#current = layout.current;
     this.#logDirectory = layout.logDirectory;

@@ -103,6 +103,8 @@ export function verifyLog(
   const finish = (): void => {
     clearTail(disk, last.reader.name, point.end, tailBytes);
     disk.syncSync(last.reader.name);
+    // After a process crash, the newest mark may not be durable, and the next one overwrites the other slot.
+    disk.syncSync(MARK_NAME);
     const sideMarks = names.filter(isSideMark);
     if (sideMarks.length > 0) disk.writeSync(MARK_NAME, markOffset(mark), [encodeMark(mark)]);
     for (const name of [...leftovers, ...sideMarks]) disk.removeSync(name);
