@@ -100,6 +100,33 @@ test('no epoch starts before finalization', () => {
   expect(cluster.members.flatMap(({ running }) => running.lineage.epochs)).toEqual([]);
 });
 
+test('a snapshot that replaces the uncommitted first request is not a fork', () => {
+  const log = { catchUpEntries: 5, snapshotCount: 5, flushIntervalMs: 100 };
+  const cluster = new MiniCluster({ members: 3, seed: 1, features: [9, 9, 9], ...log });
+  const { members, network } = cluster;
+  cluster.afterTask = () => {
+    for (const { id } of members) network.cut.add(`${cluster.leader?.id}>${id}`);
+  };
+  // The three initial entries are followed by the leader's empty entry and its first request.
+  cluster.until('the first request', () => (cluster.leader?.log.lastIndex ?? 0) >= 5);
+  const first = cluster.leader as MiniMember;
+  cluster.afterTask = null;
+  cluster.crash(first);
+  network.cut.clear();
+  write(cluster, 40);
+  cluster.advance(3_000);
+  cluster.start(first);
+  cluster.afterTask = () => {
+    if (first.log.cut.index === 0) return;
+    // The log has been replaced, but the state is still loading.
+    cluster.afterTask = null;
+    first.process?.poll();
+  };
+  cluster.advance(5_000);
+  expect(first.lines).toContain('applied snapshot');
+  expect([first.running.published, ...members.flatMap(forksOf)]).toEqual([true]);
+});
+
 /** Replaces the data with a restored state at `revision`. With null, the member starts empty. */
 function restore(cluster: MiniCluster, member: MiniMember, revision: number | null): void {
   cluster.crash(member);

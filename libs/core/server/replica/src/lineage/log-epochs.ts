@@ -90,7 +90,7 @@ export class LogEpochs implements LogObserver {
   /** Starts the epoch of a leader that was elected before it applied the feature number. */
   poll(): void {
     const raft = this.#raft();
-    this.#provisional.committed(this.#ports.log.hardState.commit);
+    this.#provisional.poll(this.#ports.log);
     if (!raft.isLeader || this.#epochs.at(-1)?.term === raft.term) return;
     const data = this.firstEntry();
     if (data.length > 0) raft.propose([{ type: EntryType.NORMAL, data }]);

@@ -71,8 +71,11 @@ export class ProvisionalEpochs {
     this.#ids = { startId, requestIndex: requestId === startId ? 0 : entry.index, requestId };
   }
 
-  committed(index: Index): void {
-    if (this.#isFinal || this.#isSearching || index < this.#ids.requestIndex) return;
+  /** Persists the IDs once the first request is committed. */
+  poll({ cut, hardState }: DurableLog): void {
+    const { requestIndex } = this.#ids;
+    // A snapshot raises the commit index before `logReplaced` is called, and may discard the request.
+    if (this.#isFinal || requestIndex <= cut.index || requestIndex > hardState.commit) return;
     this.#isFinal = true;
     this.#store?.save(this.#ids);
   }
