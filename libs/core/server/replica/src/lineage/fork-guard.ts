@@ -9,7 +9,7 @@
  * Invariant: there are no false positives. Logs that obey Raft's log matching property never conflict.
  */
 import { type Index, type Probe, hexId } from '@conclave/base';
-import type { RawNode } from '@conclave/raft';
+import type { RawNode, Slot } from '@conclave/raft';
 import { type Epoch, type Machine, epochOf } from '@conclave/statemachine';
 import {
   type LineagePosition,
@@ -39,8 +39,9 @@ interface ForkRecord extends Fork {
 export interface ForkGuardPorts {
   readonly memberId: bigint;
   readonly raft: RawNode;
+  readonly slots: { idOf(slot: Slot): bigint };
   readonly machine: Pick<Machine, 'members'>;
-  readonly transport: Pick<PeerTransport, 'send'>;
+  readonly transport: Pick<PeerTransport, 'send' | 'connectedSinceMs'>;
   readonly probe: Probe;
   nowMs(): number;
   /** This member's log lacks the entry at `index`, which it had acknowledged to `from`. */
@@ -158,17 +159,28 @@ export class ForkGuard implements ReplicaLineage {
       else if (isStale) this.#forks.set(id, { ...fork, hasRemovedUs: false });
       if (fork.isVerified && isMember) transport.send(id, [notice(this.stampFor(id))]);
     }
-    this.#probeAsLearner();
+    this.#probePeers();
     probe.gauge('conclave_server_forked_peers', this.#forks.size);
     if (nowMs >= this.#logMs) this.#logForks(nowMs);
   }
 
-  /** A learner does not campaign, and gets no heartbeats from a lineage in which it was not added. */
-  #probeAsLearner(): void {
-    const { raft, machine, transport, memberId } = this.#ports;
+  /**
+   * Compares positions with the peers to which Raft sends nothing. Two followers may follow different
+   * copies of one leader. A learner does not campaign, and gets no heartbeats from a lineage in which
+   * it was not added.
+   */
+  #probePeers(): void {
+    const { raft, slots, machine, transport, memberId } = this.#ports;
     const voters = machine.members.filter(({ isLearner }) => !isLearner);
-    if (raft.leader !== 0 || voters.some(({ id }) => id === memberId)) return;
-    for (const { id } of voters) transport.send(id, [notice(this.stampFor(id))]);
+    const isSilent =
+      raft.leader === 0
+        ? voters.every(({ id }) => id !== memberId)
+        : !raft.isLeader && this.epochs.length > 0;
+    for (const { id } of isSilent ? voters : []) {
+      if (id === memberId || id === slots.idOf(raft.leader)) continue;
+      if (transport.connectedSinceMs(id) !== null || raft.leader === 0)
+        transport.send(id, [notice(this.stampFor(id))]);
+    }
   }
 
   /** Only the initial entries have term 1. */
