@@ -140,7 +140,8 @@ async function explain(
       const ends = result.ends.map((end, at) => `branch ${at + 1} ends at ${pointText(end)}`);
       const advice =
         ends.length === 0
-          ? '. Their changes cannot be separated; use --to-revision with a revision before the fork'
+          ? '. Their changes cannot be separated. If the timeline has a full backup from before the fork, ' +
+            `use --to-revision with a revision before the fork${otherTimelinesText(archive)}`
           : `: ${ends.join(', ')}. Choose one with \`conclavectl backup restore --branch N\``;
       return new Error(`two clusters uploaded different changes to timeline ${selector}${advice}`);
     }
