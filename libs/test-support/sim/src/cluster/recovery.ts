@@ -344,6 +344,11 @@ export class Recovery {
    */
   #staysStable(): boolean {
     const cluster = this.#cluster;
+    // The operator stops a member that cannot learn of its removal. As in etcd, its watchers wait until then.
+    for (const member of cluster.members) {
+      const isOrphan = member.host.isUp && !member.knowsOneOf(this.#configuredIds());
+      if (isOrphan && cluster.oracle.configurations.removed.has(member.id)) member.crash(false);
+    }
     const term = this.#term();
     if (!cluster.runUntil(cluster.timeline.nowMs + 3 * cluster.electionMs + 8_000)) return false;
     if (this.#term() !== term) {

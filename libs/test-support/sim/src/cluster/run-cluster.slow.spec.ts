@@ -1,3 +1,5 @@
+import { checkHistory } from './check-history.js';
+import { Cluster } from './cluster.js';
 import type { Outcome } from '../outcome.js';
 import { runScenario } from './run-cluster.js';
 import { drawScenario } from './scenario.js';
@@ -29,3 +31,12 @@ test('the same seed produces the same run', () => {
     expect(lines.length).toBeGreaterThan(100);
   }
 }, 180_000);
+
+test('the history of a run that ends early includes the calls in flight', () => {
+  const cluster = new Cluster({ ...drawScenario(1), workers: 3, leases: 0, lockers: 0 }, null);
+  // No client has received the response for the last revision.
+  while (cluster.oracle.revision < 20) cluster.timeline.step(Infinity);
+  for (const client of cluster.clients) client.abandonCalls();
+  checkHistory(cluster, false);
+  expect(cluster.failure).toBeNull();
+});

@@ -32,6 +32,7 @@ export function runScenario(scenario: Scenario, options: RunOptions = {}): Outco
   if (until === undefined && (stuck === null || stuck.exitCode === ExitCode.LIVENESS)) {
     // A safety violation is more informative than the liveness failure that followed it.
     cluster.failure = null;
+    for (const client of cluster.clients) client.abandonCalls();
     checkHistory(cluster, isHealthy);
     cluster.failure ??= stuck;
   }

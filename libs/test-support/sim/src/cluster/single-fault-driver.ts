@@ -17,6 +17,8 @@ const SERVED_WITHIN = 6;
  * Election timeouts between faults. A fault lasts for half of them, and the rest is for recovery.
  */
 const FAULT_INTERVAL = 24;
+/** Replaying the whole history at two rows per read would exceed the deadline without any fault. */
+const REPLAYED_REVISIONS = 500;
 
 type SingleFault = 'kill' | 'power' | 'pause' | 'isolate' | 'gateway' | 'reset';
 const SINGLE_FAULTS: readonly SingleFault[] = [
@@ -144,7 +146,8 @@ export class SingleFaultDriver {
   #watch(client: SimClient, done: () => void): void {
     const key = encodeUtf8(`u/${client.host.name}/`);
     const rangeEnd = encodeUtf8(`u/${client.host.name}0`);
-    const createRequest = WatchCreateRequest.create({ key, rangeEnd, startRevision: 1 });
+    const startRevision = Math.max(1, this.#cluster.oracle.revision - REPLAYED_REVISIONS);
+    const createRequest = WatchCreateRequest.create({ key, rangeEnd, startRevision });
     const again = (): void => client.host.after(50, () => client.connect(watch));
     const watch = (): void => {
       const call = client.open(Method.WATCH, null, {

@@ -86,7 +86,9 @@ export class RecoveryPhase {
     const { healShape, preVote, checkQuorum } = simulation.scenario.knobs;
     const needsLease = healShape !== 'minority-dead' && healShape !== 'minority-cut';
     if (healShape === 'all' || (needsLease && !(preVote && checkQuorum))) return;
-    if (simulation.raftChecker.isChanging) return;
+    // The checker does not see the entries that a member with a stalled disk has yet to write.
+    const { raftChecker, createdMembers } = simulation;
+    if (raftChecker.isChanging || createdMembers.some((m) => m.isProposingChange)) return;
     const confs = simulation.createdMembers
       .filter((m) => m.confState.voters.length > 0)
       .map((m) => m.confState);
@@ -223,7 +225,7 @@ export class RecoveryPhase {
   }
 
   /**
-   * Stops removed members as an operator would. Without `stepDownOnRemoval`, a removed leader keeps
+   * Restarts or stops removed members. Without `stepDownOnRemoval`, a removed leader keeps
    * leading. Without CheckQuorum, a member that has not learned of its removal disrupts the cluster
    * forever (Raft thesis, 4.2.3). Other removed members may keep running.
    */
@@ -238,7 +240,12 @@ export class RecoveryPhase {
       const removed = !voters.includes(member.slot) && !votersOutgoing.includes(member.slot);
       const leads = !stepDownOnRemoval && removed && member.node.isLeader;
       const disturbs = !checkQuorum && this.#phase === 'quiet' && !core.has(member);
-      if (leads || disturbs) this.#stopPermanently(member);
+      if (disturbs) this.#stopPermanently(member);
+      else if (leads) {
+        // It must return, because an entry in its log may make it a voter again.
+        simulation.crash(member, false);
+        simulation.restart(member);
+      }
     }
   }
 

@@ -335,11 +335,18 @@ export class AccidentChecker implements ServerEvents {
   }
 }
 
-/** Two leaders of one term are a fork that Raft cannot repair, even if an entry is never applied. */
+/**
+ * Whether two leaders of one term have written to the same index. Raft cannot repair such a fork, even
+ * if an entry is never applied.
+ */
 function haveRivalLeaders(...pair: [Server, Server]): boolean {
-  const [ours = [], theirs = []] = pair.map(({ member }) => member?.replica.lineage.epochs);
+  const [ours = [], theirs = []] = pair.map(({ member }) =>
+    member?.replica.lineage.epochs.map((epoch, i, all) => {
+      return { ...epoch, end: all[i + 1]?.index ?? member.replica.lastIndex + 1 };
+    }),
+  );
   return ours.some((a) =>
-    theirs.some((b) => a.index === b.index && a.term === b.term && a.id !== b.id),
+    theirs.some((b) => a.term === b.term && a.id !== b.id && a.index < b.end && b.index < a.end),
   );
 }
 

@@ -1,16 +1,20 @@
 /** `--restore-from` in memory. The production code for it needs promises and RocksDB. */
 import {
   ARCHIVE_MARKER,
+  type EntryIdentity,
   SegmentCheck,
   TaskSlot,
   type TimelineCatalog,
   type TimelineName,
   buildCatalog,
+  continues,
+  decodeManifest,
   decodePart,
   decodeSegment,
   findLatestTimeline,
   parseAll,
   parseTimeline,
+  planReplay,
   planRestore,
   timelinePrefix,
 } from '@conclave/archive';
@@ -65,8 +69,11 @@ export function readBackups(
     const latest = yield* findLatestTimeline(context, timelinesOf(objects));
     if (latest.type !== 'found')
       return void (point = { problem: `latest timeline: ${latest.type}` });
-    const last = catalogOf(objects, latest.timeline).ranges.at(-1)?.last;
-    if (last !== undefined) point = `${latest.timeline.id} ${last.index}`;
+    const result = yield* planReplay(context, latest.timeline, { type: 'latest' });
+    point =
+      result.type === 'planned'
+        ? `${latest.timeline.id} ${result.plan.lastIndex}`
+        : { problem: `latest point: ${result.type}` };
   }
   new TaskSlot().start(choose(), () => host.after(1, () => done({ isBackupUsed, point })));
 }
@@ -91,8 +98,12 @@ export function restoredState(
   const machine = new TaggedMachine(tree, null, { store: {} }, ports);
   machine.load((failure) => assert(failure === null, 'a full backup can be loaded'));
   scheduler.run();
-  for (const { name } of plan.segments) {
-    const segment = decoded(objects, name, decodeSegment);
+  let end: EntryIdentity = { ...plan.full, ...decoded(objects, plan.full.name, decodeManifest) };
+  for (const next of plan.segments) {
+    if (end.index >= Number(last)) break;
+    const segment = decoded(objects, next.name, decodeSegment);
+    if (!continues(segment, end)) return `${next.name} continues another log`;
+    end = next;
     const check = new SegmentCheck(segment, machine);
     for (const entry of segment.entries) {
       if (entry.index <= machine.appliedIndex || entry.index > Number(last)) continue;

@@ -45,6 +45,8 @@ export interface ClientContext {
   readonly nowMs: number;
 }
 
+const GAVE_UP: Outcome = { type: 'unknown', code: Status.DEADLINE_EXCEEDED, message: 'gave up' };
+
 export class SimClient {
   readonly host: Host;
   readonly context: ClientContext;
@@ -57,7 +59,8 @@ export class SimClient {
   /** Identifies the process at the other end of the connection. */
   #serverProcess = '';
   readonly #whenConnected: (() => void)[] = [];
-  #pending = 0;
+  /** The function that records each unary call in flight. */
+  readonly #pending = new Set<(outcome: Outcome) => void>();
 
   constructor(
     context: ClientContext,
@@ -76,7 +79,12 @@ export class SimClient {
 
   /** The number of unary calls in flight. */
   get pending(): number {
-    return this.#pending;
+    return this.#pending.size;
+  }
+
+  /** Completes the history of a run that ends early. The calls in flight may have taken effect. */
+  abandonCalls(): void {
+    for (const record of this.#pending) record(GAVE_UP);
   }
 
   /** Runs `then` once there is a connection. */
@@ -115,12 +123,8 @@ export class SimClient {
     const serverProcess = this.#serverProcess;
     const connection = this.#connection;
     let response: Uint8Array | null = null;
-    let isOver = false;
-    this.#pending++;
-    const finish = (outcome: Outcome, isReported = false): void => {
-      if (isOver) return;
-      isOver = true;
-      this.#pending--;
+    const record = (outcome: Outcome, isReported = false): void => {
+      this.#pending.delete(record);
       context.coverage.count(`${label} ${describe(outcome)}`);
       const id = context.operations.length;
       const ret = outcome.type === 'unknown' ? Number.POSITIVE_INFINITY : context.stamp();
@@ -140,6 +144,11 @@ export class SimClient {
       });
       const took = (context.nowMs - callMs).toFixed(1);
       context.trace.note(client, `${label} #${id} ${describe(outcome)} ${took} ms`);
+    };
+    this.#pending.add(record);
+    const finish = (outcome: Outcome, isReported = false): void => {
+      if (!this.#pending.has(record)) return;
+      record(outcome, isReported);
       done(outcome, callMs);
     };
     const opened = this.open(method, timeoutMs, {
@@ -158,9 +167,9 @@ export class SimClient {
     opened.halfClose();
     // The client has its own timeout, so no call waits forever.
     this.host.after((timeoutMs ?? 15_000) + 100, () => {
-      if (isOver) return;
+      if (!this.#pending.has(record)) return;
       opened.cancel();
-      finish({ type: 'unknown', code: Status.DEADLINE_EXCEEDED, message: 'gave up' });
+      finish(GAVE_UP);
     });
   }
 

@@ -49,6 +49,8 @@ export class RaftMember {
   generation = 1;
   /** The process is paused, as by SIGSTOP, until this time. */
   pausedUntil = 0;
+  /** The index of the last configuration change that this member proposed. */
+  #proposedIndex = 0;
   /** Input that arrives before this time is processed in one batch at this time. */
   iterationEnd = 0;
   #applyQueue: Entry[] = [];
@@ -370,5 +372,10 @@ export class RaftMember {
 
   changeMembers(change: SlotConfChange): void {
     this.node.proposeConfChange(encodeChange(change), change);
+    this.#proposedIndex = this.node.lastIndex;
+  }
+
+  get isProposingChange(): boolean {
+    return this.alive && this.#proposedIndex > this.machine.index;
   }
 }
