@@ -63,8 +63,12 @@ export function validateHello(
   return null;
 }
 
-export function alreadyRunning(id: bigint, urls: readonly string[]): string {
-  return `member ${hexId(id)} is already running at ${urls.join()}, so this process has a copy of its data directory`;
+/** Recent messages do not prove that their sender is still running: a move can take less time. */
+export function recentlyActive(id: bigint, urls: readonly string[]): string {
+  return (
+    `member ${hexId(id)} was active at ${urls.join()} within the last second; if it has just moved, ` +
+    'it reconnects automatically; if it is still running there, the rejected process has a copy of its data directory'
+  );
 }
 
 function mismatch(what: string, theirs: bigint, ours: bigint): string {

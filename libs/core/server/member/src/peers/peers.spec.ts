@@ -218,6 +218,21 @@ test('a second process at other URLs is rejected while the first one sends messa
   expect(fixture.handshake({ from: 2n })).toBe('welcome');
 });
 
+test('a member that moves within a second is rejected without being declared a copy', () => {
+  const fixture = new Fixture();
+  fixture.handshake({ from: 2n, peerURLs: peer(2n).peerURLs });
+  fixture.peers.messages(2n, []);
+  fixture.peers.closed(2n);
+  const done = jest.fn();
+  fixture.peers.admit({ ...UNKNOWN_MEMBER, from: 2n }, '/raft', done);
+  expect(done).toHaveBeenCalledWith({
+    code: 'bad-hello',
+    text: expect.stringMatching(
+      /was active at http:\S+:2 .* if it has just moved.* if it is still/,
+    ),
+  });
+});
+
 test.each([
   ['a follower', 3n, { ends: [], reads: 1 }],
   ['the leader', 2n, { ends: ['removed, 0'], reads: 0 }],

@@ -24,7 +24,7 @@ import type {
 } from '@conclave/wire';
 import {
   type KnownMember,
-  alreadyRunning,
+  recentlyActive,
   validateHelloResponse,
   validateHello,
 } from './handshake.js';
@@ -199,13 +199,16 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
     if (hello.role !== 'member') return done(null);
     const active = this.#activeUrls(hello.from);
     if (active !== undefined && active.join() !== hello.peerURLs.join()) {
-      return done({ code: 'bad-hello', text: alreadyRunning(hello.from, active) });
+      return done({ code: 'bad-hello', text: recentlyActive(hello.from, active) });
     }
     this.#recordAdvertisedUrls(hello.from, hello.peerURLs);
     incarnations.learn(hello.from, hello.incarnation, () => done(null));
   }
 
-  /** Returns the URLs of the process that is active under this ID, so that a copy cannot displace it. */
+  /**
+   * Returns the URLs of the process that is active under this ID, so that a copy cannot displace it.
+   * A closed connection does not end this protection, because the process may be reconnecting.
+   */
   #activeUrls(id: bigint): readonly string[] | undefined {
     const silentMs =
       this.#ports.clock.monotonicMs() - (this.#heardMs.get(id) ?? Number.NEGATIVE_INFINITY);

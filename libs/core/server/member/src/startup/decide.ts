@@ -14,7 +14,6 @@
 import { REPLACE_MEMBER_ADVICE, hexId } from '@conclave/base';
 import type { UnusableData } from '../join/join-record.js';
 import { sharesUrl } from '../join/join-rule.js';
-import { alreadyRunning } from '../peers/handshake.js';
 import type { Contents } from './contents.js';
 import { decideAutoJoin } from './decide-auto-join.js';
 import { decideFirstStart } from './decide-first-start.js';
@@ -171,5 +170,9 @@ function checkTwins(
     return clusterId === self.clusterId && (memberId ?? assumed) === self.memberId;
   });
   if (twin === undefined) return null;
-  return refuse(`${alreadyRunning(self.memberId, [twin.url])}. ${COPY_ADVICE}`, 'running');
+  return refuse(
+    `member ${hexId(self.memberId)} is already running at ${twin.url}, so this process has a copy ` +
+      `of its data directory. ${COPY_ADVICE}`,
+    'running',
+  );
 }
