@@ -22,6 +22,7 @@ export const METRICS_READ = [
   'conclave_event_loop_delay_seconds',
   'conclave_recent_',
   'conclave_server_is_standby',
+  'conclave_server_peer_url_mismatch',
   'conclave_standby_',
   'conclave_tls_certificate_expiry_seconds',
   'etcd_debugging_mvcc_keys_total',

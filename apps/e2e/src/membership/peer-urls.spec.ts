@@ -1,6 +1,11 @@
 /** Changes peer URLs with `member update`, and restarts the members on the new addresses. */
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import { changeMembership, memberIds } from '../testing/cluster/membership.js';
+import {
+  address,
+  changeMembership,
+  conclavectl,
+  memberIds,
+} from '../testing/cluster/membership.js';
 import { freePorts } from '../testing/ports.js';
 import { healthy, until } from '../testing/process.js';
 
@@ -38,6 +43,27 @@ test('a member that was down while all others moved finds them', async () => {
   expect((await cluster.etcdctl(['put', 'while', 'away'])).code).toBe(0);
   cluster.startMember(away);
   await healthy(away);
+});
+
+test('a member that stays at its old peer URL is reported until the update is reverted', async () => {
+  const [first, , old] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
+  const doctor = async () => (await conclavectl(address(old), ['doctor', '-w', 'json'])).stdout;
+  const warning = 'cannot reach itself at its registered peer URL';
+  const logged = () => until('the warning is logged', () => old.process.output.includes(warning));
+  for (const member of cluster.members) expect(member.process.output).not.toContain(warning);
+  const moved = await update(first, old);
+  cluster.members[2] = old;
+  await logged();
+  await restart(old);
+  await logged();
+  const id = (await memberIds(cluster.endpoints)).get(old.name) as string;
+  const revert = ['member', 'update', id, '--peer-urls', old.peerUrl];
+  for (const text of [old.process.output, await doctor()]) {
+    expect(text).toContain(`--initial-advertise-peer-urls ${moved.peerUrl}`);
+    expect(text).toContain(revert.join(' '));
+  }
+  expect(await changeMembership(old, revert)).toMatchObject({ code: 0 });
+  expect(await doctor()).not.toContain(warning);
 });
 
 test('a member rejoins on a new peer URL, and its vote counts', async () => {

@@ -29,6 +29,7 @@ export function checkMachines(facts: ClusterFacts): readonly Finding[] {
     ...facts.members.flatMap((one) => checkCertificate(one, facts.nowMs)),
     ...checkBuilds(facts.members),
     ...checkAddresses(facts.members),
+    ...facts.members.flatMap(checkPeerUrls),
     ...checkSchemes(facts.members),
     ...checkAccess(facts),
   ];
@@ -187,6 +188,23 @@ function checkAddresses(members: readonly MemberFacts[]): readonly Finding[] {
       },
     ];
   });
+}
+
+function checkPeerUrls(one: MemberFacts): readonly Finding[] {
+  const label = one.metrics?.label('conclave_server_peer_url_mismatch', 'configured_urls') ?? null;
+  if (label === null) return [];
+  const [configured, registered] = [escapeText(label), escapeText(one.member.peerURLs.join())];
+  return [
+    {
+      level: 'warning',
+      code: 'peer-url-mismatch',
+      what: `${memberDisplayName(one)} is configured for ${configured}, and cannot reach itself at its registered peer URL ${registered}`,
+      why: 'new members and gateways use the registered URL, so they may be unable to connect',
+      cure:
+        `restart the member with --initial-advertise-peer-urls ${shellWord(registered)} and matching --listen-peer-urls; ` +
+        `or run: conclavectl member update ${hexId(one.member.ID)} --peer-urls ${shellWord(configured)}`,
+    },
+  ];
 }
 
 /** A plaintext client URL on a loopback address is not reachable from the network. */

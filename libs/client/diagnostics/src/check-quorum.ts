@@ -60,11 +60,13 @@ const CHANGES_MEMBERSHIP = /\bmember (add|remove|replace|promote|update)\b/;
 
 type Codes = readonly Finding['code'][];
 const FORK_SYMPTOMS: Codes = ['not-from-here', 'cut-off', 'behind', 'even-members'];
+const ADDS_MEMBER: Codes = ['one-member', 'not-started'];
 /** The advice for these findings restarts a member that is running. */
 const NEEDS_RESTART: Codes = [
   'dead-url',
   'localhost-urls',
   'mixed-tls',
+  'peer-url-mismatch',
   'slow-disk',
   'few-files',
   'versions-differ',
@@ -99,12 +101,13 @@ export function withholdUnsafeAdvice(findings: readonly Finding[]): readonly Fin
 
 function saferAdvice({ code, cure }: Finding, findings: readonly Finding[]): string | null {
   const after = (first: string): string => `${first} first, then repeat the check`;
+  const has = (wanted: Finding['code']): boolean => findings.some((one) => one.code === wanted);
   const restarts = NEEDS_RESTART.includes(code);
   // A member that restarts without a quorum does not open its client port.
   const isImpossible =
     lacksQuorum(findings) &&
     (NEEDS_QUORUM.test(cure) || (restarts && code !== 'few-files') || code === 'even-members');
-  if (findings.some((one) => one.code === 'forked')) {
+  if (has('forked')) {
     const discards = DISCARDS_HISTORY.test(cure) || CHANGES_MEMBERSHIP.test(cure);
     const isUnsafe = isImpossible || discards || FORK_SYMPTOMS.includes(code);
     if (isUnsafe) return after('resolve the fork');
@@ -112,7 +115,14 @@ function saferAdvice({ code, cure }: Finding, findings: readonly Finding[]): str
   if (isImpossible && code === 'member-down') {
     return 'check the end of its log, then restart it with its existing data directory';
   }
+  // The quorum may depend on a new member that cannot join until the registered URL works.
+  if (isImpossible && code === 'peer-url-mismatch' && has('not-started')) {
+    return 'restart the member at its registered peer URL, which cannot be changed without a quorum';
+  }
   if (isImpossible) return after('restore the quorum');
+  if (ADDS_MEMBER.includes(code) && has('peer-url-mismatch')) {
+    return `${cure}; this may fail until the peer URL mismatch is corrected`;
+  }
   // `alarm disarm` also disarms the CORRUPT alarm, and the history shows which member is correct.
   if (hasCorruption(findings) && (code === 'no-space' || DISCARDS_HISTORY.test(cure))) {
     return after('resolve the difference between the members');

@@ -99,6 +99,7 @@ export const CODES = [
   'silent-endpoint',
   'localhost-urls',
   'mixed-tls',
+  'peer-url-mismatch',
   'leader-changes',
   'behind',
   'learner',

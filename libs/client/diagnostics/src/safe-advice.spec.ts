@@ -2,6 +2,7 @@ import { AlarmType, Member, StatusResponse } from '@conclave/wire';
 import type { ClusterFacts, Finding, MemberFacts } from './facts.js';
 import { diagnoseCluster } from './findings.js';
 import { hasVisibleLeader } from './member-state.js';
+import { MetricsText } from './metrics-text.js';
 import { otherFlagsText, startCommandLines } from './start-commands.js';
 import { NOW_MS, clusterOf } from './testing/members.js';
 import { plaintextPeerWarning } from './url-schemes.js';
@@ -61,6 +62,17 @@ test.each([
   const findings = diagnose(clusterOf('ooo'), { alarms });
   expect(findings).toMatchObject(alarms.map(() => ({ isBlocked: true })));
   expect(findings.map(({ cure }) => cure).join()).not.toContain('conclavectl');
+});
+
+test('a peer URL mismatch has a remedy if it keeps the second voter from joining', () => {
+  const [first, second] = clusterOf('ox') as [MemberFacts, MemberFacts];
+  const metrics = new MetricsText('conclave_server_peer_url_mismatch{configured_urls="OLD"} 1');
+  const moved = { ...first, metrics };
+  expect(cureOf(diagnose([moved]), 'one-member')).toContain('peer URL mismatch');
+  const findings = diagnose([moved, { ...second, member: { ...second.member, name: '' } }]);
+  expect(cureOf(findings, 'not-started')).toContain('peer URL mismatch');
+  expect(cureOf(findings, 'peer-url-mismatch')).toMatch(/^restart the member at/);
+  expect(cureOf(diagnose([moved, second]), 'peer-url-mismatch')).toMatch(/^restore the quorum/);
 });
 
 test('reports a member without TLS among members with TLS', () => {

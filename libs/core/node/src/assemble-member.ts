@@ -17,10 +17,11 @@ import { FileBlobStore, memberId } from '@conclave/storage';
 import { type Http1Handler, PortListener, type Tls } from '@conclave/sockets';
 import { PROCESS_FILES } from '@conclave/telemetry';
 import { Gauges } from './monitoring/gauges.js';
+import { PeerUrlCheck } from './monitoring/peer-url-check.js';
 import { heartbeat } from './heartbeat.js';
 import { type NodeContext, requestTimeoutMs } from './node-context.js';
 import { nodeView } from './monitoring/node-view.js';
-import { fetchCluster, fetchHashes, peerHttp } from './peers/peer-http.js';
+import { fetchCluster, fetchHashes, peerHttp, queryPeer } from './peers/peer-http.js';
 import { LinkNetwork } from './peers/peer-network.js';
 import { recoveryPage, recoveryStatus } from './monitoring/recovery-page.js';
 import type { NodeConfig } from './config/node-config.js';
@@ -60,7 +61,10 @@ export function assembleMember(context: NodeContext, features: PreparedFeatures)
     context.hooks.failpoints,
   );
   const view = nodeView(member.replica, version);
+  const query = (url: string) => queryPeer(url, requestTimeoutMs(config), tls);
+  const peerUrlCheck = new PeerUrlCheck({ config, probe, replica: member.replica, query });
   const gauges = new Gauges(probe, member.replica, view, config, () => {
+    void peerUrlCheck.poll(clock.monotonicMs());
     for (const attachment of attachments) attachment.collectMetrics?.();
   });
   const exposition = (prefixes: readonly string[] = []): string => {

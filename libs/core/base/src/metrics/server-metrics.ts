@@ -32,6 +32,11 @@ export const SERVER_METRICS = [
     'conclave_server_discovery_token_conflict',
     'Whether another cluster has published to the discovery token of this one. 0 on followers.',
   ),
+  gauge(
+    'conclave_server_peer_url_mismatch',
+    'Present if the registered peer URLs of this member are not in its flags, and it cannot reach itself at them.',
+    { configured_urls: null },
+  ),
   counter('etcd_server_leader_changes_seen_total', 'The number of leader changes seen.'),
   gauge(
     'etcd_server_proposals_committed_total',

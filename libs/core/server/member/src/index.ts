@@ -84,5 +84,5 @@ export {
 export { PollLoop, type PollableMember } from './poll-loop.js';
 export type { PeerNetwork, PeerNetworkEvents, RemoteCluster } from './peers/peers.js';
 export { createBackups } from './snapshots/backup-service.js';
-export { findPredecessor, isPermanentLearner, stillRunning } from './join/join-rule.js';
+export { findPredecessor, isPermanentLearner, sharesUrl, stillRunning } from './join/join-rule.js';
 export { WaitLog } from './join/wait-log.js';
