@@ -200,14 +200,17 @@ export class SimPeerNetwork implements PeerNetwork {
   ): void {
     const { network } = this.#context.links;
     const { host } = this.#self;
+    const { generation } = host;
     const hello = memberHello(this.#side.identity(), id);
     network.send(host, target.host, network.latencyMs(), false, () => {
       const other = target.network;
       if (other === null) return;
       other.#side.admit(hello, path, (reason) => {
+        // The connection ends with the process that opened it.
+        if (host.generation !== generation) return;
         const { peerURLs: _, ...identity } = other.#side.identity();
         const answer: HelloResponse = { type: 'hello-answer', ...identity };
-        const session = { member: this.#self, generation: host.generation };
+        const session = { member: this.#self, generation };
         if (reason === null && path === '/raft') other.#incoming.set(hello.from, session);
         network.send(target.host, host, network.latencyMs(), false, () => {
           if (reason !== null) done(reason);
