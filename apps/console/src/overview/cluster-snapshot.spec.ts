@@ -1,7 +1,8 @@
-import { assessRestart, diagnoseCluster, faultTolerance } from '@conclave/diagnostics';
+import { MetricsText, assessRestart, diagnoseCluster, faultTolerance } from '@conclave/diagnostics';
 import { ClientError } from '@conclave/sdk';
 import { AlarmType, Member, ReportResponse, ResponseHeader, StatusResponse } from '@conclave/wire';
 import {
+  METRICS_READ,
   type ReportResult,
   WriteProbe,
   buildSnapshot,
@@ -41,6 +42,15 @@ test('healthy members produce no findings', () => {
   const { cluster } = snapshotWith(reportOf(1n), reportOf(2n), reportOf(3n));
   expect(diagnoseCluster(cluster)).toEqual([]);
   expect(faultTolerance(cluster.members).spare).toBe(1);
+});
+
+test('requests every metric that the checks read', () => {
+  const all = jest.spyOn(MetricsText.prototype, 'all');
+  diagnoseCluster(snapshotWith(reportOf(1n), reportOf(2n), down).cluster);
+  const names = all.mock.calls.map(([name]) => name);
+  all.mockRestore();
+  expect(names).toContain('process_open_fds');
+  expect(names.filter((name) => !METRICS_READ.some((one) => name.startsWith(one)))).toEqual([]);
 });
 
 test('reports why a member is down without repeating its name', () => {

@@ -21,6 +21,7 @@ export const METRICS_READ = [
   'conclave_backup_last_',
   'conclave_event_loop_delay_seconds',
   'conclave_recent_',
+  'conclave_server_discovery_token_conflict',
   'conclave_server_is_standby',
   'conclave_server_peer_url_mismatch',
   'conclave_standby_',
