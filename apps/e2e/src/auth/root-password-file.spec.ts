@@ -2,17 +2,16 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { TestCluster } from '../testing/cluster/cluster.js';
+import { type GatewaySlot, TestCluster } from '../testing/cluster/cluster.js';
+import { freePorts } from '../testing/ports.js';
 import { healthy, runApp, until } from '../testing/process.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-root-'));
 const file = join(directory, 'password');
 let cluster: TestCluster | undefined;
 
-afterAll(async () => {
-  await cluster?.stop();
-  rmSync(directory, { recursive: true, force: true });
-});
+afterEach(() => cluster?.stop());
+afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 /** Returns the output of a read as soon as it succeeds or is refused, which outlasts an election. */
 async function read(url: string, ...flags: string[]): Promise<string> {
@@ -44,6 +43,37 @@ test('members that start together create root once, and a restart keeps its pass
   expect(await read(member.clientUrl, '--user=root:second secret')).toContain(
     'authentication failed',
   );
+});
+
+test('a gateway serves no requests while authentication waits for the last member', async () => {
+  writeFileSync(file, 'secret');
+  const flags = ['--root-password-file', file, '--bcrypt-cost=4'];
+  const own = (cluster = await TestCluster.start({ members: 0, flags }));
+  const [a, b, c] = [await own.newMember('a'), await own.newMember('b'), await own.newMember('c')];
+  for (const member of [a, b]) own.startMember(member);
+  await until('the member waits', () => a.process.output.includes('once every member has started'));
+  const clientUrl = `http://127.0.0.1:${(await freePorts(1))[0]}`;
+  const gateway = { name: 'g', clientUrl, build: 'gateway' } as GatewaySlot;
+  own.gateways.push(gateway);
+  own.startGateway(gateway);
+  await until('the gateway is rejected', () =>
+    gateway.process.output.includes('waiting to enable authentication'),
+  );
+  const [put, doctor] = await Promise.all([
+    runApp('cli', ['put', 'a', '1', '--endpoints', clientUrl, '--command-timeout=1s']),
+    runApp('cli', ['doctor', '--endpoints', a.clientUrl, '--peer-urls', a.peerUrl]),
+  ]);
+  expect(put.code).not.toBe(0);
+  expect(doctor.stdout).toMatch(/start \S+: with --root-password-file/);
+
+  own.startMember(c);
+  expect(await read(clientUrl)).toContain('user name is empty');
+  expect(await read(clientUrl, '--user=root:secret')).toBe('ok');
+
+  await runApp('cli', ['auth', 'disable', '--endpoints', clientUrl, '--user=root:secret']);
+  await gateway.process.stop();
+  own.startGateway(gateway);
+  expect(await read(clientUrl)).toBe('ok');
 });
 
 test.each([

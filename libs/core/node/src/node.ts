@@ -37,7 +37,8 @@ export class ConclaveNode {
   readonly #parts: MemberParts;
   readonly #clients: ClientEndpoints;
   readonly #peers: PeerServer;
-  readonly #rootPassword: string | null;
+  /** Null without `--root-password-file`, and once it has enabled authentication. */
+  #rootPassword: string | null;
 
   private constructor(
     context: NodeContext,
@@ -49,6 +50,10 @@ export class ConclaveNode {
     this.#parts = assembleMember(context, features);
     this.#clients = createClientEndpoints(this.#parts);
     this.#peers = memberPeerServer(this.#parts);
+    this.#parts.network.gatewayRejection = () =>
+      this.#rootPassword === null || context.opened.machine.auth.enabled
+        ? null
+        : 'the member is waiting to enable authentication for --root-password-file';
   }
 
   /** Opens the data, or replaces it if it is `unusable`. Call `listenForPeers` next. */
@@ -132,6 +137,7 @@ export class ConclaveNode {
         probe: telemetry,
         isAuthEnabled,
       });
+      this.#rootPassword = null;
     }
     const hasHttpUrls = config.listenClientHttpURLs.length > 0;
     await this.#listen(config.listenClientURLs, hasHttpUrls ? 'grpc' : 'all');
