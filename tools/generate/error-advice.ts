@@ -34,6 +34,8 @@ export const ADVICE: Readonly<Record<string, string>> = {
   'invalid-quota': 'Correct the prefix or the priority.',
   'too-many-quotas': 'Remove a quota, or use one quota for a shorter, shared prefix.',
   'quota-not-found': 'The prefix must match exactly. Check it with `conclavectl quota list`.',
+  'catching-up':
+    'A gateway reaches only members that [are not ready](../guides/operators/security.md#members-that-are-catching-up). Retry, and run `conclavectl doctor` if the error persists.',
   'upgrade-incomplete':
     'Upgrade all members, including learners; the cluster then enables the feature automatically.',
   'upgrade-not-finalized':

@@ -314,7 +314,7 @@ export const CLUSTER: Mutant[] = [
     what: "a gateway ignores a member's report unless the member list is current",
     limit: 100,
     file: 'libs/optional/router/src/members/link-pool.ts',
-    find: 'this.#router.memberReport(linkId, isCurrent',
-    replace: 'if (isCurrent) this.#router.memberReport(linkId, isCurrent',
+    find: 'this.#router.memberReport(linkId, {',
+    replace: 'if (isCurrent) this.#router.memberReport(linkId, {',
   },
 ];

@@ -3,7 +3,7 @@ import { type Tracer, hexId } from '@conclave/base';
 import type { ClientEndpoints } from '@conclave/client-endpoints';
 import type { UnusableData } from '@conclave/member';
 import { CONCLAVE_VERSION, SYSTEM_CLOCK, logListening } from '@conclave/process';
-import type { Replica } from '@conclave/replica';
+import type { Cancel, Replica } from '@conclave/replica';
 import type { Telemetry } from '@conclave/telemetry';
 import {
   type MemberParts,
@@ -37,23 +37,23 @@ export class ConclaveNode {
   readonly #parts: MemberParts;
   readonly #clients: ClientEndpoints;
   readonly #peers: PeerServer;
-  /** Null without `--root-password-file`, and once it has enabled authentication. */
-  #rootPassword: string | null;
+  /** Null without `--root-password-file`. */
+  readonly #root: { readonly password: string; readonly enabled: () => void } | null;
 
   private constructor(
     context: NodeContext,
     features: PreparedFeatures,
     rootPassword: string | null,
   ) {
-    this.#rootPassword = rootPassword;
     this.#context = context;
     this.#parts = assembleMember(context, features);
     this.#clients = createClientEndpoints(this.#parts);
     this.#peers = memberPeerServer(this.#parts);
-    this.#parts.network.gatewayRejection = () =>
-      this.#rootPassword === null || context.opened.machine.auth.enabled
+    const { readiness } = this.#parts.member;
+    this.#root =
+      rootPassword === null
         ? null
-        : 'the member is waiting to enable authentication for --root-password-file';
+        : { password: rootPassword, enabled: readiness.awaitAuthentication() };
   }
 
   /** Opens the data, or replaces it if it is `unusable`. Call `listenForPeers` next. */
@@ -128,17 +128,20 @@ export class ConclaveNode {
   async serveClients(): Promise<void> {
     const { config, telemetry, opened } = this.#context;
     const { member } = this.#parts;
-    const rootPassword = this.#rootPassword;
-    await published(member.replica);
-    if (rootPassword !== null) {
-      const isAuthEnabled = (): boolean => member.replica.machine.auth.enabled;
-      await enableAuthentication(rootPassword, {
-        api: member.api,
-        probe: telemetry,
-        isAuthEnabled,
-      });
-      this.#rootPassword = null;
+    const { replica, readiness, api } = member;
+    if (this.#root !== null) {
+      await when(
+        () => replica.published,
+        (listener) => replica.onLeaderChange(listener),
+      );
+      const isAuthEnabled = (): boolean => replica.machine.auth.enabled;
+      await enableAuthentication(this.#root.password, { api, probe: telemetry, isAuthEnabled });
+      this.#root.enabled();
     }
+    await when(
+      () => readiness.isReady,
+      (listener) => readiness.onChange(listener),
+    );
     const hasHttpUrls = config.listenClientHttpURLs.length > 0;
     await this.#listen(config.listenClientURLs, hasHttpUrls ? 'grpc' : 'all');
     await this.#listen(config.listenClientHttpURLs, 'http');
@@ -200,12 +203,12 @@ export class ConclaveNode {
   }
 }
 
-/** Resolves when the member's name and client URLs have been applied. */
-function published(replica: Replica): Promise<void> {
+/** Resolves once `isMet` returns true. It is checked now, and at each event of `subscribe`. */
+function when(isMet: () => boolean, subscribe: (listener: () => void) => Cancel): Promise<void> {
   return new Promise((resolve) => {
-    if (replica.published) return resolve();
-    const stop = replica.onLeaderChange(() => {
-      if (!replica.published) return;
+    if (isMet()) return resolve();
+    const stop = subscribe(() => {
+      if (!isMet()) return;
       stop();
       resolve();
     });

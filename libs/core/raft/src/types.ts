@@ -172,6 +172,11 @@ export interface RaftConfig {
   /** Seeds the randomized election timeouts. */
   readonly seed: number;
   readonly observer?: LogObserver;
+  /**
+   * Returns the data that a leader appends for a configuration change, when all earlier changes are
+   * applied. It may differ only for a change that was forwarded.
+   */
+  readonly reviewChange?: (data: Uint8Array) => Uint8Array;
 }
 
 /** Lets the caller identify entries by more than their term and index. */

@@ -67,13 +67,6 @@ export function planRecovery(
     notes.push(
       `${serving.label} has a leader, so the cluster has a quorum; set --endpoints to its client URL`,
     );
-    for (const one of situation.missing) {
-      // A member has client URLs once it has started. A client port may withhold all URLs.
-      if (one.clientURLs.length > 0 || one.peerURLs.length === 0) continue;
-      notes.push(
-        `start ${nameOf(one)}: with --root-password-file, a new cluster opens its client ports only after every member has started`,
-      );
-    }
   }
   if (!hasQuorum && survey.uncompared.length > 0) {
     notes.push(

@@ -11,7 +11,6 @@ import { AuthService, EtcdError, type MethodDescriptor } from '@conclave/wire';
 
 const REQUEST_TIMEOUT_MS = 10_000;
 const RETRY_MS = 250;
-const START_ALL_ADVICE = 'a new cluster supports authentication once every member has started';
 const ALREADY_DONE: readonly string[] = [EtcdError.USER_EXISTS, EtcdError.ROLE_EXISTS];
 
 export interface RootUserPorts {
@@ -56,10 +55,7 @@ export async function enableAuthentication(password: string, ports: RootUserPort
       (await request(api, AuthService.userGrantRole, { user: ROOT, role: ROOT })) ??
       (await request(api, AuthService.authEnable, {}));
     if (error === null) return probe.log('info', 'enabled authentication for --root-password-file');
-    if (error !== reported) {
-      const advice = error === EtcdError.NOT_CAPABLE && { advice: START_ALL_ADVICE };
-      probe.log('warn', 'waiting to enable authentication', { error, ...advice });
-    }
+    if (error !== reported) probe.log('warn', 'waiting to enable authentication', { error });
     reported = error;
     await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
   }

@@ -47,7 +47,7 @@ export function peerHttp(
     const path = (request.url ?? '').split('?', 1)[0];
     const send = (status: number, type: string, body: string): void => {
       response.setHeader('X-Etcd-Cluster-ID', clusterId().toString(16));
-      response.setHeader('X-Conclave-Feature', String(machine().feature));
+      response.setHeader('X-Conclave-Feature', String(reportedFeature(machine())));
       response.setHeader(LEADER_HEADER, String(hasLeader()));
       sendBody(response, status, type, body);
     };
@@ -63,6 +63,15 @@ export function peerHttp(
       send(405, PLAIN_TEXT, 'Method Not Allowed\n');
     } else send(200, ...page());
   };
+}
+
+/**
+ * An initial member that finds a feature number at its first start concludes that its peers were
+ * restored from a backup, in every release. A new cluster therefore reports none while a member that it
+ * did not wait for is absent. The handshake still rejects a release that is too old.
+ */
+function reportedFeature({ feature, members }: Pick<Machine, 'members' | 'feature'>): number {
+  return members.some((member) => member.incarnation === 0n && member.feature > 0) ? 0 : feature;
 }
 
 /** IDs are JSON numbers above 2^53, which `JSON.stringify` cannot write. */

@@ -34,8 +34,6 @@ export interface PeerNetworkPorts {
 
 /** All WebSocket links of a member: to other members and from gateways. */
 export class LinkNetwork implements PeerNetwork {
-  /** Returns why gateways cannot connect yet, or null. */
-  gatewayRejection: () => string | null = () => null;
   readonly #side: PeerNetworkEvents;
   readonly #links: PeerLinks;
   readonly #calls: MemberLinks;
@@ -64,11 +62,7 @@ export class LinkNetwork implements PeerNetwork {
     this.#server = new LinkServer(options, {
       ...ports,
       identity: () => side.identity(),
-      admit: (hello, path, done) =>
-        side.admit(hello, path, (reason) => {
-          const text = hello.role === 'gateway' ? this.gatewayRejection() : null;
-          done(reason ?? (text === null ? null : { code: 'bad-hello', text }));
-        }),
+      admit: (hello, path, done) => side.admit(hello, path, done),
       accepted: (socket, hello, path, peer) => {
         if (path === '/raft') return this.#links.accepted(socket, hello);
         if (path === '/raft/snapshot') return this.#snapshots.accepted(socket, hello);

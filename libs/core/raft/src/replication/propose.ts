@@ -51,8 +51,8 @@ function proposeAsLeader(
   }
   const index = r.log.lastIndex + 1;
   for (const { type, data } of entries) {
-    if (type === EntryType.CONF_CHANGE) appendConfChange(r, data);
-    else appendAsLeader(r, type, data);
+    if (type === EntryType.NORMAL) appendAsLeader(r, type, data);
+    else appendConfChange(r, r.config.reviewChange?.(data) ?? data);
   }
   return { ok: true, index };
 }

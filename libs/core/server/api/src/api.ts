@@ -18,7 +18,7 @@ import {
 import { METHODS } from '@conclave/wire';
 import type { Cancel, ReplicaView } from '@conclave/replica';
 import { HeldStream, awaitAdmission, mayBegin } from './call/admission.js';
-import { CallScope } from './call/call-scope.js';
+import { type CallGate, CallScope } from './call/call-scope.js';
 import { confirmOwnRemoval } from './cluster/cluster.js';
 import { ApiContext } from './context.js';
 import { failureOf } from './error-table.js';
@@ -55,20 +55,25 @@ export class Api implements CallHandler {
     if (callListener) this.context.listeners.push(callListener);
   }
 
-  unary(headers: RequestHeaders): UnaryHandler | null {
-    const served = this.#methods.get(headers.method);
-    if (served === undefined || served.unary === null) return null;
-    return new MethodHandler(this.context, new CallScope(served.row, headers), served.unary);
+  /** Returns a handler that rejects calls and ends open streams while `gate` is closed. */
+  behind(gate: CallGate): CallHandler {
+    return { unary: (headers) => this.unary(headers, gate), open: (call) => this.open(call, gate) };
   }
 
-  open(call: ServerCall): ServerCallEvents {
+  unary(headers: RequestHeaders, gate: CallGate | null = null): UnaryHandler | null {
+    const served = this.#methods.get(headers.method);
+    if (served === undefined || served.unary === null) return null;
+    return new MethodHandler(this.context, new CallScope(served.row, headers, gate), served.unary);
+  }
+
+  open(call: ServerCall, gate: CallGate | null = null): ServerCallEvents {
     const api = this.context;
     const { method, timeoutMs } = call.headers;
     const served = this.#methods.get(method);
     if (served === undefined) {
       return rejectCall(call, Status.UNIMPLEMENTED, unknownMethodText(method));
     }
-    const scope = new CallScope(served.row, call.headers);
+    const scope = new CallScope(served.row, call.headers, gate);
     if (served.unary !== null)
       return collectUnary(new MethodHandler(api, scope, served.unary), call);
     const reason = scope.unavailableReason(api.replica, timeoutMs);
@@ -96,6 +101,10 @@ export class Api implements CallHandler {
     const release = scope.row.rule.kind === 'stream' ? this.context.holdToken(scope.headers) : null;
     const stream = new Stream(this.context, call);
     if (release !== null) stream.onEnd(release);
+    const { gate } = scope;
+    if (gate !== null && scope.row.rule.kind === 'stream') {
+      stream.onEnd(gate.onChange(() => void (gate.isOpen || stream.fail('catching-up'))));
+    }
     if (scope.requiresLeader) stream.onEnd(this.#leaderLoss.watch(() => stream.fail('no-leader')));
     return stream;
   }

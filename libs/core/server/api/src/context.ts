@@ -187,18 +187,23 @@ export class ApiContext implements CallRecorder {
   /** Proposes a request outside any session, with the caller's permissions. */
   proposeAsCaller(
     headers: RequestHeaders,
-    { field, body }: Pick<Proposal, 'field' | 'body'>,
+    request: Pick<Proposal, 'field' | 'body' | 'isPerishable'>,
     timeoutMs: number,
     done: (result: ProposalResult) => void,
     tries = PROPOSAL_ATTEMPTS_MAX,
   ): Cancel {
     const known = this.access.callerOf(headers);
     const caller = typeof known === 'string' ? ANONYMOUS : known;
-    const proposal = { ...bareProposal(field, body), caller, origin: originOf(headers) };
+    const proposal = {
+      ...bareProposal(request.field, request.body),
+      ...request,
+      caller,
+      origin: originOf(headers),
+    };
     let cancel: Cancel | null = null;
     const first = this.replica.propose(proposal, timeoutMs, (result) => {
       if (tries === 1 || !this.access.isOutdated(headers, result)) return done(result);
-      cancel = this.proposeAsCaller(headers, proposal, timeoutMs, done, tries - 1);
+      cancel = this.proposeAsCaller(headers, request, timeoutMs, done, tries - 1);
     });
     return () => (cancel ?? first)();
   }
@@ -247,7 +252,8 @@ export class ApiContext implements CallRecorder {
   linearizable(call: UnaryCall, read: ReadStep<ApiContext>): void {
     if (call.isFinished) return;
     call.awaited = 'read index';
-    call.read = read;
+    // The permission may be lost during the wait. A method that reads keys then checks those itself.
+    call.read = call.row.permission === 'keys' ? read : withMethodCheck(read);
     if (call.trace === null) this.#unaryReads.add(call);
     else this.#addTracedRead(call);
   }
@@ -345,6 +351,14 @@ export class ApiContext implements CallRecorder {
       () => void (this.#isRaisingAlarm = false),
     );
   }
+}
+
+function withMethodCheck(read: ReadStep<ApiContext>): ReadStep<ApiContext> {
+  return (api, call, nowMs) => {
+    const denial = api.access.checkMethod(call.row.permission, call.scope.headers);
+    if (denial === null) read(api, call, nowMs);
+    else call.fail(denial);
+  };
 }
 
 /** Returns a proposal with no session and no caller. */

@@ -100,6 +100,7 @@ export const ERROR_TABLE = Object.freeze({
   'no-leader': row(Status.UNAVAILABLE, EtcdError.NO_LEADER),
   'not-leader': row(Status.FAILED_PRECONDITION, EtcdError.NOT_LEADER),
   'leader-changed': row(Status.UNAVAILABLE, EtcdError.LEADER_CHANGED),
+  dropped: row(Status.UNAVAILABLE, EtcdError.LEADER_CHANGED),
   stopped: row(Status.UNAVAILABLE, EtcdError.STOPPED),
   timeout: row(Status.UNAVAILABLE, EtcdError.TIMEOUT),
   'timeout-leader-failed': row(Status.UNAVAILABLE, EtcdError.TIMEOUT_LEADER_FAILED),
@@ -172,6 +173,10 @@ export const ERROR_TABLE = Object.freeze({
   'upgrade-finalized': row(
     Status.FAILED_PRECONDITION,
     'conclave: there is no upgrade to hold; the cluster is finalized and cannot be rolled back',
+  ),
+  'catching-up': row(
+    Status.UNAVAILABLE,
+    'conclave: the member has not caught up with the cluster since it started',
   ),
   'session-unknown': row(Status.FAILED_PRECONDITION, SESSION_UNKNOWN),
   'sequence-too-low': row(Status.FAILED_PRECONDITION, SEQUENCE_BELOW_MARK),

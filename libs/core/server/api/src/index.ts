@@ -12,6 +12,7 @@ export {
   removal,
 } from './cluster/membership-change.js';
 export { type ApiErrorCode, failureOf } from './error-table.js';
+export type { CallGate } from './call/call-scope.js';
 export { API_DEFAULTS, type ApiOptions, type AuthPorts, QUOTA_BYTES_DEFAULT } from './options.js';
 export { ApiContext, type UnaryMethod } from './context.js';
 export { wasForwarded } from './forwarding/to-leader.js';
@@ -20,6 +21,7 @@ export { queryOtherMembers, serveAtMember } from './forwarding/to-member.js';
 export { firstUnder } from './concurrency/lock.js';
 export { serveAtLessor } from './lease/lease.js';
 export { moveLeaderFromAnywhere, statusOf } from './maintenance/maintenance.js';
+export { awaitFeature } from './maintenance/upgrade.js';
 export { Access, type AccessErrorCode } from './auth/access.js';
 export { pollUntil, tryDecode } from './forwarding/member-link.js';
 export { ServerStreamingCall } from './call/streaming-call.js';

@@ -46,6 +46,7 @@ import type { MemberOptions } from './member-options.js';
 import type { OpenedMember } from './startup/open-member.js';
 import { PeerProber } from './peers/peer-prober.js';
 import { type PeerHostPorts, Peers } from './peers/peers.js';
+import { Readiness } from './readiness.js';
 import { AdaptiveThrottle, type ThrottleOptions } from './snapshots/adaptive-throttle.js';
 import { SnapshotTraffic } from './snapshots/snapshot-traffic.js';
 
@@ -109,7 +110,9 @@ export interface MemberTestHooks {
 export class Member {
   readonly opened: OpenedMember;
   readonly replica: Replica;
+  /** Serves calls in any state. A host must not pass it a client's call before `readiness.isReady`. */
   readonly api: Api;
+  readonly readiness: Readiness;
   readonly watches: WatchDispatcher;
   readonly backups: Backups;
   readonly options: MemberOptions;
@@ -161,7 +164,6 @@ export class Member {
     this.replica = this.#newReplica();
     this.#running = this.replica;
     hooks?.replica?.(this.replica);
-    this.replica.onLeaderChange(() => this.#peers.changed());
     this.api = new Api(options.api, {
       replica: this.replica,
       probe,
@@ -172,9 +174,12 @@ export class Member {
       newMemberId: (urls) => ports.newMemberId(urls),
       auth: ports.auth,
     });
-    this.#handler = this.api;
+    this.replica.onLeaderChange(() => this.#peers.changed());
     // Listeners are also notified when the member has published itself, before it reports ready.
     this.replica.onLeaderChange(() => this.#pollApi());
+    this.readiness = new Readiness(this.replica, opened);
+    this.readiness.onChange(() => this.#peers.changed());
+    this.#handler = this.api.behind(this.readiness);
     this.#periodicTasks = this.#newPeriodicTasks();
   }
 
@@ -274,6 +279,7 @@ export class Member {
         incarnations: this.incarnations,
         identity: { clusterId, memberId, incarnation, feature, name, peerURLs },
         replica: () => this.#running,
+        isReady: () => this.#handler !== NOT_READY && this.readiness.isReady,
         removed: (delayMs) => {
           this.api.removed();
           ports.removed(delayMs);
@@ -344,6 +350,7 @@ export class Member {
     return [
       () => replica.poll(),
       () => this.#pollApi(),
+      () => this.readiness.poll(),
       (now) => this.opened.machine.store.pollResponses(now),
       (now) => compaction?.poll(now),
       (now) => check.poll(now),

@@ -78,6 +78,7 @@ export { proposal as memberProposal } from './proposals/member-proposal.js';
 export { describeFork } from './lineage/fork-guard.js';
 export { type WatermarkStore, REPLACE_ADVICE } from './raft/watermarks.js';
 export { PROPOSAL_GROUP_MAX } from './proposals/proposer.js';
+export { voterIds } from './membership/forwarded-change.js';
 export { Replica } from './replica.js';
 export type {
   ApplyObserver,

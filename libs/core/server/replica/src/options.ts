@@ -81,6 +81,8 @@ export interface PeerTransport {
   send(to: bigint, messages: readonly RaftMessage[]): void;
   /** The monotonic time since which `id` has been continuously connected, or null. */
   connectedSinceMs(id: bigint): number | null;
+  /** The monotonic time at which the last Raft message from `id` arrived, or -Infinity. */
+  receivedMs(id: bigint): number;
   /** Called at startup and after every membership change. */
   membersChanged(members: readonly MemberRecord[]): void;
   /** The channel for calls to a member. */

@@ -370,8 +370,12 @@ export class Replica implements ReplicaView {
 
   connectedForMs(id: bigint): number {
     if (id === this.memberId) return Number.POSITIVE_INFINITY;
-    const since = this.#ports.transport.connectedSinceMs(id);
-    return since === null ? 0 : Math.max(1, this.nowMs - since);
+    const { transport } = this.#ports;
+    const { nowMs } = this;
+    const since = transport.connectedSinceMs(id);
+    // After a power loss, the connections to the leader stay open for longer than the election takes.
+    const silenceMs = this.#leadership.silenceAtLossMs(id, transport.receivedMs(id), nowMs);
+    return since === null || silenceMs >= this.electionMs / 2 ? 0 : Math.max(1, nowMs - since);
   }
 
   matchIndex(id: bigint): Index | null {

@@ -13,6 +13,8 @@ export type ReplicaErrorCode =
   | 'timeout-leader-failed'
   | 'timeout-connection-lost'
   | 'leader-changed'
+  /** A perishable proposal was not applied, and never will be. */
+  | 'dropped'
   | 'too-many-requests'
   | 'request-too-large'
   | 'stopped'
@@ -53,6 +55,12 @@ export interface Proposal {
   readonly origin?: RequestOrigin;
   /** The request's span, which the entry's spans continue. Null or absent if it is not traced. */
   readonly trace?: TraceSpan | null;
+  /**
+   * The caller has checked a condition that may not last, and that apply does not check. If no leader
+   * accepts the proposal now, or a leader change loses it, it fails with `dropped` instead of being
+   * submitted later. It must not be part of a session.
+   */
+  readonly isPerishable?: boolean;
 }
 
 /** Called once, with null on success. */
@@ -122,6 +130,7 @@ export interface ReplicaView {
   propose(proposal: Proposal, timeoutMs: number, done: (result: ProposalResult) => void): Cancel;
   /** Proposes up to `PROPOSAL_GROUP_MAX` requests at once, which is cheaper than one by one. */
   proposeGroup(group: readonly Proposal[], timeoutMs: number, done: GroupDone): GroupCancel;
+  /** A configuration change is always perishable. */
   proposeConfChange(
     change: ConfChange,
     requestId: bigint,
@@ -142,7 +151,10 @@ export interface ReplicaView {
   memberChannel(id: bigint): Channel | null;
   /** Whether `id` is this member or has a Raft connection to it. */
   isConnected(id: bigint): boolean;
-  /** How long `id` has been continuously connected, or 0 if it is disconnected. */
+  /**
+   * How long `id` has been continuously connected. It is 0 if the member is disconnected, or was
+   * replaced as the leader because it is silent.
+   */
   connectedForMs(id: bigint): number;
   /** A member's match index, or null if this member is not the leader. */
   matchIndex(id: bigint): Index | null;

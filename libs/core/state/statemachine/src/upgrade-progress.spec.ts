@@ -17,7 +17,10 @@ function progressOf(...reports: Partial<UpgradeReport>[]): UpgradeProgress {
 }
 
 const DUE = { runMs: 5, delayMs: 5 };
-const decision = (one: UpgradeProgress): number[] => [one.remainingMs, one.automaticFeature];
+const decision = (one: UpgradeProgress): number[] => [
+  one.remainingMs,
+  one.automaticFeature(members),
+];
 
 beforeEach(() => {
   feature = OLD;

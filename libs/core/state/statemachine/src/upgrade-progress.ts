@@ -75,10 +75,10 @@ export class UpgradeProgress {
     }, 0);
   }
 
-  /** The highest feature number that a leader may propose without an operator's request. */
-  get automaticFeature(): number {
+  /** The highest feature number that a leader may propose for `present` without an operator's request. */
+  automaticFeature(present: readonly MemberSupport[]): number {
     const { featureSupported, members } = this.#ports;
-    const common = members().reduce((least, m) => Math.min(least, m.feature), featureSupported);
+    const common = present.reduce((least, m) => Math.min(least, m.feature), featureSupported);
     if (!this.isPending) return common;
     const isDue = this.remainingMs === 0 && members().every(({ id }) => this.#current.has(id));
     return isDue ? common : Math.min(common, AUTOMATIC_FEATURE_MAX);

@@ -119,7 +119,9 @@ export class LinkHost {
   }
 }
 
-function forVersion(frame: MembersFrame, version: number): MembersFrame {
+function forVersion(latest: MembersFrame, version: number): MembersFrame {
+  if (version >= LinkVersion.AUTH_STATE) return latest;
+  const frame = { ...latest, isAuthEnabled: undefined };
   if (version >= LinkVersion.PROVISIONAL_IDS) return frame;
   const known = withLineageIfSupported({ ...frame, recoveryStamp: undefined }, version);
   return version >= LinkVersion.STATE_FILES ? known : { ...known, diskLatencyMs: 0 };

@@ -23,7 +23,7 @@ const CASES = [
   { other: 'release 8a0dfd4', header: undefined, feature: 6, version: 2 },
   { other: 'version 1 with a high feature number', header: '1', feature: 7, version: 1 },
   { other: 'version 2 with a low feature number', header: '2', feature: 1, version: 2 },
-  { other: 'a future version', header: '9', feature: 7, version: 7 },
+  { other: 'a future version', header: '99', feature: 7, version: 8 },
   { other: 'an invalid header', header: 'x', feature: 2, version: 1 },
 ];
 
@@ -87,7 +87,7 @@ test.each(CASES)('a dialer uses version $version with $other', async (expected) 
   });
   cleanups.push(() => dialer.close('test finished'));
   await until(() => versions.length > 0);
-  expect([offered, versions]).toEqual(['7', [version]]);
+  expect([offered, versions]).toEqual(['8', [version]]);
 });
 
 test.each([

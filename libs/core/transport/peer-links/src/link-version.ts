@@ -29,9 +29,11 @@ export const LinkVersion = {
   LINEAGE: 6,
   /** Positions before the first epoch may have provisional IDs, and `members` frames a recovery stamp. */
   PROVISIONAL_IDS: 7,
+  /** `members` frames may report whether authentication is enabled. */
+  AUTH_STATE: 8,
 } as const;
 
-export const LINK_VERSION_MAX = LinkVersion.PROVISIONAL_IDS;
+export const LINK_VERSION_MAX = LinkVersion.AUTH_STATE;
 
 export const LINK_VERSION_HEADER = 'conclave-link-version';
 

@@ -20,7 +20,7 @@ import {
   removal,
 } from '@conclave/api';
 import { type Probe, hexId, parsePeerUrls } from '@conclave/base';
-import { type ProposalResult, memberProposal } from '@conclave/replica';
+import { memberProposal } from '@conclave/replica';
 import { type MemberRecord, featureTooLow } from '@conclave/statemachine';
 import { AlarmAction, AlarmRequest, AlarmType, RequestField } from '@conclave/wire';
 import {
@@ -187,7 +187,10 @@ export class Admission {
   ): void {
     const { replica, probe } = this.#ports;
     const change = removal(replica.machine, id);
-    this.#change(change, mayRemove(this.#ports, id), respond, () => {
+    // The member may return while the change waits.
+    const check = (): ApiErrorCode | null =>
+      replica.isConnected(id) ? 'dropped' : mayRemove(this.#ports, id);
+    this.#change(change, check, respond, () => {
       probe.log('warn', 'removing a dead member, because its replacement has started', {
         'remote-peer-id': hexId(id),
         name,
@@ -203,8 +206,9 @@ export class Admission {
   #add({ memberId, name, peerURLs, staysLearner }: AddRequest, respond: Respond): void {
     const change = addition(memberId, peerURLs, true, staysLearner ? '' : name);
     // That check expects the number of voters to grow, which a replacement does not cause.
-    const rejection = this.#replaceable().length > 0 ? null : mayAdd(this.#ports, true);
-    this.#change(change, rejection, respond, () => {
+    const check = (): ApiErrorCode | null =>
+      this.#replaceable().length > 0 ? null : mayAdd(this.#ports, true);
+    this.#change(change, check, respond, () => {
       respond({ type: 'added', memberId, promotes: !staysLearner });
     });
   }
@@ -218,14 +222,14 @@ export class Admission {
       return respond(wait('the learner is not connected, or has not caught up'));
     }
     if (replica.machine.leaving.length > 0) return respond(REMOVING);
-    const rejection = mayPromote(this.#ports, memberId);
+    const check = (): ApiErrorCode | null => mayPromote(this.#ports, memberId);
     const dead = this.#replaceable().find(({ isLearner }) => !isLearner);
     const hasReplaced = isSuccessor === true || this.#replacementId === memberId;
-    if (rejection === null && dead !== undefined && !hasReplaced) {
+    if (check() === null && dead !== undefined && !hasReplaced) {
       return this.#replace(dead, memberId, respond);
     }
     this.#disarmRemovedMembers();
-    this.#change(promotion(memberId), rejection, respond, () => {
+    this.#change(promotion(memberId), check, respond, () => {
       probe.count('etcd_server_learner_promote_successes');
       respond({ type: 'ok' });
     });
@@ -258,21 +262,33 @@ export class Admission {
 
   #change(
     change: MembershipChange,
-    rejection: ApiErrorCode | null,
+    mayChange: () => ApiErrorCode | null,
     respond: Respond,
     applied: () => void,
   ): void {
     const fail = (code: ApiErrorCode): void => respond(wait(explain(code)));
-    if (rejection !== null) return fail(rejection);
-    proposeChange(this.#ports, change, STEP_TIMEOUT_MS, (result: ProposalResult) => {
-      if (!result.ok) fail(result.code);
-      else if (!result.result.ok) fail(result.result.code);
-      else applied();
-    });
+    const { replica } = this.#ports;
+    const { term } = replica;
+    const { members } = replica.machine;
+    // The change was derived from this membership, by this leader.
+    const check = (): ApiErrorCode | null =>
+      replica.term === term && replica.machine.members === members ? mayChange() : 'dropped';
+    proposeChange(
+      this.#ports,
+      () => change,
+      check,
+      STEP_TIMEOUT_MS,
+      (result) => {
+        if (!result.ok) fail(result.code);
+        else if (!result.result.ok) fail(result.result.code);
+        else applied();
+      },
+    );
   }
 }
 
 function explain(code: ApiErrorCode): string {
+  if (code === 'dropped') return 'the cluster changed during the request';
   if (code !== 'unhealthy-cluster') return failureOf(code).message;
   return 'too few voting members have been connected for 5 s to form a quorum after the change';
 }

@@ -4,7 +4,8 @@
  * the link is lost.
  *
  * A member list is only as recent as the sender's applied index. A list that is older than one
- * already received is ignored, because it may contain removed members.
+ * already received is ignored, because it may contain removed members. In the same way, a member
+ * that has missed the enabling of authentication is not used (ADR 29).
  *
  * Invariants: `linkUp` and `linkDown` alternate for a link. Link IDs are never reused. Each member
  * has at most one link whose reports reach the router.
@@ -71,6 +72,7 @@ interface PeerEndpoint {
   memberId: bigint;
 }
 
+const NO_AUTH_REPORT = { appliedIndex: 0, isAuthEnabled: false };
 const ENDPOINTS_MAX = 256;
 /** Without any link for this long, the member list may be older than the DNS records. */
 const LIST_TRUSTED_MS = 60_000;
@@ -90,6 +92,8 @@ export class LinkPool {
   /** The applied term and index of the newest member list. */
   #listTerm = 0;
   #listIndex = 0;
+  /** The state of authentication at the highest applied index that was reported with one. */
+  #auth = NO_AUTH_REPORT;
   #clusterId = 0n;
   /** When the last link ended. Only meaningful while there are no links. */
   #linklessSinceMs = 0;
@@ -168,8 +172,7 @@ export class LinkPool {
     this.#ports.probe.log('warn', message, { 'cluster-id': hexId(this.#clusterId), url });
     this.#clusterId = 0n;
     this.#list = [];
-    this.#listTerm = 0;
-    this.#listIndex = 0;
+    this.#forgetPositions();
     for (const each of this.#endpoints.values()) each.lastMemberId = 0n;
   }
 
@@ -225,7 +228,9 @@ export class LinkPool {
         const isCurrent = this.#isCurrentList(linkId, frame);
         if (isCurrent) this.#applyList(frame);
         else this.#dropUnlisted();
-        this.#router.memberReport(linkId, isCurrent ? frame : { ...frame, members: [] });
+        const members = isCurrent ? frame.members : [];
+        const isExcluded = this.#lacksAuthentication(frame);
+        this.#router.memberReport(linkId, { ...frame, members, isExcluded });
       },
       closed: (error) => {
         this.#linksWithIndex.delete(linkId);
@@ -246,10 +251,23 @@ export class LinkPool {
       'member-id': memberId,
       advice: 'this is expected after a restore; otherwise run `conclavectl doctor`',
     });
-    this.#listTerm = 0;
-    this.#listIndex = 0;
+    this.#forgetPositions();
     this.#router.lineageChanged();
     return true;
+  }
+
+  /** Log positions are comparable only within one lineage. */
+  #forgetPositions(): void {
+    this.#listTerm = 0;
+    this.#listIndex = 0;
+    this.#auth = NO_AUTH_REPORT;
+  }
+
+  /** Records the frame's state of authentication, and reports whether its sender would not enforce it. */
+  #lacksAuthentication({ appliedIndex, isAuthEnabled }: MembersFrame): boolean {
+    if (isAuthEnabled === undefined) return false;
+    if (appliedIndex >= this.#auth.appliedIndex) this.#auth = { appliedIndex, isAuthEnabled };
+    return this.#auth.isAuthEnabled && !isAuthEnabled;
   }
 
   /**

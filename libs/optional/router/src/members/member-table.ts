@@ -15,7 +15,16 @@ import type { RouterOptions } from '../options.js';
 import { type LinkEntry, type LinkUser, type MemberLink, MemberReads } from './member-link.js';
 
 /** A member's report. An empty `members` means that the list is unchanged. */
-export type MemberReport = Pick<MembersFrame, 'leaderId' | 'term' | 'members' | 'diskLatencyMs'>;
+export interface MemberReport extends Pick<
+  MembersFrame,
+  'leaderId' | 'term' | 'members' | 'diskLatencyMs'
+> {
+  /** The member must receive no calls until its next report. */
+  readonly isExcluded?: boolean;
+}
+
+/** The time of the last report of a member that must receive no calls. It counts as silent. */
+const NEVER = Number.NEGATIVE_INFINITY;
 
 export class MemberTable {
   readonly #options: RouterOptions;
@@ -52,7 +61,8 @@ export class MemberTable {
       linkId: link.linkId,
       memberId: link.memberId,
       channel: link.channel,
-      lastReportMs: nowMs,
+      // Only the first report shows whether the member may be used.
+      lastReportMs: NEVER,
       leaderId: 0n,
       term: 0,
       learner: this.#learners.has(link.memberId),
@@ -80,7 +90,7 @@ export class MemberTable {
     if (entry === undefined) return false;
     const before = this.isHealthy(entry, nowMs);
     const changed = entry.leaderId !== report.leaderId;
-    entry.lastReportMs = nowMs;
+    entry.lastReportMs = report.isExcluded === true ? NEVER : nowMs;
     entry.term = report.term;
     entry.diskLatencyMs = report.diskLatencyMs ?? 0;
     entry.leaderId = report.leaderId;

@@ -19,40 +19,25 @@ import {
   sizeOfNumber,
 } from '@conclave/wire';
 import { Status, concatBytes, hexId, quoteText } from '@conclave/base';
-import { type ApiContext, ServerStreamingCall, type UnaryCall, pollUntil } from '@conclave/api';
+import { type ApiContext, ServerStreamingCall, type UnaryCall, awaitFeature } from '@conclave/api';
 import { v2StoreOf } from './v2-keys.js';
 import type { V2Times } from './v2-times.js';
 
 const NS_PER_MS = 1_000_000n;
 /** Every member holds all v2 keys in memory. */
 const KEYS_BYTES_MAX = 512 * 1024 * 1024;
-const FEATURE_POLL_MS = 50;
 const EVENT_FIELD = 4;
 
 export function doV2(api: ApiContext, call: UnaryCall, body: Uint8Array, times: V2Times): void {
   const request = V2Request.decode(body);
   call.hold(() =>
-    whenV2(api, (isSupported) => {
+    awaitFeature(api, Feature.V2, (isSupported) => {
       if (!isSupported) call.fail('unknown-request');
       else if (request.method === 'GET' || request.method === 'HEAD')
         get(api, call, request, times);
       else change(api, call, request);
     }),
   );
-}
-
-/**
- * Waits until the cluster supports the v2 API, which takes about a second after bootstrap. Fails
- * immediately if a member of an older release prevents it.
- */
-function whenV2(api: ApiContext, done: (isSupported: boolean) => void): () => void {
-  const { replica } = api;
-  const isSupported = (): boolean => replica.machine.feature >= Feature.V2;
-  const isDecided = (): boolean =>
-    isSupported() ||
-    replica.machine.members.some(({ feature }) => feature > 0 && feature < Feature.V2);
-  const timing = { intervalMs: FEATURE_POLL_MS, timeoutMs: api.requestTimeoutMs };
-  return pollUntil(replica, timing, isDecided, () => done(isSupported()));
 }
 
 export function nowNs({ clock }: ReplicaView): bigint {
@@ -158,7 +143,7 @@ export class V2WaitCall extends ServerStreamingCall<V2Request> {
 
   protected start(request: V2Request): void {
     this.#request = request;
-    const stop = whenV2(this.api, (isSupported) => {
+    const stop = awaitFeature(this.api, Feature.V2, (isSupported) => {
       if (this.isEnded) return;
       if (isSupported) this.#begin(request);
       else this.fail('unknown-request');

@@ -39,8 +39,9 @@ export interface MemberChange {
   members: Member[];
   learnersMax: number;
   leaving: boolean;
+  checkedVoters: bigint[];
 }
-export const MemberChange: Codec<MemberChange> = /* @__PURE__ */ tableCodec('conclave.MemberChange', 'requestID:L1 members:m*2 learnersMax:N3 leaving:o4', () => [Member]);
+export const MemberChange: Codec<MemberChange> = /* @__PURE__ */ tableCodec('conclave.MemberChange', 'requestID:L1 members:m*2 learnersMax:N3 leaving:o4 checkedVoters:L*5', () => [Member]);
 
 /** `conclave.MemberUpdate` */
 export interface MemberUpdate {

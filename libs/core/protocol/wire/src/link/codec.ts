@@ -260,6 +260,7 @@ function readFrame(r: ByteReader): LinkFrame {
     case FrameType.DISK_LATENCY:
     case FrameType.LINEAGE_SUMMARY:
     case FrameType.RECOVERY_STAMP:
+    case FrameType.AUTH_STATE:
       return readMembers(r, type);
     case FrameType.SNAPSHOT_BEGIN:
       return readSnapshotBegin(r);

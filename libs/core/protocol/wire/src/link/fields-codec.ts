@@ -42,6 +42,8 @@ export const FrameType = {
   LINEAGE_SUMMARY: 28,
   /** A prefix of a `members` frame, before `LINEAGE_SUMMARY`. */
   RECOVERY_STAMP: 29,
+  /** A prefix of a `members` frame, before `RECOVERY_STAMP`. */
+  AUTH_STATE: 30,
 } as const;
 
 /** Truncates `text` to a length that the decoder accepts. */

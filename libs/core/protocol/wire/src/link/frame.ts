@@ -252,6 +252,8 @@ export interface MembersFrame {
    * number 11 and link protocol version 7.
    */
   readonly recoveryStamp?: number | undefined;
+  /** As of `appliedIndex`. It requires link protocol version 8. */
+  readonly isAuthEnabled?: boolean | undefined;
   /**
    * The typical latency of the sender's log writes, in whole milliseconds. Absent means 0. Other
    * values require link protocol version 3.

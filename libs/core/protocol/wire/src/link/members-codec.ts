@@ -11,7 +11,11 @@ const URLS_MAX = 64;
 
 export function putMembers(frame: MembersFrame, w: ByteWriter): void {
   assertLe(frame.members.length, MEMBERS_MAX, 'members in a frame');
-  const { diskLatencyMs = 0, lineage, recoveryStamp } = frame;
+  const { diskLatencyMs = 0, lineage, recoveryStamp, isAuthEnabled } = frame;
+  if (isAuthEnabled !== undefined) {
+    w.u8(FrameType.AUTH_STATE);
+    w.bool(isAuthEnabled);
+  }
   if (recoveryStamp !== undefined) {
     w.u8(FrameType.RECOVERY_STAMP);
     w.number(recoveryStamp);
@@ -42,6 +46,12 @@ export function putMembers(frame: MembersFrame, w: ByteWriter): void {
 
 /** `type` is the frame's first byte. */
 export function readMembers(r: ByteReader, type: number): MembersFrame {
+  if (type !== FrameType.AUTH_STATE) return readWithStamp(r, type);
+  const isAuthEnabled = r.bool();
+  return { ...readWithStamp(r, r.u8()), isAuthEnabled };
+}
+
+function readWithStamp(r: ByteReader, type: number): MembersFrame {
   if (type !== FrameType.RECOVERY_STAMP) return readWithLineage(r, type);
   const recoveryStamp = r.number();
   return { ...readWithLineage(r, r.u8()), recoveryStamp };

@@ -207,7 +207,7 @@ describe('reading users and roles', () => {
     const call = bench.call(`${AUTH}/UserAdd`, { name: 'ann', password: 'x' });
     bench.replica.advance(1_000);
     expect(call.ended).toBeNull();
-    bench.replica.advance(2_100);
+    bench.replica.advance(6_100);
     expect(call.ended?.message).toBe('etcdserver: not capable');
     const other = bench.call(`${AUTH}/UserAdd`, { name: 'ann', password: 'x' });
     bench.replica.raiseFeature(Feature.AUTH);

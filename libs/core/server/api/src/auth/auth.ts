@@ -37,12 +37,9 @@ import {
 import type { ProposalResult } from '@conclave/replica';
 import { type ApiContext, type UnaryMethod, bareProposal } from '../context.js';
 import type { UnaryCall } from '../call/unary-call.js';
-import { pollUntil } from '../forwarding/member-link.js';
+import { awaitFeature } from '../maintenance/upgrade.js';
 import { TOKEN_LETTERS } from './access.js';
 import type { AuthPorts } from '../options.js';
-
-/** A new cluster agrees on its feature number within about a second. */
-const CAPABLE_WAIT = { intervalMs: 50, timeoutMs: 3_000 };
 
 /** Returns a method that validates a request by decoding it, and proposes its original bytes. */
 function change<T>(field: number, codec: Codec<T>): UnaryMethod {
@@ -179,10 +176,8 @@ function hashPassword(
 
 /** Waits until every member supports authentication. */
 function whenCapable(api: ApiContext, call: UnaryCall, next: () => void): void {
-  const { replica } = api;
-  const isCapable = (): boolean => replica.machine.feature >= Feature.AUTH;
   const done = (isOk: boolean): void => (isOk ? next() : call.fail('not-capable'));
-  call.hold(() => pollUntil(replica, CAPABLE_WAIT, isCapable, done));
+  call.hold(() => awaitFeature(api, Feature.AUTH, done));
 }
 
 /**

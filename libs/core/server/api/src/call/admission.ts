@@ -22,7 +22,10 @@ import { afterLeaderChange } from '../forwarding/to-leader.js';
 export function mayBegin(api: ApiContext, scope: CallScope): boolean {
   const { access } = api;
   if (scope.lacksLeader(api.replica)) return false;
-  if (!access.isEnforced && !access.isLoading) return true;
+  if (!access.isEnforced && !access.isLoading) {
+    // A watcher that started anonymously would be canceled when this member enables authentication.
+    return scope.row.rule.shape !== 'watch' || access.awaitedIndex(scope.headers) === 0;
+  }
   if (access.awaitedIndex(scope.headers) !== 0 || accessError(api, scope) !== null) return false;
   // `accessError` has validated the token of every call but a watch stream.
   return scope.row.rule.shape !== 'watch' || missingToken(api, scope) === undefined;
@@ -34,13 +37,25 @@ export function awaitAdmission(
   scope: CallScope,
   done: (failure: CallFailure | null) => void,
 ): Cancel {
+  return awaitLeader(api, scope, (failure) => {
+    // The member's state may have changed during the wait.
+    const reason = failure === null ? scope.unavailableReason(api.replica, null) : null;
+    done(reason === null ? failure : failureOf(reason));
+  });
+}
+
+function awaitLeader(
+  api: ApiContext,
+  scope: CallScope,
+  done: (failure: CallFailure | null) => void,
+): Cancel {
   const { replica } = api;
   if (!scope.lacksLeader(replica)) return awaitAccess(api, scope, done);
   let cancel = afterLeaderChange(replica, replica.electionLeftMs, () => {
     if (mayBegin(api, scope)) done(null);
     else if (scope.lacksLeader(replica) && replica.electionLeftMs === 0)
       done(failureOf('no-leader'));
-    else cancel = awaitAdmission(api, scope, done);
+    else cancel = awaitLeader(api, scope, done);
   });
   return () => cancel();
 }

@@ -13,10 +13,22 @@ import {
   decodeUtf8,
 } from '@conclave/base';
 import type { KeyGlob } from '@conclave/mvcc';
-import type { ReplicaView, RequestOrigin } from '@conclave/replica';
-import { MaintenanceService, type MethodRow } from '@conclave/wire';
+import type { Cancel, ReplicaView, RequestOrigin } from '@conclave/replica';
+import { InsightService, MaintenanceService, type MethodRow } from '@conclave/wire';
 import type { ApiErrorCode } from '../error-table.js';
 import { globOf, hasGlob } from '../kv/key-glob.js';
+
+/** Reports whether the member's state is current enough to serve the calls on its peer port. */
+export interface CallGate {
+  readonly isOpen: boolean;
+  /** Calls `listener` when `isOpen` may have changed, until cancelled. */
+  onChange(listener: () => void): Cancel;
+}
+
+/** A member that has checked the caller's permission may query the progress of one that catches up. */
+const PROGRESS_REPORT = InsightService.report.path;
+/** Marks a call that another member has forwarded. Gateways drop it. */
+export const FORWARDED = 'conclave-forwarded';
 
 export class CallScope {
   readonly row: MethodRow;
@@ -28,11 +40,13 @@ export class CallScope {
   readonly origin: RequestOrigin;
   readonly hasGlob: boolean;
   readonly requiresLeader: boolean;
+  readonly gate: CallGate | null;
   readonly #hasValidVersion: boolean;
   #glob: KeyGlob | string | null = null;
 
-  constructor(row: MethodRow, headers: RequestHeaders) {
+  constructor(row: MethodRow, headers: RequestHeaders, gate: CallGate | null = null) {
     const { metadata } = headers;
+    this.gate = row.path === PROGRESS_REPORT && metadata.has(FORWARDED) ? null : gate;
     this.row = row;
     this.headers = headers;
     this.session = sessionIdOf(metadata);
@@ -56,6 +70,7 @@ export class CallScope {
   /** Returns why this member cannot serve the call now, or null. The order of checks is etcd's. */
   unavailableReason(replica: ReplicaView, timeoutMs: number | null): ApiErrorCode | null {
     if (timeoutMs !== null && timeoutMs <= 0) return 'deadline';
+    if (this.gate !== null && !this.gate.isOpen) return 'catching-up';
     if (replica.isLearner && !this.row.onLearner) return 'not-for-learner';
     if (!this.#hasValidVersion) return 'invalid-client-api-version';
     const phase = replica.machine.importPhase;

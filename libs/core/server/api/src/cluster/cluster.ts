@@ -1,8 +1,8 @@
 /**
  * The Cluster service: lists and changes the membership. Its response headers have no revision.
  *
- * URL syntax and cluster health are checked before a change is proposed. Everything else is checked
- * when it is applied, identically on every member. Only the client's deadline limits a change.
+ * The caller's permission and the cluster's health are checked each time that a change is proposed.
+ * Everything else is checked when it is applied, identically on every member. Only the client's deadline limits a change.
  */
 import { parsePeerUrls } from '@conclave/base';
 import {
@@ -22,7 +22,7 @@ import {
   RequestField,
 } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
-import { failureOf } from '../error-table.js';
+import { type ApiErrorCode, failureOf } from '../error-table.js';
 import { forwardUnary } from '../forwarding/to-leader.js';
 import {
   type MembershipChange,
@@ -52,27 +52,40 @@ export function memberAdd(api: ApiContext, call: UnaryCall, body: Uint8Array): v
   const { peerURLs, isLearner } = MemberAddRequest.decode(body);
   const urls = parsePeerUrls(peerURLs);
   if (urls === null) return call.fail('bad-member-urls');
-  const error = mayAdd(api, isLearner);
-  if (error !== null) return call.fail(error);
   const ID = api.ports.newMemberId(urls);
-  change(api, call, addition(ID, urls, isLearner), () => {
-    const member: Member = { ID, name: '', peerURLs: [...urls], clientURLs: [], isLearner };
-    const response = MemberAddResponse.create({ member, members: membersOf(api) });
-    api.replyWithoutRevision(call, MemberAddResponse.encode(response));
-  });
+  const step = (): MembershipChange => addition(ID, urls, isLearner);
+  change(
+    api,
+    call,
+    step,
+    () => mayAdd(api, isLearner),
+    () => {
+      const member: Member = { ID, name: '', peerURLs: [...urls], clientURLs: [], isLearner };
+      const response = MemberAddResponse.create({ member, members: membersOf(api) });
+      api.replyWithoutRevision(call, MemberAddResponse.encode(response));
+    },
+  );
 }
 
 export function memberRemove(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { ID } = MemberRemoveRequest.decode(body);
   const rejection = mayRemove(api, ID);
   if (rejection !== null) return call.fail(rejection);
+  // No member has ID 0, so there is nothing to propose.
+  if (ID === 0n) return call.fail('member-not-found');
   if (ID === api.replica.memberId) {
     api.ownRemovals = [...api.ownRemovals.filter(({ isFinished }) => !isFinished), call];
   }
   const remove = (): void => {
     const respond = (): void => replyWithMembers(api, call, MemberRemoveResponse);
-    const step = removal(api.replica.machine, ID);
-    change(api, call, step, step.leaving ? () => whenRemoved(api, call, ID, respond) : respond);
+    const step = (): MembershipChange => removal(api.replica.machine, ID);
+    change(
+      api,
+      call,
+      step,
+      () => mayRemove(api, ID),
+      () => whenRemoved(api, call, ID, respond),
+    );
   };
   const successor = requiredSuccessor(api, ID);
   if (successor === null) return remove();
@@ -143,16 +156,26 @@ export function memberPromote(api: ApiContext, call: UnaryCall, body: Uint8Array
     const codec = MemberPromoteResponse;
     return forwardUnary(api, call, body, { codec, onResponse, serve, repeated: { isDone, done } });
   }
-  const error = mayPromote(api, ID);
-  if (error !== null) {
-    const labels = { Reason: failureOf(error).message };
-    api.ports.probe.count('etcd_server_learner_promote_failures', 1, labels);
-    return call.fail(error);
-  }
-  change(api, call, promotion(ID), () => {
-    api.ports.probe.count('etcd_server_learner_promote_successes');
+  const { probe } = api.ports;
+  const check = (): ApiErrorCode | null => {
+    const error = mayPromote(api, ID);
+    if (error === null || error === 'not-leader') return error;
+    probe.count('etcd_server_learner_promote_failures', 1, { Reason: failureOf(error).message });
+    return error;
+  };
+  const promoted = (): void => {
+    probe.count('etcd_server_learner_promote_successes');
     respond();
-  });
+  };
+  // Only the next leader can repeat the check.
+  change(
+    api,
+    call,
+    () => promotion(ID),
+    check,
+    promoted,
+    () => memberPromote(api, call, body),
+  );
 }
 
 /** Proposed as a normal entry, because it does not change the Raft configuration. */
@@ -169,11 +192,23 @@ export function memberUpdate(api: ApiContext, call: UnaryCall, body: Uint8Array)
   );
 }
 
-function change(api: ApiContext, call: UnaryCall, step: MembershipChange, done: () => void): void {
-  // No member has ID 0, so there is nothing to propose.
-  if (step.id === 0n) return call.fail('member-not-found');
+function change(
+  api: ApiContext,
+  call: UnaryCall,
+  step: () => MembershipChange,
+  mayChange: () => ApiErrorCode | null,
+  done: () => void,
+  notLeader = (): void => call.fail('not-leader'),
+): void {
+  // A configuration entry has no user whose permission apply could check.
+  const check = (): ApiErrorCode | null =>
+    api.access.checkMethod(call.row.permission, call.headers) ?? mayChange();
   call.hold(() =>
-    proposeChange(api, step, changeTimeoutMs(call), (result) => api.settle(call, result, done)),
+    proposeChange(api, step, check, changeTimeoutMs(call), (result) => {
+      if (result.ok) api.settle(call, result, done);
+      else if (result.code === 'not-leader') notLeader();
+      else call.fail(result.code);
+    }),
   );
 }
 

@@ -1,7 +1,14 @@
 /** Checks, builds and proposes changes of the Raft configuration. */
-import type { Cancel, ProposalResult, ReplicaView } from '@conclave/replica';
+import {
+  type Cancel,
+  type ProposalResult,
+  type ReplicaErrorCode,
+  type ReplicaView,
+  voterIds,
+} from '@conclave/replica';
 import { Feature, type Machine, type MemberRecord } from '@conclave/statemachine';
 import {
+  type ConfChange,
   ConfChangeTransition,
   ConfChangeType,
   MemberChange,
@@ -52,20 +59,64 @@ export function promotion(id: bigint): MembershipChange {
   return { type: ConfChangeType.ADD_VOTER, id, members: [], leaving: false };
 }
 
+/** A failure of `check` or of the proposal, or else the result of applying the change. */
+type ChangeResult = ProposalResult | { readonly ok: false; readonly code: ApiErrorCode };
+
+/**
+ * Proposes a change that passes `check` at the moment when it is submitted, with a current membership.
+ * It starts over if the change had no effect because of a leader change or another change.
+ */
 export function proposeChange(
-  { options, replica }: MembershipContext,
-  { type, id, members, leaving }: MembershipChange,
+  context: MembershipContext,
+  change: () => MembershipChange,
+  check: () => ApiErrorCode | null,
   timeoutMs: number,
-  done: (result: ProposalResult) => void,
+  done: (result: ChangeResult) => void,
 ): Cancel {
-  const requestID = replica.nextRequestId();
-  const learnersMax = options.maxLearners;
-  const confChange = {
+  const { options, replica } = context;
+  const deadlineMs = replica.nowMs + timeoutMs;
+  const cancels = new Set<Cancel>();
+  const voters = (): bigint[] =>
+    options.strictReconfigCheck ? voterIds(replica.machine.members) : [];
+  const submit = (error: ReplicaErrorCode | null): void => {
+    const code = error ?? check();
+    if (code !== null) return done({ ok: false, code });
+    const checkedVoters = voters();
+    const requestID = replica.nextRequestId();
+    const entry = confChangeOf(change(), {
+      requestID,
+      learnersMax: options.maxLearners,
+      checkedVoters,
+    });
+    const settled = (result: ProposalResult): void => {
+      const isOutdated = result.ok
+        ? !result.result.ok && voters().join() !== checkedVoters.join()
+        : result.code === 'dropped';
+      if (isOutdated) start();
+      else done(result);
+    };
+    cancels.add(replica.proposeConfChange(entry, requestID, deadlineMs - replica.nowMs, settled));
+  };
+  const start = (): void => {
+    cancels.clear();
+    // Without a quorum, the read would delay the error until the deadline.
+    const code = replica.nowMs >= deadlineMs ? 'timeout' : check();
+    if (code !== null) done({ ok: false, code });
+    else cancels.add(replica.linearizableRead(deadlineMs - replica.nowMs, submit));
+  };
+  start();
+  return () => cancels.forEach((cancel) => cancel());
+}
+
+function confChangeOf(
+  { type, id, members, leaving }: MembershipChange,
+  context: Omit<MemberChange, 'members' | 'leaving'>,
+): ConfChange {
+  return {
     transition: leaving ? ConfChangeTransition.JOINT_AUTO_LEAVE : ConfChangeTransition.AUTO,
     changes: [{ type, id }],
-    context: MemberChange.encode({ requestID, members, learnersMax, leaving }),
+    context: MemberChange.encode({ ...context, members, leaving }),
   };
-  return replica.proposeConfChange(confChange, requestID, timeoutMs, done);
 }
 
 /** A member counts as healthy once it has been connected for this long. */
@@ -98,7 +149,7 @@ export function mayRemove(api: MembershipContext, id: bigint): CheckResult {
   const staying = voters.filter((member) => member.id !== id);
   if (staying.filter(isStarted).length < quorum(staying.length)) return 'not-enough-started';
   // Removing a member that is down does not reduce the active quorum.
-  if (id !== api.replica.memberId && !api.replica.isConnected(id)) return null;
+  if (id !== api.replica.memberId && api.replica.connectedForMs(id) === 0) return null;
   if (countHealthy(api, voters) - 1 < quorum(voters.length - 1)) return 'unhealthy-cluster';
   return null;
 }

@@ -18,9 +18,9 @@ import type { Codec } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
 import { type ApiErrorCode, failureOf } from '../error-table.js';
 import { callMember, tryDecode } from './member-link.js';
+import { FORWARDED } from '../call/call-scope.js';
 import type { UnaryCall } from '../call/unary-call.js';
 
-const FORWARDED = 'conclave-forwarded';
 /** The delay between attempts, as in etcd. */
 const RETRY_MS = 50;
 /** The delay while the link to a running leader is being opened. */

@@ -1,5 +1,6 @@
 /** The Upgrade service, and the check for features that an upgrade has not yet enabled. */
 import { Status, escapeText, hexId } from '@conclave/base';
+import type { Cancel } from '@conclave/replica';
 import { type MemberRecord, needsFinalization } from '@conclave/statemachine';
 import {
   FeatureSet,
@@ -12,7 +13,30 @@ import {
 } from '@conclave/wire';
 import type { UnaryCall } from '../call/unary-call.js';
 import type { ApiContext } from '../context.js';
+import { pollUntil } from '../forwarding/member-link.js';
 import { serveAtMember } from '../forwarding/to-member.js';
+
+const FEATURE_POLL_MS = 50;
+/** An existing cluster raises its number within this time of the upgrade of its last member. */
+const RAISE_MS = 3_000;
+
+/**
+ * Waits for the feature number, which a new cluster sets within a few seconds of its first election. It
+ * does not wait if a member of an older release prevents `feature`.
+ */
+export function awaitFeature(
+  { replica, requestTimeoutMs }: ApiContext,
+  feature: number,
+  done: (isEnabled: boolean) => void,
+): Cancel {
+  const { machine } = replica;
+  const isEnabled = (): boolean => machine.feature >= feature;
+  const isOlder = (member: MemberRecord): boolean => member.feature > 0 && member.feature < feature;
+  const isDecided = (): boolean => isEnabled() || machine.members.some(isOlder);
+  const timeoutMs = machine.feature === 0 ? requestTimeoutMs : RAISE_MS;
+  const timing = { intervalMs: FEATURE_POLL_MS, timeoutMs };
+  return pollUntil(replica, timing, isDecided, () => done(isEnabled()));
+}
 
 /** Calls `next` if the cluster has enabled `feature`, and otherwise fails the call. */
 export function requireFeature(
@@ -23,10 +47,14 @@ export function requireFeature(
 ): void {
   const { machine } = api.replica;
   if (machine.feature >= feature) return next();
-  // This member may not have applied the cluster's feature number yet.
-  api.linearizable(call, () => {
+  const decide = (): void => {
     if (machine.feature >= feature) next();
     else call.fail(needsFinalization(feature) ? 'upgrade-not-finalized' : 'upgrade-incomplete');
+  };
+  // This member may not have applied the cluster's feature number yet.
+  api.linearizable(call, () => {
+    if (machine.feature > 0) decide();
+    else call.hold(() => awaitFeature(api, feature, decide));
   });
 }
 
@@ -47,17 +75,25 @@ export function finalize(api: ApiContext, call: UnaryCall, body: Uint8Array): vo
       const text = `conclave: cannot finalize the upgrade: ${reasons.join('; ')}. Upgrade, start or remove these members`;
       return call.end(Status.FAILED_PRECONDITION, text);
     }
-    api.write(call, RequestField.FEATURE_SET, FeatureSet.encode({ feature, report: null }), reply);
+    const entry = FeatureSet.encode({ feature, report: null });
+    const request = { field: RequestField.FEATURE_SET, body: entry, isPerishable: true };
+    call.hold(() =>
+      api.proposeAsCaller(call.headers, request, api.requestTimeoutMs, (result) => {
+        if (!result.ok && result.code === 'dropped') finalize(api, call, body);
+        else api.settle(call, result, reply);
+      }),
+    );
   });
 }
 
 function obstacleOf({ replica }: ApiContext, member: MemberRecord, feature: number): string | null {
-  if (member.isStandby && !replica.isConnected(member.id)) return null;
+  const isConnected = member.id === replica.memberId || replica.connectedForMs(member.id) > 0;
+  if (member.isStandby && !isConnected) return null;
   if (member.feature < feature) {
     return member.incarnation === 0n ? 'has never started' : 'runs an older release';
   }
   // The member may be restarting with the old release.
-  return replica.isConnected(member.id) ? null : 'is not connected';
+  return isConnected ? null : 'is not connected';
 }
 
 /**

@@ -253,12 +253,7 @@ export class FakeReplica implements ReplicaView {
       raftAttributes: { peerUrls: [`http://m${id}:2380`], isLearner },
       memberAttributes: null,
     };
-    const context = MemberChange.encode({
-      requestID: 0n,
-      members: [member],
-      learnersMax: 0,
-      leaving: false,
-    });
+    const context = MemberChange.encode(MemberChange.create({ members: [member] }));
     const type = isLearner ? ConfChangeType.ADD_LEARNER : ConfChangeType.ADD_VOTER;
     this.#apply(
       EntryType.CONF_CHANGE,

@@ -110,6 +110,8 @@ export interface PeersPorts extends PeerHostPorts {
   readonly identity: LinkIdentity;
   /** Null until the replica has been constructed. */
   replica(): Replica | null;
+  /** See `Readiness`. */
+  isReady(): boolean;
   readonly handler: CallHandler;
   readonly acceptSnapshot: PeerNetworkEvents['acceptSnapshot'];
   /** Called when this member has been removed. It should keep running for `delayMs`. */
@@ -165,6 +167,10 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
     return this.#connectedSinceMs.get(id) ?? null;
   }
 
+  receivedMs(id: bigint): number {
+    return this.#heardMs.get(id) ?? Number.NEGATIVE_INFINITY;
+  }
+
   membersChanged(members: readonly MemberRecord[]): void {
     this.#known.setFromLog(members);
     this.#link();
@@ -210,8 +216,7 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
    * A closed connection does not end this protection, because the process may be reconnecting.
    */
   #activeUrls(id: bigint): readonly string[] | undefined {
-    const silentMs =
-      this.#ports.clock.monotonicMs() - (this.#heardMs.get(id) ?? Number.NEGATIVE_INFINITY);
+    const silentMs = this.#ports.clock.monotonicMs() - this.receivedMs(id);
     return silentMs < ACTIVE_MS ? this.#advertisedUrls.get(id) : undefined;
   }
 
@@ -290,6 +295,7 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
 
   members(): MembersFrame {
     const replica = this.#ports.replica();
+    const isReady = replica !== null && this.#ports.isReady();
     // While a member replays its log, its member list is historical. Until it has published itself,
     // it sends an empty list, which gateways ignore.
     const known = replica?.published === true ? replica.machine.members : [];
@@ -299,7 +305,8 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
       linkUrls: m.peerURLs,
       learner: m.isLearner,
     }));
-    const canServe = replica?.hasUsableLeader && !replica.machine.isRemoved(replica.memberId);
+    const canServe =
+      isReady && replica.hasUsableLeader && !replica.machine.isRemoved(replica.memberId);
     return {
       type: 'members',
       term: replica?.term ?? 0,
@@ -311,6 +318,7 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
       diskLatencyMs: replica?.disk.latencyMs ?? 0,
       lineage: replica === null ? undefined : lineageSummaryOf(replica.machine),
       recoveryStamp: replica?.machine.recoveryStamp ?? undefined,
+      isAuthEnabled: replica?.machine.auth.isEnforced,
     };
   }
 

@@ -66,7 +66,7 @@ function findExistingCluster(
     if (previous?.hasStarted && (hasSameToken || flags.tokenKind === 'default')) {
       return `${wiped(previous.id, url)}. To create a new cluster at these addresses, set a new --initial-cluster-token`;
     }
-    // Only a restored cluster has a feature number before all its members have started.
+    // Only a restored cluster reports a feature number before all its members have started.
     if (previous?.id === self.id && clusterId === ownClusterId && feature > 0) {
       return (
         `the member at ${url} was restored from a backup, but ${flags.dataDir} is empty. Restore the ` +

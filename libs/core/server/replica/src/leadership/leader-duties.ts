@@ -1,6 +1,11 @@
 import type { Term } from '@conclave/base';
 import { Feature, type MemberRecord } from '@conclave/statemachine';
-import { ClusterVersionSetRequest, FeatureSet, RequestField } from '@conclave/wire';
+import {
+  ClusterMemberAttrSetRequest,
+  ClusterVersionSetRequest,
+  FeatureSet,
+  RequestField,
+} from '@conclave/wire';
 import { LeaseExpiry } from '../leases/lease-expiry.js';
 import { proposal } from '../proposals/member-proposal.js';
 import type { Cancel, Proposal, ProposalResult, ReplicaView } from '../types.js';
@@ -10,10 +15,15 @@ import type { LeaderTask } from '../options.js';
 const LEASE_PASS_MS = 500;
 const VERSION_RETRY_MS = 1_000;
 const FEATURE_RETRY_MS = 1_000;
+/** Members that are started together get this long to connect, in case one runs an older release. */
+const ABSENT_MS = 2_000;
 const LEAVING_RETRY_MS = 1_000;
 
 export interface LeaderDutiesPorts {
-  readonly replica: Pick<ReplicaView, 'machine' | 'isConnected' | 'clock' | 'after'>;
+  readonly replica: Pick<
+    ReplicaView,
+    'machine' | 'isConnected' | 'connectedForMs' | 'clock' | 'after'
+  >;
   readonly propose: (proposal: Proposal, done: (result: ProposalResult) => void) => Cancel;
   readonly tasks: readonly LeaderTask[];
   /** Proposes the removal of a demoted member, and calls `done` when the proposal completes. */
@@ -31,7 +41,7 @@ export class LeaderDuties {
   readonly #leases: LeaseExpiry;
   #dueMs = 0;
   #featureProposedMs = Number.NEGATIVE_INFINITY;
-  #cancelFeature: Cancel | null = null;
+  #firstPassMs: number | null = null;
   #versionProposedMs = Number.NEGATIVE_INFINITY;
   #removalProposedMs = Number.NEGATIVE_INFINITY;
 
@@ -65,30 +75,57 @@ export class LeaderDuties {
 
   /** Call this when the member stops leading. */
   stop(): void {
-    // If the proposal were forwarded, it could follow a hold that the next leader has acknowledged.
-    this.#cancelFeature?.();
     this.#removalProposedMs = Number.NEGATIVE_INFINITY;
   }
 
   /**
    * Raises the feature number as far as the members support and the upgrade allows. As for etcd's
    * cluster version, all members must be connected, because a disconnected one may be downgrading.
-   * Only a standby may be away.
+   * Only a standby may be away, or any member of a new cluster, which has no release to return to.
    * No member may be leaving, because it might not support the new number.
    */
   #raiseFeature(nowMs: number): void {
-    const { machine } = this.#ports.replica;
+    const { replica } = this.#ports;
+    const { machine } = replica;
     if (nowMs - this.#featureProposedMs < FEATURE_RETRY_MS) return;
     if (machine.leaving.length > 0) return;
-    const feature = machine.upgrade.automaticFeature;
+    const absent = this.#absentMembers(nowMs);
+    const present = machine.members.filter((member) => !absent.includes(member));
+    const feature = machine.upgrade.automaticFeature(present);
     if (feature <= machine.feature) return;
+    const isNew = !machine.upgrade.isPending;
     const isReady = ({ id, feature: supported, isStandby }: MemberRecord): boolean =>
-      this.#ports.replica.isConnected(id) ? supported >= feature : isStandby === true;
-    if (!machine.members.every(isReady)) return;
+      isNew || replica.connectedForMs(id) > 0 ? supported >= feature : isStandby === true;
+    if (!present.every(isReady)) return;
     this.#featureProposedMs = nowMs;
-    const entry = proposal(RequestField.FEATURE_SET, FeatureSet.encode({ feature, report: null }));
-    this.#cancelFeature?.();
-    this.#cancelFeature = this.#ports.propose(entry, () => undefined);
+    // If a proposal were repeated, it could follow a hold, or the start of an absent member.
+    const propose = (field: number, body: Uint8Array): void =>
+      void this.#ports.propose({ ...proposal(field, body), isPerishable: true }, () => undefined);
+    // Every release raises the number only if all members have published their support.
+    for (const { id, name } of absent) {
+      const memberAttributes = { name, clientUrls: [] };
+      const support = ClusterMemberAttrSetRequest.create({
+        memberID: id,
+        memberAttributes,
+        feature,
+      });
+      propose(RequestField.CLUSTER_MEMBER_ATTR_SET, ClusterMemberAttrSetRequest.encode(support));
+    }
+    propose(RequestField.FEATURE_SET, FeatureSet.encode({ feature, report: null }));
+  }
+
+  /**
+   * The members that a new cluster no longer waits for, because they have never started (ADR 7). Like
+   * any member that joins later, they must support the cluster's feature number.
+   */
+  #absentMembers(nowMs: number): readonly MemberRecord[] {
+    const { replica } = this.#ports;
+    if (replica.machine.feature > 0) return [];
+    this.#firstPassMs ??= nowMs;
+    if (nowMs - this.#firstPassMs < ABSENT_MS) return [];
+    return replica.machine.members.filter(
+      ({ id, incarnation }) => incarnation === 0n && !replica.isConnected(id),
+    );
   }
 
   /** Removes one member at a time, and only after the joint configuration has been left. */

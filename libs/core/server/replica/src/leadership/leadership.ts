@@ -1,11 +1,16 @@
 import { type Probe, hexId } from '@conclave/base';
 import type { Cancel, ReplicaErrorCode, ReplicaView } from '../types.js';
 
+/** Longer than a connection outlives a peer that has lost power. */
+const FORMER_LEADER_MS = 10_000;
+
 /** Tracks the current leader and notifies listeners of changes. */
 export class Leadership {
   readonly #memberId: bigint;
   readonly #probe: Probe;
   readonly #listeners = new Set<() => void>();
+  /** When this member lost each of its recent leaders. */
+  readonly #formerLeaders = new Map<bigint, number>();
   leaderId = 0n;
   isLeader = false;
   /** When the current leader, or the last one if there is none, became known. */
@@ -43,6 +48,10 @@ export class Leadership {
     this.isLeader = isLeader;
     if (!changed) return false;
     this.#logChange(before, leaderId, term);
+    for (const [id, lostMs] of this.#formerLeaders) {
+      if (nowMs - lostMs >= FORMER_LEADER_MS) this.#formerLeaders.delete(id);
+    }
+    this.#formerLeaders.set(before, nowMs);
     if (leaderId === 0n) this.lostMs = nowMs;
     // The same leader returns in the same term after a connection was reset.
     if (leaderId === 0n || term === this.#term) return true;
@@ -50,6 +59,15 @@ export class Leadership {
     this.sinceMs = nowMs;
     this.#probe.count('etcd_server_leader_changes_seen_total');
     return true;
+  }
+
+  /**
+   * For how long a peer had been silent when this member recently lost it as its leader. The result is
+   * not positive for any other peer, or if a message has arrived since.
+   */
+  silenceAtLossMs(id: bigint, receivedMs: number, nowMs: number): number {
+    const lostMs = this.#formerLeaders.get(id) ?? Number.NEGATIVE_INFINITY;
+    return nowMs - lostMs < FORMER_LEADER_MS ? lostMs - receivedMs : 0;
   }
 
   /** Logs etcd's exact messages, because alert rules match on them. */

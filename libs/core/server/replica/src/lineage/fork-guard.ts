@@ -49,6 +49,8 @@ export interface ForkGuardPorts {
 }
 
 export class ForkGuard implements ReplicaLineage {
+  /** The highest commit index that a peer of the same lineage has reported in this run. */
+  peerCommit: Index = 0;
   readonly #log: LogEpochs;
   readonly #ports: ForkGuardPorts;
   readonly #forks = new Map<bigint, ForkRecord>();
@@ -110,6 +112,7 @@ export class ForkGuard implements ReplicaLineage {
       return false;
     }
     if (this.#forks.get(from)?.isVerified === false) this.#forks.delete(from);
+    if (!this.#forks.has(from)) this.peerCommit = Math.max(this.peerCommit, stamp.committed.index);
     if (this.#isUnverifiable(from, message, stamp)) {
       this.#ports.transport.send(from, [notice(this.stampFor(from))]);
     }

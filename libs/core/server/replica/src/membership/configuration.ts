@@ -229,8 +229,11 @@ export class MemberPublisher {
   poll(nowMs: number, self: MemberRecord, clusterFeature: number): void {
     const { standby = false } = this.#options;
     // A member that was published before the cluster had the feature is not a standby yet.
-    const isStale =
+    const lacksRole =
       standby && self.isLearner && !self.isStandby && clusterFeature >= Feature.STANDBY;
+    // The leader of a new cluster may have published this member as absent just after it started.
+    const isStale =
+      lacksRole || (self.clientURLs.length === 0 && this.#options.clientURLs.length > 0);
     if ((this.#done && !isStale) || nowMs - this.#proposedMs < RETRY_MS) return;
     this.#proposedMs = nowMs;
     const { memberId, clusterId, name, clientURLs, incarnation } = this.#options;

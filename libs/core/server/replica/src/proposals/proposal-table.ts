@@ -88,6 +88,8 @@ export interface PendingProposal {
    * Whether it can be proposed again to a new leader, because the session table deduplicates it.
    */
   readonly repeatable: boolean;
+  /** See `Proposal`. */
+  readonly isPerishable: boolean;
   /** The term in which Raft accepted it, or 0 if it is waiting to be submitted. */
   proposedTerm: Term;
   /**

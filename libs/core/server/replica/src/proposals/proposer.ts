@@ -65,7 +65,7 @@ export interface ProposerPorts {
  * The entry point for writes. It applies admission control, assigns request IDs, submits each group
  * to Raft in one call, queues proposals while no leader accepts them, and completes each once.
  *
- * A proposal that a leader change has provably lost is submitted again (ADR 27).
+ * A proposal that a leader change has provably lost is submitted again, unless it is perishable (ADR 27).
  */
 export class Proposer {
   readonly #ports: ProposerPorts;
@@ -139,6 +139,7 @@ export class Proposer {
         startMs,
         deadlineMs: startMs + timeoutMs,
         repeatable: p.session !== 0n,
+        isPerishable: p.isPerishable === true,
         proposedTerm: 0,
         isTermBound: false,
         index: 0,
@@ -188,6 +189,7 @@ export class Proposer {
       startMs,
       deadlineMs: startMs + timeoutMs,
       repeatable: false,
+      isPerishable: true,
       proposedTerm: 0,
       isTermBound: false,
       index: 0,
@@ -285,6 +287,7 @@ export class Proposer {
   }
 
   #resubmit(pending: PendingProposal): void {
+    if (pending.isPerishable) return this.#table.fail(pending, 'dropped');
     const index = this.#submit([pending]);
     if (index === null) {
       // "Too many requests" promises that nothing was done, so it is wrong if a leader has accepted

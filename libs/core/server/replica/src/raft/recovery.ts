@@ -10,6 +10,7 @@ import {
 } from '@conclave/raft';
 import type { Machine } from '@conclave/statemachine';
 import type { ConfState, Entry } from '@conclave/wire';
+import { voidIfOutdated } from '../membership/forwarded-change.js';
 import type { ReplicaOptions, ReplicaPorts } from '../options.js';
 import { loadWatermarks, rollbackMessage } from './watermarks.js';
 import type { SlotTable } from './slot-table.js';
@@ -32,7 +33,9 @@ export function newRaft(
     watermarks: loadWatermarks(ports.watermarks, slots),
   };
   const events = raftEvents(options.memberId, slots, ports.probe, rolledBack);
-  return new RawNode({ ...raftConfig(options, slots), observer }, initial, events);
+  const reviewChange = (data: Uint8Array): Uint8Array =>
+    voidIfOutdated(data, ports.machine.members);
+  return new RawNode({ ...raftConfig(options, slots), observer, reviewChange }, initial, events);
 }
 
 /**

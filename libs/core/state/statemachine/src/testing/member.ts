@@ -206,7 +206,9 @@ export class LogWriter {
     }));
     const { transition = 0, leaving = false } = kind;
     const requestID = ++this.#requestId;
-    const context = MemberChange.encode({ requestID, members, learnersMax, leaving });
+    const context = MemberChange.encode(
+      MemberChange.create({ requestID, members, learnersMax, leaving }),
+    );
     const data = encodeConfChange({ transition, changes, context });
     return this.#entry(EntryType.CONF_CHANGE, data);
   }

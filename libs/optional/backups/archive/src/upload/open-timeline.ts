@@ -210,7 +210,7 @@ function* awaitFeature(context: UploadContext): Steps {
     if (ms >= FEATURE_WAIT_MS) {
       throw new TaskFailure(
         `continuous backup requires every member to support feature number ${Feature.TIMELINE}; ` +
-          'start all members, and finish upgrading the cluster',
+          'finish upgrading the cluster, and start or remove the members that are down',
       );
     }
     yield* sleep(context, POLL_MS);

@@ -169,7 +169,7 @@ export class SimMember {
 
   /** True once it may serve clients. */
   get isServing(): boolean {
-    return this.replica?.published === true;
+    return this.#running?.readiness.isReady === true;
   }
 
   /** Identifies the current process in recorded operations. */
