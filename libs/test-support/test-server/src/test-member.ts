@@ -5,28 +5,50 @@ import type { AuthPorts } from '@conclave/api';
 import { type Clock, NO_PROBE, Random, hexId } from '@conclave/base';
 import { ClientEndpoints, type NodeView } from '@conclave/client-endpoints';
 import { jsonEndpoint, socketEndpoint } from '@conclave/http-api';
-import { ALARM_NAMES, type Member, SETTINGS_DEFAULT, memberOptions } from '@conclave/member';
+import {
+  ALARM_NAMES,
+  type Member,
+  PollLoop,
+  SETTINGS_DEFAULT,
+  memberOptions,
+} from '@conclave/member';
 import { IMPORT_SERVICE } from '@conclave/migration/rpc';
 import { ETCD_VERSION, SYSTEM_CLOCK, SYSTEM_SCHEDULER } from '@conclave/process';
 import { type Proposal, type Replica, memberProposal } from '@conclave/replica';
 import { type SoleMemberPorts, openSoleMember } from '@conclave/testkit';
 import { CompactionRequest, LeaseExpire, RequestField } from '@conclave/wire';
 
-const POLL_MS = 10;
+/** How far the clock jumps in each event-loop iteration until the member is ready. */
+const STARTUP_STEP_MS = 10;
 const PROPOSAL_TIMEOUT_MS = 30_000;
 /** Bounds the wait for writes in flight, which a busy client could prolong indefinitely. */
 const SETTLE_ITERATIONS_MAX = 1_000;
 const EXPIRIES_PER_BATCH = 1_000;
 
 class OffsetClock implements Clock {
-  offsetMs = 0;
+  #offsetMs = 0;
+  /** The timer of the `PollLoop`, which always cancels one before it sets the next. */
+  #timer: { readonly dueMs: number; readonly task: () => void } | null = null;
 
   monotonicMs(): number {
-    return SYSTEM_CLOCK.monotonicMs() + this.offsetMs;
+    return SYSTEM_CLOCK.monotonicMs() + this.#offsetMs;
   }
 
   wallMs(): number {
-    return SYSTEM_CLOCK.wallMs() + Math.floor(this.offsetMs);
+    return SYSTEM_CLOCK.wallMs() + Math.floor(this.#offsetMs);
+  }
+
+  /** Replaces the timer. Returns a function that cancels it. */
+  after(ms: number, task: () => void): () => void {
+    const timeout = setTimeout(task, ms);
+    this.#timer = { dueMs: this.monotonicMs() + ms, task };
+    return () => clearTimeout(timeout);
+  }
+
+  /** Runs the timer if it becomes due. */
+  jump(ms: number): void {
+    this.#offsetMs += ms;
+    if (this.#timer !== null && this.#timer.dueMs <= this.monotonicMs()) this.#timer.task();
   }
 }
 
@@ -49,13 +71,12 @@ export class TestMember {
         resolve(opened);
       }),
     );
-    setInterval(() => member.poll(), POLL_MS);
+    new PollLoop(member, { clock, after: (ms, task) => clock.after(ms, task) }).start();
     const { replica } = member;
     // A new cluster enables its features in a periodic task, which the clock's steps bring forward.
     while (!replica.published || replica.machine.feature < replica.machine.featureSupported) {
       await nextIteration();
-      clock.offsetMs += POLL_MS;
-      member.poll();
+      clock.jump(STARTUP_STEP_MS);
     }
     return new TestMember(member, clock);
   }
@@ -79,7 +100,7 @@ export class TestMember {
     for (let i = 0; i < SETTLE_ITERATIONS_MAX && replica.pendingProposals > 0; i++) {
       await nextIteration();
     }
-    this.#clock.offsetMs += ms;
+    this.#clock.jump(ms);
     const { nowMs } = replica;
     for (;;) {
       leases.enforceDeadlines(nowMs);

@@ -20,7 +20,7 @@ const LOG_SEGMENT_BYTES = 4 * 1024 * 1024;
 export type SoleMemberPorts = Pick<MemberPorts, 'clock' | 'scheduler' | 'random' | 'fatal'> &
   Partial<MemberPorts>;
 
-/** The caller must poll the member, which serves clients once its replica is published. */
+/** The caller must start a `PollLoop`. The member serves clients once its replica is published. */
 export function openSoleMember(
   options: MemberOptions,
   given: SoleMemberPorts,

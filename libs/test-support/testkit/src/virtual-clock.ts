@@ -46,7 +46,8 @@ export class VirtualClock implements Clock {
     for (let steps = 0; (this.#tasks[0]?.atMs ?? Infinity) <= endMs; steps++) {
       assert(steps < STEPS_MAX, 'VirtualClock: step limit exceeded');
       const task = this.#tasks.shift() as Task;
-      this.nowMs = task.atMs;
+      // A task runs late if the test has moved `nowMs` past it.
+      this.nowMs = Math.max(this.nowMs, task.atMs);
       task.run();
     }
     this.nowMs = endMs;

@@ -1,12 +1,16 @@
 /** A single-member cluster in memory, which clients call without a socket. */
 import { peerAt, Random, type Scheduler } from '@conclave/base';
-import { type Member, memberOptions, SETTINGS_DEFAULT } from '@conclave/member';
+import { type Member, memberOptions, PollLoop, SETTINGS_DEFAULT } from '@conclave/member';
 import { openSoleMember } from '@conclave/testkit';
 import { HandlerChannel } from './handler-channel.js';
 
 const OPTIONS = memberOptions({ ...SETTINGS_DEFAULT, quotaBytes: 0 }, '3.6.0');
 const SCHEDULER: Scheduler = { yieldTo: (task) => void setImmediate(task) };
 const CLOCK = { monotonicMs: () => performance.now(), wallMs: () => Date.now() };
+const after = (ms: number, task: () => void): (() => void) => {
+  const timer = setTimeout(task, ms);
+  return () => clearTimeout(timer);
+};
 const fatal = (message: string): never => {
   throw new Error(message);
 };
@@ -14,12 +18,13 @@ const fatal = (message: string): never => {
 export class MemoryMember {
   readonly member: Member;
   readonly channel: HandlerChannel;
-  readonly #timer: NodeJS.Timeout;
+  readonly #loop: PollLoop;
 
   private constructor(member: Member) {
     this.member = member;
     this.channel = new HandlerChannel(member.api, peerAt('test'));
-    this.#timer = setInterval(() => member.poll(), 10);
+    this.#loop = new PollLoop(member, { clock: CLOCK, after });
+    this.#loop.start();
   }
 
   /** Resolves when the member is ready. Watch responses above `fragmentBytesMax` are fragmented. */
@@ -34,7 +39,7 @@ export class MemoryMember {
   }
 
   async stop(): Promise<void> {
-    clearInterval(this.#timer);
+    this.#loop.stop();
     await new Promise<void>((resolve) => this.member.close(resolve));
     await new Promise<void>((resolve) => this.member.replica.stop(resolve));
   }

@@ -205,7 +205,7 @@ export class Member {
     return this.replica.nextPollMs(wake, deadlines);
   }
 
-  /** Runs the periodic work. Call this at the time that `nextPollMs` returned, or every 10 ms. */
+  /** Runs the periodic work. `PollLoop` calls this at the time that `nextPollMs` returned. */
   poll(): void {
     const nowMs = this.ports.clock.monotonicMs();
     for (const task of this.#periodicTasks) task(nowMs);

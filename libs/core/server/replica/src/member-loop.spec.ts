@@ -152,6 +152,14 @@ test('acknowledgements queued behind a write are sent without another write', ()
   expect(empty).toBe(0);
 });
 
+test('a stopped member does not poll in a busy loop', () => {
+  const cluster = new MiniCluster({ members: 1, seed });
+  const { running } = leaderOf(cluster);
+  running.stop(() => undefined);
+  cluster.nowMs += 2_000;
+  expect(running.nextPollMs(() => undefined)).toBeGreaterThan(cluster.nowMs);
+});
+
 test("a paused leader does not expire leases in its successor's term", () => {
   const cluster = new MiniCluster({ members: 3, seed });
   const old = leaderOf(cluster);
@@ -159,11 +167,8 @@ test("a paused leader does not expire leases in its successor's term", () => {
   written(cluster, propose(old, FIELD_LEASE_GRANT, grant));
   // Pause the leader: it gets no ticks or messages, and is unaware that it was replaced.
   const stopped = old.running;
-  const [receive, poll] = [
-    stopped.signals.receive.bind(stopped.signals),
-    stopped.poll.bind(stopped),
-  ];
-  stopped.poll = () => undefined;
+  const receive = stopped.signals.receive.bind(stopped.signals);
+  old.isPaused = true;
   const others = cluster.members.filter((m) => m !== old);
   for (const { id } of others) cluster.network.cut.add(`${id}>${old.id}`).add(`${old.id}>${id}`);
   cluster.until('another leader', () => others.some((m) => m.running.isLeader));
@@ -179,8 +184,8 @@ test("a paused leader does not expire leases in its successor's term", () => {
   cluster.network.cut.clear();
   stopped.signals.receive = (from, messages) => {
     receive(from, messages);
-    stopped.poll = poll;
-    poll();
+    old.isPaused = false;
+    stopped.poll();
   };
   renewFor(1_000);
   expect(stopped.isLeader).toBe(false);

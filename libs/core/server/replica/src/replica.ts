@@ -33,7 +33,7 @@ import { ReadQueue } from './reads/read-queue.js';
 import { campaignIfAlone, newRaft } from './raft/recovery.js';
 import { SlotTable } from './raft/slot-table.js';
 import { StateWriter } from './apply/state-writer.js';
-import { PollScheduler } from './time/poll-scheduler.js';
+import { POLL_MS, PollScheduler } from './time/poll-scheduler.js';
 import { LatencyTimeline } from './telemetry/timeline.js';
 import type {
   Cancel,
@@ -308,6 +308,8 @@ export class Replica implements ReplicaView {
 
   /** Returns when `poll` is due, at the latest at one of `others`. `wake` reports an earlier time. */
   nextPollMs(wake: () => void, others: readonly number[] = []): number {
+    // A stopped replica delivers no ticks, so its next one would be due forever.
+    if (this.#stopped) return this.nowMs + POLL_MS;
     return this.#poller.nextMs(wake, others);
   }
 

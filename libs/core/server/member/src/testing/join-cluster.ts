@@ -26,6 +26,7 @@ import {
 } from '../join/messages.js';
 import { type MemberSettings, SETTINGS_DEFAULT, memberOptions } from '../member-options.js';
 import { Member, type MemberPorts } from '../member.js';
+import { PollLoop } from '../poll-loop.js';
 import type { ConfiguredMembers, StartFlags } from '../startup/facts.js';
 import { newClusterLog } from '../startup/initial-log.js';
 import { openMember } from '../startup/open-member.js';
@@ -181,7 +182,6 @@ export class JoinCluster {
       this.clock.run(STEP_MS);
       this.tasks.run();
       this.network.sweep();
-      for (const { member } of this.#hosts.values()) member?.poll();
       this.tasks.run();
     }
   }
@@ -302,7 +302,18 @@ export class JoinCluster {
     attachInsight(host.member);
     host.autoJoin = autoJoin ? attachAutoJoin(host.member, autoJoin) : null;
     host.member.resume(() => undefined);
+    this.#startPolling(host, host.member);
     host.startup = null;
+  }
+
+  #startPolling(host: JoinHost, member: Member): void {
+    const { clock } = this;
+    const after = (ms: number, poll: () => void): (() => void) =>
+      clock.after(ms, () => {
+        if (host.member === member) poll();
+        this.tasks.run();
+      });
+    new PollLoop(member, { clock, after }).start();
   }
 
   #transport(from: JoinHost): JoinTransport {

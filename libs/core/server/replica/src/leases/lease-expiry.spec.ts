@@ -34,14 +34,16 @@ test('a mass expiry proceeds in small batches, with a short lock first and a rev
   const { leases, store } = machine;
   expect(leases.size).toBe(LEASES + 1);
   const { revision } = store;
+  const afterPoll = new Map<number, { left: number; hasLock: boolean }>();
+  cluster.afterTask = () => {
+    if (leases.size > LEASES) return;
+    afterPoll.set(cluster.nowMs, { left: leases.size, hasLock: leases.exists(LOCK) });
+  };
   cluster.until('the first batch', () => leases.size <= LEASES, 500 + STEP_MS);
-  expect(leases.exists(LOCK)).toBe(false);
-  const batches = [LEASES + 1 - leases.size];
-  while (leases.size > 0 && batches.length < 100) {
-    const before = leases.size;
-    cluster.advance(STEP_MS);
-    batches.push(before - leases.size);
-  }
+  cluster.until('the last batch', () => leases.size === 0, 12 * STEP_MS);
+  const polls = [...afterPoll.values()];
+  expect(polls[0]?.hasLock).toBe(false);
+  const batches = polls.map(({ left }, i) => (polls[i - 1]?.left ?? LEASES + 1) - left);
   expect(batches).toEqual([...Array<number>(11).fill(128), 93]);
   expect(store.revision).toBe(revision + LEASES + 1);
 });

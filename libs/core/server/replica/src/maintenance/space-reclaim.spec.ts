@@ -89,6 +89,8 @@ test('near the quota, space is reclaimed immediately, including after a restart'
   const store = new Store({ members: 1, quotaBytes: 30 * VALUE_BYTES });
   for (let i = 0; i < 25; i++) store.put(`k${i}`);
   store.delete('k', 'l');
+  const [member] = store.cluster.members as [MiniMember];
+  const reclaim = jest.spyOn(member.engine, 'reclaim').mockImplementation(() => undefined);
   store.compact();
   store.cluster.until('the compaction is in the engine', () => {
     let written = false;
@@ -96,7 +98,8 @@ test('near the quota, space is reclaimed immediately, including after a restart'
     kv.whenCompacted(kv.compactRevision, () => (written = true));
     return written;
   });
-  const [member] = store.cluster.members as [MiniMember];
+  store.cluster.until('a reclaim starts', () => reclaim.mock.calls.length > 0, 1_000);
+  reclaim.mockRestore();
   member.engine.flush(() => undefined);
   store.cluster.tasks.run();
   const before = store.times[0] as number;

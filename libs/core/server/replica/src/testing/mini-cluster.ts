@@ -1,6 +1,6 @@
 /**
  * An in-process cluster of real members with simulated disks, network and time. Time passes only in
- * `advance`, and each message is delivered as one task.
+ * `advance`, and each message is delivered as one task. The production `PollLoop` polls each member.
  */
 import { type CurrentState, NO_PROBE, type Probe, Random, assertDefined } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
@@ -8,6 +8,7 @@ import {
   Member,
   type MemberOptions,
   type OpenedMember,
+  PollLoop,
   SETTINGS_DEFAULT,
   newClusterLog,
   memberOptions,
@@ -21,6 +22,7 @@ import {
   MemoryHome,
   type MemoryLogDisk,
   TaskQueue,
+  VirtualClock,
   localPorts,
 } from '@conclave/testkit';
 import { V2Keys, v2Attachment } from '@conclave/v2-service';
@@ -28,6 +30,8 @@ import type { SnapshotTransfer } from '../options.js';
 import type { Replica } from '../replica.js';
 
 const CLUSTER = 77n;
+/** How often the members learn of changed connections. */
+const STEP_MS = 20;
 
 /** One member's durable storage and its running process. */
 export class MiniMember {
@@ -37,6 +41,8 @@ export class MiniMember {
   process: Member | null = null;
   snapshots: SnapshotTransfer | null = null;
   fatal: string | null = null;
+  /** While this is set, polls wait. */
+  isPaused = false;
   /** The log messages of all runs. */
   readonly lines: string[] = [];
   readonly probe: Probe = { ...NO_PROBE, log: (_level, message) => void this.lines.push(message) };
@@ -101,7 +107,7 @@ export class MiniCluster {
   /** Determines the effects of crashes. */
   readonly random: Random;
   readonly #options: MiniOptions;
-  nowMs = 1_000;
+  readonly #clock = new VirtualClock(1_000);
   /** Called after every task, so that a test can crash a member at any point. */
   afterTask: (() => void) | null = null;
 
@@ -114,6 +120,15 @@ export class MiniCluster {
       (_, i) => new MiniMember(BigInt(i + 1), new MemoryHome(ports)),
     );
     for (const member of this.members) this.start(member);
+  }
+
+  get nowMs(): number {
+    return this.#clock.nowMs;
+  }
+
+  /** Moves the time forward without running anything, as if all members were paused. */
+  set nowMs(ms: number) {
+    this.#clock.nowMs = ms;
   }
 
   start(member: MiniMember): void {
@@ -147,7 +162,7 @@ export class MiniCluster {
       },
     );
     this.tasks.run();
-    const clock = { monotonicMs: () => this.nowMs, wallMs: () => this.nowMs };
+    const clock = this.#clock;
     const random = this.random.fork();
     const { peerFiles } = home;
     const known = bootstrap === null ? [] : initialMembers;
@@ -160,7 +175,23 @@ export class MiniCluster {
     );
     member.process.attach(v2Attachment(member.process.replica));
     member.process.resume(() => undefined);
+    this.#startPolling(member, member.process);
     this.tasks.run();
+  }
+
+  #startPolling(member: MiniMember, process: Member): void {
+    const clock = this.#clock;
+    let cancel = (): void => undefined;
+    const after = (ms: number, poll: () => void): (() => void) => {
+      cancel = clock.after(ms, () => {
+        if (member.process !== process) return;
+        if (member.isPaused) after(STEP_MS, poll);
+        else poll();
+        this.#runTasks();
+      });
+      return () => cancel();
+    };
+    new PollLoop(process, { clock, after }).start();
   }
 
   #featureOf(id: bigint): number {
@@ -206,14 +237,17 @@ export class MiniCluster {
 
   /** Advances time in steps of 20 ms, and runs all tasks that become due. */
   advance(ms: number): void {
-    for (const end = this.nowMs + ms; this.nowMs < end; this.nowMs += 20) {
+    for (const end = this.nowMs + ms; this.nowMs < end; this.#clock.run(STEP_MS)) {
       this.network.sweep();
-      for (const { process } of this.members) process?.poll();
       if (this.nowMs % 100 === 0) this.network.slowFrames?.shift()?.();
-      while (this.tasks.runOne()) this.afterTask?.();
-      for (const m of this.members) {
-        if (m.fatal !== null) throw new Error(`member ${m.id}: ${m.fatal}`);
-      }
+      this.#runTasks();
+    }
+  }
+
+  #runTasks(): void {
+    while (this.tasks.runOne()) this.afterTask?.();
+    for (const m of this.members) {
+      if (m.fatal !== null) throw new Error(`member ${m.id}: ${m.fatal}`);
     }
   }
 
@@ -221,7 +255,7 @@ export class MiniCluster {
   until(what: string, check: () => boolean, ms = 20_000): void {
     for (const end = this.nowMs + ms; !check();) {
       if (this.nowMs >= end) throw new Error(`timed out after ${ms} ms waiting until ${what}`);
-      this.advance(20);
+      this.advance(STEP_MS);
     }
   }
 
