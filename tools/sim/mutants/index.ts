@@ -1,5 +1,6 @@
 /** All mutants, each with what must detect it: a level of the simulator, or unit tests. */
 import { UsageError } from '../../command.js';
+import { ACCESS_UNIT } from './access.js';
 import { ACCIDENTS, ACCIDENTS_UNIT } from './accidents.js';
 import { ARCHIVE } from './archive.js';
 import { AUTO_JOIN } from './auto-join.js';
@@ -35,7 +36,7 @@ const LEVELS = {
     FAILOVER,
   ],
   accidents: [ACCIDENTS, RECOVERY],
-  unit: [UNIT, UPGRADE_UNIT, ACCIDENTS_UNIT, FAILOVER_UNIT],
+  unit: [UNIT, UPGRADE_UNIT, ACCIDENTS_UNIT, FAILOVER_UNIT, ACCESS_UNIT],
 };
 
 export const MUTANTS: readonly LeveledMutant[] = Object.entries(LEVELS).flatMap(([level, lists]) =>

@@ -2,8 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type GatewaySlot, TestCluster } from '../testing/cluster/cluster.js';
-import { freePorts } from '../testing/ports.js';
+import { TestCluster } from '../testing/cluster/cluster.js';
 import { healthy, runApp, until } from '../testing/process.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-root-'));
@@ -45,35 +44,21 @@ test('members that start together create root once, and a restart keeps its pass
   );
 });
 
-test('a gateway serves no requests while authentication waits for the last member', async () => {
+test('a gateway enforces authentication in a new cluster whose last member is absent', async () => {
   writeFileSync(file, 'secret');
   const flags = ['--root-password-file', file, '--bcrypt-cost=4'];
   const own = (cluster = await TestCluster.start({ members: 0, flags }));
-  const [a, b, c] = [await own.newMember('a'), await own.newMember('b'), await own.newMember('c')];
+  const [a, b] = [await own.newMember('a'), await own.newMember('b'), await own.newMember('c')];
+  const gateway = await own.newGateway('gateway');
   for (const member of [a, b]) own.startMember(member);
-  await until('the member waits', () => a.process.output.includes('once every member has started'));
-  const clientUrl = `http://127.0.0.1:${(await freePorts(1))[0]}`;
-  const gateway = { name: 'g', clientUrl, build: 'gateway' } as GatewaySlot;
-  own.gateways.push(gateway);
-  own.startGateway(gateway);
-  await until('the gateway is rejected', () =>
-    gateway.process.output.includes('waiting to enable authentication'),
-  );
-  const [put, doctor] = await Promise.all([
-    runApp('cli', ['put', 'a', '1', '--endpoints', clientUrl, '--command-timeout=1s']),
-    runApp('cli', ['doctor', '--endpoints', a.clientUrl, '--peer-urls', a.peerUrl]),
-  ]);
-  expect(put.code).not.toBe(0);
-  expect(doctor.stdout).toMatch(/start \S+: with --root-password-file/);
+  // The first outcome that is not a timeout.
+  expect(await read(gateway.clientUrl)).toContain('user name is empty');
+  expect(await read(gateway.clientUrl, '--user=root:secret')).toBe('ok');
 
-  own.startMember(c);
-  expect(await read(clientUrl)).toContain('user name is empty');
-  expect(await read(clientUrl, '--user=root:secret')).toBe('ok');
-
-  await runApp('cli', ['auth', 'disable', '--endpoints', clientUrl, '--user=root:secret']);
+  await runApp('cli', ['auth', 'disable', '--endpoints', gateway.clientUrl, '--user=root:secret']);
   await gateway.process.stop();
   own.startGateway(gateway);
-  expect(await read(clientUrl)).toBe('ok');
+  expect(await read(gateway.clientUrl)).toBe('ok');
 });
 
 test.each([

@@ -24,7 +24,7 @@ import {
 import { freePorts } from '../testing/ports.js';
 import {
   type CommandResult,
-  PREVIOUS_RELEASE,
+  LOWER_FEATURE_RELEASE,
   bundle,
   bundleRelease,
   healthy,
@@ -287,12 +287,12 @@ test('reports a member whose data differs, with and without an alarm', async () 
   expect(corrupt.what).toContain('CORRUPT alarm is active: the data on m1 differs');
 });
 
-testWithCommits(PREVIOUS_RELEASE)('reports mixed builds', async () => {
-  await bundleRelease(PREVIOUS_RELEASE);
+testWithCommits(LOWER_FEATURE_RELEASE)('reports mixed builds', async () => {
+  await bundleRelease(LOWER_FEATURE_RELEASE);
   const { endpoints } = await start({
     members: 2,
     before: async ({ members }) => {
-      (members[1] as MemberSlot).build = `node-${PREVIOUS_RELEASE}`;
+      (members[1] as MemberSlot).build = `node-${LOWER_FEATURE_RELEASE}`;
     },
   });
   expect((await finding(endpoints, 'versions-differ')).what).toMatch(

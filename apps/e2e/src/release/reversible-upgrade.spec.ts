@@ -37,6 +37,7 @@ import {
   type CliBuild,
   type DiscoveryBuild,
   type MemberBuild,
+  LOWER_FEATURE_RELEASE,
   OLDEST_REVERSIBLE_RELEASE,
   PREVIOUS_RELEASE,
   type ReversibleRelease,
@@ -50,7 +51,7 @@ import {
 } from '../testing/process.js';
 import { CURRENT_FEATURE, featuresOf } from '../testing/release/features.js';
 
-const FEATURES: Record<ReversibleRelease, number> = { '356e954': 9, e0f528a5: 10 };
+const FEATURES: Record<ReversibleRelease, number> = { '356e954': 9, e0f528a5: 10, '5de4b072': 11 };
 const COMMIT = expect.stringMatching(/^[\da-f]{8}/);
 const VERSION: string = JSON.parse(readFileSync(join(REPO_ROOT, 'package.json'), 'utf8')).version;
 /** How the previous release reports a file that it skips or replaces instead of failing. */
@@ -191,9 +192,19 @@ async function expectBackupsRestorable(reader: RawClient): Promise<void> {
     await expectRestorable(cli, restore, revision, hash);
 }
 
+/** An upgrade between releases with the same feature number has nothing to finalize. */
+const needsFinalization = (): boolean => FEATURES[old] < CURRENT_FEATURE;
+
 async function upgrade(): Promise<void> {
   const [m1, m2, m3] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   await restart(m1, 'node');
+  if (needsFinalization()) await expectInProgress(m1, m2, m3);
+  await restartGateway('gateway');
+  await restart(m2, 'node');
+  await restart(m3, 'node');
+}
+
+async function expectInProgress(m1: MemberSlot, m2: MemberSlot, m3: MemberSlot): Promise<void> {
   await expectStatus({
     state: 'in-progress',
     can_roll_back: true,
@@ -206,12 +217,9 @@ async function upgrade(): Promise<void> {
   const early = await runApp('cli', ['upgrade', 'finalize', '--endpoints', m1.clientUrl]);
   expect(early.code).toBe(1);
   expect(early.stderr).toContain(`${m2.name} runs an older release`);
-  await restartGateway('gateway');
-  await restart(m2, 'node');
-  await restart(m3, 'node');
 }
 
-async function runUpgraded(reader: RawClient, watcher: FullWatcher): Promise<void> {
+async function hold(): Promise<void> {
   await until('finalization is scheduled', async () => {
     return /automatic, in 7[12] hours/.test(await statusOutput());
   });
@@ -220,6 +228,10 @@ async function runUpgraded(reader: RawClient, watcher: FullWatcher): Promise<voi
     const { stdout } = await runApp('cli', ['doctor', ...connection()]);
     return /note upgrade-pending: .*held/.test(stdout);
   });
+}
+
+async function runUpgraded(reader: RawClient, watcher: FullWatcher): Promise<void> {
+  if (needsFinalization()) await hold();
   await storeEverything('new');
   // A compaction beyond the watcher's revision would cancel it.
   await conclavectl('compaction', '--physical', String(watcher.revision));
@@ -229,10 +241,8 @@ async function runUpgraded(reader: RawClient, watcher: FullWatcher): Promise<voi
   });
   await expectBackupsRestorable(reader);
   await expectStatus({
-    state: 'pending',
+    ...(needsFinalization() && { state: 'pending', can_roll_back: true, held: true }),
     feature: FEATURES[old],
-    can_roll_back: true,
-    held: true,
     gateways: [{ name: 'g1', version: VERSION, commit: COMMIT }],
   });
 }
@@ -252,6 +262,7 @@ async function rollBack(): Promise<void> {
 }
 
 async function finalize(): Promise<void> {
+  if (!needsFinalization()) return;
   await expectStatus({ state: 'pending', held: true });
   expect(await conclavectl('upgrade', 'finalize')).toContain('Upgrade finalized');
   await expectStatus({ state: 'finalized', can_roll_back: false });
@@ -268,9 +279,9 @@ async function finalize(): Promise<void> {
 }
 
 const testEach = sampledEach<ReversibleRelease>(
-  testWithCommits(PREVIOUS_RELEASE, OLDEST_REVERSIBLE_RELEASE),
-  [PREVIOUS_RELEASE],
-  [OLDEST_REVERSIBLE_RELEASE],
+  testWithCommits(PREVIOUS_RELEASE, LOWER_FEATURE_RELEASE, OLDEST_REVERSIBLE_RELEASE),
+  [LOWER_FEATURE_RELEASE],
+  [PREVIOUS_RELEASE, OLDEST_REVERSIBLE_RELEASE],
 );
 
 testEach(

@@ -16,11 +16,16 @@ const HTTP_TIMEOUT_MS = 10_000;
 
 /** The released commits that this build must stay compatible with. */
 export const RELEASES = ['e6a71f5', '8a0dfd4'] as const;
-/** The latest release. An upgrade from it can be rolled back until it is finalized. */
-export const PREVIOUS_RELEASE = 'e0f528a5';
+/** The latest release. */
+export const PREVIOUS_RELEASE = '5de4b072';
+/** The latest release with a lower feature number. An upgrade from it must be finalized. */
+export const LOWER_FEATURE_RELEASE = 'e0f528a5';
 /** The oldest release to which an upgrade can be rolled back. */
 export const OLDEST_REVERSIBLE_RELEASE = '356e954';
-export type ReversibleRelease = typeof OLDEST_REVERSIBLE_RELEASE | typeof PREVIOUS_RELEASE;
+export type ReversibleRelease =
+  | typeof OLDEST_REVERSIBLE_RELEASE
+  | typeof LOWER_FEATURE_RELEASE
+  | typeof PREVIOUS_RELEASE;
 export type Release = (typeof RELEASES)[number] | ReversibleRelease;
 
 /** A member build: the current one, an older one, or one with failpoints (see `tools/build`). */

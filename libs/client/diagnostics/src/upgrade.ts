@@ -29,7 +29,7 @@ export interface UpgradeStatus {
   readonly state: 'finalized' | 'in-progress' | 'pending' | 'unknown';
   /** The cluster's feature number, or null if no member reported it. */
   readonly feature: number | null;
-  /** Whether members can be restarted with the previous release. Null if that is unknown. */
+  /** Whether members can be restarted with a release that has a lower feature number. Null if that is unknown. */
   readonly canRollBack: boolean | null;
   readonly isHeld: boolean;
   /** The time until automatic finalization, or null if it is not scheduled. */
@@ -101,7 +101,7 @@ export function rollbackText({ state, canRollBack, feature }: UpgradeStatus): st
   if (canRollBack === null) return 'unknown';
   if (canRollBack) return `possible, to a release that supports feature number ${feature}`;
   return state === 'finalized'
-    ? 'not possible; see docs/guides/operators/upgrade.md'
+    ? `not possible to a release with a feature number below ${feature}; see docs/guides/operators/upgrade.md`
     : 'possible only by replacing the upgraded members; see docs/guides/operators/upgrade.md';
 }
 

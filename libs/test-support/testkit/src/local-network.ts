@@ -1,9 +1,9 @@
 /**
  * An in-process peer network. Raft frames, in the production encoding, and snapshot streams are
  * delivered in a later event-loop iteration. There is no hello exchange. Tests inject faults with
- * `cut`, `slowFrames` and `leave`.
+ * `cut`, `drops`, `slowFrames` and `leave`.
  */
-import type { Scheduler } from '@conclave/base';
+import type { CallHandler, Channel, Scheduler } from '@conclave/base';
 import type { PeerNetwork, PeerNetworkEvents } from '@conclave/member';
 import type { OutgoingEvents, OutgoingStream } from '@conclave/snapshot';
 import { type RaftMessage, decodeRaftFrame, encodeRaftFrames } from '@conclave/wire';
@@ -18,6 +18,10 @@ interface Stream {
 export class LocalNetwork {
   /** Blocked directions, as `${from}>${to}`. */
   readonly cut = new Set<string>();
+  /** Selects Raft messages that are lost although their connection stays open. */
+  drops: (from: bigint, to: bigint, message: RaftMessage) => boolean = () => false;
+  /** Returns a channel to a member's handler. By default, members cannot call each other. */
+  channelTo: (handler: CallHandler) => Channel | null = () => null;
   /** If set, outgoing snapshot frames are queued here until the test runs them. */
   slowFrames: (() => void)[] | null = null;
   readonly scheduler: Scheduler;
@@ -132,8 +136,9 @@ export class LocalEnd implements PeerNetwork {
     // There are no gateways to notify.
   }
 
-  channel(): null {
-    return null;
+  channel(to: bigint): Channel | null {
+    const end = this.#network.isConnected(this.#id, to) ? this.#network.at(this.#id, to) : null;
+    return end === null ? null : this.#network.channelTo(end.side.handler);
   }
 
   openSnapshot(to: bigint, _urls: readonly string[], events: OutgoingEvents): OutgoingStream {
@@ -143,7 +148,8 @@ export class LocalEnd implements PeerNetwork {
   send(to: bigint, messages: readonly RaftMessage[]): void {
     const from = this.#id;
     const { clusterId } = this.side.identity();
-    for (const frame of encodeRaftFrames({ clusterId, from, to }, messages)) {
+    const sent = messages.filter((message) => !this.#network.drops(from, to, message));
+    for (const frame of encodeRaftFrames({ clusterId, from, to }, sent)) {
       this.#network.scheduler.yieldTo(() => this.#network.at(from, to)?.receive(from, frame));
     }
   }

@@ -113,18 +113,14 @@ export class TestCluster {
     const stable = options.members > 1 && options.failover !== true ? [STABLE_LEADER] : [];
     const cluster = new TestCluster({ ...options, flags: [...stable, ...(options.flags ?? [])] });
     const { members, gateways = 0, gatewayBuild: build = 'gateway' } = options;
-    const ports = await freePorts(PORTS_PER_MEMBER * members + gateways);
+    const ports = await freePorts(PORTS_PER_MEMBER * members);
     if (options.tls) await cluster.#createCertificates();
     for (let i = 1; i <= members; i++) {
       cluster.members.push(await cluster.#slot(`m${i}`, ports.splice(0, PORTS_PER_MEMBER)));
     }
     await options.before?.(cluster);
     for (const member of cluster.members) cluster.startMember(member);
-    for (let i = 1; i <= gateways; i++) {
-      const slot = { name: `g${i}`, clientUrl: cluster.#url(ports.shift()), build } as GatewaySlot;
-      cluster.gateways.push(slot);
-      cluster.startGateway(slot);
-    }
+    for (let i = 1; i <= gateways; i++) await cluster.newGateway(build);
     try {
       await cluster.ready();
     } catch (error) {
@@ -178,6 +174,15 @@ export class TestCluster {
   async newMember(name: string): Promise<MemberSlot> {
     const slot = await this.reserve(name);
     this.members.push(slot);
+    return slot;
+  }
+
+  /** Starts another gateway, without waiting for it. */
+  async newGateway(build: GatewayBuild): Promise<GatewaySlot> {
+    const name = `g${this.gateways.length + 1}`;
+    const slot = { name, clientUrl: this.#url((await freePorts(1))[0]), build } as GatewaySlot;
+    this.gateways.push(slot);
+    this.startGateway(slot);
     return slot;
   }
 

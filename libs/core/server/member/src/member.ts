@@ -177,7 +177,7 @@ export class Member {
     this.replica.onLeaderChange(() => this.#peers.changed());
     // Listeners are also notified when the member has published itself, before it reports ready.
     this.replica.onLeaderChange(() => this.#pollApi());
-    this.readiness = new Readiness(this.replica, opened);
+    this.readiness = new Readiness(this.replica, opened, probe);
     this.readiness.onChange(() => this.#peers.changed());
     this.#handler = this.api.behind(this.readiness);
     this.#periodicTasks = this.#newPeriodicTasks();

@@ -14,6 +14,7 @@
  *   other members from its own state, unless there is a sign that this state lacks authentication.
  */
 import type { CallGate } from '@conclave/api';
+import type { Probe } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
 import type { Cancel, Replica } from '@conclave/replica';
 import {
@@ -32,6 +33,7 @@ export class Readiness implements CallGate {
   readonly #replica: Replica;
   readonly #log: DurableLog;
   readonly #incarnation: bigint;
+  readonly #probe: Probe;
   readonly #listeners = new Set<() => void>();
   #state: 'catching-up' | 'isolated' | 'ready' = 'catching-up';
   #awaitsAuthentication = false;
@@ -40,7 +42,8 @@ export class Readiness implements CallGate {
   #searchedIndex = 0;
   #enablingIndex = 0;
 
-  constructor(replica: Replica, opened: { log: DurableLog; incarnation: bigint }) {
+  constructor(replica: Replica, opened: { log: DurableLog; incarnation: bigint }, probe: Probe) {
+    this.#probe = probe;
     this.#replica = replica;
     this.#log = opened.log;
     this.#incarnation = opened.incarnation;
@@ -77,6 +80,10 @@ export class Readiness implements CallGate {
     const state = isReady ? 'ready' : this.#mayServeAlone() ? 'isolated' : 'catching-up';
     if (state === this.#state) return;
     this.#state = state;
+    if (state === 'isolated') {
+      const fields = { 'applied-index': this.#replica.appliedIndex };
+      this.#probe.log('warn', 'found no leader; serving gateways from the local state', fields);
+    }
     for (const listener of [...this.#listeners]) listener();
   }
 

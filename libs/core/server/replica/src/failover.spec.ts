@@ -153,3 +153,17 @@ test('a proposal that may be part of a snapshot times out', () => {
   expect(applied()).toBe(12);
   expect(write).toMatchObject([{ ok: false }]);
 });
+
+test.each([
+  ['is lost with the leader', (_cluster: MiniCluster) => undefined],
+  ['finds no leader', (cluster: MiniCluster) => cluster.advance(20)],
+])('a perishable proposal that %s is dropped', (_name, wait) => {
+  const { cluster, leader, origin, applied } = start();
+  cluster.crash(leader);
+  wait(cluster);
+  const results: ProposalResult[] = [];
+  const body = PutRequest.encode(PutRequest.create({ key: encodeUtf8('key') }));
+  const perishable = { ...proposal(RequestField.PUT, body), isPerishable: true };
+  origin.running.propose(perishable, TIMEOUT_MS, (result) => results.push(result));
+  expect([applied(), results]).toEqual([0, [{ ok: false, code: 'dropped' }]]);
+});

@@ -208,6 +208,7 @@ export class LinkPool {
     const linkId = this.#nextLinkId++;
     this.#linked.set(memberId, linkId);
     let wasServed = true;
+    let wasExcluded = false;
     return {
       up: (channel) => this.#router.linkUp({ linkId, memberId, channel }),
       members: (frame) => {
@@ -230,6 +231,12 @@ export class LinkPool {
         else this.#dropUnlisted();
         const members = isCurrent ? frame.members : [];
         const isExcluded = this.#lacksAuthentication(frame);
+        // A member with a leader is about to catch up.
+        if (isExcluded && !wasExcluded && frame.leaderId === 0n) {
+          const text = 'ignoring a member until it has applied the enabling of authentication';
+          probe.log('warn', text, { 'member-id': id, url });
+        }
+        wasExcluded = isExcluded && frame.leaderId === 0n;
         this.#router.memberReport(linkId, { ...frame, members, isExcluded });
       },
       closed: (error) => {

@@ -2,7 +2,7 @@
  * A member checks a configuration change against the voters that it has applied, and another change
  * may reach the leader first. The change therefore names those voters (ADR 27).
  */
-import type { MemberRecord } from '@conclave/statemachine';
+import type { Machine, MemberRecord } from '@conclave/statemachine';
 import {
   ConfChangeTransition,
   ConfChangeType,
@@ -19,15 +19,21 @@ export function voterIds(members: readonly MemberRecord[]): bigint[] {
 
 /**
  * Returns the data that the leader appends for a forwarded change. If the voters differ, that is the
- * removal of member 0. Every release rejects it without an effect, which completes the proposal.
+ * removal of an ID that is not a member. Every release rejects it without an effect, which completes the proposal.
  */
-export function voidIfOutdated(data: Uint8Array, members: readonly MemberRecord[]): Uint8Array {
+export function voidIfOutdated(
+  data: Uint8Array,
+  { members, leaving }: Pick<Machine, 'members' | 'leaving'>,
+): Uint8Array {
   const change = contextOf(data);
   if (change === null || change.checkedVoters.length === 0) return data;
   if (change.checkedVoters.join() === voterIds(members).join()) return data;
+  const used = new Set([...members, ...leaving].map(({ id }) => id));
+  let id = 1n;
+  while (used.has(id)) id++;
   return encodeConfChange({
     transition: ConfChangeTransition.AUTO,
-    changes: [{ type: ConfChangeType.REMOVE, id: 0n }],
+    changes: [{ type: ConfChangeType.REMOVE, id }],
     context: MemberChange.encode(MemberChange.create({ requestID: change.requestID })),
   });
 }

@@ -33,8 +33,7 @@ export function newRaft(
     watermarks: loadWatermarks(ports.watermarks, slots),
   };
   const events = raftEvents(options.memberId, slots, ports.probe, rolledBack);
-  const reviewChange = (data: Uint8Array): Uint8Array =>
-    voidIfOutdated(data, ports.machine.members);
+  const reviewChange = (data: Uint8Array): Uint8Array => voidIfOutdated(data, ports.machine);
   return new RawNode({ ...raftConfig(options, slots), observer, reviewChange }, initial, events);
 }
 

@@ -5,8 +5,10 @@
 import { type CurrentState, NO_PROBE, type Probe, Random, assertDefined } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
 import {
+  JOINING_LOG,
   Member,
   type MemberOptions,
+  type MemberPorts,
   type OpenedMember,
   PollLoop,
   SETTINGS_DEFAULT,
@@ -30,6 +32,8 @@ import type { SnapshotTransfer } from '../options.js';
 import type { Replica } from '../replica.js';
 
 const CLUSTER = 77n;
+/** A member's peer port is this plus its ID. */
+const PORT_BASE = 2_000n;
 /** How often the members learn of changed connections. */
 const STEP_MS = 20;
 
@@ -52,6 +56,10 @@ export class MiniMember {
   constructor(id: bigint, home: MemoryHome) {
     this.id = id;
     this.home = home;
+  }
+
+  get peerUrl(): string {
+    return `http://127.0.0.1:${PORT_BASE + this.id}`;
   }
 
   get replica(): Replica | null {
@@ -98,12 +106,17 @@ export interface MiniOptions extends Partial<Pick<MemberOptions['replica'], Repl
   readonly seed: number;
   /** The feature number that each member supports at its next start. Defaults to the latest. */
   readonly features?: number[];
+  /** The number of initial members that start at once. Defaults to all. */
+  readonly started?: number;
+  readonly auth?: (tasks: TaskQueue) => NonNullable<MemberPorts['auth']>;
+  /** Attaches optional features at each start. */
+  readonly attach?: (member: Member) => void;
 }
 
 export class MiniCluster {
   readonly tasks = new TaskQueue();
   readonly network = new LocalNetwork(this.tasks);
-  readonly members: readonly MiniMember[];
+  readonly members: MiniMember[] = [];
   /** Determines the effects of crashes. */
   readonly random: Random;
   readonly #options: MiniOptions;
@@ -114,12 +127,16 @@ export class MiniCluster {
   constructor(options: MiniOptions) {
     this.#options = options;
     this.random = new Random(options.seed);
+    for (let i = 0; i < options.members; i++) this.newMember();
+    for (const member of this.members.slice(0, options.started)) this.start(member);
+  }
+
+  /** Creates the storage of the next member. After the initial ones, it joins when it starts. */
+  newMember(): MiniMember {
     const ports = { log: this.tasks, state: this.tasks, random: this.random };
-    this.members = Array.from(
-      { length: options.members },
-      (_, i) => new MiniMember(BigInt(i + 1), new MemoryHome(ports)),
-    );
-    for (const member of this.members) this.start(member);
+    const member = new MiniMember(BigInt(this.members.length + 1), new MemoryHome(ports));
+    this.members.push(member);
+    return member;
   }
 
   get nowMs(): number {
@@ -141,14 +158,13 @@ export class MiniCluster {
         }),
     };
     const fatal = (message: string): void => void (member.fatal = message);
-    const initialMembers = this.members.map((m) => ({
-      id: m.id,
-      name: `m${m.id}`,
-      peerURLs: [`http://127.0.0.1:${2_000n + m.id}`],
-    }));
+    const peers = this.members.map((m) => ({ id: m.id, name: `m${m.id}`, peerURLs: [m.peerUrl] }));
+    const initialLog =
+      id > this.#options.members
+        ? JOINING_LOG
+        : newClusterLog(peers.slice(0, this.#options.members));
     const identity = { clusterId: CLUSTER, memberId: id, incarnation: id };
-    const bootstrap =
-      home.identity === null ? { identity, initialLog: newClusterLog(initialMembers) } : null;
+    const bootstrap = home.identity === null ? { identity, initialLog } : null;
     const featureSupported = this.#featureOf(id);
     let opened: OpenedMember | null = null;
     openMember(
@@ -165,15 +181,20 @@ export class MiniCluster {
     const clock = this.#clock;
     const random = this.random.fork();
     const { peerFiles } = home;
-    const known = bootstrap === null ? [] : initialMembers;
+    const known = bootstrap === null ? [] : peers;
     const given = { clock, scheduler, probe, random, peerFiles, known, fatal };
     member.process = new Member(
       assertDefined<OpenedMember>(opened, 'it is open'),
       this.#memberOptions(id),
-      localPorts(id, this.network, given),
+      {
+        ...localPorts(id, this.network, given),
+        newMemberId: ([url = '']) => BigInt(url.split(':')[2] ?? 0) - PORT_BASE,
+        ...(this.#options.auth && { auth: this.#options.auth(this.tasks) }),
+      },
       { links: (_transport, snapshots) => void (member.snapshots = snapshots) },
     );
     member.process.attach(v2Attachment(member.process.replica));
+    this.#options.attach?.(member.process);
     member.process.resume(() => undefined);
     this.#startPolling(member, member.process);
     this.tasks.run();
@@ -200,7 +221,8 @@ export class MiniCluster {
 
   /** Small snapshot chunks and frequent flushes give even a small state many crash points. */
   #memberOptions(id: bigint): MemberOptions {
-    const { members: _, seed: _seed, features: _features, ...replica } = this.#options;
+    const { members: _, seed: _seed, features: _features, ...rest } = this.#options;
+    const { started: _started, auth: _auth, attach: _attach, ...replica } = rest;
     const advertiseClientURLs = [`http://127.0.0.1:${id}`];
     const settings = { ...SETTINGS_DEFAULT, name: `m${id}`, advertiseClientURLs, quotaBytes: 0 };
     const isOlder = this.#featureOf(id) < Feature.ETCD_3_7;
@@ -233,6 +255,12 @@ export class MiniCluster {
     member.run++;
     this.network.leave(member.id);
     member.home.crash(true);
+  }
+
+  /** Cuts the links between a member and all others. Clear `network.cut` to restore them. */
+  isolate({ id }: MiniMember): void {
+    for (const other of this.members)
+      this.network.cut.add(`${id}>${other.id}`).add(`${other.id}>${id}`);
   }
 
   /** Advances time in steps of 20 ms, and runs all tasks that become due. */

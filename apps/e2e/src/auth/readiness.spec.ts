@@ -1,0 +1,80 @@
+/** A member that was down while authentication was enabled, behind gateways of several releases. */
+import { sampledEach } from '@conclave/testkit/exhaustive';
+import { testWithCommits } from '@conclave/testkit/prerequisites';
+import {
+  type GatewaySlot,
+  type MemberSlot,
+  TestCluster,
+  etcdctl,
+} from '../testing/cluster/cluster.js';
+import {
+  LOWER_FEATURE_RELEASE,
+  OLDEST_REVERSIBLE_RELEASE,
+  PREVIOUS_RELEASE,
+  RELEASES,
+  type Release,
+  bundleRelease,
+  runApp,
+  until,
+} from '../testing/process.js';
+
+let cluster: TestCluster;
+afterEach(() => cluster.stop());
+
+async function read({ clientUrl }: GatewaySlot, timeout: string): Promise<string> {
+  const args = ['get', 'key', '--consistency=s', `--command-timeout=${timeout}`];
+  const { stdout, stderr } = await etcdctl(clientUrl, args);
+  return stdout + stderr;
+}
+
+/** Stops the first member, enables authentication, and returns that member and the others. */
+async function missAuthentication(): Promise<[MemberSlot, ...MemberSlot[]]> {
+  const [member, other, third] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
+  const succeed = async (...args: string[]): Promise<void> =>
+    expect(await runApp('cli', [...args, '--endpoints', other.clientUrl])).toMatchObject({
+      code: 0,
+    });
+  await succeed('put', 'key', 'secret');
+  await member.process.stop();
+  await succeed('user', 'add', 'root:password');
+  await succeed('user', 'grant-role', 'root', 'root');
+  await succeed('auth', 'enable');
+  return [member, other, third];
+}
+
+const OLDER = [LOWER_FEATURE_RELEASE, OLDEST_REVERSIBLE_RELEASE, ...RELEASES] as const;
+
+sampledEach<Release>(testWithCommits(PREVIOUS_RELEASE, ...OLDER), [PREVIOUS_RELEASE], OLDER)(
+  'it serves no gateway of release %s until it has caught up',
+  async (release) => {
+    await bundleRelease(release);
+    cluster = await TestCluster.start({ members: 3, flags: ['--bcrypt-cost=4'] });
+    const [member, ...others] = await missAuthentication();
+    await Promise.all(others.map(({ process }) => process.stop('SIGKILL')));
+    // The member then keeps waiting for a leader.
+    cluster.startMember(member, ['--election-timeout=50000']);
+    const gateway = await cluster.newGateway(`gateway-${release}`);
+    await until('it is linked', () => gateway.process.output.includes('connected to'));
+    const pending = read(gateway, '60s');
+    const status = await runApp('cli', ['defrag', '--endpoints', gateway.clientUrl]);
+    expect(status.stderr).toContain('has not caught up');
+    for (const other of others) cluster.startMember(other);
+    expect(await pending).toContain('user name is empty');
+  },
+  240_000,
+);
+
+test('without a quorum, it serves only a gateway that has never seen authentication', async () => {
+  cluster = await TestCluster.start({ members: 3, gateways: 1, flags: ['--bcrypt-cost=4'] });
+  const [gateway] = cluster.gateways as [GatewaySlot];
+  const [member, ...others] = await missAuthentication();
+  expect(await read(gateway, '30s')).toContain('user name is empty');
+  // A member that stops sends a last report.
+  for (const { process } of others) await process.stop();
+  cluster.startMember(member, ['--election-timeout=500']);
+  await until('it serves gateways', () => member.process.output.includes('found no leader'));
+  await until('the gateway ignores it', () => gateway.process.output.includes('ignoring a member'));
+  const uninformed = await cluster.newGateway('gateway');
+  const [known, unknown] = await Promise.all([read(gateway, '2s'), read(uninformed, '30s')]);
+  expect([known.includes('secret'), unknown]).toEqual([false, 'key\nsecret\n']);
+});
