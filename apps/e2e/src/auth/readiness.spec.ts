@@ -34,7 +34,7 @@ async function missAuthentication(): Promise<[MemberSlot, ...MemberSlot[]]> {
     expect(await runApp('cli', [...args, '--endpoints', other.clientUrl])).toMatchObject({
       code: 0,
     });
-  await succeed('put', 'key', 'secret');
+  expect(await etcdctl(member.clientUrl, ['put', 'key', 'secret'])).toMatchObject({ code: 0 });
   await member.process.stop();
   await succeed('user', 'add', 'root:password');
   await succeed('user', 'grant-role', 'root', 'root');
