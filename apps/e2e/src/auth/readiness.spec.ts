@@ -35,7 +35,7 @@ async function missAuthentication(): Promise<[MemberSlot, ...MemberSlot[]]> {
       code: 0,
     });
   expect(await etcdctl(member.clientUrl, ['put', 'key', 'secret'])).toMatchObject({ code: 0 });
-  await member.process.stop();
+  await member.process.stop('SIGTERM');
   await succeed('user', 'add', 'root:password');
   await succeed('user', 'grant-role', 'root', 'root');
   await succeed('auth', 'enable');
@@ -70,7 +70,7 @@ test('without a quorum, it serves only a gateway that has never seen authenticat
   const [member, ...others] = await missAuthentication();
   expect(await read(gateway, '30s')).toContain('user name is empty');
   // A member that stops sends a last report.
-  for (const { process } of others) await process.stop();
+  for (const { process } of others) await process.stop('SIGTERM');
   cluster.startMember(member, ['--election-timeout=500']);
   await until('it serves gateways', () => member.process.output.includes('found no leader'));
   await until('the gateway ignores it', () => gateway.process.output.includes('ignoring a member'));
