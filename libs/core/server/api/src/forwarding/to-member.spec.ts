@@ -1,5 +1,12 @@
-import { type Channel, type ClientCallEvents, EMPTY_METADATA, Status } from '@conclave/base';
+import {
+  type Channel,
+  type ClientCallEvents,
+  EMPTY_METADATA,
+  NO_CALL,
+  Status,
+} from '@conclave/base';
 import { BackupsRequest, BackupsResponse, MoveLeaderRequest } from '@conclave/wire';
+import { failureOf } from '../error-table.js';
 import { Bench, type TestCall } from '../testing/bench.js';
 
 const BACKUPS = '/conclave.Insight/Backups';
@@ -96,4 +103,18 @@ test('routes MoveLeader to the leader from any member', () => {
   expect(bench.replica.transfers).toHaveLength(1);
   bench.replica.lead(0n);
   expect(query().ended?.message).toBe('etcdserver: no leader');
+});
+
+test('reports a member that is catching up with a status that is not retried', () => {
+  const bench = benchOfTwo();
+  const { code, message } = failureOf('catching-up');
+  const open: Channel['open'] = (_method, _metadata, _timeoutMs, events) => {
+    bench.replica.tasks.yieldTo(() => events.ended(code, message, 'handler'));
+    return NO_CALL;
+  };
+  bench.replica.others.set(OTHER, { open });
+  expect(askAbout(bench, OTHER).ended).toEqual({
+    code: Status.FAILED_PRECONDITION,
+    message: 'conclave: member two is catching up (reported by one)',
+  });
 });

@@ -10,6 +10,7 @@ import { type Channel, type Metadata, Status, hexId } from '@conclave/base';
 import type { Cancel } from '@conclave/replica';
 import type { Codec } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
+import { failureOf } from '../error-table.js';
 import { forwardedMetadata, wasForwarded } from './to-leader.js';
 import type { UnaryCall } from '../call/unary-call.js';
 import { callMember, tryDecode, whenLinked } from './member-link.js';
@@ -64,6 +65,8 @@ function forward(
       late();
       if (origin === 'lost' || origin === 'unsent') {
         failUnreachable(api, call, memberId, 'disconnected during the request');
+      } else if (message === failureOf('catching-up').message) {
+        failUnreachable(api, call, memberId, 'is catching up');
       } else if (code !== Status.OK) call.end(code, message);
       else if (response === undefined) call.end(Status.INTERNAL, 'the member sent no response');
       else call.reply(response);
