@@ -29,7 +29,7 @@ export interface UpgradeStatus {
   readonly state: 'finalized' | 'in-progress' | 'pending' | 'unknown';
   /** The cluster's feature number, or null if no member reported it. */
   readonly feature: number | null;
-  /** Whether members can be restarted with a release that has a lower feature number. Null if that is unknown. */
+  /** Whether members can return to a release with a lower feature number. Null if that is unknown. */
   readonly canRollBack: boolean | null;
   readonly isHeld: boolean;
   /** The time until automatic finalization, or null if it is not scheduled. */

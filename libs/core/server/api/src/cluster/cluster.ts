@@ -2,7 +2,8 @@
  * The Cluster service: lists and changes the membership. Its response headers have no revision.
  *
  * The caller's permission and the cluster's health are checked each time that a change is proposed.
- * Everything else is checked when it is applied, identically on every member. Only the client's deadline limits a change.
+ * Everything else is checked when it is applied, identically on every member. Only the client's
+ * deadline limits a change.
  */
 import { parsePeerUrls } from '@conclave/base';
 import {
