@@ -1,7 +1,14 @@
 export { DISCOVERY_CATALOGUE, GATEWAY_CATALOGUE, NODE_CATALOGUE } from './catalogue.js';
 export { type LogFormat, Logger } from './logging/logger.js';
-export { connectUnixSocket, resolveLogRotation } from './logging/log-output.js';
-export { LOG_ROTATION_DEFAULT, type LogRotation } from './logging/log-rotation.js';
+export {
+  connectUnixSocket,
+  isLogFile,
+  openOutput,
+  openPipe,
+  resolveLogRotation,
+} from './logging/log-output.js';
+export { LOG_ROTATION_DEFAULT, type LogRotation, readLogRotation } from './logging/log-rotation.js';
+export { LogSink, type SinkFile } from './logging/log-sink.js';
 export { type MetricPoint, type MetricReading, MetricRegistry } from './metrics/registry.js';
 export { PROCESS_FILES } from './metrics/process-metrics.js';
 export { SilentTelemetry, Telemetry } from './telemetry.js';

@@ -1,5 +1,5 @@
 /** Opens the destinations of `--log-outputs`: standard streams, the systemd journal and files. */
-import { closeSync, openSync, write, writeSync } from 'node:fs';
+import { closeSync, constants, openSync, statSync, write, writeSync } from 'node:fs';
 import path from 'node:path';
 import { getSystemErrorName } from 'node:util';
 import { ConclaveError, type LogLevel } from '@conclave/base';
@@ -62,6 +62,19 @@ export function openOutput(output: string, rotation: LogRotation | null = null):
       output === JOURNAL ? '; under systemd, use stderr, which also goes to the journal' : '';
     const text = `cannot open log output: ${why}${advice}`;
     throw new ConclaveError('log-output', text, { output }, cause);
+  }
+}
+
+/**
+ * Opens a named pipe so that neither a missing nor a stalled reader blocks a thread, and so that the
+ * reader can restart. Returns null if `file` is not a named pipe or cannot be opened in this way.
+ */
+export function openPipe(file: string): SinkFile | null {
+  try {
+    if (!statSync(file).isFIFO()) return null;
+    return fileOf(openSync(file, constants.O_RDWR | constants.O_NONBLOCK), true);
+  } catch {
+    return null;
   }
 }
 

@@ -72,14 +72,30 @@ test('drops lines while the disk is full, and logs their number', () => {
   expect(file.writes[2]?.text).toContain('d\n{"level":"warn","msg":"dropped log lines","count":2}');
 });
 
-test('stops silently if the reader has gone', () => {
+test('keeps the count exact and starts a new line after repeated failures', () => {
   const file = new SlowFile();
-  const sink = new LogSink(file, () => undefined);
+  let dropped = 0;
+  const sink = new LogSink(file, (lines) => (dropped += lines));
+  sink.line('abc\n');
+  file.writes[0]?.done(null, 1);
+  file.writes[1]?.done(failure('ENOSPC'), 0);
+  sink.line('d\n');
+  expect(sink.pendingLines).toBe(1);
+  file.writes[2]?.done(failure('ENOSPC'), 0);
+  sink.line('e\n');
+  expect(dropped).toBe(2);
+  expect(file.writes[3]?.text).toBe('\ne\n{"level":"warn","msg":"dropped log lines","count":2}\n');
+});
+
+test('counts all lines as dropped once the reader has gone', () => {
+  const file = new SlowFile();
+  let dropped = 0;
+  const sink = new LogSink(file, (lines) => (dropped += lines));
   sink.line('a\n');
   sink.line('b\n');
   file.writes[0]?.done(failure('EPIPE'), 0);
   sink.line('c\n');
-  expect(file.writes.length).toBe(1);
+  expect([file.writes.length, dropped]).toEqual([1, 3]);
   sink.flushSync();
   expect(file.sync).toEqual([]);
 });

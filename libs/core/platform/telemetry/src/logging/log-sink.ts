@@ -4,9 +4,9 @@
  * Node writes to pipes synchronously, so a stalled reader would stall the member (etcd issue
  * 22214). A sink therefore writes through the thread pool, with one write in flight, and buffers a
  * bounded amount behind it. If the buffer or the disk is full, lines are dropped and their number
- * is logged later. If the reader has gone, the sink stops silently. No method throws.
+ * is logged later. If the reader has gone, all further lines are dropped. No method throws.
  */
-import { encodeUtf8, type LogLevel } from '@conclave/base';
+import type { LogLevel } from '@conclave/base';
 
 /** The destination of a sink. */
 export interface SinkFile {
@@ -21,11 +21,23 @@ export interface SinkFile {
 }
 
 const BUFFER_CHARS_MAX = 1024 * 1024;
+/** The delays after a full pipe. The first is short, so that an active reader is kept busy. */
+const RETRY_FIRST_MS = 1;
 const RETRY_MS = 20;
+const NEW_LINE = 0x0a;
 /** After one of these errors, the lines are dropped but later writes are still attempted. */
 const TRANSIENT_ERRORS: ReadonlySet<string | undefined> = new Set(['ENOSPC', 'EDQUOT', 'EIO']);
 /** How long `flushSync` waits for the write in flight. */
 const LAST_WAIT_MS = 10;
+
+interface Batch {
+  /** The part that has not been written. */
+  bytes: Uint8Array;
+  /** The number of lines that were passed to `line`. */
+  readonly lines: number;
+  /** The number of dropped lines that the batch reports in an additional last line, or 0. */
+  readonly lost: number;
+}
 
 export class LogSink {
   readonly #file: SinkFile;
@@ -34,7 +46,10 @@ export class LogSink {
   #lines: string[] = [];
   #chars = 0;
   #lost = 0;
-  #isWriting = false;
+  /** Null unless a write is in flight. */
+  #batch: Batch | null = null;
+  /** The last byte that was written is not a newline. */
+  #isMidLine = false;
   #isDead = false;
   #isClosing = false;
   #whenEmpty: (() => void) | null = null;
@@ -45,9 +60,14 @@ export class LogSink {
     this.#charsMax = charsMax;
   }
 
+  /** The number of lines that were accepted but have not been written. */
+  get pendingLines(): number {
+    return this.#lines.length + (this.#batch === null ? 0 : unwrittenLines(this.#batch));
+  }
+
   /** Queues a line, or counts it as dropped. */
   line(line: string, level: LogLevel = 'info'): void {
-    if (this.#isDead) return;
+    if (this.#isDead) return this.#lose(1);
     const text = `${this.#file.prefix?.(level) ?? ''}${line}`;
     if (this.#chars + text.length > this.#charsMax) {
       this.#lose(1);
@@ -55,7 +75,7 @@ export class LogSink {
     }
     this.#lines.push(text);
     this.#chars += text.length;
-    if (!this.#isWriting) this.#writeNext();
+    if (this.#batch === null) this.#writeNext();
   }
 
   #writeNext(): void {
@@ -63,35 +83,38 @@ export class LogSink {
       this.#empty();
       return;
     }
-    this.#isWriting = true;
-    this.#write(encodeUtf8(this.#takeLines()));
+    this.#batch = this.#takeBatch();
+    this.#write(this.#batch, RETRY_FIRST_MS);
   }
 
-  #takeLines(): string {
-    if (this.#lost > 0) {
-      const msg = `{"level":"warn","msg":"dropped log lines","count":${this.#lost}}\n`;
-      this.#lines.push(msg);
-      this.#lost = 0;
-    }
-    const text = this.#lines.join('');
+  #takeBatch(): Batch {
+    const [lines, lost] = [this.#lines.length, this.#lost];
+    if (lost > 0) this.#lines.push(`{"level":"warn","msg":"dropped log lines","count":${lost}}\n`);
+    // The rest of a line that failed must not corrupt the next one.
+    if (this.#isMidLine && this.#batch === null) this.#lines.unshift('\n');
+    const bytes = Buffer.from(this.#lines.join(''));
     this.#lines = [];
     this.#chars = 0;
-    return text;
+    this.#lost = 0;
+    return { bytes, lines, lost };
   }
 
-  #write(bytes: Uint8Array): void {
-    this.#file.write(bytes, (error, written) => {
+  #write(batch: Batch, retryMs: number): void {
+    this.#file.write(batch.bytes, (error, written) => {
       if (error?.code === 'EAGAIN' || error?.code === 'EINTR') {
-        setTimeout(() => this.#write(bytes), RETRY_MS).unref();
+        setTimeout(() => this.#write(batch, RETRY_MS), retryMs).unref();
         return;
       }
-      if (error !== null && TRANSIENT_ERRORS.has(error.code)) this.#lose(linesIn(bytes));
-      else if (error !== null) this.#die();
-      if (error === null && written < bytes.length) {
-        this.#write(bytes.subarray(written));
-        return;
+      if (error === null) {
+        if (written > 0) this.#isMidLine = batch.bytes[written - 1] !== NEW_LINE;
+        batch.bytes = batch.bytes.subarray(written);
+        if (batch.bytes.length > 0) return this.#write(batch, RETRY_FIRST_MS);
+      } else {
+        this.#lost += batch.lost;
+        this.#lose(unwrittenLines(batch));
+        if (!TRANSIENT_ERRORS.has(error.code)) this.#die();
       }
-      this.#isWriting = false;
+      this.#batch = null;
       this.#writeNext();
     });
   }
@@ -103,6 +126,7 @@ export class LogSink {
 
   #die(): void {
     this.#isDead = true;
+    this.#lose(this.#lines.length);
     this.#lines = [];
     this.#chars = 0;
   }
@@ -125,7 +149,7 @@ export class LogSink {
 
   /** Calls `done` when all lines are written or the sink has failed. */
   flush(done: () => void): void {
-    if (!this.#isWriting) {
+    if (this.#batch === null) {
       setImmediate(done);
       return;
     }
@@ -139,28 +163,28 @@ export class LogSink {
   /** Like `flush`, and then closes the file. */
   close(done: () => void): void {
     this.#isClosing = true;
-    if (!this.#isWriting) this.#closeFile();
+    if (this.#batch === null) this.#closeFile();
     this.flush(done);
   }
 
   /** Writes the queued lines synchronously, just before the process exits. */
   flushSync(): void {
     if (this.#isDead) return;
-    if (this.#isWriting) {
+    if (this.#batch !== null) {
       // Give the write in flight time to finish, to keep the lines in order.
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, LAST_WAIT_MS);
     }
     if (this.#lines.length === 0) return;
     try {
-      this.#file.writeSync(encodeUtf8(this.#takeLines()));
+      this.#file.writeSync(this.#takeBatch().bytes);
     } catch {
       this.#die();
     }
   }
 }
 
-function linesIn(bytes: Uint8Array): number {
-  let lines = 0;
-  for (const byte of bytes) if (byte === 0x0a) lines++;
-  return lines;
+function unwrittenLines({ bytes, lines, lost }: Batch): number {
+  let newLines = 0;
+  for (const byte of bytes) if (byte === NEW_LINE) newLines++;
+  return Math.min(lines, lost > 0 ? newLines - 1 : newLines);
 }
