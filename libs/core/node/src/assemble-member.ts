@@ -40,7 +40,7 @@ export interface MemberParts extends AssembledNode {
 
 export function assembleMember(context: NodeContext, features: PreparedFeatures): MemberParts {
   const { config, telemetry: probe, tracer, opened, addresses, peerTls: tls } = context;
-  const { observeCalls } = features;
+  const { observeCalls, needsClientAddresses = false } = features;
   const version = config.versionOverride || ETCD_VERSION;
   const beats = new SharedBeats();
   const host = hostPorts(context);
@@ -55,7 +55,7 @@ export function assembleMember(context: NodeContext, features: PreparedFeatures)
       network: (side) => {
         const ports = { clock, random: newRandom(), probe, tracer, tls, addresses, observeCalls };
         const own = { startBeat: beats.start, fallbackHost: config.peerFallbackHost };
-        return (network = new LinkNetwork({ ...ports, ...own }, side));
+        return (network = new LinkNetwork({ ...ports, ...own, needsClientAddresses }, side));
       },
     },
     context.hooks.failpoints,

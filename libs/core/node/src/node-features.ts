@@ -77,6 +77,8 @@ export interface MemberSource {
 export interface PreparedFeatures {
   /** Wraps the handler for the calls of clients and gateways. */
   readonly observeCalls: (handler: CallHandler) => CallHandler;
+  /** Gateways should send the client's address with every call, and not only with writes. */
+  readonly needsClientAddresses?: boolean;
   /** Runs as soon as the member is constructed. */
   attach(node: AssembledNode): readonly NodeAttachment[];
 }

@@ -138,12 +138,11 @@ export class Router implements CallHandler {
     const shared = forwarded.has(TraceMetadata.PARENT)
       ? forwarded
       : this.#metadata.intern(forwarded);
-    const address = rule.kind === 'write' ? peer.address : '';
     return {
       method,
       rule,
       metadata: shared,
-      address,
+      address: peer.address,
       trace,
       requiresLeader: wantsLeader(metadata),
     };

@@ -116,6 +116,8 @@ export interface ClientCallEvents extends FragmentReceiver {
 
 /** Carries calls to a server, for example over a link to a member. */
 export interface Channel {
+  /** The server needs `CallerMetadata.ADDRESS` with every call, and not only with writes. */
+  readonly needsClientAddresses?: boolean;
   open(
     method: string,
     metadata: Metadata,

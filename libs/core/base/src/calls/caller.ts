@@ -10,7 +10,7 @@ export const CallerMetadata = {
   COMMON_NAME: 'conclave-common-name',
   /** The user that a forwarding member has already authenticated. */
   USER: 'conclave-user',
-  /** The address of a gateway's client, sent with writes. */
+  /** The address of a gateway's client. It is sent with writes, or with all calls on request. */
   ADDRESS: 'conclave-address',
 } as const;
 

@@ -9,7 +9,10 @@ import type { ChunkedMessage } from './chunked-message.js';
 import type { EndOrigin, StatusCode } from './status.js';
 import type { Metadata } from './request-headers.js';
 
-/** The position of a write in its session: the binary form of the per-call `SessionMetadata`. */
+/**
+ * The position of a write in its session: the binary form of the per-call `SessionMetadata`. In a call
+ * without a session, only `address` has a meaning.
+ */
 export interface WriteSequence {
   /** Starts at 1. */
   readonly sequence: number;

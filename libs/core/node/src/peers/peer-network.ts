@@ -30,6 +30,7 @@ export interface PeerNetworkPorts {
   readonly startBeat: SharedBeats['start'];
   /** Wraps the handler for the calls of gateways. */
   readonly observeCalls: (handler: CallHandler) => CallHandler;
+  readonly needsClientAddresses: boolean;
 }
 
 /** All WebSocket links of a member: to other members and from gateways. */

@@ -54,6 +54,7 @@ export interface MuxClientEvents {
 }
 
 export class MuxClient implements Channel, FrameSocketEvents {
+  needsClientAddresses = false;
   readonly #socket: MessageSocket;
   readonly #options: CallsOptions;
   readonly #events: MuxClientEvents;

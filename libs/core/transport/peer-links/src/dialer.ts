@@ -7,7 +7,7 @@
  *
  * There is at most one connection or attempt at a time, and none after `close`.
  */
-import type { IncomingMessage } from 'node:http';
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { Backoff, type Clock, NO_PROBE, type Probe, type Random, withJitter } from '@conclave/base';
 import {
@@ -37,6 +37,7 @@ import {
 } from './frame-socket.js';
 import { LogOnce, readHelloResponse } from './handshake.js';
 import {
+  CLIENT_ADDRESSES_HEADER,
   LINK_VERSION_HEADER,
   LINK_VERSION_MAX,
   LinkVersion,
@@ -269,17 +270,18 @@ export class Dialer {
         fail(new Error(refusalText(response.statusCode ?? 0, body)));
       });
     });
-    let version: number | null = null;
-    ws.once('upgrade', (response) => (version = negotiatedVersion(response.headers)));
+    let received: IncomingHttpHeaders = {};
+    ws.once('upgrade', (response) => (received = response.headers));
     ws.once('open', () => {
       if (this.#connecting !== ws) return ws.terminate();
       ws.off('error', fail);
-      this.#handshake(ws, socket, attempt, version);
+      this.#handshake(ws, socket, attempt, received);
     });
   }
 
   /** Sends `hello` on an open WebSocket and waits for the response. */
-  #handshake(ws: WebSocket, stream: Socket, attempt: Attempt, version: number | null): void {
+  #handshake(ws: WebSocket, stream: Socket, attempt: Attempt, headers: IncomingHttpHeaders): void {
+    const version = negotiatedVersion(headers);
     const socket = awaitHandshake(ws, { ...this.#options, stream }, this.#ports, {
       message: (bytes) => this.#onHelloResponse(socket, bytes, attempt, version),
       closed: (reason) => {
@@ -288,6 +290,7 @@ export class Dialer {
         attempt.race.next(new Error(reason));
       },
     });
+    socket.needsClientAddresses = headers[CLIENT_ADDRESSES_HEADER] === 'true';
     socket.send(encodeLinkFrames([withLineageIfSupported(this.#target.hello(), version)]));
   }
 

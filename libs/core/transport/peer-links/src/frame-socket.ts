@@ -79,6 +79,8 @@ export class FrameSocket implements MessageSocket {
   linkVersion: number = LinkVersion.BASE;
   /** The release of a gateway that dialed this connection, if it sent one. */
   release = { version: '', commit: '' };
+  /** The member that accepted this connection sent `CLIENT_ADDRESSES_HEADER`. */
+  needsClientAddresses = false;
 
   /** `ws` must be open. */
   constructor(ws: WebSocket, liveness: Liveness, events: FrameSocketEvents) {

@@ -28,6 +28,7 @@ import {
 } from './frame-socket.js';
 import { LogOnce, readHello } from './handshake.js';
 import {
+  CLIENT_ADDRESSES_HEADER,
   COMMIT_HEADER,
   LINK_VERSION_HEADER,
   LinkVersion,
@@ -44,6 +45,7 @@ export interface LinkServerPorts extends Pick<
   LinkPorts,
   'clock' | 'probe' | 'startBeat' | 'addresses'
 > {
+  readonly needsClientAddresses?: boolean;
   identity(): LinkIdentity;
   /**
    * Validates a `hello`, and calls `done` with null to accept it. May be asynchronous, because a
@@ -81,6 +83,9 @@ export class LinkServer {
     this.#plain = new WebSocketServer({ ...common, maxPayload: options.payloadBytesMax });
     this.#raft.on('headers', addVersionHeader);
     this.#plain.on('headers', addVersionHeader);
+    if (ports.needsClientAddresses === true) {
+      this.#plain.on('headers', (headers) => headers.push(`${CLIENT_ADDRESSES_HEADER}: true`));
+    }
     this.#logOnce = new LogOnce(ports.probe);
   }
 

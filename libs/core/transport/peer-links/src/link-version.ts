@@ -41,6 +41,9 @@ export const LINK_VERSION_HEADER = 'conclave-link-version';
 export const RELEASE_HEADER = 'conclave-version';
 export const COMMIT_HEADER = 'conclave-commit';
 
+/** A member sets this response header to request the client's address with every call of a gateway. */
+export const CLIENT_ADDRESSES_HEADER = 'conclave-client-addresses';
+
 /**
  * Builds that predate the header enable unary frames if the other end announces at least this feature
  * number. A gateway applies no log entries, so it always announces exactly this number.

@@ -44,7 +44,8 @@ export class KeepAliveCall implements ServerCallEvents, MemberStreamOwner, LongS
     this.#context = context;
     this.#client = client;
     const route = { method: METHOD, metadata, target: 'leader', retriedText: NOT_PRIMARY } as const;
-    this.#member = new MemberStream(context, route, this);
+    const { address } = client.headers.peer;
+    this.#member = new MemberStream(context, { ...route, address }, this);
     this.wantsLeader = requiresLeader;
     this.#pending = new BoundedQueue(context.options.keepAlivesMax);
     context.streams.add(this);

@@ -15,6 +15,7 @@ import type { MethodTarget } from '@conclave/wire';
 import { type LinkWaiter, type RouterContext, shouldMove, retryDelayMs } from '../context.js';
 import type { LinkEntry, LinkUser } from '../members/member-link.js';
 import type { Timer } from '../timer-wheel.js';
+import { withAddress } from './metadata.js';
 
 export interface MemberStreamOwner {
   /** While this is false, a lost stream is not reopened until `retry` is called. */
@@ -33,6 +34,8 @@ export interface MemberStreamOwner {
 export interface StreamRoute {
   readonly method: string;
   readonly metadata: Metadata;
+  /** The client's address, or empty for a stream that clients share. */
+  readonly address: string;
   readonly target: MethodTarget;
   /** The text of an error that is retried although its status is not UNAVAILABLE. */
   readonly retriedText?: string;
@@ -96,8 +99,10 @@ export class MemberStream implements LinkUser, LinkWaiter {
     this.#stream = stream;
     this.#lastLink = entry.linkId;
     this.isFull = false;
+    const { method, metadata, address } = this.#route;
+    const sent = entry.channel.needsClientAddresses ? withAddress(metadata, address) : metadata;
     // Events of an earlier stream are dropped. A closed channel ends this one before `open` returns.
-    stream.call = entry.channel.open(this.#route.method, this.#route.metadata, null, {
+    stream.call = entry.channel.open(method, sent, null, {
       message: (bytes) => {
         if (this.#stream !== stream) return;
         this.#failures = 0;

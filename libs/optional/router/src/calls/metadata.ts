@@ -43,6 +43,11 @@ export function selectMetadata(metadata: Metadata, names: readonly string[]): Me
   return out ?? EMPTY_METADATA;
 }
 
+/** Adds the client's address, unless it is empty. */
+export function withAddress(metadata: Metadata, address: string): Metadata {
+  return address === '' ? metadata : new Map(metadata).set(CallerMetadata.ADDRESS, address);
+}
+
 /** Reports whether the client set etcd's flag to fail fast without a leader. */
 export function wantsLeader(metadata: Metadata): boolean {
   return metadata.get('hasleader') === 'true';

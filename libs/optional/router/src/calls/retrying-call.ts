@@ -13,7 +13,6 @@
  * slot is released exactly once, when no further attempt can follow.
  */
 import {
-  CallerMetadata,
   type EndOrigin,
   ChunkedMessage,
   type Metadata,
@@ -32,6 +31,7 @@ import { responseRevision } from '../protobuf/scanner.js';
 import { Attempt, type AttemptOwner } from './attempt.js';
 import { type LinkWaiter, type RouterContext, shouldMove, retryDelayMs } from '../context.js';
 import type { LinkEntry, LinkUser } from '../members/member-link.js';
+import { withAddress } from './metadata.js';
 import { classify, wantsLeaseId, withLeaseId } from './methods.js';
 import type { RevisionWaiter } from '../members/revision-floor.js';
 import type { SessionSlot, SessionWaiter } from './session-pool.js';
@@ -53,7 +53,7 @@ export interface CallRoute {
   readonly rule: MethodRule;
   /** The part of the client's metadata that is forwarded to members. */
   readonly metadata: Metadata;
-  /** The client's address for a write, and otherwise empty. */
+  /** The client's address, or empty for the router's own calls. */
   readonly address: string;
   readonly trace: TraceSpan | undefined;
   /** The client set `hasleader`. */
@@ -230,7 +230,7 @@ export abstract class RetryingCall
     const trace = this.#route.trace;
     const span = trace === undefined ? null : this.#beginSpan(trace, entry);
     const method = this.#route.method;
-    const sequence = this.#writeSequence();
+    const sequence = this.#writeSequence(entry);
     const metadata = this.#attemptMetadata(span, sequence);
     const request = this.nextRequest(this.#request as Uint8Array);
     const fields = {
@@ -248,17 +248,20 @@ export abstract class RetryingCall
     attempt.begin(this.#rule.shape === 'unary');
   }
 
-  #writeSequence(): WriteSequence | null {
+  #writeSequence(entry: LinkEntry): WriteSequence | null {
     const slot = this.#slot;
-    if (slot === null) return null;
-    return { sequence: slot.sequence, lowest: slot.session.lowest, address: this.#route.address };
+    const { address, rule } = this.#route;
+    if (slot !== null) return { sequence: slot.sequence, lowest: slot.session.lowest, address };
+    // In the metadata, the address would stop the reads of different clients from sharing their headers.
+    const needsAddress = rule.kind !== 'write' && entry.channel.needsClientAddresses === true;
+    return needsAddress ? { sequence: 1, lowest: 1, address } : null;
   }
 
   #attemptMetadata(span: TraceSpan | null, sequence: WriteSequence | null): Metadata {
     const route = this.#route;
     let metadata = this.#slot?.session.addTo(route.metadata) ?? route.metadata;
-    if (sequence === null && route.address !== '') {
-      metadata = new Map(metadata).set(CallerMetadata.ADDRESS, route.address);
+    if (sequence === null && route.rule.kind === 'write') {
+      metadata = withAddress(metadata, route.address);
     }
     if (span !== null) metadata = new Map(metadata).set(TraceMetadata.PARENT, span.traceparent);
     return metadata;

@@ -91,7 +91,12 @@ export class WatchCall
     this.#context = context;
     this.#shared = sharing === null ? null : new SharedSubscriber(this, sharing.acquire(metadata));
     this.#client = client;
-    this.#member = new MemberStream(context, { method: METHOD, metadata, target: 'any' }, this);
+    const { address } = client.headers.peer;
+    this.#member = new MemberStream(
+      context,
+      { method: METHOD, metadata, address, target: 'any' },
+      this,
+    );
     this.#creates = new CreateQueue(this.#member);
     this.wantsLeader = requiresLeader;
     this.#progress = new WatchProgress(context, this, {

@@ -204,7 +204,7 @@ export class SharedWatchStream implements ServerCall {
     this.sharing = sharing;
     this.release = release;
     const method = '/etcdserverpb.Watch/Watch';
-    this.headers = { method, metadata, timeoutMs: null, peer: peerAt('router') };
+    this.headers = { method, metadata, timeoutMs: null, peer: peerAt('') };
   }
 
   get fragmentBytesMax(): number {
