@@ -14,7 +14,13 @@ import { Feed } from '@conclave/feed';
 import { type Beat, DEFAULT_LINK_OPTIONS, startBeat } from '@conclave/peer-links';
 import { v2Endpoint } from '@conclave/v2-http';
 import { gatewayDial } from './gateway-dial.js';
-import { SYSTEM_CLOCK, SYSTEM_SCHEDULER, logListening, loadSocketCalls } from '@conclave/process';
+import {
+  SYSTEM_CLOCK,
+  SYSTEM_SCHEDULER,
+  logListening,
+  loadSocketCalls,
+  trustsHostStore,
+} from '@conclave/process';
 import { PROCESS_FILES, type Telemetry } from '@conclave/telemetry';
 import { ClusterView } from './cluster-view.js';
 import { type GatewayConfig, tokenClient } from './config.js';
@@ -110,6 +116,8 @@ export class Gateway {
     tracer: Tracer | null = null,
   ): Promise<Gateway> {
     const gateway = new Gateway(config, telemetry, tracer);
+    const isTrusted = trustsHostStore(config.listenClientUrls, config.clientTls);
+    telemetry.gauge('conclave_tls_trusts_host_store', Number(isTrusted), { port: 'clients' });
     for (const url of config.listenClientUrls) {
       const bound = await gateway.#endpoints.listen(url);
       gateway.#clientUrls.push(bound.url);

@@ -7,6 +7,7 @@ import { Status } from '@conclave/base';
 import {
   type ClusterFacts,
   type EndpointFacts,
+  type GatewayFacts,
   type MemberFacts,
   MetricsText,
   type PrefixFacts,
@@ -61,14 +62,16 @@ export async function inspectCluster(
   // A serializable read also works without a quorum.
   const listed = await listMembers(endpoints, false);
   const seen = await inspectMembers(endpoints, connection, listed, statuses);
-  const [readFault, { alarms, writeFault }, authEnabled, leases, members] = await Promise.all([
-    probeRead(endpoints),
-    listAlarms(endpoints),
-    orNull(() => isAuthOn(endpoints)),
-    orNull(async () => (await endpoints.request(LeaseService.leaseLeases, {})).leases.length),
-    hashes || isSmall(seen) ? withHashes(endpoints, seen) : seen,
-  ]);
-  const facts = { members, silent, readFault, writeFault, alarms, authEnabled, leases };
+  const [readFault, { alarms, writeFault }, authEnabled, leases, members, gateways] =
+    await Promise.all([
+      probeRead(endpoints),
+      listAlarms(endpoints),
+      orNull(() => isAuthOn(endpoints)),
+      orNull(async () => (await endpoints.request(LeaseService.leaseLeases, {})).leases.length),
+      hashes || isSmall(seen) ? withHashes(endpoints, seen) : seen,
+      inspectGateways([...statuses.keys()], seen, connection),
+    ]);
+  const facts = { members, gateways, silent, readFault, writeFault, alarms, authEnabled, leases };
   return {
     ...facts,
     prefixes: isLowOnSpace(members, alarms) ? await prefixesOf(members, connection) : null,
@@ -85,6 +88,19 @@ async function findLeaderless(connection: ConnectionSettings): Promise<string[]>
   return urls.filter(
     (_, i) => new MetricsText(pages[i]?.body ?? '').value('etcd_server_has_leader') === 0,
   );
+}
+
+/** Gateways are not in the member list, so only those among the given endpoints are found. */
+async function inspectGateways(
+  urls: readonly string[],
+  members: readonly MemberFacts[],
+  connection: ConnectionSettings,
+): Promise<readonly GatewayFacts[]> {
+  const others = urls.filter((url) => !members.some((one) => one.url === url && one.metrics));
+  const pages = await Promise.all(others.map((url) => httpGet(`${url}/metrics`, connection)));
+  return others
+    .map((url, i) => ({ url, metrics: new MetricsText(pages[i]?.body ?? '') }))
+    .filter(({ metrics }) => !metrics.isOfMember);
 }
 
 async function queryEndpoints(

@@ -1,11 +1,10 @@
 /** Shows when the TLS certificates of members and gateways expire, and how to renew them. */
-import { MetricsText, memberDisplayName } from '@conclave/diagnostics';
+import { memberDisplayName } from '@conclave/diagnostics';
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
-import { useAbortableEffect } from '../components/hooks.js';
 import { Card, Command, Tag } from '../components/layout.js';
 import { timeText } from '../format/units.js';
 import type { ClusterSnapshot } from '../overview/cluster-snapshot.js';
+import { useGatewayMetrics } from '../overview/gateway-metrics.js';
 import { type CertificateExpiry, certificateExpiries } from './certificates.js';
 
 interface CertificateHolder {
@@ -64,20 +63,4 @@ export function CertificatesCard({ of: { cluster } }: { readonly of: ClusterSnap
       </details>
     </Card>
   );
-}
-
-/** Gateways are not in the member list, so only the one that serves this page can be checked. */
-function useGatewayMetrics(): MetricsText | null {
-  const [metrics, setMetrics] = useState<MetricsText | null>(null);
-  useAbortableEffect((signal) => {
-    fetch(new URL('../metrics', document.baseURI), { signal })
-      .then(async (response) => {
-        const found = new MetricsText(response.ok ? await response.text() : '');
-        const isMember = found.all('etcd_server_id').length > 0;
-        setMetrics(isMember ? null : found);
-      })
-      // Metrics may be served on a separate port.
-      .catch(() => undefined);
-  }, []);
-  return metrics;
 }

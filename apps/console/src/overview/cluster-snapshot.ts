@@ -25,7 +25,7 @@ export const METRICS_READ = [
   'conclave_server_is_standby',
   'conclave_server_peer_url_mismatch',
   'conclave_standby_',
-  'conclave_tls_certificate_expiry_seconds',
+  'conclave_tls_',
   'etcd_debugging_mvcc_keys_total',
   'etcd_debugging_mvcc_pending_events_total',
   'etcd_debugging_mvcc_slow_watcher_total',

@@ -19,7 +19,9 @@ export interface FindingGroup {
 export function groupFindings(findings: readonly Finding[]): readonly FindingGroup[] {
   const groups = new Map<string, { first: Finding; similar: Finding[] }>();
   for (const one of findings) {
-    const kind = one.level === 'trouble' ? one.what : one.code;
+    // A row shows only the first advice, and each port has a different flag.
+    const advice = one.code === 'host-trust-store' ? one.cure : '';
+    const kind = one.level === 'trouble' ? one.what : one.code + advice;
     const known = groups.get(kind);
     if (known === undefined) groups.set(kind, { first: one, similar: [] });
     else known.similar.push(one);

@@ -41,6 +41,7 @@ import {
   POLL_INTERVAL_MS,
 } from './cluster-snapshot.js';
 import { Findings } from './findings.js';
+import { useGatewayMetrics } from './gateway-metrics.js';
 import { healthHeadline } from './health.js';
 import { LoadHistory, type LoadPoint } from './load.js';
 import { PrefixQuotasCard } from './quotas.js';
@@ -101,8 +102,10 @@ function Overview({ snapshot, hasPollFailed, refresh }: OverviewProps): VNode {
     [snapshot.isAdmin],
     QUOTAS_POLL_MS,
   );
+  const gateway = useGatewayMetrics();
   const facts = {
     ...snapshot.cluster,
+    gateways: gateway === null ? [] : [{ url: location.origin, metrics: gateway }],
     leases: leases.value,
     prefixes: usage.value?.prefixes ?? null,
     quotas: quotas.value === null ? [] : [quotas.value],

@@ -66,6 +66,7 @@ const NEEDS_RESTART: Codes = [
   'dead-url',
   'localhost-urls',
   'mixed-tls',
+  'host-trust-store',
   'peer-url-mismatch',
   'slow-disk',
   'few-files',

@@ -32,6 +32,12 @@ export interface MemberFacts extends MemberStatusFacts {
   readonly hash: HashKVResponse | null;
 }
 
+export interface GatewayFacts {
+  /** The URL at which the gateway responded. */
+  readonly url: string;
+  readonly metrics: MetricsText;
+}
+
 export interface PrefixFacts {
   readonly prefix: string;
   readonly keys: number;
@@ -55,6 +61,8 @@ export interface EndpointFacts extends Pick<ClusterFacts, 'silent'> {
 
 export interface ClusterFacts {
   readonly members: readonly MemberFacts[];
+  /** The gateways that the check connected to. Other gateways are not checked. */
+  readonly gateways?: readonly GatewayFacts[];
   /** Configured endpoints that did not respond. */
   readonly silent: readonly { readonly url: string; readonly fault: string }[];
   /** Why a linearizable read failed; '' if it succeeded; null if permission was denied. */
@@ -138,6 +146,7 @@ export const CODES = [
   'versions-differ',
   'upgrade-pending',
   'open-to-all',
+  'host-trust-store',
 ] as const;
 
 export interface Finding {

@@ -41,6 +41,8 @@ test.each<[string, MemberOverrides]>([
     'certificate-ends',
     { metrics: `conclave_tls_certificate_expiry_seconds{port="peers"} ${NOW_MS / 1e3}` },
   ],
+  ['host-trust-store', { metrics: 'conclave_tls_trusts_host_store{port="clients"} 1' }],
+  ['host-trust-store', { metrics: 'conclave_tls_trusts_host_store{port="peers"} 1' }],
   ['few-files', { metrics: 'process_open_fds 900\nprocess_max_fds 1024' }],
   ['many-watches', { metrics: 'etcd_debugging_mvcc_watcher_total 200000' }],
   [

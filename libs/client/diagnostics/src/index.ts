@@ -39,6 +39,7 @@ export {
   type EndpointFacts,
   type Finding,
   type FindingLevel,
+  type GatewayFacts,
   type MemberFacts,
   type MemberStatusFacts,
   type PrefixFacts,

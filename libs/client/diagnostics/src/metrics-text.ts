@@ -30,6 +30,11 @@ export class MetricsText {
     }
   }
 
+  /** Only members export their ID. */
+  get isOfMember(): boolean {
+    return this.#samples.has('etcd_server_id');
+  }
+
   /** Returns all samples of a metric. */
   all(name: string): readonly Sample[] {
     return this.#samples.get(name) ?? [];

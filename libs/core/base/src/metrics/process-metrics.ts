@@ -54,6 +54,11 @@ export const CONCLAVE_METRICS = [
     'Expiry time of the TLS certificate of a listener, in seconds since the Unix epoch.',
     { port: null },
   ),
+  gauge(
+    'conclave_tls_trusts_host_store',
+    "Whether a listener verifies client certificates against the host's certificate store (1) or not (0).",
+    { port: null },
+  ),
   counter(
     'conclave_gateway_sent_bytes_total',
     'Total number of bytes of responses and events sent to gateways.',

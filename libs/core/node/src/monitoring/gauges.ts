@@ -1,6 +1,7 @@
 import { hexId } from '@conclave/base';
 import type { NodeView } from '@conclave/client-endpoints';
 import { ALARM_NAMES } from '@conclave/member';
+import { trustsHostStore } from '@conclave/process';
 import type { Replica } from '@conclave/replica';
 import {
   type Alarm,
@@ -48,6 +49,13 @@ export class Gauges {
     probe.info('etcd_server_go_version', { server_go_version: process.version });
     probe.info('etcd_server_id', { server_id: hexId(replica.memberId) });
     probe.gauge('etcd_server_quota_backend_bytes', config.quotaBytes);
+    const clientUrls = [...config.listenClientURLs, ...config.listenClientHttpURLs];
+    for (const [port, isTrusted] of [
+      ['clients', trustsHostStore(clientUrls, config.clientTls)],
+      ['peers', trustsHostStore(config.listenPeerURLs, config.peerTls)],
+    ] as const) {
+      probe.gauge('conclave_tls_trusts_host_store', Number(isTrusted), { port });
+    }
     for (const [name, gate] of GATES) {
       const labels = { name, stage: gate.stage === 'AllAlpha' ? 'ALPHA' : 'BETA' };
       probe.gauge('etcd_server_feature_enabled', config.featureGates.has(name) ? 1 : 0, labels);

@@ -78,6 +78,7 @@ export {
   checkListeners,
   readClientTls,
   readTlsFiles,
+  trustsHostStore,
 } from './config/tls-flags.js';
 export { loadSocketCalls } from './socket-calls.js';
 export {

@@ -207,6 +207,13 @@ function isSecure(url: string): boolean {
   return /^(https|unixs):/i.test(url);
 }
 
+/** Whether a listener on one of the URLs verifies certificates against the host's certificate store. */
+export function trustsHostStore(urls: readonly string[], files: TlsFiles | null): boolean {
+  return (
+    files !== null && files.clientCertAuth && files.trustedCaFile === '' && urls.some(isSecure)
+  );
+}
+
 /**
  * A TLS listener without a certificate is an error. A plaintext listener that ignores TLS flags is
  * a warning.
@@ -219,7 +226,7 @@ export function checkListeners(
 ): void {
   const { certFile, clientCertAuth } = files ?? { certFile: '', clientCertAuth: false };
   const flags = kind === 'client' ? '--cert-file, --key-file' : '--peer-cert-file, --peer-key-file';
-  if (clientCertAuth && files?.trustedCaFile === '' && urls.some(isSecure)) {
+  if (trustsHostStore(urls, files)) {
     const prefix = kind === 'client' ? '--' : '--peer-';
     const consequence = `any CA that the host trusts, including public ones, can issue ${kind} certificates`;
     problems.warnings.push(
