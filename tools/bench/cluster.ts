@@ -79,7 +79,10 @@ export interface Member extends MemberSlot {
   earlierPeakMib: number;
 }
 
-export interface Setup extends Pick<ClusterOptions, 'members' | 'gateways' | 'tls' | 'env'> {
+export interface Setup extends Pick<
+  ClusterOptions,
+  'members' | 'gateways' | 'tls' | 'env' | 'gatewayFlags'
+> {
   /** Adjusts a member before its first start. */
   readonly configure?: (member: MemberSlot) => unknown;
 }

@@ -1,4 +1,5 @@
 /** Builds and validates the configuration of the gateway. */
+import { type AccessLogOptions, accessLogOptions } from '@conclave/access-log';
 import type { TlsFiles } from '@conclave/base';
 import { type FeedOptions, feedOptions } from '@conclave/feed';
 import { dialTarget } from '@conclave/peer-links';
@@ -56,6 +57,8 @@ export interface GatewayConfig extends EndpointConfig, LogConfig {
   readonly memory: GatewayBudget;
   /** Null if the change feed is disabled. */
   readonly feed: FeedOptions | null;
+  /** Null if the access log is disabled. */
+  readonly accessLog: AccessLogOptions | null;
 }
 
 const SERVICE: ServiceDefinition<GatewayFlag, GatewayConfig> = {
@@ -108,6 +111,7 @@ function build(read: FlagReader<GatewayFlag>, problems: ConfigProblems): Gateway
     peerTlsAnyServer: isAnyServer,
     ...readLogConfig(read, errors),
     feed: feedOptions(read, errors),
+    accessLog: accessLogOptions(read, read.list('log-outputs'), errors),
   };
   errors.push(...validate(config));
   return config;

@@ -2,6 +2,7 @@
  * The gateway's flags, named as in etcd where possible. Each can also be set with
  * `CONCLAVE_GATEWAY_<NAME>`.
  */
+import { ACCESS_LOG_FLAGS } from '@conclave/access-log';
 import { ETCD_DEFAULTS } from '@conclave/base';
 import { FEED_FLAGS } from '@conclave/feed';
 import {
@@ -100,6 +101,7 @@ export const GATEWAY_FLAGS = defineFlags([
       '--peer-auto-tls.',
   ],
   ...logFlags(),
+  ...ACCESS_LOG_FLAGS,
   ...FEED_FLAGS,
 ]);
 

@@ -3,6 +3,7 @@
  * and sockets. A gateway has no durable state.
  */
 import { randomBytes } from 'node:crypto';
+import { AccessLog, GatewayTokenUsers } from '@conclave/access-log';
 import { consoleEndpoint } from '@conclave/console-server';
 import { jsonEndpoint, socketEndpoint } from '@conclave/http-api';
 import { Tls } from '@conclave/sockets';
@@ -44,6 +45,7 @@ export class Gateway {
   readonly #endpoints: ClientEndpoints;
   readonly #view: ClusterView;
   readonly #beat: Beat;
+  readonly #accessLog: AccessLog | null;
   #feed: Feed | null = null;
   readonly #finder: MemberFinder | null;
   readonly #clientUrls: string[] = [];
@@ -53,6 +55,7 @@ export class Gateway {
   private constructor(config: GatewayConfig, telemetry: Telemetry, tracer: Tracer | null) {
     this.#config = config;
     this.#telemetry = telemetry;
+    this.#accessLog = config.accessLog && AccessLog.open(config.accessLog, telemetry);
     const options = {
       ...gatewayOptions(config.electionTimeoutMs),
       fragmentBytesMax: config.limits.messageBytesMax,
@@ -91,7 +94,8 @@ export class Gateway {
         certificateIsUser: clientTls?.clientCertAuth ?? false,
       },
       {
-        handler: core.router,
+        handler:
+          this.#accessLog?.observe(core.router, new GatewayTokenUsers(core.router)) ?? core.router,
         view: this.#view,
         probe: telemetry,
         tracer,
@@ -166,6 +170,8 @@ export class Gateway {
     await this.#feed?.stop();
     await new Promise<void>((done) => this.#endpoints.shutdown(this.#config.shutdownGraceMs, done));
     this.#view.stop();
+    // The access log needs the links to look up users.
+    await this.#accessLog?.close();
     await new Promise<void>((done) => {
       setTimeout(done, CLOSE_SESSIONS_MS);
       this.#core.router.closeSessions(done);

@@ -3,6 +3,13 @@
  * of an optional or client package from any other file of the core.
  */
 import { isMainThread } from 'node:worker_threads';
+import {
+  ACCESS_LOG_FLAGS,
+  AccessLog,
+  type AccessLogOptions,
+  accessLogOptions,
+  memberTokenUsers,
+} from '@conclave/access-log';
 import { runBackupWorker } from '@conclave/backup';
 import {
   BACKUPS_AT_STARTUP,
@@ -56,18 +63,29 @@ declare const CONCLAVE_FAILPOINTS: boolean;
 interface FeatureConfig {
   /** Null if the change feed is disabled. */
   readonly feed: FeedOptions | null;
+  /** Null if the access log is disabled. */
+  readonly accessLog: AccessLogOptions | null;
 }
 
 export type ProgramConfig = NodeConfig & FeatureConfig;
 
 const FEED = defineFlags(FEED_FLAGS);
+const ACCESS_LOG = defineFlags(ACCESS_LOG_FLAGS);
 
 const OPTIONAL_CONFIG: OptionalConfig<FeatureConfig> = {
-  flagGroups: [['Change feed', FEED]],
+  flagGroups: [
+    ['Access log', ACCESS_LOG],
+    ['Change feed', FEED],
+  ],
   read(config, settings, errors) {
     const feed = feedOptions(new FlagReader(FEED, settings), errors);
+    const accessLog = accessLogOptions(
+      new FlagReader(ACCESS_LOG, settings),
+      config.logOutputs,
+      errors,
+    );
     checkStoreUrls(config, errors);
-    return { feed };
+    return { feed, accessLog };
   },
 };
 
@@ -99,7 +117,9 @@ export async function runMember(
   hooks: NodeHooks,
 ): Promise<void> {
   const { telemetry } = lifecycle;
-  const features = nodeFeatures(config);
+  const accessLog = config.accessLog && AccessLog.open(config.accessLog, telemetry);
+  if (accessLog !== null) lifecycle.onShutdown(() => accessLog.close());
+  const features = nodeFeatures(config, accessLog);
   await makeSelfSigned(config.selfSigned, telemetry);
   if (config.autoJoin !== null) {
     const loop = new RejoinLoop(config, telemetry, tracer, hooks, features);
@@ -112,15 +132,19 @@ export async function runMember(
   lifecycle.onShutdown(() => node.stop());
 }
 
-function nodeFeatures(config: ProgramConfig): NodeFeatures {
+function nodeFeatures(config: ProgramConfig, accessLog: AccessLog | null): NodeFeatures {
   return {
     startup: STARTUP_FEATURES,
     prepare({ telemetry }) {
       const archiveStore = openArchiveStore(config, telemetry);
       const traffic = newTrafficCounter(config);
+      let member: AssembledNode['member'];
+      const users = memberTokenUsers(() => member.api.context);
       return {
-        observeCalls: (handler) => traffic.counted(handler),
+        observeCalls: (handler) => traffic.counted(accessLog?.observe(handler, users) ?? handler),
+        needsClientAddresses: accessLog !== null,
         attach(node) {
+          member = node.member;
           node.member.attach(v2Attachment(node.member.replica));
           node.member.attach(IMPORT_SERVICE);
           const backups = attachBackups(node, archiveStore);

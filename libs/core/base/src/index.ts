@@ -132,7 +132,12 @@ export type {
   UnaryHandler,
   WriteSequence,
 } from './calls/unary-call.js';
-export { type CallObserver, observeCall, observeUnary } from './calls/call-observer.js';
+export {
+  type CallInspector,
+  type CallObserver,
+  observeCall,
+  observeUnary,
+} from './calls/call-observer.js';
 export { collectUnary } from './calls/unary-adapter.js';
 export {
   DISCOVERY_METRICS,

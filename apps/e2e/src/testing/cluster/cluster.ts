@@ -60,6 +60,8 @@ export interface ClusterOptions {
   readonly parentDirectory?: string;
   /** Extra flags for every member. */
   readonly flags?: readonly string[];
+  /** Returns extra flags for a gateway. */
+  readonly gatewayFlags?: (gateway: GatewaySlot, cluster: TestCluster) => readonly string[];
   /** Keeps the default election timeout, for a test of failover or a benchmark. See `STABLE_LEADER`. */
   readonly failover?: boolean;
   /** Extra environment variables for every process. */
@@ -221,6 +223,7 @@ export class TestCluster {
       `--listen-client-urls=${gateway.clientUrl}`,
       `--endpoints=${this.members.map((m) => m.peerUrl).join(',')}`,
       ...this.#tlsFlags,
+      ...(this.#options.gatewayFlags?.(gateway, this) ?? []),
     ]);
   }
 

@@ -1,6 +1,6 @@
 /**
- * Lets metrics, tracing and traffic statistics observe calls on their way to a `CallHandler`.
- * Observation never changes which handler code runs.
+ * Lets metrics, tracing, traffic statistics and the access log observe calls on their way to a
+ * `CallHandler`. Observation never changes which handler code runs.
  */
 import { EMPTY_BYTES } from '../bytes.js';
 import { MESSAGE_PREFIX_BYTES, sendFramed } from './framed-messages.js';
@@ -31,6 +31,19 @@ export interface CallObserver {
   ended?(code: StatusCode, startMs: number, request: Uint8Array, responseBytes: number): void;
   /** A batch of unary calls has been dispatched. */
   flushed?(): void;
+  /** Returns a receiver for the contents of a new call, or null to ignore them. */
+  inspect?(writeSequence: WriteSequence | null): CallInspector | null;
+}
+
+/** Receives the messages and the status of one call. It must neither modify nor consume a message. */
+export interface CallInspector {
+  /** Runs before the handler receives the message. */
+  request(message: Uint8Array): void;
+  /** The handler of a stream has returned from the last `request`. */
+  dispatched?(): void;
+  /** Runs before the transport receives the message. Batches of watch events are not reported. */
+  response(message: Uint8Array | ChunkedMessage): void;
+  ended(code: StatusCode, text: string): void;
 }
 
 /** The status that is recorded for a call that its handler did not end. */
@@ -93,7 +106,9 @@ class ObservedUnaryHandler implements UnaryHandler {
     }
     const span = observer.started();
     observer.received?.(message);
-    const call = new ObservedUnaryCall(responder, callId, message, observer, span);
+    const inspector = observer.inspect?.(writeSequence) ?? null;
+    inspector?.request(message);
+    const call = new ObservedUnaryCall(responder, callId, message, observer, span, inspector);
     const inner = span === null ? this.#inner : this.#tracedHandler(span);
     call.inner = inner.handle(call, callId, message, timeoutMs, writeSequence);
     if (span !== null) inner.flush();
@@ -123,6 +138,7 @@ class ObservedUnaryCall implements UnaryResponder, UnaryServerCall {
   readonly #responder: UnaryResponder;
   readonly #observer: CallObserver;
   readonly #span: TraceSpan | null;
+  readonly #inspector: CallInspector | null;
   readonly #startMs: number;
 
   constructor(
@@ -131,6 +147,7 @@ class ObservedUnaryCall implements UnaryResponder, UnaryServerCall {
     request: Uint8Array,
     observer: CallObserver,
     span: TraceSpan | null,
+    inspector: CallInspector | null,
   ) {
     this.#responder = responder;
     this.callId = callId;
@@ -138,6 +155,7 @@ class ObservedUnaryCall implements UnaryResponder, UnaryServerCall {
     this.#request = request;
     this.#observer = observer;
     this.#span = span;
+    this.#inspector = inspector;
     this.#startMs = observer.startTime?.() ?? 0;
   }
 
@@ -145,6 +163,7 @@ class ObservedUnaryCall implements UnaryResponder, UnaryServerCall {
     if (this.isFinished) return;
     this.#span?.mark('reply');
     this.#observer.sent?.(1, message.length);
+    this.#inspector?.response(message);
     this.#finish(Status.OK, '', message.length);
     this.#responder.onResponse(this, message);
   }
@@ -165,6 +184,7 @@ class ObservedUnaryCall implements UnaryResponder, UnaryServerCall {
   #finish(code: StatusCode, text: string, responseBytes: number): void {
     this.isFinished = true;
     endSpan(this.#span, code, text);
+    this.#inspector?.ended(code, text);
     this.#observer.ended?.(code, this.#startMs, this.#request, responseBytes);
   }
 }
@@ -175,6 +195,7 @@ class ObservedStream implements ServerCall, ServerCallEvents {
   readonly #call: ServerCall;
   readonly #observer: CallObserver;
   readonly #span: TraceSpan | null;
+  readonly #inspector: CallInspector | null;
   readonly #startMs: number;
   #events: ServerCallEvents | null = null;
   #isFinished = false;
@@ -188,6 +209,7 @@ class ObservedStream implements ServerCall, ServerCallEvents {
     this.#observer = observer;
     this.#startMs = startMs;
     this.#span = observer.started();
+    this.#inspector = observer.inspect?.(null) ?? null;
     this.headers =
       this.#span === null ? observer.headers : withTraceSpan(observer.headers, this.#span);
   }
@@ -199,7 +221,7 @@ class ObservedStream implements ServerCall, ServerCallEvents {
   }
 
   send(message: Uint8Array): boolean {
-    return !this.#countSent(1, message.length) || this.#call.send(message);
+    return !this.#observeSent(message) || this.#call.send(message);
   }
 
   get acceptsStreamed(): boolean {
@@ -207,12 +229,18 @@ class ObservedStream implements ServerCall, ServerCallEvents {
   }
 
   sendChunked(message: ChunkedMessage): boolean {
-    return !this.#countSent(1, message.length) || sendChunked(this.#call, message);
+    return !this.#observeSent(message) || sendChunked(this.#call, message);
   }
 
   sendFramed(framed: Uint8Array, count: number): boolean {
     const bytes = framed.length - count * MESSAGE_PREFIX_BYTES;
     return !this.#countSent(count, bytes) || sendFramed(this.#call, framed, count);
+  }
+
+  #observeSent(message: Uint8Array | ChunkedMessage): boolean {
+    if (!this.#countSent(1, message.length)) return false;
+    this.#inspector?.response(message);
+    return true;
   }
 
   /** Returns false if the call has finished, so that nothing may be sent. */
@@ -244,7 +272,9 @@ class ObservedStream implements ServerCall, ServerCallEvents {
     this.#hasMessage = true;
     if (this.#observer.takesOneMessage) this.#request = bytes;
     this.#observer.received?.(bytes);
+    this.#inspector?.request(bytes);
     this.#events?.message(bytes);
+    this.#inspector?.dispatched?.();
   }
 
   halfClosed(): void {
@@ -270,6 +300,7 @@ class ObservedStream implements ServerCall, ServerCallEvents {
     this.#isFinished = true;
     this.#events = null;
     endSpan(this.#span, code, text);
+    this.#inspector?.ended(code, text);
     this.#observer.ended?.(code, this.#startMs, this.#request, this.#responseBytes);
   }
 }

@@ -141,6 +141,10 @@ export const CONCLAVE_METRICS = [
     'Total number of log lines dropped because the log output was too slow.',
   ),
   counter(
+    'conclave_access_log_lines_dropped_total',
+    'Total number of access log lines dropped because the output was too slow or failed.',
+  ),
+  counter(
     'conclave_metric_series_dropped_total',
     'Total number of observations dropped because a metric had too many label values.',
   ),
