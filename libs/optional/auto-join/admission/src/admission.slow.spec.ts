@@ -1,5 +1,5 @@
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
-import { addition, proposeChange, removal } from '@conclave/api';
+import { type MembershipChange, addition, proposeChange, removal } from '@conclave/api';
 import { assertDefined } from '@conclave/base';
 import { memberProposal } from '@conclave/replica';
 import { AlarmAction, AlarmRequest, AlarmType, RequestField } from '@conclave/wire';
@@ -17,9 +17,15 @@ beforeEach(() => void (cluster = JoinCluster.running(3)));
 const replica = () => assertDefined(cluster.leader.member, 'the leader runs').replica;
 const follower = (): number => (cluster.leader.number % 3) + 1;
 
-function change(step: Parameters<typeof proposeChange>[1]): void {
+function change(step: MembershipChange): void {
   const options = { maxLearners: 1, strictReconfigCheck: true };
-  proposeChange({ options, replica: replica() }, step, 5_000, () => undefined);
+  proposeChange(
+    { options, replica: replica() },
+    () => step,
+    () => null,
+    5_000,
+    () => undefined,
+  );
   cluster.advance(1_500);
 }
 

@@ -52,6 +52,7 @@ class Fixture {
         seeds: ['http://seed:1'],
         identity: { clusterId: CLUSTER, memberId: 1n, incarnation: 11n, feature: 2, name: 'm1' },
         replica: () => replica,
+        isReady: () => true,
         handler: { open: () => fail('unexpected call') },
         acceptSnapshot: () => fail('unexpected incoming snapshot'),
         network: () => ({
