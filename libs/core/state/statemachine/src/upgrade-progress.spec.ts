@@ -17,10 +17,7 @@ function progressOf(...reports: Partial<UpgradeReport>[]): UpgradeProgress {
 }
 
 const DUE = { runMs: 5, delayMs: 5 };
-const decision = (one: UpgradeProgress): number[] => [
-  one.remainingMs,
-  one.automaticFeature(members),
-];
+const decision = (one: UpgradeProgress): number[] => [one.remainingMs, one.automaticFeature()];
 
 beforeEach(() => {
   feature = OLD;

@@ -75,9 +75,10 @@ export class UpgradeProgress {
     }, 0);
   }
 
-  /** The highest feature number that a leader may propose for `present` without an operator's request. */
-  automaticFeature(present: readonly MemberSupport[]): number {
+  /** The highest feature number that a leader may propose without an operator or the `absent` members. */
+  automaticFeature(absent: readonly MemberSupport[] = []): number {
     const { featureSupported, members } = this.#ports;
+    const present = members().filter((member) => !absent.includes(member));
     const common = present.reduce((least, m) => Math.min(least, m.feature), featureSupported);
     if (!this.isPending) return common;
     const isDue = this.remainingMs === 0 && members().every(({ id }) => this.#current.has(id));

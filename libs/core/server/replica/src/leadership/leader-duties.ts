@@ -90,13 +90,12 @@ export class LeaderDuties {
     if (nowMs - this.#featureProposedMs < FEATURE_RETRY_MS) return;
     if (machine.leaving.length > 0) return;
     const absent = this.#absentMembers(nowMs);
-    const present = machine.members.filter((member) => !absent.includes(member));
-    const feature = machine.upgrade.automaticFeature(present);
+    const feature = machine.upgrade.automaticFeature(absent);
     if (feature <= machine.feature) return;
     const isNew = !machine.upgrade.isPending;
     const isReady = ({ id, feature: supported, isStandby }: MemberRecord): boolean =>
       isNew || replica.connectedForMs(id) > 0 ? supported >= feature : isStandby === true;
-    if (!present.every(isReady)) return;
+    if (!machine.members.every((member) => absent.includes(member) || isReady(member))) return;
     this.#featureProposedMs = nowMs;
     // If a proposal were repeated, it could follow a hold, or the start of an absent member.
     const propose = (field: number, body: Uint8Array): void =>
