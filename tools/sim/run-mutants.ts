@@ -1,18 +1,18 @@
 /** `npm run sim:mutants`: applies each mutant in turn, and fails unless the tests detect it. */
 import { spawnSync } from 'node:child_process';
-import { createHash, randomInt } from 'node:crypto';
 import * as path from 'node:path';
 import { type Options, UsageError, defineCommand, exitAfter } from '../command.js';
 import { ROOT } from '../workspace/files.js';
-import { bundleSimulator } from './build.js';
+import { type Outcome, type Simulator, bundleSimulator } from './build.js';
 import { type LeveledMutant, MUTANTS, findMutant } from './mutants/index.js';
 import { runSeeds } from './pool.js';
+import { readScript, retime, writeScript } from './scripts.js';
 
 const FLAGS = {
   only: ['', 'Comma-separated IDs of mutants'],
   level: ['', 'Only the mutants of this level: 1, 2, accidents or unit'],
-  sample: [null, 'Run this many mutants, which FRESH_SEED selects'],
   from: [1, 'First seed'],
+  retime: [0, 'If a saved scenario misses its mutant, try this many timings, and update its file'],
   workers: [2, 'Number of seeds that run in parallel'],
 } as const;
 type Values = Options<typeof FLAGS>;
@@ -42,6 +42,30 @@ async function simulate(
   return failures.sort((a, b) => a.seed - b.seed)[0] ?? null;
 }
 
+async function replay(mutant: LeveledMutant, values: Values): Promise<Detection | null> {
+  using bundle = await bundleSimulator(mutant.level, mutant);
+  const mutated = require(bundle.file) as Simulator;
+  const outcomes: Outcome[] = [];
+  for (const name of mutant.scripts ?? []) {
+    let outcome = mutated.runScenario(readScript(name));
+    if (outcome.exitCode === 0 && values.retime > 0) {
+      using plain = await bundleSimulator(mutant.level);
+      const original = require(plain.file) as Simulator;
+      const found = retime(readScript(name), { original, mutated }, values.retime);
+      if (found !== null) {
+        console.log(`written: ${writeScript(name, found)}`);
+        outcome = mutated.runScenario(found);
+      }
+    }
+    outcomes.push(outcome);
+  }
+  if (outcomes.some(({ exitCode }) => exitCode === 0)) return null;
+  return {
+    by: `${outcomes.map(({ rule }) => rule).join(', ')} in ${mutant.scripts?.join(', ')}`,
+    message: outcomes.map(({ message }) => message).join('\n'),
+  };
+}
+
 function runUnitTests({ id, tests = '' }: LeveledMutant, seed: number): Detection | null {
   const setup = `--setupFilesAfterEnv=${path.join(__dirname, 'mutants/apply.ts')}`;
   const { stderr } = spawnSync(
@@ -58,15 +82,14 @@ function runUnitTests({ id, tests = '' }: LeveledMutant, seed: number): Detectio
   return by === undefined ? null : { by, message: stderr };
 }
 
+async function detect(mutant: LeveledMutant, values: Values): Promise<Detection | null> {
+  if (mutant.level === 'unit') return runUnitTests(mutant, values.from);
+  return mutant.scripts === undefined ? simulate(mutant, values) : replay(mutant, values);
+}
+
 function chooseMutants(values: Values): LeveledMutant[] {
   const named = values.only === '' ? MUTANTS : values.only.split(',').map(findMutant);
-  const chosen = named.filter(({ level }) => (values.level || level) === level);
-  if (values.sample === null) return chosen;
-  const seed = process.env['FRESH_SEED'] ?? randomInt(1_000_000);
-  console.log(`FRESH_SEED=${seed}`);
-  const rank = ({ id }: LeveledMutant): number =>
-    createHash('sha1').update(`${seed} ${id}`).digest().readUInt32BE();
-  return chosen.sort((a, b) => rank(a) - rank(b)).slice(0, values.sample);
+  return named.filter(({ level }) => (values.level || level) === level);
 }
 
 async function main(values: Values): Promise<void> {
@@ -75,8 +98,7 @@ async function main(values: Values): Promise<void> {
   let killed = 0;
   console.log('mutant | level | bug | detected by');
   for (const mutant of chosen) {
-    const detection =
-      mutant.level === 'unit' ? runUnitTests(mutant, values.from) : await simulate(mutant, values);
+    const detection = await detect(mutant, values);
     const stale = STALE_NAME.exec(detection?.message ?? '')?.[0];
     if (detection !== null && stale === undefined) killed++;
     const result = stale === undefined ? (detection?.by ?? 'SURVIVED') : `INVALID PATCH: ${stale}`;

@@ -136,22 +136,6 @@ export const ACCIDENTS_UNIT: Mutant[] = [
     replace: '',
   },
   {
-    id: '240',
-    what: 'a cluster with another history replaces abandoned data',
-    tests: 'sim/src/cluster/accidents',
-    file: 'libs/optional/auto-join/admission/src/admission.ts',
-    find: 'this.#ports.replica.lineage.lacks(committed)',
-    replace: 'false',
-  },
-  {
-    id: '241',
-    what: 'a branch of the timeline is ignored if it has a lower number',
-    tests: 'sim/src/cluster/accidents',
-    file: `${ARCHIVE}/upload/timeline-check.ts`,
-    find: ' || parentId === own.id',
-    replace: '',
-  },
-  {
     id: '242',
     what: 'a leader keeps uploading to a timeline that its clone has continued',
     tests: 'sim/src/cluster/archive/restores',

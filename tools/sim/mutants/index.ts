@@ -11,9 +11,11 @@ import { FAILOVER, FAILOVER_UNIT } from './failover.js';
 import { MEMBERSHIP } from './membership.js';
 import type { Mutant } from './mutant.js';
 import { PLACEMENT } from './placement.js';
+import { POLLING_UNIT } from './polling.js';
 import { QUOTA_MUTANTS } from './quotas.js';
 import { READ_CACHE } from './read-cache.js';
 import { RECOVERY } from './recovery.js';
+import { REGRESSIONS } from './regressions.js';
 import { SHARED_WATCHES } from './shared-watches.js';
 import { UNIT } from './unit.js';
 import { UPGRADE, UPGRADE_UNIT } from './upgrade.js';
@@ -35,8 +37,8 @@ const LEVELS = {
     UPGRADE,
     FAILOVER,
   ],
-  accidents: [ACCIDENTS, RECOVERY],
-  unit: [UNIT, UPGRADE_UNIT, ACCIDENTS_UNIT, FAILOVER_UNIT, ACCESS_UNIT],
+  accidents: [ACCIDENTS, RECOVERY, REGRESSIONS],
+  unit: [UNIT, UPGRADE_UNIT, ACCIDENTS_UNIT, FAILOVER_UNIT, ACCESS_UNIT, POLLING_UNIT],
 };
 
 export const MUTANTS: readonly LeveledMutant[] = Object.entries(LEVELS).flatMap(([level, lists]) =>

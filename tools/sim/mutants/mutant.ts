@@ -18,6 +18,8 @@ export interface Mutant extends Patch {
   readonly limit?: number;
   /** Selects scenarios that are likely to expose the bug. */
   readonly draw?: object;
+  /** The names of saved scenarios that must each detect the bug, instead of drawn ones. */
+  readonly scripts?: readonly string[];
   /** A path pattern of unit tests that must detect the bug, instead of the simulator. */
   readonly tests?: string;
 }

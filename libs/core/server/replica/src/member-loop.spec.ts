@@ -10,6 +10,7 @@ import {
 import { soleVoterEntry } from './membership/configuration.js';
 import { MiniCluster } from './testing/mini-cluster.js';
 import type { MiniMember } from './testing/mini-cluster.js';
+import { POLL_MS } from './time/poll-scheduler.js';
 import type { ProposalResult } from './types.js';
 
 /** Tests a member's behaviour under disk failures, restarts and load. */
@@ -150,6 +151,22 @@ test('acknowledgements queued behind a write are sent without another write', ()
   expect(leader.running.matchIndex(follower.id)).toBe(leader.running.lastIndex);
   expect(follower.running.appliedIndex).toBe(leader.running.appliedIndex);
   expect(empty).toBe(0);
+});
+
+test('the timers of an idle member run on time', () => {
+  const cluster = new MiniCluster({ members: 3, seed });
+  leaderOf(cluster);
+  cluster.advance(5_000);
+  const lateMs: number[] = [];
+  for (const { running } of cluster.members) {
+    for (const delayMs of [15, 45, 170]) {
+      const dueMs = cluster.nowMs + delayMs;
+      running.after(delayMs, () => lateMs.push(cluster.nowMs - dueMs));
+    }
+  }
+  cluster.advance(2_000);
+  expect(lateMs).toHaveLength(9);
+  expect(Math.max(...lateMs)).toBeLessThanOrEqual(POLL_MS);
 });
 
 test('a stopped member does not poll in a busy loop', () => {

@@ -13,6 +13,7 @@ import {
   NOT_READY,
   type OpenedMember,
   type PeerReport,
+  PollLoop,
   type StartFlags,
   Startup,
   type StartupDisk,
@@ -37,8 +38,8 @@ import { type LineageNode, type LineageTree, TaggedMachine } from './lineage-tre
 import { type NewData, readBackups, restoredState } from './restore.js';
 import { attachFeatures } from '../processes/optional-features.js';
 
-/** Half a tick. The production interval of 10 ms would dominate the cost of a run. */
-const POLL_MS = 100;
+/** How often a member redials its peers. */
+const SWEEP_MS = 100;
 const RESTART_MS = 3_000;
 
 export interface ServerEvents {
@@ -401,10 +402,11 @@ export class Server {
       this.network = network;
       this.waiting = null;
       this.joinHandler = autoJoin?.handle.bind(autoJoin) ?? null;
-      host.every(POLL_MS, () => {
-        member.poll();
-        network?.sweep();
-      });
+      new PollLoop(member, {
+        clock: host.clock,
+        after: (ms, task) => host.later(ms, task),
+      }).start();
+      host.every(SWEEP_MS, () => network?.sweep());
     });
   }
 

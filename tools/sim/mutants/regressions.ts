@@ -1,0 +1,187 @@
+/**
+ * The bugs for which accident scenarios were saved. A change of timing can make such a scenario pass
+ * without reaching its situation, and the mutant then survives.
+ */
+import type { Mutant } from './mutant.js';
+
+const FORK_GUARD = 'libs/core/server/replica/src/lineage/fork-guard.ts';
+const MEMBER = 'libs/core/server/member/src';
+const ADMISSION = 'libs/optional/auto-join/admission/src/admission.ts';
+const DIAGNOSTICS = 'libs/client/diagnostics/src/recovery';
+const SIMULATOR = 'libs/test-support/sim/src/cluster/accidents';
+
+export const REGRESSIONS: Mutant[] = [
+  {
+    id: '240',
+    what: 'a cluster with another history replaces abandoned data',
+    scripts: ['accidents-another-history-replaces-abandoned-data'],
+    file: ADMISSION,
+    find: 'this.#ports.replica.lineage.lacks(committed)',
+    replace: 'false',
+  },
+  {
+    id: '241',
+    what: 'a branch of the timeline is ignored if it has a lower number',
+    scripts: ['accidents-returning-cluster-misses-its-restored-copy'],
+    file: 'libs/optional/backups/archive/src/upload/timeline-check.ts',
+    find: ' || parentId === own.id',
+    replace: '',
+  },
+  {
+    id: '400',
+    what: 'a candidate that is not a member receives no position',
+    scripts: ['accidents-added-members-meet-an-older-quorum'],
+    file: FORK_GUARD,
+    find: 'if (this.#isUnverifiable(from, message, stamp)) {',
+    replace: 'if (false) {',
+  },
+  {
+    id: '401',
+    what: 'followers do not compare their positions',
+    scripts: ['accidents-followers-of-two-copies-of-a-leader'],
+    file: FORK_GUARD,
+    find: '!raft.isLeader && this.epochs.length > 0;',
+    replace: 'false;',
+  },
+  {
+    id: '402',
+    what: 'a learner without a leader does not compare its position',
+    scripts: ['accidents-learner-of-a-lost-history'],
+    file: FORK_GUARD,
+    find: 'voters.every(({ id }) => id !== memberId)',
+    replace: 'false',
+  },
+  {
+    id: '403',
+    what: 'a member forgets a fork when the peer reconnects',
+    scripts: ['accidents-learner-forgets-a-fork'],
+    file: FORK_GUARD,
+    find: 'if (!this.#forks.delete(id) && this.#hasRun) return;',
+    replace: 'this.#forks.delete(id);\nif (this.#hasRun) return;',
+    also: [{ file: FORK_GUARD, find: '    this.#probePeers();', replace: '' }],
+  },
+  {
+    id: '404',
+    what: 'a quorum that continues after its removal does not report the fork to the peer',
+    scripts: ['accidents-removed-quorum-does-not-report-a-fork'],
+    file: FORK_GUARD,
+    find: '(fork.hasRemovedUs && this.#ports.raft.leader !== 0)',
+    replace: 'false',
+  },
+  {
+    id: '405',
+    what: 'a removed member reports a fork after its own quorum has ended',
+    scripts: ['accidents-removed-ancestor-stays-forked'],
+    file: FORK_GUARD,
+    find: 'this.#record(peer, stamp, false, true);',
+    replace: 'this.#record(peer, stamp, true, true);',
+    also: [
+      {
+        file: FORK_GUARD,
+        find: 'if (!isVerified && stamp?.isForked !== true) return false;',
+        replace:
+          "const isKnown = ownFault === 'removed' && this.#forks.get(peer)?.isVerified;\n" +
+          'if (!isVerified && !isKnown && stamp?.isForked !== true) return false;',
+      },
+    ],
+  },
+  {
+    id: '406',
+    what: 'a forced peer stops a working quorum',
+    scripts: [
+      'accidents-forced-member-stops-a-working-quorum',
+      'accidents-forced-member-stops-an-unfinalized-cluster',
+    ],
+    file: `${MEMBER}/peers/peers.ts`,
+    find: '![0n, to].includes(replica.leaderId)',
+    replace: 'false',
+  },
+  {
+    id: '407',
+    what: 'an unknown member is queried only after all known peers',
+    scripts: ['accidents-no-peer-knows-a-forked-member'],
+    file: `${MEMBER}/peers/peers.ts`,
+    find: '(unknownUrls.length > 0 ? [i, -unknownUrls.length] : i)',
+    replace: 'i',
+  },
+  {
+    id: '408',
+    what: 'the clone of a waiting member takes its ID',
+    scripts: ['accidents-clone-of-a-waiting-member'],
+    file: `${MEMBER}/startup/decide-auto-join.ts`,
+    find: 'atUrls.length > 0 ? atUrls : members;',
+    replace: 'members;',
+  },
+  {
+    id: '409',
+    what: 'the successor of a member also displaces another member',
+    scripts: ['accidents-one-replacement-removes-two-members'],
+    file: ADMISSION,
+    find: 'isSuccessor === true || this.#replacementId',
+    replace: 'this.#replacementId',
+  },
+  {
+    id: '410',
+    what: 'doctor misses a fork between short histories without epochs',
+    scripts: ['accidents-advice-short-history-without-epochs'],
+    file: `${DIAGNOSTICS}/copies.ts`,
+    find: 'if (copy.forkedPeers?.includes(other.memberId)) return true;',
+    replace: '',
+  },
+  {
+    id: '411',
+    what: 'doctor does not mention entries that the cluster will overwrite',
+    scripts: ['accidents-advice-write-looks-uncommitted'],
+    file: `${DIAGNOSTICS}/recovery-plan.ts`,
+    find: 'notes.push(...uncommittedNotes(situation));',
+    replace: '',
+  },
+  {
+    id: '412',
+    what: 'the operator does not copy a directory from another host',
+    scripts: ['accidents-advice-directory-on-another-host'],
+    file: `${SIMULATOR}/recovery/step-runner.ts`,
+    find: 'this.#fetchDirectory(server, step.member.dataDir);',
+    replace: ';',
+  },
+  {
+    id: '413',
+    what: 'the checker does not count two leaders of one term as a fork',
+    scripts: ['accidents-two-leaders-of-one-term'],
+    file: `${SIMULATOR}/accident-checker.ts`,
+    find: ' || haveRivalLeaders(server, peer)',
+    replace: '',
+  },
+  {
+    id: '414',
+    what: 'the checker expects two leaders of one term to start at the same index',
+    scripts: ['accidents-two-leaders-start-at-different-indexes'],
+    file: `${SIMULATOR}/accident-checker.ts`,
+    find: 'a.index < b.end && b.index < a.end',
+    replace: 'a.index === b.index',
+  },
+  {
+    id: '415',
+    what: 'the checker counts the followers of a forced leader as a working quorum',
+    scripts: ['accidents-forced-member-meets-a-second-bootstrap'],
+    file: `${SIMULATOR}/accident-checker.ts`,
+    find: '!working.some((one) => one.id === server.member?.replica.leaderId)',
+    replace: 'false',
+  },
+  {
+    id: '416',
+    what: 'two bootstraps with the same terms are not told apart',
+    scripts: ['accidents-two-bootstraps-share-a-term'],
+    file: 'libs/core/server/replica/src/lineage/log-epochs.ts',
+    find: 'id === 0 ? this.#provisional.idAt(index) : id',
+    replace: 'id',
+  },
+  {
+    id: '417',
+    what: 'a restore is planned from a timeline that two clones have continued',
+    scripts: ['accidents-restore-from-a-shared-timeline'],
+    file: 'libs/optional/backups/archive/src/restore/forks.ts',
+    find: 'if (own?.index !== last.index) return true;',
+    replace: 'return true;',
+  },
+];
