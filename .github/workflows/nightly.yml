@@ -19,6 +19,8 @@ jobs:
       matrix:
         part:
           - exhaustive
+          - random-tests
+          - source-archive
           - older-etcd
           - fuzz
           - mutants
@@ -50,7 +52,13 @@ jobs:
         with:
           go-version: stable
           cache: false
-      - run: FRESH_SEED=$GITHUB_RUN_NUMBER .ci/run --long --no-skip ${{ matrix.part }}
+      - run: .ci/run --long --no-skip ${{ matrix.part }}
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: failures-${{ matrix.part }}
+          path: dist/failures
+          if-no-files-found: ignore
 
   # These parts start containers, so they run directly on the runner.
   host:

@@ -4,8 +4,8 @@ import { ROOT } from '../workspace/files.js';
 import { installEtcd } from './etcd.js';
 import { Pipeline } from './pipeline.js';
 import { installCondaPackages, installDebianPackages } from './prerequisites.js';
+import { chooseSeed } from './seeds.js';
 import { type Selection, selectParts, usage } from './selection.js';
-import { sourceSeed } from './source-seed.js';
 
 function installPrograms(pipeline: Pipeline): void {
   pipeline.step('install Debian packages', installDebianPackages);
@@ -13,16 +13,9 @@ function installPrograms(pipeline: Pipeline): void {
   pipeline.step('build etcd', installEtcd);
 }
 
-async function main({ parts, omitted }: Selection): Promise<void> {
-  // Random tests use this seed. To repeat one of them, pass the value as SEED.
-  const seed = process.env['FRESH_SEED'] ?? String(sourceSeed(ROOT));
-  console.log(`FRESH_SEED=${seed}`);
-  Object.assign(process.env, {
-    CI: 'true',
-    FRESH_SEED: seed,
-    REQUIRE_PREREQUISITES: '1',
-    SLOW: '1',
-  });
+async function main({ parts, omitted, isLong }: Selection): Promise<void> {
+  chooseSeed(isLong, process.env);
+  Object.assign(process.env, { CI: 'true', REQUIRE_PREREQUISITES: '1', SLOW: '1' });
 
   // A cached result would not show that this run passed.
   const pipeline = new Pipeline(ROOT, ['--skip-nx-cache']);

@@ -8,9 +8,11 @@ import { OLDER_ETCDS, etcdFolder } from '../../apps/e2e/src/testing/etcd/release
 import { ROOT, listFiles, readText } from '../workspace/files.js';
 import { installEtcd } from './etcd.js';
 import { OLDEST_NODE, SHIPPED_NODE, nodePath } from './node-versions.js';
-import { type Part, build, filesPart, runEndToEnd, runUnitTests, useNode } from './parts.js';
+import { type Part, build, runEndToEnd, runFiles, runUnitTests, useNode } from './parts.js';
 import type { Pipeline } from './pipeline.js';
 import { createCondaPrefix, installReleaseTestPackages } from './prerequisites.js';
+import { saveFailedSeed } from './seeds.js';
+import { testSourceArchive } from './source-archive.js';
 
 const DOCKER = { DOCKER_HOST: 'a Docker engine, such as unix:///var/run/docker.sock' };
 /** Oldest first. The kubeadm test upgrades from one to the next. */
@@ -31,12 +33,21 @@ function simulation(name: string, flags: string): Part {
   };
 }
 
-/** Returns the test files that have more cases with ALL=1. */
-export function exhaustiveFiles(): string[] {
+function testFilesWith(pattern: RegExp): string[] {
   return ['libs', 'apps']
     .flatMap((folder) => listFiles(ROOT, folder))
     .filter((file) => file.endsWith('.spec.ts'))
-    .filter((file) => readText(ROOT, file).includes("from '@conclave/testkit/exhaustive'"));
+    .filter((file) => pattern.test(readText(ROOT, file)));
+}
+
+/** Returns the test files that have more cases with ALL=1. */
+export function exhaustiveFiles(): string[] {
+  return testFilesWith(/from '@conclave\/testkit\/exhaustive'/);
+}
+
+/** Returns the test files whose cases depend on FRESH_SEED. */
+export function randomFiles(): string[] {
+  return testFilesWith(/\btestSeed\(|'FRESH_SEED'|\/testing\/fuzz\.js'/);
 }
 
 function testKubeadm(pipeline: Pipeline): void {
@@ -57,7 +68,18 @@ export const LONG_PARTS: readonly Part[] = [
   {
     name: 'exhaustive',
     summary: 'Every case of the tests that otherwise run a sample, such as all crash points',
-    run: (pipeline) => filesPart(exhaustiveFiles(), true).run(pipeline),
+    run: (pipeline) => runFiles(pipeline, exhaustiveFiles(), { ALL: '1' }),
+  },
+  {
+    name: 'random-tests',
+    summary: 'The random unit tests and end-to-end tests, with a fresh seed',
+    run: (pipeline) => runFiles(pipeline, randomFiles()),
+  },
+  {
+    name: 'source-archive',
+    summary: 'npm test in an archive of the last commit, without Git history and without root',
+    needsTestPrograms: false,
+    run: (pipeline) => pipeline.step('npm test in an archive', () => testSourceArchive(pipeline)),
   },
   {
     name: 'older-etcd',
@@ -102,7 +124,9 @@ export const LONG_PARTS: readonly Part[] = [
     needsTestPrograms: false,
     run(pipeline) {
       build(pipeline);
-      runCommands(pipeline, 'npm run -s extreme');
+      const command = 'npm run -s extreme';
+      if (pipeline.command(command, useNode(pipeline, SHIPPED_NODE))) return;
+      saveFailedSeed(pipeline.root, { command, variables: {} });
     },
   },
   {

@@ -11,6 +11,7 @@ import {
   nodeVariables,
 } from './node-versions.js';
 import type { Pipeline } from './pipeline.js';
+import { saveFailedSeed, savedSeeds } from './seeds.js';
 
 export interface Part {
   readonly name: string;
@@ -52,6 +53,9 @@ export const OLDEST_NODE_E2E_TESTS = [
   SMOKE_TEST,
 ];
 
+/** One for each way of detection: level 1, level 2, accidents, a saved scenario and unit tests. */
+export const MUTANT_SAMPLE = ['4', '200', '236', '401', '420'];
+
 /** Installs a Node.js version, and returns the variables that select it. */
 export function useNode(pipeline: Pipeline, major: number): Record<string, string> {
   pipeline.once(`install Node.js ${major}`, () => installNode(major));
@@ -76,7 +80,10 @@ export function runEndToEnd(
   // Earlier releases, npm and the tools have no code cache of their own.
   const cache = { NODE_COMPILE_CACHE: path.join(ROOT, '.nx/node-compile-cache') };
   const env = { ...useNode(pipeline, major), ...cache, ...variables, CONCLAVE_E2E: '1' };
-  pipeline.jest(`end-to-end tests on Node.js ${major}`, { node: nodePath(major), args, env });
+  const run = { node: nodePath(major), args, env };
+  for (const file of pipeline.jest(`end-to-end tests on Node.js ${major}`, run)) {
+    saveFailedSeed(pipeline.root, { file, variables });
+  }
 }
 
 export function runUnitTests(
@@ -86,7 +93,10 @@ export function runUnitTests(
   variables: Record<string, string> = {},
 ): void {
   const env = { ...useNode(pipeline, major), ...variables };
-  pipeline.jest(`unit tests on Node.js ${major}`, { node: nodePath(major), args, env });
+  const run = { node: nodePath(major), args, env };
+  for (const file of pipeline.jest(`unit tests on Node.js ${major}`, run)) {
+    saveFailedSeed(pipeline.root, { file, variables });
+  }
 }
 
 function endToEndPart(name: string, folders: readonly string[]): Part {
@@ -103,27 +113,45 @@ function otherFolders(): string[] {
   return fs.readdirSync(path.join(ROOT, E2E)).filter((folder) => !assigned.includes(folder));
 }
 
-/** Runs test files as their parts do. `isLong` adds their exhaustive cases. */
-export function filesPart(files: readonly string[], isLong: boolean): Part {
+/** Runs test files as their parts do. */
+export function runFiles(
+  pipeline: Pipeline,
+  files: readonly string[],
+  variables: Record<string, string> = {},
+): void {
   const relative = files.map((file) => path.relative(ROOT, path.resolve(ROOT, file)));
   const endToEnd = relative.filter((file) => file.startsWith(E2E));
   const unit = relative.filter((file) => !endToEnd.includes(file));
-  const env: Record<string, string> = isLong ? { ALL: '1' } : {};
+  if (unit.length > 0) runUnitTests(pipeline, OLDEST_NODE, unit, variables);
+  if (endToEnd.length > 0) runEndToEnd(pipeline, SHIPPED_NODE, endToEnd, variables);
+}
+
+/** `isLong` adds the exhaustive cases of the files. */
+export function filesPart(files: readonly string[], isLong: boolean): Part {
   return {
     name: 'files',
     summary: 'The given test files',
-    run(pipeline) {
-      if (unit.length > 0) runUnitTests(pipeline, OLDEST_NODE, unit, env);
-      if (endToEnd.length > 0) runEndToEnd(pipeline, SHIPPED_NODE, endToEnd, env);
-    },
+    run: (pipeline) => runFiles(pipeline, files, isLong ? { ALL: '1' } : {}),
   };
+}
+
+function runSavedSeeds(pipeline: Pipeline): void {
+  for (const record of savedSeeds(pipeline.root)) {
+    const { variables } = record;
+    if ('file' in record) runFiles(pipeline, [record.file], variables);
+    else {
+      build(pipeline);
+      pipeline.command(record.command, { ...useNode(pipeline, SHIPPED_NODE), ...variables });
+    }
+  }
 }
 
 /** Longest first. Two commands with one worker each warm up the JIT compiler half as often. */
 function simulations(): string[] {
-  const simulate = (flags: string): string => `npm run -s sim -- --fresh --workers 1 ${flags}`;
+  // The unit tests run the first seeds.
+  const simulate = (flags: string): string => `npm run -s sim -- --from 1001 --workers 1 ${flags}`;
   return [
-    'npm run -s sim:mutants -- --workers 1 --sample 4',
+    `npm run -s sim:mutants -- --workers 1 --only ${MUTANT_SAMPLE.join(',')}`,
     simulate('--seeds 500'),
     simulate('--seeds 12 --level 2'),
     `npm run -s sim:determinism -- --quick --other-node ${nodePath(OLDEST_NODE)}`,
@@ -142,11 +170,16 @@ export const PARTS: readonly Part[] = [
   },
   {
     name: 'simulation',
-    summary: 'Simulations with new seeds, a determinism check and a sample of mutants',
+    summary: 'Simulations with fixed seeds, a determinism check and a sample of mutants',
     run(pipeline) {
       useNode(pipeline, OLDEST_NODE);
       return pipeline.commandsInPairs(simulations(), useNode(pipeline, SHIPPED_NODE));
     },
+  },
+  {
+    name: 'saved-seeds',
+    summary: 'The tests that once failed in a long run, each with its seed',
+    run: runSavedSeeds,
   },
   endToEndPart('e2e-clients', CLIENT_FOLDERS),
   endToEndPart('e2e-recovery', RECOVERY_FOLDERS),

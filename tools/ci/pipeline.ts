@@ -32,13 +32,13 @@ function oneResult(name: string, ok: boolean): TestResults {
 }
 
 export class Pipeline {
-  readonly #root: string;
+  readonly root: string;
   readonly #nxFlags: readonly string[];
   readonly #stages: Stage[] = [];
   readonly #partLines: string[] = [];
 
   constructor(root: string, nxFlags: readonly string[]) {
-    this.#root = root;
+    this.root = root;
     this.#nxFlags = nxFlags;
   }
 
@@ -54,7 +54,7 @@ export class Pipeline {
     const rows = (results.durations ?? [])
       .sort((a, b) => b.seconds - a.seconds)
       .map(({ file, seconds }) => `${seconds.toFixed(1)}\t${file}\n`);
-    writeAtomically(path.join(this.#root, DURATIONS_FOLDER, `${name}.tsv`), rows.join(''));
+    writeAtomically(path.join(this.root, DURATIONS_FOLDER, `${name}.tsv`), rows.join(''));
   }
 
   /** Runs a stage that counts as one test. */
@@ -76,22 +76,26 @@ export class Pipeline {
     return this.#spawn('sh', ['-c', line], variables);
   }
 
-  /** Runs a shell command that counts as one test, and lists the cases that it reports as skipped. */
-  command(line: string, variables: Variables): void {
-    this.#stage(line, () => {
-      const file = path.join(this.#root, `.nx/skipped.${process.pid}.txt`);
+  /**
+   * Runs a shell command that counts as one test, and lists the cases that it reports as skipped.
+   * Returns whether it succeeds.
+   */
+  command(line: string, variables: Variables): boolean {
+    const { failed } = this.#stage(line, () => {
+      const file = path.join(this.root, `.nx/skipped.${process.pid}.txt`);
       writeAtomically(file, '');
       const ok = this.shell(line, { ...variables, [SKIPPED_FILE_VARIABLE]: file });
       const skipped = fs.readFileSync(file, 'utf8').split('\n').slice(0, -1);
       fs.rmSync(file);
       return { ...oneResult(line, ok), skipped };
     });
+    return failed.length === 0;
   }
 
   /** Runs shell commands two at a time. Each counts as one test, and prints its output at its end. */
   async commandsInPairs(lines: readonly string[], variables: Variables): Promise<void> {
     const env = { ...process.env, ...variables };
-    const options = { cwd: this.#root, env, maxBuffer: OUTPUT_BYTES_MAX };
+    const options = { cwd: this.root, env, maxBuffer: OUTPUT_BYTES_MAX };
     const run = (name: string): Promise<void> =>
       new Promise((resolve) => {
         const startMs = Date.now();
@@ -109,12 +113,15 @@ export class Pipeline {
     await Promise.all([work(), work()]);
   }
 
-  /** Runs Jest and counts its tests. The stage fails if no test ran. */
-  jest(name: string, run: JestRun): void {
+  /** Runs Jest, counts its tests and returns the failed files. The stage fails if no test ran. */
+  jest(name: string, run: JestRun): string[] {
+    const failedFiles: string[] = [];
     this.#stage(name, () => {
-      const files = spawnJest(this.#root, run);
+      const files = spawnJest(this.root, run);
+      for (const file of files ?? []) if (file.status === 'failed') failedFiles.push(file.name);
       return requireTests(name, summarize(files ?? []), files === null ? 'Jest failed' : null);
     });
+    return failedFiles;
   }
 
   /** The stages of `npm test`. They are separate so that static checks cannot slow down timed tests. */
@@ -122,9 +129,9 @@ export class Pipeline {
     const targets = ['typecheck', 'lint', 'check', 'build'];
     this.step('static checks and build', () => this.#runTargets(targets, variables));
     this.#stage('unit tests', () => {
-      fs.rmSync(path.join(this.#root, RESULTS_FOLDER), { recursive: true, force: true });
+      fs.rmSync(path.join(this.root, RESULTS_FOLDER), { recursive: true, force: true });
       const ok = this.#runTargets(['test'], variables);
-      return requireTests('unit tests', readAllResults(this.#root), ok ? null : 'Nx failed');
+      return requireTests('unit tests', readAllResults(this.root), ok ? null : 'Nx failed');
     });
   }
 
@@ -140,15 +147,16 @@ export class Pipeline {
     return { summary, exitCode: total.failed.length > 0 ? 1 : 0 };
   }
 
-  #stage(name: string, run: () => TestResults): void {
+  #stage(name: string, run: () => TestResults): TestResults {
     process.stdout.write(`== ${name}\n`);
     const startMs = Date.now();
     const results = run();
     this.#stages.push({ name, seconds: secondsSince(startMs), results });
+    return results;
   }
 
   #runTargets(targets: readonly string[], variables: Variables): boolean {
-    const nx = path.join(this.#root, 'node_modules/.bin/nx');
+    const nx = path.join(this.root, 'node_modules/.bin/nx');
     const args = ['run-many', '-t', ...targets, '--output-style=static', ...this.#nxFlags];
     // By default Nx starts one process per plugin, which takes longer than the plugins themselves.
     return this.#spawn(nx, args, { ...variables, NX_ISOLATE_PLUGINS: 'false' });
@@ -156,7 +164,7 @@ export class Pipeline {
 
   #spawn(file: string, args: readonly string[], variables: Variables): boolean {
     const env = { ...process.env, ...variables };
-    return spawnSync(file, args, { cwd: this.#root, env, stdio: ['ignore', 1, 2] }).status === 0;
+    return spawnSync(file, args, { cwd: this.root, env, stdio: ['ignore', 1, 2] }).status === 0;
   }
 }
 

@@ -40,7 +40,7 @@ test.each([
 test('every end-to-end test file is in exactly one part', async () => {
   const pipeline = new Pipeline(ROOT, []);
   jest.spyOn(pipeline, 'once').mockReturnValue();
-  const runs = jest.spyOn(pipeline, 'jest').mockReturnValue();
+  const runs = jest.spyOn(pipeline, 'jest').mockReturnValue([]);
   for (const part of PARTS) if (part.name.startsWith('e2e-')) await part.run(pipeline);
   const patterns = runs.mock.calls.flatMap(([, { args }]) => args);
   const files = SPECS.filter((file) => file.startsWith('apps/e2e/'));

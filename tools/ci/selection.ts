@@ -8,6 +8,7 @@ import { PARTS, type Part, filesPart } from './parts.js';
 
 export interface Selection {
   readonly parts: readonly Part[];
+  readonly isLong: boolean;
   /** The long parts that a complete regular run lists as skipped. */
   readonly omitted: readonly string[];
 }
@@ -35,6 +36,7 @@ export function selectParts(args: readonly string[], env = process.env): Selecti
   const mustRun = args.includes('--no-skip');
   return {
     parts: (isComplete ? all : named).map((part) => orSkipped(part, env, mustRun)),
+    isLong,
     omitted: isComplete && !isLong ? LONG_PARTS.map(({ name }) => `.ci/run --long ${name}`) : [],
   };
 }

@@ -1,6 +1,7 @@
 /** Implements `npm run extreme`, which runs each shape at sizes N and 10 N and compares the work. */
 import { parseArgs } from 'node:util';
 import { Random } from '@conclave/base';
+import { testSeed } from '@conclave/testkit';
 import { METHOD_ROWS } from '@conclave/wire';
 import { reportSkipped } from '../ci/skipped.js';
 import { countedRun, startCounting } from './counted-run.js';
@@ -32,7 +33,7 @@ async function main(): Promise<number> {
   const isQuick = values.quick === true;
   const isSingle = values.single === true;
   if (isSingle && !isQuick) throw new Error('--single requires --quick');
-  const seed = Number(values.seed ?? process.env['FRESH_SEED'] ?? Date.now() % 1_000_000);
+  const seed = Number(values.seed ?? testSeed(process.env));
   const pattern = new RegExp(values.shape ?? '');
   const shapes = SHAPES.filter((one) => pattern.test(one.name) && (isQuick || !one.isInternal));
   if (shapes.length === 0) throw new Error(`no shape matches ${pattern}`);

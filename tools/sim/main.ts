@@ -1,13 +1,12 @@
 /** The simulator's command line. See docs/internals/testing.md. */
-import { randomInt } from 'node:crypto';
 import * as fs from 'node:fs';
-import * as path from 'node:path';
+import { FAILURES_FOLDER, drawFreshSeed } from '../ci/seeds.js';
 import { type Options, defineCommand, exitAfter } from '../command.js';
-import { ROOT } from '../workspace/files.js';
 import { type Outcome, type Scenario, type Simulator, bundleSimulator } from './build.js';
 import { FAILOVER_DRAW } from './mutants/failover.js';
 import { findMutant } from './mutants/index.js';
 import { runSeeds } from './pool.js';
+import { SCRIPTS_FOLDER, levelOfScript, scriptName, writeScript } from './scripts.js';
 
 const FLAGS = {
   level: [1, '1 simulates Raft and the log, and 2 simulates whole clusters'],
@@ -20,7 +19,8 @@ const FLAGS = {
   durationMs: [null, 'Longest virtual duration of a scenario'],
   seeds: [100, 'Number of seeds'],
   from: [1, 'First seed'],
-  fresh: [false, 'Start from a random seed, or derive it from FRESH_SEED'],
+  fresh: [false, 'Start from a random seed, or derive it from FRESH_SEED, and save the failures'],
+  failures: [FAILURES_FOLDER, 'The folder in which --fresh saves failed scenarios'],
   workers: [2, 'Number of seeds that run in parallel'],
   coverage: [false, 'Report how often each event occurred'],
   seed: [null, 'Run only this seed'],
@@ -31,15 +31,19 @@ const FLAGS = {
   shrink: [false, 'With --seed or --script: reduce a failure to a regression script'],
   name: ['', 'The name of that script'],
 } as const;
-type Values = Options<typeof FLAGS>;
+type Flags = Options<typeof FLAGS>;
+type Values = Omit<Flags, 'level'> & { readonly level: string };
 
 /** Codes 1 to 4 are outcomes. */
 const USAGE_EXIT_CODE = 64;
 
+/** One bug can fail thousands of seeds. */
+const SAVED_FAILURES_MAX = 20;
+
 /** Outcome names, indexed by the simulator's exit code. */
 const OUTCOMES = ['clean', 'crash', 'safety', 'liveness', 'correctness'];
 
-async function main(flags: Values): Promise<void> {
+async function main(flags: Flags): Promise<void> {
   const mutant = flags.mutant === '' ? undefined : findMutant(flags.mutant);
   const drawOptions = {
     // Use the same options as `sim:mutants`, so that its seeds can be reproduced.
@@ -50,13 +54,13 @@ async function main(flags: Values): Promise<void> {
     ...(flags.realLogPercent !== null && { realLogShare: flags.realLogPercent / 100 }),
     ...(flags.durationMs !== null && { durationMsMax: flags.durationMs }),
   };
-  const script = path.basename(flags.script);
+  const scriptLevel = levelOfScript(flags.script);
   let level = mutant?.level ?? String(flags.level);
-  if (flags.failovers || (drawOptions.autoJoin ?? script.startsWith('l2-'))) level = '2';
-  if (flags.accidents || flags.recoveries || script.startsWith('accidents-')) level = 'accidents';
+  if (flags.failovers || (drawOptions.autoJoin ?? scriptLevel === '2')) level = '2';
+  if (flags.accidents || flags.recoveries || scriptLevel === 'accidents') level = 'accidents';
   using bundle = await bundleSimulator(level, mutant);
   const simulator = require(bundle.file) as Simulator;
-  const values = { ...flags, level: Number(level), accidents: level === 'accidents' };
+  const values = { ...flags, level };
   process.exitCode =
     flags.script !== '' || flags.seed !== null
       ? runOne(simulator, values, drawOptions)
@@ -83,12 +87,13 @@ function shrink(simulator: Simulator, scenario: Scenario, values: Values): numbe
   const { scenario: small, outcome, runs } = simulator.shrinkScenario(scenario);
   console.log(describe(`after ${runs} runs, ${small.faults.length} faults`, outcome));
   if (outcome.exitCode === 0) return 0;
-  const prefix = values.accidents ? 'accidents-' : values.level === 2 ? 'l2-' : '';
-  const name = values.name || `${prefix}seed-${scenario.seed}-${outcome.rule.toLowerCase()}`;
-  const file = `libs/test-support/sim/testdata/regressions/${name}.json`;
-  fs.writeFileSync(path.join(ROOT, file), `${JSON.stringify({ name, ...small }, null, 2)}\n`);
-  console.log(`written: ${file}`);
+  const name = values.name || failureName(values, scenario.seed, outcome);
+  console.log(`written: ${writeScript(name, small)}`);
   return outcome.exitCode;
+}
+
+function failureName({ level }: Values, seed: number, outcome: Outcome | null): string {
+  return scriptName(level, `seed-${seed}-${outcome?.rule.toLowerCase() ?? 'hang'}`);
 }
 
 function describe(title: string, outcome: Outcome | null): string {
@@ -107,11 +112,18 @@ async function runRange(
   const job = { bundle, from, seeds: values.seeds, workers: values.workers };
   const sum = { events: 0, virtualUs: 0, commits: 0, reads: 0, elections: 0 };
   const coverage = new Map<string, number>();
-  let [seeds, worst] = [0, 0];
+  let [seeds, worst, failures] = [0, 0, 0];
   await runSeeds({ ...job, options: drawOptions }, (seed, outcome) => {
     seeds++;
     worst = Math.max(worst, outcome?.exitCode ?? 1);
-    if (outcome?.exitCode !== 0) console.log(describe(`seed ${seed}`, outcome));
+    if (outcome?.exitCode !== 0) {
+      console.log(describe(`seed ${seed}`, outcome));
+      if (values.fresh && ++failures <= SAVED_FAILURES_MAX) {
+        const scenario = simulator.drawScenario(seed, drawOptions);
+        const folder = `${values.failures}/${SCRIPTS_FOLDER}`;
+        console.log(`saved: ${writeScript(failureName(values, seed, outcome), scenario, folder)}`);
+      }
+    }
     if (outcome === null) return;
     for (const field of Object.keys(sum) as (keyof typeof sum)[]) sum[field] += outcome[field];
     for (const [name, times] of outcome.coverage.counts) {
@@ -127,7 +139,7 @@ async function runRange(
   if (values.coverage) {
     for (const name of seen) console.log(`${String(coverage.get(name)).padStart(12)} ${name}`);
   }
-  if (values.accidents) {
+  if (values.level === 'accidents') {
     const share = (name: string): string =>
       `${((100 * (coverage.get(name) ?? 0)) / seeds).toFixed(1)}%`;
     const ends = seen.filter((name) => name.startsWith('end: '));
@@ -147,7 +159,7 @@ async function runRange(
 
 /** Returns a first seed above the range of hand-picked seeds. FRESH_SEED makes it repeatable. */
 function freshBase(seeds: number): number {
-  const base = 1_000_000 + 1_000 * Number(process.env['FRESH_SEED'] ?? randomInt(1_000_000));
+  const base = 1_000_000 + 1_000 * Number(process.env['FRESH_SEED'] ?? drawFreshSeed());
   console.log(`fresh seeds: --from ${base} --seeds ${seeds}`);
   return base;
 }

@@ -2,7 +2,7 @@ import { ResponseCache, keyHash } from './response-cache.js';
 import { Random } from '../random.js';
 import { encodeUtf8 } from '../utf8.js';
 
-const seed = Number(process.env['SEED'] ?? Date.now() % 1_000_000);
+const seed = Number(process.env['SEED'] ?? process.env['FRESH_SEED'] ?? 1);
 
 test(`returns the latest cached response or null (SEED=${seed})`, () => {
   const random = new Random(seed);
