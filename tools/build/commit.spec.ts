@@ -1,8 +1,9 @@
 import { execFileSync } from 'node:child_process';
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { TestWorkspace } from '../testing/workspace.js';
 import { buildCommit } from './commit.js';
 
-test('a checkout reports its commit, also if it is tagged, and whether it has changes', () => {
+testWithPrograms('git')('a checkout reports its commit, even if tagged, and its changes', () => {
   const workspace = new TestWorkspace();
   const identity = ['-c', 'user.name=test', '-c', 'user.email=test@example.org'];
   const git = (...args: string[]): string =>

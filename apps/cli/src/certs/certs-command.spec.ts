@@ -4,6 +4,7 @@ import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { readCertificate } from '@conclave/certs';
+import { withOpenSsl } from '@conclave/testkit/prerequisites';
 import {
   CertificateError,
   PEER_NAME,
@@ -114,28 +115,31 @@ describe('certs revoke', () => {
   });
   afterEach(() => rmSync(directory, { recursive: true }));
 
-  test('the revocation list grows, survives a renewal, and is enforced by OpenSSL', async () => {
-    cpSync(at('user-ann.crt'), at('ann-before'));
-    cpSync(at('user-bob.crt'), at('bob-before'));
-    expect(await revoke('ann')).toEqual({ file: at('revoked.crl'), count: 1 });
-    expect(existsSync(at('user-ann.key'))).toBe(false);
-    await renewCertificates({ directory, hosts: null, users: [], days: 3 });
-    await renewRevocations(directory, 30);
-    expect(existsSync(at('user-ann.crt'))).toBe(false);
-    // This certificate has since been replaced by the renewal.
-    expect(await revoke(at('bob-before'))).toMatchObject({ count: 2 });
-    expect(await revoke(at('bob-before'))).toMatchObject({ count: 2 });
-    for (const file of ['ann-before', 'bob-before']) {
-      expect(listed()).toContain(new X509Certificate(readFileSync(at(file))).serialNumber);
-    }
-    const files = ['-CAfile', at('ca.crt'), '-CRLfile', at('revoked.crl')];
-    const verify = (file: string): string =>
-      spawnSync('openssl', ['verify', '-crl_check', ...files, at(file)], { encoding: 'utf8' })
-        .stderr;
-    expect(verify('ann-before')).toContain('certificate revoked');
-    expect(verify('bob-before')).toContain('certificate revoked');
-    expect(verify('user-bob.crt')).toBe('');
-  });
+  withOpenSsl(test)(
+    'the revocation list grows, survives a renewal, and is enforced by OpenSSL',
+    async () => {
+      cpSync(at('user-ann.crt'), at('ann-before'));
+      cpSync(at('user-bob.crt'), at('bob-before'));
+      expect(await revoke('ann')).toEqual({ file: at('revoked.crl'), count: 1 });
+      expect(existsSync(at('user-ann.key'))).toBe(false);
+      await renewCertificates({ directory, hosts: null, users: [], days: 3 });
+      await renewRevocations(directory, 30);
+      expect(existsSync(at('user-ann.crt'))).toBe(false);
+      // This certificate has since been replaced by the renewal.
+      expect(await revoke(at('bob-before'))).toMatchObject({ count: 2 });
+      expect(await revoke(at('bob-before'))).toMatchObject({ count: 2 });
+      for (const file of ['ann-before', 'bob-before']) {
+        expect(listed()).toContain(new X509Certificate(readFileSync(at(file))).serialNumber);
+      }
+      const files = ['-CAfile', at('ca.crt'), '-CRLfile', at('revoked.crl')];
+      const verify = (file: string): string =>
+        spawnSync('openssl', ['verify', '-crl_check', ...files, at(file)], { encoding: 'utf8' })
+          .stderr;
+      expect(verify('ann-before')).toContain('certificate revoked');
+      expect(verify('bob-before')).toContain('certificate revoked');
+      expect(verify('user-bob.crt')).toBe('');
+    },
+  );
 
   test('rejects unknown, foreign and current server certificates, and a corrupt list', async () => {
     const other = mkdtempSync(join(tmpdir(), 'conclave-certs-'));

@@ -4,6 +4,7 @@ import { X509Certificate, createPrivateKey } from 'node:crypto';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { withOpenSsl } from '@conclave/testkit/prerequisites';
 import { type CertificatePair, createCa, createCertificate } from './certificate.js';
 
 const SERVER = {
@@ -32,33 +33,41 @@ function verify(pair: CertificatePair, ...args: readonly string[]): string {
   });
 }
 
-test('a server certificate is valid for its hosts only, and for client authentication', async () => {
-  const made = await createCertificate(SERVER, ca);
-  expect(verify(made, '-purpose', 'sslserver', '-verify_hostname', 'm1.example.org')).toBe(
-    'stdin: OK\n',
-  );
-  expect(verify(made, '-purpose', 'sslserver', '-verify_ip', '10.0.0.1')).toBe('stdin: OK\n');
-  expect(verify(made, '-purpose', 'sslclient', '-verify_ip', '::1')).toBe('stdin: OK\n');
-  expect(() => verify(made, '-verify_hostname', 'm2.example.org')).toThrow('hostname mismatch');
-  const read = new X509Certificate(made.certificate);
-  expect(read.checkPrivateKey(createPrivateKey(made.key))).toBe(true);
-  expect(read.subject).toBe('O=conclave member');
-  const days = (Date.parse(read.validTo) - Date.now()) / 86_400_000;
-  expect(days).toBeGreaterThan(29.9);
-  expect(days).toBeLessThanOrEqual(30);
-});
+const testWithOpenSsl = withOpenSsl(test);
 
-test('a client certificate is not valid for a server, and keeps its common name', async () => {
-  const subject = { commonName: 'Zoë, "of" the=team', organization: 'conclave' };
-  const spec = { ...SERVER, subject, hosts: [], isServer: false };
-  const made = await createCertificate(spec, ca);
-  expect(verify(made, '-purpose', 'sslclient')).toBe('stdin: OK\n');
-  expect(() => verify(made, '-purpose', 'sslserver')).toThrow('purpose');
-  const { subject: name } = new X509Certificate(made.certificate).toLegacyObject();
-  expect(name.CN).toBe(subject.commonName);
-});
+testWithOpenSsl(
+  'a server certificate is valid for its hosts only, and for client authentication',
+  async () => {
+    const made = await createCertificate(SERVER, ca);
+    expect(verify(made, '-purpose', 'sslserver', '-verify_hostname', 'm1.example.org')).toBe(
+      'stdin: OK\n',
+    );
+    expect(verify(made, '-purpose', 'sslserver', '-verify_ip', '10.0.0.1')).toBe('stdin: OK\n');
+    expect(verify(made, '-purpose', 'sslclient', '-verify_ip', '::1')).toBe('stdin: OK\n');
+    expect(() => verify(made, '-verify_hostname', 'm2.example.org')).toThrow('hostname mismatch');
+    const read = new X509Certificate(made.certificate);
+    expect(read.checkPrivateKey(createPrivateKey(made.key))).toBe(true);
+    expect(read.subject).toBe('O=conclave member');
+    const days = (Date.parse(read.validTo) - Date.now()) / 86_400_000;
+    expect(days).toBeGreaterThan(29.9);
+    expect(days).toBeLessThanOrEqual(30);
+  },
+);
 
-test('creates self-signed certificates with unique serial numbers', async () => {
+testWithOpenSsl(
+  'a client certificate is not valid for a server, and keeps its common name',
+  async () => {
+    const subject = { commonName: 'Zoë, "of" the=team', organization: 'conclave' };
+    const spec = { ...SERVER, subject, hosts: [], isServer: false };
+    const made = await createCertificate(spec, ca);
+    expect(verify(made, '-purpose', 'sslclient')).toBe('stdin: OK\n');
+    expect(() => verify(made, '-purpose', 'sslserver')).toThrow('purpose');
+    const { subject: name } = new X509Certificate(made.certificate).toLegacyObject();
+    expect(name.CN).toBe(subject.commonName);
+  },
+);
+
+testWithOpenSsl('creates self-signed certificates with unique serial numbers', async () => {
   const own = await createCertificate(SERVER, null);
   const read = new X509Certificate(own.certificate);
   expect(read.verify(read.publicKey)).toBe(true);

@@ -1,6 +1,7 @@
 /** Replays saved scenarios that once failed. Level 2 is slow, and runs only with `SLOW=1`, as in CI. */
 import fs from 'node:fs';
 import path from 'node:path';
+import { requiring } from '@conclave/testkit/prerequisites';
 import * as cluster from './cluster/index.js';
 import * as consensus from './consensus/index.js';
 
@@ -10,7 +11,7 @@ const NAMES = fs
   // `accidents.slow.spec.ts` replays these.
   .filter((name) => !name.startsWith('accidents-'))
   .sort();
-const slowTest = process.env['SLOW'] === undefined ? test.skip : test;
+const slowTest = requiring(test, 'SLOW=1', process.env['SLOW'] !== undefined);
 
 for (const name of NAMES) {
   const isLevel2 = name.startsWith('l2-');

@@ -1,4 +1,4 @@
-import { testWithCommits, testWithPrograms } from './prerequisites.js';
+import { linuxOnly, testWithCommits, testWithPrograms } from './prerequisites.js';
 
 const MISSING_COMMIT = 'f'.repeat(40);
 
@@ -8,11 +8,25 @@ function setRequired(value: string): void {
   jest.replaceProperty(process, 'env', { ...process.env, REQUIRE_PREREQUISITES: value });
 }
 
-test('skips a test if a prerequisite is missing', () => {
+test('skips a test if a prerequisite is missing, and names the prerequisite', () => {
   setRequired('');
+  const skipped: string[] = [];
+  const define = (name: string): void => void skipped.push(name);
+  jest.spyOn(test, 'skip').mockImplementation(define);
+  Object.assign(test.skip, { each: () => define });
   expect(testWithPrograms('sh')).toBe(test);
-  expect(testWithPrograms('sh', 'no-such-program')).toBe(test.skip);
-  expect(testWithCommits(MISSING_COMMIT)).toBe(test.skip);
+  testWithPrograms('sh', 'no-such-program')('a');
+  testWithCommits(MISSING_COMMIT)('b');
+  const platform = Object.getOwnPropertyDescriptor(process, 'platform') as PropertyDescriptor;
+  Object.defineProperty(process, 'platform', { value: 'darwin' });
+  const testOnLinux = linuxOnly(test);
+  Object.defineProperty(process, 'platform', platform);
+  testOnLinux.each([1])('c %i', () => undefined);
+  expect(skipped).toEqual([
+    'a (requires sh, no-such-program)',
+    'b (requires the Git history)',
+    'c %i (requires Linux)',
+  ]);
 });
 
 test('throws if a prerequisite is missing and REQUIRE_PREREQUISITES=1', () => {

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Telemetry } from '@conclave/telemetry';
 import { NO_PROBE, type Probe } from '@conclave/base';
+import { linuxOnly } from '@conclave/testkit/prerequisites';
 import type { ConfigResult } from './config/config-result.js';
 import { type ProcessLifecycle, type ProcessPort, notifyReady, runProgram } from './lifecycle.js';
 import { DatagramSocket } from './testing/datagram-socket.js';
@@ -133,7 +134,7 @@ test('a signal runs the shutdown handlers in reverse order and is then raised ag
   ]);
 });
 
-test('notifies the service manager only once the program is serving', async () => {
+linuxOnly(test)('notifies the service manager only once the program is serving', async () => {
   const port = new FakeProcess();
   port.env['NOTIFY_SOCKET'] = `@conclave-life-${process.pid}`;
   const manager = new DatagramSocket(port.env['NOTIFY_SOCKET']);
@@ -238,7 +239,7 @@ function probe(): { readonly probe: Probe; readonly lines: string[] } {
   return { probe: { ...NO_PROBE, log }, lines };
 }
 
-test.each([join(folder, 'notify'), `@conclave-notify-${process.pid}`])(
+linuxOnly(test).each([join(folder, 'notify'), `@conclave-notify-${process.pid}`])(
   'sends READY=1 to the socket %s',
   (path) => {
     const socket = new DatagramSocket(path);

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { PortListener } from '@conclave/sockets';
+import { linuxOnly } from '@conclave/testkit/prerequisites';
 import { loadSocketCalls } from './socket-calls.js';
 
 const CONNECT = `for (let i = 0; i < 48; i++) {
@@ -19,7 +20,7 @@ function keepaliveTimers(port: number): number[] {
   return timers.map((row) => parseInt(row[5]?.slice(3) ?? '', 16) / 100);
 }
 
-(process.platform === 'linux' ? test : test.skip)(
+linuxOnly(test)(
   'a listener accepts many connections per iteration with TCP keepalive, and releases its port',
   async () => {
     const sockets: Socket[] = [];

@@ -7,7 +7,7 @@ import * as path from 'node:path';
 import { buildSync } from 'esbuild';
 import { Random, encodeUtf8 } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
-import { hasPrerequisite } from '@conclave/testkit/prerequisites';
+import { hasPrerequisite, requiring } from '@conclave/testkit/prerequisites';
 import { RocksEngine } from './rocksdb/rocks-engine.js';
 import { createFormat1 } from './testing/engine-driver.js';
 import { checkEntries, close, makeLog, openAt } from './testing/log-driver.js';
@@ -29,7 +29,8 @@ const build = spawnSync(
 );
 const library = build.stdout.trim();
 // The build exits with code 3 on a machine that cannot compile the shim.
-const under = hasPrerequisite('gcc on Linux', build.status !== 3) ? describe : describe.skip;
+const COMPILER = 'gcc on Linux';
+const under = requiring(describe, COMPILER, hasPrerequisite(COMPILER, build.status !== 3));
 
 let child = '';
 

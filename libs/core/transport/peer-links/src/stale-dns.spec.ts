@@ -3,6 +3,7 @@
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { Worker } from 'node:worker_threads';
+import { linuxOnly } from '@conclave/testkit/prerequisites';
 import { until } from '@conclave/testkit/until';
 import { gatewayDial } from '../../../../../apps/gateway/src/gateway-dial.js';
 import {
@@ -76,7 +77,7 @@ const FAULTS: Readonly<Record<string, (member: Member) => unknown>> = {
 };
 
 // Other systems route only 127.0.0.1 to the loopback interface.
-(process.platform === 'linux' ? describe : describe.skip)('with a wrong DNS record', () => {
+linuxOnly(describe)('with a wrong DNS record', () => {
   test.each(Object.keys(FAULTS))('reaches a connected peer whose name %s', async (fault) => {
     const [a, b] = [await startMember(1n), await startMember(2n)];
     await FAULTS[fault]?.(b);

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, type ListenOptions, Server, Socket, createServer } from 'node:net';
 import { networkInterfaces } from 'node:os';
+import { requiring } from '@conclave/testkit/prerequisites';
 import { PortListener, canReusePort, sniff } from './port-listener.js';
 import { TestPort } from './testing/port.js';
 
@@ -16,7 +17,7 @@ test.each([
   expect(canReusePort(version, 'darwin')).toBe(false);
 });
 
-const testIfSupported = canReusePort() ? test : test.skip;
+const testIfSupported = requiring(test, 'Linux and Node.js 22.12 or later', canReusePort());
 
 testIfSupported('shares a port only among listeners that set reusePort', async () => {
   const protocols = { http1: null, http2: null };
@@ -58,7 +59,11 @@ const hasIpv6 = Object.values(networkInterfaces())
   .flat()
   .some((each) => each?.address === '::1');
 
-(hasIpv6 ? describe : describe.skip)('0.0.0.0', () => {
+requiring(
+  describe,
+  'IPv6',
+  hasIpv6,
+)('0.0.0.0', () => {
   let server: TestPort;
   beforeEach(() => void (server = new TestPort()));
   afterEach(async () => {

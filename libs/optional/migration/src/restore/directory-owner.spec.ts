@@ -2,9 +2,11 @@
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { linuxOnly } from '@conclave/testkit/prerequisites';
 import { OwnerChange } from './directory-owner.js';
 
 const { fstatSync } = fs;
+const testOnLinux = linuxOnly(test);
 
 let root: string;
 let change: OwnerChange;
@@ -29,14 +31,14 @@ afterEach(() => {
   fs.rmSync(root, { recursive: true });
 });
 
-test('a directory is changed after its contents', () => {
+testOnLinux('a directory is changed after its contents', () => {
   change.add(at('data'));
   fs.writeFileSync(at('data/file'), '');
   expect(change.apply([at('data')])).toBeNull();
   expect(changed).toEqual(['data/file', 'data'].map((name) => fs.statSync(at(name)).ino));
 });
 
-test.each([
+testOnLinux.each([
   ['symlinkSync', 'before'],
   ['symlinkSync', 'after'],
   ['renameSync', 'before'],
@@ -50,14 +52,14 @@ test.each([
   expect(changed).toEqual([]);
 });
 
-test('a symbolic link in the directory is not followed', () => {
+testOnLinux('a symbolic link in the directory is not followed', () => {
   change.add(at('data'));
   fs.symlinkSync(at('other'), at('data/link'));
   expect(change.apply([at('data')])).toContain('ELOOP');
   expect(changed).toEqual([]);
 });
 
-test('the warning for a rejected chown has the command to run', () => {
+testOnLinux('the warning for a rejected chown has the command to run', () => {
   change.add(at('data'));
   jest.spyOn(fs, 'fchownSync').mockImplementation(() => {
     throw new Error('EPERM');

@@ -1,6 +1,7 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { Random } from '@conclave/base';
+import { linuxOnly } from '@conclave/testkit/prerequisites';
 import { FileLogDisk } from '../log/file-log-disk.js';
 import { RocksEngine } from '../rocksdb/rocks-engine.js';
 import { close, flush, get, hexText, put, reclaim, write } from '../testing/engine-driver.js';
@@ -38,7 +39,7 @@ function copyingAfter(...intervalsMs: number[]): boolean[] {
   });
 }
 
-(process.platform === 'linux' ? describe : describe.skip)('on Linux', () => {
+linuxOnly(describe)('on Linux', () => {
   test('a copy lasts until it has read the files that it has listed', () => {
     read('identity');
     list('log');

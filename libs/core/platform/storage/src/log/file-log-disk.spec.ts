@@ -1,6 +1,7 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import type { DiskFailure } from '@conclave/base';
+import { linuxOnly } from '@conclave/testkit/prerequisites';
 import { FileLogDisk } from './file-log-disk.js';
 import { faultyFs } from '../testing/faulty-fs.js';
 import { outcome, temporaryDirectory } from '../testing/temporary.js';
@@ -23,24 +24,29 @@ test('a new file is zero-filled, and written data can be read back', async () =>
   expect(await outcome((done) => disk.close(done))).toBe('ok');
 });
 
-test('files have mode 0600 and are opened with O_DSYNC on Linux', async () => {
+test('files have mode 0600', async () => {
   const directory = temporaryDirectory();
   const disk = new FileLogDisk(directory);
   await outcome((done) => disk.create('a', 10, done));
   expect(fs.statSync(path.join(directory, 'a')).mode & 0o777).toBe(0o600);
-  if (process.platform === 'linux') {
-    const links = fs.readdirSync('/proc/self/fd').map((fd) => {
-      try {
-        const target = fs.readlinkSync(`/proc/self/fd/${fd}`);
-        const info = fs.readFileSync(`/proc/self/fdinfo/${fd}`, 'utf8');
-        return { target, flags: parseInt(/flags:\s+(\d+)/.exec(info)?.[1] ?? '0', 8) };
-      } catch {
-        return { target: '', flags: 0 };
-      }
-    });
-    const found = links.find((link) => link.target === path.join(directory, 'a'));
-    expect((found?.flags ?? 0) & fs.constants.O_DSYNC).toBe(fs.constants.O_DSYNC);
-  }
+  await outcome((done) => disk.close(done));
+});
+
+linuxOnly(test)('files are opened with O_DSYNC', async () => {
+  const directory = temporaryDirectory();
+  const disk = new FileLogDisk(directory);
+  await outcome((done) => disk.create('a', 10, done));
+  const links = fs.readdirSync('/proc/self/fd').map((fd) => {
+    try {
+      const target = fs.readlinkSync(`/proc/self/fd/${fd}`);
+      const info = fs.readFileSync(`/proc/self/fdinfo/${fd}`, 'utf8');
+      return { target, flags: parseInt(/flags:\s+(\d+)/.exec(info)?.[1] ?? '0', 8) };
+    } catch {
+      return { target: '', flags: 0 };
+    }
+  });
+  const found = links.find((link) => link.target === path.join(directory, 'a'));
+  expect((found?.flags ?? 0) & fs.constants.O_DSYNC).toBe(fs.constants.O_DSYNC);
   await outcome((done) => disk.close(done));
 });
 

@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import * as path from 'node:path';
+import { linuxOnly, requiring } from '@conclave/testkit/prerequisites';
 import { FileBlobStore } from '../files/file-blob-store.js';
 import { makeDataDirectory } from '../files/make-directory.js';
 import { MemberDirectory } from './member-directory.js';
@@ -53,7 +54,7 @@ test("a running member's files can be read without the lock", async () => {
   expect(() => readMemberFilesSync(temporaryDirectory())).toThrow('identity is missing');
 });
 
-test.each([
+linuxOnly(test).each([
   ['/proc/conclave/data', 'cannot be created'],
   ['/dev/null/data', 'is not a directory'],
 ])('fails promptly if %s cannot be created', async (directory, why) => {
@@ -418,8 +419,8 @@ test('does not warn about a sticky directory, such as the volume of the image', 
   await directory.close();
 });
 
-const unprivileged = process.getuid?.() !== 0;
-(unprivileged ? test : test.skip)('rejects a read-only directory (skipped as root)', async () => {
+const testUnlessRoot = requiring(test, 'a user other than root', process.getuid?.() !== 0);
+testUnlessRoot('rejects a read-only directory', async () => {
   const dataDirectory = await bootstrapped();
   fs.chmodSync(path.join(dataDirectory, 'member'), 0o500);
   await expect(open(dataDirectory)).rejects.toMatchObject({ code: 'read-only' });

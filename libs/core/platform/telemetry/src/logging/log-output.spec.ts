@@ -3,6 +3,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
+import { linuxOnly } from '@conclave/testkit/prerequisites';
 import { isLogFile, openJournal, openOutput } from './log-output.js';
 import { RotatingFile, readLogRotation } from './log-rotation.js';
 import { LogSink } from './log-sink.js';
@@ -59,11 +60,14 @@ describe('rotation', () => {
     expect(readFileSync(join(folder, 'a.log'), 'utf8')).toBe('abcdef\ng\n');
   });
 
-  test('creates missing directories, and throws if that is impossible', async () => {
+  test('creates missing directories', async () => {
     const file = new RotatingFile(join(folder, 'a', 'b', 'c.log'), rotation);
     file.close();
     await file.cleanedUp;
     expect(readdirSync(join(folder, 'a', 'b'))).toEqual(['c.log']);
+  });
+
+  linuxOnly(test)('throws if a directory cannot be created', () => {
     expect(() => new RotatingFile('/proc/conclave/a.log', rotation)).toThrow('ENOENT');
   });
 

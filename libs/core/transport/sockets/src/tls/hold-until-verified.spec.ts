@@ -3,10 +3,14 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { type TLSSocket, createServer } from 'node:tls';
+import { withOpenSsl } from '@conclave/testkit/prerequisites';
 import { dialTls } from '../dial-socket.js';
 import { TestAuthority } from '../testing/authority.js';
 
-const [trusted, untrusted] = [new TestAuthority('trusted'), new TestAuthority('untrusted')];
+let trusted: TestAuthority, untrusted: TestAuthority;
+beforeAll(() => {
+  [trusted, untrusted] = [new TestAuthority('trusted'), new TestAuthority('untrusted')];
+});
 
 const bypassEmit = (socket: TLSSocket): void => void Reflect.deleteProperty(socket, 'emit');
 const omitEvent = (socket: TLSSocket): void =>
@@ -35,14 +39,16 @@ async function exchange(issuer: TestAuthority, change: (socket: TLSSocket) => vo
   return seen.sort();
 }
 
-test('verifies the server if Node.js does not use the replaced emit', async () => {
+const testWithOpenSsl = withOpenSsl(test);
+
+testWithOpenSsl('verifies the server if Node.js does not use the replaced emit', async () => {
   expect(await exchange(trusted, bypassEmit)).toEqual(['response', 'secret']);
   expect(await exchange(untrusted, bypassEmit)).toEqual([
     expect.stringContaining('unknown authority'),
   ]);
 });
 
-test("sends and receives nothing if Node.js does not emit 'secureConnect'", async () => {
+testWithOpenSsl("sends and receives nothing if Node.js does not emit 'secureConnect'", async () => {
   expect(await exchange(untrusted, omitEvent)).toEqual([
     'tls: received data before the server was verified',
   ]);

@@ -4,22 +4,29 @@ import { get } from 'node:http';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { NO_TLS_FILES, type TlsFiles } from '@conclave/base';
+import { linuxOnly, withOpenSsl } from '@conclave/testkit/prerequisites';
 import { type DialTlsOptions, httpDialOptions } from '../dial-socket.js';
 import { type Signed, TestAuthority } from '../testing/authority.js';
 import { TestPort } from '../testing/port.js';
 import { defaultCertificates, hostAnchors, trustHostStore } from './host-store.js';
 import { Tls } from './tls.js';
 
-const [host, other] = [new TestAuthority('host'), new TestAuthority('other')];
-const [byHost, byOther] = [host.sign('a'), other.sign('b')];
-const NO_STORE = { SSL_CERT_FILE: host.file('none'), SSL_CERT_DIR: host.file('none') };
-const STORE = { ...NO_STORE, SSL_CERT_FILE: host.cert };
+const NO_STORE = { SSL_CERT_FILE: '/nonexistent', SSL_CERT_DIR: '/nonexistent' };
 const UNKNOWN = 'certificate signed by unknown authority';
+
+let host: TestAuthority, other: TestAuthority;
+let byHost: Signed, byOther: Signed;
+let store: typeof NO_STORE;
+beforeAll(() => {
+  [host, other] = [new TestAuthority('host'), new TestAuthority('other')];
+  [byHost, byOther] = [host.sign('a'), other.sign('b')];
+  store = { ...NO_STORE, SSL_CERT_FILE: host.cert };
+});
 
 let server: TestPort;
 beforeEach(() => {
   server = new TestPort();
-  trustHostStore(STORE);
+  trustHostStore(store);
 });
 afterEach(async () => {
   trustHostStore(NO_STORE);
@@ -39,7 +46,7 @@ async function request(listener: TlsFiles, options: DialTlsOptions): Promise<str
   );
 }
 
-(process.platform === 'linux' ? describe : describe.skip)("the host's store", () => {
+linuxOnly(withOpenSsl(describe))("the host's store", () => {
   test('vouches for a server only if no CA is configured', async () => {
     const dialer = (more = {}) => new Tls(files(byHost, more)).dialOptions('127.0.0.1');
     expect(await request(files(byHost), {})).toBe('served');
@@ -79,17 +86,17 @@ async function request(listener: TlsFiles, options: DialTlsOptions): Promise<str
     copyFileSync(host.cert, join(directory, 'host.pem'));
     const distrusted = readFileSync(other.cert, 'latin1').replaceAll(' CERT', ' TRUSTED CERT');
     writeFileSync(join(directory, 'ca-bundle.trust.crt'), distrusted);
-    expect(names({ ...STORE, SSL_CERT_DIR: directory })).toEqual(['host']);
+    expect(names({ ...store, SSL_CERT_DIR: directory })).toEqual(['host']);
     expect(names({ ...NO_STORE, SSL_CERT_DIR: `${host.file('none')}:${directory}` })).toEqual([
       'host',
     ]);
-    expect(names({ ...STORE, NODE_EXTRA_CA_CERTS: other.cert })).toEqual(['host', 'other']);
+    expect(names({ ...store, NODE_EXTRA_CA_CERTS: other.cert })).toEqual(['host', 'other']);
     expect(names({ ...NO_STORE, NODE_EXTRA_CA_CERTS: other.cert })).toEqual([]);
   });
 
   test("is combined with Node's CAs for other libraries", () => {
-    expect(defaultCertificates(STORE)).toHaveLength(new Set(rootCertificates).size + 1);
-    expect(defaultCertificates(STORE)).toContain(readFileSync(host.cert, 'latin1'));
+    expect(defaultCertificates(store)).toHaveLength(new Set(rootCertificates).size + 1);
+    expect(defaultCertificates(store)).toContain(readFileSync(host.cert, 'latin1'));
     expect(defaultCertificates(NO_STORE)).toBeUndefined();
   });
 });
