@@ -16,7 +16,7 @@ beforeEach(() => {
 const write = (file: RotatingFile, text: string): Promise<unknown> =>
   new Promise((done) => file.write(Buffer.from(text), done));
 
-test('sends lines to the journal with the program name and their priority', async () => {
+linuxOnly(test)('sends lines to the journal with the program name and their priority', async () => {
   const path = join(folder, 'journal');
   const server = createServer();
   await new Promise<void>((done) => server.listen(path, done));
@@ -37,7 +37,7 @@ test('sends lines to the journal with the program name and their priority', asyn
   server.close();
 });
 
-test('throws if the journal socket is missing', () => {
+linuxOnly(test)('throws if the journal socket is missing', () => {
   expect(() => openJournal(join(folder, 'none'))).toThrow('connect ENOENT');
 });
 
