@@ -101,7 +101,7 @@ export const LONG_PARTS: readonly Part[] = [
       runUnitTests(
         pipeline,
         OLDEST_NODE,
-        ['grpc/src/server/differential.spec', 'grpc-client/src/differential.slow.spec'],
+        ['grpc/src/server/differential.slow.spec', 'grpc-client/src/differential.slow.spec'],
         env,
       );
       runCommands(pipeline, `npm run -s sim:determinism -- --other-node ${nodePath(OLDEST_NODE)}`);

@@ -67,7 +67,7 @@ test('the failures of a long run are repeated by a regular run once they are cop
 
 test('the long run finds the random tests', () => {
   expect(randomFiles()).toContain('apps/e2e/src/api/store-differential.spec.ts');
-  expect(randomFiles()).toContain('libs/core/transport/grpc/src/server/differential.spec.ts');
+  expect(randomFiles()).toContain('libs/core/transport/grpc/src/server/differential.slow.spec.ts');
 });
 
 test('the regular simulations use no fresh seeds, and the long ones do', async () => {

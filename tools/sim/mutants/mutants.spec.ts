@@ -1,6 +1,7 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import { ROOT } from '../../workspace/files.js';
+import { ROOT, listFiles } from '../../workspace/files.js';
+import { SCRIPTS_FOLDER } from '../scripts.js';
 import { MUTANTS } from './index.js';
 import { mutate, patchesOf } from './mutant.js';
 
@@ -13,4 +14,14 @@ test.each(MUTANTS)('mutant $id applies to the current sources', (mutant) => {
     const text = fs.readFileSync(path.join(ROOT, file), 'utf8');
     expect(mutate(mutant, path.join(ROOT, file), text) === text).toBe(false);
   }
+});
+
+test('the tests and scripts that mutants name exist', () => {
+  const files = listFiles(ROOT, 'libs');
+  const specs = files.filter((file) => file.endsWith('.spec.ts'));
+  const missing = MUTANTS.flatMap(({ tests = '', scripts = [] }) => [
+    ...(specs.some((file) => new RegExp(tests).test(file)) ? [] : [tests]),
+    ...scripts.filter((name) => !files.includes(`${SCRIPTS_FOLDER}/${name}.json`)),
+  ]);
+  expect(missing).toEqual([]);
 });

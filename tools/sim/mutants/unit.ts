@@ -10,7 +10,7 @@ const SCHEDULER = {
   tests: 'api/src/scheduling/',
 };
 
-const ROUTER = { tests: 'router/src/router.spec', file: 'libs/optional/router/src/router.ts' };
+const ROUTER = { tests: 'router/src/router.slow.spec', file: 'libs/optional/router/src/router.ts' };
 
 export const UNIT: Mutant[] = [
   {

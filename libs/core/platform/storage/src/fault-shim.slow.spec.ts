@@ -1,6 +1,6 @@
 /**
  * Runs a child process under the LD_PRELOAD shim in tools/fault-injection, which injects errors and power
- * loss below node:fs and RocksDB. Requires gcc. disk-faults.spec.ts covers the log without it.
+ * loss below node:fs and RocksDB. Requires gcc. disk-faults.slow.spec.ts covers the log without it.
  */
 import { spawnSync } from 'node:child_process';
 import * as path from 'node:path';
