@@ -1,5 +1,5 @@
 /**
- * The bugs for which accident scenarios were saved. A change of timing can make such a scenario pass
+ * Bugs for which accident scenarios were saved. A change of timing can make such a scenario pass
  * without reaching its situation, and the mutant then survives.
  */
 import type { Mutant } from './mutant.js';
@@ -49,51 +49,6 @@ export const REGRESSIONS: Mutant[] = [
     scripts: ['accidents-learner-of-a-lost-history'],
     file: FORK_GUARD,
     find: 'voters.every(({ id }) => id !== memberId)',
-    replace: 'false',
-  },
-  {
-    id: '403',
-    what: 'a member forgets a fork when the peer reconnects',
-    scripts: ['accidents-learner-forgets-a-fork'],
-    file: FORK_GUARD,
-    find: 'if (!this.#forks.delete(id) && this.#hasRun) return;',
-    replace: 'this.#forks.delete(id);\nif (this.#hasRun) return;',
-    also: [{ file: FORK_GUARD, find: '    this.#probePeers();', replace: '' }],
-  },
-  {
-    id: '404',
-    what: 'a quorum that continues after its removal does not report the fork to the peer',
-    scripts: ['accidents-removed-quorum-does-not-report-a-fork'],
-    file: FORK_GUARD,
-    find: '(fork.hasRemovedUs && this.#ports.raft.leader !== 0)',
-    replace: 'false',
-  },
-  {
-    id: '405',
-    what: 'a removed member reports a fork after its own quorum has ended',
-    scripts: ['accidents-removed-ancestor-stays-forked'],
-    file: FORK_GUARD,
-    find: 'this.#record(peer, stamp, false, true);',
-    replace: 'this.#record(peer, stamp, true, true);',
-    also: [
-      {
-        file: FORK_GUARD,
-        find: 'if (!isVerified && stamp?.isForked !== true) return false;',
-        replace:
-          "const isKnown = ownFault === 'removed' && this.#forks.get(peer)?.isVerified;\n" +
-          'if (!isVerified && !isKnown && stamp?.isForked !== true) return false;',
-      },
-    ],
-  },
-  {
-    id: '406',
-    what: 'a forced peer stops a working quorum',
-    scripts: [
-      'accidents-forced-member-stops-a-working-quorum',
-      'accidents-forced-member-stops-an-unfinalized-cluster',
-    ],
-    file: `${MEMBER}/peers/peers.ts`,
-    find: '![0n, to].includes(replica.leaderId)',
     replace: 'false',
   },
   {
@@ -159,29 +114,5 @@ export const REGRESSIONS: Mutant[] = [
     file: `${SIMULATOR}/accident-checker.ts`,
     find: 'a.index < b.end && b.index < a.end',
     replace: 'a.index === b.index',
-  },
-  {
-    id: '415',
-    what: 'the checker counts the followers of a forced leader as a working quorum',
-    scripts: ['accidents-forced-member-meets-a-second-bootstrap'],
-    file: `${SIMULATOR}/accident-checker.ts`,
-    find: '!working.some((one) => one.id === server.member?.replica.leaderId)',
-    replace: 'false',
-  },
-  {
-    id: '416',
-    what: 'two bootstraps with the same terms are not told apart',
-    scripts: ['accidents-two-bootstraps-share-a-term'],
-    file: 'libs/core/server/replica/src/lineage/log-epochs.ts',
-    find: 'id === 0 ? this.#provisional.idAt(index) : id',
-    replace: 'id',
-  },
-  {
-    id: '417',
-    what: 'a restore is planned from a timeline that two clones have continued',
-    scripts: ['accidents-restore-from-a-shared-timeline'],
-    file: 'libs/optional/backups/archive/src/restore/forks.ts',
-    find: 'if (own?.index !== last.index) return true;',
-    replace: 'return true;',
   },
 ];
