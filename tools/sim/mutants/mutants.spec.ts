@@ -17,7 +17,7 @@ test.each(MUTANTS)('mutant $id applies to the current sources', (mutant) => {
 });
 
 test('the tests and scripts that mutants name exist', () => {
-  const files = listFiles(ROOT, 'libs');
+  const files = ['libs', 'apps'].flatMap((folder) => listFiles(ROOT, folder));
   const specs = files.filter((file) => file.endsWith('.spec.ts'));
   const missing = MUTANTS.flatMap(({ tests = '', scripts = [] }) => [
     ...(specs.some((file) => new RegExp(tests).test(file)) ? [] : [tests]),
