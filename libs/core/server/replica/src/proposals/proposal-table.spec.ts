@@ -22,6 +22,7 @@ function pending(
     startMs: 0,
     deadlineMs: 100,
     repeatable: false,
+    isPerishable: false,
     proposedTerm: 0,
     isTermBound: false,
     index: 0,
