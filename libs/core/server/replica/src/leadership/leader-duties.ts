@@ -1,5 +1,5 @@
 import type { Term } from '@conclave/base';
-import { Feature, type MemberRecord } from '@conclave/statemachine';
+import { Feature, type MemberRecord, needsFinalization } from '@conclave/statemachine';
 import {
   ClusterMemberAttrSetRequest,
   ClusterVersionSetRequest,
@@ -92,7 +92,8 @@ export class LeaderDuties {
     const absent = this.#absentMembers(nowMs);
     const feature = machine.upgrade.automaticFeature(absent);
     if (feature <= machine.feature) return;
-    const isNew = !machine.upgrade.isPending;
+    // A simulated older build does not record whether an earlier release has run.
+    const isNew = needsFinalization(machine.featureSupported) && !machine.upgrade.isPending;
     const isReady = ({ id, feature: supported, isStandby }: MemberRecord): boolean =>
       isNew || replica.connectedForMs(id) > 0 ? supported >= feature : isStandby === true;
     if (!machine.members.every((member) => absent.includes(member) || isReady(member))) return;
