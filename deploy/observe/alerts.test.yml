@@ -537,3 +537,17 @@ tests:
             exp_annotations:
               summary: 'The continuous backup has conflicting timelines.'
               description: 'Another timeline may hold writes that j lacks, and a restore stops until you choose one. Run conclavectl backup list.'
+  - interval: 1m
+    input_series:
+      - series: 'conclave_access_log_lines_dropped_total{job="j",instance="a"}'
+        values: '0x10 7x30'
+    alert_rule_test:
+      - { alertname: conclaveAccessLogIncomplete, eval_time: 9m, exp_alerts: [] }
+      - { alertname: conclaveAccessLogIncomplete, eval_time: 30m, exp_alerts: [] }
+      - alertname: conclaveAccessLogIncomplete
+        eval_time: 13m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: j, instance: a }
+            exp_annotations:
+              summary: 'The access log has dropped lines.'
+              description: 'The access log of a is incomplete, because its destination is slow, full or missing.'

@@ -339,3 +339,9 @@ groups:
         annotations:
           summary: 'Continuous backup has a gap.'
           description: 'Some revisions of {{ $labels.job }} cannot be restored. Run conclavectl backup list to see the restorable ranges.'
+      - alert: conclaveAccessLogIncomplete
+        expr: increase(conclave_access_log_lines_dropped_total[10m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: 'The access log has dropped lines.'
+          description: 'The access log of {{ $labels.instance }} is incomplete, because its destination is slow, full or missing.'

@@ -15,7 +15,7 @@ import {
   observeCall,
   observeUnary,
 } from '@conclave/base';
-import { type SinkFile, isLogFile, openOutput, openPipe } from '@conclave/telemetry';
+import { NO_ROTATION, type SinkFile, isLogFile, openOutput, openPipe } from '@conclave/telemetry';
 import { AuthService, METHOD_ROWS_BY_PATH } from '@conclave/wire';
 import { AccessOutput, paced } from './access-output.js';
 import type { CallResult } from './call-result.js';
@@ -43,7 +43,11 @@ export class AccessLog {
   static open({ output, prefixes, rotation }: AccessLogOptions, probe: Probe): AccessLog {
     try {
       const pipe = isLogFile(output) ? openPipe(output) : null;
-      return new AccessLog(paced(pipe ?? openOutput(output, rotation)), prefixes, probe);
+      return new AccessLog(
+        paced(pipe ?? openOutput(output, rotation ?? NO_ROTATION)),
+        prefixes,
+        probe,
+      );
     } catch (cause) {
       const text = `--access-log-output: ${(cause as Error).message}`;
       throw new ConclaveError('log-output', text, { output }, cause);

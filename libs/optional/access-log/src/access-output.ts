@@ -50,6 +50,8 @@ export class AccessOutput {
   constructor(file: SinkFile, probe: Probe) {
     this.#sink = new LogSink(file, (lines) => this.#dropped(lines), BUFFER_CHARS_MAX);
     this.#probe = probe;
+    // An alert on the increase needs a sample from before the first loss.
+    probe.count('conclave_access_log_lines_dropped_total', 0);
     // A fatal error exits without `close`.
     process.once('exit', this.#onExit);
   }

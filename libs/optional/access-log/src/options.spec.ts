@@ -18,6 +18,7 @@ test('converts prefixes to UTF-8', () => {
 
 test.each([
   [{ prefixes: 'a' }, 'requires --access-log-output'],
+  [{ output: 'stdout', prefixes: 'a/,app/*' }, 'app/* looks like a pattern'],
   [{ output: 'stderr' }, 'stderr is also in --log-outputs'],
   [{ output: './etcd.log' }, './etcd.log is also in --log-outputs'],
   [{ output: 'stdout', 'rotation-config-json': '{}' }, 'requires a file path'],

@@ -47,6 +47,11 @@ export function accessLogOptions(
 ): AccessLogOptions | null {
   const output = read.text('access-log-output');
   const prefixes = read.list('access-log-prefixes').map((text) => toByteString(encodeUtf8(text)));
+  for (const text of read.list('access-log-prefixes').filter((one) => one.endsWith('*'))) {
+    errors.push(
+      `--access-log-prefixes: ${text} looks like a pattern; omit the * to log all keys with that prefix`,
+    );
+  }
   const json = read.text('access-log-rotation-config-json');
   if (json !== '' && (output === '' || !isLogFile(output))) {
     errors.push('--access-log-rotation-config-json requires a file path in --access-log-output');

@@ -7,7 +7,12 @@ export {
   openPipe,
   resolveLogRotation,
 } from './logging/log-output.js';
-export { LOG_ROTATION_DEFAULT, type LogRotation, readLogRotation } from './logging/log-rotation.js';
+export {
+  LOG_ROTATION_DEFAULT,
+  NO_ROTATION,
+  type LogRotation,
+  readLogRotation,
+} from './logging/log-rotation.js';
 export { LogSink, type SinkFile } from './logging/log-sink.js';
 export { type MetricPoint, type MetricReading, MetricRegistry } from './metrics/registry.js';
 export { PROCESS_FILES } from './metrics/process-metrics.js';

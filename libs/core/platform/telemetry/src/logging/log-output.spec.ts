@@ -1,11 +1,11 @@
-import { mkdtempSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { linuxOnly } from '@conclave/testkit/prerequisites';
 import { isLogFile, openJournal, openOutput } from './log-output.js';
-import { RotatingFile, readLogRotation } from './log-rotation.js';
+import { NO_ROTATION, RotatingFile, readLogRotation } from './log-rotation.js';
 import { LogSink } from './log-sink.js';
 
 let folder: string;
@@ -58,6 +58,27 @@ describe('rotation', () => {
     expect(readdirSync(folder).sort()).toEqual(['a-2026-01-31T08-30-00.007.log', 'a.log']);
     expect(readFileSync(join(folder, 'a-2026-01-31T08-30-00.007.log'), 'utf8')).toBe('123456789\n');
     expect(readFileSync(join(folder, 'a.log'), 'utf8')).toBe('abcdef\ng\n');
+  });
+
+  test('creates the file again after another program has renamed or deleted it', async () => {
+    const [name, renamed] = [join(folder, 'a.log'), join(folder, 'a.log.1')];
+    const file = new RotatingFile(name, NO_ROTATION);
+    await write(file, 'one\n');
+    renameSync(name, renamed);
+    await write(file, 'two\n');
+    expect([renamed, name].map((one) => readFileSync(one, 'utf8'))).toEqual(['one\n', 'two\n']);
+    rmSync(name);
+    await write(file, 'three\n');
+    file.close();
+    expect(readFileSync(name, 'utf8')).toBe('three\n');
+  });
+
+  test('fails a write that would be lost in a deleted directory', async () => {
+    const file = new RotatingFile(join(folder, 'a', 'b.log'), NO_ROTATION);
+    rmSync(join(folder, 'a'), { recursive: true });
+    const error = await new Promise((resolve) => file.write(Buffer.from('one\n'), resolve));
+    file.close();
+    expect(error).toMatchObject({ code: 'EIO' });
   });
 
   test('creates missing directories', async () => {

@@ -2,6 +2,8 @@
  * Rotates a log file as etcd does with `--enable-log-rotation`. When `etcd.log` is full, it is
  * renamed to a name such as `etcd-2026-01-31T08-30-00.000.log`, and old files are compressed or
  * deleted. A failure never stops the process: the work is retried at the next rotation.
+ *
+ * If another program renames or deletes the file, as logrotate does, the next write creates it again.
  */
 import {
   close,
@@ -9,11 +11,13 @@ import {
   createReadStream,
   createWriteStream,
   existsSync,
+  fstat,
   fstatSync,
   mkdirSync,
   open,
   openSync,
   rename,
+  stat,
   write,
   writeSync,
 } from 'node:fs';
@@ -37,6 +41,15 @@ const MIB = 1024 * 1024;
 const MIB_DEFAULT = 100;
 const DAY_MS = 86_400_000;
 const NEW_LINE = 0x0a;
+
+/** A file that only other programs rotate. */
+export const NO_ROTATION: LogRotation = Object.freeze({
+  bytesMax: Number.POSITIVE_INFINITY,
+  ageMsMax: 0,
+  backupsMax: 0,
+  localTime: false,
+  compress: false,
+});
 
 /** The default of `--log-rotation-config-json`. */
 export const LOG_ROTATION_DEFAULT =
@@ -74,6 +87,8 @@ export class RotatingFile implements SinkFile {
   readonly #wallMs: () => number;
   #fd: number;
   #bytes: number;
+  /** Null if the path is not a regular file. */
+  #inode: number | null;
   /** The file is rotated only at a line boundary. */
   #isAtLineStart = true;
   /** Serializes the compression and deletion of old files. */
@@ -86,8 +101,9 @@ export class RotatingFile implements SinkFile {
     this.#wallMs = wallMs;
     makeDirectory(path.dirname(file));
     this.#fd = openSync(file, 'a', 0o600);
-    const stat = fstatSync(this.#fd);
-    this.#bytes = stat.isFile() ? stat.size : Number.NEGATIVE_INFINITY;
+    const stats = fstatSync(this.#fd);
+    this.#bytes = stats.isFile() ? stats.size : Number.NEGATIVE_INFINITY;
+    this.#inode = stats.isFile() ? stats.ino : null;
     this.#cleanedUp = this.#cleanUp();
   }
 
@@ -105,9 +121,35 @@ export class RotatingFile implements SinkFile {
         this.#wrote(bytes, written);
         done(error, written);
       });
-    const isFull = this.#bytes > 0 && this.#bytes + bytes.length > this.#rotation.bytesMax;
-    if (isFull && this.#isAtLineStart) this.#rotate(append);
-    else append();
+    if (!this.#isAtLineStart || this.#inode === null) return append();
+    this.#follow((isDeleted) => {
+      const isFull = this.#bytes > 0 && this.#bytes + bytes.length > this.#rotation.bytesMax;
+      if (isDeleted) done(Object.assign(new Error('the file was deleted'), { code: 'EIO' }), 0);
+      else if (isFull) this.#rotate(append);
+      else append();
+    });
+  }
+
+  /** Reopens the path if it no longer names the open file. `isDeleted`: no name leads to that file. */
+  #follow(done: (isDeleted: boolean) => void): void {
+    stat(this.#path, (error, stats) => {
+      if (error === null && stats.ino === this.#inode) return done(false);
+      this.#reopen(() => fstat(this.#fd, (_error, own) => done(own?.nlink === 0)));
+    });
+  }
+
+  /** If that fails, logging continues in the open file. */
+  #reopen(done: () => void): void {
+    open(this.#path, 'a', 0o600, (error, fd) => {
+      if (error !== null) return done();
+      close(this.#fd, () => undefined);
+      this.#fd = fd;
+      fstat(fd, (_error, stats) => {
+        this.#inode = stats?.ino ?? null;
+        this.#bytes = stats?.size ?? 0;
+        done();
+      });
+    });
   }
 
   /** For the last lines of an exiting process, which may exceed the size limit. */
@@ -134,15 +176,9 @@ export class RotatingFile implements SinkFile {
       this.#cleanedUp = this.#cleanedUp.then(() => this.#cleanUp());
       done();
     };
-    rename(this.#path, this.#backupName(), (renameError) => {
-      if (renameError !== null) return finish();
-      open(this.#path, 'a', 0o600, (openError, fd) => {
-        if (openError !== null) return finish();
-        close(this.#fd, () => undefined);
-        this.#fd = fd;
-        finish();
-      });
-    });
+    rename(this.#path, this.#backupName(), (error) =>
+      error === null ? this.#reopen(finish) : finish(),
+    );
   }
 
   #backupName(): string {
