@@ -41,7 +41,7 @@ export const ADVICE: Readonly<Record<string, string>> = {
   'upgrade-not-finalized':
     'Finalize the upgrade once you no longer need to [roll it back](../guides/operators/upgrade.md#roll-back-an-upgrade).',
   'upgrade-finalized':
-    'Hold an upgrade after the first member runs the new release. To return to the previous release now, [downgrade](../guides/operators/upgrade.md#downgrade-after-finalization).',
+    'Hold an upgrade after the first member runs a release with a higher feature number. You can roll back to any release that supports the current number. To return to an earlier one, [downgrade](../guides/operators/upgrade.md#downgrade-after-finalization).',
   'downgrade-unsupported':
     'See [Roll back an upgrade](../guides/operators/upgrade.md#roll-back-an-upgrade).',
   'session-unknown':

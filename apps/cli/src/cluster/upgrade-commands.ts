@@ -142,7 +142,7 @@ function statusLines(
   gateways: readonly GatewayRow[],
 ): readonly string[] {
   const summary = [
-    ['Upgrade:', stateText(status)],
+    ['Upgrade:', stateText(status, members)],
     ['Feature number:', String(status.feature ?? 'unknown')],
     ['Rollback:', rollbackText(status)],
   ];
@@ -171,8 +171,13 @@ function statusLines(
   return [...columnLines(summary), '', ...columnLines([HEADERS, ...memberRows, ...gatewayCells])];
 }
 
-function stateText({ state, silentMembers }: UpgradeStatus): string {
-  if (state === 'finalized') return 'none in progress';
+function stateText(
+  { state, silentMembers }: UpgradeStatus,
+  members: readonly MemberReport[],
+): string {
+  const isMixed = new Set(members.flatMap(({ version }) => version ?? [])).size > 1;
+  if (state === 'finalized')
+    return isMixed ? 'in progress, with nothing to finalize' : 'none in progress';
   if (state === 'pending') return 'not finalized';
   if (state === 'in-progress') return 'in progress, not finalized';
   return silentMembers.length > 0

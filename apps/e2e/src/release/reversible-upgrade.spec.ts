@@ -199,6 +199,7 @@ async function upgrade(): Promise<void> {
   const [m1, m2, m3] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   await restart(m1, 'node');
   if (needsFinalization()) await expectInProgress(m1, m2, m3);
+  else expect(await statusOutput()).toContain('in progress, with nothing to finalize');
   await restartGateway('gateway');
   await restart(m2, 'node');
   await restart(m3, 'node');

@@ -129,31 +129,31 @@ function checkCertificate(one: MemberFacts, nowMs: number): readonly Finding[] {
 function checkBuilds(members: readonly MemberFacts[]): readonly Finding[] {
   const builds = new Map<string, string[]>();
   const versions = new Set<string>();
-  const features = new Set<number>();
+  const releases = new Set<string>();
   for (const one of members) {
     if (one.status === null) continue;
     const { version } = one.status;
     const feature = one.metrics?.value('conclave_supported_feature_number') ?? null;
     versions.add(version);
-    if (feature !== null) features.add(feature);
     // Status returns the version of the etcd API. Only version 0.1.0 lacks the metric.
     const release = one.metrics?.label('conclave_build_info', 'version') ?? '0.1.0';
     const build =
       feature === null
         ? `etcd API ${version}`
         : `Conclave ${release}, feature number ${feature}, etcd API ${version}`;
+    if (feature !== null) releases.add(`${release} ${feature}`);
     builds.set(build, [...(builds.get(build) ?? []), memberDisplayName(one)]);
   }
-  // Versions and feature numbers are compared separately, because a member's metrics may be
+  // API versions and releases are compared separately, because a member's metrics may be
   // missing.
-  if (versions.size < 2 && features.size < 2) return [];
+  if (versions.size < 2 && releases.size < 2) return [];
   const each = [...builds].map(([build, names]) => `${names.join(', ')}: ${build}`);
   return [
     {
       level: 'warning',
       code: 'versions-differ',
       what: `members run different versions (${each.join('; ')})`,
-      why: 'new features stay disabled until every member supports them',
+      why: 'the older members lack fixes, and new features stay disabled until every member supports them',
       cure: 'finish the rolling upgrade, one member at a time (see docs/guides/operators/upgrade.md)',
     },
   ];

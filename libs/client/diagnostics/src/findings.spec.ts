@@ -98,6 +98,14 @@ test('does not report a version mismatch for a member without metrics', () => {
   ]);
 });
 
+test('reports different releases with the same feature number', () => {
+  const members = ['0.2.0', '0.3.0', '0.3.0'].map((version, i) => {
+    const metrics = `conclave_supported_feature_number 11\nconclave_build_info{version="${version}"} 1`;
+    return memberOf(i + 1, { metrics });
+  });
+  expect(codesOf(diagnose(members))).toEqual(['versions-differ']);
+});
+
 test('reports open access only if authentication is known to be off', () => {
   expect(codesOf(diagnose(three(), { authEnabled: false }))).toEqual(['open-to-all']);
   expect(diagnose(three(), { authEnabled: false, showedCertificate: true })).toEqual([]);

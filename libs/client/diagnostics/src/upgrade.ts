@@ -101,7 +101,7 @@ export function rollbackText({ state, canRollBack, feature }: UpgradeStatus): st
   if (canRollBack === null) return 'unknown';
   if (canRollBack) return `possible, to a release that supports feature number ${feature}`;
   return state === 'finalized'
-    ? `not possible to a release with a feature number below ${feature}; see docs/guides/operators/upgrade.md`
+    ? `only to a release that supports feature number ${feature}; see docs/guides/operators/upgrade.md`
     : 'possible only by replacing the upgraded members; see docs/guides/operators/upgrade.md';
 }
 

@@ -172,7 +172,7 @@ export const ERROR_TABLE = Object.freeze({
   ),
   'upgrade-finalized': row(
     Status.FAILED_PRECONDITION,
-    'conclave: there is no upgrade to hold; the cluster is finalized and cannot be rolled back',
+    'conclave: there is no upgrade to hold; the cluster is finalized, and can run only releases that support its feature number',
   ),
   'catching-up': row(
     Status.UNAVAILABLE,
