@@ -65,8 +65,8 @@ export const ACCESS_UNIT: Mutant[] = [
     id: '447',
     what: 'a leader that lost power counts as healthy',
     ...CHANGES,
-    file: `${SERVER}/replica/src/replica.ts`,
-    find: 'silenceMs >= this.electionMs / 2',
+    file: `${SERVER}/replica/src/leadership/leadership.ts`,
+    find: 'lostMs - receivedMs >= electionMs / 2',
     replace: 'false',
   },
   {

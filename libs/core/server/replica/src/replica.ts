@@ -373,11 +373,11 @@ export class Replica implements ReplicaView {
   connectedForMs(id: bigint): number {
     if (id === this.memberId) return Number.POSITIVE_INFINITY;
     const { transport } = this.#ports;
-    const { nowMs } = this;
+    const { nowMs, electionMs } = this;
     const since = transport.connectedSinceMs(id);
-    // After a power loss, the connections to the leader stay open for longer than the election takes.
-    const silenceMs = this.#leadership.silenceAtLossMs(id, transport.receivedMs(id), nowMs);
-    return since === null || silenceMs >= this.electionMs / 2 ? 0 : Math.max(1, nowMs - since);
+    if (since === null) return 0;
+    const isSilent = this.#leadership.isSilent(id, transport.receivedMs(id), nowMs, electionMs);
+    return isSilent ? 0 : Math.max(1, nowMs - since);
   }
 
   matchIndex(id: bigint): Index | null {

@@ -152,8 +152,8 @@ export interface ReplicaView {
   /** Whether `id` is this member or has a Raft connection to it. */
   isConnected(id: bigint): boolean;
   /**
-   * How long `id` has been continuously connected. It is 0 if the member is disconnected, or was
-   * replaced as the leader because it is silent.
+   * How long `id` has been continuously connected. It is 0 if the member is disconnected, or has
+   * stopped sending the Raft messages that this member expects from it.
    */
   connectedForMs(id: bigint): number;
   /** A member's match index, or null if this member is not the leader. */

@@ -129,3 +129,27 @@ test('a promotion that a leader change interrupts is checked by the next leader'
   expect(probe).toHaveBeenCalledWith(other.id);
   expect(voters()).toBe(3);
 });
+
+test('the leader does not count a follower that has frozen', () => {
+  start();
+  silence(other);
+  cluster.advance(1_100);
+  const outcomes = [add(leader), remove(leader, origin)].map((call) => cluster.outcome(call));
+  expect(outcomes).toEqual([UNHEALTHY, UNHEALTHY]);
+  expect(cluster.outcome(remove(leader, other))).toBe('ok');
+});
+
+test('a learner that is down is not promoted if the quorum would need it', () => {
+  start();
+  const learner = cluster.newMember();
+  cluster.ok(ClusterService.memberAdd, { peerURLs: [learner.peerUrl], isLearner: true });
+  cluster.start(learner);
+  cluster.untilReady();
+  for (const member of [learner, other]) cluster.crash(member);
+  cluster.advance(100);
+  const call = startCall(cluster.clientPort(leader), ClusterService.memberPromote, {
+    ID: learner.id,
+  });
+  expect(cluster.outcome(call)).toBe(UNHEALTHY);
+  expectServing();
+});

@@ -149,9 +149,9 @@ export function mayRemove(api: MembershipContext, id: bigint): CheckResult {
   const staying = voters.filter((member) => member.id !== id);
   if (staying.filter(isStarted).length < quorum(staying.length)) return 'not-enough-started';
   // Removing a member that is down does not reduce the active quorum.
-  if (id !== api.replica.memberId && api.replica.connectedForMs(id) === 0) return null;
-  if (countHealthy(api, voters) - 1 < quorum(voters.length - 1)) return 'unhealthy-cluster';
-  return null;
+  if (id !== api.replica.memberId && !api.replica.isConnected(id)) return null;
+  const healthy = countHealthy(api, voters) - (isResponding(api, id) ? 1 : 0);
+  return healthy < quorum(voters.length - 1) ? 'unhealthy-cluster' : null;
 }
 
 /** Works only on the leader, which tracks the learner's progress. */
@@ -164,7 +164,14 @@ export function mayPromote(api: MembershipContext, id: bigint): CheckResult {
   if (!api.options.strictReconfigCheck) return null;
   const voters = votersOf(api);
   const started = voters.filter(isStarted).length + 1;
-  return started < quorum(voters.length + 1) ? 'not-enough-started' : null;
+  if (started < quorum(voters.length + 1)) return 'not-enough-started';
+  // In an idle cluster, a learner that is down stays in sync.
+  const responding = [...voters, { id }].filter((member) => isResponding(api, member.id));
+  return responding.length < quorum(voters.length + 1) ? 'unhealthy-cluster' : null;
+}
+
+function isResponding({ replica }: MembershipContext, id: bigint): boolean {
+  return id === replica.memberId || replica.connectedForMs(id) > 0;
 }
 
 function votersOf(api: MembershipContext): readonly MemberRecord[] {

@@ -62,12 +62,14 @@ export class Leadership {
   }
 
   /**
-   * For how long a peer had been silent when this member recently lost it as its leader. The result is
-   * not positive for any other peer, or if a message has arrived since.
+   * Reports whether a peer has stopped sending the messages that this member expects: a follower while
+   * this member leads, or a leader that was replaced for that reason. After a freeze or a power loss,
+   * its connections stay open for several seconds. `receivedMs` is the time of its last message.
    */
-  silenceAtLossMs(id: bigint, receivedMs: number, nowMs: number): number {
+  isSilent(id: bigint, receivedMs: number, nowMs: number, electionMs: number): boolean {
+    if (this.isLeader && nowMs - Math.max(receivedMs, this.sinceMs) >= electionMs) return true;
     const lostMs = this.#formerLeaders.get(id) ?? Number.NEGATIVE_INFINITY;
-    return nowMs - lostMs < FORMER_LEADER_MS ? lostMs - receivedMs : 0;
+    return nowMs - lostMs < FORMER_LEADER_MS && lostMs - receivedMs >= electionMs / 2;
   }
 
   /** Logs etcd's exact messages, because alert rules match on them. */
