@@ -7,7 +7,7 @@ import {
   PermissionType,
 } from '@conclave/wire';
 import type { AuthChange } from './auth-change.js';
-import { AuthStore } from './auth-store.js';
+import { type AuthState, AuthStore, type RoleRecord, type UserRecord } from './auth-store.js';
 import { encodeBase64 } from './base64.js';
 
 const bytes = encodeUtf8;
@@ -29,6 +29,15 @@ function grant(
   return { type: 'role-grant-permission', request } as const;
 }
 
+function revoke(role: string, key: string, rangeEnd = ''): AuthChange {
+  const request = { role, key: bytes(key), rangeEnd: bytes(rangeEnd) };
+  return { type: 'role-revoke-permission', request };
+}
+
+function revokeRole(name: string, role: string): AuthChange {
+  return { type: 'user-revoke-role', request: { name, role } };
+}
+
 function addRole(name: string): AuthChange {
   return { type: 'role-add', request: { name } };
 }
@@ -42,6 +51,10 @@ function storeOf(...changes: readonly AuthChange[]): AuthStore {
   const store = new AuthStore();
   for (const change of changes) expect(store.change(change)).toBeNull();
   return store;
+}
+
+function changed(users: string[], roles: string[], head = true) {
+  return { users: new Set(users), roles: new Set(roles), head };
 }
 
 const ROOT_USER = [addUser('root'), grantRole('root', 'root')] as const;
@@ -115,6 +128,8 @@ describe('AuthStore', () => {
       },
       'permission-not-granted',
     ],
+    [revoke('writer', 'a'), 'role-not-found'],
+    [{ type: 'user-revoke-role', request: { name: 'bob', role: 'reader' } }, 'user-not-found'],
   ] as const)('rejects %j with %s', (change, code) => {
     const store = storeOf(addUser('ann'), addRole('reader'));
     expect(store.change(change)).toBe(code);
@@ -185,6 +200,159 @@ describe('AuthStore', () => {
     );
     const permissions = store.userPermissions('ann');
     expect([permissions?.read.has('a'), permissions?.write.has('a')]).toEqual([false, false]);
+  });
+
+  test('a permission grants only the access of its type', () => {
+    const store = storeOf(
+      addUser('ann'),
+      addRole('r'),
+      grantRole('ann', 'r'),
+      grant('r', 'a', '', PermissionType.READ),
+      grant('r', 'b', '', PermissionType.WRITE),
+      grant('r', 'c', '', PermissionType.READWRITE),
+    );
+    const { read, write } = store.userPermissions('ann')!;
+    expect(['a', 'b', 'c', 'd'].filter((key) => read.has(key))).toEqual(['a', 'c']);
+    expect(['a', 'b', 'c', 'd'].filter((key) => write.has(key))).toEqual(['b', 'c']);
+  });
+
+  test("merges a user's permissions once per change", () => {
+    const store = storeOf(addUser('ann'));
+    expect(store.userPermissions('ann')).toBe(store.userPermissions('ann'));
+  });
+
+  test('granting the first range again replaces it, and revoking removes only that range', () => {
+    const store = storeOf(addRole('r'), grant('r', 'a'), grant('r', 'a'), grant('r', 'b'));
+    expect(store.change(revoke('r', 'a'))).toBeNull();
+    expect(store.role('r')?.permissions).toEqual([grant('r', 'b').request.perm]);
+    store.change(grant('r', 'b'));
+    expect(store.role('r')?.permissions).toHaveLength(1);
+  });
+
+  test('does not retain the buffer of a request', () => {
+    const change = grant('r', 'a', 'b');
+    const store = storeOf(addRole('r'), change);
+    change.request.perm?.key.fill(0);
+    change.request.perm?.rangeEnd.fill(0);
+    expect(store.role('r')?.permissions).toEqual([grant('r', 'a', 'b').request.perm]);
+  });
+
+  test('revoking or deleting a role keeps the other roles, and changes no other user', () => {
+    const roles = ['p', 'q', 'r'].flatMap((role) => [addRole(role), grantRole('ann', role)]);
+    const store = storeOf(addUser('ann'), addUser('bob'), ...roles, revokeRole('ann', 'p'));
+    store.takeChanges();
+    store.change({ type: 'role-delete', request: { role: 'q' } });
+    expect(store.user('ann')?.roles).toEqual(['r']);
+    expect(store.takeChanges()).toEqual(changed(['ann'], ['q']));
+  });
+
+  test('root can lose other roles, and other users the root role, while it is enabled', () => {
+    const grants = [addRole('r'), grantRole('root', 'r'), addUser('ann'), grantRole('ann', 'root')];
+    const store = storeOf(...ROOT_USER, ...grants, { type: 'enable' });
+    expect(store.change(revokeRole('root', 'r'))).toBeNull();
+    expect(store.change(revokeRole('ann', 'root'))).toBeNull();
+  });
+
+  test('reports each change once', () => {
+    const store = new AuthStore();
+    expect(store.takeChanges()).toEqual(changed([], [], false));
+    for (const change of [...ROOT_USER, addRole('r')]) store.change(change);
+    expect(store.takeChanges()).toEqual(changed(['root'], ['r']));
+    store.change({ type: 'enable' });
+    expect(store.takeChanges()).toEqual(changed([], []));
+    store.change({ type: 'enable' });
+    expect(store.takeChanges()).toEqual(changed([], [], false));
+  });
+
+  test('the version increases with a change, with enabling and with a reload', () => {
+    const store = storeOf(...ROOT_USER);
+    const steps = [
+      () => store.change(addRole('r')),
+      () => store.change({ type: 'enable' }),
+      () => store.reset(),
+    ];
+    for (const step of steps) {
+      const before = store.version;
+      step();
+      expect(store.version).toBeGreaterThan(before);
+    }
+  });
+
+  test('skipping revisions never lowers the revision, and leaves an unused store new', () => {
+    const [used, unused] = [storeOf(addUser('ann')), new AuthStore()];
+    for (const store of [used, unused]) store.skipPast(100);
+    expect([used.revision, unused.isNew]).toEqual([101, true]);
+    used.skipPast(50);
+    expect(used.revision).toBe(102);
+  });
+});
+
+describe('reloading', () => {
+  test('a new store is not loading, and enforces nothing even while it loads', () => {
+    const store = new AuthStore();
+    expect([store.isLoading, store.isEnforced]).toEqual([false, false]);
+    store.reset();
+    expect([store.isLoading, store.isEnforced]).toEqual([true, false]);
+  });
+
+  test('authentication stays enforced until a snapshot without it has been loaded', () => {
+    const store = storeOf(...ROOT_USER, { type: 'enable' });
+    // The second snapshot interrupts the first.
+    store.reset();
+    store.reset();
+    expect([store.enabled, store.isEnforced]).toEqual([false, true]);
+    store.restored();
+    expect([store.isLoading, store.isEnforced]).toEqual([false, false]);
+  });
+});
+
+describe("importing another cluster's users", () => {
+  const user = (name: string, ...roles: string[]): UserRecord => {
+    return { name, password: EMPTY_BYTES, noPassword: true, roles };
+  };
+  const role = (name: string, ...permissions: Permission[]): RoleRecord => ({ name, permissions });
+  const state = (fields: Partial<AuthState>): AuthState => {
+    return { enabled: false, revision: 0, users: [], roles: [], ...fields };
+  };
+
+  test('replaces all users and roles, and reports the old and the new ones as changed', () => {
+    const store = storeOf(addUser('old'), addRole('gone'));
+    store.takeChanges();
+    const users = [user('ann'), user('root', 'root', 'r')];
+    const imported = state({ enabled: true, revision: 40, users, roles: [role('r')] });
+    expect(store.replace(imported)).toBeNull();
+    expect(store).toMatchObject({ enabled: true, revision: 40, roleNames: ['r'] });
+    expect(store.userNames.map((name) => store.user(name))).toEqual([
+      user('ann'),
+      user('root', 'r', 'root'),
+    ]);
+    expect(store.takeChanges()).toEqual(changed(['old', 'ann', 'root'], ['gone', 'r']));
+  });
+
+  test('needs no root user while authentication is disabled', () => {
+    const store = storeOf(addUser('old'));
+    expect(store.replace(state({}))).toBeNull();
+    expect([store.userNames, store.isNew]).toEqual([[], true]);
+  });
+
+  test.each([
+    ['role-not-found', [user('root', 'root'), user('ann', 'root', 'missing')]],
+    ['root-user-missing', [user('ann', 'root')]],
+    ['root-role-missing', [user('root')]],
+  ])('changes nothing if it fails with %s', (code, users) => {
+    const store = storeOf(addUser('old'));
+    expect(store.replace(state({ enabled: true, users }))).toBe(code);
+    expect([store.enabled, store.userNames]).toEqual([false, ['old']]);
+  });
+
+  test.each([
+    ['', '\0'],
+    ['b', 'a'],
+  ])('a permission from %j to %j, which cannot be granted here, allows nothing', (key, end) => {
+    const store = new AuthStore();
+    const roles = [role('r', grant('r', key, end).request.perm!)];
+    store.replace(state({ users: [user('ann', 'r')], roles }));
+    expect(['a', 'b'].filter((one) => store.userPermissions('ann')?.read.has(one))).toEqual([]);
   });
 });
 

@@ -15,3 +15,7 @@ test('encodes and decodes like Node.js for every length', () => {
 test.each(['a', 'abc', 'ab=c', 'ab*=', 'a===', '-_8='])('rejects %j', (text) => {
   expect(decodeBase64(text)).toBeNull();
 });
+
+test('rejects base64url of a length that no input has', () => {
+  expect(decodeBase64Url('abcde')).toBeNull();
+});

@@ -51,6 +51,9 @@ describe('a JWT', () => {
     ['with a revision below 0', { ...CLAIMS, revision: -1 }],
     ['with a fractional revision', { ...CLAIMS, revision: 1.5 }],
     ['with a string exp', { ...CLAIMS, exp: 'never' }],
+    ['with a revision that is not exact', { ...CLAIMS, revision: 2 ** 53 }],
+    ['with a numeric string as exp', { ...CLAIMS, exp: '2000' }],
+    ['with a string nbf', { ...CLAIMS, nbf: 'now' }],
     ['with a list of claims', [CLAIMS]],
     ['with null claims', null],
   ])('is rejected if it is correctly signed %s', (_what, claims) => {
@@ -67,6 +70,30 @@ describe('a JWT', () => {
     'is rejected if it is malformed: %.20s',
     (token) => expect(readJwt(KEYS, token, 0)).toBeNull(),
   );
+
+  test.each([0, Number.MAX_SAFE_INTEGER])('keeps revision %d and a missing exp', (revision) => {
+    const claims = { username: 'ann', revision, exp: null };
+    expect(readJwt(KEYS, signJwt(KEYS, claims) as string, 0)).toEqual(claims);
+  });
+
+  test('is rejected with a further part or a signature that is not base64url', () => {
+    const token = signed(HEAD, CLAIMS);
+    expect([readJwt(KEYS, `${token}.`, 0), readJwt(KEYS, `${token}*`, 0)]).toEqual([null, null]);
+  });
+
+  test.each(['*', Buffer.from('{').toString('base64url')])(
+    'is rejected if the correctly signed header %j cannot be decoded',
+    (head) => {
+      const token = signed(HEAD, CLAIMS).replace(/^[^.]*/, head);
+      expect(readJwt({ ...KEYS, verify: () => true }, token, 0)).toBeNull();
+    },
+  );
+
+  test('is not verified if it is longer than 8,192 characters', () => {
+    const verify = jest.fn(() => false);
+    for (const length of [8_192, 8_193]) readJwt({ ...KEYS, verify }, '..'.padStart(length), 0);
+    expect(verify).toHaveBeenCalledTimes(1);
+  });
 
   test('is rejected if it was signed with another key', () => {
     const token = signed(HEAD, CLAIMS);

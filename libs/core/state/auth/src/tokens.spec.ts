@@ -49,6 +49,50 @@ describe('Tokens', () => {
     expect(reported).toEqual([[], ['local'], [], ['local']]);
   });
 
+  test('adding a known token can extend its lifetime up to the TTL, and evicts nothing', () => {
+    const tokens = new Tokens({ ...options, tokensMax: 1 });
+    const remaining = [30, 10, 60, 500].map((remainingMs) => {
+      tokens.add('t', 'ann', 0, remainingMs);
+      return tokens.peek('t', 5)?.remainingMs;
+    });
+    expect(remaining).toEqual([25, 25, 55, 95]);
+  });
+
+  test('a remote renewal extends only a valid token', () => {
+    const tokens = new Tokens(options);
+    tokens.add('t', 'ann', 0);
+    expect([tokens.renew('t', 99), tokens.renew('other', 99)]).toEqual([true, false]);
+    expect(tokens.peek('t', 100)).toEqual({ token: 't', username: 'ann', remainingMs: 99 });
+    expect(tokens.renew('t', 199)).toBe(false);
+  });
+
+  test('reports uses in batches of a limited size', () => {
+    const tokens = new Tokens(options);
+    for (const token of ['t1', 't2', 't3']) {
+      tokens.add(token, 'ann', 0);
+      tokens.use(token, 50);
+    }
+    expect([tokens.takeUsed(2), tokens.takeUsed(2)]).toEqual([['t1', 't2'], ['t3']]);
+  });
+
+  test('counts revocations and clears', () => {
+    const tokens = new Tokens(options);
+    tokens.revokeUser('ann');
+    tokens.clear();
+    expect([tokens.revocations, tokens.clears]).toEqual([2, 1]);
+  });
+
+  test('removes only expired tokens, and only each time the size has doubled', () => {
+    const tokens = new Tokens({ ttlMs: 10, tokensMax: 100_000 });
+    const add = (count: number, nowMs: number): number => {
+      for (let i = 0; i < count; i++) tokens.add(`${nowMs}.${i}`, 'ann', nowMs);
+      return tokens.size;
+    };
+    expect(add(1_025, 0)).toBe(1_025);
+    expect(add(1_023, 10)).toBe(2_048);
+    expect(add(1, 10.5)).toBe(1_024);
+  });
+
   test('expired tokens do not accumulate', () => {
     const tokens = new Tokens({ ttlMs: 10, tokensMax: 100_000 });
     for (let i = 0; i < 10_000; i++) tokens.add(`t${i}`, 'ann', i);

@@ -36,6 +36,12 @@ function pending(
 
 const PROPOSAL_BYTES_MAX = 1024 * 1024;
 
+function toPropose(table: ProposalTable, term: number): bigint[] {
+  const ids: bigint[] = [];
+  table.forEachToPropose(term, ({ requestId }) => ids.push(requestId));
+  return ids;
+}
+
 describe('ProposalTable', () => {
   test('completes a proposal only once', () => {
     const table = new ProposalTable(PROPOSAL_BYTES_MAX);
@@ -71,9 +77,68 @@ describe('ProposalTable', () => {
     table.add(pending(2n, [], { proposedTerm: 2 }));
     table.add(pending(3n, [], { proposedTerm: 2, repeatable: true }));
     table.add(pending(4n, [], { proposedTerm: 3, repeatable: true }));
-    const again: bigint[] = [];
-    table.forEachToPropose(3, (p) => again.push(p.requestId));
-    expect(again).toEqual([1n, 3n]);
+    expect(toPropose(table, 3)).toEqual([1n, 3n]);
+  });
+
+  test('proposes again in the original order', () => {
+    const table = new ProposalTable(PROPOSAL_BYTES_MAX);
+    table.add(pending(1n, []));
+    table.add(pending(2n, [], { proposedTerm: 2, index: 8, repeatable: true }));
+    table.add(pending(3n, [], { proposedTerm: 1, index: 7, repeatable: true }));
+    expect(toPropose(table, 3)).toEqual([1n, 2n, 3n]);
+  });
+
+  test('only an entry of a later term proves that a term-bound proposal is lost', () => {
+    const table = new ProposalTable(PROPOSAL_BYTES_MAX);
+    table.add(pending(1n, [], { proposedTerm: 2, isTermBound: true }));
+    table.add(pending(2n, [], { proposedTerm: 2 }));
+    table.termApplied(2);
+    expect(toPropose(table, 3)).toEqual([]);
+    table.termApplied(3);
+    expect(toPropose(table, 3)).toEqual([1n]);
+  });
+
+  test('does not repeat a proposal of a term that an installed snapshot covers', () => {
+    const table = new ProposalTable(PROPOSAL_BYTES_MAX);
+    for (const term of [1, 2, 3]) {
+      table.add(pending(BigInt(term), [], { proposedTerm: term, isTermBound: true }));
+    }
+    table.snapshotInstalled(2);
+    table.termApplied(4);
+    expect(toPropose(table, 4)).toEqual([3n]);
+  });
+
+  test('keeps proposals that are less than 131,072 indexes apart on the lookup by index', () => {
+    const table = new ProposalTable(PROPOSAL_BYTES_MAX);
+    const indexes = [7, 7 + 2 ** 16, 9, 9 + 2 ** 17];
+    const all = indexes.map((index) => pending(BigInt(index), [], { proposedTerm: 2, index }));
+    for (const one of all) table.add(one);
+    expect(all.map(({ index }) => index)).toEqual([7, 7 + 2 ** 16, 0, 9 + 2 ** 17]);
+  });
+
+  test('asserts that an index is used once per term', () => {
+    const table = new ProposalTable(PROPOSAL_BYTES_MAX);
+    table.add(pending(1n, [], { proposedTerm: 2, index: 7 }));
+    expect(() => table.add(pending(2n, [], { proposedTerm: 2, index: 7 }))).toThrow(
+      'once per term',
+    );
+  });
+
+  test.each([0, 7])('does not fail a completed proposal with index %d', (index) => {
+    const table = new ProposalTable(PROPOSAL_BYTES_MAX);
+    const results: ProposalResult[] = [];
+    const completed = pending(1n, results, { proposedTerm: 2, index });
+    table.add(completed);
+    table.applied(entry(7, 2), 1n, OK, 2);
+    table.fail(completed, 'timeout');
+    table.failAll('stopped');
+    expect(results).toEqual([{ ok: true, result: OK, term: 2 }]);
+  });
+
+  test('holds at most 65,536 proposals', () => {
+    const table = new ProposalTable(PROPOSAL_BYTES_MAX);
+    table.add(pending(1n, []));
+    expect([table.isFull(0, 65_535), table.isFull(0, 65_536)]).toEqual([false, true]);
   });
 
   test('matches a local entry by both index and term', () => {
