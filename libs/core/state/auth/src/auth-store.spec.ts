@@ -295,6 +295,12 @@ describe('reloading', () => {
     expect([store.isLoading, store.isEnforced]).toEqual([true, false]);
   });
 
+  test('asserts that the roles of a loaded user exist', () => {
+    const store = new AuthStore();
+    store.restoreUser({ name: 'ann', password: EMPTY_BYTES, noPassword: true, roles: ['r'] });
+    expect(() => store.userPermissions('ann')).toThrow('a granted role exists');
+  });
+
   test('authentication stays enforced until a snapshot without it has been loaded', () => {
     const store = storeOf(...ROOT_USER, { type: 'enable' });
     // The second snapshot interrupts the first.

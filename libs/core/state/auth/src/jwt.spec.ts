@@ -89,6 +89,12 @@ describe('a JWT', () => {
     },
   );
 
+  test('is rejected if exp is too large for a number', () => {
+    const body = Buffer.from('{"username":"ann","revision":7,"exp":1e999}').toString('base64url');
+    const token = signed(HEAD, CLAIMS).replace(/\..*\./, `.${body}.`);
+    expect(readJwt({ ...KEYS, verify: () => true }, token, 0)).toBeNull();
+  });
+
   test('is not verified if it is longer than 8,192 characters', () => {
     const verify = jest.fn(() => false);
     for (const length of [8_192, 8_193]) readJwt({ ...KEYS, verify }, '..'.padStart(length), 0);

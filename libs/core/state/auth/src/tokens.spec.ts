@@ -89,8 +89,9 @@ describe('Tokens', () => {
       return tokens.size;
     };
     expect(add(1_025, 0)).toBe(1_025);
-    expect(add(1_023, 10)).toBe(2_048);
-    expect(add(1, 10.5)).toBe(1_024);
+    expect(add(1_023, 5)).toBe(2_048);
+    expect(add(1, 10)).toBe(1_024);
+    expect(add(1_022, 15)).toBe(2_046);
   });
 
   test('expired tokens do not accumulate', () => {
