@@ -24,6 +24,7 @@ jobs:
           - older-etcd
           - fuzz
           - mutants
+          - mutation-score
           - level-1
           - level-2
           - failovers

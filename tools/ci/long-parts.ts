@@ -112,6 +112,12 @@ export const LONG_PARTS: readonly Part[] = [
     summary: 'All mutants',
     run: (pipeline) => runCommands(pipeline, 'npm run -s sim:mutants'),
   },
+  {
+    name: 'mutation-score',
+    summary: 'Generated mutants of authentication, proposals, revision gaps and start-up',
+    needsTestPrograms: false,
+    run: (pipeline) => runCommands(pipeline, 'npm run -s mutation'),
+  },
   simulation('level-1', '--seeds 50000'),
   simulation('level-2', '--seeds 2000 --level 2'),
   simulation('failovers', '--seeds 500 --failovers'),
