@@ -8,6 +8,8 @@ import {
   TxnRequest,
 } from '@conclave/wire';
 import { bumpedRevisionRow, readEtcdCompactions } from './index.js';
+import { encodeNumber } from './encoding/rows.js';
+import { GAPS_ROW, RevisionGaps, decodeGaps } from './revision-gaps.js';
 import { StoreHarness } from './testing/store-harness.js';
 
 const END = 12_000_000_000_000;
@@ -120,6 +122,56 @@ test('for etcd, the last gap is a compaction, which is finished if no write foll
   expect(forEtcd()).toEqual([END, -1]);
   harness.store.compact(END + 1);
   expect(forEtcd()).toEqual([END + 1, -1]);
+});
+
+test('for etcd, a store without a gap keeps its compactions, and a damaged row is an error', () => {
+  const harness = new StoreHarness();
+  for (const key of 'ab') put(harness, key);
+  harness.store.compact(2);
+  harness.flush();
+  const forEtcd = (): unknown[] =>
+    harness.waitFor((done) => readEtcdCompactions(harness.engine, (...results) => done(results)));
+  expect(forEtcd().slice(0, 2)).toEqual([null, 2]);
+  harness.engine.write([{ type: 'put', key: GAPS_ROW, value: EMPTY_BYTES }], () => undefined);
+  harness.tasks.run();
+  expect(forEtcd()).toEqual(['state: cannot read the revision gaps', -1, -1]);
+});
+
+describe('the list of gaps', () => {
+  const [FIRST, SECOND] = [
+    { after: 3, end: 10 },
+    { after: 10, end: 20 },
+  ];
+  const rowOf = (...numbers: number[]): Uint8Array =>
+    Uint8Array.from(numbers.flatMap((n) => [...encodeNumber(n)]));
+
+  test('cancels a watch only if its client has seen a skipped revision', () => {
+    const gaps = new RevisionGaps([FIRST]);
+    expect([3, 4, 5, 9, 10].filter((start) => gaps.canceling(start) === FIRST)).toEqual([5, 9]);
+  });
+
+  test('drops a gap once its end is compacted, and replaces an uncrossed one', () => {
+    const gaps = new RevisionGaps([FIRST]);
+    expect([9, 10].map((compacted) => gaps.with(SECOND, compacted).next(0))).toEqual([
+      FIRST,
+      SECOND,
+    ]);
+    expect(gaps.with({ after: 3, end: 20 }, 0).row(3).value).toEqual(rowOf(3, 3, 20));
+  });
+
+  test('is decoded from a row with adjacent gaps', () => {
+    const stored = decodeGaps(rowOf(1, 3, 10, 10, 20));
+    expect([stored?.revision, stored?.gaps.next(0), stored?.gaps.last]).toEqual([1, FIRST, SECOND]);
+  });
+
+  test.each([
+    ['half a gap', [3, 3]],
+    ['revision 0', [0, 3, 10]],
+    ['an empty gap', [3, 3, 3]],
+    ['overlapping gaps', [3, 1, 2, 3, 10, 9, 20]],
+  ])('is not decoded from a row with %s', (_what, numbers) => {
+    expect(decodeGaps(rowOf(...numbers))).toBeNull();
+  });
 });
 
 const SEED = testSeed(process.env);

@@ -1,4 +1,4 @@
-import { EMPTY_BYTES } from '@conclave/base';
+import { EMPTY_BYTES, type EngineOp, NO_PROBE } from '@conclave/base';
 import { v2StoreOf } from '@conclave/v2-service';
 import {
   AuthRoleAddRequest,
@@ -7,7 +7,9 @@ import {
   RecoveryStart,
   RequestField,
 } from '@conclave/wire';
+import type { Command } from './apply/command.js';
 import { Feature, digestState, revisionBound } from './index.js';
+import { Recovery, recoveryRow } from './recovery.js';
 import { LogWriter, Member } from './testing/member.js';
 
 const BOUND = revisionBound(Date.UTC(2027, 0, 1));
@@ -108,4 +110,68 @@ test('members that were restored with different --revision-gap values have diffe
     return found;
   });
   expect([digests[1] === digests[0], digests[2] === digests[0]]).toEqual([true, false]);
+});
+
+describe('Recovery', () => {
+  const SKIP = { skipsRevisions: true, highestRevision: 50 };
+
+  function started(request = SKIP) {
+    const { machine } = new Member();
+    const recovery = new Recovery(machine);
+    recovery.start(request);
+    return { recovery, gaps: () => machine.store.gaps };
+  }
+
+  function takeOps(recovery: Recovery): EngineOp[] {
+    const ops: EngineOp[] = [];
+    recovery.takeOps(ops);
+    return ops;
+  }
+
+  test('blocks the commands that issue a number, and no others', () => {
+    const { recovery } = started();
+    const issuing = ['write', 'lease-revoke', 'lease-expire', 'v2', 'auth'];
+    const types = [...issuing, 'publish', 'lease-grant', 'compaction'];
+    expect(types.filter((type) => recovery.blocks({ type } as Command))).toEqual(issuing);
+  });
+
+  test.each([
+    [51, 51, ['info']],
+    [50, 1_000_000_050, ['warn', 'info']],
+  ])('with the bound %d ends the gap at %d, and logs %j', (bound, end, levels) => {
+    const { recovery, gaps } = started();
+    const log = jest.fn();
+    recovery.complete(bound, false, { ...NO_PROBE, log });
+    expect([gaps().last?.end, recovery.stamp]).toEqual([end, end]);
+    expect(log.mock.calls.map(([level]) => level)).toEqual(levels);
+    expect(log.mock.lastCall[2]).toMatchObject({ 'next-revision': end + 1 });
+  });
+
+  test('skips nothing during an import, and still raises the stamp without a clock', () => {
+    const { recovery, gaps } = started();
+    recovery.complete(0, true, NO_PROBE);
+    expect([gaps().last, recovery.stamp]).toEqual([null, 1]);
+  });
+
+  test('writes its row once after each change', () => {
+    const { recovery } = started();
+    expect(takeOps(recovery)).toEqual([{ type: 'put', ...recoveryRow(0, SKIP) }]);
+    expect(takeOps(recovery)).toEqual([]);
+    recovery.complete(70, false, NO_PROBE);
+    expect(takeOps(recovery)).toEqual([{ type: 'put', ...recoveryRow(70, null) }]);
+  });
+
+  test.each([
+    [0, SKIP],
+    [7, { ...SKIP, skipsRevisions: false }],
+    [7, null],
+  ])('restores the stamp %d and the request %j', (stamp, request) => {
+    const { recovery } = started();
+    recovery.reset();
+    expect([recovery.rows(), takeOps(recovery)]).toEqual([[], []]);
+    const row = recoveryRow(stamp, request);
+    expect(recovery.restore(row)).toBeNull();
+    expect(recovery.rows()).toEqual([row]);
+    expect(recovery.restore({ ...row, value: EMPTY_BYTES })).toBe('state: invalid recovery row');
+  });
 });

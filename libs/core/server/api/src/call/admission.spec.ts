@@ -99,6 +99,13 @@ describe('a call that waits for an election', () => {
     expect(call.ended?.message).toBe('etcdserver: no leader');
   });
 
+  test('is rejected if the member cannot serve it after the wait', () => {
+    const { replica, call, elect } = waiting('root');
+    replica.isLearner = true;
+    elect(replica.memberId);
+    expect(call.ended?.message).toContain('not supported for learner');
+  });
+
   test('is not admitted after it was cancelled', () => {
     const { bench, replica, metadata, elect } = waiting('root');
     const { results, cancel } = admit(bench, HASH, metadata);
@@ -118,6 +125,11 @@ describe('a call begins at once', () => {
     expect(begins(bench, HASH, tokenAt(999))).toBe(true);
     bench.replica.machine.auth.reset();
     expect(begins(bench, HASH, new Map())).toBe(false);
+  });
+
+  test('as a watch stream while authentication is disabled, unless its login is not applied yet', () => {
+    const bench = new SecuredBench();
+    expect([1, 999].map((index) => begins(bench, WATCH, tokenAt(index)))).toEqual([true, false]);
   });
 
   test('if its caller has permission, and a watch stream unless its token must be fetched', () => {

@@ -264,6 +264,17 @@ describe('while no leader accepts proposals', () => {
     expect([raft.taken, wake.mock.calls.length, results.length]).toEqual([1, 1, 1]);
   });
 
+  test('drops a perishable one when a leader is connected, so that its caller can check again', () => {
+    const { raft, proposer, proposal, state, results } = setUp();
+    state.reachesLeader = false;
+    proposer.propose({ ...proposal(0n), isPerishable: true }, 1_000, (one) => results.push(one));
+    proposer.proposeWaiting();
+    expect(results).toEqual([]);
+    state.reachesLeader = true;
+    proposer.proposeWaiting();
+    expect([results, raft.taken]).toEqual([[rejected('dropped')], 0]);
+  });
+
   test('retries them until Raft has forwarded them once', () => {
     const { raft, proposer, put } = setUp();
     raft.outcome = { ok: false, code: 'no-leader' };
@@ -326,6 +337,13 @@ describe('a membership change', () => {
     raft.commit = APPLY_BACKLOG_MAX + 1;
     addLearner()();
     expect([results, raft.confChanges]).toEqual([[rejected('too-many-requests')], 0]);
+  });
+
+  test('is dropped, not repeated, if a leader change has lost it', () => {
+    const { raft, addLearner, termStarted, results } = setUp();
+    addLearner();
+    termStarted(++raft.term);
+    expect([results, raft.confChanges]).toEqual([[rejected('dropped')], 1]);
   });
 
   test('is not repeated while it may still commit, and times out at its deadline', () => {

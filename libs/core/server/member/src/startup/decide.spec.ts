@@ -1,0 +1,661 @@
+/** Examples of each start-up decision. `decide.slow.spec.ts` checks the invariants on all facts. */
+import { START_FLAGS } from '@conclave/testkit';
+import { type UnusableData, newJoinRecord } from '../join/join-record.js';
+import type { BootstrapDecision, JoinReply, MemberStatus } from '../join/messages.js';
+import type { Contents } from './contents.js';
+import { flagsDigest } from './decide-auto-join.js';
+import { decideStart } from './decide.js';
+import type { MixedData, PeerReport, StartFacts, StartFlags } from './facts.js';
+import { describePlan } from './plan.js';
+
+const CLUSTER = 7n;
+const UNKNOWN = { unknown: 'timed out' };
+const member = (n: number, fields: object = {}) => ({
+  id: BigInt(n),
+  name: `m${n}`,
+  peerURLs: [`http://m${n}`],
+  clientURLs: [],
+  isLearner: false,
+  isConnected: false,
+  isPermanentLearner: false,
+  ...fields,
+});
+const [M1, M2, M3] = [member(1), member(2), member(3)];
+const THREE = [M1, M2, M3];
+const FIVE = [...THREE, member(4), member(5)];
+const FLAGS: StartFlags = {
+  ...START_FLAGS,
+  name: 'm1',
+  advertisePeerURLs: M1.peerURLs,
+  initialCluster: THREE,
+};
+const CONTENTS: Contents = {
+  lastIndex: 20,
+  lastTerm: 2,
+  epochs: [],
+  members: THREE,
+  committed: { index: 19, term: 0, id: 5 },
+  damage: null,
+};
+const CONFIGURED = { members: THREE, clusterId: CLUSTER, isComplete: true };
+const RECORD = newJoinRecord(11n);
+const IDENTITY = { clusterId: CLUSTER, memberId: 1n, incarnation: 11n };
+const DATA = { type: 'member', identity: IDENTITY, mixed: null } as const;
+const RESTORE = { url: 'backup', isBackupUrl: true, hasTarget: false, options: '' };
+const AUTO_JOIN = { token: 't', rejoinsAfterRemoval: false };
+
+/** An empty member whose peers are down. */
+const FACTS: StartFacts = {
+  flags: FLAGS,
+  listed: THREE,
+  data: { type: 'empty' },
+  joinRecord: RECORD,
+  forceRecord: null,
+  listenedMs: 9_000,
+  namedClusters: [CLUSTER],
+  survivors: [],
+  hasApplied: false,
+  configured: CONFIGURED,
+  peers: [{ url: 'http://m2', report: UNKNOWN }],
+  twins: [],
+  backups: { isBackupUsed: false, point: null },
+  backupEnd: null,
+};
+
+type Changes = Partial<Omit<StartFacts, 'flags'>> & { readonly flags?: Partial<StartFlags> };
+/** `expected` matches `TYPE(CODE): REASON`, followed by one line for each warning. */
+type Example = readonly [name: string, changes: Changes, expected: RegExp];
+
+function examples(base: Changes, table: readonly Example[]): void {
+  test.each(table)('%s', (_name, changes, expected) => {
+    const flags = { ...FLAGS, ...base.flags, ...changes.flags };
+    const decision = decideStart({ ...FACTS, ...base, ...changes, flags });
+    if (decision.type === 'observe') throw new Error(`the example lacks ${decision.fact}`);
+    const code = 'code' in decision && decision.code ? `(${decision.code})` : '';
+    const text = describePlan(decision).replace(/^plan: (\w+)\nreason/, `$1${code}`);
+    expect(text).toMatch(expected);
+  });
+}
+
+const report = (fields: Partial<PeerReport>, url = 'http://m2') => ({
+  url,
+  report: { clusterId: CLUSTER, members: THREE, ...fields },
+});
+const peer = (fields: Partial<PeerReport>): Changes => ({ peers: [report(fields)] });
+
+describe('a first start', () => {
+  const started = member(1, { hasStarted: true });
+  const foreign = { clusterId: 8n, members: [{ ...started, id: 11n }] };
+  const alone = { ...CONFIGURED, members: [M1] };
+  const custom = { tokenKind: 'custom' } as const;
+  examples({}, [
+    ['bootstraps while its peers are down', {}, /^bootstrap: no member has data.*found$/],
+    ['bootstraps beside a peer that waits for it', peer({ feature: 0 }), /^bootstrap/],
+    ['fails if discovery does', { configured: UNKNOWN }, /^refuse: timed out/],
+    [
+      'waits for all registrations',
+      { configured: { ...CONFIGURED, isComplete: false } },
+      /^wait: some members/,
+    ],
+    [
+      'needs its name in the list',
+      { flags: { name: 'x' } },
+      /^refuse: couldn't find local name "x"/,
+    ],
+    ['waits for the backup store', { backups: UNKNOWN }, /^wait: timed out/],
+    [
+      'refuses a used backup',
+      { backups: { isBackupUsed: true, point: null } },
+      /^refuse: --backup-url .*--restore-from/,
+    ],
+    [
+      'restores only as the sole member',
+      { flags: { restore: RESTORE } },
+      /^refuse: --restore-from requires --auto-join.*backup restore/,
+    ],
+    [
+      'restores a backup',
+      {
+        flags: { restore: RESTORE },
+        configured: alone,
+        backups: { isBackupUsed: true, point: 'p' },
+      },
+      /^restore: .*restoring p$/,
+    ],
+    [
+      'refuses to restore nothing',
+      { flags: { restore: { ...RESTORE, isBackupUrl: false } }, configured: alone },
+      /^refuse: there is no backup at backup/,
+    ],
+    [
+      'warns if its own backup is empty',
+      { flags: { restore: RESTORE }, configured: alone },
+      /^bootstrap: .*\nwarning: there is no backup.*correct --restore-from/,
+    ],
+    [
+      'detects a wiped directory',
+      peer({ members: [M2, started] }),
+      /^refuse: member 1 has a wiped.*http:\/\/m2.*mount it.*new --initial-cluster-token/,
+    ],
+    [
+      'detects it by the cluster ID alone',
+      { ...peer({ ...foreign, clusterId: CLUSTER }), flags: custom },
+      /wiped/,
+    ],
+    [
+      'detects it by a member ID alone',
+      { ...peer({ ...foreign, members: [...foreign.members, M2] }), flags: custom },
+      /wiped/,
+    ],
+    ['detects it with the default token', peer(foreign), /wiped/],
+    ['takes a new token as a new cluster', { ...peer(foreign), flags: custom }, /^bootstrap/],
+    [
+      'refuses to start empty beside a restored peer',
+      peer({ feature: 1 }),
+      /^refuse: .*was restored from a backup.*--data-dir/,
+    ],
+    [
+      'ignores a restored peer of another cluster',
+      peer({ feature: 1, clusterId: 8n }),
+      /^bootstrap/,
+    ],
+    [
+      'ignores a restored peer that does not list it',
+      peer({ feature: 1, members: [M2] }),
+      /^bootstrap/,
+    ],
+    [
+      'cannot be forced',
+      { flags: { force: true } },
+      /^refuse\(missing\): --force-new-cluster requires.*--data-dir/,
+    ],
+    [
+      "converts etcdutl's directory",
+      { data: { type: 'etcd', refusal: null } },
+      /^convert: etcdutl restored/,
+    ],
+    [
+      "refuses etcd's directory",
+      { data: { type: 'etcd', refusal: 'used' } },
+      /^refuse\(foreign\): used/,
+    ],
+  ]);
+});
+
+describe('a member that an operator has added', () => {
+  const { feature } = FLAGS;
+  const outdated = report({ feature, members: [M2] }, 'http://m3');
+  examples({ flags: { onlyJoins: true }, listedId: 1n, ...peer({ feature }) }, [
+    ['joins under its listed ID', {}, /^join: cluster 7 lists this member as 1/],
+    [
+      'joins members that have started',
+      peer({ feature, members: [M1, member(2, { hasStarted: true }), M3] }),
+      /^join/,
+    ],
+    [
+      'prefers the list of a peer with a leader',
+      { peers: [outdated, report({ feature, hasLeader: true })] },
+      /^join/,
+    ],
+    [
+      'needs another member',
+      { configured: { ...CONFIGURED, members: [M1] } },
+      /^refuse: cannot fetch.*lists no other member/,
+    ],
+    [
+      'reports each peer that is not running',
+      { peers: [report({}), { url: 'u', report: UNKNOWN }] },
+      /^refuse: .*m2: it is waiting to start; u: timed out/,
+    ],
+    ['must support the feature number', peer({ feature: feature + 1 }), /^refuse: .*feature/],
+    [
+      'needs the same number of members',
+      { peers: [outdated] },
+      /^refuse: error validating.*lists 3, the cluster has 1.*member add/,
+    ],
+    [
+      'needs its URLs in the list',
+      { listedId: null },
+      /^refuse: .*peer URLs http:\/\/m1; --initial-advertise-peer-urls/,
+    ],
+  ]);
+});
+
+describe('a restart', () => {
+  const mixed = (point: Partial<MixedData['point']>): Changes => {
+    const full = point && { contents: CONTENTS, loss: 'none' as const, hasPeers: true, ...point };
+    return { data: { ...DATA, mixed: { evidence: 'e', problems: ['p', 'q'], point: full } } };
+  };
+  const swapped = { ...DATA, identity: { ...IDENTITY, memberId: 2n } };
+  const copy = { joinRecord: { ...RECORD, isCopy: true }, flags: { backupUrl: 'b' } };
+  const marked = { ...RECORD, unusable: { cause: 'corrupt', message: 'marked' } } as const;
+  examples({ data: DATA, contents: CONTENTS }, [
+    ['continues on its data', {}, /^continue: memory holds member 1 of cluster 7$/],
+    [
+      'continues without a join record',
+      { joinRecord: null, flags: { autoJoin: AUTO_JOIN } },
+      /^continue/,
+    ],
+    ['ignores a mark without --auto-join', { joinRecord: marked }, /^continue/],
+    ['ignores --restore-from silently', { flags: { restore: RESTORE } }, /^continue: .*$/],
+    [
+      'reports an ignored restore target',
+      { flags: { restore: { ...RESTORE, hasTarget: true } } },
+      /\nwarning: not restoring.*move their data/,
+    ],
+    [
+      'refuses damaged data',
+      { contents: { ...CONTENTS, damage: 'torn' } },
+      /^refuse\(corrupt\): torn/,
+    ],
+    [
+      "refuses another member's directory",
+      { data: swapped },
+      /^refuse\(other-member\): .*belongs to member 2 .*not to member 1/,
+    ],
+    [
+      'accepts a member that has moved here',
+      { data: swapped, contents: { ...CONTENTS, members: [M3, { ...M1, id: 2n }] } },
+      /^continue/,
+    ],
+    [
+      'accepts a member that the flags do not list',
+      { data: swapped, listed: [M1, M3] },
+      /^continue/,
+    ],
+    [
+      'accepts a name that the flags do not list',
+      { data: swapped, flags: { name: 'x' } },
+      /^continue/,
+    ],
+    [
+      'refuses to run twice',
+      { twins: [report({ memberId: 1n })] },
+      /^refuse\(running\): member 1 is already running.*another --name.*--backup-url/,
+    ],
+    [
+      'takes an earlier release at its old URL for itself',
+      { twins: [report({})] },
+      /^refuse\(running\)/,
+    ],
+    [
+      'does not take one at an advertised URL for itself',
+      { twins: [report({}, 'http://m1')] },
+      /^continue/,
+    ],
+    [
+      'ignores its ID in another cluster',
+      { twins: [report({ memberId: 1n, clusterId: 8n })] },
+      /^continue/,
+    ],
+    [
+      'ignores itself in a dry run',
+      { twins: [report({ memberId: 1n })], data: { ...DATA, isInUse: true } },
+      /^continue/,
+    ],
+    [
+      'ignores a twin of the only member',
+      { twins: [report({ memberId: 1n })], contents: { ...CONTENTS, members: [M1] } },
+      /^continue/,
+    ],
+    [
+      'continues on a complete mixed directory',
+      mixed({}),
+      /^continue: .*\nwarning: .*which is complete.*\(e; p; q\).*member\.mixed-TIME/,
+    ],
+    [
+      'reports the loss of the only member',
+      mixed({ loss: 'certain', hasPeers: false }),
+      /^continue: .*\n.*from index 20, and any later writes are lost/,
+    ],
+    [
+      'refuses a loss that affects peers',
+      mixed({ loss: 'certain' }),
+      /^refuse\(rolled-back\): .*mixes two points.*lost votes.*--force-new-cluster/,
+    ],
+    [
+      'can be forced after such a loss',
+      { ...mixed({ loss: 'certain' }), flags: { force: true } },
+      /^force/,
+    ],
+    [
+      'refuses two incomplete versions',
+      mixed(null),
+      /^refuse\(rolled-back\): .*neither is complete \(p; q\).*restore a backup/,
+    ],
+    ['of a copy waits for the backup store', { ...copy, backups: UNKNOWN }, /^wait: timed out/],
+    ['of a copy needs no backup store', { ...copy, flags: {}, backups: UNKNOWN }, /^continue/],
+    [
+      'of a copy refuses a damaged backup',
+      { ...copy, backups: { isBackupUsed: false, point: { problem: 'x' } } },
+      /^refuse: .*from a copy.*already in use/,
+    ],
+  ]);
+});
+
+describe('--force-new-cluster', () => {
+  const end = { clusterId: CLUSTER, index: 23, revision: 9 };
+  const renamed = { name: 'copy', advertisePeerURLs: ['http://copy'] };
+  const learner = member(2, { isLearner: true });
+  examples({ data: DATA, contents: CONTENTS, flags: { force: true } }, [
+    ['acts without a quorum', { listenedMs: 2_000 }, /^force: no quorum.*index 20$/],
+    ['first waits for other members', { listenedMs: 1_999 }, /^wait: checking/],
+    [
+      'does not wait on the only member',
+      { listenedMs: 0, contents: { ...CONTENTS, members: [M1] } },
+      /^force/,
+    ],
+    [
+      'is refused at once if there is a leader',
+      { listenedMs: 0, peers: [report({}), report({ members: FIVE, hasLeader: true })] },
+      /^refuse\(has-quorum\)/,
+    ],
+    [
+      'is refused if this member completes a quorum',
+      peer({}),
+      /^refuse\(has-quorum\): .*quorum with the members that run at http:\/\/m2;.*memory\/member\/force-new-cluster/,
+    ],
+    [
+      'does not count half of the voters as a quorum',
+      peer({ members: FIVE.slice(0, 4) }),
+      /^force/,
+    ],
+    ['does not count learners', peer({ members: [M1, learner, M3] }), /^force/],
+    ['does not count another cluster', peer({ clusterId: 8n }), /^force/],
+    [
+      'is refused if a peer has later writes',
+      peer({ members: FIVE, commitIndex: 21 }),
+      /^refuse.*have writes that this one lacks/,
+    ],
+    ['acts if a peer has the same writes', peer({ members: FIVE, commitIndex: 20 }), /^force/],
+    [
+      'is refused if peers have it too',
+      { peers: ['u3', 'u2'].map((url) => report({ isForcing: true }, url)) },
+      /^refuse.*at u2, u3 have the flag too/,
+    ],
+    [
+      'is refused for a removed member',
+      { contents: { ...CONTENTS, members: [M2, M3] } },
+      /^refuse: .*does not list its own member.*doctor/,
+    ],
+    ['stays refused', { forceRecord: 'refused' }, /^refuse\(has-quorum\): .*an earlier start/],
+    [
+      'waits for the operator after it has acted',
+      { forceRecord: 'done\n' },
+      /^wait: the flag has already taken effect.*delete memory/,
+    ],
+    [
+      'is ignored after it has acted, on the only voter',
+      { forceRecord: 'done', contents: { ...CONTENTS, members: [M1, learner] } },
+      /^continue: .*\nwarning: .*already taken effect: remove the flag/,
+    ],
+    [
+      'acts again to skip another entry',
+      { forceRecord: 'done 5', flags: { skipEntry: '6' } },
+      /^force/,
+    ],
+    [
+      'does not act again for the same entry',
+      { forceRecord: 'done 5', flags: { skipEntry: '5' } },
+      /^wait/,
+    ],
+    ['does not act again once the entry is not named', { forceRecord: 'done 5' }, /^wait/],
+    [
+      'reports a later backup',
+      { backupEnd: end },
+      /\nwarning: the backup has 3 log entries.*revision 9: to keep/,
+    ],
+    [
+      'reports an unreadable backup',
+      { backupEnd: UNKNOWN },
+      /\nwarning: .*unreadable: timed out: compare/,
+    ],
+    ['does not report an equal backup', { backupEnd: { ...end, index: 20 } }, /^force: .*$/],
+    [
+      "does not report another cluster's backup",
+      { backupEnd: { ...end, clusterId: 8n } },
+      /^force: .*$/,
+    ],
+    [
+      'starts a renamed copy as a separate cluster',
+      { flags: renamed },
+      /^copy: .*member m1\nwarning: .*same cluster ID/,
+    ],
+    ['makes no copy under the same name', { flags: { ...renamed, name: 'm1' } }, /^force/],
+    ['makes no copy at a listed URL', { flags: { name: 'copy' } }, /^force/],
+    [
+      'makes no copy of a member without a name',
+      { flags: renamed, contents: { ...CONTENTS, members: [M2, { ...M1, name: '' }] } },
+      /^force/,
+    ],
+  ]);
+});
+
+describe('--auto-join', () => {
+  const empty = (n: number, fields: object = {}): JoinReply => {
+    const ids = { clusterId: CLUSTER, memberId: BigInt(n), incarnation: BigInt(n) };
+    return { type: 'empty', ...ids, restores: false, ...fields };
+  };
+  const status = (fields: Partial<MemberStatus> = {}): JoinReply => {
+    const ids = { clusterId: CLUSTER, memberId: 2n, term: 2, incarnations: [], decision: null };
+    return { type: 'member', ...ids, isLeader: true, members: THREE, ...fields };
+  };
+  const round = (...replies: JoinReply[]) =>
+    replies.map((reply, i) => ({ peerURLs: [`http://m${i + 2}`], reply }));
+  const contacts = (...replies: JoinReply[]): Changes => ({ contacts: round(...replies) });
+  const ALL_EMPTY = round(empty(2), empty(3));
+  const flags = { autoJoin: AUTO_JOIN };
+  const unusable = (cause: UnusableData['cause']): Changes => ({
+    data: { type: 'unusable', problem: { cause, message: cause } },
+    remains: CONTENTS,
+  });
+  const decision: BootstrapDecision = {
+    clusterId: CLUSTER,
+    members: THREE.map(({ id, peerURLs }) => ({ id, peerURLs, incarnation: 10n + id })),
+    restorePoint: null,
+    restoreFlags: 'no --restore-from',
+  };
+  const decided = (fields: Partial<BootstrapDecision>): Changes =>
+    contacts({ type: 'bootstrapping', decision: { ...decision, ...fields } });
+  const stored = (fields: object): Changes => ({
+    contacts: [],
+    joinRecord: {
+      ...RECORD,
+      decision,
+      flagsDigest: flagsDigest({ ...FLAGS, ...flags }),
+      ...fields,
+    },
+  });
+
+  describe('without a running member', () => {
+    examples({ flags, contacts: ALL_EMPTY, confirmation: ALL_EMPTY }, [
+      ['bootstraps after two equal rounds', { listenedMs: 3_000 }, /^bootstrap/],
+      [
+        'first listens for announcements',
+        { listenedMs: 2_999 },
+        /^wait: all initial members are empty; checking/,
+      ],
+      [
+        'waits if one member was wiped between the rounds',
+        { confirmation: round(empty(2), empty(3, { incarnation: 9n })) },
+        /^wait: .*checking/,
+      ],
+      [
+        'leaves the decision to the lowest ID',
+        {
+          configured: { ...CONFIGURED, members: [M1, M2, member(3, { id: 0n })] },
+          ...contacts(empty(2), empty(3, { memberId: 0n })),
+        },
+        /^wait: .*at http:\/\/m3 will bootstrap/,
+      ],
+      [
+        'names each member with other IDs',
+        contacts(empty(2, { clusterId: 8n }), empty(4)),
+        /^wait: .*m2: it has a different --initial-cluster; .*m3: it has a different/,
+      ],
+      [
+        'names a member that restores',
+        contacts(empty(2, { restores: true })),
+        /^wait: .*only one of the two has --restore-from; .*m3: it has one of this member's peer URLs/,
+      ],
+      [
+        'does not join a cluster that is not named',
+        contacts(status({ clusterId: 8n })),
+        /^wait: .*belongs to cluster 8, which/,
+      ],
+      ['waits for discovery', { configured: UNKNOWN }, /^wait: discovery failed: timed out/],
+      [
+        'waits for all registrations',
+        { configured: { ...CONFIGURED, isComplete: false } },
+        /^wait: .*"m1" has not discovered all/,
+      ],
+      [
+        'does not bootstrap a member that only joins',
+        { flags: { onlyJoins: true } },
+        /^wait: .*state existing; no running member was found; http:\/\/m2: it has no data; http/,
+      ],
+      ['does not bootstrap beside survivors', { survivors: [['u']] }, /^wait: .*includes u, which/],
+      [
+        'does not bootstrap over unusable data',
+        unusable('corrupt'),
+        /^wait: .*unusable \(corrupt\)/,
+      ],
+      [
+        'does not bootstrap under a used token',
+        { configured: { ...CONFIGURED, publishedId: 9n } },
+        /^wait: .*existing cluster 9.*mount it.*use a new token/,
+      ],
+      ["follows a peer's decision", decided({}), /^bootstrap: .*$/],
+      [
+        'follows a decision of an earlier release',
+        decided({ restoreFlags: undefined }),
+        /^bootstrap: .*$/,
+      ],
+      [
+        'does not follow one with other flags',
+        decided({ restoreFlags: 'x' }),
+        /^wait: .*started with x, but this one has no --restore-from.*same flags/,
+      ],
+      [
+        'does not follow a restore without the flag',
+        decided({ restoreFlags: undefined, restorePoint: 'p' }),
+        /^wait: .*started with --restore-from,/,
+      ],
+      [
+        'does not follow a decision for its clone',
+        decided({
+          members: [
+            { ...M1, incarnation: 5n },
+            { ...M2, incarnation: 11n },
+          ],
+        }),
+        /^wait/,
+      ],
+      ['follows its stored decision', stored({}), /^bootstrap/],
+      ['follows one without a digest', stored({ flagsDigest: undefined }), /^bootstrap/],
+      [
+        'discards it if the token has changed',
+        { ...stored({}), flags: { autoJoin: { ...AUTO_JOIN, token: 'u' } } },
+        /^wait/,
+      ],
+      [
+        'discards it if the members have changed',
+        { ...stored({}), flags: { initialCluster: [M1, M2, member(4)] } },
+        /^wait/,
+      ],
+      [
+        'discards one that only it can have followed',
+        stored({ decision: { ...decision, members: decision.members.slice(0, 1) } }),
+        /^wait/,
+      ],
+    ]);
+  });
+
+  describe('with a running member', () => {
+    const follower = (fields: Partial<MemberStatus>) => status({ isLeader: false, ...fields });
+    const withoutM1 = contacts(status({ members: [M2, M3] }));
+    const removed = { ...unusable('removed'), ...withoutM1 };
+    examples({ flags, ...contacts(status()) }, [
+      ['joins through the leader', {}, /^join: memory is empty; requesting admission to cluster 7/],
+      [
+        'joins beside connected members',
+        contacts(status({ members: [M1, member(3, { isConnected: true })] })),
+        /^join/,
+      ],
+      [
+        'replaces corrupt data',
+        { ...unusable('corrupt'), ...withoutM1 },
+        /^replace: corrupt; requesting/,
+      ],
+      [
+        'keeps data whose position is unknown',
+        { ...unusable('corrupt'), remains: UNKNOWN },
+        /^refuse\(corrupt\): corrupt; timed out/,
+      ],
+      ['stays removed', removed, /^refuse\(removed\)/],
+      [
+        'rejoins after a removal on request',
+        { ...removed, flags: { autoJoin: { ...AUTO_JOIN, rejoinsAfterRemoval: true } } },
+        /^replace/,
+      ],
+      ['completes a rejoin that it has begun', { ...removed, hasApplied: true }, /^replace/],
+      ['replaces a copy from before its replacement', unusable('removed'), /^replace/],
+      [
+        'first queries all survivors',
+        { survivors: [['http://m2'], ['u']] },
+        /^wait: checking which/,
+      ],
+      [
+        'waits for a leader',
+        contacts(follower({}), { type: 'unsupported' }),
+        /^wait: cluster 7 exists, but has no reachable leader.*quorum; http:\/\/m3: it runs without/,
+      ],
+      [
+        'waits while the leader replays its log',
+        contacts(status({ members: [] })),
+        /^wait: .*no reachable leader/,
+      ],
+      [
+        'waits while there are two leaders',
+        contacts(status(), status({ memberId: 3n })),
+        /^wait: several members are leaders/,
+      ],
+      [
+        'waits while there are two clusters',
+        { ...contacts(status(), follower({ clusterId: 8n })), namedClusters: [7n, 8n] },
+        /^wait: .*different clusters \(7, 8\)/,
+      ],
+      [
+        'needs the flag on every member',
+        contacts(status(), { type: 'unsupported' }),
+        /^wait: every member must have --auto-join; http:\/\/m3/,
+      ],
+      [
+        'ignores a process that is not a member',
+        contacts(status({ members: [M1, M2] }), { type: 'unsupported' }),
+        /^join/,
+      ],
+      [
+        "does not take another member's URL",
+        { flags: { name: 'x' } },
+        /^wait: member 1 has the same peer URL/,
+      ],
+      [
+        'does not replace a voter as a standby',
+        { flags: { standby: true } },
+        /^wait: a standby does not replace.*--standby/,
+      ],
+      ['joins as a new standby', { ...withoutM1, flags: { standby: true } }, /^join/],
+      [
+        'does not replace a member that responds',
+        contacts(status(), follower({ memberId: 1n })),
+        /^wait: .*is running/,
+      ],
+      [
+        'does not replace one that a follower reaches',
+        contacts(status(), follower({ members: [M2, member(1, { isConnected: true })] })),
+        /^wait: .*is running/,
+      ],
+    ]);
+  });
+});
