@@ -2,7 +2,7 @@ import { type JwtKeys, signJwt } from '@conclave/auth';
 import { CallerMetadata, type RequestHeaders, peerAt } from '@conclave/base';
 import type { ProposalResult } from '@conclave/replica';
 import { SecuredBench } from '../testing/secured-bench.js';
-import { loginIndexOf } from './access.js';
+import { Access, loginIndexOf } from './access.js';
 
 const { USER, COMMON_NAME } = CallerMetadata;
 const RANGE_A = { key: 'a', end: 'b' };
@@ -77,6 +77,18 @@ test.each([
 ])('a proposal that failed with %s for %j can be retried: %s', (code, metadata, expected) => {
   const result = { ok: true, result: { ok: false, code } } as ProposalResult;
   expect(enabled().isOutdated(headers(metadata), result)).toBe(expected);
+});
+
+test.each([
+  { ok: false, code: 'timeout' },
+  { ok: true, result: { ok: true } },
+])('a proposal with the result %j may have been applied, and is not retried', (result) => {
+  expect(enabled().isOutdated(headers({ [USER]: 'ann' }), result as ProposalResult)).toBe(false);
+});
+
+test('a member without password support identifies callers by their certificates', () => {
+  const access = new Access(new SecuredBench().enable().replica, undefined);
+  expect(access.callerOf(headers({ [COMMON_NAME]: 'ann' }))).toMatchObject({ username: 'ann' });
 });
 
 test('a watcher is canceled for an invalid token, and in the same way while a snapshot loads', () => {

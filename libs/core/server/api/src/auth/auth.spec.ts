@@ -187,10 +187,32 @@ describe('reading users and roles', () => {
     const ann = bench.loginAs('ann');
     const eve = bench.loginAs('eve');
     expect(bench.ok(`${AUTH}/UserGet`, { name: 'ann' }, ann).roles).toEqual(['a']);
-    expect(bench.ok(`${AUTH}/RoleGet`, { role: 'a' }, ann).perm).toHaveLength(1);
+    expect(bench.ok(`${AUTH}/RoleGet`, { role: 'a' }, ann).perm).toEqual([
+      { permType: 2, key: b('a'), rangeEnd: b('b') },
+    ]);
     const denied = '7 etcdserver: permission denied';
     expect(bench.status(`${AUTH}/UserGet`, { name: 'ann' }, eve)).toBe(denied);
     expect(bench.status(`${AUTH}/RoleGet`, { role: 'a' }, eve)).toBe(denied);
+  });
+
+  test.each(['UserList', 'RoleList'])('denies %s if the root role is revoked first', (method) => {
+    const bench = new SecuredBench();
+    bench.ok(`${AUTH}/UserGrantRole`, { user: 'ann', role: 'root' });
+    const call = bench.enable().open(`${AUTH}/${method}`, bench.loginAs('ann'));
+    call.events?.message(new Uint8Array(0));
+    const request = { name: 'ann', role: 'root' };
+    bench.replica.machine.auth.change({ type: 'user-revoke-role', request });
+    bench.replica.tasks.run();
+    expect(call.ended?.message).toBe('etcdserver: permission denied');
+  });
+
+  test('returns no role to a certificate whose user does not exist', () => {
+    const bench = new SecuredBench().enable();
+    const call = bench.open(`${AUTH}/RoleGet`, new Map([[CallerMetadata.COMMON_NAME, 'ann']]));
+    call.events?.message(requestBytes(`${AUTH}/RoleGet`, { role: 'a' }));
+    bench.replica.machine.auth.change({ type: 'user-delete', request: { name: 'ann' } });
+    bench.replica.tasks.run();
+    expect(call.ended?.message).toBe('etcdserver: user name not found');
   });
 
   test('reports the root role with access to all keys once it exists', () => {

@@ -37,6 +37,16 @@ describe('a new user', () => {
     expect(bench.replica.proposals).toEqual([]);
   });
 
+  test('is not proposed if the call is cancelled while the password is hashed', () => {
+    const bench = new SecuredBench();
+    const write = jest.spyOn(bench.api.context, 'write');
+    const call = bench.open(`${AUTH}/UserAdd`);
+    call.events?.message(requestBytes(`${AUTH}/UserAdd`, { name: 'bob', password: 'x' }));
+    call.events?.cancelled();
+    bench.replica.tasks.run();
+    expect(write).not.toHaveBeenCalled();
+  });
+
   test('without a password needs no hash, and none enters the log', () => {
     const bench = new SecuredBench();
     bench.auth.refusal = 'busy';
@@ -121,6 +131,15 @@ describe('a login', () => {
       bench.replica.machine.auth.change({ type: 'user-change-password', request }),
     );
     expect(bench.status(LOGIN, ANN)).toBe(LOGIN_FAILED);
+  });
+
+  test('signs no JWT if it is cancelled while the password is checked', () => {
+    const keys = { algorithm: 'HS256', sign: jest.fn(() => null), verify: () => true };
+    const bench = new SecuredBench({ keys, ttlMs: 1_000 }).enable();
+    const call = bench.open(LOGIN);
+    const verify = onVerify(bench, () => call.events?.cancelled());
+    bench.send(call, requestBytes(LOGIN, ANN));
+    expect([verify.mock.calls.length, keys.sign.mock.calls.length]).toEqual([1, 0]);
   });
 
   test('fails after four attempts if users keep changing', () => {
