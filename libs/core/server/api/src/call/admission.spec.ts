@@ -106,6 +106,15 @@ describe('a call that waits for an election', () => {
     expect(call.ended?.message).toContain('not supported for learner');
   });
 
+  test('does not then wait for a login while authentication is disabled', () => {
+    const bench = new SecuredBench();
+    const { replica } = bench;
+    replica.lead(0n);
+    const { results } = admit(bench, HASH, new Map([...tokenAt(999), ['hasleader', 'true']]));
+    replica.lead(replica.memberId);
+    expect(results).toEqual(['admitted']);
+  });
+
   test('is not admitted after it was cancelled', () => {
     const { bench, replica, metadata, elect } = waiting('root');
     const { results, cancel } = admit(bench, HASH, metadata);
@@ -277,7 +286,7 @@ describe('a held stream', () => {
 
   test('cancels its handler if resuming the input delivers a cancellation', () => {
     const { events, call, stream, decide } = held();
-    call.resumeInput = () => stream.cancelled();
+    call.resumeInput = () => void stream.cancelled();
     stream.message(MESSAGE);
     decide(null);
     expect(events).toEqual(['pause', 'stop waiting', 'cancelled']);
