@@ -42,7 +42,7 @@ export const AREAS: readonly Area[] = [
   },
   {
     name: 'revision-gaps',
-    scoreMin: 0,
+    scoreMin: 95.8,
     targets: [
       {
         sources: [
@@ -56,7 +56,7 @@ export const AREAS: readonly Area[] = [
   },
   {
     name: 'startup',
-    scoreMin: 0,
+    scoreMin: 98,
     sampling: 8,
     targets: [{ sources: ['member/src/startup/decide'], tests: /member\/src\/startup\/decide/ }],
   },

@@ -36,7 +36,7 @@ test('reports the test that a mutant fails, and is not misled by an earlier muta
   for (const id of ids) {
     const killer = await runner.findKiller({ id, file });
     if (killer === null) survivors.push(id);
-    else expect(killer).toBe('doubles 2');
+    else expect(killer).toBe(id === 'crash' ? 'doubles 2 (the process exited)' : 'doubles 2');
   }
   expect(survivors).toEqual(['equivalent', 'unreached']);
 });

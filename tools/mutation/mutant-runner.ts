@@ -120,9 +120,10 @@ export class MutantRunner {
     // Neighboring mutants often fail the same test.
     covering.sort((a, b) => Number(b === this.#lastKiller) - Number(a === this.#lastKiller));
     for (const test of covering) {
-      if (!(await this.#kills(test, id))) continue;
+      const killer = await this.#runShared(test, id);
+      if (killer === null) continue;
       this.#lastKiller = test;
-      return test.name;
+      return killer;
     }
     if (!this.#reachedAtLoad.has(id)) return null;
     // The source's own test file is the cheapest to load.
@@ -135,19 +136,21 @@ export class MutantRunner {
     this.#process?.[Symbol.dispose]();
   }
 
-  async #kills(test: Test, id: string): Promise<boolean> {
+  async #runShared(test: Test, id: string): Promise<string | null> {
     const shared = await this.#sharedProcess();
-    if ((await shared.run(test, id)).error === null) return false;
-    if (!shared.isAlive) return true;
-    if ((await shared.run(test, null)).error === null) return true;
+    const { error } = await shared.run(test, id);
+    if (error === null) return null;
+    if (!shared.isAlive) return `${test.name} (${error})`;
+    if ((await shared.run(test, null)).error === null) return test.name;
     shared[Symbol.dispose]();
-    return (await this.#findKillerInNewProcess(id, [test])) !== null;
+    return this.#findKillerInNewProcess(id, [test]);
   }
 
   async #findKillerInNewProcess(id: string, tests: readonly Test[]): Promise<string | null> {
     using isolated = await TestProcess.start(this.#sources);
     for (const test of tests) {
-      if ((await isolated.run(test, id, id)).error !== null) return test.name;
+      const { error } = await isolated.run(test, id, id);
+      if (error !== null) return isolated.isAlive ? test.name : `${test.name} (${error})`;
     }
     return null;
   }

@@ -16,7 +16,7 @@ export interface Response {
   readonly error: string | null;
   /** The mutants whose code was reached. Empty if a mutant was active. */
   readonly reached: string[];
-  /** How often the test passed a mutant, as a measure of its work. */
+  /** How often the test reached the active mutant, or any mutant if none was active. */
   readonly steps: number;
   /** The names of the file's tests, in response to `load`. */
   readonly names: string[];
@@ -32,9 +32,10 @@ let stepsMax = 0;
 // Instrumented code calls the first function before each mutant, and the second if none is active.
 Object.assign(globalThis, {
   stryMutAct_9fa48(id: string): boolean {
+    if (active === null) reached.add(id);
+    else if (id !== active) return false;
     // This ends most endless loops sooner than a timeout, and without a new process.
     if (++steps > stepsMax) throw new Error('endless loop');
-    if (active === null) reached.add(id);
     return id === active;
   },
   stryCov_9fa48(): void {},

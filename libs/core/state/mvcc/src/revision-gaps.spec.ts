@@ -137,6 +137,25 @@ test('for etcd, a store without a gap keeps its compactions, and a damaged row i
   expect(forEtcd()).toEqual(['state: cannot read the revision gaps', -1, -1]);
 });
 
+test.each([
+  ['get', 0],
+  ['get', 1],
+  ['scan', 0],
+] as const)('for etcd, a failed %s (call %d) is an error, not a missing gap', (method, failing) => {
+  const harness = recovered();
+  harness.flush();
+  const { engine } = harness;
+  const reader = { get: engine.get.bind(engine), scan: engine.scan.bind(engine) };
+  const read = reader[method] as (...args: unknown[]) => void;
+  let calls = 0;
+  reader[method] = (...args: unknown[]) => {
+    if (calls++ !== failing) return read(...args);
+    (args.at(-1) as (failure: object, rows: []) => void)({ code: 'EIO', message: 'failed' }, []);
+  };
+  const results = harness.waitFor((done) => readEtcdCompactions(reader, (...all) => done(all)));
+  expect(results).toEqual([expect.stringMatching(/EIO|cannot read/), -1, -1]);
+});
+
 describe('the list of gaps', () => {
   const [FIRST, SECOND] = [
     { after: 3, end: 10 },
@@ -168,7 +187,7 @@ describe('the list of gaps', () => {
     ['half a gap', [3, 3]],
     ['revision 0', [0, 3, 10]],
     ['an empty gap', [3, 3, 3]],
-    ['overlapping gaps', [3, 1, 2, 3, 10, 9, 20]],
+    ['overlapping gaps', [3, 3, 10, 9, 20]],
   ])('is not decoded from a row with %s', (_what, numbers) => {
     expect(decodeGaps(rowOf(...numbers))).toBeNull();
   });

@@ -195,24 +195,21 @@ describe('reading users and roles', () => {
     expect(bench.status(`${AUTH}/RoleGet`, { role: 'a' }, eve)).toBe(denied);
   });
 
-  test.each(['UserList', 'RoleList'])('denies %s if the root role is revoked first', (method) => {
+  test.each([
+    ['UserList', { type: 'user-revoke-role', request: { name: 'ann', role: 'root' } }, 7],
+    ['RoleList', { type: 'user-revoke-role', request: { name: 'ann', role: 'root' } }, 7],
+    ['RoleGet', { type: 'user-delete', request: { name: 'ann' } }, 9],
+  ] as const)('rejects %s if %j is applied after the call is admitted', (method, change, code) => {
     const bench = new SecuredBench();
     bench.ok(`${AUTH}/UserGrantRole`, { user: 'ann', role: 'root' });
-    const call = bench.enable().open(`${AUTH}/${method}`, bench.loginAs('ann'));
-    call.events?.message(new Uint8Array(0));
-    const request = { name: 'ann', role: 'root' };
-    bench.replica.machine.auth.change({ type: 'user-revoke-role', request });
-    bench.replica.tasks.run();
-    expect(call.ended?.message).toBe('etcdserver: permission denied');
-  });
-
-  test('returns no role to a certificate whose user does not exist', () => {
-    const bench = new SecuredBench().enable();
-    const call = bench.open(`${AUTH}/RoleGet`, new Map([[CallerMetadata.COMMON_NAME, 'ann']]));
-    call.events?.message(requestBytes(`${AUTH}/RoleGet`, { role: 'a' }));
-    bench.replica.machine.auth.change({ type: 'user-delete', request: { name: 'ann' } });
-    bench.replica.tasks.run();
-    expect(call.ended?.message).toBe('etcdserver: user name not found');
+    const { replica } = bench.enable();
+    const read = replica.linearizableRead.bind(replica);
+    replica.linearizableRead = (...args) => {
+      replica.machine.auth.change(change);
+      return read(...args);
+    };
+    const ann = new Map([[CallerMetadata.COMMON_NAME, 'ann']]);
+    expect(bench.call(`${AUTH}/${method}`, { role: 'a' }, ann).ended?.code).toBe(code);
   });
 
   test('reports the root role with access to all keys once it exists', () => {

@@ -11,6 +11,7 @@ import {
 } from '@conclave/wire';
 import { proposal } from '../proposals/member-proposal.js';
 import { MiniCluster, type MiniMember } from '../testing/mini-cluster.js';
+import { GapCrossing } from './gap-crossing.js';
 
 const KEY = encodeUtf8('k');
 const RECOVERY_MS = Date.UTC(2027, 0, 1);
@@ -103,4 +104,24 @@ test('a member that crosses the gap with a snapshot treats its watchers in the s
   cluster.until('the member has caught up', () => intact.length === 40);
   expect(misled).toEqual([`compacted ${end}`]);
   expect(intact[0]).toBe(`put ${end + 1}`);
+});
+
+test('a crossing is proposed only with a leader, and again only after the last attempt has ended', () => {
+  const attempts: (() => void)[] = [];
+  const replica = {
+    watches: { awaitsCrossing: true },
+    leaderId: 0n,
+    electionMs: 1_000,
+    propose: (_entry: unknown, _timeoutMs: number, done: () => void) => attempts.push(done),
+  };
+  const crossing = new GapCrossing(replica as never);
+  const poll = (): number => {
+    crossing.poll();
+    return attempts.length;
+  };
+  expect(poll()).toBe(0);
+  replica.leaderId = 1n;
+  expect([poll(), poll()]).toEqual([1, 1]);
+  attempts[0]?.();
+  expect(poll()).toBe(2);
 });

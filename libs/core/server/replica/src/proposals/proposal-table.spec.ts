@@ -116,6 +116,17 @@ describe('ProposalTable', () => {
     expect(all.map(({ index }) => index)).toEqual([7, 7 + 2 ** 16, 0, 9 + 2 ** 17]);
   });
 
+  test('allocates no larger ring for consecutive or overwritten indexes', () => {
+    const table = new ProposalTable(PROPOSAL_BYTES_MAX);
+    const fill = jest.spyOn(Array.prototype, 'fill');
+    for (const [i, index] of [7, 8, 7].entries()) {
+      table.add(pending(BigInt(i + 1), [], { proposedTerm: i + 1, index }));
+    }
+    const allocations = fill.mock.calls.length;
+    fill.mockRestore();
+    expect(allocations).toBe(0);
+  });
+
   test('asserts that an index is used once per term', () => {
     const table = new ProposalTable(PROPOSAL_BYTES_MAX);
     table.add(pending(1n, [], { proposedTerm: 2, index: 7 }));
