@@ -30,7 +30,6 @@ import {
   AuthenticateResponse,
   type Codec,
   InternalAuthenticateRequest,
-  type MethodPermission,
   PermissionType,
   RequestField,
 } from '@conclave/wire';
@@ -97,7 +96,7 @@ export function userChangePassword(api: ApiContext, call: UnaryCall, body: Uint8
 }
 
 export function authStatus(api: ApiContext, call: UnaryCall): void {
-  read(api, call, 'optional', () => {
+  api.readAsRequested(call, () => {
     const { enabled, revision } = api.replica.machine.auth;
     const response = AuthStatusResponse.create({ enabled, authRevision: revision });
     api.reply(call, AuthStatusResponse.encode(response));
@@ -105,14 +104,14 @@ export function authStatus(api: ApiContext, call: UnaryCall): void {
 }
 
 export function userList(api: ApiContext, call: UnaryCall): void {
-  read(api, call, 'admin', () => {
+  api.readAsRequested(call, () => {
     const users = api.replica.machine.auth.userNames;
     api.reply(call, AuthUserListResponse.encode({ header: null, users }));
   });
 }
 
 export function roleList(api: ApiContext, call: UnaryCall): void {
-  read(api, call, 'admin', () => {
+  api.readAsRequested(call, () => {
     const roles = api.replica.machine.auth.roleNames;
     api.reply(call, AuthRoleListResponse.encode({ header: null, roles }));
   });
@@ -122,7 +121,7 @@ export function roleList(api: ApiContext, call: UnaryCall): void {
 export function userGet(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { name } = AuthUserGetRequest.decode(body);
   const isSelf = (username: string): boolean => username === name;
-  read(api, call, isSelf, () => {
+  readOwn(api, call, isSelf, () => {
     const user = api.replica.machine.auth.user(name);
     if (user === null) return call.fail('user-not-found');
     const roles = [...user.roles];
@@ -138,7 +137,7 @@ export function roleGet(api: ApiContext, call: UnaryCall, body: Uint8Array): voi
   const { role: name } = AuthRoleGetRequest.decode(body);
   const { auth } = api.replica.machine;
   const isHeld = (username: string): boolean => auth.user(username)?.roles.includes(name) ?? false;
-  read(api, call, isHeld, () => {
+  readOwn(api, call, isHeld, () => {
     const role = auth.role(name);
     if (role === null) return call.fail('role-not-found');
     const perm = name === ROOT ? [EVERYTHING] : [...role.permissions];
@@ -180,21 +179,15 @@ function whenCapable(api: ApiContext, call: UnaryCall, next: () => void): void {
   call.hold(() => awaitFeature(api, Feature.AUTH, done));
 }
 
-/**
- * Performs a read, and checks permissions against the state that is read. If `allowed`
- * is a function, it admits the users for whom it returns true, and administrators.
- */
-function read(
+/** Performs a read for an administrator, or for a user who satisfies `isSelf` in the state that is read. */
+function readOwn(
   api: ApiContext,
   call: UnaryCall,
-  allowed: MethodPermission | ((username: string) => boolean),
+  isSelf: (username: string) => boolean,
   respond: () => void,
 ): void {
   api.readAsRequested(call, () => {
-    const error =
-      typeof allowed === 'string'
-        ? api.access.checkMethod(allowed, call.headers)
-        : api.access.checkSelfOrAdmin(call.headers, allowed);
+    const error = api.access.checkSelfOrAdmin(call.headers, isSelf);
     if (error !== null) call.fail(error);
     else respond();
   });
