@@ -54,10 +54,12 @@ sampledEach<Release>(testWithCommits(PREVIOUS_RELEASE, ...OLDER), [PREVIOUS_RELE
     // The member then keeps waiting for a leader.
     cluster.startMember(member, ['--election-timeout=50000']);
     const gateway = await cluster.newGateway(`gateway-${release}`);
-    await until('it is linked', () => gateway.process.output.includes('connected to'));
+    // A gateway does not retry this call, so it shows the member's rejection.
+    await until('the member rejects a call', async () => {
+      const { stderr } = await runApp('cli', ['defrag', '--endpoints', gateway.clientUrl]);
+      return stderr.includes('has not caught up');
+    });
     const pending = read(gateway, '60s');
-    const status = await runApp('cli', ['defrag', '--endpoints', gateway.clientUrl]);
-    expect(status.stderr).toContain('has not caught up');
     for (const other of others) cluster.startMember(other);
     expect(await pending).toContain('user name is empty');
   },
