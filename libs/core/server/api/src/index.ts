@@ -23,6 +23,6 @@ export { serveAtLessor } from './lease/lease.js';
 export { moveLeaderFromAnywhere, statusOf } from './maintenance/maintenance.js';
 export { awaitFeature } from './maintenance/upgrade.js';
 export { Access, type AccessErrorCode } from './auth/access.js';
-export { pollUntil, tryDecode } from './forwarding/member-link.js';
+export { tryDecode } from './forwarding/member-link.js';
 export { ServerStreamingCall } from './call/streaming-call.js';
 export { implement } from './methods.js';

@@ -287,7 +287,7 @@ export class Replica implements ReplicaView {
     return this.clock.monotonicMs();
   }
 
-  /** Whether this member's name and client URLs are published, after which it may serve clients. */
+  /** Whether this member's name and client URLs have been applied in this run. */
   get published(): boolean {
     return this.#publisher.done;
   }

@@ -3,7 +3,8 @@
  *
  * A build supports features 1 to `FEATURE_SUPPORTED`. The cluster's feature number is replicated
  * state and never decreases. A log entry raises it once every member, including learners, has
- * published its support. Above `AUTOMATIC_FEATURE_MAX`, that entry is the finalization of an upgrade,
+ * published its support. The leader of a new cluster does so for members that have never started.
+ * Above `AUTOMATIC_FEATURE_MAX`, that entry is the finalization of an upgrade,
  * which waits for an operator or a timer so that the upgrade can be rolled back until then.
  *
  * Apply may branch only on the cluster's number, never on what the build supports, so that

@@ -207,7 +207,7 @@ export interface MemberPublisherPorts {
 
 /**
  * Publishes this member's name and client URLs through the log, once per start. When that entry is
- * applied, the member is ready to serve: it has a leader and a quorum, and has applied everything
+ * applied, the member has caught up: it has a leader and a quorum, and has applied everything
  * that was committed before.
  */
 export class MemberPublisher {
