@@ -5,6 +5,7 @@
  *
  *     ca.crt ca.key member.crt member.key gateway.crt ... discovery.crt ... user-root.crt ...
  *     revoked.crl, after the first revocation
+ *     ca-next.pem and old-ca/, from a rotation of the CA (ca-rotation.ts)
  *
  * Only user certificates have a common name, so a server cannot authenticate as a user. Only member
  * and gateway certificates have the hostname `PEER_NAME`. Members require it on the peer port,
@@ -47,7 +48,7 @@ export class CertificateError extends Error {}
 
 const CA_DAYS = 3_650;
 const ORGANIZATION = 'conclave';
-export const CERTIFICATES = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
+const CERTIFICATES = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 const USER = /^user-(.+)\.crt$/;
 /** A hostname that only marks peer certificates. It does not resolve. */
 export const PEER_NAME = 'peer.conclave';
@@ -138,20 +139,32 @@ export async function initCertificates(options: CertificateOptions): Promise<Iss
       'use another directory, or run `conclavectl certs renew` to reissue the certificates';
     throw new CertificateError(`${join(directory, found)} already exists; ${advice}`);
   }
-  const subject = { commonName: 'conclave authority', organization: ORGANIZATION };
-  const ca = await createCa(subject, CA_DAYS);
+  const ca = await createAuthority();
   writePair(filesOf(directory, 'ca'), ca);
   return sign(ca, options, options.hosts ?? []);
 }
 
-/** Reissues all certificates with new keys and the existing CA, and adds `options.users`. */
-export async function renewCertificates(options: CertificateOptions): Promise<IssuedCertificates> {
+export function createAuthority(): Promise<CertificatePair> {
+  return createCa({ commonName: 'conclave authority', organization: ORGANIZATION }, CA_DAYS);
+}
+
+/** Returns the certificates in ca.crt, in PEM format. */
+export function casIn(directory: string): string[] {
+  const file = filesOf(directory, 'ca').certFile;
+  return existsSync(file) ? (readFileSync(file, 'utf8').match(CERTIFICATES) ?? []) : [];
+}
+
+/** Reissues the certificates with new keys and the existing CA, and adds `options.users`. */
+export async function renewCertificates(
+  options: CertificateOptions,
+  isSelected?: (certFile: string) => boolean,
+): Promise<IssuedCertificates> {
   const { directory } = options;
   const files = requireCa(directory, 'certificates');
   const existing = readdirSync(directory).flatMap((name) => USER.exec(name)?.[1] ?? []);
   const users = [...new Set([...existing, ...options.users])].sort();
   const hosts = options.hosts ?? hostsIn(filesOf(directory, 'member').certFile);
-  return sign(readCa(files), { ...options, users }, hosts);
+  return sign(readCa(files), { ...options, users }, hosts, isSelected);
 }
 
 /** Returns the files of the CA, which is needed to sign `what`. Throws if one is missing. */
@@ -184,6 +197,7 @@ async function sign(
   ca: CertificatePair,
   { directory, users, days }: CertificateOptions,
   hosts: readonly string[],
+  isSelected: (certFile: string) => boolean = () => true,
 ): Promise<IssuedCertificates> {
   const requests = new Map<string, CertificateSpec>();
   for (const [name, isPeer] of Object.entries(SERVERS)) {
@@ -197,7 +211,8 @@ async function sign(
     requests.set(`user-${user}`, { subject, hosts: [], isServer: false, isClient: true, days });
   }
   for (const [name, request] of requests) {
-    writePair(filesOf(directory, name), await createCertificate(request, ca));
+    const files = filesOf(directory, name);
+    if (isSelected(files.certFile)) writePair(files, await createCertificate(request, ca));
   }
   const member = readFileSync(filesOf(directory, 'member').certFile, 'utf8');
   return { directory, users, validTo: readCertificate(member).validTo };
@@ -278,10 +293,7 @@ function serialOf(directory: string, name: string): string {
     throw new CertificateError(`${name} has no certificate in ${directory}; ${advice}`);
   }
   const certificate = certificateIn(file);
-  const caBundle = readFileSync(filesOf(directory, 'ca').certFile, 'utf8');
-  const isOurs = (caBundle.match(CERTIFICATES) ?? []).some((pem) =>
-    certificate.checkIssued(new X509Certificate(pem)),
-  );
+  const isOurs = casIn(directory).some((pem) => certificate.checkIssued(new X509Certificate(pem)));
   if (!isOurs) throw new CertificateError(`${file} was not issued by the CA in ${directory}`);
   for (const server of Object.keys(SERVERS)) {
     const used = filesOf(directory, server).certFile;

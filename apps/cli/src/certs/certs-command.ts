@@ -86,7 +86,7 @@ function readRevoke(
   return { subcommand: 'revoke', options: { directory, names, days } };
 }
 
-function readDays(flags: Flags): number | string {
+export function readDays(flags: Flags): number | string {
   const days = flags.text('days');
   if (/^[1-9]\d{0,3}$/.test(days) && Number(days) <= DAYS_MAX) return Number(days);
   return `--days must be an integer from 1 to ${DAYS_MAX}, got ${days}`;

@@ -6,18 +6,7 @@ import { basename, dirname, resolve } from 'node:path';
 import { shellWord } from '@conclave/base';
 import { lostRevocations } from '@conclave/certs';
 import { parseAnchors, verifyIssuers, verifyLeaf } from '@conclave/sockets';
-import {
-  CERTIFICATES,
-  CertificateError,
-  filesOf,
-  isServer,
-  listIn,
-} from './certificate-directory.js';
-
-function casIn(directory: string): string[] {
-  const file = filesOf(directory, 'ca').certFile;
-  return existsSync(file) ? (readFileSync(file, 'utf8').match(CERTIFICATES) ?? []) : [];
-}
+import { CertificateError, casIn, filesOf, isServer, listIn } from './certificate-directory.js';
 
 export function requireFiles(source: string, names: readonly string[]): void {
   const pairs = names.map((name) => filesOf(source, name));
@@ -87,7 +76,7 @@ export function requireInstalledCas(
   const [error] = names.flatMap((name) => verificationError(source, name, target) ?? []);
   if (error !== undefined) {
     throw new CertificateError(
-      `${error}; ${check}. To rotate the CA, first install the new CA with the old certificates on every host. ` +
+      `${error}; ${check}. To rotate the CA, first install the files of \`certs rotate-ca --stage trust\` on every host. ` +
         'To move this host to another cluster, pass --replace-ca. Nothing was changed',
     );
   }

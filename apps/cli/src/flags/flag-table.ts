@@ -359,6 +359,11 @@ export const CERTS = flagsOf([
   ['days', 'N', '365', 'validity of certificates and revocation lists, in days'],
 ]);
 
+export const CERTS_ROTATE_CA = [
+  ...flagsOf([['stage', 'STAGE', '', 'stage to run: trust, issue or retire']]),
+  ...CERTS.filter(({ name }) => name === 'days'),
+];
+
 export const CERTS_INSTALL = flagsOf([
   ['dest', 'DIR', '/etc/conclave', 'directory to install the files in'],
   [

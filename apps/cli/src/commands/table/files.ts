@@ -8,6 +8,7 @@ import {
   BACKUP_VERIFY,
   CERTS,
   CERTS_INSTALL,
+  CERTS_ROTATE_CA,
   FILE_HASH,
   LOG_DUMP,
   MIGRATE_FILES,
@@ -214,6 +215,18 @@ it to open the console of a member or gateway that requires client certificates.
       '--hosts replaces the list of hosts, and --users adds users. Members and gateways load the new files without a restart.',
     words: ['dir', 'none'],
     load: certs,
+  },
+  'certs rotate-ca DIR --stage STAGE': {
+    summary: 'Replaces the CA without downtime, in three stages',
+    flags: CERTS_ROTATE_CA,
+    about: `Run the stages in this order, and deploy DIR to every server and client after each:
+  trust   creates a new CA and adds it to ca.crt
+  issue   reissues all certificates with the new CA, and keeps the previous keys in DIR/old-ca
+  retire  removes the old CA from ca.crt
+A stage can be repeated, also after an interruption. A stage that is out of order changes nothing.`,
+    examples: ['certs rotate-ca pki --stage trust'],
+    words: ['dir', 'none'],
+    load: async () => (await import('../../certs/ca-rotation.js')).certsRotateCa,
   },
   'certs revoke DIR USER...': {
     summary: 'Revokes the client certificates of users',
