@@ -66,6 +66,7 @@ const NEEDS_RESTART: Codes = [
   'dead-url',
   'localhost-urls',
   'mixed-tls',
+  'no-compaction',
   'host-trust-store',
   'peer-url-mismatch',
   'slow-disk',
@@ -103,6 +104,8 @@ export function withholdUnsafeAdvice(findings: readonly Finding[]): readonly Fin
 function saferAdvice({ code, cure }: Finding, findings: readonly Finding[]): string | null {
   const after = (first: string): string => `${first} first, then repeat the check`;
   const has = (wanted: Finding['code']): boolean => findings.some((one) => one.code === wanted);
+  if (code === 'tls-changed') return null;
+  if (code === 'no-quorum' && has('tls-changed')) return after('correct the TLS settings');
   const restarts = NEEDS_RESTART.includes(code);
   // A member that restarts without a quorum does not open its client port.
   const isImpossible =

@@ -9,6 +9,7 @@ import { mostCurrent, parseStatusErrors } from './member-state.js';
 import { formatBinaryBytes, plural } from './wording.js';
 
 const QUOTA_WARNING_FRACTION = 0.8;
+const UNCOMPACTED_WARNING_FRACTION = 0.5;
 const LEASES_MANY = 50_000;
 const WATCHES_MANY = 100_000;
 const EVENTS_WAITING = 10_000;
@@ -21,6 +22,7 @@ export function checkState(given: ClusterFacts): readonly Finding[] {
   const facts = { ...given, alarms };
   return [
     ...checkSpace(facts),
+    ...checkCompaction(facts),
     ...checkCorruption(facts),
     ...checkBackups(facts),
     ...checkDiscovery(facts),
@@ -123,6 +125,28 @@ function spaceAdvice(members: readonly MemberFacts[], isFull: boolean, isNear: b
   const steps = [`conclavectl compaction ${revision}`, 'conclavectl defrag --cluster'];
   if (isFull) steps.push(disarm);
   return `${steps.join(' && ')}; if this does not free enough space, delete keys first or raise --quota-backend-bytes`;
+}
+
+/** A cluster that has been compacted is assumed to have a client that does so, as Kubernetes does. */
+function checkCompaction({ members }: ClusterFacts): readonly Finding[] {
+  const known = members.flatMap(({ metrics }) => metrics ?? []);
+  const isNeverCompacted = known.every(
+    (metrics) =>
+      metrics.value('conclave_server_auto_compaction_enabled') === 0 &&
+      (metrics.value('etcd_debugging_mvcc_compact_revision') ?? 0) <= 0,
+  );
+  if (known.length === 0 || !isNeverCompacted) return [];
+  const fullest = highestQuotaUsage(members);
+  const isFilling = fullest !== null && usedFraction(fullest) >= UNCOMPACTED_WARNING_FRACTION;
+  return [
+    {
+      level: isFilling ? 'warning' : 'note',
+      code: 'no-compaction',
+      what: 'automatic compaction is off, and the history has never been compacted',
+      why: 'every write uses more space, until the storage quota is exceeded and writes are rejected',
+      cure: 'unless you need the whole history, restart the members one at a time with --auto-compaction-retention 1h (CONCLAVE_AUTO_COMPACTION_RETENTION), which permanently deletes older history',
+    },
+  ];
 }
 
 function checkCounts({ members, leases }: ClusterFacts): readonly Finding[] {

@@ -107,6 +107,7 @@ export const CODES = [
   'silent-endpoint',
   'localhost-urls',
   'mixed-tls',
+  'tls-changed',
   'peer-url-mismatch',
   'leader-changes',
   'behind',
@@ -114,6 +115,7 @@ export const CODES = [
   'standby',
   'one-member',
   'even-members',
+  'no-compaction',
   'no-space',
   'quota-near',
   'space-reserved',
@@ -146,6 +148,7 @@ export const CODES = [
   'versions-differ',
   'upgrade-pending',
   'open-to-all',
+  'default-feed-token',
   'host-trust-store',
 ] as const;
 

@@ -106,6 +106,25 @@ test('reports different releases with the same feature number', () => {
   expect(codesOf(diagnose(members))).toEqual(['versions-differ']);
 });
 
+test('reports a history that nothing compacts, and warns when it fills half of the quota', () => {
+  const report = (enabled: number, compacted: number, dbSize = 1): string[] => {
+    const metrics = `conclave_server_auto_compaction_enabled ${enabled}\netcd_debugging_mvcc_compact_revision ${compacted}`;
+    const status = { ...(memberOf(1).status as StatusResponse), dbSize, dbSizeQuota: 100 };
+    const members = [1, 2, 3].map((i) => memberOf(i, { metrics, ...(i === 1 && { status }) }));
+    return diagnose(members).map(({ level, code }) => `${level} ${code}`);
+  };
+  expect(report(0, -1)).toEqual(['note no-compaction']);
+  expect(report(0, -1, 50)).toEqual(['warning no-compaction']);
+  expect([report(1, -1), report(0, 7)]).toEqual([[], []]);
+});
+
+test('warns about the default NATS token if the store itself is protected', () => {
+  const members = three({ metrics: 'conclave_feed_default_token 1' });
+  const levelWith = (authEnabled: boolean): string | undefined =>
+    diagnose(members, { authEnabled }).find(({ code }) => code === 'default-feed-token')?.level;
+  expect([levelWith(true), levelWith(false)]).toEqual(['warning', 'note']);
+});
+
 test('reports open access only if authentication is known to be off', () => {
   expect(codesOf(diagnose(three(), { authEnabled: false }))).toEqual(['open-to-all']);
   expect(diagnose(three(), { authEnabled: false, showedCertificate: true })).toEqual([]);

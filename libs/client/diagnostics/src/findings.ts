@@ -1,4 +1,5 @@
 /** Runs every health check. `conclavectl doctor` and the console both use this. */
+import { checkFeed } from './check-feed.js';
 import { checkMachines } from './check-hosts.js';
 import { checkMembers } from './check-members.js';
 import { RECOVERY_ADVICE, checkForks, withholdUnsafeAdvice } from './check-quorum.js';
@@ -49,6 +50,7 @@ function checkFacts(facts: ClusterFacts | EndpointFacts, isExplained: boolean): 
     ...checkStatusErrors(facts),
     ...checkState(facts),
     ...checkQuotas(facts),
+    ...checkFeed(facts),
     ...checkUpgrade(facts.members),
   ];
   return [...known, ...checkProbes(facts, known), ...checkMachines(facts), ...unreachable];

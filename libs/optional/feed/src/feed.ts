@@ -170,7 +170,7 @@ export class Feed {
       // The NATS client is large, so it is loaded only if a feed is configured.
       const { NatsStream } = await import('./nats-stream.js');
       opened = await NatsStream.open(this.#options, name, FEED_LIMITS.publishTimeoutMs, {
-        connected: (server) => this.#natsUp(server),
+        connected: (server, usesDefaultToken) => this.#natsUp(server, usesDefaultToken),
         disconnected: () => this.#natsDown('the connection to NATS was lost'),
         closed: (text) => {
           // A newer connection may have replaced this one.
@@ -188,12 +188,13 @@ export class Feed {
     this.#connecting = false;
   }
 
-  #natsUp(server: string): void {
+  #natsUp(server: string, usesDefaultToken: boolean): void {
     if (this.#stopped) return;
     this.#connected = true;
     this.#lastWarning = '';
     this.#nextSessionMs = 0;
     this.#ports.probe.gauge('conclave_feed_connected', 1);
+    this.#ports.probe.gauge('conclave_feed_default_token', Number(usesDefaultToken));
     this.#ports.probe.count('conclave_feed_connections_total');
     this.#ports.probe.log('info', 'feed: connected to NATS', { server });
   }

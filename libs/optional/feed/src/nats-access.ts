@@ -26,6 +26,16 @@ export function accessOptions(options: FeedOptions): NodeConnectionOptions {
   };
 }
 
+/** Reports whether the token file has the token that docker-compose.yml uses by default. */
+export function hasDefaultToken({ tokenFile }: FeedOptions): boolean {
+  try {
+    return tokenFile !== '' && readSecret(tokenFile).trim() === 'change-me';
+  } catch {
+    // The next connection attempt reports the error.
+    return false;
+  }
+}
+
 /** Files are read on each connection, so rotated secrets take effect. */
 function authenticator(options: FeedOptions): Authenticator | null {
   if (options.credsFile !== '') {

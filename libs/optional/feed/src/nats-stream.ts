@@ -22,7 +22,7 @@ import {
   nanos,
 } from '@nats-io/transport-node';
 import { type FeedMessage, HEADERS_BYTES_MAX, readPosition } from './message.js';
-import { accessOptions } from './nats-access.js';
+import { accessOptions, hasDefaultToken } from './nats-access.js';
 import type { FeedOptions } from './options.js';
 import type { PublishExpectation, PublishResult, StreamTail } from './publish-session.js';
 
@@ -30,7 +30,7 @@ import type { PublishExpectation, PublishResult, StreamTail } from './publish-se
 export type FeedErrorCode = 'refused';
 
 export interface NatsEvents {
-  connected(server: string): void;
+  connected(server: string, usesDefaultToken: boolean): void;
   disconnected(): void;
   /** The connection is closed permanently. */
   closed(text: string): void;
@@ -93,14 +93,15 @@ export class NatsStream {
   ): Promise<NatsStream> {
     const nc = await connect({ ...CONNECTION, name, ...accessOptions(options) });
     const stream = new NatsStream(options, nc, timeoutMs, events);
-    events.connected(nc.getServer());
+    events.connected(nc.getServer(), hasDefaultToken(options));
     return stream;
   }
 
   async #listen(events: NatsEvents): Promise<void> {
     for await (const status of this.#nc.status()) {
       if (status.type === 'disconnect') events.disconnected();
-      else if (status.type === 'reconnect') events.connected(this.#nc.getServer());
+      else if (status.type === 'reconnect')
+        events.connected(this.#nc.getServer(), hasDefaultToken(this.#options));
     }
   }
 

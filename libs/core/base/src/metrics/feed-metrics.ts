@@ -8,6 +8,10 @@ export const FEED_METRICS = [
   ),
   gauge('conclave_feed_connected', 'Whether this process is connected to NATS (1) or not (0).'),
   gauge(
+    'conclave_feed_default_token',
+    'Whether NATS has accepted the publicly known token `change-me` from this process (1) or not (0).',
+  ),
+  gauge(
     'conclave_feed_lag_revisions',
     'Number of revisions that this publisher has not yet published.',
   ),

@@ -37,6 +37,10 @@ export const SERVER_METRICS = [
     'Present if the registered peer URLs of this member are not in its flags, and it cannot reach itself at them.',
     { configured_urls: null },
   ),
+  gauge(
+    'conclave_server_auto_compaction_enabled',
+    'Whether this member compacts the history automatically when it is the leader (1) or not (0).',
+  ),
   counter('etcd_server_leader_changes_seen_total', 'The number of leader changes seen.'),
   gauge(
     'etcd_server_proposals_committed_total',

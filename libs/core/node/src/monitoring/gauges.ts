@@ -49,6 +49,7 @@ export class Gauges {
     probe.info('etcd_server_go_version', { server_go_version: process.version });
     probe.info('etcd_server_id', { server_id: hexId(replica.memberId) });
     probe.gauge('etcd_server_quota_backend_bytes', config.quotaBytes);
+    probe.gauge('conclave_server_auto_compaction_enabled', Number(config.autoCompaction !== null));
     const clientUrls = [...config.listenClientURLs, ...config.listenClientHttpURLs];
     for (const [port, isTrusted] of [
       ['clients', trustsHostStore(clientUrls, config.clientTls)],
