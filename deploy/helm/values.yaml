@@ -114,9 +114,11 @@ containerSecurityContext:
   capabilities: { drop: [ALL] }
 
 tls:
-  # Applies to clients and peers, and cannot change after installation. The chart generates the
+  # Applies to clients and peers, and cannot be turned off again. The chart generates the
   # certificates unless existingSecret or certManager.issuerRef is set.
   enabled: false
+  # Also accepts connections without TLS. Use it only while you turn on TLS in a running cluster.
+  allowPlaintext: false
   # Requires a certificate from clients. Its common name is the user name.
   clientCertAuth: true
   # Additional DNS names and IP addresses for the server certificate.

@@ -1,9 +1,8 @@
 {{- define "conclave.gatewayFlags" -}}
-{{- $scheme := include "conclave.scheme" . -}}
 name: $(POD_NAME)
 {{- /* The address of this Service never changes. The gateway learns the other members from any one. */}}
-endpoints: {{ $scheme }}://{{ include "conclave.host" (list . "-members") }}:2380
-listen-client-urls: {{ $scheme }}://0.0.0.0:2379
+endpoints: {{ include "conclave.urls" (list . (printf "%s:2380" (include "conclave.host" (list . "-members")))) }}
+listen-client-urls: {{ include "conclave.urls" (list . "0.0.0.0:2379") }}
 listen-metrics-urls: http://0.0.0.0:2381
 {{- /* These must be the same as on the members. */}}
 {{- range $name, $value := pick .Values.members.flags "election-timeout" "max-request-bytes" }}

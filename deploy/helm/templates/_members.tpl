@@ -7,10 +7,10 @@ data-dir: /data/conclave
 auto-join: true
 {{- /* The volumes outlive a scale-down, so a later scale-up starts on the data of removed members. */}}
 rejoin-after-removal: true
-listen-client-urls: {{ $scheme }}://0.0.0.0:2379
-listen-peer-urls: {{ $scheme }}://0.0.0.0:2380
+listen-client-urls: {{ include "conclave.urls" (list . "0.0.0.0:2379") }}
+listen-peer-urls: {{ include "conclave.urls" (list . "0.0.0.0:2380") }}
 listen-metrics-urls: http://0.0.0.0:2381
-advertise-client-urls: {{ include "conclave.memberUrl" (list . "$(POD_NAME)" 2379) }}
+advertise-client-urls: {{ include "conclave.urls" (list . (printf "$(POD_NAME).%s:2379" (include "conclave.host" (list . "-headless")))) }}
 initial-advertise-peer-urls: {{ include "conclave.memberUrl" (list . "$(POD_NAME)" 2380) }}
 {{- if include "conclave.standbyOf" . }}
 standby: true

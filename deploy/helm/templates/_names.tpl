@@ -33,6 +33,12 @@ labels:
   helm.sh/chart: {{ printf "%s-%s" $.Chart.Name $.Chart.Version | replace "+" "_" }}
 {{- end -}}
 
+{{/* The URLs of an address, with both schemes while TLS is being turned on. (list $ HOST:PORT) */}}
+{{- define "conclave.urls" -}}
+{{- $tls := (first .).Values.tls -}}
+{{ if and $tls.enabled $tls.allowPlaintext }}http://{{ last . }},{{ end }}{{ include "conclave.scheme" (first .) }}://{{ last . }}
+{{- end -}}
+
 {{- define "conclave.scheme" -}}
 {{ ternary "https" "http" .Values.tls.enabled }}
 {{- end -}}

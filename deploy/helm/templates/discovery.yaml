@@ -1,7 +1,7 @@
 {{- define "conclave.discoveryFlags" -}}
 {{- $scheme := include "conclave.scheme" . -}}
 data-dir: /data/registry
-listen-client-urls: {{ $scheme }}://0.0.0.0:8087
+listen-client-urls: {{ include "conclave.urls" (list . "0.0.0.0:8087") }}
 listen-metrics-urls: http://0.0.0.0:2381
 advertise-url: {{ $scheme }}://{{ include "conclave.host" (list . "-discovery") }}:8087
 initial-tokens: $(DISCOVERY_TOKEN)=$(CLUSTER_SIZE)

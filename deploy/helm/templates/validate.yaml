@@ -13,8 +13,9 @@
 {{- $membership := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-membership" (include "conclave.name" .)) -}}
 {{- $running := dig "data" "initial-cluster" "" $membership -}}
 {{- $url := include "conclave.memberUrl" (list . (printf "%s-0" (include "conclave.name" .)) 2380) -}}
-{{- if and $running (not (contains (printf "=%s" $url) $running)) -}}
-{{- fail (printf "the members' URLs would change to %s, but the cluster has %s; tls.enabled and clusterDomain cannot change after installation. Install a new release and move the data with `conclavectl migrate`" $url $running) -}}
+{{- $wasPlaintext := contains (printf "=%s" (replace "https:" "http:" $url)) $running -}}
+{{- if and $running (not $wasPlaintext) (not (contains (printf "=%s" $url) $running)) -}}
+{{- fail (printf "the members' URLs would change to %s, but the cluster has %s; TLS cannot be turned off, and clusterDomain cannot change. Install a new release and move the data with `conclavectl migrate`" $url $running) -}}
 {{- end -}}
 
 {{- $members := .Values.members -}}
@@ -37,6 +38,14 @@
 {{- $ready := dig "status" "readyReplicas" 0 $set | int -}}
 {{- if and $ready (ne $checksum (include "conclave.memberPod" . | sha256sum)) (not $members.allowDowntime) -}}
 {{- $size := int $set.spec.replicas -}}
+{{- if and $tls.enabled (not $tls.allowPlaintext) -}}
+{{- if $wasPlaintext -}}
+{{- fail "members without certificates cannot connect to members that require TLS, so the cluster would lose its quorum; first upgrade with tls.allowPlaintext=true, or set members.allowDowntime=true" -}}
+{{- end -}}
+{{- if and (contains "http://0.0.0.0:2380" (toJson $set.spec.template)) (ne $set.status.currentRevision $set.status.updateRevision) -}}
+{{- fail "some members may not have their certificates yet; keep tls.allowPlaintext=true until `kubectl rollout status` returns" -}}
+{{- end -}}
+{{- end -}}
 {{- if eq (int $members.replicas) 2 -}}
 {{- fail "this upgrade restarts the members, and a cluster of 2 has no quorum while one restarts; set members.replicas=3, or set members.allowDowntime=true" -}}
 {{- end -}}

@@ -108,6 +108,11 @@ export function defaultPeerUrl(endpoint: string): string[] {
   return endpoint.endsWith(':2379') ? [endpoint.replace(/2379$/, '2380')] : [];
 }
 
+/** A member may have restarted with or without TLS since it registered its URL. No secret is sent. */
+function withBothSchemes(url: string): string[] {
+  return ['http:', 'https:'].map((scheme) => url.replace(/^https?:/, scheme));
+}
+
 function membersOf(copy: Copy): MemberCopy['members'] {
   return copy.type === 'archive' ? [] : copy.members;
 }
@@ -161,7 +166,7 @@ class MemberScan {
       await Promise.all([
         this.query(missing.flatMap(({ clientURLs }) => clientURLs)),
         this.query(
-          missing.flatMap(({ peerURLs }) => peerURLs),
+          missing.flatMap(({ peerURLs }) => peerURLs.flatMap(withBothSchemes)),
           true,
         ),
       ]);

@@ -414,5 +414,5 @@ async function checkUpgrades(server: ApiServer): Promise<void> {
     'kv-conclave-tls',
   ]);
   const withoutTls = await upgrade({ tls: { enabled: false } });
-  expect(withoutTls.stderr).toContain('cannot change after installation');
+  expect(withoutTls.stderr).toContain('TLS cannot be turned off');
 }

@@ -29,6 +29,7 @@ import {
   nameOf,
   situationOf,
   strayDirectories,
+  tlsFindings,
 } from './situation.js';
 
 export interface RecoveryChoice {
@@ -133,6 +134,8 @@ function detailOf(copy: Copy, { members }: Situation): string {
 
 function outageChoices(situation: Situation, notes: string[]): RecoveryChoice[] {
   const { copies, voters, stopped, missing, unknown } = situation;
+  // The members that seem lost may only be unreachable.
+  if (tlsFindings(situation).length > 0) return [];
   const newest = unknown.length === 0 ? completeCopy(copies) : undefined;
   // Equal copies are one choice.
   const distinct = copies.filter((copy, i) =>

@@ -90,6 +90,24 @@ export function hasQuorumWithout({ voters }: Situation, absent: readonly ListedM
   return voters.length - absent.length >= quorumSize(voters.length);
 }
 
+const OBSTACLE_LENGTH_MAX = 2_000;
+
+/** Reports the members that have had no leader since they restarted with other TLS settings. */
+export function tlsFindings({ copies }: Situation): Finding[] {
+  return copies.filter(isMemberCopy).flatMap(({ label, hasLeader, tlsObstacle }): Finding[] => {
+    if (hasLeader || tlsObstacle === undefined) return [];
+    return [
+      {
+        level: 'trouble',
+        code: 'tls-changed',
+        what: `${label} has no leader after a change of its TLS settings`,
+        why: 'the member serves no clients, and members that it cannot reach may still be running',
+        cure: escapeText(tlsObstacle.slice(0, OBSTACLE_LENGTH_MAX)),
+      },
+    ];
+  });
+}
+
 /** The findings that do not depend on a client port. */
 export function surveyFindings(survey: Survey): Finding[] {
   const situation = situationOf(survey);
@@ -103,6 +121,7 @@ export function surveyFindings(survey: Survey): Finding[] {
     copies.some(({ type }) => type === 'running') &&
     !hasQuorumWithout(situation, stopped);
   return [
+    ...tlsFindings(situation),
     ...(isLost ? [noQuorumFinding(voters.length, stopped.map(nameOf))] : []),
     ...(forked.length > 0 ? [forkFinding(forked)] : []),
   ];

@@ -26,7 +26,7 @@ export function recoveryPage(
 /** With authentication, anonymous clients receive no addresses or paths. Peers already have them. */
 export function recoveryStatus(
   name: string,
-  { replica, opened: { log, home } }: Member,
+  { replica, peerScheme, opened: { log, home } }: Member,
   port: 'client' | 'peer',
 ): RecoveryStatus {
   const { machine, clusterId, memberId, commitIndex } = replica;
@@ -50,6 +50,7 @@ export function recoveryStatus(
       peerURLs: isWithheld ? [] : member.peerURLs,
       clientURLs: isWithheld ? [] : member.clientURLs,
     })),
+    tlsObstacle: peerScheme.obstacle ?? undefined,
     hasForceRecord: existsSync(join(home.path, 'member', FORCE_RECORD)),
   };
 }

@@ -19,6 +19,7 @@ const GRPC_OVERHEAD_BYTES = 512 * KIB;
 export interface MemberSettings {
   readonly name: string;
   readonly advertisePeerURLs: readonly string[];
+  readonly listenPeerURLs: readonly string[];
   readonly advertiseClientURLs: readonly string[];
   readonly heartbeatMs: number;
   readonly electionMs: number;
@@ -55,6 +56,7 @@ type ExchangeOptions = ConstructorParameters<typeof SnapshotExchange>[0];
 export interface MemberOptions {
   readonly name: string;
   readonly peerURLs: readonly string[];
+  readonly listenPeerURLs: readonly string[];
   readonly replica: Omit<
     ReplicaOptions,
     'clusterId' | 'memberId' | 'incarnation' | 'name' | 'restarted' | 'seed'
@@ -108,6 +110,7 @@ export function memberOptions(settings: MemberSettings, version: string): Member
   return {
     name: settings.name,
     peerURLs: settings.advertisePeerURLs,
+    listenPeerURLs: settings.listenPeerURLs,
     replica: {
       clientURLs: settings.advertiseClientURLs,
       tickMs: heartbeatMs,
@@ -168,6 +171,7 @@ export function memberOptions(settings: MemberSettings, version: string): Member
 export const SETTINGS_DEFAULT: MemberSettings = Object.freeze({
   name: 'default',
   advertisePeerURLs: ['http://localhost:2380'],
+  listenPeerURLs: ['http://localhost:2380'],
   advertiseClientURLs: ['http://localhost:2379'],
   heartbeatMs: 100,
   electionMs: ETCD_DEFAULTS.electionMs,

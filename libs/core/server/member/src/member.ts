@@ -45,6 +45,7 @@ import type { KnownPeer } from './peers/known-peers.js';
 import type { MemberOptions } from './member-options.js';
 import type { OpenedMember } from './startup/open-member.js';
 import { PeerProber } from './peers/peer-prober.js';
+import { PeerScheme, urlsToDial } from './peers/peer-scheme.js';
 import { type PeerHostPorts, Peers } from './peers/peers.js';
 import { Readiness } from './readiness.js';
 import { AdaptiveThrottle, type ThrottleOptions } from './snapshots/adaptive-throttle.js';
@@ -113,6 +114,7 @@ export class Member {
   /** Serves calls in any state. A host must not pass it a client's call before `readiness.isReady`. */
   readonly api: Api;
   readonly readiness: Readiness;
+  readonly peerScheme: PeerScheme;
   readonly watches: WatchDispatcher;
   readonly backups: Backups;
   readonly options: MemberOptions;
@@ -177,7 +179,8 @@ export class Member {
     this.replica.onLeaderChange(() => this.#peers.changed());
     // Listeners are also notified when the member has published itself, before it reports ready.
     this.replica.onLeaderChange(() => this.#pollApi());
-    this.readiness = new Readiness(this.replica, opened, probe);
+    this.peerScheme = new PeerScheme(options, this.replica, probe);
+    this.readiness = new Readiness(this.replica, opened, probe, this.peerScheme);
     this.readiness.onChange(() => this.#peers.changed());
     this.#handler = this.api.behind(this.readiness);
     this.#periodicTasks = this.#newPeriodicTasks();
@@ -278,6 +281,7 @@ export class Member {
         ...ports,
         incarnations: this.incarnations,
         identity: { clusterId, memberId, incarnation, feature, name, peerURLs },
+        urlsToDial: (registered) => urlsToDial(registered, this.options),
         replica: () => this.#running,
         isReady: () => this.#handler !== NOT_READY && this.readiness.isReady,
         removed: (delayMs) => {
@@ -358,6 +362,7 @@ export class Member {
       (now) => this.#snapshots.tick(now),
       () => clusterLog.poll(),
       (now) => prober.poll(now),
+      (now) => this.peerScheme.poll(now),
     ];
   }
 }

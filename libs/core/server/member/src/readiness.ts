@@ -11,7 +11,8 @@
  * - `ready`: the member has applied the entry with which it published itself in this run, and so
  *   everything that was committed before it started. Only now do the client ports open.
  * - `isolated`: a restarted member has found no leader, so it cannot catch up. It serves gateways and
- *   other members from its own state, unless there is a sign that this state lacks authentication.
+ *   other members from its own state, unless there is a sign that this state lacks authentication, or
+ *   that the member was started without its TLS settings.
  */
 import type { CallGate } from '@conclave/api';
 import type { Probe } from '@conclave/base';
@@ -24,6 +25,7 @@ import {
   RequestField,
   decodeInternalRaftRequest,
 } from '@conclave/wire';
+import type { PeerScheme } from './peers/peer-scheme.js';
 
 /** In election timeouts: long enough to receive a message from every peer that is running. */
 const LEADERLESS_ELECTIONS = 3;
@@ -34,6 +36,7 @@ export class Readiness implements CallGate {
   readonly #log: DurableLog;
   readonly #incarnation: bigint;
   readonly #probe: Probe;
+  readonly #scheme: Pick<PeerScheme, 'hasLostTls'>;
   readonly #listeners = new Set<() => void>();
   #state: 'catching-up' | 'isolated' | 'ready' = 'catching-up';
   #awaitsAuthentication = false;
@@ -42,7 +45,13 @@ export class Readiness implements CallGate {
   #searchedIndex = 0;
   #enablingIndex = 0;
 
-  constructor(replica: Replica, opened: { log: DurableLog; incarnation: bigint }, probe: Probe) {
+  constructor(
+    replica: Replica,
+    opened: { log: DurableLog; incarnation: bigint },
+    probe: Probe,
+    scheme: Pick<PeerScheme, 'hasLostTls'>,
+  ) {
+    this.#scheme = scheme;
     this.#probe = probe;
     this.#replica = replica;
     this.#log = opened.log;
@@ -97,6 +106,7 @@ export class Readiness implements CallGate {
     if (nowMs - this.#leaderlessSinceMs < LEADERLESS_ELECTIONS * electionMs) return false;
     const hasBeenReady = machine.members.some((one) => one.incarnation === this.#incarnation);
     if (!hasBeenReady || machine.appliedIndex < commitIndex) return false;
+    if (this.#scheme.hasLostTls) return false;
     if (machine.auth.enabled) return true;
     if (this.#awaitsAuthentication || lineage.peerCommit > commitIndex) return false;
     return !this.#logEnablesAuthentication();

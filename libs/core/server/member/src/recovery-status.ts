@@ -42,6 +42,8 @@ export interface DataSummary {
   readonly hasForceRecord: boolean;
   /** The peers with which a running member has found a fork. Earlier releases omit it. */
   readonly forkedPeers?: readonly bigint[] | undefined;
+  /** The `PeerScheme.obstacle` of a running member. */
+  readonly tlsObstacle?: string | undefined;
 }
 
 /** The plan of a process that waits to start, and its reason. Earlier releases omit both. */
@@ -80,6 +82,7 @@ const SCHEMA = union<RecoveryStatus>({
     hasForceRecord: flag,
     forkedPeers: optional(list(id)),
     isForcing: optional(flag),
+    tlsObstacle: optional(text),
     ...START,
   }),
   waiting: object({ name: text, hasData: flag, ...START }),

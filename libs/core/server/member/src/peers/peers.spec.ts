@@ -53,6 +53,7 @@ class Fixture {
         identity: { clusterId: CLUSTER, memberId: 1n, incarnation: 11n, feature: 2, name: 'm1' },
         replica: () => replica,
         isReady: () => true,
+        urlsToDial: (registered) => registered,
         handler: { open: () => fail('unexpected call') },
         acceptSnapshot: () => fail('unexpected incoming snapshot'),
         network: () => ({

@@ -108,6 +108,7 @@ export interface PeersPorts extends PeerHostPorts {
   readonly probe: Probe;
   readonly incarnations: Incarnations;
   readonly identity: LinkIdentity;
+  urlsToDial(registered: readonly string[]): readonly string[];
   /** Null until the replica has been constructed. */
   replica(): Replica | null;
   /** See `Readiness`. */
@@ -337,7 +338,7 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
   #urlsOf(id: bigint): readonly string[] {
     return [
       ...new Set([
-        ...(this.#known.get(id)?.peerURLs ?? []),
+        ...this.#ports.urlsToDial(this.#known.get(id)?.peerURLs ?? []),
         ...(this.#advertisedUrls.get(id) ?? []),
       ]),
     ];
