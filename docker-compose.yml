@@ -2,28 +2,11 @@
 # and NATS for the change feed.
 #
 #   docker compose up -d --wait                      Clients connect to 127.0.0.1:2379 or 127.0.0.1:2389.
-#   docker compose --profile observe up -d --wait    Adds an OTLP collector, Prometheus and Grafana (127.0.0.1:3000).
 #   sh deploy/rolling-update.sh                      Applies a new image or new variables without downtime.
 #
-# To enable mutual TLS, set COMPOSE_FILE=docker-compose.yml:deploy/secure.yml
-#
-# Environment variables:
-#   CONCLAVE_IMAGE    Image name.
-#   CONCLAVE_TOKEN    Discovery token of the cluster.
-#   GATEWAY1_PORT, GATEWAY2_PORT, DISCOVERY_PORT, NATS_PORT, PROMETHEUS_PORT, GRAFANA_PORT
-#                     Ports published on 127.0.0.1.
-#   OTEL_SDK_DISABLED, OTEL_TRACES_SAMPLER_ARG, OTEL_METRIC_EXPORT_INTERVAL
-#                     OpenTelemetry settings. Set OTEL_SDK_DISABLED=false to export traces and metrics.
-#   CONCLAVE_AUTO_FINALIZE_AFTER
-#                     How long an upgrade can be rolled back before it is finalized, such as 24h, or never.
-#   CONCLAVE_BACKUP_URL       Enables continuous backup to s3://BUCKET/PREFIX or file:///backup.
-#   CONCLAVE_RESTORE_FROM     Starts a new cluster from the backup at this URL. Ignored if the cluster exists.
-#   CONCLAVE_BACKUP_KEY_FILE  Absolute path of the file with the backup's encryption key.
-#   CONCLAVE_BACKUP_VOLUME    Host directory to mount at /backup, instead of a volume that `down -v` deletes.
-#   AWS_*                     Credentials, region and endpoint for S3.
-#
-# A member that has lost its volume rejoins the cluster by itself. The NODEn_* variables below are needed only to add
-# a member by hand, with `conclavectl member replace`. See docs/getting-started/docker-compose.md.
+# Put settings in a file named .env. The servers receive all of them, such as CONCLAVE_QUOTA_BACKEND_BYTES or
+# CONCLAVE_GATEWAY_LOG_LEVEL. docs/getting-started/docker-compose.md lists the variables of this file, and explains
+# how to enable TLS and how to add members and gateways. Requires Compose 2.24 or later.
 
 x-conclave: &conclave
   image: ${CONCLAVE_IMAGE:-conclave:local}
@@ -35,6 +18,7 @@ x-conclave: &conclave
   security_opt: ['no-new-privileges:true']
   read_only: true
   tmpfs: [/tmp]
+  env_file: [{ path: .env, required: false }]
 
 x-health: &health
   test: ['CMD', 'node', '/opt/conclave/healthcheck.js']
@@ -46,8 +30,8 @@ x-health: &health
 
 x-otel: &otel
   OTEL_SDK_DISABLED: ${OTEL_SDK_DISABLED:-true}
-  OTEL_EXPORTER_OTLP_ENDPOINT: http://otel-collector:4318
-  OTEL_TRACES_SAMPLER: parentbased_traceidratio
+  OTEL_EXPORTER_OTLP_ENDPOINT: ${OTEL_EXPORTER_OTLP_ENDPOINT:-http://otel-collector:4318}
+  OTEL_TRACES_SAMPLER: ${OTEL_TRACES_SAMPLER:-parentbased_traceidratio}
   OTEL_TRACES_SAMPLER_ARG: ${OTEL_TRACES_SAMPLER_ARG:-0.01}
   OTEL_METRIC_EXPORT_INTERVAL: ${OTEL_METRIC_EXPORT_INTERVAL:-60000}
 
@@ -55,12 +39,21 @@ x-served: &served
   <<: *otel
   HEALTH_URL: http://127.0.0.1:2381/health
 
+# Only the members have access to the backup.
+x-no-backup: &no-backup
+  AWS_SECRET_ACCESS_KEY: ''
+  AWS_SESSION_TOKEN: ''
+
 x-member: &member
   <<: *served
   CONCLAVE_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
   CONCLAVE_LISTEN_PEER_URLS: http://0.0.0.0:2380
   CONCLAVE_LISTEN_METRICS_URLS: http://0.0.0.0:2381
-  CONCLAVE_AUTO_JOIN: 'true'
+  CONCLAVE_AUTO_JOIN: ${CONCLAVE_AUTO_JOIN:-${ETCD_AUTO_JOIN:-true}}
+  # In .env, this would apply to every member.
+  CONCLAVE_FORCE_NEW_CLUSTER: ''
+  ETCD_FORCE_NEW_CLUSTER: ''
+  # The remaining variables can also be set in the shell.
   CONCLAVE_BACKUP_URL: ${CONCLAVE_BACKUP_URL:-}
   CONCLAVE_BACKUP_KEY_FILE: ${CONCLAVE_BACKUP_KEY_FILE:-}
   CONCLAVE_RESTORE_FROM: ${CONCLAVE_RESTORE_FROM:-}
@@ -77,7 +70,11 @@ x-member: &member
   AWS_EC2_METADATA_DISABLED:
 
 x-gateway: &gateway
-  <<: *served
+  <<: [*served, *no-backup]
+  CONCLAVE_GATEWAY_METRICS: ${CONCLAVE_GATEWAY_METRICS:-extensive}
+  # These must be the same as on the members.
+  CONCLAVE_GATEWAY_ELECTION_TIMEOUT: ${CONCLAVE_GATEWAY_ELECTION_TIMEOUT:-${CONCLAVE_ELECTION_TIMEOUT:-${ETCD_ELECTION_TIMEOUT:-}}}
+  CONCLAVE_GATEWAY_MAX_REQUEST_BYTES: ${CONCLAVE_GATEWAY_MAX_REQUEST_BYTES:-${CONCLAVE_MAX_REQUEST_BYTES:-${ETCD_MAX_REQUEST_BYTES:-}}}
   CONCLAVE_GATEWAY_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
   CONCLAVE_GATEWAY_LISTEN_METRICS_URLS: http://0.0.0.0:2381
   CONCLAVE_GATEWAY_DISCOVERY: http://discovery:8087/${CONCLAVE_TOKEN:-conclave-compose}
@@ -89,23 +86,61 @@ x-gateway: &gateway
 x-needs-discovery: &needs-discovery
   discovery: { condition: service_healthy }
 
+x-needs-setup: &needs-setup
+  setup: { condition: service_completed_successfully }
+
 x-node: &node
   <<: *conclave
   depends_on: *needs-discovery
+  command: ['sh', '/start-member.sh']
+  # For an override file that replaces the command.
   secrets: [nats-token]
   healthcheck:
     <<: *health
 
+# These members join the cluster that the first three have bootstrapped, also after they were removed.
+x-added-member: &added-member
+  CONCLAVE_DISCOVERY: http://discovery:8087/${CONCLAVE_TOKEN:-conclave-compose}
+  CONCLAVE_INITIAL_CLUSTER_STATE: existing
+  CONCLAVE_REJOIN_AFTER_REMOVAL: 'true'
+
+x-gateway-service: &gateway-service
+  <<: *conclave
+  depends_on: *needs-discovery
+  command: [conclave-gateway]
+  healthcheck:
+    <<: *health
+
 services:
+  # Runs before every start. It provides the secrets and the defaults of a new stack, and reports ignored settings.
+  setup:
+    <<: *conclave
+    restart: 'no'
+    network_mode: none
+    healthcheck: { disable: true }
+    # A new volume is writable only if it is first mounted at a directory that the image provides.
+    working_dir: /backup
+    command: ['sh', '/setup.sh', '/data', '/run/secrets', '/compose']
+    secrets: [nats-token, grafana-password]
+    environment:
+      <<: *no-backup
+      # Compose does not recreate a container if only the path of a secret has changed.
+      SECRET_FILES: ${NATS_TOKEN_FILE:-} ${GRAFANA_PASSWORD_FILE:-}
+    volumes:
+      - stack:/backup
+      - discovery-data:/data:ro
+      - ./deploy/compose/setup.sh:/setup.sh:ro
+      - ./docker-compose.yml:/compose/docker-compose.yml:ro
+
   discovery:
     <<: *conclave
-    command:
-      - conclave-discovery
-      - --data-dir=/data
-      - --initial-tokens=${CONCLAVE_TOKEN:-conclave-compose}=3
-      - --token-ttl=0
+    depends_on: *needs-setup
+    command: [conclave-discovery]
     environment:
-      <<: *served
+      <<: [*served, *no-backup]
+      CONCLAVE_DISCOVERY_DATA_DIR: /data
+      CONCLAVE_DISCOVERY_INITIAL_TOKENS: ${CONCLAVE_TOKEN:-conclave-compose}=3
+      CONCLAVE_DISCOVERY_TOKEN_TTL: '0'
       CONCLAVE_DISCOVERY_LISTEN_CLIENT_URLS: http://0.0.0.0:8087
       CONCLAVE_DISCOVERY_LISTEN_METRICS_URLS: http://0.0.0.0:2381
       CONCLAVE_DISCOVERY_ADVERTISE_URL: http://discovery:8087
@@ -116,12 +151,6 @@ services:
 
   node1:
     <<: *node
-    command: &node-command
-      - conclave-node
-      - --data-dir=/data
-      - --metrics=extensive
-      - --feed-nats=nats://nats:4222
-      - --feed-nats-token-file=/run/secrets/nats-token
     environment:
       <<: *member
       CONCLAVE_NAME: node1
@@ -132,13 +161,14 @@ services:
       CONCLAVE_INITIAL_CLUSTER_STATE: ${NODE1_INITIAL_CLUSTER_STATE:-new}
     volumes:
       - node1-data:/data
+      - &stack stack:/stack
+      - &start ./deploy/compose/start-member.sh:/start-member.sh:ro
       - &backup ${CONCLAVE_BACKUP_VOLUME:-backup-data}:/backup
       # The key has the same path in the container as on the host.
       - &backup-key ${CONCLAVE_BACKUP_KEY_FILE:-/dev/null}:${CONCLAVE_BACKUP_KEY_FILE:-/run/no-backup-key}:ro
 
   node2:
     <<: *node
-    command: *node-command
     environment:
       <<: *member
       CONCLAVE_NAME: node2
@@ -147,11 +177,10 @@ services:
       CONCLAVE_DISCOVERY: ${NODE2_DISCOVERY-http://discovery:8087/${CONCLAVE_TOKEN:-conclave-compose}}
       CONCLAVE_INITIAL_CLUSTER: ${NODE2_INITIAL_CLUSTER:-}
       CONCLAVE_INITIAL_CLUSTER_STATE: ${NODE2_INITIAL_CLUSTER_STATE:-new}
-    volumes: ['node2-data:/data', *backup, *backup-key]
+    volumes: ['node2-data:/data', *stack, *start, *backup, *backup-key]
 
   node3:
     <<: *node
-    command: *node-command
     environment:
       <<: *member
       CONCLAVE_NAME: node3
@@ -160,41 +189,81 @@ services:
       CONCLAVE_DISCOVERY: ${NODE3_DISCOVERY-http://discovery:8087/${CONCLAVE_TOKEN:-conclave-compose}}
       CONCLAVE_INITIAL_CLUSTER: ${NODE3_INITIAL_CLUSTER:-}
       CONCLAVE_INITIAL_CLUSTER_STATE: ${NODE3_INITIAL_CLUSTER_STATE:-new}
-    volumes: ['node3-data:/data', *backup, *backup-key]
+    volumes: ['node3-data:/data', *stack, *start, *backup, *backup-key]
+
+  node4:
+    <<: *node
+    profiles: [five-members]
+    environment:
+      <<: [*added-member, *member]
+      CONCLAVE_NAME: node4
+      CONCLAVE_ADVERTISE_CLIENT_URLS: http://node4:2379
+      CONCLAVE_INITIAL_ADVERTISE_PEER_URLS: http://node4:2380
+    volumes: ['node4-data:/data', *stack, *start, *backup, *backup-key]
+
+  node5:
+    <<: *node
+    profiles: [five-members]
+    environment:
+      <<: [*added-member, *member]
+      CONCLAVE_NAME: node5
+      CONCLAVE_ADVERTISE_CLIENT_URLS: http://node5:2379
+      CONCLAVE_INITIAL_ADVERTISE_PEER_URLS: http://node5:2380
+    volumes: ['node5-data:/data', *stack, *start, *backup, *backup-key]
 
   gateway1:
-    <<: *conclave
-    depends_on: *needs-discovery
-    command: &gateway-command
-      - conclave-gateway
-      - --metrics=extensive
+    <<: *gateway-service
     environment:
       <<: *gateway
       CONCLAVE_GATEWAY_NAME: gateway1
     ports: ['127.0.0.1:${GATEWAY1_PORT:-2379}:2379']
-    healthcheck:
-      <<: *health
 
   gateway2:
-    <<: *conclave
-    depends_on: *needs-discovery
-    command: *gateway-command
+    <<: *gateway-service
     environment:
       <<: *gateway
       CONCLAVE_GATEWAY_NAME: gateway2
     ports: ['127.0.0.1:${GATEWAY2_PORT:-2389}:2379']
-    healthcheck:
-      <<: *health
+
+  gateway3:
+    <<: *gateway-service
+    profiles: [four-gateways]
+    environment:
+      <<: *gateway
+      CONCLAVE_GATEWAY_NAME: gateway3
+    ports: ['127.0.0.1:${GATEWAY3_PORT:-2399}:2379']
+
+  gateway4:
+    <<: *gateway-service
+    profiles: [four-gateways]
+    environment:
+      <<: *gateway
+      CONCLAVE_GATEWAY_NAME: gateway4
+    ports: ['127.0.0.1:${GATEWAY4_PORT:-2409}:2379']
+
+  # docker compose run --rm conclavectl doctor
+  conclavectl:
+    <<: *conclave
+    profiles: [tools]
+    restart: 'no'
+    healthcheck: { disable: true }
+    entrypoint: [conclavectl]
+    environment:
+      CONCLAVECTL_ENDPOINTS: http://node1:2379,http://node2:2379,http://node3:2379
+      ETCDCTL_USER:
 
   nats:
     image: nats:2.10-alpine
     restart: unless-stopped
-    command: ['sh', '/etc/nats/start.sh', '/run/secrets/nats-token', '/etc/nats/nats.conf']
+    depends_on: *needs-setup
+    command: ['sh', '/etc/nats/start.sh', '/stack/nats-token', '/etc/nats/nats.conf']
+    # For an override file that replaces the command.
     secrets: [nats-token]
     ports: ['127.0.0.1:${NATS_PORT:-4222}:4222']
     volumes:
       - ./deploy/nats:/etc/nats:ro
       - nats-data:/data
+      - stack:/stack:ro
     healthcheck:
       test: ['CMD', 'wget', '-q', '-O', '/dev/null', 'http://127.0.0.1:8222/healthz']
       interval: 3s
@@ -223,11 +292,13 @@ services:
     image: grafana/grafana:12.3.0
     profiles: [observe]
     restart: unless-stopped
-    depends_on: [prometheus]
+    depends_on:
+      <<: *needs-setup
+      prometheus: { condition: service_started }
     environment:
-      GF_SECURITY_ADMIN_PASSWORD__FILE: /run/secrets/grafana-password
-    secrets: [grafana-password]
+      GF_SECURITY_ADMIN_PASSWORD__FILE: /stack/grafana-password
     volumes:
+      - stack:/stack:ro
       - ./deploy/observe/grafana/provisioning:/etc/grafana/provisioning:ro
       - ./deploy/observe/grafana/dashboards:/etc/grafana/dashboards:ro
       - grafana-data:/var/lib/grafana
@@ -240,10 +311,13 @@ secrets:
     file: ${GRAFANA_PASSWORD_FILE:-./deploy/secrets/grafana-password}
 
 volumes:
+  stack:
   discovery-data:
   node1-data:
   node2-data:
   node3-data:
+  node4-data:
+  node5-data:
   backup-data:
   nats-data:
   prometheus-data:

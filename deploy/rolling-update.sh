@@ -1,40 +1,40 @@
 #!/bin/sh
-# Applies a new image or new variables to the cluster of docker-compose.yml, one container at a time. Run it where
-# you run `docker compose`. It stops at the first container that does not become healthy, and can be run again.
-#
-# Do not add --no-deps. In some versions of Compose, such as 2.26, it changes a container's configuration hash, so
-# the next plain `docker compose up` would recreate all members at once. Dependencies are updated first instead.
+# Applies a new image or new settings to the stack of docker-compose.yml, one container at a time. Run it where you
+# run `docker compose`. It stops at the first container that does not become healthy, and can be run again.
+# With --force-recreate, it also restarts the servers that have not changed.
 set -eu
+. "$(dirname "$0")/compose/common.sh"
+case "$*" in '' | --force-recreate) ;; *) fail 'Usage: sh deploy/rolling-update.sh [--force-recreate]' ;; esac
 
-wait_for_quorum=$(cat "$(dirname "$0")/wait-for-quorum.js")
-services=$(docker compose config --services)
+is_healthy() { [ "$(docker compose ps --format '{{.Health}}' "$1")" = healthy ]; }
+# Servers that are down come first, because the others cannot be spared until they are back.
+in_order() {
+  last=''
+  for server; do if is_healthy "$server"; then last="$last $server"; else echo "$server"; fi; done
+  echo $last
+}
 
-matching() { echo "$services" | grep -x -E "$1" | sort; }
-# Without --no-build, Compose would build a missing image of an earlier release from the current sources.
-update() { docker compose up --detach --no-build --wait "$1"; }
+healthy=$(for member in $members; do if is_healthy "$member"; then echo "$member"; fi; done)
+[ -n "$healthy" ] || fail 'no member is healthy, so a rolling update is not possible; run: docker compose up -d --wait'
 
-# Members that are down come first, because the others may have to wait for them.
-down='' healthy=''
-for member in $(matching 'node[0-9]+'); do
-  if [ "$(docker compose ps --format '{{.Health}}' "$member")" = healthy ]; then
-    healthy="$healthy $member"
-  else
-    down="$down $member"
-  fi
+# Members cannot connect unless their peer ports have a scheme in common.
+schemes() { grep -o -E 'https?:' | sort -u | tr -d '\n'; }
+wanted=$(docker compose config | sed -n '/^  node1:/,/^  node2:/s/^ *CONCLAVE_LISTEN_PEER_URLS: //p' | schemes)
+for member in $healthy; do
+  case "$(docker compose exec -T "$member" printenv CONCLAVE_LISTEN_PEER_URLS | schemes) $wanted" in
+    'http: https:') fail "$member has no certificate yet; first run this script with deploy/allow-plaintext.yml at the end of COMPOSE_FILE" ;;
+    'https: http:') fail "$member uses TLS, but COMPOSE_FILE does not list deploy/secure.yml; set it in .env" ;;
+  esac
 done
-if [ -z "$healthy" ]; then
-  echo 'no member is healthy, so a rolling update is not possible; run: docker compose up -d --wait' >&2
-  exit 1
-fi
 
-for service in $(matching certs); do
+for service in $(matching 'certs|setup'); do
   docker compose up --no-build --exit-code-from "$service" "$service"
 done
-for service in $(matching discovery); do update "$service"; done
-for member in $down $healthy; do
-  if [ "$(docker compose ps --format '{{.State}}' "$member")" = running ]; then
-    docker compose exec -T "$member" node -e "$wait_for_quorum"
-  fi
-  update "$member"
+for service in $(matching discovery); do update "$@" "$service"; done
+for service in $(matching nats); do update "$service"; done
+for member in $(in_order $members); do
+  await_spare "$member"
+  update "$@" "$member"
 done
-for gateway in $(matching 'gateway[0-9]+'); do update "$gateway"; done
+for gateway in $(in_order $gateways); do update "$@" "$gateway"; done
+for service in $(matching 'otel-collector|prometheus|grafana'); do update "$service"; done

@@ -1,14 +1,10 @@
 # Adds mutual TLS to the cluster in docker-compose.yml. The `certs` container generates the certificates.
 #
-#   export COMPOSE_FILE=docker-compose.yml:deploy/secure.yml
-#   docker compose up -d --wait                      Clients connect to https://127.0.0.1:2379 or https://127.0.0.1:2389.
-#   docker compose cp certs:/certs/clients/. certs   Copies the client files: ca.crt, user-root.crt and user-root.key.
+#   COMPOSE_FILE=docker-compose.yml:deploy/secure.yml     In .env
+#   docker compose up -d --wait                           Clients connect to https://127.0.0.1:2379 or :2389.
+#   docker compose cp certs:/certs/clients/. certs        Copies ca.crt, user-root.crt and user-root.key.
 #
-# Environment variables, in addition to those of docker-compose.yml:
-#   CERTS_HOSTS    Additional host names and addresses of the gateways, such as 10.0.0.1,etcd.example.org.
-#   CERTS_USERS    Users to generate client certificates for, such as root,ann.
-#
-# See docs/guides/operators/security.md.
+# For a stack that is already running, see "Enable TLS" in docs/getting-started/docker-compose.md.
 
 x-needs-certs: &needs-certs
   certs: { condition: service_completed_successfully }
@@ -61,7 +57,7 @@ services:
     healthcheck: { disable: true }
     command: ['sh', '/opt/conclave/make-certs.sh']
     environment:
-      HOSTS: node1,node2,node3,gateway1,gateway2,discovery,${CERTS_HOSTS:-}
+      HOSTS: node1,node2,node3,node4,node5,gateway1,gateway2,gateway3,gateway4,discovery,nats,${CERTS_HOSTS:-}
       USERS: ${CERTS_USERS:-root}
     volumes:
       - authority:/certs/authority
@@ -69,6 +65,24 @@ services:
       - discovery-certs:/certs/discovery
       - gateway-certs:/certs/gateway
       - member-certs:/certs/member
+
+  setup:
+    environment:
+      IS_SECURE: 'true'
+    volumes: ['./deploy/secure.yml:/compose/secure.yml:ro']
+
+  # The certificate of the discovery service, which has no access to the peer ports.
+  nats:
+    depends_on: *needs-certs
+    volumes: ['discovery-certs:/certs:ro']
+
+  conclavectl:
+    volumes: ['client-certs:/certs:ro']
+    environment:
+      CONCLAVECTL_ENDPOINTS: https://node1:2379,https://node2:2379,https://node3:2379
+      CONCLAVECTL_CACERT: *ca
+      CONCLAVECTL_CERT: /certs/user-root.crt
+      CONCLAVECTL_KEY: /certs/user-root.key
 
   discovery:
     depends_on: *needs-certs
@@ -106,8 +120,28 @@ services:
       CONCLAVE_INITIAL_ADVERTISE_PEER_URLS: https://node3:2380
       CONCLAVE_DISCOVERY: ${NODE3_DISCOVERY-https://discovery:8087/${CONCLAVE_TOKEN:-conclave-compose}}
 
+  node4:
+    depends_on: *needs-certs
+    volumes: ['member-certs:/certs:ro']
+    environment:
+      <<: *member
+      CONCLAVE_ADVERTISE_CLIENT_URLS: https://node4:2379
+      CONCLAVE_INITIAL_ADVERTISE_PEER_URLS: https://node4:2380
+      CONCLAVE_DISCOVERY: https://discovery:8087/${CONCLAVE_TOKEN:-conclave-compose}
+
+  node5:
+    depends_on: *needs-certs
+    volumes: ['member-certs:/certs:ro']
+    environment:
+      <<: *member
+      CONCLAVE_ADVERTISE_CLIENT_URLS: https://node5:2379
+      CONCLAVE_INITIAL_ADVERTISE_PEER_URLS: https://node5:2380
+      CONCLAVE_DISCOVERY: https://discovery:8087/${CONCLAVE_TOKEN:-conclave-compose}
+
   gateway1: *gateway
   gateway2: *gateway
+  gateway3: *gateway
+  gateway4: *gateway
 
 volumes:
   authority:

@@ -11,8 +11,9 @@
 #   MEMBER_USER    UID:GID that runs the member. It must be able to read the certificates.
 #   CLIENT_PORT, PEER_PORT, METRICS_PORT
 #                  Ports on MEMBER_ADDRESS. The metrics port has no TLS.
-#   CONCLAVE_AUTO_FINALIZE_AFTER, CONCLAVE_BACKUP_URL, CONCLAVE_RESTORE_FROM, CONCLAVE_BACKUP_KEY_FILE, AWS_*
-#                  As in docker-compose.yml. The URLs must be s3:// URLs, because the machines share no directory.
+#
+# The member receives every variable in .env, except those that this file sets. The URLs of a backup must be s3:// URLs,
+# because the machines share no directory.
 #
 # See docs/getting-started/docker-compose.md.
 
@@ -30,6 +31,7 @@ services:
     security_opt: ['no-new-privileges:true']
     read_only: true
     tmpfs: [/tmp]
+    env_file: [{ path: .env, required: false }]
     environment:
       CONCLAVE_NAME: ${MEMBER_NAME:?set MEMBER_NAME to one of the names in MEMBERS}
       CONCLAVE_INITIAL_CLUSTER: ${MEMBERS:?set MEMBERS to the NAME=URL pairs of all members}

@@ -158,6 +158,12 @@ export const LONG_PARTS: readonly Part[] = [
       ),
   },
   {
+    name: 'compose-guide',
+    summary: 'One Compose stack through an upgrade and the whole guide, twice',
+    variables: DOCKER,
+    run: (pipeline) => runCommands(pipeline, 'npm run -s deploy:test -- --guide'),
+  },
+  {
     name: 'helm',
     summary: 'The Helm chart under continuous writes',
     needsTestPrograms: false,

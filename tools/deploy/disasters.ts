@@ -141,7 +141,7 @@ async function startOver(deployment: Deployment): Promise<void> {
   for (const isLast of [false, true]) {
     await project.up();
     assert.equal(await project.conclavectl('node1', 'get', '--prefix', 'deploy/', '--limit=1'), '');
-    ledger.forget();
+    ledger.forgetAfter(0);
     await deployment.start();
     if (isLast) return;
     await deployment.backUp();

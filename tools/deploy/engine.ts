@@ -50,11 +50,12 @@ export class Project {
   constructor(
     readonly name: string,
     readonly env: Record<string, string>,
+    readonly directory = ROOT,
   ) {}
 
   compose(...args: string[]): Promise<string> {
     const env = { ...process.env, ...this.env };
-    return run('docker', ['compose', '-p', this.name, ...args], { cwd: ROOT, env });
+    return run('docker', ['compose', '-p', this.name, ...args], { cwd: this.directory, env });
   }
 
   /** Starts the services, or all of them, and waits until they are healthy. */

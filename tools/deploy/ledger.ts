@@ -69,9 +69,13 @@ export class Ledger {
     await Promise.all(this.#writers);
   }
 
-  /** Call after the cluster's data was deleted on purpose. The writers must not be running. */
-  forget(): void {
-    this.#acknowledged.clear();
+  get count(): number {
+    return this.#acknowledged.size;
+  }
+
+  /** Call after a recovery that may lose all but the first `count` acknowledged puts. */
+  forgetAfter(count: number): void {
+    for (const key of [...this.#acknowledged.keys()].slice(count)) this.#acknowledged.delete(key);
   }
 
   /** Resolves when `count` more puts have been acknowledged. */

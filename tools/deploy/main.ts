@@ -10,6 +10,7 @@ import { type Options, defineCommand, exitAfter, messageOf, selection } from '..
 import { CLUSTER_SCENARIOS, Deployment, PORT_VARIABLES } from './deployment.js';
 import { DISASTER_SCENARIOS } from './disasters.js';
 import { docker, seconds } from './engine.js';
+import { guideTest } from './guide/main.js';
 import { helmTest } from './helm/main.js';
 import { IMAGE_SCENARIOS } from './image.js';
 import { OBSERVERS, TELEMETRY_VARIABLES, startObservers } from './observe.js';
@@ -22,6 +23,7 @@ const FLAGS = {
   upgradeImage: ['', 'The image after the upgrade; defaults to the same image'],
   secure: [false, 'Use deploy/secure.yml, which enables mutual TLS'],
   observe: [false, 'Test the observe profile instead'],
+  guide: [false, 'Follow the guide on one stack instead; see --guide --help'],
   helm: [false, 'Test the Helm chart instead; see --helm --help'],
   keep: [false, 'Leave the containers running at the end'],
 } as const;
@@ -104,4 +106,5 @@ async function testCompose(flags: Options<typeof FLAGS>) {
 }
 
 const args = process.argv.slice(2);
-exitAfter((args.includes('--helm') ? helmTest : composeTest).run('npm run deploy:test --', args));
+const other = args.includes('--helm') ? helmTest : args.includes('--guide') && guideTest;
+exitAfter((other || composeTest).run('npm run deploy:test --', args));

@@ -140,7 +140,7 @@ export async function reinstall(release: Release): Promise<string> {
     await release.apply({});
   });
   assert.equal(await release.conclavectl('get', '--prefix', 'deploy/', '--limit=1'), '');
-  ledger.forget();
+  ledger.forgetAfter(0);
   await resume(release);
   return `an empty release is ready after ${time} s`;
 }

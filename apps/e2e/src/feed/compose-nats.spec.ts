@@ -68,6 +68,14 @@ describe('NATS from the Compose file', () => {
     expect(await Promise.race([answers(token), ended])).toBe('welcome');
   });
 
+  it('exits when the token changes, so that it is restarted with the new one', async () => {
+    const server = start('old');
+    expect(await answers('old')).toBe('welcome');
+    writeFileSync(join(directory, 'token'), 'new');
+    await server.ended;
+    expect(server.output).toContain('Server Exiting');
+  });
+
   it('rejects an empty secret file instead of disabling authentication', async () => {
     const server = start('\n');
     expect(await server.ended).toMatchObject({ code: 1 });

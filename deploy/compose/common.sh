@@ -1,0 +1,31 @@
+# The functions that rolling-update.sh and stack.sh share.
+# Otherwise, a container would read the commands that were pasted after this one.
+exec < /dev/null
+deploy=$(dirname "$0")
+services=$(docker compose config --services)
+
+fail() { echo "$*" >&2; exit 1; }
+matching() { echo "$services" | grep -x -E "$1" | sort; }
+is_running() { [ "$(docker compose ps --format '{{.State}}' "$1")" = running ]; }
+
+# Without --no-build, Compose would build a missing image of an earlier release from the current sources.
+#
+# Do not add --no-deps. In some versions of Compose, such as 2.26, it changes a container's configuration hash, so
+# the next plain `docker compose up` would recreate all members at once.
+update() { docker compose up --detach --no-build --wait "$@"; }
+
+# Returns when the other members have a quorum without this one.
+await_spare() {
+  if is_running "$1"; then docker compose exec -T "$1" node -e "$(cat "$deploy/wait-for-quorum.js")"; fi
+}
+
+members=$(matching 'node[0-9]+')
+gateways=$(matching 'gateway[0-9]+')
+
+# A member that is left out would keep its old settings, or its old data after a restore.
+for service in $(docker compose --profile '*' ps --services); do
+  case $service in node[0-9]*)
+    [ -n "$(matching "$service")" ] || [ "${1:-}" = remove-member ] ||
+      fail "$service is running, but its profile is not in COMPOSE_PROFILES; add the profile, or run: sh deploy/stack.sh remove-member $service"
+  esac
+done

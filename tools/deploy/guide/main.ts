@@ -1,0 +1,116 @@
+/**
+ * `npm run deploy:test -- --guide`: keeps one Compose stack from the previous release through the upgrade
+ * and every section of the guide, and then through the sections again in a random order, with interruptions.
+ * An application writes throughout.
+ */
+import * as assert from 'node:assert/strict';
+import { randomInt } from 'node:crypto';
+import * as fs from 'node:fs';
+import * as path from 'node:path';
+import { Random } from '@conclave/base';
+import { freePorts } from '@conclave/testkit/ports';
+import { PREVIOUS_RELEASE } from '../../../apps/e2e/src/testing/process.js';
+import { type Options, defineCommand, messageOf, selection } from '../../command.js';
+import { ROOT } from '../../workspace/files.js';
+import { docker, run, seconds, until } from '../engine.js';
+import { SECTIONS, type Section, checkWhole, natsToken } from './sections.js';
+import { DEFAULT_PORTS, Stack } from './stack.js';
+
+const INTERRUPT_MS_MAX = 30_000;
+const FLAGS = {
+  guide: [false, 'Selects this test'],
+  seed: [0, 'Selects the order and the interruptions of the second pass; 0 picks a seed'],
+  only: ['', 'Comma-separated headings of the sections to follow'],
+  image: ['', 'The image of the previous release, instead of building it'],
+  upgradeImage: ['', 'The image of this release, instead of building it'],
+  keep: [false, 'Leave the containers running at the end'],
+} as const;
+
+type Flags = Options<typeof FLAGS>;
+
+async function imageOf(given: string, directory: string, tag: string): Promise<string> {
+  await (given ? docker('tag', given, tag) : docker('build', '--quiet', '--tag', tag, directory));
+  return tag;
+}
+
+async function startPreviousRelease(stack: Stack, { image }: Flags): Promise<void> {
+  const { directory, project, ledger } = stack;
+  const extract = `git archive ${PREVIOUS_RELEASE} | tar -x -C "$0"`;
+  await run('sh', ['-c', extract, directory], { cwd: ROOT });
+  stack.set('CONCLAVE_IMAGE', await imageOf(image, directory, `${project.name}:previous`));
+  await project.up();
+  ledger.start(null);
+  await ledger.more(500);
+}
+
+/** The stack must keep its history and its NATS token, and warn about both. */
+async function upgrade(stack: Stack, { upgradeImage }: Flags): Promise<void> {
+  const { directory, project } = stack;
+  for (const file of ['docker-compose.yml', 'deploy']) {
+    await run('cp', ['-R', path.join(ROOT, file), directory]);
+  }
+  stack.set('CONCLAVE_IMAGE', await imageOf(upgradeImage, ROOT, `${project.name}:current`));
+  stack.set('CONCLAVE_NAME', 'ignored');
+  const output = await stack.shell('sh deploy/rolling-update.sh');
+  for (const warning of ['never compacted', 'change-me', 'CONCLAVE_NAME in .env has no effect']) {
+    assert.ok(output.includes(warning), `no warning "${warning}" in ${output}`);
+  }
+  assert.equal(await natsToken(stack), 'change-me');
+  const report = await stack.conclavectl('doctor');
+  for (const code of ['no-compaction', 'default-feed-token'])
+    assert.ok(report.includes(code), report);
+}
+
+async function step(stack: Stack, heading: string, section: Section): Promise<void> {
+  const { ledger } = stack;
+  const { failures } = ledger;
+  const interruption = stack.interruptMs === null ? '' : `, interrupted at ${stack.interruptMs} ms`;
+  console.log(`* ${heading}${interruption}`);
+  ledger.mark();
+  const time = await seconds(() => section.run(stack, heading));
+  await checkWhole(stack);
+  await ledger.more(100);
+  const failed = ledger.failures - failures;
+  console.log(`  ${time} s, ${failed} failed writes, longest pause ${ledger.longestGapMs} ms`);
+  assert.ok(failed === 0 || section.isOutage, `a write failed: ${ledger.lastFailure}`);
+  // A connection can still be recovering. A lost write fails every attempt.
+  await until('all acknowledged writes are readable', 30, () => ledger.check());
+  await stack.checkFeed(await natsToken(stack));
+}
+
+async function testGuide(flags: Flags): Promise<void> {
+  const headings = selection('only', flags.only, Object.keys(SECTIONS));
+  const seed = flags.seed || randomInt(1, 2 ** 31);
+  const random = new Random(seed);
+  const stack = new Stack(await freePorts(Object.keys(DEFAULT_PORTS).length));
+  const { project, directory } = stack;
+  console.log(`seed ${seed}, in ${directory}`);
+  try {
+    await startPreviousRelease(stack, flags);
+    await step(stack, 'Upgrade', { run: () => upgrade(stack, flags) });
+    for (const heading of headings) await step(stack, heading, SECTIONS[heading] as Section);
+    for (const left = [...headings]; left.length > 0;) {
+      const [heading = ''] = left.splice(random.uint32() % left.length, 1);
+      stack.interruptMs = random.uint32() % INTERRUPT_MS_MAX;
+      await step(stack, heading, SECTIONS[heading] as Section);
+    }
+  } catch (error) {
+    process.exitCode = 1;
+    const logs = path.join(directory, 'logs.txt');
+    console.error(`FAILED with seed ${seed}: ${messageOf(error)}\nlogs of all containers: ${logs}`);
+    fs.writeFileSync(logs, await project.compose('logs', '--no-color'));
+  } finally {
+    await stack.ledger.stop();
+    if (!flags.keep) {
+      await project.destroy();
+      await docker('image', 'rm', '-f', `${project.name}:previous`, `${project.name}:current`);
+      if (!process.exitCode) fs.rmSync(directory, { recursive: true });
+    }
+  }
+}
+
+export const guideTest = defineCommand(
+  `Follow the Compose guide on one stack.\nSections: ${Object.keys(SECTIONS).join(', ')}`,
+  FLAGS,
+  testGuide,
+);

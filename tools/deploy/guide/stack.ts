@@ -1,0 +1,144 @@
+/** A Compose stack in its own directory, which is operated only with the commands of the guide. */
+import * as assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import * as fs from 'node:fs';
+import * as os from 'node:os';
+import * as path from 'node:path';
+import { jetstreamManager } from '@nats-io/jetstream';
+import { connect } from '@nats-io/transport-node';
+import { codeBlocks } from '../../../apps/e2e/src/testing/doc-blocks.js';
+import { Project, run, until } from '../engine.js';
+import { type ClientSecrets, Ledger } from '../ledger.js';
+
+const GUIDE = 'docs/getting-started/docker-compose.md';
+export const DEFAULT_PORTS = {
+  GATEWAY1_PORT: 2379,
+  GATEWAY2_PORT: 2389,
+  GATEWAY3_PORT: 2399,
+  GATEWAY4_PORT: 2409,
+  DISCOVERY_PORT: 8087,
+  NATS_PORT: 4222,
+};
+
+export class Stack {
+  readonly directory = fs.mkdtempSync(path.join(os.tmpdir(), 'conclave-guide-'));
+  readonly project = new Project(`conclave-guide-${process.pid}`, {}, this.directory);
+  readonly ledger: Ledger;
+  readonly profiles = new Set<string>();
+  /** If set, the next script is stopped with Ctrl-C after this time, and is then run again. */
+  interruptMs: number | null = null;
+  isFeedSecure = false;
+  #secrets: ClientSecrets | null = null;
+  readonly #variables = new Map<string, string>();
+
+  /** `ports` has an entry for each of `DEFAULT_PORTS`. */
+  constructor(ports: readonly number[]) {
+    fs.chmodSync(this.directory, 0o755);
+    for (const [i, name] of Object.keys(DEFAULT_PORTS).entries()) this.set(name, `${ports[i]}`);
+    this.set('COMPOSE_PROJECT_NAME', this.project.name);
+    this.set('AWS_EC2_METADATA_DISABLED', 'true');
+    this.ledger = new Ledger([this.address('GATEWAY1_PORT'), this.address('GATEWAY2_PORT')], 2);
+  }
+
+  get isSecure(): boolean {
+    return this.#secrets !== null;
+  }
+
+  address(port: keyof typeof DEFAULT_PORTS): string {
+    return `127.0.0.1:${this.#variables.get(port)}`;
+  }
+
+  /** Edits `.env`. Profiles are added to the earlier ones. */
+  set(name: string, value: string): void {
+    const isProfile = name === 'COMPOSE_PROFILES';
+    if (isProfile && value !== '') this.profiles.add(value);
+    this.#variables.set(name, isProfile ? [...this.profiles].join() : value);
+    const lines = [...this.#variables].map(([key, text]) => `${key}=${text}\n`);
+    fs.writeFileSync(path.join(this.directory, '.env'), lines.join(''));
+  }
+
+  /** Applies the section's block of settings with this index. */
+  configure(heading: string, index = 0): void {
+    const block = codeBlocks(GUIDE, 'dotenv', heading)[index] ?? '';
+    for (const [, name = '', value = ''] of block.matchAll(/^(\w+)=(.*)$/gm)) this.set(name, value);
+  }
+
+  /** Runs the section's shell block with this index, and returns its output. */
+  async follow(heading: string, index = 0): Promise<string> {
+    let script = codeBlocks(GUIDE, 'sh', heading)[index] ?? '';
+    for (const [name, port] of Object.entries(DEFAULT_PORTS)) {
+      script = script.replaceAll(`127.0.0.1:${port}`, `127.0.0.1:${this.#variables.get(name)}`);
+    }
+    // `doctor` exits with 1 if there are warnings.
+    script = script.replace(/doctor$/m, '$& || test $? = 1');
+    const { interruptMs } = this;
+    this.interruptMs = null;
+    if (interruptMs !== null) await this.#interrupt(script, interruptMs);
+    return this.shell(script);
+  }
+
+  shell(script: string): Promise<string> {
+    return run('sh', ['-ec', `exec 2>&1\n${script}`], this.#shellOptions);
+  }
+
+  get #shellOptions() {
+    const files = { CACERT: 'ca.crt', CERT: 'user-root.crt', KEY: 'user-root.key' };
+    const tls = Object.entries(files).map(([name, file]) => [`ETCDCTL_${name}`, `certs/${file}`]);
+    const own = Object.entries(process.env).filter(
+      ([name]) => !/^(AWS|COMPOSE|CONCLAVE|ETCD|ETCDCTL)_/.test(name),
+    );
+    const env = Object.fromEntries([...own, ['ETCDCTL_API', '3'], ...(this.isSecure ? tls : [])]);
+    return { cwd: this.directory, env: env as NodeJS.ProcessEnv };
+  }
+
+  async #interrupt(script: string, afterMs: number): Promise<void> {
+    const options = { ...this.#shellOptions, detached: true };
+    const child = spawn('sh', ['-ec', script], options);
+    for (const output of [child.stdout, child.stderr]) output.resume();
+    const timer = setTimeout(() => process.kill(-(child.pid as number), 'SIGINT'), afterMs);
+    child.once('exit', () => clearTimeout(timer));
+    await once(child, 'close');
+  }
+
+  etcdctl(args: string, gateway: keyof typeof DEFAULT_PORTS = 'GATEWAY1_PORT'): Promise<string> {
+    const scheme = this.isSecure ? 'https' : 'http';
+    return this.shell(`etcdctl --endpoints ${scheme}://${this.address(gateway)} ${args}`);
+  }
+
+  conclavectl(args: string): Promise<string> {
+    return this.shell(
+      `docker compose run --rm -T conclavectl ${args} 2> /dev/null || test $? -le 2`,
+    );
+  }
+
+  /** Restarts the application with the files in `certs`. */
+  async useCertificates(): Promise<void> {
+    const [ca, cert, key] = ['ca.crt', 'user-root.crt', 'user-root.key'].map((name) =>
+      fs.readFileSync(path.join(this.directory, 'certs', name)),
+    ) as [Buffer, Buffer, Buffer];
+    this.#secrets = { ca, cert, key };
+    await this.ledger.stop();
+    this.ledger.start(this.#secrets);
+  }
+
+  /** Returns the last message of the feed for a key. Rejects if NATS does not accept the token. */
+  async lastChange(token: string, key: string): Promise<string | undefined> {
+    const tls = this.isFeedSecure ? { tls: { ca: String(this.#secrets?.ca) } } : {};
+    const nats = await connect({ servers: this.address('NATS_PORT'), token, ...tls });
+    try {
+      const { streams } = await jetstreamManager(nats);
+      return (await streams.getMessage('CONCLAVE', { last_by_subj: `conclave.${key}` }))?.string();
+    } finally {
+      await nats.close();
+    }
+  }
+
+  async checkFeed(token: string): Promise<void> {
+    const value = `${Date.now()}`;
+    await this.etcdctl(`put probe ${value}`);
+    await until('the feed has the change', 60, async () =>
+      assert.equal(await this.lastChange(token, 'probe'), value),
+    );
+  }
+}
