@@ -1,4 +1,4 @@
-/** The sections of the Compose guide, each with the failure that it repairs and the result that it promises. */
+/** The sections of the Compose guide, with the failures that they repair and the results that they promise. */
 import * as assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -53,17 +53,16 @@ async function protectFeed(stack: Stack, heading: string): Promise<void> {
   await assert.rejects(stack.lastChange(previous, 'probe'), /Authorization Violation/i);
   assert.doesNotMatch(await stack.conclavectl('doctor'), /default-feed-token/);
 
-  const own = path.join(stack.directory, `token-${Date.now()}`);
-  stack.set('NATS_TOKEN_FILE', own);
-  for (const token of ['first-own-token', 'second-own-token']) {
+  const own = path.join(stack.directory, 'own-token');
+  const apply = { first: 'sh deploy/rolling-update.sh', second: 'docker compose up setup' };
+  for (const [token, command] of Object.entries(apply)) {
     fs.writeFileSync(`${own}.new`, token, { mode: 0o644 });
     fs.renameSync(`${own}.new`, own);
-    await stack.shell('sh deploy/rolling-update.sh');
+    await stack.shell(`NATS_TOKEN_FILE=${own} ${command}`);
     await stack.checkFeed(token);
   }
-  await assert.rejects(stack.lastChange('first-own-token', 'probe'), /Authorization Violation/i);
-  stack.set('NATS_TOKEN_FILE', '');
-  await stack.shell('sh deploy/rolling-update.sh');
+  await assert.rejects(stack.lastChange('first', 'probe'), /Authorization Violation/i);
+  await stack.shell('docker compose up setup');
 }
 
 async function replaceCa(stack: Stack, heading: string): Promise<void> {
