@@ -539,6 +539,19 @@ tests:
               description: 'Another timeline may hold writes that j lacks, and a restore stops until you choose one. Run conclavectl backup list.'
   - interval: 1m
     input_series:
+      - series: 'conclave_archive_key_mismatch{job="j",instance="a"}'
+        values: '0 0 1'
+    alert_rule_test:
+      - { alertname: conclaveBackupKeyMismatch, eval_time: 1m, exp_alerts: [] }
+      - alertname: conclaveBackupKeyMismatch
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: j, instance: a }
+            exp_annotations:
+              summary: 'A key file cannot open the continuous backup.'
+              description: 'Copy the correct --backup-key-file to a. If the key is lost, take a snapshot, and run conclavectl doctor.'
+  - interval: 1m
+    input_series:
       - series: 'conclave_access_log_lines_dropped_total{job="j",instance="a"}'
         values: '0x10 7x30'
     alert_rule_test:

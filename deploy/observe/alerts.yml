@@ -265,6 +265,12 @@ groups:
         annotations:
           summary: 'Continuous backup is failing.'
           description: '{{ $labels.job }} cannot upload to its --backup-url. The log of the leader has the error.'
+      - alert: conclaveBackupKeyMismatch
+        expr: conclave_archive_key_mismatch == 1
+        labels: { severity: critical }
+        annotations:
+          summary: 'A key file cannot open the continuous backup.'
+          description: 'Copy the correct --backup-key-file to {{ $labels.instance }}. If the key is lost, take a snapshot, and run conclavectl doctor.'
       - alert: conclaveBackupNotRunning
         expr: |
           max without (instance, pod, state) (conclave_archive_state{state="standby"}) == 1

@@ -4,9 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { encodeUtf8 } from '@conclave/base';
 import { RawClient } from '../testing/clients/raw-client.js';
+import { logged } from '../testing/cluster/auto-join.js';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import { archived } from '../testing/cluster/continuous-backup.js';
-import { runApp } from '../testing/process.js';
+import { archived, metric } from '../testing/cluster/continuous-backup.js';
+import { runApp, until } from '../testing/process.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-keys-'));
 const url = `file://${directory}/archive`;
@@ -59,5 +60,27 @@ test('a key that restores nothing fails, and the old key can be retired', async 
   expect((await backup('rekey', NEW, OLD)).stdout).toContain('no object needs another key');
   const revision = await restartWith(NEW);
   expect((await backup('check', NEW)).stdout).toContain(`latest point: revision ${revision} `);
+  expect(await backup('verify', NEW)).toMatchObject({ code: 0 });
+});
+
+test('a wrong key file is reported when it is written and after a restart, until it is put back', async () => {
+  const [member] = cluster.members as [MemberSlot];
+  const expectReport = async (): Promise<void> => {
+    await logged(member, 'the key file cannot open the backup');
+    const { code, stdout } = await runApp('cli', ['doctor', '--endpoints', member.clientUrl]);
+    expect([code, stdout]).toEqual([1, expect.stringContaining('warning backup-key')]);
+  };
+  writeFileSync(keyFile, OLD);
+  await expectReport();
+  await uploadChange(member);
+  await member.process.stop('SIGTERM');
+  cluster.startMember(member);
+  await cluster.ready();
+  await expectReport();
+
+  writeFileSync(keyFile, NEW);
+  await uploadChange(member);
+  const series = 'conclave_archive_key_mismatch';
+  await until('the report ends', async () => (await metric(cluster, series)) === 0);
   expect(await backup('verify', NEW)).toMatchObject({ code: 0 });
 });

@@ -27,6 +27,7 @@ test('a continuous backup counts as a recent backup, even if the cluster has bee
 test.each([
   ['streaming', 'conclave_archive_lag_seconds 61', /^backup-behind: .* 61 seconds behind/],
   ['failing', 'conclave_archive_lag_seconds 5', /^backup-failing: .* 5 seconds behind/],
+  ['standby', 'conclave_archive_key_mismatch 1', /^backup-key: .* of \w2 cannot open/],
   ['refused', '', /^backup-failing: continuous backup is stopped/],
   ['streaming', 'conclave_archive_conflicting_timelines 1', /^backup-forked: /],
   ['streaming', 'conclave_archive_losses_total 1', /^backup-objects-lost: .* 1 time /],

@@ -92,6 +92,7 @@ export function checkBackups(facts: ClusterFacts): readonly Finding[] {
   const backup = continuousBackup(facts.members);
   if (backup === null) return checkFullBackups(facts);
   return [
+    ...checkKeys(facts.members),
     ...checkUploads(backup),
     ...checkConfiguration(facts.members),
     ...checkSharedStore(facts.members),
@@ -99,6 +100,22 @@ export function checkBackups(facts: ClusterFacts): readonly Finding[] {
     ...checkLosses(backup),
     ...checkVerification(backup, facts.nowMs),
     ...checkTimelines(facts.members),
+  ];
+}
+
+function checkKeys(members: readonly MemberFacts[]): readonly Finding[] {
+  const wrong = members.filter(({ metrics }) => metrics?.value('conclave_archive_key_mismatch'));
+  if (wrong.length === 0) return [];
+  return [
+    {
+      level: 'warning',
+      code: 'backup-key',
+      what: `the --backup-key-file of ${listOf(wrong.map(memberDisplayName))} cannot open the continuous backup`,
+      why: 'a restore with that file fails, and a member that starts with it cannot upload',
+      cure:
+        'copy the correct key file from another member or from your own copy, which needs no restart unless the flag is missing. ' +
+        'If the key is lost, save the data (conclavectl snapshot save FILE), then restart every member with an unused --backup-url',
+    },
   ];
 }
 

@@ -127,6 +127,7 @@ export const CODES = [
   'hash-differs',
   'no-backup',
   'backup-old',
+  'backup-key',
   'backup-failing',
   'backup-behind',
   'backup-partial',

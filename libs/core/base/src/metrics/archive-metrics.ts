@@ -32,6 +32,10 @@ export const ARCHIVE_METRICS = [
     'Number of other timelines in the archive that may hold writes that this cluster lacks. 0 on followers.',
   ),
   gauge(
+    'conclave_archive_key_mismatch',
+    "1 while this member's --backup-key-file cannot open the archive.",
+  ),
+  gauge(
     'conclave_archive_last_upload_timestamp_seconds',
     'Unix time at which this member last uploaded changes.',
   ),

@@ -23,6 +23,7 @@ export {
   parseGap,
   parseSegment,
   parseTimeline,
+  segmentsFrom,
   timelineName,
   timelinePrefix,
 } from './format/object-names.js';

@@ -1,20 +1,28 @@
 /** Adapts an `ObjectStore` and the object envelope to the uploader's port. */
-import type { ArchiveStore, ObjectCheck, StoreDone } from '@conclave/archive';
+import {
+  ARCHIVE_MARKER,
+  type ArchiveStore,
+  type ObjectCheck,
+  type StoreDone,
+  TIMELINES_PREFIX,
+  isArchiveObject,
+} from '@conclave/archive';
 import type { Probe } from '@conclave/base';
-import { openStream, sealObject } from './store/envelope.js';
+import { openStream, sealObject, usesFirstKey } from './store/envelope.js';
 import { type BackupKey, ObjectError, type ObjectStore, readObject } from './store/index.js';
 
 const OPERATIONS = ['create', 'read', 'list', 'delete'] as const;
 const CONCURRENT_DELETES = 4;
 
 export class SealedStore implements ArchiveStore {
+  /** `KeyCheck` replaces a key that cannot open the archive. */
+  key: BackupKey | null;
   readonly #store: ObjectStore;
-  readonly #key: BackupKey | null;
   readonly #probe: Probe;
 
   constructor(store: ObjectStore, key: BackupKey | null, probe: Probe) {
     this.#store = store;
-    this.#key = key;
+    this.key = key;
     this.#probe = probe;
     for (const operation of OPERATIONS) {
       for (const result of ['success', 'failure']) {
@@ -28,7 +36,7 @@ export class SealedStore implements ArchiveStore {
   }
 
   read(name: string, done: StoreDone<Uint8Array | null>): void {
-    const read = readObject(this.#store, name, this.#key).catch((error: unknown) => {
+    const read = readObject(this.#store, name, this.key).catch((error: unknown) => {
       if (error instanceof ObjectError && error.code === 'missing') return null;
       throw error;
     });
@@ -40,11 +48,25 @@ export class SealedStore implements ArchiveStore {
   }
 
   list(prefix: string, after: string, limit: number, done: StoreDone<readonly string[]>): void {
-    const listing = this.#counted('list', this.#store.list(prefix, { after, limit }));
-    respond(
-      listing.then((objects) => objects.map(({ name }) => name)),
-      done,
-    );
+    respond(this.names(prefix, after, limit), done);
+  }
+
+  async names(prefix: string, after: string, limit: number): Promise<string[]> {
+    const objects = await this.#counted('list', this.#store.list(prefix, { after, limit }));
+    return objects.map(({ name }) => name);
+  }
+
+  /** Describes the first object that `key` cannot open, or returns null. Reads only the headers. */
+  async keyProblem(names: readonly string[], key = this.key): Promise<string | null> {
+    for (const name of names) {
+      const read = usesFirstKey(name, this.#store.read(name), key).catch((error: unknown) => {
+        if (error instanceof ObjectError) return error;
+        throw error;
+      });
+      const result = await this.#counted('read', read);
+      if (result instanceof ObjectError && result.isKeyMismatch) return result.message;
+    }
+    return null;
   }
 
   modifiedMs(name: string, done: StoreDone<number | null>): void {
@@ -65,9 +87,23 @@ export class SealedStore implements ArchiveStore {
 
   /** Seals the whole object first, so that it is sent in one request. */
   async #create(name: string, chunks: readonly Uint8Array[]): Promise<void> {
-    const body = await sealObject(name, streamOf(chunks), this.#key);
+    if (name === ARCHIVE_MARKER) await this.#requireKey();
+    const body = await sealObject(name, streamOf(chunks), this.key);
     await this.#counted('create', this.#store.create(name, body));
     this.#probe.count('conclave_archive_uploaded_bytes_total', body.length);
+  }
+
+  /**
+   * The uploader reads the marker before it writes, which proves its key. If the marker is missing, one
+   * with another key would keep the correct key from opening the remaining objects.
+   */
+  async #requireKey(): Promise<void> {
+    const names = [
+      ...(await this.names(TIMELINES_PREFIX, '', 1)),
+      ...(await this.names('', '', 1)),
+    ];
+    const problem = await this.keyProblem(names.filter(isArchiveObject));
+    if (problem !== null) throw new Error(problem);
   }
 
   async #check(name: string): Promise<ObjectCheck | null> {
@@ -80,10 +116,13 @@ export class SealedStore implements ArchiveStore {
       }
     }
     try {
-      for await (const _ of openStream(name, counted(), this.#key));
+      for await (const _ of openStream(name, counted(), this.key));
       return { bytes, damage: null };
     } catch (error) {
       if (!(error instanceof ObjectError) || error.code === 'newer-format') throw error;
+      // The audit advises deleting a damaged record.
+      const isRecord = name === ARCHIVE_MARKER || name.startsWith(TIMELINES_PREFIX);
+      if (isRecord && error.isKeyMismatch) throw error;
       return error.code === 'missing' ? null : { bytes, damage: error.message };
     }
   }

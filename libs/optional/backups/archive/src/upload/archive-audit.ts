@@ -91,7 +91,7 @@ export class ArchiveAudit {
         if (missing === null) this.#report(name, MISSING);
         return recordLost();
       }
-      // Objects are immutable, and the record may belong to a cluster with another key.
+      // Objects are immutable, and the record may belong to another cluster.
       if (record.damage !== null) {
         throw new TaskFailure(`${record.damage}; if you delete it, the leader creates it again`);
       }

@@ -11,6 +11,7 @@ import { openObjectStore, parseStoreUrl, readBackupKey } from '../store/index.js
 import { ArchiveBrowser } from './archive-browser.js';
 import { ArchiveJobs } from './archive-jobs.js';
 import { verifyPeriodically } from './backup-verification.js';
+import { KeyCheck } from './key-check.js';
 import { VerificationStatus } from './verification-status.js';
 
 /** How long shutdown waits for the last changes to reach the continuous backup. */
@@ -96,6 +97,8 @@ function attachContinuousBackup(
     probe,
   );
   const jobs = new ArchiveJobs(config, member, status);
+  const appliedIndex = (): number => replica.machine.appliedIndex;
+  void new KeyCheck(config.backupKeyFile, { store, probe, appliedIndex }).follow(jobs.stopped);
   const notUploaded = 'shutting down before all changes were backed up';
   return {
     archiveBrowser: new ArchiveBrowser(jobs, () => formatId(replica.machine.archive.timelineId)),

@@ -165,13 +165,13 @@ export function readObject(
 export async function usesFirstKey(
   name: string,
   sealed: ObjectBody,
-  key: BackupKey,
+  key: BackupKey | null,
 ): Promise<boolean> {
   const reader = new ByteReader(sealed);
   try {
     const header = await reader.read(HEADER_BYTES);
     if (header.length < HEADER_BYTES) throw new ObjectError(name, 'truncated');
-    return checkHeader(name, header, key) === key[0];
+    return checkHeader(name, header, key) === (key?.[0] ?? null);
   } finally {
     await reader.close();
   }

@@ -74,6 +74,11 @@ export class ObjectError extends Error {
     this.object = object;
     this.code = code;
   }
+
+  /** The object may be intact, and needs another key or none. */
+  get isKeyMismatch(): boolean {
+    return ['wrong-key', 'key-required', 'not-encrypted'].includes(this.code);
+  }
 }
 
 export function byName(a: StoredObject, b: StoredObject): number {
