@@ -46,12 +46,10 @@ test('two wiped members of five are both replaced', () => {
   expect(cluster.names).toEqual([...THREE, 'm4', 'm5']);
 });
 
-test('a member of the same name is replaced only after it has stopped', () => {
+test('a dead member is replaced by one of the same name at a new address', () => {
   const number = follower();
-  const twin = cluster.start(4, { name: `m${number}` });
-  cluster.advance(8_000);
-  expect(twin.reason).toContain('has the same name and is running');
   cluster.crash(number);
+  cluster.start(4, { name: `m${number}` });
   cluster.advance(4_000);
   expect(replica().machine.isRemoved(BigInt(number))).toBe(false);
   cluster.untilVoting(4);

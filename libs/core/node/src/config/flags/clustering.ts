@@ -56,7 +56,8 @@ export const CLUSTERING = defineFlags([
     'duration',
     '0s',
     'With --auto-join, remove a voting member that has been unreachable for this long once a new ' +
-      'member of any name has caught up. 0 disables it. Set it on every member.',
+      'member of any name has caught up. 0 disables it. Set it on every member. It also replaces the ' +
+      '15 minutes for which a host with a duplicate --name waits.',
   ],
   [
     'advertise-client-urls',

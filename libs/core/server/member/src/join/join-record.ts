@@ -53,6 +53,8 @@ export interface JoinRecord {
   readonly isSuccessor?: boolean | undefined;
   /** Whether the data was started as a copy, and has no backup of its own yet. */
   readonly isCopy?: boolean | undefined;
+  /** The `--name` under which another member has run while this one waited. See `Namesake`. */
+  readonly duplicateName?: string | undefined;
   readonly unusable: UnusableData | null;
 }
 
@@ -63,6 +65,7 @@ const SCHEMA = object<JoinRecord>({
   promotes: flag,
   isSuccessor: optional(flag),
   isCopy: optional(flag),
+  duplicateName: optional(text),
   unusable: nullable(
     object<Omit<UnusableData, 'code'>>({
       cause: oneOf('corrupt', 'rolled-back', 'removed'),

@@ -37,5 +37,5 @@ export function isPermanentLearner({ id, name, isLearner, incarnation }: MemberR
 }
 
 export function stillRunning({ id, peerURLs }: KnownPeer): string {
-  return `member ${hexId(id)} at ${peerURLs.join()} has the same name and is running; stop it, or use another --name`;
+  return `member ${hexId(id)} at ${peerURLs.join()} has the same name and is running; use another --name, or remove that member`;
 }

@@ -1,3 +1,5 @@
+import { proposeChange, removal } from '@conclave/api';
+import { assertDefined } from '@conclave/base';
 import { newJoinRecord, writeJoinRecord } from '../join/join-record.js';
 import { JoinCluster } from '../testing/join-cluster.js';
 
@@ -262,4 +264,81 @@ test('a restore that an earlier release began continues, with a warning', () => 
   cluster.untilVoting(1, 2);
   const warnings = [{ message: expect.stringContaining('an earlier release chose') }];
   expect(cluster.host(1).outcome).toMatchObject({ restorePoint: 'old', warnings });
+});
+
+describe('a waiting host with a copied name', () => {
+  function withCopy(replaceDeadMs = 0) {
+    const cluster = JoinCluster.running(3, replaceDeadMs);
+    const number = (cluster.leader.number % 3) + 1;
+    const name = `m${number}`;
+    const copy = cluster.start(4, { name });
+    cluster.until(() => copy.reason.includes('has the same name and is running'));
+    return { cluster, number, name, copy };
+  }
+
+  test.each(['keeps running', 'reboots too'])(
+    'does not evict a rebooting member if it %s',
+    (is) => {
+      const { cluster, number, name, copy } = withCopy();
+      cluster.crash(number);
+      if (is === 'reboots too') {
+        cluster.crash(4);
+        cluster.start(4, { name });
+      }
+      cluster.advance(30_000);
+      expect(copy.reason).toMatch(
+        `only be restarting, because it was running while this member waited; it is replaced after 900 s`,
+      );
+      cluster.start(number);
+      cluster.untilVoting(number);
+      expect([cluster.host(number).id, copy.outcome]).toEqual([BigInt(number), null]);
+    },
+  );
+
+  test('does not take the place of a member that repairs itself', () => {
+    const { cluster, number, copy } = withCopy();
+    cluster.wipe(number);
+    const host = cluster.start(number);
+    cluster.until(() => host.votes, 10_000);
+    expect(copy.outcome).toBeNull();
+  });
+
+  test('counts only the time in which the cluster has a leader toward --replace-dead-after', () => {
+    const { cluster, number, copy } = withCopy(20_000);
+    const other = (number % 3) + 1;
+    for (const stopped of [number, other]) cluster.crash(stopped);
+    cluster.advance(25_000);
+    cluster.start(other);
+    cluster.advance(18_000);
+    expect(copy.outcome).toBeNull();
+    cluster.until(() => copy.votes, 10_000);
+    expect(cluster.names).toEqual(['m1', 'm2', 'm3']);
+  });
+
+  test('joins when an operator removes the member', () => {
+    const { cluster, number, copy } = withCopy();
+    cluster.crash(number);
+    const { replica } = assertDefined(cluster.leader.member, 'the leader runs');
+    const options = { maxLearners: 1, strictReconfigCheck: true };
+    const change = () => removal(replica.machine, BigInt(number));
+    proposeChange(
+      { options, replica },
+      change,
+      () => null,
+      5_000,
+      () => undefined,
+    );
+    cluster.until(() => copy.votes, 10_000);
+  });
+
+  test('is held back by the reports of other members if it cannot reach that member', () => {
+    const cluster = JoinCluster.running(3);
+    const number = (cluster.leader.number % 3) + 1;
+    cluster.route = (_from, to) => (to.number === number ? null : 1);
+    const copy = cluster.start(4, { name: `m${number}` });
+    cluster.advance(16_000);
+    cluster.crash(number);
+    cluster.advance(10_000);
+    expect(copy.reason).toContain('may only be restarting');
+  });
 });

@@ -29,6 +29,10 @@ import { type Decision, observe, refuse, waitToJoin, warn } from './plan.js';
  * cluster to publish to a discovery token that was recreated.
  */
 const ANNOUNCEMENT_WAIT_MS = 3_000;
+/** Longer than a server takes to reboot. `--replace-dead-after` overrides it. */
+const REBOOT_MS = 900_000;
+/** A member that has lost its data is removed, and added again within this time. */
+const REPAIR_MS = 5_000;
 
 export function decideAutoJoin(facts: StartFacts, unusable: UnusableData | null): Decision {
   const { configured, contacts, namedClusters } = facts;
@@ -210,10 +214,11 @@ function mismatch(own: EmptyStatus, id: bigint, other: EmptyStatus): string | nu
 }
 
 function decideAdmission(
-  { flags, hasApplied, survivors }: StartFacts,
+  facts: StartFacts,
   replies: readonly ContactReply[],
   replaced: UnusableData | null,
 ): Decision {
+  const { flags, hasApplied, survivors } = facts;
   const self = { name: flags.name, peerURLs: flags.advertisePeerURLs };
   const queried = replies.flatMap(({ peerURLs }) => peerURLs);
   if (!survivors.every((urls) => sharesUrl(urls, queried))) {
@@ -246,12 +251,34 @@ function decideAdmission(
   if (predecessor !== null && statusesOf(replies).some(seesPredecessor)) {
     return waitToJoin(stillRunning(predecessor));
   }
+  const duplicate = checkDuplicateName(facts, predecessor);
+  if (duplicate !== null) return waitToJoin(duplicate);
   const request = `requesting admission to cluster ${hexId(leader.clusterId)}`;
   const reason = `${replaced?.message ?? `${flags.dataDir} is empty`}; ${request}`;
   return { type: replaced === null ? 'join' : 'replace', leader, predecessor, replaced, reason };
 }
 
-function statusesOf(replies: readonly ContactReply[]): MemberStatus[] {
+/** Returns why this process must not yet take a name that another host has used while it waited. */
+function checkDuplicateName(
+  { flags, joinRecord, namesakeAbsentMs, hasApplied }: StartFacts,
+  predecessor: KnownPeer | null,
+): string | null {
+  if (joinRecord?.duplicateName !== flags.name) return null;
+  if (predecessor === null) {
+    const isFree = hasApplied || namesakeAbsentMs >= REPAIR_MS;
+    return isFree ? null : 'checking that the removed member of the same name does not rejoin';
+  }
+  const limitMs = flags.autoJoin?.replaceDeadMs || REBOOT_MS;
+  const { id, peerURLs } = predecessor;
+  if (namesakeAbsentMs >= limitMs || sharesUrl(peerURLs, flags.advertisePeerURLs)) return null;
+  return (
+    `member ${hexId(id)} at ${peerURLs.join()} has the same name and may only be restarting, because ` +
+    `it was running while this member waited; it is replaced after ${limitMs / 1_000} s without a ` +
+    `connection. To replace it now, run \`conclavectl member remove ${hexId(id)}\`; to keep it, use another --name`
+  );
+}
+
+export function statusesOf(replies: readonly ContactReply[]): MemberStatus[] {
   return replies.flatMap(({ reply }) => (reply.type === 'member' ? [reply] : []));
 }
 

@@ -214,7 +214,7 @@ function* rows(): Generator<readonly [StartFacts, Plan]> {
   );
   const record = newJoinRecord(11n);
   const marked = { ...record, unusable: { cause: 'corrupt', message: 'marked' } } as const;
-  const fixed = { listed: THREE, namedClusters: [CLUSTER], hasApplied: false };
+  const fixed = { listed: THREE, namedClusters: [CLUSTER], hasApplied: false, namesakeAbsentMs: 0 };
   for (const flags of allFlags) {
     for (const data of DATA) {
       const hasMember = data.type === 'member' || data.type === 'unusable';

@@ -23,7 +23,12 @@ export interface StartFlags extends BootstrapFlags {
   /** True for `--initial-cluster-state existing`. */
   readonly onlyJoins: boolean;
   readonly tokenKind: 'default' | 'custom' | 'discovery';
-  readonly autoJoin: { readonly token: string; readonly rejoinsAfterRemoval: boolean } | null;
+  readonly autoJoin: {
+    readonly token: string;
+    readonly rejoinsAfterRemoval: boolean;
+    /** The value of `--replace-dead-after`. */
+    readonly replaceDeadMs?: number;
+  } | null;
   readonly force: boolean;
   readonly revisionGap: GapMode;
   readonly standby: boolean;
@@ -145,6 +150,8 @@ export interface StartFacts extends Partial<Observations> {
   readonly namedClusters: readonly bigint[];
   /** The URLs of members of a running cluster that the configuration omits. */
   readonly survivors: readonly (readonly string[])[];
+  /** See `Namesake`. */
+  readonly namesakeAbsentMs: number;
   /** Whether this process has already requested its admission. */
   readonly hasApplied: boolean;
 }

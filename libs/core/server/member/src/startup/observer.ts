@@ -3,7 +3,9 @@ import { type StateSummary, readStateSummary } from '@conclave/statemachine';
 import { Contacts } from '../join/contacts.js';
 import { type JoinRecord, readJoinRecord } from '../join/join-record.js';
 import { type ContactReply, STATUS_TIMEOUT_MS } from '../join/messages.js';
+import { Namesake } from '../join/namesake.js';
 import { type Contents, readContents } from './contents.js';
+import { statusesOf } from './decide-auto-join.js';
 import { runningCluster } from './decide-first-start.js';
 import { FORCE_WAIT_MS } from './decide-force.js';
 import {
@@ -37,6 +39,7 @@ type Known = { -readonly [K in keyof Observations]?: Observations[K] };
 
 export class Observer {
   readonly contacts: Contacts;
+  readonly namesake: Namesake;
   data: DataFacts = { type: 'empty' };
   joinRecord: JoinRecord | null = null;
   /** The data, if establishing `contents` has opened it. */
@@ -58,7 +61,9 @@ export class Observer {
   readonly #recentPeers = new Map<string, { readonly reply: PeerReply; readonly atMs: number }>();
 
   constructor(flags: StartFlags, ports: StartupPorts, isDryRun: boolean) {
-    this.contacts = new Contacts({ name: flags.name, peerURLs: flags.advertisePeerURLs });
+    const self = { name: flags.name, peerURLs: flags.advertisePeerURLs };
+    this.contacts = new Contacts(self);
+    this.namesake = new Namesake(self);
     this.#flags = flags;
     this.#ports = ports;
     this.#isDryRun = isDryRun;
@@ -77,6 +82,7 @@ export class Observer {
       listenedMs: this.#isDryRun ? Number.POSITIVE_INFINITY : this.#nowMs - this.#listeningMs,
       namedClusters: contacts.named,
       survivors: contacts.survivors,
+      namesakeAbsentMs: this.namesake.absentMs,
     };
   }
 
@@ -269,6 +275,8 @@ export class Observer {
     if (confirms) return replies;
     if (confirmations !== this.confirmations) return undefined;
     this.contacts.update(replies);
+    const named = statusesOf(replies).filter((one) => this.contacts.named.includes(one.clusterId));
+    this.namesake.update(named, this.#nowMs);
     return replies;
   }
 

@@ -163,7 +163,16 @@ export class Startup {
       const hasRun = ({ reply }: { reply: JoinReply }): boolean =>
         reply.type === 'member' && reply.incarnations.includes(own);
       if (observer.facts.contacts?.some(hasRun)) this.#renewIncarnation();
+      if (observer.namesake.isRunning) this.#recordDuplicateName();
     }
+  }
+
+  /** It is stored, because both hosts may restart at once. */
+  #recordDuplicateName(): void {
+    const { joinRecord } = this.#observer;
+    const { name } = this.#flags;
+    if (joinRecord !== null && joinRecord.duplicateName !== name)
+      this.#record({ ...joinRecord, duplicateName: name });
   }
 
   #prepareToJoin(): void {

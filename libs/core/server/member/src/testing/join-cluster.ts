@@ -209,7 +209,7 @@ export class JoinCluster {
       name: `m${host.number}`,
       advertisePeerURLs: [host.url],
       initialCluster: initial.map((number) => ({ name: `m${number}`, peerURLs: [urlOf(number)] })),
-      autoJoin: { token, rejoinsAfterRemoval },
+      autoJoin: { token, rejoinsAfterRemoval, replaceDeadMs: this.replaceDeadMs },
       restore: restorePoint === undefined ? null : restore,
       ...options,
     };
