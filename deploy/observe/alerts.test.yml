@@ -541,7 +541,17 @@ tests:
     input_series:
       - series: 'conclave_archive_key_mismatch{job="j",instance="a"}'
         values: '0 0 1'
+      - series: 'conclave_server_restore_skipped{job="j",instance="a"}'
+        values: '0 1 0'
     alert_rule_test:
+      - { alertname: conclaveRestoreSkipped, eval_time: 2m, exp_alerts: [] }
+      - alertname: conclaveRestoreSkipped
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: j, instance: a }
+            exp_annotations:
+              summary: 'A requested restore did not take place.'
+              description: 'a started with restore flags, but the cluster kept its data. Run conclavectl doctor.'
       - { alertname: conclaveBackupKeyMismatch, eval_time: 1m, exp_alerts: [] }
       - alertname: conclaveBackupKeyMismatch
         eval_time: 2m

@@ -338,6 +338,12 @@ groups:
         annotations:
           summary: 'The continuous backup has conflicting timelines.'
           description: 'Another timeline may hold writes that {{ $labels.job }} lacks, and a restore stops until you choose one. Run conclavectl backup list.'
+      - alert: conclaveRestoreSkipped
+        expr: conclave_server_restore_skipped == 1
+        labels: { severity: warning }
+        annotations:
+          summary: 'A requested restore did not take place.'
+          description: '{{ $labels.instance }} started with restore flags, but the cluster kept its data. Run conclavectl doctor.'
       - alert: conclaveBackupGap
         expr: sum without (instance, pod) (increase(conclave_archive_gaps_total[1h])) > 0
         for: 1m

@@ -6,6 +6,7 @@ import { Client } from '@conclave/sdk';
 import { AUTO_JOIN, logged, wipe } from '../testing/cluster/auto-join.js';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { archived } from '../testing/cluster/continuous-backup.js';
+import { runApp } from '../testing/process.js';
 
 const WAIT_MS = 90_000;
 const EXISTS = 'holds the backup of an existing cluster';
@@ -111,4 +112,17 @@ test('a restore follows the volume that returned, and asks if both timelines hav
   await mount('', 'fourth');
   await cluster.ready(WAIT_MS);
   expect(await has('chosen')).toBe(true);
+});
+
+test('doctor reports a restore that did not take place, but not --restore-from alone', async () => {
+  cluster = await TestCluster.start({ members: 1, flags: ['--backup-url', url] });
+  await putAndArchive('key');
+  const [member] = cluster.members as [MemberSlot];
+  const findingsWith = async (...flags: string[]): Promise<string> => {
+    await restart(['--restore-from', url, ...flags]);
+    await cluster.ready(WAIT_MS);
+    return (await runApp('cli', ['doctor', '--endpoints', member.clientUrl])).stdout;
+  };
+  expect(await findingsWith('--restore-to-revision', '1')).toContain('warning restore-skipped');
+  expect(await findingsWith()).not.toContain('restore-skipped');
 });

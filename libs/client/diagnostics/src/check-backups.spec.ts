@@ -28,6 +28,7 @@ test.each([
   ['streaming', 'conclave_archive_lag_seconds 61', /^backup-behind: .* 61 seconds behind/],
   ['failing', 'conclave_archive_lag_seconds 5', /^backup-failing: .* 5 seconds behind/],
   ['standby', 'conclave_archive_key_mismatch 1', /^backup-key: .* of \w2 cannot open/],
+  ['streaming', 'conclave_server_restore_skipped 1', /^restore-skipped: \w2 started/],
   ['refused', '', /^backup-failing: continuous backup is stopped/],
   ['streaming', 'conclave_archive_conflicting_timelines 1', /^backup-forked: /],
   ['streaming', 'conclave_archive_losses_total 1', /^backup-objects-lost: .* 1 time /],

@@ -90,8 +90,10 @@ export function latestBackup({
 
 export function checkBackups(facts: ClusterFacts): readonly Finding[] {
   const backup = continuousBackup(facts.members);
-  if (backup === null) return checkFullBackups(facts);
+  const restores = checkRestores(facts.members);
+  if (backup === null) return [...restores, ...checkFullBackups(facts)];
   return [
+    ...restores,
     ...checkKeys(facts.members),
     ...checkUploads(backup),
     ...checkConfiguration(facts.members),
@@ -100,6 +102,23 @@ export function checkBackups(facts: ClusterFacts): readonly Finding[] {
     ...checkLosses(backup),
     ...checkVerification(backup, facts.nowMs),
     ...checkTimelines(facts.members),
+  ];
+}
+
+function checkRestores(members: readonly MemberFacts[]): readonly Finding[] {
+  const skipped = members.filter(({ metrics }) =>
+    metrics?.value('conclave_server_restore_skipped'),
+  );
+  if (skipped.length === 0) return [];
+  const names = listOf(skipped.map(memberDisplayName));
+  return [
+    {
+      level: 'warning',
+      code: 'restore-skipped',
+      what: `${names} started with restore flags, but nothing was restored, because the cluster has data`,
+      why: 'the cluster still has its previous data; a member that is restored alone copies that data from the others',
+      cure: `to restore, stop all members and move their data aside before you start any. Otherwise, remove the --restore-* flags and restart ${names}`,
+    },
   ];
 }
 

@@ -137,6 +137,7 @@ export const CODES = [
   'backup-verification-failed',
   'backup-unverified',
   'backup-forked',
+  'restore-skipped',
   'token-conflict',
   'many-leases',
   'many-watches',

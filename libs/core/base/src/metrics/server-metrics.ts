@@ -131,6 +131,10 @@ export const SERVER_METRICS = [
     'conclave_upgrade_pending',
     '1 while an upgrade is not finalized, and can therefore be rolled back.',
   ),
+  gauge(
+    'conclave_server_restore_skipped',
+    '1 if this member has started with restore flags that had no effect, because the cluster has data.',
+  ),
   gauge('conclave_upgrade_held', '1 while automatic finalization of an upgrade is held.'),
   gauge(
     'conclave_upgrade_finalize_in_seconds',

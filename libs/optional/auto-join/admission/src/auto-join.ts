@@ -103,8 +103,9 @@ export class AutoJoin {
     const incarnations = replica.machine.members
       .map(({ id, incarnation }) => this.#ports.incarnationOf(id) ?? incarnation)
       .filter((incarnation) => incarnation !== 0n);
-    const decision = this.#record?.decision ?? null;
-    return { type: 'member', clusterId, memberId, term, isLeader, members, incarnations, decision };
+    const { decision = null, createdWith } = this.#record ?? {};
+    const status = { clusterId, memberId, term, isLeader, members, incarnations };
+    return { type: 'member', ...status, decision, createdWith };
   }
 
   /** A wiped peer may not have this member in its configuration. */

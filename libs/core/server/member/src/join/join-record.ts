@@ -47,6 +47,8 @@ export interface JoinRecord {
   readonly decision: BootstrapDecision | null;
   /** A digest of the flags that `decision` came from. Earlier releases omit it. */
   readonly flagsDigest?: number | undefined;
+  /** The restore flags that created the cluster. Initial members have them in `decision` instead. */
+  readonly createdWith?: string | undefined;
   /** Whether this member requests its own promotion while it is a learner. */
   readonly promotes: boolean;
   /** Whether a member of the same name was removed for this one, which then replaces no other. */
@@ -62,6 +64,7 @@ const SCHEMA = object<JoinRecord>({
   incarnation: id,
   decision: nullable(DECISION_SCHEMA),
   flagsDigest: optional(count),
+  createdWith: optional(text),
   promotes: flag,
   isSuccessor: optional(flag),
   isCopy: optional(flag),

@@ -99,6 +99,8 @@ export interface MemberStatus {
   readonly incarnations: readonly bigint[];
   /** Null unless the sender is an initial member. */
   readonly decision: BootstrapDecision | null;
+  /** See `JoinRecord`. */
+  readonly createdWith?: string | undefined;
 }
 
 export type JoinResponse =
@@ -225,6 +227,7 @@ const RESPONSE_SCHEMA = union<JoinResponse>({
     ),
     incarnations: list(id),
     decision: nullable(DECISION_SCHEMA),
+    createdWith: optional(text),
   }),
   bootstrapping: object({ decision: DECISION_SCHEMA }),
   added: object({ memberId: id, promotes: flag }),

@@ -21,6 +21,7 @@ import {
 } from '../join/messages.js';
 import type { KnownPeer } from '../peers/known-peers.js';
 import { chooseSource, newCluster } from './decide-first-start.js';
+import { restoreFlags } from './decide-restore.js';
 import { NO_RESPONSE, type StartFacts, type StartFlags, isProblem, isUnknown } from './facts.js';
 import { type Decision, observe, refuse, waitToJoin, warn } from './plan.js';
 
@@ -88,10 +89,6 @@ export function storedDecision({ flags, joinRecord }: StartFacts): BootstrapDeci
   if (!joinRecord?.decision || joinRecord.decision.members.length === 1) return null;
   const digest = flagsDigest(flags);
   return (joinRecord.flagsDigest ?? digest) === digest ? joinRecord.decision : null;
-}
-
-function restoreFlags({ restore }: StartFlags): string {
-  return restore === null ? 'no --restore-from' : `--restore-from ${restore.options}`.trim();
 }
 
 function follow(flags: StartFlags, decision: BootstrapDecision, memberId: bigint): Decision {

@@ -214,7 +214,13 @@ function* rows(): Generator<readonly [StartFacts, Plan]> {
   );
   const record = newJoinRecord(11n);
   const marked = { ...record, unusable: { cause: 'corrupt', message: 'marked' } } as const;
-  const fixed = { listed: THREE, namedClusters: [CLUSTER], hasApplied: false, namesakeAbsentMs: 0 };
+  const fixed = {
+    listed: THREE,
+    namedClusters: [CLUSTER],
+    hasApplied: false,
+    namesakeAbsentMs: 0,
+    elapsedMs: 60_000,
+  };
   for (const flags of allFlags) {
     for (const data of DATA) {
       const hasMember = data.type === 'member' || data.type === 'unusable';

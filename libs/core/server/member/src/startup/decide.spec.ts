@@ -55,6 +55,7 @@ const FACTS: StartFacts = {
   namedClusters: [CLUSTER],
   survivors: [],
   hasApplied: false,
+  elapsedMs: 0,
   namesakeAbsentMs: 0,
   configured: CONFIGURED,
   peers: [{ url: 'http://m2', report: UNKNOWN }],

@@ -25,22 +25,18 @@ import {
   forceOutcome,
   spentWarning,
 } from './decide-force.js';
+import { checkRestoreFlags } from './decide-restore.js';
 import { type MixedData, type StartFacts, isUnknown, reportsOf } from './facts.js';
 import type { MemberIdentity } from './initial-log.js';
 import { type Decision, type Warning, observe, refuse, warn } from './plan.js';
 
 export function decideStart(facts: StartFacts): Decision {
-  const { force, restore } = facts.flags;
+  const { force } = facts.flags;
   const plan = decideByData(facts);
   const isUnforced = plan.type === 'continue' || plan.type === 'replace';
   const decision = force && isUnforced ? warn(plan, spentWarning(facts)) : plan;
   const hasData = isUnforced || ['force', 'copy', 'convert', 'join'].includes(plan.type);
-  // `--restore-from` alone is meant to stay set, so that one configuration also serves a recovery.
-  if (!hasData || !restore?.hasTarget) return decision;
-  return warn(decision, {
-    message: `not restoring with ${restore.options}, because the cluster has data`,
-    advice: 'to restore, stop all members and move their data aside; otherwise, remove these flags',
-  });
+  return hasData && decision.type !== 'observe' ? checkRestoreFlags(facts, decision) : decision;
 }
 
 function decideByData(facts: StartFacts): Decision {

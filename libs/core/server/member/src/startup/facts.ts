@@ -144,6 +144,8 @@ export interface StartFacts extends Partial<Observations> {
   readonly joinRecord: JoinRecord | null;
   /** The text of the file `force-new-cluster`, or null. */
   readonly forceRecord: string | null;
+  /** The time since this start began. */
+  readonly elapsedMs: number;
   /** How long this process has listened for peers since it knew the configured members. */
   readonly listenedMs: number;
   /** The clusters that the configuration names. A member joins no other. */

@@ -52,6 +52,7 @@ export class Observer {
   readonly #flags: StartFlags;
   readonly #ports: StartupPorts;
   readonly #isDryRun: boolean;
+  readonly #startMs: number;
   /** The facts of the current round. */
   #known: Known = {};
   #forceRecord: string | null = null;
@@ -67,6 +68,7 @@ export class Observer {
     this.#flags = flags;
     this.#ports = ports;
     this.#isDryRun = isDryRun;
+    this.#startMs = this.#nowMs;
   }
 
   get facts(): StartFacts {
@@ -79,6 +81,7 @@ export class Observer {
       joinRecord,
       hasApplied,
       forceRecord: this.#forceRecord,
+      elapsedMs: this.#nowMs - this.#startMs,
       listenedMs: this.#isDryRun ? Number.POSITIVE_INFINITY : this.#nowMs - this.#listeningMs,
       namedClusters: contacts.named,
       survivors: contacts.survivors,

@@ -40,6 +40,8 @@ type Action =
 export interface Warning {
   readonly message: string;
   readonly advice: string;
+  /** The operator may expect restored data, so the member also reports this in a metric. */
+  readonly isSkippedRestore?: boolean;
 }
 
 export type Plan = Action & { readonly reason: string; readonly warnings?: readonly Warning[] };
@@ -54,7 +56,7 @@ export function refuse(reason: string, code?: string): Plan {
   return { type: 'refuse', reason, code };
 }
 
-export function waitToJoin(reason: string): Plan {
+export function waitToJoin(reason: string): Plan & { readonly type: 'wait' } {
   return { type: 'wait', activity: 'waiting to join the cluster', reason };
 }
 

@@ -31,6 +31,7 @@ import type { Contents } from './contents.js';
 import { decideStart, problemOf } from './decide.js';
 import { consent, flagsDigest, storedDecision } from './decide-auto-join.js';
 import { forceOutcome } from './decide-force.js';
+import { joinedClusterCreatedWith } from './decide-restore.js';
 import { type StartFlags, isUnknown } from './facts.js';
 import { JOINING_LOG, newClusterLog } from './initial-log.js';
 import { moveMember } from './move-member.js';
@@ -239,6 +240,8 @@ export class Startup {
     const { probe } = this.#ports;
     probe.log('info', 'chose a start-up plan', { plan: type, reason });
     for (const { message, advice } of warnings) probe.log('warn', message, { advice });
+    const isSkipped = warnings.some(({ isSkippedRestore }) => isSkippedRestore);
+    probe.gauge('conclave_server_restore_skipped', isSkipped ? 1 : 0);
   }
 
   *#reopen(type: 'continue' | 'force' | 'copy'): Steps<OpenedMember> {
@@ -321,7 +324,9 @@ export class Startup {
     this.#isCreating = true;
     if (replaced !== null) yield* perform((done) => disk.moveAside(replaced.cause, done));
     this.#observer.data = { type: 'empty' };
-    this.#record({ ...newJoinRecord(this.#incarnation), promotes: reply.promotes, isSuccessor });
+    const createdWith = joinedClusterCreatedWith(this.#observer.facts, clusterId);
+    const { promotes } = reply;
+    this.#record({ ...newJoinRecord(this.#incarnation), promotes, isSuccessor, createdWith });
     const member = { clusterId, memberId: reply.memberId, known };
     probe.log('info', 'joining the cluster as a learner', identityFields(member));
     return yield* this.#create(plan, member, null);

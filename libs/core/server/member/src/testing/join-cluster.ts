@@ -70,6 +70,7 @@ export class JoinHost {
   restoring: string | null = null;
   fatal: string | null = null;
   movedAside = 0;
+  skipsRestore = false;
   /** Incremented by a crash, so that the tasks of the earlier run are dropped. */
   run = 0;
   /** The last logged reason for waiting. */
@@ -80,6 +81,9 @@ export class JoinHost {
   };
   readonly probe: Probe = {
     ...NO_PROBE,
+    gauge: (name, value) => {
+      if (name === 'conclave_server_restore_skipped') this.skipsRestore = value === 1;
+    },
     log: (_level, message, fields) => {
       if (message.startsWith('waiting')) this.reason = String(fields?.['reason']);
     },
