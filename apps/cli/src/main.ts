@@ -3,12 +3,14 @@
  * known.
  */
 import { basename } from 'node:path';
-import { enableNativeCrc32c } from '@conclave/process';
+import { enableNativeCrc32c, exitImmediately } from '@conclave/process';
 import { trustHostStore } from '@conclave/sockets';
 import { programOf } from './commands/command.js';
 import { dispatch } from './commands/dispatch.js';
 import { mayHoldPassword } from './flags/password-arguments.js';
 import { Output } from './terminal/output.js';
+
+const EXIT_GRACE_MS = 100;
 
 const [, called = '', ...args] = process.argv;
 // Every user on the machine can read the arguments of a process.
@@ -18,9 +20,14 @@ trustHostStore();
 // A link named etcdctl or etcdutl selects that compatibility mode.
 const program = programOf(basename(called, '.js')) ?? 'conclavectl';
 const outputs = { out: new Output(1), err: new Output(2) };
-dispatch({ args, program, environment: process.env, ...outputs }).then(
+let waitsForIo = true;
+const exitWithoutWaiting = (): void => void (waitsForIo = false);
+dispatch({ args, program, environment: process.env, ...outputs, exitWithoutWaiting }).then(
   (code) => {
     process.exitCode = code;
+    if (waitsForIo) return;
+    const timer = setTimeout(exitImmediately, EXIT_GRACE_MS, code).unref();
+    process.once('beforeExit', () => clearTimeout(timer));
   },
   (error: NodeJS.ErrnoException) => {
     // Anything but a failed write of the output is a bug, so keep its stack trace.

@@ -37,6 +37,8 @@ export interface Invocation extends Outputs {
   readonly args: readonly string[];
   readonly program: Program;
   readonly environment: Environment;
+  /** Makes the process exit after the command, even if abandoned lookups or reads are still blocked. */
+  readonly exitWithoutWaiting?: () => void;
 }
 
 /** An invocation of one subcommand. `args` has the remaining arguments, in their original order. */

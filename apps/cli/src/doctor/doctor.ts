@@ -35,25 +35,50 @@ import { DOCTOR } from '../flags/flag-table.js';
 import { UsageError, failureText, orUsageError } from '../subcommand/errors.js';
 import { type NativeContext, nativeCommand } from '../subcommand/native-command.js';
 import type { Colours } from '../terminal/output.js';
+import { promptSecret } from '../terminal/standard-input.js';
+import { BoundedEndpoints, Deadline } from './deadline.js';
 import { type CopySources, findCopies, findVoters } from './find-copies.js';
 import { inspectCluster } from './inspect-cluster.js';
 import { httpGet } from './inspect-member.js';
 import { formatRecoveryPlan, recoveryJson } from './plan-text.js';
+import { readBackup, readDirectories } from './stored-copies.js';
 
 const EXIT_UNKNOWN = 3;
+/** The part of the deadline that is left for comparing the copies of the data. */
+const SURVEY_MS = 3_000;
+const THREADS = '64';
 
-export const doctorCommand = nativeCommand(DOCTOR, runDoctor, { failureCode: EXIT_UNKNOWN });
+export const doctorCommand = nativeCommand(DOCTOR, runWithDeadline, { failureCode: EXIT_UNKNOWN });
 
-async function runDoctor(context: NativeContext): Promise<number> {
+async function runWithDeadline(context: NativeContext): Promise<number> {
+  // A lookup at a silent DNS server occupies a thread, and by default, only two can run at once.
+  process.env['UV_THREADPOOL_SIZE'] ??= THREADS;
+  context.exitWithoutWaiting?.();
+  const { login: given, commandTimeoutMs } = context.connection;
+  const login = given && { ...given, password: given.password ?? promptSecret('Password: ') };
+  const deadline = new Deadline(commandTimeoutMs);
+  const connection = { ...context.connection, login, deadline };
+  const endpoints = new BoundedEndpoints(connection, deadline);
+  return runDoctor({ ...context, connection, endpoints }, deadline).finally(() =>
+    endpoints.close(),
+  );
+}
+
+async function runDoctor(context: NativeContext, deadline: Deadline): Promise<number> {
   const { flags, connection, isJson, out } = context;
   const [word] = flags.words;
   if (word !== undefined) throw new UsageError(`unexpected argument ${word}`);
-  const sources = readCopySources(context);
-  const inspected = await inspectThroughVoters(context, sources);
+  const sources = readCopySources(context, deadline);
+  const directories = await deadline.suspended(() => readDirectories(sources.dataDirs));
+  const backup = readBackup(sources.archive, deadline.leftMs);
+  const responding = await probeEndpoints(context, sources);
+  const inspected = await deadline.reserving(SURVEY_MS, () =>
+    inspectThroughVoters(context, sources),
+  );
   const isListed = !(inspected instanceof Error) && 'members' in inspected;
-  const survey = await findCopies(sources, isListed ? inspected.members : []);
+  const survey = await findCopies(sources, isListed ? inspected.members : [], directories, backup);
   const facts =
-    inspected instanceof Error ? await factsAfter(inspected, survey, connection) : inspected;
+    inspected instanceof Error ? factsAfter(inspected, survey, connection, responding) : inspected;
   const findings = diagnoseCluster(facts, surveyFindings(survey));
   const recovery = planRecovery(survey, isListed && !lacksQuorum(findings), !isListed);
   const writesRejected = describeWriteOutage(findings) !== null;
@@ -63,6 +88,24 @@ async function runDoctor(context: NativeContext): Promise<number> {
   else out.line(reportOf(facts, findings, recovery, context));
   out.flush();
   return Math.max(0, LEVELS.indexOf(worstOf(findings) ?? 'note'));
+}
+
+/**
+ * Resolves to whether any endpoint serves HTTP, and moves the first that does to the front, because a
+ * login tries them in order. The other requests continue, so silent ports are known before the survey.
+ */
+async function probeEndpoints(
+  { endpoints, connection }: NativeContext,
+  { peerURLs, peerConnection }: CopySources,
+): Promise<boolean> {
+  for (const url of peerURLs) void httpGet(new URL('/version', url).href, peerConnection);
+  const responses = connection.endpoints.map(async (url) => {
+    if ((await httpGet(`${url}/version`, connection)) === null) throw new Error('no response');
+    return url;
+  });
+  const first = await Promise.any(responses).catch(() => null);
+  if (first !== null) endpoints.use([...new Set([first, ...connection.endpoints])]);
+  return first !== null;
 }
 
 /** A learner rejects logins and most requests. */
@@ -85,20 +128,22 @@ async function inspectThroughVoters(
 }
 
 /** A login needs a quorum, so its failure is expected during a recovery. Otherwise, this rethrows it. */
-async function factsAfter(
+function factsAfter(
   error: Error,
   survey: Survey,
   connection: ConnectionSettings,
-): Promise<EndpointFacts> {
+  isResponding: boolean,
+): EndpointFacts {
   if (surveyFindings(survey).length > 0) return { silent: [] };
   const { endpoints: urls } = connection;
-  if (survey.copies.length + survey.notes.length === 0) throw error;
-  const pages = await Promise.all(urls.map((url) => httpGet(`${url}/version`, connection)));
-  if (pages.some((page) => page !== null)) throw error;
+  if (survey.copies.length + survey.notes.length === 0 || isResponding) throw error;
   return { silent: urls.map((url) => ({ url, fault: failureText(error) })) };
 }
 
-function readCopySources({ flags, environment, connection }: NativeContext): CopySources {
+function readCopySources(
+  { flags, environment, connection }: NativeContext,
+  deadline: Deadline,
+): CopySources {
   const peerURLs = flags.all('peer-urls').flatMap(endpointNames);
   const invalid = peerURLs.find((url) => !/^https?:\/\//.test(url) || !URL.canParse(url));
   if (invalid !== undefined)
@@ -106,7 +151,7 @@ function readCopySources({ flags, environment, connection }: NativeContext): Cop
   const peerFlags = prefixedFlags(flags, 'peer-', connection.endpoints.join(), true);
   return {
     connection,
-    peerConnection: orUsageError(readConnection(peerFlags, environment)),
+    peerConnection: { ...orUsageError(readConnection(peerFlags, environment)), deadline },
     peerURLs,
     dataDirs: flags.all('data-dir'),
     archive: flags.given('from') === undefined ? null : readArchiveSource(flags),

@@ -1,7 +1,6 @@
 /** Finds the copies of a cluster's data: running members, data directories and the continuous backup. */
 import { escapeText } from '@conclave/base';
 import {
-  type ArchiveCopy,
   type Copy,
   type MemberCopy,
   type MemberFacts,
@@ -13,9 +12,9 @@ import {
 } from '@conclave/diagnostics';
 import { RECOVERY_PATH, type RecoveryStatus, decodeRecoveryStatus } from '@conclave/member';
 import type { ArchiveSource } from '@conclave/backup/restore';
-import type { ConnectionSettings } from '../connection/connection-settings.js';
-import { failureText } from '../subcommand/errors.js';
+import type { BoundedConnection } from './deadline.js';
 import { httpGet } from './inspect-member.js';
+import { NO_COPIES, mergeCopies } from './stored-copies.js';
 
 /** Far more than a cluster has. */
 const URLS_MAX = 200;
@@ -23,9 +22,9 @@ const REASON_LENGTH_MAX = 2_000;
 const CONNECT_ERROR = /^(ECONNREFUSED|E(HOST|NET)UNREACH|ENOTFOUND|EAI_AGAIN)$/;
 
 export interface CopySources {
-  readonly connection: ConnectionSettings;
+  readonly connection: BoundedConnection;
   /** Has the TLS settings for peer ports. */
-  readonly peerConnection: ConnectionSettings;
+  readonly peerConnection: BoundedConnection;
   readonly peerURLs: readonly string[];
   readonly dataDirs: readonly string[];
   readonly archive: ArchiveSource | null;
@@ -35,10 +34,10 @@ export interface CopySources {
 export async function findCopies(
   sources: CopySources,
   known: readonly MemberFacts[],
+  directories = NO_COPIES,
+  backup = Promise.resolve(NO_COPIES),
 ): Promise<Survey> {
   const notes: string[] = [];
-  const unreadable: string[] = [];
-  const stored = await readStoredCopies(sources, notes, unreadable);
   const scan = new MemberScan(sources);
   const served = known.find(({ status }) => status !== null)?.status?.header?.clusterId;
   await scan.query([...sources.connection.endpoints, ...known.flatMap(({ url }) => url ?? [])]);
@@ -55,13 +54,14 @@ export async function findCopies(
   if (isIncomplete && sources.peerURLs.length === 0) {
     await scan.query(sources.connection.endpoints.flatMap(defaultPeerUrl), true);
   }
-  const given = [...scan.running, ...stored];
+  const given = [...scan.running, ...directories.copies];
   const clusterId = served ?? given[0]?.clusterId;
   const isOurs = (copy: Copy): boolean => copy.clusterId === clusterId;
   const listed = known.flatMap(({ member, url }) =>
     url === null ? [{ ...member, id: member.ID }] : [],
   );
-  await scan.follow([...listed, ...stored.filter(isOurs).flatMap(membersOf)], isOurs);
+  await scan.follow([...listed, ...directories.copies.filter(isOurs).flatMap(membersOf)], isOurs);
+  const stored = mergeCopies([directories, await backup]);
   if (isWithheld()) {
     const action =
       sources.peerURLs.length === 0
@@ -79,10 +79,15 @@ export async function findCopies(
     ({ url, member }) => url !== null && !running.some(({ memberId }) => memberId === member.ID),
   );
   const survey = {
-    copies: [...running, ...stored.filter((copy) => !isListed(copy))],
+    copies: [...running, ...stored.copies.filter((copy) => !isListed(copy))],
     uncompared: uncompared.map(memberDisplayName),
-    unreadable: [...unreadable, ...scan.unreadable],
-    notes: [...notes, ...scan.waiting, ...sources.peerURLs.flatMap((url) => scan.silence(url))],
+    unreadable: [...stored.unreadable, ...scan.unreadable],
+    notes: [
+      ...stored.notes,
+      ...notes,
+      ...scan.waiting,
+      ...sources.peerURLs.flatMap((url) => scan.silence(url)),
+    ],
   };
   return selectCluster(survey, clusterId);
 }
@@ -97,7 +102,7 @@ export async function findVoters(sources: CopySources): Promise<string[]> {
     (_, i) => new MetricsText(pages[i]?.body ?? '').value('etcd_server_is_learner') === 0,
   );
   if (given.length > 0) return given;
-  const { copies } = await findCopies({ ...sources, dataDirs: [], archive: null }, []);
+  const { copies } = await findCopies(sources, []);
   const led = copies.filter((copy) => copy.type === 'running' && copy.hasLeader);
   const voters = led.flatMap(membersOf).filter(({ isLearner }) => !isLearner);
   return [...new Set(voters.flatMap(({ clientURLs }) => clientURLs))];
@@ -216,43 +221,4 @@ class MemberScan {
     if (at < 0) this.running.push({ ...status, type: 'running', label });
     else if (status.dataDir !== '') this.running[at] = { ...status, type: 'running', label };
   }
-}
-
-/** The modules that read files load RocksDB, so they are imported only if they are needed. */
-async function readStoredCopies(
-  { dataDirs, archive }: CopySources,
-  notes: string[],
-  unreadable: string[],
-): Promise<Copy[]> {
-  const copies: Copy[] = [];
-  const add = (what: string, copy: Promise<Copy | Copy[]>): Promise<unknown> =>
-    copy.then(
-      (found) => copies.push(...[found].flat()),
-      (error: unknown) => {
-        unreadable.push(what);
-        notes.push(`cannot read ${what}, which may still hold data: ${failureText(error)}`);
-      },
-    );
-  for (const directory of dataDirs) await add(directory, readDirectory(directory));
-  if (archive !== null)
-    await add('the backup', readArchive({ ...archive, warn: (text) => notes.push(text) }));
-  return copies;
-}
-
-async function readDirectory(directory: string): Promise<MemberCopy> {
-  const { summarizeDirectory } = await import('@conclave/migration/offline');
-  const summary = await summarizeDirectory(directory);
-  return { ...summary, type: 'directory', name: '', label: summary.dataDir, hasLeader: false };
-}
-
-async function readArchive(source: ArchiveSource): Promise<ArchiveCopy[]> {
-  const { readLatestPoints, withArchive } = await import('@conclave/backup/restore');
-  const points = await withArchive(source, readLatestPoints);
-  const { url, keyFile } = source;
-  return points.map(({ index, term, timeMs, ...rest }) => {
-    const label = points.length === 1 ? 'the backup' : `timeline ${rest.timeline} of the backup`;
-    const time = new Date(timeMs).toISOString();
-    const position = { lastIndex: index, lastTerm: term, commitIndex: index };
-    return { ...rest, ...position, type: 'archive', label, url, keyFile, time };
-  });
 }

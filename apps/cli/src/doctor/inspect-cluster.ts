@@ -30,7 +30,8 @@ import { listMembers } from '../cluster/member-id.js';
 import type { ConnectionSettings } from '../connection/connection-settings.js';
 import { type Endpoints, isRefused } from '../connection/endpoints.js';
 import { LoginError, failureText } from '../subcommand/errors.js';
-import { httpGet, inspectMember, statusAt } from './inspect-member.js';
+import type { BoundedConnection } from './deadline.js';
+import { httpGet, inspectMember, metricsAt, statusAt } from './inspect-member.js';
 
 const READ_MS = 3_000;
 const HASH_MS = 60_000;
@@ -43,7 +44,7 @@ const ELECTION_MS = 750;
 /** Returns `EndpointFacts` if no endpoint returns its status. Rejects with a `LoginError`. `hashes` compares hashes at any database size. */
 export async function inspectCluster(
   endpoints: Endpoints,
-  connection: ConnectionSettings,
+  connection: BoundedConnection,
   { hashes }: { readonly hashes: boolean },
 ): Promise<ClusterFacts | EndpointFacts> {
   try {
@@ -61,21 +62,31 @@ export async function inspectCluster(
   endpoints.use([...statuses.keys()]);
   // A serializable read also works without a quorum.
   const listed = await listMembers(endpoints, false);
-  const seen = await inspectMembers(endpoints, connection, listed, statuses);
-  const [readFault, { alarms, writeFault }, authEnabled, leases, members, gateways] =
+  const errors = silent.map(({ url, fault }) => [url, fault] as const);
+  const known = new Map<string, StatusResponse | string>([...statuses, ...errors]);
+  const seen = await inspectMembers(endpoints, connection, listed, known);
+  const [readFault, { alarms, writeFault }, authEnabled, leases, gateways, quotas] =
     await Promise.all([
       probeRead(endpoints),
       listAlarms(endpoints),
       orNull(() => isAuthOn(endpoints)),
       orNull(async () => (await endpoints.request(LeaseService.leaseLeases, {})).leases.length),
-      hashes || isSmall(seen) ? withHashes(endpoints, seen) : seen,
       inspectGateways([...statuses.keys()], seen, connection),
+      listQuotas(endpoints, seen),
     ]);
+  const prefixes = isLowOnSpace(seen, alarms) ? await prefixesOf(seen, connection) : null;
+  const { deadline } = connection;
+  const hash = (): Promise<readonly MemberFacts[]> => withHashes(endpoints, seen);
+  let members = seen;
+  if (hashes) members = await (deadline?.suspended(hash) ?? hash());
+  else if (isSmall(seen)) members = await hash();
+  const isLate = deadline !== undefined && deadline.leftMs < READ_MS;
   const facts = { members, gateways, silent, readFault, writeFault, alarms, authEnabled, leases };
   return {
     ...facts,
-    prefixes: isLowOnSpace(members, alarms) ? await prefixesOf(members, connection) : null,
-    quotas: await listQuotas(endpoints, members),
+    prefixes,
+    quotas,
+    isHashIncomplete: members !== seen && isLate && members.some(lacksHash),
     backup: null,
     showedCertificate: (connection.tls?.files.certFile ?? '') !== '',
     nowMs: Date.now(),
@@ -119,22 +130,29 @@ async function queryEndpoints(
   return { statuses, silent };
 }
 
+/** A member that does not respond is queried only once. */
 async function inspectMembers(
   endpoints: Endpoints,
-  connection: ConnectionSettings,
+  connection: BoundedConnection,
   members: readonly Member[],
-  statuses: ReadonlyMap<string, StatusResponse>,
+  known: ReadonlyMap<string, StatusResponse | string>,
 ): Promise<readonly MemberFacts[]> {
-  let known = statuses;
-  for (let attempt = 1; ; attempt++) {
-    const seen = await Promise.all(
-      members.map((member) => inspectMember(endpoints, connection, member, known)),
-    );
+  let seen = await Promise.all(
+    members.map((member) => inspectMember(endpoints, connection, member, known)),
+  );
+  const refresh = async (one: MemberFacts): Promise<MemberFacts> => {
+    if (one.url === null) return one;
+    const status = await statusAt(endpoints, one.url);
+    if (typeof status === 'string' || status.header?.memberId !== one.member.ID) return one;
+    return { ...one, status, ...(await metricsAt(one.url, connection, one.member)) };
+  };
+  for (let attempt = 1; attempt < ELECTION_TRIES; attempt++) {
     const isLed = seen.every(({ status }) => status?.leader !== 0n);
-    if (isLed || attempt === ELECTION_TRIES) return seen.toSorted(compareMemberNames);
+    if (isLed || (connection.deadline?.leftMs ?? Infinity) < READ_MS + ELECTION_MS) break;
     await pause(ELECTION_MS);
-    known = (await queryEndpoints(endpoints, connection)).statuses;
+    seen = await Promise.all(seen.map(refresh));
   }
+  return seen.toSorted(compareMemberNames);
 }
 
 /** Returns null if the request fails for any reason other than the login. */
@@ -191,6 +209,8 @@ async function isAuthOn(endpoints: Endpoints): Promise<boolean> {
     throw error;
   }
 }
+
+const lacksHash = ({ url, hash }: MemberFacts): boolean => url !== null && hash === null;
 
 function isSmall(members: readonly MemberFacts[]): boolean {
   return members.every(({ status }) => (status?.dbSizeInUse ?? 0) <= HASH_BYTES_MAX);

@@ -8,6 +8,7 @@ import { MaintenanceService, type Member, type StatusResponse } from '@conclave/
 import type { ConnectionSettings } from '../connection/connection-settings.js';
 import { type Endpoints, isRefused } from '../connection/endpoints.js';
 import { LoginError, failureText } from '../subcommand/errors.js';
+import type { BoundedConnection } from './deadline.js';
 
 const TIMEOUT_MS = 2_000;
 const BODY_BYTES_MAX = 32 * 1024 * 1024;
@@ -26,26 +27,31 @@ export interface HttpPage {
 /** Sends an HTTP GET. Returns null if there is no response, and passes any socket error to `onError`. */
 export function httpGet(
   url: string,
-  { tls }: ConnectionSettings,
+  { tls, deadline }: BoundedConnection,
   onError?: (error: NodeJS.ErrnoException) => void,
 ): Promise<HttpPage | null> {
   const target = new URL(url);
   const isTls = target.protocol === 'https:';
   const host = target.hostname.replace(/^\[|\]$/g, '');
+  if (deadline?.silent.has(target.origin)) return Promise.resolve(null);
+  const timeoutMs = deadline?.share(2 * TIMEOUT_MS) ?? 2 * TIMEOUT_MS;
   return new Promise((resolve) => {
     const none = (): void => resolve(null);
     try {
       const trust = isTls && tls !== null ? tls.dialOptions(host) : {};
       const options = { timeout: TIMEOUT_MS, ...httpDialOptions(target, trust) };
       const request = (isTls ? tlsRequest : plainRequest)(target, options);
-      const deadline = setTimeout(() => request.destroy(), 2 * TIMEOUT_MS);
-      request.on('timeout', () => request.destroy());
+      const timer = setTimeout(() => request.destroy(), timeoutMs);
+      request.on('timeout', () => {
+        deadline?.silent.add(target.origin);
+        request.destroy();
+      });
       request.on('error', (error) => {
         onError?.(error);
         none();
       });
       request.on('close', () => {
-        clearTimeout(deadline);
+        clearTimeout(timer);
         none();
       });
       request.on('response', (response) => {
@@ -86,12 +92,12 @@ function endOf(socket: TLSSocket): number | null {
   }
 }
 
-/** `others` has the statuses that the given endpoints have already returned. */
+/** `others` has the statuses or errors that the given endpoints have already returned. */
 export async function inspectMember(
   endpoints: Endpoints,
   connection: ConnectionSettings,
   member: Member,
-  others: ReadonlyMap<string, StatusResponse>,
+  others: ReadonlyMap<string, StatusResponse | string>,
 ): Promise<MemberFacts> {
   const errors: string[] = [];
   const urls = member.clientURLs.map((url) => url.replace(/\/$/, ''));
@@ -105,7 +111,8 @@ export async function inspectMember(
   }
   // A given endpoint may reach the member through a forwarded port or a local name.
   for (const [url, status] of others) {
-    if (status.header?.memberId === member.ID) found ??= { url, status };
+    if (typeof status !== 'string' && status.header?.memberId === member.ID)
+      found ??= { url, status };
   }
   const known = { member, faults: errors, hash: null };
   if (found === null) {
@@ -135,7 +142,7 @@ export async function statusAt(
   }
 }
 
-async function metricsAt(
+export async function metricsAt(
   url: string,
   connection: ConnectionSettings,
   member: Member,

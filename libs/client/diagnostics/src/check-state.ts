@@ -15,6 +15,14 @@ const WATCHES_MANY = 100_000;
 const EVENTS_WAITING = 10_000;
 const PREFIXES_REPORTED = 3;
 
+const HASH_SKIPPED: Finding = {
+  level: 'note',
+  code: 'hash-skipped',
+  what: 'not every member returned the hash of its data in time',
+  why: 'a difference between the members may be undetected',
+  cure: 'to wait for the hashes, run: conclavectl doctor --hash',
+};
+
 export function checkState(given: ClusterFacts): readonly Finding[] {
   // Listing alarms requires a quorum, but Status includes them too.
   const current = mostCurrent(given.members);
@@ -24,6 +32,7 @@ export function checkState(given: ClusterFacts): readonly Finding[] {
     ...checkSpace(facts),
     ...checkCompaction(facts),
     ...checkCorruption(facts),
+    ...(facts.isHashIncomplete ? [HASH_SKIPPED] : []),
     ...checkBackups(facts),
     ...checkDiscovery(facts),
     ...checkCounts(facts),

@@ -80,6 +80,8 @@ export interface ClusterFacts {
    * The newest backup in the members' directories. Null if there is none or they were not checked.
    */
   readonly backup: BackupFacts | null;
+  /** The check ran out of time before every member had returned its hash. */
+  readonly isHashIncomplete?: boolean;
   /** The check used a client certificate, so access without one was not tested. */
   readonly showedCertificate: boolean;
   readonly nowMs: number;
@@ -125,6 +127,7 @@ export const CODES = [
   'prefix-history',
   'corrupt',
   'hash-differs',
+  'hash-skipped',
   'no-backup',
   'backup-old',
   'backup-key',

@@ -21,6 +21,9 @@ If the cluster has no quorum or its history has forked, compares the running mem
 --data-dir and the continuous backup at --from. It shows the newest copy, what each choice would
 lose, and the commands to run.
 
+It finishes within 15 seconds, plus the time that --hash and --data-dir take. A --command-timeout
+above 5s extends that limit in proportion.
+
 Exit codes follow the Nagios convention: 0 healthy, 1 warning, 2 critical, 3 the check could not
 run.`,
     examples: [

@@ -10,3 +10,9 @@ export function loadCFunction(declaration: string): NativeFunction | null {
     return null;
   }
 }
+
+/** Unlike `process.exit`, this does not wait for a thread that is blocked, as in a DNS lookup. */
+export function exitImmediately(code: number): void {
+  loadCFunction('void _exit(int)')?.(code);
+  process.exit(code);
+}

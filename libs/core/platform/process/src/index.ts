@@ -94,3 +94,4 @@ export {
   type TelemetryExport,
   type TracingFlags,
 } from './telemetry-export.js';
+export { exitImmediately } from './c-library.js';
