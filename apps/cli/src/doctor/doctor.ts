@@ -14,6 +14,7 @@ import {
   type Survey,
   describeWriteOutage,
   continuousBackup,
+  correctRestartAdvice,
   diagnoseCluster,
   lacksQuorum,
   levelLabel,
@@ -79,7 +80,7 @@ async function runDoctor(context: NativeContext, deadline: Deadline): Promise<nu
   const survey = await findCopies(sources, isListed ? inspected.members : [], directories, backup);
   const facts =
     inspected instanceof Error ? factsAfter(inspected, survey, connection, responding) : inspected;
-  const findings = diagnoseCluster(facts, surveyFindings(survey));
+  const findings = correctRestartAdvice(diagnoseCluster(facts, surveyFindings(survey)), survey);
   const recovery = planRecovery(survey, isListed && !lacksQuorum(findings), !isListed);
   const writesRejected = describeWriteOutage(findings) !== null;
   const result = { status: worstOf(findings), writesRejected, findings };

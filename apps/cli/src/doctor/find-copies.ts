@@ -78,10 +78,15 @@ export async function findCopies(
   const uncompared = known.filter(
     ({ url, member }) => url !== null && !running.some(({ memberId }) => memberId === member.ID),
   );
+  const waiting = [...scan.joining].map(([name, hasData]) => ({ name, hasData }));
   const survey = {
     copies: [...running, ...stored.copies.filter((copy) => !isListed(copy))],
     uncompared: uncompared.map(memberDisplayName),
-    unreadable: [...stored.unreadable, ...scan.unreadable],
+    unreadable: [
+      ...stored.unreadable,
+      ...waiting.filter(({ hasData }) => hasData).map(({ name }) => name),
+    ],
+    waiting,
     notes: [
       ...stored.notes,
       ...notes,
@@ -125,8 +130,8 @@ function membersOf(copy: Copy): MemberCopy['members'] {
 class MemberScan {
   readonly running: MemberCopy[] = [];
   readonly waiting = new Set<string>();
-  /** The waiting processes that have data. */
-  readonly unreadable = new Set<string>();
+  /** Whether each process that waits to join has data. */
+  readonly joining = new Map<string, boolean>();
   readonly #rejections = new Map<string, string>();
   /** The error codes of the URLs to which no TCP connection could be opened. */
   readonly #connectErrors = new Map<string, string>();
@@ -207,7 +212,7 @@ class MemberScan {
       this.waiting.add(
         `${label} is waiting to join, and has ${data}; ${reason ?? 'its log gives the reason'}`,
       );
-      if (status.hasData) this.unreadable.add(label);
+      this.joining.set(label, status.hasData || this.joining.get(label) === true);
       return;
     }
     if (reason) this.waiting.add(`${label} has not started yet; ${reason}`);

@@ -55,7 +55,7 @@ export function describeStep(step: RecoveryStep): StepText {
   switch (step.type) {
     case 'start':
       return stepText(
-        `Repair the network, or start them with their current data directories. ${EXISTING} keeps a member whose data is missing from creating an empty cluster.`,
+        `Repair the network, or start them with their current data directories. ${EXISTING} keeps a member whose data is missing from creating an empty cluster. If a member exits because its data was rolled back or is corrupt, do not repeat this; run doctor with its --data-dir.`,
         ...step.members.map((one) => start(one, EXISTING)),
       );
     case 'stop-all':

@@ -55,6 +55,7 @@ export {
 } from './recovery/copies.js';
 export { type RecoveryChoice, type RecoveryPlan, planRecovery } from './recovery/recovery-plan.js';
 export type { RecoveryStep, StepTarget } from './recovery/recovery-steps.js';
+export { correctRestartAdvice } from './recovery/restart-advice.js';
 export { type ListedMember, surveyFindings } from './recovery/situation.js';
 export { type GatewayRow, gatewayRows } from './gateway-rows.js';
 export { MetricsText } from './metrics-text.js';

@@ -9,6 +9,8 @@ export interface MemberCopy extends DataSummary {
   /** The `--name` of a running member. Empty for a directory. */
   readonly name: string;
   readonly hasLeader: boolean;
+  /** The member has recorded in this directory that it cannot run on it. */
+  readonly isUnusable?: boolean;
 }
 
 export interface ArchiveCopy extends Pick<
@@ -34,6 +36,8 @@ export interface Survey {
   readonly uncompared: readonly string[];
   /** Directories and waiting processes that have data, but no comparable log position. */
   readonly unreadable: readonly string[];
+  /** The processes that wait to join. With `hasData`, they cannot use their data. */
+  readonly waiting?: readonly { readonly name: string; readonly hasData: boolean }[];
   /** Sources that were not usable, and processes that are waiting to join. */
   readonly notes: readonly string[];
 }

@@ -1,6 +1,8 @@
-import type { ArchiveCopy, Copy, MemberCopy } from './copies.js';
+import type { Finding } from '../facts.js';
+import type { ArchiveCopy, Copy, MemberCopy, Survey } from './copies.js';
 import { type RecoveryPlan, planRecovery } from './recovery-plan.js';
 import type { RecoveryStep } from './recovery-steps.js';
+import { correctRestartAdvice } from './restart-advice.js';
 import { surveyFindings } from './situation.js';
 
 const FIRST = { index: 4, term: 2, id: 11 };
@@ -211,4 +213,83 @@ test('entries that may be acknowledged are reported before a start overwrites th
     ).notes;
   expect(notesWith(15)).toEqual([]);
   expect(notesWith(17)).toEqual([expect.stringContaining('will overwrite (index 16 to 17)')]);
+});
+
+describe('members that a restart does not bring back', () => {
+  const waiting = (hasData: boolean, ...names: string[]): Survey => ({
+    ...surveyOf([copyOf(1, 20)]),
+    waiting: names.map((name) => ({ name, hasData })),
+  });
+  const stored = (n: number, more: Partial<MemberCopy> = {}) =>
+    copyOf(n, 10, { type: 'directory', ...more });
+  const acknowledged = (index: number) => [2n, 3n].map((id) => ({ id, index }));
+  const titles = (survey: Survey) =>
+    planRecovery(survey, false, false)?.choices.map(({ title }) => title);
+  const cures = (survey: Survey, more: Finding[] = []) =>
+    correctRestartAdvice([...surveyFindings(survey), ...more], survey).map(({ cure }) => cure);
+
+  test.each([
+    ['wait with unusable data', waiting(true, 'm2', 'm3')],
+    [
+      'have marked their directories',
+      surveyOf([copyOf(1, 20), ...[2, 3].map((n) => stored(n, { isUnusable: true }))]),
+    ],
+    [
+      'have acknowledged more than they hold',
+      surveyOf([copyOf(1, 20, { acknowledged: acknowledged(11) }), stored(2), stored(3)]),
+    ],
+  ])('no restart is advised if a majority %s', (_name, survey) => {
+    const { choices } = planRecovery(survey, false, false) as RecoveryPlan;
+    expect(choices[0]).toMatchObject({
+      title: 'Continue from m1',
+      isRecommended: true,
+      loses: [UNSEEN],
+    });
+    expect(choices.filter(({ steps }) => steps[0]?.type === 'start')).toEqual([]);
+    expect(cures(survey)).toEqual([expect.stringContaining('a restart alone does not')]);
+  });
+
+  test('a member that only lags, or has another usable directory, is restarted', () => {
+    const lagging = [copyOf(1, 20, { acknowledged: acknowledged(10) }), stored(2), stored(3)];
+    const older = stored(2, { lastIndex: 5, commitIndex: 5 });
+    expect(titles(surveyOf([...lagging, older]))?.[0]).toBe('Restart m2 and m3');
+  });
+
+  test('what a member has acknowledged in another history does not count', () => {
+    const epochs = [{ ...FIRST, id: 12 }];
+    const old = copyOf(1, 20, { type: 'directory', epochs, acknowledged: acknowledged(20) });
+    expect(titles(surveyOf([old, stored(2), stored(3)]))?.[0]).toMatch(/^Restart m1, m2 and m3/);
+  });
+
+  test('only the others are restarted if they form a quorum', () => {
+    const survey = waiting(true, 'm3');
+    expect(planRecovery(survey, false, false)?.choices[0]?.steps.map(summary)).toEqual([
+      'start m2',
+    ]);
+    expect(cures(survey)).toEqual([
+      expect.stringMatching(/^restart m2 with the existing data; if/),
+    ]);
+  });
+
+  test('members that wait without data need their volumes first', () => {
+    expect(titles(waiting(false, 'm2', 'm3'))?.[0]).toContain(
+      'after mounting the missing data of m2 and m3',
+    );
+  });
+
+  test('the finding for a waiting member refers to its reason', () => {
+    const down = (name: string): Finding => {
+      return {
+        level: 'warning',
+        code: 'member-down',
+        what: `${name} is unreachable`,
+        why: '',
+        cure: 'restart',
+      };
+    };
+    expect(cures(waiting(false, 'm3'), [down('m2'), down('m3')]).slice(1)).toEqual([
+      'restart',
+      expect.stringContaining('waits for the reason'),
+    ]);
+  });
 });

@@ -23,6 +23,7 @@ import {
   restoreSteps,
 } from './recovery-steps.js';
 import {
+  type ListedMember,
   type Situation,
   forkedMembers,
   hasQuorumWithout,
@@ -133,7 +134,7 @@ function detailOf(copy: Copy, { members }: Situation): string {
 }
 
 function outageChoices(situation: Situation, notes: string[]): RecoveryChoice[] {
-  const { copies, voters, stopped, missing, unknown } = situation;
+  const { copies, voters, stopped, unusable, unknown } = situation;
   // The members that seem lost may only be unreachable.
   if (tlsFindings(situation).length > 0) return [];
   const newest = unknown.length === 0 ? completeCopy(copies) : undefined;
@@ -151,10 +152,20 @@ function outageChoices(situation: Situation, notes: string[]): RecoveryChoice[] 
     );
     return [];
   }
-  const canRestart = voters.length > 0 && hasQuorumWithout(situation, missing);
-  const names = stopped.length === 0 ? 'the members' : listOf(stopped.map(nameOf));
+  if (unusable.length > 0) {
+    notes.push(
+      `${listOf(unusable.map(nameOf))} cannot vote on data that was rolled back or damaged, even after a restart`,
+    );
+  }
+  if (unusable.length > 0 && !hasQuorumWithout(situation, unusable)) {
+    return distinct.map((copy) => ({
+      ...continueFrom(copy, situation, false),
+      isRecommended: copy === newest,
+    }));
+  }
+  const canRestart = voters.length > 0 && hasQuorumWithout(situation, lostVoters(situation));
   const restart: RecoveryChoice = {
-    title: `Restart ${names}${canRestart ? '' : ', if their data still exists'}`,
+    title: restartTitle(situation, canRestart),
     isRecommended: true,
     loses: [],
     steps: restartSteps(situation),
@@ -163,6 +174,19 @@ function outageChoices(situation: Situation, notes: string[]): RecoveryChoice[] 
     restart,
     ...distinct.map((copy) => continueFrom(copy, situation, copy === newest && !canRestart)),
   ];
+}
+
+function restartTitle({ stopped, unusable, empty }: Situation, canRestart: boolean): string {
+  const restarted = stopped.filter((one) => !unusable.includes(one));
+  const names = restarted.length === 0 ? 'the members' : listOf(restarted.map(nameOf));
+  if (empty.length === 0)
+    return `Restart ${names}${canRestart ? '' : ', if their data still exists'}`;
+  return `Restart ${names}, after mounting the missing data of ${listOf(empty.map(nameOf))}, if it still exists`;
+}
+
+/** The voters whose acknowledged entries may be in no copy. */
+function lostVoters({ missing, unusable }: Situation): ListedMember[] {
+  return [...new Set([...missing, ...unusable])];
 }
 
 function forkChoices(
@@ -183,7 +207,8 @@ function forkChoices(
 }
 
 function continueFrom(copy: Copy, situation: Situation, isBest: boolean): RecoveryChoice {
-  const { voters, missing, serving, unknown } = situation;
+  const { voters, serving, unknown } = situation;
+  const missing = lostVoters(situation);
   const loses = lossesOf(copy, situation);
   // Every acknowledged write is on a quorum.
   if (voters.length === 0) loses.push('any later writes that only the members received');

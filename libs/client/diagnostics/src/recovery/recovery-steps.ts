@@ -71,7 +71,8 @@ function targetOf(member: ListedMember, situation: Situation): StepTarget {
 }
 
 export function restartSteps(situation: Situation): RecoveryStep[] {
-  return [{ type: 'start', members: situation.stopped.map((one) => targetOf(one, situation)) }];
+  const members = situation.stopped.filter((one) => !situation.unusable.includes(one));
+  return [{ type: 'start', members: members.map((one) => targetOf(one, situation)) }];
 }
 
 export function restoreSteps(archive: ArchiveCopy, situation: Situation): RecoveryStep[] {

@@ -16,6 +16,10 @@ export interface Situation {
   readonly missing: readonly ListedMember[];
   /** The voters that are not running. */
   readonly stopped: readonly ListedMember[];
+  /** The stopped voters that cannot run on their data, so restarting them changes nothing. */
+  readonly unusable: readonly ListedMember[];
+  /** The stopped voters whose process waits with an empty data directory. */
+  readonly empty: readonly ListedMember[];
   /** The newest running member that has a leader. */
   readonly serving: MemberCopy | undefined;
   /** Sources that have data, which may be newer than every copy. */
@@ -39,7 +43,28 @@ export function situationOf(survey: Survey): Situation {
     (one) => !survey.uncompared.includes(nameOf(one)),
   );
   const unknown = [...survey.uncompared, ...survey.unreadable];
-  return { copies, members, voters, missing: without(held), stopped, serving, unknown };
+  const waits = (member: ListedMember, withData: boolean): boolean =>
+    survey.waiting?.some((one) => one.name === nameOf(member) && one.hasData === withData) ?? false;
+  const empty = stopped.filter((one) => waits(one, false));
+  const unusable = stopped.filter(
+    (one) => waits(one, true) || (!empty.includes(one) && hasOnlyUnusableData(one, held)),
+  );
+  const missing = without(held);
+  return { copies, members, voters, missing, stopped, unusable, empty, serving, unknown };
+}
+
+/** A peer stops a member whose log lacks entries that it has acknowledged. */
+function hasOnlyUnusableData({ id }: ListedMember, held: readonly MemberCopy[]): boolean {
+  const own = held.filter(({ memberId }) => memberId === id);
+  const isUnusable = (copy: MemberCopy): boolean =>
+    copy.isUnusable === true ||
+    held
+      // A restored cluster can have the member IDs of the old one.
+      .filter((peer) => !areForked(peer, copy))
+      .some(({ acknowledged }) =>
+        acknowledged?.some((m) => m.id === id && m.index > copy.lastIndex),
+      );
+  return own.length > 0 && own.every(isUnusable);
 }
 
 /** A stopped member's state may predate the names, and a client port may withhold the URLs. */

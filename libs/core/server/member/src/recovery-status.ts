@@ -44,6 +44,8 @@ export interface DataSummary {
   readonly forkedPeers?: readonly bigint[] | undefined;
   /** The `PeerScheme.obstacle` of a running member. */
   readonly tlsObstacle?: string | undefined;
+  /** The index that each peer has acknowledged to this member. A shorter log was rolled back. */
+  readonly acknowledged?: readonly { readonly id: bigint; readonly index: Index }[] | undefined;
 }
 
 /** The plan of a process that waits to start, and its reason. Earlier releases omit both. */
@@ -81,6 +83,7 @@ const SCHEMA = union<RecoveryStatus>({
     members: list(object<ListedMember>(MEMBER)),
     hasForceRecord: flag,
     forkedPeers: optional(list(id)),
+    acknowledged: optional(list(object<{ id: bigint; index: Index }>({ id, index: count }))),
     isForcing: optional(flag),
     tlsObstacle: optional(text),
     ...START,

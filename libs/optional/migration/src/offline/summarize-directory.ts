@@ -1,12 +1,17 @@
 /** Describes a member's data directory. It takes no lock and modifies none of the member's files. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import { type DataSummary, FORCE_RECORD } from '@conclave/member';
+import { type DataSummary, FORCE_RECORD, readAcknowledged, readJoinRecord } from '@conclave/member';
 import { readMemberFilesSync } from '@conclave/storage';
 import { readDirectory } from '@conclave/storage/inspect';
 
+export interface DirectorySummary extends DataSummary {
+  /** The member has recorded that it cannot run on this data. */
+  readonly isUnusable: boolean;
+}
+
 /** Throws if the directory is damaged or is not a member's. */
-export async function summarizeDirectory(directory: string): Promise<DataSummary> {
+export async function summarizeDirectory(directory: string): Promise<DirectorySummary> {
   const dataDir = path.resolve(directory);
   const { identity } = readMemberFilesSync(dataDir);
   const { damage, committed, ...contents } = await readDirectory(dataDir);
@@ -16,5 +21,17 @@ export async function summarizeDirectory(directory: string): Promise<DataSummary
     );
   }
   const hasForceRecord = fs.existsSync(path.join(dataDir, 'member', FORCE_RECORD));
-  return { ...identity, ...contents, dataDir, commitIndex: committed.index, hasForceRecord };
+  const read = (name: string): Uint8Array | null => {
+    const file = path.join(dataDir, 'member', name);
+    return fs.existsSync(file) ? fs.readFileSync(file) : null;
+  };
+  return {
+    ...identity,
+    ...contents,
+    dataDir,
+    commitIndex: committed.index,
+    hasForceRecord,
+    acknowledged: readAcknowledged({ readSync: (name) => read(`peers/${name}`) }),
+    isUnusable: Boolean(readJoinRecord({ read: () => read('join') })?.unusable),
+  };
 }

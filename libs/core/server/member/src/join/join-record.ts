@@ -82,7 +82,7 @@ export function newJoinRecord(incarnation: bigint): JoinRecord {
   return { incarnation, decision: null, promotes: false, unusable: null };
 }
 
-export function readJoinRecord(store: JoinStore): JoinRecord | null {
+export function readJoinRecord(store: Pick<JoinStore, 'read'>): JoinRecord | null {
   const bytes = store.read();
   if (bytes === null) return null;
   const [header, json = ''] = decodeUtf8(bytes).split('\n');

@@ -13,11 +13,13 @@ export interface PeerTableFormat<V> {
   write(value: V): string;
 }
 
+type TableStore = Pick<BlobStore, 'readSync' | 'replace'>;
+
 /** One value per peer, persisted in a small file in `member/peers`. */
 export class PeerTable<V> {
   readonly rows = new Map<bigint, V>();
   readonly #format: PeerTableFormat<V>;
-  readonly #store: BlobStore;
+  readonly #store: TableStore;
   readonly #failed: (message: string) => void;
   #isWriting = false;
   /** Whether rows were set since the last write started. */
@@ -27,7 +29,7 @@ export class PeerTable<V> {
   #waitingNext: (() => void)[] = [];
 
   /** Throws an error that names the file if it cannot be read. */
-  constructor(format: PeerTableFormat<V>, store: BlobStore, failed: (message: string) => void) {
+  constructor(format: PeerTableFormat<V>, store: TableStore, failed: (message: string) => void) {
     this.#format = format;
     this.#store = store;
     this.#failed = failed;

@@ -4,6 +4,9 @@ import { PeerTable, type PeerTableFormat } from './peer-table.js';
 
 type Watermark = Parameters<WatermarkStore['save']>[1];
 
+/** The limit of a list in a `RecoveryStatus`. Removed members stay in the file. */
+const ACKNOWLEDGED_MAX = 100;
+
 /** The file `member/peers/held`, with a term and an index per member. */
 const FORMAT: PeerTableFormat<Watermark> = {
   file: 'held',
@@ -23,4 +26,17 @@ export function openWatermarkStore(
 ): WatermarkStore {
   const table = new PeerTable(FORMAT, store, failed);
   return { known: table.rows, save: (id, watermark) => table.set(id, watermark) };
+}
+
+/** Returns the saved watermarks for a diagnosis, or none if the file cannot be read. */
+export function readAcknowledged(
+  files: Pick<BlobStore, 'readSync'>,
+): { id: bigint; index: number }[] {
+  const store = { readSync: (name: string) => files.readSync(name), replace: () => undefined };
+  try {
+    const { rows } = new PeerTable(FORMAT, store, () => undefined);
+    return [...rows].slice(-ACKNOWLEDGED_MAX).map(([id, { index }]) => ({ id, index }));
+  } catch {
+    return [];
+  }
 }

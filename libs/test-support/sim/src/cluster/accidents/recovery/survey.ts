@@ -31,10 +31,15 @@ export function surveyOf({ members }: World, archive: ArchiveCopy | null): Surve
     .filter(({ waiting }) => waiting?.status.type === 'waiting' && waiting.status.hasData)
     .filter(({ host }) => !copies.some(({ label }) => label === host.name))
     .map(({ host }) => host.name);
+  const waiting = members.flatMap((server) => {
+    const status = server.waiting?.status;
+    return status?.type === 'waiting' ? status : [];
+  });
   const survey = {
     copies: archive ? [...copies, archive] : copies,
     uncompared: [],
     unreadable,
+    waiting,
     notes: [],
   };
   return selectCluster(survey, copies.find(({ hasLeader }) => hasLeader)?.clusterId);

@@ -1,0 +1,49 @@
+/** Replaces the advice to restart a member if the survey shows that a restart would change nothing. */
+import { RECOVERY_ADVICE, lacksQuorum } from '../check-quorum.js';
+import type { Finding } from '../facts.js';
+import { listOf } from '../wording.js';
+import type { Survey } from './copies.js';
+import { type ListedMember, hasQuorumWithout, nameOf, situationOf } from './situation.js';
+
+const SEE_NOTE = 'waits for the reason in the note below';
+
+export function correctRestartAdvice(
+  findings: readonly Finding[],
+  survey: Survey,
+): readonly Finding[] {
+  const situation = situationOf(survey);
+  const { unusable, empty } = situation;
+  const cureOf = ({ code, what }: Finding): string | null => {
+    const isAbout = (name: string): boolean => what.startsWith(`${name} is unreachable`);
+    if (code === 'no-answer' && survey.waiting?.length) {
+      return 'the members are running, but have not opened their client ports; the notes below give the reasons';
+    }
+    if (code === 'member-down') {
+      if (survey.waiting?.some(({ name }) => isAbout(name)))
+        return `it is running, and ${SEE_NOTE}`;
+      if (!unusable.map(nameOf).some(isAbout)) return null;
+      const action = lacksQuorum(findings)
+        ? 'keep that data until the cluster has a quorum'
+        : 'move that data aside, and replace the member';
+      return `it cannot run on its data, which was rolled back or damaged; ${action}`;
+    }
+    if (findings.some((one) => one.code === 'tls-changed')) return null;
+    const blocked = [...unusable, ...empty];
+    if ((code !== 'no-quorum' && code !== 'no-leader') || blocked.length === 0) return null;
+    if (hasQuorumWithout(situation, blocked)) {
+      const others = situation.stopped.filter((one) => !blocked.includes(one));
+      return others.length === 0
+        ? null
+        : `restart ${namesOf(others)} with the existing data; ${RECOVERY_ADVICE}`;
+    }
+    return (
+      `the data of ${namesOf(blocked)} is missing, rolled back or damaged, so a restart alone does not restore the quorum. ` +
+      'Keep every data directory, and follow a choice below; --data-dir and --from add other copies to the comparison'
+    );
+  };
+  return findings.map((one) => ({ ...one, cure: cureOf(one) ?? one.cure }));
+}
+
+function namesOf(members: readonly ListedMember[]): string {
+  return listOf(members.map(nameOf));
+}
