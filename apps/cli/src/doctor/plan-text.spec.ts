@@ -83,6 +83,8 @@ function planWithoutData(name: string, flags: Partial<StartFlags>): string {
     namedClusters: [7n],
     survivors: [],
     hasApplied: false,
+    elapsedMs: 0,
+    namesakeAbsentMs: 0,
     configured: { members: LISTED, isComplete: true, clusterId: 7n },
     peers: [],
     contacts,

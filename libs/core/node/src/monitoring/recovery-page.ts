@@ -7,8 +7,8 @@ import {
   type Member,
   RECOVERY_PATH,
   type RecoveryStatus,
+  acknowledgedIn,
   encodeJoinMessage,
-  readAcknowledged,
 } from '@conclave/member';
 import type { Http1Handler } from '@conclave/sockets';
 
@@ -27,7 +27,7 @@ export function recoveryPage(
 /** With authentication, anonymous clients receive no addresses or paths. Peers already have them. */
 export function recoveryStatus(
   name: string,
-  { replica, ports, peerScheme, opened: { log, home } }: Member,
+  { replica, watermarks, peerScheme, opened: { log, home } }: Member,
   port: 'client' | 'peer',
 ): RecoveryStatus {
   const { machine, clusterId, memberId, commitIndex } = replica;
@@ -44,7 +44,7 @@ export function recoveryStatus(
     commitIndex: Math.min(commitIndex, log.lastIndex),
     epochs: replica.lineage.epochs,
     forkedPeers: replica.lineage.forks.map(({ peerId }) => peerId),
-    acknowledged: readAcknowledged(ports.peerFiles),
+    acknowledged: acknowledgedIn(watermarks),
     members: machine.members.map((member) => ({
       id: member.id,
       name: member.name,

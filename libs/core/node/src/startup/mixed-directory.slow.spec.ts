@@ -42,6 +42,7 @@ async function unmix(home: MemberDirectory, force: boolean): Promise<void> {
     flags: { ...START_FLAGS, name: 'a', advertisePeerURLs: [], initialCluster: [], force },
     data: { type: 'member', identity: IDENTITY, mixed: mixed.facts },
     ...{ joinRecord: null, forceRecord: null, listenedMs: 0, hasApplied: false },
+    ...{ elapsedMs: 0, namesakeAbsentMs: 0 },
     ...{ listed: [], namedClusters: [], survivors: [], peers: [], backupEnd: null },
   }) as Plan;
   if (plan.type === 'refuse') {

@@ -86,4 +86,4 @@ export type { PeerNetwork, PeerNetworkEvents, RemoteCluster } from './peers/peer
 export { createBackups } from './snapshots/backup-service.js';
 export { findPredecessor, isPermanentLearner, sharesUrl, stillRunning } from './join/join-rule.js';
 export { WaitLog } from './join/wait-log.js';
-export { readAcknowledged } from './peers/watermark-store.js';
+export { acknowledgedIn, readAcknowledged } from './peers/watermark-store.js';

@@ -120,6 +120,7 @@ export class Member {
   readonly options: MemberOptions;
   readonly ports: MemberPorts;
   readonly incarnations: Incarnations;
+  readonly watermarks: ReturnType<typeof openWatermarkStore>;
   readonly #peers: Peers;
   readonly #snapshots: SnapshotTraffic;
   readonly #attachments: MemberAttachment[] = [];
@@ -154,6 +155,7 @@ export class Member {
     });
     this.#snapshots = this.#newSnapshots(this.#newThrottle(throttle.members));
     this.incarnations = new Incarnations(ports.peerFiles, (message) => ports.fatal(message));
+    this.watermarks = openWatermarkStore(ports.peerFiles, (message) => ports.fatal(message));
     this.#peers = this.#newPeers();
     this.watches = new WatchDispatcher(options.watch, {
       store: opened.machine.store,
@@ -328,7 +330,7 @@ export class Member {
         directory: home,
         transport: this.#peers,
         snapshots: this.#snapshots,
-        watermarks: openWatermarkStore(ports.peerFiles, (message) => ports.fatal(message)),
+        watermarks: this.watermarks,
         provisionalIds: openProvisionalStore(ports.peerFiles, (message) => ports.fatal(message)),
         removed: () => ports.removed(REMOVAL_DELAY_MS),
       },

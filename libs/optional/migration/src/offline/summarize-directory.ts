@@ -31,7 +31,7 @@ export async function summarizeDirectory(directory: string): Promise<DirectorySu
     dataDir,
     commitIndex: committed.index,
     hasForceRecord,
-    acknowledged: readAcknowledged({ readSync: (name) => read(`peers/${name}`) }),
+    acknowledged: readAcknowledged((name) => read(`peers/${name}`)),
     isUnusable: Boolean(readJoinRecord({ read: () => read('join') })?.unusable),
   };
 }

@@ -28,15 +28,15 @@ export function openWatermarkStore(
   return { known: table.rows, save: (id, watermark) => table.set(id, watermark) };
 }
 
-/** Returns the saved watermarks for a diagnosis, or none if the file cannot be read. */
-export function readAcknowledged(
-  files: Pick<BlobStore, 'readSync'>,
-): { id: bigint; index: number }[] {
-  const store = { readSync: (name: string) => files.readSync(name), replace: () => undefined };
-  try {
-    const { rows } = new PeerTable(FORMAT, store, () => undefined);
-    return [...rows].slice(-ACKNOWLEDGED_MAX).map(([id, { index }]) => ({ id, index }));
-  } catch {
-    return [];
-  }
+/** Returns the index that each peer has acknowledged, for a `DataSummary`. */
+export function acknowledgedIn({
+  known,
+}: Pick<WatermarkStore, 'known'>): { id: bigint; index: number }[] {
+  return [...known].slice(-ACKNOWLEDGED_MAX).map(([id, { index }]) => ({ id, index }));
+}
+
+/** Like `acknowledgedIn`, for a stopped member. Throws if the file cannot be read. */
+export function readAcknowledged(readSync: BlobStore['readSync']): { id: bigint; index: number }[] {
+  const table = new PeerTable(FORMAT, { readSync, replace: () => undefined }, () => undefined);
+  return acknowledgedIn({ known: table.rows });
 }

@@ -271,7 +271,8 @@ function checkDuplicateName(
   return (
     `member ${hexId(id)} at ${peerURLs.join()} has the same name and may only be restarting, because ` +
     `it was running while this member waited; it is replaced after ${limitMs / 1_000} s without a ` +
-    `connection. To replace it now, run \`conclavectl member remove ${hexId(id)}\`; to keep it, use another --name`
+    `connection. To replace it now, run \`conclavectl member remove ${hexId(id)}\`; ` +
+    'to keep it, use another --name'
   );
 }
 
