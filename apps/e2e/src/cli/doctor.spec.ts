@@ -111,7 +111,8 @@ test('reports frequent leader changes, a member that its peers cannot reach, and
   const cluster = await start({ members: 3, proxied: new Random(1) });
   const [first, second, third] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   const well = await runDoctor(cluster.endpoints);
-  expect(well).toMatchObject({ code: FINE, found: [{ code: 'no-backup', level: 'note' }] });
+  expect(well.code).toBe(FINE);
+  expect(well.found.map(({ code }) => code)).toEqual(['no-compaction', 'no-backup']);
   const ids = await memberIds(address(first));
   for (let i = 0; i < 6; i++) {
     const leader = await leaderOf(cluster);
