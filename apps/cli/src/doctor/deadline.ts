@@ -89,7 +89,7 @@ export class BoundedEndpoints extends Endpoints {
     return within(
       timeoutMs,
       () => super.client(),
-      () => new LoginError('the login timed out'),
+      () => new LoginError('the login timed out; check --endpoints, and that a quorum is running'),
     );
   }
 }
