@@ -48,6 +48,11 @@ export const ADVICE: Readonly<Record<string, string>> = {
     "A gateway's write deduplication session expired, and this attempt was not applied. The gateway handles this error itself.",
   'sequence-too-low':
     'A gateway resent a write that it had already completed, and this attempt was not applied. The gateway handles this error itself.',
+  'write-id-unsupported':
+    'The write was not applied. Finish and finalize the upgrade, or send the write without an ID.',
+  'write-id-expired':
+    'This attempt was not applied, but an earlier one with this ID may have been. If there was none, create a new ID with the time in the message.',
+  'write-id-reused': 'This request was not applied. Create a new ID for each write.',
   'bad-session':
     'The request has invalid session metadata. Only gateways should set this metadata; remove it from the client.',
   'sort-too-large':

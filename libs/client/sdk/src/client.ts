@@ -61,6 +61,11 @@ export interface ClientOptions {
   readonly pingIntervalMs?: number;
   /** How many times a request is tried on each endpoint. Default: until its timeout. */
   readonly maxAttemptsPerEndpoint?: number;
+  /**
+   * Identifies each write, so that it can be repeated on any endpoint if its response is lost. A server that
+   * does not support this receives ordinary writes. Default: true, unless `channel` or `dial` is set.
+   */
+  readonly exactlyOnce?: boolean;
   /** @deprecated Use `maxAttemptsPerEndpoint`. */
   readonly roundsMax?: number;
   /** A prefix for all keys; see `Client.namespace()`. */
@@ -95,6 +100,7 @@ const CLIENT_OPTIONS = [
   'dialTimeoutMs',
   'pingIntervalMs',
   'maxAttemptsPerEndpoint',
+  'exactlyOnce',
   'roundsMax',
   'signal',
   'metadata',
@@ -354,6 +360,7 @@ function createCaller(options: ClientOptions, space: KeySpace): Caller {
   const settings: CallerSettings = {
     timeoutMs: options.timeoutMs ?? TIMEOUT_MS,
     maxAttemptsPerEndpoint: options.maxAttemptsPerEndpoint ?? options.roundsMax ?? Infinity,
+    exactlyOnce: options.exactlyOnce ?? (options.channel ?? options.dial) === undefined,
     metadata:
       metadata == null
         ? null

@@ -117,6 +117,7 @@ export {
 export {
   SEQUENCE_BELOW_MARK,
   SESSION_CLOSE_METHOD,
+  SESSION_MALFORMED,
   SESSION_OPEN_METHOD,
   SESSION_UNKNOWN,
   IMPORT_IN_PROGRESS,
@@ -124,6 +125,16 @@ export {
   SessionMetadata,
   withWriteSequence,
 } from './calls/session-protocol.js';
+export { SequenceWindow } from './calls/sequence-window.js';
+export {
+  ONCE_SUFFIX,
+  WRITE_ID,
+  WRITE_ID_UNSUPPORTED,
+  formatSessionUuid,
+  validWriteIdMs,
+  withClientSession,
+  writeIdNotCurrent,
+} from './calls/write-id.js';
 export type {
   FragmentFlow,
   UnaryServerCall,

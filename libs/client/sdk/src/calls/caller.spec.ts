@@ -29,6 +29,7 @@ function createCaller(settings: Partial<CallerSettings>, urls = ['a', 'b', 'c'])
   return new Caller(new Channels(urls, endpoints.dial), {
     timeoutMs: 5_000,
     maxAttemptsPerEndpoint: Infinity,
+    exactlyOnce: false,
     metadata: null,
     logIn: null,
     ...settings,

@@ -4,7 +4,8 @@
  * A request has a timeout, but a watch cannot distinguish a frozen server from an idle key. Transport pings
  * take up to 20 s, because gRPC servers limit their rate. So while an endpoint has a watch stream and is
  * silent, the client sends it a gRPC health check. Any response counts, even an error. A request that times
- * out also causes a check, because it may have been slow for reasons of its own.
+ * out also causes a check, because it may have been slow for reasons of its own. So does a write that has waited
+ * for half a second and can move to another endpoint. It stays where it is while the server responds.
  *
  * Time is counted in timer ticks, so a pause of this process is not mistaken for a pause of the server.
  */
@@ -33,6 +34,14 @@ export interface MonitoredStream {
   setStalled(error: ClientError | null): void;
 }
 
+/** An attempt of a write that can be repeated. */
+export interface MonitoredWrite {
+  readonly url: string;
+  waitedTicks: number;
+  /** Ends the attempt, so that the write moves to another endpoint. */
+  abandon(error: ClientError): void;
+}
+
 interface MonitoredEndpoint {
   readonly streams: Set<MonitoredStream>;
   readonly stopTicks: () => void;
@@ -48,6 +57,8 @@ export class Liveness {
   readonly #state: ConnectionState;
   readonly #silenceTicks: number;
   readonly #endpoints = new Map<string, MonitoredEndpoint>();
+  readonly #writes = new Set<MonitoredWrite>();
+  #stopWriteTicks: (() => void) | null = null;
   /**
    * How often streams were abandoned since a health check last succeeded. Each time extends the limit,
    * because on a slow link a check waits behind a large watch response, which would otherwise never arrive.
@@ -69,11 +80,21 @@ export class Liveness {
     this.#stopIfUnused(url);
   }
 
-  /** Records that a request timed out. */
+  addWrite(write: MonitoredWrite): void {
+    write.waitedTicks = 0;
+    this.#writes.add(write);
+    this.#stopWriteTicks ??= startInterval(TICK_MS / 2, () => this.#tickWrites());
+  }
+
+  removeWrite(write: MonitoredWrite): void {
+    this.#writes.delete(write);
+  }
+
+  /** Records that a request timed out, or has waited for long. */
   suspect(url: string): void {
     const endpoint = this.#monitor(url);
     endpoint.isSuspect = true;
-    endpoint.ticksLeft = Math.min(endpoint.ticksLeft, SUSPECT_TICKS);
+    endpoint.ticksLeft = Math.min(endpoint.ticksLeft, SUSPECT_TICKS * (1 + this.#abandoned));
   }
 
   /** Records that anything was received from an endpoint. */
@@ -89,6 +110,14 @@ export class Liveness {
   close(): void {
     for (const { stopTicks } of this.#endpoints.values()) stopTicks();
     this.#endpoints.clear();
+    this.#stopWriteTicks?.();
+  }
+
+  #tickWrites(): void {
+    for (const write of this.#writes) if (++write.waitedTicks > 1) this.suspect(write.url);
+    if (this.#writes.size > 0) return;
+    this.#stopWriteTicks?.();
+    this.#stopWriteTicks = null;
   }
 
   get #ticksMax(): number {
@@ -119,7 +148,9 @@ export class Liveness {
     if (--endpoint.ticksLeft <= 0) this.#unresponsive(url, endpoint);
     else if (
       endpoint.check === null &&
-      this.#ticksMax - endpoint.ticksLeft >= this.#silenceTicks - CHECK_TICKS
+      (endpoint.isSuspect ||
+        this.#abandoned > 0 ||
+        this.#ticksMax - endpoint.ticksLeft >= this.#silenceTicks - CHECK_TICKS)
     ) {
       try {
         this.#sendCheck(url, endpoint);
@@ -156,6 +187,7 @@ export class Liveness {
     const text = `the server at ${url} is not responding`;
     const error = errorFromStatus(Status.UNAVAILABLE, text, { endpoint: url, origin: 'lost' });
     const canMove = this.#channels.urls.some((other) => other !== url);
+    const writes = [...this.#writes].filter((write) => write.url === url);
     if (canMove && endpoint.streams.size > 0) this.#abandoned++;
     this.#state.failed(url, error);
     this.#channels.avoid(url);
@@ -164,6 +196,7 @@ export class Liveness {
       if (canMove) stream.abandon(error);
       else stream.setStalled(error);
     }
+    for (const write of writes) write.abandon(error);
     this.#stopIfUnused(url);
   }
 }

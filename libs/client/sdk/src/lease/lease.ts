@@ -1,6 +1,7 @@
 import { hexId, timerMs } from '@conclave/base';
 import { type LeaseKeepAliveResponse, LeaseService } from '@conclave/wire';
-import { type Caller, backoffMs } from '../calls/caller.js';
+import { backoffMs } from '../calls/backoff.js';
+import type { Caller } from '../calls/caller.js';
 import type { Scope } from '../calls/scope.js';
 import { ClientError, closedError } from '../client-error.js';
 import { asyncDispose } from '../disposal.js';

@@ -1,6 +1,6 @@
 /** Service registration: a key on a lease that is created again whenever the lease is lost. */
 import { offAbort, onAbort } from '../calls/abort.js';
-import { backoffMs } from '../calls/caller.js';
+import { backoffMs } from '../calls/backoff.js';
 import { ClientError } from '../client-error.js';
 import { asyncDispose } from '../disposal.js';
 import type { Value } from '../key-space.js';

@@ -1,5 +1,5 @@
 /** Retries for recipes: after transient failures, and after conflicts with other writers. */
-import { backoffMs } from '../calls/caller.js';
+import { backoffMs } from '../calls/backoff.js';
 import { ClientError } from '../client-error.js';
 import { LinkedAbortController, type WaitOptions, pause } from './pause.js';
 import type { RecipeClient } from './recipe-client.js';

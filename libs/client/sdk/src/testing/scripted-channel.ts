@@ -47,7 +47,12 @@ export class ScriptedEndpoints {
     const timeOut = (): void =>
       events.ended(Status.DEADLINE_EXCEEDED, 'context deadline exceeded', 'lost');
     if (reply === 'silence') {
-      if (timeoutMs !== null) setTimeout(timeOut, timeoutMs);
+      const timer = timeoutMs === null ? undefined : setTimeout(timeOut, timeoutMs);
+      const cancel = (): void => {
+        clearTimeout(timer);
+        events.ended(Status.CANCELLED, 'context canceled', 'lost');
+      };
+      return { ...NO_CALL, cancel };
     } else {
       queueMicrotask(() => {
         if ('end' in reply) return events.ended(reply.end, reply.text ?? '', reply.origin);

@@ -9,7 +9,8 @@
  */
 import { Status, type StatusCode, timerMs } from '@conclave/base';
 import type { WatchResponse } from '@conclave/wire';
-import { type Caller, backoffMs } from '../calls/caller.js';
+import { backoffMs } from '../calls/backoff.js';
+import type { Caller } from '../calls/caller.js';
 import { isTokenRejected } from '../calls/credentials.js';
 import { ClientError, closedError, errorFromStatus } from '../client-error.js';
 import { WatchStream, type WatchStreamEvents } from './watch-stream.js';

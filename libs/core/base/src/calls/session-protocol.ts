@@ -11,7 +11,7 @@ import type { WriteSequence } from './unary-call.js';
  * response for a duplicate.
  */
 export const SessionMetadata = {
-  /** 16 lowercase hexadecimal digits. */
+  /** 16 lowercase hexadecimal digits. For a client, `@` and its start time in 12 digits follow. */
   SESSION: 'conclave-session',
   /** Decimal, starting at 1. */
   SEQUENCE: 'conclave-sequence',
@@ -38,6 +38,9 @@ export const SESSION_CLOSE_METHOD = '/conclave.Session/Close';
 export const SESSION_UNKNOWN = 'conclave: session unknown';
 /** FAILED_PRECONDITION: this attempt was not applied, because its response was already released. */
 export const SEQUENCE_BELOW_MARK = 'conclave: sequence below the lowest unanswered';
+
+/** INVALID_ARGUMENT: this attempt was not applied. */
+export const SESSION_MALFORMED = 'conclave: session metadata is malformed';
 
 /** How far a sequence number may be ahead of the lowest unanswered one. */
 export const SESSION_WINDOW = 4096;

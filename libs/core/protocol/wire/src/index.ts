@@ -3,6 +3,7 @@ export * from './generated/index.js';
 export { allocate, copyOf } from './protobuf/allocate.js';
 export {
   isIdempotent,
+  retryOf,
   type MethodKind,
   type MethodRetry,
   type MethodPermission,

@@ -260,9 +260,15 @@ export const METHOD_TABLE: Readonly<Record<string, Readonly<Record<string, Metho
   }),
 };
 
+/** Returns undefined for a method that Conclave does not have. */
+export function retryOf(
+  method: Pick<MethodDescriptor, 'service' | 'name'>,
+): MethodRetry | undefined {
+  const { service, name } = method;
+  return METHOD_TABLE[service]?.[`${name.charAt(0).toLowerCase()}${name.slice(1)}`]?.[0].repeat;
+}
+
 /** Reports whether a call is read-only or idempotent, and can therefore always be retried. */
 export function isIdempotent(method: Pick<MethodDescriptor, 'service' | 'name'>): boolean {
-  const { service, name } = method;
-  const spec = METHOD_TABLE[service]?.[`${name.charAt(0).toLowerCase()}${name.slice(1)}`];
-  return spec?.[0].repeat === 'always';
+  return retryOf(method) === 'always';
 }

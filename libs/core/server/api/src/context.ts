@@ -45,6 +45,7 @@ import type {
   UnaryCall,
   WriteCallback,
 } from './call/unary-call.js';
+import { WriteIds } from './call/write-ids.js';
 import { LockQueues } from './concurrency/lock-queues.js';
 
 /** etcd's request timeout is this plus two election timeouts. */
@@ -81,12 +82,14 @@ export class ApiContext implements CallRecorder {
   /** When the most recent call finished. */
   #lastFinishMs = 0;
   readonly #headers: HeaderEncoder;
+  readonly #writeIds: WriteIds;
   #isRaisingAlarm = false;
 
   constructor(options: ApiOptions, ports: ApiPorts) {
     this.options = options;
     this.ports = ports;
     this.replica = ports.replica;
+    this.#writeIds = new WriteIds(ports.replica);
     this.durations = new Durations(ports.probe);
     this.access = new Access(ports.replica, ports.auth);
     this.quotas = new QuotaAdmission(ports, this.access, this.quotaBytes);
@@ -178,6 +181,7 @@ export class ApiContext implements CallRecorder {
     // Applying the write without its session would lose the protection against duplicates.
     const isMalformed = session === null || (session !== 0n && call.writeSequence === null);
     if (isMalformed) return call.fail('bad-session');
+    if (call.scope.sessionStartMs !== 0 && !this.#writeIds.admit(call, field)) return;
     call.field = field;
     call.body = body;
     call.written = written;
@@ -217,6 +221,7 @@ export class ApiContext implements CallRecorder {
     if (!result.ok) return call.fail(result.code);
     const applied = result.result;
     if (!applied.ok) {
+      if (applied.code === 'write-id-expired') return this.#writeIds.reject(call);
       if (applied.violation === undefined) return call.fail(applied.code);
       return this.quotas.rejections.full(call, applied.violation);
     }

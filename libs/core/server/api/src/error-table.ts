@@ -14,6 +14,9 @@ import {
   IMPORT_IN_PROGRESS,
   Status,
   type StatusCode,
+  SESSION_MALFORMED,
+  WRITE_ID_UNSUPPORTED,
+  writeIdNotCurrent,
 } from '@conclave/base';
 import type { ReadErrorCode } from '@conclave/mvcc';
 import type { CallFailure, ReplicaErrorCode } from '@conclave/replica';
@@ -180,7 +183,13 @@ export const ERROR_TABLE = Object.freeze({
   ),
   'session-unknown': row(Status.FAILED_PRECONDITION, SESSION_UNKNOWN),
   'sequence-too-low': row(Status.FAILED_PRECONDITION, SEQUENCE_BELOW_MARK),
-  'bad-session': row(Status.INVALID_ARGUMENT, 'conclave: session metadata is malformed'),
+  'bad-session': row(Status.INVALID_ARGUMENT, SESSION_MALFORMED),
+  'write-id-unsupported': row(Status.UNIMPLEMENTED, WRITE_ID_UNSUPPORTED),
+  'write-id-expired': row(Status.FAILED_PRECONDITION, writeIdNotCurrent(0)),
+  'write-id-reused': row(
+    Status.INVALID_ARGUMENT,
+    'conclave: write-id was already used for a different request',
+  ),
   'copied-values-too-large': row(
     Status.INVALID_ARGUMENT,
     'conclave: the transaction was not applied, because the values that ignore_value copies are too large; split it',

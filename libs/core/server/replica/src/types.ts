@@ -2,7 +2,7 @@ import type { Caller } from '@conclave/auth';
 import type { Channel, Clock, Index, StatusCode, Term, TraceSpan } from '@conclave/base';
 import type { ApplyResult, Epoch, Machine } from '@conclave/statemachine';
 import type { WatchHub } from '@conclave/watch';
-import type { ConfChange, LineagePosition } from '@conclave/wire';
+import type { ConfChange, LineagePosition, RequestHeader } from '@conclave/wire';
 import type { LatencyTimeline } from './telemetry/timeline.js';
 
 /** Why a proposal or read failed. `api` maps these codes to etcd's errors. */
@@ -49,6 +49,8 @@ export interface Proposal {
   readonly session: bigint;
   readonly sequence: number;
   readonly lowestUnanswered: number;
+  /** Set if a client has chosen the session. */
+  readonly client?: Pick<RequestHeader, 'sessionStartMs' | 'memberStartMs' | 'checksum'> | null;
   /** The user whose permissions are checked when the entry is applied. Anonymous by default. */
   readonly caller?: Caller;
   /** Absent for internal proposals. */

@@ -3,9 +3,11 @@ import { AuthStore, Tokens } from '@conclave/auth';
 import { ETCD_DEFAULTS, type EngineOp, type EngineRow } from '@conclave/base';
 import { Lessor, MAX_TTL_SECONDS } from '@conclave/lease';
 import type { KvStore } from '@conclave/mvcc';
+import type { RequestHeader } from '@conclave/wire';
 import { Alarms } from './alarms.js';
 import { ArchiveTimeline } from './archive-timeline.js';
 import { authRows, takeAuthOps } from './persistence/auth-rows.js';
+import { ClientSessions } from './client-sessions.js';
 import { Lineage } from './lineage.js';
 import { Importer } from './apply/importer.js';
 import { Membership } from './membership.js';
@@ -19,6 +21,7 @@ import type { V2State } from './v2-state.js';
 export interface ComponentOptions {
   /** For tests only. It must be the same on every member. */
   readonly sessions?: SessionLimits;
+  readonly clientSessions?: SessionLimits;
   /** How long an unused simple token stays valid. Default: 300,000. */
   readonly tokenTtlMs?: number;
 }
@@ -39,6 +42,7 @@ export class StateComponents {
   readonly lineage = new Lineage();
   readonly quotas: Quotas;
   readonly sessions: Sessions;
+  readonly clientSessions: ClientSessions;
   readonly importer: Importer;
   readonly upgrade: UpgradeProgress;
   readonly recovery: Recovery;
@@ -57,11 +61,17 @@ export class StateComponents {
     });
     this.quotas = new Quotas(store.usage);
     this.sessions = new Sessions(options.sessions);
+    this.clientSessions = new ClientSessions(options.clientSessions);
     const { leases, leaseRows, auth, tokens } = this;
     this.importer = new Importer({ store, leases, leaseRows, auth, tokens, feature });
     this.recovery = new Recovery({ store, auth, v2 });
     const members = () => this.membership.members.filter(({ isStandby }) => !isStandby);
     this.upgrade = new UpgradeProgress({ feature, featureSupported, members });
+  }
+
+  /** Returns the table of a request's session. */
+  sessionsOf({ sessionStartMs }: RequestHeader): Sessions {
+    return sessionStartMs === 0 ? this.sessions : this.clientSessions;
   }
 
   reset(): void {
@@ -74,6 +84,7 @@ export class StateComponents {
     this.membership.reset();
     this.alarms.reset();
     this.sessions.reset();
+    this.clientSessions.reset();
     this.quotas.reset();
     this.archive.reset();
     this.lineage.reset();
@@ -87,6 +98,7 @@ export class StateComponents {
     this.membership.takeOps(ops);
     this.alarms.takeOps(ops);
     this.sessions.takeOps(ops);
+    this.clientSessions.takeOps(ops);
     takeAuthOps(this.auth, ops);
     this.importer.takeOps(ops);
     this.v2.takeOps(ops);
@@ -105,6 +117,7 @@ export class StateComponents {
         this.membership.rows(),
         this.alarms.rows(),
         this.sessions.rows(),
+        this.clientSessions.rows(),
         authRows(this.auth),
         this.importer.rows(),
         this.v2.rows(),

@@ -45,10 +45,12 @@ export const Feature = {
   STANDBY: 11,
   /** Members propose lost writes again, and elect a leader as soon as its connection closes. */
   FAILOVER: 11,
+  /** Clients have sessions of their own. */
+  WRITE_IDS: 12,
 } as const;
 
 /** The highest feature number that this build supports. */
-export const FEATURE_SUPPORTED = 11;
+export const FEATURE_SUPPORTED = 12;
 
 /** The last number of release 356e954. Up to this one, the leader does not wait for finalization. */
 export const AUTOMATIC_FEATURE_MAX = Feature.TIMELINE;
@@ -64,6 +66,7 @@ export const FEATURE_SUMMARIES: ReadonlyMap<number, string> = new Map([
     Feature.REVISION_GAP,
     'revisions that stay unique after a recovery that loses writes, --standby, and failover without errors',
   ],
+  [Feature.WRITE_IDS, 'writes that a client can repeat on another gateway or member'],
 ]);
 
 /** Returns the error message for a build that is too old for the cluster. */

@@ -1,4 +1,5 @@
 import { EMPTY_BYTES, type EngineOp } from '@conclave/base';
+import { RequestHeader } from '@conclave/wire';
 import { SESSION_LIMITS, type SessionLimits, Sessions } from './sessions.js';
 import type { ApplyResult } from './types.js';
 
@@ -19,10 +20,11 @@ class Feed {
 
   write(id: bigint, sequence: number, lowest: number, body = EMPTY_BYTES): string {
     const index = ++this.index;
-    const admission = this.sessions.admit(id, sequence, lowest, index);
+    const header = RequestHeader.create({ session: id, sequence, lowestUnanswered: lowest });
+    const admission = this.sessions.admit(header, index);
     if (admission.type === 'rejected') return admission.code;
     if (admission.type === 'duplicate') return 'duplicate';
-    this.sessions.record(id, sequence, index, done(index, body));
+    this.sessions.record(header, index, done(index, body));
     return 'applied';
   }
 
@@ -102,7 +104,8 @@ test('limits stored bytes per session and in total', () => {
   const feed = new Feed({ sessionBytesMax: 10, totalBytesMax: 12, responseBytesMax: 8 });
   const body = new Uint8Array(6);
   const bodyOf = (id: bigint, sequence: number): number | null | undefined => {
-    const admission = feed.sessions.admit(id, sequence, 1, ++feed.index);
+    const header = RequestHeader.create({ session: id, sequence, lowestUnanswered: 1 });
+    const admission = feed.sessions.admit(header, ++feed.index);
     if (admission.type !== 'duplicate' || !admission.result.ok) return undefined;
     return admission.result.body === null ? null : admission.result.body.length;
   };

@@ -1,5 +1,5 @@
 /**
- * Client sessions, which deduplicate retried writes (Raft thesis, section 6.3).
+ * Sessions, which deduplicate retried writes (Raft thesis, section 6.3).
  *
  * A write carries a session ID, a sequence number and the lowest sequence number that still awaits
  * a response. The highest such value seen is the session's mark. Responses below the mark are
@@ -31,7 +31,7 @@ import {
 } from '@conclave/base';
 import { VarintReader, varintSize, writeVarint } from '@conclave/mvcc';
 import { type RequestHeader, SessionAnswer, SessionRow } from '@conclave/wire';
-import { keyId, sessionKey } from './persistence/rows.js';
+import { RowKind, idKey, keyId } from './persistence/rows.js';
 import type { ApplyErrorCode, ApplyResult } from './types.js';
 
 /** These limits affect apply results, so they must be the same on every member. */
@@ -46,6 +46,8 @@ export interface SessionLimits {
   readonly sessionBytesMax: number;
   /** Total stored bodies of all sessions. */
   readonly totalBytesMax: number;
+  /** Above this number of stored responses, the least recently used sessions are evicted. */
+  readonly totalResponsesMax: number;
 }
 
 export const SESSION_LIMITS: SessionLimits = Object.freeze({
@@ -54,9 +56,13 @@ export const SESSION_LIMITS: SessionLimits = Object.freeze({
   responseBytesMax: 16 * 1024,
   sessionBytesMax: 1024 * 1024,
   totalBytesMax: 64 * 1024 * 1024,
+  totalResponsesMax: Infinity,
 });
 
-interface Session {
+/** Empty in the session of a gateway. */
+type SessionOwner = Pick<SessionRow, 'user' | 'startMs'>;
+
+export interface Session extends Readonly<SessionOwner> {
   readonly id: bigint;
   mark: number;
   lastIndex: Index;
@@ -68,18 +74,25 @@ interface Session {
 export type Admission =
   | { readonly type: 'apply' }
   | { readonly type: 'duplicate'; readonly result: ApplyResult; readonly choices?: number[] }
-  | { readonly type: 'rejected'; readonly code: 'session-unknown' | 'sequence-too-low' };
+  | { readonly type: 'rejected'; readonly code: ApplyErrorCode };
 
 const NEW: Admission = Object.freeze({ type: 'apply' });
+const NO_OWNER: SessionOwner = Object.freeze({ user: '', startMs: 0 });
 
 export class Sessions {
   readonly #limits: SessionLimits;
-  readonly #sessions = new Map<bigint, Session>();
+  readonly #rowKind: number;
+  /** Least recently used first, unless `#isRestored` is set. */
+  #sessions = new Map<bigint, Session>();
+  #isRestored = false;
+  #newest: Session | null = null;
   readonly #dirty = new Set<bigint>();
   #totalBytes = 0;
+  #totalResponses = 0;
 
-  constructor(limits: SessionLimits = SESSION_LIMITS) {
+  constructor(limits: SessionLimits = SESSION_LIMITS, rowKind: number = RowKind.SESSION) {
     this.#limits = limits;
+    this.#rowKind = rowKind;
   }
 
   get size(): number {
@@ -87,12 +100,12 @@ export class Sessions {
   }
 
   /** Opens a session, or marks an open one as recently used. */
-  open(id: bigint, index: Index): void {
+  open(id: bigint, index: Index, { user, startMs } = NO_OWNER): void {
     assert(id !== 0n, 'the session ID is not 0');
     const open = this.#sessions.get(id);
     if (open !== undefined) return this.#use(open, index);
-    this.#sessions.set(id, { id, mark: 1, lastIndex: index, bytes: 0, responses: new NumberMap() });
-    this.#dirty.add(id);
+    const responses = new NumberMap<SessionAnswer>();
+    this.#use({ id, user, startMs, mark: 1, lastIndex: index, bytes: 0, responses }, index);
     if (this.#sessions.size > this.#limits.sessionsMax) this.#evict();
   }
 
@@ -101,9 +114,20 @@ export class Sessions {
     const session = this.#sessions.get(id);
     if (session === undefined) return;
     this.#totalBytes -= session.bytes;
+    this.#totalResponses -= session.responses.size;
     this.#sessions.delete(id);
     this.#dirty.add(id);
   }
+
+  protected get(id: bigint): Session | undefined {
+    return this.#sessions.get(id);
+  }
+
+  protected closeAll(): void {
+    for (const id of this.#sessions.keys()) this.close(id);
+  }
+
+  protected evicted(_session: Session): void {}
 
   /** Reports whether `admit` would let the write be applied, without changing anything. */
   isNew({ session: id, sequence, lowestUnanswered: lowest }: RequestHeader): boolean {
@@ -113,7 +137,8 @@ export class Sessions {
   }
 
   /** Advances the mark and decides whether the write must be applied. */
-  admit(id: bigint, sequence: number, lowest: number, index: Index): Admission {
+  admit(header: RequestHeader, index: Index): Admission {
+    const { session: id, sequence, lowestUnanswered: lowest, checksum } = header;
     const session = this.#sessions.get(id);
     if (session === undefined) return { type: 'rejected', code: 'session-unknown' };
     this.#use(session, index);
@@ -123,13 +148,18 @@ export class Sessions {
     if (sequence < session.mark) return { type: 'rejected', code: 'sequence-too-low' };
     const stored = session.responses.get(sequence);
     if (stored === undefined) return NEW;
+    if (stored.checksum !== checksum) return { type: 'rejected', code: 'write-id-reused' };
     const duplicate = { type: 'duplicate', result: resultOf(stored) } as const;
     const hasChoices = stored.dropped && stored.body.length > 0;
     return hasChoices ? { ...duplicate, choices: decodeChoices(stored.body) } : duplicate;
   }
 
   /** Stores the result of a write that was admitted at the same index. */
-  record(id: bigint, sequence: number, index: Index, result: ApplyResult): void {
+  record(
+    { session: id, sequence, checksum }: RequestHeader,
+    index: Index,
+    result: ApplyResult,
+  ): void {
     const session = this.#sessions.get(id);
     if (session === undefined) return; // The entry closed its own session.
     assert(session.lastIndex === index, 'a result is recorded at the index of its admission');
@@ -139,7 +169,7 @@ export class Sessions {
     );
     const body = storedBody(result);
     const keeps = body !== null && this.#canStore(session, body.length);
-    const response = SessionAnswer.create({ sequence, index, revision: result.revision });
+    const response = SessionAnswer.create({ sequence, index, revision: result.revision, checksum });
     if (keeps) response.body = compact(body);
     if (!result.ok) response.error = result.code;
     else response.dropped = !keeps || result.body === null;
@@ -151,34 +181,40 @@ export class Sessions {
       this.#limits.windowMax + 1,
       'stored responses are within the window',
     );
+    this.#totalResponses++;
+    while (this.#totalResponses > this.#limits.totalResponsesMax) this.#evict();
   }
 
   /** Returns an error message, or null. Throws DecodeError. */
   restore(row: EngineRow): string | null {
     const id = keyId(row.key, 0, 1);
     if (id === null || id === 0n) return 'state: invalid session row';
-    const { mark, lastIndex, answers } = SessionRow.decode(row.value);
-    const session: Session = { id, mark, lastIndex, bytes: 0, responses: new NumberMap() };
+    const { user, startMs, mark, lastIndex, answers } = SessionRow.decode(row.value);
+    const responses = new NumberMap<SessionAnswer>();
+    const session: Session = { id, user, startMs, mark, lastIndex, bytes: 0, responses };
     for (const response of answers) {
       if (response.sequence < mark) return 'state: invalid session row';
       session.responses.set(response.sequence, response);
       session.bytes += response.body.length;
     }
     this.#totalBytes += session.bytes;
+    this.#totalResponses += responses.size;
     this.#sessions.set(id, session);
+    this.#isRestored = true;
     return null;
   }
 
   reset(): void {
     this.#sessions.clear();
     this.#dirty.clear();
-    this.#totalBytes = 0;
+    this.#newest = null;
+    this.#totalBytes = this.#totalResponses = 0;
   }
 
   /** Appends one operation for each session that changed since the last call. */
   takeOps(ops: EngineOp[]): void {
     for (const id of this.#dirty) {
-      const key = sessionKey(id);
+      const key = idKey(this.#rowKind, id);
       const session = this.#sessions.get(id);
       if (session === undefined) ops.push({ type: 'delete', key });
       else ops.push({ type: 'put', key, value: encodeSession(session) });
@@ -189,22 +225,33 @@ export class Sessions {
   /** Returns all rows, sorted by ID. */
   rows(): EngineRow[] {
     const all = [...this.#sessions.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
-    return all.map((session) => ({ key: sessionKey(session.id), value: encodeSession(session) }));
+    return all.map((session) => ({
+      key: idKey(this.#rowKind, session.id),
+      value: encodeSession(session),
+    }));
   }
 
   #use(session: Session, index: Index): void {
     assertLe(session.lastIndex, index, 'log indexes do not decrease');
     session.lastIndex = index;
     this.#dirty.add(session.id);
+    if (this.#newest === session) return;
+    this.#newest = session;
+    this.#sessions.delete(session.id);
+    this.#sessions.set(session.id, session);
   }
 
   /** Closes the least recently used session. */
   #evict(): void {
-    let oldest: Session | null = null;
-    for (const session of this.#sessions.values()) {
-      if (oldest === null || session.lastIndex < oldest.lastIndex) oldest = session;
+    if (this.#isRestored) {
+      this.#sessions = new Map(
+        [...this.#sessions].sort(([, a], [, b]) => a.lastIndex - b.lastIndex),
+      );
+      this.#isRestored = false;
     }
-    if (oldest !== null) this.close(oldest.id);
+    const oldest = this.#sessions.values().next().value as Session;
+    this.close(oldest.id);
+    this.evicted(oldest);
   }
 
   /** Discards the responses below the new mark. O(min(distance moved, stored responses)). */
@@ -224,6 +271,7 @@ export class Sessions {
     const response = session.responses.get(sequence);
     if (response === undefined) return;
     session.responses.delete(sequence);
+    this.#totalResponses--;
     session.bytes -= response.body.length;
     this.#totalBytes -= response.body.length;
   }
@@ -235,13 +283,13 @@ export class Sessions {
   }
 }
 
-function encodeSession({ mark, lastIndex, responses: stored }: Session): Uint8Array {
+function encodeSession({ user, startMs, mark, lastIndex, responses: stored }: Session): Uint8Array {
   const answers: SessionAnswer[] = [];
   for (let sequence = mark; answers.length < stored.size; sequence++) {
     const response = stored.get(sequence);
     if (response !== undefined) answers.push(response);
   }
-  return SessionRow.encode({ mark, lastIndex, answers });
+  return SessionRow.encode({ mark, lastIndex, answers, user, startMs });
 }
 
 function storedBody(result: ApplyResult): Uint8Array | null {

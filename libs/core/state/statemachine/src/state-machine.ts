@@ -177,6 +177,10 @@ export class StateMachine implements Machine {
     return this.#parts.lineage;
   }
 
+  get writeIdHorizonMs(): number {
+    return this.#parts.clientSessions.horizonMs;
+  }
+
   get recoveryStamp(): number | null {
     return this.#feature >= Feature.REVISION_GAP ? this.#parts.recovery.stamp : null;
   }
@@ -255,7 +259,7 @@ export class StateMachine implements Machine {
       return false;
     }
     if (command.type === 'import') return this.#parts.importer.prefetch(command.request, ready);
-    if (header.session !== 0n && !this.#parts.sessions.isNew(header)) return true;
+    if (header.session !== 0n && !this.#parts.sessionsOf(header).isNew(header)) return true;
     const write = this.#applier.writeOf(decoded, entry);
     if (write === null) return true;
     this.store.stage(write, this.leases);
@@ -361,10 +365,11 @@ export class StateMachine implements Machine {
     nowMs: number,
     effects: ApplyEffects,
   ): ApplyResult {
-    const { session, sequence, lowestUnanswered } = decoded.header;
+    const { header } = decoded;
     const { revision } = this.store;
-    if (session === 0n) return this.#applier.apply(decoded, entry, nowMs, effects);
-    const admission = this.#parts.sessions.admit(session, sequence, lowestUnanswered, entry.index);
+    if (header.session === 0n) return this.#applier.apply(decoded, entry, nowMs, effects);
+    const sessions = this.#parts.sessionsOf(header);
+    const admission = sessions.admit(header, entry.index);
     if (admission.type === 'duplicate') {
       const { result, choices } = admission;
       const outcome = choices && this.#applier.repeatedOutcome(decoded, result.revision, choices);
@@ -372,8 +377,7 @@ export class StateMachine implements Machine {
     }
     if (admission.type === 'rejected') return { ok: false, code: admission.code, revision };
     const result = this.#applier.apply(decoded, entry, nowMs, effects);
-    if (result.ok || !RETRIED_ERRORS.has(result.code))
-      this.#parts.sessions.record(session, sequence, entry.index, result);
+    if (result.ok || !RETRIED_ERRORS.has(result.code)) sessions.record(header, entry.index, result);
     return result;
   }
 

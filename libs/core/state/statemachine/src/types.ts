@@ -33,6 +33,8 @@ export type ApplyErrorCode =
   | 'not-enough-started'
   | 'session-unknown'
   | 'sequence-too-low'
+  | 'write-id-expired'
+  | 'write-id-reused'
   | 'unknown-request'
   /** An import is in progress, so clients cannot write. */
   | 'importing'
@@ -141,6 +143,8 @@ export interface Machine {
   readonly lineage: LineageView;
   /** See `Recovery.stamp`. Null until the feature number allows recoveries to be recorded. */
   readonly recoveryStamp: number | null;
+  /** A new client session must start after this time. See client-sessions.ts. */
+  readonly writeIdHorizonMs: number;
   readonly appliedIndex: Index;
   readonly appliedTerm: Term;
   readonly confState: ConfState;

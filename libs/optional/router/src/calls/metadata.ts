@@ -5,6 +5,8 @@ import {
   EMPTY_METADATA,
   ExtensionMetadata,
   type Metadata,
+  SessionMetadata,
+  type WriteSequence,
 } from '@conclave/base';
 
 /** The metadata from which a member determines the user. */
@@ -15,7 +17,7 @@ export const CREDENTIAL_NAMES: readonly string[] = [
 ];
 
 /**
- * The metadata that is forwarded to members. In particular, a client's session metadata is dropped.
+ * The metadata that is forwarded to members. Client endpoints set a session only for a write ID.
  */
 const FORWARDED: readonly string[] = [
   ...CREDENTIAL_NAMES,
@@ -23,8 +25,20 @@ const FORWARDED: readonly string[] = [
   'traceparent',
   'tracestate',
   BACKUP_POSITION,
+  SessionMetadata.SESSION,
   ...Object.values(ExtensionMetadata),
 ];
+
+/** Returns the position of a write in its client's session, or null if the write has no ID. */
+export function clientSequenceOf(metadata: Metadata, address: string): WriteSequence | null {
+  const sequence = metadata.get(SessionMetadata.SEQUENCE);
+  if (sequence === undefined) return null;
+  return {
+    sequence: Number(sequence),
+    lowest: Number(metadata.get(SessionMetadata.LOWEST)),
+    address,
+  };
+}
 
 export function forwardedMetadata(metadata: Metadata): Metadata {
   return selectMetadata(metadata, FORWARDED);

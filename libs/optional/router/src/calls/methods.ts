@@ -3,8 +3,23 @@
  * `wire` has a rule for each method. For some methods, `classify` finds a less strict rule by
  * inspecting the request.
  */
-import { LeaseGrantRequest, METHOD_ROWS, type MethodRule, MethodRules } from '@conclave/wire';
-import { ExtensionMetadata, type RequestHeaders, concatBytes } from '@conclave/base';
+import {
+  EtcdError,
+  LeaseGrantRequest,
+  METHOD_ROWS,
+  type MethodRule,
+  MethodRules,
+} from '@conclave/wire';
+import {
+  ExtensionMetadata,
+  type RequestHeaders,
+  SEQUENCE_BELOW_MARK,
+  SESSION_MALFORMED,
+  Status,
+  type StatusCode,
+  concatBytes,
+  validWriteIdMs,
+} from '@conclave/base';
 import { FieldScanner, varintField, withVarints } from '../protobuf/scanner.js';
 
 const { READ, READ_KEYS, READ_ANY, READ_SEEN, MANY_SEEN } = MethodRules;
@@ -102,6 +117,29 @@ function txnReads(bytes: Uint8Array, lo: number, hi: number, depth: number): Txn
   }
   if (scan.bad) return 'writes';
   return ranges > 0 && serializable ? 'serializable' : 'reads';
+}
+
+/** Errors that a member returns without a stored result: quota, load, authentication and the session. */
+const EARLY_ERRORS: ReadonlySet<StatusCode | string> = new Set<StatusCode | string>([
+  Status.RESOURCE_EXHAUSTED,
+  Status.UNAUTHENTICATED,
+  Status.PERMISSION_DENIED,
+  Status.UNIMPLEMENTED,
+  EtcdError.TOO_MANY_REQUESTS,
+  EtcdError.USER_EMPTY,
+  EtcdError.NOT_FOR_LEARNER,
+  SEQUENCE_BELOW_MARK,
+  SESSION_MALFORMED,
+]);
+
+/**
+ * Reports whether the error of a repeated write says nothing about its earlier attempts. The quota, for
+ * example, may have been sufficient then.
+ */
+export function leavesOutcomeOpen(code: StatusCode, message: string): boolean {
+  return (
+    EARLY_ERRORS.has(code) || EARLY_ERRORS.has(message) || validWriteIdMs(code, message) !== null
+  );
 }
 
 /** Reports whether a LeaseGrantRequest lets the server choose the ID. */

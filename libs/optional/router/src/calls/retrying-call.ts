@@ -18,11 +18,13 @@ import {
   type Metadata,
   type NumberMap,
   SEQUENCE_BELOW_MARK,
+  SESSION_MALFORMED,
   SESSION_UNKNOWN,
   Status,
   type StatusCode,
   TraceMetadata,
   type TraceSpan,
+  WRITE_ID_UNSUPPORTED,
   type WriteSequence,
   hexId,
 } from '@conclave/base';
@@ -32,20 +34,10 @@ import { Attempt, type AttemptOwner } from './attempt.js';
 import { type LinkWaiter, type RouterContext, shouldMove, retryDelayMs } from '../context.js';
 import type { LinkEntry, LinkUser } from '../members/member-link.js';
 import { withAddress } from './metadata.js';
-import { classify, wantsLeaseId, withLeaseId } from './methods.js';
+import { classify, leavesOutcomeOpen, wantsLeaseId, withLeaseId } from './methods.js';
 import type { RevisionWaiter } from '../members/revision-floor.js';
 import type { SessionSlot, SessionWaiter } from './session-pool.js';
 import type { Timer } from '../timer-wheel.js';
-
-/** Errors that a member returns before it proposes a write: quota, load and authentication. */
-const PRE_PROPOSAL_ERRORS: ReadonlySet<StatusCode | string> = new Set<StatusCode | string>([
-  Status.RESOURCE_EXHAUSTED,
-  Status.UNAUTHENTICATED,
-  Status.PERMISSION_DENIED,
-  EtcdError.TOO_MANY_REQUESTS,
-  EtcdError.USER_EMPTY,
-  EtcdError.NOT_FOR_LEARNER,
-]);
 
 /** What all calls with the same request headers share. */
 export interface CallRoute {
@@ -58,6 +50,8 @@ export interface CallRoute {
   readonly trace: TraceSpan | undefined;
   /** The client set `hasleader`. */
   readonly requiresLeader?: boolean;
+  /** Set if the write is in its client's session, and needs none of the gateway's. */
+  readonly clientSequence?: WriteSequence | null;
 }
 
 type Phase = 'request' | 'session' | 'link' | 'newest' | 'delay' | 'running' | 'done';
@@ -139,7 +133,7 @@ export abstract class RetryingCall
     this.#clientDeadlineMs = timeoutMs === null ? null : now + timeoutMs - waitedMs;
     this.#timeoutMs = Math.min(timeoutMs ?? requestTimeoutMs, requestTimeoutMaxMs) - waitedMs;
     this.context.timers.set(this, now + this.#timeoutMs);
-    if (this.#rule.repeat === 'session') this.#takeSlot();
+    if (this.isSessionWrite && !this.#route.clientSequence) this.#takeSlot();
     else this.retry();
   }
 
@@ -250,7 +244,8 @@ export abstract class RetryingCall
 
   #writeSequence(entry: LinkEntry): WriteSequence | null {
     const slot = this.#slot;
-    const { address, rule } = this.#route;
+    const { address, rule, clientSequence } = this.#route;
+    if (clientSequence) return clientSequence;
     if (slot !== null) return { sequence: slot.sequence, lowest: slot.session.lowest, address };
     // In the metadata, the address would stop the reads of different clients from sharing their headers.
     const needsAddress = rule.kind !== 'write' && entry.channel.needsClientAddresses === true;
@@ -326,16 +321,13 @@ export abstract class RetryingCall
   }
 
   /**
-   * Ends the call with a member's status. A rejection before the proposal does not determine the
-   * outcome of a write whose earlier attempt may have been applied: the quota, for example, may
-   * have been sufficient then.
+   * Ends the call with a member's status. Only a member of an earlier release finds a session malformed.
    */
   #finishWithMemberStatus(code: StatusCode, message: string): void {
-    const isUnknown =
-      this.#outcomeUnknown &&
-      this.#slot !== null &&
-      (PRE_PROPOSAL_ERRORS.has(code) || PRE_PROPOSAL_ERRORS.has(message));
-    if (isUnknown) this.finish(Status.UNAVAILABLE, EtcdError.TIMEOUT);
+    if (this.#outcomeUnknown && this.isSessionWrite && leavesOutcomeOpen(code, message)) {
+      this.finish(Status.UNAVAILABLE, EtcdError.TIMEOUT);
+    } else if (message === SESSION_MALFORMED)
+      this.finish(Status.UNIMPLEMENTED, WRITE_ID_UNSUPPORTED);
     else this.finish(code, message);
   }
 

@@ -2,37 +2,28 @@
  * Sessions make it safe to retry a write. A write gets a session and a sequence number before its
  * first attempt and uses them for every attempt, so the cluster applies it at most once.
  *
- * `lowest` is the first sequence number that is still in use. It lets members discard the responses
- * that they retain for earlier ones. At most `SESSION_WINDOW` numbers are at or above `lowest`. If
- * one slow write fills the window, the pool opens another session.
- *
- * Invariants: lowest <= next. Each sequence number is issued once. `lowest` never passes a write
- * that may still be retried.
+ * If one slow write fills the window of a session, the pool opens another.
  */
 import {
   EMPTY_METADATA,
   type Metadata,
-  SESSION_WINDOW,
+  SequenceWindow,
   SessionMetadata,
   assert,
-  assertLt,
 } from '@conclave/base';
 import type { RouterRandom } from '../options.js';
 
-export class Session {
+export class Session extends SequenceWindow {
   readonly id: bigint;
   /** The ID as 16 lowercase hex digits. */
   readonly name: string;
   state: 'opening' | 'open' | 'dead' = 'opening';
-  #next = 1;
-  #lowest = 1;
-  /** A ring indexed by sequence number modulo the window. 1 means that the write has finished. */
-  readonly #finished = new Uint8Array(SESSION_WINDOW);
   /** The last argument of `addTo`, which most writes share. */
   #metadata: Metadata = EMPTY_METADATA;
   #withSession: Metadata;
 
   constructor(id: bigint) {
+    super();
     this.id = id;
     this.name = id.toString(16).padStart(16, '0');
     this.#withSession = new Map([[SessionMetadata.SESSION, this.name]]);
@@ -48,30 +39,6 @@ export class Session {
       this.#metadata = metadata;
     }
     return this.#withSession;
-  }
-
-  get lowest(): number {
-    return this.#lowest;
-  }
-
-  hasCapacity(): boolean {
-    return this.#next - this.#lowest < SESSION_WINDOW;
-  }
-
-  take(): number {
-    assert(this.hasCapacity(), 'session window is full');
-    return this.#next++;
-  }
-
-  /** Records that the write with this sequence number will not be retried. */
-  release(sequence: number): void {
-    assertLt(sequence, this.#next, 'released sequence number');
-    assert(sequence >= this.#lowest, 'sequence number was already released');
-    this.#finished[sequence % SESSION_WINDOW] = 1;
-    while (this.#lowest < this.#next && this.#finished[this.#lowest % SESSION_WINDOW] === 1) {
-      this.#finished[this.#lowest % SESSION_WINDOW] = 0;
-      this.#lowest++;
-    }
   }
 }
 

@@ -32,7 +32,6 @@ export class RouterUnaryHandler implements UnaryHandler {
     this.#gets = mayCache ? new GetRoute(context, route) : null;
   }
 
-  /** Ignores a client's write sequence, because the router assigns its own. */
   handle(
     responder: UnaryResponder,
     callId: number,

@@ -130,6 +130,9 @@ export interface RequestHeader {
   ID: bigint;
   username: string;
   authRevision: number;
+  sessionStartMs: number;
+  memberStartMs: number;
+  checksum: number;
   session: bigint;
   sequence: number;
   lowestUnanswered: number;
@@ -140,6 +143,9 @@ const RequestHeaderFields: FieldNames = new Map([
   [1, 'ID'],
   [2, 'Username'],
   [3, 'AuthRevision'],
+  [997, 'SessionStartMs'],
+  [998, 'MemberStartMs'],
+  [999, 'Checksum'],
   [1000, 'Session'],
   [1001, 'Sequence'],
   [1002, 'LowestUnanswered'],
@@ -151,6 +157,9 @@ export function newRequestHeader(): RequestHeader {
     ID: 0n,
     username: '',
     authRevision: 0,
+    sessionStartMs: 0,
+    memberStartMs: 0,
+    checksum: 0,
     session: 0n,
     sequence: 0,
     lowestUnanswered: 0,
@@ -168,6 +177,15 @@ export function sizeRequestHeader(m: RequestHeader): number {
   }
   if (m.authRevision !== 0) {
     n += 1 + sizeNumber(m.authRevision);
+  }
+  if (m.sessionStartMs !== 0) {
+    n += 2 + sizeNumber(m.sessionStartMs);
+  }
+  if (m.memberStartMs !== 0) {
+    n += 2 + sizeNumber(m.memberStartMs);
+  }
+  if (m.checksum !== 0) {
+    n += 2 + sizeUint32(m.checksum);
   }
   if (m.session !== 0n) {
     n += 2 + sizeBigint(m.session);
@@ -196,6 +214,21 @@ export function writeRequestHeader(m: RequestHeader, out: Uint8Array, at: number
   if (m.authRevision !== 0) {
     out[at++] = 24;
     at = writeNumber(m.authRevision, out, at);
+  }
+  if (m.sessionStartMs !== 0) {
+    out[at++] = 168;
+    out[at++] = 62;
+    at = writeNumber(m.sessionStartMs, out, at);
+  }
+  if (m.memberStartMs !== 0) {
+    out[at++] = 176;
+    out[at++] = 62;
+    at = writeNumber(m.memberStartMs, out, at);
+  }
+  if (m.checksum !== 0) {
+    out[at++] = 184;
+    out[at++] = 62;
+    at = writeUint32(m.checksum, out, at);
   }
   if (m.session !== 0n) {
     out[at++] = 192;
@@ -234,6 +267,18 @@ export function mergeRequestHeader(r: Reader, m: RequestHeader): void {
       }
       case 24: {
         m.authRevision = r.uint64Number();
+        break;
+      }
+      case 7976: {
+        m.sessionStartMs = r.uint64Number();
+        break;
+      }
+      case 7984: {
+        m.memberStartMs = r.uint64Number();
+        break;
+      }
+      case 7992: {
+        m.checksum = r.uint32();
         break;
       }
       case 8000: {

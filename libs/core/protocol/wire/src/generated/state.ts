@@ -68,6 +68,7 @@ export interface SessionAnswer {
   error: string;
   dropped: boolean;
   body: Uint8Array;
+  checksum: number;
 }
 
 const SessionAnswerFields: FieldNames = new Map([
@@ -77,6 +78,7 @@ const SessionAnswerFields: FieldNames = new Map([
   [4, 'Error'],
   [5, 'Dropped'],
   [6, 'Body'],
+  [7, 'Checksum'],
 ]);
 
 export function newSessionAnswer(): SessionAnswer {
@@ -87,6 +89,7 @@ export function newSessionAnswer(): SessionAnswer {
     error: '',
     dropped: false,
     body: EMPTY_BYTES,
+    checksum: 0,
   };
 }
 
@@ -109,6 +112,9 @@ export function sizeSessionAnswer(m: SessionAnswer): number {
   }
   if (m.body.length !== 0) {
     n += 1 + sizeBytes(m.body);
+  }
+  if (m.checksum !== 0) {
+    n += 1 + sizeUint32(m.checksum);
   }
   return n;
 }
@@ -137,6 +143,10 @@ export function writeSessionAnswer(m: SessionAnswer, out: Uint8Array, at: number
   if (m.body.length !== 0) {
     out[at++] = 50;
     at = writeBytes(m.body, out, at);
+  }
+  if (m.checksum !== 0) {
+    out[at++] = 56;
+    at = writeUint32(m.checksum, out, at);
   }
   return at;
 }
@@ -167,6 +177,10 @@ export function mergeSessionAnswer(r: Reader, m: SessionAnswer): void {
       }
       case 50: {
         m.body = r.view();
+        break;
+      }
+      case 56: {
+        m.checksum = r.uint32();
         break;
       }
       default:
@@ -218,12 +232,16 @@ export interface SessionRow {
   mark: number;
   lastIndex: number;
   answers: SessionAnswer[];
+  user: string;
+  startMs: number;
 }
 
 const SessionRowFields: FieldNames = new Map([
   [1, 'Mark'],
   [2, 'LastIndex'],
   [3, 'Answers'],
+  [4, 'User'],
+  [5, 'StartMs'],
 ]);
 
 export function newSessionRow(): SessionRow {
@@ -231,6 +249,8 @@ export function newSessionRow(): SessionRow {
     mark: 0,
     lastIndex: 0,
     answers: [],
+    user: '',
+    startMs: 0,
   };
 }
 
@@ -246,6 +266,12 @@ export function sizeSessionRow(m: SessionRow, sizes: Sizes): number {
     const size = sizeSessionAnswer(answers[i] as SessionAnswer);
     sizes.add(size);
     n += 1 + sizeUint32(size) + size;
+  }
+  if (m.user !== '') {
+    n += 1 + sizeString(m.user);
+  }
+  if (m.startMs !== 0) {
+    n += 1 + sizeNumber(m.startMs);
   }
   return n;
 }
@@ -263,6 +289,14 @@ export function writeSessionRow(m: SessionRow, out: Uint8Array, at: number, size
     out[at++] = 26;
     at = writeUint32(sizes.next(), out, at);
     at = writeSessionAnswer(answers[i] as SessionAnswer, out, at);
+  }
+  if (m.user !== '') {
+    out[at++] = 34;
+    at = writeString(m.user, out, at);
+  }
+  if (m.startMs !== 0) {
+    out[at++] = 40;
+    at = writeNumber(m.startMs, out, at);
   }
   return at;
 }
@@ -285,6 +319,14 @@ export function mergeSessionRow(r: Reader, m: SessionRow): void {
         mergeSessionAnswer(r, v);
         r.leave(outer);
         m.answers.push(v);
+        break;
+      }
+      case 34: {
+        m.user = r.string();
+        break;
+      }
+      case 40: {
+        m.startMs = r.uint64Number();
         break;
       }
       default:

@@ -35,6 +35,8 @@ export class CallScope {
   readonly headers: RequestHeaders;
   /** The session ID: 0n without a session, null if it is malformed. */
   readonly session: bigint | null;
+  /** The start time of a client's session, or 0 if the session is a gateway's. */
+  readonly sessionStartMs: number;
   /** The write sequence in the metadata, for calls that do not carry it separately. */
   readonly writeSequence: WriteSequence | null;
   readonly origin: RequestOrigin;
@@ -49,7 +51,9 @@ export class CallScope {
     this.gate = row.path === PROGRESS_REPORT && metadata.has(FORWARDED) ? null : gate;
     this.row = row;
     this.headers = headers;
-    this.session = sessionIdOf(metadata);
+    const session = metadata.get(SessionMetadata.SESSION);
+    this.session = sessionIdOf(session);
+    this.sessionStartMs = this.session ? Number(`0x0${session?.slice(17)}`) : 0;
     this.writeSequence = this.session === 0n ? null : writeSequenceOf(metadata);
     this.origin = originOf(headers);
     this.hasGlob = hasGlob(metadata);
@@ -108,11 +112,10 @@ function isUtf8(text: string | undefined): boolean {
 }
 
 /** Returns the session ID, 0n if there is no session, or null if the ID is malformed. */
-function sessionIdOf(metadata: Metadata): bigint | null {
-  const text = metadata.get(SessionMetadata.SESSION);
+function sessionIdOf(text: string | undefined): bigint | null {
   if (text === undefined) return 0n;
-  if (!/^[0-9a-f]{16}$/.test(text)) return null;
-  const id = BigInt(`0x${text}`);
+  if (!/^[0-9a-f]{16}(@(?!0{12})[0-9a-f]{12})?$/.test(text)) return null;
+  const id = BigInt(`0x${text.slice(0, 16)}`);
   return id === 0n ? null : id;
 }
 

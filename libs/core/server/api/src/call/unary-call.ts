@@ -72,6 +72,7 @@ export class UnaryCall implements UnaryServerCall, Proposal, ScheduledWrite {
   field = 0;
   body: Uint8Array = EMPTY_BYTES;
   caller: Caller = ANONYMOUS;
+  client: NonNullable<Proposal['client']> | null = null;
   written: WriteCallback | null = null;
   /** Set if the write was proposed again. */
   retry: { readonly attempt: number; readonly startMs: number } | null = null;

@@ -125,6 +125,7 @@ export class FakeReplica implements ReplicaView {
       ID: this.nextRequestId(),
       username: proposal.caller?.username ?? '',
       authRevision: proposal.caller?.revision ?? 0,
+      ...(proposal.client ?? { sessionStartMs: 0, memberStartMs: 0, checksum: 0 }),
       session: proposal.session,
       sequence: proposal.sequence,
       lowestUnanswered: proposal.lowestUnanswered,

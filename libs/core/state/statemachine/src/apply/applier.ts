@@ -401,6 +401,7 @@ export class Applier {
   #startRecovery(request: RecoveryStart): ApplyResult {
     if (this.#ports.feature() >= Feature.REVISION_GAP) {
       this.#parts.recovery.start(request);
+      this.#parts.clientSessions.recover();
       return this.#ok();
     }
     if (request.skipsRevisions) {

@@ -19,6 +19,7 @@ const OLD_CLUSTER: ReadonlySet<number> = new Set([
   RowKind.REMOVED,
   RowKind.ALARM,
   RowKind.SESSION,
+  RowKind.CLIENT_SESSION,
   RowKind.IMPORT,
   RowKind.TIMELINE_OPEN,
   RowKind.EPOCH,

@@ -50,6 +50,8 @@ function restoreRow(kind: number, row: EngineRow, parts: StateComponents): strin
         return restoreLease(row, parts.leases);
       case RowKind.SESSION:
         return parts.sessions.restore(row);
+      case RowKind.CLIENT_SESSION:
+        return parts.clientSessions.restore(row);
       case RowKind.AUTH:
         return restoreAuth(row, parts.auth);
       case RowKind.USER:

@@ -9,6 +9,8 @@
  *     'a' + member(8) + alarm(8)   alarm; empty value
  *     'l' + id(8)                  lease: leasepb.Lease
  *     's' + session(8)             session: conclave.SessionRow
+ *     'S' + session(8)             session of a client: conclave.SessionRow
+ *     'S'                          the horizon of those sessions, in Unix milliseconds
  *     'A'                          auth enabled (0 or 1) and revision, after the first change
  *     'u' + name                   user: authpb.User
  *     'r' + name                   role: authpb.Role
@@ -45,6 +47,7 @@ export const RowKind = {
   LEASE: 0x6c,
   MEMBER: 0x6d,
   SESSION: 0x73,
+  CLIENT_SESSION: 0x53,
   REMOVED: 0x78,
   AUTH: 0x41,
   USER: 0x75,
@@ -73,7 +76,7 @@ function metaKey(name: string): Uint8Array {
   return encodeUtf8(`M${name}`);
 }
 
-function idKey(kind: number, ...ids: readonly bigint[]): Uint8Array {
+export function idKey(kind: number, ...ids: readonly bigint[]): Uint8Array {
   const key = new Uint8Array(1 + 8 * ids.length);
   const view = new DataView(key.buffer);
   key[0] = kind;
@@ -96,10 +99,6 @@ export function alarmKey(memberId: bigint, alarm: number): Uint8Array {
 
 export function leaseKey(id: bigint): Uint8Array {
   return idKey(RowKind.LEASE, id);
-}
-
-export function sessionKey(id: bigint): Uint8Array {
-  return idKey(RowKind.SESSION, id);
 }
 
 export function numberKey(kind: number, n: number): Uint8Array {

@@ -32,6 +32,7 @@ export interface MemberSettings {
   readonly smallIndexKeys?: number;
   readonly writeSliceKeys?: number;
   readonly sessions?: SessionLimits;
+  readonly clientSessions?: SessionLimits;
   readonly featureSupported?: number;
   readonly hasV2?: boolean;
 }
@@ -53,10 +54,11 @@ export class Member {
 
   /** Loads a new state machine from the engine, as after a restart. */
   load(): StateMachine {
-    const { sessions, featureSupported, hasV2 = true, ...store } = this.settings;
+    const { sessions, clientSessions, featureSupported, hasV2 = true, ...store } = this.settings;
     const options = {
       store,
       ...(sessions === undefined ? {} : { sessions }),
+      ...(clientSessions === undefined ? {} : { clientSessions }),
       ...(featureSupported === undefined ? {} : { featureSupported }),
     };
     const machine = new StateMachine(options, {

@@ -3,21 +3,23 @@
  * the call to the member's API or the gateway's router.
  *
  * Metadata that starts with `conclave-` is internal to gateways and members. It is removed here,
- * because a client could otherwise impersonate another session or user.
+ * because a client could otherwise impersonate another session or user. A write ID becomes such metadata.
  */
 import {
   type CallHandler,
   CallerMetadata,
   type Metadata,
-  type ProbeSeries,
   type RequestHeaders,
   Status,
   type Tracer,
+  ONCE_SUFFIX,
+  WRITE_ID,
+  withClientSession,
   observeCall,
   observeUnary,
   rejectCall,
 } from '@conclave/base';
-import { EtcdError, HealthService, METHOD_ROWS } from '@conclave/wire';
+import { EtcdError, HealthService, METHOD_ROWS, type MethodRow } from '@conclave/wire';
 
 import {
   type CallMeterOptions,
@@ -27,6 +29,8 @@ import {
 } from './call-metrics.js';
 
 const INTERNAL_PREFIX = 'conclave-';
+
+const INVALID_WRITE_ID = `conclave: ${WRITE_ID} must be a version 7 UUID, or UUID/SEQUENCE/LOWEST with SEQUENCE >= LOWEST >= 1`;
 
 const INVALID_VERSION: CallHandler = {
   open: (call) => rejectCall(call, Status.INVALID_ARGUMENT, EtcdError.INVALID_CLIENT_API_VERSION),
@@ -41,14 +45,25 @@ function withoutInternalMetadata(metadata: Metadata): Metadata {
   return new Map([...metadata].filter(([name]) => !name.startsWith(INTERNAL_PREFIX)));
 }
 
-function clientHeaders(received: RequestHeaders, certificateIsUser: boolean): RequestHeaders {
+/** Returns an error message if the write ID cannot be used. */
+function clientHeaders(
+  received: RequestHeaders,
+  { path, rule }: MethodRow,
+  certificateIsUser: boolean,
+): RequestHeaders | string {
   const { certificate } = received.peer;
-  const external = withoutInternalMetadata(received.metadata);
-  const metadata =
-    certificateIsUser && certificate !== null
-      ? new Map(external).set(CallerMetadata.COMMON_NAME, certificate.commonName)
-      : external;
-  return metadata === received.metadata ? received : { ...received, metadata };
+  let metadata = withoutInternalMetadata(received.metadata);
+  if (certificateIsUser && certificate !== null) {
+    metadata = new Map(metadata).set(CallerMetadata.COMMON_NAME, certificate.commonName);
+  }
+  const writeId = metadata.get(WRITE_ID);
+  if (writeId === undefined ? received.method !== path : rule.repeat !== 'always') {
+    if (rule.repeat !== 'session') return `conclave: ${path} does not support ${WRITE_ID}`;
+    const identified = withClientSession(metadata, writeId ?? '');
+    if (identified === null) return INVALID_WRITE_ID;
+    metadata = identified;
+  }
+  return metadata === received.metadata ? received : { ...received, method: path, metadata };
 }
 
 /**
@@ -65,11 +80,12 @@ export function etcdServices(
   const { probe } = meter;
   const methods = new Map<string, MethodMeter>();
   for (const row of METHOD_ROWS) {
-    if (row.permission !== 'internal') methods.set(row.path, new MethodMeter(probe, row, meter));
+    if (row.permission === 'internal') continue;
+    const method = new MethodMeter(probe, row, meter);
+    methods.set(row.path, method);
+    if (row.rule.repeat === 'session') methods.set(row.path + ONCE_SUFFIX, method);
   }
   const versions = new ClientVersions(probe);
-  const observer = (headers: RequestHeaders, method: MethodMeter, version: ProbeSeries | null) =>
-    new ClientCallObserver(clientHeaders(headers, certificateIsUser), method, version, tracer);
   const serviceHandler = (service: string, target: CallHandler): CallHandler => ({
     open(call) {
       const method = methods.get(call.headers.method);
@@ -81,16 +97,20 @@ export function etcdServices(
           `unknown method ${name} for service ${service}`,
         );
       }
+      const headers = clientHeaders(call.headers, method.method, certificateIsUser);
+      if (typeof headers === 'string') return rejectCall(call, Status.INVALID_ARGUMENT, headers);
       const version = versions.seriesOf(call.headers.metadata, method.isUnary);
       const next = version === null ? INVALID_VERSION : target;
-      return observeCall(next, observer(call.headers, method, version), call);
+      return observeCall(next, new ClientCallObserver(headers, method, version, tracer), call);
     },
-    unary(headers) {
-      const method = methods.get(headers.method);
+    unary(received) {
+      const method = methods.get(received.method);
       if (method === undefined || !method.isUnary) return null;
-      const version = versions.seriesOf(headers.metadata, true);
-      // `open` rejects a call with an invalid version.
-      return version === null ? null : observeUnary(target, observer(headers, method, version));
+      const headers = clientHeaders(received, method.method, certificateIsUser);
+      const version = versions.seriesOf(received.metadata, true);
+      // `open` rejects these calls.
+      if (version === null || typeof headers === 'string') return null;
+      return observeUnary(target, new ClientCallObserver(headers, method, version, tracer));
     },
   });
   const services = new Map<string, CallHandler>();

@@ -1,0 +1,155 @@
+/** Repeats writes with IDs on real gateways and members, of this release and of the previous one. */
+import { randomBytes } from 'node:crypto';
+import { formatSessionUuid } from '@conclave/base';
+import { Client } from '@conclave/sdk';
+import { testWithCommits } from '@conclave/testkit/prerequisites';
+import { type GatewaySlot, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
+import { PREVIOUS_RELEASE, bundleRelease, healthy, until } from '../testing/process.js';
+
+let cluster: TestCluster;
+let client: Client;
+afterEach(async () => {
+  client.close();
+  await cluster.stop();
+});
+
+const newId = (offsetMs = 0): string =>
+  formatSessionUuid(Date.now() + offsetMs, randomBytes(10).toString('hex'));
+
+/** Returns the revision of the response, or the error. */
+async function post(
+  { clientUrl }: { clientUrl: string },
+  path: string,
+  body: object,
+  headers: Record<string, string>,
+): Promise<string> {
+  const response = await fetch(clientUrl + path, {
+    method: 'POST',
+    body: JSON.stringify(body),
+    headers,
+  });
+  const reply = (await response.json()) as { header?: { revision: string }; message?: string };
+  return reply.header?.revision ?? reply.message ?? '';
+}
+
+function put(
+  at: { clientUrl: string },
+  id: string,
+  value = 'MQ==',
+  token?: string,
+): Promise<string> {
+  const headers = { 'grpc-metadata-write-id': id, ...(token && { authorization: token }) };
+  return post(at, '/v3/kv/put', { key: 'YQ==', value }, headers);
+}
+
+test('a write ID gives the first result on every server, and only to its request and user', async () => {
+  cluster = await TestCluster.start({ members: 1, gateways: 2, flags: ['--bcrypt-cost=4'] });
+  const servers = [...cluster.gateways, ...cluster.members];
+  const [gateway, , member] = servers as [GatewaySlot, GatewaySlot, MemberSlot];
+  client = new Client(gateway.clientUrl);
+  const id = newId();
+  for (const server of servers) expect(await put(server, id)).toBe('2');
+  expect(await put(gateway, id, 'Mg==')).toContain('already used for a different request');
+  expect(await put(gateway, newId(60_000))).toContain("ahead of the cluster's clock");
+  expect(await put(gateway, newId(-3_600_000))).toContain('has expired');
+  for (const invalid of ['', crypto.randomUUID(), `${id}/1/2`, `${id}/0/0`]) {
+    expect(await put(gateway, invalid)).toContain('must be a version 7 UUID');
+  }
+  const unlock = post(
+    gateway,
+    '/v3/lock/unlock',
+    { key: 'YQ==' },
+    { 'grpc-metadata-write-id': id },
+  );
+  expect(await unlock).toContain('does not support write-id');
+
+  await member.process.stop('SIGKILL');
+  cluster.startMember(member);
+  await healthy(member);
+  expect(await put(member, id)).toBe('2');
+  expect(await cluster.etcdctl(['user', 'add', 'root:secret'])).toMatchObject({ code: 0 });
+  expect(await cluster.etcdctl(['auth', 'enable'])).toMatchObject({ code: 0 });
+  const login = { method: 'POST', body: JSON.stringify({ name: 'root', password: 'secret' }) };
+  const response = await fetch(`${member.clientUrl}/v3/auth/authenticate`, login);
+  const { token } = (await response.json()) as { token: string };
+  expect(await put(gateway, id, 'MQ==', token)).toContain('belongs to another user');
+  expect(await put(gateway, newId(), 'MQ==', token)).toBe('3');
+});
+
+test('the SDK applies each write once, without an error, while gateways die and freeze', async () => {
+  cluster = await TestCluster.start({ members: 1, gateways: 2 });
+  client = new Client({ endpoints: cluster.endpoints, timeoutMs: 30_000 });
+  let [acknowledged, isStopped] = [0, false];
+  const writers = Array.from({ length: 16 }, async () => {
+    for (; !isStopped; acknowledged++) await client.kv.put('counter', '');
+  });
+  const progress = async (): Promise<void> => {
+    const goal = acknowledged + 100;
+    await Promise.race([until('more writes', () => acknowledged >= goal), ...writers]);
+  };
+  await progress();
+  for (const gateway of cluster.gateways) {
+    await gateway.process.stop('SIGKILL');
+    await progress();
+    cluster.startGateway(gateway);
+    await healthy(gateway);
+  }
+  // A gateway that thaws still sends the writes that have been repeated meanwhile.
+  for (const { process } of cluster.gateways) {
+    process.kill('SIGSTOP');
+    await progress();
+    process.kill('SIGCONT');
+  }
+  await progress();
+  isStopped = true;
+  await Promise.all(writers);
+  expect((await client.kv.get('counter'))?.version).toBe(acknowledged);
+});
+
+test('a forced start ends the sessions, and the SDK continues with a new one', async () => {
+  cluster = await TestCluster.start({ members: 1 });
+  const member = cluster.members[0] as MemberSlot;
+  client = new Client(member.clientUrl);
+  const id = newId();
+  await client.kv.put('counter', '');
+  await put(member, id);
+  await member.process.stop('SIGTERM');
+  cluster.startMember(member, ['--force-new-cluster']);
+  await healthy(member);
+  expect(await put(member, id)).toContain('has expired');
+  await client.kv.put('counter', '');
+  expect((await client.kv.get('counter'))?.version).toBe(2);
+});
+
+testWithCommits(PREVIOUS_RELEASE)(
+  'servers that cannot honor an ID apply nothing, and the SDK sends them ordinary writes',
+  async () => {
+    await bundleRelease(PREVIOUS_RELEASE);
+    cluster = await TestCluster.start({
+      members: 1,
+      gateways: 1,
+      build: `node-${PREVIOUS_RELEASE}`,
+    });
+    const [member, gateway] = [
+      cluster.members[0] as MemberSlot,
+      cluster.gateways[0] as GatewaySlot,
+    ];
+    const old = await cluster.newGateway(`gateway-${PREVIOUS_RELEASE}`);
+    let version = 0;
+    for (const isUpgraded of [false, true]) {
+      if (isUpgraded) {
+        await member.process.stop('SIGTERM');
+        member.build = 'node';
+        cluster.startMember(member);
+      }
+      await cluster.ready();
+      expect(await put(gateway, newId())).toContain('requires feature number 12');
+      for (const { clientUrl } of [member, gateway, old]) {
+        client = new Client(clientUrl);
+        await client.kv.put('a', '');
+        expect((await client.kv.get('a'))?.version).toBe(++version);
+        client.close();
+      }
+    }
+  },
+);

@@ -1,0 +1,401 @@
+/**
+ * One unary request and its retries.
+ *
+ * A failed attempt moves to the next endpoint if it was never sent, if the method is idempotent
+ * according to the method table, or if it had a write ID. After a round over all endpoints, the request
+ * backs off and starts another, until its deadline.
+ *
+ * Invariants: the promise settles once, and a settled request leaves no timer, listener or call behind. Once
+ * an attempt with a write ID may have been applied, every later one has the same ID.
+ */
+import {
+  type ClientCall,
+  type ClientCallEvents,
+  EMPTY_METADATA,
+  type EndOrigin,
+  type Metadata,
+  ONCE_SUFFIX,
+  Status,
+  type StatusCode,
+  WRITE_ID,
+  timerMs,
+  validWriteIdMs,
+} from '@conclave/base';
+import { type MethodDescriptor, retryOf } from '@conclave/wire';
+import { ClientError, closedError, errorFromStatus } from '../client-error.js';
+import { type Abortable, offAbort, onAbort } from './abort.js';
+import { backoffMs } from './backoff.js';
+import type { Caller } from './caller.js';
+import { isTokenRejected } from './credentials.js';
+import type { MonitoredWrite } from './liveness.js';
+import { toMetadata } from './metadata.js';
+import type { InternalRequestOptions, RequestOptions } from './request-options.js';
+import { type WriteId, type WriteIds, formatWriteId, rejectsWriteIds } from './write-ids.js';
+
+/** The minimum timeout of an attempt when the remaining time is divided among endpoints. */
+const MIN_ATTEMPT_MS = 1_000;
+/** After this many rejected sessions, a write is sent without an ID. */
+const SESSIONS_MAX = 3;
+
+export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable, MonitoredWrite {
+  waitedTicks = 0;
+  readonly #caller: Caller;
+  readonly #method: MethodDescriptor<Q, R>;
+  readonly #body: Uint8Array;
+  readonly #signal: AbortSignal | undefined;
+  readonly #timeoutMs: number;
+  /** Relative to `performance.now()`. */
+  readonly #deadline: number;
+  readonly #metadata: Metadata;
+  readonly #isAnonymous: boolean;
+  /** True if the method is not idempotent. */
+  readonly #isWrite: boolean;
+  readonly #isRepeatable: boolean;
+  /** Null if the request cannot have a write ID. */
+  readonly #writeIds: WriteIds | null;
+  readonly #isPinned: boolean;
+  readonly #maxRounds: number;
+  readonly #resolve: (response: R) => void;
+  readonly #reject: (reason: unknown) => void;
+
+  #call: ClientCall | null = null;
+  #response: Uint8Array | null = null;
+  #credentials: Metadata = EMPTY_METADATA;
+  #writeId: WriteId | null = null;
+  #attemptHasId = false;
+  #rejectedSessions = 0;
+  /** The error of the last attempt with `#writeId` that may have been applied. */
+  #openError: ClientError | null = null;
+  #isSettled = false;
+  /** Set while the attempt at an unresponsive endpoint is being cancelled. */
+  #stallError: ClientError | null = null;
+  #hasNewToken = false;
+  /** True if an attempt at a write may have been received but got no response. */
+  #outcomeUnknown = false;
+  /** The last UNAVAILABLE message, which explains more than a later timeout does. */
+  #unavailableReason = '';
+  #timer: ReturnType<typeof setTimeout> | null = null;
+  /**
+   * Set once the request waits for a login or a backoff, since closing the channels would not end it
+   * then.
+   */
+  #onClientClose: (() => void) | null = null;
+  #urls: readonly string[];
+  /** The index at which this round began. `#tried` counts the endpoints tried in it. */
+  #startIndex: number;
+  #tried = 0;
+  #rounds = 0;
+
+  constructor(
+    caller: Caller,
+    method: MethodDescriptor<Q, R>,
+    message: Q,
+    options: RequestOptions,
+    internalOptions: InternalRequestOptions,
+    resolve: (response: R) => void,
+    reject: (reason: unknown) => void,
+  ) {
+    this.#caller = caller;
+    this.#method = method;
+    this.#body = method.request.encode(message);
+    this.#signal = options.signal;
+    this.#timeoutMs = options.timeoutMs ?? caller.settings.timeoutMs;
+    if (Number.isNaN(this.#timeoutMs)) {
+      throw new ClientError('invalid-argument', 'timeoutMs must be a number, got NaN');
+    }
+    this.#deadline = performance.now() + this.#timeoutMs;
+    this.#metadata = caller.metadataOf(toMetadata(options.metadata, internalOptions.space));
+    this.#isAnonymous = internalOptions.isAnonymous ?? false;
+    const retry = retryOf(method);
+    this.#isWrite = retry !== 'always';
+    this.#isRepeatable = internalOptions.isRepeatable ?? !this.#isWrite;
+    const needsId = retry === 'session' && !this.#isRepeatable && !this.#metadata.has(WRITE_ID);
+    this.#writeIds = needsId ? caller.writeIds : null;
+    this.#maxRounds =
+      internalOptions.maxAttemptsPerEndpoint ?? caller.settings.maxAttemptsPerEndpoint;
+    this.#resolve = resolve;
+    this.#reject = reject;
+    const { channels } = caller;
+    this.#isPinned = options.endpoint !== undefined;
+    this.#urls = options.endpoint === undefined ? channels.urls : [options.endpoint];
+    this.#startIndex = this.#isPinned ? 0 : channels.first;
+  }
+
+  start(): void {
+    this.#caller.idle.retain();
+    const signal = this.#signal;
+    if (signal !== undefined) {
+      if (signal.aborted) return this.#fail(signal.reason);
+      onAbort(signal, this);
+    }
+    this.#attempt();
+  }
+
+  // ---- ClientCallEvents
+
+  message(bytes: Uint8Array): void {
+    this.#response ??= bytes;
+  }
+
+  ended(status: StatusCode, message: string, origin: EndOrigin = 'handler'): void {
+    this.#call = null;
+    if (this.#attemptHasId) this.#caller.liveness.removeWrite(this);
+    if (this.#isSettled) return;
+    const stall = this.#stallError;
+    this.#stallError = null;
+    if (stall !== null && status !== Status.OK) {
+      return this.#attemptFailed(Status.UNAVAILABLE, stall.message, 'lost');
+    }
+    if (!this.#isPinned) this.#updateState(status, message, origin);
+    if (status === Status.OK) this.#succeed();
+    else this.#attemptFailed(status, message, origin);
+  }
+
+  drained(): void {}
+
+  // ---- MonitoredWrite
+
+  abandon(error: ClientError): void {
+    this.#stallError = error;
+    this.#call?.cancel();
+  }
+
+  // ---- attempts
+
+  get url(): string {
+    return this.#urls[(this.#startIndex + this.#tried) % this.#urls.length] as string;
+  }
+
+  #attempt(): void {
+    if (this.#isSettled) return;
+    if (this.#caller.isClosed) return this.#fail(closedError());
+    const credentials = this.#isAnonymous ? EMPTY_METADATA : this.#caller.credentials.current;
+    if (credentials === null) return this.#logIn();
+    this.#credentials = credentials;
+    this.#response = null;
+    const writeId = this.#nextWriteId();
+    const path = writeId === null ? this.#method.path : this.#method.path + ONCE_SUFFIX;
+    this.#attemptHasId = writeId !== null;
+    // The last endpoint gets the remaining time, because a slow link delays health checks too.
+    const canMove = this.#rounds === 0 && this.#tried + 1 < this.#urls.length;
+    if (writeId !== null && canMove) this.#caller.liveness.addWrite(this);
+    let call: ClientCall;
+    try {
+      const channel = this.#caller.channels.get(this.url);
+      call = channel.open(path, this.#allMetadata(writeId), this.#attemptTimeoutMs(), this);
+    } catch (error) {
+      // The settings are invalid, for example a malformed TLS key, so a retry would not help.
+      return this.#fail(error);
+    }
+    this.#call = call;
+    call.send(this.#body);
+    call.halfClose();
+  }
+
+  /** Returns null if the next attempt must be an ordinary call. */
+  #nextWriteId(): WriteId | null {
+    if (this.#openError !== null) return this.#writeId;
+    if (!this.#writeIds?.maySupport(this.url) || this.#rejectedSessions >= SESSIONS_MAX)
+      return null;
+    return (this.#writeId ??= this.#writeIds.take());
+  }
+
+  #releaseWriteId(): void {
+    this.#writeId?.session.release(this.#writeId.sequence);
+    this.#writeId = null;
+  }
+
+  /** Continues after a server has rejected the write ID itself. Returns false for any other failure. */
+  #writeIdRejected(status: StatusCode, message: string): boolean {
+    const writeIds = this.#writeIds as WriteIds;
+    const validMs = validWriteIdMs(status, message);
+    if (validMs !== null) writeIds.expire(this.#writeId as WriteId, validMs);
+    else if (rejectsWriteIds(status, message)) writeIds.markUnsupported(this.url);
+    else return false;
+    const error = this.#openError;
+    if (error === null) {
+      if (validMs !== null) this.#rejectedSessions++;
+      this.#releaseWriteId();
+      queueMicrotask(() => this.#attempt());
+    } else if (validMs === null && this.#urls.some((url) => writeIds.maySupport(url))) {
+      this.#repeat(error);
+    } else this.#fail(error);
+    return true;
+  }
+
+  /** The login is shared and may outlast this request, so the request needs its own timer. */
+  #logIn(): void {
+    this.#failOnClientClose();
+    if (this.#timeoutMs !== Infinity) {
+      const remainingMs = Math.max(0, this.#deadline - performance.now());
+      this.#timer = setTimeout(() => this.#fail(this.#loginTimeoutError()), timerMs(remainingMs));
+    }
+    this.#caller.credentials.ensureLoggedIn().then(
+      () => {
+        if (this.#timer !== null) clearTimeout(this.#timer);
+        this.#attempt();
+      },
+      (error) => this.#fail(error),
+    );
+  }
+
+  #loginTimeoutError(): ClientError {
+    const cause = this.#caller.lastFailure ?? undefined;
+    const reason = cause === undefined ? '' : `: ${cause.message}`;
+    const text = `could not authenticate within ${Math.round(this.#timeoutMs)} ms${reason}`;
+    return errorFromStatus(Status.DEADLINE_EXCEEDED, text, { origin: 'unsent', cause });
+  }
+
+  #allMetadata(writeId: WriteId | null): Metadata {
+    if (writeId !== null) {
+      const metadata = new Map(this.#metadata).set(WRITE_ID, formatWriteId(writeId));
+      for (const [name, value] of this.#credentials) metadata.set(name, value);
+      return metadata;
+    }
+    if (this.#metadata.size === 0) return this.#credentials;
+    if (this.#credentials.size === 0) return this.#metadata;
+    return new Map([...this.#metadata, ...this.#credentials]);
+  }
+
+  /** Divides the remaining time, so that one unresponsive endpoint leaves time for the others. */
+  #attemptTimeoutMs(): number | null {
+    if (this.#timeoutMs === Infinity) return null;
+    const remainingMs = Math.max(1, this.#deadline - performance.now());
+    const others = this.#urls.length - this.#tried - 1;
+    if (others === 0 || !this.#isRepeatable) return remainingMs;
+    return Math.min(remainingMs, Math.max(MIN_ATTEMPT_MS, remainingMs / (others + 1)));
+  }
+
+  #updateState(status: StatusCode, message: string, origin: EndOrigin): void {
+    const { state, liveness, isClosed } = this.#caller;
+    const endpoint = this.url;
+    if (isClosed) return;
+    if (status === Status.DEADLINE_EXCEEDED) liveness.suspect(endpoint);
+    else if (status === Status.UNAVAILABLE) {
+      state.failed(endpoint, errorFromStatus(status, message, { endpoint, origin }));
+    } else if (status === Status.OK || origin === 'handler') {
+      state.responded(endpoint);
+      liveness.received(endpoint);
+    }
+  }
+
+  #succeed(): void {
+    this.#caller.lastFailure = null;
+    if (this.#urls.length > 1) this.#caller.channels.prefer(this.url);
+    if (this.#response === null) {
+      return this.#fail(this.#invalidResponseError('has no message'));
+    }
+    let response: R;
+    try {
+      response = this.#method.response.decode(this.#response);
+    } catch (cause) {
+      return this.#fail(this.#invalidResponseError('cannot be decoded', cause));
+    }
+    this.#finish();
+    this.#resolve(response);
+  }
+
+  #invalidResponseError(reason: string, cause?: unknown): ClientError {
+    const text = `the response to ${this.#method.path} ${reason}`;
+    return errorFromStatus(Status.INTERNAL, text, { cause, outcomeUnknown: this.#isWrite });
+  }
+
+  #attemptFailed(status: StatusCode, message: string, origin: EndOrigin): void {
+    const { credentials, channels } = this.#caller;
+    const usesToken = credentials.hasUser && !this.#isAnonymous;
+    if (usesToken && !this.#hasNewToken && isTokenRejected(status, message)) {
+      this.#hasNewToken = true;
+      credentials.invalidate(this.#credentials);
+      queueMicrotask(() => this.#attempt());
+      return;
+    }
+    if (this.#attemptHasId && this.#writeIdRejected(status, message)) return;
+    const isUnreachable = status === Status.UNAVAILABLE || status === Status.DEADLINE_EXCEEDED;
+    const isOpen = origin === 'lost' || (isUnreachable && origin !== 'unsent');
+    const mayRepeat =
+      origin === 'unsent' || (isUnreachable && (this.#isRepeatable || this.#attemptHasId));
+    if (isOpen) this.#outcomeUnknown = this.#isWrite;
+    const error = errorFromStatus(status, message, {
+      endpoint: this.url,
+      outcomeUnknown: this.#outcomeUnknown,
+      origin,
+    });
+    if (isUnreachable) channels.avoid(this.url);
+    if (status === Status.UNAVAILABLE) this.#unavailableReason = message;
+    if (isUnreachable || origin === 'handler')
+      this.#caller.lastFailure = isUnreachable ? error : null;
+    if (isOpen && this.#attemptHasId) this.#openError = error;
+    if (mayRepeat) this.#repeat(error);
+    else this.#fail(error);
+  }
+
+  #repeat(error: ClientError): void {
+    this.#tried++;
+    if (this.#tried < this.#urls.length) queueMicrotask(() => this.#tryNextEndpoint(error));
+    else this.#waitForRound(error);
+  }
+
+  #tryNextEndpoint(error: ClientError): void {
+    if (this.#deadline > performance.now()) this.#attempt();
+    else this.#fail(this.#timeoutError(error));
+  }
+
+  #waitForRound(error: ClientError): void {
+    this.#rounds++;
+    if (this.#rounds >= this.#maxRounds) return this.#fail(error);
+    const ms = backoffMs(this.#rounds);
+    if (performance.now() + ms >= this.#deadline) return this.#fail(this.#timeoutError(error));
+    this.#failOnClientClose();
+    this.#timer = setTimeout(() => this.#nextRound(), timerMs(ms));
+  }
+
+  #failOnClientClose(): void {
+    this.#onClientClose ??= () => this.#fail(closedError());
+    this.#caller.closers.add(this.#onClientClose);
+  }
+
+  /** Reads the endpoints again, because they may have been replaced. */
+  #nextRound(): void {
+    this.#tried = 0;
+    if (!this.#isPinned) ({ urls: this.#urls, first: this.#startIndex } = this.#caller.channels);
+    this.#attempt();
+  }
+
+  #timeoutError(last: ClientError): ClientError {
+    const urls = this.#urls;
+    const target = urls.length === 1 ? urls[0] : `any of ${urls.length} endpoints`;
+    const ms = Math.round(this.#timeoutMs);
+    const reason = (last.code === 'timeout' && this.#unavailableReason) || last.message;
+    return new ClientError(last.code, `no response from ${target} within ${ms} ms: ${reason}`, {
+      status: last.status,
+      endpoint: last.endpoint,
+      origin: last.origin,
+      outcomeUnknown: last.outcomeUnknown,
+      cause: last,
+    });
+  }
+
+  // ---- completion
+
+  aborted(reason: unknown): void {
+    const call = this.#call;
+    this.#fail(reason);
+    call?.cancel();
+  }
+
+  #fail(reason: unknown): void {
+    if (this.#isSettled) return;
+    this.#finish();
+    this.#reject(reason);
+  }
+
+  #finish(): void {
+    this.#isSettled = true;
+    this.#caller.idle.release();
+    if (this.#attemptHasId) this.#caller.liveness.removeWrite(this);
+    this.#releaseWriteId();
+    if (this.#timer !== null) clearTimeout(this.#timer);
+    if (this.#onClientClose !== null) this.#caller.closers.delete(this.#onClientClose);
+    if (this.#signal !== undefined) offAbort(this.#signal, this);
+  }
+}

@@ -1,0 +1,41 @@
+/** Prepares the writes that have a client's ID (ADR 31). */
+import { Status, crc32c, writeIdNotCurrent } from '@conclave/base';
+import type { ReplicaView } from '@conclave/replica';
+import { Feature } from '@conclave/statemachine';
+import type { UnaryCall } from './unary-call.js';
+
+/** How far a client's clock may be ahead. The start of an evicted session becomes the horizon of all others. */
+const CLOCK_AHEAD_MS_MAX = 1_000;
+
+export class WriteIds {
+  readonly #replica: ReplicaView;
+  readonly #memberStartMs: number;
+
+  constructor(replica: ReplicaView) {
+    this.#replica = replica;
+    this.#memberStartMs = Math.max(1, Math.floor(replica.clock.wallMs()));
+  }
+
+  /** Adds the client's session to the proposal, or else ends the call and returns false. */
+  admit(call: UnaryCall, field: number): boolean {
+    const { machine } = this.#replica;
+    const { sessionStartMs } = call.scope;
+    if (machine.feature < Feature.WRITE_IDS) call.fail('write-id-unsupported');
+    else if (sessionStartMs > this.#validMs + CLOCK_AHEAD_MS_MAX) this.reject(call);
+    else {
+      const checksum = crc32c(call.request, field);
+      call.client = { sessionStartMs, memberStartMs: this.#memberStartMs, checksum };
+    }
+    return !call.isFinished;
+  }
+
+  reject(call: UnaryCall): void {
+    call.end(Status.FAILED_PRECONDITION, writeIdNotCurrent(this.#validMs));
+  }
+
+  /** The horizon may be from a member whose clock is ahead of this one. */
+  get #validMs(): number {
+    const { clock, machine } = this.#replica;
+    return Math.max(Math.floor(clock.wallMs()), machine.writeIdHorizonMs + 1);
+  }
+}
