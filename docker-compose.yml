@@ -97,6 +97,8 @@ x-node: &node
   secrets: [nats-token]
   healthcheck:
     <<: *health
+    # A member that joins or restores must first copy all data.
+    start_period: 10m
 
 # These members join the cluster that the first three have bootstrapped, also after they were removed.
 x-added-member: &added-member

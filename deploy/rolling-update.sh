@@ -28,7 +28,7 @@ for member in $healthy; do
 done
 
 for service in $(matching 'certs|setup'); do
-  docker compose up --no-build --exit-code-from "$service" "$service"
+  docker compose --progress quiet up --no-build --exit-code-from "$service" "$service"
 done
 for service in $(matching discovery); do update "$@" "$service"; done
 for service in $(matching nats); do update "$service"; done

@@ -22,7 +22,7 @@ SAVE_DATA='rm -f /data/.force-once; test ! -e /data/member || mv /data/member "$
 on_volume() {
   node=$1 script=$2
   shift 2
-  docker compose run --rm --no-deps -T "$node" sh -ec "$script" sh "$@"
+  docker compose --progress quiet run --rm --no-deps -T "$node" sh -ec "$script" sh "$@"
 }
 check_member() { echo "$members" | grep -q -x -F -e "$1" || fail "$1 is not one of the members:" $members; }
 conclavectl() { docker compose run --rm -T conclavectl "$@"; }

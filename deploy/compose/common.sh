@@ -12,7 +12,13 @@ is_running() { [ "$(docker compose ps --format '{{.State}}' "$1")" = running ]; 
 #
 # Do not add --no-deps. In some versions of Compose, such as 2.26, it changes a container's configuration hash, so
 # the next plain `docker compose up` would recreate all members at once.
-update() { docker compose up --detach --no-build --wait "$@"; }
+update() {
+  updated=''
+  for updated; do :; done
+  echo "updating ${updated:-all services}"
+  docker compose --progress quiet up --detach --no-build --wait "$@" ||
+    fail "to see the cause, run: docker compose logs --tail 20 $updated"
+}
 
 # Returns when the other members have a quorum without this one.
 await_spare() {
