@@ -28,7 +28,7 @@ import {
   writeFileAtomically,
   writePair,
 } from '@conclave/certs';
-import { readPemFile } from '@conclave/sockets';
+import { PEER_NAME, readPemFile } from '@conclave/sockets';
 
 export interface CertificateOptions {
   readonly directory: string;
@@ -50,8 +50,6 @@ const CA_DAYS = 3_650;
 const ORGANIZATION = 'conclave';
 const CERTIFICATES = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 const USER = /^user-(.+)\.crt$/;
-/** A hostname that only marks peer certificates. It does not resolve. */
-export const PEER_NAME = 'peer.conclave';
 /** The server certificates, and whether each may connect to peer ports. */
 export const SERVERS = { member: true, gateway: true, discovery: false } as const;
 /** Added to every server certificate, for connections from the same machine. */

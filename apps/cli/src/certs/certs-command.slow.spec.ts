@@ -7,7 +7,6 @@ import { readCertificate } from '@conclave/certs';
 import { withOpenSsl } from '@conclave/testkit/prerequisites';
 import {
   CertificateError,
-  PEER_NAME,
   initCertificates,
   renewCertificates,
   renewRevocations,
@@ -53,7 +52,7 @@ test('renew keeps hosts and users by default, and server certificates have no co
     readCertificate(readFileSync(join(directory, `${name}.crt`), 'utf8'));
   try {
     await initCertificates({ directory, hosts: ['a', '10.0.0.1'], users: ['ann'], days: 3 });
-    const local = ['localhost', '127.0.0.1', '::1', PEER_NAME];
+    const local = ['localhost', '127.0.0.1', '::1', 'peer.conclave'];
     expect(read('member').hosts).toEqual(['a', '10.0.0.1', ...local]);
     const none = { directory, hosts: null, users: ['bob'], days: 3 };
     expect(await renewCertificates(none)).toMatchObject({ users: ['ann', 'bob'] });

@@ -18,7 +18,7 @@ export class PeerServer {
   readonly #http: Http1Server;
   readonly #listener: PortListener;
 
-  /** Wildcard certificates are checked against the hosts of `peers`. */
+  /** The address of a peer is checked against the hosts of `peers` first. */
   constructor(
     context: { config: NodeConfig; telemetry: Probe; peerTls: Tls | null },
     http: Http1ServerOptions,

@@ -1,4 +1,4 @@
-export { AddressRule } from './tls/address-rule.js';
+export { AddressRule, PEER_NAME } from './tls/address-rule.js';
 export { type LocalCaller, callOnce } from './call-once.js';
 export { cipherSuitesError, cipherWarnings } from './tls/cipher-suites.js';
 export type { OpenFiles } from './descriptor-budget.js';

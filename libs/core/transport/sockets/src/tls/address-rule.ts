@@ -4,6 +4,10 @@
  * The address must be in the certificate, or a DNS name in the certificate must resolve to it, or
  * its reverse DNS name must match the certificate. Unlike in etcd, a wildcard also matches if it
  * covers the host of a member's peer URL and that host resolves to the address.
+ *
+ * A certificate may have names that only an unresponsive DNS server could resolve, and a lookup holds
+ * one of the few resolver threads until it times out. The likeliest name is therefore tried first, the
+ * first match ends the check, and each name has at most one lookup in flight.
  */
 import { lookup, lookupService, Resolver } from 'node:dns/promises';
 import { isIP } from 'node:net';
@@ -12,8 +16,14 @@ import { matchesHost } from '../x509/certificate-rules.js';
 import { formatIp } from '../x509/name-constraints.js';
 import type { Certificate } from '../x509/certificate.js';
 
+/** A hostname that only marks peer certificates. It is never resolved. */
+export const PEER_NAME = 'peer.conclave';
+
 /** The limit on forward lookups for one certificate. */
 const NAMES_MAX = 32;
+const REMEMBERED_MAX = 1_024;
+/** The time after which a lookup no longer delays the next one. */
+const HEAD_START_MS = 100;
 const PTR_QUERY = { timeout: 2_000, tries: 2 };
 
 /** Resolves a name to its addresses, or an address to its names. */
@@ -23,6 +33,8 @@ export class AddressRule {
   readonly #knownHosts: () => readonly string[];
   readonly #forward: LookUp;
   readonly #reverse: readonly LookUp[];
+  /** The last result for each name. It only orders the lookups, and never admits a peer. */
+  readonly #remembered = new Map<string, readonly string[]>();
 
   /** `knownHosts` returns the hosts of the members' peer URLs. `reverse` is tried in order. */
   constructor(
@@ -31,8 +43,12 @@ export class AddressRule {
     reverse: readonly LookUp[] = [systemNameOf, ptrRecordsOf],
   ) {
     this.#knownHosts = knownHosts;
-    this.#forward = forward;
-    this.#reverse = reverse;
+    this.#forward = shared(async (name) => {
+      const addresses = await forward(name).catch(() => []);
+      this.#remember(name, addresses);
+      return addresses;
+    });
+    this.#reverse = reverse.map((lookUp) => shared((address) => lookUp(address).catch(() => [])));
   }
 
   /** Calls `done` with the reason for rejecting the peer, or with null. */
@@ -57,22 +73,68 @@ export class AddressRule {
 
   async #matchesByDns(certificate: Certificate, address: string): Promise<boolean> {
     const { dns } = certificate.altNames;
-    const exact = dns.filter((name) => !name.includes('*'));
-    const known = dns.length === exact.length ? [] : this.#knownHosts();
-    const covered = known.filter((host) => isIP(host) === 0 && matchesHost(certificate, host));
-    const hosts = [...new Set([...exact, ...covered])].slice(0, NAMES_MAX);
-    const found = await Promise.all(hosts.map((host) => this.#forward(host).catch(() => [])));
-    if (found.flat().includes(address)) return true;
-
+    const exact = dns.filter((name) => !name.includes('*') && name !== PEER_NAME);
+    const known = this.#knownHosts().filter(
+      (host) => isIP(host) === 0 && matchesHost(certificate, host),
+    );
+    const rank = (host: string): number => {
+      const last = this.#remembered.get(host);
+      if (last === undefined) return 1;
+      return last.includes(address) ? 0 : last.length > 0 ? 2 : 3;
+    };
+    const hosts = [...new Set([...known, ...exact])].sort((a, b) => rank(a) - rank(b));
     // In this check, etcd lets a wildcard stand for any number of labels.
     const isCovered = (name: string): boolean =>
       dns.some((each) => (each.startsWith('*.') ? name.endsWith(each.slice(1)) : name === each));
-    for (const reverse of this.#reverse) {
-      const names = await reverse(address).catch(() => []);
-      if (names.some((name) => isCovered(name.replace(/\.$/, '')))) return true;
-    }
-    return false;
+    const forward = (host: string) => async () => {
+      // If this lookup hangs, the next check tries the other names first.
+      if (!this.#remembered.has(host)) this.#remember(host, []);
+      return (await this.#forward(host)).includes(address);
+    };
+    const reverse = (lookUp: LookUp) => async () =>
+      (await lookUp(address)).some((name) => isCovered(name.replace(/\.$/, '')));
+    return anyPasses([...hosts.slice(0, NAMES_MAX).map(forward), ...this.#reverse.map(reverse)]);
   }
+
+  #remember(name: string, addresses: readonly string[]): void {
+    if (this.#remembered.size >= REMEMBERED_MAX) this.#remembered.clear();
+    this.#remembered.set(name, addresses);
+  }
+}
+
+/** Starts each test when the previous one has failed or used its head start, until one passes. */
+function anyPasses(tests: readonly (() => Promise<boolean>)[]): Promise<boolean> {
+  return new Promise((resolve, reject) => {
+    const queued = [...tests];
+    let running = 0;
+    let timer: NodeJS.Timeout | undefined;
+    const advance = (): void => {
+      clearTimeout(timer);
+      const test = queued.shift();
+      if (test === undefined) return void (running === 0 && resolve(false));
+      running++;
+      timer = setTimeout(advance, HEAD_START_MS).unref();
+      test().then((hasPassed) => {
+        running--;
+        if (hasPassed) {
+          queued.length = 0;
+          resolve(true);
+        }
+        advance();
+      }, reject);
+    };
+    advance();
+  });
+}
+
+/** Concurrent callers with the same argument share one lookup. */
+function shared(lookUp: LookUp): LookUp {
+  const inFlight = new Map<string, Promise<readonly string[]>>();
+  return (key) => {
+    const result = inFlight.get(key) ?? lookUp(key).finally(() => inFlight.delete(key));
+    inFlight.set(key, result);
+    return result;
+  };
 }
 
 async function addressesOf(name: string): Promise<readonly string[]> {
