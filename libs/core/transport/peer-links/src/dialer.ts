@@ -35,6 +35,7 @@ import {
   awaitHandshake,
   clientOptions,
 } from './frame-socket.js';
+import { adviceFor, refusalText } from './dial-errors.js';
 import { LogOnce, readHelloResponse } from './handshake.js';
 import {
   CLIENT_ADDRESSES_HEADER,
@@ -267,7 +268,7 @@ export class Dialer {
     ws.once('unexpected-response', (request, response) => {
       readBodyPrefix(response, (body) => {
         request.destroy();
-        fail(new Error(refusalText(response.statusCode ?? 0, body)));
+        fail(new Error(refusalText(response, body)));
       });
     });
     let received: IncomingHttpHeaders = {};
@@ -433,24 +434,6 @@ function readBodyPrefix(response: IncomingMessage, done: (body: string) => void)
   response.setEncoding('utf8');
   response.on('data', (chunk: string) => (body = (body + chunk).slice(0, BODY_CHARS_MAX)));
   response.once('close', () => done(body.trim()));
-}
-
-function refusalText(status: number, body: string): string {
-  // The body of these responses explains a wrong scheme or a rejected certificate.
-  if ((status === 400 || status === 403) && body !== '') return body;
-  const text = `unexpected HTTP status ${status}`;
-  if (status < 400 || status >= 500) return text;
-  return `${text}; check that the URL is the peer URL of a member (usually port 2380)`;
-}
-
-/** A server that rejects a client certificate only closes the connection. */
-function adviceFor({ message }: Error): string {
-  if (message.includes('signed by unknown authority')) {
-    return ' (set --peer-trusted-ca-file to the CA that signed the certificate of that member)';
-  }
-  return /socket hang up|ECONNRESET/.test(message)
-    ? ' (see the log of the remote member for the reason)'
-    : '';
 }
 
 export type DialTarget =
