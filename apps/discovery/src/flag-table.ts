@@ -20,7 +20,7 @@ export const DISCOVERY_FLAGS = defineFlags([
     'string',
     '',
     'Base of the discovery URLs that the service returns, such as ' +
-      'https://discovery.example.org. Defaults to the Host header of the request.',
+      'https://discovery.example.org. Defaults to the scheme and the Host header of the request.',
   ],
   [
     'data-dir',

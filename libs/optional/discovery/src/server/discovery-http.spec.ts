@@ -39,6 +39,15 @@ describe('a discovery service', () => {
   });
 
   test.each([
+    [{ host: 'localhost:18087' }, 'http://localhost:18087'],
+    [{ host: 'd.example', 'x-forwarded-proto': 'https' }, 'https://d.example'],
+    [{ host: 'not a host' }, null],
+  ])('/new returns a URL that works for a caller with the headers %j', async (headers, origin) => {
+    const { body } = await server.request('GET', '/new', '', undefined, headers);
+    expect(new URL(body).origin).toBe(origin ?? server.url);
+  });
+
+  test.each([
     ['/new?size=x', 400, 'strconv.Atoi: parsing "x": invalid syntax\n'],
     ['/new?size=0', 400, 'size must be between 1 and 64\n'],
     ['/new?size=65', 400, 'size must be between 1 and 64\n'],

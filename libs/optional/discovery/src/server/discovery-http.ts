@@ -29,7 +29,7 @@ import { PendingWaits } from './pending-waits.js';
 import { RegistryKeys, pathOf, v2Target } from './registry-keys.js';
 
 export interface DiscoveryHttpOptions {
-  /** Such as `https://discovery.example.org`. If null, the request's Host header is used. */
+  /** Such as `https://discovery.example.org`. If null, the request's scheme and Host header are used. */
   readonly advertiseUrl: string | null;
   readonly clusterSizeMax: number;
   readonly bodyBytesMax: number;
@@ -293,7 +293,7 @@ export class DiscoveryHttp {
   }
 
   #urlOf(token: string, request: HttpRequest): string {
-    const base = this.#options.advertiseUrl ?? `http://${request.host ?? 'localhost'}`;
+    const base = this.#options.advertiseUrl ?? request.origin;
     return `${base.replace(/\/+$/, '')}/${token}`;
   }
 }

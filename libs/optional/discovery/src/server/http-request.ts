@@ -12,8 +12,8 @@ export interface HttpRequest {
   /** Null unless the body is a form. */
   readonly form: URLSearchParams | null;
   readonly body: string;
-  /** The Host header, or null if it is invalid. */
-  readonly host: string | null;
+  /** The scheme, host and port through which the client has reached this service. */
+  readonly origin: string;
   /** The client's address, without the port. */
   readonly address: string;
 }
@@ -46,17 +46,25 @@ export async function readRequest(
   }
   const type = message.headers['content-type'] ?? '';
   const isForm = /^application\/x-www-form-urlencoded\b/i.test(type);
-  const host = message.headers.host ?? '';
   const request = {
     method: message.method ?? 'GET',
     path,
     query: new URLSearchParams(queryStart < 0 ? '' : target.slice(queryStart + 1)),
     form: isForm ? new URLSearchParams(body.text) : null,
     body: body.text,
-    host: HOST.test(host) ? host : null,
+    origin: originOf(message),
     address: remoteIp(message.socket) ?? 'unix',
   };
   return { ok: true, request };
+}
+
+/** The result is returned only to the same client, so its headers need not be trusted. */
+function originOf({ headers, socket }: IncomingMessage): string {
+  const isSecure = 'encrypted' in socket || headers['x-forwarded-proto'] === 'https';
+  const { localAddress: ip = 'localhost', localPort = 80 } = socket;
+  const local = `${ip.includes(':') ? `[${ip}]` : ip}:${localPort}`;
+  const { host = '' } = headers;
+  return `${isSecure ? 'https' : 'http'}://${HOST.test(host) ? host : local}`;
 }
 
 function readBody(

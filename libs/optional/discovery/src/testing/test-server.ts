@@ -60,6 +60,7 @@ export class TestDiscoveryServer {
     path: string,
     form = '',
     onHeaders: () => void = () => {},
+    more: Readonly<Record<string, string>> = {},
   ): Promise<TestResponse> {
     return new Promise((resolve, reject) => {
       const type = form.startsWith('{') ? 'application/json' : 'application/x-www-form-urlencoded';
@@ -67,6 +68,7 @@ export class TestDiscoveryServer {
         'content-type': type,
         'content-length': Buffer.byteLength(form),
         traceparent: 'of-the-test',
+        ...more,
       };
       const outgoing = request(
         `${this.url}${path}`,
