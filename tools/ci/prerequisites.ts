@@ -9,6 +9,7 @@ const DEBIAN_PACKAGES = {
   etcd: 'etcd-server',
   etcdctl: 'etcd-client',
   'nats-server': 'nats-server',
+  curl: 'curl',
   gcc: 'gcc',
   openssl: 'openssl',
   xz: 'xz-utils',

@@ -22,7 +22,7 @@ import {
 import { type Tracer, hexId } from '@conclave/base';
 import { makeSelfSigned } from '@conclave/certs';
 import { attachConsole, newTrafficCounter } from '@conclave/console-server/node';
-import { attachPublisher, findMembers } from '@conclave/discovery/node';
+import { attachDiscovery, findMembers } from '@conclave/discovery/node';
 import { openFailpoints } from '@conclave/failpoints';
 import { FEED_FLAGS, Feed, type FeedOptions, feedOptions } from '@conclave/feed';
 import { jsonEndpoint, socketEndpoint } from '@conclave/http-api';
@@ -154,7 +154,7 @@ function nodeFeatures(config: ProgramConfig, accessLog: AccessLog | null): NodeF
             backups,
             attachConsole(node, traffic, backups),
             attachJoining(node),
-            attachPublisher(node),
+            attachDiscovery(node),
           ];
         },
       };

@@ -157,37 +157,16 @@ describe('Conclave members', () => {
     await environment.startDiscovery(two, backend);
     const url = (await httpGet(`http://127.0.0.1:${one}/new?size=3`)).body;
     const token = url.slice(url.lastIndexOf('/') + 1);
-    // Two members use v2 on one service each, and the third uses v3 on the backend. Their ID salts
-    // differ, so this shows only that they share a registry, and forms no working cluster.
-    const other = url.replace(`:${one}/`, `:${two}/`);
+    // Each member reaches the token differently: through either service, or with v3 on the backend.
+    const other = `${url.replace(`http://127.0.0.1:${one}`, `HTTP://LocalHost:${two}`)}/`;
     const v3 = ['--discovery-token', token, '--discovery-endpoints', registry.clientUrl];
-    await environment.startMember('conclave', 'm1', ['--discovery', url]);
-    await environment.startMember('conclave', 'm2', ['--discovery', other]);
-    await environment.startMember('conclave', 'm3', v3);
-    const seen = async (port: number): Promise<{ isComplete: boolean; members: unknown[] }> => {
-      const response = await httpGet(`http://127.0.0.1:${port}/v1/clusters/${token}`);
-      return JSON.parse(response.body) as { isComplete: boolean; members: unknown[] };
-    };
-    await until('both services see all three', async () => {
-      return (await seen(one)).isComplete && (await seen(two)).isComplete;
-    });
-    expect((await seen(two)).members).toEqual((await seen(one)).members);
-    // Now bootstrap a working cluster, with each member using a different service under one name.
-    const flags = ['--discovery-token', 'own', '--discovery-endpoints', registry.clientUrl];
-    const created = await http(
-      'POST',
-      `http://127.0.0.1:${two}/v1/clusters`,
-      JSON.stringify({ size: 2, token: 'own-token' }),
-      'application/json',
-    );
-    expect(created.status).toBe(201);
-    const mine = flags.map((flag) => (flag === 'own' ? 'own-token' : flag));
-    const pair = [
-      await environment.startMember('conclave', 'p1', mine),
-      await environment.startMember('conclave', 'p2', mine),
-    ];
-    await healthy(pair);
-    await writesAndReads((pair[0] as JoiningMember).clientUrl);
+    const first = await environment.startMember('conclave', 'm1', ['--discovery', url]);
+    await healthy([
+      await environment.startMember('conclave', 'm2', ['--discovery', other]),
+      await environment.startMember('conclave', 'm3', v3),
+      first,
+    ]);
+    await writesAndReads(first.clientUrl);
   });
 
   it('are found by gateways through the token, including members that are added later', async () => {

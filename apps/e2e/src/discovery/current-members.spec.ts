@@ -74,12 +74,6 @@ function waitUntilPublished(name: string): Promise<void> {
   return until(`the token lists ${name}`, async () => (await publishedNames()) === name, WAIT_MS);
 }
 
-/** Reserves ports for a member that `restartMember` starts later. */
-async function reserve(name: string): Promise<JoiningMember> {
-  const [clientUrl, peerUrl] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
-  return { name, clientUrl, peerUrl } as JoiningMember;
-}
-
 async function startGateway(
   flags: readonly string[],
   build: GatewayBuild = 'gateway',
@@ -107,7 +101,7 @@ async function restore(source: JoiningMember, flags: readonly string[]): Promise
     code: 0,
   });
   await source.process.stop('SIGTERM');
-  const restored = await reserve('restored');
+  const restored = await environment.reserve('restored');
   const result = await runApp('cli', [
     'snapshot',
     'restore',

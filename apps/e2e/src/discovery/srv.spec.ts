@@ -1,7 +1,6 @@
 /** Bootstraps members from the SRV records of a local DNS server. */
 import { etcdctl } from '../testing/cluster/cluster.js';
 import { DiscoveryEnvironment, type JoiningMember } from '../testing/discovery/environment.js';
-import { freePorts } from '../testing/ports.js';
 import { SrvDns } from '../testing/discovery/srv-dns.js';
 import { healthy } from '../testing/process.js';
 
@@ -18,11 +17,7 @@ describe('DNS discovery', () => {
     dns?.stop();
   });
 
-  async function place(name: string): Promise<JoiningMember> {
-    const [client, peer] = await freePorts(2);
-    const [clientUrl, peerUrl] = [`http://127.0.0.1:${client}`, `http://127.0.0.1:${peer}`];
-    return { name, clientUrl, peerUrl } as JoiningMember;
-  }
+  const place = (name: string): Promise<JoiningMember> => environment.reserve(name);
 
   it('three members bootstrap a cluster, and a member without a record is rejected', async () => {
     const members = [await place('m1'), await place('m2'), await place('m3')];

@@ -5,7 +5,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SEGMENT_FLAGS, memberAddressFlags } from '../cluster/cluster.js';
 import { freePorts } from '../ports.js';
-import { type HttpServerProcess, TestProcess, bundle, healthy, startApp } from '../process.js';
+import {
+  type HttpServerProcess,
+  type Release,
+  TestProcess,
+  bundle,
+  healthy,
+  startApp,
+} from '../process.js';
 
 export interface DiscoveryResponse {
   readonly status: number;
@@ -43,7 +50,7 @@ export interface JoiningMember extends HttpServerProcess {
   process: TestProcess;
 }
 
-export type MemberKind = 'etcd' | 'conclave';
+export type MemberKind = 'etcd' | 'conclave' | `node-${Release}`;
 
 /** Owns a temporary directory and the processes of one test. */
 export class DiscoveryEnvironment {
@@ -73,12 +80,15 @@ export class DiscoveryEnvironment {
     name: string,
     flags: readonly string[],
   ): Promise<JoiningMember> {
-    const [clientPort, peerPort] = await freePorts(2);
-    const clientUrl = `http://127.0.0.1:${clientPort}`;
-    const peerUrl = `http://127.0.0.1:${peerPort}`;
-    const joiner = { name, clientUrl, peerUrl, process: null as unknown as TestProcess };
+    const joiner = await this.reserve(name);
     this.restartMember(kind, joiner, flags);
     return joiner;
+  }
+
+  /** Reserves ports for a member that `restartMember` starts later. */
+  async reserve(name: string): Promise<JoiningMember> {
+    const [clientUrl, peerUrl] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
+    return { name, clientUrl, peerUrl } as JoiningMember;
   }
 
   restartMember(
@@ -94,7 +104,11 @@ export class DiscoveryEnvironment {
     joiner.process =
       kind === 'etcd'
         ? new TestProcess('etcd', args, env)
-        : new TestProcess(process.execPath, [bundle('node'), ...SEGMENT_FLAGS, ...args], env);
+        : new TestProcess(
+            process.execPath,
+            [bundle(kind === 'conclave' ? 'node' : kind), ...SEGMENT_FLAGS, ...args],
+            env,
+          );
     this.#started.push(joiner.process);
   }
 

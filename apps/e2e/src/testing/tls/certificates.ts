@@ -50,12 +50,12 @@ export class TestCa {
     return join(this.#directory, `${this.#name}.key`);
   }
 
-  /** Issues a client and server certificate for 127.0.0.1. */
-  async sign(name: string): Promise<Certificate> {
+  /** Issues a client and server certificate. */
+  async sign(name: string, altNames = 'IP:127.0.0.1'): Promise<Certificate> {
     const file = (ending: string): string => join(this.#directory, `${name}.${ending}`);
     writeFileSync(
       file('ext'),
-      'subjectAltName=IP:127.0.0.1\nextendedKeyUsage=serverAuth,clientAuth\n',
+      `subjectAltName=${altNames}\nextendedKeyUsage=serverAuth,clientAuth\n`,
     );
     const key = file('key');
     await openssl(['req', ...KEY, '-subj', `/CN=${name}`, '-keyout', key, '-out', file('csr')]);

@@ -29,6 +29,15 @@ export const SERVER_METRICS = [
   ),
   gauge('etcd_server_is_learner', 'Whether or not this member is a learner. 1 if is, 0 otherwise.'),
   gauge(
+    'conclave_server_discovery_state',
+    'Always 1. The state is unused, dns, follower or, on a leader with a discovery token, publishing, published or failing. Only a failure has a cause.',
+    { cause: null, state: null },
+  ),
+  gauge(
+    'conclave_server_discovery_failing_since_seconds',
+    'Unix time since which this leader has failed to publish the membership to the discovery token, or 0.',
+  ),
+  gauge(
     'conclave_server_discovery_token_conflict',
     'Whether another cluster has published to the discovery token of this one. 0 on followers.',
   ),

@@ -14,6 +14,7 @@ export { decideStart } from './startup/decide.js';
 export { FORCE_RECORD } from './startup/decide-force.js';
 export type {
   BackupFacts,
+  ConfiguredMember,
   ConfiguredMembers,
   DataFacts,
   MixedData,

@@ -7,6 +7,7 @@ import {
   type TokenClient,
   type TokenState,
   joinCluster,
+  registerIfNeeded,
 } from './join.js';
 
 /** An in-memory registry with error injection. */
@@ -56,11 +57,12 @@ const SELF = { id: '1', value: 'a=http://a:1' };
 const B = { id: '2', value: 'b=http://b:1' };
 const C = { id: '3', value: 'c=http://c:1,c=http://c:2' };
 
-function join(token: FakeToken, slept: number[] = []): Promise<string> {
+async function join(token: FakeToken, slept: number[] = []): Promise<string> {
   const sleep = async (ms: number): Promise<void> => {
     slept.push(ms / 1_000);
   };
-  return joinCluster(token, SELF, { probe: NO_PROBE, sleep });
+  const members = await joinCluster(token, SELF, { probe: NO_PROBE, sleep });
+  return members.map(({ value }) => value).join();
 }
 
 test('registers, waits, and returns the first members in registration order', async () => {
@@ -105,6 +107,17 @@ test('accepts its own earlier registration while the cluster is incomplete', asy
     if (read === 2) token.members.push(C);
   };
   expect(await join(token)).toContain('a=http://a:1');
+});
+
+test('reuses the registration that it made with another spelling of the URL', async () => {
+  const token = new FakeToken();
+  token.members.push({ ...SELF, id: 'f' }, B);
+  await registerIfNeeded(token, SELF);
+  token.beforeRead = (read) => {
+    if (read === 3) token.members.push(C);
+  };
+  await join(token);
+  expect(token.members.map(({ id }) => id)).toEqual(['f', '2', '3']);
 });
 
 test('rejects its own earlier registration once the cluster is complete', async () => {

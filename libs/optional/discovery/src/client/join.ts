@@ -76,6 +76,8 @@ export interface TokenClient {
 export interface JoinPorts {
   readonly probe: Probe;
   readonly sleep: (ms: number) => Promise<void>;
+  /** Called after each read of the token. */
+  readonly observed?: (state: TokenState) => void;
 }
 
 export interface JoiningMember {
@@ -107,15 +109,20 @@ async function retry<T>(ports: JoinPorts, what: string, attempt: () => Promise<T
 }
 
 /**
- * Registers, waits until the cluster is complete, and returns the value for `--initial-cluster`.
+ * Registers, waits until the cluster is complete, and returns the registrations of its members.
  */
 export async function joinCluster(
   client: TokenClient,
-  self: JoiningMember,
+  own: JoiningMember,
   ports: JoinPorts,
-): Promise<string> {
-  const read = (): Promise<TokenState> => retry(ports, 'read the token', () => client.read());
+): Promise<readonly Registration[]> {
+  const read = async (): Promise<TokenState> => {
+    const state = await retry(ports, 'read the token', () => client.read());
+    ports.observed?.(state);
+    return state;
+  };
   const first = await read();
+  const self = withRegisteredId(own, first);
   rejectIfFull(first, self);
   if (first.publication !== null && !isAwaited(first, self)) rejectAsBootstrapped(first, self);
   await register(client, self, ports);
@@ -139,8 +146,9 @@ export async function joinCluster(
       await retry(ports, 'wait for more members', () => client.waitAfter(index));
       continue;
     }
-    const cluster = initialCluster(state);
-    if (publication !== null || hasWaited) return cluster;
+    const [conflict] = findConflicts(state);
+    if (conflict !== undefined) throw conflict.error;
+    if (publication !== null || hasWaited) return members.slice(0, size);
     await ports.sleep(PUBLICATION_WAIT_MS);
     hasWaited = true;
   }
@@ -152,17 +160,22 @@ export async function joinCluster(
  */
 export async function registerIfNeeded(
   client: TokenClient,
-  self: JoiningMember,
+  own: JoiningMember,
 ): Promise<TokenState> {
-  let state = await client.read();
-  if (state.publication !== null) return state;
-  if (state.members.length < state.size && !state.members.some(({ id }) => id === self.id)) {
-    await client.register(self.id, self.value);
-    state = await client.read();
-  }
-  // Rejects invalid registrations and duplicate names.
-  if (state.publication === null) initialCluster(state);
-  return state;
+  const state = await client.read();
+  const self = withRegisteredId(own, state);
+  const isRegistered = state.members.some(({ id }) => id === self.id);
+  if (state.publication !== null || isRegistered || state.members.length >= state.size)
+    return state;
+  await client.register(self.id, self.value);
+  return client.read();
+}
+
+/** The member may have registered with another spelling of the URL, and so under another ID. */
+function withRegisteredId(self: JoiningMember, { members }: TokenState): JoiningMember {
+  const urlsOf = (value: string): string | undefined => parseRegistration(value)?.peerURLs.join();
+  const earlier = members.find(({ value }) => urlsOf(value) === urlsOf(self.value));
+  return { ...self, id: earlier?.id ?? self.id };
 }
 
 /** As in etcd, this member must be among the first `size`, or the cluster must be incomplete. */
@@ -200,15 +213,23 @@ async function register(client: TokenClient, self: JoiningMember, ports: JoinPor
   if (!isOurs) throw new DiscoveryError('duplicate-id');
 }
 
-/** Returns `a=http://x:1,b=http://y:2` for the first `size` members. */
-function initialCluster({ size, members }: TokenState): string {
-  const initialMembers = members.slice(0, size);
-  const names = new Set<string>();
-  for (const { value } of initialMembers) {
-    const parsed = parseRegistration(value);
-    if (parsed === null) throw new DiscoveryError('invalid-url', JSON.stringify(value));
-    if (names.has(parsed.name)) throw new DiscoveryError('duplicate-name', parsed.name);
-    names.add(parsed.name);
-  }
-  return initialMembers.map(({ value }) => value).join(',');
+/** Registrations from which no cluster can form until one of them is deleted. */
+export interface RegistrationConflict {
+  readonly error: DiscoveryError;
+  readonly among: readonly Registration[];
+}
+
+/** Finds invalid registrations and duplicate names among the first `size`. */
+export function findConflicts({ size, members }: TokenState): RegistrationConflict[] {
+  const initial = members.slice(0, size);
+  const names = initial.map(({ value }) => parseRegistration(value)?.name);
+  return initial.flatMap((one, i) => {
+    const name = names[i];
+    if (name === undefined) {
+      return { error: new DiscoveryError('invalid-url', JSON.stringify(one.value)), among: [one] };
+    }
+    if (names.indexOf(name) === i) return [];
+    const among = initial.filter((_, j) => names[j] === name);
+    return { error: new DiscoveryError('duplicate-name', name), among };
+  });
 }

@@ -1,6 +1,6 @@
 import { NO_PROBE } from '@conclave/base';
 import type { ClusterMembership, Publication } from '../published-cluster.js';
-import { DiscoveryUnavailable, type TokenClient } from './join.js';
+import { DiscoveryError, DiscoveryUnavailable, type TokenClient } from './join.js';
 import { MembershipPublisher } from './membership-publisher.js';
 
 /** A member and its token, on fake timers. */
@@ -100,4 +100,28 @@ test.each([
   fixture.failure = null;
   await pass(seconds);
   expect(fixture.writes).toBe(1);
+});
+
+test.each([
+  ['unreachable', new DiscoveryUnavailable('connect ECONNREFUSED')],
+  ['tls', new DiscoveryUnavailable('x509: certificate signed by unknown authority')],
+  ['tls', new DiscoveryError('bad-endpoint', 'HTTP status 400: this port requires TLS')],
+  ['unsupported', new DiscoveryError('bad-endpoint', 'HTTP status 404')],
+  ['no-token', new DiscoveryError('size-not-found')],
+  ['rejected', new DiscoveryError('refused', 'permission denied')],
+])('reports the cause %s of %s, and when the failures began', async (cause, failure) => {
+  fixture.failure = new DiscoveryUnavailable('timed out');
+  fixture.leadership = { term: 2, members: ['1'] };
+  const sinceMs = Date.now() + 250;
+  await pass(5);
+  fixture.failure = failure;
+  fixture.leadership = { term: 2, members: ['1', '2'] };
+  await pass(5);
+  expect(fixture.publisher.status).toEqual({ state: 'failing', cause, sinceMs });
+  fixture.failure = null;
+  await pass(31);
+  expect(fixture.publisher.status).toEqual({ state: 'published' });
+  fixture.leadership = null;
+  await pass(1);
+  expect(fixture.publisher.status).toEqual({ state: 'follower' });
 });

@@ -40,11 +40,36 @@ const FAILED = 'failed to publish the membership to the discovery token';
 const RESET_ADVICE =
   "if this cluster should use the token, stop the other one and delete the token's key _config/cluster";
 
+const DEFAULT_ADVICE =
+  'the cluster is not affected, but new members and gateways may find outdated members';
+
+const ADVICE: Partial<Record<FailureCause, string>> = {
+  tls: 'check the scheme of the discovery URL, and that this member trusts the CA of the service (NODE_EXTRA_CA_CERTS, or --discovery-cacert for v3 discovery)',
+  'no-token':
+    'the token has expired or was deleted; create it again under the same name, or remove the discovery flags',
+  unsupported:
+    'the service does not accept the key _config/cluster; upgrade conclave-discovery, or remove the discovery flags',
+};
+
 const CONFLICTS: Partial<Record<PublishOutcome, string>> = {
   superseded: 'a newer cluster uses the token',
   foreign: 'another cluster uses the token',
   unreadable: 'unknown format in the token',
 };
+
+export type FailureCause =
+  | 'unreachable'
+  | 'tls'
+  | 'no-token'
+  | 'unsupported'
+  | 'rejected'
+  | 'conflict'
+  | 'unreadable';
+
+export type PublisherStatus =
+  | { readonly state: 'follower' | 'publishing' | 'published' }
+  /** `sinceMs` is the Unix time of the first of this leader's consecutive failures. */
+  | { readonly state: 'failing'; readonly cause: FailureCause; readonly sinceMs: number };
 
 export class MembershipPublisher {
   readonly #ports: MembershipPublisherPorts;
@@ -58,11 +83,16 @@ export class MembershipPublisher {
   #renewAtMs = 0;
   #retryMs = VERIFY_MS;
   #lastWarning = '';
+  #status: PublisherStatus = { state: 'follower' };
 
   /** Starts immediately. */
   constructor(ports: MembershipPublisherPorts) {
     this.#ports = ports;
     void this.#run();
+  }
+
+  get status(): PublisherStatus {
+    return this.#status;
   }
 
   close(): void {
@@ -82,6 +112,8 @@ export class MembershipPublisher {
         this.#seen = now;
         this.#verified = null;
         this.#attemptAtMs = 0;
+        if (now === null) this.#status = { state: 'follower' };
+        else if (this.#status.state !== 'failing') this.#status = { state: 'publishing' };
       }
       if (now === null) probe.gauge('conclave_server_discovery_token_conflict', 0);
       const local = now === null ? this.#ports.leaderlessMembership() : null;
@@ -111,11 +143,12 @@ export class MembershipPublisher {
       return false;
     } catch (error) {
       // No discovery failure, not even an unreadable certificate, may stop the member.
-      this.#warn((error as Error).message, adviceFor(error));
+      const cause = causeOf(error as Error);
+      if (local === null) this.#setFailing(cause);
+      this.#warn((error as Error).message, ADVICE[cause] ?? DEFAULT_ADVICE);
       this.#disconnect();
       this.#verified = null;
-      const isMissing = error instanceof DiscoveryError && error.code === 'size-not-found';
-      return !isMissing && !(error instanceof DiscoveryUnavailable);
+      return cause !== 'no-token' && !(error instanceof DiscoveryUnavailable);
     }
   }
 
@@ -130,9 +163,20 @@ export class MembershipPublisher {
     this.#verified = outcome === 'published' ? null : (value ?? null);
     const conflict = CONFLICTS[outcome];
     this.#ports.probe.gauge('conclave_server_discovery_token_conflict', conflict ? 1 : 0);
-    if (conflict === undefined) this.#lastWarning = '';
-    else this.#warn(conflict, RESET_ADVICE);
+    if (conflict === undefined) {
+      this.#lastWarning = '';
+      this.#status = { state: 'published' };
+    } else {
+      this.#setFailing(outcome === 'unreadable' ? outcome : 'conflict');
+      this.#warn(conflict, RESET_ADVICE);
+    }
     return outcome;
+  }
+
+  #setFailing(cause: FailureCause): void {
+    const status = this.#status;
+    const sinceMs = status.state === 'failing' ? status.sinceMs : this.#ports.clock.wallMs();
+    this.#status = { state: 'failing', cause, sinceMs };
   }
 
   #disconnect(): void {
@@ -147,13 +191,11 @@ export class MembershipPublisher {
   }
 }
 
-function adviceFor(error: unknown): string {
+function causeOf(error: Error): FailureCause {
   const code = error instanceof DiscoveryError ? error.code : null;
-  if (code === 'size-not-found') {
-    return 'the token has expired or was deleted; create it again under the same name, or remove the discovery flags';
-  }
-  if (code === 'bad-endpoint') {
-    return 'the service does not accept the key _config/cluster; upgrade conclave-discovery, or remove the discovery flags';
-  }
-  return 'the cluster is not affected, but new members and gateways may find outdated members';
+  if (code === 'size-not-found') return 'no-token';
+  // The text of a rejection may contain the token, which can be any word.
+  if (code === 'refused' || code === 'bad-size') return 'rejected';
+  if (/certificate|\bTLS\b|SSL|--discovery-(ca)?cert/.test(error.message)) return 'tls';
+  return code === 'bad-endpoint' ? 'unsupported' : 'unreachable';
 }

@@ -35,8 +35,8 @@ describe('the v2 client', () => {
         return joinCluster(client(`${service.url}${T}`), self, PORTS);
       }),
     );
-    expect(new Set(joined).size).toBe(1);
-    expect(joined[0]?.split(',').sort()).toEqual([
+    expect(joined).toEqual([joined[0], joined[0], joined[0]]);
+    expect(joined[0]?.map(({ value }) => value).sort()).toEqual([
       'n1=http://h1:1',
       'n2=http://h2:1',
       'n3=http://h3:1',

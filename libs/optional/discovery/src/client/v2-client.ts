@@ -183,7 +183,9 @@ function parseResponse({ status, body }: TokenResponse): V2Result {
   try {
     parsed = JSON.parse(body);
   } catch {
-    throw new DiscoveryError('bad-endpoint', `HTTP status ${status}`);
+    // A port that requires TLS explains that in a short line.
+    const detail = status === 400 ? `: ${body.slice(0, 200).trim()}` : '';
+    throw new DiscoveryError('bad-endpoint', `HTTP status ${status}${detail}`);
   }
   const { node, errorCode, message, cause } = fieldsOf(parsed);
   if (typeof errorCode === 'number')

@@ -29,12 +29,18 @@ const TRANSIENT_CODES: readonly ClientErrorCode[] = [
   'unknown',
 ];
 
+export function registrationKey(token: string, id: string): string {
+  return `${REGISTRY}/${token}/members/${id}`;
+}
+
 export class V3TokenClient implements TokenClient {
+  readonly #token: string;
   readonly #root: string;
   readonly #client: Client;
 
   /** Takes ownership of `client`. */
   constructor(token: string, client: Client) {
+    this.#token = token;
     this.#root = `${REGISTRY}/${token}`;
     this.#client = client;
   }
@@ -47,7 +53,7 @@ export class V3TokenClient implements TokenClient {
     const size = /^\d{1,9}$/.test(shown) ? Number(shown) : 0;
     if (size === 0) throw new DiscoveryError('bad-size');
     const published = await withErrorMapping(() => kv.get(`${this.#root}/_config/cluster`));
-    const root = `${this.#root}/members/`;
+    const root = registrationKey(this.#token, '');
     const sort = { by: 'createRevision' } as const;
     const listed = await withErrorMapping(() =>
       kv.list(prefix(root), { limit: MEMBERS_MAX, sort }),
@@ -65,7 +71,7 @@ export class V3TokenClient implements TokenClient {
     const { kv } = this.#client;
     await withErrorMapping(async () => {
       const sized = await kv.get(`${this.#root}/_config/size`);
-      await kv.put(`${this.#root}/members/${id}`, value, { lease: sized?.lease ?? 0n });
+      await kv.put(registrationKey(this.#token, id), value, { lease: sized?.lease ?? 0n });
     });
     return 'registered';
   }

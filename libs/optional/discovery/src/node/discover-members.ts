@@ -3,32 +3,38 @@
  * member has no data.
  */
 import { lookup } from 'node:dns/promises';
-import { type Probe, hexId } from '@conclave/base';
+import type { Probe } from '@conclave/base';
+import { type ConfiguredMember, type ConfiguredMembers, WaitLog } from '@conclave/member';
 import {
-  type AssembledNode,
-  type Bootstrap,
   type DynamicBootstrap,
   type InitialMember,
   type MemberSource,
-  type NodeAttachment,
   type NodeConfig,
-  type V3Discovery,
   parseInitialCluster,
 } from '@conclave/node';
-import type { ClusterMembership } from '../published-cluster.js';
-import { DEFAULT_V2_CLIENT, V2TokenClient } from '../client/v2-client.js';
-import { DiscoveryError, type TokenClient, joinCluster, registerIfNeeded } from '../client/join.js';
-import { MembershipPublisher } from '../client/membership-publisher.js';
-import { type SrvPorts, type SrvQuery, srvCluster } from '../client/srv-records.js';
-import { V3TokenClient } from '../client/v3-client.js';
-import { registrationOf } from '../names.js';
-import { tokenMembers } from '../client/member-finder.js';
-import type { ConfiguredMembers } from '@conclave/member';
-import { clusterId, memberId } from '@conclave/storage';
-import { readDialSecrets } from '@conclave/process';
+import { SYSTEM_CLOCK } from '@conclave/process';
 import { resolveSrv } from '@conclave/sockets';
-import { Client } from '@conclave/sdk';
-import type { Replica } from '@conclave/replica';
+import { memberId } from '@conclave/storage';
+import {
+  DiscoveryError,
+  type TokenClient,
+  type TokenState,
+  joinCluster,
+  registerIfNeeded,
+} from '../client/join.js';
+import { type SrvPorts, type SrvQuery, srvCluster } from '../client/srv-records.js';
+import { type NamedUrls, registrationOf } from '../names.js';
+import { parsePublishedCluster } from '../published-cluster.js';
+import {
+  type TokenBootstrap,
+  commandOf,
+  tokenAccess,
+  tokenClient,
+  usesToken,
+} from './token-access.js';
+import { type TokenAccess, registeredMembers, tokenCandidates } from './token-candidates.js';
+
+const REPORT_MS = 1_000;
 
 const DNS: SrvPorts = {
   resolveSrv: async (name) => {
@@ -60,12 +66,12 @@ export function findMembers(
 async function discoverInitialMembers(
   config: NodeConfig,
   probe: Probe,
-): Promise<readonly InitialMember[]> {
+): Promise<readonly ConfiguredMember[]> {
   const { bootstrap } = config;
   if (bootstrap.type === 'srv') return discoverBySrv(config, bootstrap, probe);
   // A token is only for a new cluster. A joining member can still find the cluster through DNS.
   if (!usesToken(bootstrap) || config.initialClusterState !== 'new') return config.initialCluster;
-  return discoverByToken(config, tokenClient(bootstrap), probe);
+  return discoverByToken(config, bootstrap, probe);
 }
 
 /**
@@ -84,6 +90,7 @@ function joinCandidates(
   // A member with data needs no client.
   let client: TokenClient | null = null;
   const self = ownRegistration(config);
+  const token = tokenAccess(bootstrap);
   let hasAdvised = false;
   const resolve = async (): Promise<ConfiguredMembers> => {
     try {
@@ -91,11 +98,7 @@ function joinCandidates(
       const mayRegister = config.initialClusterState === 'new' && !isDryRun;
       client ??= tokenClient(bootstrap);
       const state = await (mayRegister ? registerIfNeeded(client, self) : client.read());
-      const { members, clusterId } = tokenMembers(state);
-      const exists = state.publication !== null;
-      // If the publication is unreadable, the registrations may be outdated.
-      const isComplete = exists ? clusterId !== null : state.members.length >= state.size;
-      return { members, isComplete, source: 'token', publishedId: clusterId };
+      return tokenCandidates(state, ownUrls(config), token);
     } catch (error) {
       if (error instanceof DiscoveryError && !hasAdvised) {
         hasAdvised = true;
@@ -112,30 +115,68 @@ function ownRegistration(config: NodeConfig): { id: string; value: string } {
   return { id, value: registrationOf(config.name, config.advertisePeerURLs) };
 }
 
+function ownUrls({ name, advertisePeerURLs }: NodeConfig): NamedUrls {
+  return { name, peerURLs: advertisePeerURLs };
+}
+
 async function discoverByToken(
   config: NodeConfig,
-  client: TokenClient,
+  bootstrap: TokenBootstrap,
   probe: Probe,
-): Promise<readonly InitialMember[]> {
-  const { id, value } = ownRegistration(config);
+): Promise<readonly ConfiguredMember[]> {
+  const [client, token] = [tokenClient(bootstrap), tokenAccess(bootstrap)];
+  const self = ownRegistration(config);
   probe.log('info', 'bootstrapping through discovery', {
     'discovery-token': config.initialClusterToken,
-    'local-member-id': id,
+    'local-member-id': self.id,
   });
   const sleep = (ms: number): Promise<void> => new Promise((done) => setTimeout(done, ms));
+  let state: TokenState | null = null;
+  const waitLog = new WaitLog(SYSTEM_CLOCK, probe);
+  const timer = setInterval(() => {
+    const obstacle = state && tokenCandidates(state, ownUrls(config), token).obstacle;
+    if (obstacle) waitLog.report('waiting for discovery', obstacle.reason, false, obstacle.advice);
+  }, REPORT_MS);
   try {
-    const text = await joinCluster(client, { id, value }, { probe, sleep });
-    const members = parseDiscoveredCluster(text);
+    const registered = await joinCluster(client, self, {
+      probe,
+      sleep,
+      observed: (s) => (state = s),
+    });
+    const text = registered.map(({ value }) => value).join();
+    parseDiscoveredCluster(text);
     probe.log('info', 'discovered the cluster', { 'initial-cluster': text });
-    return members;
+    return registeredMembers(registered, token);
   } catch (error) {
-    if (error instanceof DiscoveryError) logAdvice(error, config, probe);
+    if (error instanceof DiscoveryError) {
+      logAdvice(error, config, probe);
+      if (state !== null) logWayOut(state, ownUrls(config), token, probe);
+    }
     throw new Error(`failed to join discovery cluster (${(error as Error).message})`, {
       cause: error,
     });
   } finally {
+    clearInterval(timer);
     client.close();
   }
+}
+
+/** Logs the command with which a member that the token has rejected can still start. */
+function logWayOut(state: TokenState, self: NamedUrls, token: TokenAccess, probe: Probe): void {
+  const { isComplete, obstacle } = tokenCandidates(state, self, token);
+  if (!isComplete && obstacle)
+    return probe.log('warn', 'cannot bootstrap from the token', obstacle);
+  // A member that has never started is published without a name.
+  const registered = registeredMembers(state.members, token).find(({ name }) => name === self.name);
+  const predecessor = parsePublishedCluster(state.publication)?.members.find(({ id, name }) =>
+    name === '' ? BigInt(`0x${id}`) === registered?.id : name === self.name,
+  );
+  if (predecessor === undefined) return;
+  const flags = ['--name', self.name, '--peer-urls', self.peerURLs.join()];
+  const words = ['member', 'replace', predecessor.id, ...flags];
+  probe.log('warn', 'the token already lists a member with this name', {
+    advice: `if that member has lost its data, run \`${commandOf('conclavectl', words)}\` against the cluster, and start this member with the flags that it prints`,
+  });
 }
 
 /** Logs advice for the error, with etcd's messages where etcd has them. */
@@ -215,92 +256,4 @@ function parseDiscoveredCluster(text: string): InitialMember[] {
   if (errors.length > 0)
     throw new Error(`discovery returned an invalid cluster ${text}: ${errors.join('; ')}`);
   return members;
-}
-
-export type TokenBootstrap = Extract<Bootstrap, { readonly type: 'v2' | 'v3' }>;
-
-function usesToken(bootstrap: Bootstrap): bootstrap is TokenBootstrap {
-  return bootstrap.type === 'v2' || bootstrap.type === 'v3';
-}
-
-/** Throws if a TLS file cannot be used. */
-function tokenClient(bootstrap: TokenBootstrap): TokenClient {
-  if (bootstrap.type === 'v3') return v3Client(bootstrap);
-  return new V2TokenClient({ ...DEFAULT_V2_CLIENT, url: bootstrap.url, proxy: bootstrap.proxy });
-}
-
-function v3Client(discovery: V3Discovery): TokenClient {
-  const secrets = readDialSecrets(discovery, 'discovery-');
-  const client = new Client({
-    endpoints: discovery.endpoints,
-    dialTimeoutMs: discovery.dialTimeoutMs,
-    timeoutMs: discovery.requestTimeoutMs,
-    pingIntervalMs: discovery.keepaliveMs,
-    tls: { ...secrets, rejectUnauthorized: !discovery.skipVerify },
-    user: discovery.user,
-    roundsMax: 1,
-  });
-  return new V3TokenClient(discovery.token, client);
-}
-
-const READ_TIMEOUT_MS = 5_000;
-
-/** If the member has a discovery token, the leader publishes the membership to it. */
-export function attachPublisher({
-  config: { bootstrap },
-  member,
-  telemetry,
-}: AssembledNode): NodeAttachment {
-  if (!usesToken(bootstrap)) return {};
-  let publisher: MembershipPublisher | null = null;
-  return {
-    serving: () => void (publisher = startPublisher(bootstrap, member.replica, telemetry)),
-    beginShutdown: () => publisher?.close(),
-  };
-}
-
-function startPublisher(
-  bootstrap: TokenBootstrap,
-  replica: Replica,
-  probe: Probe,
-): MembershipPublisher {
-  return new MembershipPublisher({
-    clock: replica.clock,
-    probe,
-    connect: () => tokenClient(bootstrap),
-    leadership: () =>
-      replica.isLeader
-        ? {
-            term: replica.term,
-            origin: replica.machine.lineage.origin,
-            members: replica.machine.members,
-          }
-        : null,
-    leaderlessMembership: () => {
-      // A member that has never run in its cluster, or has been removed, does not speak for it.
-      const self = replica.machine.members.find(({ id }) => id === replica.memberId);
-      const hasRun = self !== undefined && self.clientURLs.length > 0;
-      return hasRun && replica.leaderId === 0n ? membershipOf(replica) : null;
-    },
-    readMembership: () =>
-      new Promise((resolve) => {
-        replica.linearizableRead(READ_TIMEOUT_MS, (failure) => {
-          resolve(failure === null ? membershipOf(replica) : null);
-        });
-      }),
-    clusterIdOf: (ids) => hexId(clusterId(ids.map((id) => BigInt(`0x${id}`)))),
-  });
-}
-
-function membershipOf(replica: Replica): ClusterMembership {
-  const members = replica.machine.members.map((member) => ({
-    id: hexId(member.id),
-    name: member.name,
-    peerURLs: member.peerURLs,
-    clientURLs: member.clientURLs,
-    isLearner: member.isLearner,
-    incarnation: hexId(member.incarnation),
-  }));
-  const origin = replica.machine.lineage.origin.toString(16);
-  return { clusterId: hexId(replica.clusterId), origin, members };
 }

@@ -1,2 +1,3 @@
-/** Attaches discovery to a member's process. */
-export { attachPublisher, findMembers } from './discover-members.js';
+/** The parts of discovery that run inside `conclave-node`. */
+export { attachDiscovery } from './attach-discovery.js';
+export { findMembers } from './discover-members.js';

@@ -17,13 +17,13 @@ export class WaitLog {
     this.#probe = probe;
   }
 
-  report(message: string, reason: string, isUrgent = false): void {
+  report(message: string, reason: string, isUrgent = false, advice?: string): void {
     const nowMs = this.#clock.monotonicMs();
     this.#firstMs ??= nowMs;
     if (reason === this.#reason && nowMs - this.#loggedMs < REPEAT_MS) return;
     this.#reason = reason;
     this.#loggedMs = nowMs;
     const level = !isUrgent && nowMs - this.#firstMs < WARNING_AFTER_MS ? 'info' : 'warn';
-    this.#probe.log(level, message, { reason });
+    this.#probe.log(level, message, advice === undefined ? { reason } : { reason, advice });
   }
 }

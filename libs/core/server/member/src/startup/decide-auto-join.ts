@@ -20,6 +20,7 @@ import {
   wait,
 } from '../join/messages.js';
 import type { KnownPeer } from '../peers/known-peers.js';
+import { bootstrapAdvice } from './bootstrap-advice.js';
 import { chooseSource, newCluster } from './decide-first-start.js';
 import { restoreFlags } from './decide-restore.js';
 import { NO_RESPONSE, type StartFacts, type StartFlags, isProblem, isUnknown } from './facts.js';
@@ -55,8 +56,14 @@ export function decideAutoJoin(facts: StartFacts, unusable: UnusableData | null)
   if (isUnknown(configured)) return waitToJoin(`discovery failed: ${configured.unknown}`);
   if (facts.backups === undefined) return observe('backups');
   const own = consent(facts, unusable);
-  if (typeof own !== 'string') return decideBootstrap(facts, own, configured.members, replies);
-  return waitToJoin(`cannot bootstrap, because ${own}; ${findLeader(replies) as string}`);
+  const plan =
+    typeof own === 'string'
+      ? waitToJoin(`cannot bootstrap, because ${own}; ${findLeader(replies) as string}`)
+      : decideBootstrap(facts, own, configured.members, replies);
+  const mayBootstrap = unusable === null && !facts.flags.onlyJoins && facts.survivors.length === 0;
+  if (plan.type !== 'wait' || !mayBootstrap) return plan;
+  const advice = bootstrapAdvice(configured, replies, typeof own !== 'string');
+  return advice === null ? plan : { ...plan, advice };
 }
 
 /** The clone of a waiting member's disk has the same incarnation, so the peer URLs come first. */
@@ -119,8 +126,11 @@ export function consent(facts: StartFacts, unusable: UnusableData | null): Empty
     return `${name} found a cluster that includes ${survivors[0].join()}, which is not an initial member`;
   }
   if (configured === undefined || isUnknown(configured) || !configured.isComplete) {
-    return `${name} has not discovered all initial members yet`;
+    const detail = configured && !isUnknown(configured) && configured.obstacle?.reason;
+    return `${name} has not discovered all initial members yet${detail ? `: ${detail}` : ''}`;
   }
+  if (configured.obstacle)
+    return `${name} is not one of the initial members: ${configured.obstacle.reason}`;
   const { members, clusterId, publishedId = null } = configured;
   const self = members.find((member) => member.name === flags.name);
   if (self === undefined) {

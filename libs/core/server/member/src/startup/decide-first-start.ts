@@ -28,6 +28,7 @@ export function decideFirstStart(facts: StartFacts): Decision {
       type: 'wait',
       activity: 'waiting for discovery',
       reason: 'some members have not registered',
+      ...configured.obstacle,
     };
   }
   const self = known.find(({ name }) => name === flags.name);

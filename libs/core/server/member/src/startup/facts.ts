@@ -77,8 +77,15 @@ export type DataFacts =
       readonly isInUse?: boolean;
     };
 
+export interface ConfiguredMember extends Omit<KnownPeer, 'id'> {
+  /** Its ID in a new cluster. By default, that is derived from its peer URLs and the cluster token. */
+  readonly id?: bigint;
+  /** The shell command that deletes its registration from the discovery token. */
+  readonly deleteCommand?: string;
+}
+
 /** The members from the flags or from discovery. */
-export interface ConfiguredMembers<T = Omit<KnownPeer, 'id'>> {
+export interface ConfiguredMembers<T = ConfiguredMember> {
   readonly members: readonly T[];
   /** False if `members` serves only to find a cluster, and must not become a new one. */
   readonly isComplete: boolean;
@@ -86,6 +93,8 @@ export interface ConfiguredMembers<T = Omit<KnownPeer, 'id'>> {
   readonly source?: 'flags' | 'dns' | 'token';
   /** The cluster that has published `members` to the discovery token, if any. */
   readonly publishedId?: bigint | null;
+  /** Why this member cannot bootstrap from the token's registrations, and how to continue. */
+  readonly obstacle?: { readonly reason: string; readonly advice: string } | null;
 }
 
 /** What a process with data reports on its peer port. Earlier releases omit the optional fields. */
@@ -120,7 +129,9 @@ export interface Observations {
   /** The processes at the URLs of the other members. */
   readonly peers: readonly PeerReply[];
   /** With the IDs that a new cluster would have. */
-  readonly configured: (ConfiguredMembers<KnownPeer> & { readonly clusterId: bigint }) | Unknown;
+  readonly configured:
+    | (ConfiguredMembers<ConfiguredMember & KnownPeer> & { readonly clusterId: bigint })
+    | Unknown;
   /** The ID of the listed member whose peer URLs resolve to this member's, or null. */
   readonly listedId: bigint | null;
   /** The replies to a round of status requests, which only `--auto-join` sends. */

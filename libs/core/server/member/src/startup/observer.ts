@@ -252,7 +252,10 @@ export class Observer {
     if (before === undefined || isUnknown(before) || !before.isComplete)
       this.#listeningMs = this.#nowMs;
     if (isUnknown(found)) return found;
-    const members = resolveInitialMembers({ initialCluster: found.members }, ports.deriveMemberId);
+    const members = found.members.map((m) => ({
+      ...m,
+      id: m.id ?? ports.deriveMemberId(m.peerURLs),
+    }));
     const clusterId = ports.deriveClusterId(members.map(({ id }) => id));
     this.contacts.configure(found, clusterId);
     return { ...found, members, clusterId };

@@ -44,7 +44,12 @@ export interface Warning {
   readonly isSkippedRestore?: boolean;
 }
 
-export type Plan = Action & { readonly reason: string; readonly warnings?: readonly Warning[] };
+export type Plan = Action & {
+  readonly reason: string;
+  /** How to end a wait. It may contain the discovery token, so it is logged, but never served. */
+  readonly advice?: string | undefined;
+  readonly warnings?: readonly Warning[];
+};
 
 export type Decision = Plan | { readonly type: 'observe'; readonly fact: keyof Observations };
 
@@ -65,7 +70,8 @@ export function warn(decision: Decision, ...added: readonly Warning[]): Decision
   return { ...decision, warnings: [...added, ...(decision.warnings ?? [])] };
 }
 
-export function describePlan({ type, reason, warnings = [] }: Plan): string {
+export function describePlan({ type, reason, advice: next, warnings = [] }: Plan): string {
   const lines = warnings.map(({ message, advice }) => `warning: ${message}: ${advice}`);
+  if (next !== undefined) lines.unshift(`advice: ${next}`);
   return [`plan: ${type}`, `reason: ${reason}`, ...lines].join('\n');
 }

@@ -206,7 +206,7 @@ export class Startup {
         );
       case 'wait': {
         yield* this.#observer.listen();
-        this.#waitLog.report(plan.activity, plan.reason, plan.needsOperator);
+        this.#waitLog.report(plan.activity, plan.reason, plan.needsOperator, plan.advice);
         const isSlow = this.#flags.autoJoin === null && !this.#flags.force;
         yield* perform((done) =>
           this.#ports.later(() => done(null), isSlow ? STORE_RETRY_MS : RETRY_MS),
