@@ -38,6 +38,12 @@ import { type NativeContext, nativeCommand } from '../subcommand/native-command.
 import type { Colours } from '../terminal/output.js';
 import { promptSecret } from '../terminal/standard-input.js';
 import { BoundedEndpoints, Deadline } from './deadline.js';
+import {
+  type Deployment,
+  deploymentJson,
+  deploymentLines,
+  inspectDeployment,
+} from './deployment.js';
 import { type CopySources, findCopies, findVoters } from './find-copies.js';
 import { inspectCluster } from './inspect-cluster.js';
 import { httpGet } from './inspect-member.js';
@@ -77,16 +83,24 @@ async function runDoctor(context: NativeContext, deadline: Deadline): Promise<nu
     inspectThroughVoters(context, sources),
   );
   const isListed = !(inspected instanceof Error) && 'members' in inspected;
-  const survey = await findCopies(sources, isListed ? inspected.members : [], directories, backup);
+  const [survey, deployment] = await Promise.all([
+    findCopies(sources, isListed ? inspected.members : [], directories, backup),
+    isListed ? inspectDeployment(context.endpoints, inspected.members) : null,
+  ]);
   const facts =
     inspected instanceof Error ? factsAfter(inspected, survey, connection, responding) : inspected;
   const findings = correctRestartAdvice(diagnoseCluster(facts, surveyFindings(survey)), survey);
   const recovery = planRecovery(survey, isListed && !lacksQuorum(findings), !isListed);
   const writesRejected = describeWriteOutage(findings) !== null;
-  const result = { status: worstOf(findings), writesRejected, findings };
+  const result = {
+    status: worstOf(findings),
+    writesRejected,
+    findings,
+    ...deploymentJson(deployment),
+  };
   if (isJson)
     out.line(safeJson({ ...result, ...(recovery && { recovery: recoveryJson(recovery) }) }));
-  else out.line(reportOf(facts, findings, recovery, context));
+  else out.line(reportOf(facts, findings, recovery, deployment, context));
   out.flush();
   return Math.max(0, LEVELS.indexOf(worstOf(findings) ?? 'note'));
 }
@@ -167,6 +181,7 @@ function reportOf(
   facts: ClusterFacts | EndpointFacts,
   findings: readonly Finding[],
   recovery: RecoveryPlan | null,
+  deployment: Deployment | null,
   context: NativeContext,
 ): string {
   const { colours } = context;
@@ -180,6 +195,7 @@ function reportOf(
   if (variables !== '' && parts.some((part) => part.includes('conclavectl '))) {
     parts.push(`to run these commands against this cluster, first run:\n  export ${variables}\n`);
   }
+  if (deployment !== null) parts.push(...deploymentLines(deployment));
   if ('members' in facts) {
     const backup = continuousBackup(facts.members);
     if (backup !== null) parts.push(`backup last verified: ${verifiedText(backup, facts.nowMs)}`);

@@ -1,6 +1,6 @@
 /** The cards that list the connected gateways and the timeline of the cluster. */
 import { escapeText } from '@conclave/base';
-import { type GatewayRow, gatewayRows } from '@conclave/diagnostics';
+import { type GatewayRow, gatewayRelease, gatewayRows } from '@conclave/diagnostics';
 import { type GatewaysResponse, InsightService, type Member } from '@conclave/wire';
 import type { VNode } from 'preact';
 import { Card, Tag } from '../components/layout.js';
@@ -43,7 +43,7 @@ function Gateways({ members }: Pick<GatewaysProps, 'members'>): VNode {
         client.request(InsightService.gateways, { memberID }, options),
       );
     },
-    [],
+    [members.map(({ ID }) => ID).join()],
     POLL_MS,
   );
   return <QueryView query={query}>{(value) => <GatewayList of={value} />}</QueryView>;
@@ -76,7 +76,7 @@ function Gateway({ row, all }: { readonly row: GatewayRow; readonly all: string[
         <h3>{escapeText(row.name)}</h3>
         <p class="muted">
           {row.addresses.join(', ')} · connected for {spanText(row.connectedMs)}
-          {row.version !== '' && ` · version ${escapeText(row.version)}`}
+          {` · version ${gatewayRelease(row)}`}
         </p>
       </div>
       <p class="row">

@@ -23,7 +23,7 @@ export const METRICS_READ = [
   'conclave_feed_default_token',
   'conclave_recent_',
   'conclave_server_auto_compaction_enabled',
-  'conclave_server_discovery_token_conflict',
+  'conclave_server_discovery_',
   'conclave_server_is_standby',
   'conclave_server_peer_url_mismatch',
   'conclave_standby_',

@@ -8,6 +8,8 @@ import {
   changeBlocker,
   continuousBackup,
   diagnoseCluster,
+  discoveryState,
+  discoveryText,
   faultTolerance,
   hasCorruption,
   latestBackup,
@@ -32,6 +34,7 @@ import {
   timeText,
 } from '../format/units.js';
 import { continuousBackupText } from '../backups/continuous-backup.js';
+import { GatewaysCard } from '../members/activity-cards.js';
 import { useQuery } from '../query.js';
 import { routeHref } from '../route.js';
 import {
@@ -130,6 +133,13 @@ function Overview({ snapshot, hasPollFailed, refresh }: OverviewProps): VNode {
         ))}
       </ul>
       <LoadCard members={facts.members} />
+      <div class="halves">
+        <GatewaysCard
+          members={facts.members.map(({ member }) => member)}
+          isAdmin={snapshot.isAdmin}
+        />
+        <DiscoveryCard members={facts.members} />
+      </div>
       {quotas.value !== null && <PrefixQuotasCard of={quotas.value} refresh={quotas.refresh} />}
       <div class="halves">
         <QuotaCard facts={facts} usage={usage} mayCompact={mayCompact} />
@@ -215,6 +225,16 @@ function MemberCard({ one, all, evidence, isBlocked }: MemberCardProps): VNode {
 
 function diskText(free: number, total: number): string {
   return total === 0 ? 'unknown' : `${formatBytes(free)} free of ${formatBytes(total)}`;
+}
+
+function DiscoveryCard({ members }: { readonly members: readonly MemberFacts[] }): VNode {
+  const found = discoveryState(members);
+  const text = discoveryText(found, timeText);
+  return (
+    <Card title="Discovery">
+      <Facts of={[['State', found.state === 'failing' ? <strong>{text}</strong> : text]]} />
+    </Card>
+  );
 }
 
 /** Cluster-wide statistics. */

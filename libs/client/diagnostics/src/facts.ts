@@ -142,6 +142,8 @@ export const CODES = [
   'backup-forked',
   'restore-skipped',
   'token-conflict',
+  'discovery-failing',
+  'discovery-unpublished',
   'many-leases',
   'many-watches',
   'slow-watches',

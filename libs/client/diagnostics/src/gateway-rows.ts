@@ -1,5 +1,7 @@
 /** Merges the members' lists of gateway connections into one row per gateway. */
+import { escapeText } from '@conclave/base';
 import type { GatewayLink } from '@conclave/wire';
+import { releaseText } from './upgrade.js';
 
 export interface GatewayRow {
   readonly key: string;
@@ -46,4 +48,9 @@ export function gatewayRows(
   return [...rows.values()].sort((a, b) =>
     label(a).localeCompare(label(b), 'en', { numeric: true }),
   );
+}
+
+/** Returns the gateway's version and commit, for display. */
+export function gatewayRelease({ version, commit }: GatewayRow): string {
+  return escapeText(releaseText(version, commit)) || 'not reported (an older release)';
 }

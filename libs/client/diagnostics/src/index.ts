@@ -57,7 +57,8 @@ export { type RecoveryChoice, type RecoveryPlan, planRecovery } from './recovery
 export type { RecoveryStep, StepTarget } from './recovery/recovery-steps.js';
 export { correctRestartAdvice } from './recovery/restart-advice.js';
 export { type ListedMember, surveyFindings } from './recovery/situation.js';
-export { type GatewayRow, gatewayRows } from './gateway-rows.js';
+export { type DiscoveryState, discoveryState, discoveryText } from './discovery-state.js';
+export { type GatewayRow, gatewayRelease, gatewayRows } from './gateway-rows.js';
 export { MetricsText } from './metrics-text.js';
 export {
   type LearnerProgress,
