@@ -145,7 +145,6 @@ services:
       CONCLAVE_DISCOVERY_TOKEN_TTL: '0'
       CONCLAVE_DISCOVERY_LISTEN_CLIENT_URLS: http://0.0.0.0:8087
       CONCLAVE_DISCOVERY_LISTEN_METRICS_URLS: http://0.0.0.0:2381
-      CONCLAVE_DISCOVERY_ADVERTISE_URL: http://discovery:8087
     ports: ['127.0.0.1:${DISCOVERY_PORT:-8087}:8087']
     volumes: ['discovery-data:/data']
     healthcheck:

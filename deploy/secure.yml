@@ -89,7 +89,6 @@ services:
     volumes: ['discovery-certs:/certs:ro']
     environment:
       CONCLAVE_DISCOVERY_LISTEN_CLIENT_URLS: https://0.0.0.0:8087
-      CONCLAVE_DISCOVERY_ADVERTISE_URL: https://discovery:8087
       CONCLAVE_DISCOVERY_CERT_FILE: *cert
       CONCLAVE_DISCOVERY_KEY_FILE: *key
 

@@ -3,7 +3,6 @@
 data-dir: /data/registry
 listen-client-urls: {{ include "conclave.urls" (list . "0.0.0.0:8087") }}
 listen-metrics-urls: http://0.0.0.0:2381
-advertise-url: {{ $scheme }}://{{ include "conclave.host" (list . "-discovery") }}:8087
 initial-tokens: $(DISCOVERY_TOKEN)=$(CLUSTER_SIZE)
 token-ttl: 0
 {{- if .Values.tls.enabled }}
