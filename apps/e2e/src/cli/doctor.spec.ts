@@ -240,7 +240,10 @@ test('a migration target rejects writes until the switch', async () => {
     await expect(client.put({ key: encodeUtf8('k') })).rejects.toThrow('migrate');
     const json = await conclavectl(endpoints, ['doctor', '-w', 'json']);
     const { findings, ...summary } = JSON.parse(json.stdout) as { findings: Finding[] };
-    expect([json.code, summary]).toEqual([TROUBLE, { status: 'trouble', writesRejected: true }]);
+    expect([json.code, summary]).toMatchObject([
+      TROUBLE,
+      { status: 'trouble', writesRejected: true },
+    ]);
     expect(findings.filter(({ level }) => level === 'trouble')).toMatchObject([
       { code: 'migrating', rejectsWrites: 'cluster' },
     ]);

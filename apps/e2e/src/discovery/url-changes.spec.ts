@@ -184,4 +184,4 @@ test('a cluster of the previous release turns on TLS, repairs a member, grows an
   await cli(n1, 'member', 'remove', '--ignore-missing', 'n4', 'n5');
   await waitUntilPublished([n1, n2, repaired]);
   expect(await idsOf(n1)).toEqual(ids.with(2, expect.stringMatching(/^n3 /) as string));
-}, 180_000);
+});
