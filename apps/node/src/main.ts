@@ -7,6 +7,7 @@ import {
   applyMemoryBudget,
   enableNativeCrc32c,
   runService,
+  statusProbe,
   versionText,
 } from '@conclave/process';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
@@ -40,10 +41,14 @@ const STOP_MS_MAX = 5_000;
 
 function removed(lifecycle: ProcessLifecycle, delayMs: number): void {
   if (!lifecycle.scheduleExit(0, delayMs)) return;
-  lifecycle.telemetry.log('error', 'the member has been permanently removed from the cluster', {
-    advice:
-      'the member is shutting down; to add it again, check that the cluster has a quorum, and move its data aside',
-  });
+  statusProbe(lifecycle.telemetry).log(
+    'error',
+    'the member has been permanently removed from the cluster',
+    {
+      advice:
+        'the member is shutting down; to add it again, check that the cluster has a quorum, and move its data aside',
+    },
+  );
 }
 
 /** Prints the plan. The exit code is 0 if the member would start, and 1 if it would wait or refuse. */

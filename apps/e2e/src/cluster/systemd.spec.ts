@@ -34,6 +34,37 @@ async function serving(node: TestProcess, url: string): Promise<void> {
   });
 }
 
+test('a member reports why it waits, until it serves', async () => {
+  const ports = await freePorts(4);
+  const url = (i: number): string => `http://127.0.0.1:${ports[i]}`;
+  const socket = join(folder, 'notify');
+  const manager = started(new TestProcess('perl', ['-e', MANAGER, socket]));
+  await until('the manager listens', () => manager.output.includes('listening'));
+  const start = (i: number, env: Record<string, string>): TestProcess =>
+    started(
+      startApp('node', [], {
+        ETCD_NAME: `n${i}`,
+        ETCD_DATA_DIR: join(folder, `n${i}`),
+        ETCD_LISTEN_CLIENT_URLS: url(i + 2),
+        ETCD_ADVERTISE_CLIENT_URLS: url(i + 2),
+        ETCD_LISTEN_PEER_URLS: url(i),
+        ETCD_INITIAL_ADVERTISE_PEER_URLS: url(i),
+        ETCD_INITIAL_CLUSTER: `n0=${url(0)},n1=${url(1)}`,
+        ...env,
+      }),
+    );
+  const reported = (status: RegExp): Promise<unknown> =>
+    until(status.source, () => status.test(manager.output.match(/STATUS=.*/g)?.at(-1) ?? ''));
+
+  const joining = start(0, { NOTIFY_SOCKET: socket, ETCD_AUTO_JOIN: 'true' });
+  await reported(/waiting to join the cluster; reason: .*every initial member/);
+  await joining.stop('SIGTERM');
+  start(0, { NOTIFY_SOCKET: socket });
+  await reported(new RegExp(`waiting for a quorum; not connected to .*${url(1)}$`));
+  start(1, {});
+  await reported(/=serving$/);
+});
+
 test("the variables of etcd's unit file start a member, which notifies systemd once it serves", async () => {
   const [client, peer] = await freePorts(2);
   const socket = join(folder, 'notify');

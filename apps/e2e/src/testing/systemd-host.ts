@@ -72,7 +72,8 @@ export class SystemdHost {
     if (this.member?.exit === null) return this.member;
     const unit = this.localize(UNIT.replaceAll('%p', 'conclave-node'));
     const settings = [...unit.matchAll(/^Environment(File)?=-?(.*)$/gm)].map(
-      ([, isFile, value = '']) => (isFile ? fs.readFileSync(value, 'utf8') : value),
+      ([, isFile, value = '']) =>
+        isFile && fs.existsSync(value) ? fs.readFileSync(value, 'utf8') : value,
     );
     const variables = [...settings.join('\n').matchAll(/^(\w+)=(.*)$/gm)];
     const env = Object.fromEntries(variables.map(([, name, value]) => [name, value]));

@@ -2,7 +2,7 @@
 import { type Tracer, hexId } from '@conclave/base';
 import type { ClientEndpoints } from '@conclave/client-endpoints';
 import type { UnusableData } from '@conclave/member';
-import { CONCLAVE_VERSION, SYSTEM_CLOCK, logListening } from '@conclave/process';
+import { CONCLAVE_VERSION, SYSTEM_CLOCK, logListening, notifyStatus } from '@conclave/process';
 import type { Cancel, Replica } from '@conclave/replica';
 import type { Telemetry } from '@conclave/telemetry';
 import {
@@ -15,6 +15,7 @@ import {
 import { authPorts } from './auth/auth-ports.js';
 import { enableAuthentication, readRootPassword } from './auth/root-user.js';
 import type { NodeConfig } from './config/node-config.js';
+import { reportCatchUp } from './startup/catch-up-status.js';
 import { checkInitialHash } from './startup/initial-hash-check.js';
 import { type NodeContext, type OpenedNode, requestTimeoutMs } from './node-context.js';
 import { type NodeHooks, startContext } from './start-context.js';
@@ -39,6 +40,7 @@ export class ConclaveNode {
   readonly #peers: PeerServer;
   /** Null without `--root-password-file`. */
   readonly #root: { readonly password: string; readonly enabled: () => void } | null;
+  #stopReporting = (): void => undefined;
 
   private constructor(
     context: NodeContext,
@@ -72,9 +74,11 @@ export class ConclaveNode {
     const rootPassword = readRootPassword(config.rootPasswordFile, probe);
     const prepared = features.prepare(start);
     await checkPortsFree(config, start.clientTls);
+    notifyStatus('reading the data directory, and contacting the peers');
     const opened = await startMember(start, features.startup, unusable);
     hooks.failpoints?.member(opened);
     if (config.initialCorruptCheck && !opened.bootstrapped) {
+      notifyStatus('comparing the data with that of the peers');
       await checkInitialHash(opened, requestTimeoutMs(config), probe, start.peerTls).catch(
         async (error: unknown) => {
           await new Promise((done) => opened.log.close(() => opened.engine.close(done)));
@@ -129,6 +133,7 @@ export class ConclaveNode {
     const { config, telemetry, opened } = this.#context;
     const { member } = this.#parts;
     const { replica, readiness, api } = member;
+    this.#stopReporting = reportCatchUp(replica, opened.memberId);
     if (this.#root !== null) {
       await when(
         () => replica.published,
@@ -142,11 +147,13 @@ export class ConclaveNode {
       () => readiness.isReady,
       (listener) => readiness.onChange(listener),
     );
+    this.#stopReporting();
     const hasHttpUrls = config.listenClientHttpURLs.length > 0;
     await this.#listen(config.listenClientURLs, hasHttpUrls ? 'grpc' : 'all');
     await this.#listen(config.listenClientHttpURLs, 'http');
     // Scripts connect as soon as they see this line, so every listener must be bound first.
     telemetry.log('info', 'ready to serve client requests');
+    notifyStatus('serving');
     for (const attachment of this.#parts.attachments) attachment.serving?.();
     if (opened.bootstrapped && config.allowsWelcome && process.stderr.isTTY) {
       setTimeout(() => this.#welcome(), WELCOME_MS).unref();
@@ -178,6 +185,7 @@ export class ConclaveNode {
   async stop({ abandonsData = false } = {}): Promise<void> {
     const { member, network, heartbeat, attachments, telemetry } = this.#parts;
     const { replica } = member;
+    this.#stopReporting();
     this.#context.opened.home.ignoreCopies();
     const prepared = Promise.all(attachments.map(async (one) => one.beginShutdown?.()));
     await new Promise<void>((resolve) => replica.handOver(LEADER_TRANSFER_MS, resolve));

@@ -9,7 +9,7 @@ import {
   type StartupPorts,
   type UnusableData,
 } from '@conclave/member';
-import { SYSTEM_CLOCK } from '@conclave/process';
+import { SYSTEM_CLOCK, statusProbe } from '@conclave/process';
 import { clusterId, holdsMember, memberId } from '@conclave/storage';
 import { DEFAULT_FLAGS } from '../config/flag-table.js';
 import type { NodeConfig } from '../config/node-config.js';
@@ -57,7 +57,7 @@ async function withStartup<T>(
   let stopWaiting = (): void => undefined;
   const ports: StartupPorts = {
     clock: SYSTEM_CLOCK,
-    probe,
+    probe: statusProbe(probe),
     later: (task, ms) => void setTimeout(task, ms),
     disk,
     listen: (done) =>
@@ -94,7 +94,7 @@ function memberSource(
 ): MemberSource {
   const { bootstrap, initialCluster: members } = config;
   if (bootstrap.type !== 'static')
-    return features.findMembers(config, bootstrap, telemetry, isDryRun);
+    return features.findMembers(config, bootstrap, statusProbe(telemetry), isDryRun);
   return { resolve: () => Promise.resolve({ members, isComplete: true }), close() {} };
 }
 

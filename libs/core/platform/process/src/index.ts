@@ -95,3 +95,4 @@ export {
   type TracingFlags,
 } from './telemetry-export.js';
 export { exitImmediately } from './c-library.js';
+export { notifyStatus, statusProbe } from './service-manager.js';

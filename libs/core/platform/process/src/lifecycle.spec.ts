@@ -5,7 +5,8 @@ import { Telemetry } from '@conclave/telemetry';
 import { NO_PROBE, type Probe } from '@conclave/base';
 import { linuxOnly } from '@conclave/testkit/prerequisites';
 import type { ConfigResult } from './config/config-result.js';
-import { type ProcessLifecycle, type ProcessPort, notifyReady, runProgram } from './lifecycle.js';
+import { type ProcessLifecycle, type ProcessPort, runProgram } from './lifecycle.js';
+import { notifyReady, notifyStatus, statusProbe } from './service-manager.js';
 import { DatagramSocket } from './testing/datagram-socket.js';
 
 /** Records the actions of a process in order. `signal` emits an event. */
@@ -251,6 +252,17 @@ linuxOnly(test).each([join(folder, 'notify'), `@conclave-notify-${process.pid}`]
     socket.close();
   },
 );
+
+linuxOnly(test)('the status is one line of limited length', () => {
+  const env = { NOTIFY_SOCKET: `@conclave-status-${process.pid}` };
+  const socket = new DatagramSocket(env.NOTIFY_SOCKET);
+  const { probe: to, lines } = probe();
+  statusProbe(to, env).log('info', 'waiting', { reason: 'a\nREADY=1' });
+  expect([socket.receive(), lines.length]).toEqual(['STATUS=waiting; reason: a READY=1', 1]);
+  notifyStatus('x'.repeat(5_000), env);
+  expect(socket.receive()).toMatch(/^STATUS=x{999}…$/);
+  socket.close();
+});
 
 test('does nothing without NOTIFY_SOCKET', () => {
   const { probe: to, lines } = probe();

@@ -7,10 +7,11 @@
  *
  * Invariant: the process exits once. Later signals and exit requests are ignored.
  */
-import { closeSync, writeSync } from 'node:fs';
-import { type LogFormat, Logger, type Telemetry, connectUnixSocket } from '@conclave/telemetry';
-import { type Probe, timerMs } from '@conclave/base';
+import { writeSync } from 'node:fs';
+import { type LogFormat, Logger, type Telemetry } from '@conclave/telemetry';
+import { timerMs } from '@conclave/base';
 import type { ConfigResult } from './config/config-result.js';
+import { notifyReady, notifyStatus } from './service-manager.js';
 
 /** The parts that differ between programs. */
 export interface Program<Config> {
@@ -77,6 +78,7 @@ export function runProgram<Config>(program: Program<Config>, port: ProcessPort =
   switch (loaded.type) {
     case 'error':
       printStartupError(loaded.text, loaded.logFormat);
+      notifyStatus(loaded.text, port.env);
       port.exitCode = loaded.exitCode;
       return;
     case 'show':
@@ -157,6 +159,7 @@ class RunningProcess implements ProcessLifecycle {
     this.#hasFailed = true;
     this.#isExiting = true;
     this.telemetry.log('fatal', message, fields);
+    notifyStatus(message, this.#port.env);
     this.#exit(1);
   }
 
@@ -183,6 +186,7 @@ class RunningProcess implements ProcessLifecycle {
     }, this.#stopMsMax);
     late.unref();
     for (const stop of this.#shutdownHandlers.reverse()) await stop();
+    notifyStatus('', this.#port.env);
     await this.#flushed();
     clearTimeout(late);
     const port = this.#port;
@@ -205,30 +209,6 @@ class RunningProcess implements ProcessLifecycle {
         clearTimeout(timer);
         resolve();
       });
-    });
-  }
-}
-
-/**
- * Notifies systemd (for a `Type=notify` unit) or a container runtime that the process is ready. The
- * main process sends the message, so the default `NotifyAccess=main` accepts it.
- */
-export function notifyReady(env: Readonly<Record<string, string | undefined>>, probe: Probe): void {
-  const path = env['NOTIFY_SOCKET'];
-  if (path === undefined || path === '') return;
-  try {
-    const fd = connectUnixSocket(path, 'datagram');
-    try {
-      writeSync(fd, 'READY=1');
-    } finally {
-      closeSync(fd);
-    }
-    probe.log('info', 'successfully notified init daemon');
-  } catch (error) {
-    probe.log('error', 'failed to notify systemd for readiness', {
-      error: (error as Error).message,
-      advice:
-        'systemd stops a Type=notify unit after TimeoutStartSec without this notification; use Type=exec instead',
     });
   }
 }

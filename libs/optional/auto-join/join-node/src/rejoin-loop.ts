@@ -15,6 +15,7 @@ import {
   type NodeHooks,
   serveWaitingProbes,
 } from '@conclave/node';
+import { statusProbe } from '@conclave/process';
 import { Tls } from '@conclave/sockets';
 import type { Telemetry } from '@conclave/telemetry';
 
@@ -158,7 +159,7 @@ export class RejoinLoop {
   async #awaitRestart(): Promise<void> {
     const probe = this.#telemetry;
     const { clientTls } = this.#config;
-    probe.log('error', 'the member has been permanently removed from the cluster', {
+    statusProbe(probe).log('error', 'the member has been permanently removed from the cluster', {
       advice: 'with --rejoin-after-removal, it joins as a new member when it is restarted',
     });
     const tls = clientTls && new Tls(clientTls, { probe, label: 'clients' });
