@@ -14,6 +14,8 @@ import {
   CONCLAVE_VERSION,
   SYSTEM_CLOCK,
   logListening,
+  notifyStatus,
+  statusProbe,
   parseCredentials,
   readDialSecrets,
 } from '@conclave/process';
@@ -108,7 +110,7 @@ export class DiscoveryService {
       if (this.#isStopping) return;
       if (!this.#hasWarned) {
         const advice = 'check --backend; clusters cannot bootstrap until the backend is available';
-        this.#telemetry.log('warn', 'registry is unavailable', {
+        statusProbe(this.#telemetry).log('warn', 'registry is unavailable', {
           registry: backend.join(','),
           advice,
         });
@@ -117,6 +119,7 @@ export class DiscoveryService {
       this.#readiness = setTimeout(() => void this.#logWhenReady(), RETRY_MS);
       return;
     }
+    notifyStatus('serving');
     this.#telemetry.log('info', 'ready to serve client requests', {
       registry: backend.length > 0 ? backend.join(',') : dataDir,
       tokens: this.#store.tokenCount,

@@ -19,6 +19,7 @@ import {
   SYSTEM_CLOCK,
   SYSTEM_SCHEDULER,
   logListening,
+  notifyStatus,
   loadSocketCalls,
   trustsHostStore,
 } from '@conclave/process';
@@ -150,7 +151,9 @@ export class Gateway {
 
   /** Scripts connect as soon as they see this line, so it waits for both the listeners and the cluster. */
   #logIfReady(): void {
-    if (!this.#isListening || !this.#isLinked) return;
+    if (!this.#isListening) return;
+    if (!this.#isLinked) return notifyStatus('waiting for a connection to a member');
+    notifyStatus('serving');
     this.#telemetry.log('info', 'ready to serve client requests', { name: this.#config.name });
   }
 
