@@ -5,12 +5,17 @@
 import * as os from 'node:os';
 import * as path from 'node:path';
 import { OLDER_ETCDS, etcdFolder } from '../../apps/e2e/src/testing/etcd/releases.js';
+import { temporaryFolder } from '../release/host.js';
 import { ROOT, listFiles, readText } from '../workspace/files.js';
 import { installEtcd } from './etcd.js';
 import { OLDEST_NODE, SHIPPED_NODE, nodePath } from './node-versions.js';
 import { type Part, build, runEndToEnd, runFiles, runUnitTests, useNode } from './parts.js';
 import type { Pipeline } from './pipeline.js';
-import { createCondaPrefix, installReleaseTestPackages } from './prerequisites.js';
+import {
+  createCondaPrefix,
+  installContainerPackages,
+  installReleaseTestPackages,
+} from './prerequisites.js';
 import { saveFailedSeed } from './seeds.js';
 import { testSourceArchive } from './source-archive.js';
 
@@ -61,6 +66,19 @@ function testKubeadm(pipeline: Pipeline): void {
   runCommands(
     pipeline,
     `npm run -s kubeadm:test -- ${flags.join(' ')} --etcd "${etcdFolder('3.6')}"`,
+  );
+}
+
+/** The tests run in a network namespace that contains only their own hosts. */
+function testSystemd(pipeline: Pipeline): void {
+  const root = path.join(temporaryFolder(), 'debian');
+  const packages = 'systemd,libatomic1,openssl,openssh-client,openssh-server';
+  pipeline.step('install the container tools', installContainerPackages);
+  build(pipeline);
+  runCommands(
+    pipeline,
+    `mmdebstrap --variant=apt --include=${packages} bookworm ${root}`,
+    `CONCLAVE_E2E=1 SYSTEMD_ROOT=${root} unshare --net npx jest --verbose docs/production`,
   );
 }
 
@@ -143,6 +161,11 @@ export const LONG_PARTS: readonly Part[] = [
       build(pipeline);
       runCommands(pipeline, 'npm run -s bench -- soak');
     },
+  },
+  {
+    name: 'systemd',
+    summary: 'The production and emergency pages on hosts that run systemd',
+    run: testSystemd,
   },
   {
     name: 'compose',

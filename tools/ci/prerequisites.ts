@@ -35,13 +35,11 @@ const CONDA_PACKAGES = [
   'seaweedfs=4.18',
 ];
 const CONDA_PREFIX = path.join(os.tmpdir(), 'conclave-e2e-tools');
-const RELEASE_TEST_PACKAGES = [
-  'busybox-static',
+const RELEASE_TEST_PACKAGES = ['busybox-static', 'patroni', 'postgresql', 'qemu-user-static'];
+const CONTAINER_PACKAGES = [
   'debian-archive-keyring',
+  'iproute2',
   'mmdebstrap',
-  'patroni',
-  'postgresql',
-  'qemu-user-static',
   'systemd-container',
 ];
 const INSTALL_TIMEOUT_MS = 600_000;
@@ -54,7 +52,11 @@ export function installDebianPackages(): boolean {
 }
 
 export function installReleaseTestPackages(): boolean {
-  return aptInstall(RELEASE_TEST_PACKAGES);
+  return aptInstall([...RELEASE_TEST_PACKAGES, ...CONTAINER_PACKAGES]);
+}
+
+export function installContainerPackages(): boolean {
+  return aptInstall(CONTAINER_PACKAGES);
 }
 
 function aptInstall(packages: readonly string[]): boolean {

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
+import { nspawnFlags } from '../../../apps/e2e/src/testing/hosts/container.js';
 import { copy, run, temporaryFolder } from '../host.js';
 import { installConda } from '../linux/conda.js';
 import { type Architecture, GLIBC_VERSION, SYSROOT } from '../linux/pins.js';
 import { GLIBC_LIBRARY } from '../linux/symbol-versions.js';
 import { NATIVE_PACKAGES } from '../program-files.js';
-import { nspawnFlags } from './container.js';
 
 const MACHINES = { x64: 'x86_64', arm64: 'aarch64' };
 /** The space checks the quoting in the commands. */

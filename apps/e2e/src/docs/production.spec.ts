@@ -1,72 +1,144 @@
 /**
- * Follows the production guide on three simulated hosts, and then the emergency procedures. Each test
- * starts from the previous one's result. A directory takes the place of the S3 bucket.
+ * Follows the production guide on three hosts, and then the emergency procedures. Each test starts from the
+ * previous one's result, and each block is pasted twice. The hosts are directories and processes, or with
+ * `SYSTEMD_ROOT`, containers that run systemd (`.ci/run --long systemd`).
  */
 import * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Client } from '@conclave/sdk';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { codeBlocks } from '../testing/doc-blocks.js';
+import { containerSite } from '../testing/hosts/container-site.js';
+import { processSite } from '../testing/hosts/process-site.js';
+import type { Host, Site } from '../testing/hosts/site.js';
 import { REPO_ROOT } from '../testing/paths.js';
-import { freePorts } from '../testing/ports.js';
-import { httpGet, until } from '../testing/process.js';
-import { SERVICE_UID, SystemdHost } from '../testing/systemd-host.js';
+import { httpGet, run as runProgram, until } from '../testing/process.js';
 
 const SETUP = 'docs/guides/operators/production.md';
 const EMERGENCIES = 'docs/guides/operators/emergencies.md';
-
-const directory = fs.mkdtempSync(join(tmpdir(), 'conclave-production-'));
-let [n1, n2, n3, workstation] = [] as unknown as [
-  SystemdHost,
-  SystemdHost,
-  SystemdHost,
-  SystemdHost,
+const SECURITY = 'docs/guides/operators/security.md';
+const SETUP_STEPS = [
+  '1. Create the certificates and the backup key',
+  '2. Install the package and the keys',
+  '3. Configure and start the members',
+  '4. Enable authentication',
 ];
-let hosts: SystemdHost[] = [];
+const SYSTEMD_ROOT = process.env['SYSTEMD_ROOT'];
+/** The errors with which a second paste may end. */
+const ALREADY_DONE = /lacks member\.key/;
+/** The exit code of `doctor` is ignored, because a busy machine causes warnings. */
+const DOCTOR = /^conclavectl doctor(.*\\\n)*.*/m;
+
+let site: Site;
+let [n1, n2, n3, workstation] = [] as unknown as [Host, Host, Host, Host];
+let hosts: readonly Host[] = [];
 let greeting = 'hello';
 
 beforeAll(async () => {
-  fs.chmodSync(directory, 0o755);
-  fs.mkdirSync(join(directory, 'bucket'));
-  fs.chownSync(join(directory, 'bucket'), SERVICE_UID, -1);
-  const site = { directory, ports: await freePorts(3) };
-  const host = (number: number): SystemdHost => new SystemdHost(site, number);
-  [n1, n2, n3, workstation] = [host(1), host(2), host(3), host(9)];
-  hosts = [n1, n2, n3];
+  site = await (SYSTEMD_ROOT === undefined ? processSite() : containerSite(SYSTEMD_ROOT));
+  ({ hosts, workstation } = site);
+  [n1, n2, n3] = site.hosts;
 });
-afterAll(async () => {
-  await crash(...hosts);
-  fs.rmSync(directory, { recursive: true });
-});
+afterAll(() => site.stop());
 
-async function crash(...some: SystemdHost[]): Promise<void> {
-  await Promise.all(some.flatMap(({ member }) => member?.stop('SIGKILL') ?? []));
+/** Defines a test that needs the real systemd, or too much time for every run. */
+const systemdTest = SYSTEMD_ROOT === undefined ? () => undefined : test;
+
+function read(host: Host, file: string): Buffer {
+  return fs.readFileSync(join(host.root, file));
 }
 
-/** Runs each shell block of a section on the hosts that its first line names. */
-async function follow(page: string, heading: string): Promise<string> {
+/** Returns the output, or rejects if any command fails. */
+async function run(host: Host, script: string): Promise<string> {
+  const { code, stdout, stderr } = await host.shell(`set -e\n${script.replace(DOCTOR, '$& || :')}`);
+  if (code !== 0) throw new Error(`${script}\nexited with ${code}: ${stdout}${stderr}`);
+  return stdout + stderr;
+}
+
+/** Returns the hosts that the first line of a block names. */
+function hostsOf(block: string): readonly Host[] {
+  const where = /^# On (.*)/.exec(block)?.[1] ?? '';
+  const named = {
+    'the workstation': [workstation],
+    'every host': hosts,
+    'n2 and n3': [n2, n3],
+    n1: [n1],
+    n3: [n3],
+  }[where];
+  if (named === undefined) throw new Error(`no host is named in ${block}`);
+  return named;
+}
+
+/** Pastes a block that has already succeeded. */
+async function repeat(block: string): Promise<string> {
+  const script = block.replace(DOCTOR, '$& || :');
+  const results = await Promise.all(hostsOf(block).map((host) => host.shell(script)));
+  expect(results.filter(({ code, stderr }) => code !== 0 && !ALREADY_DONE.test(stderr))).toEqual(
+    [],
+  );
+  return results.map(({ stdout }) => stdout).join('');
+}
+
+/** Runs each shell block of a section twice, and returns the output. */
+async function follow(
+  page: string,
+  heading: string,
+  edit = (block: string) => block,
+): Promise<string> {
   let output = '';
-  for (const block of codeBlocks(page, 'sh', heading)) {
-    const where = /^# On (.*)/.exec(block)?.[1] ?? '';
-    const named = {
-      'the workstation': [workstation],
-      'every host': hosts,
-      'n2 and n3': [n2, n3],
-      n1: [n1],
-      n3: [n3],
-    }[where];
-    if (named === undefined) throw new Error(`${heading}: no host is named in ${block}`);
-    output += (await Promise.all(named.map((host) => host.run(block)))).join('');
+  for (const block of codeBlocks(page, 'sh', heading).map(edit)) {
+    output += (await Promise.all(hostsOf(block).map((host) => run(host, block)))).join('');
+    output += await repeat(block);
   }
   return output;
 }
 
 function admin(args: string, host = n1): Promise<string> {
-  return host.run(`. /etc/conclave/admin.env; conclavectl ${args}`);
+  return run(host, `. /etc/conclave/admin.env; conclavectl ${args}`);
+}
+
+/** Returns the names of the data directories, including those that were moved aside. */
+function directories(): string[][] {
+  return hosts.map(({ root }) => fs.readdirSync(join(root, 'var/lib/conclave')));
+}
+
+function statusOf(host: Host): Promise<string> {
+  return run(host, 'systemctl show --property ActiveState,NRestarts,StatusText conclave-node');
+}
+
+/** Writes during `action`, each time on a new connection. No write may fail or be lost. */
+async function whileWriting(
+  prefix: string,
+  connect: () => Client,
+  action: () => Promise<void>,
+): Promise<void> {
+  const errors: string[] = [];
+  let count = 0;
+  const stopped = new AbortController();
+  const writing = async (): Promise<void> => {
+    while (!stopped.signal.aborted) {
+      const client = connect();
+      await client.kv.put(`${prefix}${count++}`, '').catch((error) => errors.push(String(error)));
+      client.close();
+    }
+  };
+  await Promise.all([writing(), action().finally(() => stopped.abort())]);
+  expect(errors).toEqual([]);
+  expect(count).toBeGreaterThan(3);
+  expect(JSON.parse(await admin(`get --prefix ${prefix} --limit 1 -w json`)).count).toBe(count);
+}
+
+function appTls(): { ca: Buffer; cert: Buffer; key: Buffer } {
+  const file = (name: string): Buffer => read(workstation, `root/pki/${name}`);
+  return { ca: file('ca.crt'), cert: file('user-app.crt'), key: file('user-app.key') };
+}
+
+function endpoints(): string[] {
+  return [1, 2, 3].map((n) => site.url(`https://10.0.0.${n}:2379`));
 }
 
 function probe(path: string): Promise<{ status: number; body: string }[]> {
-  return Promise.all([1, 2, 3].map((n) => httpGet(n1.localize(`http://10.0.0.${n}:2381${path}`))));
+  return Promise.all([1, 2, 3].map((n) => httpGet(site.url(`http://10.0.0.${n}:2381${path}`))));
 }
 
 /** Resolves when every member votes, has the latest greeting, and has it in the backup. */
@@ -91,16 +163,14 @@ async function write(value: string): Promise<void> {
 }
 
 test('the setup gives a cluster with TLS, authentication and a backup', async () => {
-  await follow(SETUP, '1. Create the certificates and the backup key');
-  await follow(SETUP, '2. Install the package and the keys');
-  await follow(SETUP, '3. Configure and start the members');
-  await follow(SETUP, '4. Enable authentication');
+  for (const step of SETUP_STEPS) await follow(SETUP, step);
   await expectHealthy();
   const report = await follow(SETUP, '5. Check the cluster and the backup');
   expect(report).toContain(': 3 members');
   expect(report).not.toMatch(/open-to-all|no-backup|mixed-tls|localhost-urls/);
   const asApp = '--cacert pki/ca.crt --cert pki/user-app.crt --key pki/user-app.key';
-  const outside = workstation.run(
+  const outside = run(
+    workstation,
     `conclavectl get other --endpoints https://10.0.0.1:2379 ${asApp}`,
   );
   await expect(outside).rejects.toThrow('permission denied');
@@ -113,53 +183,111 @@ testWithPrograms('promtool')(
   'Prometheus accepts the configuration and can reach its targets',
   async () => {
     const [config = ''] = codeBlocks(SETUP, 'yaml', '6. Set up monitoring');
-    fs.writeFileSync(join(workstation.home, 'prometheus.yml'), config);
+    fs.writeFileSync(join(workstation.root, 'prometheus.yml'), config);
     fs.copyFileSync(
       join(REPO_ROOT, 'deploy/observe/alerts.yml'),
-      join(workstation.home, 'alerts.yml'),
+      join(workstation.root, 'alerts.yml'),
     );
-    expect(await workstation.run('promtool check config prometheus.yml')).toContain('rules found');
+    const checked = await runProgram('promtool', ['check', 'config', 'prometheus.yml'], {
+      cwd: workstation.root,
+    });
+    expect(checked.stdout).toContain('rules found');
     const targets = config.match(/10\.0\.0\.\d:\d+/g) ?? [];
     const pages = await Promise.all(
-      targets.map((one) => httpGet(n1.localize(`http://${one}/metrics`))),
+      targets.map((one) => httpGet(site.url(`http://${one}/metrics`))),
     );
     expect(pages.map(({ status }) => status)).toEqual([200, 200, 200]);
   },
 );
 
 test('the console accepts the exported certificate, also after a renewal', async () => {
-  const installed = (): string => fs.readFileSync(join(n1.home, 'etc/conclave/member.crt'), 'utf8');
+  const installed = (): string => read(n1, 'etc/conclave/member.crt').toString();
   const before = installed();
   await follow(EMERGENCIES, 'Renew the certificates');
   expect(installed()).not.toBe(before);
-  const passphrase = /password (\w+)/.exec(await follow(SETUP, '7. Open the console'))?.[1];
-  const read = (file: string): Buffer => fs.readFileSync(join(workstation.home, 'pki', file));
-  const browser = { ca: read('ca.crt'), pfx: read('user-root.p12'), passphrase };
-  const url = n1.localize('https://10.0.0.1:2379/console/');
+  const passphrase = /.*password (\w+)/s.exec(await follow(SETUP, '7. Open the console'))?.[1];
+  const browser = { ca: appTls().ca, pfx: read(workstation, 'root/pki/user-root.p12'), passphrase };
+  const url = site.url('https://10.0.0.1:2379/console/');
   expect((await httpGet(url, browser)).status).toBe(200);
   expect((await httpGet(url, { ca: browser.ca })).status).toBe(0);
 });
 
 test('a change is undone from the backup after the space was freed', async () => {
   await write('mistake');
-  expect(await follow(EMERGENCIES, 'Free database space')).toContain('compacted revision 3');
+  expect(await follow(EMERGENCIES, 'Free database space')).toContain('compacted revision 4');
   await follow(EMERGENCIES, 'Undo a change');
   greeting = 'hello';
   await expectHealthy();
 });
 
+test('the CA is rotated while a client writes', async () => {
+  const old = appTls();
+  let tls = old;
+  const connect = (): Client => new Client({ endpoints: endpoints(), tls });
+  await whileWriting('app/ca/', connect, async () => {
+    for (const stage of ['trust', 'issue', 'retire']) {
+      const flag = stage === 'retire' ? ' --replace-ca' : '';
+      await follow(SECURITY, 'Rotate the CA', (block) =>
+        block.replace('--stage trust', `--stage ${stage}`).replace(' && rm', `${flag}$&`),
+      );
+      tls = appTls();
+    }
+  });
+  const health = site.url('https://10.0.0.1:2379/health');
+  expect((await httpGet(health, tls)).status).toBe(200);
+  expect((await httpGet(health, { ...old, ca: tls.ca })).status).toBe(0);
+});
+
 test('a dead member is replaced', async () => {
   const before = await admin('member list');
-  await crash(n3);
-  await follow(EMERGENCIES, 'Replace a dead member');
+  await n3.crash();
+  // A second paste takes 7 seconds, so it is left to the test of a removed member.
+  await run(n3, codeBlocks(EMERGENCIES, 'sh', 'Replace a dead member').join(''));
   await write('replaced');
   expect(await admin('member list')).not.toBe(before);
 });
 
+systemdTest(
+  'a member that the quorum needs is not replaced, and reports why it waits',
+  async () => {
+    const before = directories();
+    await n2.crash();
+    const [block = ''] = codeBlocks(EMERGENCIES, 'sh', 'Replace a dead member');
+    const pasted = await n3.shell(block);
+    expect(pasted).toMatchObject({ code: 0, stderr: expect.stringContaining('Error') });
+    expect(directories()).toEqual(before);
+
+    await Promise.all([n1.crash(), n3.crash()]);
+    await run(n3, 'systemctl start --no-block conclave-node');
+    const waiting = /waiting for a quorum; not connected to .*n2 https:..10.0.0.2:2380/;
+    await until('n3 waits', async () => waiting.test(await statusOf(n3)));
+    await Promise.all(hosts.map((host) => run(host, 'systemctl start conclave-node')));
+    expect(await statusOf(n3)).toContain('StatusText=serving');
+    await expectHealthy();
+  },
+);
+
+systemdTest('a removed member is not restarted', async () => {
+  await until('the removal', () =>
+    admin('member remove n3').then(
+      () => true,
+      () => false,
+    ),
+  );
+  await until('n3 exits', async () => (await statusOf(n3)).includes('ActiveState=inactive'));
+  expect((await n3.shell('systemctl start conclave-node')).code).not.toBe(0);
+  const status = await statusOf(n3);
+  expect(status).toContain('ActiveState=failed');
+  expect(status).toContain('NRestarts=0');
+  expect(status).toContain('StatusText=the member has been permanently removed');
+  await follow(EMERGENCIES, 'Replace a dead member');
+  await expectHealthy();
+});
+
 test('doctor finds a survivor on its peer port, and the cluster continues from it', async () => {
   await admin('get app/greeting --endpoints https://10.0.0.1:2379');
-  await crash(...hosts);
-  n1.start();
+  await Promise.all(hosts.map((host) => host.crash()));
+  await run(n1, 'systemctl start --no-block conclave-node');
   await until('doctor finds n1', async () => {
     const report = await follow(EMERGENCIES, 'Compare the remaining copies');
     return (
@@ -169,20 +297,73 @@ test('doctor finds a survivor on its peer port, and the cluster continues from i
   await follow(EMERGENCIES, 'Continue from one survivor');
   await expectHealthy();
   await write('continued');
+
+  const state = async (): Promise<unknown> => [directories(), await admin('member list')];
+  const before = await state();
+  const [, ...steps] = codeBlocks(EMERGENCIES, 'sh', 'Continue from one survivor');
+  for (const step of steps) await repeat(step);
+  expect(await state()).toEqual(before);
+});
+
+systemdTest('an interrupted restore leaves no setting behind', async () => {
+  const [stop = '', start = ''] = codeBlocks(EMERGENCIES, 'sh', 'Restore the continuous backup');
+  const settings = read(n1, 'etc/default/conclave-node');
+  await Promise.all(hosts.map((host) => run(host, stop)));
+  const pasted = n1.shell(`set -m\n{\n${start}} & echo $! > job; wait`);
+  const waiting = /StatusText=waiting to join the cluster; reason: .*10\.0\.0\.2/;
+  await until('n1 waits', async () => waiting.test(await statusOf(n1)));
+  await run(n1, 'test -e /run/conclave-node.env; kill -INT -- -$(cat job)');
+  await pasted;
+  await run(n1, 'test ! -e /run/conclave-node.env');
+  expect(read(n1, 'etc/default/conclave-node')).toEqual(settings);
+  await Promise.all(hosts.map((host) => run(host, start)));
+  await expectHealthy();
 });
 
 test('the continuous backup is restored', async () => {
-  await admin('snapshot save today.backup');
-  for (const { home } of [n2, n3])
-    fs.copyFileSync(join(n1.home, 'today.backup'), join(home, 'today.backup'));
+  await admin('snapshot save saved.backup');
   await write('later');
   await follow(EMERGENCIES, 'Restore the continuous backup');
   await expectHealthy();
 });
 
-test('a backup file is restored', async () => {
+test('a backup file is restored once, and a missing file stops no member', async () => {
+  const [restore = ''] = codeBlocks(EMERGENCIES, 'sh', 'Restore a backup file');
+  expect((await n1.shell(restore)).stderr).toContain('today.backup');
+  await run(n1, 'systemctl is-active --quiet conclave-node');
+  for (const { root } of hosts)
+    fs.writeFileSync(join(root, 'root/today.backup'), read(n1, 'root/saved.backup'));
   await follow(EMERGENCIES, 'Restore a backup file');
   greeting = 'continued';
   await expectHealthy();
   expect(await admin('auth status')).toContain('Authentication Status: true');
+  await write('restored');
+  await repeat(restore);
+  await expectHealthy();
+});
+
+test('a repeated setup replaces no key and no setting', async () => {
+  await run(n1, 'echo "# edited" | tee -a /etc/conclave/admin.env /etc/conclave/aws-credentials');
+  const names = [
+    'backup.key',
+    'ca.crt',
+    'admin.env',
+    'aws-credentials',
+    '../default/conclave-node',
+  ];
+  const files = (): string[] => [
+    ...names.flatMap((name) => hosts.map((host) => String(read(host, `etc/conclave/${name}`)))),
+    ...['backup.key', 'ca.key'].map((name) => String(read(workstation, `root/pki/${name}`))),
+  ];
+  const before = files();
+  const blocks = SETUP_STEPS.slice(0, 3).flatMap((step) => codeBlocks(SETUP, 'sh', step));
+  for (const block of blocks) await repeat(block);
+  expect(files()).toEqual(before);
+
+  await run(workstation, 'mv pki/backup.key lost.key');
+  await repeat(blocks[0] ?? '');
+  expect((await n1.shell(blocks[1] ?? '')).stdout).toContain('differ');
+  await run(workstation, 'mv lost.key pki/backup.key');
+  expect(files()).toEqual(before);
+  await expectHealthy();
 });

@@ -1,107 +1,128 @@
 /**
- * A directory that simulates one host of the production guide. It runs the manual's shell blocks with
- * local paths and loopback addresses, and starts the member as its systemd unit does.
+ * The hosts of the production guide as directories. Shell blocks run with local paths and loopback
+ * addresses, and `systemctl` is a function that makes this process start the member as its unit does.
+ * A directory takes the place of the S3 bucket.
  */
+import { once } from 'node:events';
 import * as fs from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { REPO_ROOT } from './paths.js';
-import { type TestProcess, bundle, run, startApp, until } from './process.js';
+import { REPO_ROOT } from '../paths.js';
+import { freePorts } from '../ports.js';
+import { type CommandResult, type TestProcess, bundle, run, startApp, until } from '../process.js';
+import { type Host, type Site, forHost } from './site.js';
 
 /** Root switches to an unused ID, so that a file with the wrong owner stops the member. */
-export const SERVICE_UID = process.getuid?.() || 54_321;
+const SERVICE_UID = process.getuid?.() || 54_321;
 const UNIT = fs.readFileSync(join(REPO_ROOT, 'deploy/systemd/conclave-node.service'), 'utf8');
 
-export interface Site {
-  readonly directory: string;
-  /** The replacements of ports 2379, 2380 and 2381. */
-  readonly ports: readonly number[];
+const FUNCTIONS = `
+  apt-get() { :; }
+  scp() { local to=\${!#}; to=\${to#root@}; cp "\${@:1:$#-1}" "../../\${to%:}/root"; }
+  systemctl() { (exec 9<>/dev/tcp/127.0.0.1/$MANAGER; echo "$*" >&9; ! grep . <&9); }
+  conclavectl() {
+    [ "$1 $2" != 'certs install' ] || set -- "$@" --dest ../etc/conclave --owner ${SERVICE_UID}
+    "$NODE" "$CLI" "$@"
+  }`;
+
+export async function processSite(): Promise<Site> {
+  const directory = fs.mkdtempSync(join(tmpdir(), 'conclave-production-'));
+  fs.chmodSync(directory, 0o755);
+  fs.mkdirSync(join(directory, 'bucket'));
+  fs.chownSync(join(directory, 'bucket'), SERVICE_UID, -1);
+  const ports = await freePorts(3);
+  const url = (text: string): string =>
+    text
+      .replaceAll('s3://backups/prod', `file://${directory}/bucket`)
+      .replaceAll('10.0.0.', '127.0.0.')
+      .replaceAll(/:(2379|2380|2381)\b/g, (_, port: string) => `:${ports[Number(port) - 2379]}`);
+  const host = (number: number): Host => new ProcessHost(directory, number, url);
+  const hosts = [host(1), host(2), host(3)] as const;
+  const stop = async (): Promise<void> => {
+    await Promise.all(hosts.map((one) => one.crash()));
+    fs.rmSync(directory, { recursive: true });
+  };
+  return { hosts, workstation: host(9), url, stop };
 }
 
-export class SystemdHost {
-  /** The working directory of the operator's shell. */
-  readonly home: string;
-  member: TestProcess | null = null;
-  readonly #site: Site;
+class ProcessHost implements Host {
+  readonly root: string;
   readonly #number: number;
+  readonly #url: Site['url'];
+  #member: TestProcess | null = null;
 
   /** Host N has the address 127.0.0.N. */
-  constructor(site: Site, number: number) {
-    this.#site = site;
+  constructor(directory: string, number: number, url: Site['url']) {
     this.#number = number;
-    this.home = join(site.directory, `127.0.0.${number}`);
-    for (const folder of ['etc/default', 'var/lib/conclave']) {
-      fs.mkdirSync(join(this.home, folder), { recursive: true });
+    this.#url = url;
+    this.root = join(directory, `127.0.0.${number}`);
+    for (const folder of ['etc/default', 'root', 'run', 'var/lib/conclave']) {
+      fs.mkdirSync(join(this.root, folder), { recursive: true });
     }
-    fs.chownSync(join(this.home, 'var/lib/conclave'), SERVICE_UID, -1);
+    fs.chownSync(join(this.root, 'var/lib/conclave'), SERVICE_UID, -1);
   }
 
-  localize(text: string): string {
-    const { directory, ports } = this.#site;
-    return text
-      .replace('NAME=n1 ADDRESS=10.0.0.1', `NAME=n${this.#number} ADDRESS=10.0.0.${this.#number}`)
-      .replaceAll('10.0.0.', '127.0.0.')
-      .replaceAll(/:(2379|2380|2381)\b/g, (_, port: string) => `:${ports[Number(port) - 2379]}`)
-      .replaceAll(/\/(etc|var\/lib)\//g, (folder) => this.home + folder)
-      .replaceAll('s3://backups/prod', `file://${directory}/bucket`)
+  async shell(script: string): Promise<CommandResult> {
+    // The response to `systemctl` is an error message, or empty.
+    const manager = createServer((socket) =>
+      socket.once('data', (line) => {
+        void this.#systemctl(String(line).trim()).then((error) => socket.end(error));
+      }),
+    );
+    await once(manager.listen(0, '127.0.0.1'), 'listening');
+    const MANAGER = String((manager.address() as AddressInfo).port);
+    const env = { NODE: process.execPath, CLI: bundle('cli'), MEMBER: bundle('node'), MANAGER };
+    const options = { env, cwd: join(this.root, 'root'), input: 'y\n' };
+    const args = ['-c', `${FUNCTIONS}\n${this.#localize(script)}`];
+    return run('bash', args, options).finally(() => manager.close());
+  }
+
+  async crash(): Promise<void> {
+    await this.#member?.stop('SIGKILL');
+  }
+
+  #localize(text: string): string {
+    const local = forHost(text, this.#number)
+      .replaceAll(/\/(etc|run|var\/lib)\//g, (folder) => this.root + folder)
       .replaceAll('-o conclave', `-o ${SERVICE_UID}`)
       .replace(
         'runuser -u conclave -- conclave-node',
-        `TMPDIR=${this.home}/var/lib/conclave setpriv --reuid ${SERVICE_UID} "$NODE" "$MEMBER"`,
+        `TMPDIR=${this.root}/var/lib/conclave setpriv --reuid ${SERVICE_UID} "$NODE" "$MEMBER"`,
       );
+    return this.#url(local);
   }
 
-  /** Returns the output, or rejects if a command fails. Prompts are confirmed. */
-  async run(script: string): Promise<string> {
-    let output = '';
-    for (const part of script.split(/^(systemctl .*)$/m)) {
-      if (!part.startsWith('systemctl ')) output += await this.#shell(part);
-      else {
-        const command = /^systemctl (start|stop|restart|enable --now) conclave-node$/.exec(
-          part,
-        )?.[1];
-        if (command === undefined) throw new Error(`unsupported command: ${part}`);
-        if (command === 'stop' || command === 'restart') await this.member?.stop('SIGTERM');
-        if (command !== 'stop') await this.#ready(this.start());
-      }
+  async #systemctl(line: string): Promise<string> {
+    const command = line.replace(/ conclave-node$/, '');
+    if (command === 'is-active --quiet') return this.#isActive ? '' : 'inactive';
+    if (!/^(start( --no-block)?|stop|restart|enable --now)$/.test(command)) {
+      return `unsupported command: systemctl ${line}`;
     }
-    return output;
+    if (command === 'stop' || command === 'restart') await this.#member?.stop('SIGTERM');
+    if (command === 'stop') return '';
+    const member = this.#start();
+    if (command.endsWith('--no-block')) return '';
+    const hasSettled = (): boolean => this.#isActive || member.exit !== null;
+    await until('the member is ready', hasSettled).catch(() => undefined);
+    return this.#isActive ? '' : `n${this.#number} is not ready: ${member.output.slice(-3_000)}`;
+  }
+
+  get #isActive(): boolean {
+    const member = this.#member;
+    return member?.exit === null && member.output.includes('ready to serve client requests');
   }
 
   /** Starts the member with the variables and environment files of the unit, unless it is running. */
-  start(): TestProcess {
-    if (this.member?.exit === null) return this.member;
-    const unit = this.localize(UNIT.replaceAll('%p', 'conclave-node'));
+  #start(): TestProcess {
+    if (this.#member?.exit === null) return this.#member;
+    const unit = this.#localize(UNIT.replaceAll('%p', 'conclave-node'));
     const settings = [...unit.matchAll(/^Environment(File)?=-?(.*)$/gm)].map(
       ([, isFile, value = '']) =>
         isFile && fs.existsSync(value) ? fs.readFileSync(value, 'utf8') : value,
     );
     const variables = [...settings.join('\n').matchAll(/^(\w+)=(.*)$/gm)];
     const env = Object.fromEntries(variables.map(([, name, value]) => [name, value]));
-    return (this.member = startApp('node', [], env, SERVICE_UID));
-  }
-
-  async #ready(member: TestProcess): Promise<void> {
-    const isReady = (): boolean => member.output.includes('ready to serve client requests');
-    await until('the member is ready', () => isReady() || member.exit !== null).catch(
-      () => undefined,
-    );
-    if (!isReady())
-      throw new Error(`n${this.#number} is not ready: ${member.output.slice(-3_000)}`);
-  }
-
-  /** The exit code of `doctor` is ignored, because a busy machine causes warnings. */
-  async #shell(script: string): Promise<string> {
-    const functions = `
-      apt-get() { :; }
-      scp() { local to=\${!#}; to=\${to#root@}; cp "\${@:1:$#-1}" "../\${to%:}"; }
-      conclavectl() {
-        [ "$1 $2" != 'certs install' ] || set -- "$@" --dest etc/conclave --owner ${SERVICE_UID}
-        "$NODE" "$CLI" "$@" || [ "$1" = doctor ]
-      }`;
-    const env = { NODE: process.execPath, CLI: bundle('cli'), MEMBER: bundle('node') };
-    const args = ['-ec', `${functions}\n${this.localize(script)}`];
-    const { code, stdout, stderr } = await run('bash', args, { env, cwd: this.home, input: 'y\n' });
-    if (code !== 0) throw new Error(`${script}\nexited with ${code}: ${stdout}${stderr}`);
-    return stdout + stderr;
+    return (this.#member = startApp('node', [], env, SERVICE_UID));
   }
 }
