@@ -5,7 +5,7 @@
  */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { Client } from '@conclave/sdk';
+import { Client, prefix as keysWith } from '@conclave/sdk';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { codeBlocks } from '../testing/doc-blocks.js';
 import { containerSite } from '../testing/hosts/container-site.js';
@@ -125,7 +125,8 @@ async function whileWriting(
   await Promise.all([writing(), action().finally(() => stopped.abort())]);
   expect(errors).toEqual([]);
   expect(count).toBeGreaterThan(3);
-  expect(JSON.parse(await admin(`get --prefix ${prefix} --limit 1 -w json`)).count).toBe(count);
+  const reader = connect();
+  expect(await reader.kv.count(keysWith(prefix)).finally(() => reader.close())).toBe(count);
 }
 
 function appTls(): { ca: Buffer; cert: Buffer; key: Buffer } {
@@ -133,8 +134,8 @@ function appTls(): { ca: Buffer; cert: Buffer; key: Buffer } {
   return { ca: file('ca.crt'), cert: file('user-app.crt'), key: file('user-app.key') };
 }
 
-function endpoints(): string[] {
-  return [1, 2, 3].map((n) => site.url(`https://10.0.0.${n}:2379`));
+function endpoints(scheme = 'https'): string[] {
+  return [1, 2, 3].map((n) => site.url(`${scheme}://10.0.0.${n}:2379`));
 }
 
 function probe(path: string): Promise<{ status: number; body: string }[]> {
@@ -366,4 +367,30 @@ test('a repeated setup replaces no key and no setting', async () => {
   await run(workstation, 'mv lost.key pki/backup.key');
   expect(files()).toEqual(before);
   await expectHealthy();
+});
+
+systemdTest('a plaintext cluster with data turns on TLS while a client writes', async () => {
+  const plaintext = `systemctl stop conclave-node
+    rm -r /var/lib/conclave/data /etc/conclave/member.env
+    sed -i 's/https:/http:/g; /^ETCD_BACKUP/d' /etc/default/conclave-node`;
+  await Promise.all(hosts.map((host) => run(host, plaintext)));
+  await Promise.all(hosts.map((host) => run(host, 'systemctl start conclave-node')));
+  await run(n1, 'conclavectl put app/greeting plain --endpoints http://10.0.0.1:2379');
+  await follow(EMERGENCIES, 'Renew the certificates');
+
+  const [both = '', onlyTls = ''] = codeBlocks(SECURITY, 'sh', 'Enable TLS in a running cluster');
+  const inTurn = async (block: string): Promise<void> => {
+    for (const host of hosts.flatMap((one) => [one, one])) await run(host, block);
+  };
+  const plainClient = (): Client => new Client({ endpoints: endpoints('http') });
+  const tlsClient = (): Client => new Client({ endpoints: endpoints(), tls: appTls() });
+  await whileWriting('app/plain/', plainClient, () => inTurn(both));
+  await whileWriting('app/tls/', tlsClient, () => inTurn(onlyTls));
+  await until('all URLs use TLS', async () => !(await admin('member list')).includes('http:'));
+
+  const settings = read(n1, 'etc/default/conclave-node');
+  await run(n1, both);
+  expect(read(n1, 'etc/default/conclave-node')).toEqual(settings);
+  expect(await admin('get app/greeting --print-value-only')).toBe('plain\n');
+  expect((await httpGet(site.url('http://10.0.0.1:2379/health'))).status).not.toBe(200);
 });
