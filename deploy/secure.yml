@@ -57,7 +57,8 @@ services:
     healthcheck: { disable: true }
     command: ['sh', '/opt/conclave/make-certs.sh']
     environment:
-      HOSTS: node1,node2,node3,node4,node5,gateway1,gateway2,gateway3,gateway4,discovery,nats,${CERTS_HOSTS:-}
+      # Members resolve these names in order to check a peer, so those that may not exist come last.
+      HOSTS: node1,node2,node3,gateway1,gateway2,discovery,nats,gateway3,gateway4,node4,node5,${CERTS_HOSTS:-}
       USERS: ${CERTS_USERS:-root}
     volumes:
       - authority:/certs/authority

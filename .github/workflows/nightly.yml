@@ -69,7 +69,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [systemd, compose, helm, kubeadm, linux-release]
+        part: [systemd, compose, compose-guide, helm, kubeadm, linux-release]
     env:
       DOCKER_HOST: unix:///var/run/docker.sock
       HELM_TEST_FLAGS: --kubeconfig /tmp/kubeconfig --image conclave:test --set image.pullPolicy=Never

@@ -38,6 +38,7 @@ export class Ledger {
   constructor(
     readonly endpoints: readonly string[],
     readonly attempts: number,
+    readonly pauseMs = PAUSE_MS,
   ) {}
 
   /** Starts the writers on new connections. They must not be running. */
@@ -109,7 +110,7 @@ export class Ledger {
   }
 
   async #write(gateway: number): Promise<void> {
-    for (; !this.#isStopping; await sleep(PAUSE_MS)) {
+    for (; !this.#isStopping; await sleep(this.pauseMs)) {
       const n = this.#next++;
       const [key, value] = [`deploy/${gateway}/${String(n).padStart(8, '0')}`, `value ${n}`];
       try {

@@ -118,7 +118,7 @@ test('reports exactly the variables that the Compose file overrides', () => {
 test('a member receives its own variables, and is forced only once', () => {
   const given = { CONCLAVE_IMAGE: 'a', CONCLAVE_GATEWAY_LOG_LEVEL: 'a', CONCLAVE_FEED_NATS: '' };
   const names = (): string[] =>
-    Object.keys(startMember(given)).filter((name) => /^CONCLAVE/.test(name));
+    Object.keys(startMember(given)).filter((name) => name.startsWith('CONCLAVE'));
   fs.writeFileSync(at('data', '.force-once'), '');
   expect(names()).toContain('CONCLAVE_FORCE_NEW_CLUSTER');
   expect(names().sort()).toEqual(['CONCLAVE_FEED_NATS', 'CONCLAVE_METRICS']);

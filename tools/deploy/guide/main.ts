@@ -40,7 +40,7 @@ async function startPreviousRelease(stack: Stack, { image }: Flags): Promise<voi
   stack.set('CONCLAVE_IMAGE', await imageOf(image, directory, `${project.name}:previous`));
   await project.up();
   ledger.start(null);
-  await ledger.more(500);
+  await ledger.more(100);
 }
 
 /** The stack must keep its history and its NATS token, and warn about both. */

@@ -1,4 +1,4 @@
-/** The sections of the Compose guide, with the failures that they repair and the results that they promise. */
+/** The sections of the Compose guide, with the failures that they repair and their expected results. */
 import * as assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import * as path from 'node:path';

@@ -12,6 +12,8 @@ import { Project, run, until } from '../engine.js';
 import { type ClientSecrets, Ledger } from '../ledger.js';
 
 const GUIDE = 'docs/getting-started/docker-compose.md';
+/** About 30 writes per second, so that the data stays small during a long run. */
+const WRITE_PAUSE_MS = 250;
 export const DEFAULT_PORTS = {
   GATEWAY1_PORT: 2379,
   GATEWAY2_PORT: 2389,
@@ -38,7 +40,8 @@ export class Stack {
     for (const [i, name] of Object.keys(DEFAULT_PORTS).entries()) this.set(name, `${ports[i]}`);
     this.set('COMPOSE_PROJECT_NAME', this.project.name);
     this.set('AWS_EC2_METADATA_DISABLED', 'true');
-    this.ledger = new Ledger([this.address('GATEWAY1_PORT'), this.address('GATEWAY2_PORT')], 2);
+    const gateways = [this.address('GATEWAY1_PORT'), this.address('GATEWAY2_PORT')];
+    this.ledger = new Ledger(gateways, gateways.length, WRITE_PAUSE_MS);
   }
 
   get isSecure(): boolean {

@@ -29,10 +29,11 @@ const SECURE_VALUES = {
   podSecurityContext: { runAsUser: OTHER_UID, runAsGroup: 0, fsGroup: OTHER_UID },
 };
 
-type Values = Readonly<Record<string, string | number>>;
+type Values = Readonly<Record<string, string | number | boolean>>;
 
 export class Release {
   readonly isSecure: boolean;
+  usesTls: boolean;
   /** Set by `connect`. */
   relay: Awaited<ReturnType<typeof startRelay>> | undefined;
   ledger!: Ledger;
@@ -40,7 +41,7 @@ export class Release {
   /** The location of the backup below `--backup-url`. */
   backupPath: string;
   /** The values that `apply` has set so far. */
-  readonly #sets = new Map<string, string | number>();
+  readonly #sets = new Map<string, Values[string]>();
 
   constructor(
     readonly namespace: Namespace,
@@ -48,6 +49,7 @@ export class Release {
     readonly options: HelmOptions,
   ) {
     this.isSecure = profile === 'secure';
+    this.usesTls = this.isSecure;
     this.backupPath = namespace.name;
   }
 
@@ -101,12 +103,12 @@ export class Release {
   async connect(): Promise<void> {
     await this.disconnect();
     this.relay ??= await startRelay(this.namespace, NAME, `${NAME}-0`);
-    const secrets = this.isSecure ? await this.#clientSecrets() : null;
+    const secrets = this.usesTls ? await this.#clientSecrets() : null;
     // gRPC does not accept an IP address as a TLS server name.
-    const url = `${this.isSecure ? 'https://localhost' : 'http://127.0.0.1'}:${this.relay.port}`;
+    const url = `${this.usesTls ? 'https://localhost' : 'http://127.0.0.1'}:${this.relay.port}`;
     this.client = new Client({ endpoints: [url], ...(secrets && { tls: secrets }) });
     // Each entry is one connection, which the Service routes to any gateway.
-    this.ledger ??= new Ledger([url, url], 1);
+    this.ledger ??= new Ledger(Array(2).fill(`localhost:${this.relay.port}`), 1);
     this.ledger.start(secrets);
   }
 
@@ -152,7 +154,7 @@ export class Release {
 
   /** Waits until the pod's preStop hook would return. DNS may still have the old address of a peer. */
   async mayStop(pod: string): Promise<void> {
-    const peerUrl = `${this.isSecure ? 'https' : 'http'}://127.0.0.1:2380`;
+    const peerUrl = `${this.usesTls ? 'https' : 'http'}://127.0.0.1:2380`;
     const hook = ['node', '-e', readText(ROOT, 'deploy/wait-for-quorum.js'), pod, peerUrl];
     await this.namespace.kubectl('exec', pod, '--', 'timeout', `${WAIT_S}`, ...hook);
   }

@@ -38,9 +38,14 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   upgrade: { run: upgrade, failsNoWrite: true },
   'degraded-upgrade': { run: degradedUpgrade, failsNoWrite: true },
   'failed-scale-down': { run: failedScaleDown },
+  'enable-tls': {
+    run: enableTls,
+    skips: ({ usesTls }) => usesTls && 'already has TLS',
+    failsNoWrite: true,
+  },
   'rotate-certificates': {
     run: rotateCertificates,
-    skips: ({ isSecure }) => !isSecure && 'requires TLS',
+    skips: ({ usesTls }) => !usesTls && 'requires TLS',
   },
   'lost-quorum': { run: lostQuorum },
   'missing-volumes': { run: missingVolumes, skips: lacksBackup },
@@ -246,6 +251,27 @@ async function degradedUpgrade(release: Release): Promise<string> {
     await namespace.kubectl('delete', 'pod', down);
   });
   return `${needed} serves until ${down} is repaired`;
+}
+
+/** Follows "Enable TLS in a running cluster" in the Helm guide. */
+async function enableTls(release: Release): Promise<string> {
+  const { namespace } = release;
+  const ids = await memberIds(release);
+  const { image } = (await namespace.pods(MEMBERS))[0]!.spec.containers[0]!;
+  const change = (values: Record<string, boolean>): Promise<number> =>
+    rollOut(release, image, async () => {
+      await release.apply(values);
+      await namespace.kubectl('rollout', 'status', `statefulset/${NAME}`);
+    });
+  await assert.rejects(release.apply({ 'tls.enabled': true }), /tls.allowPlaintext=true/);
+  const first = await change({ 'tls.allowPlaintext': true });
+  release.usesTls = true;
+  await release.connect();
+  const second = await change({ 'tls.allowPlaintext': false });
+  assert.deepEqual(await memberIds(release), ids, 'members must keep their data');
+  const urls = (await release.members()).flatMap((one) => [...one.peerURLs, ...one.clientURLs]);
+  assert.doesNotMatch(urls.join(), /http:/);
+  return `both schemes after ${first} s, only TLS after another ${second} s`;
 }
 
 async function rotateCertificates(release: Release): Promise<string> {

@@ -169,7 +169,9 @@ test('members that restart without TLS serve nothing, and doctor names the cause
   expect(report).toContain('restart it with its TLS settings');
   expect(report).not.toContain('--force-new-cluster');
   const client = new RawClient(gateway.clientUrl, { deadlineMs: 1_000 });
-  await expect(client.range({ key: Uint8Array.of(1), serializable: true })).rejects.toThrow();
+  await expect(client.range({ key: Uint8Array.of(1), serializable: true })).rejects.toThrow(
+    /timed out|deadline/i,
+  );
   client.close();
   for (const { process } of cluster.members) expect(process.output).not.toContain('local state');
   await restartAll('tls');

@@ -1,3 +1,4 @@
+/** The delays between the retries of requests, watches and recipes. */
 const BACKOFF_MS_MIN = 50;
 const BACKOFF_MS_MAX = 1_000;
 

@@ -4,8 +4,8 @@
  * A request has a timeout, but a watch cannot distinguish a frozen server from an idle key. Transport pings
  * take up to 20 s, because gRPC servers limit their rate. So while an endpoint has a watch stream and is
  * silent, the client sends it a gRPC health check. Any response counts, even an error. A request that times
- * out also causes a check, because it may have been slow for reasons of its own. So does a write that has waited
- * for half a second and can move to another endpoint. It stays where it is while the server responds.
+ * out also causes a check, because it may have been slow for reasons of its own. So does a write that
+ * has waited for half a second and can move to another endpoint. It stays while the server responds.
  *
  * Time is counted in timer ticks, so a pause of this process is not mistaken for a pause of the server.
  */

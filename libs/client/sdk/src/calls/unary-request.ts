@@ -25,9 +25,11 @@ import { type MethodDescriptor, retryOf } from '@conclave/wire';
 import { ClientError, closedError, errorFromStatus } from '../client-error.js';
 import { type Abortable, offAbort, onAbort } from './abort.js';
 import { backoffMs } from './backoff.js';
-import type { Caller } from './caller.js';
-import { isTokenRejected } from './credentials.js';
-import type { MonitoredWrite } from './liveness.js';
+import type { Channels } from './channels.js';
+import type { ConnectionState } from './connection-state.js';
+import { type Credentials, isTokenRejected } from './credentials.js';
+import type { IdleDisconnect } from './idle-disconnect.js';
+import type { Liveness, MonitoredWrite } from './liveness.js';
 import { toMetadata } from './metadata.js';
 import type { InternalRequestOptions, RequestOptions } from './request-options.js';
 import { type WriteId, type WriteIds, formatWriteId, rejectsWriteIds } from './write-ids.js';
@@ -37,9 +39,24 @@ const MIN_ATTEMPT_MS = 1_000;
 /** After this many rejected sessions, a write is sent without an ID. */
 const SESSIONS_MAX = 3;
 
+/** The parts of a `Caller` that its requests use. */
+export interface RequestOwner {
+  readonly channels: Channels;
+  readonly settings: { readonly timeoutMs: number; readonly maxAttemptsPerEndpoint: number };
+  readonly credentials: Credentials;
+  readonly state: ConnectionState;
+  readonly liveness: Liveness;
+  readonly writeIds: WriteIds | null;
+  readonly idle: IdleDisconnect;
+  readonly closers: Set<() => void>;
+  readonly isClosed: boolean;
+  lastFailure: ClientError | null;
+  metadataOf(extra: Metadata): Metadata;
+}
+
 export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable, MonitoredWrite {
   waitedTicks = 0;
-  readonly #caller: Caller;
+  readonly #caller: RequestOwner;
   readonly #method: MethodDescriptor<Q, R>;
   readonly #body: Uint8Array;
   readonly #signal: AbortSignal | undefined;
@@ -87,7 +104,7 @@ export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable, Monitore
   #rounds = 0;
 
   constructor(
-    caller: Caller,
+    caller: RequestOwner,
     method: MethodDescriptor<Q, R>,
     message: Q,
     options: RequestOptions,

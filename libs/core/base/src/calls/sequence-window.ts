@@ -3,7 +3,7 @@ import { SESSION_WINDOW } from './session-protocol.js';
 
 /**
  * Issues the sequence numbers of one session. `lowest` is the first one that is still in use. It lets members
- * discard the responses that they retain for earlier ones. At most `SESSION_WINDOW` numbers are at or above it.
+ * discard the responses that they retain for earlier ones. At most `SESSION_WINDOW` are at or above it.
  *
  * Invariants: lowest <= next. Each sequence number is issued once. `lowest` never passes a write
  * that may still be retried.

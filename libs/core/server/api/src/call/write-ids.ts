@@ -4,7 +4,7 @@ import type { ReplicaView } from '@conclave/replica';
 import { Feature } from '@conclave/statemachine';
 import type { UnaryCall } from './unary-call.js';
 
-/** How far a client's clock may be ahead. The start of an evicted session becomes the horizon of all others. */
+/** How far a client's clock may be ahead. The start of an evicted session becomes the horizon. */
 const CLOCK_AHEAD_MS_MAX = 1_000;
 
 export class WriteIds {

@@ -138,7 +138,7 @@ export class Proposer {
         data,
         startMs,
         deadlineMs: startMs + timeoutMs,
-        // A client's session may be evicted in between, and the client must not see the error of a repetition.
+        // If a client's session were evicted in between, the error would claim that nothing was applied.
         repeatable: p.session !== 0n && !p.client,
         isPerishable: p.isPerishable === true,
         proposedTerm: 0,

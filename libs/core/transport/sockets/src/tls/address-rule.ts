@@ -79,8 +79,8 @@ export class AddressRule {
     );
     const rank = (host: string): number => {
       const last = this.#remembered.get(host);
-      if (last === undefined) return 1;
-      return last.includes(address) ? 0 : last.length > 0 ? 2 : 3;
+      // A name that has never been resolved may not exist, so it does not come before the others.
+      return last?.includes(address) ? 0 : last?.length === 0 ? 2 : 1;
     };
     const hosts = [...new Set([...known, ...exact])].sort((a, b) => rank(a) - rank(b));
     // In this check, etcd lets a wildcard stand for any number of labels.
