@@ -265,7 +265,7 @@ export const CLUSTER: Mutant[] = [
     id: '32',
     what: 'a session releases a response before the client has received it',
     limit: 300,
-    file: 'libs/optional/router/src/calls/session-pool.ts',
+    file: 'libs/core/base/src/calls/sequence-window.ts',
     find: 'while (this.#lowest < this.#next && this.#finished[this.#lowest % SESSION_WINDOW] === 1) {',
     replace: 'while (this.#lowest < this.#next) {',
   },

@@ -26,6 +26,7 @@ export const METRICS_READ = [
   'conclave_server_discovery_',
   'conclave_server_is_standby',
   'conclave_server_peer_url_mismatch',
+  'conclave_server_restore_skipped',
   'conclave_standby_',
   'conclave_tls_',
   'etcd_debugging_mvcc_compact_revision',

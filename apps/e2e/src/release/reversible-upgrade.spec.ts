@@ -212,7 +212,10 @@ async function expectInProgress(m1: MemberSlot, m2: MemberSlot, m3: MemberSlot):
     finalize_in_seconds: null,
     members: [
       { version: VERSION, commit: COMMIT, supported_feature: CURRENT_FEATURE },
-      ...[m2, m3].map(() => ({ version: '0.1.0', commit: null, supported_feature: FEATURES[old] })),
+      ...[m2, m3].map(() => ({
+        version: old === PREVIOUS_RELEASE ? '0.2.0' : '0.1.0',
+        supported_feature: FEATURES[old],
+      })),
     ],
   });
   const early = await runApp('cli', ['upgrade', 'finalize', '--endpoints', m1.clientUrl]);
@@ -281,8 +284,8 @@ async function finalize(): Promise<void> {
 
 const testEach = sampledEach<ReversibleRelease>(
   testWithCommits(PREVIOUS_RELEASE, LOWER_FEATURE_RELEASE, OLDEST_REVERSIBLE_RELEASE),
-  [LOWER_FEATURE_RELEASE],
-  [PREVIOUS_RELEASE, OLDEST_REVERSIBLE_RELEASE],
+  [PREVIOUS_RELEASE],
+  [LOWER_FEATURE_RELEASE, OLDEST_REVERSIBLE_RELEASE],
 );
 
 testEach(

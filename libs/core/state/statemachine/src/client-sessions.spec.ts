@@ -1,3 +1,4 @@
+import type { EngineOp } from '@conclave/base';
 import { FeatureSet, RecoveryStart, RequestField, type RequestHeader } from '@conclave/wire';
 import { CLIENT_SESSION_LIMITS } from './client-sessions.js';
 import { Feature } from './features.js';
@@ -5,6 +6,11 @@ import type { SessionLimits } from './sessions.js';
 import { LogWriter, Member } from './testing/member.js';
 
 const MEMBER_START_MS = 1_000;
+/** The horizon, and session 1 of the user `ann`, whose first write had checksum 7 and revision 9. */
+const SAVED_ROWS = [
+  '53 00000000000003e8',
+  '530000000000000001 080110011a0808011001180938072203616e6e28e907',
+];
 
 class Cluster {
   readonly member: Member;
@@ -89,6 +95,18 @@ test('a session that started before the first proposing member is rejected', () 
   ]);
   // A member that restarts does not move the horizon.
   expect(cluster.put(7, { memberStartMs: 9_000 })).toBe(3);
+});
+
+test('opens rows that were saved with feature number 12', () => {
+  const cluster = new Cluster();
+  const saved = SAVED_ROWS.map((row) => row.split(' ').map((hex) => Buffer.from(hex, 'hex')));
+  cluster.member.write();
+  const ops = saved.map(([key, value]) => ({ type: 'put', key, value }) as EngineOp);
+  cluster.member.engine.write(ops, () => undefined);
+  cluster.member.tasks.run();
+  cluster.member.load();
+  expect(cluster.member.machine.writeIdHorizonMs).toBe(MEMBER_START_MS);
+  expect(cluster.put(1, { username: 'ann', checksum: 7 })).toBe(9);
 });
 
 test('a recovery ends all sessions', () => {
