@@ -4,6 +4,7 @@
  * Exit codes: 0 on success, 1 if a measurement failed, and 2 for a usage error.
  */
 import { accessLog } from './access-log.js';
+import { writeIds } from './write-ids.js';
 import { backup } from './backup/main.js';
 import { type Command, UsageError, exitAfter } from '../command.js';
 import { failover } from './failover/main.js';
@@ -26,6 +27,7 @@ const COMMANDS: Record<string, Command> = {
   soak,
   standby,
   'access-log': accessLog,
+  'write-ids': writeIds,
   put: loadCommand('Send puts to running servers', 0),
   get: loadCommand('Write all keys to running servers, then send gets', 1),
 };

@@ -52,7 +52,7 @@ test('a write ID gives the first result on every server, and only to its request
   expect(await put(gateway, id, 'Mg==')).toContain('already used for a different request');
   expect(await put(gateway, newId(60_000))).toContain("ahead of the cluster's clock");
   expect(await put(gateway, newId(-3_600_000))).toContain('has expired');
-  for (const invalid of ['', crypto.randomUUID(), `${id}/1/2`, `${id}/0/0`]) {
+  for (const invalid of ['', crypto.randomUUID(), `${id}/1/2`, `${id}/0/0`, `${id}/-`]) {
     expect(await put(gateway, invalid)).toContain('must be a version 7 UUID');
   }
   const unlock = post(

@@ -132,7 +132,12 @@ export {
   WRITE_ID_UNSUPPORTED,
   formatSessionUuid,
   validWriteIdMs,
-  withClientSession,
+  type ParsedWriteId,
+  TRAILER_SEQUENCE_MAX,
+  WRITE_TRAILER_BYTES,
+  parseWriteId,
+  readWriteTrailer,
+  withWriteTrailer,
   writeIdNotCurrent,
 } from './calls/write-id.js';
 export type {

@@ -25,12 +25,7 @@ import {
 } from '@conclave/base';
 import { EtcdError, type MethodRule, MethodRules } from '@conclave/wire';
 import type { CallRejection, RouterContext } from './context.js';
-import {
-  MetadataInterner,
-  clientSequenceOf,
-  forwardedMetadata,
-  wantsLeader,
-} from './calls/metadata.js';
+import { MetadataInterner, forwardedMetadata, wantsLeader } from './calls/metadata.js';
 import { KeepAliveCall } from './calls/keepalive-call.js';
 import { ReadCache } from './cache/read-cache.js';
 import type { MemberLink } from './members/member-link.js';
@@ -150,7 +145,6 @@ export class Router implements CallHandler {
       address: peer.address,
       trace,
       requiresLeader: wantsLeader(metadata),
-      clientSequence: clientSequenceOf(metadata, peer.address),
     };
   }
 

@@ -20,6 +20,7 @@ import {
   WRITE_ID,
   timerMs,
   validWriteIdMs,
+  withWriteTrailer,
 } from '@conclave/base';
 import { type MethodDescriptor, retryOf } from '@conclave/wire';
 import { ClientError, closedError, errorFromStatus } from '../client-error.js';
@@ -32,7 +33,7 @@ import type { IdleDisconnect } from './idle-disconnect.js';
 import type { Liveness, MonitoredWrite } from './liveness.js';
 import { toMetadata } from './metadata.js';
 import type { InternalRequestOptions, RequestOptions } from './request-options.js';
-import { type WriteId, type WriteIds, formatWriteId, rejectsWriteIds } from './write-ids.js';
+import { type WriteId, type WriteIds, rejectsWriteIds } from './write-ids.js';
 
 /** The minimum timeout of an attempt when the remaining time is divided among endpoints. */
 const MIN_ATTEMPT_MS = 1_000;
@@ -199,13 +200,17 @@ export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable, Monitore
     let call: ClientCall;
     try {
       const channel = this.#caller.channels.get(this.url);
-      call = channel.open(path, this.#allMetadata(writeId), this.#attemptTimeoutMs(), this);
+      const metadata = writeId?.session.addTo(this.#allMetadata()) ?? this.#allMetadata();
+      call = channel.open(path, metadata, this.#attemptTimeoutMs(), this);
     } catch (error) {
       // The settings are invalid, for example a malformed TLS key, so a retry would not help.
       return this.#fail(error);
     }
     this.#call = call;
-    call.send(this.#body);
+    const body = this.#body;
+    call.send(
+      writeId === null ? body : withWriteTrailer(body, writeId.sequence, writeId.session.lowest),
+    );
     call.halfClose();
   }
 
@@ -263,12 +268,7 @@ export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable, Monitore
     return errorFromStatus(Status.DEADLINE_EXCEEDED, text, { origin: 'unsent', cause });
   }
 
-  #allMetadata(writeId: WriteId | null): Metadata {
-    if (writeId !== null) {
-      const metadata = new Map(this.#metadata).set(WRITE_ID, formatWriteId(writeId));
-      for (const [name, value] of this.#credentials) metadata.set(name, value);
-      return metadata;
-    }
+  #allMetadata(): Metadata {
     if (this.#metadata.size === 0) return this.#credentials;
     if (this.#credentials.size === 0) return this.#metadata;
     return new Map([...this.#metadata, ...this.#credentials]);

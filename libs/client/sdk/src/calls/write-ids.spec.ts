@@ -1,4 +1,10 @@
-import { Status, WRITE_ID, withClientSession, writeIdNotCurrent } from '@conclave/base';
+import {
+  Status,
+  WRITE_ID,
+  parseWriteId,
+  readWriteTrailer,
+  writeIdNotCurrent,
+} from '@conclave/base';
 import { ClusterService, KvService, MemberRemoveRequest, PutRequest } from '@conclave/wire';
 import { type ScriptedReply, ScriptedEndpoints } from '../testing/scripted-channel.js';
 import { Caller } from './caller.js';
@@ -36,9 +42,9 @@ test('repeats a lost write with its ID, and releases the ID afterward', async ()
   await put();
   await Promise.all([put(), put()]);
   expect(sent()).toEqual(['a PutOnce', 'b PutOnce', 'b PutOnce', 'b PutOnce']);
-  const [uuid] = (ids()[0] ?? '').split('/');
-  expect(ids()).toEqual(['1/1', '1/1', '2/2', '3/2'].map((numbers) => `${uuid}/${numbers}`));
-  expect(withClientSession(new Map(), uuid ?? '')).not.toBeNull();
+  const positions = endpoints.calls.map(({ message }) => readWriteTrailer(message as Uint8Array));
+  expect(positions.map((one) => `${one?.sequence}/${one?.lowest}`).join()).toBe('1/1,1/1,2/2,3/2');
+  expect([...new Set(ids())].map(parseWriteId)).toMatchObject([{ position: null }]);
 });
 
 test.each([

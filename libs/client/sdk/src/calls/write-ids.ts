@@ -1,19 +1,44 @@
 /** The IDs with which this client's writes can be repeated on any endpoint (ADR 31). */
-import { SequenceWindow, Status, type StatusCode, formatSessionUuid } from '@conclave/base';
+import {
+  EMPTY_METADATA,
+  type Metadata,
+  SequenceWindow,
+  TRAILER_SEQUENCE_MAX,
+  WRITE_ID,
+  Status,
+  type StatusCode,
+  formatSessionUuid,
+} from '@conclave/base';
 
 /** An upgrade may add the support. */
 const UNSUPPORTED_MS = 60_000;
 
 class Session extends SequenceWindow {
-  readonly uuid: string;
+  readonly #id: string;
+  #other = EMPTY_METADATA;
+  #withId: Metadata | null = null;
 
   constructor(startMs: number) {
     super();
     const random = [...crypto.getRandomValues(new Uint32Array(3))];
-    this.uuid = formatSessionUuid(
+    const uuid = formatSessionUuid(
       startMs,
       random.map((n) => n.toString(16).padStart(8, '0')).join(''),
     );
+    this.#id = `${uuid}/-`;
+  }
+
+  override hasCapacity(): boolean {
+    return super.hasCapacity() && this.lowest < TRAILER_SEQUENCE_MAX / 2;
+  }
+
+  /** Consecutive calls with the same argument return the same object, which a transport encodes once. */
+  addTo(metadata: Metadata): Metadata {
+    if (this.#withId === null || metadata !== this.#other) {
+      this.#withId = new Map(metadata).set(WRITE_ID, this.#id);
+      this.#other = metadata;
+    }
+    return this.#withId;
   }
 }
 
@@ -27,11 +52,6 @@ export function rejectsWriteIds(status: StatusCode, message: string): boolean {
   const isFromProxy =
     status === Status.PERMISSION_DENIED && !/^(etcdserver|conclave): /.test(message);
   return status === Status.UNIMPLEMENTED || isFromProxy;
-}
-
-/** The value of the metadata for one attempt. */
-export function formatWriteId({ session, sequence }: WriteId): string {
-  return `${session.uuid}/${sequence}/${session.lowest}`;
 }
 
 export class WriteIds {

@@ -22,6 +22,7 @@ export interface RecordedCall {
   readonly method: string;
   readonly metadata: Metadata;
   readonly timeoutMs: number | null;
+  message?: Uint8Array;
 }
 
 export class ScriptedEndpoints {
@@ -44,6 +45,7 @@ export class ScriptedEndpoints {
   #play(call: RecordedCall, events: ClientCallEvents): ClientCall {
     const { method, timeoutMs } = call;
     const reply = this.reply(call);
+    const send = (message: Uint8Array): boolean => Boolean((call.message = message));
     const timeOut = (): void =>
       events.ended(Status.DEADLINE_EXCEEDED, 'context deadline exceeded', 'lost');
     if (reply === 'silence') {
@@ -52,7 +54,7 @@ export class ScriptedEndpoints {
         clearTimeout(timer);
         events.ended(Status.CANCELLED, 'context canceled', 'lost');
       };
-      return { ...NO_CALL, cancel };
+      return { ...NO_CALL, send, cancel };
     } else {
       queueMicrotask(() => {
         if ('end' in reply) return events.ended(reply.end, reply.text ?? '', reply.origin);
@@ -61,6 +63,6 @@ export class ScriptedEndpoints {
         events.ended(Status.OK, '');
       });
     }
-    return NO_CALL;
+    return { ...NO_CALL, send };
   }
 }

@@ -3,13 +3,16 @@
  *
  *     write-id: UUID                   One write.
  *     write-id: UUID/SEQUENCE/LOWEST   A write in a series; the numbers are those of `SessionMetadata`.
+ *     write-id: UUID/-                 The same, with both numbers at the end of the message.
+ *
+ * The SDK uses the last form, because transports are fastest if calls have the same headers.
  *
  * The UUID names a client session, which the first write opens. It must have version 7, which starts with
  * its creation time. From that time, the cluster can tell a new session from one that it has forgotten.
  */
-import type { Metadata } from './request-headers.js';
-import { SessionMetadata } from './session-protocol.js';
+import { concatBytes } from '../bytes.js';
 import { Status, type StatusCode } from './status.js';
+import type { WriteSequence } from './unary-call.js';
 
 export const WRITE_ID = 'write-id';
 
@@ -37,7 +40,7 @@ export function validWriteIdMs(code: StatusCode, message: string): number | null
 }
 
 const FORMAT =
-  /^([\da-f]{8})-([\da-f]{4})-7[\da-f]{3}-([89ab][\da-f]{3})-([\da-f]{12})(?:\/([1-9]\d{0,14})\/([1-9]\d{0,14}))?$/;
+  /^([\da-f]{8})-([\da-f]{4})-7[\da-f]{3}-([89ab][\da-f]{3})-([\da-f]{12})(?:\/(\d{1,15})\/(\d{1,15})|(\/-))?$/;
 
 /** `random` has at least 19 hexadecimal digits. */
 export function formatSessionUuid(startMs: number, random: string): string {
@@ -46,17 +49,54 @@ export function formatSessionUuid(startMs: number, random: string): string {
   return `${time.slice(0, 8)}-${time.slice(8)}-7${random.slice(0, 3)}-${variant}${random.slice(4, 7)}-${random.slice(7, 19)}`;
 }
 
-/**
- * Converts a write ID to the session metadata of links, or returns null if it is invalid. Members of
- * earlier releases reject the session as malformed, and therefore do not apply the write.
- */
-export function withClientSession(metadata: Metadata, writeId: string): Metadata | null {
-  const match = FORMAT.exec(writeId.toLowerCase());
+export interface ParsedWriteId {
+  /** For `SessionMetadata.SESSION`. Members of earlier releases reject it, and do not apply the write. */
+  readonly session: string;
+  /** Null if it is at the end of each message. */
+  readonly position: WriteSequence | null;
+}
+
+/** Returns null if the ID is invalid. */
+export function parseWriteId(text: string): ParsedWriteId | null {
+  const match = FORMAT.exec(text.toLowerCase());
   if (match === null) return null;
-  const [, high, low, variant, node, sequence = '1', lowest = '1'] = match;
-  if (Number(lowest) > Number(sequence)) return null;
-  return new Map(metadata)
-    .set(SessionMetadata.SESSION, `${variant}${node}@${high}${low}`)
-    .set(SessionMetadata.SEQUENCE, sequence)
-    .set(SessionMetadata.LOWEST, lowest);
+  const [, high, low, variant, node, sequence = '1', lowest = '1', isInMessage] = match;
+  const position = positionOf(Number(sequence), Number(lowest));
+  const session = `${variant}${node}@${high}${low}`;
+  return position && { session, position: isInMessage ? null : position };
+}
+
+function positionOf(sequence: number, lowest: number): WriteSequence | null {
+  return lowest >= 1 && lowest <= sequence ? { sequence, lowest, address: '' } : null;
+}
+
+/** The trailer is protobuf field 2047 with two 32-bit numbers, so the message stays valid for proxies. */
+export const WRITE_TRAILER_BYTES = 11;
+export const TRAILER_SEQUENCE_MAX = 2 ** 32 - 1;
+const TRAILER_HEAD = Uint8Array.of(0xfa, 0x7f, 8);
+
+export function withWriteTrailer(
+  message: Uint8Array,
+  sequence: number,
+  lowest: number,
+): Uint8Array {
+  const trailer = new Uint8Array(WRITE_TRAILER_BYTES);
+  trailer.set(TRAILER_HEAD);
+  for (let i = 0; i < 4; i++) {
+    trailer[3 + i] = sequence >>> (8 * i);
+    trailer[7 + i] = lowest >>> (8 * i);
+  }
+  return concatBytes([message, trailer]);
+}
+
+/** Returns null if the message has no valid trailer. */
+export function readWriteTrailer(message: Uint8Array): WriteSequence | null {
+  const at = message.length - WRITE_TRAILER_BYTES;
+  if (at < 0 || !TRAILER_HEAD.every((byte, i) => message[at + i] === byte)) return null;
+  let [sequence, lowest] = [0, 0];
+  for (let i = 3; i >= 0; i--) {
+    sequence = 256 * sequence + (message[at + 3 + i] as number);
+    lowest = 256 * lowest + (message[at + 7 + i] as number);
+  }
+  return positionOf(sequence, lowest);
 }

@@ -6,7 +6,6 @@ import {
   ExtensionMetadata,
   type Metadata,
   SessionMetadata,
-  type WriteSequence,
 } from '@conclave/base';
 
 /** The metadata from which a member determines the user. */
@@ -17,7 +16,7 @@ export const CREDENTIAL_NAMES: readonly string[] = [
 ];
 
 /**
- * The metadata that is forwarded to members. Client endpoints set a session only for a write ID.
+ * The metadata that is forwarded to members. A session is added only if it is from a write ID.
  */
 const FORWARDED: readonly string[] = [
   ...CREDENTIAL_NAMES,
@@ -25,23 +24,14 @@ const FORWARDED: readonly string[] = [
   'traceparent',
   'tracestate',
   BACKUP_POSITION,
-  SessionMetadata.SESSION,
   ...Object.values(ExtensionMetadata),
 ];
 
-/** Returns the position of a write in its client's session, or null if the write has no ID. */
-export function clientSequenceOf(metadata: Metadata, address: string): WriteSequence | null {
-  const sequence = metadata.get(SessionMetadata.SEQUENCE);
-  if (sequence === undefined) return null;
-  return {
-    sequence: Number(sequence),
-    lowest: Number(metadata.get(SessionMetadata.LOWEST)),
-    address,
-  };
-}
+const WITH_SESSION = [...FORWARDED, SessionMetadata.SESSION];
 
 export function forwardedMetadata(metadata: Metadata): Metadata {
-  return selectMetadata(metadata, FORWARDED);
+  const hasWriteId = metadata.get(SessionMetadata.SESSION)?.includes('@') === true;
+  return selectMetadata(metadata, hasWriteId ? WITH_SESSION : FORWARDED);
 }
 
 /** Returns the entries with the given names, in that order. */

@@ -50,8 +50,6 @@ export interface CallRoute {
   readonly trace: TraceSpan | undefined;
   /** The client set `hasleader`. */
   readonly requiresLeader?: boolean;
-  /** Set if the write is in its client's session, and needs none of the gateway's. */
-  readonly clientSequence?: WriteSequence | null;
 }
 
 type Phase = 'request' | 'session' | 'link' | 'newest' | 'delay' | 'running' | 'done';
@@ -61,6 +59,8 @@ export abstract class RetryingCall
 {
   /** This object is the timer for the call's timeout. */
   bucket = -1;
+  /** Set before `start` if the write is in its client's session, and needs none of the gateway's. */
+  clientSequence: WriteSequence | null = null;
   protected readonly context: RouterContext;
   readonly #route: CallRoute;
   #rule: MethodRule;
@@ -133,7 +133,7 @@ export abstract class RetryingCall
     this.#clientDeadlineMs = timeoutMs === null ? null : now + timeoutMs - waitedMs;
     this.#timeoutMs = Math.min(timeoutMs ?? requestTimeoutMs, requestTimeoutMaxMs) - waitedMs;
     this.context.timers.set(this, now + this.#timeoutMs);
-    if (this.isSessionWrite && !this.#route.clientSequence) this.#takeSlot();
+    if (this.isSessionWrite && this.clientSequence === null) this.#takeSlot();
     else this.retry();
   }
 
@@ -244,8 +244,8 @@ export abstract class RetryingCall
 
   #writeSequence(entry: LinkEntry): WriteSequence | null {
     const slot = this.#slot;
-    const { address, rule, clientSequence } = this.#route;
-    if (clientSequence) return clientSequence;
+    const { address, rule } = this.#route;
+    if (this.clientSequence !== null) return { ...this.clientSequence, address };
     if (slot !== null) return { sequence: slot.sequence, lowest: slot.session.lowest, address };
     // In the metadata, the address would stop the reads of different clients from sharing their headers.
     const needsAddress = rule.kind !== 'write' && entry.channel.needsClientAddresses === true;

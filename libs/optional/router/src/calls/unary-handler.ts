@@ -2,11 +2,13 @@
 import {
   ChunkedMessage,
   type Metadata,
+  SessionMetadata,
   type StatusCode,
   TraceMetadata,
   type UnaryHandler,
   type UnaryResponder,
   type UnaryServerCall,
+  type WriteSequence,
 } from '@conclave/base';
 import { KvService } from '@conclave/wire';
 import type { RouterContext } from '../context.js';
@@ -37,6 +39,7 @@ export class RouterUnaryHandler implements UnaryHandler {
     callId: number,
     request: Uint8Array,
     timeoutMs: number | null,
+    writeSequence: WriteSequence | null,
   ): UnaryServerCall {
     const rejection = this.#context.admit(this.#requiresLeader);
     if (rejection !== null) {
@@ -52,6 +55,7 @@ export class RouterUnaryHandler implements UnaryHandler {
       return get;
     }
     const call = new RoutedUnaryCall(this.#context, this.#route, responder, callId, request.length);
+    if (this.#route.metadata.has(SessionMetadata.SESSION)) call.clientSequence = writeSequence;
     call.start(request, timeoutMs);
     return call;
   }

@@ -3,23 +3,22 @@
  * the call to the member's API or the gateway's router.
  *
  * Metadata that starts with `conclave-` is internal to gateways and members. It is removed here,
- * because a client could otherwise impersonate another session or user. A write ID becomes such metadata.
+ * because a client could otherwise impersonate another session or user.
  */
 import {
   type CallHandler,
   CallerMetadata,
   type Metadata,
+  ONCE_SUFFIX,
+  type ProbeSeries,
   type RequestHeaders,
   Status,
   type Tracer,
-  ONCE_SUFFIX,
-  WRITE_ID,
-  withClientSession,
   observeCall,
   observeUnary,
   rejectCall,
 } from '@conclave/base';
-import { EtcdError, HealthService, METHOD_ROWS, type MethodRow } from '@conclave/wire';
+import { EtcdError, HealthService, METHOD_ROWS } from '@conclave/wire';
 
 import {
   type CallMeterOptions,
@@ -27,10 +26,9 @@ import {
   ClientVersions,
   MethodMeter,
 } from './call-metrics.js';
+import { withWriteId } from './write-ids.js';
 
 const INTERNAL_PREFIX = 'conclave-';
-
-const INVALID_WRITE_ID = `conclave: ${WRITE_ID} must be a version 7 UUID, or UUID/SEQUENCE/LOWEST with SEQUENCE >= LOWEST >= 1`;
 
 const INVALID_VERSION: CallHandler = {
   open: (call) => rejectCall(call, Status.INVALID_ARGUMENT, EtcdError.INVALID_CLIENT_API_VERSION),
@@ -45,25 +43,19 @@ function withoutInternalMetadata(metadata: Metadata): Metadata {
   return new Map([...metadata].filter(([name]) => !name.startsWith(INTERNAL_PREFIX)));
 }
 
-/** Returns an error message if the write ID cannot be used. */
 function clientHeaders(
   received: RequestHeaders,
-  { path, rule }: MethodRow,
+  method: string,
   certificateIsUser: boolean,
-): RequestHeaders | string {
+): RequestHeaders {
   const { certificate } = received.peer;
-  let metadata = withoutInternalMetadata(received.metadata);
-  if (certificateIsUser && certificate !== null) {
-    metadata = new Map(metadata).set(CallerMetadata.COMMON_NAME, certificate.commonName);
-  }
-  const writeId = metadata.get(WRITE_ID);
-  if (writeId === undefined ? received.method !== path : rule.repeat !== 'always') {
-    if (rule.repeat !== 'session') return `conclave: ${path} does not support ${WRITE_ID}`;
-    const identified = withClientSession(metadata, writeId ?? '');
-    if (identified === null) return INVALID_WRITE_ID;
-    metadata = identified;
-  }
-  return metadata === received.metadata ? received : { ...received, method: path, metadata };
+  const external = withoutInternalMetadata(received.metadata);
+  const metadata =
+    certificateIsUser && certificate !== null
+      ? new Map(external).set(CallerMetadata.COMMON_NAME, certificate.commonName)
+      : external;
+  const isSame = metadata === received.metadata && method === received.method;
+  return isSame ? received : { ...received, method, metadata };
 }
 
 /**
@@ -86,6 +78,13 @@ export function etcdServices(
     if (row.rule.repeat === 'session') methods.set(row.path + ONCE_SUFFIX, method);
   }
   const versions = new ClientVersions(probe);
+  const observer = (headers: RequestHeaders, method: MethodMeter, version: ProbeSeries | null) =>
+    new ClientCallObserver(
+      clientHeaders(headers, method.method.path, certificateIsUser),
+      method,
+      version,
+      tracer,
+    );
   const serviceHandler = (service: string, target: CallHandler): CallHandler => ({
     open(call) {
       const method = methods.get(call.headers.method);
@@ -97,20 +96,21 @@ export function etcdServices(
           `unknown method ${name} for service ${service}`,
         );
       }
-      const headers = clientHeaders(call.headers, method.method, certificateIsUser);
-      if (typeof headers === 'string') return rejectCall(call, Status.INVALID_ARGUMENT, headers);
       const version = versions.seriesOf(call.headers.metadata, method.isUnary);
-      const next = version === null ? INVALID_VERSION : target;
-      return observeCall(next, new ClientCallObserver(headers, method, version, tracer), call);
+      const next =
+        version === null ? INVALID_VERSION : withWriteId(target, call.headers, method.method);
+      return observeCall(next, observer(call.headers, method, version), call);
     },
-    unary(received) {
-      const method = methods.get(received.method);
+    unary(headers) {
+      const method = methods.get(headers.method);
       if (method === undefined || !method.isUnary) return null;
-      const headers = clientHeaders(received, method.method, certificateIsUser);
-      const version = versions.seriesOf(received.metadata, true);
-      // `open` rejects these calls.
-      if (version === null || typeof headers === 'string') return null;
-      return observeUnary(target, new ClientCallObserver(headers, method, version, tracer));
+      const version = versions.seriesOf(headers.metadata, true);
+      // `open` rejects a call with an invalid version.
+      if (version === null) return null;
+      return observeUnary(
+        withWriteId(target, headers, method.method),
+        observer(headers, method, version),
+      );
     },
   });
   const services = new Map<string, CallHandler>();

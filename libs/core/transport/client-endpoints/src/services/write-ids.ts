@@ -1,0 +1,56 @@
+/** Converts the write ID of a client's call to a session and a sequence number (ADR 31). */
+import {
+  type CallHandler,
+  type ParsedWriteId,
+  type RequestHeaders,
+  SessionMetadata,
+  Status,
+  type UnaryHandler,
+  WRITE_ID,
+  WRITE_TRAILER_BYTES,
+  collectUnary,
+  parseWriteId,
+  readWriteTrailer,
+  rejectCall,
+} from '@conclave/base';
+import type { MethodRow } from '@conclave/wire';
+
+const INVALID = `conclave: ${WRITE_ID} must be a version 7 UUID, or UUID/SEQUENCE/LOWEST with SEQUENCE >= LOWEST >= 1`;
+
+/** Returns the handler for a call with these headers, which is `target` unless the call needs an ID. */
+export function withWriteId(
+  target: CallHandler,
+  { method, metadata }: RequestHeaders,
+  { path, rule }: MethodRow,
+): CallHandler {
+  const text = metadata.get(WRITE_ID);
+  if (text === undefined ? method === path : rule.repeat === 'always') return target;
+  const id = rule.repeat === 'session' ? parseWriteId(text ?? '') : null;
+  if (id === null) {
+    const error =
+      rule.repeat === 'session' ? INVALID : `conclave: ${path} does not support ${WRITE_ID}`;
+    return { open: (call) => rejectCall(call, Status.INVALID_ARGUMENT, error) };
+  }
+  const unary = (headers: RequestHeaders): UnaryHandler => {
+    const session = new Map(headers.metadata).set(SessionMetadata.SESSION, id.session);
+    return sequenced(target.unary?.({ ...headers, metadata: session }) as UnaryHandler, id);
+  };
+  return { unary, open: (call) => collectUnary(unary(call.headers), call) };
+}
+
+function sequenced(inner: UnaryHandler, { position }: ParsedWriteId): UnaryHandler {
+  return {
+    handle(responder, callId, message, timeoutMs) {
+      if (position !== null) return inner.handle(responder, callId, message, timeoutMs, position);
+      const trailer = readWriteTrailer(message);
+      if (trailer !== null) {
+        const request = message.subarray(0, -WRITE_TRAILER_BYTES);
+        return inner.handle(responder, callId, request, timeoutMs, trailer);
+      }
+      const rejected = { callId, requestBytes: message.length, isFinished: true, cancel() {} };
+      responder.onError(rejected, Status.INVALID_ARGUMENT, INVALID);
+      return rejected;
+    },
+    flush: () => inner.flush(),
+  };
+}
