@@ -43,6 +43,16 @@ await_quorum() {
 # The gateways are stopped too, because `up --wait` fails at once if a running container is unhealthy.
 stop_cluster() { docker compose stop $gateways $members; }
 
+# The restored cluster has a new ID, and must not continue the stream of the previous one.
+save_all_data() {
+  stop_cluster
+  docker compose stop nats
+  for member in $members; do on_volume "$member" "$SAVE_DATA"; done
+  on_volume nats 'for stream in /data/jetstream/*/streams/"$1"; do
+    test ! -e "$stream" || mv "$stream" "$(mktemp -d /data/saved.XXXXXX)"
+  done' "$(on_volume node1 'echo "${CONCLAVE_FEED_STREAM:-${ETCD_FEED_STREAM:-CONCLAVE}}"')"
+}
+
 replace_member() {
   check_member "$1"
   await_spare "$1"
@@ -89,8 +99,7 @@ continue_from() {
 restore_backup() {
   on_volume node1 'conclavectl backup list --from "${CONCLAVE_RESTORE_FROM:?set it in .env}" \
     ${CONCLAVE_BACKUP_KEY_FILE:+--backup-key-file "$CONCLAVE_BACKUP_KEY_FILE"}'
-  stop_cluster
-  for member in $members; do on_volume "$member" "$SAVE_DATA"; done
+  save_all_data
   update
 }
 
@@ -106,8 +115,7 @@ restore_snapshot() {
         --initial-cluster "$(echo node1=@node1:2380,node2=@node2:2380,node3=@node3:2380 | sed "s,@,${url%%:*}://,g")"
     ' "${token:=restored-$(date +%s)}" < "$1"
   done
-  stop_cluster
-  for member in $members; do on_volume "$member" "$SAVE_DATA"; done
+  save_all_data
   for member in node1 node2 node3; do
     on_volume "$member" 'mv /data/restoring/data/member /data; rm -r /data/restoring'
   done
