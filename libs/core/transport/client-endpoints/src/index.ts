@@ -4,3 +4,4 @@ export { PLAIN_TEXT, onlyMethods, redirect, sendBody, sendError } from './http/h
 export { type AlarmName, type NodeVersions, type NodeView, versionsJson } from './node-view.js';
 export { HttpGuard } from './http/http-guard.js';
 export type { EndpointFactory } from './endpoint.js';
+export { etcdServices } from './services/etcd-services.js';

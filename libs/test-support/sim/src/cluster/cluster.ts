@@ -268,7 +268,6 @@ export class Cluster {
           fragmentBytesMax: scenario.member.fragmentBytesMax,
           ...this.#linkContext,
           isAuthEnabled: () => this.oracle.isAuthEnabled,
-          clusterId: CLUSTER_ID,
           at: (url) => this.at(url),
           endpoints: () => (this.knownMembers() ?? this.#lastKnown).flatMap((m) => m.peerURLs),
         },

@@ -52,6 +52,8 @@ export interface ServerEvents {
   /** The member stops by itself. */
   exiting(server: Server, reason: string): void;
   logged(server: Server, message: string): void;
+  /** The leader, the term or the member list has changed. */
+  reported?(server: Server): void;
 }
 
 export interface ServerContext extends PeerContext {
@@ -134,7 +136,9 @@ export class Server {
     return this.machine?.node ?? this.#node;
   }
 
-  reported(): void {}
+  reported(): void {
+    this.context.events.reported?.(this);
+  }
 
   /** Whether a member listens on `other`, and this machine can connect to it. */
   reaches(other: Server): boolean {

@@ -6,17 +6,16 @@
 import type { MuxClientEvents } from '@conclave/call-mux';
 import type { DialOwner, DialHandle, LinkOwner } from '@conclave/router';
 import { CallLink, type LinkContext } from '../network/call-link.js';
+import type { PeerMember } from '../network/peer-network.js';
 import type { Host } from './host.js';
-import type { SimMember } from './member.js';
 
 export interface DialContext extends LinkContext {
-  readonly clusterId: bigint;
   /** Returns the member that advertises this peer URL. */
-  at(url: string): SimMember | undefined;
+  at(url: string): PeerMember | undefined;
 }
 
 interface Link {
-  readonly member: SimMember;
+  readonly member: PeerMember;
   readonly calls: CallLink;
 }
 
@@ -46,7 +45,7 @@ export class SimDial implements DialHandle {
   }
 
   /** Sends a member's changed status. Runs in the member's process. */
-  report(member: SimMember): void {
+  report(member: PeerMember): void {
     if (this.#link?.member === member) this.#sendStatus(this.#link, true);
   }
 
@@ -58,9 +57,9 @@ export class SimDial implements DialHandle {
 
   #dial(): boolean {
     const member = this.#context.at(this.url);
-    if (member === undefined || !this.#reaches(member)) return false;
+    if (member?.network == null || !this.#reaches(member)) return false;
     const { id: memberId, host, handler } = member;
-    const { clusterId } = this.#context;
+    const { clusterId } = member.network.side.identity();
     const owner = this.#owner.connected({ clusterId, memberId, name: host.name });
     if (typeof owner === 'string') return false;
     const calls = new CallLink(this.#context, this.#host, host, handler, this.#eventsFor(owner));
@@ -83,9 +82,9 @@ export class SimDial implements DialHandle {
     };
   }
 
-  #reaches({ host, network: listening }: SimMember): boolean {
+  #reaches({ host }: PeerMember): boolean {
     const { network } = this.#context.links;
-    if (!host.isUp || host.isPaused || listening === null) return false;
+    if (!host.isUp || host.isPaused) return false;
     return !network.isBlocked(this.#host, host) && !network.isBlocked(host, this.#host);
   }
 

@@ -8,9 +8,9 @@ import {
   rejectCall,
 } from '@conclave/base';
 import { GatewayCore, gatewayOptions } from '@conclave/router';
+import type { PeerMember } from '../network/peer-network.js';
 import { type DialContext, SimDial } from './gateway-dial.js';
 import { Host, type HostPorts } from './host.js';
-import type { SimMember } from './member.js';
 
 export interface GatewayContext extends DialContext {
   readonly hostPorts: HostPorts;
@@ -52,6 +52,7 @@ export class SimGateway implements Endpoint {
         if (router !== undefined) return router.open(call);
         return rejectCall(call, Status.UNAVAILABLE, 'connection refused');
       },
+      unary: (headers) => this.#core?.router.unary(headers) ?? null,
     };
   }
 
@@ -130,7 +131,7 @@ export class SimGateway implements Endpoint {
   }
 
   /** Sends a member's changed status. Runs in the member's process. */
-  report(member: SimMember): void {
+  report(member: PeerMember): void {
     for (const dial of this.#dials) dial.report(member);
   }
 }
