@@ -6,7 +6,7 @@
 //
 // Unlike the server in lock-with-fencing.js, this one keeps no state, but it needs one read per request.
 import http from 'node:http';
-import { Client, when } from '@conclave/client';
+import { Client, prefix, when } from '@conclave/client';
 
 const [role, name = 'alice'] = process.argv.slice(2);
 const port = Number(process.env.PORT ?? 8097);
@@ -23,7 +23,10 @@ else await runClient();
 async function isValid(lock, sequencer) {
   const [key = '', token] = sequencer.split('@');
   if (!key.startsWith(`${lock}/`)) return false;
-  const { succeeded } = await client.kv.txn({ if: [when(key).createRevision.is(Number(token))] });
+  const exists = when(key).createRevision.is(Number(token));
+  // A recovery of the cluster can bring back the key of an earlier holder.
+  const isOldest = when(prefix(`${lock}/`)).createRevision.isAbove(Number(token) - 1);
+  const { succeeded } = await client.kv.txn({ if: [exists, isOldest] });
   return succeeded;
 }
 

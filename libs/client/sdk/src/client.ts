@@ -21,7 +21,8 @@ import { Kv } from './kv.js';
 import type { Lease } from './lease/lease.js';
 import { type LeaseOptions, Leases } from './lease/leases.js';
 import { warnAboutUnknownOptions, warnOnce } from './usage-warnings.js';
-import { LeasePool, type RecipeClient } from './recipes/recipe-client.js';
+import { LeasePool } from './recipes/lease-pool.js';
+import type { RecipeClient } from './recipes/recipe-client.js';
 import { Recipes } from './recipes/recipes.js';
 import { RawWatch, type RawWatchOptions } from './watch/raw-watch.js';
 import { WatchHub } from './watch/watch-hub.js';
@@ -156,7 +157,7 @@ export class Client extends Recipes {
     this.auth = new Auth(this.#caller, this.#space);
     this.cluster = new Cluster(this.#caller);
     this.maintenance = new Maintenance(this.#caller);
-    this.leasePool = new LeasePool(this.leases, parent?.leasePool);
+    this.leasePool = new LeasePool(this, parent?.leasePool);
     if (parent === undefined && input.signal !== undefined)
       closeOnAbort(input.signal, this.#caller);
   }

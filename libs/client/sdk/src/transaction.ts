@@ -6,7 +6,7 @@ import type { Operation } from './operations.js';
 /** A condition of a transaction. Create it with `when`. */
 export interface Condition {
   /** @internal */
-  readonly compare: (space: KeySpace) => Compare;
+  readonly compare: (space: KeySpace) => Compare | readonly Compare[];
 }
 
 /** Comparisons of one field of a key: equal, not equal, greater than and less than. */
@@ -117,7 +117,7 @@ export function txnRequest(
   const requests = (all: Operations = []): TxnRequest['success'] =>
     all.map((operation) => ({ request: operation.request(space, leases) }));
   return {
-    compare: (transaction.if ?? []).map((condition) => condition.compare(space)),
+    compare: (transaction.if ?? []).flatMap((condition) => condition.compare(space)),
     success: requests(transaction.do),
     failure: requests(transaction.else),
   };

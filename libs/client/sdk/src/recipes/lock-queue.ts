@@ -5,18 +5,25 @@
  *
  * Invariant: a lease belongs to one ticket in one queue at a time. If the outcome of a ticket's put is
  * unknown, the lease is revoked, so a put that arrives late cannot block the queue for more than one TTL.
+ *
+ * A recovery can remove a ticket's key, replace it with an earlier one of the same name, or bring back its
+ * predecessors. So a ticket derives its state from one read of the queue, and never from an event alone.
  */
 import { hexId } from '@conclave/base';
 import { ClientError } from '../client-error.js';
 import type { Entry } from '../entry.js';
-import { type Key, type KeyRange, type Value, prefix, textOf } from '../key-space.js';
+import { type KeyRange, type Value, prefix, textOf } from '../key-space.js';
 import type { Lease } from '../lease/lease.js';
-import { type ListOptions, list, put } from '../operations.js';
+import { type ListOptions, type ListResult, del, list, put } from '../operations.js';
 import { type Condition, when } from '../transaction.js';
-import { isCompacted } from './follow.js';
-import { LinkedAbortController, type WaitOptions } from './pause.js';
-import { type RecipeClient, revokeQuietly } from './recipe-client.js';
+import { waitForChange } from './key-change.js';
+import { revokeQuietly } from './lease-pool.js';
+import { LinkedAbortController, type WaitOptions, pause } from './pause.js';
+import type { RecipeClient } from './recipe-client.js';
 import { isTransient, retryTransient } from './retry.js';
+
+/** How often per TTL the waiters of one queue read it in total, at most, while nothing changes. */
+const QUEUE_READS_PER_TTL = 32;
 
 export interface TicketOptions {
   /** TTL of the ticket's lease, in seconds. */
@@ -80,6 +87,10 @@ export class Ticket {
   revision = 0;
   readonly #client: RecipeClient;
   readonly #options: TicketOptions;
+  /** The last revision at which this ticket is known to have held the lock. */
+  #heldAt = 0;
+  /** The revision at which a semaphore's ticket wrote its key as a holder. */
+  #admittedAt = 0;
   #putOutcomeUnknown = false;
   #left: Promise<void> | null = null;
   readonly #disown: () => void;
@@ -93,10 +104,18 @@ export class Ticket {
     this.#disown = client.space.owned.add(client.space.toStoredKey(this.key), lease);
   }
 
-  /** Refers to the key in this ticket's namespace, whichever namespace runs the transaction. */
+  /**
+   * Refers to the keys in this ticket's namespace, whichever namespace runs the transaction. A comparison
+   * cannot count older keys, so a semaphore requires the write that followed their deletion instead.
+   */
   get held(): Condition {
-    const { compare } = when(this.key).createRevision.is(this.revision);
-    return { compare: () => compare(this.#client.space) };
+    const conditions = [
+      when(this.key).createRevision.is(this.revision),
+      this.#options.holders === 1
+        ? when(queueOf(this.name)).createRevision.isAbove(this.revision - 1)
+        : when(this.key).revision.isAbove(this.#admittedAt - 1),
+    ];
+    return { compare: () => conditions.flatMap(({ compare }) => compare(this.#client.space)) };
   }
 
   /** Creates the key. Returns null if this ticket now holds the lock, and otherwise the oldest holder. */
@@ -108,50 +127,97 @@ export class Ticket {
     const txn = await this.#client.kv.txn(
       {
         // A contender that will not wait stays out of a non-empty queue, so it delays no other waiter.
-        if: wait || holders > 1 ? [] : [when(queue).isMissing()],
+        if: [when(wait || holders > 1 ? this.key : queue).isMissing()],
         do: [put(this.key, value, { lease: this.lease }), listHolders],
-        else: [listHolders],
+        // If a recovery has brought the key back, its token is too low to be used again.
+        else: [del(this.key), listHolders],
       },
       { signal },
     );
     this.#putOutcomeUnknown = false;
-    if (!txn.succeeded) throw takenError(this.name, txn.results[0].entries[0] as Entry);
-    this.revision = txn.revision;
     const { entries } = txn.results[1];
-    if (entries.some(({ createRevision }) => createRevision === this.revision)) return null;
     const holder = entries[0] as Entry;
+    if (!txn.succeeded) {
+      if (txn.results[0].deleted > 0) return this.enqueue(signal);
+      throw takenError(this.name, holder);
+    }
+    this.revision = txn.revision;
+    if (entries.some(({ createRevision }) => createRevision === this.revision)) {
+      this.#heldAt = this.revision;
+      return null;
+    }
     if (!wait) throw takenError(this.name, holder);
     return holder;
   }
 
   /** Resolves when this ticket holds the lock. Rejects with code `lost` if its key is deleted. */
   async waitForPredecessors(signal: AbortSignal): Promise<void> {
-    const { kv } = this.#client;
     const { holders } = this.#options;
     const either = new LinkedAbortController(signal, this.lease.signal);
-    const options = { signal: either.signal, timeoutMs: Infinity };
-    const predecessors: ListOptions = {
-      maxCreateRevision: this.revision - 1,
-      sort: { by: 'createRevision', descending: true },
-      limit: holders,
-    };
     try {
       for (;;) {
-        const { entries, revision } = await kv.list(queueOf(this.name), {
-          ...predecessors,
-          ...options,
-        });
-        if (entries.length < holders) {
-          const own = await kv.get(this.key, options);
-          if (own?.createRevision === this.revision) return;
-          throw lostError(this.key);
+        let found = await this.#read(either.signal);
+        if (holders > 1 && this.#holds(found)) found = await this.#admit(either.signal);
+        if (this.#holds(found)) {
+          this.#heldAt = found.revision;
+          return;
         }
-        this.#rejectKeysWithoutLease(entries);
-        await this.#anyDeleted(entries, revision + 1, either.signal);
+        const [own, ...predecessors] = found.entries;
+        if (!this.#isOwn(own)) throw lostError(this.key);
+        this.#rejectKeysWithoutLease(predecessors);
+        // This ticket cannot become a holder before one of its direct predecessors is deleted.
+        const keys = predecessors.map(({ keyBytes }) => keyBytes);
+        await waitForChange(this.#client, keys, {
+          after: found.revision,
+          only: 'delete',
+          limitMs: this.lease.ttl * 1_000 * Math.max(1, found.count / QUEUE_READS_PER_TTL),
+          signal: either.signal,
+        });
       }
     } finally {
       either.end();
     }
+  }
+
+  /** Selects this ticket's key, followed by its direct predecessors. */
+  get #position(): ListOptions {
+    return {
+      maxCreateRevision: this.revision,
+      sort: { by: 'createRevision', descending: true },
+      limit: this.#options.holders + 1,
+    };
+  }
+
+  #read(signal: AbortSignal): Promise<ListResult> {
+    const options = { ...this.#position, signal, timeoutMs: Infinity };
+    return this.#client.kv.list(queueOf(this.name), options);
+  }
+
+  /** Writes the key again for `held`, and reads the position in the same revision. */
+  async #admit(signal: AbortSignal): Promise<ListResult> {
+    this.#putOutcomeUnknown = true;
+    const txn = await this.#client.kv.txn(
+      {
+        if: [when(this.key).createRevision.is(this.revision)],
+        do: [
+          put(this.key, this.#options.value, { lease: this.lease }),
+          list(queueOf(this.name), this.#position),
+        ],
+      },
+      { signal, timeoutMs: Infinity },
+    );
+    this.#putOutcomeUnknown = false;
+    if (!txn.succeeded) throw lostError(this.key);
+    this.#admittedAt = txn.revision;
+    return txn.results[1];
+  }
+
+  #isOwn(entry: Entry | undefined): entry is Entry {
+    return entry?.createRevision === this.revision && entry.lease === this.lease.id;
+  }
+
+  #holds({ entries }: ListResult): boolean {
+    return this.#isOwn(entries[0]) && entries.length <= this.#options.holders;
   }
 
   /** Such a key is application data under the lock's prefix. etcd's own clients would wait forever. */
@@ -165,43 +231,29 @@ export class Ticket {
     );
   }
 
-  /** This ticket cannot become a holder before at least one of its direct predecessors is deleted. */
-  async #anyDeleted(
-    entries: readonly Entry[],
-    revision: number,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const watches = new LinkedAbortController(signal);
-    try {
-      await Promise.race(
-        entries.map(({ keyBytes: key }) => this.#deleted(key, revision, watches.signal)),
-      );
-    } finally {
-      watches.abort(new ClientError('cancelled', 'the watch is no longer needed'));
-    }
-  }
-
-  /** Resolves with true when the key is deleted, and with false after a compaction or `client.close()`. */
-  async #deleted(key: Key, revision: number, signal: AbortSignal): Promise<boolean> {
-    const options = { revision, signal, timeoutMs: Infinity, only: 'delete' } as const;
-    try {
-      for await (const { type } of this.#client.watch(key, options)) return type === 'delete';
-    } catch (error) {
-      if (!isCompacted(error)) throw error;
-    }
-    return false;
-  }
-
-  /** Resolves when this ticket's key is deleted. Rejects when `signal` aborts. */
+  /** Resolves when this ticket no longer holds the lock. Rejects when `signal` aborts or the lease ends. */
   async lost(signal: AbortSignal): Promise<ClientError> {
-    let { revision } = this;
-    while (!(await this.#deleted(this.key, revision + 1, signal))) {
-      const options = { signal, timeoutMs: Infinity };
-      const found = await this.#client.kv.list(this.key, options);
-      if (found.entries[0]?.createRevision !== this.revision) break;
-      ({ revision } = found);
+    const either = new LinkedAbortController(signal, this.lease.signal);
+    const limitMs = this.lease.ttl * 1_000;
+    const options = { only: 'delete', limitMs, signal: either.signal } as const;
+    try {
+      for (;;) {
+        // The reads continue even if the server rejects the watch.
+        await waitForChange(this.#client, [this.key], { ...options, after: this.#heldAt }).catch(
+          () => pause(limitMs, either.signal),
+        );
+        const found = await this.#read(either.signal).catch(() => pause(limitMs, either.signal));
+        if (found === undefined) continue;
+        const [own] = found.entries;
+        if (!this.#isOwn(own)) return lostError(this.key);
+        if (!this.#holds(found) || own.revision < this.#admittedAt) {
+          return lostError(this.key, 'the cluster was recovered to a state before it was acquired');
+        }
+        this.#heldAt = found.revision;
+      }
+    } finally {
+      either.end();
     }
-    return lostError(this.key);
   }
 
   /** Leaves the queue. Never rejects: if the cluster is unreachable, the key expires with its lease. */
@@ -226,8 +278,11 @@ export class Ticket {
   }
 }
 
-export function lostError(key: string): ClientError {
-  return new ClientError('lost', `lost "${key}": its lease expired or the key was deleted`);
+export function lostError(
+  key: string,
+  reason = 'its lease expired or the key was deleted',
+): ClientError {
+  return new ClientError('lost', `lost "${key}": ${reason}`);
 }
 
 function takenError(name: string, holder: Entry): ClientError {

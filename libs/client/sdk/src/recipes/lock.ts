@@ -75,7 +75,7 @@ export class Lock {
    * accurate immediately after the process was paused.
    */
   get remainingMs(): number {
-    return this.#end.signal.aborted ? 0 : this.#ticket.lease.remainingMs;
+    return this.signal.aborted ? 0 : this.#ticket.lease.remainingMs;
   }
 
   /** Releases the lock. Never rejects: if the cluster is unreachable, the lock expires after its TTL. */
@@ -90,12 +90,16 @@ export class Lock {
     await this.release();
   }
 
-  /** The lease reports its own expiry, but only a watch detects that the key was deleted. */
+  /** The lease reports its own expiry, but only the store shows that the key was deleted or overtaken. */
   #watch(): void {
     this.#isWatched = true;
     this.#ticket.lost(this.#released.signal).then(
-      (reason) => this.#end.abort(reason),
-      // The lock was released, or the client was closed, which aborts the lease's signal.
+      (reason) => {
+        this.#end.abort(reason);
+        // After a recovery, the key may still exist and would block later waiters.
+        void this.#ticket.leave();
+      },
+      // The lock was released, or its lease has ended, which aborts `signal` too.
       () => {},
     );
   }

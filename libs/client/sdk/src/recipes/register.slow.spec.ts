@@ -58,7 +58,7 @@ test('applies an update that is made while the key is being restored', async () 
         message: (bytes) => events.message(bytes),
         drained: () => events.drained(),
         ended: (...end) => {
-          if (holds && method.endsWith('/Put')) held.push(() => events.ended(...end));
+          if (holds && method.endsWith('/Txn')) held.push(() => events.ended(...end));
           else events.ended(...end);
         },
       }),

@@ -1,15 +1,25 @@
-/** Service registration: a key on a lease that is created again whenever the lease is lost. */
+/**
+ * Service registration: a key on a lease that is written again whenever the store lacks it.
+ *
+ * Invariant: only `register()` and `update()` replace a later write of another client. Two instances with
+ * one key therefore cannot overwrite each other in a loop.
+ */
 import { offAbort, onAbort } from '../calls/abort.js';
 import { backoffMs } from '../calls/backoff.js';
 import { ClientError } from '../client-error.js';
 import { asyncDispose } from '../disposal.js';
+import type { Entry } from '../entry.js';
 import type { Value } from '../key-space.js';
 import type { Lease } from '../lease/lease.js';
+import { put } from '../operations.js';
+import { when } from '../transaction.js';
 import { warnAboutUnknownOptions } from '../usage-warnings.js';
 import { type Codec, checkCodec, encodeValue } from './codec.js';
+import { waitForChange } from './key-change.js';
+import { revokeQuietly } from './lease-pool.js';
 import { TTL_DEFAULT } from './lock.js';
 import { LinkedAbortController, pause } from './pause.js';
-import { type RecipeClient, revokeQuietly } from './recipe-client.js';
+import type { RecipeClient } from './recipe-client.js';
 import { retryTransient } from './retry.js';
 
 /** Options for `client.register()`. */
@@ -23,7 +33,10 @@ export interface RegisterOptions {
    * least 5,000.
    */
   readonly timeoutMs?: number;
-  /** Called each time an attempt to restore the key fails. The client keeps retrying. */
+  /**
+   * Called each time an attempt to restore the key fails, and with code `taken` when another client has
+   * overwritten the key. The client keeps retrying, and restores the key once the other one is deleted.
+   */
   readonly onError?: (error: unknown) => void;
 }
 
@@ -36,10 +49,19 @@ export interface TypedRegisterOptions<T> extends RegisterOptions {
 const REGISTER_OPTIONS = ['ttl', 'codec', 'signal', 'timeoutMs', 'onError'];
 /** Spreads out the clients that register again after the same outage. */
 const MAX_JITTER_MS = 1_000;
+/** Limits the rate of reads and writes if another client keeps changing the key. */
+const CHECK_PAUSE_MS = 100;
+
+/** An acknowledged write of the key. */
+interface Written {
+  readonly value: Value;
+  readonly lease: bigint;
+  readonly revision: number;
+}
 
 /**
- * A key that exists while this process is running. If its lease is lost, for example in a long outage,
- * the client creates the key again.
+ * A key that exists while this process is running. The client writes it again if it is deleted, if its
+ * lease is lost, or if a recovery of the cluster loses its latest value.
  */
 export class Registration<T = Value> {
   /** The registered key. */
@@ -53,6 +75,9 @@ export class Registration<T = Value> {
   #lastUpdateStarted = 0;
   #lastUpdateEncoded = 0;
   #lease: Lease | null = null;
+  #written: Written = { value: '', lease: 0n, revision: 0 };
+  #updatesInFlight = 0;
+  #isTaken = false;
 
   /** @internal */
   constructor(client: RecipeClient, name: string, options: Partial<TypedRegisterOptions<T>>) {
@@ -74,11 +99,17 @@ export class Registration<T = Value> {
     this.#value = encoded;
     const lease = this.#lease;
     if (lease === null || lease.signal.aborted) return;
+    this.#updatesInFlight++;
     try {
-      await this.#client.kv.put(this.name, encoded, { lease });
+      const { revision } = await this.#client.kv.put(this.name, encoded, { lease });
+      if (revision > this.#written.revision) {
+        this.#written = { value: encoded, lease: lease.id, revision };
+      }
     } catch (error) {
-      // The lease has expired. Its next renewal detects that, and the key is then restored.
-      if (!(error instanceof ClientError && error.code === 'not-found')) throw error;
+      // The lease has expired, and the key is restored on a new one.
+      if (!hasCode(error, 'not-found')) throw error;
+    } finally {
+      this.#updatesInFlight--;
     }
   }
 
@@ -103,58 +134,121 @@ export class Registration<T = Value> {
     const { signal } = this.#options;
     await this.update(value);
     const action = `register "${this.name}"`;
-    await retryTransient(this.#client, action, this.#options, (attempt) =>
-      this.#put(attempt.signal),
-    );
+    await retryTransient(this.#client, action, this.#options, async (attempt) => {
+      const lease = await this.#takeLease(attempt.signal);
+      await this.#put(lease, attempt.signal).catch((error: unknown) => {
+        void revokeQuietly(lease);
+        throw error;
+      });
+    });
     if (signal?.aborted === true) {
       void this.unregister();
       throw signal.reason;
     }
     if (signal !== undefined) onAbort(signal, this.#abortListener);
-    void this.#restoreWhenLost();
+    void this.#maintain();
     return this;
   }
 
-  async #put(signal: AbortSignal): Promise<void> {
-    const lease = await this.#client.leasePool.take(this.#options.ttl ?? TTL_DEFAULT, signal);
-    try {
-      // Repeat the put if `update` changed the value while it was in flight.
-      let written: Value;
-      do {
-        written = this.#value;
-        await this.#client.kv.put(this.name, written, { lease, signal });
-      } while (written !== this.#value);
-      signal.throwIfAborted();
-    } catch (error) {
+  async #takeLease(signal: AbortSignal): Promise<Lease> {
+    const { leasePool, space } = this.#client;
+    const lease = await leasePool.take(this.#options.ttl ?? TTL_DEFAULT, signal);
+    if (signal.aborted) {
       void revokeQuietly(lease);
-      throw error;
+      throw signal.reason;
     }
     this.#lease = lease;
-    const { space } = this.#client;
     space.owned.add(space.toStoredKey(this.name), lease);
+    return lease;
   }
 
-  /** Resolves when the lease is lost or the key is unregistered. */
-  async #lost(): Promise<void> {
-    const either = new LinkedAbortController(this.#lease?.signal, this.#end.signal).signal;
-    if (either.aborted) return;
-    await new Promise((resolve) => either.addEventListener('abort', resolve, { once: true }));
+  async #put(lease: Lease, signal: AbortSignal): Promise<void> {
+    const value = this.#value;
+    const { revision } = await this.#client.kv.put(this.name, value, { lease, signal });
+    this.#written = { value, lease: lease.id, revision };
   }
 
-  async #restoreWhenLost(): Promise<void> {
+  async #maintain(): Promise<void> {
     const { signal } = this.#end;
     let failures = 0;
     while (!signal.aborted) {
+      let lease = this.#lease as Lease;
+      let either: LinkedAbortController | undefined;
       try {
-        await this.#lost();
-        await pause(failures === 0 ? Math.random() * MAX_JITTER_MS : backoffMs(failures), signal);
-        await this.#put(signal);
+        if (failures > 0) await pause(backoffMs(failures), signal);
+        if (lease.signal.aborted) {
+          if (hasCode(lease.signal.reason, 'closed')) return;
+          if (failures === 0) await pause(Math.random() * MAX_JITTER_MS, signal);
+          lease = await this.#takeLease(signal);
+        }
+        either = new LinkedAbortController(signal, lease.signal);
+        await this.#reconcile(lease, either.signal);
         failures = 0;
       } catch (error) {
-        if (signal.aborted || (error instanceof ClientError && error.code === 'closed')) return;
-        failures++;
-        this.#options.onError?.(error);
+        if (signal.aborted || hasCode(error, 'closed')) return;
+        if (hasCode(error, 'not-found')) void revokeQuietly(lease);
+        else if (either?.signal.aborted !== true) {
+          failures++;
+          this.#options.onError?.(error);
+        }
+      } finally {
+        either?.end();
       }
     }
   }
+
+  /** Reads the key, and either corrects it or waits until it may have changed. */
+  async #reconcile(lease: Lease, signal: AbortSignal): Promise<void> {
+    const { kv } = this.#client;
+    const limitMs = lease.ttl * 1_000;
+    const found = await kv.list(this.name, { signal, timeoutMs: Infinity }).catch((error) => {
+      if (!hasCode(error, 'permission-denied')) throw error;
+    });
+    // A user who may only write the key can still restore it after the lease is lost.
+    if (found === undefined) {
+      if (this.#isOutdated(lease)) await this.#put(lease, signal);
+      return pause(limitMs, signal);
+    }
+    const [entry] = found.entries;
+    if (entry === undefined || this.#mustReplace(entry, lease)) {
+      const value = this.#value;
+      const unchanged = when(this.name).revision.is(entry?.revision ?? 0);
+      const change = { if: [unchanged], do: [put(this.name, value, { lease })] };
+      const { succeeded, revision } = await kv.txn(change, { signal });
+      if (succeeded) this.#written = { value, lease: lease.id, revision };
+    } else {
+      this.#setTaken(entry.lease !== lease.id);
+      // An update in flight may fail without an event.
+      if (this.#updatesInFlight === 0) {
+        await waitForChange(this.#client, [this.name], { after: found.revision, limitMs, signal });
+      }
+    }
+    await pause(CHECK_PAUSE_MS, signal);
+  }
+
+  #mustReplace(entry: Entry, lease: Lease): boolean {
+    // A recovery has lost the last write.
+    if (entry.revision < this.#written.revision) return true;
+    const isOwn = entry.lease === lease.id || entry.lease === this.#written.lease;
+    return isOwn && this.#isOutdated(lease);
+  }
+
+  /** Values are not compared with the store, because the application may write the key directly. */
+  #isOutdated({ id }: Lease): boolean {
+    const { lease, value } = this.#written;
+    return lease !== id || (value !== this.#value && this.#updatesInFlight === 0);
+  }
+
+  #setTaken(isTaken: boolean): void {
+    const isNew = isTaken && !this.#isTaken;
+    this.#isTaken = isTaken;
+    if (!isNew) return;
+    const message = `another client has overwritten "${this.name}"; it will be registered again when that key is deleted`;
+    this.#client.caller.state.log('warn', message);
+    this.#options.onError?.(new ClientError('taken', message));
+  }
+}
+
+function hasCode(error: unknown, code: ClientError['code']): boolean {
+  return error instanceof ClientError && error.code === code;
 }
