@@ -207,6 +207,14 @@ export const LOCK = flagsOf([
   ['ttl', 'TTL', '10', 'seconds, or a duration, after which an unrenewed lock is released'],
 ]);
 
+export const REGISTER = flagsOf([
+  ['http', 'URL', '', 'keep the key only while a GET of this URL returns a 2xx status'],
+  ['tcp', 'HOST:PORT', '', 'keep the key only while this address accepts connections'],
+  ['interval', 'DURATION', '2s', 'time between health checks'],
+  ['check-timeout', 'DURATION', '2s', 'time after which a health check fails'],
+  ['ttl', 'TTL', '15', 'seconds, or a duration, after which an unrenewed key is deleted'],
+]);
+
 export const ELECT = flagsOf([
   ['listen', '', '', 'observe the election instead of campaigning', 'l'],
 ]);

@@ -1,7 +1,7 @@
 /**
- * Runs the command of `watch` or `lock`. It inherits standard output and error, and has no input.
+ * Runs the command of `watch`, `lock` or `register`. It inherits standard output and error, and has no input.
  */
-import { spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 
 /** Go's descriptions of signals. Other signals are reported by name. */
 const SIGNALS: Readonly<Record<string, string>> = {
@@ -27,10 +27,12 @@ export interface ChildResult {
 export function runCommand(
   [file = '', ...args]: readonly string[],
   environment: Readonly<Record<string, string>>,
+  onSpawn?: (child: ChildProcess) => void,
 ): Promise<ChildResult> {
   return new Promise((resolve) => {
     const env = { ...process.env, ...environment };
     const child = spawn(file, args, { stdio: ['ignore', 'inherit', 'inherit'], env });
+    onSpawn?.(child);
     child.on('error', ({ code, message }: NodeJS.ErrnoException) => {
       const isMissing = code === 'ENOENT' && !file.includes('/');
       const reason = isMissing ? 'executable file not found in $PATH' : message;

@@ -7,6 +7,7 @@ import {
   LEASE_TTL,
   LOCK,
   PUT,
+  REGISTER,
   TXN,
   WATCH,
 } from '../../flags/flag-table.js';
@@ -105,6 +106,22 @@ put -- before it. Without COMMAND, prints the lock key and holds the lock until 
     examples: ['lock jobs/nightly ./backup.sh', 'lock jobs/nightly -- rsync -a data/ host:data/'],
     words: ['key', 'none'],
     load: async () => (await import('../../lock/lock.js')).lockCommand,
+  },
+  'register KEY VALUE [-- COMMAND ARG...]': {
+    summary: 'Keeps a key while a service is healthy',
+    group: 'concurrency',
+    flags: REGISTER,
+    about: `Writes KEY on a lease while the health checks pass. Deletes it when a check fails, and
+writes it again when they pass. Runs until interrupted, and then deletes the key.
+
+With COMMAND, also deletes the key when the command exits, and exits with its exit code. SIGINT,
+SIGTERM and SIGHUP delete the key, and are then forwarded to the command.`,
+    examples: [
+      'register web/1 10.0.0.7:80 --http http://10.0.0.7/health',
+      'register db/1 10.0.0.7:6379 --tcp 10.0.0.7:6379 -- redis-server',
+    ],
+    words: ['key', 'none'],
+    load: async () => (await import('../../register/register.js')).registerCommand,
   },
   'elect NAME [PROPOSAL]': {
     summary: 'Campaigns in or observes a leader election',

@@ -1,0 +1,118 @@
+/** `conclavectl register`. The test of the Traefik example covers a failing HTTP status. */
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { Client } from '@conclave/sdk';
+import { TestCluster } from '../testing/cluster/cluster.js';
+import { freePorts } from '../testing/ports.js';
+import { type TestProcess, bundle, startApp, until } from '../testing/process.js';
+
+let cluster: TestCluster;
+let client: Client;
+const running: TestProcess[] = [];
+
+beforeAll(async () => {
+  cluster = await TestCluster.start({ members: 1, flags: ['--bcrypt-cost=4'] });
+  client = new Client(cluster.endpoints);
+});
+afterAll(async () => {
+  client?.close();
+  await Promise.all(running.map((one) => one.stop('SIGTERM')));
+  await cluster?.stop();
+});
+
+/** The TTL is too long for a key to expire during a test. */
+function register(args: readonly string[], endpoints = cluster.endpoints): TestProcess {
+  const flags = ['--endpoints', endpoints, '--ttl=1h', '--interval=50ms'];
+  const one = startApp('cli', ['register', ...flags, ...args]);
+  running.push(one);
+  return one;
+}
+
+const node = (script: string): string[] => ['--', process.execPath, '-e', script];
+const IDLE = 'setInterval(() => {}, 1000)';
+const has = (key: string, value: string | undefined): Promise<void> =>
+  until(`${key} is ${value}`, async () => (await client.kv.get(key))?.text() === value);
+const prints = (one: TestProcess, text: string): Promise<void> =>
+  until(`"${text}"`, () => one.output.includes(text));
+
+test('follows a TCP check, restores a deleted key, and deletes it on a signal', async () => {
+  const [port = 0] = await freePorts(1);
+  const one = register(['tcp', 'up', `--tcp=127.0.0.1:${port}`]);
+  await prints(one, 'tcp: not registered: the health check failed: connect ECONNREFUSED');
+  expect(await client.kv.get('tcp')).toBeNull();
+  const server = createServer((socket) => socket.destroy()).listen(port, '127.0.0.1');
+  await has('tcp', 'up');
+  await once(server.close(), 'close');
+  await has('tcp', undefined);
+  server.listen(port, '127.0.0.1');
+  await has('tcp', 'up');
+  await client.kv.delete('tcp');
+  await has('tcp', 'up');
+  await one.stop('SIGINT');
+  server.close();
+  expect([one.exit?.code, await client.kv.get('tcp')]).toEqual([0, null]);
+});
+
+test('an HTTP check fails if the service does not respond', async () => {
+  const [port = 0] = await freePorts(1);
+  const server = createServer((socket) => socket.on('error', () => {}).resume());
+  server.listen(port, '127.0.0.1');
+  const one = register(['slow', 'up', `--http=http://127.0.0.1:${port}`, '--check-timeout=50ms']);
+  await prints(one, 'the health check failed: no response within 50 ms');
+  await one.stop('SIGTERM');
+  server.close();
+  expect(one.exit?.code).toBe(0);
+});
+
+test("deletes the key when the command exits, and returns the command's exit code", async () => {
+  const one = register([
+    'job',
+    'up',
+    ...node(
+      `process.on('SIGUSR2', () => process.exit(7)); console.log('pid', process.pid); ${IDLE}`,
+    ),
+  ]);
+  await has('job', 'up');
+  await prints(one, 'pid ');
+  process.kill(Number(/pid (\d+)/.exec(one.output)?.[1]), 'SIGUSR2');
+  expect([(await one.ended).code, await client.kv.get('job')]).toEqual([7, null]);
+});
+
+test('deletes the key before it forwards a signal', async () => {
+  const get = JSON.stringify([bundle('cli'), 'get', 'web', '--endpoints', cluster.endpoints]);
+  const script = `process.on('SIGTERM', () => {
+    console.log('found [' + child_process.execFileSync(process.execPath, ${get}) + ']');
+    process.exit(0);
+  }); console.log('ready'); ${IDLE}`;
+  const one = register(['web', 'up', ...node(script)]);
+  await has('web', 'up');
+  await prints(one, 'ready');
+  await one.stop('SIGTERM');
+  expect(one.output).toContain('web: unregistered\nfound []');
+});
+
+test('runs the command while the cluster is unreachable', async () => {
+  const [port] = await freePorts(1);
+  const script = `process.on('SIGTERM', () => process.exit(3)); ${IDLE}`;
+  const one = register(['away', 'up', ...node(script)], `127.0.0.1:${port}`);
+  await prints(one, 'away: cannot register: ');
+  await one.stop('SIGTERM');
+  expect(one.exit?.code).toBe(3);
+});
+
+test('needs only write permission, and stops the command without it', async () => {
+  await client.auth.addUser('root', 'secret');
+  await client.auth.grantRole('root', 'root');
+  await client.auth.addUser('web', 'secret');
+  await client.auth.addRole('web');
+  await client.auth.grantPermission('web', 'write', 'allowed');
+  await client.auth.grantRole('web', 'web');
+  await client.auth.enable();
+  const allowed = register(['allowed', 'up', '--user=web:secret']);
+  const denied = register(['denied', 'up', '--user=web:secret', ...node(IDLE)]);
+  expect((await denied.ended).code).toBe(1);
+  expect(denied.output).toContain('permission denied');
+  await prints(allowed, 'registered');
+  await allowed.stop('SIGTERM');
+  expect(allowed.output).toBe('allowed: registered\nallowed: unregistered\n');
+});
