@@ -25,6 +25,7 @@ test('a lock replaces its own earlier key, and gets a higher token', async () =>
   const backup = await sim.backup();
   await sim.settle(first.release());
   await sim.recover(backup);
+  expect(await passes(first)).toBe(true);
   const second = await sim.settle(one.acquire('job', { ttl, wait: false }));
   expect(second.key).toBe(first.key);
   expect(second.token).toBeGreaterThan(first.token);
@@ -36,6 +37,7 @@ test('a released key does not stay on a lease that now serves another namespace'
   const backup = await sim.backup();
   await sim.settle(first.release());
   await sim.recover(backup);
+  expect(await passes(first)).toBe(true);
   const other = await sim.settle(one.namespace('b/').acquire('job', { ttl }));
   expect(other.key).toBe(first.key);
   await sim.settle(two.acquire('a/job'), TTL_MS + 1_000);

@@ -11,7 +11,7 @@ import { Simulation } from '../testing/simulation.js';
 
 const NAMES = ['a', 'b', 'c'];
 const FAULT_MS_MAX = 4_000;
-const seeds = Array.from({ length: 30 }, (_, i) => testSeed(process.env) + i);
+const seeds = Array.from({ length: 20 }, (_, i) => testSeed(process.env) + i);
 
 let sim: Simulation;
 afterEach(() => sim.close());
@@ -55,13 +55,15 @@ sampledEach(test, seeds.slice(0, 2), seeds.slice(2))(
       }
     };
     for (let left = 1 + random.below(2); left > 0; left--) {
-      await runWithFaults(4);
+      await runWithFaults(3);
+      await sim.run(2_000);
       const backup = cluster.backup();
-      await runWithFaults(random.below(3));
-      await sim.run(500);
+      // The locks change hands in the writes that are lost.
+      await sim.run(2_000);
+      await runWithFaults(random.below(2));
       workload.recovering();
       cluster.recover(backup, 1_200);
-      await runWithFaults(3);
+      await runWithFaults(2);
     }
 
     await sim.run(FAULT_MS_MAX);

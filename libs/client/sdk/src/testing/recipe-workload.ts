@@ -11,6 +11,8 @@ const ttl = 8;
 export const TTL_MS = ttl * 1_000;
 /** Longer than any outage. */
 const PATIENT = { timeoutMs: 60_000 };
+/** Kills alone rarely fall between a write and its response. */
+const LOSS_RATE = 0.02;
 const HOLDERS = { mutex: 1, semaphore: 2, election: 1 } as const;
 /** Keeps the transaction that evaluates the fences below the limit of 128 operations. */
 const FENCES_MAX = 100;
@@ -35,7 +37,7 @@ export class RecipeWorkload {
   constructor(sim: Simulation, names: readonly string[]) {
     this.#sim = sim;
     for (const name of names) {
-      const client = sim.client(PATIENT);
+      const client = sim.client(PATIENT, LOSS_RATE);
       this.#startLocks(client, name);
       this.#startCounters(client, name);
       this.#startRegistry(client, name);

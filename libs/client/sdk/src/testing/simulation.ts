@@ -7,11 +7,12 @@ import { type CallHandler, NO_PROBE, Random, Status, rejectCall } from '@conclav
 import { etcdServices } from '@conclave/client-endpoints';
 import { type Backup, ServedCluster } from '@conclave/sim/served-cluster';
 import { Client, type ClientOptions } from '../index.js';
+import { FlakyChannel } from './flaky-channel.js';
 
 /** Promises settle only between steps, so each request of a client takes at least this long. */
 const STEP_MS = 10;
 /** Longer than the interval between two uploads of the continuous backup. */
-const UPLOAD_MS = 1_000;
+const UPLOAD_MS = 3_000;
 const SILENT = { info() {}, warn() {} };
 /** Like any response, this error proves that the gateway is alive. */
 const HEALTH: CallHandler = { open: (call) => rejectCall(call, Status.UNIMPLEMENTED, 'no health') };
@@ -52,12 +53,17 @@ export class Simulation {
     return simulation;
   }
 
-  /** Returns a client of both gateways. */
-  client(options: ClientOptions = {}): Client {
+  /** Returns a client of both gateways, which loses the share `lossRate` of its responses. */
+  client(options: ClientOptions = {}, lossRate = 0): Client {
     const host = this.cluster.newHost(`c${this.#clients.length + 1}`);
     const client = new Client({
       endpoints: ['http://g1:2379', 'http://g2:2379'],
-      dial: (url) => this.cluster.dial(host, new URL(url).hostname, serve),
+      dial: (url) => {
+        const channel = this.cluster.dial(host, new URL(url).hostname, serve);
+        const flaky = new FlakyChannel(channel, this.random.fork());
+        flaky.lossRate = lossRate;
+        return { open: (...call) => flaky.open(...call), close: () => channel.close() };
+      },
       exactlyOnce: true,
       logger: SILENT,
       ...options,
