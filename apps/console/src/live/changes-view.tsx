@@ -112,16 +112,23 @@ function WatchFailure({ error, refresh }: Required<ErrorNoticeProps>): VNode {
   }
   if (error.code !== 'compacted') return <ErrorNotice error={error} refresh={refresh} />;
   const oldest = error.compactRevision ?? 1;
+  // A recovery or a long outage also ends a watch that had no start revision.
+  const hasStart = filterFromParams(route.value.params).revision > 0;
+  const watchFromLatest = hasStart ? () => updateParams({ rev: '' }) : refresh;
   return (
     <Notice
       tone="warn"
-      title="The start revision has been compacted"
+      title={
+        hasStart
+          ? 'The start revision has been compacted'
+          : 'The watch has ended: its revision was compacted, or lost in a recovery'
+      }
       action={
         <>
           <button onClick={() => updateParams({ rev: String(oldest) })}>
             Watch from revision {countText(oldest)}
           </button>
-          <button onClick={() => updateParams({ rev: '' })}>Watch from latest</button>
+          <button onClick={watchFromLatest}>Watch from latest</button>
         </>
       }
     >

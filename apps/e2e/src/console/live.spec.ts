@@ -104,6 +104,40 @@ withBrowser(
   },
 );
 
+withBrowser(
+  'a key and the list of changes continue after their watches are compacted',
+  async () => {
+    await client.kv.put('gap/a', 'first value');
+    const key = await ConsolePage.open(gatewayUrl(), 'keys?key=gap/a');
+    await key.waitForText('11 B');
+    const live = await ConsolePage.open(gatewayUrl(), 'live?at=gap/');
+    await live.waitForText('Watching');
+    const [gateway] = cluster.gateways;
+    if (gateway === undefined) throw new Error('no gateway');
+    await gateway.process.stop('SIGKILL');
+    await client.kv.put('gap/a', 'compacted value');
+    await client.kv.compact((await client.kv.put('gap/a', 'second value')).revision);
+    cluster.startGateway(gateway);
+    await key.waitForText('12 B');
+    await live.waitForText('The watch has ended');
+    await live.click('Watch from latest');
+    await live.waitForText('No changes yet. Watching');
+    await client.kv.put('gap/a', 'the third, last value');
+    await key.waitForText('21 B');
+    await until('the change is there', async () => (await keysOn(live)).length === 1);
+    for (const page of [key, live]) {
+      // The browser logs an error for each failed connection attempt.
+      const { errors } = page.browser;
+      errors.splice(
+        0,
+        Infinity,
+        ...errors.filter((text) => !text.includes('WebSocket connection')),
+      );
+      await page.close();
+    }
+  },
+);
+
 withBrowser('typed text stays in its field while changes arrive', async () => {
   const page = await ConsolePage.open(memberUrl(), 'live?at=typed/');
   await page.waitForText('Watching');

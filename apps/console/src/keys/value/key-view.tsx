@@ -117,7 +117,7 @@ function Missing(): VNode {
   );
 }
 
-/** Watches the key, and calls `refresh` on every change. */
+/** Watches the key, and calls `refresh` on every change, and after a compaction or a recovery. */
 function useKeyWatch(key: Uint8Array, isLatest: boolean, refresh: () => void): void {
   useClientEffect(
     (client, signal) => {
@@ -125,11 +125,8 @@ function useKeyWatch(key: Uint8Array, isLatest: boolean, refresh: () => void): v
       // Keep reconnecting for as long as the cluster is unavailable.
       const options = { signal, timeoutMs: Infinity };
       const follow = async (): Promise<void> => {
-        const watch = client.watch(key, options);
-        // The key may have changed between the first read and the start of the watch.
-        await watch.started;
-        refresh();
-        for await (const _ of watch) refresh();
+        // The first result covers a change between the view's read and the start of the watch.
+        for await (const _ of client.follow(key, options)) refresh();
       };
       // The query for the value reports errors, such as a denied permission.
       follow().catch(() => undefined);
