@@ -10,6 +10,9 @@ x-gateway: &gateway
     CONCLAVE_GATEWAY_LISTEN_CLIENT_URLS: http://0.0.0.0:2379,https://0.0.0.0:2379
 
 services:
+  setup:
+    environment:
+      IS_SECURE: optional
   discovery:
     environment:
       CONCLAVE_DISCOVERY_LISTEN_CLIENT_URLS: http://0.0.0.0:8087,https://0.0.0.0:8087

@@ -28,7 +28,8 @@ for member in $healthy; do
 done
 
 for service in $(matching 'certs|setup'); do
-  docker compose --progress quiet up --no-build --exit-code-from "$service" "$service"
+  output=$(docker compose --progress quiet up --no-build --exit-code-from "$service" "$service" 2>&1) || fail "$output"
+  echo "$output" | grep -o 'warning: .*' || :
 done
 for service in $(matching discovery); do update "$@" "$service"; done
 for service in $(matching nats); do update "$service"; done

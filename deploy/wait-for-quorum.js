@@ -3,7 +3,8 @@
 //   node -e "$(cat wait-for-quorum.js)" [NAME PEER_URL [HOST:PORT [SERVICE]]]
 //
 // Exits with status 0 if the member may stop, and with status 1 if no member is ready or the member list is
-// unavailable. It is passed as text and uses only routes of released members, so it works with earlier images.
+// unavailable, or after $QUORUM_WAIT_S seconds. It is passed as text and uses only routes of released members, so
+// it works with earlier images.
 //
 // With HOST:PORT, it listens there while it runs, and treats a member that does the same as stopping. Of two such
 // members, the first by name stops and the second waits. If all are stopping, the cluster is being shut down.
@@ -132,6 +133,7 @@ async function main() {
       console.error(`${self} ${prefixes[verdict.action]}: ${verdict.reason}`);
     }
     if (isFinal) process.exit(verdict.action === 'stop' ? 0 : 1);
+    if (process.uptime() > (Number(env.QUORUM_WAIT_S) || Infinity)) process.exit(1);
     last = verdict;
   }
 }

@@ -20,9 +20,10 @@ update() {
     fail "to see the cause, run: docker compose logs --tail 20 $updated"
 }
 
-# Returns when the other members have a quorum without this one.
+# Returns when the other members have a quorum without this one. Fails after QUORUM_WAIT_S, if that is set.
 await_spare() {
-  if is_running "$1"; then docker compose exec -T "$1" node -e "$(cat "$deploy/wait-for-quorum.js")"; fi
+  is_running "$1" || return 0
+  docker compose exec -T -e "QUORUM_WAIT_S=${QUORUM_WAIT_S:-}" "$1" node -e "$(cat "$deploy/wait-for-quorum.js")"
 }
 
 members=$(matching 'node[0-9]+')

@@ -4,10 +4,12 @@
 #
 #   nats-token, grafana-password   The secrets in use: the operator's, or else the generated ones, or else `change-me`.
 #   generated/                     The secrets that were generated for a secure stack.
+#   tls                            The stack has run with secure.yml, and without allow-plaintext.yml.
 #   nats-tls                       NATS requires TLS.
 #   compacts                       The stack was created with automatic compaction.
 #
-# A stack of an earlier release gets none of the last three, so that it keeps its clients and its history.
+# A stack of an earlier release gets no generated secrets, `nats-tls` or `compacts`, so that it keeps its clients
+# and its history.
 set -eu
 discovery_data=$1 secrets=$2 compose_files=$3
 
@@ -24,6 +26,12 @@ for name in nats-token grafana-password; do
     exit 1
   fi
 done
+
+if [ -e tls ] && [ -z "${IS_SECURE:-}" ]; then
+  echo 'this stack uses TLS; set COMPOSE_FILE=docker-compose.yml:deploy/secure.yml in .env, and start it again' >&2
+  exit 1
+fi
+if [ "${IS_SECURE:-}" = true ]; then touch tls; fi
 
 if [ ! -e nats-token ] && [ -z "$(ls -A "$discovery_data")" ]; then
   touch compacts

@@ -94,12 +94,20 @@ test('a stack that turns on TLS keeps the documented token until it is replaced'
   expect(read('nats-token')).toMatch(/^\w{48}$/);
 });
 
+test('a stack that requires TLS does not start without it, but can abandon the transition', () => {
+  setUp({ IS_SECURE: 'optional' });
+  setUp();
+  setUp(SECURE);
+  const { status, stderr } = script('setup.sh', [at('discovery'), at('secrets'), ''], {});
+  expect([status, stderr]).toEqual([1, expect.stringContaining('set COMPOSE_FILE=')]);
+});
+
 test("the operator's token takes precedence, and an empty one changes nothing", () => {
   setUp(SECURE);
   fs.writeFileSync(at('secrets', 'nats-token'), 'own\r\n');
   expect(setUp(SECURE, 'secure-feed')).toContain('the token is from NATS_TOKEN_FILE');
   fs.writeFileSync(at('secrets', 'nats-token'), '\n');
-  expect(script('setup.sh', [at('discovery'), at('secrets'), ''], {}).status).toBe(1);
+  expect(script('setup.sh', [at('discovery'), at('secrets'), ''], SECURE).status).toBe(1);
   expect(read('nats-token')).toBe('own');
 });
 

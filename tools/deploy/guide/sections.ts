@@ -116,7 +116,8 @@ async function restoreSnapshot(stack: Stack, heading: string): Promise<void> {
   await stack.etcdctl('snapshot save backup.snapshot');
   await stack.etcdctl('put after-the-snapshot lost');
   const revision = await revisionOf(stack);
-  await assert.rejects(stack.shell('sh deploy/stack.sh restore-snapshot .env'));
+  await assert.rejects(stack.shell('sh deploy/stack.sh restore-snapshot .env'), /was not changed/);
+  await stack.shell('docker compose restart node1 && docker compose up -d --wait node1');
   await stack.follow(heading);
   stack.ledger.forgetAfter(count);
   assert.equal(await stack.etcdctl('get after-the-snapshot'), '');
