@@ -9,6 +9,7 @@ import type { ServerResponse } from 'node:http';
 const CHUNK_BYTES = 64 * 1024;
 /** One is being written, and the next is ready. */
 const WRITES_IN_FLIGHT_MAX = 2;
+const CHUNK_END = Buffer.from('\r\n');
 
 export class HttpOutput {
   bytes = 0;
@@ -19,6 +20,8 @@ export class HttpOutput {
   #queue: Buffer[] = [];
   #writing = 0;
   #isEnding = false;
+  /** The queued bytes include the framing of the chunked transfer coding. */
+  #isFraming = false;
   #stallTimer: NodeJS.Timeout | null = null;
 
   /** `onFlushed` is called whenever `bytes` decreases. */
@@ -44,6 +47,25 @@ export class HttpOutput {
     this.#write();
   }
 
+  /**
+   * Sends a message of a stream as exactly one HTTP chunk, as etcd does, because some clients parse
+   * each chunk separately. Sends the headers if necessary. Do not mix with `push`.
+   *
+   * Node.js makes a chunk of each write, but writes must be small to detect a stall, and are coalesced.
+   * So this class does the framing until the response ends.
+   */
+  pushMessage(message: string | Buffer): void {
+    const response = this.#response;
+    if (!response.headersSent) response.writeHead(response.statusCode);
+    // An HTTP/1.0 response has no chunks.
+    this.#isFraming ||= response.chunkedEncoding;
+    response.chunkedEncoding = false;
+    if (!this.#isFraming) return this.push(message);
+    const size = `${Buffer.byteLength(message).toString(16)}\r\n`;
+    if (typeof message === 'string') this.push(`${size}${message}\r\n`);
+    else this.push(Buffer.concat([Buffer.from(size), message, CHUNK_END]));
+  }
+
   /** Ends the response once everything is flushed. */
   end(): void {
     this.#isEnding = true;
@@ -66,6 +88,8 @@ export class HttpOutput {
       this.#stallTimer ??= setTimeout(() => this.#onStalled(), this.#stalledMs).unref();
     } else if (this.#isEnding) {
       this.#isEnding = false;
+      // Node.js then writes the last chunk.
+      if (this.#isFraming) this.#response.chunkedEncoding = true;
       this.#response.end();
     }
   }

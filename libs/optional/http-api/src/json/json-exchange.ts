@@ -6,8 +6,8 @@
  * - `ended`: the response is final, and further input is ignored.
  *
  * A unary response is one JSON body, which is converted at the client's speed if it is large. A
- * stream has one line per message, and its headers are sent with the first. As in gRPC, `send`
- * returns false above `callCreditBytes`.
+ * stream has one line and one HTTP chunk per message, and its headers are sent with the first. As in
+ * gRPC, `send` returns false above `callCreditBytes`.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import {
@@ -304,7 +304,7 @@ export class JsonExchange implements ServerCall {
       return true;
     }
     this.#setHeaders(200);
-    this.#output.push(`{"result":${this.#json(message)}}\n`);
+    this.#output.pushMessage(`{"result":${this.#json(message)}}\n`);
     if (this.#output.bytes < callCreditBytes) return true;
     this.#isDrainWanted = true;
     return false;
@@ -380,7 +380,7 @@ export class JsonExchange implements ServerCall {
       return;
     }
     this.#setHeaders(httpStatusOf(code));
-    if (code !== Status.OK) this.#output.push(errorLine(code, message));
+    if (code !== Status.OK) this.#output.pushMessage(errorLine(code, message));
     this.#output.end();
   }
 

@@ -12,7 +12,12 @@ import { grpcLimits } from '@conclave/grpc';
 import { until } from '@conclave/testkit/until';
 import { METHODS, PutRequest, PutResponse, WatchResponse } from '@conclave/wire';
 import { JsonGateway } from './json-gateway.js';
-import { type JsonGatewayLimits, jsonGatewayLimits, readJsonHeaders } from './json-protocol.js';
+import {
+  type JsonGatewayLimits,
+  errorLine,
+  jsonGatewayLimits,
+  readJsonHeaders,
+} from './json-protocol.js';
 
 /** Records its events. The test decides when it responds. */
 class Handler implements CallHandler {
@@ -248,6 +253,38 @@ test('delivers no messages while input is paused', async () => {
 });
 
 const LINE = WatchResponse.encode(WatchResponse.create({ cancelReason: 'x'.repeat(100_000) }));
+
+describe('the body of a stream', () => {
+  const reasons = ['a', 'é'.repeat(100_000), 'b', 'c', 'd'];
+  const lines = [
+    ...reasons.map((reason) => `{"result":{"cancel_reason":"${reason}"}}\n`),
+    errorLine(Status.UNAVAILABLE, 'stopped'),
+  ];
+
+  async function rawBody(version: string): Promise<string> {
+    await start();
+    handler.onMessage = (call) => {
+      for (const cancelReason of reasons) {
+        call.send(WatchResponse.encode(WatchResponse.create({ cancelReason })));
+      }
+      call.end(Status.UNAVAILABLE, 'stopped');
+    };
+    const socket = connect(port(), '127.0.0.1').setEncoding('utf8');
+    const headers = 'Host: a\r\nConnection: close\r\nContent-Length: 2';
+    socket.write(`POST /v3/watch HTTP/${version}\r\n${headers}\r\n\r\n{}`);
+    const text = (await socket.toArray()).join('');
+    return text.slice(text.indexOf('\r\n\r\n') + 4);
+  }
+
+  test('has one HTTP chunk per message, for large messages and in a burst', async () => {
+    const chunks = lines.map((line) => `${Buffer.byteLength(line).toString(16)}\r\n${line}\r\n`);
+    expect(await rawBody('1.1')).toBe(`${chunks.join('')}0\r\n\r\n`);
+  });
+
+  test('has no chunks in HTTP/1.0', async () => {
+    expect(await rawBody('1.0')).toBe(lines.join(''));
+  });
+});
 
 /** Opens a watch from a client that never reads, and returns its call. */
 async function stalledWatch(): Promise<ServerCall> {

@@ -104,7 +104,7 @@ export class KeyWait {
     if (result.event.length === 0) this.#registered(result);
     else {
       this.#index = result.etcdIndex;
-      this.#output.push(Buffer.concat([result.event, LINE_END]));
+      this.#output.pushMessage(Buffer.concat([result.event, LINE_END]));
     }
     return this.#output.bytes < this.#limits.waitCreditBytes;
   }
