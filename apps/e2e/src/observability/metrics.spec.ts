@@ -145,3 +145,28 @@ test('requests are counted', async () => {
     expect([name, value(name) > 0]).toEqual([name, true]);
   }
 });
+
+test('a scrape includes every acknowledged write', async () => {
+  const url = cluster.members[0]?.clientUrl as string;
+  const names = [
+    'etcd_mvcc_put_total',
+    'etcd_debugging_mvcc_keys_total',
+    'etcd_server_proposals_applied_total',
+  ];
+  const scrape = async (): Promise<number[]> => {
+    const { body } = await httpGet(`${url}/metrics`);
+    return names.map((name) => Number(new RegExp(`^${name} (.+)$`, 'm').exec(body)?.[1]));
+  };
+  const client = new RawClient(url);
+  try {
+    for (let i = 0; i < 10; i++) {
+      const before = await scrape();
+      await client.put({ key: encodeUtf8(`scraped/${i}`) });
+      const [puts, keys, applied] = (await scrape()).map((value, at) => value - (before[at] ?? 0));
+      expect([puts, keys]).toEqual([1, 1]);
+      expect(applied).toBeGreaterThanOrEqual(1);
+    }
+  } finally {
+    client.close();
+  }
+});

@@ -75,6 +75,7 @@ export class Gauges {
     const probe = this.#probe;
     const { store, alarms, auth, feature, featureSupported } = this.#replica.machine;
     const { total, inUse } = this.#replica.engine.sizeBytes();
+    this.#replica.reportMetrics();
     probe.gauge('etcd_mvcc_db_total_size_in_bytes', total);
     probe.gauge('etcd_mvcc_db_total_size_in_use_in_bytes', inUse);
     probe.gauge('etcd_debugging_mvcc_current_revision', store.revision);

@@ -318,6 +318,12 @@ export class Replica implements ReplicaView {
     if (!this.#stopped) this.#poller.poll();
   }
 
+  /** Updates the metrics that are otherwise reported periodically. Takes constant time. */
+  reportMetrics(): void {
+    this.#poller.reportGauges();
+    this.machine.store.reportCounts();
+  }
+
   propose(p: Proposal, timeoutMs: number, done: (result: ProposalResult) => void): Cancel {
     return this.#proposer.propose(p, timeoutMs, done);
   }

@@ -366,8 +366,12 @@ export class KvStore implements MvccStore {
     this.#compactor.whenWritten(revision, done);
   }
 
-  takeOps(): readonly EngineOp[] {
+  reportCounts(): void {
     this.#state.counts.flush(this.#state.probe);
+  }
+
+  takeOps(): readonly EngineOp[] {
+    this.reportCounts();
     if (this.#loaded) this.#checkpoint.step();
     return this.#state.records.overlay.take();
   }

@@ -152,9 +152,9 @@ export function createState(options: Partial<KvOptions>, ports: KvPorts): StoreS
 }
 
 /**
- * Operation counters since the last `flush`, reported with each batch under etcd's metric names.
- * Every put, delete and range counts, including those in transactions. A write with more than one
- * operation also counts as a transaction.
+ * Operation counters since the last `flush`, reported under etcd's metric names with each batch and
+ * before each scrape. Every put, delete and range counts, including those in transactions. A write with
+ * more than one operation also counts as a transaction.
  */
 class OpCounts {
   puts = 0;

@@ -29,6 +29,8 @@ export interface MvccStore {
   readonly compactRevision: Revision;
   readonly gaps: RevisionGaps;
   readonly keyCount: number;
+  /** Updates the metrics that count operations. Otherwise they are updated with each batch. */
+  reportCounts(): void;
   /**
    * Returns the 4-byte little-endian `keyHash` of each key that changed after `revision`, or null
    * if some of those changes are no longer recorded.

@@ -109,6 +109,10 @@ export class ReplicaPoller {
     this.#crossing.poll();
     // Clients of a member with a slow disk then wait only for the quorum.
     raft.applyAhead(disk.latencyMs >= SLOW_DISK_MS);
-    reportGauges(this.#ports.probe, this.#replica, proposer.size);
+    this.reportGauges();
+  }
+
+  reportGauges(): void {
+    reportGauges(this.#ports.probe, this.#replica, this.#parts.proposer.size);
   }
 }
