@@ -62,6 +62,7 @@ export {
   BACKUP_POSITION,
   EMPTY_METADATA,
   ExtensionMetadata,
+  RESUMABLE_WATCH,
   type HttpOrigin,
   type Metadata,
   RESUMABLE,

@@ -25,6 +25,12 @@ export const ExtensionMetadata = {
   SERIALIZABLE: 'serializable',
 } as const;
 
+/**
+ * Metadata of a gateway's watch stream. After a compaction, the member sends progress notifications even
+ * to watchers without `progress_notify`, so that the gateway can resume them. Earlier releases ignore it.
+ */
+export const RESUMABLE_WATCH = 'conclave-resumable';
+
 /** The HTTP request that carried a call, for tracing. */
 export interface HttpOrigin {
   readonly method: string;

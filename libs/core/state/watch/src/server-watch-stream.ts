@@ -64,6 +64,8 @@ export class ServerWatchStream implements WatchStream {
   readonly #permissions: WatchPermissions;
   /** If set, watchers receive only events for matching keys. */
   readonly glob: KeyGlob | null;
+  /** See `WatchSink`. */
+  readonly isResumable: boolean;
   readonly #watchers = new Map<number, Watcher>();
   readonly #notified = new Set<Watcher>();
   /** Watchers that block progress notifications until the store reaches their floor. */
@@ -93,13 +95,14 @@ export class ServerWatchStream implements WatchStream {
     this.#header = header;
     this.#permissions = permissions;
     this.glob = glob;
+    this.isResumable = sink.isResumable === true;
     this.outbox = new Outbox(options, sink, header, host, () => {
       if (this.parked.size > 0) host.unpark(this);
       sink.hasSpace?.();
     });
   }
 
-  get watchers(): Iterable<Watcher> {
+  get watchers(): IterableIterator<Watcher> {
     return this.#watchers.values();
   }
 
@@ -215,9 +218,14 @@ export class ServerWatchStream implements WatchStream {
       if (this.#closed || this.outbox.full) return;
       const idle = watcher.idle;
       watcher.idle = true;
-      if (!idle || watcher.state !== 'synced' || this.#host.published < watcher.floor) continue;
-      this.#control(this.#host.published, { watchId: watcher.id });
+      if (idle) this.sendProgress(watcher);
     }
+  }
+
+  /** Sends a progress notification if the watcher has been given all published events. */
+  sendProgress(watcher: Watcher): void {
+    if (watcher.state !== 'synced' || this.#host.published < watcher.floor) return;
+    this.#control(this.#host.published, { watchId: watcher.id });
   }
 
   #create(create: WatchCreateRequest): void {

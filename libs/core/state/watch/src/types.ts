@@ -7,6 +7,8 @@ import type { WatchRequest } from '@conclave/wire';
  * Returning false pauses the stream until `drained`.
  */
 export interface WatchSink {
+  /** If true, watchers without `progress_notify` also get a notification after a compaction. */
+  readonly isResumable?: boolean;
   send(response: ChunkedMessage, events: number): boolean;
   /** True if `send` accepts a `StreamedMessage` that is still being produced. */
   readonly acceptsStreamed?: boolean;

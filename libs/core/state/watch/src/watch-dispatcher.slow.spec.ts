@@ -35,6 +35,38 @@ function setup(options: Partial<WatchOptions> = {}) {
   return { tasks, store, dispatcher, client, write, put, del, compact };
 }
 
+describe('progress after a compaction', () => {
+  test('reaches only the watchers that accept notifications', () => {
+    const { client, tasks, put, compact } = setup();
+    client.create('quiet', { progressNotify: true });
+    client.create('quiet');
+    for (let i = 0; i < 4; i++) put('other', '1');
+    client.take();
+    compact(4);
+    tasks.run();
+    expect(client.responses.slice(-1).map((r) => [r.watchId, r.header?.revision])).toEqual([
+      [0, 5],
+    ]);
+    expect(client.take()).toHaveLength(1);
+  });
+
+  test('reaches every watcher once, although the outbox fills', () => {
+    const { client, dispatcher, tasks, put, compact } = setup({ streamQueueBytesMax: 10_000 });
+    for (let i = 0; i < 5_000; i++) client.create('quiet', { progressNotify: true });
+    put('other', '1');
+    client.take();
+    client.credit = 0;
+    compact(2);
+    tasks.run();
+    expect(dispatcher.queuedBytes).toBeLessThan(11_000);
+    client.read(null);
+    dispatcher.tick(0);
+    tasks.run();
+    const notifications = client.take();
+    expect([notifications.length, new Set(notifications).size]).toEqual([5_000, 5_000]);
+  });
+});
+
 describe('cork', () => {
   test('merges the revisions until uncork into one response', () => {
     const { client, dispatcher, put } = setup();

@@ -16,6 +16,7 @@ import {
 } from '@conclave/mvcc';
 import { WatchResponseBatch } from '@conclave/wire';
 import { ApplyPacer } from './apply-pacer.js';
+import { CompactionProgress } from './compaction-progress.js';
 import { EncodedEvent, PreviousRecords } from './encoded-event.js';
 import { BlockCache, EventBlock, type QueuedEvent, countEvents } from './event-block.js';
 import { HistoryRetention } from './history-retention.js';
@@ -69,6 +70,7 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
   readonly #synced = new WatcherIndex();
   readonly #unsynced: UnsyncedWatchers;
   readonly #previous: PreviousRecords;
+  readonly #compactionProgress: CompactionProgress;
   readonly pacer: ApplyPacer;
   readonly batch = new WatchResponseBatch();
   readonly retention: HistoryRetention;
@@ -95,6 +97,7 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
     });
     this.#published = ports.store.revision;
     this.scheduler = ports.scheduler;
+    this.#compactionProgress = new CompactionProgress(ports.scheduler, this);
     this.retention = new HistoryRetention(ports.store);
     this.blocks = new BlockCache(ports.store, options.blockCacheBytesMax);
     this.#unsynced = new UnsyncedWatchers(options, ports.store, ports.scheduler, this);
@@ -197,6 +200,7 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
 
   compacted(revision: Revision): void {
     this.#unsynced.cancelCompacted(revision);
+    this.#compactionProgress.compacted(revision, this.#streams);
   }
 
   restored(): void {
@@ -223,6 +227,7 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
   tick(nowMs: number): void {
     this.#nowMs = nowMs;
     this.retention.tick(nowMs);
+    this.#compactionProgress.resume();
     if (this.retention.isEmpty) this.blocks.clear();
     for (const stream of this.#notifying) {
       if (stream.progressAtMs === null) stream.progressAtMs = this.#firstProgress(nowMs);
@@ -293,6 +298,7 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
   closed(stream: ServerWatchStream): void {
     this.#notifying.delete(stream);
     this.#streams.delete(stream);
+    this.#compactionProgress.closed(stream);
   }
 
   ignored(): void {

@@ -91,13 +91,12 @@ export class SharedSubscriber implements SharedWatchClient {
   #register(watcher: SharedWatcher): SharedWatch {
     const create = WatchCreateRequest.decode(watcher.create);
     const watch = this.#stream.watchFor(create);
-    const { filters, fragment, prevKv, progressNotify } = create;
+    const { filters, fragment, prevKv } = create;
     watcher.omitted =
       (filters.includes(FILTER_NO_PUT) ? Omitted.PUTS : 0) +
       (filters.includes(FILTER_NO_DELETE) ? Omitted.DELETES : 0) +
       (prevKv ? 0 : Omitted.PREVIOUS);
     watcher.wantsFragments = fragment;
-    watcher.wantsProgress = progressNotify;
     watch.interested++;
     return watch;
   }
@@ -224,16 +223,17 @@ export class SharedSubscriber implements SharedWatchClient {
   }
 
   /**
-   * Forwards a progress notification of `watch` to the watchers that requested such notifications.
+   * Advances the watchers of `watch`, and forwards the notification to those that requested such
+   * notifications.
    */
   notify(watch: SharedWatch, bytes: Uint8Array, summary: WatchResponseSummary): void {
     const subscription = this.#subscriptions.get(watch);
     if (subscription === undefined || subscription.at !== null || !this.#owner.acceptsShared)
       return;
     for (const watcher of subscription.watchers) {
-      if (!watcher.wantsProgress || summary.revision + 1 < watcher.next) continue;
+      if (summary.revision + 1 < watcher.next) continue;
       watcher.delivered(summary.revision);
-      this.#owner.forward(progressResponse(bytes, summary, watcher.id));
+      if (watcher.wantsProgress) this.#owner.forward(progressResponse(bytes, summary, watcher.id));
     }
   }
 

@@ -17,6 +17,7 @@
 import {
   ChunkedMessage,
   type Metadata,
+  RESUMABLE_WATCH,
   type ServerCall,
   type ServerCallEvents,
   Status,
@@ -92,9 +93,10 @@ export class WatchCall
     this.#shared = sharing === null ? null : new SharedSubscriber(this, sharing.acquire(metadata));
     this.#client = client;
     const { address } = client.headers.peer;
+    const sent = new Map(metadata).set(RESUMABLE_WATCH, 'true');
     this.#member = new MemberStream(
       context,
-      { method: METHOD, metadata, address, target: 'any' },
+      { method: METHOD, metadata: sent, address, target: 'any' },
       this,
     );
     this.#creates = new CreateQueue(this.#member);
@@ -151,6 +153,8 @@ export class WatchCall
     const watcher = new Watcher(id, create, Math.max(0, summary.startRevision), auto, floor);
     // The member rejects a negative start revision, so it is forwarded unchanged.
     if (summary.startRevision < 0) watcher.next = summary.startRevision;
+    // The stream of shared watches passes every notification on, so that it advances the subscribers.
+    watcher.wantsProgress = summary.progressNotify || this.#shared === null;
     this.#watchers.add(watcher);
     this.#creates.push(watcher);
     if (this.#member.isOpen) this.writable();

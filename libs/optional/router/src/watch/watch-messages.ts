@@ -15,7 +15,7 @@ import {
 } from '../protobuf/scanner.js';
 
 /** Field numbers in WatchCreateRequest, WatchResponse and ResponseHeader. */
-const Create = { START_REVISION: 3, WATCH_ID: 7 } as const;
+const Create = { START_REVISION: 3, PROGRESS_NOTIFY: 4, WATCH_ID: 7 } as const;
 const [HEADER, WATCH_ID, CREATED, CANCELED, COMPACT_REVISION, CANCEL_REASON] = [1, 2, 3, 4, 5, 6];
 const [FRAGMENT, EVENTS] = [7, 11];
 const HEADER_REVISION = 3;
@@ -66,6 +66,7 @@ export interface WatchCreateSummary {
   readonly startRevision: number;
   /** 0 lets the server choose the ID. */
   readonly watchId: number;
+  readonly progressNotify: boolean;
 }
 
 /** Reads the WatchCreateRequest in `bytes[lo, hi)`. Returns null if it is malformed. */
@@ -77,11 +78,13 @@ export function readWatchCreate(
   const scan = new FieldScanner(bytes, lo, hi);
   let startRevision = 0;
   let watchId = 0;
+  let progressNotify = false;
   while (scan.next()) {
     if (scan.field === Create.START_REVISION) startRevision = scan.value;
     else if (scan.field === Create.WATCH_ID) watchId = scan.value;
+    else if (scan.field === Create.PROGRESS_NOTIFY) progressNotify = scan.value !== 0;
   }
-  return scan.bad ? null : { startRevision, watchId };
+  return scan.bad ? null : { startRevision, watchId, progressNotify };
 }
 
 /**

@@ -74,7 +74,7 @@ export class WatchProgress {
       // Drop a notification from a lagging member.
       if (summary.revision + 1 < watcher.next) return;
       watcher.delivered(summary.revision);
-      this.#owner.forward(bytes);
+      if (watcher.wantsProgress) this.#owner.forward(bytes);
       return;
     }
     if (summary.watchId !== -1 || creates.isResuming) return;

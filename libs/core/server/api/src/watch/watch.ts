@@ -3,6 +3,7 @@
  * This file handles decoding, flow control and termination.
  */
 import {
+  RESUMABLE_WATCH,
   type ChunkedMessage,
   type ServerCall,
   Status,
@@ -27,6 +28,7 @@ export class WatchCall extends StreamingCall {
       {
         send: (response, events) => this.isEnded || this.#send(api, response, events),
         acceptsStreamed: call.acceptsStreamed === true,
+        isResumable: call.headers.metadata.has(RESUMABLE_WATCH),
         hasSpace: () => this.#resumeInput(),
         fail: (code, text) => this.end(code, text),
         sendMany: (framed, count) => this.isEnded || this.#sendMany(api, framed, count),
