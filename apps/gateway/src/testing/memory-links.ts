@@ -30,7 +30,8 @@ export class MemoryLinks {
   readonly #dials = new Map<string, DialOwner>();
   readonly #links = new Map<MiniMember, GatewayLink>();
 
-  constructor(cluster: ApiCluster, urls: readonly string[]) {
+  /** Two gateways of one cluster need different seeds, or they would share their sessions. */
+  constructor(cluster: ApiCluster, urls: readonly string[], seed = 1) {
     this.#cluster = cluster;
     const channels = new Map<CallHandler, MuxClient>();
     cluster.network.channelTo = (handler) => {
@@ -45,7 +46,7 @@ export class MemoryLinks {
     const ports = {
       clock: { monotonicMs: () => cluster.nowMs, wallMs: () => cluster.nowMs },
       scheduler: this.#loop.ports.scheduler,
-      random: new Random(1),
+      random: new Random(seed),
       probe: { ...NO_PROBE, count },
       dial: (url: string, owner: DialOwner) => {
         this.#dials.set(url, owner);

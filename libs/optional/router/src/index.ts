@@ -41,7 +41,7 @@
  * 6. A restarts, and receives a serializable get while it has applied only revision 40. That is below
  *    the floor, so the router discards the response and tries B or C, which have both reported 41.
  *
- * Had the call been a Lock or a MemberAdd, which have no session, step 3 would have ended it with
+ * Had the call been a MemberAdd, which has no session, step 3 would have ended it with
  * etcd's timeout error. Such calls are retried only if they certainly never left this process.
  *
  * ## Invariants

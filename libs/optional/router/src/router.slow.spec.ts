@@ -12,7 +12,7 @@ import {
 
 const PUT = '/etcdserverpb.KV/Put';
 const RANGE = '/etcdserverpb.KV/Range';
-const LOCK = '/v3lockpb.Lock/Lock';
+const MEMBER_ADD = '/etcdserverpb.Cluster/MemberAdd';
 
 function setUp(count = 3): { clock: SeededClock; model: SessionModel; cluster: FakeCluster } {
   const clock = new SeededClock(1);
@@ -200,21 +200,21 @@ describe('failover', () => {
     expect(read.end).toBeNull();
   });
 
-  test('retries reads immediately after a link is lost, and a Lock only if it was never sent', () => {
+  test('retries reads immediately after a link is lost, and a MemberAdd only if it was never sent', () => {
     const { clock, script, cluster } = scripted();
     script.respond = (call, _request, member) => {
       if (member.id === 2n) call.end(Status.OK, '');
     };
     const read = cluster.call(RANGE).request(new Uint8Array(0));
-    const lockSent = cluster.call(LOCK).request(new Uint8Array(0));
+    const addSent = cluster.call(MEMBER_ADD).request(new Uint8Array(0));
     clock.run(50);
-    const lockUnsent = cluster.call(LOCK).request(new Uint8Array(0));
+    const addUnsent = cluster.call(MEMBER_ADD).request(new Uint8Array(0));
     cluster.elect(cluster.members[1] as FakeMember);
     cluster.cut(cluster.members[0] as FakeMember);
     clock.run(50);
     expect(read.end?.code).toBe(Status.OK);
-    expect(lockUnsent.end?.code).toBe(Status.OK);
-    expect(lockSent.end).toMatchObject({
+    expect(addUnsent.end?.code).toBe(Status.OK);
+    expect(addSent.end).toMatchObject({
       code: Status.UNAVAILABLE,
       text: 'etcdserver: request timed out, possibly due to connection lost',
     });

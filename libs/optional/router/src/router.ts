@@ -28,6 +28,8 @@ import type { CallRejection, RouterContext } from './context.js';
 import { MetadataInterner, forwardedMetadata, wantsLeader } from './calls/metadata.js';
 import { KeepAliveCall } from './calls/keepalive-call.js';
 import { ReadCache } from './cache/read-cache.js';
+import { recipeHandler } from './concurrency/recipe-call.js';
+import { RoutedQueues } from './concurrency/routed-queues.js';
 import type { MemberLink } from './members/member-link.js';
 import { type MemberReport, MemberTable } from './members/member-table.js';
 import { methodRule, ruleForMetadata } from './calls/methods.js';
@@ -52,6 +54,7 @@ export class Router implements CallHandler {
   /** The calls that open or close sessions. */
   readonly #sessionCalls = new Set<RoutedUnaryCall>();
   readonly #sharing: WatchSharing;
+  readonly #lockQueues: RoutedQueues;
   readonly #metadata = new MetadataInterner();
 
   constructor(options: RouterOptions, ports: RouterPorts) {
@@ -89,6 +92,7 @@ export class Router implements CallHandler {
         this.#openCalls--;
       },
     };
+    this.#lockQueues = new RoutedQueues(this.#context);
     this.#sharing = new WatchSharing(options, ports, (call) => {
       this.#openCalls++;
       return new WatchCall(this.#context, call, call.headers.metadata, false, null);
@@ -129,7 +133,10 @@ export class Router implements CallHandler {
     const rule = methodRule(headers.method);
     if (rule?.shape !== 'unary') return null;
     const route = this.#route(headers, ruleForMetadata(headers, rule));
-    return new RouterUnaryHandler(this.#context, route, wantsLeader(headers.metadata));
+    return (
+      recipeHandler(this.#context, this.#lockQueues, route) ??
+      new RouterUnaryHandler(this.#context, route, wantsLeader(headers.metadata))
+    );
   }
 
   #route({ method, metadata, peer, trace }: RequestHeaders, rule: MethodRule): CallRoute {

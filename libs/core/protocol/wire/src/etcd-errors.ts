@@ -1,5 +1,8 @@
 /** etcd's error messages. Clients match on them, so they are part of the protocol and must not change. */
 export const EtcdError = {
+  ELECTION_NOT_LEADER: 'election: not leader',
+  LEADER_MISSING: '"leader" field must be provided',
+  SESSION_EXPIRED: 'mutex: session is expired',
   EMPTY_KEY: 'etcdserver: key is not provided',
   KEY_NOT_FOUND: 'etcdserver: key not found',
   VALUE_PROVIDED: 'etcdserver: value is provided',

@@ -130,3 +130,14 @@ export {
 } from './raft/message.js';
 export { QUOTA_PREFIX_BYTES_MAX, QuotaError } from './quota-constants.js';
 export { EtcdError } from './etcd-errors.js';
+export { type LockQueueSource, LockQueues } from './concurrency/lock-queues.js';
+export {
+  createdAt,
+  deleteOp,
+  firstUnder,
+  prefixOf,
+  prefixRange,
+  putOp,
+  rangeOp,
+} from './concurrency/queue-requests.js';
+export { type Recipe, type RecipeCall, type RecipeStep, Recipes } from './concurrency/recipes.js';

@@ -27,6 +27,7 @@ import {
   AlarmType,
   RequestField,
   describeRequest,
+  LockQueues,
 } from '@conclave/wire';
 import { Access } from './auth/access.js';
 import { Durations } from './call/durations.js';
@@ -46,7 +47,7 @@ import type {
   WriteCallback,
 } from './call/unary-call.js';
 import { WriteIds } from './call/write-ids.js';
-import { LockQueues } from './concurrency/lock-queues.js';
+import { localQueueSource } from './concurrency/internal-watch.js';
 
 /** etcd's request timeout is this plus two election timeouts. */
 const REQUEST_TIMEOUT_BASE_MS = 5_000;
@@ -73,7 +74,7 @@ export class ApiContext implements CallRecorder {
   /** Attached by optional features. */
   readonly listeners: CallListener[] = [];
   readonly writes = new WriteBatcher(this);
-  readonly lockQueues = new LockQueues(this);
+  readonly lockQueues = new LockQueues(localQueueSource(this));
   /** The MemberRemove calls for this member. Some may have finished. */
   ownRemovals: UnaryCall[] = [];
   readonly writeScheduler: WriteScheduler;

@@ -118,10 +118,10 @@ export const ERROR_TABLE = Object.freeze({
   cancelled: row(Status.CANCELLED, 'context canceled'),
   'stream-sort': row(Status.UNIMPLEMENTED, 'RangeStream does not support custom sort orders'),
   'stream-filters': row(Status.UNIMPLEMENTED, 'RangeStream does not support revision filters'),
-  'election-not-leader': row(Status.UNKNOWN, 'election: not leader'),
+  'election-not-leader': row(Status.UNKNOWN, EtcdError.ELECTION_NOT_LEADER),
   'election-no-leader': row(Status.UNKNOWN, 'election: no leader'),
-  'leader-missing': row(Status.UNKNOWN, '"leader" field must be provided'),
-  'session-expired': row(Status.UNKNOWN, 'mutex: session is expired'),
+  'leader-missing': row(Status.UNKNOWN, EtcdError.LEADER_MISSING),
+  'session-expired': row(Status.UNKNOWN, EtcdError.SESSION_EXPIRED),
   'downgrade-format': row(Status.INVALID_ARGUMENT, EtcdError.DOWNGRADE_FORMAT),
   'downgrade-target': row(Status.INVALID_ARGUMENT, EtcdError.DOWNGRADE_TARGET),
   'downgrade-unsupported': row(

@@ -18,7 +18,6 @@ export { ApiContext, type UnaryMethod } from './context.js';
 export { wasForwarded } from './forwarding/to-leader.js';
 export { type CallListener, UnaryCall, type WaitPhase } from './call/unary-call.js';
 export { queryOtherMembers, serveAtMember } from './forwarding/to-member.js';
-export { firstUnder } from './concurrency/lock.js';
 export { serveAtLessor } from './lease/lease.js';
 export { moveLeaderFromAnywhere, statusOf } from './maintenance/maintenance.js';
 export { awaitFeature } from './maintenance/upgrade.js';

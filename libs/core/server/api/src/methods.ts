@@ -16,6 +16,7 @@ import {
   TokensService,
   UpgradeService,
   WatchService,
+  Recipes,
 } from '@conclave/wire';
 import * as auth from './auth/auth.js';
 import * as cluster from './cluster/cluster.js';
@@ -27,7 +28,7 @@ import { changesSince } from './gateway/changes-since.js';
 import { KeepAliveCall } from './lease/keep-alive.js';
 import * as kv from './kv/kv.js';
 import * as lease from './lease/lease.js';
-import { lock, unlock } from './concurrency/lock.js';
+import { runLocally } from './concurrency/lock.js';
 import { quotaList, quotaRemove, quotaSet } from './quota/quota.js';
 import { RangeStream } from './kv/range-stream.js';
 import { sessionClose, sessionOpen } from './gateway/session-service.js';
@@ -76,8 +77,14 @@ export const CORE_METHODS: ReadonlyMap<string, MethodImplementation> = new Map([
   ...implement(ClusterService, cluster),
   ...implement(MaintenanceService, { ...maintenance, snapshot: { stream: SnapshotCall } }),
   ...implement(AuthService, auth),
-  ...implement(LockService, { lock, unlock }),
-  ...implement(ElectionService, { ...election, observe: { stream: election.ObserveCall } }),
+  ...implement(LockService, { lock: runLocally(Recipes.lock), unlock: runLocally(Recipes.unlock) }),
+  ...implement(ElectionService, {
+    campaign: runLocally(Recipes.campaign),
+    proclaim: runLocally(Recipes.proclaim),
+    resign: runLocally(Recipes.resign),
+    leader: election.leader,
+    observe: { stream: election.ObserveCall },
+  }),
 
   ...implement(QuotaService, { set: quotaSet, remove: quotaRemove, list: quotaList }),
   ...implement(UpgradeService, { finalize, hold }),

@@ -6,6 +6,7 @@ import {
   ExtensionMetadata,
   type Metadata,
   SessionMetadata,
+  TraceMetadata,
 } from '@conclave/base';
 
 /** The metadata from which a member determines the user. */
@@ -14,6 +15,13 @@ export const CREDENTIAL_NAMES: readonly string[] = [
   'authorization',
   CallerMetadata.COMMON_NAME,
 ];
+
+/** Forwarded metadata that does not affect the content of a response. */
+export const NEUTRAL_NAMES: ReadonlySet<string> = new Set([
+  ...CREDENTIAL_NAMES,
+  TraceMetadata.PARENT,
+  'tracestate',
+]);
 
 /**
  * The metadata that is forwarded to members. A session is added only if it is from a write ID.

@@ -4,7 +4,6 @@ import {
   type Metadata,
   SessionMetadata,
   type StatusCode,
-  TraceMetadata,
   type UnaryHandler,
   type UnaryResponder,
   type UnaryServerCall,
@@ -15,7 +14,7 @@ import type { RouterContext } from '../context.js';
 import { singleGetKey } from './methods.js';
 import type { CallRoute } from './retrying-call.js';
 import { RoutedUnaryCall } from './unary-call.js';
-import { CREDENTIAL_NAMES } from './metadata.js';
+import { NEUTRAL_NAMES } from './metadata.js';
 import { type ClientCredentials, clientCredentials } from '../cache/permissions.js';
 import type { PendingGet } from '../cache/read-cache.js';
 
@@ -63,12 +62,6 @@ export class RouterUnaryHandler implements UnaryHandler {
   flush(): void {}
 }
 
-/** Forwarded metadata that does not affect the content of a response. */
-const NEUTRAL_NAMES: ReadonlySet<string> = new Set([
-  ...CREDENTIAL_NAMES,
-  TraceMetadata.PARENT,
-  'tracestate',
-]);
 /** A member may reject a `client-api-version` with other characters. */
 const PRINTABLE_ASCII = /^[\x20-\x7e]*$/;
 

@@ -1,8 +1,13 @@
 /** The watches that the Lock and Election services open inside the member. */
-import { type ByteString, fromByteString, prefixEnd } from '@conclave/base';
 import type { Cancel, ReplicaView } from '@conclave/replica';
 import type { WatchPermissions } from '@conclave/watch';
-import { WatchCreateRequest, WatchResponse } from '@conclave/wire';
+import {
+  type LockQueueSource,
+  RangeResponse,
+  WatchCreateRequest,
+  WatchResponse,
+} from '@conclave/wire';
+import type { ApiErrorCode } from '../error-table.js';
 import type { ApiPorts } from '../options.js';
 
 /** The part of `ApiContext` that an internal watch uses. */
@@ -49,6 +54,24 @@ export function watchFrom(
   return end;
 }
 
-export function prefixRange(prefix: ByteString): { key: Uint8Array; rangeEnd: Uint8Array } {
-  return { key: fromByteString(prefix), rangeEnd: fromByteString(prefixEnd(prefix) ?? '\0') };
+/** Each waiter's permissions are checked before and after its wait. */
+const UNRESTRICTED: WatchPermissions = { checkCreate: () => null, checkExisting: () => null };
+
+/** Reads and watches the queues of locks in this member's state. */
+export function localQueueSource(api: WatchHost): LockQueueSource<ApiErrorCode> {
+  return {
+    read: (request, done, failed) => {
+      api.replica.machine.store.range(request, (result) => {
+        if (result.ok) done(RangeResponse.decode(result.body), result.revision);
+        else failed(result.code);
+      });
+    },
+    watch: (range, startRevision, visit) =>
+      watchFrom(api, UNRESTRICTED, range, startRevision, (response) => {
+        if (!response.canceled) return visit(response);
+        // The next watch must not be opened during this delivery.
+        api.ports.scheduler.yieldTo(() => void visit(response));
+        return false;
+      }),
+  };
 }

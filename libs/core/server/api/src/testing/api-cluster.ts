@@ -24,6 +24,7 @@ export interface TestCall<Response> {
   readonly responses: Response[];
   /** Null while the call is open. */
   ended: { readonly code: StatusCode; readonly message: string } | null;
+  cancel(): void;
 }
 
 /** Starts a call with one request. */
@@ -33,7 +34,7 @@ export function startCall<Request, Response>(
   fields: Partial<Request> = {},
   metadata: Metadata = EMPTY_METADATA,
 ): TestCall<Response> {
-  const call: TestCall<Response> = { responses: [], ended: null };
+  const call: TestCall<Response> = { responses: [], ended: null, cancel: () => events.cancelled() };
   const events = handler.open({
     headers: { method: method.path, metadata, timeoutMs: null, peer: peerAt('test') },
     send: (bytes) => call.responses.push(method.response.decode(bytes)) > 0,

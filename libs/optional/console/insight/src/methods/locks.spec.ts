@@ -1,7 +1,11 @@
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
-import type { LeasesResponse, LocksResponse } from '@conclave/wire';
-import { firstUnder } from '@conclave/api';
-import { putOp, rangeOp } from '../../../../../core/server/api/src/concurrency/lock.js';
+import {
+  type LeasesResponse,
+  type LocksResponse,
+  putOp,
+  rangeOp,
+  firstUnder,
+} from '@conclave/wire';
 import type { Bench } from '../../../../../core/server/api/src/testing/bench.js';
 import { SecuredBench } from '../../../../../core/server/api/src/testing/secured-bench.js';
 

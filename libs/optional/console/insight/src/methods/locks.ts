@@ -18,8 +18,9 @@ import {
   LocksResponse,
   RangeRequest,
   RangeResponse,
+  firstUnder,
 } from '@conclave/wire';
-import { type ApiContext, type UnaryCall, firstUnder, serveAtLessor } from '@conclave/api';
+import { type ApiContext, type UnaryCall, serveAtLessor } from '@conclave/api';
 import type { InsightContext } from '../insight-context.js';
 
 /** The number of leases and keys to scan per event-loop iteration, which takes about 0.5 ms. */

@@ -1,0 +1,45 @@
+/** A unary call that the router makes by itself, on behalf of a client. */
+import {
+  ChunkedMessage,
+  type StatusCode,
+  StreamedMessage,
+  type UnaryResponder,
+} from '@conclave/base';
+import type { MethodDescriptor, MethodRule } from '@conclave/wire';
+import { methodRule } from '../calls/methods.js';
+import type { CallRoute } from '../calls/retrying-call.js';
+import { RoutedUnaryCall } from '../calls/unary-call.js';
+import type { CallRejection, RouterContext } from '../context.js';
+
+/** The client on whose behalf calls are made. */
+export type CallOrigin = Pick<CallRoute, 'metadata' | 'address' | 'trace' | 'requiresLeader'>;
+
+/** Uses the retries and the default timeout of a client's call. Returns null if it is rejected. */
+export function callInternally<Request, Response>(
+  context: RouterContext,
+  origin: CallOrigin,
+  method: MethodDescriptor<Request, Response>,
+  request: Request,
+  done: (response: Response) => void,
+  failed: (failure: CallRejection) => void,
+): { cancel(): void } | null {
+  const rejection = context.admit(origin.requiresLeader === true);
+  if (rejection !== null) {
+    failed(rejection);
+    return null;
+  }
+  const decode = (bytes: Uint8Array): void => done(method.response.decode(bytes));
+  const fail = (code: StatusCode, text: string): void => failed({ code, text });
+  const responder: UnaryResponder = {
+    onResponse: (_call, message) => {
+      if (message instanceof StreamedMessage) message.collect(decode, fail);
+      else decode(message instanceof ChunkedMessage ? message.join() : message);
+    },
+    onError: (_call, code, text) => fail(code, text),
+  };
+  const route = { ...origin, method: method.path, rule: methodRule(method.path) as MethodRule };
+  const bytes = method.request.encode(request);
+  const call = new RoutedUnaryCall(context, route, responder, 0, bytes.length);
+  call.start(bytes, null);
+  return call;
+}
