@@ -87,7 +87,7 @@ export interface Setup extends Pick<
   readonly configure?: (member: MemberSlot) => unknown;
 }
 
-const ROOT = { name: 'root', password: 'bench' };
+export const ROOT_USER = { name: 'root', password: 'bench' };
 const QUOTA_BYTES = 2 ** 37;
 const RETRY_TIMEOUT_MS = 300_000;
 const RETRY_MS = 20;
@@ -174,11 +174,11 @@ export class Cluster {
     const { connection } = this.first;
     if (!this.#hasAuth) {
       this.#hasAuth = true;
-      await connection.call(AuthService.userAdd, ROOT);
-      await connection.call(AuthService.userGrantRole, { user: ROOT.name, role: 'root' });
+      await connection.call(AuthService.userAdd, ROOT_USER);
+      await connection.call(AuthService.userGrantRole, { user: ROOT_USER.name, role: 'root' });
       await connection.call(AuthService.authEnable);
     }
-    return connection.login(ROOT.name, ROOT.password);
+    return connection.login(ROOT_USER.name, ROOT_USER.password);
   }
 
   async kill(member: Member, signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {

@@ -13,6 +13,7 @@ import { loadCommand } from './key-load.js';
 import { kubernetes } from './kubernetes/main.js';
 import { ordinary } from './ordinary.js';
 import { features, report } from './report/main.js';
+import { service } from './service/main.js';
 import { soak } from './soak/main.js';
 import { standby } from './standby.js';
 
@@ -23,6 +24,7 @@ const COMMANDS: Record<string, Command> = {
   kubernetes,
   isolation,
   failover,
+  service,
   backup,
   soak,
   standby,

@@ -34,7 +34,7 @@ export const LOSSES: Readonly<Record<string, Loss>> = {
 
 /** The `result` of `client/main.go`. */
 export interface Outcome {
-  readonly failed: Partial<Record<'write' | 'read' | 'renewal' | 'watch', number>>;
+  readonly failed: Partial<Record<'write' | 'read' | 'renewal' | 'watch' | 'lock', number>>;
   readonly errors: Record<string, number>;
   readonly slowestMs: number;
   readonly slowestSuccessMs: number;

@@ -39,20 +39,31 @@ export function table(results: Pick<Results, 'scenarios'>): string[] {
 }
 
 function cells(losses: readonly Figures[]): string[] {
-  const perLoss = (...names: string[]): number[] =>
-    losses.map((figures) => sum(names.map((name) => figures[name]!)));
-  const spread = (...names: string[]): string => {
-    const values = perLoss(...names);
+  const columns = [
+    ['writes'],
+    ['reads'],
+    ['renewals', 'watches'],
+    ['slowestMs'],
+    ['slowestSuccessMs'],
+  ];
+  return outcomeCells(losses, columns);
+}
+
+/**
+ * Returns the number of runs, the median and the maximum of each column's sum of figures, and the writes
+ * that were lost or applied twice.
+ */
+export function outcomeCells(runs: readonly Figures[], columns: readonly string[][]): string[] {
+  const perRun = (...names: string[]): number[] =>
+    runs.map((figures) => sum(names.map((name) => figures[name]!)));
+  const spread = (names: string[]): string => {
+    const values = perRun(...names);
     const max = Math.max(...values);
     return max === 0 ? '0' : `${whole(median(values))} / ${whole(max)}`;
   };
   return [
-    whole(losses.length),
-    spread('writes'),
-    spread('reads'),
-    spread('renewals', 'watches'),
-    spread('slowestMs'),
-    spread('slowestSuccessMs'),
-    `${whole(sum(perLoss('lost', 'duplicated')))} of ${whole(sum(perLoss('acknowledged')))}`,
+    whole(runs.length),
+    ...columns.map(spread),
+    `${whole(sum(perRun('lost', 'duplicated')))} of ${whole(sum(perRun('acknowledged')))}`,
   ];
 }

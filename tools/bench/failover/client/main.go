@@ -5,6 +5,8 @@
 // It prints "ready" after a warm-up, and the caller then causes the loss and closes standard input.
 // When every endpoint serves again, it stops the load and prints "recovered". When the last request
 // has ended, it checks the stored keys and prints the result as JSON.
+//
+// service.go has the load generator of the service benchmark.
 package main
 
 import (
@@ -62,8 +64,16 @@ type trial struct {
 	result result
 }
 
+func newTrial(prefix string) *trial {
+	return &trial{prefix: prefix, result: result{Failed: map[string]int{}, Errors: map[string]int{}}}
+}
+
 func main() {
-	t := &trial{prefix: os.Args[1], result: result{Failed: map[string]int{}, Errors: map[string]int{}}}
+	if os.Args[1] == "--service" {
+		service(os.Args[2], os.Args[3], os.Args[4], os.Args[5:])
+		return
+	}
+	t := newTrial(os.Args[1])
 	var watches []clientv3.WatchChan
 	for _, endpoint := range os.Args[2:] {
 		// MaxUnaryRetries counts the first attempt.
@@ -114,7 +124,7 @@ func (t *trial) generate(stop <-chan struct{}) {
 			_, err := client.Get(ctx, t.prefix+"0")
 			return err
 		})
-		if isTxn {
+		if isTxn && t.lease != clientv3.NoLease {
 			t.send("renewal", due, func(ctx context.Context) error { return t.renew(ctx, client) })
 		}
 	}
