@@ -148,7 +148,11 @@ rotate_ca() {
 }
 
 secure_feed() {
-  docker compose run --rm -T setup sh /setup.sh /data /run/secrets /compose secure-feed
+  on_volume setup 'sh /setup.sh /data /run/secrets /compose secure-feed'
+  docker compose stop nats
+  update nats
+  echo 'the token for consumers is:'
+  on_volume setup 'cat nats-token; echo'
 }
 
 case "$#:${1:-}" in
