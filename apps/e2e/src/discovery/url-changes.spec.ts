@@ -1,6 +1,7 @@
 /** One cluster and one token, while the discovery URL, the peer URLs and the size change. */
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
 import { PROMOTED, logged } from '../testing/cluster/auto-join.js';
 import { conclavectl } from '../testing/cluster/membership.js';
 import { DiscoveryEnvironment, type JoiningMember } from '../testing/discovery/environment.js';
@@ -138,50 +139,53 @@ test('members that spell the URL differently bootstrap one cluster, and restore 
   expect(await cli(c, 'get', 'key')).toBe('key\nvalue\n');
 });
 
-test('a cluster of the previous release turns on TLS, repairs a member, grows and shrinks', async () => {
-  await bundleRelease(PREVIOUS_RELEASE);
-  const service = await environment.startDiscovery(port, ['--initial-tokens', `${TOKEN}=3`]);
-  const flags = ['--auto-join', '--discovery', `http://127.0.0.1:${port}/${TOKEN}`];
-  const old = `node-${PREVIOUS_RELEASE}` as const;
-  // The releases must also agree on the IDs.
-  const plain = await Promise.all([
-    environment.startMember(old, 'n1', flags),
-    environment.startMember(old, 'n2', flags),
-    environment.startMember('conclave', 'n3', flags),
-  ]);
-  await healthy(plain);
-  const ids = await idsOf(plain[0]);
-  expect(ids).toHaveLength(4);
+exhaustiveOnly(test)(
+  'a cluster of the previous release turns on TLS, repairs a member, grows and shrinks',
+  async () => {
+    await bundleRelease(PREVIOUS_RELEASE);
+    const service = await environment.startDiscovery(port, ['--initial-tokens', `${TOKEN}=3`]);
+    const flags = ['--auto-join', '--discovery', `http://127.0.0.1:${port}/${TOKEN}`];
+    const old = `node-${PREVIOUS_RELEASE}` as const;
+    // The releases must also agree on the IDs.
+    const plain = await Promise.all([
+      environment.startMember(old, 'n1', flags),
+      environment.startMember(old, 'n2', flags),
+      environment.startMember('conclave', 'n3', flags),
+    ]);
+    await healthy(plain);
+    const ids = await idsOf(plain[0]);
+    expect(ids).toHaveLength(4);
 
-  await service.stop('SIGTERM');
-  await startSecureService();
-  expect((await getSecure('/new')).body).toMatch(`https://127.0.0.1:${port}/`);
-  // The members' open connections outlast the change of their URLs.
-  for (const { name, peerUrl } of plain) {
-    await cli(
-      plain[0],
-      'member',
-      'update',
-      name,
-      '--peer-urls',
-      peerUrl.replace('http:', 'https:'),
-    );
-  }
-  await healthy(plain);
-  await Promise.all(plain.map((member) => member.process.stop('SIGKILL')));
-  const [n1, n2, n3] = plain.map(startSecure) as [JoiningMember, JoiningMember, JoiningMember];
-  await healthy([n1, n2, n3]);
-  await waitUntilPublished([n1, n2, n3]);
-  expect(await idsOf(n1)).toEqual(ids);
+    await service.stop('SIGTERM');
+    await startSecureService();
+    expect((await getSecure('/new')).body).toMatch(`https://127.0.0.1:${port}/`);
+    // The members' open connections outlast the change of their URLs.
+    for (const { name, peerUrl } of plain) {
+      await cli(
+        plain[0],
+        'member',
+        'update',
+        name,
+        '--peer-urls',
+        peerUrl.replace('http:', 'https:'),
+      );
+    }
+    await healthy(plain);
+    await Promise.all(plain.map((member) => member.process.stop('SIGKILL')));
+    const [n1, n2, n3] = plain.map(startSecure) as [JoiningMember, JoiningMember, JoiningMember];
+    await healthy([n1, n2, n3]);
+    await waitUntilPublished([n1, n2, n3]);
+    expect(await idsOf(n1)).toEqual(ids);
 
-  await wipe(n3);
-  const repaired = startSecure(n3);
-  await logged(repaired, PROMOTED);
-  const added = await Promise.all(['n4', 'n5'].map((name) => environment.reserve(name)));
-  const grown = added.map(startSecure);
-  for (const member of grown) await logged(member, PROMOTED);
-  await waitUntilPublished([n1, n2, repaired, ...grown]);
-  await cli(n1, 'member', 'remove', '--ignore-missing', 'n4', 'n5');
-  await waitUntilPublished([n1, n2, repaired]);
-  expect(await idsOf(n1)).toEqual(ids.with(2, expect.stringMatching(/^n3 /) as string));
-});
+    await wipe(n3);
+    const repaired = startSecure(n3);
+    await logged(repaired, PROMOTED);
+    const added = await Promise.all(['n4', 'n5'].map((name) => environment.reserve(name)));
+    const grown = added.map(startSecure);
+    for (const member of grown) await logged(member, PROMOTED);
+    await waitUntilPublished([n1, n2, repaired, ...grown]);
+    await cli(n1, 'member', 'remove', '--ignore-missing', 'n4', 'n5');
+    await waitUntilPublished([n1, n2, repaired]);
+    expect(await idsOf(n1)).toEqual(ids.with(2, expect.stringMatching(/^n3 /) as string));
+  },
+);
