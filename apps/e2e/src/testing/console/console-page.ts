@@ -74,7 +74,7 @@ export class ConsolePage {
 
   /** Returns the visible text of the page. */
   text(): Promise<string> {
-    return this.browser.evaluate('document.body.innerText');
+    return this.browser.evaluate(`document.body?.innerText ?? ''`);
   }
 
   /** Waits until the page contains the text or matches the pattern. */
