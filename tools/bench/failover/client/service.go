@@ -13,6 +13,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
+	"google.golang.org/grpc"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/types/known/emptypb"
 )
@@ -82,7 +83,7 @@ func (t *trial) contend(client *clientv3.Client, lease clientv3.LeaseID, stop <-
 		request.ProtoReflect().SetUnknown(fields)
 		ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 		defer cancel()
-		err := client.ActiveConnection().Invoke(ctx, "/v3lockpb.Lock/"+method, request, &emptypb.Empty{})
+		err := client.ActiveConnection().Invoke(ctx, "/v3lockpb.Lock/"+method, request, &emptypb.Empty{}, grpc.WaitForReady(true))
 		if err != nil && t.measuring.Load() {
 			t.record("lock", 0, err)
 		}
