@@ -13,6 +13,7 @@ import {
 import { type TestProcess, bundle, httpGet, run } from '../../apps/e2e/src/testing/process.js';
 import { type Options, UsageError, log, messageOf } from '../command.js';
 import { NODE_START_OPTION } from '../release/node-options.js';
+import { ROOT } from '../workspace/files.js';
 import { Connection, type Server, withConnections } from './connection.js';
 import { residentMib } from './resource-usage.js';
 import { OURS } from './results.js';
@@ -55,6 +56,11 @@ export function conclaveProgram({ node, runtime, nodeFlags, dir }: ServerOptions
     restoreCommand: ctl,
   };
 }
+
+export type Sdk = typeof import('@conclave/sdk');
+
+/** The package that applications install. The sources are slower, because they are not bundled. */
+export const builtSdk = (): Promise<Sdk> => import(path.join(ROOT, 'dist/client'));
 
 /** etcdctl and etcdutl are expected next to `peer`. */
 export function etcdProgram({ peer, dir }: { peer: string; dir: string }): Program {

@@ -1,7 +1,7 @@
 /** The `write-ids` command: the SDK's puts per second with write IDs, relative to without them. */
-import { Client } from '@conclave/sdk';
+import type { Client } from '@conclave/sdk';
 import { type Options, defineCommand } from '../command.js';
-import { Cluster, SERVER_FLAGS, conclaveProgram } from './cluster.js';
+import { Cluster, SERVER_FLAGS, builtSdk, conclaveProgram } from './cluster.js';
 import { cell, digits, head, hundredths, row } from './page.js';
 import { type Figures, type Point, figureOf, ratioOf } from './results.js';
 
@@ -47,8 +47,9 @@ async function compare(
   writers: number,
   { rounds, seconds }: Options<typeof FLAGS>,
 ): Promise<Point> {
+  const sdk = await builtSdk();
   const variants = ['off', 'on'].map((name) => {
-    const client = new Client({ endpoints, exactlyOnce: name === 'on', timeoutMs: 30_000 });
+    const client = new sdk.Client({ endpoints, exactlyOnce: name === 'on', timeoutMs: 30_000 });
     // Both clients start at the same server.
     client.setEndpoints(endpoints);
     return { name, client };

@@ -1,12 +1,10 @@
 /** The two clients of the `service` command. Both have the same load, and run at the same time. */
 import { spawn } from 'node:child_process';
-import * as path from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@conclave/sdk';
 import { messageOf } from '../../command.js';
-import { ROOT } from '../../workspace/files.js';
-import { ROOT_USER } from '../cluster.js';
+import { ROOT_USER, type Sdk, builtSdk } from '../cluster.js';
 import type { Outcome } from '../failover/loss.js';
 import { sum } from '../results.js';
 import type { Deployment } from './deployment.js';
@@ -45,8 +43,6 @@ export async function startGo(
   };
 }
 
-type Sdk = typeof import('@conclave/sdk');
-
 const INTERVAL_MS = 10;
 const WARM_UP_MS = 500;
 const LOCK_CONTENDERS = 2;
@@ -73,7 +69,7 @@ export class SdkLoad implements RunningClient {
   }
 
   static async start({ urls, cluster }: Deployment, prefix: string): Promise<SdkLoad> {
-    const sdk = (await import(path.join(ROOT, 'dist/client'))) as Sdk;
+    const sdk = await builtSdk();
     const client = new sdk.Client({ endpoints: urls, tls: cluster.harness.tls, user: ROOT_USER });
     const load = new SdkLoad(sdk, client, prefix);
     await cluster.retry('logging in', () => client.kv.get(prefix));

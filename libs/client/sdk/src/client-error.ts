@@ -113,6 +113,16 @@ const CODES: Readonly<Record<StatusCode, ClientErrorCode>> = {
   [Status.UNAUTHENTICATED]: 'unauthenticated',
 };
 
+const UNAVAILABLE_ERRORS =
+  /^etcdserver: (request timed out|no leader|leader changed|server stopped)/;
+
+/** etcd's gRPC proxy returns every error as UNKNOWN. Restores the status that causes a retry. */
+export function originalStatus(status: StatusCode, message: string): StatusCode {
+  return status === Status.UNKNOWN && UNAVAILABLE_ERRORS.test(message)
+    ? Status.UNAVAILABLE
+    : status;
+}
+
 /** Some errors share their status with others, so only the text identifies them. */
 function codeOf(status: StatusCode, message: string): ClientErrorCode {
   if (message === EtcdError.COMPACTED) return 'compacted';

@@ -138,7 +138,7 @@ export {
   WRITE_TRAILER_BYTES,
   parseWriteId,
   readWriteTrailer,
-  withWriteTrailer,
+  setWriteTrailer,
   writeIdNotCurrent,
 } from './calls/write-id.js';
 export type {

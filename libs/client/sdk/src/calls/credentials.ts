@@ -16,9 +16,13 @@ export interface User {
 
 /**
  * etcd's errors if users changed or authentication was enabled after the login. They have no distinct
- * status.
+ * status. An invalid token has one, but etcd's gRPC proxy drops it.
  */
-const STALE_TOKEN_ERRORS: readonly string[] = [EtcdError.OLD_AUTH_REVISION, EtcdError.USER_EMPTY];
+const STALE_TOKEN_ERRORS: readonly string[] = [
+  EtcdError.OLD_AUTH_REVISION,
+  EtcdError.USER_EMPTY,
+  EtcdError.BAD_TOKEN,
+];
 
 export function isTokenRejected(status: StatusCode | null, message: string): boolean {
   return status === Status.UNAUTHENTICATED || STALE_TOKEN_ERRORS.includes(message);

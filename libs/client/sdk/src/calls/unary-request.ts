@@ -14,16 +14,14 @@ import {
   EMPTY_METADATA,
   type EndOrigin,
   type Metadata,
-  ONCE_SUFFIX,
   Status,
   type StatusCode,
   WRITE_ID,
   timerMs,
   validWriteIdMs,
-  withWriteTrailer,
 } from '@conclave/base';
 import { type MethodDescriptor, retryOf } from '@conclave/wire';
-import { ClientError, closedError, errorFromStatus } from '../client-error.js';
+import { ClientError, closedError, errorFromStatus, originalStatus } from '../client-error.js';
 import { type Abortable, offAbort, onAbort } from './abort.js';
 import { backoffMs } from './backoff.js';
 import type { Channels } from './channels.js';
@@ -33,7 +31,13 @@ import type { IdleDisconnect } from './idle-disconnect.js';
 import type { Liveness, MonitoredWrite } from './liveness.js';
 import { toMetadata } from './metadata.js';
 import type { InternalRequestOptions, RequestOptions } from './request-options.js';
-import { type WriteId, type WriteIds, rejectsWriteIds } from './write-ids.js';
+import {
+  type WriteId,
+  type WriteIds,
+  oncePath,
+  rejectsWriteIds,
+  withWriteId,
+} from './write-ids.js';
 
 /** The minimum timeout of an attempt when the remaining time is divided among endpoints. */
 const MIN_ATTEMPT_MS = 1_000;
@@ -155,7 +159,8 @@ export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable, Monitore
     this.#response ??= bytes;
   }
 
-  ended(status: StatusCode, message: string, origin: EndOrigin = 'handler'): void {
+  ended(received: StatusCode, message: string, origin: EndOrigin = 'handler'): void {
+    const status = originalStatus(received, message);
     this.#call = null;
     if (this.#attemptHasId) this.#caller.liveness.removeWrite(this);
     if (this.#isSettled) return;
@@ -192,7 +197,7 @@ export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable, Monitore
     this.#credentials = credentials;
     this.#response = null;
     const writeId = this.#nextWriteId();
-    const path = writeId === null ? this.#method.path : this.#method.path + ONCE_SUFFIX;
+    const path = writeId === null ? this.#method.path : oncePath(this.#method.path);
     this.#attemptHasId = writeId !== null;
     // The last endpoint gets the remaining time, because a slow link delays health checks too.
     const canMove = this.#rounds === 0 && this.#tried + 1 < this.#urls.length;
@@ -207,10 +212,7 @@ export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable, Monitore
       return this.#fail(error);
     }
     this.#call = call;
-    const body = this.#body;
-    call.send(
-      writeId === null ? body : withWriteTrailer(body, writeId.sequence, writeId.session.lowest),
-    );
+    call.send(writeId === null ? this.#body : withWriteId(this.#body, writeId));
     call.halfClose();
   }
 
@@ -232,7 +234,7 @@ export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable, Monitore
     const writeIds = this.#writeIds as WriteIds;
     const validMs = validWriteIdMs(status, message);
     if (validMs !== null) writeIds.expire(this.#writeId as WriteId, validMs);
-    else if (rejectsWriteIds(status, message)) writeIds.markUnsupported(this.url);
+    else if (rejectsWriteIds(status, message)) writeIds.markUnsupported(this.url, message);
     else return false;
     const error = this.#openError;
     if (error === null) {

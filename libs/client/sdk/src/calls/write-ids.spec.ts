@@ -1,11 +1,18 @@
 import {
   Status,
   WRITE_ID,
+  WRITE_ID_UNSUPPORTED,
   parseWriteId,
   readWriteTrailer,
   writeIdNotCurrent,
 } from '@conclave/base';
-import { ClusterService, KvService, MemberRemoveRequest, PutRequest } from '@conclave/wire';
+import {
+  ClusterService,
+  EtcdError,
+  KvService,
+  MemberRemoveRequest,
+  PutRequest,
+} from '@conclave/wire';
 import { type ScriptedReply, ScriptedEndpoints } from '../testing/scripted-channel.js';
 import { Caller } from './caller.js';
 import { Channels } from './channels.js';
@@ -48,14 +55,16 @@ test('repeats a lost write with its ID, and releases the ID afterward', async ()
 });
 
 test.each([
-  ['a server', UNKNOWN_METHOD],
-  ['a proxy', { end: Status.PERMISSION_DENIED, text: 'RBAC: access denied' }],
-])('sends ordinary writes for a minute after %s has rejected the method', async (_name, reply) => {
+  [60, 'a server', UNKNOWN_METHOD],
+  [60, 'a proxy', { end: Status.PERMISSION_DENIED, text: 'RBAC: access denied' }],
+  [1, 'a new cluster', { end: Status.UNIMPLEMENTED, text: WRITE_ID_UNSUPPORTED }],
+])('sends ordinary writes for %i s after %s has rejected an ID', async (seconds, _name, reply) => {
   replyInTurn(reply, OK, LOST);
   await put();
+  await jest.advanceTimersByTimeAsync(seconds * 1_000 - 1);
   await expect(put()).rejects.toMatchObject({ outcomeUnknown: true });
   caller.channels.prefer('a');
-  await jest.advanceTimersByTimeAsync(60_001);
+  await jest.advanceTimersByTimeAsync(2);
   await put();
   expect(sent()).toEqual(['a PutOnce', 'a Put', 'a Put', 'a PutOnce']);
 });
@@ -108,4 +117,18 @@ test("adds no ID to a membership change, or to a write with the application's ow
     ['a MemberRemove', 'a Put'],
     ['', 'own'],
   ]);
+});
+
+test("reports an unknown outcome for a timeout that etcd's gRPC proxy returns as UNKNOWN", async () => {
+  replyInTurn(UNKNOWN_METHOD, { end: Status.UNKNOWN, text: EtcdError.TIMEOUT_LEADER_FAILED });
+  await expect(put()).rejects.toMatchObject({ code: 'unavailable', outcomeUnknown: true });
+});
+
+test("logs in again if etcd's gRPC proxy returns an invalid token as UNKNOWN", async () => {
+  const tokens = ['first', 'second'];
+  const logIn = (): Promise<string> => Promise.resolve(tokens.shift() as string);
+  caller = new Caller(caller.channels, { ...caller.settings, logIn });
+  replyInTurn({ end: Status.UNKNOWN, text: EtcdError.BAD_TOKEN });
+  await put();
+  expect(endpoints.calls.map(({ metadata }) => metadata.get('token'))).toEqual(['first', 'second']);
 });

@@ -2,16 +2,23 @@
 import {
   EMPTY_METADATA,
   type Metadata,
+  ONCE_SUFFIX,
   SequenceWindow,
   TRAILER_SEQUENCE_MAX,
   WRITE_ID,
+  WRITE_ID_UNSUPPORTED,
+  WRITE_TRAILER_BYTES,
   Status,
   type StatusCode,
   formatSessionUuid,
+  setWriteTrailer,
 } from '@conclave/base';
+import { allocate } from '@conclave/wire';
 
 /** An upgrade may add the support. */
 const UNSUPPORTED_MS = 60_000;
+/** The server has the support, and a new cluster enables it moments after its start. */
+const NOT_ENABLED_MS = 1_000;
 
 class Session extends SequenceWindow {
   readonly #id: string;
@@ -45,6 +52,20 @@ class Session extends SequenceWindow {
 export interface WriteId {
   readonly session: Session;
   readonly sequence: number;
+}
+
+export function withWriteId(request: Uint8Array, { session, sequence }: WriteId): Uint8Array {
+  const message = allocate(request.length + WRITE_TRAILER_BYTES);
+  message.set(request);
+  setWriteTrailer(message, sequence, session.lowest);
+  return message;
+}
+
+/** A transport looks up its headers by path, and would have to hash a new string for each call. */
+const ONCE_PATHS: Record<string, string> = {};
+
+export function oncePath(path: string): string {
+  return (ONCE_PATHS[path] ??= path + ONCE_SUFFIX);
 }
 
 /** Reports whether a server or a proxy has rejected the method that requires a write ID. */
@@ -81,7 +102,9 @@ export class WriteIds {
     );
   }
 
-  markUnsupported(url: string): void {
-    this.#unsupportedUntil.set(url, performance.now() + UNSUPPORTED_MS);
+  /** `message` is the server's rejection. */
+  markUnsupported(url: string, message: string): void {
+    const waitMs = message === WRITE_ID_UNSUPPORTED ? NOT_ENABLED_MS : UNSUPPORTED_MS;
+    this.#unsupportedUntil.set(url, performance.now() + waitMs);
   }
 }

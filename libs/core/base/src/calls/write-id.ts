@@ -10,7 +10,6 @@
  * The UUID names a client session, which the first write opens. It must have version 7, which starts with
  * its creation time. From that time, the cluster can tell a new session from one that it has forgotten.
  */
-import { concatBytes } from '../bytes.js';
 import { Status, type StatusCode } from './status.js';
 import type { WriteSequence } from './unary-call.js';
 
@@ -73,30 +72,30 @@ function positionOf(sequence: number, lowest: number): WriteSequence | null {
 /** The trailer is protobuf field 2047 with two 32-bit numbers, so the message stays valid for proxies. */
 export const WRITE_TRAILER_BYTES = 11;
 export const TRAILER_SEQUENCE_MAX = 2 ** 32 - 1;
-const TRAILER_HEAD = Uint8Array.of(0xfa, 0x7f, 8);
+/** The field's tag and length, in little-endian order. */
+const TRAILER_HEAD = 0x08_7f_fa;
 
-export function withWriteTrailer(
-  message: Uint8Array,
-  sequence: number,
-  lowest: number,
-): Uint8Array {
-  const trailer = new Uint8Array(WRITE_TRAILER_BYTES);
-  trailer.set(TRAILER_HEAD);
-  for (let i = 0; i < 4; i++) {
-    trailer[3 + i] = sequence >>> (8 * i);
-    trailer[7 + i] = lowest >>> (8 * i);
-  }
-  return concatBytes([message, trailer]);
+/** Fills the last `WRITE_TRAILER_BYTES` of `message`. */
+export function setWriteTrailer(message: Uint8Array, sequence: number, lowest: number): void {
+  const at = message.length - WRITE_TRAILER_BYTES;
+  setLittleEndian(message, at, 3, TRAILER_HEAD);
+  setLittleEndian(message, at + 3, 4, sequence);
+  setLittleEndian(message, at + 7, 4, lowest);
 }
 
 /** Returns null if the message has no valid trailer. */
 export function readWriteTrailer(message: Uint8Array): WriteSequence | null {
   const at = message.length - WRITE_TRAILER_BYTES;
-  if (at < 0 || !TRAILER_HEAD.every((byte, i) => message[at + i] === byte)) return null;
-  let [sequence, lowest] = [0, 0];
-  for (let i = 3; i >= 0; i--) {
-    sequence = 256 * sequence + (message[at + 3 + i] as number);
-    lowest = 256 * lowest + (message[at + 7 + i] as number);
-  }
-  return positionOf(sequence, lowest);
+  if (at < 0 || littleEndian(message, at, 3) !== TRAILER_HEAD) return null;
+  return positionOf(littleEndian(message, at + 3, 4), littleEndian(message, at + 7, 4));
+}
+
+function setLittleEndian(bytes: Uint8Array, at: number, size: number, value: number): void {
+  for (let i = 0; i < size; i++) bytes[at + i] = value >>> (8 * i);
+}
+
+function littleEndian(bytes: Uint8Array, at: number, size: number): number {
+  let value = 0;
+  for (let i = size - 1; i >= 0; i--) value = 256 * value + (bytes[at + i] as number);
+  return value;
 }

@@ -21,6 +21,7 @@
  * size of the stored bodies.
  */
 import {
+  EMPTY_BYTES,
   type EngineOp,
   type EngineRow,
   type Index,
@@ -30,7 +31,7 @@ import {
   assertLt,
 } from '@conclave/base';
 import { VarintReader, varintSize, writeVarint } from '@conclave/mvcc';
-import { type RequestHeader, SessionAnswer, SessionRow } from '@conclave/wire';
+import { type RequestHeader, type SessionAnswer, SessionRow } from '@conclave/wire';
 import { RowKind, idKey, keyId } from './persistence/rows.js';
 import type { ApplyErrorCode, ApplyResult } from './types.js';
 
@@ -85,6 +86,7 @@ export class Sessions {
   /** Least recently used first, unless `#isRestored` is set. */
   #sessions = new Map<bigint, Session>();
   #isRestored = false;
+  /** The most recently used session, if it is in `#dirty`. */
   #newest: Session | null = null;
   readonly #dirty = new Set<bigint>();
   #totalBytes = 0;
@@ -102,7 +104,7 @@ export class Sessions {
   /** Opens a session, or marks an open one as recently used. */
   open(id: bigint, index: Index, { user, startMs } = NO_OWNER): void {
     assert(id !== 0n, 'the session ID is not 0');
-    const open = this.#sessions.get(id);
+    const open = this.get(id);
     if (open !== undefined) return this.#use(open, index);
     const responses = new NumberMap<SessionAnswer>();
     this.#use({ id, user, startMs, mark: 1, lastIndex: index, bytes: 0, responses }, index);
@@ -111,16 +113,18 @@ export class Sessions {
 
   /** Closes a session. An unknown ID is ignored. */
   close(id: bigint): void {
-    const session = this.#sessions.get(id);
+    const session = this.get(id);
     if (session === undefined) return;
     this.#totalBytes -= session.bytes;
     this.#totalResponses -= session.responses.size;
     this.#sessions.delete(id);
+    if (this.#newest === session) this.#newest = null;
     this.#dirty.add(id);
   }
 
+  /** Comparing a bigint is faster than hashing it, and each write looks up its session several times. */
   protected get(id: bigint): Session | undefined {
-    return this.#sessions.get(id);
+    return this.#newest?.id === id ? this.#newest : this.#sessions.get(id);
   }
 
   protected closeAll(): void {
@@ -131,7 +135,7 @@ export class Sessions {
 
   /** Reports whether `admit` would let the write be applied, without changing anything. */
   isNew({ session: id, sequence, lowestUnanswered: lowest }: RequestHeader): boolean {
-    const session = this.#sessions.get(id);
+    const session = this.get(id);
     if (session === undefined || lowest > sequence) return false;
     return sequence >= session.mark && !session.responses.has(sequence);
   }
@@ -139,7 +143,7 @@ export class Sessions {
   /** Advances the mark and decides whether the write must be applied. */
   admit(header: RequestHeader, index: Index): Admission {
     const { session: id, sequence, lowestUnanswered: lowest, checksum } = header;
-    const session = this.#sessions.get(id);
+    const session = this.get(id);
     if (session === undefined) return { type: 'rejected', code: 'session-unknown' };
     this.#use(session, index);
     if (lowest > sequence || sequence < 1) return { type: 'rejected', code: 'sequence-too-low' };
@@ -160,7 +164,7 @@ export class Sessions {
     index: Index,
     result: ApplyResult,
   ): void {
-    const session = this.#sessions.get(id);
+    const session = this.get(id);
     if (session === undefined) return; // The entry closed its own session.
     assert(session.lastIndex === index, 'a result is recorded at the index of its admission');
     assert(
@@ -169,10 +173,15 @@ export class Sessions {
     );
     const body = storedBody(result);
     const keeps = body !== null && this.#canStore(session, body.length);
-    const response = SessionAnswer.create({ sequence, index, revision: result.revision, checksum });
-    if (keeps) response.body = compact(body);
-    if (!result.ok) response.error = result.code;
-    else response.dropped = !keeps || result.body === null;
+    const response: SessionAnswer = {
+      sequence,
+      index,
+      revision: result.revision,
+      error: result.ok ? '' : result.code,
+      body: keeps ? compact(body) : EMPTY_BYTES,
+      dropped: result.ok && (!keeps || result.body === null),
+      checksum,
+    };
     session.responses.set(sequence, response);
     session.bytes += response.body.length;
     this.#totalBytes += response.body.length;
@@ -215,11 +224,12 @@ export class Sessions {
   takeOps(ops: EngineOp[]): void {
     for (const id of this.#dirty) {
       const key = idKey(this.#rowKind, id);
-      const session = this.#sessions.get(id);
+      const session = this.get(id);
       if (session === undefined) ops.push({ type: 'delete', key });
       else ops.push({ type: 'put', key, value: encodeSession(session) });
     }
     this.#dirty.clear();
+    this.#newest = null;
   }
 
   /** Returns all rows, sorted by ID. */
@@ -234,8 +244,8 @@ export class Sessions {
   #use(session: Session, index: Index): void {
     assertLe(session.lastIndex, index, 'log indexes do not decrease');
     session.lastIndex = index;
-    this.#dirty.add(session.id);
     if (this.#newest === session) return;
+    this.#dirty.add(session.id);
     this.#newest = session;
     this.#sessions.delete(session.id);
     this.#sessions.set(session.id, session);

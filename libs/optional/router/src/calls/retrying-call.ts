@@ -245,7 +245,8 @@ export abstract class RetryingCall
   #writeSequence(entry: LinkEntry): WriteSequence | null {
     const slot = this.#slot;
     const { address, rule } = this.#route;
-    if (this.clientSequence !== null) return { ...this.clientSequence, address };
+    const client = this.clientSequence;
+    if (client !== null) return { sequence: client.sequence, lowest: client.lowest, address };
     if (slot !== null) return { sequence: slot.sequence, lowest: slot.session.lowest, address };
     // In the metadata, the address would stop the reads of different clients from sharing their headers.
     const needsAddress = rule.kind !== 'write' && entry.channel.needsClientAddresses === true;

@@ -44,7 +44,9 @@ function sequenced(inner: UnaryHandler, { position }: ParsedWriteId): UnaryHandl
       if (position !== null) return inner.handle(responder, callId, message, timeoutMs, position);
       const trailer = readWriteTrailer(message);
       if (trailer !== null) {
-        const request = message.subarray(0, -WRITE_TRAILER_BYTES);
+        // `subarray` is several times slower on a Node.js Buffer.
+        const size = message.length - WRITE_TRAILER_BYTES;
+        const request = new Uint8Array(message.buffer, message.byteOffset, size);
         return inner.handle(responder, callId, request, timeoutMs, trailer);
       }
       const rejected = { callId, requestBytes: message.length, isFinished: true, cancel() {} };
