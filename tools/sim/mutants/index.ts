@@ -16,6 +16,8 @@ import { QUOTA_MUTANTS } from './quotas.js';
 import { READ_CACHE } from './read-cache.js';
 import { RECOVERY } from './recovery.js';
 import { REGRESSIONS } from './regressions.js';
+import { SERVICE_UNIT } from './service.js';
+import { SLOW_HOSTS, SLOW_HOSTS_UNIT } from './slow-hosts.js';
 import { SHARED_WATCHES } from './shared-watches.js';
 import { UNIT } from './unit.js';
 import { UPGRADE, UPGRADE_UNIT } from './upgrade.js';
@@ -23,7 +25,7 @@ import { UPGRADE, UPGRADE_UNIT } from './upgrade.js';
 export type LeveledMutant = Mutant & { readonly level: string };
 
 const LEVELS = {
-  1: [CONSENSUS],
+  1: [CONSENSUS, SLOW_HOSTS],
   2: [
     CLUSTER,
     MEMBERSHIP,
@@ -38,7 +40,16 @@ const LEVELS = {
     FAILOVER,
   ],
   accidents: [ACCIDENTS, RECOVERY, REGRESSIONS],
-  unit: [UNIT, UPGRADE_UNIT, ACCIDENTS_UNIT, FAILOVER_UNIT, ACCESS_UNIT, POLLING_UNIT],
+  unit: [
+    UNIT,
+    UPGRADE_UNIT,
+    ACCIDENTS_UNIT,
+    FAILOVER_UNIT,
+    ACCESS_UNIT,
+    POLLING_UNIT,
+    SERVICE_UNIT,
+    SLOW_HOSTS_UNIT,
+  ],
 };
 
 export const MUTANTS: readonly LeveledMutant[] = Object.entries(LEVELS).flatMap(([level, lists]) =>

@@ -84,7 +84,7 @@ function isIdle(r: Raft): boolean {
 function tickLeader(r: Raft, ticks: number): void {
   // A leader with a stalled disk would block every write. The only voter has no successor, and keeps
   // serving reads and keepalives.
-  if (r.isDiskStalled && !r.tracker.isSingleton(r.slot)) {
+  if (r.isDiskStalled && !r.tracker.isQuorum(r.slot)) {
     r.emit({ kind: 'disk-stalled', term: r.term });
     handOffLeadership(r);
     becomeFollower(r, r.term, 0);

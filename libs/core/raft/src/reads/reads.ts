@@ -17,8 +17,27 @@ export function requestRead(r: Raft, context: number): boolean {
   return true;
 }
 
-/** Queues a local or forwarded request on the leader. */
-export function addRead(r: Raft, from: Slot, context: number): boolean {
+/**
+ * Handles a follower's request on the leader. Returns false if too many reads are pending.
+ *
+ * A read index is valid if no leader of a later term was elected before the read began. Such a leader
+ * had the votes of a quorum, which never return to this term. So it suffices that a quorum was in this
+ * term at some time after the read began, which a round of heartbeats shows. The request shows the same
+ * for its sender: it was created after the read began, `step` has checked its term, and requests are
+ * never relayed. If the sender and the leader are a quorum, the round is therefore unnecessary.
+ *
+ * The tracker counts the sender exactly as it would count its response to a heartbeat, so learners, joint
+ * configurations and pending changes need no rule of their own. The request proves nothing about a read
+ * that began after it was sent, so it confirms no other.
+ */
+export function handleReadIndex(r: Raft, { from, context }: RaftMessage): boolean {
+  if (!hasCommittedInTerm(r) || !r.tracker.isQuorum(r.slot, from)) return addRead(r, from, context);
+  r.send(readIndexResponse(from, r.slot, r.term, r.log.commit, context));
+  return true;
+}
+
+/** Queues a local or forwarded request until a round of heartbeats confirms it. */
+function addRead(r: Raft, from: Slot, context: number): boolean {
   const added = r.reads.add(from, context, hasCommittedInTerm(r) ? r.log.commit : -1);
   if (added && hasCommittedInTerm(r)) completeReads(r);
   return added;
@@ -31,7 +50,7 @@ export function hasCommittedInTerm(r: Raft): boolean {
 
 /** Completes the reads that a quorum has confirmed. A single voter needs no heartbeats. */
 export function completeReads(r: Raft): void {
-  if (r.tracker.isSingleton(r.slot)) r.reads.startRound();
+  if (r.tracker.isQuorum(r.slot)) r.reads.startRound();
   const own = r.tracker.get(r.slot);
   if (own !== undefined) own.readAck = r.reads.round;
   const confirmed = r.tracker.quorumReadAck();

@@ -339,16 +339,55 @@ describe('heartbeat responses', () => {
   });
 
   test("complete a forwarded read with the follower's request number and the index", () => {
-    const l = leader(3);
-    for (const from of [2, 3]) l.receive(APPEND_RESPONSE, from, { index: 1 });
+    const l = leader(4);
+    for (const from of [2, 3, 4]) l.receive(APPEND_RESPONSE, from, { index: 1 });
     l.drain();
     l.receive(READ_INDEX, 3, { context: 41 });
     const context = l.drain().find((m) => m.type === HEARTBEAT)?.context ?? 0;
-    l.receive(HEARTBEAT_RESPONSE, 2, { context });
+    for (const from of [2, 4]) l.receive(HEARTBEAT_RESPONSE, from, { context });
     expect(l.drain()).toEqual([
       testMessage(MessageType.READ_INDEX_RESPONSE, 1, 3, 2, { index: 1, context: 41 }),
     ]);
     expect(l.reads).toEqual([]);
+  });
+});
+
+describe("a follower's read", () => {
+  function committed(size: number, learners: number[] = []): IsolatedNode {
+    const l = leader(size, {}, learners);
+    for (let from = 2; from <= size; from++) l.receive(APPEND_RESPONSE, from, { index: 1 });
+    l.drain();
+    return l;
+  }
+  const responses = (l: IsolatedNode) =>
+    l.drain().filter(({ type }) => type === MessageType.READ_INDEX_RESPONSE);
+
+  test('needs no heartbeat if the follower and the leader are a quorum', () => {
+    const l = committed(3);
+    l.receive(READ_INDEX, 3, { context: 41 });
+    expect(l.drain()).toEqual([
+      testMessage(MessageType.READ_INDEX_RESPONSE, 1, 3, 2, { index: 1, context: 41 }),
+    ]);
+  });
+
+  test.each([
+    ['there are four voters', () => committed(4), 3, {}],
+    ['it is from a learner', () => committed(3, [4]), 4, {}],
+    ['the leader has not committed in its term', () => leader(3), 3, {}],
+    ['it is from an earlier term', () => committed(3), 3, { term: 1 }],
+  ])('is not confirmed by its request if %s', (_name, create, from, fields) => {
+    const l = create();
+    l.receive(READ_INDEX, from, { context: 41, ...fields });
+    expect(responses(l)).toEqual([]);
+  });
+
+  test('does not confirm the reads of other members', () => {
+    const l = committed(3, [4]);
+    l.node.readIndex(7);
+    l.receive(READ_INDEX, 4, { context: 40 });
+    l.drain();
+    l.receive(READ_INDEX, 3, { context: 41 });
+    expect([responses(l).map(({ to }) => to), l.reads]).toEqual([[3], []]);
   });
 });
 

@@ -5,7 +5,7 @@ import { maybeCommit } from '../replication/commit.js';
 import type { Progress } from '../tracker/progress.js';
 import { proposeForwarded } from '../replication/propose.js';
 import type { Raft } from '../raft.js';
-import { addRead, completeReads } from '../reads/reads.js';
+import { completeReads, handleReadIndex } from '../reads/reads.js';
 import { sendAppend, sendAppends } from '../replication/replication.js';
 import { repeatAnnouncement } from '../replication/snapshot.js';
 import { maybeSendTimeoutNow, transferLeader } from '../election/transfer.js';
@@ -30,7 +30,7 @@ export function stepLeader(r: Raft, m: RaftMessage): void {
       proposeForwarded(r, m);
       return;
     case MessageType.READ_INDEX:
-      if (!addRead(r, m.from, m.context)) r.ignore(m, 'queue-full');
+      if (!handleReadIndex(r, m)) r.ignore(m, 'queue-full');
       return;
     case MessageType.TRANSFER_LEADER:
       transferLeader(r, m.context === 0 ? m.from : m.context);

@@ -24,7 +24,18 @@ describe('Tracker', () => {
     ['the other half has two', { voters: [1], votersOutgoing: [1, 2] }, false],
     ['one voter and a learner', { voters: [1], learners: [2] }, true],
   ])('a single member is a quorum: %s', (_name, changes, expected) => {
-    expect(tracker(changes).isSingleton(1)).toBe(expected);
+    expect(tracker(changes).isQuorum(1)).toBe(expected);
+  });
+
+  test.each([
+    ['three voters', { voters: [1, 2, 3] }, true],
+    ['four voters', { voters: [1, 2, 3, 4] }, false],
+    ['one is a learner', { voters: [1, 3], learners: [2] }, false],
+    ['both halves', { voters: [1, 2, 3], votersOutgoing: [1, 2, 4] }, true],
+    ['one is joining', { voters: [1, 2, 3], votersOutgoing: [1, 3, 4] }, false],
+    ['one is leaving', { voters: [1, 3, 4], votersOutgoing: [1, 2, 3] }, false],
+  ])('two members are a quorum: %s', (_name, changes, expected) => {
+    expect(tracker(changes).isQuorum(1, 2)).toBe(expected);
   });
 
   test('keeps the progress of a promoted or demoted member', () => {

@@ -65,14 +65,10 @@ export class Tracker {
     return this.confState.voters.includes(slot) || this.confState.votersOutgoing.includes(slot);
   }
 
-  /** True if `slot` alone is a quorum. */
-  isSingleton(slot: Slot): boolean {
-    const { voters, votersOutgoing } = this.confState;
-    return (
-      voters.length === 1 &&
-      voters[0] === slot &&
-      (votersOutgoing.length === 0 || (votersOutgoing.length === 1 && votersOutgoing[0] === slot))
-    );
+  /** True if these one or two members are a quorum. */
+  isQuorum(one: Slot, other: Slot = one): boolean {
+    const present = { acked: (slot: Slot) => (slot === one || slot === other ? 1 : 0) };
+    return jointIndex(this.confState.voters, this.confState.votersOutgoing, present) === 1;
   }
 
   /** The highest index that is durable on a quorum. */

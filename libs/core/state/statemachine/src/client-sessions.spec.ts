@@ -119,3 +119,12 @@ test('a recovery ends all sessions', () => {
   expect(cluster.put(1, { memberStartMs: 2_000 })).toBe('write-id-expired');
   expect(cluster.member.machine.writeIdHorizonMs).toBe(2_000);
 });
+
+test('stores a session again after each batch in which it has a write', () => {
+  const cluster = new Cluster();
+  cluster.put(1);
+  cluster.member.write();
+  expect(cluster.put(1, { sequence: 2 })).toBe(3);
+  cluster.restart();
+  expect(cluster.put(1, { sequence: 2 })).toBe(3);
+});
