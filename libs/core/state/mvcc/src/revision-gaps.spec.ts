@@ -218,3 +218,20 @@ test(`every revision can be read across any number of gaps, batches and restarts
     for (const [revision, keys] of lists) expect(list(harness, revision)).toBe(keys);
   }
 });
+
+test('arithmetic counts only the revisions that writes have', () => {
+  const gaps = new RevisionGaps([
+    { after: 3, end: 10 },
+    { after: 12, end: 20 },
+    { after: 20, end: 30 },
+  ]);
+  const written = [1, 2, 3, 11, 12, 31, 32];
+  expect([3, 4, 9, 10, 25].map((one) => gaps.atOrBefore(one))).toEqual([3, 3, 3, 10, 20]);
+  for (let to = 1; to <= 32; to++) {
+    const earlier = written.filter((one) => one <= to).reverse();
+    expect(earlier.map((_, writes) => gaps.before(to, writes))).toEqual(earlier);
+    for (let from = 1; from <= 32; from++) {
+      expect(gaps.writesBetween(from, to)).toBe(earlier.filter((one) => one > from).length);
+    }
+  }
+});

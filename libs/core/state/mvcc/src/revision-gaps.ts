@@ -65,6 +65,30 @@ export class RevisionGaps {
     return Math.max(revision, this.last?.end ?? 0) + 1;
   }
 
+  /** Returns `revision`, or the recovered revision if it is skipped. */
+  atOrBefore(revision: Revision): Revision {
+    return Math.min(revision, this.next(revision)?.after ?? revision);
+  }
+
+  /** Returns the store's revision `writes` writes before `revision`. Use it instead of subtraction. */
+  before(revision: Revision, writes = 1): Revision {
+    const from = this.atOrBefore(revision);
+    let result = from - writes;
+    for (const { after, end } of this.#gaps.toReversed()) {
+      if (result <= end && end <= from) result -= end - after;
+    }
+    return result;
+  }
+
+  /** Counts the writes after `from`, up to and including `to`. `from` must not be compacted. */
+  writesBetween(from: Revision, to: Revision): number {
+    let writes = Math.max(0, to - from);
+    for (const { after, end } of this.#gaps) {
+      writes -= Math.max(0, Math.min(to, end) - Math.max(from, after));
+    }
+    return writes;
+  }
+
   /** Adds a gap, which replaces an uncrossed one. Gaps that are compacted are dropped. */
   with(gap: RevisionGap, compactRevision: Revision): RevisionGaps {
     const earlier = this.#gaps.filter(({ end }) => end > compactRevision && end <= gap.after);

@@ -161,9 +161,13 @@ function serveTxn(api: ApiContext, call: UnaryCall, request: TxnRequest): void {
 /** A physical compaction responds once this member has removed the compacted data. */
 export function compact(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const request = CompactionRequest.decode(body);
-  api.write(call, RequestField.COMPACTION, body, (result) => {
+  const { store } = api.replica.machine;
+  // A job that subtracts from the current revision can arrive at a skipped one.
+  const revision = store.gaps.atOrBefore(request.revision);
+  const entry =
+    revision === request.revision ? body : CompactionRequest.encode({ ...request, revision });
+  api.write(call, RequestField.COMPACTION, entry, (result) => {
     if (!request.physical) return api.reply(call, result);
-    const { store } = api.replica.machine;
-    store.whenCompacted(request.revision, () => api.reply(call, result));
+    store.whenCompacted(revision, () => api.reply(call, result));
   });
 }

@@ -1,4 +1,5 @@
 import { NO_PROBE } from '@conclave/base';
+import { RevisionGaps } from '@conclave/mvcc';
 import { CompactionRequest, RequestField } from '@conclave/wire';
 import { AutoCompaction, type AutoCompactionPolicy } from './auto-compaction.js';
 import type { Machine } from '@conclave/statemachine';
@@ -22,7 +23,7 @@ class GrowingMember {
   };
   readonly compaction: AutoCompaction;
 
-  constructor(policy: AutoCompactionPolicy) {
+  constructor(policy: AutoCompactionPolicy, gaps = RevisionGaps.NONE) {
     const isLeader = (): boolean => this.isLeader;
     const revision = (): number => this.revision;
     const replica = {
@@ -30,7 +31,7 @@ class GrowingMember {
         return isLeader();
       },
       get machine(): Machine {
-        return { store: { revision: revision() } } as unknown as Machine;
+        return { store: { revision: revision(), gaps } } as unknown as Machine;
       },
       propose: (p: Proposal, _timeoutMs: number, done: (result: ProposalResult) => void) => {
         expect(p.field).toBe(RequestField.COMPACTION);
@@ -115,4 +116,17 @@ describe('revision', () => {
     member.advance(HOUR);
     expect(member.requests.length).toBe(2);
   });
+});
+
+test('retention by revision counts the writes on both sides of a gap', () => {
+  const gaps = new RevisionGaps([{ after: 5_000, end: 1e13 }]);
+  const member = new GrowingMember({ mode: 'revision', keep: 1_000 }, gaps);
+  member.revision = 1e13;
+  member.advance(20 * MINUTE);
+  expect(member.requests.map(([, revision]) => revision)).toEqual([
+    4_300,
+    4_600,
+    4_900,
+    1e13 + 200,
+  ]);
 });

@@ -26,7 +26,7 @@ export const PERIOD_MS_MAX = 1_000_000 * (HOUR_MS / SAMPLES_PER_INTERVAL);
  *
  * `periodic` with period P: every member samples its revision ten times per min(P, 1 h), so that a
  * new leader has the revision from P ago. The first compaction runs P after startup, and later ones
- * every min(P, 1 h). `revision`: every 5 minutes, compacts to the current revision minus `keep`.
+ * every min(P, 1 h). `revision`: every 5 minutes, compacts all but the last `keep` writes.
  *
  * A failed compaction is retried at the next sample.
  */
@@ -80,7 +80,8 @@ export class AutoCompaction {
 
   #target(): Revision {
     if (this.#policy.mode === 'periodic') return this.#samples[0] as Revision;
-    return this.#ports.replica.machine.store.revision - this.#policy.keep;
+    const { gaps, revision } = this.#ports.replica.machine.store;
+    return gaps.before(revision, this.#policy.keep);
   }
 
   #sample(): void {

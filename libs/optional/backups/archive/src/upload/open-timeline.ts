@@ -286,10 +286,10 @@ function* describeStart(
   wasClosed: boolean,
 ): Steps<TimelineRecord> {
   const { index: startIndex, parentId } = context.machine.archive;
-  const { revision } = context.machine.store;
+  const { revision, gaps } = context.machine.store;
   const since = yield* readSinceRestore(context, startIndex, context.machine.appliedIndex);
   // An entry creates at most one revision.
-  const sharedRevision = since?.timelines === 1 ? revision - since.changes : null;
+  const sharedRevision = since?.timelines === 1 ? gaps.before(revision, since.changes) : null;
   const isCopy = parentId !== 0n && since?.hasChanges === false;
   const supersedes: Record<string, Index> = {};
   const parent = others.find(({ id }) => id === formatId(parentId));
