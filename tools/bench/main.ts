@@ -8,6 +8,7 @@ import { writeIds } from './write-ids.js';
 import { backup } from './backup/main.js';
 import { type Command, UsageError, exitAfter } from '../command.js';
 import { failover } from './failover/main.js';
+import { hosts } from './hosts/main.js';
 import { isolation } from './isolation/main.js';
 import { loadCommand } from './key-load.js';
 import { kubernetes } from './kubernetes/main.js';
@@ -18,6 +19,7 @@ import { soak } from './soak/main.js';
 import { standby } from './standby.js';
 
 const COMMANDS: Record<string, Command> = {
+  hosts,
   ordinary,
   report,
   features,

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KvService } from '@conclave/wire';
 import { type Options, defineCommand, log } from '../command.js';
-import { Cluster, SERVER_FLAGS, conclaveProgram, etcdProgram } from './cluster.js';
+import { Cluster, type Program, SERVER_FLAGS, conclaveProgram, etcdProgram } from './cluster.js';
 import { newResources } from './kubernetes/resources.js';
 import { Workload } from './kubernetes/workload.js';
 import { Load } from './load.js';
@@ -20,6 +20,7 @@ import {
   paragraphs,
   row,
 } from './page.js';
+import { passesOf } from './report/stage.js';
 import { cpuMeter, residentMib, threadSeconds } from './resource-usage.js';
 import {
   type Figures,
@@ -39,10 +40,12 @@ const FLAGS = {
   seconds: [10, 'Duration of each rate in a round'],
   warmUp: [30, 'Seconds at 500 writes per second before the first round'],
   peer: ['', 'Also measure this etcd'],
+  against: ['', 'Compare with this conclave-node bundle instead'],
   ...SERVER_FLAGS,
   ...RESULT_FLAGS,
 } as const;
 
+const BASELINE = 'baseline';
 const SIZE = { pods: 2_000, nodes: 1, podBytes: 4_096 };
 const RATES = [20, 200];
 const WARM_UP_RATE = 500;
@@ -74,9 +77,21 @@ export const ordinary = defineCommand(
   (options) => measureOrPublish(ORDINARY, options, (file) => measure(options, file)),
 );
 
-/** The clusters run side by side, so that each is warmed up once. An idle one takes little CPU. */
 async function measure(options: Options<typeof FLAGS>, file: ResultsFile): Promise<string[]> {
-  const programs = [conclaveProgram(options), ...(options.peer ? [etcdProgram(options)] : [])];
+  const { against, peer } = options;
+  const programs = [conclaveProgram(options)];
+  if (against) programs.push({ ...conclaveProgram({ ...options, node: against }), name: BASELINE });
+  else if (peer) programs.push(etcdProgram(options));
+  const passes = passesOf(against);
+  const rounds = Math.ceil(options.rounds / passes.length);
+  for (const isSwapped of passes) {
+    await measurePass(isSwapped ? programs.toReversed() : programs, { ...options, rounds }, file);
+  }
+  return table(file.results, against ? BASELINE : undefined);
+}
+
+/** The clusters run side by side, so that each is warmed up once. An idle one takes little CPU. */
+async function measurePass(programs: Program[], options: Options<typeof FLAGS>, file: ResultsFile) {
   const clusters: Cluster[] = [];
   for (const program of programs) clusters.push(await Cluster.start(program, { members: 3 }));
   const record = ({ program }: Cluster, scenario: string, figures: Figures): void => {
@@ -101,7 +116,6 @@ async function measure(options: Options<typeof FLAGS>, file: ResultsFile): Promi
   }
   for (const workload of workloads) workload.close();
   await Promise.all(clusters.map((cluster) => cluster.stop()));
-  return table(file.results);
 }
 
 /** Updates the pods in turn while one API server watches them. */
@@ -126,8 +140,8 @@ const pidsOf = ({ members }: Cluster): number[] => members.map((member) => membe
 const memoryMib = (cluster: Cluster): number =>
   median(pidsOf(cluster).map((pid) => residentMib(pid)));
 
-function table(results: Pick<Results, 'scenarios'>): string[] {
-  const peer = peerOf(results) ?? 'etcd';
+function table(results: Pick<Results, 'scenarios'>, baseline?: string): string[] {
+  const peer = baseline ?? peerOf(results) ?? 'etcd';
   const rows = ROWS.map(([title, scenario, figure]) => {
     const point = results.scenarios[scenario]?.[0];
     const value = (system: string): string => {
@@ -137,5 +151,5 @@ function table(results: Pick<Results, 'scenarios'>): string[] {
     const ratio = ratioOf(point, { system: OURS, figure }, { system: peer, figure });
     return row(title, value(OURS), value(peer), cell(ratio, hundredths));
   });
-  return [...head('Measurement', OURS, peer, `${OURS} / etcd`), ...rows];
+  return [...head('Measurement', OURS, peer, `${OURS} / ${baseline ?? 'etcd'}`), ...rows];
 }

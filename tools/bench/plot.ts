@@ -1,5 +1,5 @@
 /**
- * Renders a line chart with error bars as SVG. It has its own background for light and dark themes, and
+ * Renders charts with error bars as SVG. A chart has its own background for light and dark themes, and
  * needs no scripts or fonts.
  */
 import { whole } from './page.js';
@@ -20,6 +20,7 @@ const WIDTH = 416;
 const HEIGHT = 270;
 /** The area between the axes. */
 const BOX = { left: 44, right: 316, top: 52, bottom: 218 };
+const DOTS = { width: 720, left: 236, right: 686, top: 74, rowHeight: 26 };
 const TICKS = 4;
 /** Minimum vertical distance between line labels. */
 const LABEL_GAP = 15;
@@ -62,13 +63,7 @@ export function plot({ title, unit, xTitle, ...chart }: Chart, points: readonly 
   const names = apart(
     lines.map(({ values }) => y(values.findLast((value) => value !== null)!.median)),
   );
-  return [
-    `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${HEIGHT}" width="${WIDTH}" ` +
-      `height="${HEIGHT}" role="img" aria-label="${escape(`${title}: ${unit}`)}">`,
-    `  <style>${STYLE}\n  </style>`,
-    `  <rect class="ground" x="0.5" y="0.5" width="${WIDTH - 1}" height="${HEIGHT - 1}" rx="6"/>`,
-    `  <text class="title" x="14" y="22">${escape(title)}</text>`,
-    `  <text x="14" y="39">${escape(unit)}</text>`,
+  return svg(title, unit, WIDTH, HEIGHT, [
     ...grid.flatMap((value) => [
       `  <path class="grid" d="M${BOX.left} ${y(value)}H${right + 6}"/>`,
       `  <text x="${BOX.left - 6}" y="${y(value) + 4}" text-anchor="end">${numberText(value)}</text>`,
@@ -79,6 +74,60 @@ export function plot({ title, unit, xTitle, ...chart }: Chart, points: readonly 
     `  <text x="${(BOX.left + BOX.right) / 2}" y="${BOX.bottom + 37}" text-anchor="middle">` +
       `${escape(xTitle)}</text>`,
     ...lines.flatMap((line, at) => lineOf(line, CLASSES[at]!, x, y, names[at]!)),
+  ]);
+}
+
+/** Draws one row of dots for each label, on a logarithmic axis from 1. `names` label up to three values. */
+export function dotPlot(
+  title: string,
+  unit: string,
+  names: readonly string[],
+  rows: readonly { label: string; values: readonly (Spread | null)[] }[],
+): string {
+  const { width, left, right, top, rowHeight } = DOTS;
+  const most = Math.max(10, ...rows.flatMap(({ values }) => values.map((one) => one?.max ?? 0)));
+  const decades = Math.ceil(Math.log10(most));
+  const x: Scale = (value) => round(left + (Math.log10(value) * (right - left)) / decades);
+  const bottom = top + rows.length * rowHeight;
+  const ticks = Array.from({ length: decades + 1 }, (_, i) => 10 ** i);
+  return svg(title, unit, width, bottom + 30, [
+    ...names.flatMap((name, i) => [
+      `  <circle class="${CLASSES[i]}" cx="${left + 110 * i}" cy="${top - 14}" r="4"/>`,
+      `  <text x="${left + 110 * i + 9}" y="${top - 10}">${escape(name)}</text>`,
+    ]),
+    ...ticks.flatMap((tick) => [
+      `  <path class="grid" d="M${x(tick)} ${top}V${bottom}"/>`,
+      `  <text x="${x(tick)}" y="${bottom + 17}" text-anchor="middle">${whole(tick)}</text>`,
+    ]),
+    ...rows.flatMap(({ label, values }, at) => {
+      const middle = top + (at + 0.5) * rowHeight;
+      const dots = values.flatMap((value, i) => {
+        if (value === null) return [];
+        // Equal values must not hide each other.
+        const y = middle + [-4, 4, 0][i]!;
+        return [
+          `  <path class="${CLASSES[i]}" d="M${x(value.min)} ${y}H${x(value.max)}"/>`,
+          `  <circle class="${CLASSES[i]}" cx="${x(value.median)}" cy="${y}" r="4"/>`,
+        ];
+      });
+      return [
+        `  <path class="grid" d="M14 ${middle + rowHeight / 2}H${right}"/>`,
+        `  <text x="14" y="${middle + 4}">${escape(label)}</text>`,
+        ...dots,
+      ];
+    }),
+  ]);
+}
+
+function svg(title: string, unit: string, width: number, height: number, body: string[]): string {
+  return [
+    `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" ` +
+      `height="${height}" role="img" aria-label="${escape(`${title}: ${unit}`)}">`,
+    `  <style>${STYLE}\n  </style>`,
+    `  <rect class="ground" x="0.5" y="0.5" width="${width - 1}" height="${height - 1}" rx="6"/>`,
+    `  <text class="title" x="14" y="22">${escape(title)}</text>`,
+    `  <text x="14" y="39">${escape(unit)}</text>`,
+    ...body,
     '</svg>',
     '',
   ].join('\n');

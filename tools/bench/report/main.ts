@@ -14,7 +14,7 @@ import {
   type Row,
   type Scenario,
 } from './scenarios.js';
-import { PEER, Stage, baselineOf } from './stage.js';
+import { PEER, Stage, baselineOf, passesOf } from './stage.js';
 import { FEATURES, REPORT, baselineTable } from './tables.js';
 
 const FLAGS = {
@@ -68,11 +68,15 @@ function runSuite(
     const ours = conclaveProgram(options);
     const other = against ? conclaveProgram({ ...options, node: against }) : etcdProgram(options);
     let stage: Stage | undefined;
-    for (const [id, scenario] of Object.entries(scenarios)) {
-      if (!selected.includes(id)) continue;
-      if (stage?.setup !== scenario.stage) {
+    const failed = new Set<string>();
+    const steps = passesOf(against).flatMap((isSwapped) =>
+      Object.entries(scenarios).map(([id, scenario]) => ({ id, scenario, isSwapped })),
+    );
+    for (const { id, scenario, isSwapped } of steps) {
+      if (!selected.includes(id) || failed.has(id)) continue;
+      if (stage?.setup !== scenario.stage || stage.isSwapped !== isSwapped) {
         await stage?.stop();
-        stage = new Stage(scenario.stage, ours, other);
+        stage = new Stage(scenario.stage, ours, other, isSwapped);
       }
       try {
         await runScenario(id, scenario, stage, options, file);
@@ -80,6 +84,7 @@ function runSuite(
         // The other scenarios still run, on new clusters.
         log(`${id} FAILED: ${messageOf(error)}`);
         process.exitCode = 1;
+        failed.add(id);
         delete file.results.scenarios[id];
         await stage.stop();
         stage = undefined;
@@ -102,7 +107,8 @@ async function runScenario(
   const measure: Measure = MEASURES[scenario.measure];
   const names = (scenario.systems ?? [OURS, PEER]).flatMap((name) => {
     if (name === PEER) return options.against === '' ? [stage.other.name] : [];
-    return options.against === '' ? [name] : [name, baselineOf(name)];
+    if (options.against === '') return [name];
+    return stage.isSwapped ? [baselineOf(name), name] : [name, baselineOf(name)];
   });
   for (const x of scenario.curve?.values ?? [null]) {
     const settings = settingsOf(scenario, x, options);
@@ -118,7 +124,7 @@ async function runScenario(
       file.record(id, { x }, name, figures, x !== null);
       log(`${id}${x === null ? '' : ` ${x}`}, ${name}: ${figuresText(figures)}`);
     };
-    for (let round = 0; round < settings.rounds; round++) {
+    for (let round = 0; round < settings.rounds / passesOf(options.against).length; round++) {
       if (measure.isConcurrent) await Promise.all(names.map(record));
       else for (const name of names) await record(name);
     }

@@ -17,6 +17,12 @@ const BASELINE = ' (baseline)';
 /** Returns the name of the same system in the build that `--against` selects. */
 export const baselineOf = (system: string): string => system + BASELINE;
 
+/**
+ * Returns, for each pass, whether the baseline goes first. The order in which two builds are started, filled
+ * and measured affects their results, so each goes first for half of the rounds, on new clusters.
+ */
+export const passesOf = (against: string): boolean[] => (against === '' ? [false] : [false, true]);
+
 export interface StageSetup extends Setup {
   readonly auth?: boolean;
 }
@@ -46,6 +52,7 @@ export class Stage {
     readonly setup: StageSetup,
     readonly ours: Program,
     readonly other: Program,
+    readonly isSwapped = false,
   ) {}
 
   /** Starts the cluster on first use. The result is valid until a process restarts. */

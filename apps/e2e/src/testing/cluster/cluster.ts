@@ -37,6 +37,8 @@ export interface MemberSlot extends HttpServerProcess {
   flags: readonly string[];
   /** Extra environment variables for every start. */
   env?: Record<string, string>;
+  /** A command that executes the member's command, such as `nsenter`. */
+  readonly launcher?: readonly string[];
 }
 
 export interface GatewaySlot extends HttpServerProcess {
@@ -212,7 +214,8 @@ export class TestCluster {
     ];
     const served = member.build === 'node-failpoints' ? { GOFAIL_HTTP: member.failpoints } : {};
     const command = this.#options.command ?? [process.execPath, bundle(member.build)];
-    member.process = this.#spawn([...command, ...args], { ...served, ...member.env, ...env });
+    const line = [...(member.launcher ?? []), ...command, ...args];
+    member.process = this.#spawn(line, { ...served, ...member.env, ...env });
     this.#started.push(member.process);
   }
 

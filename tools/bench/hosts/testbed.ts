@@ -1,0 +1,99 @@
+/** One store on the rig: its members, and a gateway on the client's host. etcd's gateway is its gRPC proxy. */
+import { randomBytes } from 'node:crypto';
+import * as path from 'node:path';
+import { KvService } from '@conclave/wire';
+import { TestProcess } from '../../../apps/e2e/src/testing/process.js';
+import { Cluster, type Member, type Program } from '../cluster.js';
+import { Connection } from '../connection.js';
+import { Load } from '../load.js';
+import { OURS } from '../results.js';
+import { type Conditions, Rig } from './rig.js';
+
+const KEYS = 500;
+const WARM_UP_REQUESTS = 2_000;
+/** A starved process runs for 50 ms of each period, as it would under a CPU limit. */
+const STARVATION = { periodMs: 400, stoppedMs: 350 };
+
+export const put = (connection: Connection, n: number, valueBytes = 512): Promise<unknown> =>
+  connection.send(KvService.put, {
+    key: Buffer.from(`k/${n % KEYS}`),
+    value: randomBytes(valueBytes),
+  });
+
+export const get = (connection: Connection): Promise<unknown> =>
+  connection.send(KvService.range, { key: Buffer.from('k/0') });
+
+export class Testbed {
+  readonly gateway: Connection;
+
+  private constructor(
+    readonly rig: Rig,
+    readonly cluster: Cluster,
+    readonly gatewayUrl: string,
+  ) {
+    this.gateway = new Connection(gatewayUrl);
+  }
+
+  static async start(
+    program: Program,
+    members: number,
+    conditions: Conditions = {},
+  ): Promise<Testbed> {
+    const rig = new Rig(members);
+    let placed = 0;
+    const cluster = await Cluster.start(program, {
+      members,
+      async configure(member) {
+        await rig.place(member);
+        if (++placed === members) await rig.set(conditions);
+      },
+    });
+    const testbed = new Testbed(rig, cluster, await startGateway(cluster));
+    await cluster.retry('starting the gateway', () => get(testbed.gateway));
+    return testbed;
+  }
+
+  /** Lets Node.js compile its code. */
+  async warmUp(): Promise<void> {
+    const all = [this.gateway, ...this.cluster.members.map(({ connection }) => connection)];
+    await new Load({ clients: 48, total: WARM_UP_REQUESTS }, (client, n) =>
+      (n % 2 === 0 ? put : get)(all[client % all.length]!, n),
+    ).checked();
+  }
+
+  async roles(): Promise<{ leader: Member; follower: Member; term: number }> {
+    const { leader, term } = await this.cluster.leadership();
+    return { leader, term, follower: this.cluster.members.find((member) => member !== leader)! };
+  }
+
+  async stop(): Promise<void> {
+    this.gateway.close();
+    await this.cluster.stop();
+    await this.rig.stop();
+  }
+}
+
+async function startGateway({ harness, program, urls }: Cluster): Promise<string> {
+  if (program.name === OURS) return (await harness.newGateway('gateway')).clientUrl;
+  const { name, clientUrl } = await harness.reserve('proxy');
+  const process = new TestProcess(program.command[0]!, [
+    'grpc-proxy',
+    'start',
+    `--endpoints=${urls.join(',')}`,
+    `--listen-addr=${new URL(clientUrl).host}`,
+    `--data-dir=${path.join(harness.directory, name)}`,
+  ]);
+  harness.gateways.push({ name, clientUrl, process, build: 'gateway' });
+  return clientUrl;
+}
+
+/** Starves a member of CPU time until the returned function is called. */
+export function starve({ process: { child } }: Member): () => void {
+  const pause = (): void => {
+    child.kill('SIGSTOP');
+    setTimeout(() => child.kill('SIGCONT'), STARVATION.stoppedMs);
+  };
+  const timer = setInterval(pause, STARVATION.periodMs);
+  pause();
+  return () => clearInterval(timer);
+}
