@@ -81,6 +81,7 @@ async function startGateway({ harness, program, urls }: Cluster): Promise<string
     'start',
     `--endpoints=${urls.join(',')}`,
     `--listen-addr=${new URL(clientUrl).host}`,
+    `--advertise-client-url=${clientUrl}`,
     `--data-dir=${path.join(harness.directory, name)}`,
   ]);
   harness.gateways.push({ name, clientUrl, process, build: 'gateway' });
