@@ -7,7 +7,7 @@ import { put } from '../operations.js';
 import { warnAboutUnknownOptions } from '../usage-warnings.js';
 import { Staleness } from '../watch/staleness.js';
 import type { RecipeClient } from './recipe-client.js';
-import { isCompacted, STREAM_OPTIONS, type StreamOptions } from './follow.js';
+import { isCompacted, isSameVersion, STREAM_OPTIONS, type StreamOptions } from './follow.js';
 import { acquireTicket, Lock, TTL_DEFAULT } from './lock.js';
 import { lostError, queueOf, type Ticket } from './lock-queue.js';
 import type { WaitOptions } from './pause.js';
@@ -108,23 +108,28 @@ export class Election {
     const { state } = this.#client.caller;
     const staleness = new Staleness(options);
     const unlimited = { signal, timeoutMs: Infinity };
-    let yieldedRevision = -1;
+    let yielded: Entry | null | undefined;
     for (
       let read = this.#read({ signal, timeoutMs });
       ;
       read = staleness.during(state, this.#read(unlimited))
     ) {
       const { leader, revision } = await read;
-      if (yieldedRevision !== (leader?.revision ?? 0)) yield leader;
-      yieldedRevision = leader?.revision ?? 0;
+      if (!isSameVersion(yielded, leader)) yield leader;
+      yielded = leader;
       const range = leader === null ? queueOf(this.name) : leader.keyBytes;
-      const watch = this.#client.watch(range, { revision: revision + 1, ...unlimited, staleness });
+      const watch = this.#client.watch(range, {
+        revision: revision + 1,
+        ...unlimited,
+        staleness,
+        endsOnRecovery: true,
+      });
       try {
         let isLeaderChanged = false;
         for await (const { type, entry } of watch) {
           isLeaderChanged = type === 'delete' || leader === null;
           if (isLeaderChanged) break;
-          yieldedRevision = entry.revision;
+          yielded = entry;
           yield entry;
         }
         // Otherwise the watch ended because the client was closed.

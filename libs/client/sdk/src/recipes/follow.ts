@@ -2,6 +2,7 @@
  * List-then-watch that survives reconnects, restarts and compaction. `follow()` and
  * `TypedKey.values()` are both built on `listAndWatch`.
  */
+import { equalBytes } from '@conclave/base';
 import { ClientError } from '../client-error.js';
 import type { Entry } from '../entry.js';
 import { type Key, type KeyRange, textOf } from '../key-space.js';
@@ -36,7 +37,7 @@ export interface TypedFollowOptions<T> extends StreamOptions {
   readonly onInvalid?: (error: ClientError, entry: Entry) => void;
 }
 
-/** A snapshot comes first, and again after a compaction. `events` are those of one revision. */
+/** A snapshot comes first, and again after a compaction or a recovery. `events` are those of one revision. */
 export type RangeUpdate =
   | { readonly kind: 'snapshot'; readonly entries: readonly Entry[] }
   | { readonly kind: 'events'; readonly events: readonly WatchEvent[] };
@@ -64,6 +65,7 @@ export async function* listAndWatch(
         signal,
         timeoutMs: Infinity,
         staleness,
+        endsOnRecovery: true,
       });
       for await (const { events } of watch.batches()) yield { kind: 'events', events };
       return;
@@ -75,6 +77,11 @@ export async function* listAndWatch(
 
 export function isCompacted(error: unknown): boolean {
   return error instanceof ClientError && error.code === 'compacted';
+}
+
+/** After a recovery without a revision gap, one revision can name two values. Null is an absent key. */
+export function isSameVersion(a: Entry | null | undefined, b: Entry | null): boolean {
+  return a && b ? a.revision === b.revision && equalBytes(a.value, b.value) : a === b;
 }
 
 /** An existing key. `decoded` is null if none of its values has been valid. */
@@ -102,7 +109,7 @@ export async function* follow(
   const decodeRow = async (key: string, entry: Entry): Promise<FollowedKey> => {
     if (codec === undefined) return { entry, decoded: { value: entry } };
     const known = rows.get(key);
-    if (known?.entry.revision === entry.revision) return known;
+    if (known !== undefined && isSameVersion(known.entry, entry)) return known;
     const lastValid = known?.entry.createRevision === entry.createRevision ? known.decoded : null;
     return { entry, decoded: (await decodeOrReport(codec, entry, onInvalid)) ?? lastValid };
   };

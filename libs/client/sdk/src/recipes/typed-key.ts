@@ -7,7 +7,7 @@ import { warnAboutUnknownOptions } from '../usage-warnings.js';
 import { when } from '../transaction.js';
 import type { RecipeClient } from './recipe-client.js';
 import { type Codec, decodeEntry, decodeOrReport, encodeValue, logInvalidValue } from './codec.js';
-import { listAndWatch, STREAM_OPTIONS, type StreamOptions } from './follow.js';
+import { isSameVersion, listAndWatch, STREAM_OPTIONS, type StreamOptions } from './follow.js';
 import { pauseAfterConflict } from './retry.js';
 
 /** Options for `TypedKey.values()`. */
@@ -111,15 +111,15 @@ export class TypedKey<Out, In = Out> {
       ...STREAM_OPTIONS,
     ]);
     const { onInvalid = logInvalidValue(this.#client.space.logger) } = options;
-    let lastRevision = -1;
+    let last: Entry | null | undefined;
     for await (const change of listAndWatch(this.#client, this.name, options)) {
       const [entry = null] =
         change.kind === 'snapshot'
           ? change.entries
           : change.events.map((event) => (event.type === 'put' ? event.entry : null));
       // A snapshot after a compaction may show no change.
-      if (lastRevision === (entry?.revision ?? 0)) continue;
-      lastRevision = entry?.revision ?? 0;
+      if (isSameVersion(last, entry)) continue;
+      last = entry;
       if (entry !== null) {
         const decoded = await decodeOrReport(this.#codec, entry, onInvalid);
         if (decoded !== null) yield decoded.value;

@@ -31,3 +31,29 @@ test('resumes at the revision after the highest progress notification', () => {
   watcher.receive(progress(7));
   expect(startRevision()).toBe(10);
 });
+
+test.each([
+  [true, 8, false],
+  [true, 2, true],
+  [true, 126_000_000, true],
+  [false, 126_000_000, false],
+])(
+  'with endsOnRecovery %s, a change from term 6 to %d ends it: %s',
+  (endsOnRecovery, term, ends) => {
+    const space = new KeySpace();
+    const settings = {
+      range: space.toStoredRange('a'),
+      previous: false,
+      only: null,
+      progress: false,
+      metadata: EMPTY_METADATA,
+      endsOnRecovery,
+    };
+    const reasons: unknown[] = [];
+    const buffer = new WatchBuffer({ bufferChanged() {}, ended: (reason) => reasons.push(reason) });
+    const watcher = new EventWatcher(settings, space, 0, buffer, () => {});
+    watcher.created(5, 6);
+    watcher.created(5, term);
+    expect(reasons).toMatchObject(ends ? [{ code: 'compacted' }] : []);
+  },
+);

@@ -13,6 +13,7 @@ import {
   type WatchCreateRequest,
   type WatchResponse,
 } from '@conclave/wire';
+import { ClientError } from '../client-error.js';
 import type { KeyRange, KeySpace } from '../key-space.js';
 import type { WatchBuffer, WatchEvent } from './watch-buffer.js';
 import { Watcher } from './watcher.js';
@@ -23,10 +24,14 @@ export interface WatcherSettings {
   readonly only: 'put' | 'delete' | null;
   readonly progress: boolean;
   readonly metadata: Metadata;
+  /** Fails as compacted if the term suggests a recovery. For callers that then read again. */
+  readonly endsOnRecovery?: boolean;
 }
 
 /** The approximate memory of an event, excluding its keys and values. */
 const EVENT_BYTES = 200;
+/** A recovery skips two terms for each second since the previous one, even without a revision gap. */
+const RECOVERY_TERMS_MIN = 10;
 
 export class EventWatcher extends Watcher {
   readonly buffer: WatchBuffer;
@@ -34,6 +39,8 @@ export class EventWatcher extends Watcher {
   readonly #space: KeySpace;
   readonly #onStarted: (first: number) => void;
   #delivered = 0;
+  /** The term of the last response, or 0. */
+  #term = 0;
   /** The events of a revision that has arrived only in part. */
   #partialRevision: Event[] = [];
 
@@ -66,13 +73,15 @@ export class EventWatcher extends Watcher {
     };
   }
 
-  override created(revision: number): void {
+  override created(revision: number, term = 0): void {
+    if (this.#endsAt(term)) return;
     const isFirst = !this.hasStarted;
     super.created(revision);
     if (isFirst) this.#onStarted(this.next);
   }
 
   receive(response: WatchResponse): void {
+    if (this.#endsAt(response.header?.raftTerm ?? 0)) return;
     if (response.events.length === 0 && this.#partialRevision.length === 0) {
       if (!response.fragment) this.#receiveProgress(response.header?.revision ?? 0);
       return;
@@ -85,6 +94,15 @@ export class EventWatcher extends Watcher {
       this.#partialRevision.push(event);
     }
     if (!response.fragment) this.#deliver();
+  }
+
+  #endsAt(term: number): boolean {
+    if (this.#settings.endsOnRecovery !== true || term === 0) return false;
+    const change = term - (this.#term || term);
+    this.#term = term;
+    if (change >= 0 && change < RECOVERY_TERMS_MIN) return false;
+    this.buffer.fail(new ClientError('compacted', 'the cluster may have returned to older data'));
+    return true;
   }
 
   /** Advances an idle watch, so that resuming it does not depend on old history. */

@@ -220,7 +220,7 @@ export class WatchStream implements ClientCallEvents, MonitoredStream {
       else {
         subscription.id = response.watchId;
         this.#watchersById.set(response.watchId, watcher);
-        watcher.created(response.header?.revision ?? 0);
+        watcher.created(response.header?.revision ?? 0, response.header?.raftTerm);
       }
     }
     this.#flush();

@@ -45,6 +45,8 @@ export interface WatchOptions extends StalenessOptions {
   readonly metadata?: RequestMetadata | undefined;
   /** @internal Replaces `onStale` and `onResume`. */
   readonly staleness?: Staleness;
+  /** @internal See `WatcherSettings`. */
+  readonly endsOnRecovery?: boolean;
 }
 
 export const BUFFER_BYTES = 1024 * 1024;
@@ -97,6 +99,7 @@ export class Watch implements AsyncIterable<WatchEvent>, WatchBufferEvents, Abor
       previous: options.previous ?? false,
       only: options.only ?? null,
       progress: options.progress ?? false,
+      endsOnRecovery: options.endsOnRecovery ?? false,
       metadata: toMetadata(options.metadata, space),
     };
     if (![null, 'put', 'delete'].includes(settings.only)) {

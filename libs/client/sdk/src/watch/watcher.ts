@@ -32,8 +32,8 @@ export abstract class Watcher {
     return WatchRequest.encode({ requestUnion: { $case: 'createRequest', createRequest } });
   }
 
-  /** Called when a server accepts the watcher, with that server's current revision. */
-  created(revision: number): void {
+  /** Called when a server accepts the watcher, with that server's current revision and term. */
+  created(revision: number, _term = 0): void {
     this.hasNewToken = false;
     this.hasStarted = true;
     this.staleness?.set(null);
