@@ -12,7 +12,11 @@ function response(
   return MomentsResponse.create({
     header: { clusterId: 1n, memberId: 1n, revision, raftTerm: 1 },
     compactRevision,
-    moments: moments.map(([at, minutes]) => ({ revision: at, timeMs: NOON + minutes * MINUTE })),
+    moments: moments.map(([at, minutes]) => ({
+      revision: at,
+      timeMs: NOON + minutes * MINUTE,
+      skipped: 0,
+    })),
   });
 }
 

@@ -3,7 +3,7 @@
  * buffers as many as the log can hold, and then applies backpressure to the watch.
  */
 import type { WatchBatch } from '@conclave/sdk';
-import type { Moment } from '@conclave/wire';
+import type { Moment } from '../components/timeline.js';
 import { ChangeLog, type LogMark, type LoggedChange, ROWS_MAX } from './change-log.js';
 
 export interface ChangeSource {
@@ -113,7 +113,7 @@ export class RevisionTimes {
     if (next.revision === revision) return next.timeMs;
     const last = this.#moments[after - 1];
     if (last === undefined) return 0;
-    // Interpolate linearly between the two samples.
+    // Interpolate linearly between the two samples. Across a revision gap, this gives the sample on the same side.
     const fraction = (revision - last.revision) / (next.revision - last.revision);
     return last.timeMs + fraction * (next.timeMs - last.timeMs);
   }

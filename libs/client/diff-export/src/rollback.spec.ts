@@ -50,7 +50,7 @@ function auditLog(...ranges: (readonly [first: number, last: number])[]) {
     const rows = Math.min(limit, found.length);
     return Array.from({ length: rows }, (_, i) => {
       const revision = found[Math.floor((i * (found.length - 1)) / Math.max(1, rows - 1))] ?? 0;
-      return { revision, timeMs: Math.floor(revision / 100) * 1_000 };
+      return { revision, timeMs: Math.floor(revision / 100) * 1_000, skipped: 0 };
     });
   };
 }
@@ -69,4 +69,12 @@ test('returns null for a time that the audit log does not cover', async () => {
   expect(await revisionAtTime(log, 70_000)).toBeNull();
   expect(await revisionAtTime(log, 100_000)).toBe(9_999);
   expect(await revisionAtTime(auditLog(), 5_000)).toBeNull();
+});
+
+test('a time between the writes on both sides of a recovery has the recovered revision', async () => {
+  const moments = [
+    { revision: 7, timeMs: 1_000, skipped: 0 },
+    { revision: 1e13 + 1, timeMs: 9_000, skipped: 1e13 - 7 },
+  ];
+  expect(await revisionAtTime(async () => moments, 5_000)).toBe(7);
 });

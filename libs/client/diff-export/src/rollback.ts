@@ -139,8 +139,9 @@ export async function revisionAtTime(
     const moments = await fetchMoments({ minRevision, maxRevision, limit: SAMPLES });
     const last = moments.findLastIndex((moment) => moment.timeMs < secondMs);
     const [before, after] = [moments[last]?.revision, moments[last + 1]?.revision];
-    if (before === undefined) return after === EMPTY_REVISION + 1 ? EMPTY_REVISION : null;
-    if (after === before + 1 || (after === undefined && maxRevision === 0)) return before;
+    const step = 1 + (moments[last + 1]?.skipped ?? 0);
+    if (before === undefined) return after === EMPTY_REVISION + step ? EMPTY_REVISION : null;
+    if (after === before + step || (after === undefined && maxRevision === 0)) return before;
     // No member has recorded the revisions in between.
     if (before === minRevision && after === maxRevision) return null;
     // `after` is missing if an earlier sample had its time from a member that applied it late.

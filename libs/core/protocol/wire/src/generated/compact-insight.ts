@@ -33,7 +33,7 @@ export const ChangesRequest: Codec<object> = /* @__PURE__ */ compact('prefix:b1 
 export const KeyChange: Codec<object> = /* @__PURE__ */ compact('key:b1 fromRevision:n2 toRevision:n3 recreated:o4');
 export const ChangesResponse: Codec<object> = /* @__PURE__ */ compact('header:m1 changes:m*2 next:b3 toRevision:n4 hidesSome:o5', () => [ResponseHeader, KeyChange]);
 export const MomentsRequest: Codec<object> = /* @__PURE__ */ compact('minRevision:n1 maxRevision:n2 limit:u3');
-export const Moment: Codec<object> = /* @__PURE__ */ compact('revision:n1 timeMs:n2');
+export const Moment: Codec<object> = /* @__PURE__ */ compact('revision:n1 timeMs:n2 skipped:n3');
 export const MomentsResponse: Codec<object> = /* @__PURE__ */ compact('header:m1 moments:m*2 compactRevision:n3', () => [ResponseHeader, Moment]);
 export const ReportRequest: Codec<object> = /* @__PURE__ */ compact('memberID:L1 metrics:s*2 loadSinceMs:n3');
 export const LoadSample: Codec<object> = /* @__PURE__ */ compact('timeMs:n1 durationMs:u2 reads:i*3 writes:i*4 syncs:i*5');

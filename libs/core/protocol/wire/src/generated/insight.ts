@@ -133,8 +133,9 @@ export const MomentsRequest: Codec<MomentsRequest> = /* @__PURE__ */ tableCodec(
 export interface Moment {
   revision: number;
   timeMs: number;
+  skipped: number;
 }
-export const Moment: Codec<Moment> = /* @__PURE__ */ tableCodec('conclave.Moment', 'revision:n1 timeMs:n2');
+export const Moment: Codec<Moment> = /* @__PURE__ */ tableCodec('conclave.Moment', 'revision:n1 timeMs:n2 skipped:n3');
 
 /** `conclave.MomentsResponse` */
 export interface MomentsResponse {

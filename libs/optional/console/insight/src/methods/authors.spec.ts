@@ -167,14 +167,14 @@ describe('Moments', () => {
   test('corrects the times of a member that was down with those of other members', () => {
     const bench = new Bench();
     for (let i = 0; i < 4; i++) bench.ok(PUT, { key: a1 });
-    const early = { moments: [{ revision: 4, timeMs: BOOTSTRAP_MS - 60_000 }] };
+    const early = { moments: [{ revision: 4, timeMs: BOOTSTRAP_MS - 60_000, skipped: 0 }] };
     join(bench, 11n, other(MomentsResponse.encode(MomentsResponse.create(early))));
     const { moments } = bench.ok(MOMENTS);
     expect(moments).toEqual([
-      { revision: 2, timeMs: BOOTSTRAP_MS - 60_000 },
-      { revision: 3, timeMs: BOOTSTRAP_MS - 60_000 },
-      { revision: 4, timeMs: BOOTSTRAP_MS - 60_000 },
-      { revision: 5, timeMs: BOOTSTRAP_MS },
+      { revision: 2, timeMs: BOOTSTRAP_MS - 60_000, skipped: 0 },
+      { revision: 3, timeMs: BOOTSTRAP_MS - 60_000, skipped: 0 },
+      { revision: 4, timeMs: BOOTSTRAP_MS - 60_000, skipped: 0 },
+      { revision: 5, timeMs: BOOTSTRAP_MS, skipped: 0 },
     ]);
   });
 

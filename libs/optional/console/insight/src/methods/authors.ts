@@ -160,11 +160,19 @@ export function moments(
   const known: Moment[] = own.map(({ revision, time }) => ({
     revision,
     timeMs: time * 1_000,
+    skipped: 0,
   }));
   queryOtherMembers(api, call, MOMENTS_CODECS, request, (responses) => {
     for (const { moments: others } of responses) known.push(...others);
     const response = MomentsResponse.create({
-      moments: [...spread(inOrder(known), limit)],
+      moments: spread(inOrder(known), limit).map(({ revision, timeMs }, i, all) => {
+        const previous = all[i - 1]?.revision ?? 1;
+        return {
+          revision,
+          timeMs,
+          skipped: revision - previous - store.gaps.writesBetween(previous, revision),
+        };
+      }),
       compactRevision: Math.max(0, store.compactRevision),
     });
     api.reply(call, MomentsResponse.encode(response));
@@ -183,7 +191,7 @@ function inOrder(known: readonly Moment[]): readonly Moment[] {
     earliestMs = Math.min(earliestMs, timeMs);
     const last = out[out.length - 1];
     if (last?.revision === revision) out.pop();
-    out.push({ revision, timeMs: earliestMs });
+    out.push({ revision, timeMs: earliestMs, skipped: 0 });
   }
   return out.reverse();
 }
