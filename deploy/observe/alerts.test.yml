@@ -574,3 +574,31 @@ tests:
             exp_annotations:
               summary: 'The access log has dropped lines.'
               description: 'The access log of a is incomplete, because its destination is slow, full or missing.'
+  - interval: 1m
+    input_series:
+      - {
+          series: 'conclave_standby_lag_seconds{job="gone",instance="a",member_id="1"}',
+          values: '0x5 stale',
+        }
+      - {
+          series: 'conclave_standby_lag_seconds{job="back",instance="a",member_id="1"}',
+          values: '0x5 stale',
+        }
+      - {
+          series: 'conclave_standby_lag_seconds{job="back",instance="b",member_id="2"}',
+          values: '_x8 0x30',
+        }
+      - { series: 'conclave_standby_missing{job="forced",instance="a"}', values: '0x5 1x30' }
+    alert_rule_test:
+      - { alertname: conclaveStandbyMissing, eval_time: 12m, exp_alerts: [] }
+      - alertname: conclaveStandbyMissing
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: gone }
+            exp_annotations:
+              summary: 'A standby has disappeared.'
+              description: 'A standby of gone is no longer a member. Run conclavectl doctor, and read the log of the standby.'
+          - exp_labels: { severity: warning, job: forced }
+            exp_annotations:
+              summary: 'A standby has disappeared.'
+              description: 'A standby of forced is no longer a member. Run conclavectl doctor, and read the log of the standby.'

@@ -175,6 +175,18 @@ groups:
         annotations:
           summary: 'A member has been a learner for 30 minutes.'
           description: '{{ $labels.instance }} does not vote. Promote it, or check why it has not caught up.'
+      - alert: conclaveStandbyMissing
+        expr: |
+          max without (instance, pod) (conclave_standby_missing) > 0
+          or (
+            count without (instance, pod, member_id) (last_over_time(conclave_standby_lag_seconds[1d]))
+            unless count without (instance, pod, member_id) (conclave_standby_lag_seconds)
+          )
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A standby has disappeared.'
+          description: 'A standby of {{ $labels.job }} is no longer a member. Run conclavectl doctor, and read the log of the standby.'
       - alert: conclaveStandbyBehind
         expr: conclave_standby_lag_seconds > 60
         for: 5m

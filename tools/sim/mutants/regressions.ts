@@ -23,8 +23,8 @@ export const REGRESSIONS: Mutant[] = [
     id: '241',
     what: 'a branch of the timeline is ignored if it has a lower number',
     scripts: ['accidents-returning-cluster-misses-its-restored-copy'],
-    file: 'libs/optional/backups/archive/src/upload/timeline-check.ts',
-    find: ' || parentId === own.id',
+    file: 'libs/optional/backups/archive/src/latest-timeline.ts',
+    find: ' || other.parentId === own.id',
     replace: '',
   },
   {

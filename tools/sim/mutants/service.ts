@@ -37,8 +37,8 @@ export const SERVICE_UNIT: Mutant[] = [
     id: '452',
     what: 'sessions survive a recovery',
     ...SESSIONS,
-    find: '    this.closeAll();\n',
-    replace: '',
+    find: 'recover(): void {\n    this.closeAll();',
+    replace: 'recover(): void {',
   },
   {
     id: '453',

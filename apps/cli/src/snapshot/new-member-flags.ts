@@ -6,6 +6,7 @@ import {
   type GapMode,
   REUSED_REVISIONS_WARNING,
   UNFINALIZED_ADVICE,
+  revisionBound,
 } from '@conclave/statemachine';
 import type { Flags } from '../flags/parse-flags.js';
 
@@ -56,7 +57,14 @@ export function readRestoredMember(flags: Flags, defaultGap: GapMode): NewMember
 
 /** Returns the warning for a restore after which revisions can repeat, or null. */
 export function reusedRevisionsWarning(report: NewMemberReport, member: NewMember): string | null {
-  if (report.hasRevisionGap || member.bumpRevision > 0) return null;
+  if (report.hasRevisionGap) return null;
+  if (member.bumpRevision > 0) {
+    if (report.revision >= revisionBound(Date.now())) return null;
+    return (
+      `Warning: if the cluster was recovered after this backup, clients have seen revisions above ${report.revision}. ` +
+      'In that case, restore every member with --revision-gap=finalize'
+    );
+  }
   const advice =
     member.revisionGap === 'off'
       ? 'If clients keep running, restore every member with --revision-gap=on'

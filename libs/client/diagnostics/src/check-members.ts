@@ -39,6 +39,7 @@ export function checkMembers(facts: ClusterFacts): readonly Finding[] {
     ...(hasQuorum ? checkLeader(facts) : []),
     ...members.flatMap((one) => checkLearner(one, members)),
     ...members.flatMap((one) => checkLag(one, members)),
+    ...checkMissingStandbys(members),
     ...checkCount(voters, alive),
   ];
 }
@@ -249,6 +250,25 @@ function checkStandby(one: MemberFacts, all: readonly MemberFacts[]): readonly F
         isBehind || one.status === null
           ? 'check that it is running, and check the network between the sites'
           : 'none is needed; to fail over to it, see docs/guides/operators/membership.md',
+    },
+  ];
+}
+
+function checkMissingStandbys(all: readonly MemberFacts[]): readonly Finding[] {
+  const count = Math.max(
+    0,
+    ...all.map(({ metrics }) => metrics?.value('conclave_standby_missing') ?? 0),
+  );
+  if (count === 0) return [];
+  return [
+    {
+      level: 'warning',
+      code: 'standby-missing',
+      what: `${plural(count, 'standby')} did not return after --force-new-cluster`,
+      why: 'the second site receives no writes',
+      cure:
+        'start it with --auto-join; if it logs a fork, it may have writes that this cluster lacks, ' +
+        'so move its data aside and keep it; see docs/guides/operators/membership.md',
     },
   ];
 }

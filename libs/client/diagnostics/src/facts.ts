@@ -115,6 +115,7 @@ export const CODES = [
   'behind',
   'learner',
   'standby',
+  'standby-missing',
   'one-member',
   'even-members',
   'no-compaction',

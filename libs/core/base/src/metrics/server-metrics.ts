@@ -18,6 +18,10 @@ export const SERVER_METRICS = [
   ),
   gauge('conclave_server_is_standby', 'Whether this member is a learner that runs with --standby.'),
   gauge(
+    'conclave_standby_missing',
+    'Number of standbys that --force-new-cluster has removed and that have not returned. It is 0 from one day after the recovery.',
+  ),
+  gauge(
     'conclave_standby_lag_entries',
     'Number of committed log entries that a standby has not acknowledged. Only the leader reports it.',
     STANDBY,

@@ -12,7 +12,7 @@ import {
 import type { Telemetry } from '@conclave/telemetry';
 import { GATES } from '../config/feature-gates.js';
 import type { NodeConfig } from '../config/node-config.js';
-import { StandbyLag } from './standby-lag.js';
+import { StandbyLag, missingStandbys } from './standby-lag.js';
 
 const PERIOD_MS = 1_000;
 const ALARMS_MAX = 256;
@@ -88,6 +88,7 @@ export class Gauges {
     this.#collectAlarms(alarms);
     this.#collectOptional();
     this.#standbyLag.collect(probe, this.#replica);
+    probe.gauge('conclave_standby_missing', missingStandbys(this.#replica.machine, Date.now()));
     collectQuotas(probe, this.#replica.machine.quotas, this.#quotaBytes);
     const { cluster } = this.#view.versions();
     if (cluster === null || cluster === this.#clusterVersion) return;

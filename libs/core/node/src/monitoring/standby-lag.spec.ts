@@ -1,5 +1,6 @@
 import type { MemberRecord } from '@conclave/statemachine';
-import { StandbyLag } from './standby-lag.js';
+import { revisionBound } from '@conclave/statemachine';
+import { StandbyLag, missingStandbys } from './standby-lag.js';
 
 test('the lag is the number and the age of the entries that the standby lacks', () => {
   const lag = new StandbyLag();
@@ -23,4 +24,11 @@ test('the lag is the number and the age of the entries that the standby lacks', 
     [0, 0],
   ]);
   expect(at(5_002, 9_001, 0, false)).toEqual([]);
+});
+
+test('a removed standby counts as missing for a day', () => {
+  const machine = { missingStandbys: 1, recoveryStamp: revisionBound(Date.UTC(2027, 0, 1)) };
+  expect([23, 25].map((hour) => missingStandbys(machine, Date.UTC(2027, 0, 1, hour)))).toEqual([
+    1, 0,
+  ]);
 });

@@ -1,8 +1,11 @@
 import { type Index, hexId } from '@conclave/base';
 import type { Replica } from '@conclave/replica';
+import { type Machine, timeOfBound } from '@conclave/statemachine';
 import type { Telemetry } from '@conclave/telemetry';
 
 const SAMPLES_MAX = 1_024;
+/** After this time, the operator is assumed to have given the standby up. */
+const MISSING_MS = 86_400_000;
 
 type Leader = Pick<Replica, 'isLeader' | 'commitIndex' | 'nowMs' | 'matchIndex' | 'memberId'> & {
   readonly machine: Pick<Replica['machine'], 'members'>;
@@ -37,4 +40,13 @@ export class StandbyLag {
       probe.gauge('conclave_standby_lag_seconds', (nowMs - sinceMs) / 1_000, labels);
     }
   }
+}
+
+export function missingStandbys(
+  machine: Pick<Machine, 'missingStandbys' | 'recoveryStamp'>,
+  wallMs: number,
+): number {
+  return wallMs - timeOfBound(machine.recoveryStamp ?? 0) < MISSING_MS
+    ? machine.missingStandbys
+    : 0;
 }

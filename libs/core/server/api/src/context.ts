@@ -148,14 +148,19 @@ export class ApiContext implements CallRecorder {
     return quotaBytes === 0 ? QUOTA_BYTES_DEFAULT : quotaBytes;
   }
 
+  /** Unlike Raft's term, this does not fall after a recovery (ADR 26). */
+  get reportedTerm(): number {
+    return this.replica.term + this.replica.machine.termOffset;
+  }
+
   /** Encodes a ResponseHeader with the current term. */
   header(revision: Revision): Uint8Array {
-    return this.#headers.encode(revision, this.replica.term);
+    return this.#headers.encode(revision, this.reportedTerm);
   }
 
   /** Encodes a response that consists of a header at `revision`, followed by `body`. */
   encodeResponse(revision: Revision, body: Uint8Array): Uint8Array {
-    return this.#headers.encodeResponse(revision, this.replica.term, body);
+    return this.#headers.encodeResponse(revision, this.reportedTerm, body);
   }
 
   /** Responds with a header at the store's current revision. */

@@ -50,6 +50,7 @@ import { type PeerHostPorts, Peers } from './peers/peers.js';
 import { Readiness } from './readiness.js';
 import { AdaptiveThrottle, type ThrottleOptions } from './snapshots/adaptive-throttle.js';
 import { SnapshotTraffic } from './snapshots/snapshot-traffic.js';
+import { StrandedWatchers } from './stranded-watchers.js';
 
 export interface MemberPorts extends PeerHostPorts {
   readonly clock: Clock;
@@ -347,6 +348,7 @@ export class Member {
     const check = new CorruptionCheck(corruption, { replica, probe, requestHashes }, nowMs);
     const scrub = new Scrub(scrubIntervalMs, { replica, probe }, nowMs);
     const clusterLog = new ClusterLog(probe, replica.machine, replica);
+    const stranded = new StrandedWatchers(replica, this.watches, probe);
     const prober = new PeerProber({
       probe,
       memberId: replica.memberId,
@@ -362,6 +364,7 @@ export class Member {
       (now) => check.poll(now),
       (now) => scrub.poll(now),
       (now) => this.#snapshots.tick(now),
+      () => stranded.poll(),
       () => clusterLog.poll(),
       (now) => prober.poll(now),
       (now) => this.peerScheme.poll(now),

@@ -124,7 +124,7 @@ export class Replica implements ReplicaView {
       {
         ...shared,
         appliedIndex: () => this.machine.appliedIndex,
-        reachesLeader: () => this.#role.reachesLeader,
+        reachesLeader: () => this.#reachesLeader,
         bindsTerms: () => this.machine.feature >= Feature.FAILOVER,
         timeoutCode: ({ startMs }) => timeoutReason(this, this.#leadership, startMs),
       },
@@ -133,7 +133,7 @@ export class Replica implements ReplicaView {
     );
     this.#reads = new ReadQueue({
       ...shared,
-      requestIndex: (context) => this.#role.reachesLeader && this.#raft.readIndex(context),
+      requestIndex: (context) => this.#reachesLeader && this.#raft.readIndex(context),
       // Reads must not see the leases of a partly staged write, so they wait for its commit.
       applied: () => (this.machine.store.hasMovedLeaseKeys ? -1 : this.machine.appliedIndex),
     });
@@ -252,7 +252,7 @@ export class Replica implements ReplicaView {
   }
 
   get hasUsableLeader(): boolean {
-    return this.#leadership.hasUsableLeader;
+    return this.#leadership.hasUsableLeader && !this.lineage.isSuperseded;
   }
 
   get electionLeftMs(): number {
@@ -425,6 +425,11 @@ export class Replica implements ReplicaView {
     this.#failed = true;
     this.#halt();
     this.#writer.pause(() => this.#ports.log.close(() => done()));
+  }
+
+  /** A sole voter needs no messages to lead, so withholding them would not stop it. */
+  get #reachesLeader(): boolean {
+    return this.#role.reachesLeader && !this.lineage.isSuperseded;
   }
 
   #halt(): void {

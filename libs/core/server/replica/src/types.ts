@@ -84,6 +84,8 @@ export interface Fork {
   readonly peerCommit: Index;
   /** The peer's side has removed this member, as `--force-new-cluster` does. */
   readonly hasRemovedUs: boolean;
+  /** The peer is a standby that was promoted while this cluster was down, so this member does not serve. */
+  readonly hasTakenOver: boolean;
   /** The two members started from different states, as after a restore on only some hosts. */
   readonly hasOtherStart: boolean;
 }

@@ -50,6 +50,12 @@ export class ClientSessions extends Sessions {
     return super.admit(header, index);
   }
 
+  /** Like `recover`, for members that keep running, so that their start is not a valid horizon. */
+  recoverAt(nowMs: number): void {
+    this.closeAll();
+    this.#raiseHorizon(nowMs);
+  }
+
   /** Ends all sessions, because their writes may have been lost. */
   recover(): void {
     this.closeAll();

@@ -47,10 +47,12 @@ export const Feature = {
   FAILOVER: 11,
   /** Clients have sessions of their own. */
   WRITE_IDS: 12,
+  /** A recovery skips terms and counts the standbys that it removes. A running leader can start one. */
+  TERM_GAP: 13,
 } as const;
 
 /** The highest feature number that this build supports. */
-export const FEATURE_SUPPORTED = 12;
+export const FEATURE_SUPPORTED = 13;
 
 /** The last number of release 356e954. Up to this one, the leader does not wait for finalization. */
 export const AUTOMATIC_FEATURE_MAX = Feature.TIMELINE;
@@ -67,6 +69,7 @@ export const FEATURE_SUMMARIES: ReadonlyMap<number, string> = new Map([
     'revisions that stay unique after a recovery that loses writes, --standby, and failover without errors',
   ],
   [Feature.WRITE_IDS, 'writes that a client can repeat on another gateway or member'],
+  [Feature.TERM_GAP, 'terms that keep rising after a recovery, and standbys that return after one'],
 ]);
 
 /** Returns the error message for a build that is too old for the cluster. */

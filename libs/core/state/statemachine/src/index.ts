@@ -65,6 +65,8 @@ export {
   type GapMode,
   REUSED_REVISIONS_WARNING,
   UNFINALIZED_ADVICE,
+  followsUnknownGap,
   revisionBound,
+  timeOfBound,
 } from './recovery.js';
 export { type V2State, V2_EVENTS_MAX } from './v2-state.js';

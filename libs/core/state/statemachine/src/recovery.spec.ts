@@ -8,7 +8,7 @@ import {
   RequestField,
 } from '@conclave/wire';
 import type { Command } from './apply/command.js';
-import { Feature, digestState, revisionBound } from './index.js';
+import { Feature, digestState, followsUnknownGap, revisionBound } from './index.js';
 import { Recovery, recoveryRow } from './recovery.js';
 import { LogWriter, Member } from './testing/member.js';
 
@@ -110,6 +110,57 @@ test('members that were restored with different --revision-gap values have diffe
     return found;
   });
   expect([digests[1] === digests[0], digests[2] === digests[0]]).toEqual([true, false]);
+});
+
+test('the reported term continues from the clock, whatever the term of Raft is', () => {
+  const { member, publish, start } = recovering({ skipsRevisions: false }, Feature.TERM_GAP);
+  const terms = [BOUND, BOUND + 1_000_000, 5, 2 ** 51].map((bound) => {
+    start();
+    publish(bound);
+    member.write();
+    const { appliedTerm, termOffset } = member.load();
+    return appliedTerm + termOffset;
+  });
+  expect(terms).toEqual([126_144_000, 126_144_010, 126_144_010, 2_100_000_000]);
+});
+
+test('a recovery before feature number 13 skips terms only when the upgrade is finalized', () => {
+  const { member, log, publish, write } = recovering({ removedStandbys: 1, revisionBound: BOUND });
+  expect(write().result).toMatchObject({ code: 'recovering' });
+  publish(BOUND);
+  const support = { memberID: 1n, feature: Feature.TERM_GAP };
+  member.apply(
+    log.message(RequestField.CLUSTER_MEMBER_ATTR_SET, ClusterMemberAttrSetRequest, support),
+  );
+  expect([member.machine.termOffset, member.machine.missingStandbys]).toEqual([0, 0]);
+  member.apply(log.message(RequestField.FEATURE_SET, FeatureSet, { feature: Feature.TERM_GAP }));
+  expect(member.machine.appliedTerm + member.machine.termOffset).toBe(126_144_000);
+});
+
+test('a recovery in a running cluster completes at once, and ends the sessions begun until then', () => {
+  const { member, write } = recovering({ revisionBound: BOUND }, Feature.TERM_GAP);
+  expect([write().revision, member.machine.writeIdHorizonMs]).toEqual([
+    BOUND + 1,
+    Date.UTC(2027, 0, 1),
+  ]);
+});
+
+test('opens a row that was saved with feature number 13', () => {
+  const { member } = recovering({}, Feature.TERM_GAP);
+  member.write();
+  const [key, value] = [
+    Buffer.from('Mrecovery-effects'),
+    Buffer.from('000000000784cdfe0000000000000002', 'hex'),
+  ];
+  member.engine.write([{ type: 'put', key, value }], () => {});
+  member.tasks.run();
+  const { termOffset, missingStandbys } = member.load();
+  expect([termOffset, missingStandbys]).toEqual([126_143_998, 2]);
+});
+
+test('only a revision that the clock can have produced follows an unknown gap', () => {
+  const claims = [1_000_000, 2 ** 32, BOUND, 2 * BOUND, 2 ** 63];
+  expect(claims.filter((one) => followsUnknownGap(one, 22, Date.UTC(2027, 0, 1)))).toEqual([BOUND]);
 });
 
 describe('Recovery', () => {

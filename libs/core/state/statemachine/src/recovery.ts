@@ -13,6 +13,7 @@ import {
   NUMBER_MAX,
   type Probe,
   type Revision,
+  type Term,
 } from '@conclave/base';
 import type { KvStore } from '@conclave/mvcc';
 import type { RecoveryStart } from '@conclave/wire';
@@ -45,6 +46,32 @@ export function revisionBound(wallMs: number): Revision {
   return Math.max(0, Math.min(bound, Math.floor(NUMBER_MAX / 2)));
 }
 
+/** The inverse of `revisionBound`. */
+export function timeOfBound(bound: Revision): number {
+  return BOUND_START_MS + Math.floor(bound / REVISIONS_PER_MS);
+}
+
+/** The bound of a day before any release had gaps. */
+const GAP_END_MIN = 1e12;
+/** The bound grows by this in half a second, so the ends of two gaps are further apart. */
+const GAP_DISTANCE_MIN = 100_000;
+const CLOCK_ERROR_MS_MAX = 86_400_000;
+
+/**
+ * Reports whether a client's revision or v2 index comes after a gap that this history never had. Other
+ * future revisions are valid. Confirm `current` with a linearizable read before you act on the result.
+ */
+export function followsUnknownGap(claimed: number, current: number, wallMs: number): boolean {
+  if (claimed < GAP_END_MIN || claimed - current < GAP_DISTANCE_MIN) return false;
+  return claimed <= revisionBound(wallMs + CLOCK_ERROR_MS_MAX);
+}
+
+/** Two terms per second. Some clients store the term in 31 bits, which lasts until 2058. */
+const REVISIONS_PER_TERM = 100_000;
+const SKIPPED_TERM_MAX = 2_100_000_000;
+
+export type RecoveryRequest = Pick<RecoveryStart, 'skipsRevisions' | 'highestRevision'>;
+
 /** The commands that issue a revision, a v2 index or an auth revision. */
 const BLOCKED: ReadonlySet<Command['type']> = new Set([
   'write',
@@ -62,9 +89,13 @@ interface RecoveryParts {
 
 export class Recovery {
   readonly #parts: RecoveryParts;
-  #pending: RecoveryStart | null = null;
+  #pending: RecoveryRequest | null = null;
   #stamp = 0;
   #dirty = false;
+  /** Whether the row with the next two exists. It is first written with feature number 13. */
+  #hasEffects = false;
+  #termOffset = 0;
+  #missingStandbys = 0;
 
   constructor(parts: RecoveryParts) {
     this.#parts = parts;
@@ -75,11 +106,36 @@ export class Recovery {
     return this.#stamp;
   }
 
+  /** Clients receive Raft's term plus this. Raft must not use it, or a forced copy could depose a leader. */
+  get termOffset(): number {
+    return this.#termOffset;
+  }
+
+  /** The number of standbys that a forced start has removed, less those that have joined since. */
+  get missingStandbys(): number {
+    return this.#missingStandbys;
+  }
+
+  /** Raises the reported term above those of all earlier histories. It has one effect per stamp. */
+  skipTerms(raftTerm: Term): void {
+    const term = Math.min(Math.floor(this.#stamp / REVISIONS_PER_TERM), SKIPPED_TERM_MAX);
+    if (term <= raftTerm + this.#termOffset) return;
+    this.#termOffset = term - raftTerm;
+    this.#dirty = this.#hasEffects = true;
+  }
+
+  addMissingStandbys(change: number): void {
+    const count = Math.max(0, this.#missingStandbys + change);
+    if (count === this.#missingStandbys) return;
+    this.#missingStandbys = count;
+    this.#dirty = this.#hasEffects = true;
+  }
+
   blocks({ type }: Command): boolean {
     return this.#pending !== null && BLOCKED.has(type);
   }
 
-  start(request: RecoveryStart): void {
+  start(request: RecoveryRequest): void {
     this.#pending = request;
     this.#dirty = true;
   }
@@ -95,7 +151,7 @@ export class Recovery {
   }
 
   /** Returns the end of the gap. */
-  #skip({ highestRevision }: RecoveryStart, bound: Revision, probe: Probe): Revision {
+  #skip({ highestRevision }: RecoveryRequest, bound: Revision, probe: Probe): Revision {
     const { store, auth, v2 } = this.#parts;
     const highest = Math.max(highestRevision, store.gaps.writeAfter(store.revision));
     if (bound <= highest) {
@@ -127,25 +183,37 @@ export class Recovery {
     return null;
   }
 
+  restoreEffects({ value }: EngineRow): string | null {
+    const [termOffset, missingStandbys = 0] = decodeNumbers(value, 2) ?? [];
+    if (termOffset === undefined) return 'state: invalid recovery row';
+    this.#hasEffects = true;
+    this.#termOffset = termOffset;
+    this.#missingStandbys = missingStandbys;
+    return null;
+  }
+
   reset(): void {
+    this.#hasEffects = false;
+    this.#termOffset = this.#missingStandbys = 0;
     this.#pending = null;
     this.#stamp = 0;
     this.#dirty = false;
   }
 
   takeOps(ops: EngineOp[]): void {
-    if (this.#dirty) ops.push({ type: 'put', ...recoveryRow(this.#stamp, this.#pending) });
+    if (this.#dirty) for (const row of this.rows()) ops.push({ type: 'put', ...row });
     this.#dirty = false;
   }
 
   rows(): EngineRow[] {
-    return this.#stamp > 0 || this.#pending !== null
-      ? [recoveryRow(this.#stamp, this.#pending)]
-      : [];
+    if (this.#stamp === 0 && this.#pending === null) return [];
+    const rows = [recoveryRow(this.#stamp, this.#pending)];
+    const value = encodeNumbers(this.#termOffset, this.#missingStandbys);
+    return this.#hasEffects ? [...rows, { key: MetaKey.RECOVERY_EFFECTS, value }] : rows;
   }
 }
 
-export function recoveryRow(stamp: number, pending: RecoveryStart | null): EngineRow {
+export function recoveryRow(stamp: number, pending: RecoveryRequest | null): EngineRow {
   const state = pending === null ? 0 : 1 + Number(pending.skipsRevisions);
   return {
     key: MetaKey.RECOVERY,

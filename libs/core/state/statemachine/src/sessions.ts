@@ -128,7 +128,10 @@ export class Sessions {
   }
 
   protected closeAll(): void {
-    for (const id of this.#sessions.keys()) this.close(id);
+    for (const [id, session] of this.#sessions) {
+      this.evicted(session);
+      this.close(id);
+    }
   }
 
   protected evicted(_session: Session): void {}

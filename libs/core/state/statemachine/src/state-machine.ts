@@ -181,6 +181,14 @@ export class StateMachine implements Machine {
     return this.#parts.clientSessions.horizonMs;
   }
 
+  get termOffset(): number {
+    return this.#parts.recovery.termOffset;
+  }
+
+  get missingStandbys(): number {
+    return this.#parts.recovery.missingStandbys;
+  }
+
   get recoveryStamp(): number | null {
     return this.#feature >= Feature.REVISION_GAP ? this.#parts.recovery.stamp : null;
   }

@@ -143,6 +143,9 @@ export interface Machine {
   readonly lineage: LineageView;
   /** See `Recovery.stamp`. Null until the feature number allows recoveries to be recorded. */
   readonly recoveryStamp: number | null;
+  /** See `Recovery`. */
+  readonly termOffset: number;
+  readonly missingStandbys: number;
   /** A new client session must start after this time. See client-sessions.ts. */
   readonly writeIdHorizonMs: number;
   readonly appliedIndex: Index;

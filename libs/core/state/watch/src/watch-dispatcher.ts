@@ -52,6 +52,12 @@ const PROGRESS_JITTER = 0.1;
 /** A revision that matches more often than this reaches its wide watchers through history. */
 const LIVE_MATCHES_MAX = 100_000;
 
+export interface FutureWatcher {
+  readonly start: Revision;
+  /** Cancels it as compacted at the current revision, unless it has ended. */
+  cancel(): void;
+}
+
 export interface WatchPorts {
   readonly store: MvccStore;
   readonly scheduler: Scheduler;
@@ -84,6 +90,8 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
   #nowMs: number | null = null;
   /** The highest start revision that any watcher has requested before it was reached. */
   #futureStart: Revision = 0;
+  /** The watchers that have requested a future revision since the last `takeFuture`. */
+  readonly #future = new Set<Watcher>();
 
   constructor(options: WatchOptions, ports: WatchPorts) {
     assertLe(options.watchersPerStreamMax, WATCHERS_MAX, 'watchersPerStreamMax');
@@ -198,6 +206,22 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
     return gap !== null && this.#futureStart > gap.after + 1;
   }
 
+  /** Returns up to `limit` of the watchers that were created with a future revision, each of them once. */
+  takeFuture(limit: number): FutureWatcher[] {
+    const taken: FutureWatcher[] = [];
+    for (const watcher of this.#future) {
+      if (taken.length === limit) break;
+      this.#future.delete(watcher);
+      const cancel = (): void => {
+        if (watcher.state !== 'synced') return;
+        this.#synced.remove(watcher);
+        this.#compact(watcher, this.revision);
+      };
+      taken.push({ start: watcher.next, cancel });
+    }
+    return taken;
+  }
+
   compacted(revision: Revision): void {
     this.#unsynced.cancelCompacted(revision);
     this.#compactionProgress.compacted(revision, this.#streams);
@@ -261,7 +285,10 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
     watcher.floor = start === 0 ? revision : start;
     const oldest = this.#oldestStart(watcher);
     if (watcher.next > this.#published) {
-      if (watcher.next > revision + 1) this.#futureStart = Math.max(this.#futureStart, start);
+      if (watcher.next > revision + 1) {
+        this.#futureStart = Math.max(this.#futureStart, start);
+        this.#future.add(watcher);
+      }
       this.#markSynced(watcher);
     } else if (watcher.next < oldest) this.#compact(watcher, oldest);
     else {
@@ -274,6 +301,7 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
     const { stream } = watcher;
     if (watcher.state === 'closed') return;
     this.#watcherCount--;
+    this.#future.delete(watcher);
     if (watcher.state === 'synced') this.#synced.remove(watcher);
     else if (watcher.state === 'unsynced') this.#removeUnsynced(watcher);
     else stream.compacted--;

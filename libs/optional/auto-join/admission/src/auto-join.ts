@@ -105,7 +105,8 @@ export class AutoJoin {
       .filter((incarnation) => incarnation !== 0n);
     const { decision = null, createdWith } = this.#record ?? {};
     const status = { clusterId, memberId, term, isLeader, members, incarnations };
-    return { type: 'member', ...status, decision, createdWith };
+    const awaitsStandby = replica.machine.missingStandbys > 0;
+    return { type: 'member', ...status, decision, createdWith, awaitsStandby };
   }
 
   /** A wiped peer may not have this member in its configuration. */

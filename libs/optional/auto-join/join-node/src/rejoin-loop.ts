@@ -108,6 +108,8 @@ export class RejoinLoop {
     await node.stop({ abandonsData: true });
     clearTimeout(timer);
     if (data !== REMOVED || !(wasPublished || node.opened.bootstrapped)) return data;
+    // The next plan determines whether a forced start or an operator has removed the standby.
+    if (!this.#config.autoJoin?.rejoinsAfterRemoval) return data;
     await this.#awaitRestart();
     return null;
   }
@@ -137,7 +139,8 @@ export class RejoinLoop {
       removed: (delayMs) => {
         const node = current();
         const wasRunning = node !== null && (node.isPublished || node.opened.bootstrapped);
-        if (!wasRunning) interrupt(REMOVED);
+        // There is a delay only if the member has applied its removal, which rules out a forced start.
+        if (!wasRunning || (this.#config.standby && delayMs === 0)) interrupt(REMOVED);
         else if (!this.#config.autoJoin?.rejoinsAfterRemoval) hooks.removed(delayMs);
         else setTimeout(() => interrupt(REMOVED), delayMs);
       },

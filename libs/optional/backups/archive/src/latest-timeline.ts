@@ -97,6 +97,11 @@ export function* readTimelines(
   return all;
 }
 
+/** After the archive was emptied, a branch of `own` can have a lower number. */
+export function isNewer(other: TimelineName, own: TimelineName): boolean {
+  return other.id !== own.id && (other.number >= own.number || other.parentId === own.id);
+}
+
 /** Whether restoring `candidate` could lose a client change that `other` holds. */
 export function* lacks(
   context: ReadContext,
@@ -194,7 +199,7 @@ function* hasChangesAfter(
   return timeline.fullBackups.some(({ index }) => index > reached);
 }
 
-function* lastPoint(context: ReadContext, timeline: Timeline): Steps<ArchivePoint | null> {
+export function* lastPoint(context: ReadContext, timeline: Timeline): Steps<ArchivePoint | null> {
   let last: ArchivePoint | undefined = timeline.fullBackups.at(-1);
   if (last === undefined) return null;
   yield* forEachSegment(context, timeline, last.index + 1, (segment) => void (last = segment));

@@ -8,7 +8,7 @@ import { V2Listing } from './listing.js';
 import { validateV2Request } from './store.js';
 import type { WaitQuery } from './event-window.js';
 import { timeText } from './time-text.js';
-import { Feature } from '@conclave/statemachine';
+import { Feature, followsUnknownGap } from '@conclave/statemachine';
 import {
   RequestField,
   V2Request,
@@ -46,9 +46,9 @@ export function nowNs({ clock }: ReplicaView): bigint {
 
 /** Encodes a response with the current Raft index and term. */
 function v2Response(api: ApiContext, response: Partial<V2Response>): Uint8Array {
-  const { commitIndex, term } = api.replica;
+  const { commitIndex } = api.replica;
   return V2Response.encode(
-    V2Response.create({ ...response, raftIndex: commitIndex, raftTerm: term }),
+    V2Response.create({ ...response, raftIndex: commitIndex, raftTerm: api.reportedTerm }),
   );
 }
 
@@ -125,6 +125,7 @@ function rebaseExpiration(request: V2Request, time: bigint): V2Request {
 }
 
 const WAITS_MAX = 131_072;
+const CONFIRM_TIMEOUT_MS = 5_000;
 
 /**
  * A v2 watch (`wait=true`): sends the current index immediately, and then one event, or all events
@@ -169,10 +170,28 @@ export class V2WaitCall extends ServerStreamingCall<V2Request> {
     const query = v2.queryOf(request);
     const first = error ?? v2.window.find(query);
     if (first instanceof V2StoreError) return this.#endWithError(first);
+    if (this.#isStranded(query)) return this.#confirmStranded(request, query);
     this.#query = { ...query, isResumed: true };
     this.#send(v2Response(this.api, { etcdIndex: v2.index }));
     if (first !== null) this.#sendEvent(first);
     this.#next();
+  }
+
+  #isStranded({ since }: WaitQuery): boolean {
+    const { machine, clock } = this.api.replica;
+    return followsUnknownGap(since, v2StoreOf(machine).index, clock.wallMs());
+  }
+
+  /** Makes the client read again, unless this member was only behind (ADR 26). */
+  #confirmStranded(request: V2Request, query: WaitQuery): void {
+    const { replica } = this.api;
+    replica.linearizableRead(CONFIRM_TIMEOUT_MS, (code) => {
+      if (this.isEnded) return;
+      if (code !== null) return this.fail(code);
+      if (!this.#isStranded(query)) return this.#begin(request);
+      const cause = `index ${query.since} is from a history that was replaced with older data`;
+      this.#endWithError(new V2StoreError(V2StoreErrorCode.INDEX_CLEARED, cause));
+    });
   }
 
   /** Sends the events that are in the window, and then waits for the next one. */

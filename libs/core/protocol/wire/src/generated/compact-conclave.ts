@@ -49,7 +49,7 @@ export const SessionOpen: Codec<object> = /* @__PURE__ */ compact('session:L1');
 export const SessionClose: Codec<object> = /* @__PURE__ */ compact('session:L1');
 export const FeatureSet: Codec<object> = /* @__PURE__ */ compact('feature:N1 report:m2', () => [UpgradeReport]);
 export const TimelineStart: Codec<object> = /* @__PURE__ */ compact('archiveId:L1 timelineId:L2 parentId:L3 index:N4');
-export const RecoveryStart: Codec<object> = /* @__PURE__ */ compact('skipsRevisions:o1 highestRevision:N2');
+export const RecoveryStart: Codec<object> = /* @__PURE__ */ compact('skipsRevisions:o1 highestRevision:N2 revisionBound:N3 removedStandbys:u4');
 export const GapCross: Codec<object> = /* @__PURE__ */ compact('');
 export const LeaseExpire: Codec<object> = /* @__PURE__ */ compact('leaseID:l*1 term:N2');
 export const V2Request: Codec<object> = /* @__PURE__ */ compact('ID:L1 method:s2 path:s3 val:s4 dir:o5 prevValue:s6 prevIndex:N7 prevExist:o?8 expiration:l9 wait:o10 since:N11 recursive:o12 sorted:o13 quorum:o14 time:l15 stream:o16 refresh:o?17 resumed:o1000');

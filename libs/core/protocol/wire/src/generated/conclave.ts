@@ -612,8 +612,10 @@ export const TimelineStart: Codec<TimelineStart> = /* @__PURE__ */ tableCodec('c
 export interface RecoveryStart {
   skipsRevisions: boolean;
   highestRevision: number;
+  revisionBound: number;
+  removedStandbys: number;
 }
-export const RecoveryStart: Codec<RecoveryStart> = /* @__PURE__ */ tableCodec('conclave.RecoveryStart', 'skipsRevisions:o1 highestRevision:N2');
+export const RecoveryStart: Codec<RecoveryStart> = /* @__PURE__ */ tableCodec('conclave.RecoveryStart', 'skipsRevisions:o1 highestRevision:N2 revisionBound:N3 removedStandbys:u4');
 
 /** `conclave.GapCross` */
 export type GapCross = object;

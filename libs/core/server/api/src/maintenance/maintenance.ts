@@ -43,7 +43,7 @@ export function statusOf(api: ApiContext): StatusResponse {
     dbSize: total,
     leader: replica.leaderId,
     raftIndex: replica.commitIndex,
-    raftTerm: replica.term,
+    raftTerm: api.reportedTerm,
     raftAppliedIndex: replica.appliedIndex,
     errors,
     dbSizeInUse: inUse,

@@ -101,6 +101,8 @@ export interface MemberStatus {
   readonly decision: BootstrapDecision | null;
   /** See `JoinRecord`. */
   readonly createdWith?: string | undefined;
+  /** A forced start has removed a standby, which may rejoin. Earlier releases omit it. */
+  readonly awaitsStandby?: boolean | undefined;
 }
 
 export type JoinResponse =
@@ -228,6 +230,7 @@ const RESPONSE_SCHEMA = union<JoinResponse>({
     incarnations: list(id),
     decision: nullable(DECISION_SCHEMA),
     createdWith: optional(text),
+    awaitsStandby: optional(flag),
   }),
   bootstrapping: object({ decision: DECISION_SCHEMA }),
   added: object({ memberId: id, promotes: flag }),

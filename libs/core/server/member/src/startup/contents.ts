@@ -2,12 +2,10 @@
 import type { Index, Term } from '@conclave/base';
 import { type StateSummary, changesSummary, epochIdAt, epochOf } from '@conclave/statemachine';
 import type { Entry, LineagePosition } from '@conclave/wire';
-import type { DataSummary } from '../recovery-status.js';
+import type { DataSummary, ListedMember } from '../recovery-status.js';
 
-export interface Contents extends Pick<
-  DataSummary,
-  'lastIndex' | 'lastTerm' | 'epochs' | 'members'
-> {
+export interface Contents extends Pick<DataSummary, 'lastIndex' | 'lastTerm' | 'epochs'> {
+  readonly members: readonly (ListedMember & { readonly isStandby?: true | undefined })[];
   /** The last entry that is known to be committed. */
   readonly committed: LineagePosition;
   /** Why the member cannot run on this data, or null. */

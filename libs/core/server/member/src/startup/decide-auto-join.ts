@@ -235,7 +235,9 @@ function decideAdmission(
   if (typeof leader === 'string') return waitToJoin(leader);
   // With a successor at these URLs, the directory is a copy from before a replacement.
   const hasSuccessor = leader.members.some(({ peerURLs }) => sharesUrl(peerURLs, self.peerURLs));
-  const mayReturn = hasSuccessor || hasApplied || flags.autoJoin?.rejoinsAfterRemoval === true;
+  const isAwaited = flags.standby && leader.awaitsStandby === true;
+  const mayReturn =
+    hasSuccessor || isAwaited || hasApplied || flags.autoJoin?.rejoinsAfterRemoval === true;
   if (replaced?.cause === 'removed' && !mayReturn) return refuse(replaced.message, 'removed');
   for (const { peerURLs, reply } of replies) {
     if (reply.type !== 'unsupported') continue;

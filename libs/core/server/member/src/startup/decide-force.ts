@@ -34,19 +34,37 @@ export function forceOutcome({ flags, forceRecord }: StartFacts): 'done' | 'refu
 
 /** Returns null unless the flags describe a copy that shares nothing with the original cluster. */
 export function decideCopy(
-  { flags, backups }: StartFacts,
-  { memberId }: MemberIdentity,
+  facts: StartFacts,
+  self: MemberIdentity,
   { members }: Contents,
 ): Decision | null {
-  const name = members.find(({ id }) => id === memberId)?.name ?? '';
+  const { flags, backups } = facts;
+  const name = members.find(({ id }) => id === self.memberId)?.name ?? '';
   const isListed = members.some(({ peerURLs }) => sharesUrl(peerURLs, flags.advertisePeerURLs));
   const isRenamed = name !== '' && name !== flags.name;
   if (!flags.force || !isRenamed || isListed || flags.tokenKind === 'discovery') return null;
   if (backups === undefined) return observe('backups');
   if (isUnknown(backups) || backups.isBackupUsed || isProblem(backups.point)) return null;
+  if (forceOutcome(facts) === 'done') return checkMoved(facts, self);
   const message = `starting a separate cluster from a copy of member ${name}`;
   const advice = 'it has the same cluster ID, so do not list both in one gateway or client';
   return { type: 'copy', reason: message, warnings: [{ message, advice }] };
+}
+
+/** A member that moves with a spent flag looks like a copy. Returns null if its peers confirm the move. */
+function checkMoved(facts: StartFacts, self: MemberIdentity): Decision | null {
+  if (facts.peers === undefined) return observe('peers');
+  const isMoved = reportsOf(facts.peers)
+    .flatMap(({ clusterId, members }) => (clusterId === self.clusterId ? members : []))
+    .some(
+      ({ id, peerURLs }) =>
+        id === self.memberId && sharesUrl(peerURLs, facts.flags.advertisePeerURLs),
+    );
+  if (isMoved) return null;
+  const reason =
+    'the flag has already taken effect on this data, under another name and other peer URLs. If the ' +
+    `member has moved, remove the flag. To start a separate cluster from a copy, delete ${recordPath(facts)}`;
+  return { type: 'wait', activity: SPENT, reason, needsOperator: true };
 }
 
 /** A copy that uploads to the original's backup would make every restore of it ambiguous. */

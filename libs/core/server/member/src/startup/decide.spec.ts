@@ -423,6 +423,20 @@ describe('--force-new-cluster', () => {
       { flags: renamed },
       /^copy: .*member m1\nwarning: .*same cluster ID/,
     ],
+    [
+      'makes no copy once it is spent',
+      { flags: renamed, forceRecord: 'done' },
+      /^wait: .*moved, remove the flag.*copy, delete/,
+    ],
+    [
+      'lets a member move with the spent flag',
+      {
+        flags: renamed,
+        forceRecord: 'done',
+        ...peer({ hasLeader: true, members: [{ ...M1, peerURLs: ['http://copy'] }, M2] }),
+      },
+      /^continue/,
+    ],
     ['makes no copy under the same name', { flags: { ...renamed, name: 'm1' } }, /^force/],
     ['makes no copy at a listed URL', { flags: { name: 'copy' } }, /^force/],
     [

@@ -15,6 +15,13 @@ import {
 } from '@conclave/wire';
 import type { MemberIdentity } from './initial-log.js';
 
+interface ForceOptions {
+  readonly gap: GapMode;
+  readonly epochId: number | null;
+  /** The number of standbys that may rejoin. */
+  readonly removedStandbys?: number;
+}
+
 /**
  * Appends an entry that makes this member the only voter, and commits the whole log with it,
  * because no other member can confirm which entries were acknowledged. The entries after it start a
@@ -26,11 +33,12 @@ import type { MemberIdentity } from './initial-log.js';
  */
 export function becomeSoleVoter(
   member: MemberIdentity & { readonly log: DurableLog },
-  { gap, epochId }: { readonly gap: GapMode; readonly epochId: number | null },
+  options: ForceOptions,
   probe: Probe,
   done: (failure: Error | null) => void,
 ): void {
   const { log, clusterId, memberId } = member;
+  const { epochId } = options;
   const term = log.hardState.term + 1;
   const index = log.lastIndex + 1;
   probe.log('warn', 'forcing restart member', {
@@ -45,7 +53,7 @@ export function becomeSoleVoter(
     void entries.push({ term, index: index + entries.length, type: EntryType.NORMAL, data });
   if (epochId !== null) add(epochEntryData(epochId));
   entries.push(soleVoterEntry(memberId, term, index + entries.length));
-  recoveryRequests(member, gap).forEach(add);
+  recoveryRequests(member, options).forEach(add);
   const commit = index + entries.length - 1;
   log.append({ hardState: { term, vote: 0n, commit }, entries }, (failure) => {
     done(failure && new Error(`cannot write the WAL: ${failure.message}`));
@@ -56,10 +64,15 @@ export function becomeSoleVoter(
  * The feature number is not known until the log is applied. If it is too low, every release applies
  * `RecoveryStart` as a no-op, so the upgrade can still be rolled back.
  */
-function recoveryRequests({ memberId, incarnation }: MemberIdentity, gap: GapMode): Uint8Array[] {
+function recoveryRequests(
+  { memberId, incarnation }: MemberIdentity,
+  { gap, removedStandbys = 0 }: ForceOptions,
+): Uint8Array[] {
   const request = (field: number, body: Uint8Array): Uint8Array =>
     encodeInternalRaftRequest(RequestHeader.create({}), field, body);
-  const recovery = RecoveryStart.encode({ skipsRevisions: gap !== 'off', highestRevision: 0 });
+  const recovery = RecoveryStart.encode(
+    RecoveryStart.create({ skipsRevisions: gap !== 'off', removedStandbys }),
+  );
   const start = request(RequestField.RECOVERY_START, recovery);
   if (gap !== 'finalize') return [start];
   // Finalization requires that the member has published its support, which it may never have done.

@@ -260,7 +260,10 @@ export class Startup {
       const epochId = this.#contents?.epochs.length
         ? epochIdFrom(this.#ports.newIncarnation())
         : null;
-      const options = { gap: this.#flags.revisionGap, epochId };
+      // The standbys of a copy belong to its original.
+      const members = type === 'force' ? (this.#contents?.members ?? []) : [];
+      const removedStandbys = members.filter((m) => m.isStandby && m.id !== opened.memberId).length;
+      const options = { gap: this.#flags.revisionGap, epochId, removedStandbys };
       yield* perform((done) => becomeSoleVoter(opened, options, probe, done));
       if (type === 'copy')
         yield* perform((done) => moveMember(opened, this.#flags.advertisePeerURLs, done));

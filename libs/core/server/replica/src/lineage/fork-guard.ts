@@ -41,7 +41,7 @@ export interface ForkGuardPorts {
   readonly raft: RawNode;
   readonly slots: { idOf(slot: Slot): bigint };
   readonly machine: Pick<Machine, 'members'>;
-  readonly transport: Pick<PeerTransport, 'send' | 'connectedSinceMs'>;
+  readonly transport: Pick<PeerTransport, 'send' | 'connectedSinceMs' | 'receivedMs'>;
   readonly probe: Probe;
   nowMs(): number;
   /** This member's log lacks the entry at `index`, which it had acknowledged to `from`. */
@@ -56,6 +56,8 @@ export class ForkGuard implements ReplicaLineage {
   readonly #forks = new Map<bigint, ForkRecord>();
   #noticeMs = 0;
   #logMs = 0;
+  /** Whether this process voted before it saw a leader, so the cluster was down when it started. */
+  #isColdStart: boolean | null = null;
 
   constructor(log: LogEpochs, ports: ForkGuardPorts) {
     this.#log = log;
@@ -72,6 +74,11 @@ export class ForkGuard implements ReplicaLineage {
 
   get forks(): readonly Fork[] {
     return [...this.#forks.values()];
+  }
+
+  /** Whether this member must serve no client and exchange no message (ADR 33). */
+  get isSuperseded(): boolean {
+    return this.#forks.size > 0 && this.forks.some(({ hasTakenOver }) => hasTakenOver);
   }
 
   isForked(id: bigint): boolean {
@@ -96,6 +103,7 @@ export class ForkGuard implements ReplicaLineage {
   /** Returns the message to send, or null to drop it. */
   outgoing(to: bigint, message: RaftMessage): RaftMessage | null {
     if (this.#isWithheld(to, message)) return null;
+    this.#noteStart(message);
     // In a later term, the entries that the message refers to may have been replaced.
     const index = message.term === this.#ports.raft.term ? matchIndexOf(message) : null;
     const matchId = index === null ? null : this.#log.idAt(index);
@@ -152,6 +160,7 @@ export class ForkGuard implements ReplicaLineage {
   }
 
   poll(nowMs: number): void {
+    this.#noteStart(null);
     if (nowMs < this.#noticeMs) return;
     this.#noticeMs = nowMs + NOTICE_MS;
     const { machine, transport, probe } = this.#ports;
@@ -159,7 +168,7 @@ export class ForkGuard implements ReplicaLineage {
       const isMember = machine.members.some((member) => member.id === id);
       const isStale = nowMs - fork.seenMs >= CONTACT_MS;
       if (isStale && !isMember) this.#forks.delete(id);
-      else if (isStale) this.#forks.set(id, { ...fork, hasRemovedUs: false });
+      else if (isStale) this.#forks.set(id, { ...fork, hasRemovedUs: false, hasTakenOver: false });
       if (fork.isVerified && isMember) transport.send(id, [notice(this.stampFor(id))]);
     }
     this.#probePeers();
@@ -203,11 +212,27 @@ export class ForkGuard implements ReplicaLineage {
       peerId,
       peerCommit: stamp?.committed.index ?? 0,
       hasRemovedUs: hasRemovedUs || known?.hasRemovedUs === true,
+      hasTakenOver: (hasRemovedUs && this.#mayTakeOver(peerId)) || known?.hasTakenOver === true,
       hasOtherStart: !hasRemovedUs && (!this.#hasRun || stamp?.committed.term === 1),
       isVerified: isVerified || known?.isVerified === true,
       seenMs: this.#ports.nowMs(),
     });
     if (known === undefined) this.#noticeMs = 0;
+  }
+
+  #noteStart(sent: RaftMessage | null): void {
+    if (this.#isColdStart !== null) return;
+    const { raft } = this.#ports;
+    const hasVoted = sent?.type === MessageType.VOTE_RESPONSE && !sent.reject;
+    if (hasVoted || raft.leader !== 0) this.#isColdStart = hasVoted || raft.isLeader;
+  }
+
+  /** A standby that left a running cluster may be a rehearsal or a mistake, and must not stop it. */
+  #mayTakeOver(peerId: bigint): boolean {
+    const { machine, transport } = this.#ports;
+    this.#noteStart(null);
+    const isStandby = machine.members.some((one) => one.id === peerId && one.isStandby);
+    return isStandby && this.#isColdStart === true && transport.receivedMs(peerId) === -Infinity;
   }
 
   #logForks(nowMs: number): void {
@@ -218,7 +243,7 @@ export class ForkGuard implements ReplicaLineage {
         'local-commit-index': this.#ports.raft.commit,
         'remote-commit-index': fork.peerCommit,
         error: describeFork(fork),
-        advice: fork.hasOtherStart ? OTHER_START_ADVICE : FORK_ADVICE,
+        advice: adviceFor(fork),
       });
     }
   }
@@ -230,7 +255,7 @@ export class ForkGuard implements ReplicaLineage {
    */
   #isWithheld(peer: bigint, { type }: RaftMessage): boolean {
     if (this.#forks.size === 0) return false;
-    if (this.#forks.get(peer)?.isVerified === true) return true;
+    if (this.#forks.get(peer)?.isVerified === true || this.isSuperseded) return true;
     const isVote = type === MessageType.VOTE || type === MessageType.PRE_VOTE;
     const suspends = ({ hasRemovedUs, hasOtherStart, seenMs }: ForkRecord): boolean =>
       hasRemovedUs || (hasOtherStart && !this.#hasRun && this.#ports.nowMs() - seenMs < CONTACT_MS);
@@ -303,9 +328,19 @@ const OTHER_START_ADVICE =
   'every member must be restored from the same backup with the same flags; stop the members that ' +
   'were not, move their data aside, and restore them again';
 
+const TAKEOVER_ADVICE =
+  'if the failover was intended, stop the members of this site and keep their data; otherwise, stop ' +
+  'the promoted standby, and this cluster serves again';
+
+function adviceFor({ hasTakenOver, hasOtherStart }: Fork): string {
+  if (hasTakenOver) return TAKEOVER_ADVICE;
+  return hasOtherStart ? OTHER_START_ADVICE : FORK_ADVICE;
+}
+
 /** The text for `Status.errors`, which `conclavectl doctor` recognizes. */
-export function describeFork({ peerId, hasRemovedUs, hasOtherStart }: Fork): string {
+export function describeFork({ peerId, hasRemovedUs, hasTakenOver, hasOtherStart }: Fork): string {
   const fork = `conclave: the history has forked from that of member ${hexId(peerId)}`;
+  if (hasTakenOver) return `${fork}, a standby that was promoted; this member has stopped serving`;
   if (hasRemovedUs) return `${fork}, which has removed this member; elections are suspended`;
   return hasOtherStart ? `${fork}, which started from a different state` : fork;
 }

@@ -56,7 +56,7 @@ function recovered() {
   );
   write(cluster);
   write(cluster);
-  const start = RecoveryStart.encode({ skipsRevisions: true, highestRevision: 0 });
+  const start = RecoveryStart.encode(RecoveryStart.create({ skipsRevisions: true }));
   propose(cluster, RequestField.RECOVERY_START, start);
   for (const member of cluster.members) cluster.crash(member);
   cluster.nowMs = RECOVERY_MS;
@@ -104,6 +104,30 @@ test('a member that crosses the gap with a snapshot treats its watchers in the s
   cluster.until('the member has caught up', () => intact.length === 40);
   expect(misled).toEqual([`compacted ${end}`]);
   expect(intact[0]).toBe(`put ${end + 1}`);
+});
+
+test('a watch from after an unknown gap is canceled, and other future revisions stay valid', () => {
+  const { cluster, follower, end, revisions } = recovered();
+  write(cluster);
+  const starts = [end + 1e7, end + 50, end + 1e12, Number.MAX_SAFE_INTEGER];
+  const received = starts.map((start) => watch(follower, start));
+  cluster.advance(2_000);
+  expect(received).toEqual([[`compacted ${end + 1}`], [], [], []]);
+  expect(revisions()).toEqual([end + 1, end + 1, end + 1]);
+});
+
+test('a member that has yet to apply a gap does not cancel a watch from after it', () => {
+  const { cluster, follower, end } = recovered();
+  cluster.isolate(follower);
+  const start = RecoveryStart.create({ skipsRevisions: true, revisionBound: end + 1e7 });
+  propose(cluster, RequestField.RECOVERY_START, RecoveryStart.encode(start));
+  write(cluster);
+  const received = watch(follower, end + 1e7 + 2);
+  cluster.advance(3_000);
+  cluster.network.cut.clear();
+  cluster.advance(3_000);
+  write(cluster);
+  expect(received).toEqual([`put ${end + 1e7 + 2}`]);
 });
 
 test('a crossing is proposed only with a leader, and again only after the last attempt has ended', () => {

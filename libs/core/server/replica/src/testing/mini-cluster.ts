@@ -99,6 +99,7 @@ type ReplicaSettings =
   | 'snapshotCount'
   | 'flushIntervalMs'
   | 'leaseCheckpointMs'
+  | 'standby'
   | 'quotaBytes';
 
 export interface MiniOptions extends Partial<Pick<MemberOptions['replica'], ReplicaSettings>> {

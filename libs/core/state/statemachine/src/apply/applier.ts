@@ -44,7 +44,7 @@ import type { AuthCommand, Command } from './command.js';
 import type { StateComponents } from '../components.js';
 import type { DecodedEntry } from './decoded-entry.js';
 import { Feature, needsFinalization } from '../features.js';
-import { REUSED_REVISIONS_WARNING, UNFINALIZED_ADVICE } from '../recovery.js';
+import { REUSED_REVISIONS_WARNING, UNFINALIZED_ADVICE, timeOfBound } from '../recovery.js';
 import type { Alarm, ApplyErrorCode, ApplyResult, ApplyEffects } from '../types.js';
 
 const VERSION = /^\d+\.\d+\.\d+$/;
@@ -128,7 +128,7 @@ export class Applier {
       case 'cluster-version':
         return this.#clusterVersion(command.request.ver);
       case 'publish':
-        return this.#publish(command.request);
+        return this.#publish(command.request, entry);
       case 'member-update': {
         const { memberID, peerUrls } = command.request;
         return this.#from(this.#parts.membership.updatePeerUrls(memberID, peerUrls));
@@ -141,7 +141,7 @@ export class Applier {
         this.#parts.sessions.close(command.request.session);
         return this.#ok();
       case 'feature':
-        return this.#setFeature(command.request);
+        return this.#setFeature(command.request, entry);
       case 'auth':
         return this.#changeAuth(command);
       case 'import':
@@ -157,7 +157,7 @@ export class Applier {
       case 'timeline-start':
         return this.#startTimeline(command.request, entry);
       case 'recovery-start':
-        return this.#startRecovery(command.request);
+        return this.#startRecovery(command.request, entry);
       case 'gap-cross':
         this.#parts.store.crossGap();
         return this.#ok();
@@ -275,7 +275,7 @@ export class Applier {
    * Rechecks support against the replicated membership, because a member may have joined or been
    * downgraded since the leader proposed the entry.
    */
-  #setFeature({ feature, report }: FeatureSet): ApplyResult {
+  #setFeature({ feature, report }: FeatureSet, entry: Entry): ApplyResult {
     if (report !== null) this.#upgrade()?.record(report);
     if (!this.#mayRaise(feature)) return this.#fail('feature-not-supported');
     assert(feature <= this.#ports.featureSupported, 'the feature is supported here');
@@ -286,6 +286,8 @@ export class Applier {
       this.#ports.raiseFeature(feature);
       this.#upgrade()?.featureRaised();
       if (from < Feature.V2 && feature >= Feature.V2) this.#beginV2();
+      // A recovery before the finalization could not do this.
+      if (feature >= Feature.TERM_GAP) this.#parts.recovery.skipTerms(entry.term);
     }
     return this.#ok();
   }
@@ -398,10 +400,16 @@ export class Applier {
     return this.#ok();
   }
 
-  #startRecovery(request: RecoveryStart): ApplyResult {
+  #startRecovery(request: RecoveryStart, entry: Entry): ApplyResult {
+    const { recovery, clientSessions } = this.#parts;
+    const hasAllFields = this.#ports.feature() >= Feature.TERM_GAP;
     if (this.#ports.feature() >= Feature.REVISION_GAP) {
-      this.#parts.recovery.start(request);
-      this.#parts.clientSessions.recover();
+      recovery.start(request);
+      if (hasAllFields) recovery.addMissingStandbys(request.removedStandbys);
+      if (hasAllFields && request.revisionBound > 0) {
+        clientSessions.recoverAt(timeOfBound(request.revisionBound));
+        this.#completeRecovery(request.revisionBound, entry);
+      } else clientSessions.recover();
       return this.#ok();
     }
     if (request.skipsRevisions) {
@@ -410,22 +418,29 @@ export class Applier {
     return this.#fail('unknown-request');
   }
 
+  #completeRecovery(bound: Revision, { term }: Entry): void {
+    const { recovery, importer } = this.#parts;
+    recovery.complete(bound, importer.phase !== 'none', this.#ports.probe);
+    if (this.#ports.feature() >= Feature.TERM_GAP) recovery.skipTerms(term);
+  }
+
   #clusterVersion(version: string): ApplyResult {
     if (!VERSION.test(version)) return this.#fail('unknown-request');
     this.#ports.setClusterVersion(version);
     return this.#ok();
   }
 
-  #publish(request: ClusterMemberAttrSetRequest): ApplyResult {
+  #publish(request: ClusterMemberAttrSetRequest, entry: Entry): ApplyResult {
     const { memberID, memberAttributes, incarnation, feature } = request;
     const name = memberAttributes?.name ?? '';
     const urls = memberAttributes?.clientUrls ?? [];
-    const { membership, recovery, importer } = this.#parts;
-    recovery.complete(request.revisionBound, importer.phase !== 'none', this.#ports.probe);
+    const { membership, recovery } = this.#parts;
+    this.#completeRecovery(request.revisionBound, entry);
     const before = membership.get(memberID);
     const isStandby = request.standby && this.#ports.feature() >= Feature.STANDBY;
     const code = membership.publish(memberID, name, urls, incarnation, feature, isStandby);
     if (before !== null && code === null) this.#upgrade()?.memberStarted(before, feature);
+    if (membership.get(memberID)?.isStandby && !before?.isStandby) recovery.addMissingStandbys(-1);
     return this.#from(code);
   }
 

@@ -7,11 +7,11 @@
  * the data copied so far becomes writable. The timeline of a continuous backup is closed.
  */
 import type { EngineOp, EngineRow, Index, Term } from '@conclave/base';
-import { type ConfState, type RecoveryStart, encodeConfState } from '@conclave/wire';
+import { type ConfState, encodeConfState } from '@conclave/wire';
 import { Feature } from '../features.js';
 import { encodeMember } from '../membership.js';
 import { MetaKey, RowKind, STATE_FORMAT, encodeNumbers, memberKey } from '../persistence/rows.js';
-import { recoveryRow } from '../recovery.js';
+import { type RecoveryRequest, recoveryRow } from '../recovery.js';
 
 const OLD_CLUSTER: ReadonlySet<number> = new Set([
   RowKind.META,
@@ -46,7 +46,7 @@ export interface RestoredCluster {
   readonly confState: ConfState;
   readonly feature: number;
   /** Ignored if the feature number does not allow it. */
-  readonly recovery?: RecoveryStart;
+  readonly recovery?: RecoveryRequest;
   readonly members: readonly { readonly id: bigint; readonly peerURLs: readonly string[] }[];
 }
 

@@ -73,6 +73,8 @@ function restoreRow(kind: number, row: EngineRow, parts: StateComponents): strin
         return parts.lineage.restore(row);
       default:
         if (equalBytes(row.key, MetaKey.RECOVERY)) return parts.recovery.restore(row);
+        if (equalBytes(row.key, MetaKey.RECOVERY_EFFECTS))
+          return parts.recovery.restoreEffects(row);
         // The other metadata rows have already been read.
         return equalBytes(row.key, MetaKey.UPGRADE) ? parts.upgrade.restore(row) : null;
     }

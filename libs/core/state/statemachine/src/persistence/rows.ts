@@ -3,7 +3,8 @@
  *
  *     'M' + name                   metadata: format, applied index and term, conf state,
  *                                  cluster version, feature number, conclave.UpgradeRow,
- *                                  recovery (stamp, pending request and its highest revision)
+ *                                  recovery (stamp, pending request and its highest revision),
+ *                                  its effects (term offset, missing standbys)
  *     'm' + id(8)                  member: conclave.MemberRow
  *     'x' + id(8)                  removed member ID; empty value
  *     'a' + member(8) + alarm(8)   alarm; empty value
@@ -70,6 +71,7 @@ export const MetaKey = {
   FEATURE: metaKey('feature'),
   UPGRADE: metaKey('upgrade'),
   RECOVERY: metaKey('recovery'),
+  RECOVERY_EFFECTS: metaKey('recovery-effects'),
 } as const;
 
 function metaKey(name: string): Uint8Array {

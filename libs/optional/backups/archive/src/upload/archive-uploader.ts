@@ -13,6 +13,7 @@ import type { Applied } from '@conclave/statemachine';
 import type { Entry } from '@conclave/wire';
 import { formatId, gapName, segmentName } from '../format/object-names.js';
 import { ArchiveMaintenance } from './archive-maintenance.js';
+import { LateRecovery } from './late-recovery.js';
 import { MarkRecorder } from './mark-recorder.js';
 import {
   ForeignArchive,
@@ -48,6 +49,7 @@ const STALLED_FOLLOW_MS = 5_000;
 export class ArchiveUploader {
   readonly #context: UploadContext;
   readonly #recorder: MarkRecorder;
+  readonly #recovery: LateRecovery;
   readonly #maintenance: ArchiveMaintenance;
   /** Opens the timeline, uploads a segment, or follows the leader's progress. */
   readonly #task = new TaskSlot();
@@ -76,6 +78,7 @@ export class ArchiveUploader {
   constructor(options: ArchiveOptions, ports: UploaderPorts) {
     this.#context = { ...ports, options };
     this.#recorder = new MarkRecorder(ports.machine, ports.clock);
+    this.#recovery = new LateRecovery(this.#context);
     this.#backoff = new TaskBackoff(
       { delayMsMin: 100, delayMsMax: 5_000, level: 'error', message: 'continuous backup failed' },
       ports.probe,
@@ -234,6 +237,7 @@ export class ArchiveUploader {
   #startTask(nowMs: number): void {
     const { machine, options } = this.#context;
     if (this.#term !== 0 && !this.#isOpen) return this.#start(this.#open());
+    if (this.#term !== 0 && this.#recovery.isDue) return this.#start(this.#recovery.startIfDue());
     if (nowMs < this.#nextTaskMs && this.#flushed === null) return;
     if (this.#term !== 0) {
       if (!this.#needsUpload(this.#cursor as TimelineCursor)) return;
@@ -267,7 +271,7 @@ export class ArchiveUploader {
   }
 
   *#open(): Steps {
-    const cursor = yield* openTimeline(this.#context, this.#currentCursor());
+    const cursor = yield* openTimeline(this.#context, this.#currentCursor(), this.#recovery);
     if (cursor !== this.#cursor) this.#maintenance.reset();
     this.#cursor = cursor;
     this.#isOpen = true;
@@ -370,6 +374,9 @@ function* recordGap(context: UploadContext, cursor: TimelineCursor): Steps {
   cursor.skipTo({ index: gap.resumeIndex, revision: revisions.resumeRevision });
   // Without an earlier full backup, no restorable range ends here.
   if (cursor.full === null) return;
+  const { afterRevision = 0, resumeRevision } = revisions;
+  // A new member's log may lack only entries such as those that added it.
+  if (machine.store.gaps.writesBetween(afterRevision, resumeRevision) === 0) return;
   probe.count('conclave_archive_gaps_total');
   probe.log('warn', 'continuous backup has a gap; continuing from a new full backup', {
     'after-revision': revisions.afterRevision ?? null,

@@ -28,6 +28,7 @@ import {
 import { isClientChange } from '../format/client-changes.js';
 import { type TimelineRecord, decodeMarker, decodeTimelineRecord } from '../format/records.js';
 import { inheritFrom } from '../latest-timeline.js';
+import type { LateRecovery } from './late-recovery.js';
 import type { UploadContext } from './ports.js';
 import {
   type Steps,
@@ -150,6 +151,7 @@ export class ForeignArchive extends TaskFailure {
 export function* openTimeline(
   context: UploadContext,
   known: TimelineCursor | null,
+  recovery: LateRecovery,
 ): Steps<TimelineCursor> {
   const { machine, probe } = context;
   yield* awaitFeature(context);
@@ -166,7 +168,11 @@ export function* openTimeline(
   const cursor = yield* findOrCreate(context, known, wasClosed);
   yield* cursor.refresh(context);
   yield* catchUp(context);
-  if (!cursor.isForked && (yield* isInLog(context, cursor.tail))) return cursor;
+  const isOvertaken = cursor.isForked || !(yield* isInLog(context, cursor.tail));
+  // This comes first, because a new timeline hides the evidence from the next leader.
+  yield* recovery.examine(cursor.timeline, yield* listTimelines(context), isOvertaken);
+  yield* recovery.startIfDue();
+  if (!isOvertaken) return cursor;
   probe.log('warn', 'the archive holds changes that this cluster lacks; starting a new timeline', {
     timeline: cursor.timeline.number,
     'archived-index': cursor.tail.index,

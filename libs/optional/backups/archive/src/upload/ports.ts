@@ -3,7 +3,7 @@ import type { Clock, Probe } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
 import type { ReplicaView } from '@conclave/replica';
 import type { Backups } from '@conclave/snapshot';
-import type { Machine } from '@conclave/statemachine';
+import type { GapMode, Machine } from '@conclave/statemachine';
 import type { RetentionPolicy } from '../format/records.js';
 
 export interface ArchiveOptions extends RetentionPolicy {
@@ -16,6 +16,8 @@ export interface ArchiveOptions extends RetentionPolicy {
   readonly objectBytes: number;
   /** The number of names to request in one listing. */
   readonly pageSize: number;
+  /** `--revision-gap`. Defaults to `on`. */
+  readonly revisionGap?: GapMode;
 }
 
 export const ARCHIVE_DEFAULTS = {
@@ -62,7 +64,7 @@ export interface UploaderPorts {
   /** Not called before the first poll. */
   replica(): Pick<
     ReplicaView,
-    'clusterId' | 'isLeader' | 'term' | 'propose' | 'linearizableRead' | 'after'
+    'clusterId' | 'isLeader' | 'term' | 'propose' | 'linearizableRead' | 'after' | 'isConnected'
   >;
   readonly clock: Clock;
   readonly probe: Probe;

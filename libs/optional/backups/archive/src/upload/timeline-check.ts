@@ -6,7 +6,7 @@ import {
   type TimelineName,
   overlapName,
 } from '../format/object-names.js';
-import { lacks, readTimelines } from '../latest-timeline.js';
+import { isNewer, lacks, readTimelines } from '../latest-timeline.js';
 import { findFork } from '../restore/forks.js';
 import { type TimelineCursor, listTimelines } from './open-timeline.js';
 import type { UploadContext } from './ports.js';
@@ -80,10 +80,7 @@ export class TimelineCheck {
       : [];
     const ours = all.find(({ id }) => id === own.id);
     const others = all.filter((one) => one !== ours);
-    // After the archive was emptied, a branch of this timeline can have a lower number.
-    const newer = others.filter(
-      ({ number, parentId }) => number >= own.number || parentId === own.id,
-    );
+    const newer = others.filter((one) => isNewer(one, own));
     // Otherwise the writes of a restore drill would become the latest state of an idle cluster.
     for (const { id } of newer) yield* createRecord(context, overlapName(own, id), {});
     if (newer.length > 0) {

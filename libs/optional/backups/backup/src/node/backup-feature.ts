@@ -88,6 +88,7 @@ function attachContinuousBackup(
     ...ARCHIVE_DEFAULTS,
     fullBackupIntervalMs: config.backupIntervalMs,
     maxAgeMs: config.backupMaxAgeMs,
+    revisionGap: config.revisionGap,
     fullBackupsMin: config.backupMinCount,
   });
   const verifyMs = config.backupVerifyIntervalMs;

@@ -1,0 +1,102 @@
+/**
+ * Starts a recovery if the archive shows that this cluster has gone back in time without one, because its
+ * disks were reverted or a recovery was undone (ADR 33). No start and no request waits for this.
+ *
+ * A staging cluster may write to the same archive. Whatever it writes while this process runs is
+ * ignored, and so is a timeline that this cluster has already seen.
+ */
+import type { Revision } from '@conclave/base';
+import { memberProposal } from '@conclave/replica';
+import { Feature, REUSED_REVISIONS_WARNING, revisionBound } from '@conclave/statemachine';
+import { RecoveryStart, RequestField } from '@conclave/wire';
+import { type TimelineName, formatId, overlapName } from '../format/object-names.js';
+import { isNewer, lastPoint, readTimelines } from '../latest-timeline.js';
+import type { UploadContext } from './ports.js';
+import { type Steps, readObject, wait } from './task.js';
+
+const TIMEOUT_MS = 5_000;
+/** An object from further in the future shows that this member's clock was reverted too. */
+const CLOCK_ERROR_MS_MAX = 5_000;
+
+export class LateRecovery {
+  readonly #context: UploadContext;
+  readonly #startMs: number;
+  /** `stamp` is the cluster's recovery stamp when the evidence was found. */
+  #evidence: { highestRevision: Revision; needsAllMembers: boolean; stamp: number | null } | null =
+    null;
+
+  constructor(context: UploadContext) {
+    this.#context = context;
+    this.#startMs = context.clock.monotonicMs();
+  }
+
+  /**
+   * A forced member may still be running behind a partition. If this side skipped too, gateways and fencing
+   * tokens would prefer it to its successor. The forced start was undone only if every member is back.
+   */
+  get isDue(): boolean {
+    const { machine, replica } = this.#context;
+    if (this.#evidence === null || this.#evidence.stamp !== machine.recoveryStamp) return false;
+    return (
+      !this.#evidence.needsAllMembers ||
+      machine.members.every(({ id }) => replica().isConnected(id))
+    );
+  }
+
+  /** `isOvertaken` is true if `own` ends with entries that this cluster lacks. */
+  *examine(own: TimelineName, all: readonly TimelineName[], isOvertaken: boolean): Steps {
+    const context = this.#context;
+    const names = isOvertaken ? [own] : [];
+    for (const other of all.filter((one) => isNewer(one, own))) {
+      if (isOvertaken || (yield* readObject(context, overlapName(own, other.id))) === null)
+        names.push(other);
+    }
+    const { lineage, recoveryStamp: stamp } = context.machine;
+    const evidence = { highestRevision: 0, needsAllMembers: false, stamp };
+    let isFound = false;
+    for (const timeline of yield* readTimelines(context, names)) {
+      const last = yield* lastPoint(context, timeline);
+      evidence.highestRevision = Math.max(evidence.highestRevision, last?.revision ?? 0);
+      // A restore has another origin.
+      evidence.needsAllMembers ||=
+        timeline.id !== own.id && timeline.origin === formatId(BigInt(lineage.origin));
+      isFound ||= !this.#isDuringThisRun(last?.timeMs ?? timeline.createdMs ?? 0);
+    }
+    if (isFound) this.#evidence = evidence;
+  }
+
+  *startIfDue(): Steps {
+    if (this.#evidence === null || !this.isDue) return;
+    const { machine, options, clock, probe, replica } = this.#context;
+    const { highestRevision } = this.#evidence;
+    const isSupported = machine.feature >= Feature.TERM_GAP;
+    const skipsRevisions = isSupported && options.revisionGap !== 'off';
+    if (isSupported) {
+      const bound = Math.max(1, revisionBound(clock.wallMs()));
+      const request = RecoveryStart.create({
+        skipsRevisions,
+        highestRevision,
+        revisionBound: bound,
+      });
+      const entry = memberProposal(RequestField.RECOVERY_START, RecoveryStart.encode(request));
+      yield* wait((done) =>
+        replica().propose(entry, TIMEOUT_MS, (result) =>
+          done(result.ok ? null : `cannot start a recovery: ${result.code}`),
+        ),
+      );
+    }
+    this.#evidence = null;
+    probe.log('warn', 'the backup shows that this cluster has returned to older data', {
+      'highest-revision': highestRevision,
+      advice: skipsRevisions
+        ? 'new writes skip the lost revisions; if clients have written since the start, restart those that watch or hold locks'
+        : `${REUSED_REVISIONS_WARNING}; restart all clients that watch or hold locks`,
+    });
+  }
+
+  #isDuringThisRun(timeMs: number): boolean {
+    const { clock } = this.#context;
+    const ageMs = clock.wallMs() - timeMs;
+    return ageMs > -CLOCK_ERROR_MS_MAX && ageMs < clock.monotonicMs() - this.#startMs;
+  }
+}
