@@ -14,7 +14,7 @@ import { PLACEMENT } from './placement.js';
 import { POLLING_UNIT } from './polling.js';
 import { QUOTA_MUTANTS } from './quotas.js';
 import { READ_CACHE } from './read-cache.js';
-import { RECOVERY } from './recovery.js';
+import { RECOVERY, RECOVERY_UNIT } from './recovery.js';
 import { REGRESSIONS } from './regressions.js';
 import { SERVICE_UNIT } from './service.js';
 import { SLOW_HOSTS, SLOW_HOSTS_UNIT } from './slow-hosts.js';
@@ -44,6 +44,7 @@ const LEVELS = {
     UNIT,
     UPGRADE_UNIT,
     ACCIDENTS_UNIT,
+    RECOVERY_UNIT,
     FAILOVER_UNIT,
     ACCESS_UNIT,
     POLLING_UNIT,

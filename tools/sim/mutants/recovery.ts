@@ -1,4 +1,4 @@
-/** Mutants of the revision gap. */
+/** Mutants of the rules for what clients remember across a recovery. */
 import type { Mutant } from './mutant.js';
 
 const LOSSY = { members: 3, isMild: false, writeChance: 1, backup: 'none' };
@@ -21,5 +21,117 @@ export const RECOVERY: Mutant[] = [
     file: 'libs/core/state/statemachine/src/recovery.ts',
     find: 'bound > highest ? bound : highest + FALLBACK_GAP',
     replace: 'highest + FALLBACK_GAP',
+  },
+  {
+    id: '1100',
+    what: 'the term falls after a recovery',
+    limit: 200,
+    draw: { recoveries: true },
+    file: 'libs/core/state/statemachine/src/recovery.ts',
+    find: 'this.#termOffset = term - raftTerm;',
+    replace: '',
+  },
+  {
+    id: '1101',
+    what: 'a watch from an undone recovery stays silent',
+    limit: 200,
+    draw: { recoveries: true },
+    file: 'libs/core/server/member/src/stranded-watchers.ts',
+    find: 'watcher.cancel();',
+    replace: '',
+  },
+  {
+    id: '1102',
+    what: 'a watch from a skipped revision continues',
+    limit: 200,
+    draw: { recoveries: true },
+    file: 'libs/core/state/mvcc/src/revision-gaps.ts',
+    find: 'start > gap.after + 1 ? gap : null',
+    replace: 'false ? gap : null',
+  },
+  {
+    id: '1103',
+    what: 'a compaction to a skipped revision frees nothing',
+    limit: 200,
+    draw: { recoveries: true },
+    file: 'libs/core/server/api/src/kv/kv.ts',
+    find: 'store.gaps.atOrBefore(request.revision)',
+    replace: 'request.revision',
+  },
+  {
+    id: '1104',
+    what: 'a leader reissues the revisions that its backup has',
+    limit: 200,
+    draw: { recoveries: true },
+    file: 'libs/optional/backups/archive/src/upload/late-recovery.ts',
+    find: 'if (isFound) this.#evidence = evidence;',
+    replace: '',
+  },
+];
+
+export const RECOVERY_UNIT: Mutant[] = [
+  {
+    id: '1105',
+    what: 'a member that lags cancels a valid watch',
+    tests: 'gap-crossing',
+    file: 'libs/core/server/member/src/stranded-watchers.ts',
+    find: 'if (error !== null) return;',
+    replace: '',
+  },
+  {
+    id: '1106',
+    what: 'the old site serves after a promotion',
+    tests: 'promoted-standby',
+    file: 'libs/core/server/replica/src/lineage/fork-guard.ts',
+    find: 'this.#forks.size > 0 && this.forks',
+    replace: 'false && this.forks',
+  },
+  {
+    id: '1107',
+    what: 'a rehearsal stops production',
+    tests: 'promoted-standby',
+    file: 'libs/core/server/replica/src/lineage/fork-guard.ts',
+    find: 'transport.receivedMs(peerId) === -Infinity',
+    replace: 'true',
+  },
+  {
+    id: '1108',
+    what: 'a rolling restart counts as a cold start',
+    tests: 'promoted-standby',
+    file: 'libs/core/server/replica/src/lineage/fork-guard.ts',
+    find: 'this.#isColdStart === true',
+    replace: 'true',
+  },
+  {
+    id: '1109',
+    what: 'a restore drill makes production skip revisions',
+    tests: 'late-recovery',
+    file: 'libs/optional/backups/archive/src/upload/late-recovery.ts',
+    find: 'isFound ||= ',
+    replace: 'isFound ||= true || ',
+  },
+  {
+    id: '1110',
+    what: 'a spent --force-new-cluster acts after a move',
+    tests: 'startup/decide.spec',
+    file: 'libs/core/server/member/src/startup/decide-force.ts',
+    find: "if (forceOutcome(facts) === 'done') return checkMoved(facts, self);",
+    replace: '',
+  },
+  {
+    id: '1111',
+    what: 'automatic compaction counts skipped revisions',
+    tests: 'auto-compaction',
+    file: 'libs/core/server/replica/src/maintenance/auto-compaction.ts',
+    find: 'gaps.before(revision, this.#policy.keep)',
+    replace: 'revision - this.#policy.keep',
+  },
+  {
+    id: '1112',
+    what: 'a backup gap without revisions raises an alert',
+    tests: 'archive-uploader',
+    file: 'libs/optional/backups/archive/src/upload/archive-uploader.ts',
+    find: 'resumeRevision) === 0',
+    replace: 'resumeRevision) < 0',
   },
 ];

@@ -35,6 +35,8 @@ export interface Recovery {
   readonly disaster: 'none' | 'member-loss' | 'quorum-loss' | 'total-loss' | 'fork';
   /** What happens to one step of the procedure. `partial` does it on only some hosts. */
   readonly slip: 'none' | 'skip' | 'repeat' | 'interrupt' | 'partial';
+  /** Afterwards, the operator puts back the disks from before the disaster. */
+  readonly isUndone?: boolean;
   readonly salt: number;
 }
 
@@ -53,6 +55,8 @@ export interface AccidentScenario {
   readonly isMild: boolean;
   /** `--replace-dead-after`. Absent or 0: only a member of the same name is replaced. */
   readonly replaceDeadMs?: number;
+  /** Adds clients that list and watch, and a job that compacts. */
+  readonly hasWatchers?: boolean;
   readonly faults: readonly Accident[];
   /** These follow the accidents, one after the other. */
   readonly recoveries?: readonly Recovery[];

@@ -37,8 +37,10 @@ export class LineageNode {
   /** The key that a client wrote with this entry, or null. */
   readonly write: string | null;
   readonly children = new Map<string, LineageNode>();
-  /** True for a restore or a forced entry, if the feature number allows a revision gap. */
+  /** True for a restore, a forced entry or a leader's recovery, if the feature number allows a revision gap. */
   isRecovery = false;
+  /** Whether `write` was applied without an error. */
+  hasKey = false;
   acknowledgedMs = Number.POSITIVE_INFINITY;
 
   constructor(number: number, parent: LineageNode | null, index: number, write: string | null) {
@@ -163,7 +165,10 @@ export class TaggedMachine extends StateMachine {
 
   override apply(entry: Entry, nowMs: number): Applied {
     this.node = this.#tree.applied(this.#owner, this.node, entry);
+    const stamp = this.recoveryStamp;
     const applied = super.apply(entry, nowMs);
+    this.node.hasKey = this.node.write !== null && applied.result.ok;
+    this.node.isRecovery ||= applied.operation === 'RecoveryStart' && this.recoveryStamp !== stamp;
     const isForced = applied.confChange?.change?.transition === ConfChangeTransition.SOLE;
     if (isForced && this.feature >= Feature.REVISION_GAP) this.node.isRecovery = true;
     return applied;

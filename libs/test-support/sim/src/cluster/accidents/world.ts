@@ -15,6 +15,8 @@ import { Trace } from '../trace.js';
 import { putRequest } from '../workload/requests.js';
 import { AccidentChecker } from './accident-checker.js';
 import { ARCHIVE_SETTINGS, type AccidentScenario, memberSettings } from './accident-scenario.js';
+import { CachingClient } from './caching-client.js';
+import { compactHistory } from './compaction-job.js';
 import { Deployment } from './deployment.js';
 import { LineageTree } from './lineage-tree.js';
 import { RevisionChecker } from './revision-checker.js';
@@ -37,6 +39,8 @@ export class World {
   readonly members: readonly Server[];
   readonly counts = { writes: 0, reads: 0 };
   readonly #revisions = new RevisionChecker(this.coverage);
+  /** The first stays with a member until it stops, and the second also moves at random. */
+  readonly #caches = [0, 1].map(() => new CachingClient(this.tree, this.coverage));
   readonly #connections = new Set<Connection>();
   readonly #random: Random;
   readonly #context: ServerContext;
@@ -129,6 +133,12 @@ export class World {
       if (error !== null) return;
       this.counts.reads++;
       this.checker.served(server, member, startMs);
+      if (this.scenario.hasWatchers && this.members.includes(server)) {
+        this.#caches.forEach((cache, i) =>
+          cache.served(server, member, this.#random.chance(i / 20)),
+        );
+        if (this.#random.chance(0.03)) compactHistory(member, this.coverage);
+      }
       if (replica.isLeader && this.#random.chance(this.scenario.writeChance))
         this.#write(server, replica);
     });
@@ -143,7 +153,8 @@ export class World {
       this.checker.acknowledged(server, key);
       const node = assertDefined(this.tree.writes.get(key), 'an acknowledged write was applied');
       const { revision } = outcome.result;
-      this.#revisions.acknowledged({ deployment: server.deployment, node, revision });
+      const term = outcome.term + replica.machine.termOffset;
+      this.#revisions.acknowledged({ deployment: server.deployment, node, revision, term });
     });
   }
 }

@@ -22,6 +22,7 @@ import type { World } from '../world.js';
 import { strike } from './disasters.js';
 import { type Activity, type Step, StepRunner, isHostOf } from './step-runner.js';
 import { readArchive, surveyOf } from './survey.js';
+import { prepareUndo } from './undo.js';
 
 /** By then, a new cluster has raised its feature number and uploaded a full backup. */
 const SETTLE_MS = 6_000;
@@ -60,14 +61,16 @@ export class Operator {
 
   *#work(): Activity {
     const { scenario, coverage, trace } = this.#world;
-    for (const { disaster, slip, salt } of scenario.recoveries ?? []) {
+    for (const { disaster, slip, salt, isUndone } of scenario.recoveries ?? []) {
       const random = new Random(salt);
       yield SETTLE_MS;
       trace.note('sim', disaster);
       coverage.count(`disaster ${disaster}`);
+      const undo = isUndone ? prepareUndo(this.#world, this.#runner, this.#isWhole) : null;
       yield* strike(disaster, this.#world, this.#runner, random);
       if (!(yield* this.#recover(slip, random))) return coverage.count('nothing left to recover');
       coverage.count('recovered by the operator');
+      if (undo !== null) yield* undo();
     }
   }
 

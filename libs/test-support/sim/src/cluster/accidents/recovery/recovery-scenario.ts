@@ -18,5 +18,13 @@ export function drawRecoveries(seed: number): AccidentScenario {
   const first = draw(hasAccidents ? 'none' : random.pick(disasters));
   // A procedure must also work on what an earlier recovery has left behind.
   const recoveries = random.chance(0.5) ? [first, draw(random.pick(disasters))] : [first];
-  return { ...scenario, faults: hasAccidents ? scenario.faults : [], recoveries };
+  return {
+    ...scenario,
+    faults: hasAccidents ? scenario.faults : [],
+    hasWatchers: true,
+    recoveries: recoveries.map((one) => ({
+      ...one,
+      isUndone: ['quorum-loss', 'total-loss'].includes(one.disaster) && random.chance(0.4),
+    })),
+  };
 }
