@@ -1,0 +1,151 @@
+/** Performs each column of the table in ADR 26, and compares what a client observes with its cells. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { assertDefined } from '@conclave/base';
+import { Client } from '@conclave/sdk';
+import { exhaustiveOnly, sampledEach } from '@conclave/testkit/exhaustive';
+import { REPO_ROOT } from '../testing/paths.js';
+import { until } from '../testing/process.js';
+import { ROOT, RecoverySite, metric } from '../testing/recovery/recovery-site.js';
+import { RememberingClient } from '../testing/recovery/remembering-client.js';
+
+jest.setTimeout(200_000);
+
+const [[, ...COLUMNS] = [], ...ROWS] = readFileSync(
+  join(REPO_ROOT, 'docs/internals/adr/0026-revision-gaps.md'),
+  'utf8',
+)
+  .split('\n')
+  .filter((line) => line.startsWith('| '))
+  .map((line) =>
+    line
+      .replaceAll(/[*`]/g, '')
+      .split('|')
+      .slice(1, -1)
+      .map((cell) => cell.trim()),
+  );
+const SAMPLE = ['Forced start', 'File with a bump, after a gap', 'Undone recovery'];
+
+interface Procedure {
+  readonly hasBackup?: boolean;
+  /** Starts the history that is later lost. The default is an ordinary start. */
+  readonly begin?: () => Promise<void>;
+  readonly recover: () => Promise<void>;
+}
+
+let site: RecoverySite;
+afterEach(() => site?.cluster.stop());
+
+const force = () => site.start('--force-new-cluster');
+const revert = () => site.revert();
+const restoreAtStart = () => site.restoreAtStart();
+const restoreFile =
+  (...flags: string[]) =>
+  () =>
+    site.restoreOffline('snapshot', 'restore', site.file, ...flags);
+
+/** The reverted member has one election too. */
+async function electTwice(): Promise<void> {
+  await site.start();
+  await site.stop();
+  await site.start();
+}
+
+const PROCEDURES: Record<string, Procedure> = {
+  'Forced start': { recover: () => site.revert('--force-new-cluster') },
+  'Promoted standby': { recover: () => site.promoteStandby() },
+  '--restore-from': { hasBackup: true, recover: restoreAtStart },
+  'backup restore': {
+    hasBackup: true,
+    recover: () =>
+      site.restoreOffline(
+        'backup',
+        'restore',
+        `--from=${site.backupUrl}`,
+        `--to-revision=${site.savedRevision}`,
+      ),
+  },
+  'File with a gap': { recover: restoreFile('--revision-gap=on', '--initial-cluster-token=new') },
+  'File without a gap': { recover: restoreFile() },
+  'File with a bump, after a gap': {
+    begin: force,
+    recover: restoreFile('--bump-revision=1000000000', '--mark-compacted'),
+  },
+  'Staging copy': { recover: () => site.startCopy() },
+  'Reverted disks': { hasBackup: true, begin: electTwice, recover: revert },
+  'Reverted disks, no backup': { begin: electTwice, recover: revert },
+  'Undone recovery': { hasBackup: true, begin: restoreAtStart, recover: revert },
+  'Undone recovery, no backup': { begin: force, recover: revert },
+};
+
+async function observeStandby(): Promise<string> {
+  const { cluster, standby, voter } = site;
+  if (voter === standby) return 'promoted';
+  cluster.startMember(standby);
+  let cell = '';
+  await until(
+    'the standby follows or is rejected',
+    async () => {
+      if (await site.standbyFollows()) cell = 'follows';
+      else if ((await metric(voter, 'conclave_server_forked_peers')) > 0) cell = 'reported';
+      else if (standby.process.output.includes('cluster ID mismatch')) cell = 'dropped';
+      return cell !== '';
+    },
+    60_000,
+  );
+  return cell;
+}
+
+function observeWarning(): string {
+  if (site.restoreOutput.includes('Warning:')) return 'restore';
+  return /has returned to older data|cluster never reached/.test(site.voter.process.output)
+    ? 'log'
+    : 'none';
+}
+
+test('the table has a column for each procedure', () => {
+  expect(COLUMNS).toEqual(Object.keys(PROCEDURES));
+});
+
+sampledEach(
+  test,
+  SAMPLE,
+  COLUMNS.filter((column) => !SAMPLE.includes(column)),
+)('%s', async (column) => {
+  const { hasBackup = false, begin, recover } = assertDefined(PROCEDURES[column], 'a procedure');
+  site = await RecoverySite.start(hasBackup);
+  const client = new RememberingClient(site);
+  await client.prepare();
+  await site.save();
+  await (begin?.() ?? site.start());
+  const memory = await client.use();
+  await site.archived();
+  await recover();
+  await site.archived();
+  const observed = {
+    ...(await client.compare(memory)),
+    Standby: await observeStandby(),
+    Warning: observeWarning(),
+  };
+  const at = 1 + COLUMNS.indexOf(column);
+  expect(observed).toEqual(Object.fromEntries(ROWS.map((row) => [row[0], row[at]])));
+});
+
+exhaustiveOnly(test)('follow() returns to the restored state without a revision gap', async () => {
+  site = await RecoverySite.start(false);
+  await site.cli('put', 'k', 'saved');
+  await site.save();
+  await site.start();
+  const client = new Client({ endpoints: site.voter.clientUrl, user: ROOT, timeoutMs: 60_000 });
+  const states = client.follow('k')[Symbol.asyncIterator]();
+  const next = async () => (await states.next()).value?.get('k')?.text();
+  try {
+    expect(await next()).toBe('saved');
+    await client.kv.put('k', 'lost');
+    expect(await next()).toBe('lost');
+    await restoreFile()();
+    expect(await next()).toBe('saved');
+  } finally {
+    client.close();
+  }
+});
