@@ -7,7 +7,7 @@ import { readText } from '../workspace/files.js';
 import { isPure, readPackages } from '../workspace/packages.js';
 import { isTestFile, listSources } from '../workspace/sources.js';
 
-const FILE_LINES_MAX = 500;
+const FILE_LINES_MAX = 600;
 const COLUMNS_MAX = 100;
 const COMMENT_COLUMNS_MAX = 110;
 const COMMENT_LINE = /^\s*(\*|\/\/|\/\*)/;

@@ -73,7 +73,7 @@ export const ACCESS_UNIT: Mutant[] = [
     id: '448',
     what: 'a leader appends a change that was checked against other voters',
     ...CHANGES,
-    file: `${SERVER}/replica/src/membership/forwarded-change.ts`,
+    file: `${SERVER}/replica/src/raft/forwarded-change.ts`,
     find: 'change.checkedVoters.length === 0',
     replace: 'true',
   },

@@ -44,14 +44,14 @@ export const CLUSTER: Mutant[] = [
     what: 'a received state becomes current before the log is reset',
     limit: 300,
     draw: SNAPSHOTS,
-    file: 'libs/core/server/replica/src/snapshots/snapshot-installer.ts',
+    file: 'libs/core/server/replica/src/storage/snapshot-installer.ts',
     find: 'this.#log.reset(\n      meta,',
     replace:
       'const { firstSegment: old } = directory.current;\n' +
       '    directory.switchTo({ stateNumber, firstSegment: old }, () => this.#log.reset(\n      meta,',
     also: [
       {
-        file: 'libs/core/server/replica/src/snapshots/snapshot-installer.ts',
+        file: 'libs/core/server/replica/src/storage/snapshot-installer.ts',
         find: "finish('installed');\n        });\n      },\n    );",
         replace: "finish('installed');\n        });\n      },\n    ));",
       },
@@ -81,13 +81,13 @@ export const CLUSTER: Mutant[] = [
     id: '11',
     what: 'the applied index is written in a separate batch, before the data',
     limit: 100,
-    file: 'libs/core/server/replica/src/apply/state-writer.ts',
+    file: 'libs/core/server/replica/src/storage/state-writer.ts',
     find: 'this.#engine.write(ops, (failure) => {',
     replace:
       'this.#engine.write(ops.slice(-4), () => this.#engine.write(ops.slice(0, -4), (failure) => {',
     also: [
       {
-        file: 'libs/core/server/replica/src/apply/state-writer.ts',
+        file: 'libs/core/server/replica/src/storage/state-writer.ts',
         find: 'this.#notifyIdle();\n    });\n  }\n\n  /** Calls `done` when the batch',
         replace: 'this.#notifyIdle();\n    }));\n  }\n\n  /** Calls `done` when the batch',
       },
@@ -274,8 +274,8 @@ export const CLUSTER: Mutant[] = [
     what: 'a linearizable read does not wait for its read index',
     limit: 100,
     file: 'libs/core/server/replica/src/reads/read-queue.ts',
-    find: 'if (this.#ports.applied() >= index) {',
-    replace: 'if (index > 0) {',
+    find: 'machine.appliedIndex >= index) {',
+    replace: 'index > 0) {',
   },
   {
     id: '34',
@@ -297,7 +297,7 @@ export const CLUSTER: Mutant[] = [
     id: '36',
     what: 'the log is truncated up to the applied index instead of the flushed index',
     limit: 100,
-    file: 'libs/core/server/replica/src/apply/state-writer.ts',
+    file: 'libs/core/server/replica/src/storage/state-writer.ts',
     find: 'const writtenIndex = this.#written;',
     replace: 'const writtenIndex = this.machine.appliedIndex;',
   },

@@ -84,8 +84,8 @@ export const MEMBERSHIP: Mutant[] = [
     what: 'space is not reclaimed after compaction',
     limit: 30,
     draw: small({}, { member: { quotaBytes: 200_000 } }),
-    file: 'libs/core/server/replica/src/maintenance/physical-compaction.ts',
-    find: 'this.#ports.writer.space.compacted();',
+    file: 'libs/core/server/replica/src/storage/physical-compaction.ts',
+    find: 'this.#writer.space.compacted();',
     replace: '',
   },
   {
@@ -102,8 +102,8 @@ export const MEMBERSHIP: Mutant[] = [
     what: "members dial a moved member's old URL",
     limit: 30,
     draw: small(MOVES, { kinds: ['kill', 'isolate'] }),
-    file: 'libs/core/server/replica/src/membership/configuration.ts',
-    find: 'if (this.#ports.machine.members !== this.#linked) this.#linkSoon();',
+    file: 'libs/core/server/replica/src/membership/membership.ts',
+    find: 'if (this.#context.machine.members !== this.#linked) this.#linkSoon();',
     replace: '',
     also: [
       {
@@ -242,8 +242,8 @@ export const MEMBERSHIP: Mutant[] = [
     limit: 600,
     draw: ROLL_BACK,
     file: 'libs/core/server/member/src/peers/peers.ts',
-    find: 'this.#ports.replica()?.signals.peerState(to, isUp);',
-    replace: 'if (isUp) this.#ports.replica()?.signals.peerState(to, isUp);',
+    find: 'this.#ports.replica()?.peerState(to, isUp);',
+    replace: 'if (isUp) this.#ports.replica()?.peerState(to, isUp);',
   },
   {
     id: '62',

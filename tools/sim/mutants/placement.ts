@@ -1,7 +1,7 @@
 /** Level 2 mutants: leader placement, and applying entries ahead of a slow disk. */
 import type { Mutant } from './mutant.js';
 
-const POLICY = 'libs/core/server/replica/src/leadership/placement-policy.ts';
+const POLICY = 'libs/core/server/replica/src/placement/placement-policy.ts';
 
 /** `placement` has the priority and the added log latency of each member. */
 function draw(kinds: string[], ...placement: [priority: number, slowDiskMs: number][]): object {
@@ -41,8 +41,8 @@ export const PLACEMENT: Mutant[] = [
     what: 'the state is written before the log entries that it was built from',
     limit: 20,
     draw: draw(['power'], [0, 200], [0, 0], [0, 0]),
-    file: 'libs/core/server/replica/src/raft/raft-driver.ts',
-    find: '!this.#parts.raft.hasAppliedAhead',
+    file: 'libs/core/server/replica/src/storage/storage.ts',
+    find: '!this.#context.raft.hasAppliedAhead',
     replace: 'true',
   },
 ];

@@ -18,15 +18,15 @@ export const POLLING_UNIT: Mutant[] = [
     what: 'a new timer does not advance the planned poll',
     tests: 'replica/src/member-loop.spec',
     file: `${REPLICA}/replica.ts`,
-    find: 'this.#pollScheduler.pollBy(this.#timers.nextMs, this.nowMs);',
+    find: 'this.#context.pollScheduler.pollBy(this.#timers.nextMs, this.nowMs);',
     replace: '',
   },
   {
     id: '422',
     what: 'the next poll ignores the deadlines of timers',
     tests: 'replica/src/member-loop.spec',
-    file: `${REPLICA}/time/replica-poller.ts`,
-    find: 'Math.min(timers.nextMs, sampleMs,',
+    file: `${REPLICA}/replica.ts`,
+    find: 'Math.min(this.#timers.nextMs, sampleMs,',
     replace: 'Math.min(sampleMs,',
   },
 ];

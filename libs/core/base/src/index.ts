@@ -183,3 +183,4 @@ export type { Tracer } from './ports/tracer.js';
 export { prefixEnd, prefixRangeEnd } from './prefix.js';
 export { ETCD_DEFAULTS } from './defaults.js';
 export { REPLACE_MEMBER_ADVICE } from './text/replace-advice.js';
+export { quorumOf } from './quorum.js';

@@ -30,8 +30,8 @@ export function failpointHooks(failpoints: Failpoints): FailpointHooks {
     },
     watches: (watches) => onWatches(watches, hit),
     replica(replica) {
-      const receive = replica.signals.receive.bind(replica.signals);
-      replica.signals.receive = (from, messages) => {
+      const receive = replica.receive.bind(replica);
+      replica.receive = (from, messages) => {
         if (!dropped(from)) receive(from, messages);
       };
     },

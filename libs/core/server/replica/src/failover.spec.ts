@@ -2,7 +2,7 @@
 import { encodeUtf8 } from '@conclave/base';
 import { FEATURE_SUPPORTED, Feature } from '@conclave/statemachine';
 import { MessageType, PutRequest, type RaftMessage, RequestField } from '@conclave/wire';
-import { proposal } from './proposals/member-proposal.js';
+import { proposal } from './member-proposal.js';
 import { MiniCluster, type MiniMember, type MiniOptions } from './testing/mini-cluster.js';
 import type { ProposalResult } from './types.js';
 
@@ -40,9 +40,9 @@ function put({ running }: MiniMember): ProposalResult[] {
 
 /** Holds back the next proposal that reaches `member`. Returns a function that delivers it. */
 function delayProposal({ running }: MiniMember, change = (m: RaftMessage) => m): () => void {
-  const receive = running.signals.receive.bind(running.signals);
+  const receive = running.receive.bind(running);
   let deliver = (): void => expect('no proposal').toBe('a proposal');
-  const spy = jest.spyOn(running.signals, 'receive').mockImplementation((from, messages) => {
+  const spy = jest.spyOn(running, 'receive').mockImplementation((from, messages) => {
     const held = messages.filter(({ type }) => type === MessageType.PROPOSE);
     if (held.length > 0) {
       deliver = () => receive(from, held.map(change));
@@ -58,7 +58,7 @@ function delayProposal({ running }: MiniMember, change = (m: RaftMessage) => m):
 
 function close(cluster: MiniCluster, leader: MiniMember): void {
   cluster.crash(leader);
-  for (const { replica } of cluster.members) replica?.signals.peerClosed(leader.id);
+  for (const { replica } of cluster.members) replica?.peerClosed(leader.id);
 }
 
 test('requests survive a crash of the leader, which is replaced before the election timeout', () => {
@@ -88,7 +88,7 @@ test('a reset of one connection changes neither the term nor the count of leader
   const { cluster, leader, origin } = start();
   const { term } = leader.running;
   const count = jest.spyOn(origin.probe, 'count');
-  origin.running.signals.peerClosed(leader.id);
+  origin.running.peerClosed(leader.id);
   const write = put(origin);
   cluster.advance(3_000);
   expect(write).toMatchObject([{ ok: true, term }]);

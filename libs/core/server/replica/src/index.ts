@@ -6,15 +6,14 @@
  *
  * The replica never waits, and has no timers or I/O of its own. Each input is a method call or a
  * callback: a request, a peer's messages, a completed disk operation, or `poll`. An input updates
- * Raft and schedules a *drain*. One drain per event-loop iteration (`RaftDriver`) takes Raft's
- * output, called a `Ready`, and distributes it. All requests of an iteration therefore share one log
- * write, one frame per peer and one ReadIndex request, without any added delay.
+ * Raft and schedules a *drain*. One drain per event-loop iteration takes Raft's output, called a
+ * `Ready`, and distributes it. All requests of an iteration therefore share one log write, one frame
+ * per peer and one ReadIndex request, without any added delay. `replica.ts` has this whole loop.
  *
- *     Proposer ---+               +--> log ----------> durable: send acknowledgements and votes
- *     ReadQueue --+--> Raft -> Ready-> peers
- *     receive ----+               +--> ApplyLoop ----> state machine -> StateWriter -> engine
- *     poll -------+               |        `---------> ApplyEffects: watches, proposals, reads
- *                                 +--> SnapshotInstaller
+ *     propose --+               +--> log -----------> durable: send acknowledgements and votes
+ *     read -----+--> Raft -> Ready-> peers
+ *     receive --+               +--> state machine -> applied: complete watches, proposals and reads
+ *     poll -----+               +--> snapshot ------> installed
  *
  * Only the log is written synchronously. The state machine applies entries in memory and the client
  * receives its response at that point. `StateWriter` later writes the changes to the engine in
@@ -23,7 +22,7 @@
  *
  *     cut <= flushed <= written <= applied <= commit
  *
- * `LeaderRole` runs the work that only the leader does, such as expiring leases. That work is
+ * `Leadership` runs the work that only the leader does, such as expiring leases. That work is
  * proposed like any other write, so every member applies the same changes.
  *
  * ## Example: two writes and a read
@@ -37,19 +36,20 @@
  *    write is durable.
  * 4. A's write completes and B's acknowledgement arrives, in either order. Two of three members have
  *    index 9, so Raft commits it.
- * 5. `ApplyLoop` applies 8 and 9. For each entry, `ApplyEffects` notifies the watchers and calls the
+ * 5. `ApplyLoop` applies 8 and 9. For each entry, the replica notifies the watchers and calls the
  *    proposal's callback. Now applied = 9, while written and flushed are still 7.
  * 6. A client reads `x` at C, which has applied only index 7. `ReadQueue` requests a read index from
- *    A. A confirms with a round of heartbeats that it still leads, and returns 9. The read waits until
- *    C has applied 9, and is then served from C's own store.
+ *    A. The request shows that C is still in term 2, and A and C are a quorum, so A returns 9 without
+ *    a round of heartbeats. The read waits until C has applied 9, and is served from C's own store.
  * 7. Within about 500 ms, `StateWriter` writes both changes as one batch: written = 9. After the next
  *    flush, flushed = 9, and the log may be cut up to there unless `LogRetention` needs the entries
  *    for a lagging member.
  *
  * If A crashes after step 5, no write is lost: a quorum has both entries in its log. If A instead
- * loses its leadership before step 4, the new leader may commit or overwrite them. A proposes a write
- * again only if it has a session, with which the state machine applies it at most once. Any other
- * write completes when its entry is applied, or times out with an unknown outcome.
+ * loses its leadership before step 4, the new leader may commit or overwrite them. When A applies the
+ * first entry of term 3, it has either applied 8 and 9, or they are lost, and it forwards them to the new
+ * leader. `replica.ts`, `proposals/proposer.ts` and `proposals/proposal-table.ts` have these steps. The
+ * outcome stays unknown only if a write times out first, or if a snapshot replaces those entries.
  *
  * ## Invariants
  *
@@ -73,12 +73,11 @@ export {
   type StateHash,
   findDivergentMembers,
 } from './maintenance/corruption-check.js';
-export { bootstrapLog, soleVoterEntry } from './membership/configuration.js';
-export { proposal as memberProposal } from './proposals/member-proposal.js';
+export { bootstrapLog, soleVoterEntry } from './raft/conf-entries.js';
+export { proposal as memberProposal, requestTimeoutMs } from './member-proposal.js';
 export { describeFork } from './lineage/fork-guard.js';
-export { type WatermarkStore, REPLACE_ADVICE } from './raft/watermarks.js';
-export { PROPOSAL_GROUP_MAX } from './proposals/proposer.js';
-export { voterIds } from './membership/forwarded-change.js';
+export { REPLACE_ADVICE } from './raft/watermarks.js';
+export { voterIds } from './raft/forwarded-change.js';
 export { Replica } from './replica.js';
 export type {
   ApplyObserver,
@@ -88,6 +87,7 @@ export type {
   ReplicaHooks,
   ReplicaOptions,
   SnapshotTransfer,
+  WatermarkStore,
 } from './options.js';
 export { LatencyMeter, LatencyTimeline, type ReadRound } from './telemetry/timeline.js';
 export {
@@ -97,6 +97,7 @@ export {
   type GroupCancel,
   type GroupDone,
   NO_ORIGIN,
+  PROPOSAL_GROUP_MAX,
   type RequestOrigin,
   type Proposal,
   type ProposalResult,

@@ -7,7 +7,7 @@ import {
   PutRequest,
   RequestField,
 } from '@conclave/wire';
-import { soleVoterEntry } from './membership/configuration.js';
+import { soleVoterEntry } from './raft/conf-entries.js';
 import { MiniCluster } from './testing/mini-cluster.js';
 import type { MiniMember } from './testing/mini-cluster.js';
 import { POLL_MS } from './time/poll-scheduler.js';
@@ -184,7 +184,7 @@ test("a paused leader does not expire leases in its successor's term", () => {
   written(cluster, propose(old, FIELD_LEASE_GRANT, grant));
   // Pause the leader: it gets no ticks or messages, and is unaware that it was replaced.
   const stopped = old.running;
-  const receive = stopped.signals.receive.bind(stopped.signals);
+  const receive = stopped.receive.bind(stopped);
   old.isPaused = true;
   const others = cluster.members.filter((m) => m !== old);
   for (const { id } of others) cluster.network.cut.add(`${id}>${old.id}`).add(`${old.id}>${id}`);
@@ -199,7 +199,7 @@ test("a paused leader does not expire leases in its successor's term", () => {
   renewFor(4_000);
   // Resume it, so that it polls immediately after the first message of the new term.
   cluster.network.cut.clear();
-  stopped.signals.receive = (from, messages) => {
+  stopped.receive = (from, messages) => {
     receive(from, messages);
     old.isPaused = false;
     stopped.poll();

@@ -9,11 +9,11 @@ import type {
   Tracer,
 } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
+import type { PeerWatermark } from '@conclave/raft';
 import type { Applied, MemberRecord, StateMachine } from '@conclave/statemachine';
 import type { WatchHub } from '@conclave/watch';
 import type { RaftMessage, SnapshotMeta } from '@conclave/wire';
 import type { ProvisionalStore } from './lineage/provisional-epochs.js';
-import type { WatermarkStore } from './raft/watermarks.js';
 import type { Cancel, Proposal, ProposalResult, RequestOrigin } from './types.js';
 
 export interface ReplicaOptions {
@@ -143,6 +143,17 @@ export interface ReplicaHooks {
   readonly archivers: LogArchiver[];
   readonly observers: ApplyObserver[];
   readonly leaderTasks: LeaderTask[];
+}
+
+/**
+ * Persists the peers' watermarks for Raft's rollback check (`raft/src/election/rollback-check.ts`).
+ * They are written when a peer disconnects or the leader changes. Client writes never wait for
+ * this, and a lost update only makes the check less sensitive.
+ */
+export interface WatermarkStore {
+  /** The last saved watermarks, by member ID. */
+  readonly known: ReadonlyMap<bigint, PeerWatermark>;
+  save(id: bigint, held: PeerWatermark): void;
 }
 
 export interface ReplicaPorts {

@@ -1,40 +1,44 @@
+/**
+ * The main loop of a member; `index.ts` explains its design. One turn has three steps, which this file
+ * lists in order:
+ *
+ * 1. An input (a request, a peer's message or a poll) updates Raft, and schedules a drain.
+ * 2. The drain passes Raft's output to the storage and to the peers.
+ * 3. The storage reports what is durable and what is applied, which completes requests.
+ */
 import {
-  assert,
   type Channel,
   type Clock,
   type Engine,
   type Index,
+  SLOW_DISK_MS,
   type Term,
   type TraceSpan,
+  assert,
 } from '@conclave/base';
-import type { RawNode } from '@conclave/raft';
-import { Feature, type StateMachine } from '@conclave/statemachine';
-import type { WatchHub } from '@conclave/watch';
-import type { ConfChange } from '@conclave/wire';
-import { AppliedWaiters, Timers } from './time/timers.js';
-import { ApplyEffects } from './apply/apply-effects.js';
-import { ApplyLoop } from './apply/apply-loop.js';
-import { MemberPublisher, MembershipSync } from './membership/configuration.js';
-import { UpgradeReporter } from './membership/upgrade-reporter.js';
-import { EntryTraces } from './telemetry/entry-traces.js';
+import type { RaftAppend, RawNode, Ready, SoftState } from '@conclave/raft';
+import type { Applied, StateMachine } from '@conclave/statemachine';
+import { type WatchHub, publishEntry } from '@conclave/watch';
+import { type ConfChange, type Entry, EntryType, type RaftMessage } from '@conclave/wire';
+import type { ReplicaContext } from './context.js';
+import { Leadership } from './leadership/leadership.js';
 import { ForkGuard } from './lineage/fork-guard.js';
 import { LogEpochs } from './lineage/log-epochs.js';
-import { DiskMeter } from './leadership/disk-meter.js';
-import { LeaderRole } from './leadership/leader-role.js';
-import { Leadership, electionLeftMs, timeoutReason } from './leadership/leadership.js';
-import { LogRetention } from './snapshots/log-retention.js';
-import { requestTimeoutMs } from './proposals/member-proposal.js';
+import { GapCrossing } from './maintenance/gap-crossing.js';
+import { requestTimeoutMs } from './member-proposal.js';
+import { Membership } from './membership/membership.js';
 import type { ReplicaOptions, ReplicaPorts } from './options.js';
-import { rollbackMessage } from './raft/watermarks.js';
-import { PhysicalCompaction } from './maintenance/physical-compaction.js';
+import { LeaderPlacement } from './placement/placement.js';
 import { Proposer } from './proposals/proposer.js';
-import { RaftDriver } from './raft/raft-driver.js';
-import { ReadQueue } from './reads/read-queue.js';
 import { campaignIfAlone, newRaft } from './raft/recovery.js';
 import { SlotTable } from './raft/slot-table.js';
-import { StateWriter } from './apply/state-writer.js';
-import { POLL_MS, PollScheduler } from './time/poll-scheduler.js';
+import { saveWatermarks } from './raft/watermarks.js';
+import { ReadQueue } from './reads/read-queue.js';
+import { Storage } from './storage/storage.js';
+import { reportGauges, reportLateHeartbeat } from './telemetry/reports.js';
 import { LatencyTimeline } from './telemetry/timeline.js';
+import { POLL_MS, PollScheduler } from './time/poll-scheduler.js';
+import { AppliedWaiters, Timers } from './time/timers.js';
 import type {
   Cancel,
   GroupCancel,
@@ -44,285 +48,81 @@ import type {
   ReplicaDone,
   ReplicaView,
 } from './types.js';
-import { PeerSignals } from './raft/peer-signals.js';
-import { ReplicaPoller } from './time/replica-poller.js';
 
+/** The interval between checks of proposal and read deadlines. No poll of an active member skips one. */
+const EXPIRE_MS = 90;
 const NOTHING = (): void => undefined;
 
-/**
- * The main loop of a member, which drives Raft, the log, the state machine, watches and leases.
- *
- * Every input (a message, a proposal, a completed write or a tick) updates Raft and schedules one
- * drain. The drain processes all of Raft's output at once, with one log write and one frame per
- * peer.
- *
- * Invariant: votes and acknowledgements are sent only after the state they depend on is durable.
- */
 export class Replica implements ReplicaView {
   readonly clusterId: bigint;
   readonly memberId: bigint;
+  readonly electionMs: number;
   readonly machine: StateMachine;
   readonly watches: WatchHub;
-  readonly electionMs: number;
+  readonly clock: Clock;
+  readonly raft: RawNode;
   readonly slots = new SlotTable();
   readonly timeline = new LatencyTimeline();
-  readonly signals: PeerSignals;
-  readonly #pollScheduler: PollScheduler;
-  readonly clock: Clock;
-  readonly #ports: ReplicaPorts;
-  readonly #raft: RawNode;
+  readonly #context: ReplicaContext;
+
   readonly #proposer: Proposer;
   readonly #reads: ReadQueue;
-  readonly #apply: ApplyLoop;
-  readonly #writer: StateWriter;
-  readonly #timers = new Timers();
-  readonly #driver: RaftDriver;
+  readonly #storage: Storage;
   readonly #leadership: Leadership;
-  readonly #publisher: MemberPublisher;
-  readonly #poller: ReplicaPoller;
-  readonly #waiters = new AppliedWaiters(this.#timers);
-  readonly #role: LeaderRole;
-  readonly disk: DiskMeter;
-  readonly #epochs: LogEpochs;
+  readonly #placement: LeaderPlacement;
+  readonly #membership: Membership;
   readonly lineage: ForkGuard;
-  readonly #configuration: MembershipSync;
+  readonly #crossing = new GapCrossing(this);
+
+  readonly #timers = new Timers();
+  readonly #waiters = new AppliedWaiters(this.#timers);
+  /** Outgoing messages by slot, so that each peer receives one frame per drain, in order. */
+  readonly #outbox = new Map<number, RaftMessage[]>();
+  #expireMs = 0;
+  #drainScheduled = false;
+  #draining = false;
   #stopped = false;
   #failed = false;
 
   constructor(options: ReplicaOptions, ports: ReplicaPorts) {
-    this.#ports = ports;
     this.clusterId = options.clusterId;
     this.memberId = options.memberId;
+    this.electionMs = options.electionTicks * options.tickMs;
     this.machine = ports.machine;
     this.watches = ports.watches;
-    this.electionMs = options.electionTicks * options.tickMs;
     this.clock = ports.clock;
-    this.disk = new DiskMeter(ports.log);
-    this.#leadership = new Leadership(options.memberId, ports.probe);
-    const rolledBack = (text: string): void => this.#fatal(text, 'rolled-back');
-    this.#epochs = new LogEpochs(ports, options, () => this.#raft);
-    this.#raft = newRaft(options, ports, this.slots, this.#epochs, rolledBack);
-    this.#pollScheduler = new PollScheduler(options.tickMs, this.#raft, this.timeline, this.nowMs);
-    const shared = {
-      raft: this.#raft,
-      slots: this.slots,
-      timeline: this.timeline,
-      probe: ports.probe,
-      nowMs: () => this.nowMs,
-      stopped: () => this.#stopped,
-      wake: () => this.#driver.wake(),
-      forcedIndex: () => this.#epochs.forcedIndex,
+    const fatal: ReplicaPorts['fatal'] = (message, cause) => {
+      if (this.#failed) return;
+      this.#failed = this.#stopped = true;
+      ports.fatal(message, cause);
     };
-    this.lineage = new ForkGuard(this.#epochs, {
-      memberId: options.memberId,
-      ...ports,
-      ...shared,
-      rolledBack: (from, index) => rolledBack(rollbackMessage(from, index, this.commitIndex)),
+    const epochs = new LogEpochs(ports, options, () => this.raft);
+    this.raft = newRaft(options, { ...ports, fatal }, this.slots, epochs);
+    const { raft, slots } = this;
+    const pollScheduler = new PollScheduler(options.tickMs, raft, this.timeline, this.nowMs);
+    const context = { ...ports, fatal, options, raft, slots, pollScheduler, replica: this };
+    this.#context = context;
+
+    this.#proposer = new Proposer(context);
+    this.#reads = new ReadQueue(context);
+    this.#storage = new Storage(context, {
+      durable: (appends) => this.#durable(appends),
+      applied: (entry, applied) => this.#applied(entry, applied),
+      sliceDone: (index) => this.#appliedUpTo(index),
+      installed: () => this.#snapshotInstalled(),
     });
-    this.#configuration = new MembershipSync({ ...ports, ...shared, memberId: options.memberId });
-    this.#proposer = new Proposer(
-      {
-        ...shared,
-        appliedIndex: () => this.machine.appliedIndex,
-        reachesLeader: () => this.#reachesLeader,
-        bindsTerms: () => this.machine.feature >= Feature.FAILOVER,
-        timeoutCode: ({ startMs }) => timeoutReason(this, this.#leadership, startMs),
-      },
-      { ...options, wallMs: ports.clock.wallMs() },
-      options,
-    );
-    this.#reads = new ReadQueue({
-      ...shared,
-      requestIndex: (context) => this.#reachesLeader && this.#raft.readIndex(context),
-      // Reads must not see the leases of a partly staged write, so they wait for its commit.
-      applied: () => (this.machine.store.hasMovedLeaseKeys ? -1 : this.machine.appliedIndex),
-    });
-    const traces = ports.tracer ? new EntryTraces(ports.tracer) : null;
-    const retention = new LogRetention({
-      ...ports,
-      archivers: ports.hooks.archivers,
-      stateBytes: () => this.engine.sizeBytes().inUse,
-      progress: () => this.#raft.status().progress,
-      slot: this.slots.slotOf(options.memberId),
-      isConnected: (slot) => ports.transport.connectedSinceMs(this.slots.idOf(slot)) !== null,
-    });
-    const fatal = (message: string): void => this.#fatal(message);
-    this.#writer = new StateWriter(options, { ...ports, fatal }, this.machine.appliedIndex, {
-      cutLimit: (wanted) => retention.limit(wanted),
-      cut: () => this.#raft.logCut(this.#ports.log.cut.index, this.#ports.log.cut.term),
-      // Applying may have paused because the engine was too far behind.
-      batchDone: () => this.#apply.run(),
-      whenAppliedIsDurable: (done) => this.#driver.whenAppliedIsDurable(done),
-    });
-    const compaction = new PhysicalCompaction({
-      ...ports,
-      isAborted: () => this.#stopped || this.#driver.installing,
-      writer: this.#writer,
-    });
-    this.#role = new LeaderRole(options, ports, {
-      ...shared,
-      replica: this,
-      leadership: this.#leadership,
-      disk: this.disk,
-      isPublished: () => this.published,
-      proposer: this.#proposer,
-      reads: this.#reads,
-    });
-    const effects = new ApplyEffects({
-      ...shared,
-      replica: this,
-      configuration: this.#configuration,
-      proposer: this.#proposer,
-      reads: this.#reads,
-      waiters: this.#waiters,
-      compaction,
-      role: this.#role,
-      hooks: ports.hooks,
-    });
-    this.#apply = new ApplyLoop(options, { ...ports, traces }, effects);
-    this.#driver = new RaftDriver(
-      ports,
-      {
-        ...shared,
-        reads: this.#reads,
-        apply: this.#apply,
-        writer: this.#writer,
-        retention,
-        traces,
-        pollScheduler: this.#pollScheduler,
-      },
-      {
-        softState: (state) => this.#role.update(state),
-        written: () => this.disk.appended(),
-        outgoing: (m) =>
-          this.lineage.outgoing(this.slots.idOf(m.to), this.#role.placement.outgoing(m)),
-        installed: () => {
-          this.#epochs.reset();
-          effects.snapshotInstalled();
-        },
-        fatal,
-      },
-    );
-    this.#publisher = new MemberPublisher(options, {
-      probe: ports.probe,
-      feature: this.machine.featureSupported,
-      wallMs: () => ports.clock.wallMs(),
-      propose: (p, done) =>
-        this.#proposer.proposeInternal(p, requestTimeoutMs(this.electionMs), done),
-      published: () => this.#leadership.notifyListeners(),
-      refused: fatal,
-    });
-    const upgrade = new UpgradeReporter(options, this.machine, (p) => {
-      this.#proposer.proposeInternal(p, requestTimeoutMs(this.electionMs), () => undefined);
-    });
-    const parts = {
-      ...shared,
-      lineage: this.lineage,
-      role: this.#role,
-      pollScheduler: this.#pollScheduler,
-    };
-    this.signals = new PeerSignals(this, ports, parts);
-    this.#poller = new ReplicaPoller(this, options, ports, {
-      ...parts,
-      disk: this.disk,
-      driver: this.#driver,
-      leadership: this.#leadership,
-      timers: this.#timers,
-      writer: this.#writer,
-      configuration: this.#configuration,
-      publisher: this.#publisher,
-      proposer: this.#proposer,
-      reads: this.#reads,
-      epochs: this.#epochs,
-      retention,
-      upgrade,
-    });
-    this.#configuration.loaded();
-    campaignIfAlone(this.#raft, this.machine.confState, this.memberId);
-    compaction.resume();
-    this.#driver.wake();
+    this.#leadership = new Leadership(context);
+    this.#placement = new LeaderPlacement(context, this.#storage.disk);
+    this.#membership = new Membership(context, epochs);
+    this.lineage = new ForkGuard(context, epochs);
+
+    this.#membership.loaded();
+    campaignIfAlone(raft, this.machine.confState, this.memberId);
+    this.#storage.compaction.resume();
+    this.wake();
   }
 
-  get term(): Term {
-    return this.#raft.term;
-  }
-
-  get leaderId(): bigint {
-    return this.#leadership.leaderId;
-  }
-
-  get hasUsableLeader(): boolean {
-    return this.#leadership.hasUsableLeader && !this.lineage.isSuperseded;
-  }
-
-  get electionLeftMs(): number {
-    return electionLeftMs(this, this.#leadership, this.nowMs);
-  }
-
-  get isDiskStalled(): boolean {
-    return this.#raft.isDiskStalled;
-  }
-
-  get isLeader(): boolean {
-    return this.#leadership.isLeader;
-  }
-
-  get isLearner(): boolean {
-    return this.#configuration.isLearner;
-  }
-
-  get commitIndex(): Index {
-    return this.#raft.commit;
-  }
-
-  get lastIndex(): Index {
-    return this.#raft.lastIndex;
-  }
-
-  get appliedIndex(): Index {
-    return this.machine.appliedIndex;
-  }
-
-  get nowMs(): number {
-    return this.clock.monotonicMs();
-  }
-
-  /** Whether this member's name and client URLs have been applied in this run. */
-  get published(): boolean {
-    return this.#publisher.done;
-  }
-
-  get pendingProposals(): number {
-    return this.#proposer.size;
-  }
-
-  /** The current engine. Installing a snapshot replaces it. */
-  get engine(): Engine {
-    return this.#writer.engine;
-  }
-
-  /** For status pages and tests. */
-  get raft(): RawNode {
-    return this.#raft;
-  }
-
-  /** Returns when `poll` is due, at the latest at one of `others`. `wake` reports an earlier time. */
-  nextPollMs(wake: () => void, others: readonly number[] = []): number {
-    // A stopped replica delivers no ticks, so its next one would be due forever.
-    if (this.#stopped) return this.nowMs + POLL_MS;
-    return this.#poller.nextMs(wake, others);
-  }
-
-  /** Runs the timers. Call this at the time that `nextPollMs` returned, after reading the sockets. */
-  poll(): void {
-    if (!this.#stopped) this.#poller.poll();
-  }
-
-  /** Updates the metrics that are otherwise reported periodically. Takes constant time. */
-  reportMetrics(): void {
-    this.#poller.reportGauges();
-    this.machine.store.reportCounts();
-  }
+  // Step 1: requests.
 
   propose(p: Proposal, timeoutMs: number, done: (result: ProposalResult) => void): Cancel {
     return this.#proposer.propose(p, timeoutMs, done);
@@ -341,8 +141,8 @@ export class Replica implements ReplicaView {
     return this.#proposer.proposeConfChange(change, requestId, timeoutMs, done);
   }
 
-  nextRequestId(): bigint {
-    return this.#proposer.nextRequestId();
+  proposeInternal(p: Proposal, done: (result: ProposalResult) => void = NOTHING): Cancel {
+    return this.#proposer.proposeInternal(p, requestTimeoutMs(this.electionMs), done);
   }
 
   linearizableRead(timeoutMs: number, done: ReplicaDone, trace?: TraceSpan | null): Cancel {
@@ -350,14 +150,358 @@ export class Replica implements ReplicaView {
       done('stopped');
       return NOTHING;
     }
-    this.#pollScheduler.markActive(this.nowMs);
+    this.#context.pollScheduler.markActive(this.nowMs);
     const cancel = this.#reads.add(this.nowMs + timeoutMs, done, trace ?? null);
-    this.#driver.wake();
+    this.wake();
     return cancel;
   }
 
   transferLeader(to: bigint, timeoutMs: number, done: ReplicaDone): void {
-    this.#role.placement.moveLeader(to, timeoutMs, done);
+    this.#placement.moveLeader(to, timeoutMs, done);
+  }
+
+  // Step 1: peers.
+
+  /** Handles messages from a peer that has passed the handshake. `from` is its member ID. */
+  receive(from: bigint, messages: readonly RaftMessage[]): void {
+    if (this.#stopped || this.machine.isRemoved(from)) return;
+    this.#context.pollScheduler.beforeMessages(messages, this.nowMs);
+    for (const message of messages) {
+      // Raft takes entries with the same index and term for equal, which is false after a fork.
+      if (!this.lineage.admits(from, message) || this.#placement.relay.take(message)) continue;
+      this.raft.step(message, this.slots.snapshotOf(message));
+      this.#placement.incoming(from, message);
+    }
+    this.wake();
+  }
+
+  /** Reports that a message from a peer is arriving slowly. */
+  peerSending(id: bigint): void {
+    if (this.#stopped || this.machine.isRemoved(id) || this.lineage.isForked(id)) return;
+    this.#context.pollScheduler.beforeMessages([], this.nowMs);
+    this.raft.reportSending(this.slots.slotOf(id));
+    this.wake();
+  }
+
+  /** Reports that a peer became unreachable or reachable. */
+  peerState(id: bigint, isReachable: boolean): void {
+    if (this.#stopped) return;
+    const { raft, slots, pollScheduler, watermarks } = this.#context;
+    const slot = slots.slotOf(id);
+    if (isReachable) {
+      this.lineage.reconnected(id);
+      raft.reportReachable(slot);
+      pollScheduler.markAlert(this.nowMs);
+      if (id === this.leaderId) this.#resumeRequests();
+    } else {
+      raft.reportUnreachable(slot);
+      pollScheduler.markActive(this.nowMs);
+      saveWatermarks(watermarks, raft, slots, [id]);
+    }
+    this.wake();
+  }
+
+  /** Reports that the connection on which a peer sends has closed, and that none replaces it. */
+  peerClosed(id: bigint): void {
+    if (this.#stopped || this.slots.idOf(this.raft.leader) !== id) return;
+    this.#leadership.election.leaderDisconnected(id);
+    this.wake();
+  }
+
+  // Step 1: time.
+
+  /** Returns when `poll` is due, at the latest at one of `others`. `wake` reports an earlier time. */
+  nextPollMs(wake: () => void, others: readonly number[] = []): number {
+    const { nowMs } = this;
+    // A stopped replica delivers no ticks, so its next one would be due forever.
+    if (this.#stopped) return nowMs + POLL_MS;
+    const waiting = this.#proposer.size + this.#reads.size + this.#timers.length;
+    const periodic = [this.#leadership.dueMs, ...others].filter((ms) => ms > nowMs);
+    const sampleMs = this.#storage.isWriting ? nowMs + POLL_MS : Infinity;
+    const deadlineMs = Math.min(this.#timers.nextMs, sampleMs, ...periodic);
+    return this.#context.pollScheduler.nextMs(nowMs, waiting > 0, wake, deadlineMs);
+  }
+
+  /** Runs all time-driven work. Call this at the time that `nextPollMs` returned, after reading the sockets. */
+  poll(): void {
+    if (this.#stopped) return;
+    const { pollScheduler, log, probe, options } = this.#context;
+    const { nowMs } = this;
+    pollScheduler.polled(nowMs);
+    this.#storage.disk.poll(nowMs, this.#storage.isWriting);
+    log.tick(nowMs);
+    const stalledMs = pollScheduler.advance(nowMs);
+    if (this.isLeader) reportLateHeartbeat(probe, this, options.tickMs, stalledMs);
+    this.#leadership.setDiskStalled(this.isDiskStalled);
+    this.#leadership.enforceLeaseDeadlines(nowMs, stalledMs > 0);
+    this.#timers.poll(nowMs);
+    this.watches.tick(nowMs);
+    this.#storage.writer.poll(nowMs);
+    this.#membership.publish(nowMs, () => this.#leadership.notifyListeners());
+    if (nowMs >= this.#expireMs) this.#checkDeadlines(nowMs);
+    this.lineage.poll(nowMs);
+    this.#placement.poll(nowMs);
+    this.#leadership.poll(nowMs);
+    this.#drain();
+  }
+
+  #checkDeadlines(nowMs: number): void {
+    this.#expireMs = nowMs + EXPIRE_MS;
+    this.#proposer.expire(nowMs, (startMs) => this.#leadership.timeoutReason(startMs));
+    this.#reads.poll(nowMs);
+    this.#reads.pollConfirmed(nowMs);
+    this.#proposer.proposeWaiting();
+    this.#storage.retention.poll(nowMs);
+    this.#membership.upgrade.poll(nowMs);
+    this.#crossing.poll();
+    // Clients of a member with a slow disk then wait only for the quorum.
+    this.raft.applyAhead(this.#storage.disk.latencyMs >= SLOW_DISK_MS);
+    reportGauges(this.#context.probe, this, this.#proposer.size);
+  }
+
+  // Step 2: the drain.
+
+  wake(): void {
+    if (this.#drainScheduled || this.#stopped) return;
+    this.#drainScheduled = true;
+    this.#context.scheduler.yieldTo(() => {
+      this.#drainScheduled = false;
+      this.#drain();
+    });
+  }
+
+  #drain(): void {
+    if (this.#draining || this.#stopped) return;
+    this.#draining = true;
+    this.#reads.flush(this.nowMs);
+    while (!this.#stopped && this.raft.hasReady()) this.#handle(this.raft.ready());
+    this.#draining = false;
+    // After a fatal error, the messages may describe data that this member does not have.
+    if (this.#stopped) return;
+    this.#flushOutbox();
+    this.#storage.writer.maybeWriteBatch();
+  }
+
+  #handle(ready: Ready): void {
+    const { nowMs } = this;
+    const storage = this.#storage;
+    if (ready.softState) this.#roleChanged(ready.softState, nowMs);
+    // A leader may send entries before it has written them, because it counts itself toward the quorum
+    // only afterwards (thesis 10.2.1).
+    this.#send(ready.messages);
+    if (ready.append) storage.append(ready.append);
+    if (ready.readsDropped.length > 0) this.#reads.dropped(ready.readsDropped, nowMs);
+    for (const { context, index } of ready.readStates) this.#reads.confirmed(context, index, nowMs);
+    for (const { id, lo, hi, bytesMax } of ready.entriesRequests)
+      storage.read(id, lo, hi, bytesMax);
+    if (ready.committed.length > 0) storage.apply(ready.committed, nowMs);
+    for (const slot of ready.snapshotsToSend) storage.sendSnapshot(slot);
+    if (ready.snapshotToInstall) storage.install(ready.snapshotToInstall);
+  }
+
+  /** Handles a change of this member's role or of the leader. */
+  #roleChanged(state: SoftState, nowMs: number): void {
+    this.#context.pollScheduler.markAlert(nowMs);
+    const wasLeader = this.isLeader;
+    const hasOtherLeader = this.#leadership.update(state, nowMs);
+    if (wasLeader && !this.isLeader) {
+      this.#placement.stepDown();
+      // These reads wait for entries that this member cannot apply.
+      if (this.isDiskStalled) this.#reads.failAll('leader-changed');
+    }
+    if (!hasOtherLeader) return;
+    this.#leadership.notifyListeners();
+    if (this.leaderId !== 0n) this.#resumeRequests();
+  }
+
+  /** Submits the requests that were waiting for a leader, or for a connection to it. */
+  #resumeRequests(): void {
+    this.#proposer.proposeWaiting();
+    this.#reads.leaderKnown(this.nowMs);
+  }
+
+  #send(messages: readonly RaftMessage[]): void {
+    for (const original of messages) {
+      const to = this.slots.idOf(original.to);
+      const message = this.lineage.outgoing(to, this.#placement.outgoing(original));
+      if (message === null) continue;
+      const queue = this.#outbox.get(message.to);
+      if (queue) queue.push(message);
+      else this.#outbox.set(message.to, [message]);
+    }
+  }
+
+  #flushOutbox(): void {
+    if (this.#outbox.size === 0) return;
+    for (const [slot, messages] of this.#outbox) {
+      this.#context.transport.send(this.slots.idOf(slot), messages);
+    }
+    this.#outbox.clear();
+  }
+
+  // Step 3: completions.
+
+  /**
+   * Votes and acknowledgements are sent only now. Otherwise, a member could crash and then vote twice in
+   * one term, or lack an entry that the leader has committed on its acknowledgement.
+   */
+  #durable(appends: readonly RaftAppend[]): void {
+    for (const { messages, sequence } of appends) {
+      this.#send(messages);
+      this.raft.appendDone(sequence);
+    }
+    this.#drain();
+  }
+
+  #applied(entry: Entry, applied: Applied): void {
+    const { watches, hooks } = this.#context;
+    if (this.isLeader && entry.term === this.term) this.#leadership.appliedOwn(entry.term);
+    if (entry.type === EntryType.CONF_CHANGE) this.#membership.applied(applied);
+    if (applied.restored) watches.restored();
+    else if (applied.crossedGap !== null) watches.crossedGap(applied.crossedGap);
+    if (applied.large === null) publishEntry(watches, applied.events);
+    else watches.publishLarge(applied.large);
+    if (applied.compacted !== null) {
+      watches.compacted(applied.compacted);
+      this.#storage.compaction.start();
+    }
+    // Before the response, so that a write's recorded time precedes its acknowledgement.
+    for (const archiver of hooks.archivers) archiver.applied(applied);
+    const origin = this.#proposer.applied(entry, applied, this.term);
+    for (const observer of hooks.observers) observer.applied(applied, origin);
+  }
+
+  #appliedUpTo(index: Index): void {
+    this.raft.appliedTo(index);
+    this.#membership.syncTransport();
+    this.#reads.applied(index);
+    this.#waiters.applied(index);
+    if (this.leaderId === 0n) campaignIfAlone(this.raft, this.machine.confState, this.memberId);
+    this.wake();
+  }
+
+  #snapshotInstalled(): void {
+    this.lineage.snapshotInstalled();
+    this.#proposer.snapshotInstalled(this.machine.appliedTerm);
+    this.watches.restored();
+    this.#storage.compaction.resume();
+    this.#membership.loaded();
+    this.#reads.applied(this.appliedIndex);
+    this.#waiters.applied(this.appliedIndex);
+  }
+
+  // Shutdown.
+
+  /** Call this before a shutdown. Transfers leadership, if this member has it. */
+  handOver(timeoutMs: number, done: () => void): void {
+    this.#placement.handOver(timeoutMs, done);
+    this.#drain();
+  }
+
+  /** Fails pending requests, flushes the state and closes the log. */
+  stop(done: () => void): void {
+    if (this.#failed) return done();
+    assert(!this.#stopped, 'stop: once');
+    this.#halt();
+    this.#storage.writer.drain(() => this.#context.log.close(() => done()));
+  }
+
+  /** Closes the log without flushing the state. Unlike `stop`, it also works after a rollback. */
+  abandon(done: () => void): void {
+    this.#failed = true;
+    this.#halt();
+    this.#storage.writer.pause(() => this.#context.log.close(() => done()));
+  }
+
+  #halt(): void {
+    this.#stopped = true;
+    this.#proposer.failAll('stopped');
+    this.#reads.failAll('stopped');
+    this.#storage.stop();
+  }
+
+  // The rest of `ReplicaView` and `ReplicaContext`.
+
+  get term(): Term {
+    return this.raft.term;
+  }
+
+  get leaderId(): bigint {
+    return this.#leadership.leaderId;
+  }
+
+  get hasUsableLeader(): boolean {
+    return this.#leadership.hasUsableLeader && !this.lineage.isSuperseded;
+  }
+
+  get electionLeftMs(): number {
+    return this.#leadership.electionLeftMs;
+  }
+
+  get isDiskStalled(): boolean {
+    return this.raft.isDiskStalled;
+  }
+
+  get isLeader(): boolean {
+    return this.#leadership.isLeader;
+  }
+
+  get isLearner(): boolean {
+    return this.#membership.isLearner;
+  }
+
+  get commitIndex(): Index {
+    return this.raft.commit;
+  }
+
+  get lastIndex(): Index {
+    return this.raft.lastIndex;
+  }
+
+  get appliedIndex(): Index {
+    return this.machine.appliedIndex;
+  }
+
+  get nowMs(): number {
+    return this.clock.monotonicMs();
+  }
+
+  get published(): boolean {
+    return this.#membership.isPublished;
+  }
+
+  get pendingProposals(): number {
+    return this.#proposer.size;
+  }
+
+  /** The current engine. Installing a snapshot replaces it. */
+  get engine(): Engine {
+    return this.#storage.engine;
+  }
+
+  get isStopped(): boolean {
+    return this.#stopped;
+  }
+
+  get reachesLeader(): boolean {
+    // A sole voter needs no messages to lead, so withholding them would not stop it.
+    if (this.lineage.isSuperseded) return false;
+    const { isLeader, leader } = this.raft;
+    return isLeader || (leader !== 0 && this.isConnected(this.slots.idOf(leader)));
+  }
+
+  get diskLatencyMs(): number {
+    return this.#storage.disk.latencyMs;
+  }
+
+  /** Updates the metrics that are otherwise reported periodically. Takes constant time. */
+  reportMetrics(): void {
+    reportGauges(this.#context.probe, this, this.#proposer.size);
+    this.machine.store.reportCounts();
+  }
+
+  nextRequestId(): bigint {
+    return this.#proposer.nextRequestId();
   }
 
   whenApplied(index: Index, timeoutMs: number, done: (ok: boolean) => void): Cancel {
@@ -369,27 +513,21 @@ export class Replica implements ReplicaView {
   }
 
   memberChannel(id: bigint): Channel | null {
-    return id === this.memberId ? null : this.#ports.transport.channel(id);
+    return id === this.memberId ? null : this.#context.transport.channel(id);
   }
 
   isConnected(id: bigint): boolean {
-    return id === this.memberId || this.#ports.transport.connectedSinceMs(id) !== null;
+    return id === this.memberId || this.#context.transport.connectedSinceMs(id) !== null;
   }
 
   connectedForMs(id: bigint): number {
-    if (id === this.memberId) return Number.POSITIVE_INFINITY;
-    const { transport } = this.#ports;
-    const { nowMs, electionMs } = this;
-    const since = transport.connectedSinceMs(id);
-    if (since === null) return 0;
-    const isSilent = this.#leadership.isSilent(id, transport.receivedMs(id), nowMs, electionMs);
-    return isSilent ? 0 : Math.max(1, nowMs - since);
+    return this.#leadership.connectedForMs(id);
   }
 
   matchIndex(id: bigint): Index | null {
     if (!this.isLeader) return null;
     const slot = this.slots.slotOf(id);
-    return this.#raft.status().progress.find((p) => p.slot === slot)?.match ?? null;
+    return this.raft.status().progress.find((p) => p.slot === slot)?.match ?? null;
   }
 
   onLeaderChange(listener: () => void): Cancel {
@@ -398,53 +536,11 @@ export class Replica implements ReplicaView {
 
   after(delayMs: number, task: () => void): Cancel {
     const cancel = this.#timers.at(this.nowMs + delayMs, task);
-    this.#pollScheduler.pollBy(this.#timers.nextMs, this.nowMs);
+    this.#context.pollScheduler.pollBy(this.#timers.nextMs, this.nowMs);
     return cancel;
   }
 
   freeSpace(done: () => void): void {
-    this.#writer.space.free(done);
-  }
-
-  /** Call this before a shutdown. Transfers leadership, if this member has it. */
-  handOver(timeoutMs: number, done: () => void): void {
-    this.#role.placement.handOver(timeoutMs, done);
-    this.#driver.drain();
-  }
-
-  /** Fails pending requests, flushes the state and closes the log. */
-  stop(done: () => void): void {
-    if (this.#failed) return done();
-    assert(!this.#stopped, 'stop: once');
-    this.#halt();
-    this.#writer.drain(() => this.#ports.log.close(() => done()));
-  }
-
-  /** Closes the log without flushing the state. Unlike `stop`, it also works after a rollback. */
-  abandon(done: () => void): void {
-    this.#failed = true;
-    this.#halt();
-    this.#writer.pause(() => this.#ports.log.close(() => done()));
-  }
-
-  /** A sole voter needs no messages to lead, so withholding them would not stop it. */
-  get #reachesLeader(): boolean {
-    return this.#role.reachesLeader && !this.lineage.isSuperseded;
-  }
-
-  #halt(): void {
-    this.#stopped = true;
-    this.#driver.stop();
-    this.#proposer.failAll('stopped');
-    this.#reads.failAll('stopped');
-    this.#apply.pause();
-  }
-
-  #fatal(message: string, cause?: 'rolled-back'): void {
-    if (this.#failed) return;
-    this.#failed = true;
-    this.#stopped = true;
-    this.#driver.stop();
-    this.#ports.fatal(message, cause);
+    this.#storage.writer.space.free(done);
   }
 }

@@ -71,6 +71,9 @@ export type ReplicaDone = (error: ReplicaErrorCode | null) => void;
 /** Cancels a request. Its callback is not called afterwards. */
 export type Cancel = () => void;
 
+/** Bounds the time for which one group blocks the event loop. */
+export const PROPOSAL_GROUP_MAX = 1_000;
+
 /** Called once for each proposal of a group, with its position in the group. */
 export type GroupDone = (result: ProposalResult, at: number) => void;
 

@@ -238,26 +238,26 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
 
   receiving(from: bigint): void {
     this.#heardMs.set(from, this.#ports.clock.monotonicMs());
-    this.#ports.replica()?.signals.peerSending(from);
+    this.#ports.replica()?.peerSending(from);
   }
 
   messages(from: bigint, messages: readonly RaftMessage[]): void {
     this.#heardMs.set(from, this.#ports.clock.monotonicMs());
-    this.#ports.replica()?.signals.receive(from, messages);
+    this.#ports.replica()?.receive(from, messages);
   }
 
   unreachable(to: bigint): void {
-    this.#ports.replica()?.signals.peerState(to, false);
+    this.#ports.replica()?.peerState(to, false);
   }
 
   connected(to: bigint, isUp: boolean): void {
     if (isUp) this.#connectedSinceMs.set(to, this.#ports.clock.monotonicMs());
     else this.#connectedSinceMs.delete(to);
-    this.#ports.replica()?.signals.peerState(to, isUp);
+    this.#ports.replica()?.peerState(to, isUp);
   }
 
   closed(from: bigint): void {
-    this.#ports.replica()?.signals.peerClosed(from);
+    this.#ports.replica()?.peerClosed(from);
   }
 
   refused(to: bigint, code: RefusalCode, text: string, stamp?: LineageStamp): void {
@@ -316,7 +316,7 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
       appliedTerm: replica?.machine.appliedTerm ?? 0,
       appliedIndex: replica?.machine.appliedIndex ?? 0,
       members,
-      diskLatencyMs: replica?.disk.latencyMs ?? 0,
+      diskLatencyMs: replica?.diskLatencyMs ?? 0,
       lineage: replica === null ? undefined : lineageSummaryOf(replica.machine),
       recoveryStamp: replica?.machine.recoveryStamp ?? undefined,
       isAuthEnabled: replica?.machine.auth.isEnforced,

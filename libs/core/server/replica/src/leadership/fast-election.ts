@@ -8,7 +8,7 @@
  *
  * A split vote is repeated at the same pace, also if the election timeout started that election.
  */
-import type { Term } from '@conclave/base';
+import { type Term, quorumOf } from '@conclave/base';
 import type { RawNode } from '@conclave/raft';
 import { Feature } from '@conclave/statemachine';
 import type { ReplicaOptions } from '../options.js';
@@ -71,7 +71,7 @@ export class FastElection {
     const { tickMs } = this.#options;
     const { machine, memberId, nowMs, electionMs } = this.#replica;
     // Without a quorum, the campaigns would only fill the log.
-    if (2 * voters.length <= machine.confState.voters.length) return;
+    if (voters.length < quorumOf(machine.confState.voters.length)) return;
     const { term } = this.#raft;
     const rank = voters.filter((id) => id < memberId).length;
     const delayMs = (FIRST_DELAY + rank * RANK_DELAY) * tickMs;
@@ -90,7 +90,7 @@ export class FastElection {
     const rejections = this.#raft.voteRejections;
     if (rejections === 0) return false;
     const all = this.#replica.machine.confState.voters.length;
-    return 2 * (Math.min(this.#connectedVoters().length, all - 1) - rejections) <= all;
+    return Math.min(this.#connectedVoters().length, all - 1) - rejections < quorumOf(all);
   }
 
   poll(nowMs: number): void {

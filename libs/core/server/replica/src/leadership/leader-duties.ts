@@ -6,10 +6,10 @@ import {
   FeatureSet,
   RequestField,
 } from '@conclave/wire';
-import { LeaseExpiry } from '../leases/lease-expiry.js';
-import { proposal } from '../proposals/member-proposal.js';
-import type { Cancel, Proposal, ProposalResult, ReplicaView } from '../types.js';
-import type { LeaderTask } from '../options.js';
+import { LeaseExpiry } from './lease-expiry.js';
+import { proposal, requestTimeoutMs } from '../member-proposal.js';
+import type { ReplicaContext } from '../context.js';
+import { removalChange } from '../raft/conf-entries.js';
 
 /** etcd's interval between lease expiry passes. */
 const LEASE_PASS_MS = 500;
@@ -19,24 +19,13 @@ const FEATURE_RETRY_MS = 1_000;
 const ABSENT_MS = 2_000;
 const LEAVING_RETRY_MS = 1_000;
 
-export interface LeaderDutiesPorts {
-  readonly replica: Pick<
-    ReplicaView,
-    'machine' | 'isConnected' | 'connectedForMs' | 'clock' | 'after'
-  >;
-  readonly propose: (proposal: Proposal, done: (result: ProposalResult) => void) => Cancel;
-  readonly tasks: readonly LeaderTask[];
-  /** Proposes the removal of a demoted member, and calls `done` when the proposal completes. */
-  removeLeaving(id: bigint, done: () => void): void;
-}
-
 /**
  * The leader's background work: expiring and checkpointing leases, setting the
  * cluster version, raising the feature number, and removing members that were demoted in order to
  * leave. All of it is proposed through the log.
  */
 export class LeaderDuties {
-  readonly #ports: LeaderDutiesPorts;
+  readonly #context: ReplicaContext;
   readonly #clusterVersion: string;
   readonly #leases: LeaseExpiry;
   #dueMs = 0;
@@ -45,10 +34,10 @@ export class LeaderDuties {
   #versionProposedMs = Number.NEGATIVE_INFINITY;
   #removalProposedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(ports: LeaderDutiesPorts, options: { clusterVersion: string; leaseRetryMs: number }) {
-    this.#ports = ports;
-    this.#clusterVersion = options.clusterVersion;
-    this.#leases = new LeaseExpiry(ports, options.leaseRetryMs);
+  constructor(context: ReplicaContext) {
+    this.#context = context;
+    this.#clusterVersion = context.options.clusterVersion;
+    this.#leases = new LeaseExpiry(context);
   }
 
   /** The time of the next pass over the leases. */
@@ -58,16 +47,17 @@ export class LeaderDuties {
 
   /** Call this periodically once the leader has applied the first entry of its term. */
   poll(nowMs: number, term: Term): void {
+    const { replica, machine, hooks } = this.#context;
     this.#leases.term = term;
     this.#setVersion(nowMs);
     this.#removeLeaving(nowMs);
     // During an import, leases expire in the source cluster.
-    const isImporting = this.#ports.replica.machine.importPhase !== 'none';
+    const isImporting = machine.importPhase !== 'none';
     if (nowMs >= this.#dueMs) {
       this.#dueMs = nowMs + LEASE_PASS_MS;
       this.#raiseFeature(nowMs);
       if (!isImporting) this.#leases.proposeCheckpoints(nowMs);
-      for (const task of this.#ports.tasks) task(this.#ports.propose);
+      for (const task of hooks.leaderTasks) task((p, done) => replica.proposeInternal(p, done));
       this.#leases.startPass();
     }
     if (!isImporting) this.#leases.proposeExpiries(nowMs);
@@ -85,7 +75,7 @@ export class LeaderDuties {
    * No member may be leaving, because it might not support the new number.
    */
   #raiseFeature(nowMs: number): void {
-    const { replica } = this.#ports;
+    const { replica } = this.#context;
     const { machine } = replica;
     if (nowMs - this.#featureProposedMs < FEATURE_RETRY_MS) return;
     if (machine.leaving.length > 0) return;
@@ -100,7 +90,7 @@ export class LeaderDuties {
     this.#featureProposedMs = nowMs;
     // If a proposal were repeated, it could follow a hold, or the start of an absent member.
     const propose = (field: number, body: Uint8Array): void =>
-      void this.#ports.propose({ ...proposal(field, body), isPerishable: true }, () => undefined);
+      void replica.proposeInternal({ ...proposal(field, body), isPerishable: true });
     // Every release raises the number only if all members have published their support.
     for (const { id, name } of absent) {
       const memberAttributes = { name, clientUrls: [] };
@@ -119,7 +109,7 @@ export class LeaderDuties {
    * any member that joins later, they must support the cluster's feature number.
    */
   #absentMembers(nowMs: number): readonly MemberRecord[] {
-    const { replica } = this.#ports;
+    const { replica } = this.#context;
     if (replica.machine.feature > 0) return [];
     this.#firstPassMs ??= nowMs;
     if (nowMs - this.#firstPassMs < ABSENT_MS) return [];
@@ -130,13 +120,15 @@ export class LeaderDuties {
 
   /** Removes one member at a time, and only after the joint configuration has been left. */
   #removeLeaving(nowMs: number): void {
-    const { machine } = this.#ports.replica;
+    const { machine, replica } = this.#context;
     const [leaving] = machine.leaving;
     if (leaving === undefined) return;
     if (machine.confState.votersOutgoing.length > 0) return;
     if (nowMs - this.#removalProposedMs < LEAVING_RETRY_MS) return;
     this.#removalProposedMs = nowMs;
-    this.#ports.removeLeaving(leaving.id, () => {
+    const id = replica.nextRequestId();
+    const timeoutMs = requestTimeoutMs(replica.electionMs);
+    replica.proposeConfChange(removalChange(leaving.id, id), id, timeoutMs, () => {
       this.#removalProposedMs = Number.NEGATIVE_INFINITY;
     });
   }
@@ -146,7 +138,7 @@ export class LeaderDuties {
    * it.
    */
   #setVersion(nowMs: number): void {
-    const { clusterVersion, feature } = this.#ports.replica.machine;
+    const { clusterVersion, feature } = this.#context.replica.machine;
     const isNew = clusterVersion === '';
     if (!isNew && feature < Feature.ETCD_3_7) return;
     if (!isNew && !isLater(this.#clusterVersion, clusterVersion)) return;
@@ -155,7 +147,7 @@ export class LeaderDuties {
     const body = ClusterVersionSetRequest.encode(
       ClusterVersionSetRequest.create({ ver: this.#clusterVersion }),
     );
-    this.#ports.propose(proposal(RequestField.CLUSTER_VERSION_SET, body), () => undefined);
+    this.#context.replica.proposeInternal(proposal(RequestField.CLUSTER_VERSION_SET, body));
   }
 }
 

@@ -1,4 +1,6 @@
 import { NO_PROBE, type LogFields } from '@conclave/base';
+import type { ReplicaContext } from '../context.js';
+import { SlotTable } from '../raft/slot-table.js';
 import { Leadership } from './leadership.js';
 import { reportSlowSync } from '../telemetry/reports.js';
 
@@ -14,11 +16,21 @@ function lines(): { probe: typeof NO_PROBE; seen: [string, string, LogFields][] 
 
 test("logs the election, change and loss of a leader with etcd's messages", () => {
   const { probe, seen } = lines();
-  const leadership = new Leadership(0xan, probe);
-  expect(leadership.update(0xbn, false, 2, 100)).toBe(true);
-  expect(leadership.update(0xbn, false, 2, 200)).toBe(false);
-  expect(leadership.update(0xan, true, 3, 300)).toBe(true);
-  expect(leadership.update(0n, false, 3, 400)).toBe(true);
+  const [raft, slots] = [{ term: 0 }, new SlotTable()];
+  const machine = { members: [], leases: { promote() {}, demote() {} } };
+  const context = { options: { memberId: 0xan }, replica: {}, raft, slots, machine, probe };
+  const leadership = new Leadership(context as unknown as ReplicaContext);
+  const update = (id: bigint, isLeader: boolean, term: number, nowMs: number): boolean => {
+    raft.term = term;
+    return leadership.update(
+      { leader: slots.slotOf(id), role: isLeader ? 'leader' : 'follower' },
+      nowMs,
+    );
+  };
+  expect(update(0xbn, false, 2, 100)).toBe(true);
+  expect(update(0xbn, false, 2, 200)).toBe(false);
+  expect(update(0xan, true, 3, 300)).toBe(true);
+  expect(update(0n, false, 3, 400)).toBe(true);
   expect(seen.map(([level, message]) => `${level} ${message}`)).toEqual([
     'info raft.node: a elected leader b at term 2',
     'info raft.node: a changed leader from b to a at term 3',

@@ -2,7 +2,7 @@
 import { AUTOMATIC_FEATURE_MAX, FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { ClusterMemberAttrSetRequest, QuotaService, RequestField } from '@conclave/wire';
 import { ApiCluster } from '../../../api/src/testing/api-cluster.js';
-import { proposal } from '../proposals/member-proposal.js';
+import { proposal } from '../member-proposal.js';
 import type { MiniMember } from '../testing/mini-cluster.js';
 
 const OLD = AUTOMATIC_FEATURE_MAX;

@@ -5,7 +5,7 @@ import { bumpedRevisionRow } from '@conclave/mvcc';
 import { restoredRows } from '@conclave/statemachine';
 import type { MemoryHome } from '@conclave/testkit';
 import { PutRequest, RequestField } from '@conclave/wire';
-import { proposal } from '../proposals/member-proposal.js';
+import { proposal } from '../member-proposal.js';
 import { MiniCluster, type MiniMember } from '../testing/mini-cluster.js';
 
 function write(cluster: MiniCluster, count: number): void {

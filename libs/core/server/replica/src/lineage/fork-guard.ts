@@ -8,9 +8,8 @@
  *
  * Invariant: there are no false positives. Logs that obey Raft's log matching property never conflict.
  */
-import { type Index, type Probe, hexId } from '@conclave/base';
-import type { RawNode, Slot } from '@conclave/raft';
-import { type Epoch, type Machine, epochOf } from '@conclave/statemachine';
+import { type Index, hexId } from '@conclave/base';
+import { type Epoch, epochOf } from '@conclave/statemachine';
 import {
   type LineagePosition,
   type LineageStamp,
@@ -18,7 +17,8 @@ import {
   type RaftMessage,
   areOtherEpochs,
 } from '@conclave/wire';
-import type { PeerTransport } from '../options.js';
+import type { ReplicaContext } from '../context.js';
+import { rollbackMessage } from '../raft/watermarks.js';
 import type { Fork, ReplicaLineage } from '../types.js';
 import type { LogEpochs } from './log-epochs.js';
 import { provisionalIdAfter } from './provisional-epochs.js';
@@ -36,32 +36,20 @@ interface ForkRecord extends Fork {
   readonly seenMs: number;
 }
 
-export interface ForkGuardPorts {
-  readonly memberId: bigint;
-  readonly raft: RawNode;
-  readonly slots: { idOf(slot: Slot): bigint };
-  readonly machine: Pick<Machine, 'members'>;
-  readonly transport: Pick<PeerTransport, 'send' | 'connectedSinceMs' | 'receivedMs'>;
-  readonly probe: Probe;
-  nowMs(): number;
-  /** This member's log lacks the entry at `index`, which it had acknowledged to `from`. */
-  rolledBack(from: bigint, index: Index): void;
-}
-
 export class ForkGuard implements ReplicaLineage {
   /** The highest commit index that a peer of the same lineage has reported in this run. */
   peerCommit: Index = 0;
   readonly #log: LogEpochs;
-  readonly #ports: ForkGuardPorts;
+  readonly #context: ReplicaContext;
   readonly #forks = new Map<bigint, ForkRecord>();
   #noticeMs = 0;
   #logMs = 0;
   /** Whether this process voted before it saw a leader, so the cluster was down when it started. */
   #isColdStart: boolean | null = null;
 
-  constructor(log: LogEpochs, ports: ForkGuardPorts) {
+  constructor(context: ReplicaContext, log: LogEpochs) {
     this.#log = log;
-    this.#ports = ports;
+    this.#context = context;
   }
 
   get epochs(): readonly Epoch[] {
@@ -81,13 +69,17 @@ export class ForkGuard implements ReplicaLineage {
     return this.#forks.size > 0 && this.forks.some(({ hasTakenOver }) => hasTakenOver);
   }
 
+  snapshotInstalled(): void {
+    this.#log.reset();
+  }
+
   isForked(id: bigint): boolean {
     return this.#forks.has(id);
   }
 
   /** Reports whether this member lacks an entry that another one has committed. */
   lacks(position: LineagePosition): boolean {
-    return position.index > this.#ports.raft.commit || this.#log.conflictsWith(position);
+    return position.index > this.#context.raft.commit || this.#log.conflictsWith(position);
   }
 
   /** Returns the stamp for a handshake with `to`. */
@@ -96,7 +88,7 @@ export class ForkGuard implements ReplicaLineage {
     // A quorum that continues after its removal is a fork, even if the logs do not prove it.
     const isForked =
       fork !== undefined &&
-      (fork.isVerified || (fork.hasRemovedUs && this.#ports.raft.leader !== 0));
+      (fork.isVerified || (fork.hasRemovedUs && this.#context.raft.leader !== 0));
     return { committed: this.committed, matchId: null, isForked };
   }
 
@@ -105,7 +97,7 @@ export class ForkGuard implements ReplicaLineage {
     if (this.#isWithheld(to, message)) return null;
     this.#noteStart(message);
     // In a later term, the entries that the message refers to may have been replaced.
-    const index = message.term === this.#ports.raft.term ? matchIndexOf(message) : null;
+    const index = message.term === this.#context.raft.term ? matchIndexOf(message) : null;
     const matchId = index === null ? null : this.#log.idAt(index);
     return { ...message, lineage: { committed: this.committed, matchId, isForked: false } };
   }
@@ -122,7 +114,7 @@ export class ForkGuard implements ReplicaLineage {
     if (this.#forks.get(from)?.isVerified === false) this.#forks.delete(from);
     if (!this.#forks.has(from)) this.peerCommit = Math.max(this.peerCommit, stamp.committed.index);
     if (this.#isUnverifiable(from, message, stamp)) {
-      this.#ports.transport.send(from, [notice(this.stampFor(from))]);
+      this.#context.transport.send(from, [notice(this.stampFor(from))]);
     }
     return !this.#isWithheld(from, message) && !this.#reportsRollback(from, message, stamp);
   }
@@ -156,14 +148,15 @@ export class ForkGuard implements ReplicaLineage {
     // A learner does not campaign, so the two might otherwise exchange no messages. New members
     // compare their states before the first election.
     if (!this.#forks.delete(id) && this.#hasRun) return;
-    this.#ports.transport.send(id, [notice(this.stampFor(id))]);
+    this.#context.transport.send(id, [notice(this.stampFor(id))]);
   }
 
   poll(nowMs: number): void {
     this.#noteStart(null);
+    this.#log.poll();
     if (nowMs < this.#noticeMs) return;
     this.#noticeMs = nowMs + NOTICE_MS;
-    const { machine, transport, probe } = this.#ports;
+    const { machine, transport, probe } = this.#context;
     for (const [id, fork] of this.#forks) {
       const isMember = machine.members.some((member) => member.id === id);
       const isStale = nowMs - fork.seenMs >= CONTACT_MS;
@@ -182,7 +175,8 @@ export class ForkGuard implements ReplicaLineage {
    * it was not added.
    */
   #probePeers(): void {
-    const { raft, slots, machine, transport, memberId } = this.#ports;
+    const { raft, slots, machine, transport } = this.#context;
+    const { memberId } = this.#context.options;
     const voters = machine.members.filter(({ isLearner }) => !isLearner);
     const isSilent =
       raft.leader === 0
@@ -197,7 +191,7 @@ export class ForkGuard implements ReplicaLineage {
 
   /** Only the initial entries have term 1. */
   get #hasRun(): boolean {
-    return this.#log.termAt(this.#ports.raft.lastIndex) > 1;
+    return this.#log.termAt(this.#context.raft.lastIndex) > 1;
   }
 
   #record(
@@ -215,21 +209,21 @@ export class ForkGuard implements ReplicaLineage {
       hasTakenOver: (hasRemovedUs && this.#mayTakeOver(peerId)) || known?.hasTakenOver === true,
       hasOtherStart: !hasRemovedUs && (!this.#hasRun || stamp?.committed.term === 1),
       isVerified: isVerified || known?.isVerified === true,
-      seenMs: this.#ports.nowMs(),
+      seenMs: this.#context.replica.nowMs,
     });
     if (known === undefined) this.#noticeMs = 0;
   }
 
   #noteStart(sent: RaftMessage | null): void {
     if (this.#isColdStart !== null) return;
-    const { raft } = this.#ports;
+    const { raft } = this.#context;
     const hasVoted = sent?.type === MessageType.VOTE_RESPONSE && !sent.reject;
     if (hasVoted || raft.leader !== 0) this.#isColdStart = hasVoted || raft.isLeader;
   }
 
   /** A standby that left a running cluster may be a rehearsal or a mistake, and must not stop it. */
   #mayTakeOver(peerId: bigint): boolean {
-    const { machine, transport } = this.#ports;
+    const { machine, transport } = this.#context;
     this.#noteStart(null);
     const isStandby = machine.members.some((one) => one.id === peerId && one.isStandby);
     return isStandby && this.#isColdStart === true && transport.receivedMs(peerId) === -Infinity;
@@ -238,9 +232,9 @@ export class ForkGuard implements ReplicaLineage {
   #logForks(nowMs: number): void {
     for (const fork of this.#forks.values()) {
       this.#logMs = nowMs + LOG_MS;
-      this.#ports.probe.log('error', 'the history of this member has diverged from a peer', {
+      this.#context.probe.log('error', 'the history of this member has diverged from a peer', {
         'remote-peer-id': hexId(fork.peerId),
-        'local-commit-index': this.#ports.raft.commit,
+        'local-commit-index': this.#context.raft.commit,
         'remote-commit-index': fork.peerCommit,
         error: describeFork(fork),
         advice: adviceFor(fork),
@@ -258,7 +252,8 @@ export class ForkGuard implements ReplicaLineage {
     if (this.#forks.get(peer)?.isVerified === true || this.isSuperseded) return true;
     const isVote = type === MessageType.VOTE || type === MessageType.PRE_VOTE;
     const suspends = ({ hasRemovedUs, hasOtherStart, seenMs }: ForkRecord): boolean =>
-      hasRemovedUs || (hasOtherStart && !this.#hasRun && this.#ports.nowMs() - seenMs < CONTACT_MS);
+      hasRemovedUs ||
+      (hasOtherStart && !this.#hasRun && this.#context.replica.nowMs - seenMs < CONTACT_MS);
     return isVote && [...this.#forks.values()].some(suspends);
   }
 
@@ -267,14 +262,14 @@ export class ForkGuard implements ReplicaLineage {
    * its requests. If it is ahead, only it can compare the two logs, and it needs a position for that.
    */
   #isUnverifiable(from: bigint, { type }: RaftMessage, { committed }: LineageStamp): boolean {
-    const { raft, machine } = this.#ports;
+    const { raft, machine } = this.#context;
     if (type !== MessageType.PRE_VOTE && type !== MessageType.VOTE) return false;
     return committed.index > raft.lastIndex && !machine.members.some(({ id }) => id === from);
   }
 
   /** Reports whether Raft would wrongly conclude from the message that the two logs match. */
   #differs(m: RaftMessage, { matchId }: LineageStamp): boolean {
-    const { raft } = this.#ports;
+    const { raft } = this.#context;
     const index = matchIndexOf(m);
     if (index === null || matchId === null || m.term < raft.term) return false;
     if (m.type === MessageType.APPEND_RESPONSE) {
@@ -296,11 +291,11 @@ export class ForkGuard implements ReplicaLineage {
    * other, uncommitted entries at those indexes.
    */
   #reportsRollback(from: bigint, m: RaftMessage, { matchId }: LineageStamp): boolean {
-    const { raft } = this.#ports;
+    const { raft } = this.#context;
     if (m.type !== MessageType.HEARTBEAT || matchId === null || m.term < raft.term) return false;
     if (m.commit > raft.lastIndex || !areOtherEpochs(matchId, this.#log.idAt(m.commit)))
       return false;
-    this.#ports.rolledBack(from, m.commit);
+    this.#context.fatal(rollbackMessage(from, m.commit, raft.commit), 'rolled-back');
     return true;
   }
 }

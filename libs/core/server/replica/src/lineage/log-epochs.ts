@@ -15,7 +15,7 @@ import {
   type LineagePosition,
   areOtherEpochs,
 } from '@conclave/wire';
-import { isSoleVoterEntry } from '../membership/configuration.js';
+import { isSoleVoterEntry } from '../raft/conf-entries.js';
 import type { ReplicaOptions, ReplicaPorts } from '../options.js';
 import { ProvisionalEpochs } from './provisional-epochs.js';
 

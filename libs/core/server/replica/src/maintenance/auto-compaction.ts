@@ -1,6 +1,6 @@
 import { assert, type Probe, type Revision } from '@conclave/base';
 import { CompactionRequest, RequestField } from '@conclave/wire';
-import { proposal } from '../proposals/member-proposal.js';
+import { proposal } from '../member-proposal.js';
 import type { ProposalResult, ReplicaView } from '../types.js';
 
 /** The parsed `--auto-compaction-mode` and `--auto-compaction-retention`. */

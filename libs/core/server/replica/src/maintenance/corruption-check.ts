@@ -2,7 +2,7 @@ import { type Probe, type Revision, REPLACE_MEMBER_ADVICE, hexId } from '@concla
 import { AlarmAction, AlarmRequest, AlarmType, RequestField } from '@conclave/wire';
 import type { ScrubSlice, VersionPosition } from '@conclave/mvcc';
 import type { ReplicaView } from '../types.js';
-import { proposal } from '../proposals/member-proposal.js';
+import { proposal } from '../member-proposal.js';
 
 /** A member's HashKV at one revision. Two hashes are comparable if `compactRevision` is equal. */
 export interface StateHash {

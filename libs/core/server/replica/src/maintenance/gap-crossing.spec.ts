@@ -9,7 +9,7 @@ import {
   WatchCreateRequest,
   WatchResponse,
 } from '@conclave/wire';
-import { proposal } from '../proposals/member-proposal.js';
+import { proposal } from '../member-proposal.js';
 import { MiniCluster, type MiniMember } from '../testing/mini-cluster.js';
 import { GapCrossing } from './gap-crossing.js';
 

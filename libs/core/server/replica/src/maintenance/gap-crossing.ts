@@ -1,6 +1,6 @@
 import { EMPTY_BYTES } from '@conclave/base';
 import { RequestField } from '@conclave/wire';
-import { proposal, requestTimeoutMs } from '../proposals/member-proposal.js';
+import { proposal, requestTimeoutMs } from '../member-proposal.js';
 import type { ReplicaView } from '../types.js';
 
 type GapReplica = Pick<ReplicaView, 'watches' | 'leaderId' | 'electionMs' | 'propose'>;

@@ -1,6 +1,6 @@
 import { AUTOMATIC_FEATURE_MAX, FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { FeatureSet, RequestField, UpgradeReport } from '@conclave/wire';
-import { proposal } from '../proposals/member-proposal.js';
+import { proposal } from '../member-proposal.js';
 import { MiniCluster, type MiniMember } from '../testing/mini-cluster.js';
 
 const OLD = AUTOMATIC_FEATURE_MAX;

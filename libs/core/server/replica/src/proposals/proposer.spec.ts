@@ -1,8 +1,9 @@
 import { NO_PROBE, Random, type TraceSpan } from '@conclave/base';
-import type { ProposeResult, ProposedEntry, RawNode } from '@conclave/raft';
-import type { Applied } from '@conclave/statemachine';
+import type { ProposeResult, ProposedEntry } from '@conclave/raft';
+import { type Applied, Feature } from '@conclave/statemachine';
 import { ConfChangeType, EntryType, RequestField } from '@conclave/wire';
 import { APPLY_BACKLOG_MAX, Proposer, REVOKE_BACKLOG_MAX, RequestIds } from './proposer.js';
+import type { ReplicaContext } from '../context.js';
 import { SlotTable } from '../raft/slot-table.js';
 import type { ProposalResult } from '../types.js';
 
@@ -16,45 +17,38 @@ function setUp(proposalBytesMax = 256 * 1024 * 1024) {
    */
   const raft = { term: 2, commit: 0, outcome, taken: 0, calls: 0, most: 1_000, confChanges: 0 };
   const log: ProposedEntry[] = [];
-  const state = { nowMs: 0, stopped: false, failed: 0, appliedIndex: 0, reachesLeader: true };
+  const state = { nowMs: 0, isStopped: false, failed: 0, appliedIndex: 0, reachesLeader: true };
   const wake = jest.fn();
   const count = jest.fn(() => void state.failed++);
-  const proposer = new Proposer(
-    {
-      raft: {
-        get term() {
-          return raft.term;
-        },
-        get commit() {
-          return raft.commit;
-        },
-        propose: (entries: readonly ProposedEntry[]) => {
-          if (!raft.outcome.ok) return raft.outcome;
-          if (entries.length > raft.most) return { ok: false, code: 'uncommitted-limit' };
-          raft.calls++;
-          raft.taken += entries.length;
-          const index = log.push(...entries) - entries.length + 1;
-          return { ok: true, index: raft.outcome.index === 0 ? 0 : index };
-        },
-        proposeConfChange: (data: Uint8Array) => {
-          if (!raft.outcome.ok) return raft.outcome;
-          raft.confChanges++;
-          return { ok: true, index: log.push({ type: EntryType.CONF_CHANGE, data }) };
-        },
-      } as unknown as RawNode,
-      slots: new SlotTable(),
-      probe: { ...NO_PROBE, count },
-      nowMs: () => state.nowMs,
-      appliedIndex: () => state.appliedIndex,
-      reachesLeader: () => state.reachesLeader,
-      bindsTerms: () => true,
-      stopped: () => state.stopped,
-      wake,
-      timeoutCode: () => 'timeout',
+  const proposer = new Proposer({
+    raft: {
+      get term() {
+        return raft.term;
+      },
+      get commit() {
+        return raft.commit;
+      },
+      propose: (entries: readonly ProposedEntry[]) => {
+        if (!raft.outcome.ok) return raft.outcome;
+        if (entries.length > raft.most) return { ok: false, code: 'uncommitted-limit' };
+        raft.calls++;
+        raft.taken += entries.length;
+        const index = log.push(...entries) - entries.length + 1;
+        return { ok: true, index: raft.outcome.index === 0 ? 0 : index };
+      },
+      proposeConfChange: (data: Uint8Array) => {
+        if (!raft.outcome.ok) return raft.outcome;
+        raft.confChanges++;
+        return { ok: true, index: log.push({ type: EntryType.CONF_CHANGE, data }) };
+      },
     },
-    RUN,
-    { requestBytesMax: 1_000, proposalBytesMax },
-  );
+    slots: new SlotTable(),
+    probe: { ...NO_PROBE, count },
+    clock: { wallMs: () => RUN.wallMs },
+    machine: state,
+    replica: Object.assign(state, { wake, feature: Feature.FAILOVER }),
+    options: { ...RUN, requestBytesMax: 1_000, proposalBytesMax },
+  } as unknown as ReplicaContext);
   const results: ProposalResult[] = [];
   const proposal = (session: bigint, bytes = 10) => ({
     field: RequestField.PUT,
@@ -138,7 +132,7 @@ test('does not reject a proposal that a previous leader accepted and may have co
   proposer.proposeWaiting();
   expect(raft.taken).toBe(2);
   state.nowMs = 1_000;
-  proposer.expire(1_000);
+  proposer.expire(1_000, () => 'timeout');
   expect(results).toEqual([rejected('timeout')]);
 });
 
@@ -169,9 +163,9 @@ test('fails with deadline if Raft never accepted the proposal', () => {
   const { raft, results, put, proposer } = setUp();
   raft.outcome = { ok: false, code: 'no-leader' };
   put();
-  proposer.expire(999);
+  proposer.expire(999, () => 'timeout');
   expect(results).toEqual([]);
-  proposer.expire(1_000);
+  proposer.expire(1_000, () => 'timeout');
   expect(results).toEqual([rejected('deadline')]);
 });
 
@@ -232,7 +226,7 @@ test('cancelling a rejected proposal does not affect the rest of its group', () 
 test('fails pending and new proposals after the member has stopped', () => {
   const { proposer, put, state, results } = setUp();
   put();
-  state.stopped = true;
+  state.isStopped = true;
   proposer.failAll('stopped');
   put();
   expect(results).toEqual([rejected('stopped'), rejected('stopped')]);
@@ -351,9 +345,9 @@ describe('a membership change', () => {
     addLearner();
     raft.term = 3;
     proposer.proposeWaiting();
-    proposer.expire(999);
+    proposer.expire(999, () => 'timeout');
     expect([results, raft.confChanges]).toEqual([[], 1]);
-    proposer.expire(1_000);
+    proposer.expire(1_000, () => 'timeout');
     expect(results).toEqual([rejected('timeout')]);
   });
 });

@@ -2,15 +2,13 @@ import { ANONYMOUS } from '@conclave/auth';
 import {
   EMPTY_BYTES,
   type Index,
-  type Probe,
   Random,
   type Term,
   type TraceSpan,
   assert,
   assertLe,
 } from '@conclave/base';
-import type { RawNode } from '@conclave/raft';
-import type { Applied } from '@conclave/statemachine';
+import { type Applied, Feature } from '@conclave/statemachine';
 import {
   type ConfChange,
   decodeConfChange,
@@ -20,14 +18,14 @@ import {
   EntryType,
   RequestField,
 } from '@conclave/wire';
-import type { ReplicaOptions } from '../options.js';
+import type { ReplicaContext } from '../context.js';
 import { type PendingProposal, ProposalTable } from './proposal-table.js';
-import type { SlotTable } from '../raft/slot-table.js';
 import {
   type Cancel,
   type GroupCancel,
   type GroupDone,
   NO_ORIGIN,
+  PROPOSAL_GROUP_MAX,
   type RequestOrigin,
   type Proposal,
   type ProposalResult,
@@ -37,48 +35,31 @@ import {
 /** Writes are rejected above this many committed but unapplied entries, as in etcd. */
 export const APPLY_BACKLOG_MAX = 5_000;
 export const REVOKE_BACKLOG_MAX = 10_000;
-/** Bounds the time for which one group blocks the event loop. */
-export const PROPOSAL_GROUP_MAX = 1_000;
 type Done = (result: ProposalResult) => void;
 const NOTHING = (): void => undefined;
-
-type ProposerLimits = Pick<ReplicaOptions, 'requestBytesMax' | 'proposalBytesMax'>;
-
-export interface ProposerPorts {
-  readonly raft: RawNode;
-  readonly slots: SlotTable;
-  readonly probe: Probe;
-  nowMs(): number;
-  appliedIndex(): Index;
-  /** Whether this member is the leader or is connected to it. */
-  reachesLeader(): boolean;
-  /** Whether every member honors term-bound proposals. */
-  bindsTerms(): boolean;
-  stopped(): boolean;
-  /** Schedules a drain of Raft's output. */
-  wake(): void;
-  /** Returns the likely reason why a proposal that Raft accepted timed out. */
-  timeoutCode(pending: PendingProposal): ReplicaErrorCode;
-}
 
 /**
  * The entry point for writes. It applies admission control, assigns request IDs, submits each group
  * to Raft in one call, queues proposals while no leader accepts them, and completes each once.
  *
- * A proposal that a leader change has provably lost is submitted again, unless it is perishable (ADR 27).
+ * After a leader change, submitting a proposal again could apply it twice. That is ruled out in two cases
+ * (ADR 27). A gateway's session deduplicates it, so it is repeated as soon as a leader is known. Any
+ * other proposal is bound to its term. Terms never decrease along the log, so once an entry of a later
+ * term is applied, the proposal is provably lost. It is then repeated, unless it is perishable.
  */
 export class Proposer {
-  readonly #ports: ProposerPorts;
+  readonly #context: ReplicaContext;
   readonly #requestBytesMax: number;
   readonly #table: ProposalTable;
   readonly #ids: RequestIds;
   #appliedTerm: Term = 0;
 
-  constructor(ports: ProposerPorts, run: RequestIdSeed, limits: ProposerLimits) {
-    this.#ports = ports;
-    this.#requestBytesMax = limits.requestBytesMax;
-    this.#table = new ProposalTable(limits.proposalBytesMax);
-    this.#ids = new RequestIds(run);
+  constructor(context: ReplicaContext) {
+    const { options, clock } = context;
+    this.#context = context;
+    this.#requestBytesMax = options.requestBytesMax;
+    this.#table = new ProposalTable(options.proposalBytesMax);
+    this.#ids = new RequestIds({ ...options, wallMs: clock.wallMs() });
   }
 
   get size(): number {
@@ -94,9 +75,6 @@ export class Proposer {
     return this.#proposeOne(p, timeoutMs, isRevoke ? REVOKE_BACKLOG_MAX : APPLY_BACKLOG_MAX, done);
   }
 
-  /**
-   * Proposes an internal request. It bypasses the backlog limit, so that leases expire under load.
-   */
   proposeInternal(p: Proposal, timeoutMs: number, done: Done): Cancel {
     return this.#proposeOne(p, timeoutMs, Number.POSITIVE_INFINITY, done);
   }
@@ -118,7 +96,7 @@ export class Proposer {
     done: GroupDone,
   ): GroupCancel {
     assertLe(group.length, PROPOSAL_GROUP_MAX, 'Proposer: the group size is bounded');
-    const startMs = this.#ports.nowMs();
+    const startMs = this.#context.replica.nowMs;
     const accepted: PendingProposal[] = [];
     let bytes = 0;
     for (let at = 0; at < group.length; at++) {
@@ -185,7 +163,7 @@ export class Proposer {
       this.#reject(error, null, done, 0);
       return NOTHING;
     }
-    const startMs = this.#ports.nowMs();
+    const startMs = this.#context.replica.nowMs;
     const pending: PendingProposal = {
       requestId,
       type: EntryType.CONF_CHANGE,
@@ -227,10 +205,11 @@ export class Proposer {
     this.#table.failAll(code);
   }
 
-  expire(nowMs: number): void {
+  /** `reasonOf` explains the timeout of a proposal that Raft accepted, given its start time. */
+  expire(nowMs: number, reasonOf: (startMs: number) => ReplicaErrorCode): void {
     this.#table.expire(nowMs, (pending) => {
       this.#countFailure();
-      return pending.proposedTerm === 0 ? 'deadline' : this.#ports.timeoutCode(pending);
+      return pending.proposedTerm === 0 ? 'deadline' : reasonOf(pending.startMs);
     });
   }
 
@@ -238,8 +217,8 @@ export class Proposer {
    * Submits the proposals that no leader has accepted, and those that a previous one may have lost.
    */
   proposeWaiting(): void {
-    if (!this.#ports.reachesLeader()) return;
-    this.#table.forEachToPropose(this.#ports.raft.term, (pending) => this.#resubmit(pending));
+    if (!this.#context.replica.reachesLeader) return;
+    this.#table.forEachToPropose(this.#context.raft.term, (pending) => this.#resubmit(pending));
   }
 
   /** Submits the group. If it is too large as a whole, submits its proposals one by one. */
@@ -256,11 +235,11 @@ export class Proposer {
         this.#reject('too-many-requests', one.span, one.done, one.at);
         continue;
       }
-      if (first >= 0) one.proposedTerm = this.#ports.raft.term;
+      if (first >= 0) one.proposedTerm = this.#context.raft.term;
       if (first > 0) one.index = first + i;
       this.#table.add(one);
     }
-    this.#ports.wake();
+    this.#context.replica.wake();
   }
 
   /**
@@ -272,9 +251,9 @@ export class Proposer {
     bytes = 0,
     count = 0,
   ): ReplicaErrorCode | null {
-    const { raft, appliedIndex, stopped } = this.#ports;
-    if (stopped()) return 'stopped';
-    if (raft.commit - appliedIndex() > backlogMax) return 'too-many-requests';
+    const { raft, machine, replica } = this.#context;
+    if (replica.isStopped) return 'stopped';
+    if (raft.commit - machine.appliedIndex > backlogMax) return 'too-many-requests';
     if (this.#table.isFull(bytes + data.length, count + 1)) return 'too-many-requests';
     if (data.length > this.#requestBytesMax) return 'request-too-large';
     return null;
@@ -287,7 +266,7 @@ export class Proposer {
   }
 
   #countFailure(): void {
-    this.#ports.probe.count('etcd_server_proposals_failed_total');
+    this.#context.probe.count('etcd_server_proposals_failed_total');
   }
 
   #resubmit(pending: PendingProposal): void {
@@ -300,8 +279,8 @@ export class Proposer {
       this.#countFailure();
       this.#table.fail(pending, 'too-many-requests');
     } else if (index >= 0) {
-      this.#table.proposed(pending, this.#ports.raft.term, index);
-      this.#ports.wake();
+      this.#table.proposed(pending, this.#context.raft.term, index);
+      this.#context.replica.wake();
     }
   }
 
@@ -311,10 +290,11 @@ export class Proposer {
    * are uncommitted.
    */
   #submit(group: readonly PendingProposal[]): Index | null {
-    const { raft, slots, reachesLeader, bindsTerms } = this.#ports;
-    if (!reachesLeader()) return -1;
+    const { raft, slots, machine, replica } = this.#context;
+    if (!replica.reachesLeader) return -1;
     const { type, data } = group[0] as PendingProposal;
-    const isTermBound = bindsTerms();
+    // An older leader could append the entry in a later term, after this member has repeated it.
+    const isTermBound = machine.feature >= Feature.FAILOVER;
     const result =
       type === EntryType.CONF_CHANGE
         ? raft.proposeConfChange(data, slots.toSlotChange(decodeConfChange(data)), isTermBound)

@@ -10,7 +10,7 @@ import {
 } from '@conclave/raft';
 import type { Machine } from '@conclave/statemachine';
 import type { ConfState, Entry } from '@conclave/wire';
-import { voidIfOutdated } from '../membership/forwarded-change.js';
+import { voidIfOutdated } from './forwarded-change.js';
 import type { ReplicaOptions, ReplicaPorts } from '../options.js';
 import { loadWatermarks, rollbackMessage } from './watermarks.js';
 import type { SlotTable } from './slot-table.js';
@@ -25,14 +25,13 @@ export function newRaft(
   ports: ReplicaPorts,
   slots: SlotTable,
   observer: LogObserver,
-  rolledBack: (message: string) => void,
 ): RawNode {
   const initial: RaftInitialState = {
     ...initialRaftState(ports.log, ports.machine, slots),
     restarted: options.restarted === true,
     watermarks: loadWatermarks(ports.watermarks, slots),
   };
-  const events = raftEvents(options.memberId, slots, ports.probe, rolledBack);
+  const events = raftEvents(options.memberId, slots, ports);
   const reviewChange = (data: Uint8Array): Uint8Array => voidIfOutdated(data, ports.machine);
   return new RawNode({ ...raftConfig(options, slots), observer, reviewChange }, initial, events);
 }
@@ -121,17 +120,12 @@ export function campaignIfAlone(raft: RawNode, confState: ConfState, memberId: b
  * failures as metrics. Per-message events are omitted, because they would flood the log during
  * network problems.
  */
-function raftEvents(
-  memberId: bigint,
-  slots: SlotTable,
-  probe: Probe,
-  rolledBack: (message: string) => void,
-): RaftProbe {
+function raftEvents(memberId: bigint, slots: SlotTable, { probe, fatal }: ReplicaPorts): RaftProbe {
   const self = hexId(memberId);
   return {
     event: (event) => {
       if (event.kind !== 'went-back') return report(event, self, slots, probe);
-      rolledBack(rollbackMessage(slots.idOf(event.from), event.held, event.last));
+      fatal(rollbackMessage(slots.idOf(event.from), event.held, event.last), 'rolled-back');
     },
   };
 }

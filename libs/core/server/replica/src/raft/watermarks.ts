@@ -1,17 +1,7 @@
 import { hexId } from '@conclave/base';
 import type { PeerWatermark, RawNode, Slot } from '@conclave/raft';
+import type { WatermarkStore } from '../options.js';
 import type { SlotTable } from './slot-table.js';
-
-/**
- * Persists the peers' watermarks for Raft's rollback check (`raft/src/election/rollback-check.ts`).
- * They are written when a peer disconnects or the leader changes. Client writes never wait for
- * this, and a lost update only makes the check less sensitive.
- */
-export interface WatermarkStore {
-  /** The last saved watermarks, by member ID. */
-  readonly known: ReadonlyMap<bigint, PeerWatermark>;
-  save(id: bigint, held: PeerWatermark): void;
-}
 
 /** Returns the saved watermarks by slot. */
 export function loadWatermarks(

@@ -1,4 +1,5 @@
 import { NO_PROBE } from '@conclave/base';
+import type { ReplicaContext } from '../context.js';
 import { ReadQueue } from './read-queue.js';
 import { LatencyTimeline } from '../telemetry/timeline.js';
 
@@ -6,15 +7,21 @@ function setUp(applied = { index: 0 }, leader = { known: true }) {
   const requested: number[] = [];
   const timeline = new LatencyTimeline();
   const queue = new ReadQueue({
-    requestIndex: (context) => {
-      if (leader.known) requested.push(context);
-      return leader.known;
+    raft: {
+      readIndex: (context: number) => {
+        if (leader.known) requested.push(context);
+        return leader.known;
+      },
     },
-    applied: () => applied.index,
-    nowMs: () => 0,
+    machine: {
+      store: {},
+      get appliedIndex() {
+        return applied.index;
+      },
+    },
     probe: NO_PROBE,
-    timeline,
-  });
+    replica: { timeline, nowMs: 0, reachesLeader: true },
+  } as unknown as ReplicaContext);
   const results: unknown[] = [];
   const read = (deadlineMs = 7_000): (() => void) =>
     queue.add(deadlineMs, (error) => results.push(error));

@@ -1,5 +1,6 @@
-import { BoundedQueue, type Index, NumberMap, type Probe, type TraceSpan } from '@conclave/base';
-import type { ReadRound, LatencyTimeline } from '../telemetry/timeline.js';
+import { BoundedQueue, type Index, NumberMap, type TraceSpan } from '@conclave/base';
+import type { ReplicaContext } from '../context.js';
+import type { ReadRound } from '../telemetry/timeline.js';
 import type { Cancel, ReplicaErrorCode } from '../types.js';
 
 /** Maximum pending reads, beyond which they are rejected, and maximum batches in flight. */
@@ -31,29 +32,22 @@ interface ConfirmedBatch {
   readonly reads: PendingRead[];
 }
 
-export interface ReadPorts {
-  /** Requests a read index. Returns false if the request must be retried later. */
-  requestIndex(context: number): boolean;
-  applied(): Index;
-  nowMs(): number;
-  readonly probe: Probe;
-  readonly timeline: LatencyTimeline;
-}
-
 /**
  * Linearizable reads (thesis 6.4). All reads of one event-loop iteration share one ReadIndex
  * request. Every request, including a retry, has a new context, so a late response matches nothing.
+ * A read never joins a request that is in flight: its index could precede a write that was
+ * acknowledged before the read began.
  */
 export class ReadQueue {
-  readonly #ports: ReadPorts;
+  readonly #context: ReplicaContext;
   #queued: PendingRead[] = [];
   readonly #batches = new NumberMap<ReadBatch>();
   readonly #confirmed = new BoundedQueue<ConfirmedBatch>(BATCHES_MAX * 1_024);
-  #context = 0;
+  #lastContext = 0;
   #size = 0;
 
-  constructor(ports: ReadPorts) {
-    this.#ports = ports;
+  constructor(context: ReplicaContext) {
+    this.#context = context;
   }
 
   get size(): number {
@@ -100,9 +94,11 @@ export class ReadQueue {
     const batch = this.#batches.get(context);
     if (!batch) return;
     this.#batches.delete(context);
-    this.#ports.timeline.readIndexLatency.record(nowMs - batch.requestedMs);
+    this.#context.replica.timeline.readIndexLatency.record(nowMs - batch.requestedMs);
     const round = { knownMs: nowMs, appliedMs: nowMs };
-    if (this.#ports.applied() >= index) {
+    const { machine } = this.#context;
+    // Reads must not see the leases of a partly staged write, so they wait for its commit.
+    if (!machine.store.hasMovedLeaseKeys && machine.appliedIndex >= index) {
       this.#finish(batch.reads, null, round);
       return;
     }
@@ -116,7 +112,7 @@ export class ReadQueue {
     for (let first = this.#confirmed.peek(); first; first = this.#confirmed.peek()) {
       if (first.index > index) return;
       this.#confirmed.shift();
-      first.round.appliedMs = this.#ports.nowMs();
+      first.round.appliedMs = this.#context.replica.nowMs;
       this.#finish(first.reads, null, first.round);
     }
   }
@@ -127,7 +123,7 @@ export class ReadQueue {
       const batch = this.#batches.get(context);
       if (!batch) continue;
       this.#batches.delete(context);
-      this.#ports.probe.count('etcd_server_read_indexes_failed_total');
+      this.#context.probe.count('etcd_server_read_indexes_failed_total');
       this.#request(batch, nowMs);
     }
   }
@@ -147,14 +143,14 @@ export class ReadQueue {
       if (this.#expire(batch.reads, nowMs) > 0) {
         const text =
           'timed out waiting for read index response (local node might have slow network)';
-        this.#ports.probe.log('warn', text, { 'sent-request-id': batch.context });
+        this.#context.probe.log('warn', text, { 'sent-request-id': batch.context });
       }
       if (batch.reads.every((read) => read.done === null)) {
         this.#batches.delete(batch.context);
       } else if (nowMs - batch.requestedMs >= RETRY_MS) {
         this.#batches.delete(batch.context);
-        this.#ports.probe.count('etcd_server_slow_read_indexes_total');
-        this.#ports.probe.log('warn', 'waiting for ReadIndex response took too long, retrying', {
+        this.#context.probe.count('etcd_server_slow_read_indexes_total');
+        this.#context.probe.log('warn', 'waiting for ReadIndex response took too long, retrying', {
           'sent-request-id': batch.context,
           'retry-timeout': `${RETRY_MS}ms`,
         });
@@ -186,11 +182,12 @@ export class ReadQueue {
   }
 
   #request(batch: ReadBatch, nowMs: number): void {
-    this.#ports.timeline.readRounds++;
-    batch.context = ++this.#context;
+    const { replica, raft } = this.#context;
+    replica.timeline.readRounds++;
+    batch.context = ++this.#lastContext;
     batch.requestedMs = nowMs;
     this.#batches.set(batch.context, batch);
-    batch.requested = this.#ports.requestIndex(batch.context);
+    batch.requested = replica.reachesLeader && raft.readIndex(batch.context);
   }
 
   /** Returns the number of reads that timed out. */
@@ -209,9 +206,9 @@ export class ReadQueue {
     error: ReplicaErrorCode | null,
     round: ReadRound | null = null,
   ): void {
-    this.#ports.timeline.readRound = round;
+    this.#context.replica.timeline.readRound = round;
     for (const read of reads) this.#end(read, error);
-    this.#ports.timeline.readRound = null;
+    this.#context.replica.timeline.readRound = null;
   }
 
   #end(read: PendingRead, error: ReplicaErrorCode | null): void {

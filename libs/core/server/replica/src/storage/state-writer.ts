@@ -1,8 +1,9 @@
 import type { Engine, EngineOp, Index } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
 import type { Machine } from '@conclave/statemachine';
-import type { ReplicaOptions, ReplicaPorts } from '../options.js';
-import { SpaceReclaim } from '../maintenance/space-reclaim.js';
+import type { ReplicaContext } from '../context.js';
+import type { ReplicaOptions } from '../options.js';
+import { SpaceReclaim } from './space-reclaim.js';
 
 /** A batch starts once this many bytes are pending, or this long after the last periodic one. */
 const BATCH_BYTES = 512 * 1024;
@@ -16,8 +17,6 @@ const FLUSH_SHARE_MIN = 1 / 2;
 export interface StateWriterEvents {
   /** Returns the index, at most `wanted`, up to which the log may be cut. */
   cutLimit(wanted: Index): Index;
-  /** Called after the log was cut. */
-  cut(): void;
   batchDone(): void;
   /** Calls `done`, possibly synchronously, once every applied entry is in the durable log. */
   whenAppliedIsDurable(done: () => void): void;
@@ -29,14 +28,15 @@ export interface StateWriterEvents {
  * One batch is in flight at a time. No request waits for a batch, so small ones are delayed to
  * amortize the fixed cost. A completed batch is not durable, because the engine's WAL is not relied
  * on. The engine is flushed within `flushBytes` or `flushIntervalMs`. The log is cut only up to the
- * index that was written before a completed flush, and only as far as `LogRetention` allows.
+ * index that was written before a completed flush, and only as far as `LogRetention` allows. After
+ * a crash, the log is the only copy of the changes since that flush.
  *
  * Invariant: cut <= flushed <= written <= applied. The written index is also in the durable log, which
  * recovery relies on, so a batch waits for entries that were applied ahead of a slow disk.
  */
 export class StateWriter {
   readonly #options: ReplicaOptions;
-  readonly #ports: Pick<ReplicaPorts, 'machine' | 'probe' | 'fatal' | 'clock'>;
+  readonly #context: ReplicaContext;
   readonly #events: StateWriterEvents;
   readonly space: SpaceReclaim;
   #engine: Engine;
@@ -56,22 +56,18 @@ export class StateWriter {
   /** The pending calls of `whenWritten`, by ascending index. */
   readonly #writeWaiters: { readonly index: Index; readonly done: () => void }[] = [];
 
-  constructor(
-    options: ReplicaOptions,
-    ports: ReplicaPorts,
-    applied: Index,
-    events: StateWriterEvents,
-  ) {
+  constructor(context: ReplicaContext, events: StateWriterEvents) {
+    const { options, machine } = context;
     this.#options = options;
-    this.#ports = ports;
-    this.#engine = ports.engine;
-    this.#log = ports.log;
-    this.#written = applied;
-    this.#flushed = applied;
+    this.#context = context;
+    this.#engine = context.engine;
+    this.#log = context.log;
+    this.#written = machine.appliedIndex;
+    this.#flushed = machine.appliedIndex;
     this.#events = events;
-    this.space = new SpaceReclaim(ports.engine, options.quotaBytes ?? Number.POSITIVE_INFINITY, {
-      ...ports,
-      failed: (message) => this.#fail(message),
+    this.space = new SpaceReclaim(context.engine, options.quotaBytes ?? Number.POSITIVE_INFINITY, {
+      ...context,
+      fatal: (message) => this.#fail(message),
     });
   }
 
@@ -84,7 +80,7 @@ export class StateWriter {
   }
 
   get machine(): Machine {
-    return this.#ports.machine;
+    return this.#context.machine;
   }
 
   /** Unflushed rows take memory, so a small state, which is cheap to rewrite, is flushed earlier. */
@@ -115,7 +111,7 @@ export class StateWriter {
     for (const op of ops) {
       if (op.type === 'put') bytes += op.key.length + op.value.length;
     }
-    const startMs = this.#ports.clock.monotonicMs();
+    const startMs = this.#context.clock.monotonicMs();
     this.#changedMs ??= startMs;
     this.#engine.write(ops, (failure) => {
       if (failure) {
@@ -127,8 +123,8 @@ export class StateWriter {
       // A flush that started during this batch does not cover it.
       this.#changedMs ??= startMs;
       this.#bytesSinceFlush += bytes;
-      const seconds = (this.#ports.clock.monotonicMs() - startMs) / 1_000;
-      this.#ports.probe.observe('etcd_disk_backend_commit_duration_seconds', seconds);
+      const seconds = (this.#context.clock.monotonicMs() - startMs) / 1_000;
+      this.#context.probe.observe('etcd_disk_backend_commit_duration_seconds', seconds);
       this.machine.batchDone();
       this.maybeWriteBatch();
       this.#events.batchDone();
@@ -237,8 +233,8 @@ export class StateWriter {
         return;
       }
       this.#cutting = false;
-      this.#ports.probe.log('info', 'compacted Raft logs', { 'compact-index': target });
-      this.#events.cut();
+      this.#context.probe.log('info', 'compacted Raft logs', { 'compact-index': target });
+      this.#context.raft.logCut(this.#log.cut.index, this.#log.cut.term);
       this.#notifyIdle();
     });
   }
@@ -259,6 +255,6 @@ export class StateWriter {
 
   #fail(message: string): void {
     this.#stopped = true;
-    this.#ports.fatal(message);
+    this.#context.fatal(message);
   }
 }

@@ -1,5 +1,5 @@
-import type { Clock, DiskFailure, Engine, Probe } from '@conclave/base';
-import type { Machine } from '@conclave/statemachine';
+import type { DiskFailure, Engine } from '@conclave/base';
+import type { ReplicaPorts } from '../options.js';
 
 /** Above this fraction of the quota, space is reclaimed after every compaction. */
 const NEAR_QUOTA = 0.75;
@@ -10,14 +10,6 @@ const PAUSE_FACTOR = 9;
 /** Maximum callers waiting in `free`. Further ones are called back immediately. */
 const WAITING_MAX = 1_000;
 
-export interface SpaceReclaimPorts {
-  readonly machine: Machine;
-  readonly clock: Clock;
-  readonly probe: Probe;
-  /** Called on a fatal engine failure. */
-  readonly failed: (message: string) => void;
-}
-
 /**
  * Reclaims the disk space that compactions free, while the member keeps serving.
  *
@@ -26,7 +18,7 @@ export interface SpaceReclaimPorts {
  * or if the quota is near, but for at most a tenth of the time. Otherwise it is rate limited by size.
  */
 export class SpaceReclaim {
-  readonly #ports: SpaceReclaimPorts;
+  readonly #ports: ReplicaPorts;
   readonly #quotaBytes: number;
   #engine: Engine;
   /** Whether a compaction is still deleting rows. */
@@ -42,7 +34,7 @@ export class SpaceReclaim {
   #isPartial = false;
   #waiting: (() => void)[] = [];
 
-  constructor(engine: Engine, quotaBytes: number, ports: SpaceReclaimPorts) {
+  constructor(engine: Engine, quotaBytes: number, ports: ReplicaPorts) {
     this.#engine = engine;
     this.#quotaBytes = quotaBytes;
     this.#ports = ports;
@@ -91,7 +83,7 @@ export class SpaceReclaim {
     const done = (failure: DiskFailure | null): void => {
       this.#running = false;
       if (failure !== null) {
-        this.#ports.failed(`cannot reclaim disk space: ${failure.message}`);
+        this.#ports.fatal(`cannot reclaim disk space: ${failure.message}`);
         return;
       }
       this.#finish(nowMs, before, engine.sizeBytes().total);

@@ -1,8 +1,8 @@
 import type { Term } from '@conclave/base';
 import { Feature } from '@conclave/statemachine';
 import { LeaseCheckpointRequest, LeaseExpire, RequestField } from '@conclave/wire';
-import { proposal } from '../proposals/member-proposal.js';
-import type { Proposal, ReplicaView } from '../types.js';
+import { proposal, requestTimeoutMs } from '../member-proposal.js';
+import type { ReplicaContext } from '../context.js';
 
 /**
  * The cost of the expiries that one poll proposes, in leases with few keys. With a poll every 10 ms, a
@@ -15,31 +15,27 @@ const BATCHES_IN_FLIGHT_MAX = 8;
 const CHECKPOINTS_PER_ENTRY = 1_000;
 const CHECKPOINT_ENTRIES_IN_FLIGHT_MAX = 4;
 
-export interface LeaseExpiryPorts {
-  readonly replica: Pick<ReplicaView, 'machine' | 'after'>;
-  propose(proposal: Proposal, done: () => void): void;
-}
-
 /**
  * Expires leases on the leader. It takes the leases that are past their deadline from the lessor and
  * proposes their expiry, and the state machine deletes their keys when it applies the entry. It also
  * proposes checkpoints of the remaining TTL of long leases.
  */
 export class LeaseExpiry {
-  readonly #ports: LeaseExpiryPorts;
+  readonly #context: ReplicaContext;
+  /** An expiry that has not been applied within this time is proposed again. */
   readonly #retryMs: number;
   #isBatchDue = false;
   #batchesInFlight = 0;
   #checkpointsInFlight = 0;
   /**
-   * The term of the last poll. Applying an expiry or checkpoint from another term has no effect.
+   * The term of the last poll. Applying an expiry or checkpoint from another term has no effect, because
+   * another leader may have renewed the lease since.
    */
   term: Term = 0;
 
-  /** An expiry that has not been applied within `retryMs` is proposed again. */
-  constructor(ports: LeaseExpiryPorts, retryMs: number) {
-    this.#ports = ports;
-    this.#retryMs = retryMs;
+  constructor(context: ReplicaContext) {
+    this.#context = context;
+    this.#retryMs = requestTimeoutMs(context.replica.electionMs);
   }
 
   /** Makes `proposeExpiries` propose batches until no expired lease is left. */
@@ -51,7 +47,7 @@ export class LeaseExpiry {
   proposeExpiries(nowMs: number): void {
     if (!this.#isBatchDue || this.#batchesInFlight === BATCHES_IN_FLIGHT_MAX) return;
     this.#isBatchDue = false;
-    const { leases } = this.#ports.replica.machine;
+    const { leases } = this.#context.replica.machine;
     const ids = leases.expired(nowMs, BATCH_COST_MAX, this.#retryMs);
     let inFlight = ids.length;
     if (inFlight > 0) this.#batchesInFlight++;
@@ -60,15 +56,15 @@ export class LeaseExpiry {
     };
     for (const id of ids) {
       const body = LeaseExpire.encode({ leaseID: [id], term: this.term });
-      this.#ports.propose(proposal(RequestField.LEASE_EXPIRE, body), done);
+      this.#context.replica.proposeInternal(proposal(RequestField.LEASE_EXPIRE, body), done);
     }
     // The timer makes the next poll follow as soon as possible.
-    if (leases.hasExpiryBacklog(nowMs)) this.#ports.replica.after(0, () => this.startPass());
+    if (leases.hasExpiryBacklog(nowMs)) this.#context.replica.after(0, () => this.startPass());
   }
 
   /** Checkpoints are written only if the whole cluster supports them. */
   proposeCheckpoints(nowMs: number): void {
-    const { machine } = this.#ports.replica;
+    const { machine } = this.#context.replica;
     if (machine.feature < Feature.LEASE_CHECKPOINT) return;
     while (this.#checkpointsInFlight < CHECKPOINT_ENTRIES_IN_FLIGHT_MAX) {
       const due = machine.leases.dueCheckpoints(nowMs, CHECKPOINTS_PER_ENTRY);
@@ -80,7 +76,7 @@ export class LeaseExpiry {
         index: machine.appliedIndex,
       });
       // A lost checkpoint is not retried, because the next one follows an interval later.
-      this.#ports.propose(proposal(RequestField.LEASE_CHECKPOINT, body), () => {
+      this.#context.replica.proposeInternal(proposal(RequestField.LEASE_CHECKPOINT, body), () => {
         this.#checkpointsInFlight--;
       });
     }

@@ -1,6 +1,6 @@
 import { assertDefined, encodeUtf8 } from '@conclave/base';
 import { LeaseGrantRequest, PutRequest, RequestField } from '@conclave/wire';
-import { proposal } from '../proposals/member-proposal.js';
+import { proposal } from '../member-proposal.js';
 import { MiniCluster } from '../testing/mini-cluster.js';
 
 const LEASES = 1_500;

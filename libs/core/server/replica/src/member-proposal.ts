@@ -1,5 +1,5 @@
 import { type Caller, ROOT } from '@conclave/auth';
-import type { Proposal } from '../types.js';
+import type { Proposal } from './types.js';
 
 /** Internal proposals run as root, a user that exists whenever authentication is enabled. */
 const INTERNAL_CALLER: Caller = Object.freeze({ username: ROOT, revision: 0 });

@@ -1,9 +1,9 @@
 import type { DiskFailure, Engine } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
 import type { SnapshotMeta } from '@conclave/wire';
-import type { ApplyLoop } from '../apply/apply-loop.js';
+import type { ApplyLoop } from './apply-loop.js';
 import type { ReceivedState, ReplicaPorts } from '../options.js';
-import type { StateWriter } from '../apply/state-writer.js';
+import type { StateWriter } from './state-writer.js';
 
 /** `failed` is fatal. After `missing`, the member continues with its old state. */
 export type InstallOutcome = 'installed' | 'missing' | { readonly failed: string };

@@ -4,27 +4,27 @@
  * `PlacementPolicy` decides on. A member of an older release sends no reports, so it receives
  * leadership only on request or at a shutdown.
  */
-import { type Index, type Probe, type Term, hexId } from '@conclave/base';
-import type { RawNode } from '@conclave/raft';
-import { MessageType, type RaftMessage } from '@conclave/wire';
-import type { ReplicaOptions } from '../options.js';
-import type { ReplicaDone, ReplicaView } from '../types.js';
-import type { DiskMeter } from './disk-meter.js';
-import { best, type Candidate, comparableToFastest, PlacementPolicy } from './placement-policy.js';
-import type { LeadershipTransfer } from './transfer.js';
+import { type Index, type Term, hexId } from '@conclave/base';
+import type { RaftMessage } from '@conclave/wire';
+import type { ReplicaContext } from '../context.js';
+import type { Cancel, ReplicaDone } from '../types.js';
+import { type FollowerReport, canCarryReport, reportOf, withReport } from './follower-report.js';
+import {
+  best,
+  type Candidate,
+  comparableToFastest,
+  type PlacementDecision,
+  PlacementPolicy,
+} from './placement-policy.js';
+import { ProposalRelay } from './proposal-relay.js';
 
 /** Slightly below the poll interval of an active member, so that no poll is skipped. */
 const DECIDE_MS = 90;
 const MANUAL_HOLD_MS = 300_000;
 
-export interface PlacementParts {
-  readonly replica: ReplicaView;
-  readonly raft: RawNode;
-  readonly probe: Probe;
-  readonly disk: DiskMeter;
-  readonly transfer: LeadershipTransfer;
-  readonly isPublished: () => boolean;
-}
+type TransferReason = 'requested' | 'shutdown' | PlacementDecision['reason'];
+/** See `DiskMeter`. */
+type DiskLatency = Readonly<Record<'latencyMs' | 'slowWrites', number>>;
 
 interface ReceivedReport {
   readonly report: FollowerReport;
@@ -33,8 +33,9 @@ interface ReceivedReport {
 }
 
 export class LeaderPlacement {
-  readonly #options: ReplicaOptions;
-  readonly #parts: PlacementParts;
+  readonly relay: ProposalRelay;
+  readonly #context: ReplicaContext;
+  readonly #disk: DiskLatency;
   readonly #policy: PlacementPolicy;
   /** The reports of the last election timeout, by member ID. Empty unless this member leads. */
   readonly #reports = new Map<bigint, ReceivedReport>();
@@ -47,26 +48,28 @@ export class LeaderPlacement {
   #decidedMs = Number.NEGATIVE_INFINITY;
   #isStopping = false;
 
-  constructor(options: ReplicaOptions, parts: PlacementParts) {
-    this.#options = options;
-    this.#parts = parts;
+  constructor(context: ReplicaContext, disk: DiskLatency) {
+    const { options, raft, probe } = context;
+    this.#context = context;
+    this.#disk = disk;
+    this.relay = new ProposalRelay(raft);
     this.#policy = new PlacementPolicy(options.leaderPriority);
-    parts.probe.gauge('conclave_leader_priority', options.leaderPriority);
+    probe.gauge('conclave_leader_priority', options.leaderPriority);
   }
 
   /** Adds this member's report to a heartbeat response, at most twice per heartbeat interval. */
   outgoing(message: RaftMessage): RaftMessage {
     if (!canCarryReport(message)) return message;
-    const { replica, disk, isPublished } = this.#parts;
+    const { replica } = this.#context;
     const { nowMs } = replica;
-    if (nowMs - this.#reportedMs < this.#options.tickMs / 2) return message;
+    if (nowMs - this.#reportedMs < this.#context.options.tickMs / 2) return message;
     this.#reportedMs = nowMs;
     return withReport(message, {
       priority: this.#policy.claimedPriority(nowMs),
-      diskLatencyMs: disk.latencyMs,
+      diskLatencyMs: this.#disk.latencyMs,
       appliedIndex: replica.appliedIndex,
       connectedVoters: this.#connectedVoters(),
-      canLead: isPublished() && !this.#isStopping && !replica.isDiskStalled,
+      canLead: replica.published && !this.#isStopping && !replica.isDiskStalled,
       holdsLeader: this.#hold?.to === replica.leaderId,
     });
   }
@@ -74,7 +77,7 @@ export class LeaderPlacement {
   /** Records the report in a message, if it has one. */
   incoming(from: bigint, message: RaftMessage): void {
     const report = reportOf(message);
-    const { replica, raft } = this.#parts;
+    const { replica, raft } = this.#context;
     if (report === null || !raft.isLeader || message.term !== raft.term) return;
     const isCaughtUp = report.appliedIndex >= this.#caughtUpIndex;
     this.#reports.set(from, { report, receivedMs: replica.nowMs, isCaughtUp });
@@ -82,10 +85,10 @@ export class LeaderPlacement {
 
   /** Transfers leadership on an operator's request, and suspends priorities for a while. */
   moveLeader(to: bigint, timeoutMs: number, done: ReplicaDone): void {
-    const { replica, transfer, probe } = this.#parts;
-    const holdMs = this.#options.manualLeaderHoldMs ?? MANUAL_HOLD_MS;
+    const { replica, probe } = this.#context;
+    const holdMs = this.#context.options.manualLeaderHoldMs ?? MANUAL_HOLD_MS;
     const hold = { to, term: replica.term, endMs: replica.nowMs + holdMs };
-    if (!transfer.transferTo(to, 'requested', timeoutMs, done)) return;
+    if (!this.#transferTo(to, 'requested', timeoutMs, done)) return;
     this.#hold = hold;
     probe.log('info', 'leader priorities are suspended after a requested transfer', {
       to: hexId(to),
@@ -96,20 +99,20 @@ export class LeaderPlacement {
   /** Stops being a candidate, and transfers leadership if this member has it. */
   handOver(timeoutMs: number, done: () => void): void {
     this.#isStopping = true;
-    const { transfer } = this.#parts;
-    const voters = transfer.activeVoters();
+    const voters = this.#activeVoters();
     const to = best(comparableToFastest(this.#candidates(voters)))?.id ?? voters[0];
     if (to === undefined) return done();
-    transfer.transferTo(to, 'shutdown', timeoutMs, () => done());
+    this.#transferTo(to, 'shutdown', timeoutMs, () => done());
   }
 
   /** Call this on every poll, in any role. */
   poll(nowMs: number): void {
+    this.relay.poll(nowMs);
     const elapsedMs = nowMs - this.#decidedMs;
     if (elapsedMs < DECIDE_MS) return;
     this.#decidedMs = nowMs;
-    const { replica, raft, probe, disk } = this.#parts;
-    probe.gauge('conclave_disk_write_latency_seconds', disk.latencyMs / 1_000);
+    const { replica, raft, probe } = this.#context;
+    probe.gauge('conclave_disk_write_latency_seconds', this.#disk.latencyMs / 1_000);
     this.#expire(nowMs);
     if (nowMs >= this.#nextCaughtUp.dueMs) {
       this.#caughtUpIndex = this.#nextCaughtUp.index;
@@ -127,7 +130,7 @@ export class LeaderPlacement {
   }
 
   #expire(nowMs: number): void {
-    const { leaderId, term, electionMs } = this.#parts.replica;
+    const { leaderId, term, electionMs } = this.#context.replica;
     for (const [id, { receivedMs }] of this.#reports) {
       if (nowMs - receivedMs > electionMs) this.#reports.delete(id);
     }
@@ -138,9 +141,9 @@ export class LeaderPlacement {
   }
 
   #decide(nowMs: number): void {
-    const { replica, raft, probe, disk, transfer } = this.#parts;
+    const { replica, raft, probe } = this.#context;
     if (raft.status().leadTransferee !== 0) return this.#policy.reset();
-    const { latencyMs, slowWrites } = disk;
+    const { latencyMs, slowWrites } = this.#disk;
     const decision = this.#policy.decide(nowMs, {
       diskLatencyMs: latencyMs,
       slowWrites,
@@ -160,11 +163,11 @@ export class LeaderPlacement {
     } else {
       probe.log('info', 'transferring leadership to a member with a higher priority', {
         to: hexId(to.id),
-        priority: this.#options.leaderPriority,
+        priority: this.#context.options.leaderPriority,
         'transferee-priority': to.priority,
       });
     }
-    transfer.transferTo(to.id, reason, replica.electionMs, () => undefined);
+    this.#transferTo(to.id, reason, replica.electionMs, () => undefined);
   }
 
   /** Returns those of `voters` that could lead, in the same order. */
@@ -173,7 +176,7 @@ export class LeaderPlacement {
     const candidates: Candidate[] = [];
     for (const id of voters) {
       const received = this.#reports.get(id);
-      if (received?.isCaughtUp !== true || !this.#parts.replica.isConnected(id)) continue;
+      if (received?.isCaughtUp !== true || !this.#context.replica.isConnected(id)) continue;
       const { report } = received;
       // In a partial partition, a leader with fewer connections would cut off a member.
       if (!report.canLead || report.connectedVoters < connectedVoters) continue;
@@ -183,60 +186,56 @@ export class LeaderPlacement {
   }
 
   #connectedVoters(): number {
-    const { replica } = this.#parts;
+    const { replica } = this.#context;
     return replica.machine.confState.voters.filter((id) => replica.isConnected(id)).length;
   }
-}
 
-/**
- * What a follower reports to the leader for leader placement.
- *
- * The report is carried in the fields that a heartbeat response does not otherwise use. Older
- * releases ignore those fields and send zeros, so reports need no protocol version.
- */
-export interface FollowerReport {
-  readonly priority: number;
-  readonly diskLatencyMs: number;
-  readonly appliedIndex: Index;
-  /** The number of voters that the member is connected to, including itself. */
-  readonly connectedVoters: number;
-  /** False if the member is starting or stopping, or its disk has stalled. */
-  readonly canLead: boolean;
-  /** True if the member recently chose the current leader on an operator's request. */
-  readonly holdsLeader: boolean;
-}
+  /**
+   * Transfers leadership to `to` (thesis 3.10), and waits up to `timeoutMs` for it to lead. A
+   * follower can only request a transfer to itself. Returns false if the request was rejected.
+   */
+  #transferTo(to: bigint, reason: TransferReason, timeoutMs: number, done: ReplicaDone): boolean {
+    const { raft, slots, replica, probe } = this.#context;
+    if (replica.isLeader && to === replica.memberId) {
+      done(null);
+      return true;
+    }
+    const result = raft.transferLeader(slots.slotOf(to));
+    if (result === 'not-leader' || result === 'unknown' || result === 'learner') {
+      done(result === 'not-leader' ? result : 'bad-transferee');
+      return false;
+    }
+    probe.count('conclave_leader_transfers_total', 1, { reason });
+    // One election timeout for the transfer, and one for the election.
+    this.relay.open(replica.nowMs + 2 * replica.electionMs);
+    let cancelTimer: Cancel = () => undefined;
+    const stopListening = replica.onLeaderChange(() => {
+      if (replica.leaderId !== to) return;
+      cancelTimer();
+      stopListening();
+      probe.log('info', 'leadership transfer finished', {
+        'local-member-id': hexId(replica.memberId),
+        'new-leader-member-id': hexId(to),
+        reason,
+      });
+      done(null);
+    });
+    cancelTimer = replica.after(timeoutMs, () => {
+      stopListening();
+      done('transfer-timeout');
+    });
+    replica.wake();
+    return true;
+  }
 
-/** `logTerm` holds these flags, plus `connectedVoters` multiplied by `FLAGS_END`. */
-const IS_REPORT = 1;
-const CAN_LEAD = 2;
-const HOLDS_LEADER = 4;
-const FLAGS_END = 256;
-
-/** A heartbeat response with term 0 belongs to Raft's rollback check, which uses all fields. */
-function canCarryReport(message: RaftMessage): boolean {
-  return message.type === MessageType.HEARTBEAT_RESPONSE && message.term !== 0;
-}
-
-function withReport(response: RaftMessage, report: FollowerReport): RaftMessage {
-  const flags =
-    IS_REPORT | (report.canLead ? CAN_LEAD : 0) | (report.holdsLeader ? HOLDS_LEADER : 0);
-  return {
-    ...response,
-    logTerm: report.connectedVoters * FLAGS_END + flags,
-    index: report.appliedIndex,
-    commit: report.priority,
-    rejectHint: report.diskLatencyMs,
-  };
-}
-
-function reportOf(message: RaftMessage): FollowerReport | null {
-  if (!canCarryReport(message) || (message.logTerm & IS_REPORT) === 0) return null;
-  return {
-    priority: message.commit,
-    diskLatencyMs: message.rejectHint,
-    appliedIndex: message.index,
-    connectedVoters: Math.floor(message.logTerm / FLAGS_END),
-    canLead: (message.logTerm & CAN_LEAD) !== 0,
-    holdsLeader: (message.logTerm & HOLDS_LEADER) !== 0,
-  };
+  /** Returns the other active voters, the most up-to-date first. Empty on a follower. */
+  #activeVoters(): bigint[] {
+    const { raft, slots, replica } = this.#context;
+    return raft
+      .status()
+      .progress.filter(({ learner, recentActive }) => !learner && recentActive)
+      .sort((a, b) => b.match - a.match)
+      .map(({ slot }) => slots.idOf(slot))
+      .filter((id) => id !== replica.memberId);
+  }
 }

@@ -1,43 +1,37 @@
-import { type Clock, type Probe, type Scheduler, yieldToBackground } from '@conclave/base';
-import type { Machine } from '@conclave/statemachine';
-import type { StateWriter } from '../apply/state-writer.js';
+import { yieldToBackground } from '@conclave/base';
+import type { ReplicaContext } from '../context.js';
+import type { SnapshotInstaller } from './snapshot-installer.js';
+import type { StateWriter } from './state-writer.js';
 
 /** Bounds the deletions that accumulate for the next batch while one is being written. */
 const STEPS_PER_BATCH_MAX = 4;
-
-export interface PhysicalCompactionPorts {
-  readonly machine: Machine;
-  readonly clock: Clock;
-  readonly scheduler: Scheduler;
-  readonly probe: Probe;
-  /** Whether the member has stopped or is installing a snapshot. */
-  isAborted(): boolean;
-  /** Writes the deletions to the engine and then reclaims their space. */
-  readonly writer: StateWriter;
-}
 
 /**
  * Deletes compacted revisions, one slice per event-loop iteration. A run continues until nothing is
  * left, so it also covers compactions that are applied meanwhile.
  */
 export class PhysicalCompaction {
-  readonly #ports: PhysicalCompactionPorts;
+  readonly #context: ReplicaContext;
+  readonly #writer: StateWriter;
+  readonly #installer: SnapshotInstaller;
   #running = false;
   #startMs = 0;
   #steps = 0;
 
-  constructor(ports: PhysicalCompactionPorts) {
-    this.#ports = ports;
+  constructor(context: ReplicaContext, writer: StateWriter, installer: SnapshotInstaller) {
+    this.#context = context;
+    this.#writer = writer;
+    this.#installer = installer;
   }
 
   /** Resumes any unfinished compaction after a state was loaded. */
   resume(): void {
-    if (this.#ports.machine.store.compactRevision > 0) this.#start(0);
+    if (this.#context.machine.store.compactRevision > 0) this.#start(0);
   }
 
   /** Call this after a compaction was applied. */
   start(): void {
-    this.#ports.writer.space.compacted();
+    this.#writer.space.compacted();
     this.#start(1);
   }
 
@@ -45,13 +39,13 @@ export class PhysicalCompaction {
     this.#steps = Math.max(this.#steps, steps);
     if (this.#running) return;
     this.#running = true;
-    this.#startMs = this.#ports.clock.monotonicMs();
-    this.#ports.scheduler.yieldTo(() => this.#step());
+    this.#startMs = this.#context.clock.monotonicMs();
+    this.#context.scheduler.yieldTo(() => this.#step());
   }
 
   #step(): void {
-    const { machine, scheduler, probe, clock } = this.#ports;
-    if (this.#ports.isAborted()) {
+    const { machine, scheduler, probe, clock } = this.#context;
+    if (this.#context.replica.isStopped || this.#installer.running) {
       this.#running = false;
       this.#steps = 0;
       return;
@@ -61,7 +55,7 @@ export class PhysicalCompaction {
     const more = machine.store.compactionStep();
     const pauseMs = clock.monotonicMs() - stepMs;
     // A step that only waited for the hash would otherwise start a tiny batch in every iteration.
-    if (!more || machine.store.droppedVersions > dropped) this.#ports.writer.writeBatch();
+    if (!more || machine.store.droppedVersions > dropped) this.#writer.writeBatch();
     if (this.#steps > 0) {
       probe.observe('etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds', pauseMs);
     }
@@ -69,7 +63,7 @@ export class PhysicalCompaction {
       this.#steps++;
       const next = (): void =>
         machine.store.afterResponses(() => yieldToBackground(scheduler, () => this.#step()));
-      if (this.#steps % STEPS_PER_BATCH_MAX === 0) this.#ports.writer.afterBatch(next);
+      if (this.#steps % STEPS_PER_BATCH_MAX === 0) this.#writer.afterBatch(next);
       else next();
       return;
     }

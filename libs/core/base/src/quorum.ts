@@ -1,0 +1,4 @@
+/** Returns the size of a majority of `voters`. */
+export function quorumOf(voters: number): number {
+  return Math.floor(voters / 2) + 1;
+}

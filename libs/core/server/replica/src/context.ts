@@ -1,0 +1,28 @@
+/**
+ * What the parts of the replica share. A part owns its state and calls no other part, so every
+ * interaction between two parts is visible in `replica.ts`.
+ */
+import type { RawNode } from '@conclave/raft';
+import type { ReplicaOptions, ReplicaPorts } from './options.js';
+import type { SlotTable } from './raft/slot-table.js';
+import type { PollScheduler } from './time/poll-scheduler.js';
+import type { Cancel, Proposal, ProposalResult, ReplicaView } from './types.js';
+
+export interface ReplicaContext extends ReplicaPorts {
+  readonly options: ReplicaOptions;
+  readonly raft: RawNode;
+  readonly slots: SlotTable;
+  readonly pollScheduler: PollScheduler;
+  readonly replica: ReplicaView & {
+    /** After a shutdown or a fatal error, the parts ignore all completions. */
+    readonly isStopped: boolean;
+    /** Whether this member's name and client URLs have been applied in this run. */
+    readonly published: boolean;
+    /** Whether this member leads or is connected to the leader. Otherwise, a request would be lost. */
+    readonly reachesLeader: boolean;
+    /** Schedules a drain of Raft's output. Call this after any input to Raft. */
+    wake(): void;
+    /** Proposes the member's own request, which no backlog rejects, so that leases expire under load. */
+    proposeInternal(proposal: Proposal, done?: (result: ProposalResult) => void): Cancel;
+  };
+}
