@@ -24,8 +24,8 @@ export const PLACEMENT: Mutant[] = [
     limit: 20,
     draw: draw([], [1, 200], [0, 0], [0, 0]),
     file: POLICY,
-    find: 'comparableToFastest(candidates, diskLatencyMs)',
-    replace: 'candidates',
+    find: 'comparableToFastest(input.candidates, totalDelayMs(input.delay))',
+    replace: 'input.candidates',
   },
   {
     id: '141',
@@ -33,8 +33,8 @@ export const PLACEMENT: Mutant[] = [
     limit: 20,
     draw: draw([], [0, 200], [0, 200], [0, 200]),
     file: POLICY,
-    find: 'diskLatencyMs, c.diskLatencyMs)',
-    replace: 'diskLatencyMs, 0)',
+    find: 'delayMs, c.peakDelayMs) && c.delayMs + c.distanceMs < delayMs + distanceMs',
+    replace: 'delayMs, 0)',
   },
   {
     id: '142',

@@ -4,6 +4,7 @@
  */
 import type { Mutant } from './mutant.js';
 
+const REPLICA = 'libs/core/server/replica/src/replica.ts';
 const FORK_GUARD = 'libs/core/server/replica/src/lineage/fork-guard.ts';
 const MEMBER = 'libs/core/server/member/src';
 const ADMISSION = 'libs/optional/auto-join/admission/src/admission.ts';
@@ -39,17 +40,17 @@ export const REGRESSIONS: Mutant[] = [
     id: '401',
     what: 'followers do not compare their positions',
     scripts: ['accidents-followers-of-two-copies-of-a-leader'],
-    file: FORK_GUARD,
-    find: '!raft.isLeader && this.epochs.length > 0;',
-    replace: 'false;',
+    file: REPLICA,
+    find: 'this.#sendNotices(nowMs)',
+    replace: 'if (this.leaderId === 0n) this.#sendNotices(nowMs)',
   },
   {
     id: '402',
     what: 'a learner without a leader does not compare its position',
     scripts: ['accidents-learner-of-a-lost-history'],
-    file: FORK_GUARD,
-    find: 'voters.every(({ id }) => id !== memberId)',
-    replace: 'false',
+    file: REPLICA,
+    find: 'this.#sendNotices(nowMs)',
+    replace: 'if (this.leaderId !== 0n) this.#sendNotices(nowMs)',
   },
   {
     id: '407',

@@ -1,6 +1,7 @@
 /** Mutants of the rules for slow disks and networks. */
 import type { Mutant } from './mutant.js';
 
+const PLACEMENT = 'libs/core/server/replica/src/placement';
 const RAFT = 'libs/core/raft/src';
 const READS = `${RAFT}/reads/reads.ts`;
 const LEADER_RULES = { tests: 'raft/src/(step/leader-rules|tracker/tracker)' };
@@ -50,5 +51,29 @@ export const SLOW_HOSTS_UNIT: Mutant[] = [
     file: `${RAFT}/tracker/tracker.ts`,
     find: 'this.confState.votersOutgoing, present)',
     replace: '[], present)',
+  },
+  {
+    id: '535',
+    what: 'distance counts as a delay',
+    tests: 'placement/delay-meter',
+    file: `${PLACEMENT}/delay-meter.ts`,
+    find: 'l.longest.typical - l.usualMs',
+    replace: 'l.longest.typical',
+  },
+  {
+    id: '536',
+    what: 'work counts as a delay',
+    tests: 'placement/delay-meter',
+    file: `${PLACEMENT}/delay-meter.ts`,
+    find: ' - 2 * (workMs + peer.workMs)',
+    replace: '',
+  },
+  {
+    id: '537',
+    what: 'a transfer that did not help is repeated',
+    tests: 'placement/placement-policy',
+    file: `${PLACEMENT}/placement-policy.ts`,
+    find: 'isEarly && faster.some((c) => c.hasYielded)',
+    replace: 'false',
   },
 ];

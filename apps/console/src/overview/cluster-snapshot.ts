@@ -17,6 +17,7 @@ import type { Member, ReportResponse } from '@conclave/wire';
 /** The names or name prefixes of all metrics that the overview and its checks read. */
 export const METRICS_READ = [
   ...UPGRADE_METRICS,
+  'conclave_commit_delay_seconds',
   'conclave_archive_',
   'conclave_backup_last_',
   'conclave_event_loop_delay_seconds',

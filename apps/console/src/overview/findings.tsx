@@ -38,6 +38,7 @@ const PAGES: Partial<Record<Finding['code'], readonly [page: string, words: stri
   'backup-forked': ['backups', 'View backups'],
   'open-to-all': ['access', 'Manage access'],
   'slow-disk': ['slow', 'View slow requests'],
+  'slow-member': ['slow', 'View slow requests'],
   'slow-cpu': ['slow', 'View top clients'],
   'many-watches': ['slow', 'View top watches'],
   'slow-watches': ['slow', 'View top watches'],

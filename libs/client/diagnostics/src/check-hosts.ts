@@ -1,5 +1,6 @@
 /** Checks disks, CPU, clocks, certificates, versions, addresses and access control. */
 import { escapeText, hexId, shellWord } from '@conclave/base';
+import { checkDelays } from './check-delays.js';
 import { type ClusterFacts, type Finding, type MemberFacts, memberDisplayName } from './facts.js';
 import type { MetricsText } from './metrics-text.js';
 import { exampleUrl, isPlaintext, usesTls } from './url-schemes.js';
@@ -25,6 +26,7 @@ const CERTIFICATE_DAYS = 14;
 export function checkMachines(facts: ClusterFacts): readonly Finding[] {
   return [
     ...facts.members.flatMap(checkResources),
+    ...checkDelays(facts.members),
     ...checkClocks(facts.members),
     ...facts.members.flatMap((one) => checkCertificate(one, facts.nowMs)),
     ...checkBuilds(facts.members),

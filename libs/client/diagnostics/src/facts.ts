@@ -150,6 +150,7 @@ export const CODES = [
   'slow-watches',
   'slow-disk',
   'slow-cpu',
+  'slow-member',
   'few-files',
   'clocks-apart',
   'certificate-ends',

@@ -21,7 +21,17 @@ export {
 } from './bytes.js';
 export { ConclaveError } from './conclave-error.js';
 export { type NativeCrc32c, crc32c, joinCrc32c, registerNativeCrc32c } from './crc32c.js';
-export { SLOW_DISK_MS, isComparableDisk, isMuchSlowerDisk } from './disk-latency.js';
+export {
+  type CommitDelay,
+  DELAY_CAUSES,
+  type DelayCause,
+  SLOW_MEMBER_MS,
+  isComparableDelay,
+  isMuchSlower,
+  mainCause,
+  totalDelayMs,
+} from './commit-delay.js';
+export { quorumOf } from './quorum.js';
 export { Fifo } from './collections/fifo.js';
 export { DeadlineHeap, type HeapItem } from './collections/deadline-heap.js';
 export { DeadlineWheel, type Expiring, type Ticker } from './collections/deadline-wheel.js';
@@ -183,4 +193,3 @@ export type { Tracer } from './ports/tracer.js';
 export { prefixEnd, prefixRangeEnd } from './prefix.js';
 export { ETCD_DEFAULTS } from './defaults.js';
 export { REPLACE_MEMBER_ADVICE } from './text/replace-advice.js';
-export { quorumOf } from './quorum.js';

@@ -4,6 +4,8 @@ export interface Clock {
   monotonicMs(): number;
   /** Unix time in milliseconds, for display and IDs only. */
   wallMs(): number;
+  /** The CPU time that this process has used. In virtual time, work takes none. */
+  cpuMs?(): number;
 }
 
 /** Lets a long computation yield to other work. */

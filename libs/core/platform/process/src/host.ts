@@ -53,6 +53,10 @@ export class SliceScheduler implements Scheduler {
 
 export const SYSTEM_CLOCK: Clock = {
   monotonicMs: () => performance.now(),
+  cpuMs() {
+    const { user, system } = process.cpuUsage();
+    return (user + system) / 1_000;
+  },
   wallMs: () => Date.now(),
 };
 

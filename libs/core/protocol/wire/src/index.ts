@@ -141,3 +141,4 @@ export {
   rangeOp,
 } from './concurrency/queue-requests.js';
 export { type Recipe, type RecipeCall, type RecipeStep, Recipes } from './concurrency/recipes.js';
+export type { TimingStamp } from './raft/timing.js';

@@ -9,9 +9,10 @@
 import {
   type Channel,
   type Clock,
+  type CommitDelay,
   type Engine,
   type Index,
-  SLOW_DISK_MS,
+  SLOW_MEMBER_MS,
   type Term,
   type TraceSpan,
   assert,
@@ -30,6 +31,7 @@ import { Membership } from './membership/membership.js';
 import type { ReplicaOptions, ReplicaPorts } from './options.js';
 import { LeaderPlacement } from './placement/placement.js';
 import { Proposer } from './proposals/proposer.js';
+import { isOneWayNotice, notice } from './raft/notice.js';
 import { campaignIfAlone, newRaft } from './raft/recovery.js';
 import { SlotTable } from './raft/slot-table.js';
 import { saveWatermarks } from './raft/watermarks.js';
@@ -51,6 +53,7 @@ import type {
 
 /** The interval between checks of proposal and read deadlines. No poll of an active member skips one. */
 const EXPIRE_MS = 90;
+const NOTICE_MS = 1_000;
 const NOTHING = (): void => undefined;
 
 export class Replica implements ReplicaView {
@@ -165,12 +168,14 @@ export class Replica implements ReplicaView {
   /** Handles messages from a peer that has passed the handshake. `from` is its member ID. */
   receive(from: bigint, messages: readonly RaftMessage[]): void {
     if (this.#stopped || this.machine.isRemoved(from)) return;
-    this.#context.pollScheduler.beforeMessages(messages, this.nowMs);
+    const { nowMs } = this;
+    this.#context.pollScheduler.beforeMessages(messages, nowMs);
     for (const message of messages) {
       // Raft takes entries with the same index and term for equal, which is false after a fork.
-      if (!this.lineage.admits(from, message) || this.#placement.relay.take(message)) continue;
+      if (!this.lineage.admits(from, message)) continue;
+      this.#placement.incoming(from, message, nowMs);
+      if (isOneWayNotice(message) || this.#placement.relay.take(message)) continue;
       this.raft.step(message, this.slots.snapshotOf(message));
-      this.#placement.incoming(from, message);
     }
     this.wake();
   }
@@ -190,6 +195,7 @@ export class Replica implements ReplicaView {
     const slot = slots.slotOf(id);
     if (isReachable) {
       this.lineage.reconnected(id);
+      this.#placement.meter.reconnected(id);
       raft.reportReachable(slot);
       pollScheduler.markAlert(this.nowMs);
       if (id === this.leaderId) this.#resumeRequests();
@@ -227,7 +233,7 @@ export class Replica implements ReplicaView {
     if (this.#stopped) return;
     const { pollScheduler, log, probe, options } = this.#context;
     const { nowMs } = this;
-    pollScheduler.polled(nowMs);
+    const lateMs = pollScheduler.polled(nowMs);
     this.#storage.disk.poll(nowMs, this.#storage.isWriting);
     log.tick(nowMs);
     const stalledMs = pollScheduler.advance(nowMs);
@@ -240,9 +246,22 @@ export class Replica implements ReplicaView {
     this.#membership.publish(nowMs, () => this.#leadership.notifyListeners());
     if (nowMs >= this.#expireMs) this.#checkDeadlines(nowMs);
     this.lineage.poll(nowMs);
-    this.#placement.poll(nowMs);
+    this.#placement.poll(nowMs, lateMs);
     this.#leadership.poll(nowMs);
     this.#drain();
+    if (!this.#stopped) this.#sendNotices(nowMs);
+  }
+
+  /** See `notice.ts`. Two followers may follow different copies of one leader. */
+  #sendNotices(nowMs: number): void {
+    for (const { id } of this.machine.members) {
+      if (id === this.memberId || !this.#placement.meter.isQuiet(id, nowMs, NOTICE_MS)) continue;
+      // Members of a lineage in which this member was not added send it nothing but responses.
+      const needsResponse = this.leaderId === 0n;
+      if (!this.isConnected(id) && !(needsResponse && this.lineage.isForked(id))) continue;
+      this.#send([notice(this.slots.slotOf(id), needsResponse)], nowMs);
+    }
+    this.#flushOutbox();
   }
 
   #checkDeadlines(nowMs: number): void {
@@ -255,7 +274,7 @@ export class Replica implements ReplicaView {
     this.#membership.upgrade.poll(nowMs);
     this.#crossing.poll();
     // Clients of a member with a slow disk then wait only for the quorum.
-    this.raft.applyAhead(this.#storage.disk.latencyMs >= SLOW_DISK_MS);
+    this.raft.applyAhead(this.#storage.disk.latencyMs >= SLOW_MEMBER_MS);
     reportGauges(this.#context.probe, this, this.#proposer.size);
   }
 
@@ -288,7 +307,7 @@ export class Replica implements ReplicaView {
     if (ready.softState) this.#roleChanged(ready.softState, nowMs);
     // A leader may send entries before it has written them, because it counts itself toward the quorum
     // only afterwards (thesis 10.2.1).
-    this.#send(ready.messages);
+    this.#send(ready.messages, nowMs);
     if (ready.append) storage.append(ready.append);
     if (ready.readsDropped.length > 0) this.#reads.dropped(ready.readsDropped, nowMs);
     for (const { context, index } of ready.readStates) this.#reads.confirmed(context, index, nowMs);
@@ -320,10 +339,10 @@ export class Replica implements ReplicaView {
     this.#reads.leaderKnown(this.nowMs);
   }
 
-  #send(messages: readonly RaftMessage[]): void {
+  #send(messages: readonly RaftMessage[], nowMs: number): void {
     for (const original of messages) {
       const to = this.slots.idOf(original.to);
-      const message = this.lineage.outgoing(to, this.#placement.outgoing(original));
+      const message = this.lineage.outgoing(to, this.#placement.outgoing(to, original, nowMs));
       if (message === null) continue;
       const queue = this.#outbox.get(message.to);
       if (queue) queue.push(message);
@@ -347,7 +366,7 @@ export class Replica implements ReplicaView {
    */
   #durable(appends: readonly RaftAppend[]): void {
     for (const { messages, sequence } of appends) {
-      this.#send(messages);
+      this.#send(messages, this.nowMs);
       this.raft.appendDone(sequence);
     }
     this.#drain();
@@ -490,8 +509,8 @@ export class Replica implements ReplicaView {
     return isLeader || (leader !== 0 && this.isConnected(this.slots.idOf(leader)));
   }
 
-  get diskLatencyMs(): number {
-    return this.#storage.disk.latencyMs;
+  get commitDelay(): CommitDelay {
+    return this.#placement.commitDelay;
   }
 
   /** Updates the metrics that are otherwise reported periodically. Takes constant time. */

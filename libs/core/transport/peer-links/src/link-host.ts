@@ -124,5 +124,5 @@ function forVersion(latest: MembersFrame, version: number): MembersFrame {
   const frame = { ...latest, isAuthEnabled: undefined };
   if (version >= LinkVersion.PROVISIONAL_IDS) return frame;
   const known = withLineageIfSupported({ ...frame, recoveryStamp: undefined }, version);
-  return version >= LinkVersion.STATE_FILES ? known : { ...known, diskLatencyMs: 0 };
+  return version >= LinkVersion.STATE_FILES ? known : { ...known, commitDelayMs: 0 };
 }

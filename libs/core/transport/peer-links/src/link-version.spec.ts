@@ -23,7 +23,7 @@ const CASES = [
   { other: 'release 8a0dfd4', header: undefined, feature: 6, version: 2 },
   { other: 'version 1 with a high feature number', header: '1', feature: 7, version: 1 },
   { other: 'version 2 with a low feature number', header: '2', feature: 1, version: 2 },
-  { other: 'a future version', header: '99', feature: 7, version: 8 },
+  { other: 'a future version', header: '99', feature: 7, version: 9 },
   { other: 'an invalid header', header: 'x', feature: 2, version: 1 },
 ];
 
@@ -87,20 +87,20 @@ test.each(CASES)('a dialer uses version $version with $other', async (expected) 
   });
   cleanups.push(() => dialer.close('test finished'));
   await until(() => versions.length > 0);
-  expect([offered, versions]).toEqual(['8', [version]]);
+  expect([offered, versions]).toEqual(['9', [version]]);
 });
 
 test.each([
-  { header: '2', diskLatencyMs: undefined },
-  { header: '3', diskLatencyMs: 200 },
+  { header: '2', commitDelayMs: undefined },
+  { header: '3', commitDelayMs: 200 },
 ])(
-  'version $header receives the disk latency $diskLatencyMs',
-  async ({ header, diskLatencyMs }) => {
+  'version $header receives the disk latency $commitDelayMs',
+  async ({ header, commitDelayMs }) => {
     const state = { term: 1, leaderId: 1n, appliedTerm: 1, appliedIndex: 1, members: [] };
     const host = new LinkHost(TEST_OPTIONS, {
       ...testPorts(),
       handler: { open: (call) => rejectCall(call, Status.UNIMPLEMENTED, '') },
-      members: () => ({ type: 'members', ...state, diskLatencyMs: 200 }),
+      members: () => ({ type: 'members', ...state, commitDelayMs: 200 }),
     });
     const server = new LinkServer(TEST_OPTIONS, {
       ...testPorts(),
@@ -126,7 +126,7 @@ test.each([
     // The first report is sent on connect, and the second as a heartbeat.
     await until(() => reports.length >= 2);
     for (const report of reports)
-      expect(report).toEqual({ type: 'members', ...state, diskLatencyMs });
+      expect(report).toEqual({ type: 'members', ...state, commitDelayMs });
   },
 );
 

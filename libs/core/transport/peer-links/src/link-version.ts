@@ -16,7 +16,7 @@ export const LinkVersion = {
   /**
    * Snapshots may consist of files. The receiver opens them unchanged, so a build that changes how
    * states are stored needs a new version, and must send rows on links with an older one.
-   * A `members` frame may include the disk latency.
+   * A `members` frame may include the commit delay.
    * A streamed response is preceded by a `length` frame.
    * The listener of `/raft` and `/link` may send its peers' addresses in text messages.
    */
@@ -31,9 +31,11 @@ export const LinkVersion = {
   PROVISIONAL_IDS: 7,
   /** `members` frames may report whether authentication is enabled. */
   AUTH_STATE: 8,
+  /** Raft messages may carry timing stamps. */
+  TIMING: 9,
 } as const;
 
-export const LINK_VERSION_MAX = LinkVersion.AUTH_STATE;
+export const LINK_VERSION_MAX = LinkVersion.TIMING;
 
 export const LINK_VERSION_HEADER = 'conclave-link-version';
 

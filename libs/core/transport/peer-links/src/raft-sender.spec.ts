@@ -122,3 +122,15 @@ test.each([
   expect(push).toThrow(DecodeError);
   expect(push).toThrow(error);
 });
+
+test.each([
+  [LinkVersion.AUTH_STATE, false],
+  [LinkVersion.TIMING, true],
+])('link version %i carries timing stamps: %s', (version, isSent) => {
+  const timing = { sentMs: 1, echoMs: 2, workMs: 3, delayMs: 4, peakDelayMs: 5, distanceMs: 6 };
+  const connection = new SlowConnection();
+  connection.linkVersion = version;
+  connection.sender.send([{ ...heartbeat(1), timing }]);
+  connection.carry();
+  expect(connection.received.map((m) => m.timing)).toEqual([isSent ? timing : undefined]);
+});

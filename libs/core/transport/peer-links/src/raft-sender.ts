@@ -49,7 +49,10 @@ export class RaftSender {
   send(given: readonly RaftMessage[]): number {
     const { peerBufferedBytesMax, peerMessagesMax } = this.#options;
     const { bufferedBytes, linkVersion } = this.socket;
-    const messages = given.map((m) => withLineageIfSupported(m, linkVersion));
+    const messages =
+      linkVersion >= LinkVersion.TIMING
+        ? given
+        : given.map((m) => withLineageIfSupported({ ...m, timing: undefined }, linkVersion));
     if (bufferedBytes > peerBufferedBytesMax || messages.length > peerMessagesMax) {
       return messages.length;
     }

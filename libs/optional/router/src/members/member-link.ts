@@ -31,8 +31,8 @@ export interface LinkEntry extends MemberLink {
   revision: number;
   /** When the member lost its leader, or -1 if it has one. */
   leaderlessMs: number;
-  diskLatencyMs: number;
-  /** Whether the member is avoided because of its disk. See `markSlowMembers`. */
+  commitDelayMs: number;
+  /** Whether the member is avoided because of its commit delay. See `markSlowMembers`. */
   isSlow: boolean;
   /** When the reports last agreed with `isSlow`. */
   slowConfirmedMs: number;

@@ -23,7 +23,7 @@ function setUp() {
   };
   const cluster = new FakeCluster(clock, 3, service, { readsAtLeader: 0 }).upAll();
   const setDisks = (latencies: readonly number[], forMs: number): void => {
-    cluster.members.forEach((member, i) => void (member.diskLatencyMs = latencies[i] ?? 0));
+    cluster.members.forEach((member, i) => void (member.commitDelayMs = latencies[i] ?? 0));
     clock.run(forMs);
   };
   /** Returns the members that serve a series of reads. */

@@ -3,13 +3,13 @@
  *
  * A link is healthy if its member has reported recently and knows a leader. Members report every
  * few hundred milliseconds, so a member that lost its quorum reports no leader, and a partitioned
- * member becomes silent. A healthy member with a slow disk serves only the calls that go to the
+ * member becomes silent. A healthy but slow member serves only the calls that go to the
  * leader, or for which no other member qualifies.
  *
  * If this process's event loop stalls, the duration of the stall is added to every timestamp, so
  * that it does not count as silence.
  */
-import { NumberMap, assert, isComparableDisk, isMuchSlowerDisk } from '@conclave/base';
+import { NumberMap, assert, isComparableDelay, isMuchSlower } from '@conclave/base';
 import type { LinkMember, MembersFrame, MethodTarget } from '@conclave/wire';
 import type { RouterOptions } from '../options.js';
 import { type LinkEntry, type LinkUser, type MemberLink, MemberReads } from './member-link.js';
@@ -17,7 +17,7 @@ import { type LinkEntry, type LinkUser, type MemberLink, MemberReads } from './m
 /** A member's report. An empty `members` means that the list is unchanged. */
 export interface MemberReport extends Pick<
   MembersFrame,
-  'leaderId' | 'term' | 'members' | 'diskLatencyMs'
+  'leaderId' | 'term' | 'members' | 'commitDelayMs'
 > {
   /** The member must receive no calls until its next report. */
   readonly isExcluded?: boolean;
@@ -68,7 +68,7 @@ export class MemberTable {
       learner: this.#learners.has(link.memberId),
       revision: 0,
       leaderlessMs: nowMs,
-      diskLatencyMs: 0,
+      commitDelayMs: 0,
       isSlow: false,
       slowConfirmedMs: nowMs,
       users: new NumberMap(),
@@ -92,7 +92,7 @@ export class MemberTable {
     const changed = entry.leaderId !== report.leaderId;
     entry.lastReportMs = report.isExcluded === true ? NEVER : nowMs;
     entry.term = report.term;
-    entry.diskLatencyMs = report.diskLatencyMs ?? 0;
+    entry.commitDelayMs = report.commitDelayMs ?? 0;
     entry.leaderId = report.leaderId;
     if (report.leaderId !== 0n) entry.leaderlessMs = -1;
     else if (entry.leaderlessMs < 0) entry.leaderlessMs = nowMs;
@@ -266,22 +266,22 @@ export class MemberTable {
 const CHANGE_AFTER_MS = 2_000;
 
 /**
- * Marks the members whose disks are much slower than the fastest one. Such a member applies entries
- * late, which delays its watch events and linearizable reads. If all disks are slow, none is marked.
+ * Marks the members whose commit delay is much higher than the lowest. Such a member applies entries
+ * late, which delays its watch events and linearizable reads. If all members are slow, none is marked.
  *
  * `voters` are the healthy voting members. At least one of them is left unmarked.
  */
 export function markSlowMembers(voters: readonly LinkEntry[], nowMs: number): void {
-  const fastestMs = Math.min(...voters.map((entry) => entry.diskLatencyMs));
+  const fastestMs = Math.min(...voters.map((entry) => entry.commitDelayMs));
   for (const entry of voters) {
     const isSlow = entry.isSlow
-      ? !isComparableDisk(entry.diskLatencyMs, fastestMs)
-      : isMuchSlowerDisk(entry.diskLatencyMs, fastestMs);
+      ? !isComparableDelay(entry.commitDelayMs, fastestMs)
+      : isMuchSlower(entry.commitDelayMs, fastestMs);
     if (isSlow === entry.isSlow) entry.slowConfirmedMs = nowMs;
     else if (nowMs - entry.slowConfirmedMs >= CHANGE_AFTER_MS) mark(entry, isSlow, nowMs);
   }
   if (voters.some((entry) => !entry.isSlow)) return;
-  for (const entry of voters) if (entry.diskLatencyMs === fastestMs) mark(entry, false, nowMs);
+  for (const entry of voters) if (entry.commitDelayMs === fastestMs) mark(entry, false, nowMs);
 }
 
 function mark(entry: LinkEntry, isSlow: boolean, nowMs: number): void {

@@ -134,7 +134,7 @@ export class FakeMember implements Channel {
   /** The link stays open, but reports and responses are lost. */
   isSilent = false;
   delayMaxMs = 10;
-  diskLatencyMs = 0;
+  commitDelayMs = 0;
   /** The probability that the link accepts a call as a unary frame. */
   unaryProbability = 0.5;
   linkId = -1;
@@ -334,8 +334,8 @@ export class FakeCluster {
   report(member: FakeMember): void {
     if (member.linkId < 0 || member.isSilent) return;
     const leaderId = member.hasQuorum ? this.leader.id : 0n;
-    const { linkId, diskLatencyMs } = member;
-    this.router.memberReport(linkId, { leaderId, term: this.term, members: [], diskLatencyMs });
+    const { linkId, commitDelayMs } = member;
+    this.router.memberReport(linkId, { leaderId, term: this.term, members: [], commitDelayMs });
   }
 
   elect(member: FakeMember): void {

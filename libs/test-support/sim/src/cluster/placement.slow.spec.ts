@@ -1,4 +1,5 @@
-/** Leader placement and slow disks, with real members in virtual time. */
+/** Leader placement and slow members, with real members in virtual time. */
+import { Random, mainCause } from '@conclave/base';
 import { PutRequest } from '@conclave/wire';
 import { startWriter } from './placement.js';
 import type { SimMember } from './processes/member.js';
@@ -47,6 +48,83 @@ test('the leader stays if all disks are slow', () => {
   startWriter(scripted.cluster);
   for (const member of scripted.cluster.members) member.disk.slowLogMs = SLOW_MS;
   expectStable(m1, 10_000);
+});
+
+type Fault = (scripted: ScriptedCluster, isSick: (member: SimMember) => boolean) => void;
+
+function delayFrames(delayMs: (random: Random) => number): Fault {
+  return ({ cluster }, isSick) => {
+    const random = new Random(1);
+    cluster.network.extraDelayMs = (...hosts) =>
+      cluster.members.some((m) => hosts.includes(m.host) && isSick(m)) ? delayMs(random) : 0;
+  };
+}
+
+/** The process runs for 50 of every 400 ms. */
+const starve: Fault = (scripted, isSick) => {
+  const { members, timeline } = scripted.cluster;
+  for (const { host } of members.filter(isSick)) {
+    host.pause();
+    timeline.after(350, () => host.resume());
+  }
+  timeline.after(400, () => starve(scripted, isSick));
+};
+
+describe.each([
+  ['a network delay', 'network', delayFrames(() => 100)],
+  ['packet loss', 'network', delayFrames((random) => (random.chance(0.1) ? 200 : 0))],
+  ['a lack of CPU time', 'cpu', starve],
+])('with %s', (_what, cause, inject) => {
+  function afterWarmUp(priorities: readonly number[]) {
+    const parts = setUp(priorities);
+    parts.scripted.advance(8_000);
+    const { cluster } = parts.scripted;
+    const writer = startWriter(cluster);
+    cluster.timeline.after(15_000, () => (writer.isStopped = true));
+    return parts;
+  }
+
+  test('on a preferred leader, leadership moves once', () => {
+    const { scripted, m1, m2, expectStable, expectLeaderAfter } = afterWarmUp([2, 1, 0]);
+    inject(scripted, (member) => member === m1);
+    expectLeaderAfter(m2, 13_000);
+    expectStable(m2, 45_000);
+    expect(mainCause(m1.replica!.commitDelay)).toBe(cause);
+    const reported = (m: SimMember) => m.network!.side.members().commitDelayMs!;
+    expect([reported(m1) > 100, reported(m2) < 10]).toEqual([true, true]);
+  });
+
+  test('on all members, the leader stays', () => {
+    const { scripted, m1, expectStable } = afterWarmUp([0, 0, 0]);
+    inject(scripted, () => true);
+    expectStable(m1, 60_000);
+  });
+
+  test('that follows the leadership, it moves only once', () => {
+    const { scripted, m1, expectStable } = afterWarmUp([0, 0, 0]);
+    const { term } = m1.replica!;
+    inject(scripted, (member) => member.replica?.isLeader === true);
+    scripted.advance(13_000);
+    expect(m1.replica?.term).toBe(term + 1);
+    expectStable(scripted.leader!, 45_000);
+  });
+});
+
+test('a leader that is busy stays', () => {
+  const { scripted, m1, expectStable } = setUp([0, 0, 0]);
+  const { clock } = m1.host;
+  Object.assign(clock, { cpuMs: () => clock.monotonicMs() });
+  startWriter(scripted.cluster);
+  scripted.advance(8_000);
+  starve(scripted, (member) => member === m1);
+  expectStable(m1, 30_000);
+});
+
+test('a distant leader stays', () => {
+  const { scripted, m1, expectStable } = setUp([0, 0, 0]);
+  delayFrames(() => 100)(scripted, (member) => member === m1);
+  startWriter(scripted.cluster);
+  expectStable(m1, 30_000);
 });
 
 test('a requested transfer suspends priorities for a while', () => {

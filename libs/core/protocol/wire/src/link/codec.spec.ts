@@ -108,7 +108,7 @@ const FRAMES: LinkFrame[] = [
     appliedTerm: 5,
     appliedIndex: 9,
     members: [],
-    diskLatencyMs: 200,
+    commitDelayMs: 200,
     lineage: { origin: 5, appliedIndex: 9, epochs: [{ index: 4, id: 5 }] },
   },
   {

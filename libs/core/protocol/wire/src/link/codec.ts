@@ -257,7 +257,7 @@ function readFrame(r: ByteReader): LinkFrame {
       return { type: 'pong', token: r.number() };
     case FrameType.MEMBERS:
     case FrameType.MEMBERS_DATED:
-    case FrameType.DISK_LATENCY:
+    case FrameType.COMMIT_DELAY:
     case FrameType.LINEAGE_SUMMARY:
     case FrameType.RECOVERY_STAMP:
     case FrameType.AUTH_STATE:

@@ -34,11 +34,11 @@ export const FrameType = {
   WELCOME: 23,
   WRITE: 24,
   /** A prefix of a `members` frame. */
-  DISK_LATENCY: 25,
+  COMMIT_DELAY: 25,
   LENGTH: 26,
   /** A prefix of a `hello` or `refusal` frame. */
   LINEAGE_STAMP: 27,
-  /** A prefix of a `members` frame, before `DISK_LATENCY`. */
+  /** A prefix of a `members` frame, before `COMMIT_DELAY`. */
   LINEAGE_SUMMARY: 28,
   /** A prefix of a `members` frame, before `LINEAGE_SUMMARY`. */
   RECOVERY_STAMP: 29,

@@ -255,10 +255,10 @@ export interface MembersFrame {
   /** As of `appliedIndex`. It requires link protocol version 8. */
   readonly isAuthEnabled?: boolean | undefined;
   /**
-   * The typical latency of the sender's log writes, in whole milliseconds. Absent means 0. Other
+   * The sender's commit delay (in earlier releases, only that of its disk), in whole milliseconds. Absent means 0. Other
    * values require link protocol version 3.
    */
-  readonly diskLatencyMs?: number;
+  readonly commitDelayMs?: number;
   /** Requires link protocol version 6. */
   readonly lineage?: LineageSummary | undefined;
 }

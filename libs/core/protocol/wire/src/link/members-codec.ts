@@ -11,7 +11,7 @@ const URLS_MAX = 64;
 
 export function putMembers(frame: MembersFrame, w: ByteWriter): void {
   assertLe(frame.members.length, MEMBERS_MAX, 'members in a frame');
-  const { diskLatencyMs = 0, lineage, recoveryStamp, isAuthEnabled } = frame;
+  const { commitDelayMs = 0, lineage, recoveryStamp, isAuthEnabled } = frame;
   if (isAuthEnabled !== undefined) {
     w.u8(FrameType.AUTH_STATE);
     w.bool(isAuthEnabled);
@@ -24,9 +24,9 @@ export function putMembers(frame: MembersFrame, w: ByteWriter): void {
     w.u8(FrameType.LINEAGE_SUMMARY);
     putSummary(lineage, w);
   }
-  if (diskLatencyMs > 0) {
-    w.u8(FrameType.DISK_LATENCY);
-    w.number(diskLatencyMs);
+  if (commitDelayMs > 0) {
+    w.u8(FrameType.COMMIT_DELAY);
+    w.number(commitDelayMs);
   }
   w.u8(frame.appliedIndex === 0 ? FrameType.MEMBERS : FrameType.MEMBERS_DATED);
   w.number(frame.term);
@@ -64,10 +64,10 @@ function readWithLineage(r: ByteReader, type: number): MembersFrame {
 }
 
 function readWithLatency(r: ByteReader, type: number): MembersFrame {
-  if (type !== FrameType.DISK_LATENCY) return readMemberList(r, type);
-  const diskLatencyMs = r.number();
-  if (diskLatencyMs === 0) r.fail('the disk latency must not be 0');
-  return { ...readMemberList(r, r.u8()), diskLatencyMs };
+  if (type !== FrameType.COMMIT_DELAY) return readMemberList(r, type);
+  const commitDelayMs = r.number();
+  if (commitDelayMs === 0) r.fail('the commit delay must not be 0');
+  return { ...readMemberList(r, r.u8()), commitDelayMs };
 }
 
 function readMemberList(r: ByteReader, type: number): MembersFrame {

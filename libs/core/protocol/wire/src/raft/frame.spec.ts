@@ -171,7 +171,7 @@ describe('Raft frames', () => {
     };
     expect(change(HEAD_BYTES + 1, 0)).toMatch(/unknown message type 0/);
     expect(change(HEAD_BYTES + 1, 15)).toMatch(/unknown message type 15/);
-    expect(change(HEAD_BYTES + 2, 16)).toMatch(/unknown message flags 16/);
+    expect(change(HEAD_BYTES + 2, 32)).toMatch(/unknown message flags 32/);
     expect(change(HEAD_BYTES + 2, 6)).toMatch(/the snapshot flag does not match the message type/);
     expect(change(HEAD_BYTES + 10, 2)).toMatch(/unknown entry type 2/);
   });

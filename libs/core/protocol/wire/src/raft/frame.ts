@@ -12,13 +12,14 @@ import {
 import { STAMP_BYTES_MAX, putStamp, readStamp } from './lineage.js';
 import { type Entry, MessageType, type RaftMessage } from './message.js';
 import { putSnapshotMeta, readSnapshotMeta } from './state.js';
+import { TIMING_BYTES_MAX, putTiming, readTiming } from './timing.js';
 
 /**
  * Raft frames, which carry the messages from one member to another in batches.
  *
  *   format (1 byte) | cluster ID | from | to (8 bytes each) | count | count x message
  *   message: type (1) | flags (1) | term logTerm index commit rejectHint context (varints)
- *            [lineage stamp] [entry count, entries] [snapshot metadata]
+ *            [lineage stamp] [timing stamp] [entry count, entries] [snapshot metadata]
  *
  * Member IDs appear once, in the header. The `raft` package identifies members by local slot
  * numbers, so the caller passes the two slots to the decoder. The caller must also translate a slot
@@ -36,15 +37,16 @@ const RAFT_MESSAGE_ENTRIES_MAX = 1_048_576;
 
 const RAFT_FRAME_FORMAT = 1;
 const HEADER_BYTES = 25 + 3;
-/** Type, flags, six varints of up to eight bytes, the stamp and the entry count. */
-const MESSAGE_BYTES_MAX = 2 + 6 * 8 + STAMP_BYTES_MAX + 4;
+/** Type, flags, six varints of up to eight bytes, the stamps and the entry count. */
+const MESSAGE_BYTES_MAX = 2 + 6 * 8 + STAMP_BYTES_MAX + TIMING_BYTES_MAX + 4;
 const MESSAGE_BYTES_MIN = 8;
 
 const HAS_REJECT = 1;
 const HAS_ENTRIES = 2;
 const HAS_SNAPSHOT = 4;
 const HAS_LINEAGE = 8;
-const FLAGS_END = 16;
+const HAS_TIMING = 16;
+const FLAGS_END = 32;
 
 export interface RaftFrameHeader {
   readonly clusterId: bigint;
@@ -151,7 +153,8 @@ function putFields(m: RaftMessage, w: ByteWriter): void {
     (m.reject ? HAS_REJECT : 0) |
       (entries.length > 0 ? HAS_ENTRIES : 0) |
       (snapshot === null ? 0 : HAS_SNAPSHOT) |
-      (m.lineage === undefined ? 0 : HAS_LINEAGE),
+      (m.lineage === undefined ? 0 : HAS_LINEAGE) |
+      (m.timing === undefined ? 0 : HAS_TIMING),
   );
   w.number(m.term);
   w.number(m.logTerm);
@@ -160,6 +163,7 @@ function putFields(m: RaftMessage, w: ByteWriter): void {
   w.number(m.rejectHint);
   w.number(m.context);
   if (m.lineage !== undefined) putStamp(m.lineage, w);
+  if (m.timing !== undefined) putTiming(m.timing, w);
   if (entries.length > 0) w.number(entries.length);
 }
 
@@ -199,6 +203,7 @@ function readMessage(r: ByteReader, from: number, to: number): RaftMessage {
   const rejectHint = r.number();
   const context = r.number();
   const lineage = (flags & HAS_LINEAGE) === 0 ? undefined : readStamp(r);
+  const timing = (flags & HAS_TIMING) === 0 ? undefined : readTiming(r);
   const entries = (flags & HAS_ENTRIES) === 0 ? NO_ENTRIES : readEntries(r, type, term, index);
   const hasSnapshot = (flags & HAS_SNAPSHOT) !== 0;
   if (hasSnapshot !== (type === MessageType.SNAPSHOT))
@@ -219,6 +224,7 @@ function readMessage(r: ByteReader, from: number, to: number): RaftMessage {
     entries,
     snapshot,
     lineage,
+    timing,
   };
 }
 

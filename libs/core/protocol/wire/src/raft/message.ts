@@ -1,5 +1,6 @@
 import type { Index, Term } from '@conclave/base';
 import type { LineageStamp } from './lineage.js';
+import type { TimingStamp } from './timing.js';
 
 /**
  * The types of Raft's messages and persistent state.
@@ -121,6 +122,8 @@ export interface RaftMessage {
   readonly context: number;
   readonly entries: readonly Entry[];
   readonly snapshot: SnapshotMeta | null;
-  /** Added and checked by the replica; Raft ignores it. Released builds neither send nor accept it. */
+  /** Added and checked by the replica; Raft ignores it. Requires link version 6. */
   readonly lineage?: LineageStamp | undefined;
+  /** Like `lineage`. Requires link version 9. */
+  readonly timing?: TimingStamp | undefined;
 }

@@ -3,7 +3,14 @@
  * which handshakes are accepted, and how to react when a peer rejects this member. `PeerNetwork`
  * provides the connections.
  */
-import { type CallHandler, type Channel, type Clock, type Probe, hexId } from '@conclave/base';
+import {
+  type CallHandler,
+  type Channel,
+  type Clock,
+  type Probe,
+  hexId,
+  totalDelayMs,
+} from '@conclave/base';
 import { type PeerTransport, REPLACE_ADVICE, type Replica } from '@conclave/replica';
 import type {
   IncomingEvents,
@@ -316,7 +323,7 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
       appliedTerm: replica?.machine.appliedTerm ?? 0,
       appliedIndex: replica?.machine.appliedIndex ?? 0,
       members,
-      diskLatencyMs: replica?.diskLatencyMs ?? 0,
+      commitDelayMs: replica === null ? 0 : totalDelayMs(replica.commitDelay),
       lineage: replica === null ? undefined : lineageSummaryOf(replica.machine),
       recoveryStamp: replica?.machine.recoveryStamp ?? undefined,
       isAuthEnabled: replica?.machine.auth.isEnforced,

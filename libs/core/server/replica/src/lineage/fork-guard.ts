@@ -18,6 +18,7 @@ import {
   areOtherEpochs,
 } from '@conclave/wire';
 import type { ReplicaContext } from '../context.js';
+import { notice } from '../raft/notice.js';
 import { rollbackMessage } from '../raft/watermarks.js';
 import type { Fork, ReplicaLineage } from '../types.js';
 import type { LogEpochs } from './log-epochs.js';
@@ -114,7 +115,7 @@ export class ForkGuard implements ReplicaLineage {
     if (this.#forks.get(from)?.isVerified === false) this.#forks.delete(from);
     if (!this.#forks.has(from)) this.peerCommit = Math.max(this.peerCommit, stamp.committed.index);
     if (this.#isUnverifiable(from, message, stamp)) {
-      this.#context.transport.send(from, [notice(this.stampFor(from))]);
+      this.#notify(from);
     }
     return !this.#isWithheld(from, message) && !this.#reportsRollback(from, message, stamp);
   }
@@ -148,7 +149,7 @@ export class ForkGuard implements ReplicaLineage {
     // A learner does not campaign, so the two might otherwise exchange no messages. New members
     // compare their states before the first election.
     if (!this.#forks.delete(id) && this.#hasRun) return;
-    this.#context.transport.send(id, [notice(this.stampFor(id))]);
+    this.#notify(id);
   }
 
   poll(nowMs: number): void {
@@ -156,37 +157,20 @@ export class ForkGuard implements ReplicaLineage {
     this.#log.poll();
     if (nowMs < this.#noticeMs) return;
     this.#noticeMs = nowMs + NOTICE_MS;
-    const { machine, transport, probe } = this.#context;
+    const { machine, probe } = this.#context;
     for (const [id, fork] of this.#forks) {
       const isMember = machine.members.some((member) => member.id === id);
       const isStale = nowMs - fork.seenMs >= CONTACT_MS;
       if (isStale && !isMember) this.#forks.delete(id);
       else if (isStale) this.#forks.set(id, { ...fork, hasRemovedUs: false, hasTakenOver: false });
-      if (fork.isVerified && isMember) transport.send(id, [notice(this.stampFor(id))]);
+      if (fork.isVerified && isMember) this.#notify(id);
     }
-    this.#probePeers();
     probe.gauge('conclave_server_forked_peers', this.#forks.size);
     if (nowMs >= this.#logMs) this.#logForks(nowMs);
   }
 
-  /**
-   * Compares positions with the peers to which Raft sends nothing. Two followers may follow different
-   * copies of one leader. A learner does not campaign, and gets no heartbeats from a lineage in which
-   * it was not added.
-   */
-  #probePeers(): void {
-    const { raft, slots, machine, transport } = this.#context;
-    const { memberId } = this.#context.options;
-    const voters = machine.members.filter(({ isLearner }) => !isLearner);
-    const isSilent =
-      raft.leader === 0
-        ? voters.every(({ id }) => id !== memberId)
-        : !raft.isLeader && this.epochs.length > 0;
-    for (const { id } of isSilent ? voters : []) {
-      if (id === memberId || id === slots.idOf(raft.leader)) continue;
-      if (transport.connectedSinceMs(id) !== null || raft.leader === 0)
-        transport.send(id, [notice(this.stampFor(id))]);
-    }
+  #notify(id: bigint): void {
+    this.#context.transport.send(id, [{ ...notice(0, true), lineage: this.stampFor(id) }]);
   }
 
   /** Only the initial entries have term 1. */
@@ -306,13 +290,6 @@ function matchIndexOf(m: RaftMessage): Index | null {
   const isMatch =
     m.type === MessageType.APPEND || (m.type === MessageType.APPEND_RESPONSE && !m.reject);
   return isMatch ? m.index : (m.snapshot?.index ?? null);
-}
-
-/** Without a fork, it reaches Raft as a request for a watermark, which is harmless. */
-function notice(lineage: LineageStamp): RaftMessage {
-  const zeros = { to: 0, from: 0, term: 0, logTerm: 0, index: 0, commit: 0, rejectHint: 0 };
-  const empty = { context: 0, reject: false, entries: [], snapshot: null };
-  return { type: MessageType.HEARTBEAT_RESPONSE, ...zeros, ...empty, lineage };
 }
 
 const FORK_ADVICE =

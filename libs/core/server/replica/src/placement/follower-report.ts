@@ -17,12 +17,15 @@ export interface FollowerReport {
   readonly canLead: boolean;
   /** True if the member recently chose the current leader on an operator's request. */
   readonly holdsLeader: boolean;
+  /** See `Candidate`. */
+  readonly hasYielded: boolean;
 }
 
 /** `logTerm` holds these flags, plus `connectedVoters` multiplied by `FLAGS_END`. */
 const IS_REPORT = 1;
 const CAN_LEAD = 2;
 const HOLDS_LEADER = 4;
+const HAS_YIELDED = 8;
 const FLAGS_END = 256;
 
 /** A heartbeat response with term 0 belongs to Raft's rollback check, which uses all fields. */
@@ -32,7 +35,10 @@ export function canCarryReport(message: RaftMessage): boolean {
 
 export function withReport(response: RaftMessage, report: FollowerReport): RaftMessage {
   const flags =
-    IS_REPORT | (report.canLead ? CAN_LEAD : 0) | (report.holdsLeader ? HOLDS_LEADER : 0);
+    IS_REPORT |
+    (report.canLead ? CAN_LEAD : 0) |
+    (report.holdsLeader ? HOLDS_LEADER : 0) |
+    (report.hasYielded ? HAS_YIELDED : 0);
   return {
     ...response,
     logTerm: report.connectedVoters * FLAGS_END + flags,
@@ -51,5 +57,6 @@ export function reportOf(message: RaftMessage): FollowerReport | null {
     connectedVoters: Math.floor(message.logTerm / FLAGS_END),
     canLead: (message.logTerm & CAN_LEAD) !== 0,
     holdsLeader: (message.logTerm & HOLDS_LEADER) !== 0,
+    hasYielded: (message.logTerm & HAS_YIELDED) !== 0,
   };
 }

@@ -1,8 +1,11 @@
 import { type Candidate, type PlacementInput, PlacementPolicy } from './placement-policy.js';
 
-const member = (id: bigint, diskLatencyMs: number, priority = 0): Candidate => ({
+const member = (id: bigint, delayMs: number, priority = 0): Candidate => ({
   id,
-  diskLatencyMs,
+  delayMs,
+  peakDelayMs: delayMs,
+  distanceMs: 0,
+  hasYielded: false,
   priority,
 });
 
@@ -16,19 +19,25 @@ class Leader {
   }
 
   /** Returns the first decision within `seconds`. A slow disk completes two writes per second. */
-  run(seconds: number, input: Partial<PlacementInput> & { isIdle?: boolean }): string | null {
+  run(
+    seconds: number,
+    input: Partial<PlacementInput> & { diskLatencyMs?: number; isIdle?: boolean; fails?: boolean },
+  ): string | null {
     const { diskLatencyMs = 0, candidates = [], isHeld = false, isIdle = false } = input;
     for (let second = 0; second < seconds; second++) {
       this.nowMs += 1_000;
       if (diskLatencyMs >= 50 && !isIdle) this.#slowWrites += 2;
       const slowWrites = this.#slowWrites;
       const decision = this.policy.decide(this.nowMs, {
-        diskLatencyMs,
+        delay: input.delay ?? { disk: diskLatencyMs, cpu: 0, network: 0 },
+        distanceMs: 0,
         candidates,
         isHeld,
         slowWrites,
       });
-      if (decision !== null) return `${decision.reason} to ${decision.to.id} after ${second} s`;
+      if (decision === null) continue;
+      if (input.fails !== true) this.policy.stepDown();
+      return `${decision.reason} to ${decision.to.id} after ${second} s`;
     }
     return null;
   }
@@ -68,13 +77,56 @@ describe('slow disk', () => {
   test('backs off exponentially, and claims no priority meanwhile', () => {
     const leader = new Leader(5);
     expect(leader.run(600, slow)).toBe('slow-disk to 3 after 4 s');
-    expect(leader.policy.claimedPriority(leader.nowMs + 29_000)).toBe(0);
-    expect(leader.policy.claimedPriority(leader.nowMs + 30_000)).toBe(5);
+    expect(leader.policy.hasYielded(leader.nowMs + 29_000)).toBe(true);
+    expect(leader.policy.hasYielded(leader.nowMs + 30_000)).toBe(false);
     expect(leader.run(600, slow)).toBe('slow-disk to 3 after 29 s');
     expect(leader.run(600, slow)).toBe('slow-disk to 3 after 59 s');
     expect(leader.run(720, {})).toBeNull();
     expect(leader.run(600, slow)).toBe('slow-disk to 3 after 4 s');
     expect(leader.run(600, slow)).toBe('slow-disk to 3 after 29 s');
+  });
+});
+
+describe('slow network', () => {
+  const delay = { disk: 0, cpu: 10, network: 190 };
+  const slow = { delay, candidates: [member(2n, 0)] };
+
+  test('transfers to the nearest fast member', () => {
+    const candidates = [{ ...member(2n, 0), distanceMs: 40 }, member(3n, 0)];
+    expect(new Leader().run(60, { delay, candidates })).toBe('slow-network to 3 after 4 s');
+  });
+
+  test.each([{ distanceMs: 200 }, { peakDelayMs: 200 }])(
+    'does not transfer to a member with %j',
+    (other) => {
+      expect(
+        new Leader().run(600, { delay, candidates: [{ ...member(2n, 0), ...other }] }),
+      ).toBeNull();
+    },
+  );
+
+  test('tolerates a late report', () => {
+    const leader = new Leader();
+    expect([leader.run(3, slow), leader.run(1, { delay })]).toEqual([null, null]);
+    expect(leader.run(60, slow)).toBe('slow-network to 2 after 0 s');
+  });
+
+  test('repeats a failed transfer twice before it backs off', () => {
+    const leader = new Leader();
+    const decisions = [1, 2, 3, 4].map(() => leader.run(600, { ...slow, fails: true }));
+    expect(decisions).toEqual([4, 4, 4, 19].map((s) => `slow-network to 2 after ${s} s`));
+  });
+
+  test('keeps a delay that has moved with the leadership, unless it gets much worse', () => {
+    const leader = new Leader();
+    expect(
+      leader.run(30, { delay, candidates: [{ ...member(2n, 0), hasYielded: true }] }),
+    ).toBeNull();
+    expect(leader.run(7_200, slow)).toBeNull();
+    expect(leader.run(60, { ...slow, delay: { ...delay, cpu: 600 } })).toBeNull();
+    expect(leader.run(60, { ...slow, delay: { ...delay, cpu: 700 } })).toBe(
+      'slow-cpu to 2 after 0 s',
+    );
   });
 });
 

@@ -1,20 +1,36 @@
 /**
- * Decides when a leader transfers leadership of its own accord (ADR 19). There are two reasons: its
- * disk is much slower than a candidate's, or a candidate has a higher priority.
+ * Decides when a leader transfers leadership of its own accord (ADR 19). There are two reasons: a
+ * candidate would commit much sooner, or a candidate has a higher priority.
  *
- * Invariant: a successor's disk is comparable to the fastest one. While latencies are constant, the
+ * Invariant: a successor's commit delay is comparable to the lowest one. While delays are constant, the
  * successor therefore has no reason to transfer leadership except to a still higher priority, and
- * leadership settles. Backoffs limit the rate of transfers while latencies or connections change.
+ * leadership settles. Backoffs limit the rate of transfers while delays or connections change.
  */
-import { Backoff, isComparableDisk, isMuchSlowerDisk } from '@conclave/base';
+import {
+  Backoff,
+  type CommitDelay,
+  type DelayCause,
+  isComparableDelay,
+  isMuchSlower,
+  mainCause,
+  totalDelayMs,
+} from '@conclave/base';
 
-/** The leader's disk must be much slower for this long, and for this many writes. */
+/** The leader must be much slower for this long. If its disk is the cause, also for this many writes. */
 const SLOW_FOR_MS = 4_000;
 const SLOW_WRITES_MIN = 5;
+/** A slow leader receives reports late, so a faster member may seem ineligible for this long. */
+const ABSENT_MS = 2_000;
+/** A delay that appears this early in a term, and has left the previous leader, has moved with the leadership. */
+const INHERITED_WITHIN_MS = 10_000;
+/** An inherited delay is forgotten once it has been absent for this long. */
+const INHERITED_FOR_MS = 600_000;
+/** The fault itself can make a transfer time out. This many are repeated without a backoff. */
+const RETRIES_MAX = 2;
 /** A member with a higher priority must be a candidate for this long. */
 const PREFERRED_FOR_MS = 10_000;
 
-const SLOW_DISK_BACKOFF_MS = 30_000;
+const SLOW_BACKOFF_MS = 30_000;
 const PRIORITY_BACKOFF_MS = 10_000;
 const BACKOFF_MAX_MS = 3_600_000;
 /** A backoff returns to its initial length this long after it ended. */
@@ -24,11 +40,18 @@ const BACKOFF_RESET_MS = 600_000;
 export interface Candidate {
   readonly id: bigint;
   readonly priority: number;
-  readonly diskLatencyMs: number;
+  /** Its commit delay in a typical second, and in a bad one. */
+  readonly delayMs: number;
+  readonly peakDelayMs: number;
+  /** Its usual round trip to a quorum. */
+  readonly distanceMs: number;
+  /** It has recently given up leadership because it was slow. */
+  readonly hasYielded: boolean;
 }
 
 export interface PlacementInput {
-  readonly diskLatencyMs: number;
+  readonly delay: CommitDelay;
+  readonly distanceMs: number;
   /** The leader's count of slow writes, which never decreases. */
   readonly slowWrites: number;
   /** Whether an operator chose this leader, which suspends priorities. */
@@ -38,12 +61,13 @@ export interface PlacementInput {
 
 export interface PlacementDecision {
   readonly to: Candidate;
-  readonly reason: 'slow-disk' | 'priority';
+  readonly reason: `slow-${DelayCause}` | 'priority';
 }
 
 /** The start of the period in which a candidate has been better than the leader. */
 interface Streak {
   readonly startMs: number;
+  readonly seenMs: number;
   readonly slowWrites: number;
 }
 
@@ -51,46 +75,80 @@ type Streaks = ReadonlyMap<bigint, Streak>;
 
 export class PlacementPolicy {
   readonly #priority: number;
-  readonly #slowDiskBackoff = new Backoff(SLOW_DISK_BACKOFF_MS, BACKOFF_MAX_MS);
+  readonly #slowBackoff = new Backoff(SLOW_BACKOFF_MS, BACKOFF_MAX_MS);
   readonly #priorityBackoff = new Backoff(PRIORITY_BACKOFF_MS, BACKOFF_MAX_MS);
   #faster: Streaks = new Map();
   #preferred: Streaks = new Map();
   #slowWrites = 0;
+  #leadsSinceMs: number | null = null;
+  #retries = 0;
+  #inherited: { readonly delayMs: number; seenMs: number } | null = null;
 
   constructor(priority: number) {
     this.#priority = priority;
   }
 
-  /**
-   * The priority to report as a follower. A member that gave up leadership does not reclaim it during
-   * its backoff, because its disk may be slow only under a leader's load.
-   */
-  claimedPriority(nowMs: number): number {
-    return this.#slowDiskBackoff.isActive(nowMs) ? 0 : this.#priority;
+  /** Such a member claims no priority, because it may be slow only under a leader's load. */
+  hasYielded(nowMs: number): boolean {
+    return this.#slowBackoff.isActive(nowMs);
   }
 
   /** Call this periodically on the leader. The caller must attempt the transfer that it returns. */
   decide(nowMs: number, input: PlacementInput): PlacementDecision | null {
-    const { diskLatencyMs, slowWrites, candidates } = input;
-    const now = { startMs: nowMs, slowWrites };
-    const faster = candidates.filter((c) => isMuchSlowerDisk(diskLatencyMs, c.diskLatencyMs));
-    const preferred = comparableToFastest(candidates, diskLatencyMs).filter(
-      (c) => c.priority > this.#priority && !input.isHeld,
+    this.#leadsSinceMs ??= nowMs;
+    return this.#leaveIfSlow(nowMs, input) ?? this.#followPriority(nowMs, input);
+  }
+
+  #leaveIfSlow(nowMs: number, input: PlacementInput): PlacementDecision | null {
+    const { delay, distanceMs, slowWrites, candidates } = input;
+    const delayMs = totalDelayMs(delay);
+    // Under equal packet loss, one member's typical second can be far better by chance.
+    const faster = candidates.filter(
+      (c) =>
+        isMuchSlower(delayMs, c.peakDelayMs) && c.delayMs + c.distanceMs < delayMs + distanceMs,
     );
-    this.#faster = extend(this.#faster, faster, now);
-    this.#preferred = extend(this.#preferred, preferred, now);
-    // The latency of an idle disk is outdated, so only a new slow write triggers a transfer.
+    const absent = [...this.#faster].filter(
+      ([id, { seenMs }]) => nowMs - seenMs < ABSENT_MS && candidates.every((c) => c.id !== id),
+    );
+    this.#faster = new Map([...absent, ...extend(this.#faster, faster, nowMs, slowWrites)]);
     const isStillSlow = slowWrites > this.#slowWrites;
     this.#slowWrites = slowWrites;
 
-    const fast = best(comparableToFastest(faster));
-    if (fast !== undefined && isStillSlow && !this.#slowDiskBackoff.isActive(nowMs)) {
-      const streak = this.#faster.get(fast.id) as Streak;
-      const isLong = nowMs - streak.startMs >= SLOW_FOR_MS;
-      if (isLong && slowWrites - streak.slowWrites >= SLOW_WRITES_MIN) {
-        return this.#transfer(nowMs, this.#slowDiskBackoff, { to: fast, reason: 'slow-disk' });
-      }
+    const to = best(comparableToFastest(faster).sort((a, b) => a.distanceMs - b.distanceMs));
+    if (to === undefined) return null;
+    const streak = this.#faster.get(to.id) as Streak;
+    const cause = mainCause(delay);
+    if (cause === 'disk') {
+      // The latency of an idle disk is outdated, so only a new slow write triggers a transfer.
+      if (!isStillSlow || slowWrites - streak.slowWrites < SLOW_WRITES_MIN) return null;
+    } else if (this.#isInherited(nowMs, delayMs, faster)) return null;
+    if (nowMs - streak.startMs < SLOW_FOR_MS) return null;
+    const decision = { to, reason: `slow-${cause}` } as const;
+    if (!this.#slowBackoff.isActive(nowMs)) {
+      this.#retries = RETRIES_MAX;
+      return this.#transfer(nowMs, this.#slowBackoff, decision);
     }
+    if (this.#retries === 0) return null;
+    this.#retries--;
+    this.reset();
+    return decision;
+  }
+
+  /** Reports whether the last transfer has only moved this delay, so that another would do the same. */
+  #isInherited(nowMs: number, delayMs: number, faster: readonly Candidate[]): boolean {
+    const isEarly = nowMs - (this.#leadsSinceMs ?? nowMs) < INHERITED_WITHIN_MS;
+    if (isEarly && faster.some((c) => c.hasYielded)) this.#inherited = { delayMs, seenMs: nowMs };
+    const inherited = this.#inherited;
+    if (inherited === null || nowMs - inherited.seenMs >= INHERITED_FOR_MS) return false;
+    inherited.seenMs = nowMs;
+    return !isMuchSlower(delayMs, inherited.delayMs);
+  }
+
+  #followPriority(nowMs: number, input: PlacementInput): PlacementDecision | null {
+    const preferred = comparableToFastest(input.candidates, totalDelayMs(input.delay)).filter(
+      (c) => c.priority > this.#priority && !input.isHeld,
+    );
+    this.#preferred = extend(this.#preferred, preferred, nowMs, 0);
     const to = best(preferred);
     if (to === undefined || this.#priorityBackoff.isActive(nowMs)) return null;
     if (nowMs - (this.#preferred.get(to.id) as Streak).startMs < PREFERRED_FOR_MS) return null;
@@ -103,6 +161,12 @@ export class PlacementPolicy {
     this.#preferred = new Map();
   }
 
+  stepDown(): void {
+    this.reset();
+    this.#leadsSinceMs = null;
+    this.#retries = 0;
+  }
+
   #transfer(nowMs: number, backoff: Backoff, decision: PlacementDecision): PlacementDecision {
     if (nowMs - backoff.notBeforeMs >= BACKOFF_RESET_MS) backoff.reset();
     backoff.start(nowMs);
@@ -111,13 +175,13 @@ export class PlacementPolicy {
   }
 }
 
-/** Returns the candidates whose disk is comparable to the fastest of theirs and `otherMs`. */
+/** Returns the candidates whose delay is comparable to the lowest of theirs and `otherMs`. */
 export function comparableToFastest(
   candidates: readonly Candidate[],
   otherMs = Number.POSITIVE_INFINITY,
 ): Candidate[] {
-  const fastestMs = Math.min(otherMs, ...candidates.map((c) => c.diskLatencyMs));
-  return candidates.filter((c) => isComparableDisk(c.diskLatencyMs, fastestMs));
+  const fastestMs = Math.min(otherMs, ...candidates.map((c) => c.delayMs));
+  return candidates.filter((c) => isComparableDelay(c.delayMs, fastestMs));
 }
 
 /** Returns the first candidate with the highest priority. */
@@ -127,6 +191,14 @@ export function best(candidates: readonly Candidate[]): Candidate | undefined {
 }
 
 /** Continues or starts the streaks of `candidates`, and ends all others. */
-function extend(streaks: Streaks, candidates: readonly Candidate[], now: Streak): Streaks {
-  return new Map(candidates.map(({ id }) => [id, streaks.get(id) ?? now]));
+function extend(
+  streaks: Streaks,
+  candidates: readonly Candidate[],
+  nowMs: number,
+  slowWrites: number,
+): Streaks {
+  const started = { startMs: nowMs, slowWrites };
+  return new Map(
+    candidates.map(({ id }) => [id, { ...(streaks.get(id) ?? started), seenMs: nowMs }]),
+  );
 }

@@ -4,10 +4,11 @@
  * `PlacementPolicy` decides on. A member of an older release sends no reports, so it receives
  * leadership only on request or at a shutdown.
  */
-import { type Index, type Term, hexId } from '@conclave/base';
+import { type CommitDelay, DELAY_CAUSES, type Index, type Term, hexId } from '@conclave/base';
 import type { RaftMessage } from '@conclave/wire';
 import type { ReplicaContext } from '../context.js';
 import type { Cancel, ReplicaDone } from '../types.js';
+import { DelayMeter } from './delay-meter.js';
 import { type FollowerReport, canCarryReport, reportOf, withReport } from './follower-report.js';
 import {
   best,
@@ -21,6 +22,8 @@ import { ProposalRelay } from './proposal-relay.js';
 /** Slightly below the poll interval of an active member, so that no poll is skipped. */
 const DECIDE_MS = 90;
 const MANUAL_HOLD_MS = 300_000;
+const SLOW_PARTS = { 'slow-disk': 'disk', 'slow-cpu': 'CPU', 'slow-network': 'network' };
+const CAUSE_LABELS = DELAY_CAUSES.map((cause) => Object.freeze({ cause }));
 
 type TransferReason = 'requested' | 'shutdown' | PlacementDecision['reason'];
 /** See `DiskMeter`. */
@@ -33,6 +36,7 @@ interface ReceivedReport {
 }
 
 export class LeaderPlacement {
+  readonly meter: DelayMeter;
   readonly relay: ProposalRelay;
   readonly #context: ReplicaContext;
   readonly #disk: DiskLatency;
@@ -52,20 +56,34 @@ export class LeaderPlacement {
     const { options, raft, probe } = context;
     this.#context = context;
     this.#disk = disk;
+    this.meter = new DelayMeter(context.clock);
     this.relay = new ProposalRelay(raft);
     this.#policy = new PlacementPolicy(options.leaderPriority);
     probe.gauge('conclave_leader_priority', options.leaderPriority);
   }
 
+  get commitDelay(): CommitDelay {
+    const { stallMs, own } = this.meter;
+    return { disk: this.#disk.latencyMs, cpu: stallMs, network: own.delayMs - stallMs };
+  }
+
+  /** Returns the message with this member's report and timing stamp, if they are due. */
+  outgoing(to: bigint, message: RaftMessage, nowMs: number): RaftMessage {
+    const reporting = this.#withReport(message, nowMs);
+    const timing = this.meter.outgoing(to, message, nowMs);
+    return timing === undefined ? reporting : { ...reporting, timing };
+  }
+
   /** Adds this member's report to a heartbeat response, at most twice per heartbeat interval. */
-  outgoing(message: RaftMessage): RaftMessage {
+  #withReport(message: RaftMessage, nowMs: number): RaftMessage {
     if (!canCarryReport(message)) return message;
     const { replica } = this.#context;
-    const { nowMs } = replica;
     if (nowMs - this.#reportedMs < this.#context.options.tickMs / 2) return message;
     this.#reportedMs = nowMs;
+    const hasYielded = this.#policy.hasYielded(nowMs);
     return withReport(message, {
-      priority: this.#policy.claimedPriority(nowMs),
+      hasYielded,
+      priority: hasYielded ? 0 : this.#context.options.leaderPriority,
       diskLatencyMs: this.#disk.latencyMs,
       appliedIndex: replica.appliedIndex,
       connectedVoters: this.#connectedVoters(),
@@ -74,13 +92,14 @@ export class LeaderPlacement {
     });
   }
 
-  /** Records the report in a message, if it has one. */
-  incoming(from: bigint, message: RaftMessage): void {
+  /** Records the report and the timing stamp of a message. */
+  incoming(from: bigint, message: RaftMessage, nowMs: number): void {
+    this.meter.incoming(from, message, nowMs);
     const report = reportOf(message);
-    const { replica, raft } = this.#context;
+    const { raft } = this.#context;
     if (report === null || !raft.isLeader || message.term !== raft.term) return;
     const isCaughtUp = report.appliedIndex >= this.#caughtUpIndex;
-    this.#reports.set(from, { report, receivedMs: replica.nowMs, isCaughtUp });
+    this.#reports.set(from, { report, receivedMs: nowMs, isCaughtUp });
   }
 
   /** Transfers leadership on an operator's request, and suspends priorities for a while. */
@@ -106,7 +125,9 @@ export class LeaderPlacement {
   }
 
   /** Call this on every poll, in any role. */
-  poll(nowMs: number): void {
+  poll(nowMs: number, lateMs: number): void {
+    if (this.meter.polled(nowMs, lateMs)) this.#updateDelay(nowMs);
+    if (this.meter.needsSamples) this.#context.pollScheduler.markActive(nowMs);
     this.relay.poll(nowMs);
     const elapsedMs = nowMs - this.#decidedMs;
     if (elapsedMs < DECIDE_MS) return;
@@ -126,7 +147,22 @@ export class LeaderPlacement {
   /** Call this when the member stops leading. */
   stepDown(): void {
     this.#reports.clear();
-    this.#policy.reset();
+    this.#policy.stepDown();
+  }
+
+  #updateDelay(nowMs: number): void {
+    const { replica, machine, probe } = this.#context;
+    const { voters, learners } = machine.confState;
+    const peers = voters.filter((id) => id !== replica.memberId && replica.isConnected(id));
+    this.meter.endSecond(
+      nowMs,
+      peers,
+      voters.length,
+      (id) => voters.includes(id) || learners.includes(id),
+    );
+    const delay = this.commitDelay;
+    for (const labels of CAUSE_LABELS)
+      probe.gauge('conclave_commit_delay_seconds', delay[labels.cause] / 1_000, labels);
   }
 
   #expire(nowMs: number): void {
@@ -143,10 +179,11 @@ export class LeaderPlacement {
   #decide(nowMs: number): void {
     const { replica, raft, probe } = this.#context;
     if (raft.status().leadTransferee !== 0) return this.#policy.reset();
-    const { latencyMs, slowWrites } = this.#disk;
+    const delay = this.commitDelay;
     const decision = this.#policy.decide(nowMs, {
-      diskLatencyMs: latencyMs,
-      slowWrites,
+      delay,
+      distanceMs: this.meter.own.distanceMs,
+      slowWrites: this.#disk.slowWrites,
       isHeld:
         this.#hold?.to === replica.memberId ||
         [...this.#reports.values()].some(({ report }) => report.holdsLeader),
@@ -154,11 +191,14 @@ export class LeaderPlacement {
     });
     if (decision === null) return;
     const { to, reason } = decision;
-    if (reason === 'slow-disk') {
-      probe.log('warn', 'transferring leadership because the disk is slow', {
+    if (reason !== 'priority') {
+      probe.log('warn', `transferring leadership because the ${SLOW_PARTS[reason]} is slow`, {
         to: hexId(to.id),
-        'disk-latency': `${latencyMs}ms`,
-        'transferee-disk-latency': `${to.diskLatencyMs}ms`,
+        'disk-latency': `${delay.disk}ms`,
+        'cpu-delay': `${delay.cpu}ms`,
+        'network-delay': `${delay.network}ms`,
+        'transferee-disk-latency': `${this.#reports.get(to.id)?.report.diskLatencyMs}ms`,
+        'transferee-commit-delay': `${to.delayMs}ms`,
       });
     } else {
       probe.log('info', 'transferring leadership to a member with a higher priority', {
@@ -180,7 +220,17 @@ export class LeaderPlacement {
       const { report } = received;
       // In a partial partition, a leader with fewer connections would cut off a member.
       if (!report.canLead || report.connectedVoters < connectedVoters) continue;
-      candidates.push({ id, priority: report.priority, diskLatencyMs: report.diskLatencyMs });
+      // A member of an earlier release can be better only by its disk.
+      const { delayMs, peakDelayMs, distanceMs } = this.meter.of(id) ?? this.meter.own;
+      const { priority, hasYielded, diskLatencyMs } = report;
+      candidates.push({
+        id,
+        priority,
+        hasYielded,
+        distanceMs,
+        delayMs: diskLatencyMs + delayMs,
+        peakDelayMs: diskLatencyMs + peakDelayMs,
+      });
     }
     return candidates;
   }

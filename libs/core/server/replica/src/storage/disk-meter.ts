@@ -6,7 +6,7 @@
  * the polls that find the write still pending, each for at most one poll interval. A busy member
  * therefore underestimates its latency, and never mistakes its load for a slow disk.
  */
-import { type Index, SLOW_DISK_MS } from '@conclave/base';
+import { type Index, SLOW_MEMBER_MS } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
 import { POLL_MS } from '../time/poll-scheduler.js';
 
@@ -18,7 +18,7 @@ const SAMPLE_BYTES_MAX = 1024 * 1024;
 type MeteredLog = Pick<DurableLog, 'lastIndex' | 'writtenBytes'>;
 
 export class DiskMeter {
-  /** The number of writes that took `SLOW_DISK_MS` or longer. */
+  /** The number of writes that took `SLOW_MEMBER_MS` or longer. */
   slowWrites = 0;
   readonly #log: MeteredLog;
   readonly #samples = new Uint32Array(SAMPLES);
@@ -57,6 +57,6 @@ export class DiskMeter {
     this.#writtenBytes = writtenBytes;
     this.#samples[this.#next] = ms;
     this.#next = (this.#next + 1) % SAMPLES;
-    if (ms >= SLOW_DISK_MS) this.slowWrites++;
+    if (ms >= SLOW_MEMBER_MS) this.slowWrites++;
   }
 }

@@ -48,12 +48,14 @@ export class PollScheduler {
     this.#polledMs = nowMs;
   }
 
-  /** Call this at the start of each poll. */
-  polled(nowMs: number): void {
-    if (!this.#isIdle && nowMs - this.#dueMs >= LATE_MS) this.#alertMs = nowMs;
+  /** Call this at the start of each poll. Returns how late it is. */
+  polled(nowMs: number): number {
+    const lateMs = Math.max(0, nowMs - this.#dueMs);
+    if (!this.#isIdle && lateMs >= LATE_MS) this.#alertMs = nowMs;
     this.#timeline.polled(nowMs);
     this.#polledMs = nowMs;
     this.#dueMs = 0;
+    return lateMs;
   }
 
   /**

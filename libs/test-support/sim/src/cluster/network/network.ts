@@ -38,6 +38,8 @@ export class Network {
   shape: NetworkSettings;
   /** The Raft message type to drop, or -1 for none. */
   mutedType = -1;
+  /** Delays a peer frame, and like a retransmission also the frames after it. */
+  extraDelayMs: (from: Host, to: Host) => number = () => 0;
 
   constructor(timeline: Timeline, random: Random, shape: NetworkSettings) {
     this.#timeline = timeline;

@@ -238,7 +238,8 @@ export class SimPeerNetwork implements PeerNetwork {
     const generation = host.generation;
     for (const frame of encodeRaftFrames({ clusterId, from, to }, messages)) {
       trace.mix(frame.length);
-      let atMs = timeline.nowMs + network.latencyMs();
+      let atMs =
+        timeline.nowMs + network.latencyMs() + network.extraDelayMs(host, session.member.host);
       if (!network.reorders) {
         atMs = Math.max(atMs, peer.lastArrivalMs);
         peer.lastArrivalMs = atMs;

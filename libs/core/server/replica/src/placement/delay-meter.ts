@@ -1,0 +1,197 @@
+/**
+ * Measures how much later than usual this member reaches a quorum (ADR 19).
+ *
+ * Raft messages carry timestamps, which the peer echoes with its next message. A round trip passes
+ * through both event loops, so it includes congestion, retransmissions and a lack of CPU time. Two parts
+ * of it are subtracted, because neither is a fault: the link's usual round trip, which is its distance,
+ * and the delay from either member's own work, which would move with the leadership.
+ */
+import { type Clock, SLOW_MEMBER_MS, quorumOf } from '@conclave/base';
+import type { RaftMessage, TimingStamp } from '@conclave/wire';
+
+/** Slightly below the poll interval of an active member, so that a quiet link gets as many samples as a busy one. */
+const STAMP_MS = 90;
+const SECOND_MS = 1_000;
+const SECONDS = 7;
+/** A longer round trip becomes the usual one after one to two of these periods. */
+const USUAL_PERIOD_MS = 12 * 3_600_000;
+/** A link that carries this much within a second may be delayed by its own queue. */
+const BULK_BYTES = 4 * 1024 * 1024;
+/** A late poll is due to the member's own work if the process ran for this share of the delay. */
+const WORK_SHARE = 1 / 4;
+
+/**
+ * The highest sample in each of the last seconds that had any. Packet loss does not move the median of
+ * all samples, and a single stall does not move the median of these.
+ */
+class RecentMaxima {
+  /** The median and the second highest. */
+  typical: number;
+  peak: number;
+  readonly #maxima: number[];
+  #current = Number.NEGATIVE_INFINITY;
+
+  constructor(initial = 0) {
+    this.typical = this.peak = initial;
+    this.#maxima = new Array<number>(SECONDS).fill(initial);
+  }
+
+  add(sample: number): void {
+    if (sample > this.#current) this.#current = sample;
+  }
+
+  endSecond(limit = Infinity): void {
+    if (this.#current === Number.NEGATIVE_INFINITY) return;
+    this.#maxima.shift();
+    this.#maxima.push(Math.min(this.#current, limit));
+    this.#current = Number.NEGATIVE_INFINITY;
+    const sorted = this.#maxima.toSorted((a, b) => b - a);
+    this.typical = sorted[SECONDS >> 1] as number;
+    this.peak = sorted[1] as number;
+  }
+}
+
+class LinkTiming {
+  /** The peer's last stamp. Null for an earlier release, whose link counts as having no delay. */
+  stamp: TimingStamp | null = null;
+  stampedMs = Number.NEGATIVE_INFINITY;
+  /** `sentMs` minus the arrival time, for the most delayed stamp that has not been echoed. */
+  echoOffsetMs = Infinity;
+  bytes = 0;
+  readonly longest = new RecentMaxima();
+  /** Its samples are negated. */
+  readonly #shortest = new RecentMaxima(-Number.MAX_SAFE_INTEGER);
+  #usual = { previousMs: Infinity, currentMs: Infinity, endMs: 0 };
+
+  get usualMs(): number {
+    return Math.min(this.#usual.previousMs, this.#usual.currentMs, this.longest.peak);
+  }
+
+  add(roundTripMs: number): void {
+    this.longest.add(roundTripMs);
+    this.#shortest.add(-roundTripMs);
+  }
+
+  endSecond(nowMs: number): void {
+    this.longest.endSecond(this.bytes < BULK_BYTES ? Infinity : this.usualMs);
+    this.#shortest.endSecond();
+    this.bytes = 0;
+    if (nowMs >= this.#usual.endMs) {
+      const previousMs = this.#usual.currentMs;
+      this.#usual = { previousMs, currentMs: Infinity, endMs: nowMs + USUAL_PERIOD_MS };
+    }
+    this.#usual.currentMs = Math.min(this.#usual.currentMs, -this.#shortest.typical);
+  }
+}
+
+export type MeasuredDelay = Omit<TimingStamp, 'sentMs' | 'echoMs'>;
+
+export class DelayMeter {
+  /** Updated once per second. */
+  own: MeasuredDelay = { workMs: 0, delayMs: 0, peakDelayMs: 0, distanceMs: 0 };
+  /** Some voter may be slow. All links then need a stamp every `STAMP_MS`, to be comparable. */
+  needsSamples = false;
+  readonly #clock: Clock;
+  readonly #links = new Map<bigint, LinkTiming>();
+  readonly #stalls = new RecentMaxima();
+  readonly #work = new RecentMaxima();
+  #cpuMs = 0;
+  #secondEndMs = 0;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** The part of `own.delayMs` in which this process did not run. */
+  get stallMs(): number {
+    return this.#stalls.typical;
+  }
+
+  /** Returns null if the peer runs a release that does not measure. */
+  of(id: bigint): MeasuredDelay | null {
+    return this.#links.get(id)?.stamp ?? null;
+  }
+
+  /** Reports whether the link has carried no stamp for `intervalMs`, or needs one sooner. */
+  isQuiet(id: bigint, nowMs: number, intervalMs: number): boolean {
+    const link = this.#links.get(id);
+    if (link === undefined) return true;
+    return nowMs - link.stampedMs >= (this.needsSamples && link.stamp ? STAMP_MS : intervalMs);
+  }
+
+  /** Returns the stamp for a message, if one is due. */
+  outgoing(to: bigint, message: RaftMessage, nowMs: number): TimingStamp | undefined {
+    const link = this.#count(to, message);
+    if (nowMs - link.stampedMs < STAMP_MS) return undefined;
+    link.stampedMs = nowMs;
+    const echoMs = link.echoOffsetMs === Infinity ? 0 : Math.round(nowMs + link.echoOffsetMs);
+    link.echoOffsetMs = Infinity;
+    return { sentMs: Math.round(nowMs), echoMs: Math.max(0, echoMs), ...this.own };
+  }
+
+  incoming(from: bigint, message: RaftMessage, nowMs: number): void {
+    const link = this.#count(from, message);
+    const { timing } = message;
+    if (timing === undefined) return;
+    link.stamp = timing;
+    link.echoOffsetMs = Math.min(link.echoOffsetMs, timing.sentMs - nowMs);
+    if (timing.echoMs > 0) link.add(Math.max(0, Math.round(nowMs - timing.echoMs)));
+  }
+
+  /** The peer may have restarted with another release, and with another clock. */
+  reconnected(id: bigint): void {
+    const link = this.#links.get(id);
+    if (link === undefined) return;
+    link.stamp = null;
+    link.echoOffsetMs = Infinity;
+  }
+
+  /** Records a poll that ran `lateMs` after it was due. Returns true if `endSecond` is due. */
+  polled(nowMs: number, lateMs: number): boolean {
+    const cpuMs = this.#clock.cpuMs?.() ?? 0;
+    const isWork = cpuMs - this.#cpuMs >= WORK_SHARE * lateMs;
+    this.#cpuMs = cpuMs;
+    this.#work.add(isWork ? Math.floor(lateMs) : 0);
+    this.#stalls.add(isWork ? 0 : Math.floor(lateMs));
+    return nowMs >= this.#secondEndMs;
+  }
+
+  /** `peers` are the other voters that are connected, and `voters` is the number of all voters. */
+  endSecond(
+    nowMs: number,
+    peers: readonly bigint[],
+    voters: number,
+    isMember: (id: bigint) => boolean,
+  ): void {
+    this.#secondEndMs = (Math.floor(nowMs / SECOND_MS) + 1) * SECOND_MS;
+    this.#work.endSecond();
+    this.#stalls.endSecond();
+    for (const [id, link] of this.#links) {
+      if (isMember(id)) link.endSecond(nowMs);
+      else this.#links.delete(id);
+    }
+    const links = peers.flatMap((id) => this.#links.get(id) ?? []);
+    const sorted = (ms: (link: LinkTiming, peer: MeasuredDelay) => number): number[] =>
+      links.map((link) => (link.stamp ? ms(link, link.stamp) : 0)).sort((a, b) => a - b);
+    const workMs = this.#work.peak;
+    // A message waits for the iteration in progress, and then for the input before it.
+    const delays = sorted((l, peer) => l.longest.typical - l.usualMs - 2 * (workMs + peer.workMs));
+    const peaks = sorted((l) => l.longest.peak - l.usualMs);
+    const last = quorumOf(voters) - 2;
+    this.own = {
+      workMs,
+      // A stall delays every round trip, even if the peers happen to respond between two stalls.
+      delayMs: Math.max(delays[last] ?? 0, this.#stalls.typical),
+      peakDelayMs: Math.max(peaks[last] ?? 0, this.#stalls.peak),
+      distanceMs: sorted((l) => l.usualMs)[last] ?? 0,
+    };
+    this.needsSamples = peaks.some((ms) => Math.max(ms, this.#stalls.peak) >= SLOW_MEMBER_MS);
+  }
+
+  #count(id: bigint, { entries }: RaftMessage): LinkTiming {
+    let link = this.#links.get(id);
+    if (link === undefined) this.#links.set(id, (link = new LinkTiming()));
+    for (const { data } of entries) link.bytes += data.length;
+    return link;
+  }
+}
