@@ -54,6 +54,8 @@ import type {
 /** The interval between checks of proposal and read deadlines. No poll of an active member skips one. */
 const EXPIRE_MS = 90;
 const NOTICE_MS = 1_000;
+/** Each notice wakes its receiver, and wake-ups are most of an idle member's CPU time. */
+const IDLE_NOTICE_MS = 4_000;
 const NOTHING = (): void => undefined;
 
 export class Replica implements ReplicaView {
@@ -254,8 +256,10 @@ export class Replica implements ReplicaView {
 
   /** See `notice.ts`. Two followers may follow different copies of one leader. */
   #sendNotices(nowMs: number): void {
+    const isIdle = this.#context.pollScheduler.isIdle && this.leaderId !== 0n;
+    const intervalMs = isIdle ? IDLE_NOTICE_MS : NOTICE_MS;
     for (const { id } of this.machine.members) {
-      if (id === this.memberId || !this.#placement.meter.isQuiet(id, nowMs, NOTICE_MS)) continue;
+      if (id === this.memberId || !this.#placement.meter.isQuiet(id, nowMs, intervalMs)) continue;
       // Members of a lineage in which this member was not added send it nothing but responses.
       const needsResponse = this.leaderId === 0n;
       if (!this.isConnected(id) && !(needsResponse && this.lineage.isForked(id))) continue;

@@ -48,6 +48,10 @@ export class PollScheduler {
     this.#polledMs = nowMs;
   }
 
+  get isIdle(): boolean {
+    return this.#isIdle;
+  }
+
   /** Call this at the start of each poll. Returns how late it is. */
   polled(nowMs: number): number {
     const lateMs = Math.max(0, nowMs - this.#dueMs);
