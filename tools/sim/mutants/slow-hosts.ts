@@ -65,7 +65,7 @@ export const SLOW_HOSTS_UNIT: Mutant[] = [
     what: 'work counts as a delay',
     tests: 'placement/delay-meter',
     file: `${PLACEMENT}/delay-meter.ts`,
-    find: ' - 2 * (workMs + peer.workMs)',
+    find: ' - workMs - peer.workMs',
     replace: '',
   },
   {

@@ -7,7 +7,7 @@ export interface TimingStamp {
   readonly sentMs: number;
   /** A `sentMs` of the receiver, plus the time for which the sender has held it. 0 if there is none. */
   readonly echoMs: number;
-  /** How long the sender's own work delays its event loop. */
+  /** How long the sender's own work may delay a message. */
   readonly workMs: number;
   /** The sender's commit delay without its disk: in a typical second, and in a bad one. */
   readonly delayMs: number;

@@ -173,9 +173,9 @@ export class DelayMeter {
     const links = peers.flatMap((id) => this.#links.get(id) ?? []);
     const sorted = (ms: (link: LinkTiming, peer: MeasuredDelay) => number): number[] =>
       links.map((link) => (link.stamp ? ms(link, link.stamp) : 0)).sort((a, b) => a - b);
-    const workMs = this.#work.peak;
     // A message waits for the iteration in progress, and then for the input before it.
-    const delays = sorted((l, peer) => l.longest.typical - l.usualMs - 2 * (workMs + peer.workMs));
+    const workMs = this.#work.peak + this.#work.typical;
+    const delays = sorted((l, peer) => l.longest.typical - l.usualMs - workMs - peer.workMs);
     const peaks = sorted((l) => l.longest.peak - l.usualMs);
     const last = quorumOf(voters) - 2;
     this.own = {
