@@ -42,8 +42,10 @@ function reset(r: Raft, term: Term, leader: Slot): void {
   r.uncommittedBytes = 0;
   r.broadcastPending = false;
   r.tracker.votes.clear();
+  // Another leader may commit writes from now on, so the pending read indexes could be stale.
   dropReads(r);
   r.snapshotsToSend = [];
+  // Another leader may have truncated what a peer acknowledged in an earlier term.
   for (const peer of r.tracker.peers) peer.reset(r.log.lastIndex + 1);
 }
 
@@ -116,8 +118,10 @@ export function appendAsLeader(r: Raft, type: EntryType, data: Uint8Array): Entr
 function campaignRefusal(r: Raft): CampaignRefusal | null {
   if (r.role === Role.LEADER) return 'leader';
   if (!isPromotable(r)) return 'not-promotable';
+  // The applied configuration may be two changes old, and its quorums need not overlap the current ones.
   if (r.log.hasUnappliedConfChange) return 'unapplied-conf-change';
   if (r.isDiskStalled) return 'disk-stalled';
+  // A rolled-back disk may have forgotten a vote in the next term.
   if (r.rollbackCheck !== null) return 'recalling';
   return null;
 }
@@ -193,7 +197,7 @@ export function recordVote(r: Raft, from: Slot, granted: boolean): void {
   }
 }
 
-/** Counts a candidate's own vote once it is durable. */
+/** Counts a candidate's own vote once it is durable. Otherwise it could lead, crash and vote for another. */
 export function ownVoteDurable(r: Raft): void {
   if (r.role !== Role.CANDIDATE) return;
   if (r.unstable.durableTerm !== r.term || r.unstable.durableVote !== r.slot) return;
@@ -213,7 +217,9 @@ export function inLeaderLease(r: Raft, candidate: Slot): boolean {
 export function handleVoteRequest(r: Raft, m: RaftMessage): void {
   const pre = m.type === MessageType.PRE_VOTE;
   const free = r.vote === 0 && r.leader === 0;
+  // Any two quorums share a voter, so one vote per term allows at most one leader per term.
   const canVote = r.vote === m.from || free || (pre && m.term > r.term);
+  // A committed entry is on a quorum, so a candidate that lacks it cannot win and overwrite it.
   const granted = canVote && r.log.isUpToDate(m.index, m.logTerm);
   r.emit({ kind: 'vote-cast', to: m.from, term: m.term, pre, granted });
   if (pre) {

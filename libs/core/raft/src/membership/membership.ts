@@ -20,6 +20,7 @@ import { abortTransfer, handOffLeadership } from '../election/transfer.js';
  */
 export function confChangePending(r: Raft, leaving: boolean): boolean {
   if (r.config.confChangeValidation === false) return false;
+  // Only the quorums of consecutive configurations are certain to overlap.
   if (r.pendingConfIndex > r.log.applied) return true;
   return isJoint(r.tracker.confState) !== leaving;
 }

@@ -35,6 +35,7 @@ function proposeAsLeader(
   leavesJoint: boolean,
 ): ProposeResult {
   if (r.tracker.get(r.slot) === undefined) return { ok: false, code: 'removed' };
+  // With further entries, the transferee would be behind again and lose its election.
   if (r.leadTransferee !== 0) return { ok: false, code: 'transferring' };
   let bytes = 0;
   let changes = 0;

@@ -56,6 +56,7 @@ function handleAppend(r: Raft, m: RaftMessage): void {
     acknowledgeCommit(r, m.from);
     return;
   }
+  // By induction, a matching preceding entry proves that the logs are identical up to it.
   // After a restart, the term at `commit` may be unknown, but committed entries always match.
   if (!log.matches(m.index, m.logTerm) && log.term(m.index) !== UNKNOWN_TERM) {
     rejectAppend(r, m);
@@ -65,10 +66,14 @@ function handleAppend(r: Raft, m: RaftMessage): void {
   appendEntries(r, m);
   followCommit(r, m.commit, agreed);
   if (m.context === COMMIT_ONLY) return;
+  // The leader may commit on this acknowledgement, so the entries must survive a crash first.
   r.sendAfterAppend(appendResponse(m.from, r.slot, r.term, agreed, false, 0, 0));
 }
 
-/** Appends the new entries, truncating the log only at an actual conflict (thesis 3.5). */
+/**
+ * Appends the new entries, truncating the log only at an actual conflict (thesis 3.5). A delayed, shorter
+ * append must not remove entries that this node has since acknowledged.
+ */
 function appendEntries(r: Raft, m: RaftMessage): void {
   const { log } = r;
   const from = log.findNew(m.entries);

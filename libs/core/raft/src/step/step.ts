@@ -39,6 +39,7 @@ export function step(r: Raft, m: RaftMessage, snapshot: SlotSnapshotMeta | null)
     r.rollbackCheck !== null &&
     (m.type === MessageType.VOTE || m.type === MessageType.PRE_VOTE)
   ) {
+    // A rolled-back log would accept a candidate that lacks committed entries.
     r.rollbackCheck.deferredVotes.set(m.from, m);
     return;
   }
@@ -142,6 +143,7 @@ function stepOldTerm(r: Raft, m: RaftMessage): void {
   } else if (m.type === MessageType.PRE_VOTE) {
     rejectVote(r, MessageType.PRE_VOTE_RESPONSE, m.from);
   } else if (m.type === MessageType.PROPOSE && r.role === Role.LEADER && !isTermBound(m)) {
+    // A term-bound proposal is dropped, because its origin repeats it and it would be applied twice.
     if (r.tracker.get(m.from) !== undefined) proposeForwarded(r, m);
   } else if (isVoteRejection(m)) {
     // A pre-vote rejection carries the sender's term, which may be lower than ours.

@@ -92,7 +92,7 @@ function run(world: World, untilEvent: number): void {
         : driver.isWhole;
     runUntil(isRecovered, RECOVERY_MS);
     if (timeline.executed >= untilEvent) return;
-    if (!isRecovered()) failLiveness('C11', 'the cluster does not recover from harmless accidents');
+    if (!isRecovered()) failLiveness('C13', 'the cluster does not recover from harmless accidents');
     if (checker.hasReportedFork) failSafety('I57', 'a fork was reported after harmless accidents');
     world.coverage.count('recovered');
   }
