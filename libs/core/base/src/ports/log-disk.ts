@@ -33,6 +33,8 @@ export interface LogDisk {
   removeSync(name: string): void;
 
   create(name: string, bytes: number, done: DiskDone): void;
+  /** Lets a `create` in flight finish early. The file gets its full size, but may be slower to write. */
+  expedite?(name: string): void;
   /**
    * Writes the chunks consecutively at `offset`, extending the file if necessary. The data is
    * durable when `done` receives null, and the chunks must not change until then. Only one write

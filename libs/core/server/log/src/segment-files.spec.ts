@@ -1,4 +1,4 @@
-import { LogHarness, entry } from './testing/log-harness.js';
+import { CONF, LogHarness, entry } from './testing/log-harness.js';
 
 const SEGMENT = '0000000000000001.log';
 
@@ -69,4 +69,44 @@ test('a power loss after a process crash damages at most one copy of the mark', 
     h.disk.losePower();
     expect([seed, h.restart()]).toMatchObject([seed, { ok: true, recovered: { lastIndex: 2 } }]);
   }
+});
+
+describe('a preallocation that is too slow', () => {
+  /** The disk finishes a preallocation only if it is expedited. */
+  function slowLog(): LogHarness {
+    const h = new LogHarness();
+    const create = h.disk.create.bind(h.disk);
+    const pending = new Map<string, () => void>();
+    h.disk.create = (name, ...rest) => void pending.set(name, () => create(name, ...rest));
+    const expedite = (name: string): void => {
+      pending.get(name)?.();
+      pending.delete(name);
+    };
+    Object.assign(h.disk, { expedite });
+    h.restart();
+    h.append([entry(1, 1)], { term: 1, vote: 0n, commit: 0 });
+    expect(h.segments()).toEqual([SEGMENT]);
+    return h;
+  }
+
+  test('ends before the active segment is full', () => {
+    const h = slowLog();
+    h.append([entry(2, 1, 'x'.repeat(9_000))]);
+    expect(h.segments()).toHaveLength(2);
+  });
+
+  test('does not delay an append that needs the segment', () => {
+    const h = slowLog();
+    h.append([entry(2, 1, 'x'.repeat(14_000))]);
+    expect(h.restart()).toMatchObject({ ok: true, recovered: { lastIndex: 2 } });
+  });
+
+  test.each(['reset', 'close'])('does not delay %s', (operation) => {
+    const { log, tasks } = slowLog();
+    const done = jest.fn();
+    if (operation === 'close') log.close(done);
+    else log.reset({ index: 9, term: 1, confState: CONF }, (_, published) => published(null), done);
+    tasks.run();
+    expect(done.mock.calls).toEqual([[null]]);
+  });
 });

@@ -2,8 +2,8 @@
  * The log's background work on its files: preallocating the next segment, removing old ones, and
  * writing the mark.
  *
- * A write waits for this only if it needs the next segment before that is ready. Files are removed
- * one at a time, oldest first, and never during a read.
+ * Preallocation is cut short when the segment is about to be needed, so a write waits at most for the
+ * creation of a file. Files are removed one at a time, oldest first, and never during a read.
  */
 import { type DiskFailure, type LogDisk, assert } from '@conclave/base';
 import { Segment } from './entry-index.js';
@@ -23,7 +23,7 @@ export class SegmentFiles {
   /** Called after each background operation, because the log may be waiting for it. */
   readonly #finished: (failure: DiskFailure | null) => void;
   #next: Segment | null = null;
-  #creating = false;
+  #creating: Segment | null = null;
   readonly #retired: Segment[] = [];
   #removing = false;
 
@@ -38,7 +38,7 @@ export class SegmentFiles {
   }
 
   get busy(): boolean {
-    return this.#creating || this.#removing;
+    return this.#creating !== null || this.#removing;
   }
 
   /** The preallocated segment, until `take` is called. */
@@ -47,14 +47,19 @@ export class SegmentFiles {
   }
 
   prepare(sequence: number): void {
-    if (this.#next !== null || this.#creating) return;
-    this.#creating = true;
+    if (this.#next !== null || this.#creating !== null) return;
     const segment = new Segment(sequence, segmentName(sequence));
+    this.#creating = segment;
     this.#disk.create(segment.name, this.#segmentBytes, (failure) => {
-      this.#creating = false;
+      this.#creating = null;
       if (failure === null) this.#next = segment;
       this.#finished(failure);
     });
+  }
+
+  /** Skips the rest of a preallocation in progress. */
+  expedite(): void {
+    if (this.#creating !== null) this.#disk.expedite?.(this.#creating.name);
   }
 
   /** Records that the preallocated segment is now in use. */

@@ -23,6 +23,8 @@ import {
 } from './format/segment-header.js';
 import type { LogOptions } from './types.js';
 
+const NEARLY_FULL = 3 / 4;
+
 export class SegmentWriter {
   readonly #segmentBytes: number;
   readonly #identity: LogIdentity;
@@ -66,6 +68,10 @@ export class SegmentWriter {
   fits(bodyBytes: number): boolean {
     if (this.#previousEnd === 0) return true;
     return alignUp(this.#end + GROUP_HEADER_BYTES + bodyBytes) <= this.#size;
+  }
+
+  get isNearlyFull(): boolean {
+    return this.#end > NEARLY_FULL * this.#size;
   }
 
   /** The space for records in the active segment, or in a new one if `roll`. */

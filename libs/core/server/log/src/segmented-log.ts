@@ -204,10 +204,7 @@ export class SegmentedLog implements DurableLog {
   #writeNext(first: QueuedAppend | QueuedCut): void {
     let bytes = bodyBytes(first, this.#writer.cut.index);
     const roll = !this.#writer.fits(bytes);
-    if (roll && this.#files.next === null) {
-      this.#prepareNext();
-      return;
-    }
+    if (roll && this.#files.next === null) return this.#awaitNext();
 
     const limit = Math.min(GROUP_BYTES_MAX, this.#writer.bodyBytesMax(roll));
     const requests: (QueuedAppend | QueuedCut)[] = [first];
@@ -226,7 +223,7 @@ export class SegmentedLog implements DurableLog {
 
   #seal(): void {
     const roll = !this.#writer.fits(0);
-    if (roll && this.#files.next === null) this.#prepareNext();
+    if (roll && this.#files.next === null) this.#awaitNext();
     else this.#write([], 0, roll);
   }
 
@@ -254,6 +251,7 @@ export class SegmentedLog implements DurableLog {
       this.#files.take(flight.segment);
       this.#prepareNext();
     }
+    if (this.#writer.isNearlyFull) this.#files.expedite();
     this.#lastWriteMs = this.#nowMs ?? 0;
     // Start the next write before running the callbacks. Their appends form the group after it.
     this.#pump();
@@ -274,6 +272,11 @@ export class SegmentedLog implements DurableLog {
     this.#files.prepare(this.#writer.index.active.sequence + 1);
   }
 
+  #awaitNext(): void {
+    this.#prepareNext();
+    this.#files.expedite();
+  }
+
   /** Removes the segments that are entirely before the cut, except for the active one. */
   #removeBelowCut(): void {
     this.#files.removeNext();
@@ -287,10 +290,7 @@ export class SegmentedLog implements DurableLog {
 
   #startReset(request: QueuedReset): void {
     const segment = this.#files.next;
-    if (segment === null) {
-      this.#prepareNext();
-      return;
-    }
+    if (segment === null) return this.#awaitNext();
     this.#queue.shift();
     this.#resetting = true;
     const header = this.#writer.resetHeader(segment.sequence, request.cut);
@@ -330,6 +330,7 @@ export class SegmentedLog implements DurableLog {
 
   #finishClose(done: RequestDone): void {
     if (this.#closed) return;
+    this.#files.expedite();
     if (this.#files.busy || this.#marks.busy) return;
     if (this.#failure === null) {
       if (!this.#writer.sealed) {

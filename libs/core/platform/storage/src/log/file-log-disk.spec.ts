@@ -1,8 +1,10 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
+import { performance } from 'node:perf_hooks';
 import type { DiskFailure } from '@conclave/base';
 import { linuxOnly } from '@conclave/testkit/prerequisites';
 import { FileLogDisk } from './file-log-disk.js';
+import { NODE_FS } from '../files/file-system.js';
 import { faultyFs } from '../testing/faulty-fs.js';
 import { outcome, temporaryDirectory } from '../testing/temporary.js';
 
@@ -22,6 +24,32 @@ test('a new file is zero-filled, and written data can be read back', async () =>
   expect(await outcome((done) => disk.remove('a', done))).toBe('ok');
   expect(disk.list()).toEqual([]);
   expect(await outcome((done) => disk.close(done))).toBe('ok');
+});
+
+test.each([
+  ['a fast disk', 5, 0, 16],
+  ['a disk of 5 MB/s', 52, 0, 9],
+  ['a file that is expedited', 5, 2, 3],
+])('preallocation for %s yields the full size', async (_name, stepMs, expediteAt, expected) => {
+  let writes = 0;
+  const clock = jest
+    .spyOn(performance, 'eventLoopUtilization')
+    .mockImplementation(() => ({ idle: writes * stepMs, active: 0, utilization: 0 }));
+  const counted = <F extends (...args: never[]) => void>(write: F): F =>
+    ((...args) => {
+      if (++writes === expediteAt) disk.expedite('a');
+      write(...args);
+    }) as F;
+  const system = { ...NODE_FS, write: counted(fs.write), writev: counted(fs.writev) };
+  const disk: FileLogDisk = new FileLogDisk(temporaryDirectory(), system);
+  expect(await outcome((done) => disk.create('a', 4e6, done))).toBe('ok');
+  clock.mockRestore();
+  expect([writes, disk.size('a'), disk.areZero(disk.readSync('a', 0, 4e6))]).toEqual([
+    expected,
+    4e6,
+    true,
+  ]);
+  await outcome((done) => disk.close(done));
 });
 
 test('files have mode 0600', async () => {

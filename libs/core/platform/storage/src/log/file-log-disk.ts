@@ -2,13 +2,16 @@
  * Implements `LogDisk` on files. Every write is durable when it completes (log-sync.ts).
  *
  * Segments are preallocated with zeros, so an append changes no file metadata. Preallocation syncs
- * in small steps, so that it never delays an append with a large flush.
+ * in small steps, so that it never delays an append with a large flush. If the segment is needed before
+ * that has finished, or if the disk is so slow that the zeros cost more than they save, the rest
+ * becomes a hole, which also reads as zeros.
  *
  * The first asynchronous failure is permanent, and every later call returns it. The owner must then
  * stop the process. Files are never written through a symbolic link.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
+import { performance } from 'node:perf_hooks';
 import { type DiskDone, type DiskFailure, type LogDisk, assert } from '@conclave/base';
 import { diskError, diskFailure } from '../storage-error.js';
 import {
@@ -23,6 +26,9 @@ import { CopyWatch } from '../files/copy-watch.js';
 import { DSYNC, writeDurably, writeDurablySync } from './log-sync.js';
 
 const FILL_STEP = 256 * 1024;
+/** Preallocation stops if it falls this far behind a pace of 8 MiB/s. One step counts for at most half. */
+const FILL_LAG_MS_MAX = 150;
+const FILL_STEP_MS = 31;
 const FILL_STEP_SYNC = 4 * 1024 * 1024;
 const FILE_MODE = 0o600;
 
@@ -36,6 +42,8 @@ export class FileLogDisk implements LogDisk {
   readonly #fds = new Map<string, number>();
   /** Files with a write in flight. */
   readonly #writing = new Set<string>();
+  /** Files that are being filled with zeros, unless they were expedited. */
+  readonly #filling = new Set<string>();
   #zeros: Uint8Array = new Uint8Array(0);
   #failure: DiskFailure | null = null;
   #inFlight = 0;
@@ -122,10 +130,12 @@ export class FileLogDisk implements LogDisk {
   create(name: string, bytes: number, done: DiskDone): void {
     const end = this.#begin(`create ${name}`, done);
     if (end === null) return;
+    this.#filling.add(name);
     this.#system.open(this.#path(name), CREATE_FLAGS, FILE_MODE, (error, fd) => {
       if (error !== null) return end(error);
       this.#fds.set(name, fd);
-      this.#fill(fd, 0, bytes, (fillError) => {
+      this.#fill(name, 0, bytes, (fillError) => {
+        this.#filling.delete(name);
         if (fillError !== null) return end(fillError);
         this.#system.fsync(fd, (syncError) => {
           if (syncError !== null) end(syncError);
@@ -133,6 +143,10 @@ export class FileLogDisk implements LogDisk {
         });
       });
     });
+  }
+
+  expedite(name: string): void {
+    this.#filling.delete(name);
   }
 
   write(name: string, offset: number, chunks: readonly Uint8Array[], done: DiskDone): void {
@@ -235,16 +249,21 @@ export class FileLogDisk implements LogDisk {
     done(failure);
   }
 
-  #fill(fd: number, at: number, bytes: number, done: (error: unknown) => void): void {
+  #fill(name: string, at: number, bytes: number, done: (error: unknown) => void, lagMs = 0): void {
     if (at >= bytes) {
       done(null);
       return;
     }
+    if (!this.#filling.has(name) || lagMs > FILL_LAG_MS_MAX) at = bytes - 1;
     if (this.#zeros.length < FILL_STEP) this.#zeros = new Uint8Array(FILL_STEP);
     const step = this.#zeros.subarray(0, Math.min(FILL_STEP, bytes - at));
-    writeAll(this.#system, fd, [step], at, (error) => {
-      if (error !== null) done(error);
-      else this.#fill(fd, at + step.length, bytes, done);
+    // Only idle time counts, so that a busy event loop is not mistaken for a slow disk.
+    const idleMs = performance.eventLoopUtilization().idle;
+    writeAll(this.#system, this.#fd(name), [step], at, (error) => {
+      if (error !== null) return done(error);
+      const lateMs = performance.eventLoopUtilization().idle - idleMs - FILL_STEP_MS;
+      const nextLagMs = Math.max(0, lagMs + Math.min(lateMs, FILL_LAG_MS_MAX / 2));
+      this.#fill(name, at + step.length, bytes, done, nextLagMs);
     });
   }
 
