@@ -86,6 +86,8 @@ export interface StoredValueReader {
    * Deleted rows may count until they are reclaimed.
    */
   sizeBytes(): { readonly total: number; readonly inUse: number };
+  /** Frequent flushes of less than this would cost too many files or rewrites. */
+  readonly flushBytesMin?: number;
 }
 
 export interface EngineSize {

@@ -228,6 +228,10 @@ export class RocksEngine implements Engine {
     );
   }
 
+  get flushBytesMin(): number {
+    return this.#sizes.flushBytesMin;
+  }
+
   sizeBytes(): { readonly total: number; readonly inUse: number } {
     if (this.#sizes.isOld) {
       this.#measure().catch((error: unknown) => this.#fail(rocksFailure(error, 'measure')));

@@ -8,6 +8,9 @@ const AGE_MS_MAX = 500;
 /** Overhead per stored row: RocksDB's sequence number and type, and our checksum. */
 const ADDED_BYTES = 8 + 4;
 
+const FLUSH_TABLE_SHARE = 1 / 8;
+const FLUSH_BLOB_SHARE = 1 / 512;
+
 const PROPERTIES = [
   // First, so that a flush that ends in between is counted twice instead of not at all.
   'cur-size-all-mem-tables',
@@ -94,6 +97,13 @@ export class TableSizes {
 
   get blobs(): { readonly bytes: number; readonly garbageBytes: number } {
     return this.#blobs;
+  }
+
+  /** RocksDB may rewrite its tables after every fourth flush, and each flush adds a blob file. */
+  get flushBytesMin(): number {
+    const blobBytes = this.#blobs.bytes - this.#blobs.garbageBytes;
+    const tableBytes = this.#files.inUse - blobBytes;
+    return Math.max(tableBytes * FLUSH_TABLE_SHARE, blobBytes * FLUSH_BLOB_SHARE);
   }
 
   get isOld(): boolean {

@@ -3,6 +3,7 @@ import type { DurableLog } from '@conclave/log';
 import type { Machine } from '@conclave/statemachine';
 import type { ReplicaContext } from '../context.js';
 import type { ReplicaOptions } from '../options.js';
+import { FlushSizer } from './flush-sizer.js';
 import { SpaceReclaim } from './space-reclaim.js';
 
 /** A batch starts once this many bytes are pending, or this long after the last periodic one. */
@@ -39,6 +40,7 @@ export class StateWriter {
   readonly #context: ReplicaContext;
   readonly #events: StateWriterEvents;
   readonly space: SpaceReclaim;
+  readonly flushSizer = new FlushSizer();
   #engine: Engine;
   readonly #log: DurableLog;
   #writing = false;
@@ -87,7 +89,8 @@ export class StateWriter {
   get #flushBytes(): number {
     const { flushBytes } = this.#options;
     const share = this.#engine.sizeBytes().inUse * FLUSH_STATE_SHARE;
-    return Math.min(flushBytes, Math.max(flushBytes * FLUSH_SHARE_MIN, share));
+    const forDisk = Math.max(this.flushSizer.bytesMax, this.#engine.flushBytesMin ?? 0);
+    return Math.min(flushBytes, forDisk, Math.max(flushBytes * FLUSH_SHARE_MIN, share));
   }
 
   /** Starts a batch if enough applied bytes are pending. */
@@ -165,6 +168,8 @@ export class StateWriter {
   flush(): void {
     if (this.#flushing || this.#stopped) return;
     const writtenIndex = this.#written;
+    const [bytes, startMs] = [this.#bytesSinceFlush, this.#context.clock.monotonicMs()];
+    this.flushSizer.flushStarted();
     this.#flushing = true;
     this.#bytesSinceFlush = 0;
     this.#changedMs = null;
@@ -174,6 +179,7 @@ export class StateWriter {
         return;
       }
       this.#flushing = false;
+      this.flushSizer.flushEnded(bytes, this.#context.clock.monotonicMs() - startMs);
       if (writtenIndex > this.#flushed) this.#flushed = writtenIndex;
       this.#cut();
       this.#notifyIdle();

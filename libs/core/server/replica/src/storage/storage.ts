@@ -137,6 +137,7 @@ export class Storage {
         const nowMs = clock.monotonicMs();
         const ms = nowMs - startMs;
         timeline.durable(group, nowMs);
+        this.writer.flushSizer.appended(ms);
         this.#wasSlow = ms >= POLL_MS;
         pollScheduler.markActive(nowMs);
         // With O_DSYNC, one call both writes and syncs, so both metrics have the same value.
