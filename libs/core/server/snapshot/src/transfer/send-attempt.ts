@@ -81,6 +81,7 @@ export class SendAttempt implements OutgoingEvents {
   offer(snapshot: RetainedSnapshot): boolean {
     if (this.#state !== 'capturing') return false;
     this.#state = 'offered';
+    this.#silentTicks = 0;
     this.#snapshot = snapshot;
     const { id, head, format } = snapshot;
     this.#send({
@@ -119,7 +120,9 @@ export class SendAttempt implements OutgoingEvents {
   }
 
   tick(): void {
-    if (this.#state !== 'over' && ++this.#silentTicks >= this.#options.silenceTicksMax) {
+    // A capture waits for this member's disk, and another attempt would only start it again.
+    if (this.#state === 'over' || this.#state === 'capturing') return;
+    if (++this.#silentTicks >= this.#options.silenceTicksMax) {
       this.close('timed out waiting for the receiver');
     }
   }

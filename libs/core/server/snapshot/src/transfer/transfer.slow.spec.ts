@@ -272,6 +272,17 @@ describe('an uninterrupted transfer', () => {
     expect(loopback.chunks).toEqual([0, 1]);
   });
 
+  test('does not time out while the sender captures its state', () => {
+    const loopback = new Loopback({ attemptsMax: 1 });
+    loopback.fill(10);
+    const done = jest.fn();
+    loopback.sender.send(2n, done);
+    loopback.opened();
+    for (let i = 0; i < 100; i++) loopback.sender.tick();
+    loopback.tasks.run();
+    expect(done.mock.calls).toEqual([[meta(10)]]);
+  });
+
   test('does not time out while the receiver verifies a large state', () => {
     const loopback = new Loopback({ silenceTicksMax: 3 });
     loopback.fill(10, 3_000);
