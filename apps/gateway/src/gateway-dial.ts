@@ -43,6 +43,7 @@ export function gatewayDial(options: LinkOptions, ports: LinkPorts, name: string
         const events = repeatingReports(link, socket, options, ports.clock);
         client = new MuxClient(socket, options, events, LINK_CALLS_PORTS);
         if (socket.linkVersion >= LinkVersion.UNARY_FRAMES) client.allowUnary();
+        if (socket.linkVersion >= LinkVersion.AUTH_STATE) client.allowLargeRequests();
         client.needsClientAddresses = socket.needsClientAddresses;
         link.up(client);
         return client;

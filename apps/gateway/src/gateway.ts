@@ -73,7 +73,8 @@ export class Gateway {
     };
     const { clientTls, peerTls, peerTlsAnyServer: anyServer } = config;
     const tls = peerTls ? new Tls(peerTls, { probe: telemetry, anyServer }) : null;
-    const dial = gatewayDial(DEFAULT_LINK_OPTIONS, { ...ports, tls }, config.name);
+    const links = { ...DEFAULT_LINK_OPTIONS, windowGrowthBytes: config.memory.responseBytes >> 3 };
+    const dial = gatewayDial(links, { ...ports, tls }, config.name);
     const ready = (): void => this.#ready();
     const core = new GatewayCore(options, { ...ports, dial, ready }, config.endpoints);
     this.#core = core;

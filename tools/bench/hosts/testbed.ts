@@ -1,4 +1,4 @@
-/** One store on the rig: its members, and a gateway on the client's host. etcd's gateway is its gRPC proxy. */
+/** One store on the rig: its members, and a gateway on the client's host (for etcd, its gRPC proxy). */
 import { randomBytes } from 'node:crypto';
 import * as path from 'node:path';
 import { KvService } from '@conclave/wire';

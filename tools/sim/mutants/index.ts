@@ -8,6 +8,7 @@ import { CALL_MUX } from './call-mux.js';
 import { CLUSTER } from './cluster.js';
 import { CONSENSUS } from './consensus.js';
 import { FAILOVER, FAILOVER_UNIT } from './failover.js';
+import { FIXED_SIZES } from './fixed-sizes.js';
 import { MEMBERSHIP } from './membership.js';
 import type { Mutant } from './mutant.js';
 import { PLACEMENT } from './placement.js';
@@ -49,6 +50,7 @@ const LEVELS = {
     ACCESS_UNIT,
     POLLING_UNIT,
     SERVICE_UNIT,
+    FIXED_SIZES,
     SLOW_HOSTS_UNIT,
   ],
 };

@@ -11,6 +11,8 @@ import {
   type Metadata,
   Status,
   type StatusCode,
+  ReceiveWindow,
+  type WindowBudget,
 } from '@conclave/base';
 
 import {
@@ -19,7 +21,6 @@ import {
   type Expiring,
   FRAME_BYTES_MAX,
   Flag,
-  InboundWindow,
   MessageReader,
   type OutBuffer,
   type StreamWriter,
@@ -33,8 +34,9 @@ import type { ResponseStatus } from './response-header-reader.js';
 export interface ClientCallHost {
   readonly deadlines: DeadlineWheel;
   readonly messageBytesMax: number;
-  /** The receive window of each stream. */
+  /** The initial receive window of each stream. */
   readonly windowBytes: number;
+  readonly windowBudget: WindowBudget;
   /** The connection's send window. */
   outWindow: number;
   /** Writes the request headers. Returns false, and ends the call, if they are invalid. */
@@ -89,7 +91,7 @@ export class Http2ClientCall implements ClientCall, Expiring, OutgoingHeaders, S
   #headerStatus: ResponseStatus | null = null;
   /** The final status, which is delivered after all buffered messages. */
   #end: CallEnd | null = null;
-  readonly inbound: InboundWindow;
+  readonly inbound: ReceiveWindow;
 
   constructor(
     method: string,
@@ -105,7 +107,7 @@ export class Http2ClientCall implements ClientCall, Expiring, OutgoingHeaders, S
     this.#events = events;
     this.#host = host;
     this.#reader = new MessageReader(host.messageBytesMax);
-    this.inbound = new InboundWindow(host.windowBytes);
+    this.inbound = new ReceiveWindow(host.windowBytes, host.windowBudget);
     if (timeoutMs !== null) host.deadlines.add(this, timeoutMs);
   }
 
@@ -180,6 +182,7 @@ export class Http2ClientCall implements ClientCall, Expiring, OutgoingHeaders, S
     this.#isEnded = true;
     if (this.deadlineBucket >= 0) this.#host.deadlines.remove(this);
     this.#output.clear();
+    this.inbound.close();
     this.#host.callEnded(this);
     this.#events.ended(code, message, origin);
   }
@@ -252,7 +255,7 @@ export class Http2ClientCall implements ClientCall, Expiring, OutgoingHeaders, S
     else this.fail(code, message, origin);
   }
 
-  /** Sends WINDOW_UPDATE once half the window is used, unless the call is paused or has ended. */
+  /** Sends WINDOW_UPDATE once part of the window is used, unless the call is paused or has ended. */
   #updateWindow(): void {
     if (this.#isPaused || this.#isEnded || this.#end !== null) return;
     const credit = this.inbound.refill();

@@ -2,7 +2,7 @@
  * The calls of one client connection: queues them until a stream is available, dispatches the
  * server's frames to them, and enforces flow control.
  */
-import { NumberMap, Status } from '@conclave/base';
+import { NumberMap, Status, ReceiveWindow, WindowBudget } from '@conclave/base';
 
 import {
   type ControlQueue,
@@ -13,7 +13,6 @@ import {
   FRAME_HEADER_BYTES,
   Flag,
   Frame,
-  InboundWindow,
   type OutBuffer,
   type PeerSettings,
   STREAM_ID_MAX,
@@ -63,14 +62,15 @@ export interface ClientStreamOwner {
 
 /** The number of calls that may wait for a stream. */
 const WAITING_MAX = 1_000_000;
-/** The connection's receive window is this many stream windows. */
-const STREAMS_IN_WINDOW = 4;
+/** The connection's receive window is this many initial stream windows. */
+const STREAMS_IN_WINDOW = 16;
 
 export class ClientStreams implements ClientCallHost, StreamEvents<ResponseFields> {
   readonly deadlines: DeadlineWheel;
   readonly messageBytesMax: number;
   readonly windowBytes: number;
   readonly connectionWindowBytes: number;
+  readonly windowBudget = new WindowBudget(() => performance.now());
   outWindow = WINDOW_DEFAULT;
   readonly #url: string;
   readonly #owner: ClientStreamOwner;
@@ -80,7 +80,7 @@ export class ClientStreams implements ClientCallHost, StreamEvents<ResponseField
   readonly #waiting = new Set<Http2ClientCall>();
   readonly #encoder: RequestEncoder;
   readonly #writeQueue = new WriteQueue();
-  readonly #inbound: InboundWindow;
+  readonly #inbound: ReceiveWindow;
   #nextId: number;
   #streamsMax = Number.POSITIVE_INFINITY;
   #initialWindow = WINDOW_DEFAULT;
@@ -96,7 +96,7 @@ export class ClientStreams implements ClientCallHost, StreamEvents<ResponseField
     this.#encoder = new RequestEncoder(options.authority, options.isSecure);
     const windowBytes = options.windowBytes * STREAMS_IN_WINDOW;
     this.connectionWindowBytes = Math.min(WINDOW_MAX, Math.max(WINDOW_DEFAULT, windowBytes));
-    this.#inbound = new InboundWindow(this.connectionWindowBytes);
+    this.#inbound = new ReceiveWindow(this.connectionWindowBytes);
   }
 
   /** The number of calls that have a stream. */

@@ -136,6 +136,7 @@ export {
   SessionMetadata,
   withWriteSequence,
 } from './calls/session-protocol.js';
+export { ReceiveWindow, WindowBudget } from './calls/receive-window.js';
 export { SequenceWindow } from './calls/sequence-window.js';
 export {
   ONCE_SUFFIX,

@@ -63,7 +63,11 @@ export class SocketChannel implements ClosableChannel {
     this.#open = open;
     this.#connectTimeoutMs = connectTimeoutMs;
     const deadlines = new DeadlineWheel(() => performance.now(), startInterval);
-    this.#ports = { scheduler: { yieldTo: createImmediateScheduler() }, deadlines };
+    this.#ports = {
+      scheduler: { yieldTo: createImmediateScheduler() },
+      nowMs: () => performance.now(),
+      deadlines,
+    };
   }
 
   open(

@@ -127,7 +127,12 @@ export class CallScheduler {
     this.#enqueue(out);
   }
 
-  /** Returns false if the queued bytes exceed the credit. `drained` is then called later. */
+  /** The receiver chooses the credit, so it must not determine the sender's memory. */
+  #isFull(out: OutboundQueue): boolean {
+    return out.queuedBytes > Math.min(out.credit, this.#options.callCreditBytes);
+  }
+
+  /** Returns false if the call's queue is full. `drained` is then called later. */
   message(out: OutboundQueue, bytes: Message): boolean {
     if (out.isDropped) return true;
     if (this.#queuedBytes > this.#options.linkBytesMax) {
@@ -136,7 +141,7 @@ export class CallScheduler {
     }
     out.items.push(bytes);
     this.addBytes(out, availableBytes(bytes, 0));
-    if (out.queuedBytes <= out.credit) return true;
+    if (!this.#isFull(out)) return true;
     out.needsDrain = true;
     return false;
   }
@@ -230,8 +235,7 @@ export class CallScheduler {
   }
 
   #notifyDrained(out: OutboundQueue): void {
-    if (!out.needsDrain || out.isDropped || out.queuedBytes > out.credit || out.credit === 0)
-      return;
+    if (!out.needsDrain || out.isDropped || this.#isFull(out) || out.credit === 0) return;
     out.needsDrain = false;
     out.events.drained();
   }

@@ -371,3 +371,54 @@ test("counts the messages of paused calls against the connection's memory limit"
   expect(ends.calls).toHaveLength(5);
   expect(codes).toEqual([3, 4, 5].map(() => Status.RESOURCE_EXHAUSTED));
 });
+
+describe('large windows', () => {
+  const KIB = 1024;
+
+  /** Returns the bytes of a 1 MB request that are sent after the server's first `replies` messages. */
+  function sentBytes(ends: MuxPair, replies: number): number {
+    ends.clientSocket.events = {
+      message: (bytes) => void (replies-- > 0 && ends.client.message(bytes)),
+      drained: () => ends.client.drained(),
+      closed() {},
+    };
+    ends.request(new Uint8Array(1e6));
+    ends.loop.run();
+    const frames = ends.clientSocket.sent.flat();
+    return frames.reduce((sum, one) => sum + (one.type === 'data' ? one.fragment.length : 0), 0);
+  }
+
+  function negotiated(respond = echo): MuxPair {
+    const ends = new MuxPair(100, respond);
+    ends.client.allowLargeRequests();
+    ends.server.allowLargeRequests();
+    return ends;
+  }
+
+  test('a large request waits for credit once, or never if that was negotiated', () => {
+    expect(sentBytes(new MuxPair(), 0)).toBe(256 * KIB);
+    expect(sentBytes(new MuxPair(), 1)).toBe(1e6);
+    expect(sentBytes(negotiated(), 0)).toBe(1e6);
+  });
+
+  const open = ({ client }: MuxPair, drained = (): void => {}): ClientCall =>
+    client.open(PUT, EMPTY_METADATA, null, { message() {}, ended() {}, drained });
+
+  test("credit does not enlarge the sender's queue", () => {
+    const [ends, drained] = [negotiated(() => {}), jest.fn()];
+    expect(open(ends, drained).send(new Uint8Array(300 * KIB))).toBe(false);
+    ends.loop.run();
+    expect(drained).toHaveBeenCalledTimes(1);
+  });
+
+  test('a paused call buffers all small messages for which it gave credit', () => {
+    let received = 0;
+    const ends = negotiated((call) => void (received++ === 0 && call.pauseInput()));
+    const [call, message] = [open(ends), new Uint8Array(10)];
+    for (let i = 0; i < 66_000; i++) call.send(message);
+    ends.loop.run();
+    ends.calls[0]?.resumeInput();
+    ends.loop.run();
+    expect(received).toBe(66_000);
+  });
+});

@@ -2,10 +2,9 @@
  * The receiving half of a call: reassembles fragments, buffers messages while the owner is paused,
  * and returns credit.
  *
- * `#allowed` is the sender's remaining credit, and exceeding it is a protocol violation. No credit
- * is returned while paused, which bounds the buffer.
+ * Exceeding the credit is a protocol violation. No credit is returned while paused, which bounds the buffer.
  */
-import { concatBytes, Fifo, ChunkedMessage } from '@conclave/base';
+import { concatBytes, Fifo, ChunkedMessage, type ReceiveWindow } from '@conclave/base';
 import { copyOf } from '@conclave/wire';
 
 /** The bytes that are buffered for all calls of a connection. */
@@ -28,17 +27,19 @@ export interface InboundOwner {
 
 /** Smaller messages are copied, so that retaining one does not pin its whole batch. */
 export const COPY_BYTES_MAX = 16 * 1024;
+const LARGE_BYTES = 128 * 1024;
 /** Limits the messages buffered while paused, because empty ones use no credit. */
 const READY_MAX = 65_536;
+/** A grown window can hold more messages than that, and may if they have this average size. */
+const READY_BYTES_MIN = 4;
 
 export class InboundMessages {
+  /** The credit once a large message has begun, which is held in full anyway. */
+  largeCreditBytes = 0;
   readonly #owner: InboundOwner;
   readonly #budget: LinkBudget;
-  readonly #creditBytes: number;
+  readonly #window: ReceiveWindow;
   readonly #messageBytesMax: number;
-  #allowed: number;
-  /** The bytes received since credit was last returned. */
-  #taken = 0;
   #fragments: Uint8Array[] = [];
   #fragmentBytes = 0;
   readonly #ready = new Fifo<Uint8Array>();
@@ -53,16 +54,15 @@ export class InboundMessages {
   #streamedLeft = 0;
 
   constructor(
-    creditBytes: number,
+    window: ReceiveWindow,
     messageBytesMax: number,
     budget: LinkBudget,
     owner: InboundOwner,
   ) {
-    this.#creditBytes = creditBytes;
+    this.#window = window;
     this.#messageBytesMax = messageBytesMax;
     this.#budget = budget;
     this.#owner = owner;
-    this.#allowed = creditBytes;
   }
 
   /** Passes on the fragments of the next message, which has `length` bytes, as they arrive. */
@@ -75,9 +75,7 @@ export class InboundMessages {
   data(fragment: Uint8Array, last: boolean): 'ok' | 'over-credit' | 'bad-order' | 'too-large' {
     if (this.#dropped) return 'ok';
     if (this.#finish !== null) return 'bad-order';
-    this.#allowed -= fragment.length;
-    if (this.#allowed < 0) return 'over-credit';
-    this.#taken += fragment.length;
+    if (!this.#window.take(fragment.length)) return 'over-credit';
     const onFragment = this.#onFragment;
     if (onFragment !== null) {
       this.#streamedLeft -= fragment.length;
@@ -93,9 +91,11 @@ export class InboundMessages {
       const held = this.#budget.held > this.#budget.max;
       if (this.#fragmentBytes > this.#messageBytesMax || held) return 'too-large';
       if (last) this.#acceptFragments();
+      else if (this.#fragmentBytes > LARGE_BYTES) this.#window.growTo(this.largeCreditBytes);
     }
     const isTooMuch = this.#readyBytes > 0 && this.#budget.held > this.#budget.max;
-    if (isTooMuch || this.#ready.length > READY_MAX) return 'too-large';
+    const readyMax = Math.max(READY_MAX, this.#readyBytes / READY_BYTES_MIN);
+    if (isTooMuch || this.#ready.length > readyMax) return 'too-large';
     this.#giveCredit();
     return 'ok';
   }
@@ -123,11 +123,8 @@ export class InboundMessages {
   }
 
   #giveCredit(): void {
-    if (this.#paused || this.#dropped || this.#taken * 4 < this.#creditBytes) return;
-    const bytes = this.#taken;
-    this.#taken = 0;
-    this.#allowed += bytes;
-    this.#owner.credit(bytes);
+    const bytes = this.#paused || this.#dropped ? 0 : this.#window.refill();
+    if (bytes > 0) this.#owner.credit(bytes);
   }
 
   /** True if only part of a message has arrived. */
@@ -177,6 +174,7 @@ export class InboundMessages {
   drop(): void {
     if (this.#dropped) return;
     this.#dropped = true;
+    this.#window.close();
     this.#budget.held -= this.#fragmentBytes + this.#readyBytes;
     this.#fragments = [];
     this.#fragmentBytes = 0;

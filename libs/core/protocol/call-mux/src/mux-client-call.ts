@@ -10,8 +10,10 @@ import {
   type Expiring,
   type ChunkedMessage,
   type Metadata,
+  ReceiveWindow,
   Status,
   type StatusCode,
+  type WindowBudget,
 } from '@conclave/base';
 import { copyOf } from '@conclave/wire';
 import type { CallScheduler } from './call-scheduler.js';
@@ -24,6 +26,8 @@ export interface MuxClientContext {
   readonly options: CallsOptions;
   readonly scheduler: CallScheduler;
   readonly budget: LinkBudget;
+  readonly windowBudget: WindowBudget | null;
+  requestCreditBytes: number;
   readonly deadlines: DeadlineWheel | null;
   /** Reports that the call has finished. */
   onFinished(call: MuxClientCall): void;
@@ -42,7 +46,7 @@ export class MuxClientCall implements ClientCall, OutboundEvents, InboundOwner, 
     this.callId = callId;
     this.#events = events;
     this.#context = context;
-    this.#out = new OutboundQueue(callId, context.options.callCreditBytes, this);
+    this.#out = new OutboundQueue(callId, context.requestCreditBytes, this);
   }
 
   get isHeld(): boolean {
@@ -170,9 +174,9 @@ export class MuxClientCall implements ClientCall, OutboundEvents, InboundOwner, 
   }
 
   #input(): InboundMessages {
-    const { options, budget } = this.#context;
+    const { options, budget, windowBudget } = this.#context;
     this.#in ??= new InboundMessages(
-      options.callCreditBytes,
+      new ReceiveWindow(options.callCreditBytes, windowBudget),
       options.responseBytesMax,
       budget,
       this,

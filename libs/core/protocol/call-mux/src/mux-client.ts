@@ -21,6 +21,7 @@ import {
   Status,
   type StatusCode,
   type UnaryClientCall,
+  WindowBudget,
 } from '@conclave/base';
 import {
   EtcdError,
@@ -38,7 +39,7 @@ import { CallScheduler } from './call-scheduler.js';
 import { COPY_BYTES_MAX, LinkBudget } from './inbound.js';
 import type { FrameSocketEvents, MessageSocket } from './message-socket.js';
 import { MuxClientCall, type MuxClientContext } from './mux-client-call.js';
-import type { CallsOptions, CallsPorts } from './options.js';
+import { type CallsOptions, type CallsPorts, LARGE_REQUEST_CREDITS } from './options.js';
 import { readFrames } from './read-frames.js';
 
 const CALL_ID_END = 0x1_0000_0000;
@@ -89,6 +90,8 @@ export class MuxClient implements Channel, FrameSocketEvents {
       options,
       scheduler: this.#scheduler,
       budget: new LinkBudget(options.linkBytesMax),
+      windowBudget: ports.nowMs ? new WindowBudget(ports.nowMs, options.windowGrowthBytes) : null,
+      requestCreditBytes: options.callCreditBytes,
       deadlines: ports.deadlines,
       onFinished: (call) => this.#onFinished(call),
     };
@@ -118,6 +121,11 @@ export class MuxClient implements Channel, FrameSocketEvents {
   /** Enables single-frame calls. The server must support them. */
   allowUnary(): void {
     this.#scheduler.allowUnary();
+  }
+
+  /** Lets a request of up to 2 MiB be sent without waiting for credit. Both sides must call this first. */
+  allowLargeRequests(): void {
+    this.#context.requestCreditBytes = LARGE_REQUEST_CREDITS * this.#options.callCreditBytes;
   }
 
   /** Holds new calls until the server's `welcome` arrives. */

@@ -1,6 +1,7 @@
 /** The server side of one call: connects its handler to the frames of the connection. */
 import {
   type CallHandler,
+  ReceiveWindow,
   type RequestHeaders,
   type DeadlineWheel,
   type Expiring,
@@ -14,7 +15,7 @@ import {
 import { EtcdError, copyOf } from '@conclave/wire';
 import type { CallScheduler } from './call-scheduler.js';
 import { COPY_BYTES_MAX, InboundMessages, type InboundOwner, type LinkBudget } from './inbound.js';
-import type { CallsOptions } from './options.js';
+import { type CallsOptions, LARGE_REQUEST_CREDITS } from './options.js';
 import { OutboundQueue, type OutboundEvents } from './outbound.js';
 
 export const DEADLINE_TEXT = 'context deadline exceeded';
@@ -24,6 +25,7 @@ export interface MuxServerContext {
   readonly scheduler: CallScheduler;
   readonly budget: LinkBudget;
   readonly deadlines: DeadlineWheel | null;
+  requestCreditBytes: number;
   /** Whether the client supports `length` frames. */
   sendsLengths: boolean;
   /** Reports that no more frames will be sent for the call. */
@@ -217,13 +219,15 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
   }
 
   #input(): InboundMessages {
-    const { options, budget } = this.#context;
-    this.#in ??= new InboundMessages(
-      options.callCreditBytes,
+    if (this.#in !== null) return this.#in;
+    const { options, budget, requestCreditBytes } = this.#context;
+    this.#in = new InboundMessages(
+      new ReceiveWindow(requestCreditBytes),
       options.requestBytesMax,
       budget,
       this,
     );
+    this.#in.largeCreditBytes = LARGE_REQUEST_CREDITS * options.callCreditBytes;
     return this.#in;
   }
 

@@ -35,7 +35,7 @@ import { CallScheduler } from './call-scheduler.js';
 import { ReceivedHeaderTable, type ReceivedHeaders } from './header-table.js';
 import { LinkBudget } from './inbound.js';
 import type { FrameSocketEvents, MessageSocket } from './message-socket.js';
-import type { CallsOptions, CallsPorts } from './options.js';
+import { type CallsOptions, type CallsPorts, LARGE_REQUEST_CREDITS } from './options.js';
 import { readFrames } from './read-frames.js';
 
 const UNKNOWN_HEADERS_TEXT = 'the call refers to headers that were never sent';
@@ -81,6 +81,7 @@ export class MuxServer implements FrameSocketEvents, UnaryResponder {
       scheduler: this.#scheduler,
       budget: new LinkBudget(options.linkBytesMax),
       deadlines: ports.deadlines,
+      requestCreditBytes: options.callCreditBytes,
       sendsLengths: false,
       onFinished: (callId) => this.#calls.delete(callId),
     };
@@ -117,6 +118,11 @@ export class MuxServer implements FrameSocketEvents, UnaryResponder {
   /** Announces the length of streamed responses. The client must support that. */
   allowLengths(): void {
     this.#context.sendsLengths = true;
+  }
+
+  /** Lets a request of up to 2 MiB be sent without waiting for credit. Both sides must call this first. */
+  allowLargeRequests(): void {
+    this.#context.requestCreditBytes = LARGE_REQUEST_CREDITS * this.#options.callCreditBytes;
   }
 
   /** Requests that the client open no more calls and close the connection after its last one. */

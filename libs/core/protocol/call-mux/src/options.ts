@@ -15,10 +15,17 @@ export interface CallsOptions {
   readonly callsMax: number;
   /** The limit on bytes buffered for all calls, in each direction. */
   readonly linkBytesMax: number;
+  /** The total by which the windows of a client's responses may grow. See `WindowBudget`. */
+  readonly windowGrowthBytes?: number;
 }
+
+/** A large request gets this many times `callCreditBytes`; with `allowLargeRequests`, from its start. */
+export const LARGE_REQUEST_CREDITS = 8;
 
 export interface CallsPorts {
   readonly scheduler: Scheduler;
+  /** A monotonic clock. With it, the windows of a client's responses grow with the distance. */
+  readonly nowMs?: () => number;
   /** Enforces deadlines. Null if the code that opens the calls enforces them. */
   readonly deadlines: DeadlineWheel | null;
   /** Rate-limits the peer's cancellations. Returning false closes the connection. */

@@ -34,7 +34,7 @@ export {
   WriteQueue,
   WriteResult,
 } from './http2/write-queue.js';
-export { ControlQueue, InboundWindow } from './http2/control-queue.js';
+export { ControlQueue } from './http2/control-queue.js';
 export { FrameParser } from './http2/frame-parser.js';
 export type { PeerSettings } from './http2/settings.js';
 export {

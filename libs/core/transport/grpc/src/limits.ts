@@ -22,7 +22,7 @@ export interface GrpcLimits {
    * are refused above it, because one-byte indexed fields could otherwise exhaust memory.
    */
   readonly heldMetadataBytesMax: number;
-  /** The receive window of a stream, and the queue size at which `send` returns false. */
+  /** The initial receive window of a stream, and the queue size at which `send` returns false. */
   readonly callCreditBytes: number;
   /** A call whose handler ignores backpressure ends once this much is queued. */
   readonly callQueueBytesMax: number;

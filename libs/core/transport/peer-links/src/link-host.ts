@@ -62,6 +62,7 @@ export class LinkHost {
     );
     if (socket.linkVersion >= LinkVersion.UNARY_FRAMES) link.allowUnary();
     if (socket.linkVersion >= LinkVersion.STATE_FILES) link.allowLengths();
+    if (socket.linkVersion >= LinkVersion.AUTH_STATE) link.allowLargeRequests();
     this.#links.set(link, socket.linkVersion);
     const { clock } = this.#ports;
     if (hello.role === 'gateway') {

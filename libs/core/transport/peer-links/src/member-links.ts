@@ -64,6 +64,7 @@ export class MemberLinks {
         };
         entry.channel = new MuxClient(socket, this.#options, owner, LINK_CALLS_PORTS);
         if (socket.linkVersion >= LinkVersion.UNARY_FRAMES) entry.channel.allowUnary();
+        if (socket.linkVersion >= LinkVersion.AUTH_STATE) entry.channel.allowLargeRequests();
         return entry.channel;
       },
       refused() {},

@@ -74,5 +74,6 @@ export const DEFAULT_LINK_OPTIONS: LinkOptions = Object.freeze({
 /** Links enforce no deadlines. The caller does: the router, or the forwarding member. */
 export const LINK_CALLS_PORTS: CallsPorts = Object.freeze({
   scheduler: { yieldTo: (task: () => void) => void setImmediate(task) },
+  nowMs: () => performance.now(),
   deadlines: null,
 });

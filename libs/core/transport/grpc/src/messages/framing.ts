@@ -55,6 +55,11 @@ export class MessageReader {
     return this.#failure;
   }
 
+  /** The length of the message that has partly arrived, or -1. */
+  get pendingLength(): number {
+    return this.#length;
+  }
+
   /** True if the input so far ends inside a message. */
   get isInside(): boolean {
     return this.#prefixBytes > 0 || this.#length >= 0;

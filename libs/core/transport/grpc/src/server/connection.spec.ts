@@ -482,13 +482,35 @@ test('resets a stream that exceeds its flow-control window', () => {
   expect(wire.calls[0]?.cancelled).toBe(true);
 });
 
+test('a large request widens the windows of open and later streams to 2 MiB, once', () => {
+  const wire = new Wire().feed(HELLO, HANG);
+  wire.calls[0]?.call.pauseInput();
+  wire.transcript();
+  const start = message(Buffer.alloc(1e6)).subarray(0, 100);
+  for (const id of [3, 5]) wire.feed(headers(id, requestTo('Hang')), data(id, start));
+  const settings = wire.frames().filter(({ type }) => type === Frame.SETTINGS);
+  expect(settings.map(({ payload }) => [...payload])).toEqual([
+    [...setting(Setting.INITIAL_WINDOW_SIZE, 2 << 20)],
+  ]);
+  wire.feed(headers(7, requestTo('Hang')), data(7, []));
+  wire.calls[3]?.call.pauseInput();
+  const resets = (): string[] => wire.transcript().filter((line) => line.startsWith('RST'));
+  for (const id of [1, 7]) {
+    const chunk = data(id, message(Buffer.alloc(16_384 - 5)));
+    for (let i = 0; i < 128; i++) wire.feed(chunk);
+    expect(resets()).toEqual([]);
+    wire.feed(chunk);
+    expect(resets()).toEqual([`RST ${id} FLOW_CONTROL_ERROR`]);
+  }
+});
+
 test('sends window updates while the handler reads, but not while it is paused', () => {
   const updates = (wire: Wire): number =>
     wire.frames().filter(({ type, id }) => type === Frame.WINDOW_UPDATE && id === 1).length;
   const reading = new Wire().feed(HELLO, HANG);
   const fullFrame = message(Buffer.alloc(16_384 - 5));
   for (let i = 0; i < 64; i++) reading.feed(data(1, fullFrame));
-  expect(updates(reading)).toBe(8);
+  expect(updates(reading)).toBe(16);
   reading.calls[0]?.call.pauseInput();
   for (let i = 0; i < 12; i++) reading.feed(data(1, fullFrame));
   expect(updates(reading)).toBe(0);

@@ -4,6 +4,7 @@
  */
 import {
   type CallHandler,
+  ReceiveWindow,
   type RequestHeaders,
   type ChunkedMessage,
   type ServerCall,
@@ -16,7 +17,6 @@ import {
 import { type FramingFailure, MessageReader } from '../messages/framing.js';
 import type { CallEncoding } from '../messages/metadata.js';
 import { type ServerCallHost, ServerStream } from './server-stream.js';
-import { InboundWindow } from '../http2/control-queue.js';
 
 function framingStatus(failure: FramingFailure): readonly [StatusCode, string] {
   switch (failure.type) {
@@ -47,7 +47,7 @@ export interface HttpCall extends ServerCall {
 
 export class Http2ServerCall extends ServerStream implements HttpCall {
   readonly headers: RequestHeaders;
-  readonly inbound: InboundWindow;
+  readonly inbound: ReceiveWindow;
   readonly #reader: MessageReader;
   #events: ServerCallEvents | null = null;
   #isPaused = false;
@@ -65,7 +65,7 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
     super(id, form.contentType, outWindow, host);
     this.headers = headers;
     this.isInputEnded = false;
-    this.inbound = new InboundWindow(host.limits.callCreditBytes);
+    this.inbound = new ReceiveWindow(host.receiveWindowBytes);
     const isHttp = form.contentType === '';
     this.#reader = new MessageReader(host.limits.messageBytesMax, form.isGzip, isHttp);
   }
@@ -157,6 +157,7 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
     if (this.isOpen) {
       this.#reader.push(bytes, lo, hi);
       this.#deliver();
+      if (this.#reader.pendingLength > this.host.receiveWindowBytes) this.host.widenWindows();
     }
     this.#updateWindow();
   }
@@ -166,7 +167,7 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
     this.#deliver();
   }
 
-  /** Sends WINDOW_UPDATE once half the window is used, unless the handler has paused. */
+  /** Sends WINDOW_UPDATE once part of the window is used, unless the handler has paused. */
   #updateWindow(): void {
     if (this.isInputEnded || this.isClosed || (this.#isPaused && this.isOpen)) return;
     const credit = this.inbound.refill();

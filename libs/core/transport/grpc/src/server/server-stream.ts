@@ -43,6 +43,10 @@ export interface ServerCallHost {
   readonly encoder: ResponseEncoder;
   /** The connection's send window. */
   outWindow: number;
+  /** The receive window of each stream. */
+  readonly receiveWindowBytes: number;
+  /** Reports a request that is larger than `receiveWindowBytes`. */
+  widenWindows(): void;
   /** Schedules `call.write` at the end of this event-loop iteration. */
   scheduleWrite(call: ServerStream): void;
   /** Adjusts the connection's count of queued bytes. `bytes` may be negative. */

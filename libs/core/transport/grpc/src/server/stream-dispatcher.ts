@@ -2,13 +2,13 @@
  * The streams of one server connection: opens them, dispatches their frames, and enforces the
  * stream states and flow control of RFC 9113.
  */
-import { Status } from '@conclave/base';
+import { ReceiveWindow, Status } from '@conclave/base';
 import { TokenBucket } from '@conclave/sockets';
 
-import { type ControlQueue, InboundWindow } from '../http2/control-queue.js';
+import type { ControlQueue } from '../http2/control-queue.js';
 import type { DeadlineWheel } from '../deadlines.js';
 import type { FloodCounters, PingPolicy } from './floods.js';
-import { ErrorCode, WINDOW_DEFAULT, WINDOW_MAX } from '../http2/frames.js';
+import { ErrorCode, Setting, WINDOW_DEFAULT, WINDOW_MAX } from '../http2/frames.js';
 import { ResponseEncoder } from '../hpack/hpack-encoder.js';
 import type { GrpcLimits } from '../limits.js';
 import { EMPTY_HEADERS, PLAIN_ENCODING } from '../messages/metadata.js';
@@ -49,6 +49,7 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
   readonly encoder = new ResponseEncoder();
   outWindow = WINDOW_DEFAULT;
   initialWindow = WINDOW_DEFAULT;
+  receiveWindowBytes: number;
   queuedBytes = 0;
   readonly #owner: StreamOwner;
   readonly #control: ControlQueue;
@@ -58,11 +59,13 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
   readonly #writeQueue = new WriteQueue();
   readonly #unary = new UnaryDispatcher(this, this.#streams);
   readonly #opened: TokenBucket | null;
-  readonly #inbound: InboundWindow;
+  /** Refilled as bytes arrive, so a paused call blocks only its own stream. */
+  readonly #inbound: ReceiveWindow;
 
   constructor(owner: StreamOwner, openedMs: number) {
     const { limits } = owner;
     this.limits = limits;
+    this.receiveWindowBytes = limits.callCreditBytes;
     this.deadlines = owner.deadlines;
     this.#owner = owner;
     this.#control = owner.control;
@@ -70,7 +73,7 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
     this.#pings = owner.pings;
     const perSecond = limits.callsPerSecond;
     this.#opened = perSecond > 0 ? new TokenBucket(perSecond, perSecond, openedMs) : null;
-    this.#inbound = new InboundWindow(limits.connectionWindowBytes);
+    this.#inbound = new ReceiveWindow(limits.connectionWindowBytes);
   }
 
   get size(): number {
@@ -128,6 +131,21 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
       if (change > 0 && call.queuedBytes > 0) this.scheduleWrite(call);
     }
     return true;
+  }
+
+  /**
+   * Lets a client that sends large requests send each at once, instead of one window per round trip. A stream
+   * must be able to hold a complete message anyway, so the bound on its memory does not change much.
+   */
+  widenWindows(): void {
+    const more = (this.limits.connectionWindowBytes >> 1) - this.receiveWindowBytes;
+    if (more <= 0) return;
+    this.receiveWindowBytes += more;
+    for (const call of this.#streams.calls.values()) {
+      if (call instanceof Http2ServerCall) call.inbound.widen(more);
+    }
+    this.#control.settings([[Setting.INITIAL_WINDOW_SIZE, this.receiveWindowBytes]]);
+    this.#owner.markDirty();
   }
 
   onWindowUpdate(id: number, increment: number): void {
