@@ -113,7 +113,7 @@ export class RevisionTimes {
     if (next.revision === revision) return next.timeMs;
     const last = this.#moments[after - 1];
     if (last === undefined) return 0;
-    // Interpolate linearly between the two samples. Across a revision gap, this gives the sample on the same side.
+    // Interpolate linearly. Across a revision gap, this gives the sample on the same side.
     const fraction = (revision - last.revision) / (next.revision - last.revision);
     return last.timeMs + fraction * (next.timeMs - last.timeMs);
   }

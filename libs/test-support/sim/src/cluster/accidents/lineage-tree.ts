@@ -37,7 +37,7 @@ export class LineageNode {
   /** The key that a client wrote with this entry, or null. */
   readonly write: string | null;
   readonly children = new Map<string, LineageNode>();
-  /** True for a restore, a forced entry or a leader's recovery, if the feature number allows a revision gap. */
+  /** True for a restore, a forced entry or a leader's recovery, if the feature number allows a gap. */
   isRecovery = false;
   /** Whether `write` was applied without an error. */
   hasKey = false;
