@@ -50,7 +50,9 @@ async function restoreAll(cluster: TestCluster, file: string, more: string[] = [
     );
     expect(restored).toMatchObject({
       code: 0,
-      stderr: more.includes('--bump-revision') ? '' : WARNING,
+      stderr: more.includes('--bump-revision')
+        ? expect.stringContaining('if the cluster was recovered after this backup')
+        : WARNING,
     });
   }
 }
