@@ -43,8 +43,7 @@ func service(prefix, directory, password string, endpoints []string) {
 	t := newTrial(prefix)
 	t.clients = append(t.clients, client)
 	// The trial has no lease: each renewal opens a stream, for which the client would log in again.
-	quiet := client.Watch(ctx, "quiet/"+prefix, clientv3.WithProgressNotify(), clientv3.WithCreatedNotify())
-	<-quiet
+	quiet := openWatch(client, "quiet/"+prefix)
 
 	stop := make(chan struct{})
 	t.requests.Go(func() { t.generate(stop) })
@@ -67,6 +66,19 @@ func service(prefix, directory, password string, endpoints []string) {
 		t.record("watch", 0, err)
 	}
 	fmt.Println(string(must(json.Marshal(t.result))))
+}
+
+// openWatch makes several attempts, because with authentication, etcd's proxy leaves some unanswered.
+func openWatch(client *clientv3.Client, key string) (watch clientv3.WatchChan) {
+	for range 5 {
+		ctx, cancel := context.WithCancel(context.Background())
+		timer := time.AfterFunc(time.Second, cancel)
+		watch = clientv3.NewWatcher(client).Watch(ctx, key, clientv3.WithProgressNotify(), clientv3.WithCreatedNotify())
+		if response := <-watch; timer.Stop() && response.Created {
+			break
+		}
+	}
+	return watch
 }
 
 // contend acquires and releases a lock through the Lock service. Its messages are defined in etcd's
