@@ -1,9 +1,9 @@
 /** Describes how a membership change would affect quorum and fault tolerance. */
-import { hexId, parsePeerUrls } from '@conclave/base';
+import { hexId, parsePeerUrls, quorumOf } from '@conclave/base';
 import type { Member } from '@conclave/wire';
 import { type MemberFacts, type MemberStatusFacts, memberDisplayName } from './facts.js';
 import { type FaultTolerance, faultTolerance, responded } from './fault-tolerance.js';
-import { isMemberUp, quorumSize, reportsLeadership, isStandby } from './member-state.js';
+import { isMemberUp, reportsLeadership, isStandby } from './member-state.js';
 import { exampleUrl } from './url-schemes.js';
 import { listOf } from './wording.js';
 
@@ -180,7 +180,7 @@ function runningMemberBlocker(
 function quorumBlocker(statuses: readonly MemberStatusFacts[]): string | null {
   const voters = statuses.filter((s) => !s.member.isLearner);
   const alive = voters.filter((s) => s.status !== null).length;
-  const needed = quorumSize(voters.length);
+  const needed = quorumOf(voters.length);
   if (alive >= needed) return null;
   const unreachable = voters.filter((s) => s.status === null).map((s) => hexId(s.member.ID));
   return (

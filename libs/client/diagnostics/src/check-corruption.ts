@@ -1,8 +1,8 @@
 /** Checks that the members have the same data, and whether a member that differs can be replaced. */
-import { escapeText, hexId, shellWord } from '@conclave/base';
+import { escapeText, hexId, shellWord, quorumOf } from '@conclave/base';
 import { AlarmType } from '@conclave/wire';
 import { type ClusterFacts, type Finding, type MemberFacts, memberDisplayName } from './facts.js';
-import { isMemberUp, quorumSize } from './member-state.js';
+import { isMemberUp } from './member-state.js';
 
 type Advice = Pick<Finding, 'cure' | 'isBlocked'>;
 
@@ -19,7 +19,7 @@ function replacementAdvice(
 ): Advice {
   const voters = members.filter(({ member }) => !member.isLearner);
   const intact = voters.filter((other) => !suspects.includes(other));
-  const quorum = quorumSize(voters.length);
+  const quorum = quorumOf(voters.length);
   if (intact.length < quorum) return COMPARE_WITH_BACKUP;
   if (intact.filter((other) => isMemberUp(other, members)).length < quorum) {
     const cure = 'restart the unreachable members first, because the quorum depends on this member';

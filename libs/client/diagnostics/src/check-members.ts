@@ -1,5 +1,5 @@
 /** Checks quorum, member reachability, leadership and replication lag. */
-import { hexId } from '@conclave/base';
+import { hexId, quorumOf } from '@conclave/base';
 import { noQuorumFinding } from './check-quorum.js';
 import { type ClusterFacts, type Finding, type MemberFacts, memberDisplayName } from './facts.js';
 import type { MetricsText } from './metrics-text.js';
@@ -8,7 +8,6 @@ import {
   isConnectedToPeer,
   isMemberUp,
   applyLag,
-  quorumSize,
   isStandby,
   standbyLag,
 } from './member-state.js';
@@ -24,7 +23,7 @@ export function checkMembers(facts: ClusterFacts): readonly Finding[] {
   const voters = members.filter(({ member }) => !member.isLearner);
   const unreachable = voters.filter((one) => !isMemberUp(one, members));
   const alive = voters.length - unreachable.length;
-  const reachesQuorum = alive >= quorumSize(voters.length);
+  const reachesQuorum = alive >= quorumOf(voters.length);
   // A successful test request proves a quorum, even if the members cannot be reached from this host.
   const hasQuorum = reachesQuorum || facts.readFault === '' || facts.writeFault === '';
   const isHidden = (one: MemberFacts): boolean =>
@@ -90,7 +89,7 @@ function checkReachability(
       },
     ];
   }
-  const spare = alive - quorumSize(voters);
+  const spare = alive - quorumOf(voters);
   const level = spare > 0 || member.isLearner ? 'warning' : 'trouble';
   if (member.name === '' && !isConnectedToPeer(one, all)) {
     return [

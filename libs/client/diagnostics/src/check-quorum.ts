@@ -1,7 +1,7 @@
 /** The findings for a lost quorum and a forked history, and the advice that they rule out. */
-import { hexId } from '@conclave/base';
+import { hexId, quorumOf } from '@conclave/base';
 import { type Finding, type MemberFacts, memberDisplayName } from './facts.js';
-import { parseStatusErrors, quorumSize } from './member-state.js';
+import { parseStatusErrors } from './member-state.js';
 import { listOf } from './wording.js';
 
 /** What to do if restarting the members is not possible. */
@@ -14,7 +14,7 @@ export function noQuorumFinding(voters: number, unreachable: readonly string[]):
     level: 'trouble',
     code: 'no-quorum',
     rejectsWrites: 'cluster',
-    what: `quorum is lost: ${voters - unreachable.length} of ${voters} voting members available, ${quorumSize(voters)} required`,
+    what: `quorum is lost: ${voters - unreachable.length} of ${voters} voting members available, ${quorumOf(voters)} required`,
     why: 'writes, linearizable reads and membership changes fail',
     cure: `restart the unreachable members (${unreachable.join(', ')}) with their existing data directories; ${RECOVERY_ADVICE}`,
   };

@@ -1,7 +1,7 @@
 /** Checks for causes of failing writes other than quorum, leadership and alarms. */
-import { escapeText } from '@conclave/base';
+import { escapeText, quorumOf } from '@conclave/base';
 import { type ClusterFacts, type Finding, memberDisplayName } from './facts.js';
-import { mostCurrent, parseStatusErrors, quorumSize } from './member-state.js';
+import { mostCurrent, parseStatusErrors } from './member-state.js';
 
 const MIGRATING: Finding = {
   level: 'trouble',
@@ -30,7 +30,7 @@ export function checkStatusErrors({ members }: ClusterFacts): readonly Finding[]
   const stalled = members.filter((one) => parseStatusErrors(one).isDiskStalled);
   const voters = members.filter(({ member }) => !member.isLearner);
   const unaffected = voters.filter((one) => !stalled.includes(one));
-  const scope = unaffected.length < quorumSize(voters.length) ? 'cluster' : 'member';
+  const scope = unaffected.length < quorumOf(voters.length) ? 'cluster' : 'member';
   const disks = stalled.map((one): Finding => ({
     level: 'trouble',
     code: 'disk-stalled',

@@ -1,11 +1,11 @@
 /** Computes a cluster's fault tolerance, and whether a member can be restarted safely. */
+import { quorumOf } from '@conclave/base';
 import { type MemberFacts, memberDisplayName } from './facts.js';
 import {
   LAG_MAX,
   applyLag,
   isMemberUp,
   parseStatusErrors,
-  quorumSize,
   reportsLeadership,
 } from './member-state.js';
 import { plural } from './wording.js';
@@ -30,7 +30,7 @@ export function faultTolerance(members: readonly MemberFacts[]): FaultTolerance 
   const voting = members.filter(({ member }) => !member.isLearner);
   const responding = voting.filter(responded);
   const [voters, available] = [voting.length, responding.length];
-  const quorum = quorumSize(voters);
+  const quorum = quorumOf(voters);
   const ready = responding.filter((one) => whyNotReady(one, members) === null).length;
   const spare = available < quorum ? available - quorum : Math.max(0, ready - quorum);
   return { voters, available, quorum, spare, text: toleranceText(spare, ready < voters) };
@@ -84,7 +84,7 @@ function quorumBlocker(one: MemberFacts, members: readonly MemberFacts[]): Resta
   if (voters.length === 1) return { may: 'no', because: 'it is the only voting member' };
   const others = voters.filter((other) => other !== one);
   const problems = others.flatMap((other) => whyNotReady(other, members) ?? []);
-  const surplus = others.length - problems.length - quorumSize(voters.length);
+  const surplus = others.length - problems.length - quorumOf(voters.length);
   if (surplus < 0) {
     const reasons = problems.length === 0 ? '' : ` (${problems.join(', ')})`;
     return { may: 'no', because: `the cluster would have no quorum${reasons}` };

@@ -68,7 +68,6 @@ export {
   learnerProgress,
   parseStatusErrors,
   reportsLeadership,
-  quorumSize,
 } from './member-state.js';
 export {
   type PrefixQuota,

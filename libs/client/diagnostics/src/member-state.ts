@@ -6,10 +6,6 @@ import type { MemberFacts, MemberStatusFacts } from './facts.js';
 /** The apply backlog, in entries, above which a member rejects requests. */
 export const LAG_MAX = 5_000;
 
-export function quorumSize(voters: number): number {
-  return Math.floor(voters / 2) + 1;
-}
-
 /** Reports whether the member responded or a peer is connected to it. */
 export function isMemberUp(one: MemberFacts, all: readonly MemberFacts[]): boolean {
   return one.url !== null || isConnectedToPeer(one, all);

@@ -1,5 +1,5 @@
 /** The status of an upgrade, for `conclavectl upgrade status`, `doctor` and the console. */
-import { escapeText } from '@conclave/base';
+import { escapeText, quorumOf } from '@conclave/base';
 import { type Finding, type MemberFacts, memberDisplayName } from './facts.js';
 import { isStandby } from './member-state.js';
 import { listOf, plural } from './wording.js';
@@ -59,7 +59,7 @@ export function upgradeStatus(members: readonly UpgradeMember[]): UpgradeStatus 
     (one) => supportedFeature(one) === null && !isStandby(one, members),
   );
   const voters = members.filter(({ member }) => !member.isLearner);
-  const hasQuorum = 2 * voters.filter((one) => !silent.includes(one)).length > voters.length;
+  const hasQuorum = voters.filter((one) => !silent.includes(one)).length >= quorumOf(voters.length);
 
   let state: UpgradeStatus['state'] = older.length > 0 ? 'in-progress' : 'pending';
   if (!pending.includes(1)) state = 'finalized';

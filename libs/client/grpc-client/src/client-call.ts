@@ -18,7 +18,7 @@ import {
 import {
   CallOutput,
   type DeadlineWheel,
-  type Expiring,
+  type Timer,
   FRAME_BYTES_MAX,
   Flag,
   MessageReader,
@@ -59,13 +59,13 @@ interface CallEnd extends ResponseStatus {
   readonly origin: EndOrigin;
 }
 
-export class Http2ClientCall implements ClientCall, Expiring, OutgoingHeaders, StreamWriter {
+export class Http2ClientCall implements ClientCall, Timer, OutgoingHeaders, StreamWriter {
   readonly method: string;
   readonly metadata: Metadata;
   readonly timeoutMs: number | null;
   /** 0 until the call has a stream. */
   id = 0;
-  deadlineBucket = -1;
+  timerBucket = -1;
   isQueued = false;
   /** The send window. It is negative if the server has lowered its initial window size. */
   outWindow = 0;
@@ -171,7 +171,7 @@ export class Http2ClientCall implements ClientCall, Expiring, OutgoingHeaders, S
     this.#updateWindow();
   }
 
-  deadlineExceeded(): void {
+  timerFired(): void {
     const origin = this.areHeadersSent ? 'lost' : 'unsent';
     this.fail(Status.DEADLINE_EXCEEDED, 'context deadline exceeded', origin);
   }
@@ -180,7 +180,7 @@ export class Http2ClientCall implements ClientCall, Expiring, OutgoingHeaders, S
   fail(code: StatusCode, message: string, origin: EndOrigin): void {
     if (this.#isEnded) return;
     this.#isEnded = true;
-    if (this.deadlineBucket >= 0) this.#host.deadlines.remove(this);
+    if (this.timerBucket >= 0) this.#host.deadlines.remove(this);
     this.#output.clear();
     this.inbound.close();
     this.#host.callEnded(this);

@@ -34,7 +34,7 @@ export {
 export { quorumOf } from './quorum.js';
 export { Fifo } from './collections/fifo.js';
 export { DeadlineHeap, type HeapItem } from './collections/deadline-heap.js';
-export { DeadlineWheel, type Expiring, type Ticker } from './collections/deadline-wheel.js';
+export { DeadlineWheel, type Ticker } from './collections/deadline-wheel.js';
 export { editDistance } from './text/edit-distance.js';
 export { type FileText, fileText } from './text/file-text.js';
 export { secretText, trimSecret } from './text/secret-text.js';
@@ -194,3 +194,6 @@ export type { Tracer } from './ports/tracer.js';
 export { prefixEnd, prefixRangeEnd } from './prefix.js';
 export { ETCD_DEFAULTS } from './defaults.js';
 export { REPLACE_MEMBER_ADVICE } from './text/replace-advice.js';
+export { type Timer, TimerWheel } from './collections/timer-wheel.js';
+export { requestTimeoutMs } from './request-timeout.js';
+export { type Operation, runGenerator } from './run-generator.js';

@@ -1,7 +1,7 @@
 /** Connects a `Member` to the real clock, files, network and monitoring, and to its listeners. */
 import { createHash, randomBytes, randomInt } from 'node:crypto';
 import { join } from 'node:path';
-import { Random } from '@conclave/base';
+import { Random, requestTimeoutMs } from '@conclave/base';
 import { ClientEndpoints, versionsJson } from '@conclave/client-endpoints';
 import { Member, type MemberPorts, type PollLoop, memberOptions } from '@conclave/member';
 import { SharedBeats, persistAddresses } from '@conclave/peer-links';
@@ -19,7 +19,7 @@ import { PROCESS_FILES } from '@conclave/telemetry';
 import { Gauges } from './monitoring/gauges.js';
 import { PeerUrlCheck } from './monitoring/peer-url-check.js';
 import { heartbeat } from './heartbeat.js';
-import { type NodeContext, requestTimeoutMs } from './node-context.js';
+import type { NodeContext } from './node-context.js';
 import { nodeView } from './monitoring/node-view.js';
 import { fetchCluster, fetchHashes, peerHttp, queryPeer } from './peers/peer-http.js';
 import { LinkNetwork } from './peers/peer-network.js';
@@ -61,10 +61,9 @@ export function assembleMember(context: NodeContext, features: PreparedFeatures)
     context.hooks.failpoints,
   );
   const view = nodeView(member.replica, version);
-  const query = (url: string) => queryPeer(url, requestTimeoutMs(config), tls);
+  const query = (url: string) => queryPeer(url, requestTimeoutMs(config.electionMs), tls);
   const peerUrlCheck = new PeerUrlCheck({ config, probe, replica: member.replica, query });
   const gauges = new Gauges(probe, member.replica, view, config, () => {
-    void peerUrlCheck.poll(clock.monotonicMs());
     for (const attachment of attachments) attachment.collectMetrics?.();
   });
   const exposition = (prefixes: readonly string[] = []): string => {
@@ -78,6 +77,7 @@ export function assembleMember(context: NodeContext, features: PreparedFeatures)
     poll: () => {
       const nowMs = clock.monotonicMs();
       member.poll();
+      void peerUrlCheck.poll(nowMs);
       gauges.tick(nowMs);
       beats.pass(nowMs);
     },
@@ -143,7 +143,7 @@ export function createClientEndpoints(parts: MemberParts): ClientEndpoints {
   return new ClientEndpoints(
     {
       ...config,
-      requestTimeoutMs: requestTimeoutMs(config),
+      requestTimeoutMs: requestTimeoutMs(config.electionMs),
       certificateIsUser: config.clientTls?.clientCertAuth ?? false,
     },
     {

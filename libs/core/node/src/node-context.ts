@@ -2,7 +2,6 @@ import type { AuthPorts } from '@conclave/api';
 import type { Tracer } from '@conclave/base';
 import type { KnownPeer, OpenedMember } from '@conclave/member';
 import type { MemberDirectory } from '@conclave/storage';
-import type { NodeConfig } from './config/node-config.js';
 import type { StartContext } from './start-context.js';
 import type { InitialMember } from './config/bootstrap-config.js';
 
@@ -19,9 +18,4 @@ export interface NodeContext extends StartContext {
   readonly tracer: Tracer | null;
   readonly auth: AuthPorts;
   readonly opened: OpenedNode;
-}
-
-/** etcd's request timeout: 5 seconds for queueing and disk I/O, plus two elections. */
-export function requestTimeoutMs({ electionMs }: NodeConfig): number {
-  return 5_000 + 2 * electionMs;
 }

@@ -1,5 +1,5 @@
 /** Starts and stops one member. The order of the steps is described in README.md. */
-import { type Tracer, hexId } from '@conclave/base';
+import { type Tracer, hexId, requestTimeoutMs } from '@conclave/base';
 import type { ClientEndpoints } from '@conclave/client-endpoints';
 import type { UnusableData } from '@conclave/member';
 import { CONCLAVE_VERSION, SYSTEM_CLOCK, logListening, notifyStatus } from '@conclave/process';
@@ -17,7 +17,7 @@ import { enableAuthentication, readRootPassword } from './auth/root-user.js';
 import type { NodeConfig } from './config/node-config.js';
 import { reportCatchUp } from './startup/catch-up-status.js';
 import { checkInitialHash } from './startup/initial-hash-check.js';
-import { type NodeContext, type OpenedNode, requestTimeoutMs } from './node-context.js';
+import { type NodeContext, type OpenedNode } from './node-context.js';
 import { type NodeHooks, startContext } from './start-context.js';
 import { startMember } from './startup/start-member.js';
 import type { PeerServer } from './peers/peer-server.js';
@@ -79,13 +79,16 @@ export class ConclaveNode {
     hooks.failpoints?.member(opened);
     if (config.initialCorruptCheck && !opened.bootstrapped) {
       notifyStatus('comparing the data with that of the peers');
-      await checkInitialHash(opened, requestTimeoutMs(config), probe, start.peerTls).catch(
-        async (error: unknown) => {
-          await new Promise((done) => opened.log.close(() => opened.engine.close(done)));
-          await opened.home.close();
-          throw error;
-        },
-      );
+      await checkInitialHash(
+        opened,
+        requestTimeoutMs(config.electionMs),
+        probe,
+        start.peerTls,
+      ).catch(async (error: unknown) => {
+        await new Promise((done) => opened.log.close(() => opened.engine.close(done)));
+        await opened.home.close();
+        throw error;
+      });
     }
     return new ConclaveNode({ ...start, tracer, auth, opened }, prepared, rootPassword);
   }

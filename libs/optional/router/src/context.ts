@@ -5,6 +5,7 @@ import {
   type StatusCode,
   backoffMs,
   withJitter,
+  type TimerWheel,
 } from '@conclave/base';
 import type { ReadCache } from './cache/read-cache.js';
 import type { SessionPool } from './calls/session-pool.js';
@@ -13,7 +14,6 @@ import type { MemberTable } from './members/member-table.js';
 import type { ReadBalancer } from './members/read-balancer.js';
 import type { RevisionFloor } from './members/revision-floor.js';
 import type { RouterOptions, RouterRandom } from './options.js';
-import type { TimerWheel } from './timer-wheel.js';
 
 /** A call that is waiting for a member to become available. */
 export interface LinkWaiter {

@@ -1,5 +1,12 @@
 /** The options and ports of the router. Times are in milliseconds of the injected clock. */
-import { ETCD_DEFAULTS, type Clock, type Probe, type Random, type Scheduler } from '@conclave/base';
+import {
+  ETCD_DEFAULTS,
+  type Clock,
+  type Probe,
+  type Random,
+  type Scheduler,
+  requestTimeoutMs as memberTimeoutMs,
+} from '@conclave/base';
 
 export interface RouterOptions {
   /** The interval between calls to `tick`. A much longer gap means that this process stalled. */
@@ -86,7 +93,7 @@ export const DEFAULT_ROUTER_OPTIONS: RouterOptions = Object.freeze({
 
 /** Returns the options of a gateway whose members have this election timeout. */
 export function gatewayOptions(electionTimeoutMs: number): RouterOptions {
-  const requestTimeoutMs = 5_000 + 2 * electionTimeoutMs;
+  const requestTimeoutMs = memberTimeoutMs(electionTimeoutMs);
   const requestTimeoutMaxMs = Math.max(
     DEFAULT_ROUTER_OPTIONS.requestTimeoutMaxMs,
     requestTimeoutMs,

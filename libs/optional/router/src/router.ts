@@ -22,6 +22,7 @@ import {
   TraceMetadata,
   type UnaryHandler,
   type UnaryResponder,
+  TimerWheel,
 } from '@conclave/base';
 import { EtcdError, type MethodRule, MethodRules } from '@conclave/wire';
 import type { CallRejection, RouterContext } from './context.js';
@@ -42,7 +43,6 @@ import { relayBudget } from './calls/response-relay.js';
 import type { CallRoute } from './calls/retrying-call.js';
 import { RoutedServerStream } from './calls/server-stream.js';
 import { RoutedUnaryCall } from './calls/unary-call.js';
-import { TimerWheel } from './timer-wheel.js';
 import { WatchSharing } from './watch/watch-sharing.js';
 import { WatchCall } from './watch/watch-call.js';
 
@@ -81,7 +81,7 @@ export class Router implements CallHandler {
         open: (session, done) => this.#openSession(session, done),
         later: (again) => {
           const at = clock.monotonicMs() + options.retryDelayMaxMs;
-          timers.set({ bucket: -1, fire: again }, at);
+          timers.set({ timerBucket: -1, timerFired: again }, at);
         },
       }),
       waiting: new Set(),

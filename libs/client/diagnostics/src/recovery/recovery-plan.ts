@@ -4,8 +4,7 @@
  * Invariant: a choice that discards data is recommended only if it keeps every committed entry of
  * every source, and all sources could be compared.
  */
-import { hexId } from '@conclave/base';
-import { quorumSize } from '../member-state.js';
+import { hexId, quorumOf } from '@conclave/base';
 import { listOf, plural } from '../wording.js';
 import {
   type Copy,
@@ -212,7 +211,7 @@ function continueFrom(copy: Copy, situation: Situation, isBest: boolean): Recove
   const loses = lossesOf(copy, situation);
   // Every acknowledged write is on a quorum.
   if (voters.length === 0) loses.push('any later writes that only the members received');
-  else if (serving === undefined && missing.length >= quorumSize(voters.length)) {
+  else if (serving === undefined && missing.length >= quorumOf(voters.length)) {
     loses.push(`any writes that only ${listOf(missing.map(nameOf))} received`);
   }
   if (unknown.length > 0)

@@ -1,8 +1,7 @@
 /** Derives the membership, the quorum and any fork from the copies of a cluster's data. */
-import { escapeText, hexId } from '@conclave/base';
+import { escapeText, hexId, quorumOf } from '@conclave/base';
 import { forkFinding, noQuorumFinding } from '../check-quorum.js';
 import type { Finding } from '../facts.js';
-import { quorumSize } from '../member-state.js';
 import { type Copy, type MemberCopy, type Survey, areForked, newestFirst } from './copies.js';
 
 export type ListedMember = MemberCopy['members'][number];
@@ -112,7 +111,7 @@ export function strayDirectories(situation: Situation): MemberCopy[] {
 }
 
 export function hasQuorumWithout({ voters }: Situation, absent: readonly ListedMember[]): boolean {
-  return voters.length - absent.length >= quorumSize(voters.length);
+  return voters.length - absent.length >= quorumOf(voters.length);
 }
 
 const OBSTACLE_LENGTH_MAX = 2_000;

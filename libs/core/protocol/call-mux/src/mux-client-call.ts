@@ -7,7 +7,7 @@ import {
   type ClientCallEvents,
   type DeadlineWheel,
   type EndOrigin,
-  type Expiring,
+  type Timer,
   type ChunkedMessage,
   type Metadata,
   ReceiveWindow,
@@ -33,9 +33,9 @@ export interface MuxClientContext {
   onFinished(call: MuxClientCall): void;
 }
 
-export class MuxClientCall implements ClientCall, OutboundEvents, InboundOwner, Expiring {
+export class MuxClientCall implements ClientCall, OutboundEvents, InboundOwner, Timer {
   readonly callId: number;
-  deadlineBucket = -1;
+  timerBucket = -1;
   isFinished = false;
   readonly #events: ClientCallEvents;
   readonly #context: MuxClientContext;
@@ -165,8 +165,7 @@ export class MuxClientCall implements ClientCall, OutboundEvents, InboundOwner, 
 
   ended(): void {}
 
-  deadlineExceeded(): void {
-    this.deadlineBucket = -1;
+  timerFired(): void {
     if (this.isFinished) return;
     const origin = this.#out.isSent ? 'lost' : 'unsent';
     this.cancel();
@@ -193,7 +192,7 @@ export class MuxClientCall implements ClientCall, OutboundEvents, InboundOwner, 
   #close(): void {
     const { deadlines, scheduler, onFinished } = this.#context;
     this.isFinished = true;
-    if (this.deadlineBucket >= 0) deadlines?.remove(this);
+    if (this.timerBucket >= 0) deadlines?.remove(this);
     scheduler.drop(this.#out);
     this.#in?.drop();
     onFinished(this);

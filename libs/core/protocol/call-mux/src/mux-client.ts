@@ -193,7 +193,7 @@ export class MuxClient implements Channel, FrameSocketEvents {
   #exceeded(callId: number): void {
     const call = this.#unaryCalls.get(callId);
     // A fragmented response has started to arrive.
-    if (call === undefined) return this.#calls.get(callId)?.deadlineExceeded();
+    if (call === undefined) return this.#calls.get(callId)?.timerFired();
     this.cancelUnary(call);
     const origin = call.isSent ? 'lost' : 'unsent';
     call.onError(Status.DEADLINE_EXCEEDED, DEADLINE_TEXT, origin);

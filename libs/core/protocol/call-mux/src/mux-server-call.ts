@@ -4,7 +4,7 @@ import {
   ReceiveWindow,
   type RequestHeaders,
   type DeadlineWheel,
-  type Expiring,
+  type Timer,
   type ChunkedMessage,
   type ServerCall,
   type ServerCallEvents,
@@ -32,9 +32,9 @@ export interface MuxServerContext {
   onFinished(callId: number): unknown;
 }
 
-export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, Expiring {
+export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, Timer {
   readonly headers: RequestHeaders;
-  deadlineBucket = -1;
+  timerBucket = -1;
   readonly #callId: number;
   readonly #context: MuxServerContext;
   readonly #out: OutboundQueue;
@@ -190,8 +190,7 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
     events?.cancelled(status === Status.DEADLINE_EXCEEDED);
   }
 
-  deadlineExceeded(): void {
-    this.deadlineBucket = -1;
+  timerFired(): void {
     this.abort(Status.DEADLINE_EXCEEDED, DEADLINE_TEXT);
   }
 
@@ -236,7 +235,7 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
     this.#isFinished = true;
     this.#context.budget.held -= this.#heldBytes;
     this.#heldBytes = 0;
-    if (this.deadlineBucket >= 0) this.#context.deadlines?.remove(this);
+    if (this.timerBucket >= 0) this.#context.deadlines?.remove(this);
     this.#in?.drop();
   }
 }

@@ -1,5 +1,5 @@
 /** The deadlines of one connection's unary calls, by call ID. */
-import { type DeadlineWheel, type Expiring, NumberMap } from '@conclave/base';
+import { type DeadlineWheel, type Timer, NumberMap } from '@conclave/base';
 
 export class UnaryDeadlines {
   readonly #wheel: DeadlineWheel;
@@ -36,8 +36,8 @@ export class UnaryDeadlines {
   }
 }
 
-class UnaryDeadline implements Expiring {
-  deadlineBucket = -1;
+class UnaryDeadline implements Timer {
+  timerBucket = -1;
   readonly #callId: number;
   readonly #owner: UnaryDeadlines;
 
@@ -46,7 +46,7 @@ class UnaryDeadline implements Expiring {
     this.#owner = owner;
   }
 
-  deadlineExceeded(): void {
+  timerFired(): void {
     this.#owner.exceeded(this.#callId);
   }
 }

@@ -9,6 +9,7 @@ import {
   type Revision,
   Status,
   type StatusCode,
+  requestTimeoutMs,
 } from '@conclave/base';
 import type { ResponseResult, WriteOutcome } from '@conclave/mvcc';
 import {
@@ -48,9 +49,6 @@ import type {
 } from './call/unary-call.js';
 import { WriteIds } from './call/write-ids.js';
 import { localQueueSource } from './concurrency/internal-watch.js';
-
-/** etcd's request timeout is this plus two election timeouts. */
-const REQUEST_TIMEOUT_BASE_MS = 5_000;
 
 /** etcd's default of --warning-apply-duration. */
 const WARNING_APPLY_MS = 100;
@@ -138,7 +136,7 @@ export class ApiContext implements CallRecorder {
 
   /** How long a proposal or a linearizable read may take. */
   get requestTimeoutMs(): number {
-    return REQUEST_TIMEOUT_BASE_MS + 2 * this.replica.electionMs;
+    return requestTimeoutMs(this.replica.electionMs);
   }
 
   /** The effective quota in bytes, or Infinity if there is none. */

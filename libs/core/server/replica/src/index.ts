@@ -74,7 +74,7 @@ export {
   findDivergentMembers,
 } from './maintenance/corruption-check.js';
 export { bootstrapLog, soleVoterEntry } from './raft/conf-entries.js';
-export { proposal as memberProposal, requestTimeoutMs } from './member-proposal.js';
+export { proposal as memberProposal } from './member-proposal.js';
 export { describeFork } from './lineage/fork-guard.js';
 export { REPLACE_ADVICE } from './raft/watermarks.js';
 export { voterIds } from './raft/forwarded-change.js';

@@ -8,8 +8,3 @@ const INTERNAL_CALLER: Caller = Object.freeze({ username: ROOT, revision: 0 });
 export function proposal(field: number, body: Uint8Array): Proposal {
   return { field, body, session: 0n, sequence: 0, lowestUnanswered: 0, caller: INTERNAL_CALLER };
 }
-
-/** etcd's request timeout, which applies to internal proposals. */
-export function requestTimeoutMs(electionMs: number): number {
-  return 5_000 + 2 * electionMs;
-}

@@ -16,6 +16,7 @@ import {
   type Term,
   type TraceSpan,
   assert,
+  requestTimeoutMs,
 } from '@conclave/base';
 import type { RaftAppend, RawNode, Ready, SoftState } from '@conclave/raft';
 import type { Applied, StateMachine } from '@conclave/statemachine';
@@ -26,7 +27,6 @@ import { Leadership } from './leadership/leadership.js';
 import { ForkGuard } from './lineage/fork-guard.js';
 import { LogEpochs } from './lineage/log-epochs.js';
 import { GapCrossing } from './maintenance/gap-crossing.js';
-import { requestTimeoutMs } from './member-proposal.js';
 import { Membership } from './membership/membership.js';
 import type { ReplicaOptions, ReplicaPorts } from './options.js';
 import { LeaderPlacement } from './placement/placement.js';

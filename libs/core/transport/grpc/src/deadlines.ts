@@ -1,7 +1,7 @@
 /** A deadline wheel that uses the process's clock and timers. */
 import { DeadlineWheel as Wheel } from '@conclave/base';
 
-export type { Expiring } from '@conclave/base';
+export type { Timer } from '@conclave/base';
 
 export class DeadlineWheel extends Wheel {
   constructor(nowMs: () => number = () => performance.now()) {

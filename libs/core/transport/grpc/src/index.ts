@@ -1,4 +1,4 @@
-export { DeadlineWheel, type Expiring } from './deadlines.js';
+export { DeadlineWheel, type Timer } from './deadlines.js';
 export { createGrpcServer, type GrpcServer } from './server/grpc-server.js';
 export { DEFAULT_GRPC_LIMITS, type GrpcLimits, grpcLimits } from './limits.js';
 export {

@@ -1,15 +1,15 @@
 import { TokenBucket } from '@conclave/sockets';
 
-import { DeadlineWheel, type Expiring } from './deadlines.js';
+import { DeadlineWheel, type Timer } from './deadlines.js';
 import { grpcLimits } from './limits.js';
 import { PingPolicy } from './server/floods.js';
 
 describe('deadlines', () => {
-  class Call implements Expiring {
-    deadlineBucket = -1;
+  class Call implements Timer {
+    timerBucket = -1;
     expiredAt = -1;
     constructor(private readonly now: () => number) {}
-    deadlineExceeded(): void {
+    timerFired(): void {
       this.expiredAt = this.now();
     }
   }

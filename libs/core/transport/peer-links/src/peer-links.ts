@@ -10,7 +10,7 @@
  */
 import type { Socket } from 'node:net';
 import type { Tunnel, UpgradeHook } from '@conclave/sockets';
-import { assert, hexId, seriesOf } from '@conclave/base';
+import { assert, hexId, seriesOf, quorumOf } from '@conclave/base';
 import {
   DecodeError,
   type Hello,
@@ -158,7 +158,7 @@ export class PeerLinks {
   #sharedHosts(): string[] {
     const { fallbackHost } = this.#ports;
     const connected = [...this.#peers.values()].filter(({ sender }) => sender !== null).length;
-    return fallbackHost && 2 * (connected + 1) <= this.#peers.size + 1 ? [fallbackHost] : [];
+    return fallbackHost && connected + 1 < quorumOf(this.#peers.size + 1) ? [fallbackHost] : [];
   }
 
   /** Closes both connections of a removed member. */

@@ -3,7 +3,7 @@
  * announces the cluster to disconnected peers, requests its own promotion, and stops using its data
  * if a CORRUPT alarm names it.
  */
-import { hexId } from '@conclave/base';
+import { hexId, quorumOf } from '@conclave/base';
 import {
   CHANGE_TIMEOUT_MS,
   type JoinRecord,
@@ -152,7 +152,7 @@ export class AutoJoin {
     if (this.#isCorrupt || alarms.length !== 1 || alarms[0]?.memberId !== memberId) return;
     const voters = machine.members.filter(({ isLearner }) => !isLearner);
     const others = voters.filter(({ id }) => id !== memberId && replica.isConnected(id));
-    if (2 * others.length <= voters.length) return;
+    if (others.length < quorumOf(voters.length)) return;
     this.#isCorrupt = true;
     this.#ports.corrupt(`a CORRUPT alarm is active for member ${hexId(memberId)}`);
   }

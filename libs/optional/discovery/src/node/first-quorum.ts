@@ -2,7 +2,7 @@
  * Explains the wait of a new cluster whose initial members have never formed a quorum. Without
  * `--auto-join`, a member creates its data as soon as it knows the others, even if they are dead.
  */
-import type { Probe } from '@conclave/base';
+import { type Probe, quorumOf } from '@conclave/base';
 import type { Bootstrap } from '@conclave/node';
 import type { Replica } from '@conclave/replica';
 
@@ -21,7 +21,12 @@ export function watchFirstQuorum(replica: Replica, { type }: Bootstrap, probe: P
     const { members, store } = replica.machine;
     const hasRun = store.revision > 1 || members.some(({ clientURLs }) => clientURLs.length > 0);
     const absent = members.filter(({ id }) => id !== replica.memberId && !replica.isConnected(id));
-    if (hasRun || replica.leaderId !== 0n || 2 * absent.length < members.length) return;
+    if (
+      hasRun ||
+      replica.leaderId !== 0n ||
+      members.length - absent.length >= quorumOf(members.length)
+    )
+      return;
     if (absent.length === 0) return;
     const urls = absent.map(({ peerURLs }) => peerURLs.join());
     probe.log('warn', 'waiting for a quorum of the initial members', {

@@ -99,11 +99,11 @@ export class JsonExchange implements ServerCall {
     const { timeoutMs } = this.headers;
     this.#response.once('close', () => this.#onClose());
     if (timeoutMs !== null && timeoutMs < DEADLINE_MS_MIN) {
-      this.#deadlineExceeded();
+      this.#timerFired();
       return;
     }
     if (timeoutMs !== null) {
-      this.#deadline = setTimeout(() => this.#deadlineExceeded(), timerMs(timeoutMs));
+      this.#deadline = setTimeout(() => this.#timerFired(), timerMs(timeoutMs));
     }
     this.#startBodyTimer();
     this.#request.on('data', this.#onData);
@@ -246,7 +246,7 @@ export class JsonExchange implements ServerCall {
     this.#request.resume();
   }
 
-  #deadlineExceeded(): void {
+  #timerFired(): void {
     this.abort(Status.DEADLINE_EXCEEDED, 'context deadline exceeded');
   }
 

@@ -13,10 +13,10 @@ import {
   type ServerCallEvents,
   Status,
   type StatusCode,
+  type Timer,
 } from '@conclave/base';
 import { EtcdError } from '@conclave/wire';
 import type { LongStream, RouterContext } from '../context.js';
-import type { Timer } from '../timer-wheel.js';
 import { MemberStream, type MemberStreamOwner } from './member-stream.js';
 
 const METHOD = '/etcdserverpb.Lease/LeaseKeepAlive';
@@ -25,7 +25,7 @@ const NOT_PRIMARY = 'not a primary lessor';
 
 export class KeepAliveCall implements ServerCallEvents, MemberStreamOwner, LongStream, Timer {
   /** This object is the timer for the oldest pending request. */
-  bucket = -1;
+  timerBucket = -1;
   readonly wantsLeader: boolean;
   readonly #context: RouterContext;
   readonly #client: ServerCall;
@@ -129,7 +129,7 @@ export class KeepAliveCall implements ServerCallEvents, MemberStreamOwner, LongS
   }
 
   /** The oldest pending request timed out. */
-  fire(): void {
+  timerFired(): void {
     this.ended(Status.UNAVAILABLE, EtcdError.NO_LEADER);
   }
 

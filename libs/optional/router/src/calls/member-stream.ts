@@ -10,11 +10,11 @@ import {
   type Metadata,
   Status,
   type StatusCode,
+  type Timer,
 } from '@conclave/base';
 import type { MethodTarget } from '@conclave/wire';
 import { type LinkWaiter, type RouterContext, shouldMove, retryDelayMs } from '../context.js';
 import type { LinkEntry, LinkUser } from '../members/member-link.js';
-import type { Timer } from '../timer-wheel.js';
 import { withAddress } from './metadata.js';
 
 export interface MemberStreamOwner {
@@ -59,7 +59,7 @@ export class MemberStream implements LinkUser, LinkWaiter {
   #lastLink = -1;
   #failures = 0;
   #isClosed = false;
-  readonly #delay: Timer = { bucket: -1, fire: () => this.retry() };
+  readonly #delay: Timer = { timerBucket: -1, timerFired: () => this.retry() };
 
   constructor(context: RouterContext, route: StreamRoute, owner: MemberStreamOwner) {
     this.#context = context;
@@ -85,7 +85,7 @@ export class MemberStream implements LinkUser, LinkWaiter {
 
   /** Opens the stream as soon as a member is available. */
   retry(): void {
-    if (this.#isClosed || this.#stream !== null || this.#delay.bucket >= 0) return;
+    if (this.#isClosed || this.#stream !== null || this.#delay.timerBucket >= 0) return;
     const { members, waiting } = this.#context;
     if (!this.#owner.needsStream) return void waiting.delete(this);
     const entry = members.pick(this.#route.target, this.#lastLink, this.#context.now());

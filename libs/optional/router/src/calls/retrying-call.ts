@@ -27,6 +27,7 @@ import {
   WRITE_ID_UNSUPPORTED,
   type WriteSequence,
   hexId,
+  type Timer,
 } from '@conclave/base';
 import { EtcdError, MaintenanceService, type MethodRule } from '@conclave/wire';
 import { responseRevision } from '../protobuf/scanner.js';
@@ -37,7 +38,6 @@ import { withAddress } from './metadata.js';
 import { classify, leavesOutcomeOpen, wantsLeaseId, withLeaseId } from './methods.js';
 import type { RevisionWaiter } from '../members/revision-floor.js';
 import type { SessionSlot, SessionWaiter } from './session-pool.js';
-import type { Timer } from '../timer-wheel.js';
 
 /** What all calls with the same request headers share. */
 export interface CallRoute {
@@ -58,7 +58,7 @@ export abstract class RetryingCall
   implements AttemptOwner, LinkUser, LinkWaiter, RevisionWaiter, SessionWaiter, Timer
 {
   /** This object is the timer for the call's timeout. */
-  bucket = -1;
+  timerBucket = -1;
   /** Set before `start` if the write is in its client's session, and needs none of the gateway's. */
   clientSequence: WriteSequence | null = null;
   protected readonly context: RouterContext;
@@ -377,14 +377,14 @@ export abstract class RetryingCall
    * Retries immediately the first time, at another member if possible, and with backoff after that.
    */
   #scheduleRetry(): void {
-    if (this.bucket < 0) this.context.timers.set(this, this.context.now() + this.#timeoutMs);
+    if (this.timerBucket < 0) this.context.timers.set(this, this.context.now() + this.#timeoutMs);
     if (this.#attempts === 1) {
       this.#phase = 'link';
       this.retry();
       return;
     }
     this.#phase = 'delay';
-    this.#delay ??= { bucket: -1, fire: () => this.#phase === 'delay' && this.retry() };
+    this.#delay ??= { timerBucket: -1, timerFired: () => this.#phase === 'delay' && this.retry() };
     const delay = retryDelayMs(this.context, this.#attempts - 1);
     this.context.timers.set(this.#delay, this.context.now() + delay);
   }
@@ -412,7 +412,7 @@ export abstract class RetryingCall
   }
 
   /** The router's timeout or the client's deadline expired. */
-  fire(): void {
+  timerFired(): void {
     // A stream may be idle and a Lock may block, so the member enforces their deadlines.
     const open = this.#rule.repeat === 'unsent' || this.#rule.shape !== 'unary';
     if (this.#phase === 'running' && open) return;

@@ -14,6 +14,7 @@ import {
   type UnaryResponder,
   type UnaryServerCall,
   concatBytes,
+  type Timer,
 } from '@conclave/base';
 import {
   CompareTarget,
@@ -44,7 +45,6 @@ import {
 import { NEUTRAL_NAMES, selectMetadata } from '../calls/metadata.js';
 import type { CallRoute } from '../calls/retrying-call.js';
 import type { CallRejection, RouterContext } from '../context.js';
-import type { Timer } from '../timer-wheel.js';
 import { type CallOrigin, callInternally } from './internal-call.js';
 import type { RoutedQueues } from './routed-queues.js';
 
@@ -82,7 +82,7 @@ class RoutedRecipeCall implements RecipeCall, UnaryServerCall, Timer {
   readonly requestBytes: number;
   isFinished = false;
   /** This object is the timer for the client's deadline. */
-  bucket = -1;
+  timerBucket = -1;
   readonly #context: RouterContext;
   readonly #queues: RoutedQueues;
   readonly #origin: CallOrigin;
@@ -187,7 +187,7 @@ class RoutedRecipeCall implements RecipeCall, UnaryServerCall, Timer {
     if (this.#entry !== null) this.#leaveQueue(this.#entry.key, this.#entry.revision);
   }
 
-  fire(): void {
+  timerFired(): void {
     this.cancel();
     this.#responder.onError(this, Status.DEADLINE_EXCEEDED, 'context deadline exceeded');
   }

@@ -12,7 +12,6 @@ import {
 } from '@conclave/wire';
 import { classify, methodRule, withLeaseId } from '../calls/methods.js';
 import { FieldScanner, pushVarintField } from './scanner.js';
-import { TimerWheel, type Timer } from '../timer-wheel.js';
 import { createRequest, readWatchRequest, readWatchResponse } from '../watch/watch-messages.js';
 
 test.each([0, 1, 127, 128, 2 ** 32 - 1, 2 ** 32, 2 ** 53 - 1, -1, -128, -(2 ** 40)])(
@@ -116,33 +115,4 @@ test('summarizes a watch response without decoding its events', () => {
     created: false,
     events: 0,
   });
-});
-
-test('timers fire in order and never early, and may clear or set each other', () => {
-  const timers = new TimerWheel(10, 0);
-  const fired: string[] = [];
-  const timer = (name: string, then: () => void = () => {}): Timer => ({
-    bucket: -1,
-    fire() {
-      fired.push(name);
-      then();
-    },
-  });
-  const cleared = timer('cleared');
-  const again: Timer = timer('again', () => fired.length < 5 && timers.set(again, 45));
-  timers.set(
-    timer('b', () => timers.clear(cleared)),
-    30,
-  );
-  timers.set(cleared, 30);
-  timers.set(again, 21);
-  timers.advance(20);
-  expect(fired).toEqual([]);
-  timers.advance(30);
-  expect(fired).toEqual(['b', 'again']);
-  timers.advance(1_000_000);
-  expect(fired).toEqual(['b', 'again', 'again']);
-  timers.clear(again);
-  timers.advance(1_000_000);
-  expect(fired).toHaveLength(3);
 });

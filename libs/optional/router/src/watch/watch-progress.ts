@@ -5,8 +5,8 @@
  * A response covers all watchers of the stream. It is therefore requested only when all watchers
  * exist on a member, and is requested again until a usable response arrives.
  */
+import { type Timer } from '@conclave/base';
 import type { RouterContext } from '../context.js';
-import type { Timer } from '../timer-wheel.js';
 import type { CreateQueue, Watcher, WatcherTable } from './watcher.js';
 import type { MemberStream } from '../calls/member-stream.js';
 import type { SharedSubscriber } from './shared-subscriber.js';
@@ -38,8 +38,8 @@ export class WatchProgress {
   /** A request is waiting until every watcher has been created. */
   #isDeferred = false;
   #reportedRevision = 0;
-  readonly #retry: Timer = { bucket: -1, fire: () => this.#request(true) };
-  readonly #idle: Timer = { bucket: -1, fire: () => this.#requestIdle() };
+  readonly #retry: Timer = { timerBucket: -1, timerFired: () => this.#request(true) };
+  readonly #idle: Timer = { timerBucket: -1, timerFired: () => this.#requestIdle() };
 
   constructor(context: RouterContext, owner: WatchProgressOwner, sources: WatchSources) {
     this.#context = context;

@@ -255,8 +255,8 @@ export interface MembersFrame {
   /** As of `appliedIndex`. It requires link protocol version 8. */
   readonly isAuthEnabled?: boolean | undefined;
   /**
-   * The sender's commit delay (in earlier releases, only that of its disk), in whole milliseconds. Absent means 0. Other
-   * values require link protocol version 3.
+   * The sender's commit delay (in earlier releases, only that of its disk), in whole milliseconds.
+   * Absent means 0. Other values require link protocol version 3.
    */
   readonly commitDelayMs?: number;
   /** Requires link protocol version 6. */

@@ -1,4 +1,5 @@
 /** Checks, builds and proposes changes of the Raft configuration. */
+import { quorumOf } from '@conclave/base';
 import {
   type Cancel,
   type ProposalResult,
@@ -136,10 +137,10 @@ export function mayAdd(api: MembershipContext, isLearner: boolean): CheckResult 
   if (!isLearner) {
     const started = voters.filter(isStarted).length;
     const alone = started === 1 && voters.length === 1;
-    if (!alone && started < quorum(voters.length + 1)) return 'not-enough-started';
+    if (!alone && started < quorumOf(voters.length + 1)) return 'not-enough-started';
   }
   if (voters.length === 1) return null;
-  return countHealthy(api, voters) < quorum(voters.length + 1) ? 'unhealthy-cluster' : null;
+  return countHealthy(api, voters) < quorumOf(voters.length + 1) ? 'unhealthy-cluster' : null;
 }
 
 export function mayRemove(api: MembershipContext, id: bigint): CheckResult {
@@ -147,11 +148,11 @@ export function mayRemove(api: MembershipContext, id: bigint): CheckResult {
   if (!api.options.strictReconfigCheck || leaving?.isLearner === true) return null;
   const voters = votersOf(api);
   const staying = voters.filter((member) => member.id !== id);
-  if (staying.filter(isStarted).length < quorum(staying.length)) return 'not-enough-started';
+  if (staying.filter(isStarted).length < quorumOf(staying.length)) return 'not-enough-started';
   // Removing a member that is down does not reduce the active quorum.
   if (id !== api.replica.memberId && !api.replica.isConnected(id)) return null;
   const healthy = countHealthy(api, voters) - (isResponding(api, id) ? 1 : 0);
-  return healthy < quorum(voters.length - 1) ? 'unhealthy-cluster' : null;
+  return healthy < quorumOf(voters.length - 1) ? 'unhealthy-cluster' : null;
 }
 
 /** Works only on the leader, which tracks the learner's progress. */
@@ -164,10 +165,10 @@ export function mayPromote(api: MembershipContext, id: bigint): CheckResult {
   if (!api.options.strictReconfigCheck) return null;
   const voters = votersOf(api);
   const started = voters.filter(isStarted).length + 1;
-  if (started < quorum(voters.length + 1)) return 'not-enough-started';
+  if (started < quorumOf(voters.length + 1)) return 'not-enough-started';
   // In an idle cluster, a learner that is down stays in sync.
   const responding = [...voters, { id }].filter((member) => isResponding(api, member.id));
-  return responding.length < quorum(voters.length + 1) ? 'unhealthy-cluster' : null;
+  return responding.length < quorumOf(voters.length + 1) ? 'unhealthy-cluster' : null;
 }
 
 function isResponding({ replica }: MembershipContext, id: bigint): boolean {
@@ -187,8 +188,4 @@ function countHealthy(api: MembershipContext, voters: readonly MemberRecord[]): 
   return voters.filter(
     ({ id }) => id === replica.memberId || replica.connectedForMs(id) >= HEALTHY_MS,
   ).length;
-}
-
-function quorum(voters: number): number {
-  return Math.floor(voters / 2) + 1;
 }

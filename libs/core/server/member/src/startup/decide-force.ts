@@ -5,6 +5,7 @@
  * a quorum. Its outcome is recorded in the data directory before the member runs, so no member can
  * join in between. A start without the flag deletes the record.
  */
+import { quorumOf } from '@conclave/base';
 import { sharesUrl } from '../join/join-rule.js';
 import type { Contents } from './contents.js';
 import { type StartFacts, isProblem, isUnknown, reportsOf } from './facts.js';
@@ -132,7 +133,7 @@ function hasQuorum({ memberId }: MemberIdentity, running: Reports): boolean {
   return running.some(({ members, hasLeader }) => {
     const voters = members.filter(({ isLearner }) => !isLearner);
     const up = voters.filter(({ id, peerURLs }) => id === memberId || sharesUrl(peerURLs, urls));
-    return hasLeader === true || 2 * up.length > voters.length;
+    return hasLeader === true || up.length >= quorumOf(voters.length);
   });
 }
 

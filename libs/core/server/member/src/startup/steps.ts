@@ -1,8 +1,8 @@
-/** Sequential code over callbacks, because a pure package cannot use promises. */
-import { ConclaveError } from '@conclave/base';
+/** The steps of the start-up, as generators. */
+import { ConclaveError, type Operation, runGenerator } from '@conclave/base';
 import type { Done } from './ports.js';
 
-export type Steps<T> = Generator<(resume: (value: unknown) => void) => void, T, unknown>;
+export type Steps<T> = Generator<Operation, T, unknown>;
 
 /** Returns the result of an operation, which may be an error. */
 export function* attempt<T>(start: (done: Done<T>) => void): Steps<T | Error> {
@@ -45,17 +45,12 @@ export function parallel<T, R>(
 }
 
 export function runSteps<T>(steps: Steps<T>, done: Done<T>): void {
-  const resume = (value?: unknown): void => {
-    let next;
-    try {
-      next = steps.next(value);
-    } catch (error) {
+  runGenerator(steps, {
+    returned: done,
+    threw(error) {
       if (error instanceof StepFailure) return done(error.error);
       if (error instanceof ConclaveError) return done(error);
       throw error;
-    }
-    if (next.done) done(next.value);
-    else next.value(resume);
-  };
-  resume();
+    },
+  });
 }

@@ -1,4 +1,4 @@
-import type { Term } from '@conclave/base';
+import { type Term, requestTimeoutMs } from '@conclave/base';
 import { Feature, type MemberRecord, needsFinalization } from '@conclave/statemachine';
 import {
   ClusterMemberAttrSetRequest,
@@ -7,7 +7,7 @@ import {
   RequestField,
 } from '@conclave/wire';
 import { LeaseExpiry } from './lease-expiry.js';
-import { proposal, requestTimeoutMs } from '../member-proposal.js';
+import { proposal } from '../member-proposal.js';
 import type { ReplicaContext } from '../context.js';
 import { removalChange } from '../raft/conf-entries.js';
 

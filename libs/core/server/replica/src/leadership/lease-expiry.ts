@@ -1,7 +1,7 @@
-import type { Term } from '@conclave/base';
+import { type Term, requestTimeoutMs } from '@conclave/base';
 import { Feature } from '@conclave/statemachine';
 import { LeaseCheckpointRequest, LeaseExpire, RequestField } from '@conclave/wire';
-import { proposal, requestTimeoutMs } from '../member-proposal.js';
+import { proposal } from '../member-proposal.js';
 import type { ReplicaContext } from '../context.js';
 
 /**

@@ -9,7 +9,7 @@ import {
   PutRequest,
   RequestField,
 } from '@conclave/wire';
-import { proposal } from '../proposals/member-proposal.js';
+import { proposal } from '../member-proposal.js';
 import { MiniCluster, type MiniMember } from '../testing/mini-cluster.js';
 
 const PUT = PutRequest.encode(PutRequest.create({ key: encodeUtf8('k') }));

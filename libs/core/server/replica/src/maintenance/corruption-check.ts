@@ -1,4 +1,4 @@
-import { type Probe, type Revision, REPLACE_MEMBER_ADVICE, hexId } from '@conclave/base';
+import { type Probe, type Revision, REPLACE_MEMBER_ADVICE, hexId, quorumOf } from '@conclave/base';
 import { AlarmAction, AlarmRequest, AlarmType, RequestField } from '@conclave/wire';
 import type { ScrubSlice, VersionPosition } from '@conclave/mvcc';
 import type { ReplicaView } from '../types.js';
@@ -187,7 +187,7 @@ export function findDivergentMembers(
   for (const hash of hashById.values()) counts.set(hash, (counts.get(hash) ?? 0) + 1);
   if (counts.size <= 1) return [];
   for (const [majorityHash, count] of counts) {
-    if (count <= members / 2) continue;
+    if (count < quorumOf(members)) continue;
     return [...hashById].filter(([, hash]) => hash !== majorityHash).map(([id]) => id);
   }
   return [0n];

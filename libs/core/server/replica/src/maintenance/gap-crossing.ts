@@ -1,6 +1,6 @@
-import { EMPTY_BYTES } from '@conclave/base';
+import { EMPTY_BYTES, requestTimeoutMs } from '@conclave/base';
 import { RequestField } from '@conclave/wire';
-import { proposal, requestTimeoutMs } from '../member-proposal.js';
+import { proposal } from '../member-proposal.js';
 import type { ReplicaView } from '../types.js';
 
 type GapReplica = Pick<ReplicaView, 'watches' | 'leaderId' | 'electionMs' | 'propose'>;

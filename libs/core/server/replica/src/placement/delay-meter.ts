@@ -9,7 +9,7 @@
 import { type Clock, SLOW_MEMBER_MS, quorumOf } from '@conclave/base';
 import type { RaftMessage, TimingStamp } from '@conclave/wire';
 
-/** Slightly below the poll interval of an active member, so that a quiet link gets as many samples as a busy one. */
+/** Slightly below the poll interval of an active member, so that all links can have equal samples. */
 const STAMP_MS = 90;
 const SECOND_MS = 1_000;
 const SECONDS = 7;

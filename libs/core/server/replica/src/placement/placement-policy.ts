@@ -21,7 +21,7 @@ const SLOW_FOR_MS = 4_000;
 const SLOW_WRITES_MIN = 5;
 /** A slow leader receives reports late, so a faster member may seem ineligible for this long. */
 const ABSENT_MS = 2_000;
-/** A delay that appears this early in a term, and has left the previous leader, has moved with the leadership. */
+/** A delay is inherited if it appears this early in a term, and has left the previous leader. */
 const INHERITED_WITHIN_MS = 10_000;
 /** An inherited delay is forgotten once it has been absent for this long. */
 const INHERITED_FOR_MS = 600_000;

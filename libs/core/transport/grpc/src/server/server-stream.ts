@@ -20,7 +20,7 @@ import {
 } from '@conclave/base';
 
 import { CallOutput } from '../messages/call-output.js';
-import type { DeadlineWheel, Expiring } from '../deadlines.js';
+import type { DeadlineWheel, Timer } from '../deadlines.js';
 import {
   Flag,
   Frame,
@@ -69,9 +69,9 @@ const DEADLINE_TEXT = 'context deadline exceeded';
 const FIELD_BYTES = 12;
 const NO_FIELDS: readonly (readonly [name: string, value: string])[] = [];
 
-export class ServerStream implements UnaryResponder, Expiring, StreamWriter {
+export class ServerStream implements UnaryResponder, Timer, StreamWriter {
   readonly id: number;
-  deadlineBucket = -1;
+  timerBucket = -1;
   /** When the client stopped reading, or -1. Maintained by the connection's sweep. */
   stalledSinceMs = -1;
   isQueued = false;
@@ -208,7 +208,7 @@ export class ServerStream implements UnaryResponder, Expiring, StreamWriter {
     this.host.scheduleWrite(this);
   }
 
-  deadlineExceeded(): void {
+  timerFired(): void {
     this.abort(Status.DEADLINE_EXCEEDED, DEADLINE_TEXT);
   }
 
@@ -384,6 +384,6 @@ export class ServerStream implements UnaryResponder, Expiring, StreamWriter {
   }
 
   #stopDeadline(): void {
-    if (this.deadlineBucket >= 0) this.host.deadlines.remove(this);
+    if (this.timerBucket >= 0) this.host.deadlines.remove(this);
   }
 }

@@ -3,7 +3,15 @@
  * Pure packages cannot use promises, and unlike a promise, a task can be cancelled between any two
  * steps.
  */
-import { Backoff, EMPTY_BYTES, type Index, type LogLevel, type Probe } from '@conclave/base';
+import {
+  Backoff,
+  EMPTY_BYTES,
+  type Index,
+  type LogLevel,
+  type Probe,
+  type Operation,
+  runGenerator,
+} from '@conclave/base';
 import { type Entry, EntryType, RequestField, requestFieldOf } from '@conclave/wire';
 import type { ArchiveOptions, ArchiveStore, StoreDone, UploadContext } from './ports.js';
 import { encodeRecord } from '../format/records.js';
@@ -27,16 +35,17 @@ export interface ReadContext {
   readonly confirmsListings?: boolean;
 }
 
-type Operation<T> = (done: StoreDone<T>) => void;
-
-export type Steps<T = void> = Generator<Operation<unknown>, T, unknown>;
+export type Steps<T = void> = Generator<Operation, T, unknown>;
 
 /** An expected failure, which ends a task. Any other exception is a bug and stops the process. */
 export class TaskFailure extends Error {}
 
 /** Starts `operation` and returns its result, or throws its error as a `TaskFailure`. */
-export function* wait<T = void>(operation: Operation<T>): Steps<T> {
-  return (yield operation as Operation<unknown>) as T;
+export function* wait<T = void>(operation: (done: StoreDone<T>) => void): Steps<T> {
+  const result = yield (resume) =>
+    operation((error, value) => resume(error === null ? value : new TaskFailure(error)));
+  if (result instanceof TaskFailure) throw result;
+  return result as T;
 }
 
 /** Runs one task at a time. */
@@ -49,23 +58,19 @@ export class TaskSlot {
 
   /** `done` receives null on success. It is not called if the task is cancelled. */
   start(steps: Steps, done: (failure: TaskFailure | null) => void): void {
-    const resume: StoreDone<unknown> = (error, result) => {
-      if (this.#steps !== steps) return;
-      let operation: Operation<unknown> | void = undefined;
-      let failure: TaskFailure | null = null;
-      try {
-        const step = error === null ? steps.next(result) : steps.throw(new TaskFailure(error));
-        operation = step.value;
-      } catch (thrown) {
-        if (!(thrown instanceof TaskFailure)) throw thrown;
-        failure = thrown;
-      }
-      if (operation) return operation(resume);
+    const end = (failure: TaskFailure | null): void => {
       this.#steps = null;
       done(failure);
     };
     this.#steps = steps;
-    resume(null);
+    runGenerator(steps, {
+      isCancelled: () => this.#steps !== steps,
+      returned: () => end(null),
+      threw(error) {
+        if (!(error instanceof TaskFailure)) throw error;
+        end(error);
+      },
+    });
   }
 
   /** Runs the task's `finally` blocks, and ignores the result of its pending operation. */

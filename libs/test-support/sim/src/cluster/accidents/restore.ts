@@ -2,7 +2,6 @@
 import {
   ARCHIVE_MARKER,
   type EntryIdentity,
-  SegmentCheck,
   TaskSlot,
   type TimelineCatalog,
   type TimelineName,
@@ -27,7 +26,7 @@ import {
 } from '@conclave/member';
 import { Feature, restoredRows, survivesRestore } from '@conclave/statemachine';
 import { MemoryEngine, TaskQueue } from '@conclave/testkit';
-import { decoded } from '../archive/replay.js';
+import { decoded, replaySegment } from '../archive/replay.js';
 import type { Host } from '../processes/host.js';
 import { ARCHIVE_SETTINGS } from './accident-scenario.js';
 import type { Deployment } from './deployment.js';
@@ -104,14 +103,13 @@ export function restoredState(
     const segment = decoded(objects, next.name, decodeSegment);
     if (!continues(segment, end)) return `${next.name} continues another log`;
     end = next;
-    const check = new SegmentCheck(segment, machine);
-    for (const entry of segment.entries) {
-      if (entry.index <= machine.appliedIndex || entry.index > Number(last)) continue;
-      while (!machine.prefetch(entry, () => undefined)) scheduler.run();
-      if (machine.apply(entry, 0).confChange?.change) machine.confStateChanged(machine.confState);
-      const mismatch = check.applied();
-      if (mismatch !== null) return mismatch;
-    }
+    const mismatch = replaySegment(
+      machine,
+      segment,
+      scheduler,
+      ({ index }) => index > Number(last),
+    );
+    if (mismatch !== null) return mismatch;
   }
   engine.write(machine.takeBatch().ops, () => undefined);
   scheduler.run();

@@ -1,6 +1,7 @@
 /** Restores from an archive in memory, and compares every result with the cluster's. */
 import {
   type FullBackup,
+  type Segment,
   SegmentCheck,
   type TimelineCatalog,
   decodeManifest,
@@ -8,7 +9,7 @@ import {
   decodeSegment,
 } from '@conclave/archive';
 import { NO_PROBE, assert, assertDefined } from '@conclave/base';
-import { type Applied, StateMachine } from '@conclave/statemachine';
+import { StateMachine } from '@conclave/statemachine';
 import { MemoryEngine, TaskQueue } from '@conclave/testkit';
 import { V2Keys } from '@conclave/v2-service';
 import type { Entry } from '@conclave/wire';
@@ -31,11 +32,8 @@ export function replayFrom(
     if (firstIndex > machine.appliedIndex + 1 || firstIndex > (next?.index ?? index)) break;
     if (index <= machine.appliedIndex) continue;
     const segment = decoded(objects, name, decodeSegment);
-    const check = new SegmentCheck(segment, machine);
-    for (const entry of segment.entries.filter((one) => one.index > machine.appliedIndex)) {
-      const error = replayEntry(machine, entry, oracle, scheduler) ?? check.applied();
-      if (error !== null) return `${name}: ${error}`;
-    }
+    const error = replaySegment(machine, segment, scheduler, () => false, oracle);
+    if (error !== null) return `${name}: ${error}`;
   }
   return null;
 }
@@ -66,23 +64,29 @@ export function loadFullBackup(
   return result;
 }
 
-function replayEntry(
+/** Applies the new entries of a segment until `isAtEnd`. Returns the first difference, or null. */
+export function replaySegment(
   machine: StateMachine,
-  entry: Entry,
-  oracle: Oracle,
+  segment: Segment,
   scheduler: TaskQueue,
+  isAtEnd: (next: Entry) => boolean,
+  oracle?: Oracle,
 ): string | null {
-  const applied = applyEntry(machine, entry, scheduler);
-  return oracle.hasResult(entry, applied) ? null : `entry ${entry.index} has a different result`;
-}
-
-export function applyEntry(machine: StateMachine, entry: Entry, scheduler: TaskQueue): Applied {
-  while (!machine.prefetch(entry, () => undefined)) {
-    assert(scheduler.run() > 0, 'a prefetch makes progress');
+  const check = new SegmentCheck(segment, machine);
+  for (const entry of segment.entries) {
+    if (entry.index <= machine.appliedIndex) continue;
+    if (isAtEnd(entry)) break;
+    while (!machine.prefetch(entry, () => undefined)) {
+      assert(scheduler.run() > 0, 'a prefetch makes progress');
+    }
+    const applied = machine.apply(entry, 0);
+    if (applied.confChange?.change) machine.confStateChanged(machine.confState);
+    if (oracle?.hasResult(entry, applied) === false)
+      return `entry ${entry.index} has a different result`;
+    const mismatch = check.applied();
+    if (mismatch !== null) return mismatch;
   }
-  const applied = machine.apply(entry, 0);
-  if (applied.confChange?.change) machine.confStateChanged(machine.confState);
-  return applied;
+  return null;
 }
 
 export function decoded<T>(

@@ -7,7 +7,6 @@ import {
   type ReadContext,
   type ReplayPlan,
   type RestoreTarget,
-  SegmentCheck,
   type Steps,
   TaskSlot,
   chooseTimeline,
@@ -25,7 +24,7 @@ import type { StateMachine } from '@conclave/statemachine';
 import { TaskQueue } from '@conclave/testkit';
 import { type KeyValue, RangeRequest, RangeResponse } from '@conclave/wire';
 import type { Oracle } from '../oracle.js';
-import { applyEntry, decoded, loadFullBackup } from './replay.js';
+import { decoded, loadFullBackup, replaySegment } from './replay.js';
 
 type Objects = ReadonlyMap<string, Uint8Array>;
 
@@ -115,15 +114,14 @@ function replay({ objects, names }: StoreView, plan: ReplayPlan): Restored | str
     const segment = decoded(objects, next.name, decodeSegment);
     if (!continues(segment, last)) return 'other log';
     last = next;
-    const check = new SegmentCheck(segment, machine);
     const end = replayEnd(plan, segment);
-    for (const entry of segment.entries) {
-      if (entry.index <= machine.appliedIndex || entry.index > end) continue;
-      if (machine.store.revision >= revision) break;
-      applyEntry(machine, entry, scheduler);
-      const mismatch = check.applied();
-      if (mismatch !== null) return mismatch;
-    }
+    const mismatch = replaySegment(
+      machine,
+      segment,
+      scheduler,
+      ({ index }) => index > end || machine.store.revision >= revision,
+    );
+    if (mismatch !== null) return mismatch;
   }
   const isLater = (name: string): boolean =>
     name.startsWith(timelinePrefix(plan.timeline)) &&

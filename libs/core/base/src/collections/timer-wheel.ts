@@ -2,14 +2,14 @@
  * A timer wheel with one bucket per tick, for many timers that rarely fire. Setting and clearing
  * are O(1). A timer fires up to one tick late, and never early.
  *
- * Invariant: a timer is only in the bucket that its `bucket` field names.
+ * Invariant: a timer is only in the bucket that its `timerBucket` field names.
  */
-import { assert } from '@conclave/base';
+import { assert } from '../assert.js';
 
 export interface Timer {
   /** Set by `TimerWheel`. It is -1 while the timer is inactive. */
-  bucket: number;
-  fire(): void;
+  timerBucket: number;
+  timerFired(): void;
 }
 
 export class TimerWheel {
@@ -24,6 +24,10 @@ export class TimerWheel {
     this.#next = Math.floor(nowMs / tickMs) + 1;
   }
 
+  get isEmpty(): boolean {
+    return this.#buckets.size === 0;
+  }
+
   /** Sets or resets `timer`. A time in the past fires with the next tick. */
   set(timer: Timer, atMs: number): void {
     this.clear(timer);
@@ -34,15 +38,15 @@ export class TimerWheel {
       this.#buckets.set(bucket, waiting);
     }
     waiting.add(timer);
-    timer.bucket = bucket;
+    timer.timerBucket = bucket;
   }
 
   clear(timer: Timer): void {
-    if (timer.bucket < 0) return;
-    const waiting = this.#buckets.get(timer.bucket);
+    if (timer.timerBucket < 0) return;
+    const waiting = this.#buckets.get(timer.timerBucket);
     waiting?.delete(timer);
-    if (waiting?.size === 0) this.#buckets.delete(timer.bucket);
-    timer.bucket = -1;
+    if (waiting?.size === 0) this.#buckets.delete(timer.timerBucket);
+    timer.timerBucket = -1;
   }
 
   /** Fires the timers that are due, in bucket order. A timer may set itself again when it fires. */
@@ -64,8 +68,8 @@ export class TimerWheel {
     // The bucket stays in the map while it fires, so that a timer can clear a later one.
     for (const timer of waiting) {
       waiting.delete(timer);
-      timer.bucket = -1;
-      timer.fire();
+      timer.timerBucket = -1;
+      timer.timerFired();
     }
     this.#buckets.delete(bucket);
   }

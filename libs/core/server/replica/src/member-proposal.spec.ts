@@ -1,5 +1,0 @@
-import { requestTimeoutMs } from './member-proposal.js';
-
-test("an internal proposal has etcd's timeout of 5 seconds and two election timeouts", () => {
-  expect(requestTimeoutMs(1_000)).toBe(7_000);
-});
