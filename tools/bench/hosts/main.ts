@@ -32,7 +32,8 @@ async function measure(options: Options<typeof FLAGS>, file: ResultsFile): Promi
   await Promise.all(
     programs.map(async (program) => {
       const testbed = await Testbed.start(program, 3);
-      await checkRig(testbed).finally(() => testbed.stop());
+      await checkRig(testbed);
+      await testbed.stop();
     }),
   );
   for (const id of ids) {

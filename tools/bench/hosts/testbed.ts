@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import * as path from 'node:path';
 import { KvService } from '@conclave/wire';
 import { TestProcess } from '../../../apps/e2e/src/testing/process.js';
+import { log } from '../../command.js';
 import { Cluster, type Member, type Program } from '../cluster.js';
 import { Connection } from '../connection.js';
 import { Load } from '../load.js';
@@ -56,9 +57,12 @@ export class Testbed {
   /** Lets Node.js compile its code. */
   async warmUp(): Promise<void> {
     const all = [this.gateway, ...this.cluster.members.map(({ connection }) => connection)];
-    await new Load({ clients: 48, total: WARM_UP_REQUESTS }, (client, n) =>
-      (n % 2 === 0 ? put : get)(all[client % all.length]!, n),
-    ).checked();
+    const { failed, lastError } = await new Load(
+      { clients: 48, total: WARM_UP_REQUESTS },
+      (client, n) => (n % 2 === 0 ? put : get)(all[client % all.length]!, n),
+    ).done;
+    if (failed > 0)
+      log(`${this.cluster.program.name}: ${failed} warm-up requests failed: ${lastError}`);
   }
 
   async roles(): Promise<{ leader: Member; follower: Member; term: number }> {
