@@ -197,3 +197,4 @@ export { REPLACE_MEMBER_ADVICE } from './text/replace-advice.js';
 export { type Timer, TimerWheel } from './collections/timer-wheel.js';
 export { requestTimeoutMs } from './request-timeout.js';
 export { type Operation, runGenerator } from './run-generator.js';
+export { type OwnerMember, isCopyOf, ownerRecord } from './cluster-copy.js';

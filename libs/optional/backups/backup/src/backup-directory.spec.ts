@@ -41,12 +41,13 @@ function savedBackups(): Backups {
 }
 
 let made = 0;
-function directory(retention = 24): BackupDirectory {
+function directory(retention = 24, name = 'n1', path = join(root, `d${++made}`)): BackupDirectory {
   const backups = savedBackups();
   return new BackupDirectory(
-    { directory: join(root, `d${++made}`), intervalMs: 60_000, retention },
+    { directory: path, intervalMs: 60_000, retention },
     {
       clusterId: 'c0de',
+      members: () => [{ id: 1n, name, peerURLs: [`http://${name}:2380`] }],
       backups: () => backups,
       verify: verifyBackup,
       clock: { monotonicMs: () => performance.now(), wallMs: () => WALL_MS },
@@ -163,4 +164,14 @@ test('rejects any name that is not a backup of this cluster in this directory', 
     expect(await call((done) => files.check(bad, done))).toEqual(refused);
   }
   expect((await listed(files)).backups.map((backup) => backup.name)).toEqual([name]);
+});
+
+test("a copy of the cluster neither adds to nor deletes the original's backups", async () => {
+  const original = directory(1);
+  await takeBackup(original);
+  const name = await takeBackup(original);
+  await expect(takeBackup(directory(1, 'staging', original.path))).rejects.toThrow(
+    'was copied from',
+  );
+  expect((await listed(original)).backups.map((backup) => backup.name)).toEqual([name]);
 });

@@ -10,7 +10,7 @@
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import type { Clock, Probe } from '@conclave/base';
+import { type Clock, type OwnerMember, type Probe, isCopyOf, ownerRecord } from '@conclave/base';
 import type { BackupFiles, BackupFilesDone } from '@conclave/insight';
 import type { Backups } from '@conclave/snapshot';
 import { Backup, BackupCheck, BackupPiece, BackupWork, BackupsResponse } from '@conclave/wire';
@@ -33,6 +33,7 @@ export interface BackupDirectoryOptions {
 
 export interface BackupDirectoryPorts {
   readonly clusterId: string;
+  readonly members: () => readonly OwnerMember[];
   readonly backups: () => Backups;
   readonly verify: BackupVerifier;
   readonly clock: Clock;
@@ -152,6 +153,7 @@ export class BackupDirectory implements BackupFiles {
     this.#taking = work;
     try {
       await makeDirectory(this.path);
+      await this.#claim();
       await this.#take(work, message);
       this.#lastError = { text: '', atMs: 0 };
     } finally {
@@ -163,6 +165,27 @@ export class BackupDirectory implements BackupFiles {
   recordFailure(error: unknown): void {
     this.#lastError = { text: errorMessage(error), atMs: this.#ports.clock.wallMs() };
     this.#ports.probe.count('conclave_backups_total', 1, { result: 'failure' });
+  }
+
+  /** A copy has the cluster ID of its original, so its retention would delete the original's files. */
+  async #claim(): Promise<void> {
+    const file = path.join(this.path, `.${this.#prefix}owner`);
+    const members = this.#ports.members();
+    const record = await fs.promises
+      .readFile(file, 'utf8')
+      .catch((error: NodeJS.ErrnoException) => {
+        if (error.code !== 'ENOENT') throw error;
+        return '';
+      });
+    if (record !== '' && isCopyOf(members, record)) {
+      throw new Error(
+        `${this.path} has the backups of the cluster that this one was copied from; set a different ` +
+          `--backup-dir, or delete ${file} if this cluster replaces that one`,
+      );
+    }
+    if (record === ownerRecord(members)) return;
+    await fs.promises.writeFile(`${file}.new`, ownerRecord(members), { flush: true });
+    await fs.promises.rename(`${file}.new`, file);
   }
 
   async #take(work: BackupWork, message: string): Promise<void> {

@@ -180,3 +180,13 @@ test('a recreated token accepts no registration once a leader has published', as
   await expect(joinCluster(client, self, ports)).rejects.toThrow('cluster is full');
   expect((await registerIfNeeded(client, self)).members).toEqual([]);
 });
+
+test('a copy with another name and other URLs leaves the token to its original', async () => {
+  const original = { ...cluster('a', '1', '2', '3'), origin: 'e1' };
+  await publish(original);
+  const moved = original.members.slice(0, 1).map((m) => ({ ...m, peerURLs: ['http://s:2380'] }));
+  const members = moved.map((m) => ({ ...m, name: 'staging' }));
+  expect(await publish({ ...original, members })).toBe('foreign');
+  expect(await publish(original)).toBe('unchanged');
+  expect(await publish({ ...original, members: moved })).toBe('published');
+});

@@ -11,6 +11,7 @@
  * only at the same peer URLs, as after a restore, because the two cannot both have a quorum there. The
  * publication lists the clusters and data directories that were replaced, and those never publish again.
  */
+import { isCopyOf, ownerRecord } from '@conclave/base';
 import {
   type ClusterMembership,
   type PublishedCluster,
@@ -100,6 +101,11 @@ function isSuperseded(current: ClusterMembership, published: PublishedCluster): 
 }
 
 function mayReplace(current: ClusterMembership, published: ClusterMembership): boolean {
+  // A copy has the origin of its original. So has a cluster that has replaced all of its members.
+  const hasKnownMember = current.members.some(({ id }) =>
+    published.members.some((m) => m.id === id),
+  );
+  if (hasKnownMember && isCopyOf(current.members, ownerRecord(published.members))) return false;
   const isOwn =
     published.origin === '0'
       ? current.clusterId === published.clusterId

@@ -5,7 +5,7 @@
  * a quorum. Its outcome is recorded in the data directory before the member runs, so no member can
  * join in between. A start without the flag deletes the record.
  */
-import { quorumOf } from '@conclave/base';
+import { isCopyOf, ownerRecord, quorumOf } from '@conclave/base';
 import { sharesUrl } from '../join/join-rule.js';
 import type { Contents } from './contents.js';
 import { type StartFacts, isProblem, isUnknown, reportsOf } from './facts.js';
@@ -41,9 +41,9 @@ export function decideCopy(
 ): Decision | null {
   const { flags, backups } = facts;
   const name = members.find(({ id }) => id === self.memberId)?.name ?? '';
-  const isListed = members.some(({ peerURLs }) => sharesUrl(peerURLs, flags.advertisePeerURLs));
-  const isRenamed = name !== '' && name !== flags.name;
-  if (!flags.force || !isRenamed || isListed || flags.tokenKind === 'discovery') return null;
+  const started = { id: self.memberId, name: flags.name, peerURLs: flags.advertisePeerURLs };
+  const isCopy = name !== '' && isCopyOf([started], ownerRecord(members));
+  if (!flags.force || !isCopy || flags.tokenKind === 'discovery') return null;
   if (backups === undefined) return observe('backups');
   if (isUnknown(backups) || backups.isBackupUsed || isProblem(backups.point)) return null;
   if (forceOutcome(facts) === 'done') return checkMoved(facts, self);

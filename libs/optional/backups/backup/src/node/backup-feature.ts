@@ -67,6 +67,7 @@ function attachScheduledBackups({
     { directory: config.backupDir, intervalMs, retention: config.backupRetention },
     {
       clusterId: hexId(replica.clusterId),
+      members: () => replica.machine.members,
       backups: () => member.backups,
       verify: verifyBackupInWorker,
       clock,
