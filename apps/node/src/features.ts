@@ -19,12 +19,13 @@ import {
   openArchiveStore,
   runArchiveProcess,
 } from '@conclave/backup/node';
-import { type Tracer, hexId } from '@conclave/base';
+import type { Tracer } from '@conclave/base';
 import { makeSelfSigned } from '@conclave/certs';
 import { attachConsole, newTrafficCounter } from '@conclave/console-server/node';
 import { attachDiscovery, findMembers } from '@conclave/discovery/node';
 import { openFailpoints } from '@conclave/failpoints';
-import { FEED_FLAGS, Feed, type FeedOptions, feedOptions } from '@conclave/feed';
+import { FEED_FLAGS, type FeedOptions, feedOptions } from '@conclave/feed';
+import { attachFeed } from '@conclave/feed/node';
 import { jsonEndpoint, socketEndpoint } from '@conclave/http-api';
 import { JOIN_AT_STARTUP, RejoinLoop, attachJoining } from '@conclave/join-node';
 import { convertEtcdData, needsConversion } from '@conclave/migration';
@@ -50,7 +51,6 @@ import {
   type Environment,
   FlagReader,
   type ProcessLifecycle,
-  SYSTEM_CLOCK,
   type StartExport,
   defineFlags,
 } from '@conclave/process';
@@ -166,25 +166,6 @@ function endpoints({ jsonGateway, v2, pprof }: NodeConfig): NodeAttachment {
   const profiles = () => ({ handle: pprofPage() });
   const all = [socketEndpoint, jsonGateway && jsonEndpoint, v2 && v2Endpoint, pprof && profiles];
   return { endpoints: all.filter((endpoint) => endpoint !== false) };
-}
-
-/** The feed reads the store like any other client, so the member never waits for it. */
-function attachFeed(
-  { config, member, telemetry }: AssembledNode,
-  options: FeedOptions | null,
-): NodeAttachment {
-  if (options === null) return {};
-  const ports = {
-    handler: member.api,
-    probe: telemetry,
-    nowMs: () => SYSTEM_CLOCK.monotonicMs(),
-    name: `${config.name} ${hexId(member.replica.memberId)}`,
-  };
-  let feed: Feed | null = null;
-  return {
-    serving: () => void (feed = new Feed(options, ports)),
-    beginShutdown: () => feed?.stop(),
-  };
 }
 
 /** Resolves to null unless this is a build with failpoints. */

@@ -9,6 +9,7 @@ import { CLUSTER } from './cluster.js';
 import { CONSENSUS } from './consensus.js';
 import { FAILOVER, FAILOVER_UNIT } from './failover.js';
 import { FIXED_SIZES } from './fixed-sizes.js';
+import { FEED_UNIT } from './feed.js';
 import { MEMBERSHIP } from './membership.js';
 import type { Mutant } from './mutant.js';
 import { PLACEMENT } from './placement.js';
@@ -47,6 +48,7 @@ const LEVELS = {
     ACCIDENTS_UNIT,
     RECOVERY_UNIT,
     FAILOVER_UNIT,
+    FEED_UNIT,
     ACCESS_UNIT,
     POLLING_UNIT,
     SERVICE_UNIT,

@@ -198,3 +198,4 @@ export { type Timer, TimerWheel } from './collections/timer-wheel.js';
 export { requestTimeoutMs } from './request-timeout.js';
 export { type Operation, runGenerator } from './run-generator.js';
 export { type OwnerMember, isCopyOf, ownerRecord } from './cluster-copy.js';
+export { FEED_STOP_REASONS, type FeedStopReason } from './metrics/feed-metrics.js';

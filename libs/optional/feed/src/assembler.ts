@@ -92,8 +92,7 @@ export class RevisionAssembler {
   }
 
   /** Emits a gap for the lost history up to `to`, and discards any partial revision. */
-  gap(to: number): void {
-    const from = this.#next;
+  gap(to: number, from = this.#next): void {
     assertLe(from, to, 'a gap covers at least one revision');
     this.#buffered = [];
     this.#bufferedBytes = 0;
@@ -105,9 +104,9 @@ export class RevisionAssembler {
   }
 
   /** Emits a mark, which states that everything up to `revision` has been emitted. */
-  mark(revision: number): void {
+  mark(revision: number, state?: 'begin' | 'end'): void {
     assertLt(revision, this.#next, 'a mark covers only emitted revisions');
-    this.#emit({ type: 'mark', revision, previous: this.#previous });
+    this.#emit({ type: 'mark', revision, previous: this.#previous, state });
     this.#previous = revision;
   }
 

@@ -1,7 +1,6 @@
 /**
  * Elects the publisher: the process that creates the claim key under a lease. Safety does not
- * depend on the claim, because the stream fences concurrent publishers. It only stops the others
- * from trying.
+ * depend on the lease's timing, because a session confirms the claim with the store.
  *
  * The lease is renewed after a third of its TTL. The claim is held only until the lease's deadline
  * by the local clock, measured from before the keepalive was sent. A process that was paused
@@ -59,8 +58,8 @@ export interface ClaimPorts {
   call(method: string, request: Uint8Array, done: StoreCallback): void;
   won(): void;
   lost(why: string): void;
-  /** Reports the current publisher, or null, with the store's revision and cluster ID. */
-  observed(owner: string | null, revision: number, cluster: bigint): void;
+  /** Reports the current publisher, or null, with the store's revision. */
+  observed(owner: string | null, revision: number): void;
 }
 
 export class PublisherClaim {
@@ -83,6 +82,10 @@ export class PublisherClaim {
 
   get isHeld(): boolean {
     return this.#held && this.#ports.nowMs() < this.#deadlineMs;
+  }
+
+  get lease(): bigint {
+    return this.#lease;
   }
 
   /** Acquires the claim as soon as it is free. */
@@ -133,7 +136,7 @@ export class PublisherClaim {
       const { header, kvs } = RangeResponse.decode(response);
       const kv: KeyValue | undefined = kvs[0];
       const owner = kv === undefined ? null : decodeUtf8(kv.value);
-      this.#ports.observed(owner, header?.revision ?? 0, header?.clusterId ?? 0n);
+      this.#ports.observed(owner, header?.revision ?? 0);
       if (this.#held) {
         if (kv === undefined || kv.lease !== this.#lease)
           this.#lose('the publisher key was deleted or overwritten');

@@ -24,6 +24,8 @@ export type FeedVerdict =
       readonly to: number;
       readonly revision: number;
     }
+  /** A delayed message of an earlier publisher, which a consumer ignores. A gap follows. */
+  | { readonly ok: true; readonly type: 'stale' }
   | { readonly ok: false; readonly error: string };
 
 export class FeedChecker {
@@ -42,6 +44,7 @@ export class FeedChecker {
     const last = this.#last;
     const { type, revision } = position;
     if (type === 'gap') return this.#gap(position, header);
+    if ((position.segment ?? Infinity) < (last?.segment ?? 0)) return { ok: true, type: 'stale' };
     const error = last === null ? firstMessageError(position) : continuityError(last, position);
     if (error !== null) return { ok: false, error: `${error} at ${revision}/${position.sub}` };
     this.#last = position;
@@ -55,7 +58,8 @@ export class FeedChecker {
     if (!(from >= 1 && to >= from && to === position.revision)) {
       return { ok: false, error: `invalid gap range: [${from}, ${to}]` };
     }
-    if (last !== null) {
+    // A gap from revision 1 replaces everything before it, which may be from another history.
+    if (last !== null && from > 1) {
       // The gap includes a partially published revision.
       const joined = endsRevision(last)
         ? position.previous === last.revision

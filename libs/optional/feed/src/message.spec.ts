@@ -14,15 +14,21 @@ test('omits the key and value at the minimum size limit, and the remaining heade
     revision: NUMBER,
     createRevision: NUMBER,
     version: NUMBER,
+    modRevision: NUMBER,
     lease: 2n ** 63n,
   };
   const item = { type: 'change' as const, change, sub: 9_999, count: 10_000, previous: NUMBER };
-  const message = buildMessage(item, NUMBER, {
-    cluster: 2n ** 63n,
-    prefix: 'p',
-    payloadBytesMax: HEADERS_BYTES_MAX,
-    digest: () => 'd',
-  });
+  const message = buildMessage(
+    item,
+    { sequence: NUMBER, segment: NUMBER, idSuffix: '-01234567' },
+    {
+      cluster: 'f'.repeat(16),
+      source: () => `0123456789ab/${NUMBER}.${NUMBER}`,
+      prefix: 'p',
+      payloadBytesMax: HEADERS_BYTES_MAX,
+      digest: () => 'd',
+    },
+  );
   const headers = new Map(message.headers);
   expect(headers.get('Conclave-Omitted')).toBe('key,value');
   expect(message.payload.length).toBe(0);
@@ -32,9 +38,7 @@ test('omits the key and value at the minimum size limit, and the remaining heade
   );
   // Publishing adds the message ID and the expectation headers.
   const expected = [
-    ...['Nats-Msg-Id', 'Nats-Expected-Last-Msg-Id'].map(
-      (name) => name.length + 4 + message.id.length,
-    ),
+    'Nats-Msg-Id: '.length + message.id.length + 2,
     'Nats-Expected-Last-Sequence: '.length + 16 + 2,
     'Nats-Expected-Stream: '.length + 255 + 2,
   ].reduce((sum, bytes) => sum + bytes, 'NATS/1.0\r\n\r\n'.length);

@@ -6,7 +6,7 @@
  * the revision that was published before it, which lets a consumer detect missing messages.
  */
 import { type ByteString, EMPTY_BYTES, hexId } from '@conclave/base';
-import { GAP_TOKEN, MARK_TOKEN, escapeKey, subjectOf } from './subject.js';
+import { GAP_TOKEN, MARK_TOKEN, STATE_TOKEN, escapeKey, subjectOf } from './subject.js';
 
 export const Header = {
   TYPE: 'Conclave-Type',
@@ -22,11 +22,15 @@ export const Header = {
   TO: 'Conclave-To',
   OMITTED: 'Conclave-Omitted',
   VALUE_BYTES: 'Conclave-Value-Bytes',
+  STATE: 'Conclave-State',
+  MOD_REVISION: 'Conclave-Mod-Revision',
+  SEGMENT: 'Conclave-Segment',
+  SOURCE: 'Conclave-Source',
 } as const;
 
 export type FeedType = 'put' | 'delete' | 'gap' | 'mark';
 
-/** One watch event. */
+/** One watch event, or one key of a state. */
 export interface FeedChange {
   readonly type: 'put' | 'delete';
   readonly key: ByteString;
@@ -35,6 +39,8 @@ export interface FeedChange {
   readonly createRevision: number;
   readonly version: number;
   readonly lease: bigint;
+  /** Set only in a state, whose keys all have the state's `revision`. */
+  readonly modRevision?: number;
 }
 
 /** An item to publish. */
@@ -52,7 +58,12 @@ export type FeedItem =
   /** The history in [from, to] was compacted or lost before it could be published. */
   | { readonly type: 'gap'; readonly from: number; readonly to: number; readonly previous: number }
   /** The stream contains every change up to `revision`. */
-  | { readonly type: 'mark'; readonly revision: number; readonly previous: number };
+  | {
+      readonly type: 'mark';
+      readonly revision: number;
+      readonly previous: number;
+      readonly state?: 'begin' | 'end' | undefined;
+    };
 
 export interface FeedMessage {
   readonly subject: string;
@@ -72,11 +83,25 @@ export interface FeedPosition {
   readonly sub: number;
   readonly count: number | null;
   readonly previous: number;
+  /** The value of the state header. */
+  readonly state: string;
+  /** The sequence of the last gap that the publisher knew. Null for an earlier release. */
+  readonly segment: number | null;
+}
+
+/** Where a message is expected in the stream. */
+export interface MessageSlot {
+  /** It distinguishes the IDs of two marks of one revision. */
+  readonly sequence: number;
+  readonly segment: number;
+  readonly idSuffix: string;
 }
 
 export interface MessageOptions {
-  /** The cluster ID. */
-  readonly cluster: bigint;
+  /** The cluster ID in hexadecimal. */
+  readonly cluster: string;
+  /** Returns the value of the source header. */
+  readonly source: () => string;
   readonly prefix: string;
   /** The server's limit for headers and payload together. */
   readonly payloadBytesMax: number;
@@ -85,7 +110,7 @@ export interface MessageOptions {
 
 /** A key that is longer than this after escaping is omitted from the headers. */
 export const KEY_HEADER_BYTES_MAX = 8_192;
-/** Reserved for `NATS/1.0`, the message ID and the expectation headers. */
+/** Reserved for `NATS/1.0`, the message ID, and the expectation, segment and source headers. */
 const OWN_HEADERS_BYTES = 640;
 /** The maximum size of all headers except the key. A stream must accept messages of this size. */
 export const HEADERS_BYTES_MAX = 1_024;
@@ -106,18 +131,14 @@ export function itemBytes(item: FeedItem): number {
   return item.type === 'change' ? 256 + item.change.key.length + item.change.value.length : 256;
 }
 
-/**
- * `sequence` is the message's expected stream sequence. It distinguishes two marks of one revision.
- */
 export function buildMessage(
   item: FeedItem,
-  sequence: number,
+  slot: MessageSlot,
   options: MessageOptions,
 ): FeedMessage {
-  const cluster = hexId(options.cluster);
-  const headers: [string, string][] = [];
+  if (item.type === 'change') return changeMessage(item, slot, options);
+  const headers = publisherHeaders(slot, options);
   const add = (name: string, value: number | string): void => void headers.push([name, `${value}`]);
-  if (item.type === 'change') return changeMessage(item, cluster, options);
   const revision = itemRevision(item);
   add(Header.TYPE, item.type);
   add(Header.REVISION, revision);
@@ -126,10 +147,14 @@ export function buildMessage(
     add(Header.FROM, item.from);
     add(Header.TO, item.to);
   }
-  const token = item.type === 'gap' ? GAP_TOKEN : MARK_TOKEN;
+  let token = item.type === 'gap' ? GAP_TOKEN : MARK_TOKEN;
+  if (item.type === 'mark' && item.state !== undefined) {
+    add(Header.STATE, item.state);
+    token = `${STATE_TOKEN}.${item.state}`;
+  }
   return {
     subject: `${options.prefix}.${token}`,
-    id: `${cluster}-${revision}-${item.type}-${sequence}`,
+    id: `${options.cluster}-${revision}-${item.type}-${slot.sequence}${slot.idSuffix}`,
     headers,
     payload: EMPTY_BYTES,
     type: item.type,
@@ -137,9 +162,16 @@ export function buildMessage(
   };
 }
 
+function publisherHeaders({ segment }: MessageSlot, options: MessageOptions): [string, string][] {
+  return [
+    [Header.SEGMENT, `${segment}`],
+    [Header.SOURCE, options.source()],
+  ];
+}
+
 function changeMessage(
   item: Extract<FeedItem, { type: 'change' }>,
-  cluster: string,
+  slot: MessageSlot,
   options: MessageOptions,
 ): FeedMessage {
   const { change, sub, count, previous } = item;
@@ -155,6 +187,8 @@ function changeMessage(
     headers.push([Header.VERSION, `${change.version}`]);
     if (change.lease !== 0n) headers.push([Header.LEASE, hexId(change.lease)]);
   }
+  if (change.modRevision !== undefined) headers.push([Header.STATE, 'key']);
+  if (change.modRevision) headers.push([Header.MOD_REVISION, `${change.modRevision}`]);
   const name = change.key.length > KEY_HEADER_BYTES_MAX ? null : escapeKey(change.key);
   const omitted: string[] = [];
   const keyBytesMax = Math.min(KEY_HEADER_BYTES_MAX, options.payloadBytesMax - HEADERS_BYTES_MAX);
@@ -168,9 +202,10 @@ function changeMessage(
     headers.push([Header.VALUE_BYTES, `${change.value.length}`]);
   }
   if (omitted.length > 0) headers.push([Header.OMITTED, omitted.join(',')]);
+  headers.push(...publisherHeaders(slot, options));
   return {
     subject: subjectOf(options.prefix, change.key, options.digest),
-    id: `${cluster}-${change.revision}-${sub}`,
+    id: `${options.cluster}-${change.revision}-${sub}${slot.idSuffix}`,
     headers,
     payload: tooLarge ? EMPTY_BYTES : change.value,
     type: change.type,
@@ -194,16 +229,23 @@ export function readPosition(header: HeaderReader): FeedPosition | null {
   const revision = numberOf(header(Header.REVISION));
   const previous = numberOf(header(Header.PREVIOUS));
   if (id === null || revision === null || previous === null) return null;
-  const cluster = id[1] as string;
+  const segment = numberOf(header(Header.SEGMENT));
+  const common = {
+    cluster: id[1] as string,
+    revision,
+    previous,
+    state: header(Header.STATE),
+    segment,
+  };
   if (type === 'gap' || type === 'mark') {
-    return { cluster, type, revision, sub: 0, count: 1, previous };
+    return { ...common, type, sub: 0, count: 1 };
   }
   if (type !== 'put' && type !== 'delete') return null;
   const sub = numberOf(header(Header.SUB));
   const countText = header(Header.COUNT);
   const count = countText === '' ? null : numberOf(countText);
   if (sub === null || (countText !== '' && (count === null || sub >= count))) return null;
-  return { cluster, type, revision, sub, count, previous };
+  return { ...common, type, sub, count };
 }
 
 /** Reports whether this is the last message of its revision. */

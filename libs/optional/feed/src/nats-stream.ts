@@ -2,8 +2,10 @@
  * One connection to NATS. It creates the JetStream stream if necessary, reads its end and publishes
  * to it.
  */
-import { ConclaveError } from '@conclave/base';
+import type { ByteString } from '@conclave/base';
 import {
+  AckPolicy,
+  DeliverPolicy,
   DiscardPolicy,
   type JetStreamClient,
   JetStreamApiError,
@@ -11,23 +13,31 @@ import {
   RetentionPolicy,
   StorageType,
   type StreamConfig,
+  type StreamInfo,
   jetstream,
   jetstreamManager,
 } from '@nats-io/jetstream';
 import {
   type NatsConnection,
+  type Subscription,
   connect,
   headers as newHeaders,
   millis,
   nanos,
 } from '@nats-io/transport-node';
-import { type FeedMessage, HEADERS_BYTES_MAX, readPosition } from './message.js';
+import { FeedError, asFeedError } from './feed-status.js';
+import {
+  type FeedMessage,
+  type FeedPosition,
+  HEADERS_BYTES_MAX,
+  Header,
+  type HeaderReader,
+  readPosition,
+} from './message.js';
 import { accessOptions, hasDefaultToken } from './nats-access.js';
 import type { FeedOptions } from './options.js';
-import type { PublishExpectation, PublishResult, StreamTail } from './publish-session.js';
-
-/** `refused` errors persist until an operator intervenes. */
-export type FeedErrorCode = 'refused';
+import type { PublishFailure, PublishResult, StreamTail } from './publish-session.js';
+import { GAP_TOKEN, STATE_TOKEN, unescapeKey } from './subject.js';
 
 export interface NatsEvents {
   connected(server: string, usesDefaultToken: boolean): void;
@@ -36,8 +46,24 @@ export interface NatsEvents {
   closed(text: string): void;
 }
 
-export interface PreparedStream {
-  readonly tail: StreamTail;
+export interface LastMessage {
+  readonly position: FeedPosition;
+  readonly header: HeaderReader;
+  readonly payload: Uint8Array;
+  /** The sequence of the last gap in the stream, or 0. */
+  readonly gapSequence: number;
+}
+
+export interface StreamFacts {
+  readonly info: StreamInfo;
+  readonly firstSequence: number;
+  readonly lastSequence: number;
+  readonly bytes: number;
+  /** The retention limits, for comparison. */
+  readonly limits: string;
+  readonly isUnlimited: boolean;
+  /** The end of the stream if it has no messages. */
+  readonly emptyTail: StreamTail;
   readonly payloadBytesMax: number;
   /** The stream's maximum message age, or 0 for no limit. */
   readonly maxAgeMs: number;
@@ -51,14 +77,25 @@ const CONNECTION = Object.freeze({
   reconnectJitter: 250,
   pingInterval: 5_000,
   ignoreAuthErrorAbort: true,
+  noAsyncTraces: true,
 });
 const REQUEST_TIMEOUT_MS = 5_000;
-const WRONG_LAST_ID = 10_070;
-const WRONG_LAST_SEQUENCE = 10_071;
+const PRESENCE_TIMEOUT_MS = 1_000;
+const KEYS_PER_FETCH = 256;
 const STREAM_NOT_FOUND = 10_059;
+/** By JetStream's error code. */
+const FAILURES: Readonly<Record<number, PublishFailure>> = {
+  10_002: 'full', // resource limits exceeded for account
+  10_023: 'full', // insufficient resources
+  10_047: 'full', // insufficient storage resources
+  10_071: 'fenced', // wrong last sequence
+  10_077: 'full', // storing failed, as at a limit with the discard policy `new`
+  10_158: 'duplicate', // duplicate message ID is in process
+};
 
-function refused(text: string): ConclaveError<FeedErrorCode> {
-  return new ConclaveError('refused', text);
+/** The error persists until an operator intervenes. */
+function refused(text: string): FeedError {
+  return new FeedError('refused', text);
 }
 
 export class NatsStream {
@@ -66,16 +103,19 @@ export class NatsStream {
   readonly #nc: NatsConnection;
   readonly #js: JetStreamClient;
   readonly #timeoutMs: number;
-  #jsm: JetStreamManager | null = null;
+  readonly #jsm: JetStreamManager;
+  #presence: Subscription | null = null;
 
   private constructor(
     options: FeedOptions,
     nc: NatsConnection,
+    jsm: JetStreamManager,
     timeoutMs: number,
     events: NatsEvents,
   ) {
     this.#options = options;
     this.#nc = nc;
+    this.#jsm = jsm;
     this.#timeoutMs = timeoutMs;
     this.#js = jetstream(nc, { timeout: REQUEST_TIMEOUT_MS });
     this.#listen(events).catch((error: unknown) => events.closed(String(error)));
@@ -92,7 +132,8 @@ export class NatsStream {
     events: NatsEvents,
   ): Promise<NatsStream> {
     const nc = await connect({ ...CONNECTION, name, ...accessOptions(options) });
-    const stream = new NatsStream(options, nc, timeoutMs, events);
+    const jsm = await jetstreamManager(nc, { timeout: REQUEST_TIMEOUT_MS, checkAPI: false });
+    const stream = new NatsStream(options, nc, jsm, timeoutMs, events);
     events.connected(nc.getServer(), hasDefaultToken(options));
     return stream;
   }
@@ -105,14 +146,49 @@ export class NatsStream {
     }
   }
 
-  /**
-   * Creates the stream if necessary, and reads its end. Throws `refused` if the stream is
-   * unsuitable.
-   */
-  async prepare(cluster: string): Promise<PreparedStream> {
+  /** Every user that can make requests may subscribe to inboxes. */
+  get #presenceSubject(): string {
+    return `_INBOX.conclave-feed.${this.#options.stream}`;
+  }
+
+  /** Responds to `hasOtherPublisher` on other connections, whenever `confirmClaim` succeeds. */
+  announcePublisher(confirmClaim: () => Promise<unknown>): void {
+    this.withdrawPublisher();
+    let isConfirming = false;
+    this.#presence = this.#nc.subscribe(this.#presenceSubject, {
+      callback: (error, request) => {
+        if (error !== null || isConfirming) return;
+        isConfirming = true;
+        void confirmClaim()
+          .then(() => request.respond())
+          .catch(() => undefined)
+          .finally(() => (isConfirming = false));
+      },
+    });
+  }
+
+  withdrawPublisher(): void {
+    this.#presence?.unsubscribe();
+    this.#presence = null;
+  }
+
+  /** False does not prove that there is none. */
+  async hasOtherPublisher(): Promise<boolean> {
+    this.withdrawPublisher();
+    return this.#nc.request(this.#presenceSubject, '', { timeout: PRESENCE_TIMEOUT_MS }).then(
+      () => true,
+      () => false,
+    );
+  }
+
+  /** Throws `refused` if the stream is unsuitable. */
+  async inspect(mayCreate: boolean): Promise<StreamFacts> {
     const { stream, prefix } = this.#options;
-    this.#jsm ??= await jetstreamManager(this.#nc, { timeout: REQUEST_TIMEOUT_MS });
-    const { config, state } = await this.#infoOrAdd(this.#jsm);
+    const info = await (mayCreate ? this.#infoOrAdd(this.#jsm) : this.#jsm.streams.info(stream));
+    const { config, state, cluster } = info;
+    // Without a leader, any replica may respond.
+    if (config.num_replicas > 1 && !cluster?.leader)
+      throw new Error(`stream ${stream} has no leader`);
     const errors = validateStream(config, prefix);
     if (errors.length > 0) {
       throw refused(
@@ -122,34 +198,114 @@ export class NatsStream {
     }
     const server = this.#nc.info?.max_payload ?? 1_048_576;
     const own = config.max_msg_size;
-    const payloadBytesMax = own > 0 ? Math.min(server, own) : server;
-    const maxAgeMs = millis(config.max_age);
-    // This request can crash nats-server 2.9.10 if a new stream is empty.
-    const last =
-      state.messages === 0
-        ? null
-        : await this.#jsm.streams.getMessage(stream, { last_by_subj: `${prefix}.>` });
-    if (last === null) {
-      return { tail: emptyStreamTail(config, state.last_seq), payloadBytesMax, maxAgeMs };
-    }
-    const position = readPosition((name) => last.header.get(name));
+    const limits = [config.max_bytes, config.max_age, config.max_msgs, config.max_msgs_per_subject];
+    return {
+      info,
+      firstSequence: state.first_seq,
+      lastSequence: state.last_seq,
+      bytes: state.bytes,
+      limits: limits.join(),
+      isUnlimited: limits.every((limit) => limit <= 0),
+      emptyTail: emptyStreamTail(config, state.last_seq),
+      payloadBytesMax: own > 0 ? Math.min(server, own) : server,
+      maxAgeMs: millis(config.max_age),
+    };
+  }
+
+  /**
+   * Returns the used fraction of the nearest limit at which NATS rejects messages. A client cannot read
+   * the server's own limit, so `--feed-stream-max-bytes` stands for it.
+   */
+  async storageUsage({ info: { config, state } }: StreamFacts): Promise<number> {
+    const ratio = (used: number, limit: number): number => (limit > 0 ? used / limit : 0);
+    const own =
+      config.discard === DiscardPolicy.New
+        ? Math.max(ratio(state.bytes, config.max_bytes), ratio(state.messages, config.max_msgs))
+        : 0;
+    if (config.max_bytes > 0) return own;
+    // This request needs the leader of the NATS cluster, which publishing does not.
+    const account = await this.#jsm.getAccountInfo().catch(() => null);
+    const tier = account?.tiers?.[`R${config.num_replicas}` as 'R1'] ?? account;
+    const shared = tier === null ? 0 : ratio(tier.storage, tier.limits.max_storage);
+    return Math.max(own, shared, ratio(state.bytes, this.#options.maxBytes));
+  }
+
+  /** Returns the message at which the stream ended when it was inspected. */
+  async lastMessage({ info: { state } }: StreamFacts): Promise<LastMessage | null> {
+    const { stream, prefix } = this.#options;
+    // A request for a message can crash nats-server 2.9.10 if a new stream is empty.
+    if (state.messages === 0) return null;
+    const { streams } = this.#jsm;
+    let last = await streams.getMessage(stream, { seq: state.last_seq });
+    if (state.num_deleted > 0)
+      last ??= await streams.getMessage(stream, { last_by_subj: `${prefix}.>` });
+    if (last === null)
+      throw new Error(`stream ${stream} lacks its last message, ${state.last_seq}`);
+    const header = last.header.get.bind(last.header);
+    const position = readPosition(header);
     if (position === null) {
       throw refused(
         `message ${last.seq} of stream ${stream} (subject ${last.subject}) was not written by a ` +
           `change feed; delete it, and do not let other clients publish to ${prefix}.>`,
       );
     }
-    if (position.cluster !== cluster) {
-      throw refused(
-        `stream ${stream} belongs to cluster ${position.cluster}, but this is cluster ${cluster}; ` +
-          'set a different --feed-stream and --feed-prefix, or delete the stream',
-      );
-    }
-    const lastSequence = Math.max(state.last_seq, last.seq);
-    return { tail: { type: 'at', lastSequence, position }, payloadBytesMax, maxAgeMs };
+    return { position, header, payload: last.data, gapSequence: await this.#sequenceOf(GAP_TOKEN) };
   }
 
-  async #infoOrAdd(jsm: JetStreamManager): ReturnType<JetStreamManager['streams']['info']> {
+  /** Reports whether the stream contains a complete state, and no gap after its beginning. */
+  async hasState({ info }: StreamFacts): Promise<boolean> {
+    if (info.state.messages === 0) return false;
+    const [gap, begin, end] = await Promise.all([
+      this.#sequenceOf(GAP_TOKEN),
+      this.#sequenceOf(`${STATE_TOKEN}.begin`),
+      this.#sequenceOf(`${STATE_TOKEN}.end`),
+    ]);
+    return gap < begin && begin < end;
+  }
+
+  async #sequenceOf(token: string): Promise<number> {
+    const { stream, prefix } = this.#options;
+    const last = await this.#jsm.streams.getMessage(stream, { last_by_subj: `${prefix}.${token}` });
+    return last?.seq ?? 0;
+  }
+
+  /** Yields the keys whose last message is a put. The stream must end with the beginning of a state. */
+  async *liveKeys(): AsyncGenerator<ByteString[]> {
+    const { stream, prefix } = this.#options;
+    const end = await this.#sequenceOf(`${STATE_TOKEN}.begin`);
+    const info = await this.#jsm.consumers.add(stream, {
+      deliver_policy: DeliverPolicy.LastPerSubject,
+      filter_subject: `${prefix}.>`,
+      ack_policy: AckPolicy.None,
+      headers_only: true,
+      mem_storage: true,
+      inactive_threshold: nanos(60_000),
+    });
+    const consumer = this.#js.consumers.getConsumerFromInfo(info);
+    try {
+      for (let received = 0, sequence = 0; sequence < end;) {
+        const before = received;
+        const keys: ByteString[] = [];
+        const batch = await consumer.fetch({
+          max_messages: KEYS_PER_FETCH,
+          expires: REQUEST_TIMEOUT_MS,
+        });
+        for await (const { headers, seq, info: delivery } of batch) {
+          if (delivery.deliverySequence !== ++received) throw new Error('NATS skipped a message');
+          sequence = seq;
+          if (sequence >= end) break;
+          const key = headers?.get(Header.TYPE) === 'put' && unescapeKey(headers.get(Header.KEY));
+          if (key) keys.push(key);
+        }
+        if (received === before) throw new Error(`cannot read the keys of stream ${stream}`);
+        yield keys;
+      }
+    } finally {
+      consumer.delete().catch(() => undefined);
+    }
+  }
+
+  async #infoOrAdd(jsm: JetStreamManager): Promise<StreamInfo> {
     const { stream, prefix, maxAgeMs, maxBytes, replicas } = this.#options;
     try {
       return await jsm.streams.info(stream);
@@ -169,27 +325,20 @@ export class NatsStream {
         ...(maxBytes > 0 ? { max_bytes: maxBytes } : {}),
       });
     } catch (error) {
-      if (!(error instanceof JetStreamApiError)) throw error;
+      if (!(error instanceof JetStreamApiError) || error.status === 503) throw error;
       throw refused(`cannot create NATS stream ${stream} for ${prefix}.>: ${error.message}`);
     }
   }
 
   /** Messages are sent in call order. */
-  publish(
-    message: FeedMessage,
-    expected: PublishExpectation,
-    done: (result: PublishResult) => void,
-  ): void {
+  publish(message: FeedMessage, lastSequence: number, done: (result: PublishResult) => void): void {
     const headers = newHeaders();
     for (const [name, value] of message.headers) headers.append(name, value);
-    const expect = {
-      streamName: this.#options.stream,
-      lastSequence: expected.lastSequence,
-      ...(expected.lastId === null ? {} : { lastMsgID: expected.lastId }),
-    };
+    // Never add `lastMsgID`. Each replica checks it against its own memory, so the replicas diverge.
+    const expect = { streamName: this.#options.stream, lastSequence };
     const options = { msgID: message.id, expect, headers, timeout: this.#timeoutMs };
     this.#js.publish(message.subject, message.payload, options).then(
-      (ack) => done({ ok: true, sequence: ack.seq }),
+      (ack) => done({ ok: true, sequence: ack.seq, isDuplicate: ack.duplicate }),
       (error: unknown) => done(failureOf(error)),
     );
   }
@@ -200,10 +349,8 @@ export class NatsStream {
 }
 
 function failureOf(error: unknown): PublishResult {
-  const text = error instanceof Error ? error.message : String(error);
   const code = error instanceof JetStreamApiError ? error.code : 0;
-  const isFence = code === WRONG_LAST_ID || code === WRONG_LAST_SEQUENCE;
-  return { ok: false, reason: isFence ? 'fenced' : 'failed', text };
+  return { ok: false, reason: FAILURES[code] ?? 'failed', text: asFeedError(error).message };
 }
 
 /** `first_seq` is the sequence of the stream's first message, which defaults to 1. */

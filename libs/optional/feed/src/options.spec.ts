@@ -10,7 +10,10 @@ function read(set: Record<string, string>): { errors: string[]; options: unknown
   const list = (name: string): string[] => text(name).split(',').filter(Boolean);
   const durationMs = (name: string): number => Number.parseFloat(text(name)) * 1_000;
   const number = (name: string): number => Number(text(name));
-  return { options: feedOptions({ text, list, number, durationMs }, errors), errors };
+  return {
+    options: feedOptions({ text, bool: () => false, list, number, durationMs }, errors),
+    errors,
+  };
 }
 
 test('disables the feed without servers', () => {

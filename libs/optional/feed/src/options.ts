@@ -11,6 +11,8 @@ export interface FeedOptions {
   readonly stream: string;
   /** Only keys with this prefix are published. */
   readonly keyPrefix: ByteString;
+  /** Whether the stream must always contain the complete state. */
+  readonly publishesState: boolean;
   /** Applies if the feed creates the stream. 0 means no limit. */
   readonly maxAgeMs: number;
   readonly maxBytes: number;
@@ -28,8 +30,19 @@ export interface FeedOptions {
 /** Keys with this prefix belong to the feed and are not published. */
 export const RESERVED_PREFIX: ByteString = '_conclave/';
 
+/** The publisher holds this key under a lease. */
+export function claimKey(stream: string): ByteString {
+  return `${RESERVED_PREFIX}feed/${stream}`;
+}
+
+/** This key lists the members of the cluster that the stream belongs to. */
+export function ownerKey(stream: string): ByteString {
+  return `${RESERVED_PREFIX}feed-owner/${stream}`;
+}
+
 /** Limits and intervals that are not configurable. */
 export const FEED_LIMITS = Object.freeze({
+  /** Fencing assumes that no other release has a larger window. */
   windowMessages: 256,
   windowBytes: 4 * 1024 * 1024,
   queueItemsMax: 4_096,
@@ -40,6 +53,8 @@ export const FEED_LIMITS = Object.freeze({
   tickMs: 100,
   pollMs: 500,
   progressMs: 1_000,
+  inspectionMs: 5_000,
+  silenceMsMax: 15_000,
   publishTimeoutMs: 5_000,
   retryFirstMs: 100,
   retryMaxMs: 5_000,
@@ -68,6 +83,12 @@ export const FEED_FLAGS = [
     'Name of the JetStream stream. The feed creates the stream if it does not exist.',
   ],
   ['feed-key-prefix', 'string', '', 'Publish only changes to keys with this prefix.'],
+  [
+    'feed-state',
+    'bool',
+    'false',
+    'Also publish all current keys, at the start and after each gap, so that consumers need only NATS.',
+  ],
   [
     'feed-stream-max-age',
     'duration',
@@ -109,6 +130,7 @@ type FeedFlagName<Type = string> = Extract<(typeof FEED_FLAGS)[number], { 1: Typ
 /** Provides a program's parsed flags. */
 export interface FlagReader {
   text(name: FeedFlagName): string;
+  bool(name: FeedFlagName<'bool'>): boolean;
   list(name: FeedFlagName<'list'>): readonly string[];
   number(name: FeedFlagName<'uint'>): number;
   durationMs(name: FeedFlagName<'duration'>): number;
@@ -123,6 +145,7 @@ export function feedOptions(read: FlagReader, errors: string[]): FeedOptions | n
     prefix: read.text('feed-prefix'),
     stream: read.text('feed-stream'),
     keyPrefix: toByteString(encodeUtf8(read.text('feed-key-prefix'))),
+    publishesState: read.bool('feed-state'),
     maxAgeMs: read.durationMs('feed-stream-max-age'),
     maxBytes: read.number('feed-stream-max-bytes'),
     replicas: read.number('feed-stream-replicas'),

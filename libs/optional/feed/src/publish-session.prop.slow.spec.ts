@@ -1,13 +1,13 @@
-import { Random } from '@conclave/base';
+import { Random, decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { FeedChecker } from './feed-checker.js';
-import { type FeedItem, Header } from './message.js';
+import { type FeedChange, type FeedItem, Header } from './message.js';
 import { PublishSession, type SessionOptions } from './publish-session.js';
 import { keyOfSubject } from './subject.js';
 import { applyTo, RESERVED, StoreModel, WatchModel } from './testing/store-model.js';
 import { ConnectionModel, StreamModel, headerOf } from './testing/stream-model.js';
 
 /**
- * Runs several uncoordinated publishers that are paused, killed and disconnected at random. The
+ * Runs publishers that take the claim from each other, and are paused and disconnected at random. The
  * stream loses its tail and its duplicate window, and the store is compacted. The result is checked
  * with `FeedChecker` and against the store's full history.
  */
@@ -16,7 +16,11 @@ const OPTIONS: SessionOptions = {
   reservedPrefix: RESERVED,
   revisionChangesMax: 5,
   revisionBytesMax: 1_000,
-  cluster: 0xc1n,
+  cluster: 'c1',
+  source: () => '',
+  silenceMsMax: 100_000,
+  stateRevision: 0,
+  idSuffix: '',
   prefix: 'feed',
   payloadBytesMax: 100_000,
   digest: () => '00',
@@ -36,6 +40,8 @@ class FeedModel {
   readonly publishers: Publisher[];
   nowMs = 0;
   gaps = 0;
+  /** The connection of the last session that started. The others run until they confirm the claim. */
+  claim: ConnectionModel | null = null;
 
   constructor(seed: number) {
     this.random = new Random(seed);
@@ -57,6 +63,10 @@ class Publisher {
   /** A session that has read the end of the stream but has not started yet. */
   #ready: PublishSession | null = null;
 
+  /** The pending responses of the store. */
+  #responses: (() => void)[] = [];
+  #idSuffix = '';
+
   constructor(feed: FeedModel) {
     this.#feed = feed;
   }
@@ -64,8 +74,9 @@ class Publisher {
   step(): void {
     const { random } = this.#feed;
     if (this.#session === null) {
-      if (this.#ready === null) this.#read();
-      else {
+      if (this.#ready === null) {
+        if (random.chance(0.1)) this.#read();
+      } else {
         this.#session = this.#ready;
         this.#ready = null;
         this.#session.start();
@@ -75,6 +86,8 @@ class Publisher {
     const session = this.#session;
     switch (random.below(5)) {
       case 0:
+        this.#responses.shift()?.();
+        return;
       case 1:
         this.#watch?.step(random, session);
         return;
@@ -90,18 +103,36 @@ class Publisher {
   }
 
   #read(): void {
-    const { stream, store } = this.#feed;
+    const { stream, store, random } = this.#feed;
     const connection = new ConnectionModel(stream);
     this.#connection = connection;
-    const session: PublishSession = new PublishSession(OPTIONS, stream.tail(), store.revision, {
+    this.#feed.claim = connection;
+    const { revision } = store;
+    if (random.chance(0.15)) store.write(0);
+    const stateRevision = store.revision > revision ? store.revision : 0;
+    const options = { ...OPTIONS, stateRevision, idSuffix: this.#idSuffix };
+    const session: PublishSession = new PublishSession(options, stream.tail(), revision, {
+      confirmClaim: (done) => {
+        const confirmed = this.#feed.claim === connection ? store.revision : null;
+        this.#responses.push(() => (confirmed === null ? this.cut() : done(confirmed)));
+      },
+      readState: (at) => {
+        this.#responses.push(
+          () => session.changes(stateOf(store, at), true),
+          () => session.stateEnd(),
+        );
+      },
       nowMs: () => this.#feed.nowMs,
       publish: (message, expected, done) => connection.send({ message, expected, done }),
-      watch: (start) => (this.#watch = new WatchModel(store, start)),
-      resumeWatch: () => this.#watch?.resume(),
+      watch: (start) => (this.#watch = start === null ? null : new WatchModel(store, start)),
+      resumeInput: () => this.#watch?.resume(),
       published: (_message, item: FeedItem) => {
         if (item.type === 'gap') this.#feed.gaps++;
       },
-      ended: () => this.#ended(),
+      ended: (why) => {
+        this.#idSuffix = why === 'duplicate' ? `-${random.uint32()}` : '';
+        this.#ended();
+      },
     });
     this.#ready = session;
   }
@@ -110,6 +141,7 @@ class Publisher {
     this.#session = null;
     this.#ready = null;
     this.#watch = null;
+    this.#responses = [];
     this.#connection?.drop();
     if (this.#connection !== null) this.#feed.zombies.push(this.#connection);
     this.#connection = null;
@@ -129,8 +161,22 @@ class Publisher {
 
   isDone(): boolean {
     const session = this.#session;
-    return session !== null && session.coveredRevision === this.#feed.store.revision;
+    return (
+      session !== null &&
+      !session.isStatePending &&
+      session.coveredRevision === this.#feed.store.revision
+    );
   }
+}
+
+function stateOf(store: StoreModel, revision: number): FeedChange[] {
+  const rest = { revision, modRevision: 1, createRevision: 1, version: 1, lease: 0n };
+  return [...store.view(revision)].map(([key, value]) => ({
+    ...rest,
+    type: 'put',
+    key,
+    value: encodeUtf8(value),
+  }));
 }
 
 interface Faults {
@@ -153,7 +199,7 @@ function act(feed: FeedModel, faults: Faults): void {
     feed.loseAll();
     stream.purge();
   } else if (dice < 110) feed.nowMs += random.below(100);
-  else if (dice < 140) zombies[random.below(zombies.length + 1)]?.deliver();
+  else if (dice < 140) zombies.at(-1 - random.below(3))?.deliver();
   else publisher.step();
 }
 
@@ -162,7 +208,9 @@ function settle(feed: FeedModel): void {
   for (const zombie of feed.zombies) while (zombie.deliver());
   const [first, ...others] = feed.publishers as [Publisher, ...Publisher[]];
   for (const other of others) other.lose();
-  for (let i = 0; i < 20_000 && !first.isDone(); i++) first.step();
+  // The periodic inspection of the stream ends a session that is idle and outdated.
+  first.lose();
+  for (let i = 0; i < 100_000 && !first.isDone(); i++) first.step();
   expect(first.isDone()).toBe(true);
 }
 
@@ -171,6 +219,7 @@ function verify(feed: FeedModel): void {
   const { store, stream } = feed;
   const checker = new FeedChecker();
   let view = new Map<string, string>();
+  let state = new Map<string, string>();
   for (const { message, sequence } of stream.messages) {
     const header = headerOf(message);
     const verdict = checker.take(header);
@@ -179,8 +228,13 @@ function verify(feed: FeedModel): void {
       view = store.view(verdict.to);
       continue;
     }
-    if (verdict.type === 'mark') continue;
+    if (verdict.type === 'stale') continue;
     const key = keyOfSubject('feed', message.subject) ?? '';
+    const part = header(Header.STATE);
+    if (part === 'begin') state = new Map();
+    if (part === 'key') state.set(key, decodeUtf8(message.payload));
+    if (part === 'end') expect(state).toEqual(view);
+    if (part === 'key' || verdict.type === 'mark') continue;
     const sub = Number(header(Header.SUB));
     const expected = store.at(verdict.revision).filter((c) => !c.key.startsWith(RESERVED))[sub];
     expect({ type: verdict.type, key, value: message.payload }).toEqual({
@@ -212,7 +266,7 @@ function runScenario(seed: number, faults: Faults): FeedModel {
   return feed;
 }
 
-describe('uncoordinated publishers', () => {
+describe('competing publishers', () => {
   test('produce a complete, ordered stream without duplicates', () => {
     let [fenced, duplicates, gaps] = [0, 0, 0];
     for (let seed = FIRST; seed < FIRST + SEEDS; seed++) {

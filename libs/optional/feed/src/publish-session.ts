@@ -3,11 +3,16 @@
  * watch, and ends at the first error. The next session reads the end of the stream again, so the
  * outcome of an unacknowledged message never matters.
  *
- * Each message names the sequence that it must follow, which fences concurrent publishers. That is
- * not enough with pipelining: if another publisher takes sequence 21, this session's next message
- * would still be accepted at 22. Every message but the first therefore also names its predecessor's
- * ID. The first cannot, because a restarted server knows the last ID only within its duplicate
- * window. It also does not need to, because the session has read its predecessor.
+ * Each message names the sequence that it must follow. That is enough for a message that is sent alone,
+ * but not in a pipeline: if another publisher takes sequence 21, this session's next message would still
+ * be accepted at 22. NATS cannot check more on a replicated stream, so these rules apply (ADR 34):
+ *
+ * 1. All publishers derive the same changes from the same predecessor, so they may interleave.
+ * 2. A gap or a mark is sent alone, after the claim has been confirmed. So is a session's first message.
+ * 3. A change is pipelined only up to a revision at which the claim was confirmed. A session writes a mark
+ *    only after it has passed all such revisions of earlier sessions.
+ * 4. A gap cannot wait for that, so one window of messages after it is sent one at a time. A delayed
+ *    message then ends the session, and the next one finds its outdated segment and publishes a new gap.
  *
  * This class performs no I/O. Invariants: at most `windowMessages` messages are outstanding, and
  * `#first` is the number of the oldest. Message n is stored at sequence `#base + n + 1`. Nothing is
@@ -37,7 +42,19 @@ export interface SessionOptions extends AssemblerOptions, MessageOptions {
   readonly markIntervalMs: number;
   /** Send marks even without new revisions, so that a stream with an age limit is never empty. */
   readonly marksWhenIdle: boolean;
+  /** The session ends if it waits this long for the store. A watch reports progress more often. */
+  readonly silenceMsMax: number;
+  /** The revision at which to publish the state, or 0. It is after `storeRevision`, and has no changes. */
+  readonly stateRevision: number;
+  /**
+   * Appended to the IDs of the first window of messages. NATS can reject an ID as a duplicate although
+   * the stream lacks that change: 2.10 remembers rejected messages, and a recovery can reuse revisions.
+   */
+  readonly idSuffix: string;
 }
+
+/** Whether the store's history includes the last message of the stream. */
+export type Continuity = 'continues' | 'diverged' | 'unverified';
 
 /** The end of the stream. `lastSequence` is a JetStream sequence. */
 export type StreamTail =
@@ -45,34 +62,38 @@ export type StreamTail =
   | { readonly type: 'new'; readonly lastSequence: number }
   /** All messages were removed, so the position is unknown. */
   | { readonly type: 'emptied'; readonly lastSequence: number }
-  | { readonly type: 'at'; readonly lastSequence: number; readonly position: FeedPosition };
+  | {
+      readonly type: 'at';
+      readonly lastSequence: number;
+      readonly position: FeedPosition;
+      /** The sequence of the last gap in the stream, or 0. */
+      readonly gapSequence: number;
+      readonly continuity: Continuity;
+    };
 
-export interface PublishExpectation {
-  readonly lastSequence: number;
-  readonly lastId: string | null;
-}
+/**
+ * `fenced`: another message has the sequence. `duplicate`: NATS knows the ID, but not at this sequence.
+ * `full`: NATS has no space. `failed`: the outcome is unknown.
+ */
+export type PublishFailure = 'fenced' | 'duplicate' | 'full' | 'failed';
 
 export type PublishResult =
-  | { readonly ok: true; readonly sequence: number }
-  /**
-   * `fenced` means that another message has the sequence. `failed` means that the outcome is
-   * unknown.
-   */
-  | { readonly ok: false; readonly reason: 'fenced' | 'failed'; readonly text: string };
+  | { readonly ok: true; readonly sequence: number; readonly isDuplicate?: boolean }
+  | { readonly ok: false; readonly reason: PublishFailure; readonly text: string };
 
-export type SessionEnd = 'fenced' | 'failed' | 'watch' | 'stopped';
+export type SessionEnd = PublishFailure | 'watch' | 'stopped';
 
 export interface SessionPorts {
   nowMs(): number;
-  publish(
-    message: FeedMessage,
-    expected: PublishExpectation,
-    done: (result: PublishResult) => void,
-  ): void;
-  /** Opens a watch that delivers to this session, replacing any previous one. */
-  watch(startRevision: number): void;
-  /** Resumes the watch after `changes` has returned false. */
-  resumeWatch(): void;
+  publish(message: FeedMessage, lastSequence: number, done: (result: PublishResult) => void): void;
+  /** Calls `done` with the current revision if the claim is held. Otherwise it ends the session. */
+  confirmClaim(done: (revision: number) => void): void;
+  /** Opens a watch that delivers to this session, replacing any previous one. Null only closes it. */
+  watch(startRevision: number | null): void;
+  /** Passes the state to `changes`, as fragments of one revision, and then calls `stateEnd`. */
+  readState(revision: number): void;
+  /** Resumes the watch or the state after `changes` has returned false. */
+  resumeInput(): void;
   /** Called in order for each acknowledged message. */
   published(message: FeedMessage, item: FeedItem): void;
   /** Called once. No other call follows. */
@@ -97,14 +118,28 @@ export class PublishSession {
   readonly #base: number;
   #first = 0;
   #sent = 0;
-  #lastId: string | null = null;
+  /** No earlier session can have pipelined a change after this revision. */
+  readonly #startRevision: number;
+  #confirmedRevision: number;
+  /** The number of messages that were acknowledged when the last confirmation began. */
+  #confirmedAfter = 0;
+  #isConfirming = false;
+  /** The last message was sent alone, so the next one must wait for it. */
+  #isAlone = false;
+  #segment = 0;
+  /** Until the watch first responds, this determines the start of a gap, and whether one is needed. */
+  #continuity: Continuity = 'continues';
+  #state: 'none' | 'awaited' | 'reading' | 'ending';
+  #stateSequence = 0;
+  #inputMs: number;
+  #isFinishing = false;
   /** The last revision that is completely in the stream. */
   #completeRevision: number;
   #lastMs: number;
   #paused = false;
   #ended = false;
 
-  /** `storeRevision` must be read after `tail`. */
+  /** `storeRevision` must be read after `tail`, by a confirmation of the claim. */
   constructor(
     options: SessionOptions,
     tail: StreamTail,
@@ -115,9 +150,25 @@ export class PublishSession {
     this.#ports = ports;
     this.#base = tail.lastSequence;
     this.#lastMs = ports.nowMs();
+    this.#inputMs = this.#lastMs;
+    this.#startRevision = storeRevision;
+    this.#confirmedRevision = Math.max(storeRevision, options.stateRevision);
+    this.#state = options.stateRevision > 0 ? 'awaited' : 'none';
     this.#assembler = new RevisionAssembler(options, resumePoint(tail), (item) => this.#push(item));
-    this.#completeRevision = tail.type === 'at' ? completeRevisionAt(tail.position) : 0;
+    this.#completeRevision = 0;
     if (tail.type === 'emptied') this.#assembler.gap(storeRevision);
+    if (tail.type === 'at') this.#resume(tail);
+  }
+
+  #resume({ position, gapSequence, continuity }: Extract<StreamTail, { type: 'at' }>): void {
+    this.#segment = Math.max(position.segment ?? 0, gapSequence);
+    const isStale = (position.segment ?? gapSequence) < gapSequence;
+    const isInState = position.state === 'begin' || position.state === 'key';
+    if (isStale || position.revision > this.#startRevision)
+      return this.#assembler.gap(this.#startRevision, 1);
+    // An interrupted state is not resumed, because its deletions depend on the stream's contents.
+    this.#continuity = isInState ? 'diverged' : continuity;
+    if (this.#continuity !== 'diverged') this.#completeRevision = completeRevisionAt(position);
   }
 
   start(): void {
@@ -127,10 +178,33 @@ export class PublishSession {
 
   /** Every change up to this revision is in the stream or is excluded from the feed. */
   get coveredRevision(): number {
+    if (this.#continuity === 'diverged') return 0;
     const idle = this.#window.size === 0 && this.#waiting === 0 && !this.#assembler.isOpen;
     return idle
       ? Math.max(this.#completeRevision, this.#assembler.next - 1)
       : this.#completeRevision;
+  }
+
+  /** Whether the stream has accepted a change, or none was due. */
+  get isWorking(): boolean {
+    return !this.isStatePending && (this.#first > 0 || this.coveredRevision >= this.#startRevision);
+  }
+
+  get isStatePending(): boolean {
+    return this.#state !== 'none';
+  }
+
+  /** The sequence at which this session's state begins, or 0. */
+  get stateSequence(): number {
+    return this.#stateSequence;
+  }
+
+  get storedSequence(): number {
+    return this.#base + this.#first;
+  }
+
+  get sentSequence(): number {
+    return this.#base + this.#sent;
   }
 
   /** Messages sent and not yet acknowledged. */
@@ -144,10 +218,14 @@ export class PublishSession {
 
   // Watch input
 
-  /** Handles the events of one response. Returns false to pause the watch until `resumeWatch`. */
+  /** Handles the events of one response. Returns false to pause the watch until `resumeInput`. */
   changes(changes: readonly FeedChange[], isFragment: boolean): boolean {
     if (this.#ended) return true;
-    for (const change of changes) this.#assembler.change(change);
+    this.#onInput();
+    for (const change of changes) {
+      if (this.#beginsState(change.revision)) return true;
+      this.#assembler.change(change);
+    }
     if (!isFragment) this.#assembler.responseEnd();
     this.#pump();
     if (this.#ended) return true;
@@ -157,7 +235,41 @@ export class PublishSession {
   }
 
   progress(revision: number): void {
-    if (!this.#ended) this.#assembler.progress(revision);
+    if (this.#ended) return;
+    this.#onInput();
+    if (this.#beginsState(revision)) return;
+    this.#assembler.progress(revision);
+    this.#pump();
+  }
+
+  /** The gap after a recovery waits for the watch, so that it ends at a revision that can be read. */
+  #onInput(): void {
+    this.#inputMs = this.#ports.nowMs();
+    if (this.#continuity === 'diverged') this.#assembler.gap(this.#assembler.next - 1, 1);
+    this.#continuity = 'continues';
+  }
+
+  /** Replaces the watch with the state, if the watch has reached the state's revision. */
+  #beginsState(revision: number): boolean {
+    const { stateRevision } = this.#options;
+    if (this.#state !== 'awaited' || revision < stateRevision) return false;
+    this.#state = 'reading';
+    this.#paused = false;
+    this.#ports.watch(null);
+    this.#assembler.responseEnd();
+    this.#assembler.progress(stateRevision - 1);
+    this.#assembler.mark(stateRevision - 1, 'begin');
+    this.#pump();
+    return true;
+  }
+
+  stateEnd(): void {
+    if (this.#ended) return;
+    this.#state = 'ending';
+    this.#assembler.responseEnd();
+    this.#assembler.progress(this.#options.stateRevision);
+    this.#assembler.mark(this.#options.stateRevision, 'end');
+    this.start();
   }
 
   /** Handles a watch that was canceled because history up to `compactRevision` is gone. */
@@ -165,7 +277,12 @@ export class PublishSession {
     if (this.#ended) return;
     if (compactRevision < this.#assembler.next)
       return this.end('watch', 'the watch was canceled for an earlier compaction');
-    this.#assembler.gap(compactRevision);
+    // The revisions of lost writes appear as compacted too, and it is unknown where they begin.
+    const from = this.#continuity === 'continues' ? this.#assembler.next : 1;
+    this.#continuity = 'continues';
+    this.#assembler.gap(compactRevision, from);
+    if (this.#state === 'awaited' && compactRevision >= this.#options.stateRevision)
+      this.#state = 'none';
     this.start();
   }
 
@@ -177,9 +294,14 @@ export class PublishSession {
   }
 
   #pump(): void {
+    if (this.#isFinishing) {
+      if (this.#window.size === 0) this.end('stopped', 'the session has finished');
+      return;
+    }
     const { windowMessages, windowBytes } = this.#options;
     while (!this.#ended && this.#waiting > 0) {
       if (this.#window.size >= windowMessages || this.#windowBytes >= windowBytes) break;
+      if (!this.#maySend(this.#queue.peek() as FeedItem)) break;
       const item = this.#queue.shift() as FeedItem;
       this.#queueBytes -= itemBytes(item);
       this.#publish(item);
@@ -188,20 +310,43 @@ export class PublishSession {
     const { queueItemsMax, queueBytesMax } = this.#options;
     if (this.#waiting * 2 > queueItemsMax || this.#queueBytes * 2 > queueBytesMax) return;
     this.#paused = false;
-    this.#ports.resumeWatch();
+    this.#ports.resumeInput();
+  }
+
+  /** Applies the fencing rules, and requests a confirmation of the claim if they need one. */
+  #maySend(item: FeedItem): boolean {
+    const isIdle = this.#window.size === 0;
+    if (item.type === 'change') {
+      if (isIdle || this.#isAlone) return isIdle;
+      if (item.change.revision <= this.#confirmedRevision) return true;
+    } else if (!isIdle || this.#confirmedAfter === this.#sent) return isIdle;
+    if (this.#isConfirming) return false;
+    this.#isConfirming = true;
+    const acknowledged = this.#first;
+    this.#ports.confirmClaim((revision) => {
+      this.#isConfirming = false;
+      this.#confirmedRevision = revision;
+      this.#confirmedAfter = acknowledged;
+      this.#pump();
+    });
+    return false;
   }
 
   #publish(item: FeedItem): void {
     const number = this.#sent++;
-    const lastSequence = this.#base + number;
-    const message = buildMessage(item, lastSequence + 1, this.#options);
-    const expected = { lastSequence, lastId: this.#lastId };
-    this.#lastId = message.id;
+    const sequence = this.sentSequence;
+    const { windowMessages } = this.#options;
+    if (item.type === 'gap') this.#segment = sequence;
+    const segment = this.#segment;
+    const followsGap = segment > 0 && sequence <= segment + windowMessages;
+    this.#isAlone = number === 0 || item.type !== 'change' || followsGap;
+    const idSuffix = number <= windowMessages ? this.#options.idSuffix : '';
+    const message = buildMessage(item, { sequence, segment, idSuffix }, this.#options);
     const bytes = itemBytes(item);
     this.#window.set(number, { message, item, bytes, done: false });
     this.#windowBytes += bytes;
     assertLe(this.#window.size, this.#options.windowMessages, 'the window is bounded');
-    this.#ports.publish(message, expected, (result) => this.#onPublishResult(number, result));
+    this.#ports.publish(message, sequence - 1, (result) => this.#onPublishResult(number, result));
   }
 
   #onPublishResult(number: number, result: PublishResult): void {
@@ -209,10 +354,11 @@ export class PublishSession {
     if (!result.ok) return this.end(result.reason, result.text);
     const sequence = this.#base + number + 1;
     if (result.sequence !== sequence) {
-      // The server deduplicated the message, so the stream differs from what this session read.
       const text = `message ${number} was stored at sequence ${result.sequence}, expected ${sequence}`;
-      return this.end('fenced', text);
+      return this.end('duplicate', text);
     }
+    if (result.isDuplicate)
+      return this.end('fenced', `another publisher wrote sequence ${sequence}`);
     const entry = this.#window.get(number);
     if (entry === undefined) return;
     entry.done = true;
@@ -223,6 +369,9 @@ export class PublishSession {
       assertLe(this.#completeRevision, revision, 'revisions are published in order');
       this.#completeRevision = revision;
       this.#lastMs = this.#ports.nowMs();
+      // Input may have been paused until now. A periodic mark must not hide a silent watch.
+      if (next.item.type !== 'mark') this.#inputMs = this.#lastMs;
+      else this.#onMarkStored(next.item);
       this.#ports.published(next.message, next.item);
       next = this.#window.get(this.#first);
     }
@@ -230,15 +379,30 @@ export class PublishSession {
     this.#pump();
   }
 
+  #onMarkStored({ state }: Extract<FeedItem, { type: 'mark' }>): void {
+    if (state === 'end') this.#state = 'none';
+    if (state !== 'begin') return;
+    this.#stateSequence = this.storedSequence;
+    this.#ports.readState(this.#options.stateRevision);
+  }
+
   /** Sends a mark when one is due. */
   tick(): void {
     if (this.#ended || this.#window.size > 0 || this.#waiting > 0) return;
-    if (this.#assembler.isOpen) return;
+    if (this.#ports.nowMs() - this.#inputMs > this.#options.silenceMsMax)
+      return this.end('watch', 'the store reports no progress');
+    if (this.#assembler.isOpen || this.isStatePending) return;
     if (this.#ports.nowMs() - this.#lastMs < this.#options.markIntervalMs) return;
-    const revision = Math.max(this.#completeRevision, this.#assembler.next - 1);
-    if (revision === 0) return;
+    const revision = this.coveredRevision;
+    if (revision < this.#startRevision) return;
     if (revision === this.#completeRevision && !this.#options.marksWhenIdle) return;
     this.#assembler.mark(revision);
+    this.#pump();
+  }
+
+  /** Ends the session as soon as no message is outstanding. */
+  finish(): void {
+    this.#isFinishing = true;
     this.#pump();
   }
 
@@ -251,10 +415,10 @@ export class PublishSession {
   }
 }
 
-export function resumePoint(tail: StreamTail): ResumePoint {
+function resumePoint(tail: StreamTail): ResumePoint {
   if (tail.type !== 'at') return { next: 1, skip: 0, previous: 0 };
   const { position } = tail;
-  if (endsRevision(position)) {
+  if (endsRevision(position) || position.state === 'key' || tail.continuity === 'diverged') {
     return { next: position.revision + 1, skip: 0, previous: position.revision };
   }
   return { next: position.revision, skip: position.sub + 1, previous: position.previous };

@@ -13,7 +13,13 @@ import {
   toByteString,
 } from '@conclave/base';
 import { callOnce } from '@conclave/sockets';
-import { EventType, WatchCreateRequest, WatchRequest, WatchResponse } from '@conclave/wire';
+import {
+  EventType,
+  type KeyValue,
+  WatchCreateRequest,
+  WatchRequest,
+  WatchResponse,
+} from '@conclave/wire';
 import type { StoreCallback } from './claim.js';
 import type { FeedChange } from './message.js';
 
@@ -33,11 +39,16 @@ export function callStore(
 
 export interface WatchSink {
   /** Returns false to pause the watch until `resume`. */
-  changes(changes: readonly FeedChange[], isFragment: boolean, storeRevision: number): boolean;
+  changes(changes: readonly FeedChange[], isFragment: boolean): boolean;
   progress(revision: number): void;
   compacted(compactRevision: number): void;
   /** The watch has ended. No other call follows. */
-  ended(text: string): void;
+  end(why: 'watch', text: string): void;
+}
+
+export interface KeyRange {
+  readonly lo: ByteString;
+  readonly hi: ByteString;
 }
 
 /** A watch on the keys in [lo, hi). */
@@ -49,12 +60,7 @@ export class StoreWatch implements ServerCall {
   #events: ServerCallEvents | null = null;
   #ended = false;
 
-  constructor(
-    handler: CallHandler,
-    range: { readonly lo: ByteString; readonly hi: ByteString },
-    startRevision: number,
-    sink: WatchSink,
-  ) {
+  constructor(handler: CallHandler, range: KeyRange, startRevision: number, sink: WatchSink) {
     this.headers = { method: WATCH, metadata: AS_ROOT, timeoutMs: null, peer: PEER };
     this.#sink = sink;
     this.#handler = handler;
@@ -114,7 +120,7 @@ export class StoreWatch implements ServerCall {
       this.#sink.progress(revision);
       return true;
     }
-    return this.#sink.changes(changesOf(response), response.fragment, revision);
+    return this.#sink.changes(changesOf(response), response.fragment);
   }
 
   end(_code: number, message: string): void {
@@ -124,7 +130,7 @@ export class StoreWatch implements ServerCall {
   #fail(text: string): void {
     if (this.#ended) return;
     this.#ended = true;
-    this.#sink.ended(text);
+    this.#sink.end('watch', text);
   }
 
   pauseInput(): void {}
@@ -135,17 +141,19 @@ export class StoreWatch implements ServerCall {
 function changesOf(response: WatchResponse): FeedChange[] {
   const changes: FeedChange[] = [];
   for (const { type, kv } of response.events) {
-    if (kv === null) continue;
-    const isDelete = type === EventType.DELETE;
-    changes.push({
-      type: isDelete ? 'delete' : 'put',
-      key: toByteString(kv.key),
-      value: isDelete ? EMPTY_BYTES : kv.value,
-      revision: kv.modRevision,
-      createRevision: kv.createRevision,
-      version: kv.version,
-      lease: kv.lease,
-    });
+    if (kv !== null) changes.push(changeOf(type === EventType.DELETE ? 'delete' : 'put', kv));
   }
   return changes;
+}
+
+export function changeOf(type: FeedChange['type'], kv: KeyValue): FeedChange {
+  return {
+    type,
+    key: toByteString(kv.key),
+    value: type === 'delete' ? EMPTY_BYTES : kv.value,
+    revision: kv.modRevision,
+    createRevision: kv.createRevision,
+    version: kv.version,
+    lease: kv.lease,
+  };
 }

@@ -5,7 +5,7 @@
  *     registry/pods/a     -> <prefix>.registry.pods.a
  *     /registry//a.b c    -> <prefix>.%.registry.%.a%2Eb%20c
  *
- * No key can produce the tokens `%gap`, `%mark` and `%long`, so the feed reserves them. If a
+ * No key can produce the tokens `%gap`, `%mark`, `%state` and `%long`, so the feed reserves them. If a
  * subject would be too long or have too many tokens, it is `<prefix>.%long.<digest>` instead, and
  * the key is only in the headers.
  */
@@ -18,6 +18,7 @@ export const SUBJECT_TOKENS_MAX = 64;
 
 export const GAP_TOKEN = '%gap';
 export const MARK_TOKEN = '%mark';
+export const STATE_TOKEN = '%state';
 const LONG_TOKEN = '%long';
 const EMPTY_TOKEN = '%';
 

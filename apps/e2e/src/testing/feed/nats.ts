@@ -1,7 +1,7 @@
 /**
  * Runs nats-server with JetStream, and provides a consumer that validates a feed by its headers.
  */
-import { mkdtempSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createConnection } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,25 +11,34 @@ import { type NatsConnection, connect } from '@nats-io/transport-node';
 import { freePorts } from '../ports.js';
 import { TestProcess, until } from '../process.js';
 
+export interface NatsOptions {
+  /** Defaults to the nats-server on the PATH. */
+  readonly program?: string;
+  /** The contents of the configuration file. */
+  readonly config?: string;
+}
+
 export class NatsServer {
   readonly directory = mkdtempSync(join(tmpdir(), 'conclave-nats-'));
   readonly port: number;
   process!: TestProcess;
   /** Empty if the server requires no authentication. */
   readonly #token: string;
+  readonly #options: NatsOptions;
 
-  private constructor(port: number, token: string) {
+  private constructor(port: number, token: string, options: NatsOptions) {
+    this.#options = options;
     this.port = port;
     this.#token = token;
   }
 
   /** Allocates a port and a directory without starting the server. */
-  static async reserve(token = ''): Promise<NatsServer> {
-    return new NatsServer((await freePorts(1))[0] as number, token);
+  static async reserve(token = '', options: NatsOptions = {}): Promise<NatsServer> {
+    return new NatsServer((await freePorts(1))[0] as number, token, options);
   }
 
-  static async start(token = ''): Promise<NatsServer> {
-    const server = await NatsServer.reserve(token);
+  static async start(token = '', options: NatsOptions = {}): Promise<NatsServer> {
+    const server = await NatsServer.reserve(token, options);
     await server.start();
     return server;
   }
@@ -38,11 +47,13 @@ export class NatsServer {
     return `nats://127.0.0.1:${this.port}`;
   }
 
-  async start(): Promise<void> {
+  async start(program = this.#options.program ?? 'nats-server'): Promise<void> {
+    const config = join(this.directory, 'nats.conf');
+    writeFileSync(config, `debug: false\n${this.#options.config ?? ''}\n`);
     const place = ['-a', '127.0.0.1', '-p', `${this.port}`];
     const auth = this.#token === '' ? [] : ['--auth', this.#token];
     const store = ['-js', '-sd', this.directory];
-    this.process = new TestProcess('nats-server', [...store, ...place, ...auth]);
+    this.process = new TestProcess(program, ['-c', config, ...store, ...place, ...auth]);
     await until('nats-server listens', () => {
       if (this.process.exit !== null) throw new Error(`nats-server: ${this.process.output}`);
       return accepts(this.port);
@@ -55,13 +66,14 @@ export class NatsServer {
 
   async stop(): Promise<void> {
     if (this.process !== undefined) await this.kill();
+    rmSync(this.directory, { recursive: true, force: true });
   }
 
   /** Runs `use` with a manager on a new connection. */
   async manage<T>(use: (jsm: JetStreamManager, nc: NatsConnection) => Promise<T>): Promise<T> {
     const nc = await connect({ servers: this.url, token: this.#token, waitOnFirstConnect: true });
     try {
-      return await use(await jetstreamManager(nc), nc);
+      return await use(await jetstreamManager(nc, { checkAPI: false }), nc);
     } finally {
       await nc.close();
     }
@@ -80,6 +92,7 @@ export class NatsServer {
           last = message.seq;
           const header = (name: string): string => message.headers?.get(name) ?? '';
           view.take(message.seq, message.subject, header, message.data);
+          if (last >= state.last_seq) break;
         }
       }
     });
@@ -126,6 +139,7 @@ export class FeedView {
       this.violations.push(`message ${sequence}: ${verdict.error}`);
       return;
     }
+    if (verdict.type === 'stale') return;
     this.counts[verdict.type]++;
     if (verdict.type === 'mark') return;
     if (verdict.type === 'gap') {
@@ -138,7 +152,10 @@ export class FeedView {
     else if (verdict.type === 'delete') this.keys.delete(key);
     else {
       const value = Buffer.from(data).toString('latin1');
-      this.keys.set(key, { revision: verdict.revision, value });
+      this.keys.set(key, {
+        revision: Number(header(Header.MOD_REVISION)) || verdict.revision,
+        value,
+      });
     }
   }
 }

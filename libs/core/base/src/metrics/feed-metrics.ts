@@ -1,7 +1,37 @@
 /** Metrics of the change feed into NATS. */
 import { counter, gauge } from './metric-spec.js';
 
+export const FEED_STOP_REASONS = [
+  'foreign',
+  'refused',
+  'full',
+  'unavailable',
+  'disconnected',
+  'store',
+  'state',
+  'no-publisher',
+] as const;
+export type FeedStopReason = (typeof FEED_STOP_REASONS)[number];
+
 export const FEED_METRICS = [
+  gauge(
+    'conclave_feed_stopped_seconds',
+    'Time for which the change feed has been unable to publish changes, or 0.',
+    { reason: FEED_STOP_REASONS },
+  ),
+  gauge('conclave_feed_stream_bytes', 'Size of the stream, as reported to the publisher.'),
+  gauge(
+    'conclave_feed_stream_unlimited',
+    'Whether the stream retains its messages forever (1) or not (0).',
+  ),
+  gauge(
+    'conclave_feed_storage_used_ratio',
+    'Used fraction of the storage that is available to the stream. It is 0 if the stream discards old messages at a size limit, or if no limit is known.',
+  ),
+  gauge(
+    'conclave_feed_state_too_large',
+    'Whether the limits of the stream are too low for the state of --feed-state (1) or not (0).',
+  ),
   gauge(
     'conclave_feed_active',
     'Whether this process is the change feed publisher (1) or not (0).',

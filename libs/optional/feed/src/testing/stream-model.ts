@@ -1,10 +1,10 @@
 /**
- * A simple model of JetStream: one log, its duplicate window and the two expectation headers,
- * checked in the same order as in nats-server 2.9. Connections deliver messages in order, late or
- * never.
+ * A simple model of JetStream: one log, its duplicate window and the expected sequence. As in a
+ * replicated stream of NATS 2.10, the window includes rejected messages. Connections deliver messages in
+ * order, late or never.
  */
 import { type FeedMessage, type HeaderReader, readPosition } from '../message.js';
-import type { PublishExpectation, PublishResult, StreamTail } from '../publish-session.js';
+import type { PublishResult, StreamTail } from '../publish-session.js';
 
 export interface Stored {
   readonly sequence: number;
@@ -20,23 +20,19 @@ export function headerOf(message: FeedMessage): HeaderReader {
 export class StreamModel {
   readonly messages: Stored[] = [];
   lastSequence = 0;
-  #lastId = '';
   readonly #ids = new Map<string, number>();
   duplicates = 0;
   fenced = 0;
 
-  receive(message: FeedMessage, expected: PublishExpectation): PublishResult {
+  receive(message: FeedMessage, expected: number): PublishResult {
     const known = this.#ids.get(message.id);
     if (known !== undefined) {
       this.duplicates++;
-      return { ok: true, sequence: known };
+      return { ok: true, sequence: known, isDuplicate: true };
     }
-    if (expected.lastSequence !== this.lastSequence) return this.#refuse('wrong last sequence');
-    if (expected.lastId !== null && expected.lastId !== this.#lastId) {
-      return this.#refuse('wrong last msg ID');
-    }
+    this.#ids.set(message.id, 0);
+    if (expected !== this.lastSequence) return this.#refuse('wrong last sequence');
     this.lastSequence++;
-    this.#lastId = message.id;
     this.#ids.set(message.id, this.lastSequence);
     this.messages.push({ sequence: this.lastSequence, message });
     return { ok: true, sequence: this.lastSequence };
@@ -55,7 +51,8 @@ export class StreamModel {
     }
     const position = readPosition(headerOf(last.message));
     if (position === null) throw new Error(`unreadable: ${last.message.id}`);
-    return { type: 'at', lastSequence, position };
+    const gapSequence = this.messages.findLast((m) => m.message.type === 'gap')?.sequence ?? 0;
+    return { type: 'at', lastSequence, position, gapSequence, continuity: 'continues' };
   }
 
   /** Restarts the server, which loses the last `lost` messages and all IDs outside the window. */
@@ -65,8 +62,6 @@ export class StreamModel {
       this.lastSequence--;
     }
     this.forget(windowMessages);
-    const last = this.messages[this.messages.length - 1];
-    this.#lastId = last !== undefined && this.#ids.has(last.message.id) ? last.message.id : '';
   }
 
   /** Shrinks the duplicate window to the last `windowMessages` messages. */
@@ -87,7 +82,7 @@ export class StreamModel {
 
 interface Sent {
   readonly message: FeedMessage;
-  readonly expected: PublishExpectation;
+  readonly expected: number;
   readonly done: (result: PublishResult) => void;
 }
 

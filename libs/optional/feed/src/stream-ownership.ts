@@ -1,0 +1,107 @@
+/**
+ * Decides whether this cluster may publish to the stream, and whether the stream continues its history
+ * (ADR 34). The store has a record of the owner, which a copy inherits. The last message names its source.
+ */
+import { createHash } from 'node:crypto';
+import { type OwnerMember, isCopyOf, ownerRecord } from '@conclave/base';
+import { FeedError } from './feed-status.js';
+import { type FeedStore, isCompacted } from './feed-store.js';
+import { Header } from './message.js';
+import type { LastMessage } from './nats-stream.js';
+import { ownerKey } from './options.js';
+import type { Continuity } from './publish-session.js';
+import { unescapeKey } from './subject.js';
+
+/** The lineage of a member's log (ADR 23). A gateway has no access to it. */
+export interface FeedLineage {
+  /** Identifies the last applied entry. Empty if the log has no epochs. */
+  position(): string;
+  /** Returns null if it is unknown whether the log has that entry. */
+  contains(position: string): boolean | null;
+  /** Whether this member was started as a copy, and `revision` is from before that. */
+  isFromOriginal(revision: number): boolean;
+  /** Excludes the revisions that a recovery skipped. */
+  writesBetween(from: number, to: number): number;
+}
+
+export interface OwnershipFacts {
+  readonly stream: string;
+  readonly servers: readonly string[];
+  readonly cluster: string;
+  readonly members: readonly OwnerMember[];
+  /** Null if this data has never published to the stream, or only with an earlier release. */
+  readonly record: string | null;
+  readonly lineage: FeedLineage | undefined;
+}
+
+/** The record of a cluster that has found another one publishing. It matches no member. */
+export const OTHER_OWNER = 'another cluster';
+
+const SERVER_PREFIX = 'nats=';
+
+export function recordOf({ members, servers }: OwnershipFacts): string {
+  return [ownerRecord(members), ...servers.map((url) => SERVER_PREFIX + url)].join('\n');
+}
+
+/** Identifies the addresses of a cluster, in the first part of the source header. */
+export function siteOf(members: readonly OwnerMember[]): string {
+  const urls = members.flatMap(({ peerURLs }) => peerURLs).sort();
+  return createHash('sha256').update(urls.join()).digest('hex').slice(0, 12);
+}
+
+export function foreignStream({ stream, members }: OwnershipFacts, evidence: string): FeedError {
+  return new FeedError(
+    'foreign',
+    `stream ${stream} belongs to another cluster (${evidence}); on a copy, remove --feed-nats, or set a ` +
+      'different --feed-stream and --feed-prefix. If this cluster replaces the other, stop that one and ' +
+      `run: conclavectl put ${ownerKey(stream)} ${members[0]?.peerURLs[0]}`,
+  );
+}
+
+/** Runs before any request to NATS, because a copy must not even create a missing stream. */
+export function checkRecord(facts: OwnershipFacts): void {
+  const { members, record } = facts;
+  if (record === OTHER_OWNER) throw foreignStream(facts, 'it was found publishing');
+  if (record === null || !isCopyOf(members, record)) return;
+  const recorded = record.split('\n').filter((line) => line.startsWith(SERVER_PREFIX));
+  const hasOwnNats =
+    recorded.length > 0 && facts.servers.every((url) => !recorded.includes(SERVER_PREFIX + url));
+  if (!hasOwnNats) throw foreignStream(facts, 'this data was copied from it');
+}
+
+/** Unless the record names this cluster, the last message is the only evidence. */
+export function checkLastMessage(facts: OwnershipFacts, { position, header }: LastMessage): void {
+  if (facts.record !== null && !isCopyOf(facts.members, facts.record)) return;
+  const [site] = header(Header.SOURCE).split('/');
+  if (site === siteOf(facts.members)) return;
+  if (position.cluster !== facts.cluster)
+    throw foreignStream(facts, `its ID is ${position.cluster}`);
+  if (facts.record !== null || facts.lineage?.isFromOriginal(position.revision))
+    throw foreignStream(facts, 'this data was copied from it');
+}
+
+/** `storeRevision` must be read linearizably, and after `last`. */
+export async function continuityOf(
+  { cluster, lineage }: OwnershipFacts,
+  { position, header, payload }: LastMessage,
+  store: Pick<FeedStore, 'get'>,
+  storeRevision: number,
+): Promise<Continuity> {
+  const { type, revision } = position;
+  if (position.cluster !== cluster || revision > storeRevision) return 'diverged';
+  const isKnown = lineage?.contains(header(Header.SOURCE).split('/')[1] ?? '') ?? null;
+  if (isKnown !== null) return isKnown ? 'continues' : 'diverged';
+  const key = unescapeKey(header(Header.KEY));
+  if (!key) return 'unverified';
+  try {
+    const kv = await store.get(key, revision);
+    if (type === 'delete') return kv === null ? 'continues' : 'diverged';
+    const isSame =
+      kv?.modRevision === revision &&
+      (header(Header.OMITTED) !== '' || Buffer.compare(kv.value, payload) === 0);
+    return isSame ? 'continues' : 'diverged';
+  } catch (error) {
+    if (isCompacted(error)) return 'unverified';
+    throw error;
+  }
+}
