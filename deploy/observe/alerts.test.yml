@@ -560,6 +560,43 @@ tests:
             exp_annotations:
               summary: 'A key file cannot open the continuous backup.'
               description: 'Copy the correct --backup-key-file to a. If the key is lost, take a snapshot, and run conclavectl doctor.'
+  - name: the change feed
+    interval: 1m
+    input_series:
+      - series: 'conclave_feed_stopped_seconds{job="j",instance="a",reason="full"}'
+        values: '0 10 70'
+      - series: 'conclave_feed_storage_used_ratio{job="j",instance="a"}'
+        values: '0 0.7 0.9'
+      - series: 'conclave_feed_state_too_large{job="j",instance="a"}'
+        values: '0 0 1'
+      # One member that is cut off does not stop the feed.
+      - series: 'conclave_feed_stopped_seconds{job="j",instance="b",reason="store"}'
+        values: '0 60 120'
+    alert_rule_test:
+      - { alertname: conclaveFeedStopped, eval_time: 1m, exp_alerts: [] }
+      - alertname: conclaveFeedStopped
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: j }
+            exp_annotations:
+              summary: 'The change feed has stopped.'
+              description: 'The consumers of j receive no changes. Run conclavectl doctor.'
+      - { alertname: conclaveFeedStorageLow, eval_time: 1m, exp_alerts: [] }
+      - alertname: conclaveFeedStorageLow
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: j }
+            exp_annotations:
+              summary: 'The stream of the change feed is almost full.'
+              description: 'The feed of j stops when NATS is out of space. Set a size limit on the stream.'
+      - { alertname: conclaveFeedStateTooLarge, eval_time: 1m, exp_alerts: [] }
+      - alertname: conclaveFeedStateTooLarge
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: j }
+            exp_annotations:
+              summary: 'The stream of the change feed cannot hold all keys.'
+              description: 'New consumers of j cannot build their view. Raise the limits of the stream.'
   - interval: 1m
     input_series:
       - series: 'conclave_access_log_lines_dropped_total{job="j",instance="a"}'

@@ -363,6 +363,27 @@ groups:
         annotations:
           summary: 'Continuous backup has a gap.'
           description: 'Some revisions of {{ $labels.job }} cannot be restored. Run conclavectl backup list to see the restorable ranges.'
+      - alert: conclaveFeedStopped
+        expr: |
+          max without (instance, pod, reason) (conclave_feed_stopped_seconds{reason!="store"}) >= 30
+          or
+          min without (instance, pod) (max without (reason) (conclave_feed_stopped_seconds)) >= 30
+        labels: { severity: critical }
+        annotations:
+          summary: 'The change feed has stopped.'
+          description: 'The consumers of {{ $labels.job }} receive no changes. Run conclavectl doctor.'
+      - alert: conclaveFeedStorageLow
+        expr: max without (instance, pod) (conclave_feed_storage_used_ratio) >= 0.8
+        labels: { severity: warning }
+        annotations:
+          summary: 'The stream of the change feed is almost full.'
+          description: 'The feed of {{ $labels.job }} stops when NATS is out of space. Set a size limit on the stream.'
+      - alert: conclaveFeedStateTooLarge
+        expr: max without (instance, pod) (conclave_feed_state_too_large) == 1
+        labels: { severity: warning }
+        annotations:
+          summary: 'The stream of the change feed cannot hold all keys.'
+          description: 'New consumers of {{ $labels.job }} cannot build their view. Raise the limits of the stream.'
       - alert: conclaveAccessLogIncomplete
         expr: increase(conclave_access_log_lines_dropped_total[10m]) > 0
         labels: { severity: warning }

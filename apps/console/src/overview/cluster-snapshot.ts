@@ -21,7 +21,7 @@ export const METRICS_READ = [
   'conclave_archive_',
   'conclave_backup_last_',
   'conclave_event_loop_delay_seconds',
-  'conclave_feed_default_token',
+  'conclave_feed_',
   'conclave_recent_',
   'conclave_server_auto_compaction_enabled',
   'conclave_server_discovery_',

@@ -1,8 +1,115 @@
 /** Checks the change feed. */
+import { FEED_STOP_REASONS, type FeedStopReason } from '@conclave/base';
 import type { ClusterFacts, Finding } from './facts.js';
 import { usesTls } from './url-schemes.js';
 
-export function checkFeed({ members, authEnabled }: ClusterFacts): readonly Finding[] {
+/** The alert rules have the same thresholds. A failover of the publisher or of NATS takes less. */
+const STOPPED_SECONDS = 30;
+const USED_RATIO = 0.8;
+
+const READ_LOG = 'search the logs of the members or gateways that have --feed-nats for "feed:"';
+const SET_LIMIT = 'nats stream edit STREAM --max-bytes=SIZE --discard=old';
+
+const STOPS: Readonly<Record<FeedStopReason, readonly [cause: string, cure: string]>> = {
+  foreign: [
+    'its stream belongs to another cluster',
+    'on a copy, remove --feed-nats, or set a different --feed-stream and --feed-prefix. If this cluster replaces the other, stop that one, and run this with a peer URL of this cluster: conclavectl put _conclave/feed-owner/STREAM PEER_URL',
+  ],
+  refused: [
+    'its stream is unsuitable or cannot be created',
+    `${READ_LOG}, and correct what the error names`,
+  ],
+  full: [
+    'NATS is out of space',
+    `give NATS more storage, or limit the stream to less than its size: ${SET_LIMIT}`,
+  ],
+  unavailable: [
+    'the stream does not accept messages',
+    `start a majority of the NATS servers, and check their disks and the permissions of the NATS user; for the error, ${READ_LOG}`,
+  ],
+  disconnected: [
+    'there is no connection to NATS',
+    `start NATS, or correct its URL and credentials; for the error, ${READ_LOG}`,
+  ],
+  store: [
+    'the publisher cannot use the store',
+    `resolve the other findings first; for the error, ${READ_LOG}`,
+  ],
+  state: [
+    'it is still publishing the state',
+    'wait until it has finished; if it keeps starting again, retain the history for longer than publishing all keys takes',
+  ],
+  'no-publisher': [
+    'no process is its publisher',
+    'clear any alarm, and start NATS and the processes that have --feed-nats. If the feed is no longer used, run: conclavectl del --prefix _conclave/feed-owner/',
+  ],
+};
+
+type Highest = (name: string, labels?: Record<string, string>) => number;
+
+export function checkFeed(facts: ClusterFacts): readonly Finding[] {
+  // A member without a leader cannot see the publisher, and has its own finding.
+  const members = facts.members.filter(({ status }) => status?.leader !== 0n);
+  const processes = [...members, ...(facts.gateways ?? [])];
+  const highest: Highest = (name, labels) =>
+    Math.max(0, ...processes.map(({ metrics }) => metrics?.value(name, labels) ?? 0));
+  return [
+    ...checkStopped(highest),
+    ...checkStorage(highest),
+    ...checkState(highest),
+    ...checkToken(facts),
+  ];
+}
+
+function checkStopped(highest: Highest): readonly Finding[] {
+  // The most specific reason comes first.
+  const reason = FEED_STOP_REASONS.find(
+    (one) => highest('conclave_feed_stopped_seconds', { reason: one }) >= STOPPED_SECONDS,
+  );
+  if (reason === undefined) return [];
+  const [cause, cure] = STOPS[reason];
+  return [
+    {
+      level: 'warning',
+      code: 'feed-stopped',
+      what: `the change feed has stopped: ${cause}`,
+      why: 'its consumers receive no changes, and lose those that are compacted in the meantime',
+      cure,
+    },
+  ];
+}
+
+function checkStorage(highest: Highest): readonly Finding[] {
+  const ratio = highest('conclave_feed_storage_used_ratio');
+  const isNear = ratio >= USED_RATIO;
+  if (!isNear && highest('conclave_feed_stream_unlimited') === 0) return [];
+  return [
+    {
+      level: isNear ? 'warning' : 'note',
+      code: 'feed-storage',
+      what: isNear
+        ? `the stream of the change feed uses ${Math.round(100 * ratio)}% of the storage intended for it`
+        : 'the stream of the change feed has no size or age limit',
+      why: 'the feed stops when NATS is out of space',
+      cure: `let NATS discard the oldest messages: ${SET_LIMIT}`,
+    },
+  ];
+}
+
+function checkState(highest: Highest): readonly Finding[] {
+  if (highest('conclave_feed_state_too_large') === 0) return [];
+  return [
+    {
+      level: 'warning',
+      code: 'feed-state-too-large',
+      what: 'the stream of the change feed cannot hold all keys',
+      why: 'a new consumer cannot build its view from NATS',
+      cure: `raise the limits of the stream to several times the size of the data: ${SET_LIMIT}`,
+    },
+  ];
+}
+
+function checkToken({ members, authEnabled }: ClusterFacts): readonly Finding[] {
   if (!members.some(({ metrics }) => metrics?.value('conclave_feed_default_token') === 1))
     return [];
   const isProtected = authEnabled || members.some(({ member }) => member.clientURLs.some(usesTls));

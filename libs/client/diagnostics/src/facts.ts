@@ -158,6 +158,9 @@ export const CODES = [
   'upgrade-pending',
   'open-to-all',
   'default-feed-token',
+  'feed-stopped',
+  'feed-storage',
+  'feed-state-too-large',
   'host-trust-store',
 ] as const;
 

@@ -118,6 +118,19 @@ test('reports a history that nothing compacts, and warns when it fills half of t
   expect([report(1, -1), report(0, 7)]).toEqual([[], []]);
 });
 
+test.each([
+  ['conclave_feed_stopped_seconds{reason="full"} 29', []],
+  ['conclave_feed_stopped_seconds{reason="full"} 30', ['warning feed-stopped']],
+  ['conclave_feed_storage_used_ratio 0.79', []],
+  ['conclave_feed_storage_used_ratio 0.8', ['warning feed-storage']],
+  ['conclave_feed_stream_unlimited 1', ['note feed-storage']],
+  ['conclave_feed_state_too_large 1', ['warning feed-state-too-large']],
+])('checks the change feed: %s', (metrics, expected) => {
+  expect(diagnose(three({ metrics })).map(({ level, code }) => `${level} ${code}`)).toEqual(
+    expected,
+  );
+});
+
 test('warns about the default NATS token if the store itself is protected', () => {
   const members = three({ metrics: 'conclave_feed_default_token 1' });
   const levelWith = (authEnabled: boolean): string | undefined =>
