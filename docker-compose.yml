@@ -254,7 +254,7 @@ services:
       ETCDCTL_USER:
 
   nats:
-    image: nats:2.10-alpine
+    image: nats:2.15-alpine
     restart: unless-stopped
     depends_on: *needs-setup
     command: ['sh', '/etc/nats/start.sh', '/stack/nats-token', '/etc/nats/nats.conf']

@@ -44,16 +44,11 @@ await_quorum() {
 stop_cluster() { docker compose stop $gateways $members; }
 
 # Usage: replace_all_data [SCRIPT]. SCRIPT runs on each volume as soon as it has no data.
-# The restored cluster has a new ID, and must not continue the stream of the previous one.
 replace_all_data() {
   stop_cluster
-  docker compose stop nats
-  on_volume nats 'for stream in /data/jetstream/*/streams/"$1"; do
-    test ! -e "$stream" || mv "$stream" "$(mktemp -d /data/saved.XXXXXX)"
-  done' "$(on_volume node1 'echo "${CONCLAVE_FEED_STREAM:-${ETCD_FEED_STREAM:-CONCLAVE}}"')"
   for member in $members; do on_volume "$member" "$SAVE_DATA; ${1:-}"; done
   update
-  echo 'the cluster is restored; the consumers of the change feed must subscribe again and reload their keys'
+  echo 'the cluster is restored; the change feed continues with a gap message'
 }
 
 replace_member() {

@@ -10,6 +10,8 @@ default METRICS extensive
 if ! is_set FEED_NATS; then
   default FEED_NATS nats://nats:4222
   default FEED_NATS_TOKEN_FILE "$stack/nats-token"
+  # 4 GiB of the 10 GiB in nats.conf. An existing stream keeps its settings, and doctor warns near this size.
+  default FEED_STREAM_MAX_BYTES 4294967296
   if [ -e "$stack/nats-tls" ]; then default FEED_NATS_CA_FILE /certs/ca.crt; fi
 fi
 

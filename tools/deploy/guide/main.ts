@@ -41,6 +41,7 @@ async function startPreviousRelease(stack: Stack, { image }: Flags): Promise<voi
   await project.up();
   ledger.start(null);
   await ledger.more(100);
+  await stack.checkFeed('change-me');
 }
 
 /** The stack must keep its history and its NATS token, and warn about both. */

@@ -30,6 +30,8 @@ export class Stack {
   readonly profiles = new Set<string>();
   /** If set, the next script is stopped with Ctrl-C after this time, and is then run again. */
   interruptMs: number | null = null;
+  /** The time of the first message. One stream continues through every upgrade and restore. */
+  #feedStart: string | undefined;
   isFeedSecure = false;
   #secrets: ClientSecrets | null = null;
   readonly #variables = new Map<string, string>();
@@ -131,6 +133,9 @@ export class Stack {
     const nats = await connect({ servers: this.address('NATS_PORT'), token, ...tls });
     try {
       const { streams } = await jetstreamManager(nats);
+      const { state } = await streams.info('CONCLAVE');
+      this.#feedStart ??= state.first_ts;
+      assert.equal(state.first_ts, this.#feedStart, 'the stream was replaced');
       return (await streams.getMessage('CONCLAVE', { last_by_subj: `conclave.${key}` }))?.string();
     } finally {
       await nats.close();
