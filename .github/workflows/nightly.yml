@@ -22,6 +22,7 @@ jobs:
           - random-tests
           - source-archive
           - older-etcd
+          - older-nats
           - fuzz
           - mutants
           - mutation-score

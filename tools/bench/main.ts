@@ -9,6 +9,7 @@ import { backup } from './backup/main.js';
 import { type Command, UsageError, exitAfter } from '../command.js';
 import { failover } from './failover/main.js';
 import { hosts } from './hosts/main.js';
+import { feed } from './feed.js';
 import { isolation } from './isolation/main.js';
 import { loadCommand } from './key-load.js';
 import { kubernetes } from './kubernetes/main.js';
@@ -28,6 +29,7 @@ const COMMANDS: Record<string, Command> = {
   failover,
   service,
   backup,
+  feed,
   soak,
   standby,
   'access-log': accessLog,

@@ -1,7 +1,9 @@
 /** `.ci/run`: installs the prerequisites, runs the selected parts, and prints the summary. */
+import { NEWEST_NATS } from '../../apps/e2e/src/testing/feed/nats-releases.js';
 import { UsageError, messageOf } from '../command.js';
 import { ROOT } from '../workspace/files.js';
 import { installEtcd } from './etcd.js';
+import { installNats } from './nats.js';
 import { Pipeline } from './pipeline.js';
 import { installCondaPackages, installDebianPackages } from './prerequisites.js';
 import { chooseSeed } from './seeds.js';
@@ -11,6 +13,7 @@ function installPrograms(pipeline: Pipeline): void {
   pipeline.step('install Debian packages', installDebianPackages);
   pipeline.step('install conda-forge packages', installCondaPackages);
   pipeline.step('build etcd', installEtcd);
+  pipeline.step('build NATS', () => installNats(NEWEST_NATS));
 }
 
 async function main({ parts, omitted, isLong }: Selection): Promise<void> {

@@ -3,21 +3,16 @@
  * Go module that pins the programs of one release as tool dependencies.
  */
 import * as fs from 'node:fs';
-import * as os from 'node:os';
 import * as path from 'node:path';
 import { etcdFolder } from '../../apps/e2e/src/testing/etcd/releases.js';
-import { createCondaPrefix, install, isOnPath } from './prerequisites.js';
+import { install, installGo } from './prerequisites.js';
 
 const MODULES = path.join(__dirname, 'etcd-releases');
-const GO_PREFIX = path.join(os.tmpdir(), 'conclave-go');
 const PROGRAMS = { etcd: 'server', etcdctl: 'etcdctl', etcdutl: 'etcdutl' };
 
 /** Takes a few minutes at first. Afterwards, Go finds that the programs are up to date. */
 export function installEtcd(): boolean {
-  if (!isOnPath('go')) {
-    if (!createCondaPrefix(GO_PREFIX, ['go-nocgo=1.26'])) return false;
-    process.env['PATH'] += path.delimiter + path.join(GO_PREFIX, 'bin');
-  }
+  if (!installGo()) return false;
   return fs.readdirSync(MODULES).every((release) =>
     Object.entries(PROGRAMS).every(([program, module]) => {
       const output = path.join(etcdFolder(release), program);

@@ -5,9 +5,11 @@
 import * as os from 'node:os';
 import * as path from 'node:path';
 import { OLDER_ETCDS, etcdFolder } from '../../apps/e2e/src/testing/etcd/releases.js';
+import { OLDER_NATS } from '../../apps/e2e/src/testing/feed/nats-releases.js';
 import { temporaryFolder } from '../release/host.js';
 import { ROOT, listFiles, readText } from '../workspace/files.js';
 import { installEtcd } from './etcd.js';
+import { installNats } from './nats.js';
 import { OLDEST_NODE, SHIPPED_NODE, nodePath } from './node-versions.js';
 import { type Part, build, runEndToEnd, runFiles, runUnitTests, useNode } from './parts.js';
 import type { Pipeline } from './pipeline.js';
@@ -108,6 +110,21 @@ export const LONG_PARTS: readonly Part[] = [
           ALL: '1',
           CONCLAVE_ETCD: name,
         });
+      }
+    },
+  },
+  {
+    name: 'older-nats',
+    summary: `The change feed on clusters and volumes of NATS ${OLDER_NATS.join(' and ')}`,
+    run(pipeline) {
+      for (const series of OLDER_NATS) {
+        pipeline.step(`build NATS ${series}`, () => installNats(series));
+        runEndToEnd(
+          pipeline,
+          SHIPPED_NODE,
+          ['apps/e2e/src/feed/(replicated-stream|nats-upgrade)'],
+          { ALL: '1', CONCLAVE_NATS: series },
+        );
       }
     },
   },

@@ -36,6 +36,7 @@ const CONDA_PACKAGES = [
   'seaweedfs=4.18',
 ];
 const CONDA_PREFIX = path.join(os.tmpdir(), 'conclave-e2e-tools');
+const GO_PREFIX = path.join(os.tmpdir(), 'conclave-go');
 const RELEASE_TEST_PACKAGES = ['busybox-static', 'patroni', 'postgresql', 'qemu-user-static'];
 const CONTAINER_PACKAGES = [
   'debian-archive-keyring',
@@ -70,6 +71,12 @@ function aptInstall(packages: readonly string[]): boolean {
 export function installCondaPackages(): boolean {
   process.env['PATH'] += path.delimiter + path.join(CONDA_PREFIX, 'bin');
   return createCondaPrefix(CONDA_PREFIX, CONDA_PACKAGES);
+}
+
+export function installGo(): boolean {
+  if (isOnPath('go')) return true;
+  process.env['PATH'] += path.delimiter + path.join(GO_PREFIX, 'bin');
+  return createCondaPrefix(GO_PREFIX, ['go-nocgo=1.26']);
 }
 
 /** Does nothing if the prefix already has these `NAME=VERSION` packages. */

@@ -25,6 +25,7 @@ export const LONGEST_FILES = [
   'discovery/current-members.spec.ts',
   'kubernetes/storage-calls.spec.ts',
   'console/members.spec.ts',
+  'feed/replicated-stream.spec.ts',
   'feed/publishing.spec.ts',
   'console/overview.spec.ts',
   'migration/live.spec.ts',

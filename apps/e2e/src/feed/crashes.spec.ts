@@ -2,21 +2,21 @@
  * Kills the publisher, NATS and the leader under load. A consumer's state must equal the store, and
  * the headers must show that no message is missing or duplicated.
  *
- * Set `KILLS=50 SEED=1` for a long run.
+ * Set `ALL=1 KILLS=50 SEED=1` for a long run.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { testSeed } from '@conclave/testkit';
-import { sampledEach } from '@conclave/testkit/exhaustive';
+import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
 import { caughtUp, storeView } from '../testing/feed/load.js';
 import { FeedCluster } from '../testing/feed/feed-cluster.js';
 
 /** Every three kills include each kind of process. */
-const KILLS = Number(process.env['KILLS'] ?? 3);
+const KILLS = Number(process.env['KILLS'] ?? 8);
 const SEED = testSeed(process.env);
 
-jest.setTimeout(90_000 + Math.max(KILLS, 8) * 15_000);
+jest.setTimeout(90_000 + KILLS * 15_000);
 
-const testKills = sampledEach<number>(test, [KILLS], [8]);
+const testKills = exhaustiveOnly(test).each([KILLS]);
 
 testKills(
   'the feed matches the store after %i kills of the publisher, NATS and the leader',
