@@ -18,10 +18,10 @@ import {
   jetstreamManager,
 } from '@nats-io/jetstream';
 import {
+  MsgHdrsImpl,
   type NatsConnection,
   type Subscription,
   connect,
-  headers as newHeaders,
   millis,
   nanos,
 } from '@nats-io/transport-node';
@@ -332,8 +332,10 @@ export class NatsStream {
 
   /** Messages are sent in call order. */
   publish(message: FeedMessage, lastSequence: number, done: (result: PublishResult) => void): void {
-    const headers = newHeaders();
-    for (const [name, value] of message.headers) headers.append(name, value);
+    // `append` searches all earlier headers, and validates values that are already escaped.
+    const record: Record<string, string[]> = {};
+    for (const [name, value] of message.headers) record[name] = [value];
+    const headers = MsgHdrsImpl.fromRecord(record);
     // Never add `lastMsgID`. Each replica checks it against its own memory, so the replicas diverge.
     const expect = { streamName: this.#options.stream, lastSequence };
     const options = { msgID: message.id, expect, headers, timeout: this.#timeoutMs };
