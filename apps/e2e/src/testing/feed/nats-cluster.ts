@@ -24,7 +24,20 @@ export class NatsCluster {
       cluster.servers.push(await NatsServer.start('', { program, config }));
       cluster.#healthUrls.push(`http://127.0.0.1:${ports[i]}/healthz`);
     }
+    await until('the NATS servers form a cluster', () => cluster.#isHealthy(), SETTLE_MS).catch(
+      async (error: Error) => {
+        await cluster.stop();
+        throw new Error(
+          `${error.message}\n${cluster.servers.map((one) => one.process.output.slice(-600)).join('\n')}`,
+        );
+      },
+    );
     return cluster;
+  }
+
+  async #isHealthy(): Promise<boolean> {
+    const responses = await Promise.all(this.#healthUrls.map((url) => httpGet(url)));
+    return responses.every(({ status }) => status === 200);
   }
 
   get urls(): string {
@@ -41,16 +54,24 @@ export class NatsCluster {
     request: (jsm: JetStreamManager) => Promise<T | null>,
   ): Promise<T> {
     let result = null as T | null;
-    const check = async () =>
-      (result = await this.first.manage(request).catch(() => null)) !== null;
-    await until(what, check, SETTLE_MS);
+    let failure: unknown = 'none';
+    const check = async (): Promise<boolean> => {
+      result = await this.first.manage(request).catch((error: unknown) => {
+        failure = error;
+        return null;
+      });
+      return result !== null;
+    };
+    await until(what, check, SETTLE_MS).catch((error: Error) => {
+      throw new Error(`${error.message} (last error: ${String(failure)})`);
+    });
     return result as T;
   }
 
   /** Waits until every server is healthy, and every replica is current. */
   settled(): Promise<StreamInfo> {
     return this.eventually('the replicas are current', async ({ streams }) => {
-      for (const url of this.#healthUrls) if ((await httpGet(url)).status !== 200) return null;
+      if (!(await this.#isHealthy())) return null;
       const info = await streams.info(STREAM);
       const { leader, replicas = [] } = info.cluster ?? {};
       const isWhole = replicas.length === info.config.num_replicas - 1;
