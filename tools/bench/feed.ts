@@ -5,6 +5,7 @@ import { NEWEST_NATS, natsProgram } from '../../apps/e2e/src/testing/feed/nats-r
 import { type Options, defineCommand, log } from '../command.js';
 import { Cluster, SERVER_FLAGS, builtSdk, conclaveProgram } from './cluster.js';
 import { cell, figuresText, head, hundredths, row, whole } from './page.js';
+import { cpuMeter } from './resource-usage.js';
 import { type Figures, figureOf, ratioOf } from './results.js';
 
 const FLAGS = {
@@ -32,7 +33,7 @@ export const feed = defineCommand('Measure the rate of the change feed', FLAGS, 
   process.once('exit', () => void nats.stop());
   for (let round = 0; round < flags.rounds; round++, builds.reverse()) {
     for (const [name, node] of builds) {
-      const figures = { rate: await measure(nats, { ...flags, node }) };
+      const figures = await measure(nats, { ...flags, node });
       log(`${name}: ${figuresText(figures)}`);
       (runs[name] ??= []).push(figures);
     }
@@ -45,13 +46,19 @@ export const feed = defineCommand('Measure the rate of the change feed', FLAGS, 
       { system, figure: 'rate' },
       { system: 'baseline', figure: 'rate' },
     );
-    return row(system, cell(figureOf(point, system, 'rate'), whole), cell(ratio, hundredths));
+    const of = (figure: string): string => cell(figureOf(point, system, figure), whole);
+    return row(system, of('rate'), cell(ratio, hundredths), of('memberMicros'), of('natsMicros'));
   });
-  console.log([...head('Build', 'Changes per second', 'Ratio'), ...rows].join('\n'));
+  console.log(
+    [
+      ...head('Build', 'Changes per second', 'Ratio', 'Member CPU (µs)', 'NATS CPU (µs)'),
+      ...rows,
+    ].join('\n'),
+  );
 });
 
 /** Measures from the first put until the stream has the last, after a warm-up. */
-async function measure(nats: NatsCluster, flags: Options<typeof FLAGS>): Promise<number> {
+async function measure(nats: NatsCluster, flags: Options<typeof FLAGS>): Promise<Figures> {
   const config = { name: 'CONCLAVE', subjects: ['conclave.>'], num_replicas: flags.replicas };
   await nats.eventually('the stream', ({ streams }) => streams.add(config));
   const nodeFlags = `${flags.nodeFlags} --feed-nats=${nats.urls}`;
@@ -74,7 +81,11 @@ async function measure(nats: NatsCluster, flags: Options<typeof FLAGS>): Promise
     };
     try {
       await publish(KEYS);
-      return await publish(flags.changes);
+      const member = cpuMeter(cluster.harness.members.map(({ process }) => process.pid));
+      const servers = cpuMeter(nats.servers.map(({ process }) => process.pid));
+      const rate = await publish(flags.changes);
+      const scale = 1e6 / flags.changes;
+      return { rate, memberMicros: member() * scale, natsMicros: servers() * scale };
     } finally {
       client.close();
       await cluster.stop();
