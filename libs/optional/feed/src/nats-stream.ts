@@ -18,16 +18,14 @@ import {
   jetstreamManager,
 } from '@nats-io/jetstream';
 import {
-  MsgHdrsImpl,
   type NatsConnection,
   type Subscription,
   connect,
   millis,
   nanos,
 } from '@nats-io/transport-node';
-import { FeedError, asFeedError } from './feed-status.js';
+import { FeedError } from './feed-status.js';
 import {
-  type FeedMessage,
   type FeedPosition,
   HEADERS_BYTES_MAX,
   Header,
@@ -35,8 +33,9 @@ import {
   readPosition,
 } from './message.js';
 import { accessOptions, hasDefaultToken } from './nats-access.js';
+import { NatsPipeline } from './nats-pipeline.js';
 import type { FeedOptions } from './options.js';
-import type { PublishFailure, PublishResult, StreamTail } from './publish-session.js';
+import type { StreamTail } from './publish-session.js';
 import { GAP_TOKEN, STATE_TOKEN, unescapeKey } from './subject.js';
 
 export interface NatsEvents {
@@ -83,15 +82,6 @@ const REQUEST_TIMEOUT_MS = 5_000;
 const PRESENCE_TIMEOUT_MS = 1_000;
 const KEYS_PER_FETCH = 256;
 const STREAM_NOT_FOUND = 10_059;
-/** By JetStream's error code. */
-const FAILURES: Readonly<Record<number, PublishFailure>> = {
-  10_002: 'full', // resource limits exceeded for account
-  10_023: 'full', // insufficient resources
-  10_047: 'full', // insufficient storage resources
-  10_071: 'fenced', // wrong last sequence
-  10_077: 'full', // storing failed, as at a limit with the discard policy `new`
-  10_158: 'duplicate', // duplicate message ID is in process
-};
 
 /** The error persists until an operator intervenes. */
 function refused(text: string): FeedError {
@@ -102,7 +92,7 @@ export class NatsStream {
   readonly #options: FeedOptions;
   readonly #nc: NatsConnection;
   readonly #js: JetStreamClient;
-  readonly #timeoutMs: number;
+  readonly pipeline: NatsPipeline;
   readonly #jsm: JetStreamManager;
   #presence: Subscription | null = null;
 
@@ -116,7 +106,7 @@ export class NatsStream {
     this.#options = options;
     this.#nc = nc;
     this.#jsm = jsm;
-    this.#timeoutMs = timeoutMs;
+    this.pipeline = new NatsPipeline(nc, options.stream, timeoutMs);
     this.#js = jetstream(nc, { timeout: REQUEST_TIMEOUT_MS });
     this.#listen(events).catch((error: unknown) => events.closed(String(error)));
     void nc.closed().then((error) => {
@@ -330,29 +320,9 @@ export class NatsStream {
     }
   }
 
-  /** Messages are sent in call order. */
-  publish(message: FeedMessage, lastSequence: number, done: (result: PublishResult) => void): void {
-    // `append` searches all earlier headers, and validates values that are already escaped.
-    const record: Record<string, string[]> = {};
-    for (const [name, value] of message.headers) record[name] = [value];
-    const headers = MsgHdrsImpl.fromRecord(record);
-    // Never add `lastMsgID`. Each replica checks it against its own memory, so the replicas diverge.
-    const expect = { streamName: this.#options.stream, lastSequence };
-    const options = { msgID: message.id, expect, headers, timeout: this.#timeoutMs };
-    this.#js.publish(message.subject, message.payload, options).then(
-      (ack) => done({ ok: true, sequence: ack.seq, isDuplicate: ack.duplicate }),
-      (error: unknown) => done(failureOf(error)),
-    );
-  }
-
   async close(): Promise<void> {
     await this.#nc.close();
   }
-}
-
-function failureOf(error: unknown): PublishResult {
-  const code = error instanceof JetStreamApiError ? error.code : 0;
-  return { ok: false, reason: FAILURES[code] ?? 'failed', text: asFeedError(error).message };
 }
 
 /** `first_seq` is the sequence of the stream's first message, which defaults to 1. */

@@ -180,7 +180,7 @@ export class Publisher {
     const { nats, store, nowMs } = this.#ports;
     return {
       nowMs,
-      publish: (message, lastSequence, done) => nats.publish(message, lastSequence, done),
+      publish: (message, lastSequence, done) => nats.pipeline.publish(message, lastSequence, done),
       confirmClaim: (done) => this.#run(store.confirmClaim().then(done)),
       watch: (startRevision) => this.#openWatch(startRevision),
       readState: (revision) => this.#run(this.#readState(revision)),
