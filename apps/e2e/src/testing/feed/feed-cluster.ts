@@ -60,7 +60,11 @@ export class FeedCluster {
 
   async waitForPublisher(): Promise<MemberSlot> {
     let publisher: MemberSlot | null = null;
-    await until('a member publishes', async () => (publisher = await this.publisher()) !== null);
+    await until('a member publishes', async () => {
+      publisher = await this.publisher();
+      // The claim is visible before its holder has received the response.
+      return publisher?.process.output.includes('feed: started publishing') ?? false;
+    });
     return publisher as unknown as MemberSlot;
   }
 
