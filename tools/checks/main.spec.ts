@@ -9,7 +9,7 @@ function check({ root }: TestWorkspace): { status: number | null; stdout: string
 
 test('passes on a valid workspace', () => {
   const { status, stdout } = check(new TestWorkspace());
-  expect(stdout).toMatch(/^(ok .*\n){7}$/);
+  expect(stdout).toMatch(/^(ok .*\n){8}$/);
   expect(status).toBe(0);
 });
 
@@ -32,6 +32,7 @@ test('runs every check and reports every problem', () => {
     ['camelCase.ts', 'export const x = 1;', 'kebab-case'],
     ['citation.ts', `// See ${'spec'} 2.8.`, 'cites a private document'],
     ['path.ts', `// See ${'docs'}/none.md.`, 'docs/none.md does not exist'],
+    ['hint.ts', "export const x = 'see docs/internals/a.md';", 'refers to docs/internals'],
     ['README.md', '[page](none.md)', 'none.md: no such file'],
   ] as const;
   const workspace = new TestWorkspace();
@@ -39,6 +40,6 @@ test('runs every check and reports every problem', () => {
   workspace.write('package.json', { version: '2.0.0' });
   const { status, stdout } = check(workspace);
   for (const [, , problem] of violations) expect(stdout).toContain(problem);
-  expect(stdout.match(/^FAIL/gm)).toHaveLength(7);
+  expect(stdout.match(/^FAIL/gm)).toHaveLength(8);
   expect(status).toBe(1);
 });

@@ -3,6 +3,7 @@ import { ROOT } from '../workspace/files.js';
 import { checkBoundaries } from './boundaries.js';
 import { checkImportCycles } from './cycles.js';
 import { checkDocLinks } from './doc-links.js';
+import { checkInternalsLinks } from './internals-links.js';
 import { checkReferences } from './references.js';
 import { checkStyle } from './style.js';
 import { checkFeatureNumber, checkVersions } from './versions.js';
@@ -13,6 +14,7 @@ const CHECKS = {
   'coding style': checkStyle,
   'file references': checkReferences,
   'documentation links': checkDocLinks,
+  'links to internals': checkInternalsLinks,
   versions: checkVersions,
   'feature number': checkFeatureNumber,
 };
