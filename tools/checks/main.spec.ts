@@ -26,7 +26,7 @@ test('runs every check and reports every problem', () => {
     ['default.ts', 'export default 1;', 'default export'],
     ['star.ts', "export * from './clock.js';", 'list the names'],
     ['wide.ts', `// ${'x'.repeat(120)}`, '123 columns'],
-    ['long.ts', '// A line.\n'.repeat(501), '501 lines'],
+    ['long.ts', '// A line.\n'.repeat(601), '601 lines'],
     ['note.ts', `// ${'TO'}${'DO'}: later`, 'to-do note'],
     ['utils.ts', 'export const x = 1;', 'generic name'],
     ['camelCase.ts', 'export const x = 1;', 'kebab-case'],
