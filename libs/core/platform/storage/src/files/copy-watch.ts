@@ -1,5 +1,5 @@
 /**
- * Detects that another program is copying a member's directory, as kubeadm does with `cp -r`.
+ * Detects that another program is copying a member's directory, as kubeadm does with `cp -r` (ADR 36).
  *
  * Such a program lists a directory and then reads its files one by one. It fails if one has vanished, and
  * its copy is unusable if the state and the log have moved apart. Deleting files later would not help,
