@@ -58,6 +58,18 @@ test("throws the signal's reason on abort, and ends normally when the client is 
   expect(await closed).toEqual({ done: true, value: undefined });
 });
 
+test('an unchanged value is not decoded again', async () => {
+  await client.kv.put('s/a', '1');
+  const codec = json<number>();
+  const decode = jest.fn(codec.decode);
+  const following = client.follow(prefix('s/'), { codec: { ...codec, decode } });
+  await following.next();
+  await client.kv.put('s/b', '2');
+  expect((await following.next()).value?.size).toBe(2);
+  expect(decode).toHaveBeenCalledTimes(2);
+  await following.return();
+});
+
 test('a codec decodes each value, and an invalid one leaves the last valid value in place', async () => {
   await client.kv.txn({ do: [put('s/a', '{"port":1}'), put('s/b', 'not JSON')] });
   const invalid: string[] = [];

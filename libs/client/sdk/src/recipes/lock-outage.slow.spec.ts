@@ -79,6 +79,18 @@ test('releases the lock even if the response to the delete is lost', async () =>
   client.close();
 });
 
+test('release, resign and unregister resolve if the cluster is unreachable', async () => {
+  const gate = new GatedChannel(member.channel);
+  const client = new Client({ channel: gate, timeoutMs: 500 });
+  const lock = await client.acquire('a/lock');
+  const leadership = await client.election('a/office').campaign('');
+  const registration = await client.register('a/service', '');
+  gate.isBlocked = true;
+  await Promise.all([lock.release(), leadership.resign(), registration.unregister()]);
+  expect(await queueKeys('a')).toHaveLength(3);
+  client.close();
+});
+
 test("a partitioned holder's signal aborts before another client can acquire the lock", async () => {
   const gate = new GatedChannel(member.channel);
   const client = new Client({ channel: gate, timeoutMs: 500 });

@@ -18,6 +18,7 @@ test('resumes at the revision after the highest progress notification', () => {
   const startRevision = (): number => {
     const { requestUnion } = WatchRequest.decode(watcher.request(1));
     if (requestUnion?.$case !== 'createRequest') throw new Error('expected a create request');
+    expect(requestUnion.createRequest.progressNotify).toBe(true);
     return requestUnion.createRequest.startRevision;
   };
   const progress = (revision: number): WatchResponse => {

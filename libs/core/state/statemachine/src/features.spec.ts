@@ -78,6 +78,15 @@ describe("the cluster's feature number", () => {
     expect([loaded.feature, loaded.members.map((m) => m.feature)]).toEqual([1, [1, 7, 1]]);
   });
 
+  test('is not lowered by a later entry', () => {
+    const member = new Member();
+    const log = new LogWriter();
+    member.apply(raise(log, 3));
+    member.apply(raise(log, 1));
+    member.write();
+    expect([member.machine.feature, member.load().feature]).toEqual([3, 3]);
+  });
+
   test('is not raised beyond what a leaving member supports', () => {
     const member = new Member({ featureSupported: 3 });
     const log = new LogWriter();

@@ -185,6 +185,16 @@ describe('with --replace-dead-after', () => {
     expect(cluster.names).toEqual([...without(dead), 'm5']);
   });
 
+  test('a dead permanent learner is not replaced', () => {
+    change(addition(44n, ['http://host:4'], true));
+    const learner = cluster.start(4);
+    cluster.until(() => learner.member?.replica.published === true);
+    cluster.crash(4);
+    cluster.start(5);
+    cluster.advance(30_000);
+    expect(cluster.names).toEqual([...THREE, 'm4*']);
+  });
+
   test('one new member replaces one dead member', () => {
     cluster = JoinCluster.running(5, 20_000);
     for (const number of [1, 2]) cluster.crash(number);

@@ -84,6 +84,16 @@ test.each(['new/data', '.'])('a restore into %s keeps the owner of the directory
   expect(files.filter((file) => fs.statSync(at(`restored/${file}`)).uid !== uid)).toEqual([]);
 });
 
+test('a restore with the same peer URLs has new IDs only with a new token', async () => {
+  const ids: string[] = [];
+  for (const token of ['t', 't', 'u']) {
+    const { clusterId, memberId } = await restore(sampleFile('etcd-3.4.23'), { token });
+    ids.push(clusterId, memberId);
+    fs.rmSync(at('restored'), { recursive: true });
+  }
+  expect(ids.map((id) => ids.indexOf(id))).toEqual([0, 1, 0, 1, 4, 5]);
+});
+
 test('a copy of member/snap/db has no SHA-256, and requires --skip-hash-check', async () => {
   const copy = sample(names[0] as string).subarray(0, -32);
   expect(await rejection(copy)).toContain('pass --skip-hash-check');

@@ -129,6 +129,14 @@ describe('a v2 watch', () => {
     expect(v2StoreOf(bench.replica.machine).waits.size).toBe(0);
   });
 
+  test('a stream receives the deletion of its key once', () => {
+    const bench = newBench();
+    put(bench, '/a');
+    const stream = bench.call(WAIT, { path: '/a', stream: true });
+    bench.ok(DO, { method: 'DELETE', path: '/a' });
+    expect(received(stream)).toEqual(['at 4', '5 /a']);
+  });
+
   test('is unregistered if the client cancels before any event', () => {
     const bench = newBench();
     const call = bench.call(WAIT, { path: '/a' });
