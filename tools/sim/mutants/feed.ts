@@ -3,7 +3,7 @@ import type { Mutant } from './mutant.js';
 
 const SESSION = {
   file: 'libs/optional/feed/src/publish-session.ts',
-  tests: 'feed/src/publish-session',
+  tests: 'feed/src/publish-session.spec',
 };
 
 export const FEED_UNIT: Mutant[] = [

@@ -255,3 +255,26 @@ test('ends if the watch is silent', () => {
   harness.session.tick();
   expect(harness.ends).toEqual(['watch: the store reports no progress']);
 });
+
+test('sends one window of messages after a gap one at a time', () => {
+  const harness = new SessionHarness(at(7));
+  harness.session.compacted(30);
+  harness.session.changes(
+    [31, 32, 33, 34, 35].map((revision) => put(revision)),
+    false,
+  );
+  const outstanding = [0, 1, 2, 3].map((number) => {
+    harness.ack(number);
+    return harness.session.outstanding;
+  });
+  expect(outstanding).toEqual([1, 1, 1, 2]);
+});
+
+test.each([
+  ['a message that was delayed past a gap', { ...at(7), gapSequence: 19 }],
+  ['an interrupted state', at(7, { state: 'key', count: null })],
+])('publishes a gap after %s', (_name, tail) => {
+  const harness = new SessionHarness(tail);
+  harness.session.progress(50);
+  expect(harness.header(0, 'Type')).toBe('gap');
+});
