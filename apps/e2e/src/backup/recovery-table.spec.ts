@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { assertDefined } from '@conclave/base';
 import { Client } from '@conclave/sdk';
 import { exhaustiveOnly, sampledEach } from '@conclave/testkit/exhaustive';
+import { NatsServer } from '../testing/feed/nats.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import { until } from '../testing/process.js';
 import { ROOT, RecoverySite, metric } from '../testing/recovery/recovery-site.js';
@@ -34,7 +35,8 @@ interface Procedure {
 }
 
 let site: RecoverySite;
-afterEach(() => site?.cluster.stop());
+let nats: NatsServer;
+afterEach(() => Promise.all([site?.cluster.stop(), nats?.stop()]));
 
 const force = () => site.start('--force-new-cluster');
 const revert = () => site.revert();
@@ -96,6 +98,20 @@ async function observeStandby(): Promise<string> {
   return cell;
 }
 
+/** Writes `key` until the feed publishes it, and returns the number of gap messages in the stream. */
+async function gapsUntil(key: string): Promise<number> {
+  const client = new Client({ endpoints: site.voter.clientUrl, user: ROOT, timeoutMs: 60_000 });
+  let counts: Record<string, number> = {};
+  const isPublished = async (): Promise<boolean> => {
+    await client.kv.put(key, '');
+    const info = nats.manage(({ streams }) => streams.info('CONCLAVE', { subjects_filter: '>' }));
+    counts = (await info.catch(() => null))?.state.subjects ?? {};
+    return `conclave.${key}` in counts;
+  };
+  await until(`${key} is published`, isPublished, 60_000).finally(() => client.close());
+  return counts['conclave.%gap'] ?? 0;
+}
+
 function observeWarning(): string {
   if (site.restoreOutput.includes('Warning:')) return 'restore';
   return /has returned to older data|cluster never reached/.test(site.voter.process.output)
@@ -113,17 +129,21 @@ sampledEach(
   COLUMNS.filter((column) => !SAMPLE.includes(column)),
 )('%s', async (column) => {
   const { hasBackup = false, begin, recover } = assertDefined(PROCEDURES[column], 'a procedure');
-  site = await RecoverySite.start(hasBackup);
+  nats = await NatsServer.start();
+  site = await RecoverySite.start(hasBackup, [`--feed-nats=${nats.url}`]);
   const client = new RememberingClient(site);
   await client.prepare();
+  await gapsUntil('saved');
   await site.save();
   await (begin?.() ?? site.start());
+  const gaps = await gapsUntil('lost');
   const memory = await client.use();
   await site.archived();
   await recover();
   await site.archived();
   const observed = {
     ...(await client.compare(memory)),
+    'Feed position': (await gapsUntil('new')) > gaps ? 'gap' : 'continues',
     Standby: await observeStandby(),
     Warning: observeWarning(),
   };
