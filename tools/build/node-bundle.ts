@@ -61,6 +61,7 @@ const LIBRARIES = [
   '@opentelemetry/resources',
   '@opentelemetry/sdk-metrics',
   '@peculiar/x509',
+  'node-forge',
   'reflect-metadata',
   'yaml',
 ];

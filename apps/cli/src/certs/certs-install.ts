@@ -149,7 +149,9 @@ async function exportUser({ args, out }: CommandCall): Promise<void> {
   const pair = readPair(directory, `user-${user}`);
   const file = exportFileOf(directory, user);
   const password = randomBytes(16).toString('hex');
-  writeFileAtomically(file, createPkcs12(pair, `Conclave ${user}`, password), { mode: 0o600 });
+  writeFileAtomically(file, await createPkcs12(pair, `Conclave ${user}`, password), {
+    mode: 0o600,
+  });
   out.line(`Wrote ${file} with the password ${password}`);
   const ca = filesOf(directory, 'ca').certFile;
   out.line(`Import it into the browser as a personal certificate, and ${ca} as an authority.`);

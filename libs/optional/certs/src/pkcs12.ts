@@ -2,104 +2,74 @@
  * Writes a certificate and its key in the PKCS #12 format (RFC 7292), which browsers import.
  *
  * It uses Triple DES and HMAC-SHA-1, because older versions of macOS and Windows import nothing newer. The
- * key derivation is fast, so the password must be random.
+ * key derivation is fast, so the password must be random. Forge's own `toPkcs12Asn1` accepts only RSA
+ * keys, so this file assembles the bags, and Forge encodes, encrypts and derives the keys.
  */
 import {
   X509Certificate,
-  createCipheriv,
   createHash,
   createHmac,
   createPrivateKey,
   randomBytes,
 } from 'node:crypto';
+import type { asn1 as Asn1 } from 'node-forge';
 import type { CertificatePair } from './certificate.js';
 
 const ITERATIONS = 2_048;
-const SHA1_BLOCK_BYTES = 64;
-/** The purposes of derived bytes (RFC 7292, appendix B.3). */
-const Purpose = { KEY: 1, IV: 2, MAC: 3 } as const;
+/** RFC 7292, appendix B.3. */
+const MAC_KEY_ID = 3;
+const SHA1_BYTES = 20;
 
-function der(tag: number, ...parts: Buffer[]): Buffer {
-  const body = Buffer.concat(parts);
-  const length = [];
-  for (let rest = body.length; rest > 0; rest >>>= 8) length.unshift(rest & 0xff);
-  const header = body.length < 0x80 ? [body.length] : [0x80 | length.length, ...length];
-  return Buffer.concat([Buffer.of(tag, ...header), body]);
-}
+/** `name` is the label that the browser shows. Forge represents bytes as binary strings. */
+export async function createPkcs12(
+  pair: CertificatePair,
+  name: string,
+  password: string,
+): Promise<Buffer> {
+  const { asn1, pki, pkcs12, util } = (await import('node-forge')).default;
+  const { Class, Type } = asn1;
+  const value = (type: Asn1.Type, content: string | Asn1.Asn1[]) =>
+    asn1.create(Class.UNIVERSAL, type, Array.isArray(content), content);
+  const sequence = (...parts: Asn1.Asn1[]) => value(Type.SEQUENCE, parts);
+  const octets = (bytes: string) => value(Type.OCTETSTRING, bytes);
+  const integer = (n: number) => value(Type.INTEGER, asn1.integerToDer(n).getBytes());
+  const oid = (id: string) => value(Type.OID, asn1.oidToDer(pki.oids[id] as string).getBytes());
+  const typed = (id: string, content: Asn1.Asn1, ...rest: Asn1.Asn1[]) =>
+    sequence(oid(id), asn1.create(Class.CONTEXT_SPECIFIC, Type.NONE, true, [content]), ...rest);
+  const der = (content: Asn1.Asn1) => asn1.toDer(content).getBytes();
+  const data = (content: Asn1.Asn1) => typed('data', octets(der(content)));
 
-const sequence = (...parts: Buffer[]): Buffer => der(0x30, ...parts);
-const set = (...parts: Buffer[]): Buffer => der(0x31, ...parts);
-const octets = (bytes: Buffer): Buffer => der(0x04, bytes);
-const explicit = (value: Buffer): Buffer => der(0xa0, value);
-const oid = (hex: string): Buffer => der(0x06, Buffer.from(hex, 'hex'));
-const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le').swap16();
-
-const DATA = oid('2a864886f70d010701');
-const FRIENDLY_NAME = oid('2a864886f70d010914');
-const LOCAL_KEY_ID = oid('2a864886f70d010915');
-const X509_CERTIFICATE = oid('2a864886f70d01091601');
-const SHA1_AND_TRIPLE_DES = oid('2a864886f70d010c0103');
-const SHROUDED_KEY_BAG = oid('2a864886f70d010c0a0102');
-const CERTIFICATE_BAG = oid('2a864886f70d010c0a0103');
-const SHA1 = sequence(oid('2b0e03021a'), der(0x05));
-const VERSION = der(0x02, Buffer.of(3));
-const ITERATION_COUNT = der(0x02, Buffer.of(ITERATIONS >> 8, ITERATIONS & 0xff));
-
-/** `name` is the label that the browser shows. */
-export function createPkcs12(pair: CertificatePair, name: string, password: string): Buffer {
   const { raw } = new X509Certificate(pair.certificate);
-  const attributes = set(
-    ...[
-      sequence(FRIENDLY_NAME, set(der(0x1e, utf16(name)))),
-      sequence(LOCAL_KEY_ID, set(octets(sha1(raw)))),
-    ].sort(Buffer.compare),
-  );
-  const data = (content: Buffer): Buffer => sequence(DATA, explicit(octets(content)));
-  const bag = (type: Buffer, value: Buffer): Buffer =>
-    data(sequence(sequence(type, explicit(value), attributes)));
+  const attributes = [
+    sequence(oid('friendlyName'), value(Type.SET, [value(Type.BMPSTRING, name)])),
+    sequence(
+      oid('localKeyId'),
+      value(Type.SET, [octets(createHash('sha1').update(raw).digest('binary'))]),
+    ),
+  ].sort((a, b) => (der(a) < der(b) ? -1 : 1));
+  const bag = (id: string, content: Asn1.Asn1) =>
+    data(sequence(typed(id, content, value(Type.SET, attributes))));
+  const key = createPrivateKey(pair.key)
+    .export({ format: 'der', type: 'pkcs8' })
+    .toString('binary');
+  const encryption = { algorithm: '3des', count: ITERATIONS } as const;
   const contents = sequence(
-    bag(CERTIFICATE_BAG, sequence(X509_CERTIFICATE, explicit(octets(raw)))),
-    bag(SHROUDED_KEY_BAG, encryptKey(pair.key, password)),
+    bag('certBag', typed('x509Certificate', octets(raw.toString('binary')))),
+    bag('pkcs8ShroudedKeyBag', pki.encryptPrivateKeyInfo(asn1.fromDer(key), password, encryption)),
   );
-  const salt = randomBytes(8);
-  const macKey = derive(password, salt, Purpose.MAC, 20);
-  const mac = createHmac('sha1', macKey).update(contents).digest();
-  const macData = sequence(sequence(SHA1, octets(mac)), octets(salt), ITERATION_COUNT);
-  return sequence(VERSION, data(contents), macData);
-}
 
-function encryptKey(pem: string, password: string): Buffer {
-  const salt = randomBytes(8);
-  const key = derive(password, salt, Purpose.KEY, 24);
-  const cipher = createCipheriv('des-ede3-cbc', key, derive(password, salt, Purpose.IV, 8));
-  const plain = createPrivateKey(pem).export({ format: 'der', type: 'pkcs8' });
-  const algorithm = sequence(SHA1_AND_TRIPLE_DES, sequence(octets(salt), ITERATION_COUNT));
-  return sequence(algorithm, octets(Buffer.concat([cipher.update(plain), cipher.final()])));
-}
-
-function sha1(bytes: Buffer): Buffer {
-  return createHash('sha1').update(bytes).digest();
-}
-
-/** The key derivation of RFC 7292, appendix B.2, which Node.js does not expose. */
-function derive(password: string, salt: Buffer, purpose: number, length: number): Buffer {
-  const repeat = (bytes: Buffer): Buffer =>
-    Buffer.alloc(Math.ceil(bytes.length / SHA1_BLOCK_BYTES) * SHA1_BLOCK_BYTES, bytes);
-  const input = Buffer.concat([repeat(salt), repeat(utf16(`${password}\0`))]);
-  let output = Buffer.alloc(0);
-  while (output.length < length) {
-    let hash: Buffer = Buffer.concat([Buffer.alloc(SHA1_BLOCK_BYTES, purpose), input]);
-    for (let i = 0; i < ITERATIONS; i++) hash = sha1(hash);
-    output = Buffer.concat([output, hash]);
-    // Add the repeated hash plus 1 to each block of the input, as big-endian numbers.
-    const addend = repeat(hash);
-    for (let block = 0; block < input.length; block += SHA1_BLOCK_BYTES) {
-      for (let i = SHA1_BLOCK_BYTES - 1, carry = 1; i >= 0; i--) {
-        const sum = input.readUInt8(block + i) + addend.readUInt8(i) + carry;
-        input[block + i] = sum & 0xff;
-        carry = sum >> 8;
-      }
-    }
-  }
-  return output.subarray(0, length);
+  const salt = randomBytes(8).toString('binary');
+  const macKey = pkcs12.generateKey(
+    password,
+    util.createBuffer(salt),
+    MAC_KEY_ID,
+    ITERATIONS,
+    SHA1_BYTES,
+  );
+  const mac = createHmac('sha1', Buffer.from(macKey.getBytes(), 'binary'))
+    .update(der(contents), 'binary')
+    .digest('binary');
+  const digest = sequence(sequence(oid('sha1'), value(Type.NULL, '')), octets(mac));
+  const macData = sequence(digest, octets(salt), integer(ITERATIONS));
+  return Buffer.from(der(sequence(integer(3), data(contents), macData)), 'binary');
 }
