@@ -33,7 +33,7 @@ export const PLACEMENT: Mutant[] = [
     limit: 20,
     draw: draw([], [0, 200], [0, 200], [0, 200]),
     file: POLICY,
-    find: 'delayMs, c.peakDelayMs) && c.delayMs + c.distanceMs < delayMs + distanceMs',
+    find: 'delayMs, otherMs(c)) && c.delayMs + c.distanceMs < delayMs + distanceMs',
     replace: 'delayMs, 0)',
   },
   {

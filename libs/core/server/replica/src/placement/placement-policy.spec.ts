@@ -50,6 +50,11 @@ describe('slow disk', () => {
     expect(new Leader().run(60, slow)).toBe('slow-disk to 3 after 4 s');
   });
 
+  test('transfers although the faster member has occasional stalls', () => {
+    const candidates = [{ ...member(2n, 0), peakDelayMs: 150 }];
+    expect(new Leader().run(60, { ...slow, candidates })).toBe('slow-disk to 2 after 4 s');
+  });
+
   test.each([
     ['all disks are slow', 200, 60],
     ['the leader is slower, but fast enough', 40, 0],

@@ -102,10 +102,11 @@ export class PlacementPolicy {
   #leaveIfSlow(nowMs: number, input: PlacementInput): PlacementDecision | null {
     const { delay, distanceMs, slowWrites, candidates } = input;
     const delayMs = totalDelayMs(delay);
+    const cause = mainCause(delay);
     // Under equal packet loss, one member's typical second can be far better by chance.
+    const otherMs = (c: Candidate): number => (cause === 'disk' ? c.delayMs : c.peakDelayMs);
     const faster = candidates.filter(
-      (c) =>
-        isMuchSlower(delayMs, c.peakDelayMs) && c.delayMs + c.distanceMs < delayMs + distanceMs,
+      (c) => isMuchSlower(delayMs, otherMs(c)) && c.delayMs + c.distanceMs < delayMs + distanceMs,
     );
     const absent = [...this.#faster].filter(
       ([id, { seenMs }]) => nowMs - seenMs < ABSENT_MS && candidates.every((c) => c.id !== id),
@@ -117,7 +118,6 @@ export class PlacementPolicy {
     const to = best(comparableToFastest(faster).sort((a, b) => a.distanceMs - b.distanceMs));
     if (to === undefined) return null;
     const streak = this.#faster.get(to.id) as Streak;
-    const cause = mainCause(delay);
     if (cause === 'disk') {
       // The latency of an idle disk is outdated, so only a new slow write triggers a transfer.
       if (!isStillSlow || slowWrites - streak.slowWrites < SLOW_WRITES_MIN) return null;
