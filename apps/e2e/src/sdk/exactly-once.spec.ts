@@ -78,6 +78,8 @@ test('a write ID gives the first result on every server, and only to its request
 
 test('the SDK applies each write once, without an error, while gateways die and freeze', async () => {
   cluster = await TestCluster.start({ members: 1, gateways: 2 });
+  // A new cluster enables write IDs moments after its start.
+  await until('write IDs', async () => /^\d+$/.test(await put(cluster.members[0]!, newId())));
   client = new Client({ endpoints: cluster.endpoints, timeoutMs: 30_000 });
   let [acknowledged, isStopped] = [0, false];
   const writers = Array.from({ length: 16 }, async () => {
