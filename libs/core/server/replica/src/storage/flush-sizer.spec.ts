@@ -51,3 +51,14 @@ test('a small periodic flush does not lower the limit', () => {
   sizer.flushEnded(1e6, 50);
   expect(sizer.bytesMax).toBeGreaterThanOrEqual(FULL_BYTES);
 });
+
+test('a busy member does not mistake its own delays for a slow disk', () => {
+  const sizer = new FlushSizer();
+  for (let i = 0; i < 4; i++) {
+    sizer.flushStarted();
+    sizer.appended(150);
+    sizer.flushEnded(sizer.bytesMax, 400, 0.9);
+    sizer.appended(5);
+  }
+  expect(sizer.bytesMax).toBeGreaterThanOrEqual(FULL_BYTES);
+});

@@ -4,12 +4,17 @@
  * The engine writes a flush at once, and an append on the same disk waits for it. The limit starts low, and
  * follows the delay that flushes cause. A fast disk, or a log on its own disk, removes it in a few flushes.
  * A throttled volume passes small bursts at full speed, so the limit grows cautiously after a delay.
+ *
+ * Small flushes cost CPU time, and a busy event loop delays appends on any disk. A busy member therefore
+ * tolerates a longer delay, and raises the limit faster.
  */
 const DELAY_MS_MAX = 100;
 const BYTES_MIN = 256 * 1024;
 const INITIAL_BYTES = 512 * 1024;
 /** The share by which one flush may raise the limit, and its factors after a delay and otherwise. */
 const GROWTH = { min: 0.01, max: 1, afterDelay: 1 / 8, recovery: 1.1 };
+/** The share of a core from which a member is busy, and the values that then apply. */
+const BUSY = { cpuShare: 0.3, delayMsMax: 500, growth: 15 };
 
 export class FlushSizer {
   bytesMax = INITIAL_BYTES;
@@ -30,16 +35,21 @@ export class FlushSizer {
     this.#slowestMs = -1;
   }
 
-  /** `ms` is the duration of the flush, which bounds the delay that it can have caused. */
-  flushEnded(bytes: number, ms: number): void {
+  /**
+   * `ms` is the duration of the flush, which bounds the delay that it can have caused. `cpuShare` is the
+   * share of a core that the process has used since the previous flush.
+   */
+  flushEnded(bytes: number, ms: number, cpuShare = 0): void {
     if (bytes < BYTES_MIN) return;
     const delayMs = this.#slowestMs < 0 ? ms : Math.min(ms, this.#slowestMs - this.#baselineMs);
-    const fitting = (bytes * DELAY_MS_MAX) / Math.max(delayMs, 1);
-    if (delayMs > DELAY_MS_MAX) {
+    const isBusy = cpuShare >= BUSY.cpuShare;
+    const delayMsMax = isBusy ? BUSY.delayMsMax : DELAY_MS_MAX;
+    const fitting = (bytes * delayMsMax) / Math.max(delayMs, 1);
+    if (delayMs > delayMsMax) {
       this.bytesMax = Math.max(BYTES_MIN, Math.min(this.bytesMax, fitting));
       this.#growth = Math.max(GROWTH.min, this.#growth * GROWTH.afterDelay);
     } else {
-      const raised = Math.min(bytes, this.bytesMax) * (1 + this.#growth);
+      const raised = Math.min(bytes, this.bytesMax) * (1 + (isBusy ? BUSY.growth : this.#growth));
       this.bytesMax = Math.max(this.bytesMax, Math.min(raised, fitting));
       this.#growth = Math.min(GROWTH.max, this.#growth * GROWTH.recovery);
     }

@@ -48,6 +48,7 @@ export class StateWriter {
   #cutting = false;
   #stopped = false;
   #bytesSinceFlush = 0;
+  #lastFlush: { readonly atMs: number; readonly cpuMs: number } | null = null;
   #changedMs: number | null = null;
   /** When `poll` last tried to start a batch. */
   #batchPolledMs = Number.NEGATIVE_INFINITY;
@@ -179,7 +180,11 @@ export class StateWriter {
         return;
       }
       this.#flushing = false;
-      this.flushSizer.flushEnded(bytes, this.#context.clock.monotonicMs() - startMs);
+      const { clock } = this.#context;
+      const [before, atMs, cpuMs] = [this.#lastFlush, clock.monotonicMs(), clock.cpuMs?.() ?? 0];
+      this.#lastFlush = { atMs, cpuMs };
+      const cpuShare = before === null ? 0 : (cpuMs - before.cpuMs) / (atMs - before.atMs);
+      this.flushSizer.flushEnded(bytes, atMs - startMs, cpuShare);
       if (writtenIndex > this.#flushed) this.#flushed = writtenIndex;
       this.#cut();
       this.#notifyIdle();
