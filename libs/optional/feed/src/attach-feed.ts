@@ -14,7 +14,7 @@ import { epochIdAt } from '@conclave/statemachine';
 import { type KeyValue, RangeRequest, RangeResponse } from '@conclave/wire';
 import { StopGauge, reasonInClaim } from './feed-status.js';
 import { Feed } from './feed.js';
-import { type FeedOptions, RESERVED_PREFIX, claimKey, ownerKey } from './options.js';
+import { FEED_LIMITS, type FeedOptions, RESERVED_PREFIX, claimKey, ownerKey } from './options.js';
 import type { FeedLineage } from './stream-ownership.js';
 
 const FEED_KEYS = `${RESERVED_PREFIX}feed`;
@@ -26,17 +26,27 @@ export function attachFeed(node: AssembledNode, options: FeedOptions | null): No
   if (options === null) return { collectMetrics: monitorFeeds(node) };
   const { api, replica } = node.member;
   let feed: Feed | null = null;
+  let timer: NodeJS.Timeout | undefined;
+  const startIfVoter = (): void => {
+    // A learner, such as a standby, cannot read the claim, and would report a running feed as stopped.
+    if (replica.isLearner) {
+      timer = setTimeout(startIfVoter, FEED_LIMITS.pollMs).unref();
+      return;
+    }
+    feed = new Feed(options, {
+      handler: api,
+      probe: node.telemetry,
+      nowMs: () => replica.clock.monotonicMs(),
+      name: `${node.config.name} ${hexId(replica.memberId)}`,
+      lineage: lineageOf(node),
+    });
+  };
   return {
-    serving() {
-      feed = new Feed(options, {
-        handler: api,
-        probe: node.telemetry,
-        nowMs: () => replica.clock.monotonicMs(),
-        name: `${node.config.name} ${hexId(replica.memberId)}`,
-        lineage: lineageOf(node),
-      });
+    serving: startIfVoter,
+    beginShutdown() {
+      clearTimeout(timer);
+      return feed?.stop();
     },
-    beginShutdown: () => feed?.stop(),
   };
 }
 
