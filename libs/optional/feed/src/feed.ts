@@ -23,6 +23,7 @@ import { callStore } from './store-calls.js';
 const STOP_MS_MAX = 400;
 /** A shorter interruption is not recorded in the claim. An older observation of the claim is void. */
 const STATUS_MS = 5_000;
+const CANNOT_CONNECT = 'feed: cannot connect to NATS; retrying';
 /** These persist until an operator intervenes. */
 const SUSPENDING: readonly FeedStopReason[] = ['foreign', 'refused', 'full'];
 /** Only the publisher reports these. */
@@ -181,6 +182,7 @@ export class Feed {
       opened = await NatsStream.open(this.#options, name, FEED_LIMITS.publishTimeoutMs, {
         connected: (server, usesDefaultToken) => this.#natsUp(server, usesDefaultToken),
         disconnected: () => this.#natsDown('the connection to NATS was lost'),
+        rejected: (text) => this.#warnOnce(CANNOT_CONNECT, text),
         closed: (text) => {
           // A newer connection may have replaced this one.
           if (opened !== null && this.#nats === opened) this.#nats = null;
@@ -191,7 +193,7 @@ export class Feed {
       if (this.#stopped) void opened.close();
       else this.#nats = opened;
     } catch (error) {
-      this.#warnOnce('feed: cannot connect to NATS; retrying', asFeedError(error).message);
+      this.#warnOnce(CANNOT_CONNECT, asFeedError(error).message);
       this.#nextConnectMs = this.#ports.nowMs() + retryDelayMs(this.#connectFailures++);
     }
     this.#connecting = false;
@@ -225,6 +227,7 @@ export class Feed {
 
   #observed(value: string | null, revision: number): void {
     this.#storeRevision = revision;
+    this.#publisher?.session?.observeStore(revision);
     this.#claimed = { value, atMs: this.#ports.nowMs() };
     // Another process is the publisher, and reports its own progress.
     if (value !== null && !value.startsWith(this.#ports.name)) this.#covered = 0;

@@ -41,6 +41,8 @@ import { GAP_TOKEN, STATE_TOKEN, unescapeKey } from './subject.js';
 export interface NatsEvents {
   connected(server: string, usesDefaultToken: boolean): void;
   disconnected(): void;
+  /** A server rejected an attempt to reconnect. */
+  rejected(text: string): void;
   /** The connection is closed permanently. */
   closed(text: string): void;
 }
@@ -129,10 +131,15 @@ export class NatsStream {
   }
 
   async #listen(events: NatsEvents): Promise<void> {
+    let isConnected = true;
     for await (const status of this.#nc.status()) {
-      if (status.type === 'disconnect') events.disconnected();
-      else if (status.type === 'reconnect')
+      if (status.type === 'disconnect') {
+        isConnected = false;
+        events.disconnected();
+      } else if (status.type === 'reconnect') {
+        isConnected = true;
         events.connected(this.#nc.getServer(), hasDefaultToken(this.#options));
+      } else if (status.type === 'error' && !isConnected) events.rejected(status.error.message);
     }
   }
 

@@ -256,6 +256,17 @@ test('ends if the watch is silent', () => {
   expect(harness.ends).toEqual(['watch: the store reports no progress']);
 });
 
+test('tolerates a silent watch only until the store reaches its start revision', () => {
+  const harness = new SessionHarness(at(7), 7);
+  const ends = [7, 7, 8].map((revision) => {
+    harness.nowMs += OPTIONS.silenceMsMax + 1;
+    harness.session.observeStore(revision);
+    harness.session.tick();
+    return harness.ends.length;
+  });
+  expect(ends).toEqual([0, 0, 1]);
+});
+
 test('sends one window of messages after a gap one at a time', () => {
   const harness = new SessionHarness(at(7));
   harness.session.compacted(30);

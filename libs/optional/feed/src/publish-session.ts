@@ -132,6 +132,8 @@ export class PublishSession {
   #state: 'none' | 'awaited' | 'reading' | 'ending';
   #stateSequence = 0;
   #inputMs: number;
+  /** The start revision of the last watch. */
+  #watchRevision = 0;
   #isFinishing = false;
   /** The last revision that is completely in the stream. */
   #completeRevision: number;
@@ -172,7 +174,8 @@ export class PublishSession {
   }
 
   start(): void {
-    this.#ports.watch(this.#assembler.next);
+    this.#watchRevision = this.#assembler.next;
+    this.#ports.watch(this.#watchRevision);
     this.#pump();
   }
 
@@ -240,6 +243,11 @@ export class PublishSession {
     if (this.#beginsState(revision)) return;
     this.#assembler.progress(revision);
     this.#pump();
+  }
+
+  /** A watch gets no progress notification until the store reaches its start, so its silence is expected. */
+  observeStore(revision: number): void {
+    if (revision + 1 === this.#watchRevision) this.#inputMs = this.#ports.nowMs();
   }
 
   /** The gap after a recovery waits for the watch, so that it ends at a revision that can be read. */
