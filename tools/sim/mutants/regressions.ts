@@ -35,6 +35,13 @@ export const REGRESSIONS: Mutant[] = [
     file: FORK_GUARD,
     find: 'if (this.#isUnverifiable(from, message, stamp)) {',
     replace: 'if (false) {',
+    also: [
+      {
+        file: REPLICA,
+        find: 'needsResponse = this.leaderId === 0n',
+        replace: 'needsResponse = false',
+      },
+    ],
   },
   {
     id: '401',

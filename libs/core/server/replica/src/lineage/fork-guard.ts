@@ -244,6 +244,7 @@ export class ForkGuard implements ReplicaLineage {
   /**
    * A candidate that was added in another lineage gets no heartbeats, and a member with a leader ignores
    * its requests. If it is ahead, only it can compare the two logs, and it needs a position for that.
+   * Unlike this release, 0.2.0 does not request one with a notice.
    */
   #isUnverifiable(from: bigint, { type }: RaftMessage, { committed }: LineageStamp): boolean {
     const { raft, machine } = this.#context;
