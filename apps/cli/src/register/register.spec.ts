@@ -6,6 +6,7 @@ afterAll(() => cli.stop());
 
 test.each([
   [['key'], 'requires KEY and VALUE'],
+  [['key', '--', './server', '-v'], 'requires VALUE before --'],
   [['', 'value'], 'requires KEY and VALUE'],
   [['k', 'v', '--http='], '--http must be an http:// or https:// URL, got ""'],
   [['k', 'v', '--http=localhost:80'], '--http must be'],

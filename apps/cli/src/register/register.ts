@@ -31,8 +31,8 @@ interface Service {
 
 export const registerCommand = nativeCommand(
   REGISTER,
-  async ({ flags, endpoints, err }) => {
-    const service = readService(flags);
+  async ({ args, flags, endpoints, err }) => {
+    const service = readService(flags, args);
     const client = await endpoints.client();
     const stop = new AbortController();
     let forward = (_signal: NodeJS.Signals): void => {};
@@ -60,9 +60,15 @@ export const registerCommand = nativeCommand(
   { formats: ['simple'] },
 );
 
-function readService(flags: Flags): Service {
+function readService(flags: Flags, args: readonly string[]): Service {
   const [key = '', value, ...command] = flags.words;
   if (key === '' || value === undefined) throw new UsageError('register requires KEY and VALUE');
+  // In `register KEY -- COMMAND`, the command would become the value.
+  if (args.includes('--') && args.length - args.indexOf('--') === flags.words.length) {
+    throw new UsageError(
+      'register requires VALUE before --; if VALUE starts with -, put -- before KEY',
+    );
+  }
   const ttl = inSeconds(flags.text('ttl'));
   if (!/^[1-9]\d{0,8}$/.test(ttl)) {
     throw new UsageError(`--ttl must be a positive number of seconds, or a duration, got "${ttl}"`);
@@ -94,8 +100,11 @@ async function keepRegistered(
     if (text !== lastReport) err.print(`${key}: ${text}`);
     lastReport = text;
   };
-  const onError = (error: unknown): void =>
+  const onError = (error: unknown): void => {
+    // The SDK reports each takeover only once.
+    if (hasCode(error, 'taken')) lastReport = '';
     report(hasCode(error, 'taken') ? error.message : `cannot register: ${failureText(error)}`);
+  };
   let registration: Registration | null = null;
   let wasRegistered = false;
   while (!signal.aborted) {
