@@ -29,8 +29,8 @@ test('spans the oldest to the latest revision, even if their times are unknown',
   );
   expect(moments).toEqual([
     { revision: 1, timeMs: 0 },
-    { revision: 10, timeMs: NOON - 30 * MINUTE },
-    { revision: 40, timeMs: NOON - 5 * MINUTE },
+    { revision: 10, timeMs: NOON - 30 * MINUTE, skipped: 0 },
+    { revision: 40, timeMs: NOON - 5 * MINUTE, skipped: 0 },
     { revision: 50, timeMs: 0 },
   ]);
   expect(isCompacted).toBe(false);
