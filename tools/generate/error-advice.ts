@@ -47,7 +47,7 @@ export const ADVICE: Readonly<Record<string, string>> = {
   'session-unknown':
     "A gateway's write deduplication session expired, and this attempt was not applied. The gateway handles this error itself.",
   'sequence-too-low':
-    'A gateway resent a write that it had already completed, and this attempt was not applied. The gateway handles this error itself.',
+    'The `SEQUENCE` of a write ID is below a `LOWEST` that was sent earlier. This attempt was not applied, but an earlier one may have been.',
   'write-id-unsupported':
     'The write was not applied. Finish and finalize the upgrade, or send the write without an ID.',
   'write-id-expired':
