@@ -14,6 +14,17 @@ const TOTAL_MS = 11_000;
 const COMMAND_TIMEOUT_MS_DEFAULT = 5_000;
 /** Enough for a TLS handshake and a request to a distant host. */
 const SHARE_MS_MIN = 750;
+const MEMBER_TIMEOUT_MS = 2_000;
+
+/** A `--command-timeout` above the default extends all limits in proportion. */
+function scaleOf(commandTimeoutMs: number): number {
+  return Math.max(1, commandTimeoutMs / COMMAND_TIMEOUT_MS_DEFAULT);
+}
+
+/** Returns how long one member may take to respond. */
+export function memberTimeoutMs(commandTimeoutMs: number): number {
+  return Math.min(2 ** 30 - 1, Math.round(MEMBER_TIMEOUT_MS * scaleOf(commandTimeoutMs)));
+}
 
 export interface BoundedConnection extends ConnectionSettings {
   readonly deadline?: Deadline;
@@ -22,13 +33,12 @@ export interface BoundedConnection extends ConnectionSettings {
 export class Deadline {
   /** The origins at which a request has timed out. They are not queried again. */
   readonly silent = new Set<string>();
-  /** A `--command-timeout` above the default extends the deadline in proportion. */
   readonly #scale: number;
   #endMs: number;
   #isSuspended = false;
 
   constructor(commandTimeoutMs: number) {
-    this.#scale = Math.max(1, commandTimeoutMs / COMMAND_TIMEOUT_MS_DEFAULT);
+    this.#scale = scaleOf(commandTimeoutMs);
     this.#endMs = performance.now() + this.#scale * TOTAL_MS;
   }
 

@@ -8,9 +8,8 @@ import { MaintenanceService, type Member, type StatusResponse } from '@conclave/
 import type { ConnectionSettings } from '../connection/connection-settings.js';
 import { type Endpoints, isRefused } from '../connection/endpoints.js';
 import { LoginError, failureText } from '../subcommand/errors.js';
-import type { BoundedConnection } from './deadline.js';
+import { type BoundedConnection, memberTimeoutMs } from './deadline.js';
 
-const TIMEOUT_MS = 2_000;
 const BODY_BYTES_MAX = 32 * 1024 * 1024;
 
 export interface HttpPage {
@@ -27,19 +26,20 @@ export interface HttpPage {
 /** Sends an HTTP GET. Returns null if there is no response, and passes any socket error to `onError`. */
 export function httpGet(
   url: string,
-  { tls, deadline }: BoundedConnection,
+  { tls, deadline, commandTimeoutMs }: BoundedConnection,
   onError?: (error: NodeJS.ErrnoException) => void,
 ): Promise<HttpPage | null> {
   const target = new URL(url);
   const isTls = target.protocol === 'https:';
   const host = target.hostname.replace(/^\[|\]$/g, '');
   if (deadline?.silent.has(target.origin)) return Promise.resolve(null);
-  const timeoutMs = deadline?.share(2 * TIMEOUT_MS) ?? 2 * TIMEOUT_MS;
+  const silenceMs = memberTimeoutMs(commandTimeoutMs);
+  const timeoutMs = deadline?.share(2 * silenceMs) ?? 2 * silenceMs;
   return new Promise((resolve) => {
     const none = (): void => resolve(null);
     try {
       const trust = isTls && tls !== null ? tls.dialOptions(host) : {};
-      const options = { timeout: TIMEOUT_MS, ...httpDialOptions(target, trust) };
+      const options = { timeout: silenceMs, ...httpDialOptions(target, trust) };
       const request = (isTls ? tlsRequest : plainRequest)(target, options);
       const timer = setTimeout(() => request.destroy(), timeoutMs);
       request.on('timeout', () => {
@@ -133,7 +133,8 @@ export async function statusAt(
 ): Promise<StatusResponse | string> {
   if (!/^https?:\/\/[^/?#\s]+$/.test(url)) return 'not a valid client URL';
   try {
-    return await endpoints.requestAt(url, MaintenanceService.status, {}, { timeoutMs: TIMEOUT_MS });
+    const timeoutMs = memberTimeoutMs(endpoints.connection.commandTimeoutMs);
+    return await endpoints.requestAt(url, MaintenanceService.status, {}, { timeoutMs });
   } catch (error) {
     if (error instanceof LoginError) throw error;
     if (isRefused(error))

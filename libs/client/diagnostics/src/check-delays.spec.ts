@@ -1,6 +1,7 @@
 import { Member } from '@conclave/wire';
 import { checkDelays } from './check-delays.js';
-import type { MemberFacts } from './facts.js';
+import { checkMachines } from './check-hosts.js';
+import type { ClusterFacts, MemberFacts } from './facts.js';
 import { MetricsText } from './metrics-text.js';
 
 function findings(...delays: Record<string, number>[]): string[] {
@@ -28,4 +29,17 @@ test.each([
 
 test('does not report equally slow members, or compare them with an earlier release', () => {
   expect(findings({ network: 0.2 }, { disk: 0.1 }, {})).toEqual([]);
+});
+
+test.each([
+  ['cpu', false],
+  ['disk', true],
+])('with a delay from the %s, slow syncs are blamed on the disk: %s', (cause, isBlamed) => {
+  const metrics = new MetricsText(
+    `conclave_recent_wal_fsync_seconds 0.5\nconclave_commit_delay_seconds{cause="${cause}"} 0.4`,
+  );
+  const unknown = { status: null, url: null, clockMs: null, certificateEndMs: null };
+  const facts = { members: [{ member: Member.create(), metrics, ...unknown }] };
+  const codes = checkMachines(facts as unknown as ClusterFacts).map(({ code }) => code);
+  expect(codes.includes('slow-disk')).toBe(isBlamed);
 });

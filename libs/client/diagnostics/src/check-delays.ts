@@ -43,6 +43,12 @@ export function checkDelays(members: readonly MemberFacts[]): readonly Finding[]
     });
 }
 
+/** A process that does not run also sees its writes complete late, however fast its disk is. */
+export function lacksCpu(one: MemberFacts): boolean {
+  const delay = commitDelayOf(one);
+  return delay !== null && isMuchSlower(delay.cpu, delay.disk);
+}
+
 function commitDelayOf({ metrics }: MemberFacts): CommitDelay | null {
   const name = 'conclave_commit_delay_seconds';
   if (metrics?.value(name) == null) return null;

@@ -1,6 +1,6 @@
 /** Checks disks, CPU, clocks, certificates, versions, addresses and access control. */
 import { escapeText, hexId, shellWord } from '@conclave/base';
-import { checkDelays } from './check-delays.js';
+import { checkDelays, lacksCpu } from './check-delays.js';
 import { type ClusterFacts, type Finding, type MemberFacts, memberDisplayName } from './facts.js';
 import type { MetricsText } from './metrics-text.js';
 import { exampleUrl, isPlaintext, usesTls } from './url-schemes.js';
@@ -25,8 +25,8 @@ const CERTIFICATE_DAYS = 14;
 
 export function checkMachines(facts: ClusterFacts): readonly Finding[] {
   return [
-    ...facts.members.flatMap(checkResources),
     ...checkDelays(facts.members),
+    ...facts.members.flatMap(checkResources),
     ...checkClocks(facts.members),
     ...facts.members.flatMap((one) => checkCertificate(one, facts.nowMs)),
     ...checkBuilds(facts.members),
@@ -46,7 +46,7 @@ function checkResources(one: MemberFacts): readonly Finding[] {
   if (metrics === null) return [];
   const findings: Finding[] = [];
   const [fsync, loop] = [p99LowerBound(metrics, FSYNC), p99LowerBound(metrics, LOOP)];
-  if (fsync.seconds >= LATENCY_WARNING_SECONDS) {
+  if (fsync.seconds >= LATENCY_WARNING_SECONDS && !lacksCpu(one)) {
     findings.push({
       level: 'warning',
       code: 'slow-disk',

@@ -102,7 +102,7 @@ export class DelayMeter {
     this.#clock = clock;
   }
 
-  /** The part of `own.delayMs` in which this process did not run. */
+  /** The longest time in a typical second for which this process did not run. */
   get stallMs(): number {
     return this.#stalls.typical;
   }

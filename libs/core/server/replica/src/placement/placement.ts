@@ -64,7 +64,9 @@ export class LeaderPlacement {
 
   get commitDelay(): CommitDelay {
     const { stallMs, own } = this.meter;
-    return { disk: this.#disk.latencyMs, cpu: stallMs, network: own.delayMs - stallMs };
+    // A round trip can span two stalls.
+    const cpu = Math.min(own.delayMs, 2 * stallMs);
+    return { disk: this.#disk.latencyMs, cpu, network: own.delayMs - cpu };
   }
 
   /** Returns the message with this member's report and timing stamp, if they are due. */
