@@ -6,9 +6,17 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import type { OnResolveArgs, Plugin } from 'esbuild';
 
+/** Only members exchange snapshot frames, so a client can reject one without decoding it. */
+const NO_SNAPSHOT_FRAMES = ['Begin', 'Chunk', 'End', 'Ack'].reduce(
+  (text, name) => `${text} export { read as readSnapshot${name}, put as putSnapshot${name} };`,
+  `const read = (reader) => reader.fail('unexpected snapshot frame');
+   const put = () => { throw new Error('a client sends no snapshot frames'); };`,
+);
+
 export const BROWSER_PLUGIN: Plugin = {
   name: 'for-browsers',
-  setup({ onResolve }) {
+  setup({ onLoad, onResolve }) {
+    onLoad({ filter: /link[/\\]snapshot-codec\.ts$/ }, () => ({ contents: NO_SNAPSHOT_FRAMES }));
     const file = ({ resolveDir, path: target }: OnResolveArgs): string =>
       path.resolve(resolveDir, target);
     onResolve({ filter: /\/platform\.js$/ }, (args) => ({
