@@ -5,6 +5,7 @@ import { Client } from '@conclave/sdk';
 import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { type GatewaySlot, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { PREVIOUS_RELEASE, bundleRelease, healthy, until } from '../testing/process.js';
+import { CURRENT_FEATURE, featuresOf } from '../testing/release/features.js';
 
 let cluster: TestCluster;
 let client: Client;
@@ -12,6 +13,14 @@ afterEach(async () => {
   client.close();
   await cluster.stop();
 });
+
+/** A new cluster enables write IDs moments after its start. */
+async function start(options: Parameters<typeof TestCluster.start>[0]): Promise<void> {
+  cluster = await TestCluster.start(options);
+  for (const member of cluster.members) {
+    await until('write IDs', async () => (await featuresOf(member))[0] === CURRENT_FEATURE);
+  }
+}
 
 const newId = (offsetMs = 0): string =>
   formatSessionUuid(Date.now() + offsetMs, randomBytes(10).toString('hex'));
@@ -43,7 +52,7 @@ function put(
 }
 
 test('a write ID gives the first result on every server, and only to its request and user', async () => {
-  cluster = await TestCluster.start({ members: 1, gateways: 2, flags: ['--bcrypt-cost=4'] });
+  await start({ members: 1, gateways: 2, flags: ['--bcrypt-cost=4'] });
   const servers = [...cluster.gateways, ...cluster.members];
   const [gateway, , member] = servers as [GatewaySlot, GatewaySlot, MemberSlot];
   client = new Client(gateway.clientUrl);
@@ -77,9 +86,7 @@ test('a write ID gives the first result on every server, and only to its request
 });
 
 test('the SDK applies each write once, without an error, while gateways die and freeze', async () => {
-  cluster = await TestCluster.start({ members: 1, gateways: 2 });
-  // A new cluster enables write IDs moments after its start.
-  await until('write IDs', async () => /^\d+$/.test(await put(cluster.members[0]!, newId())));
+  await start({ members: 1, gateways: 2 });
   client = new Client({ endpoints: cluster.endpoints, timeoutMs: 30_000 });
   let [acknowledged, isStopped] = [0, false];
   const writers = Array.from({ length: 16 }, async () => {
@@ -109,7 +116,7 @@ test('the SDK applies each write once, without an error, while gateways die and 
 });
 
 test('a forced start ends the sessions, and the SDK continues with a new one', async () => {
-  cluster = await TestCluster.start({ members: 1 });
+  await start({ members: 1 });
   const member = cluster.members[0] as MemberSlot;
   client = new Client(member.clientUrl);
   const id = newId();
