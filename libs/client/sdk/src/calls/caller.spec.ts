@@ -7,7 +7,7 @@ import {
   type TextMapPropagator,
 } from '@opentelemetry/api';
 import { Status } from '@conclave/base';
-import { AuthService, KvService, PutRequest, RangeRequest } from '@conclave/wire';
+import { AuthService, EtcdError, KvService, PutRequest, RangeRequest } from '@conclave/wire';
 import {
   type RecordedCall,
   type ScriptedReply,
@@ -65,6 +65,19 @@ test('does not retry a write that may have been received, and sets outcomeUnknow
   // The next request starts at the next endpoint.
   await caller.call(KvService.put, WRITE);
   expect(endpoints.urls).toEqual(['a', 'b']);
+});
+
+test('moves a write from a learner to another endpoint, if there is one', async () => {
+  const reply = respondOnlyAt('b', {
+    end: Status.FAILED_PRECONDITION,
+    text: EtcdError.NOT_FOR_LEARNER,
+  });
+  endpoints.reply = reply;
+  await caller.call(KvService.put, WRITE);
+  expect(endpoints.urls).toEqual(['a', 'b']);
+  caller = createCaller({}, ['a']);
+  endpoints.reply = reply;
+  await expect(caller.call(KvService.put, WRITE)).rejects.toThrow('not supported for learner');
 });
 
 test('retries a read that may have been received', async () => {

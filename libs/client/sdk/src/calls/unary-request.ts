@@ -20,7 +20,7 @@ import {
   timerMs,
   validWriteIdMs,
 } from '@conclave/base';
-import { type MethodDescriptor, retryOf } from '@conclave/wire';
+import { EtcdError, type MethodDescriptor, retryOf } from '@conclave/wire';
 import { ClientError, closedError, errorFromStatus, originalStatus } from '../client-error.js';
 import { type Abortable, offAbort, onAbort } from './abort.js';
 import { backoffMs } from './backoff.js';
@@ -331,8 +331,11 @@ export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable, Monitore
     if (this.#attemptHasId && this.#writeIdRejected(status, message)) return;
     const isUnreachable = status === Status.UNAVAILABLE || status === Status.DEADLINE_EXCEEDED;
     const isOpen = origin === 'lost' || (isUnreachable && origin !== 'unsent');
+    const needsVoter = message === EtcdError.NOT_FOR_LEARNER && this.#urls.length > 1;
     const mayRepeat =
-      origin === 'unsent' || (isUnreachable && (this.#isRepeatable || this.#attemptHasId));
+      origin === 'unsent' ||
+      needsVoter ||
+      (isUnreachable && (this.#isRepeatable || this.#attemptHasId));
     if (isOpen) this.#outcomeUnknown = this.#isWrite;
     const error = errorFromStatus(status, message, {
       endpoint: this.url,
