@@ -8,7 +8,7 @@
  * that each has delivered.
  */
 import { Status, type StatusCode, timerMs } from '@conclave/base';
-import type { WatchResponse } from '@conclave/wire';
+import { EtcdError, type WatchResponse } from '@conclave/wire';
 import { backoffMs } from '../calls/backoff.js';
 import type { Caller } from '../calls/caller.js';
 import { isTokenRejected } from '../calls/credentials.js';
@@ -148,6 +148,10 @@ export class WatchHub implements WatchStreamEvents {
     this.#drop(stream);
     if (stream.uptimeMs > STABLE_STREAM_MS) this.#failures = 0;
     const failure = errorFromStatus(status, message, { endpoint: stream.endpoint });
+    // Another endpoint may be a voter.
+    if (message === EtcdError.NOT_FOR_LEARNER && this.#caller.channels.urls.length > 1) {
+      status = Status.UNAVAILABLE;
+    }
     const resumable: Watcher[] = [];
     for (const watcher of watchers) {
       this.#streams.delete(watcher);

@@ -1,5 +1,8 @@
-import { type Channel, type ClientCallEvents, encodeUtf8, NO_CALL } from '@conclave/base';
-import { Event, KeyValue, WatchRequest, WatchResponse } from '@conclave/wire';
+import { type Channel, type ClientCallEvents, encodeUtf8, NO_CALL, Status } from '@conclave/base';
+import { until } from '@conclave/testkit/until';
+import { EtcdError, Event, KeyValue, WatchRequest, WatchResponse } from '@conclave/wire';
+import { Channels } from '../calls/channels.js';
+import { ScriptedEndpoints } from '../testing/scripted-channel.js';
 import { Client, type Watch } from '../index.js';
 
 /** A Watch stream whose responses the test writes. */
@@ -82,4 +85,18 @@ test('a rejected watch does not block the next one', async () => {
   server.respond({ created: true, watchId: 0 });
   server.sendPut(0, 'b');
   expect(await nextKey(b)).toBe('b');
+});
+
+test('a watch moves from a learner to the next endpoint', async () => {
+  const endpoints = new ScriptedEndpoints();
+  const rejection = { end: Status.FAILED_PRECONDITION, text: EtcdError.NOT_FOR_LEARNER };
+  endpoints.reply = () => (endpoints.calls.length === 1 ? rejection : 'silence');
+  const dial = jest.spyOn(Channels.prototype, 'get').mockImplementation(endpoints.dial);
+  client = new Client({ endpoints: ['127.0.0.1:1', '127.0.0.1:2'] });
+  client.watch('a');
+  const watched = () =>
+    endpoints.calls.filter(({ method }) => method.endsWith('/Watch')).map(({ url }) => url);
+  await until('a second stream', () => watched().length === 2);
+  dial.mockRestore();
+  expect(new Set(watched()).size).toBe(2);
 });
