@@ -5,12 +5,14 @@ import { CONTROL_PLANE } from '../control-plane/report.js';
 import { ROOT } from '../workspace/files.js';
 import { BACKUP } from './backup/main.js';
 import { FAILOVER } from './failover/report.js';
+import { HOSTS } from './hosts/report.js';
 import { ISOLATION } from './isolation/report.js';
 import { KUBERNETES } from './kubernetes/report.js';
 import { ORDINARY } from './ordinary.js';
 import { DETAILS_PAGE, type Publication, RESULTS_FOLDER, SUMMARY_PAGE, publish } from './page.js';
 import { FEATURES, REPORT } from './report/tables.js';
 import { type Point, readResults } from './results.js';
+import { SERVICE } from './service/report.js';
 
 const PAGES = [DETAILS_PAGE, SUMMARY_PAGE, 'docs/guides/operators/sizing.md'];
 const stored = (docs: string, name: string) =>
@@ -24,6 +26,8 @@ beforeEach(() => {
 afterEach(() => fs.rmSync(docs, { recursive: true }));
 
 const PUBLICATIONS = [
+  HOSTS,
+  SERVICE,
   ORDINARY,
   CONTROL_PLANE,
   REPORT,
