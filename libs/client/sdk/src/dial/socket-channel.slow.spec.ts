@@ -25,6 +25,7 @@ const VIEW = {
 
 const cleanups: (() => unknown)[] = [];
 afterEach(async () => {
+  jest.restoreAllMocks();
   for (const clean of cleanups.splice(0).reverse()) await clean();
 });
 
@@ -245,6 +246,8 @@ test('close() also ends calls on a draining connection', async () => {
 });
 
 test('applies backpressure for a slow consumer without losing responses', async () => {
+  // The window grows if credit takes several milliseconds to be used, as on a busy machine.
+  jest.spyOn(performance, 'now').mockReturnValue(0);
   const flood = new FloodHandler();
   const channel = channelTo(await urlOf(await createEndpoints(flood)));
   let read = 0;
