@@ -59,6 +59,14 @@ test('keeps growing if later rounds are somewhat slower than the first', () => {
   expect(transfer.receive(20 * MIB, 100) / 210).toBeLessThan(14);
 });
 
+test('a long round trip is not taken for a queue', () => {
+  const [unknown, known] = [new Transfer(300), new Transfer(300)];
+  for (const ms of [-1, 300, 900]) known.budget.pinged(ms);
+  expect(known.budget.queuedMs(350)).toBe(50);
+  expect(known.receive(20 * MIB, 100) / 300).toBeLessThan(9);
+  expect(unknown.receive(20 * MIB, 100) / 300).toBeGreaterThan(10);
+});
+
 test('the next call starts with the window that the last one reached', () => {
   const transfer = new Transfer(150);
   transfer.receive(20 * MIB, 100);

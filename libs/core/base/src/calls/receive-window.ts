@@ -19,10 +19,21 @@ export class WindowBudget {
   /** The growth that the latest round called for. */
   learnedBytes = 0;
   readonly nowMs: () => number;
+  #roundTripMs = Infinity;
 
   constructor(nowMs: () => number, spareBytes = 16 * 1024 * 1024) {
     this.nowMs = nowMs;
     this.spareBytes = spareBytes;
+  }
+
+  /** Records the round-trip time of a ping. A negative one is unknown. */
+  pinged(ms: number): void {
+    if (ms >= 0 && ms < this.#roundTripMs) this.#roundTripMs = ms;
+  }
+
+  /** Returns the part of a round that the distance does not explain. */
+  queuedMs(roundMs: number): number {
+    return this.#roundTripMs === Infinity ? roundMs : roundMs - this.#roundTripMs;
   }
 }
 
@@ -30,8 +41,8 @@ export class WindowBudget {
 const ROUND_MS_MIN = 4;
 const ROUND_MS_MAX = 2_000;
 /**
- * A doubling shows in the round after the next, so a window overshoots once. Above this round, the resulting
- * queue would delay other calls too much, and the window waits for the effect.
+ * A doubling shows in the round after the next, so a window overshoots once. If data already queues for
+ * this long, that would delay other calls too much, and the window waits for the effect.
  */
 const CAUTIOUS_MS = 200;
 /** Relative to the shortest round. They allow for the jitter of a busy machine. */
@@ -66,6 +77,11 @@ export class ReceiveWindow {
   /** Returns the credit to grant, or 0 while less than a quarter of the window is used. */
   refill(): number {
     if ((this.#size - this.#left) * 4 < this.#size) return 0;
+    return this.grant();
+  }
+
+  /** Returns all credit that can be granted. Before any data, that is the connection's learned growth. */
+  grant(): number {
     if (this.#budget !== null) this.#resize(this.#budget);
     const credit = this.#size - this.#left;
     this.#left = this.#size;
@@ -95,7 +111,8 @@ export class ReceiveWindow {
     this.#roundStartMs = nowMs;
     this.#roundLeft = this.#left;
     if (roundMs < this.#shortestRoundMs) this.#shortestRoundMs = roundMs;
-    const mayGrow = roundMs >= ROUND_MS_MIN && !(this.#hasJustGrown && roundMs > CAUTIOUS_MS);
+    const isQueuing = budget.queuedMs(roundMs) > CAUTIOUS_MS;
+    const mayGrow = roundMs >= ROUND_MS_MIN && !(this.#hasJustGrown && isQueuing);
     if (Number.isNaN(roundMs)) this.#targetBytes = budget.learnedBytes;
     else if (roundMs > Math.min(ROUND_MS_MAX, SHRINK_ABOVE * this.#shortestRoundMs)) {
       this.#targetBytes = Math.max(0, this.#grownBytes - (this.#size >> 1));

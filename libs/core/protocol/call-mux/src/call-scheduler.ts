@@ -395,7 +395,7 @@ export class CallScheduler {
 
 /** Avoids object spread, which would dominate the cost. */
 function frameOf(item: ControlItem, callId: number): LinkFrame {
-  if (item.type === 'open' || item.type === 'length') return item;
+  if (item.type === 'open' || item.type === 'credit' || item.type === 'length') return item;
   if (item.type === 'half-close') return { type: 'half-close', callId };
   return { type: 'end', callId, status: item.status, message: item.message };
 }

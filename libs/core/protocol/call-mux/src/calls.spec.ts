@@ -37,6 +37,7 @@ class MuxPair {
     callsMax = 100,
     respond: (call: ServerCall, bytes: Uint8Array) => void = echo,
     options = TEST_CALLS,
+    clock: { nowMs?: () => number } = {},
   ) {
     const { loop } = this;
     [this.clientSocket, this.serverSocket] = TestSocket.pair(loop);
@@ -45,7 +46,7 @@ class MuxPair {
       closed() {},
       leaving: (reason: string) => void this.left.push(reason),
     };
-    this.client = new MuxClient(this.clientSocket, TEST_CALLS, owner, loop.ports);
+    this.client = new MuxClient(this.clientSocket, TEST_CALLS, owner, { ...loop.ports, ...clock });
     const handler = { open: (call: ServerCall) => this.#open(call, respond) };
     const peer = peerAt('1.2.3.4:5');
     this.server = new MuxServer(this.serverSocket, options, handler, peer, () => {}, loop.ports);
@@ -421,4 +422,23 @@ describe('large windows', () => {
     ends.loop.run();
     expect(received).toBe(66_000);
   });
+});
+
+test('only a bulk call starts with the window that a distant link has reached', () => {
+  const response = new Uint8Array(8 << 20);
+  let nowMs = 0;
+  const ends = new MuxPair(100, (call) => echo(call, response), TEST_CALLS, {
+    nowMs: () => (nowMs += 150),
+  });
+  const firstFrames = (method: string): string[] | undefined => {
+    ends.clientSocket.sent.length = 0;
+    const call = ends.request(Uint8Array.of(1), method);
+    ends.loop.run();
+    expect([call.messages[0]?.length, call.ends]).toEqual([response.length, [OK]]);
+    return ends.types(ends.clientSocket)[0];
+  };
+  const snapshot = '/etcdserverpb.Maintenance/Snapshot';
+  expect(firstFrames(snapshot)).toEqual(['head', 'unary']);
+  expect(firstFrames(snapshot)).toEqual(['open', 'credit', 'data', 'half-close']);
+  expect(firstFrames('/etcdserverpb.Watch/Watch')).toEqual(['head', 'unary']);
 });

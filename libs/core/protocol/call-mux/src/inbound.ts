@@ -122,6 +122,11 @@ export class InboundMessages {
     this.#budget.held += message.length;
   }
 
+  /** Returns the credit that the sender can have before its first message. */
+  advance(): number {
+    return this.#window.grant();
+  }
+
   #giveCredit(): void {
     const bytes = this.#paused || this.#dropped ? 0 : this.#window.refill();
     if (bytes > 0) this.#owner.credit(bytes);

@@ -22,6 +22,9 @@ import type { MessageSocket } from './message-socket.js';
 import type { CallsOptions } from './options.js';
 import { OutboundQueue, type OutboundEvents } from './outbound.js';
 
+/** Calls that receive much data at once and then end. Others would hold credit that they do not use. */
+const BULK_METHOD = /\/(Snapshot|RangeStream)$/;
+
 export interface MuxClientContext {
   readonly options: CallsOptions;
   readonly scheduler: CallScheduler;
@@ -69,9 +72,13 @@ export class MuxClientCall implements ClientCall, OutboundEvents, InboundOwner, 
 
   begin(method: string, metadata: Metadata, timeoutMs: number | null): void {
     const { callId } = this;
-    const { deadlines, scheduler } = this.#context;
+    const { deadlines, scheduler, windowBudget } = this.#context;
     if (timeoutMs !== null) deadlines?.add(this, timeoutMs);
     scheduler.push(this.#out, { type: 'open', callId, method, metadata, timeoutMs });
+    if (!windowBudget?.learnedBytes || !BULK_METHOD.test(method)) return;
+    const bytes = this.#input().advance();
+    // A control frame would overtake the call, and the server would ignore it.
+    if (bytes > 0) scheduler.push(this.#out, { type: 'credit', callId, bytes });
   }
 
   // Called by the application.
@@ -117,6 +124,7 @@ export class MuxClientCall implements ClientCall, OutboundEvents, InboundOwner, 
   }
 
   data(fragment: Uint8Array, last: boolean, socket: MessageSocket): void {
+    this.#context.windowBudget?.pinged(socket.rttMs);
     const outcome = this.#input().data(fragment, last);
     if (outcome === 'ok' || this.isFinished) return;
     if (outcome !== 'too-large') return socket.destroy(`invalid response data: ${outcome}`);

@@ -1,9 +1,14 @@
 /** The send queue of one call. Only `CallScheduler` modifies it. */
 import { Fifo, ChunkedMessage, type StatusCode } from '@conclave/base';
-import type { LengthFrame, OpenFrame } from '@conclave/wire';
+import type { CreditFrame, LengthFrame, OpenFrame } from '@conclave/wire';
 
 export type Message = Uint8Array | ChunkedMessage;
-export type ControlItem = OpenFrame | LengthFrame | { readonly type: 'half-close' } | EndItem;
+export type ControlItem =
+  | OpenFrame
+  | CreditFrame
+  | LengthFrame
+  | { readonly type: 'half-close' }
+  | EndItem;
 export type Item = Message | ControlItem;
 
 export interface EndItem {

@@ -149,6 +149,7 @@ export class Member {
       clock: ports.clock,
       version: options.api.reportedVersion,
       engine: () => this.#engine,
+      requestBatch: () => this.replica.requestBatch(),
       throttle: this.#newThrottle(throttle.backups),
       sha256: () => ports.sha256(),
       newId: () => ports.newBackupId(),

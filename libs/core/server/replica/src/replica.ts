@@ -563,6 +563,11 @@ export class Replica implements ReplicaView {
     return cancel;
   }
 
+  /** Writes the applied changes to the engine soon. */
+  requestBatch(): void {
+    this.after(0, () => this.#storage.writer.writeBatch());
+  }
+
   freeSpace(done: () => void): void {
     this.#storage.writer.space.free(done);
   }

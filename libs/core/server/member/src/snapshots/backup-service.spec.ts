@@ -23,6 +23,7 @@ test.each(['get', 'scan'])('a failed %s for a backup stops the member at once', 
     clock: { wallMs: () => 0, monotonicMs: () => 0 },
     version: '3.7.0',
     engine: () => engine,
+    requestBatch: () => engine.write(machine.takeBatch().ops, () => machine.batchDone()),
     throttle: (_bytes, resume) => resume(),
     sha256: () => ({ update: () => undefined, digest: () => new Uint8Array(32) }),
     newId: () => '1',
@@ -32,7 +33,6 @@ test.each(['get', 'scan'])('a failed %s for a backup stops the member at once', 
   engine.inject = (operation) => (operation === failing ? failure : null);
   const opened = jest.fn();
   backups.open(null, opened);
-  engine.write(machine.takeBatch().ops, () => machine.batchDone());
   tasks.run();
   expect(opened).toHaveBeenCalledWith(expect.objectContaining({ code: 'failed' }), null);
   expect(fatal).toHaveBeenCalledWith('state: read for a backup failed: ECORRUPT checksum mismatch');

@@ -54,6 +54,8 @@ export interface BackupServicePorts {
   readonly version: string;
   /** The member's current engine. */
   engine(): Engine;
+  /** Starts the batch that a backup waits for, which would otherwise follow the next poll. */
+  requestBatch?(): void;
   readonly throttle: Throttle;
   sha256(): Sha256;
   /** Returns a unique 64-bit ID in hex. */
@@ -126,6 +128,7 @@ function capture(
       });
     });
   });
+  ports.requestBatch?.();
 }
 
 /** A failed read means that the disk is damaged, so it stops the member, as for any other read. */
