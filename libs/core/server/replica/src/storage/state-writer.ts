@@ -14,6 +14,8 @@ const AWAITED_BATCH_MS = 50;
 /** A flush is due after this share of the state, but not before this share of `flushBytes`. */
 const FLUSH_STATE_SHARE = 1 / 8;
 const FLUSH_SHARE_MIN = 1 / 2;
+/** A flush exceeds its size by up to one batch. */
+const BATCHES_PER_FLUSH_MIN = 4;
 
 export interface StateWriterEvents {
   /** Returns the index, at most `wanted`, up to which the log may be cut. */
@@ -48,6 +50,7 @@ export class StateWriter {
   #cutting = false;
   #stopped = false;
   #bytesSinceFlush = 0;
+  #flushBytesForDisk = this.flushSizer.bytesMax;
   #lastFlush: { readonly atMs: number; readonly cpuMs: number } | null = null;
   #changedMs: number | null = null;
   /** When `poll` last tried to start a batch. */
@@ -90,14 +93,21 @@ export class StateWriter {
   get #flushBytes(): number {
     const { flushBytes } = this.#options;
     const share = this.#engine.sizeBytes().inUse * FLUSH_STATE_SHARE;
-    const forDisk = Math.max(this.flushSizer.bytesMax, this.#engine.flushBytesMin ?? 0);
-    return Math.min(flushBytes, forDisk, Math.max(flushBytes * FLUSH_SHARE_MIN, share));
+    return Math.min(
+      flushBytes,
+      this.#flushBytesForDisk,
+      Math.max(flushBytes * FLUSH_SHARE_MIN, share),
+    );
   }
 
   /** Starts a batch if enough applied bytes are pending. */
   maybeWriteBatch(): void {
     // Applying pauses at `overlayBytesMax`, and must not wait for the next poll.
-    const bytes = Math.min(BATCH_BYTES, this.#options.overlayBytesMax);
+    const bytes = Math.min(
+      BATCH_BYTES,
+      this.#options.overlayBytesMax,
+      this.#flushBytesForDisk / BATCHES_PER_FLUSH_MIN,
+    );
     if (this.machine.overlayBytes >= bytes) this.writeBatch();
   }
 
@@ -129,6 +139,7 @@ export class StateWriter {
       this.#bytesSinceFlush += bytes;
       const seconds = (this.#context.clock.monotonicMs() - startMs) / 1_000;
       this.#context.probe.observe('etcd_disk_backend_commit_duration_seconds', seconds);
+      this.#flushBytesForDisk = Math.max(this.flushSizer.bytesMax, this.#engine.flushBytesMin ?? 0);
       this.machine.batchDone();
       this.maybeWriteBatch();
       this.#events.batchDone();
