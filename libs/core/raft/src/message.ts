@@ -31,6 +31,8 @@ export function plainMessage(
     context,
     entries: NO_ENTRIES,
     snapshot: null,
+    lineage: undefined,
+    timing: undefined,
   };
 }
 

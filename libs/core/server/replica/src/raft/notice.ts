@@ -22,6 +22,8 @@ export function notice(to: number, needsResponse: boolean): RaftMessage {
     context: needsResponse ? 0 : NO_RESPONSE,
     entries: [],
     snapshot: null,
+    lineage: undefined,
+    timing: undefined,
   };
 }
 
