@@ -1,4 +1,5 @@
 /** Starts and stops one member. The order of the steps is described in README.md. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type Tracer, hexId, requestTimeoutMs } from '@conclave/base';
 import type { ClientEndpoints } from '@conclave/client-endpoints';
 import type { UnusableData } from '@conclave/member';
@@ -26,6 +27,11 @@ import type { NodeFeatures, PreparedFeatures } from './node-features.js';
 import { within } from './within.js';
 
 const LEADER_TRANSFER_MS = 500;
+/**
+ * A former leader stays a follower for this long, as in etcd. Its connections then do not close while the
+ * other members serve the requests that waited for the election.
+ */
+const AFTER_TRANSFER_MS = 100;
 const DRAIN_MS = 1_000;
 /** How long shutdown waits for a snapshot read that is in progress. */
 const CLOSE_MS = 1_000;
@@ -191,7 +197,9 @@ export class ConclaveNode {
     this.#stopReporting();
     this.#context.opened.home.ignoreCopies();
     const prepared = Promise.all(attachments.map(async (one) => one.beginShutdown?.()));
+    const wasLeader = replica.isLeader;
     await new Promise<void>((resolve) => replica.handOver(LEADER_TRANSFER_MS, resolve));
+    if (wasLeader && !replica.isLeader) await sleep(AFTER_TRANSFER_MS);
     await prepared;
     await Promise.all([
       new Promise<void>((resolve) => this.#clients.shutdown(DRAIN_MS, resolve)),
