@@ -55,7 +55,8 @@ const CLIENTS = 32;
 const SETTLE_MS = 12_000;
 
 const ROWS = [
-  ['CPU at 20 writes/s (% of a core, all members)', '20', 'cpuPercent'],
+  ['CPU when idle (% of a core, all members)', '0', 'cpuPercent'],
+  ['CPU at 20 writes/s', '20', 'cpuPercent'],
   ['CPU at 200 writes/s', '200', 'cpuPercent'],
   ['Write p50 at 20 writes/s (ms)', '20', 'p50Ms'],
   ['Write p50 at 200 writes/s (ms)', '200', 'p50Ms'],
@@ -100,6 +101,13 @@ async function measurePass(programs: Program[], options: Options<typeof FLAGS>, 
   };
   await sleep(SETTLE_MS);
   for (const cluster of clusters) record(cluster, 'idle', { memoryMib: memoryMib(cluster) });
+  for (let round = 0; round < options.rounds; round++) {
+    const meters = clusters.map((cluster) => cpuMeter(pidsOf(cluster), threadSeconds));
+    await sleep(1_000 * options.seconds);
+    for (const [i, cluster] of clusters.entries()) {
+      record(cluster, '0', { cpuPercent: (100 * meters[i]!()) / options.seconds });
+    }
+  }
   const workloads = clusters.map((cluster) => new Workload(cluster, newResources(SIZE)));
   for (const [i, workload] of workloads.entries()) {
     await workload.fill(SIZE.pods);

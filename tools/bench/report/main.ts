@@ -31,6 +31,11 @@ type ReportOptions = Options<typeof FLAGS>;
 /** A curve needs fewer rounds, because neighboring points confirm each other. */
 const CURVE_ROUNDS = 3;
 const FIRST_ROUND = { seconds: 0.5, warmupSeconds: 0 };
+/**
+ * Two builds share the machine, so that changes in its speed affect both. Their rounds are long enough to
+ * include flushes and full garbage collections, which would otherwise decide a round.
+ */
+const PAIRED = { seconds: 4 };
 const QUICK_MAX: Partial<Settings> = {
   rounds: 1,
   seconds: 0.3,
@@ -105,37 +110,50 @@ async function runScenario(
   file: ResultsFile,
 ): Promise<void> {
   const measure: Measure = MEASURES[scenario.measure];
-  const names = (scenario.systems ?? [OURS, PEER]).flatMap((name) => {
+  const builds = (scenario.systems ?? [OURS, PEER]).map((name) => {
     if (name === PEER) return options.against === '' ? [stage.other.name] : [];
     if (options.against === '') return [name];
     return stage.isSwapped ? [baselineOf(name), name] : [name, baselineOf(name)];
   });
+  const names = builds.flat();
+  const isPaired = options.against !== '' && measure.prepare === 'round';
+  /** The systems of a group are under load at the same time. */
+  const groups = measure.isConcurrent ? [names] : isPaired ? builds : names.map((name) => [name]);
   for (const x of scenario.curve?.values ?? [null]) {
-    const settings = settingsOf(scenario, x, options);
+    const settings = settingsOf(scenario, x, options, isPaired);
     const keys = new KeySpace(settings.keys, settings.valueBytes);
     const run = async (name: string, changes = {}) =>
       measure.run(await stage.system(name, settings.gateways), { ...settings, ...changes }, keys);
     for (const name of names) await stage.system(name);
     if (!measure.isEmpty) await stage.fill(names, keys, settings.compileSeconds);
     if (measure.prepare === 'pause') await sleep(settings.settleSeconds * 1_000);
-    if (measure.prepare === 'round') for (const name of names) await run(name, FIRST_ROUND);
+    for (const group of measure.prepare === 'round' ? groups : []) {
+      await Promise.all(
+        group.map((name) => run(name, isPaired && !options.quick ? {} : FIRST_ROUND)),
+      );
+    }
     const record = async (name: string): Promise<void> => {
       const figures = await run(name);
       file.record(id, { x }, name, figures, x !== null);
       log(`${id}${x === null ? '' : ` ${x}`}, ${name}: ${figuresText(figures)}`);
     };
     for (let round = 0; round < settings.rounds / passesOf(options.against).length; round++) {
-      if (measure.isConcurrent) await Promise.all(names.map(record));
-      else for (const name of names) await record(name);
+      for (const group of groups) await Promise.all(group.map(record));
     }
     if (measure.isEmpty) continue;
     for (const name of names) await keys.expectStored(await stage.system(name), keys.count);
   }
 }
 
-function settingsOf(scenario: Scenario, x: number | null, options: ReportOptions): Settings {
+function settingsOf(
+  scenario: Scenario,
+  x: number | null,
+  options: ReportOptions,
+  isPaired: boolean,
+): Settings {
   const settings = {
     ...DEFAULT_SETTINGS,
+    ...(isPaired && PAIRED),
     ...scenario.settings,
     ...(scenario.curve && { rounds: CURVE_ROUNDS, [scenario.curve.setting]: x }),
     ...(options.rounds > 0 && { rounds: options.rounds }),

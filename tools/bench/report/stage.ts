@@ -1,4 +1,4 @@
-/** Runs the clusters that a scenario measures side by side. Only one is under load at a time. */
+/** Runs the clusters that a scenario measures side by side. */
 import { once } from 'node:events';
 import * as http from 'node:http';
 import type { AddressInfo } from 'node:net';

@@ -22,13 +22,14 @@ test.each([
 
 test('compares with a baseline build so that a higher ratio is better for rates and costs', () => {
   const runs = {
-    [OURS]: rates(9_000),
-    [baselineOf(OURS)]: rates(10_000),
+    [OURS]: [{ perSecond: 9_000, cpu: 2 }],
+    [baselineOf(OURS)]: [{ perSecond: 10_000, cpu: 1 }],
     [GATEWAY]: [{ memberCpu: 0.5 }],
     [baselineOf(GATEWAY)]: [{ memberCpu: 1 }],
   };
   expect(baselineTable(resultsOf('get-1000', runs), REPORT_ROWS).slice(2)).toEqual([
     '| Get throughput, 1,000 clients | 9,000/s | 10,000/s | 0.90 |',
+    '| ... CPU per 100,000 requests | 2.00 s | 1.00 s | 0.50 |',
     '| Member CPU per 100,000 gateway gets | 0.50 s | 1.00 s | 2.00 |',
   ]);
 });

@@ -53,7 +53,16 @@ function comparisonTable(results: Results, rows: readonly Row[]): string[] {
 
 /** Compares with another build. The ratio is inverted for costs, so that above 1 is always better. */
 export function baselineTable(results: Results, rows: readonly Row[]): string[] {
-  const paired = rows.map((one) => ({ ...one, base: { ...one, system: baselineOf(one.system) } }));
+  // Builds that share a saturated load generator have similar rates, whatever they cost.
+  const withCosts = rows.flatMap((one) =>
+    one.figure === 'perSecond'
+      ? [one, { ...one, title: '... CPU per 100,000 requests', figure: 'cpu', unit: 's' }]
+      : [one],
+  );
+  const paired = withCosts.map((one) => ({
+    ...one,
+    base: { ...one, system: baselineOf(one.system) },
+  }));
   const lines = compare(results, paired).map(({ title, ours, base, advantage }) =>
     row(title, ours.text, base.text, cell(advantage, hundredths)),
   );
