@@ -1,11 +1,14 @@
-/** Watches, locks and elections through production gateways, while members fail. Time is virtual. */
+/** Watches, locks, elections and v2 writes through gateways, while members fail. Time is virtual. */
 import { EMPTY_METADATA, type Metadata, Status, decodeUtf8, encodeUtf8 } from '@conclave/base';
+import { v2StoreOf } from '@conclave/v2-service';
 import {
   ElectionService,
   KvService,
   LeaseService,
   LockService,
   type MethodDescriptor,
+  type V2Request,
+  V2Service,
   WatchCreateRequest,
   WatchService,
   prefixRange,
@@ -203,4 +206,21 @@ test('Campaign, Proclaim and Resign survive the failure of the leader', () => {
   restart(cluster.currentLeader);
   expect(codes([proclaim, resign])).toEqual([Status.OK, Status.OK]);
   expect(second?.responses[0]?.leader).toMatchObject({ key: keyOf(2n), rev: 3 });
+});
+
+test.each<Partial<V2Request>>([
+  { method: 'POST', path: '/queue' },
+  { method: 'PUT', path: '/key', val: 'new' },
+  { method: 'PUT', path: '/key', val: 'new', prevValue: 'old' },
+  { method: 'DELETE', path: '/key' },
+])('a v2 write is applied once if the leader fails before its response arrives: %j', (request) => {
+  const index = (): number => v2StoreOf(cluster.currentLeader.running.machine).index;
+  run(V2Service.do, { method: 'PUT', path: '/key', val: 'old' });
+  const etcdIndex = index() + 1;
+  const call = start(V2Service.do, request);
+  links.advance(20);
+  expect([index(), call.ended]).toEqual([etcdIndex, null]);
+  restart(cluster.currentLeader);
+  expect([index(), codes([call])]).toEqual([etcdIndex, [Status.OK]]);
+  expect(call.responses).toMatchObject([{ etcdIndex, error: null }]);
 });
