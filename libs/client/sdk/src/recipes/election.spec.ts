@@ -90,6 +90,33 @@ test('runAsLeader runs its function again after leadership was lost', async () =
   expect(new Set(tokens).size).toBe(3);
 });
 
+test('runAsLeader campaigns again only after its function has ended', async () => {
+  const election = client.election('office');
+  const events: string[] = [];
+  await election.runAsLeader('alice', async ({ signal, key }) => {
+    if (events.push('start') === 1) {
+      await Promise.all([aborted(signal), client.kv.delete(key)]);
+      // Candidates win in order, so an early campaign would win before the last of these.
+      for (const name of ['bob', 'carol']) await (await election.campaign(name)).resign();
+    }
+    events.push('end');
+  });
+  expect(events).toEqual(['start', 'end', 'start', 'end']);
+});
+
+test('concurrent runAsLeader calls of one client lead one after the other', async () => {
+  const election = client.election('office');
+  const events: string[] = [];
+  const work = async (): Promise<void> => {
+    events.push('start');
+    while (events.length === 1 && (await client.kv.count(prefix('office/'))) < 2);
+    await election.leader();
+    events.push('end');
+  };
+  await Promise.all([election.runAsLeader('alice', work), election.runAsLeader('alice', work)]);
+  expect(events).toEqual(['start', 'end', 'start', 'end']);
+});
+
 test('a signal stops the function of runAsLeader, which then resigns and rejects', async () => {
   const election = client.election('office');
   const control = new AbortController();

@@ -57,7 +57,9 @@ export class Election {
    *
    * If `work` finishes while this client is still the leader, the promise settles with its result or
    * error. If leadership was lost first, that outcome is discarded: the client campaigns again, through
-   * outages of any length, and calls `work` again. Two calls never overlap within this process.
+   * outages of any length, and calls `work` again, but never before the previous call has ended.
+   * Each `runAsLeader()` is a separate candidate, even in the same process, so another one can be
+   * elected while `work` is still stopping.
    *
    *     await election.runAsLeader(address, async ({ signal }) => runScheduler(signal));
    */
