@@ -15,15 +15,25 @@ const COMMAND_TIMEOUT_MS_DEFAULT = 5_000;
 /** Enough for a TLS handshake and a request to a distant host. */
 const SHARE_MS_MIN = 750;
 const MEMBER_TIMEOUT_MS = 2_000;
+const HASH_TIMEOUT_MS = 60_000;
 
 /** A `--command-timeout` above the default extends all limits in proportion. */
 function scaleOf(commandTimeoutMs: number): number {
   return Math.max(1, commandTimeoutMs / COMMAND_TIMEOUT_MS_DEFAULT);
 }
 
+function scaledMs(ms: number, commandTimeoutMs: number): number {
+  return Math.min(2 ** 30 - 1, Math.round(ms * scaleOf(commandTimeoutMs)));
+}
+
+/** Returns how long one member may take to hash its data. */
+export function hashTimeoutMs(commandTimeoutMs: number): number {
+  return scaledMs(HASH_TIMEOUT_MS, commandTimeoutMs);
+}
+
 /** Returns how long one member may take to respond. */
 export function memberTimeoutMs(commandTimeoutMs: number): number {
-  return Math.min(2 ** 30 - 1, Math.round(MEMBER_TIMEOUT_MS * scaleOf(commandTimeoutMs)));
+  return scaledMs(MEMBER_TIMEOUT_MS, commandTimeoutMs);
 }
 
 export interface BoundedConnection extends ConnectionSettings {

@@ -30,11 +30,10 @@ import { listMembers } from '../cluster/member-id.js';
 import type { ConnectionSettings } from '../connection/connection-settings.js';
 import { type Endpoints, isRefused } from '../connection/endpoints.js';
 import { LoginError, failureText } from '../subcommand/errors.js';
-import type { BoundedConnection } from './deadline.js';
+import { type BoundedConnection, hashTimeoutMs } from './deadline.js';
 import { httpGet, inspectMember, metricsAt, statusAt } from './inspect-member.js';
 
 const READ_MS = 3_000;
-const HASH_MS = 60_000;
 /** Hashing reads the whole database, so above this size it requires `--hash`. */
 const HASH_BYTES_MAX = 256 * 1024 * 1024;
 /** Wait for an election in progress before reporting that there is no leader. */
@@ -86,7 +85,7 @@ export async function inspectCluster(
     ...facts,
     prefixes,
     quotas,
-    isHashIncomplete: members !== seen && isLate && members.some(lacksHash),
+    isHashIncomplete: members !== seen && (hashes || isLate) && !areHashesComparable(members),
     backup: null,
     showedCertificate: (connection.tls?.files.certFile ?? '') !== '',
     nowMs: Date.now(),
@@ -210,7 +209,13 @@ async function isAuthOn(endpoints: Endpoints): Promise<boolean> {
   }
 }
 
-const lacksHash = ({ url, hash }: MemberFacts): boolean => url !== null && hash === null;
+/** Reports whether every reachable member has returned a hash, with the same compaction revision. */
+function areHashesComparable(members: readonly MemberFacts[]): boolean {
+  const hashes = members.filter(({ url }) => url !== null).map(({ hash }) => hash);
+  return hashes.every(
+    (hash) => hash !== null && hash.compactRevision === hashes[0]?.compactRevision,
+  );
+}
 
 function isSmall(members: readonly MemberFacts[]): boolean {
   return members.every(({ status }) => (status?.dbSizeInUse ?? 0) <= HASH_BYTES_MAX);
@@ -229,7 +234,7 @@ async function withHashes(
   const hashed: MemberFacts[] = [];
   for (const one of members) {
     const { url } = one;
-    const options = { timeoutMs: HASH_MS };
+    const options = { timeoutMs: hashTimeoutMs(endpoints.connection.commandTimeoutMs) };
     const hash =
       url === null
         ? null

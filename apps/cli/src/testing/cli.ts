@@ -24,6 +24,10 @@ export class TestCli {
     socket.destroy();
   });
 
+  get address(): string {
+    return `127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
+  }
+
   async start(): Promise<void> {
     await once(this.#server.listen(0, '127.0.0.1'), 'listening');
   }
@@ -34,8 +38,7 @@ export class TestCli {
 
   async run(args: readonly string[]): Promise<{ code: number; out: string; err: string }> {
     const [out, err] = [new CapturedOutput(), new CapturedOutput()];
-    const { port } = this.#server.address() as AddressInfo;
-    const environment = { CONCLAVECTL_ENDPOINTS: `127.0.0.1:${port}` };
+    const environment = { CONCLAVECTL_ENDPOINTS: this.address };
     const code = await dispatch({ args, program: 'conclavectl', environment, out, err });
     return { code, out: out.captured, err: err.captured };
   }

@@ -18,9 +18,9 @@ const PREFIXES_REPORTED = 3;
 const HASH_SKIPPED: Finding = {
   level: 'note',
   code: 'hash-skipped',
-  what: 'not every member returned the hash of its data in time',
+  what: 'not all data hashes were compared: a request failed or timed out, or a compaction intervened',
   why: 'a difference between the members may be undetected',
-  cure: 'to wait for the hashes, run: conclavectl doctor --hash',
+  cure: 'to wait longer for the hashes, run as a user with the root role: conclavectl doctor --hash --command-timeout 1m',
 };
 
 export function checkState(given: ClusterFacts): readonly Finding[] {

@@ -80,7 +80,7 @@ export interface ClusterFacts {
    * The newest backup in the members' directories. Null if there is none or they were not checked.
    */
   readonly backup: BackupFacts | null;
-  /** The check ran out of time before every member had returned its hash. */
+  /** A reachable member returned no hash, or one with a different compaction revision. */
   readonly isHashIncomplete?: boolean;
   /** The check used a client certificate, so access without one was not tested. */
   readonly showedCertificate: boolean;
