@@ -195,6 +195,47 @@ describe('with --replace-dead-after', () => {
     expect(cluster.names).toEqual([...THREE, 'm4*']);
   });
 
+  describe('a member whose history has forked', () => {
+    // Only m3 keeps the entries of one term, because the disks of m1 and m2 are rolled back.
+    beforeEach(() => {
+      const run = (...numbers: number[]): void => {
+        for (const number of numbers) cluster.start(number);
+        cluster.untilVoting(...numbers);
+        cluster.advance(1_000);
+      };
+      for (const number of [1, 2, 3]) cluster.crash(number);
+      const copies = [1, 2].map((number) => cluster.host(number).home.copy());
+      run(1, 2, 3);
+      for (const number of [1, 2, 3]) cluster.crash(number);
+      for (const [i, copy] of copies.entries()) cluster.host(i + 1).home = copy;
+      run(1, 2);
+      cluster.start(3);
+      cluster.until(() => replica().lineage.forks.some(({ peerId }) => peerId === 3n));
+    });
+
+    test.each([
+      ['running', 'm4'],
+      ['stopped', 'm4'],
+      ['stopped', 'm3'],
+    ])('and is %s is not replaced by a new host named %s', (state, name) => {
+      if (state === 'stopped') cluster.crash(3);
+      const host = cluster.start(4, { name });
+      cluster.advance(30_000);
+      expect(replica().machine.isRemoved(3n)).toBe(false);
+      if (name === 'm3') expect(host.reason).toContain('its history has forked');
+      change(removal(replica().machine, 3n));
+      cluster.untilVoting(4);
+      expect(cluster.names).toEqual(['m1', 'm2', name]);
+    });
+
+    test('replaces itself once its data has been moved aside', () => {
+      cluster.wipe(3);
+      cluster.start(3);
+      cluster.untilVoting(3);
+      expect(cluster.names).toEqual(THREE);
+    });
+  });
+
   test('one new member replaces one dead member', () => {
     cluster = JoinCluster.running(5, 20_000);
     for (const number of [1, 2]) cluster.crash(number);

@@ -30,6 +30,7 @@ import {
   type PromoteRequest,
   findPredecessor,
   isPermanentLearner,
+  sharesUrl,
   stillRunning,
   wait,
 } from '@conclave/member';
@@ -117,6 +118,9 @@ export class Admission {
     if (predecessor?.name === '' && this.#isUnusedLearner(predecessor)) {
       return respond({ type: 'added', memberId: predecessor.id, promotes: false });
     }
+    // An applicant at the same URL shows that the operator has already moved the forked data aside.
+    const isElsewhere = predecessor !== null && !sharesUrl(predecessor.peerURLs, peerURLs);
+    if (isElsewhere && this.#isForked(predecessor)) return respond(wait(hasForked(predecessor)));
     // A new member that died before its promotion would otherwise block all later ones.
     const replaced =
       predecessor ?? this.#replaceable().find((m) => m.isLearner && this.#isExpired(m));
@@ -137,8 +141,12 @@ export class Admission {
     if (replaceDeadMs <= 0) return [];
     return replica.machine.members
       .filter((member) => !replica.isConnected(member.id) && !isPermanentLearner(member))
-      .filter(({ id }) => !replica.lineage.forks.some(({ peerId }) => peerId === id))
+      .filter((member) => !this.#isForked(member))
       .sort((a, b) => this.#deadForMs(b) - this.#deadForMs(a));
+  }
+
+  #isForked({ id }: MemberRecord): boolean {
+    return this.#ports.replica.lineage.forks.some(({ peerId }) => peerId === id);
   }
 
   #isExpired(member: MemberRecord): boolean {
@@ -285,6 +293,13 @@ export class Admission {
       },
     );
   }
+}
+
+function hasForked({ id }: MemberRecord): string {
+  return (
+    `member ${hexId(id)} has the same name, but its history has forked, so it is not replaced ` +
+    'automatically; keep its data, and run `conclavectl doctor` with the endpoints of all members'
+  );
 }
 
 function explain(code: ApiErrorCode): string {
