@@ -3,13 +3,18 @@ import { type AddressInfo, type Socket, createServer } from 'node:net';
 import { NatsStream } from './nats-stream.js';
 import type { FeedOptions } from './options.js';
 
-test('reports why NATS rejects an attempt to reconnect', async () => {
+test.each([
+  ['credentials', false, /Authorization Violation/],
+  ['TLS', true, /TLS|SSL/],
+])('reports an attempt to reconnect that fails because of %s', async (_name, needsTls, error) => {
   const sockets: Socket[] = [];
   const server = createServer((socket) => {
     const isFirst = sockets.push(socket) === 1;
     socket.on('error', () => undefined);
-    socket.write('INFO {"version":"2.15.0","headers":true,"max_payload":1024}\r\n');
+    const isTls = needsTls && !isFirst;
+    socket.write(`INFO {"version":"2.15.0","max_payload":1024,"tls_required":${isTls}}\r\n`);
     socket.on('data', (data) => {
+      if (isTls) return void socket.end('not a handshake');
       if (!String(data).includes('PING')) return;
       if (isFirst) socket.write('PONG\r\n');
       else socket.end("-ERR 'Authorization Violation'\r\n");
@@ -30,5 +35,5 @@ test('reports why NATS rejects an attempt to reconnect', async () => {
   await stream.close();
   for (const socket of sockets) socket.destroy();
   server.close();
-  expect(text).toContain('Authorization Violation');
+  expect(text).toMatch(error);
 });

@@ -24,7 +24,7 @@ import {
   millis,
   nanos,
 } from '@nats-io/transport-node';
-import { FeedError } from './feed-status.js';
+import { FeedError, asFeedError } from './feed-status.js';
 import {
   type FeedPosition,
   HEADERS_BYTES_MAX,
@@ -41,7 +41,7 @@ import { GAP_TOKEN, STATE_TOKEN, unescapeKey } from './subject.js';
 export interface NatsEvents {
   connected(server: string, usesDefaultToken: boolean): void;
   disconnected(): void;
-  /** A server rejected an attempt to reconnect. */
+  /** Attempts to reconnect fail with this error. */
   rejected(text: string): void;
   /** The connection is closed permanently. */
   closed(text: string): void;
@@ -82,12 +82,28 @@ const CONNECTION = Object.freeze({
 });
 const REQUEST_TIMEOUT_MS = 5_000;
 const PRESENCE_TIMEOUT_MS = 1_000;
+const DIAGNOSIS_INTERVAL_MS = 5_000;
 const KEYS_PER_FETCH = 256;
 const STREAM_NOT_FOUND = 10_059;
 
 /** The error persists until an operator intervenes. */
 function refused(text: string): FeedError {
   return new FeedError('refused', text);
+}
+
+/** The client discards TLS and network errors while it reconnects, so this dials each server once. */
+async function connectionErrors(options: FeedOptions): Promise<string> {
+  const once = { timeout: CONNECTION.timeout, reconnect: false, ignoreClusterUpdates: true };
+  const results = await Promise.allSettled(
+    options.servers.map(async (server) => {
+      const nc = await connect({ ...once, ...accessOptions(options), servers: server });
+      await nc.close();
+    }),
+  );
+  const errors = results.flatMap((one) =>
+    one.status === 'rejected' ? asFeedError(one.reason).message : [],
+  );
+  return [...new Set(errors)].join('; ');
 }
 
 export class NatsStream {
@@ -131,15 +147,23 @@ export class NatsStream {
   }
 
   async #listen(events: NatsEvents): Promise<void> {
-    let isConnected = true;
-    for await (const status of this.#nc.status()) {
-      if (status.type === 'disconnect') {
-        isConnected = false;
-        events.disconnected();
-      } else if (status.type === 'reconnect') {
-        isConnected = true;
+    let attempts = 0;
+    let nextDiagnosisMs = 0;
+    for await (const { type } of this.#nc.status()) {
+      if (type === 'disconnect') events.disconnected();
+      else if (type === 'reconnect') {
+        attempts = 0;
         events.connected(this.#nc.getServer(), hasDefaultToken(this.#options));
-      } else if (status.type === 'error' && !isConnected) events.rejected(status.error.message);
+      } else if (
+        type === 'reconnecting' &&
+        ++attempts > 1 &&
+        performance.now() >= nextDiagnosisMs
+      ) {
+        nextDiagnosisMs = performance.now() + DIAGNOSIS_INTERVAL_MS;
+        void connectionErrors(this.#options).then((text) => {
+          if (text !== '' && attempts > 0 && !this.#nc.isClosed()) events.rejected(text);
+        });
+      }
     }
   }
 
