@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { assertDefined } from '@conclave/base';
 import { Client } from '@conclave/sdk';
 import { exhaustiveOnly, sampledEach } from '@conclave/testkit/exhaustive';
+import { logged } from '../testing/cluster/auto-join.js';
 import { NatsServer } from '../testing/feed/nats.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import { until } from '../testing/process.js';
@@ -46,6 +47,12 @@ const restoreFile =
   () =>
     site.restoreOffline('snapshot', 'restore', site.file, ...flags);
 
+/** A member can report the backup's revision before it leads, and so before it skips any. */
+async function revertWithBackup(): Promise<void> {
+  await site.revert();
+  await logged(site.voter, 'has returned to older data');
+}
+
 /** The reverted member has one election too. */
 async function electTwice(): Promise<void> {
   await site.start();
@@ -74,9 +81,9 @@ const PROCEDURES: Record<string, Procedure> = {
     recover: restoreFile('--bump-revision=1000000000', '--mark-compacted'),
   },
   'Staging copy': { recover: () => site.startCopy() },
-  'Reverted disks': { hasBackup: true, begin: electTwice, recover: revert },
+  'Reverted disks': { hasBackup: true, begin: electTwice, recover: revertWithBackup },
   'Reverted disks, no backup': { begin: electTwice, recover: revert },
-  'Undone recovery': { hasBackup: true, begin: restoreAtStart, recover: revert },
+  'Undone recovery': { hasBackup: true, begin: restoreAtStart, recover: revertWithBackup },
   'Undone recovery, no backup': { begin: force, recover: revert },
 };
 

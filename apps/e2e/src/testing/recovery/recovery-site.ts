@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { AUTO_JOIN, logged, wipe } from '../cluster/auto-join.js';
 import { type MemberSlot, TestCluster } from '../cluster/cluster.js';
 import { healthy, httpGet, runApp, until } from '../process.js';
+import { CURRENT_FEATURE, featuresOf } from '../release/features.js';
 
 export const ROOT = { name: 'root', password: 'secret' };
 
@@ -49,6 +50,7 @@ export class RecoverySite {
     const flags = [...AUTO_JOIN, '--bcrypt-cost=4', '--enable-v2', ...extraFlags];
     const cluster = await TestCluster.start({ members: 1, flags, before });
     const site = new RecoverySite(cluster, await cluster.reserve('standby'), hasBackup);
+    await until('all features', async () => (await featuresOf(site.voter))[0] === CURRENT_FEATURE);
     site.standby.flags = [...site.voter.flags, '--standby'];
     cluster.startMember(site.standby);
     return site;
@@ -89,7 +91,7 @@ export class RecoverySite {
     await healthy(this.voter);
   }
 
-  /** Waits until the backup has every write, which implies that the leader has read it. */
+  /** Waits until the backup has every write. */
   async archived(): Promise<void> {
     if (!this.#hasBackup) return;
     const revision = await revisionOf(this.voter);
