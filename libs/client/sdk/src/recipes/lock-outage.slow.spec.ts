@@ -81,11 +81,13 @@ test('releases the lock even if the response to the delete is lost', async () =>
 
 test('release, resign and unregister resolve if the cluster is unreachable', async () => {
   const gate = new GatedChannel(member.channel);
-  const client = new Client({ channel: gate, timeoutMs: 500 });
+  const client = new Client({ channel: gate });
   const lock = await client.acquire('a/lock');
   const leadership = await client.election('a/office').campaign('');
   const registration = await client.register('a/service', '');
   gate.isBlocked = true;
+  // Only the calls that must fail get a short timeout.
+  Object.assign(client.caller.settings, { timeoutMs: 100 });
   await Promise.all([lock.release(), leadership.resign(), registration.unregister()]);
   expect(await queueKeys('a')).toHaveLength(3);
   client.close();
