@@ -67,7 +67,7 @@ function setUp(responseBytesMax: number) {
     timeoutMs: null,
     peer: peerAt(''),
   });
-  const start = () => {
+  const start = (timeoutMs: number | null = null) => {
     const client = {
       message: null as StreamedMessage | null,
       failure: '',
@@ -79,7 +79,7 @@ function setUp(responseBytesMax: number) {
       client.message.open({ readable() {}, failed });
     };
     const responder = { onResponse, onError: (_: unknown, c: number, t: string) => failed(c, t) };
-    handler?.handle(responder, 1, RangeRequest.encode(REQUEST), null, null);
+    handler?.handle(responder, 1, RangeRequest.encode(REQUEST), timeoutMs, null);
     const readAll = (sender: Sender): Buffer => {
       for (sender.sendUntilPaused(); client.message?.available; sender.sendUntilPaused()) {
         client.chunks.push(client.message.join());
@@ -103,6 +103,22 @@ test('collects a response that fits, and starts over if the member fails', () =>
     true,
   );
   expect(router.openCalls).toBe(0);
+});
+
+test.each([
+  ['arrives slowly', 2_000, null, true],
+  ['stalls', 8_000, null, false],
+  ["exceeds the client's deadline", 2_000, 5_000, false],
+])('a collected response that %s', (_name, pauseMs, timeoutMs, succeeds) => {
+  const { clock, attempts, start } = setUp(4096 * KIB);
+  const client = start(timeoutMs);
+  const sender = new Sender(attempts[0], response(1n));
+  for (let i = 0; i < 5; i++) {
+    sender.sendUntilPaused(60_000, sender.at + 1);
+    clock.run(pauseMs);
+  }
+  expect(client.readAll(sender).equals(response(1n))).toBe(succeeds);
+  expect(client.failure).toBe(succeeds ? '' : '14 etcdserver: request timed out');
 });
 
 describe('a response that does not fit', () => {

@@ -137,6 +137,16 @@ export abstract class RetryingCall
     else this.retry();
   }
 
+  /** Restarts a running timeout, up to the client's deadline. A slow link is not a failed member. */
+  protected extendTimeout(): void {
+    if (this.timerBucket < 0) return;
+    const dueMs = Math.min(
+      this.context.now() + this.#timeoutMs,
+      this.#clientDeadlineMs ?? Infinity,
+    );
+    this.context.timers.set(this, dueMs);
+  }
+
   #leaseId(): bigint {
     const id = this.context.random.uint64() & 0x7fff_ffff_ffff_ffffn;
     return id === 0n ? 1n : id;

@@ -53,6 +53,7 @@ export class RoutedUnaryCall extends RetryingCall implements UnaryServerCall, Re
     let isFirst = true;
     return (fragment) => {
       if (attempt.owner !== this) return;
+      this.extendTimeout();
       if (!isFirst) return this.#relay?.receive(fragment);
       isFirst = false;
       this.#stream = { length, flow };
