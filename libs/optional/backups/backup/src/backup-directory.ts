@@ -8,6 +8,7 @@
  * A name from a client can refer only to a backup of this cluster, never to a directory or a
  * symbolic link.
  */
+import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { type Clock, type OwnerMember, type Probe, isCopyOf, ownerRecord } from '@conclave/base';
@@ -184,8 +185,10 @@ export class BackupDirectory implements BackupFiles {
       );
     }
     if (record === ownerRecord(members)) return;
-    await fs.promises.writeFile(`${file}.new`, ownerRecord(members), { flush: true });
-    await fs.promises.rename(`${file}.new`, file);
+    // Members can share the directory.
+    const temporary = `${file}.${randomUUID()}`;
+    await fs.promises.writeFile(temporary, ownerRecord(members), { flush: true });
+    await fs.promises.rename(temporary, file);
   }
 
   async #take(work: BackupWork, message: string): Promise<void> {
