@@ -38,7 +38,10 @@ export function checkDelays(members: readonly MemberFacts[]): readonly Finding[]
         code: 'slow-member',
         what: `${memberDisplayName(one)} is about ${ms - fastestMs} ms slower than the fastest member, mainly because of ${cause}`,
         why: 'all writes are delayed while this member is the leader or is needed for a quorum',
-        cure,
+        cure:
+          one.status?.leader === one.member.ID
+            ? `${cure}; if it remains the leader, run conclavectl move-leader with the ID of another member`
+            : cure,
       };
     });
 }

@@ -47,12 +47,16 @@ function checkResources(one: MemberFacts): readonly Finding[] {
   const findings: Finding[] = [];
   const [fsync, loop] = [p99LowerBound(metrics, FSYNC), p99LowerBound(metrics, LOOP)];
   if (fsync.seconds >= LATENCY_WARNING_SECONDS && !lacksCpu(one)) {
+    const first =
+      loop.seconds >= fsync.seconds
+        ? 'the event-loop delay may explain this, so reduce that first; otherwise '
+        : '';
     findings.push({
       level: 'warning',
       code: 'slow-disk',
       what: `${memberDisplayName(one)}: p99 WAL fsync latency above ${secondsText(fsync.seconds)} (${fsync.when})`,
       why: 'write latency increases, and a leader with a slow disk gives up leadership',
-      cure: 'use a faster disk, or move the WAL to a dedicated disk with --wal-dir',
+      cure: `${first}use a faster disk, or move the WAL to a dedicated disk with --wal-dir`,
     });
   }
   if (loop.seconds >= LATENCY_WARNING_SECONDS) {

@@ -193,7 +193,7 @@ function checkChanges(members: readonly MemberFacts[], nowMs: number): readonly 
       code: 'leader-changes',
       what: `the leader changed ${Math.round(worst.changes)} times ${worst.when}`,
       why: 'writes pause during each leader election',
-      cure: 'unless members were restarted, check for a slow disk or CPU starvation: search the logs for "slow fdatasync" and "event loop"',
+      cure: 'unless members were restarted, check for a slow disk, a slow network or CPU starvation: search the logs for "transferring leadership", "slow fdatasync" and "event loop"',
     },
   ];
 }
