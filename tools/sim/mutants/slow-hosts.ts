@@ -57,8 +57,8 @@ export const SLOW_HOSTS_UNIT: Mutant[] = [
     what: 'distance counts as a delay',
     tests: 'placement/delay-meter',
     file: `${PLACEMENT}/delay-meter.ts`,
-    find: 'l.longest.typical - l.usualMs',
-    replace: 'l.longest.typical',
+    find: 'l.longest[second] - l.usualMs',
+    replace: 'l.longest[second]',
   },
   {
     id: '536',

@@ -127,7 +127,15 @@ test.each([
   [LinkVersion.AUTH_STATE, false],
   [LinkVersion.TIMING, true],
 ])('link version %i carries timing stamps: %s', (version, isSent) => {
-  const timing = { sentMs: 1, echoMs: 2, workMs: 3, delayMs: 4, peakDelayMs: 5, distanceMs: 6 };
+  const timing = {
+    sentMs: 1,
+    echoMs: 2,
+    workMs: 3,
+    delayMs: 4,
+    peakDelayMs: 5,
+    distanceMs: 6,
+    usualMs: 7,
+  };
   const connection = new SlowConnection();
   connection.linkVersion = version;
   connection.sender.send([{ ...heartbeat(1), timing }]);

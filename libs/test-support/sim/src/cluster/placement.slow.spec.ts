@@ -120,6 +120,19 @@ test('a leader that is busy stays', () => {
   expectStable(m1, 30_000);
 });
 
+test('a preferred member that restarts with a slow network does not lead', () => {
+  const { scripted, m1, m2, expectStable, expectLeaderAfter } = setUp([2, 1, 0]);
+  const writer = startWriter(scripted.cluster);
+  scripted.advance(8_000);
+  writer.isStopped = true;
+  delayFrames(() => 100)(scripted, (member) => member === m1);
+  expectLeaderAfter(m2, 13_000);
+  m1.crash(false);
+  m1.start();
+  expectStable(m2, 30_000);
+  expect(m1.replica?.commitDelay.network).toBeGreaterThan(100);
+});
+
 test('a distant leader stays', () => {
   const { scripted, m1, expectStable } = setUp([0, 0, 0]);
   delayFrames(() => 100)(scripted, (member) => member === m1);

@@ -7,6 +7,8 @@ export interface TimingStamp {
   readonly sentMs: number;
   /** A `sentMs` of the receiver, plus the time for which the sender has held it. 0 if there is none. */
   readonly echoMs: number;
+  /** The usual round trip that the sender has measured on this link, at least 1. 0 if there is none. */
+  readonly usualMs: number;
   /** How long the sender's own work may delay a message. */
   readonly workMs: number;
   /** The sender's commit delay without its disk: in a typical second, and in a bad one. */
@@ -16,11 +18,12 @@ export interface TimingStamp {
   readonly distanceMs: number;
 }
 
-export const TIMING_BYTES_MAX = 6 * 8;
+export const TIMING_BYTES_MAX = 7 * 8;
 
 export function putTiming(stamp: TimingStamp, w: ByteWriter): void {
   w.number(stamp.sentMs);
   w.number(stamp.echoMs);
+  w.number(stamp.usualMs);
   w.number(stamp.workMs);
   w.number(stamp.delayMs);
   w.number(stamp.peakDelayMs);
@@ -31,6 +34,7 @@ export function readTiming(r: ByteReader): TimingStamp {
   return {
     sentMs: r.number(),
     echoMs: r.number(),
+    usualMs: r.number(),
     workMs: r.number(),
     delayMs: r.number(),
     peakDelayMs: r.number(),

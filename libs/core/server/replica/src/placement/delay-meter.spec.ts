@@ -6,7 +6,8 @@ import { DelayMeter } from './delay-meter.js';
 function setUp() {
   let nowMs = 1_000;
   const clock = { monotonicMs: () => 0, wallMs: () => 0, cpuMs: () => nowMs };
-  const [own, peer] = [new DelayMeter(clock), new DelayMeter(clock)];
+  let own = new DelayMeter(clock);
+  const peer = new DelayMeter(clock);
   const peerMs = (): number => nowMs + 77_777;
   const stamped = (meter: DelayMeter, atMs: number) => {
     const message = { ...notice(1, false), timing: meter.outgoing(1n, notice(1, false), atMs) };
@@ -16,15 +17,16 @@ function setUp() {
   return (
     seconds: number,
     roundTripMs: number,
-    { bytes = 0, peerWorkMs = 0, stepMs = 1_000 } = {},
+    { bytes = 0, peerWorkMs = 0, stepMs = 1_000, restarts = false, address = 'a' } = {},
   ) => {
+    if (restarts) own = new DelayMeter(clock);
     const entries = [{ data: new Uint8Array(bytes) } as Entry];
     for (let i = 0; i < seconds; i++, nowMs += stepMs) {
       peer.incoming(1n, stamped(own, nowMs), peerMs());
       nowMs += 300;
       own.incoming(1n, { ...stamped(peer, peerMs()), entries }, nowMs + roundTripMs);
       peer.polled(peerMs(), peerWorkMs);
-      for (const meter of [own, peer]) meter.endSecond(nowMs, [1n], 2, () => true);
+      for (const meter of [own, peer]) meter.endSecond(nowMs, [1n], 2, () => address);
     }
     return own.own;
   };
@@ -38,11 +40,21 @@ test('separates a lasting delay from the distance and from a short stall', () =>
   expect(run(4, 80).delayMs).toBe(0);
 });
 
+test.each([
+  ['at its address still has a delay', 'a', { distanceMs: 2, delayMs: 200 }],
+  ['at a new address has a new distance', 'b', { distanceMs: 202, delayMs: 0 }],
+])('a member that restarts %s', (_name, address, expected) => {
+  const run = setUp();
+  run(7, 2);
+  expect(run(9, 202, { restarts: true, address })).toMatchObject(expected);
+});
+
 test('regards a delay as distance after a day', () => {
   const run = setUp();
   run(7, 2);
   expect(run(12, 202, { stepMs: 3_600_000 }).delayMs).toBe(200);
-  expect(run(13, 202, { stepMs: 3_600_000 })).toMatchObject({ distanceMs: 202, delayMs: 0 });
+  run(13, 202, { stepMs: 3_600_000 });
+  expect(run(1, 202)).toMatchObject({ distanceMs: 202, delayMs: 0 });
 });
 
 test.each([{ bytes: 5 << 20 }, { peerWorkMs: 100 }])(
@@ -50,6 +62,6 @@ test.each([{ bytes: 5 << 20 }, { peerWorkMs: 100 }])(
   (load) => {
     const run = setUp();
     run(7, 2);
-    expect(run(7, 202, load).delayMs).toBe(0);
+    expect(run(12, 202, load)).toMatchObject({ delayMs: 0, peakDelayMs: 0 });
   },
 );

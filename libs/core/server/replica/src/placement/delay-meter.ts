@@ -58,13 +58,22 @@ class LinkTiming {
   /** `sentMs` minus the arrival time, for the most delayed stamp that has not been echoed. */
   echoOffsetMs = Infinity;
   bytes = 0;
+  address: string | undefined;
   readonly longest = new RecentMaxima();
   /** Its samples are negated. */
   readonly #shortest = new RecentMaxima(-Number.MAX_SAFE_INTEGER);
   #usual = { previousMs: Infinity, currentMs: Infinity, endMs: 0 };
 
+  /** See `TimingStamp.usualMs`. */
+  get measuredUsualMs(): number {
+    const ms = Math.min(this.#usual.previousMs, this.#usual.currentMs);
+    return ms < Number.MAX_SAFE_INTEGER ? Math.max(1, ms) : 0;
+  }
+
+  /** Without the peer's value, a member that restarts during a fault would take the delay for distance. */
   get usualMs(): number {
-    return Math.min(this.#usual.previousMs, this.#usual.currentMs, this.longest.peak);
+    const { previousMs, currentMs } = this.#usual;
+    return Math.min(previousMs, currentMs, this.stamp?.usualMs || Infinity, this.longest.peak);
   }
 
   add(roundTripMs: number): void {
@@ -84,7 +93,7 @@ class LinkTiming {
   }
 }
 
-export type MeasuredDelay = Omit<TimingStamp, 'sentMs' | 'echoMs'>;
+export type MeasuredDelay = Omit<TimingStamp, 'sentMs' | 'echoMs' | 'usualMs'>;
 
 export class DelayMeter {
   /** Updated once per second. */
@@ -126,7 +135,12 @@ export class DelayMeter {
     link.stampedMs = nowMs;
     const echoMs = link.echoOffsetMs === Infinity ? 0 : Math.round(nowMs + link.echoOffsetMs);
     link.echoOffsetMs = Infinity;
-    return { sentMs: Math.round(nowMs), echoMs: Math.max(0, echoMs), ...this.own };
+    return {
+      sentMs: Math.round(nowMs),
+      echoMs: Math.max(0, echoMs),
+      usualMs: link.measuredUsualMs,
+      ...this.own,
+    };
   }
 
   incoming(from: bigint, message: RaftMessage, nowMs: number): void {
@@ -156,18 +170,23 @@ export class DelayMeter {
     return nowMs >= this.#secondEndMs;
   }
 
-  /** `peers` are the other voters that are connected, and `voters` is the number of all voters. */
+  /**
+   * `peers` are the other voters that are connected, and `voters` is the number of all voters. `addressOf`
+   * returns undefined for a removed member. A member with a new address may be at another distance.
+   */
   endSecond(
     nowMs: number,
     peers: readonly bigint[],
     voters: number,
-    isMember: (id: bigint) => boolean,
+    addressOf: (id: bigint) => string | undefined,
   ): void {
     this.#secondEndMs = (Math.floor(nowMs / SECOND_MS) + 1) * SECOND_MS;
     this.#work.endSecond();
     this.#stalls.endSecond();
     for (const [id, link] of this.#links) {
-      if (isMember(id)) link.endSecond(nowMs);
+      const address = addressOf(id);
+      link.address ??= address;
+      if (address !== undefined && address === link.address) link.endSecond(nowMs);
       else this.#links.delete(id);
     }
     const links = peers.flatMap((id) => this.#links.get(id) ?? []);
@@ -175,17 +194,19 @@ export class DelayMeter {
       links.map((link) => (link.stamp ? ms(link, link.stamp) : 0)).sort((a, b) => a - b);
     // A message waits for the iteration in progress, and then for the input before it.
     const workMs = this.#work.peak + this.#work.typical;
-    const delays = sorted((l, peer) => l.longest.typical - l.usualMs - workMs - peer.workMs);
-    const peaks = sorted((l) => l.longest.peak - l.usualMs);
+    const excess = (second: 'typical' | 'peak'): number[] =>
+      sorted((l, peer) => l.longest[second] - l.usualMs - workMs - peer.workMs);
     const last = quorumOf(voters) - 2;
     this.own = {
       workMs,
       // A stall delays every round trip, even if the peers happen to respond between two stalls.
-      delayMs: Math.max(delays[last] ?? 0, this.#stalls.typical),
-      peakDelayMs: Math.max(peaks[last] ?? 0, this.#stalls.peak),
+      delayMs: Math.max(excess('typical')[last] ?? 0, this.#stalls.typical),
+      peakDelayMs: Math.max(excess('peak')[last] ?? 0, this.#stalls.peak),
       distanceMs: sorted((l) => l.usualMs)[last] ?? 0,
     };
-    this.needsSamples = peaks.some((ms) => Math.max(ms, this.#stalls.peak) >= SLOW_MEMBER_MS);
+    this.needsSamples = sorted((l) => l.longest.peak - l.usualMs).some(
+      (ms) => Math.max(ms, this.#stalls.peak) >= SLOW_MEMBER_MS,
+    );
   }
 
   #count(id: bigint, { entries }: RaftMessage): LinkTiming {

@@ -110,6 +110,11 @@ describe('slow network', () => {
     },
   );
 
+  test('transfers to a member on a busy host', () => {
+    const candidates = [{ ...member(2n, 0), peakDelayMs: 80 }];
+    expect(new Leader().run(60, { delay, candidates })).toBe('slow-network to 2 after 4 s');
+  });
+
   test('tolerates a late report', () => {
     const leader = new Leader();
     expect([leader.run(3, slow), leader.run(1, { delay })]).toEqual([null, null]);

@@ -103,8 +103,10 @@ export class PlacementPolicy {
     const { delay, distanceMs, slowWrites, candidates } = input;
     const delayMs = totalDelayMs(delay);
     const cause = mainCause(delay);
-    // Under equal packet loss, one member's typical second can be far better by chance.
-    const otherMs = (c: Candidate): number => (cause === 'disk' ? c.delayMs : c.peakDelayMs);
+    // Under equal packet loss, one member's typical second can be far better by chance. Half of the peak
+    // rules that out, and tolerates the jitter of a busy host.
+    const otherMs = (c: Candidate): number =>
+      cause === 'disk' ? c.delayMs : Math.max(c.delayMs, c.peakDelayMs / 2);
     const faster = candidates.filter(
       (c) => isMuchSlower(delayMs, otherMs(c)) && c.delayMs + c.distanceMs < delayMs + distanceMs,
     );

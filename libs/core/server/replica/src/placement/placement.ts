@@ -154,13 +154,10 @@ export class LeaderPlacement {
 
   #updateDelay(nowMs: number): void {
     const { replica, machine, probe } = this.#context;
-    const { voters, learners } = machine.confState;
+    const { voters } = machine.confState;
     const peers = voters.filter((id) => id !== replica.memberId && replica.isConnected(id));
-    this.meter.endSecond(
-      nowMs,
-      peers,
-      voters.length,
-      (id) => voters.includes(id) || learners.includes(id),
+    this.meter.endSecond(nowMs, peers, voters.length, (id) =>
+      machine.members.find((member) => member.id === id)?.peerURLs.join(),
     );
     const delay = this.commitDelay;
     for (const labels of CAUSE_LABELS)
