@@ -40,6 +40,13 @@ test('separates a lasting delay from the distance and from a short stall', () =>
   expect(run(4, 80).delayMs).toBe(0);
 });
 
+test('counts the long retransmissions of a link that also has frequent short ones', () => {
+  const run = setUp();
+  run(7, 2);
+  expect(run(5, 42).delayMs).toBe(40);
+  expect(run(2, 202).delayMs).toBe(80);
+});
+
 test.each([
   ['at its address still has a delay', 'a', { distanceMs: 2, delayMs: 200 }],
   ['at a new address has a new distance', 'b', { distanceMs: 202, delayMs: 0 }],

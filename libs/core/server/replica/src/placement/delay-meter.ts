@@ -197,11 +197,15 @@ export class DelayMeter {
     const excess = (second: 'typical' | 'peak'): number[] =>
       sorted((l, peer) => l.longest[second] - l.usualMs - workMs - peer.workMs);
     const last = quorumOf(voters) - 2;
+    const [typicalMs = 0, peakMs = 0] = [excess('typical')[last], excess('peak')[last]];
+    // TCP repairs most losses quickly, so a typical second understates a lossy link. The cap keeps a
+    // short stall from counting on a link that is otherwise healthy.
+    const delayMs = Math.min(2 * typicalMs, peakMs);
     this.own = {
       workMs,
       // A stall delays every round trip, even if the peers happen to respond between two stalls.
-      delayMs: Math.max(excess('typical')[last] ?? 0, this.#stalls.typical),
-      peakDelayMs: Math.max(excess('peak')[last] ?? 0, this.#stalls.peak),
+      delayMs: Math.max(delayMs, this.#stalls.typical),
+      peakDelayMs: Math.max(peakMs, this.#stalls.peak),
       distanceMs: sorted((l) => l.usualMs)[last] ?? 0,
     };
     this.needsSamples = sorted((l) => l.longest.peak - l.usualMs).some(
