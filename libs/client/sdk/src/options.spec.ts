@@ -214,11 +214,13 @@ test('the logger receives invalid values and lost leases', async () => {
 });
 
 test('disposing a namespace ends only its own leases and watches', async () => {
-  const app = client.namespace('app/');
+  // Disposal schedules a check, which would warn about the shared client during a later test.
+  const root = new Client({ channel: member.channel });
+  const app = root.namespace('app/');
   // Each lock reuses a lease that the other client has released.
   await app.lock('first', () => undefined);
-  const kept = await client.acquire('kept');
-  await client.lock('second', () => undefined);
+  const kept = await root.acquire('kept');
+  await root.lock('second', () => undefined);
   const owned = [await app.acquire('owned'), await app.namespace('nested/').lease({ ttl: 60 })];
   const watch = app.watch('a');
   await watch.started;
@@ -227,6 +229,7 @@ test('disposing a namespace ends only its own leases and watches', async () => {
   expect(await watch.batches().next()).toMatchObject({ done: true });
   await expect(app.kv.get('a')).rejects.toMatchObject({ code: 'closed' });
   await kept.release();
+  root.close();
 });
 
 test('an unsupported option is logged once, and the call still succeeds', async () => {
