@@ -27,9 +27,9 @@ test('a new file is zero-filled, and written data can be read back', async () =>
 });
 
 test.each([
-  ['a fast disk', 5, 0, 16],
-  ['a disk of 5 MB/s', 52, 0, 9],
-  ['a file that is expedited', 5, 2, 3],
+  ['a fast disk', 5, 0, [16, 16]],
+  ['a disk of 5 MB/s', 52, 0, [9, 2]],
+  ['a file that is expedited', 5, 2, [3, 16]],
 ])('preallocation for %s yields the full size', async (_name, stepMs, expediteAt, expected) => {
   let writes = 0;
   const clock = jest
@@ -43,12 +43,14 @@ test.each([
   const system = { ...NODE_FS, write: counted(fs.write), writev: counted(fs.writev) };
   const disk: FileLogDisk = new FileLogDisk(temporaryDirectory(), system);
   expect(await outcome((done) => disk.create('a', 4e6, done))).toBe('ok');
+  const first = writes;
+  expect(await outcome((done) => disk.create('b', 4e6, done))).toBe('ok');
   clock.mockRestore();
-  expect([writes, disk.size('a'), disk.areZero(disk.readSync('a', 0, 4e6))]).toEqual([
-    expected,
-    4e6,
-    true,
-  ]);
+  expect([
+    [first, writes - first],
+    disk.size('a'),
+    disk.areZero(disk.readSync('a', 0, 4e6)),
+  ]).toEqual([expected, 4e6, true]);
   await outcome((done) => disk.close(done));
 });
 

@@ -26,7 +26,7 @@ import { CopyWatch } from '../files/copy-watch.js';
 import { DSYNC, writeDurably, writeDurablySync } from './log-sync.js';
 
 const FILL_STEP = 256 * 1024;
-/** Preallocation stops if it falls this far behind a pace of 8 MiB/s. One step counts for at most half. */
+/** Preallocation stops if it falls this far behind a pace of 8 MiB/s. One step counts for at most a third. */
 const FILL_LAG_MS_MAX = 150;
 const FILL_STEP_MS = 31;
 const FILL_STEP_SYNC = 4 * 1024 * 1024;
@@ -44,6 +44,8 @@ export class FileLogDisk implements LogDisk {
   readonly #writing = new Set<string>();
   /** Files that are being filled with zeros, unless they were expedited. */
   readonly #filling = new Set<string>();
+  /** It carries over to the next file, so that one step confirms that the disk is still slow. */
+  #fillLagMs = 0;
   #zeros: Uint8Array = new Uint8Array(0);
   #failure: DiskFailure | null = null;
   #inFlight = 0;
@@ -249,12 +251,12 @@ export class FileLogDisk implements LogDisk {
     done(failure);
   }
 
-  #fill(name: string, at: number, bytes: number, done: (error: unknown) => void, lagMs = 0): void {
+  #fill(name: string, at: number, bytes: number, done: (error: unknown) => void): void {
     if (at >= bytes) {
       done(null);
       return;
     }
-    if (!this.#filling.has(name) || lagMs > FILL_LAG_MS_MAX) at = bytes - 1;
+    if (!this.#filling.has(name) || (at > 0 && this.#fillLagMs >= FILL_LAG_MS_MAX)) at = bytes - 1;
     if (this.#zeros.length < FILL_STEP) this.#zeros = new Uint8Array(FILL_STEP);
     const step = this.#zeros.subarray(0, Math.min(FILL_STEP, bytes - at));
     // Only idle time counts, so that a busy event loop is not mistaken for a slow disk.
@@ -262,8 +264,9 @@ export class FileLogDisk implements LogDisk {
     writeAll(this.#system, this.#fd(name), [step], at, (error) => {
       if (error !== null) return done(error);
       const lateMs = performance.eventLoopUtilization().idle - idleMs - FILL_STEP_MS;
-      const nextLagMs = Math.max(0, lagMs + Math.min(lateMs, FILL_LAG_MS_MAX / 2));
-      this.#fill(name, at + step.length, bytes, done, nextLagMs);
+      const lagMs = Math.max(0, this.#fillLagMs + Math.min(lateMs, FILL_LAG_MS_MAX / 3));
+      if (step.length === FILL_STEP) this.#fillLagMs = Math.min(lagMs, FILL_LAG_MS_MAX);
+      this.#fill(name, at + step.length, bytes, done);
     });
   }
 
