@@ -12,6 +12,7 @@ test.each([
   [`${RAFT}/a.ts`, "import { a } from 'node:fs';", 'a pure package imports node:fs'],
   [`${RAFT}/a.ts`, "export { a } from '../../base/src/a.js';", 'outside its package'],
   [`${PROCESS}/a.ts`, "import 'express';", 'imports express'],
+  ['apps/cli/src/shared/a.ts', "import { a } from '../commands/a.js';", 'above the shared layer'],
   ['apps/cli/src/a.ts', "import { a } from '@conclave/testkit';", 'imports @conclave/testkit'],
   [`${PROCESS}/a.ts`, 'new Replica(options);', 'only @conclave/member'],
   [`${PROCESS}/a.spec.ts`, 'new Replica(options);', 'only @conclave/member'],

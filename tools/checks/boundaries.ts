@@ -31,6 +31,9 @@ const ARCHITECTURE_PAGE = 'docs/internals/architecture.md';
 /** The only file of the core that may import optional and client packages. */
 const ASSEMBLY_FILE = 'apps/node/src/features.ts';
 
+/** The layer of `conclavectl` below its subcommands. */
+const CLI_SHARED = 'apps/cli/src/shared/';
+
 export function checkBoundaries(root: string): string[] {
   const packages = readPackages(root);
   const documented = documentedDependencies(root);
@@ -116,6 +119,9 @@ function checkSources(
 function checkImport(owner: WorkspacePackage, file: string, specifier: string): string | null {
   if (specifier.startsWith('.')) {
     const target = path.posix.join(path.posix.dirname(file), specifier);
+    if (file.startsWith(CLI_SHARED) && !target.startsWith(CLI_SHARED)) {
+      return `imports ${specifier}, which is above the shared layer`;
+    }
     const isInside = target.startsWith(`${owner.directory}/src/`);
     return isInside ? null : `imports ${specifier}, which is outside its package`;
   }

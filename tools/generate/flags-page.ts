@@ -1,7 +1,7 @@
 /** Generates docs/reference/flags.md from the flag tables of all programs. */
 import type { Flag } from '@conclave/process';
 import { COMMANDS } from '../../apps/cli/src/commands/command-table.js';
-import { CONNECTION, type CliFlag } from '../../apps/cli/src/flags/flag-table.js';
+import { CONNECTION, type CliFlag } from '../../apps/cli/src/shared/flags/flag-table.js';
 import { DISCOVERY_FLAGS } from '../../apps/discovery/src/flag-table.js';
 import { GATEWAY_FLAGS } from '../../apps/gateway/src/flag-table.js';
 import { ALIASES, OBSOLETE } from '../../libs/core/node/src/config/flag-table.js';

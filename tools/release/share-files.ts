@@ -5,9 +5,9 @@
 import * as path from 'node:path';
 import { CONCLAVE_VERSION, type Flag } from '@conclave/process';
 import { COMMANDS } from '../../apps/cli/src/commands/command-table.js';
-import { type Command, GROUPS } from '../../apps/cli/src/commands/command.js';
-import { completionScript } from '../../apps/cli/src/completion/scripts.js';
-import { CONNECTION, type CliFlag } from '../../apps/cli/src/flags/flag-table.js';
+import { type Command, GROUPS } from '../../apps/cli/src/shared/command.js';
+import { completionScript } from '../../apps/cli/src/commands/completion/scripts.js';
+import { CONNECTION, type CliFlag } from '../../apps/cli/src/shared/flags/flag-table.js';
 import { DISCOVERY_FLAGS } from '../../apps/discovery/src/flag-table.js';
 import { GATEWAY_FLAGS } from '../../apps/gateway/src/flag-table.js';
 import { ROOT, readText, writeAtomically } from '../workspace/files.js';

@@ -5,10 +5,10 @@
 import { basename } from 'node:path';
 import { enableNativeCrc32c, exitImmediately } from '@conclave/process';
 import { trustHostStore } from '@conclave/sockets';
-import { programOf } from './commands/command.js';
-import { dispatch } from './commands/dispatch.js';
-import { mayHoldPassword } from './flags/password-arguments.js';
-import { Output } from './terminal/output.js';
+import { dispatch } from './dispatch.js';
+import { programOf } from './shared/command.js';
+import { mayHoldPassword } from './shared/flags/password-arguments.js';
+import { Output } from './shared/terminal/output.js';
 
 const EXIT_GRACE_MS = 100;
 

@@ -1,7 +1,7 @@
-import { coloursFor } from '../terminal/output.js';
-import { Help } from './builtin-commands.js';
+import { GROUPS } from '../shared/command.js';
+import { coloursFor } from '../shared/terminal/output.js';
 import { COMMANDS } from './command-table.js';
-import { GROUPS } from './command.js';
+import { Help } from './help/builtin-commands.js';
 
 const help = new Help('conclavectl', COMMANDS, coloursFor(false, {}));
 

@@ -1,6 +1,6 @@
-import { CONNECTION_SWITCHES } from '../flags/flag-table.js';
+import { findCommand } from '../shared/find-command.js';
+import { CONNECTION_SWITCHES } from '../shared/flags/flag-table.js';
 import { COMMANDS } from './command-table.js';
-import { findCommand } from './find-command.js';
 
 /** Returns the arguments that the subcommand receives, or a description of why there is none. */
 function called(line: string): string {

@@ -1,8 +1,8 @@
 /** Runs command lines in the test's process, against an endpoint that closes every connection. */
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
-import { dispatch } from '../commands/dispatch.js';
-import { Output } from '../terminal/output.js';
+import { dispatch } from '../dispatch.js';
+import { Output } from '../shared/terminal/output.js';
 
 export class CapturedOutput extends Output {
   captured = '';

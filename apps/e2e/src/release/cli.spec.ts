@@ -1,6 +1,6 @@
 /** Every command and flag in the help of commit 8a0dfd4 is still there (`testdata/release/8a0dfd4-surface`). */
-import { dispatch } from '../../../cli/src/commands/dispatch.js';
-import { Output } from '../../../cli/src/terminal/output.js';
+import { dispatch } from '../../../cli/src/dispatch.js';
+import { Output } from '../../../cli/src/shared/terminal/output.js';
 import { runApp } from '../testing/process.js';
 import { TIMEOUT_MS, missingLines, surfaceLines } from '../testing/release/releases.js';
 

@@ -1,0 +1,126 @@
+/** `conclavectl certs init|renew|revoke`. Each prints the flags that use the resulting files. */
+import { dirname, resolve } from 'node:path';
+import { formatCount } from '@conclave/base';
+import type { CommandCall } from '../../shared/command.js';
+import { type Flags, readFlags } from '../../shared/flags/parse-flags.js';
+import { failureText, orUsageError, withFileErrors } from '../../shared/subcommand/errors.js';
+import {
+  type CertificateOptions,
+  type IssuedCertificates,
+  type RevocationOptions,
+  type RevocationSummary,
+  type Server,
+  type Setting,
+  filesOf,
+  initCertificates,
+  renewCertificates,
+  renewRevocations,
+  revocationSettings,
+  revokeCertificates,
+  serverSettings,
+  userSettings,
+  validateHost,
+  validateUserName,
+} from './certificate-directory.js';
+import { CERTS } from './definitions.js';
+
+const DAYS_MAX = 3_650;
+
+export const certsCommand = withFileErrors('certs', runCerts, failureText);
+
+async function runCerts({ path, args, out }: CommandCall): Promise<void> {
+  const { subcommand, options } = orUsageError(readCerts([...path.slice(1), ...args]));
+  if (subcommand === 'revoke') return out.line(revocationText(await revokeCertificates(options)));
+  const issued = await (subcommand === 'init' ? initCertificates : renewCertificates)(options);
+  await renewRevocations(options.directory, options.days);
+  out.line(reportOf(issued));
+}
+
+type CertsCommand =
+  | { readonly subcommand: 'init' | 'renew'; readonly options: CertificateOptions }
+  | { readonly subcommand: 'revoke'; readonly options: RevocationOptions };
+
+/** Returns an error message if the arguments are invalid. */
+export function readCerts(args: readonly string[]): CertsCommand | string {
+  const flags = readFlags(args, CERTS);
+  if (typeof flags === 'string') return flags;
+  const [subcommand, directory, ...rest] = flags.words;
+  if (subcommand !== 'init' && subcommand !== 'renew' && subcommand !== 'revoke') {
+    return `unknown command: certs ${subcommand ?? ''}`.trimEnd();
+  }
+  if (directory === undefined || directory === '')
+    return `certs ${subcommand} requires a DIR argument`;
+  const days = readDays(flags);
+  if (typeof days === 'string') return days;
+  if (subcommand === 'revoke') return readRevoke(resolve(directory), rest, days, flags);
+  if (rest.length > 0) return `unexpected argument: ${rest[0]}`;
+  const listOf = (name: 'hosts' | 'users'): string[] | null => {
+    const parts = flags.given(name)?.split(',') ?? null;
+    return parts?.map((part) => part.trim()).filter((part) => part !== '') ?? null;
+  };
+  const hosts = listOf('hosts');
+  const users = listOf('users') ?? (subcommand === 'init' ? [flags.text('users')] : []);
+  if (hosts === null ? subcommand === 'init' : hosts.length === 0) {
+    return '--hosts must list the hosts of the members and gateways, such as a.example.org,10.0.0.1';
+  }
+  for (const host of hosts ?? []) {
+    const error = validateHost(host);
+    if (error !== null) return `--hosts: ${error}`;
+  }
+  for (const user of users) {
+    const error = validateUserName(user);
+    if (error !== null) return `--users: ${error}`;
+  }
+  return { subcommand, options: { directory: resolve(directory), hosts, users, days } };
+}
+
+function readRevoke(
+  directory: string,
+  names: readonly string[],
+  days: number,
+  flags: Flags,
+): CertsCommand | string {
+  if (names.length === 0) return 'certs revoke requires a user name or a certificate file';
+  const other = (['hosts', 'users'] as const).find((name) => flags.isSet(name));
+  if (other !== undefined) return `certs revoke does not accept --${other}`;
+  return { subcommand: 'revoke', options: { directory, names, days } };
+}
+
+export function readDays(flags: Flags): number | string {
+  const days = flags.text('days');
+  if (/^[1-9]\d{0,3}$/.test(days) && Number(days) <= DAYS_MAX) return Number(days);
+  return `--days must be an integer from 1 to ${DAYS_MAX}, got ${days}`;
+}
+
+function flagsText(settings: readonly Setting[]): string {
+  return settings.map((setting) => `--${setting.join('=')}`).join(' ');
+}
+
+function revocationText({ file, count }: RevocationSummary): string {
+  return [
+    `${file} lists ${formatCount(count, 'revoked certificate')}`,
+    `conclave-node: ${flagsText(revocationSettings(dirname(file), 'member'))}`,
+    `conclave-gateway: ${flagsText(revocationSettings(dirname(file), 'gateway'))}`,
+    'With these flags, later revocations apply without a restart. Existing connections stay open.',
+  ].join('\n');
+}
+
+function reportOf({ directory, users, validTo }: IssuedCertificates): string {
+  const part = (title: string, lines: readonly Setting[][]): string => {
+    return `${title}:\n${lines.map((line) => `  ${flagsText(line)}`).join(' \\\n')}`;
+  };
+  const server = (program: string, name: Server): string =>
+    part(`${program} flags (use https URLs)`, serverSettings(directory, name));
+  return [
+    `Wrote certificates to ${directory}, valid until ${validTo.toISOString().slice(0, 10)}`,
+    server('conclave-node', 'member'),
+    server('conclave-gateway', 'gateway'),
+    server('conclave-discovery', 'discovery'),
+    ...users.map((user) =>
+      part(`etcdctl and conclavectl as ${user}`, [userSettings(directory, `user-${user}`)]),
+    ),
+    'With systemd, use `conclavectl certs install` on each host instead of these flags.\n' +
+      'For the web console, `conclavectl certs export` creates a certificate that browsers import.',
+    `${filesOf(directory, 'ca').keyFile} is the CA's private key. Store it securely; members do not need it.`,
+  ].join('\n\n');
+}

@@ -1,0 +1,100 @@
+/** The flags and help of `certs`. */
+import { type Command, loaderFor, localCommands } from '../../shared/command.js';
+import { flagsOf } from '../../shared/flags/flag-table.js';
+
+export const CERTS = flagsOf([
+  ['hosts', 'LIST', '', 'comma-separated hostnames and IP addresses of members and gateways'],
+  ['users', 'LIST', 'root', 'comma-separated users to issue client certificates for'],
+  ['days', 'N', '365', 'validity of certificates and revocation lists, in days'],
+]);
+
+export const CERTS_ROTATE_CA = [
+  ...flagsOf([['stage', 'STAGE', '', 'stage to run: trust, issue or retire']]),
+  ...CERTS.filter(({ name }) => name === 'days'),
+];
+
+export const CERTS_INSTALL = flagsOf([
+  ['dest', 'DIR', '/etc/conclave', 'directory to install the files in'],
+  [
+    'owner',
+    'USER',
+    'conclave',
+    "name or ID of the user that runs the server, and owns the server's key",
+  ],
+  [
+    'replace-ca',
+    '',
+    '',
+    'allow removing an installed CA, and installing certificates that no installed CA has signed',
+  ],
+]);
+
+declare module '../../shared/flags/flag-table.js' {
+  interface FlagTables {
+    certs: typeof CERTS | typeof CERTS_ROTATE_CA | typeof CERTS_INSTALL;
+  }
+}
+
+const certs: Command['load'] = async () => (await import('./certs-command.js')).certsCommand;
+
+const certsFiles = loaderFor(() => import('./certs-install.js'));
+
+export const CERTS_COMMANDS = localCommands('files', {
+  'certs init DIR --hosts LIST [--users LIST]': {
+    summary: 'Creates a CA and certificates for members, gateways and users',
+    flags: CERTS,
+    about:
+      'Prints the flags that configure each program to use the files. The CA is valid for 10 years.',
+    examples: ['certs init certs --hosts a.example.org,10.0.0.1 --users root,alice'],
+    words: ['dir', 'none'],
+    load: certs,
+  },
+  'certs install DIR NAME...': {
+    summary: 'Installs certificates on this host, for systemd and for conclavectl',
+    flags: CERTS_INSTALL,
+    about: `NAME is member, gateway, discovery or user-USER. Copies its certificate and key, ca.crt and any
+revocation list from DIR, and writes the TLS settings to NAME.env. The systemd units read that file
+from /etc/conclave, and a shell can source a user's. Run it again to install renewed certificates.
+It changes nothing if DIR/ca.crt or the installed ca.crt does not verify a certificate, or if an
+unexpired CA or a revocation would be lost.`,
+    examples: ['certs install pki member user-root'],
+    words: ['dir', ['member', 'gateway', 'discovery', 'user-root']],
+    load: certsFiles('certsInstall'),
+  },
+  'certs export DIR USER': {
+    summary: "Exports a user's certificate for a browser",
+    about: `Writes DIR/user-USER.p12 in the PKCS #12 format, and prints its random password. A browser needs
+it to open the console of a member or gateway that requires client certificates.`,
+    examples: ['certs export pki root'],
+    words: ['dir', 'none'],
+    load: certsFiles('certsExport'),
+  },
+  'certs renew DIR [--hosts LIST] [--users LIST]': {
+    summary: 'Reissues all certificates with the existing CA',
+    flags: CERTS,
+    about:
+      '--hosts replaces the list of hosts, and --users adds users. Members and gateways load the new files without a restart.',
+    words: ['dir', 'none'],
+    load: certs,
+  },
+  'certs rotate-ca DIR --stage STAGE': {
+    summary: 'Replaces the CA without downtime, in three stages',
+    flags: CERTS_ROTATE_CA,
+    about: `Run the stages in this order, and deploy DIR to every server and client after each:
+  trust   creates a new CA and adds it to ca.crt
+  issue   reissues all certificates with the new CA, and keeps the previous keys in DIR/old-ca
+  retire  removes the old CA from ca.crt
+A stage can be repeated, also after an interruption. A stage that is out of order changes nothing.`,
+    examples: ['certs rotate-ca pki --stage trust'],
+    words: ['dir', 'none'],
+    load: async () => (await import('./ca-rotation.js')).certsRotateCa,
+  },
+  'certs revoke DIR USER...': {
+    summary: 'Revokes the client certificates of users',
+    flags: CERTS.filter(({ name }) => name === 'days'),
+    about:
+      'Adds each certificate to DIR/revoked.crl. USER can also be the path of a certificate file.',
+    words: ['dir', 'file'],
+    load: certs,
+  },
+});

@@ -1,0 +1,86 @@
+/** The flags and help of `diff`, `history`, `edit`, `export` and `import`. */
+import { clusterCommands } from '../../shared/command.js';
+import { flagsOf, PREFIX, SHOW_SECRETS } from '../../shared/flags/flag-table.js';
+
+export const DIFF = [
+  ...flagsOf([
+    ['rev', 'N', '', 'revision to compare from; repeat the flag for the revision to compare to'],
+    PREFIX,
+    ['keys-only', '', '', 'print only the keys'],
+  ]),
+  ...SHOW_SECRETS,
+];
+
+export const EXPORT = flagsOf([PREFIX, ['rev', 'N', { computed: 'latest' }, 'revision to export']]);
+
+export const IMPORT = flagsOf([
+  ['prefix', 'PREFIX', '', 'import only keys with this prefix'],
+  ['dest-prefix', 'PREFIX', '', 'prefix that replaces --prefix in the imported keys'],
+  ['only-absent', '', '', 'do not overwrite existing keys'],
+  ['delete-others', '', '', 'delete keys under the exported prefix that are not in the file'],
+  ['dry-run', '', '', 'print the changes without applying them'],
+  ['max-txn-ops', 'N', '128', "the cluster's limit on operations per transaction"],
+]);
+
+declare module '../../shared/flags/flag-table.js' {
+  interface FlagTables {
+    data: typeof DIFF | typeof EXPORT | typeof IMPORT;
+  }
+}
+
+export const DATA_COMMANDS = clusterCommands('insight', {
+  'diff --rev A [--rev B] [KEY [--prefix]]': {
+    summary: 'Shows the keys that were added, changed or deleted between two revisions',
+    flags: DIFF,
+    about:
+      'If KEY is omitted, compares all keys. If B is omitted, compares A with the latest revision.',
+    examples: ['diff --rev 120 --rev 135 app/ --prefix', 'diff --rev 120 --keys-only'],
+    words: ['key', 'none'],
+    load: async () => (await import('./diff.js')).diffCommand,
+  },
+  'history KEY': {
+    summary: 'Shows the changes to a key, with their author and time',
+    flags: SHOW_SECRETS,
+    about: `Lists changes oldest first, including deletions, back to the last compaction. Each
+change shows its time, user and client address if a member still has them in its audit log. etcd
+does not record these.`,
+    examples: ['history app/config'],
+    words: ['key', 'none'],
+    load: async () => (await import('./history.js')).historyCommand,
+  },
+  'edit KEY': {
+    summary: 'Edits the value of a key in your editor',
+    group: 'keys',
+    about: `Opens the value in $VISUAL, $EDITOR or vi, and saves it only if the key has not changed
+in the meantime. On a conflict, shows the other change and lets you edit again or overwrite it.
+Unsaved edits are kept in a temporary file. Use --hex to edit a binary value.`,
+    examples: ['edit app/config'],
+    words: ['key', 'none'],
+    load: async () => (await import('./edit.js')).editCommand,
+  },
+  'export [KEY [--prefix]]': {
+    summary: 'Exports keys and values as JSON Lines',
+    group: 'files',
+    flags: EXPORT,
+    about:
+      'Writes the keys to standard output, as of a single revision. If KEY is omitted, exports all keys.',
+    examples: ['export app/ --prefix > app.jsonl'],
+    words: ['key', 'none'],
+    load: async () => (await import('./export.js')).exportCommand,
+  },
+  'import FILE|-': {
+    summary: 'Imports keys from a Conclave, etcdctl or Consul export',
+    group: 'files',
+    flags: IMPORT,
+    about: `Reads the output of conclavectl export, etcdctl get -w json or consul kv export, in
+UTF-8 or UTF-16. Use - to read standard input. Keys that already have the same value are skipped, so
+you can run the command again to resume an interrupted import. Leases are not imported.`,
+    examples: [
+      'import app.jsonl --dry-run',
+      'import app.jsonl --prefix app/ --dest-prefix copy/',
+      'import app.jsonl --delete-others',
+    ],
+    words: ['file', 'none'],
+    load: async () => (await import('./import.js')).importCommand,
+  },
+});

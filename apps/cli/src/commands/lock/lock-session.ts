@@ -1,0 +1,75 @@
+/**
+ * The lease behind `lock` and `elect`. The client library keeps it alive, and the server's Lock and
+ * Election services do the queueing. The library's own recipes are not used because they differ from
+ * etcdctl: they queue again after losing the lease, and reject keys without a lease under the name.
+ */
+import { once } from 'node:events';
+import { setTimeout as pause } from 'node:timers/promises';
+import { assertDefined } from '@conclave/base';
+import type { Lease } from '@conclave/sdk';
+import type { MethodDescriptor } from '@conclave/wire';
+import { type Endpoints, isUnavailable } from '../../shared/connection/endpoints.js';
+
+/** The TTL that etcd's client uses if none is given. */
+export const DEFAULT_TTL_SECONDS = 60;
+const RETRY_MS = 500;
+
+/** Runs `work` with a new lease, and then revokes the lease, which releases whatever it holds. */
+export async function withSession(
+  endpoints: Endpoints,
+  ttl: number,
+  work: (session: Session) => Promise<void>,
+): Promise<void> {
+  const lease = await (await endpoints.client()).lease({ ttl });
+  try {
+    await work(new Session(endpoints, lease));
+  } catch (error) {
+    // The lease expires anyway, and the first error is the one to report.
+    await lease.revoke().catch(() => undefined);
+    throw error;
+  }
+  await lease.revoke();
+}
+
+/** While a session exists, SIGINT and SIGTERM interrupt its waits instead of ending the process. */
+export class Session {
+  readonly lease: Lease;
+  readonly #endpoints: Endpoints;
+  readonly #interrupt = new AbortController();
+
+  constructor(endpoints: Endpoints, lease: Lease) {
+    this.#endpoints = endpoints;
+    this.lease = lease;
+    const interrupt = (): void => this.#interrupt.abort(new Error('context canceled'));
+    process.on('SIGINT', interrupt).on('SIGTERM', interrupt);
+  }
+
+  /**
+   * Calls Lock or Campaign without a timeout, and rejects if interrupted. The position in the queue
+   * belongs to the lease, so the call can be repeated at another member.
+   */
+  async acquire<Q, R>(method: MethodDescriptor<Q, R>, request: Partial<Q>): Promise<R> {
+    const { urls } = this.#endpoints;
+    const { signal } = this.#interrupt;
+    for (let attempt = 0; ; attempt++) {
+      const url = assertDefined(urls[attempt % urls.length], 'an endpoint');
+      try {
+        return await this.#endpoints.requestAt(url, method, request, {
+          timeoutMs: Infinity,
+          signal,
+        });
+      } catch (error) {
+        signal.throwIfAborted();
+        if (!isUnavailable(error)) throw error;
+      }
+      await pause(RETRY_MS, undefined, { signal }).catch(() => undefined);
+    }
+  }
+
+  /** Resolves when interrupted. Rejects with `lostMessage` if the lease is lost first. */
+  async hold(lostMessage: string): Promise<void> {
+    const { signal } = this.#interrupt;
+    if (!signal.aborted) await Promise.race([this.lease.lost, once(signal, 'abort')]);
+    if (!signal.aborted) throw new Error(lostMessage);
+  }
+}

@@ -1,0 +1,35 @@
+/** The flags and help of `register`. */
+import { clusterCommands } from '../../shared/command.js';
+import { flagsOf } from '../../shared/flags/flag-table.js';
+
+export const REGISTER = flagsOf([
+  ['http', 'URL', '', 'keep the key only while a GET of this URL returns a 2xx status'],
+  ['tcp', 'HOST:PORT', '', 'keep the key only while this address accepts connections'],
+  ['interval', 'DURATION', '2s', 'time between health checks'],
+  ['check-timeout', 'DURATION', '2s', 'time after which a health check fails'],
+  ['ttl', 'TTL', '15', 'seconds, or a duration, after which an unrenewed key is deleted'],
+]);
+
+declare module '../../shared/flags/flag-table.js' {
+  interface FlagTables {
+    register: typeof REGISTER;
+  }
+}
+
+export const REGISTER_COMMANDS = clusterCommands('concurrency', {
+  'register KEY VALUE [-- COMMAND ARG...]': {
+    summary: 'Keeps a key while a service is healthy',
+    flags: REGISTER,
+    about: `Writes KEY on a lease while the health checks pass. Deletes it when a check fails, and
+writes it again when they pass. Runs until interrupted, and then deletes the key.
+
+With COMMAND, also deletes the key when the command exits, and exits with its exit code. SIGINT,
+SIGTERM and SIGHUP delete the key, and are then forwarded to the command.`,
+    examples: [
+      'register web/1 10.0.0.7:80 --http http://10.0.0.7/health',
+      'register db/1 10.0.0.7:6379 --tcp 10.0.0.7:6379 -- redis-server',
+    ],
+    words: ['key', 'none'],
+    load: async () => (await import('./register.js')).registerCommand,
+  },
+});

@@ -1,0 +1,57 @@
+/** The flags and help of `snapshot`. */
+import { loaderFor, localCommands } from '../../shared/command.js';
+import { flagsOf, NEW_MEMBER, WRITE_OUT } from '../../shared/flags/flag-table.js';
+
+export const RESTORE = [
+  ...NEW_MEMBER,
+  ...flagsOf([
+    [
+      'revision-gap',
+      'MODE',
+      { computed: 'on; off for a file' },
+      'skip lost revisions: on, off, finalize',
+    ],
+    ['wal-dir', 'DIR', '', 'separate directory for the Raft log; must not exist'],
+    ['skip-hash-check', '', '', 'restore even if the SHA-256 checksum is missing or wrong'],
+    ['initial-memory-map-size', 'N', '', 'ignored; accepted for etcdutl compatibility'],
+  ]),
+];
+
+declare module '../../shared/flags/flag-table.js' {
+  interface FlagTables {
+    snapshot: typeof RESTORE;
+  }
+}
+
+const snapshot = loaderFor(() => import('./snapshot-commands.js'));
+
+export const SNAPSHOT_COMMANDS = localCommands('files', {
+  'snapshot save FILE': {
+    summary: 'Saves a backup of the cluster to a file',
+    connects: true,
+    about: `Downloads a snapshot from one member to FILE.part, verifies its SHA-256 checksum, syncs
+it to disk and renames it to FILE. If the download is interrupted, run the command again to resume
+it.`,
+    examples: ['snapshot save backup.db --endpoints 10.0.0.1:2379'],
+    words: ['file', 'none'],
+    load: snapshot('snapshotSave'),
+  },
+  'snapshot status FILE': {
+    summary: 'Verifies a backup and prints a summary',
+    flags: WRITE_OUT,
+    about: `Prints the hash, revision, total keys, total size and version of a Conclave backup or
+etcd snapshot.`,
+    examples: ['snapshot status backup.db -w table'],
+    words: ['file', 'none'],
+    load: snapshot('snapshotStatus'),
+  },
+  'snapshot restore FILE --data-dir DIR': {
+    summary: 'Restores a backup into a new data directory',
+    flags: RESTORE,
+    about: `Creates one member of a new cluster. Restore every member from the same file. If root runs
+the command, the files get the owner of DIR, or of its nearest existing parent.`,
+    examples: ['snapshot restore backup.db --data-dir /var/lib/conclave'],
+    words: ['file', 'none'],
+    load: snapshot('snapshotRestore'),
+  },
+});
