@@ -27,6 +27,10 @@ import type { NodeFeatures, PreparedFeatures } from './node-features.js';
 import { within } from './within.js';
 
 const LEADER_TRANSFER_MS = 500;
+/** The successor catches up, receives TIMEOUT_NOW, collects its votes and announces itself. */
+const LEADER_TRANSFER_ROUND_TRIPS = 3;
+/** Keeps the shutdown within its time limit. */
+const ROUND_TRIP_MS_MAX = 350;
 /**
  * A former leader stays a follower for this long, as in etcd. Its connections then do not close while the
  * other members serve the requests that waited for the election.
@@ -198,8 +202,10 @@ export class ConclaveNode {
     this.#context.opened.home.ignoreCopies();
     const prepared = Promise.all(attachments.map(async (one) => one.beginShutdown?.()));
     const wasLeader = replica.isLeader;
-    await new Promise<void>((resolve) => replica.handOver(LEADER_TRANSFER_MS, resolve));
-    if (wasLeader && !replica.isLeader) await sleep(AFTER_TRANSFER_MS);
+    const roundTripMs = Math.min(replica.roundTripMs(), ROUND_TRIP_MS_MAX);
+    const transferMs = LEADER_TRANSFER_MS + LEADER_TRANSFER_ROUND_TRIPS * roundTripMs;
+    await new Promise<void>((resolve) => replica.handOver(transferMs, resolve));
+    if (wasLeader && !replica.isLeader) await sleep(AFTER_TRANSFER_MS + roundTripMs);
     await prepared;
     await Promise.all([
       new Promise<void>((resolve) => this.#clients.shutdown(DRAIN_MS, resolve)),

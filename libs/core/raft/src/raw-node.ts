@@ -28,7 +28,13 @@ import {
   type ConfChangeErrorCode,
   type SlotConfChange,
 } from './membership/conf-change.js';
-import { campaign, ownVoteDurable, setLeader, handleTimeoutNow } from './election/election.js';
+import {
+  becomeFollower,
+  campaign,
+  ownVoteDurable,
+  setLeader,
+  handleTimeoutNow,
+} from './election/election.js';
 import { NO_RAFT_PROBE, type RaftProbe } from './event.js';
 import { applyConfChange, maybeLeaveJoint } from './membership/membership.js';
 import { propose, proposeQueuedChange } from './replication/propose.js';
@@ -178,6 +184,18 @@ export class RawNode {
   /** Starts an election now, if this node can campaign. */
   campaign(): void {
     campaign(this.#raft);
+  }
+
+  /** Makes a pre-candidate a follower again. Its term and vote do not change. */
+  withdrawPreVote(): void {
+    const r = this.#raft;
+    if (r.role === Role.PRE_CANDIDATE) becomeFollower(r, r.term, 0);
+  }
+
+  /** Positive if a log that ends with this entry is more up to date than the local one, and 0 if equal. */
+  compareLog(index: Index, term: Term): number {
+    const { lastIndex, lastTerm } = this.#raft.log;
+    return term - lastTerm || index - lastIndex;
   }
 
   /** The number of voters that have rejected the current campaign. */

@@ -22,6 +22,11 @@ export class LocalNetwork {
   drops: (from: bigint, to: bigint, message: RaftMessage) => boolean = () => false;
   /** Returns a channel to a member's handler. By default, members cannot call each other. */
   channelTo: (handler: CallHandler) => Channel | null = () => null;
+  /** The round-trip time that members measure. */
+  roundTripMs: (from: bigint, to: bigint) => number = () => 0;
+  /** Schedules the delivery of a Raft frame. */
+  carry = (_from: bigint, _to: bigint, deliver: () => void): void =>
+    this.scheduler.yieldTo(deliver);
   /** If set, outgoing snapshot frames are queued here until the test runs them. */
   slowFrames: (() => void)[] | null = null;
   readonly scheduler: Scheduler;
@@ -136,6 +141,10 @@ export class LocalEnd implements PeerNetwork {
     // There are no gateways to notify.
   }
 
+  roundTripMs(to: bigint): number {
+    return to === this.#id ? 0 : this.#network.roundTripMs(this.#id, to);
+  }
+
   channel(to: bigint): Channel | null {
     const end = this.#network.isConnected(this.#id, to) ? this.#network.at(this.#id, to) : null;
     return end === null ? null : this.#network.channelTo(end.side.handler);
@@ -150,7 +159,7 @@ export class LocalEnd implements PeerNetwork {
     const { clusterId } = this.side.identity();
     const sent = messages.filter((message) => !this.#network.drops(from, to, message));
     for (const frame of encodeRaftFrames({ clusterId, from, to }, sent)) {
-      this.#network.scheduler.yieldTo(() => this.#network.at(from, to)?.receive(from, frame));
+      this.#network.carry(from, to, () => this.#network.at(from, to)?.receive(from, frame));
     }
   }
 

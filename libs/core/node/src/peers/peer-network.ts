@@ -101,6 +101,10 @@ export class LinkNetwork implements PeerNetwork {
     this.#links.send(to, messages);
   }
 
+  roundTripMs(id: bigint): number {
+    return this.#links.roundTripMs(id);
+  }
+
   channel(id: bigint): Channel | null {
     return this.#calls.channel(id);
   }

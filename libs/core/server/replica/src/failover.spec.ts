@@ -79,7 +79,11 @@ test.each([
   const { cluster, leader, origin, other } = start();
   const { term } = leader.running;
   lose(cluster, leader);
-  for (const { running } of [origin, other]) running.raft.campaign();
+  // Like members of an earlier release, neither withdraws in favor of the other.
+  for (const { running } of [origin, other]) {
+    jest.spyOn(running.raft, 'withdrawPreVote').mockReturnValue();
+    running.raft.campaign();
+  }
   cluster.advance(200);
   expect(cluster.leader?.running.term).toBe(term + 2);
 });

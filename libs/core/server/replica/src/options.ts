@@ -83,6 +83,8 @@ export interface PeerTransport {
   connectedSinceMs(id: bigint): number | null;
   /** The monotonic time at which the last Raft message from `id` arrived, or -Infinity. */
   receivedMs(id: bigint): number;
+  /** The round-trip time of the connection to `id`, or 0 if it is unknown. */
+  roundTripMs(id: bigint): number;
   /** Called at startup and after every membership change. */
   membersChanged(members: readonly MemberRecord[]): void;
   /** The channel for calls to a member. */

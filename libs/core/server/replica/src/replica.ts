@@ -21,7 +21,13 @@ import {
 import type { RaftAppend, RawNode, Ready, SoftState } from '@conclave/raft';
 import type { Applied, StateMachine } from '@conclave/statemachine';
 import { type WatchHub, publishEntry } from '@conclave/watch';
-import { type ConfChange, type Entry, EntryType, type RaftMessage } from '@conclave/wire';
+import {
+  type ConfChange,
+  type Entry,
+  EntryType,
+  MessageType,
+  type RaftMessage,
+} from '@conclave/wire';
 import type { ReplicaContext } from './context.js';
 import { Leadership } from './leadership/leadership.js';
 import { ForkGuard } from './lineage/fork-guard.js';
@@ -178,6 +184,8 @@ export class Replica implements ReplicaView {
       this.#placement.incoming(from, message, nowMs);
       if (isOneWayNotice(message) || this.#placement.relay.take(message)) continue;
       this.raft.step(message, this.slots.snapshotOf(message));
+      if (message.type === MessageType.PRE_VOTE)
+        this.#leadership.election.preVoteRequested(from, message);
     }
     this.wake();
   }
@@ -545,6 +553,11 @@ export class Replica implements ReplicaView {
 
   connectedForMs(id: bigint): number {
     return this.#leadership.connectedForMs(id);
+  }
+
+  roundTripMs(ids: readonly bigint[] = this.machine.confState.voters): number {
+    const measured = ids.map((id) => this.#context.transport.roundTripMs(id));
+    return Math.min(this.electionMs, Math.max(0, ...measured));
   }
 
   matchIndex(id: bigint): Index | null {

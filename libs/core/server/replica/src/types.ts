@@ -163,6 +163,11 @@ export interface ReplicaView {
    * stopped sending the Raft messages that this member expects from it.
    */
   connectedForMs(id: bigint): number;
+  /**
+   * The longest round-trip time to these members, by default the voters. It is at most an election
+   * timeout, and 0 if none has been measured.
+   */
+  roundTripMs(ids?: readonly bigint[]): number;
   /** A member's match index, or null if this member is not the leader. */
   matchIndex(id: bigint): Index | null;
   /**

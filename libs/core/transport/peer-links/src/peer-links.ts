@@ -69,6 +69,8 @@ export function memberTarget(
   };
 }
 
+const ROUND_TRIP_SAMPLES = 4;
+
 type PeerLabels = Readonly<Record<string, string>>;
 
 interface Peer {
@@ -80,6 +82,8 @@ interface Peer {
   sender: RaftSender | null;
   /** The messages for the next flush. */
   waiting: RaftMessage[];
+  /** Of the last pings, also on earlier connections. */
+  roundTripsMs: readonly number[];
 }
 
 interface IncomingLink {
@@ -145,6 +149,7 @@ export class PeerLinks {
       urls,
       sender: null,
       waiting: [],
+      roundTripsMs: [],
     };
     this.#peers.set(id, peer);
     this.#updateTunnel(id);
@@ -188,9 +193,13 @@ export class PeerLinks {
     return this.#peers.get(id)?.sender != null;
   }
 
-  /** Returns the round-trip time of the last ping, or -1 if it is unknown. */
-  rttMs(id: bigint): number {
-    return this.#peers.get(id)?.sender?.socket.rttMs ?? -1;
+  /**
+   * Returns the shortest round-trip time of the recent pings, or 0 if there was none. The minimum
+   * reflects the distance, and not a stall of either process.
+   */
+  roundTripMs(id: bigint): number {
+    const samples = this.#peers.get(id)?.roundTripsMs ?? [];
+    return samples.length === 0 ? 0 : Math.min(...samples);
   }
 
   /** Queues messages for the next flush. Messages to an unknown peer are dropped. */
@@ -240,6 +249,7 @@ export class PeerLinks {
     peer.sender = sender;
     socket.sentBytes = seriesOf(probe, 'etcd_network_peer_sent_bytes_total', peer.to);
     socket.onRoundTrip = (ms) => {
+      peer.roundTripsMs = [...peer.roundTripsMs, ms].slice(-ROUND_TRIP_SAMPLES);
       probe.observe('etcd_network_peer_round_trip_time_seconds', ms / 1000, peer.to);
     };
     probe.gauge('etcd_network_active_peers', 1, peer.pair);

@@ -95,6 +95,8 @@ function failUnreachable(api: ApiContext, call: UnaryCall, memberId: bigint, wha
 
 /** Short, because a user is waiting for the result. */
 const QUERY_MS = 1_000;
+/** The handshakes of TCP, TLS, WebSocket and the link, and the query itself. */
+const QUERY_ROUND_TRIPS = 5;
 
 /**
  * Sends a request to all other members and collects their responses. Members that are down or run
@@ -132,8 +134,10 @@ export function queryOtherMembers<Request, Response>(
   call.hold(() => {
     const body = codecs.request.encode(request);
     const metadata = forwardedMetadata(api, call.headers);
-    const headers = { method: call.headers.method, metadata, timeoutMs: QUERY_MS };
-    cancels.push(replica.after(QUERY_MS, end));
+    const roundTripMs = replica.roundTripMs(others.map(({ id }) => id));
+    const timeoutMs = QUERY_MS + Math.round(QUERY_ROUND_TRIPS * roundTripMs);
+    const headers = { method: call.headers.method, metadata, timeoutMs };
+    cancels.push(replica.after(timeoutMs, end));
     const isLast = (): boolean => --left === 0;
     const query = (channel: Channel | null): void => {
       if (channel === null) return void (isLast() && end());
@@ -145,7 +149,7 @@ export function queryOtherMembers<Request, Response>(
       });
       cancels.push(cancel);
     };
-    for (const { id } of others) cancels.push(whenLinked(replica, id, QUERY_MS, query));
+    for (const { id } of others) cancels.push(whenLinked(replica, id, timeoutMs, query));
     return () => {
       isOver = true;
       for (const cancel of cancels) cancel();

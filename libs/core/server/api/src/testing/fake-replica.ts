@@ -183,6 +183,10 @@ export class FakeReplica implements ReplicaView {
     return id === this.memberId || this.connectedForMs(id) > 0;
   }
 
+  roundTripMs(): number {
+    return 0;
+  }
+
   connectedForMs(id: bigint): number {
     return this.connectedMs.get(id) ?? 0;
   }

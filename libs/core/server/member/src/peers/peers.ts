@@ -50,6 +50,8 @@ export interface PeerNetwork {
   removePeer(id: bigint): void;
   /** `messages` is valid only during the call. Messages may be lost, but are never altered. */
   send(to: bigint, messages: readonly RaftMessage[]): void;
+  /** See `PeerTransport.roundTripMs`. */
+  roundTripMs(id: bigint): number;
   /** The channel for calls to a member. */
   channel(id: bigint): Channel | null;
   openSnapshot(to: bigint, urls: readonly string[], events: OutgoingEvents): OutgoingStream;
@@ -177,6 +179,10 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
 
   receivedMs(id: bigint): number {
     return this.#heardMs.get(id) ?? Number.NEGATIVE_INFINITY;
+  }
+
+  roundTripMs(id: bigint): number {
+    return this.#network.roundTripMs(id);
   }
 
   membersChanged(members: readonly MemberRecord[]): void {

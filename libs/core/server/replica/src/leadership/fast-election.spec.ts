@@ -15,7 +15,14 @@ test.each([
     const raft = { role: 'candidate', leader: 0, term: 2, voteRejections, campaign };
     const confState = { voters: Array.from({ length: voters }, (_, i) => BigInt(i + 1)) };
     const machine = { feature: Feature.FAILOVER, confState };
-    const replica = { machine, memberId: 1n, nowMs: 0, electionMs: 1_000, isConnected: () => true };
+    const replica = {
+      machine,
+      memberId: 1n,
+      nowMs: 0,
+      electionMs: 1_000,
+      isConnected: () => true,
+      roundTripMs: () => 0,
+    };
     const election = new FastElection(
       { preVote: true, tickMs: 100 },
       raft as unknown as RawNode,

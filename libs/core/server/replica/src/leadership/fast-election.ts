@@ -6,18 +6,23 @@
  * PreVote only. If just this connection broke, the other members ignore the request, and the next
  * heartbeat restores the leader in the same term.
  *
- * A split vote is repeated at the same pace, also if the election timeout started that election.
+ * Voters campaign in turn, at a pace that follows the round-trip time. Campaigns that overlap anyway are
+ * resolved during PreVote, before any term is spent: see `preVoteRequested`. If the vote is split
+ * nevertheless, it is repeated at the same pace. Both also apply to an election after a timeout.
  */
 import { type Term, quorumOf } from '@conclave/base';
 import type { RawNode } from '@conclave/raft';
 import { Feature } from '@conclave/statemachine';
+import type { RaftMessage } from '@conclave/wire';
 import type { ReplicaOptions } from '../options.js';
 import type { ReplicaView } from '../types.js';
 
 /** In ticks. The first delay lets the other followers notice the loss too. */
 const FIRST_DELAY = 0.1;
-/** In ticks. Voters campaign in the order of their IDs, this far apart, which avoids split votes. */
+/** In ticks. Voters campaign in the order of their IDs, this far apart plus the travel time of a request. */
 const RANK_DELAY = 0.4;
+/** A rival repeats its request in every round until it has a quorum, which extends this delay. */
+const DEFERRED_ROUNDS = 2;
 /** In election timeouts. After that, only Raft's own timer starts elections. */
 const DURATION = 2;
 
@@ -57,30 +62,57 @@ export class FastElection {
     this.#start(voters);
   }
 
+  /**
+   * Call this after Raft has handled a PreVote request. If Raft granted it, the sender is about to start an
+   * election, and a campaign of this member would only split the vote.
+   *
+   * Of two pre-candidates, the one with the shorter log, or else the higher ID, withdraws. Messages arrive
+   * in order, so it sees the rival's request before the rival's grant.
+   */
+  preVoteRequested(from: bigint, { term, index, logTerm }: RaftMessage): void {
+    const raft = this.#raft;
+    if (raft.leader !== 0 || term <= raft.term || !this.#isEnabled) return;
+    const lead = raft.compareLog(index, logTerm);
+    if (lead < 0) return;
+    const { memberId, nowMs } = this.#replica;
+    if (raft.role === 'pre-candidate' && lead === 0 && memberId < from) return;
+    raft.withdrawPreVote();
+    const attempt = this.#attempt;
+    if (attempt?.next == null) return;
+    attempt.next.dueMs = Math.max(attempt.next.dueMs, nowMs + DEFERRED_ROUNDS * attempt.roundMs);
+  }
+
   #connectedVoters(): bigint[] {
     return this.#replica.machine.confState.voters.filter((id) => this.#replica.isConnected(id));
   }
 
+  get #isEnabled(): boolean {
+    return this.#options.preVote && this.#replica.machine.feature >= Feature.FAILOVER;
+  }
+
   #canAttempt(voters: readonly bigint[]): boolean {
-    const { machine, memberId } = this.#replica;
-    const isEnabled = this.#options.preVote && machine.feature >= Feature.FAILOVER;
-    return isEnabled && voters.includes(memberId);
+    return this.#isEnabled && voters.includes(this.#replica.memberId);
   }
 
   #start(voters: readonly bigint[]): void {
     const { tickMs } = this.#options;
     const { machine, memberId, nowMs, electionMs } = this.#replica;
+    const quorum = quorumOf(machine.confState.voters.length);
     // Without a quorum, the campaigns would only fill the log.
-    if (voters.length < quorumOf(machine.confState.voters.length)) return;
+    if (voters.length < quorum) return;
+    // A campaign waits for the nearest quorum, so a single distant voter does not slow the others down.
+    const roundTrips = voters.map((id) => this.#replica.roundTripMs([id])).sort((a, b) => a - b);
+    const roundTripMs = roundTrips[quorum - 1] as number;
+    const turnMs = RANK_DELAY * tickMs + roundTripMs / 2;
     const { term } = this.#raft;
     const rank = voters.filter((id) => id < memberId).length;
-    const delayMs = (FIRST_DELAY + rank * RANK_DELAY) * tickMs;
+    const delayMs = FIRST_DELAY * tickMs + rank * turnMs;
     this.#hasAttempted = true;
     this.#attempt = {
       lostTerm: term,
       endMs: nowMs + DURATION * electionMs,
       delayMs,
-      roundMs: voters.length * RANK_DELAY * tickMs,
+      roundMs: voters.length * turnMs,
       next: { term, dueMs: nowMs + delayMs },
     };
   }

@@ -20,7 +20,7 @@ function setUp(applied = { index: 0 }, leader = { known: true }) {
       },
     },
     probe: NO_PROBE,
-    replica: { timeline, nowMs: 0, reachesLeader: true },
+    replica: { timeline, nowMs: 0, reachesLeader: true, roundTripMs: () => 0 },
   } as unknown as ReplicaContext);
   const results: unknown[] = [];
   const read = (deadlineMs = 7_000): (() => void) =>

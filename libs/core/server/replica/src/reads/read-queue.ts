@@ -8,6 +8,8 @@ const READS_MAX = 65_536;
 const BATCHES_MAX = 64;
 /** etcd's retry interval for ReadIndex. */
 const RETRY_MS = 500;
+/** A retry discards the earlier request, so it must wait for the round trips to the leader and to a quorum. */
+const RETRY_ROUND_TRIPS = 2;
 
 interface PendingRead {
   readonly deadlineMs: number;
@@ -139,6 +141,7 @@ export class ReadQueue {
 
   /** Retries slow batches with new contexts, and fails the reads that are past their deadline. */
   poll(nowMs: number): void {
+    const retryMs = RETRY_MS + Math.round(RETRY_ROUND_TRIPS * this.#context.replica.roundTripMs());
     for (const batch of this.#batches.values()) {
       if (this.#expire(batch.reads, nowMs) > 0) {
         const text =
@@ -147,12 +150,12 @@ export class ReadQueue {
       }
       if (batch.reads.every((read) => read.done === null)) {
         this.#batches.delete(batch.context);
-      } else if (nowMs - batch.requestedMs >= RETRY_MS) {
+      } else if (nowMs - batch.requestedMs >= retryMs) {
         this.#batches.delete(batch.context);
         this.#context.probe.count('etcd_server_slow_read_indexes_total');
         this.#context.probe.log('warn', 'waiting for ReadIndex response took too long, retrying', {
           'sent-request-id': batch.context,
-          'retry-timeout': `${RETRY_MS}ms`,
+          'retry-timeout': `${retryMs}ms`,
         });
         this.#request(batch, nowMs);
       }

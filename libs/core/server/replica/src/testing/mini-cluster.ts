@@ -258,6 +258,25 @@ export class MiniCluster {
     member.home.crash(true);
   }
 
+  /**
+   * Delays Raft frames by half of the round-trip time, plus up to `jitter` times that. The frames between
+   * two members stay in order.
+   */
+  setDistance(roundTripMs: (from: bigint, to: bigint) => number, jitter = 0): void {
+    const queues = new Map<string, (() => void)[]>();
+    this.network.roundTripMs = roundTripMs;
+    this.network.carry = (from, to, deliver) => {
+      const queue = queues.get(`${from}>${to}`) ?? [];
+      queues.set(`${from}>${to}`, queue);
+      queue.push(deliver);
+      const factor = 1 + (jitter * this.random.below(100)) / 100;
+      this.#clock.after((factor * roundTripMs(from, to)) / 2, () => {
+        queue.shift()?.();
+        this.#runTasks();
+      });
+    };
+  }
+
   /** Cuts the links between a member and all others. Clear `network.cut` to restore them. */
   isolate({ id }: MiniMember): void {
     for (const other of this.members)

@@ -104,6 +104,10 @@ export class SimPeerNetwork implements PeerNetwork {
     this.#incoming.delete(id);
   }
 
+  roundTripMs(id: bigint): number {
+    return this.#peers.has(id) ? 2 * this.#context.links.network.shape.minMs : 0;
+  }
+
   changed(): void {
     this.#self.reported();
   }
