@@ -118,6 +118,28 @@ test('it serves nothing if the entry that enables authentication looks uncommitt
   expect(read()).toBe(CATCHING_UP);
 });
 
+test('it serves nothing while it searches a long log for that entry', () => {
+  start();
+  cluster.addUser('root', 'root');
+  const first = cluster.currentLeader.running.lastIndex + 1;
+  cluster.network.drops = (_from, to, message) => {
+    if (to === member.id) Object.assign(message, { commit: Math.min(message.commit, first - 1) });
+    return false;
+  };
+  // Each of these entries takes one read of the log.
+  for (let n = 0; n < 2; n++)
+    cluster.ok(KvService.put, { key: KEY, value: new Uint8Array(1 << 20) });
+  cluster.ok(AuthService.authEnable);
+  cluster.advance(100);
+  for (const one of cluster.members) cluster.crash(one);
+  cluster.start(member);
+  const opened = jest.fn();
+  member.process?.readiness.onChange(opened);
+  cluster.advance(2 * ISOLATED_MS);
+  expect([member.running.lastIndex, member.running.commitIndex]).toEqual([first + 2, first - 1]);
+  expect(opened).not.toHaveBeenCalled();
+});
+
 test('it serves nothing if a peer has committed entries that it lacks', () => {
   start(5);
   const peer = cluster.followers[1] as MiniMember;
