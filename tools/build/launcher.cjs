@@ -5,6 +5,12 @@
 // V8 only compares the source length, so the cache also holds checksums of the program and of itself. It
 // is trusted only if it belongs to root, the current user or the program's owner. If there is no usable
 // cache, the program is compiled and the cache is rewritten, provided that the folder is writable.
+
+// Like etcd, every program ignores these signals. This comes first, because without a listener SIGUSR1
+// opens Node's debugger, which has no authentication. The other signals would end the process.
+for (const signal of ['SIGUSR1', 'SIGUSR2', 'SIGALRM', 'SIGVTALRM', 'SIGXCPU', 'SIGIO', 'SIGPWR']) {
+  if (process.listenerCount(signal) === 0) process.on(signal, () => undefined);
+}
 process.env.UV_THREADPOOL_SIZE ??= '16';
 const fs = require('node:fs');
 const path = require('node:path');
@@ -24,6 +30,7 @@ const CHECKSUMS_BYTES = 8;
  * A service writes its cache after this delay, once it has started. A command writes it on exit.
  */
 const CACHE_DELAY_MS = 5_000;
+const DEBUGGER_DELAY_MS = 1_000;
 
 // Node.js 18, 21 and the first releases of 20 and 22 lack this function, which the programs also use.
 if (crc32 === undefined) {
@@ -33,8 +40,20 @@ if (crc32 === undefined) {
   process.exit(1);
 }
 
+// Node.js handles a SIGUSR1 from before the first line on another thread, so the debugger can open later.
+closeDebugger();
+setImmediate(closeDebugger).unref();
+setTimeout(closeDebugger, DEBUGGER_DELAY_MS).unref();
+
 if (process.sourceMapsEnabled) require(programFile);
 else launch();
+
+/** Leaves a debugger open if an option such as `--inspect` requested it. */
+function closeDebugger() {
+  if (`${process.execArgv} ${process.env.NODE_OPTIONS}`.includes('--inspect')) return;
+  // This is `inspector.close()`, whose module would add 2 ms to every command.
+  process._debugEnd?.();
+}
 
 function launch() {
   const source = wrapped();

@@ -81,3 +81,28 @@ test('writes the cache only to CACHE_DIRECTORY if it is set', () => {
     stderr: '',
   });
 });
+
+describe('the debugger', () => {
+  /** Prints whether the debugger is open, once SIGUSR2 has arrived after SIGUSR1. */
+  const SIGNALED = `const alive = setInterval(() => undefined, 1_000);
+process.on('SIGUSR2', () => {
+  clearInterval(alive);
+  console.log(process.listenerCount('SIGUSR1'), require('node:inspector').url() !== undefined);
+});
+for (const signal of ['SIGUSR1', 'SIGALRM', 'SIGUSR2']) process.kill(process.pid, signal);`;
+
+  beforeEach(() => fs.writeFileSync(file('conclavectl.program.js'), SIGNALED));
+
+  test('is not opened by SIGUSR1, and other signals without a meaning are ignored too', () => {
+    expect(run('go')).toMatchObject({ status: 0, stdout: '1 false\n', stderr: '' });
+  });
+
+  test('is closed if it was opened before the launcher ran', () => {
+    fs.writeFileSync(file('early.js'), "require('node:inspector').open(0);");
+    expect(run('go', {}, ['--require', file('early.js')]).stdout).toBe('1 false\n');
+  });
+
+  test('stays open with --inspect', () => {
+    expect(run('go', {}, ['--inspect=127.0.0.1:0']).stdout).toBe('1 true\n');
+  });
+});

@@ -3,7 +3,7 @@
  * known.
  */
 import { basename } from 'node:path';
-import { enableNativeCrc32c, exitImmediately } from '@conclave/process';
+import { enableNativeCrc32c, exitImmediately, ignoreHangUpIfDetached } from '@conclave/process';
 import { trustHostStore } from '@conclave/sockets';
 import { dispatch } from './dispatch.js';
 import { programOf } from './shared/command.js';
@@ -15,6 +15,7 @@ const EXIT_GRACE_MS = 100;
 const [, called = '', ...args] = process.argv;
 // Every user on the machine can read the arguments of a process.
 if (mayHoldPassword(args)) process.title = 'conclavectl';
+ignoreHangUpIfDetached('command');
 enableNativeCrc32c();
 trustHostStore();
 // A link named etcdctl or etcdutl selects that compatibility mode.

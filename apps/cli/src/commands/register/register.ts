@@ -5,7 +5,7 @@
  * does not stop the command.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { parseDurationMs } from '@conclave/process';
+import { parseDurationMs, stopSignals } from '@conclave/process';
 import type { Client, Registration } from '@conclave/sdk';
 import { hasCode, isRefused } from '../../shared/connection/endpoints.js';
 import { type Flags, inSeconds } from '../../shared/flags/parse-flags.js';
@@ -16,7 +16,6 @@ import type { Output } from '../../shared/terminal/output.js';
 import { REGISTER } from './definitions.js';
 import { type HealthCheck, httpCheck, tcpCheck } from './health-check.js';
 
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 const DURATION_MS_MAX = 24 * 3_600_000;
 
 interface Service {
@@ -44,15 +43,15 @@ export const registerCommand = nativeCommand(
           }).finally(() => stop.abort());
     const interrupt = (signal: NodeJS.Signals): void =>
       stop.signal.aborted ? forward(signal) : stop.abort(signal);
-    for (const signal of SIGNALS) process.on(signal, interrupt);
+    for (const signal of stopSignals()) process.on(signal, interrupt);
     try {
       await keepRegistered(client, service, err, stop.signal);
     } finally {
       stop.abort();
       const reason: unknown = stop.signal.reason;
-      forward(SIGNALS.find((signal) => signal === reason) ?? 'SIGTERM');
+      forward(stopSignals().find((signal) => signal === reason) ?? 'SIGTERM');
       await exited;
-      for (const signal of SIGNALS) process.off(signal, interrupt);
+      for (const signal of stopSignals()) process.off(signal, interrupt);
     }
     const result = await exited;
     if (result?.failure != null) throw new ExitError(result.failure, result.exitCode);

@@ -7,7 +7,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { truncateText } from '@conclave/base';
 import { safeJson } from '@conclave/diff-export';
-import { parseWaitMs } from '@conclave/process';
+import { parseWaitMs, stopSignals } from '@conclave/process';
 import { UsageError, failureText } from '../../shared/subcommand/errors.js';
 import { nativeCommand } from '../../shared/subcommand/native-command.js';
 import type { Colours, Output } from '../../shared/terminal/output.js';
@@ -81,7 +81,7 @@ async function live(first: TopSample, { sample, intervalMs, out, colours }: Scre
   if (stdin.isTTY) stdin.setRawMode(true);
   stdin.on('data', pressed);
   stdout.on('resize', draw);
-  for (const name of SIGNALS) process.on(name, stop);
+  for (const name of stopSignals()) process.on(name, stop);
   try {
     let before = first;
     while (!end.signal.aborted && !out.gone) {
@@ -99,7 +99,7 @@ async function live(first: TopSample, { sample, intervalMs, out, colours }: Scre
       }
     }
   } finally {
-    for (const name of SIGNALS) process.off(name, stop);
+    for (const name of stopSignals()) process.off(name, stop);
     stdout.off('resize', draw);
     stdin.off('data', pressed);
     if (stdin.isTTY) stdin.setRawMode(false);
@@ -107,5 +107,3 @@ async function live(first: TopSample, { sample, intervalMs, out, colours }: Scre
     out.control(LEAVE).flush();
   }
 }
-
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;

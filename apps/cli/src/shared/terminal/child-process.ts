@@ -2,6 +2,7 @@
  * Runs the command of `watch`, `lock` or `register`. It inherits standard output and error, and has no input.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
+import { isHangUpIgnored } from '@conclave/process';
 
 /** Go's descriptions of signals. Other signals are reported by name. */
 const SIGNALS: Readonly<Record<string, string>> = {
@@ -25,10 +26,12 @@ export interface ChildResult {
 }
 
 export function runCommand(
-  [file = '', ...args]: readonly string[],
+  command: readonly string[],
   environment: Readonly<Record<string, string>>,
   onSpawn?: (child: ChildProcess) => void,
 ): Promise<ChildResult> {
+  // Node.js resets the signals of a child, which would otherwise inherit the effect of nohup.
+  const [file = '', ...args] = isHangUpIgnored() ? ['nohup', ...command] : command;
   return new Promise((resolve) => {
     const env = { ...process.env, ...environment };
     const child = spawn(file, args, { stdio: ['ignore', 'inherit', 'inherit'], env });

@@ -36,6 +36,7 @@ export {
   parseTimestamp,
   parseWaitMs,
 } from './flags/flag-values.js';
+export { ignoreHangUpIfDetached, isHangUpIgnored, stopSignals } from './hang-up.js';
 export { SYSTEM_CLOCK, SYSTEM_SCHEDULER, logListening } from './host.js';
 export {
   type LogConfig,

@@ -3,6 +3,7 @@ import type { MetricSpec, Tracer } from '@conclave/base';
 import { trustHostStore } from '@conclave/sockets';
 import { SilentTelemetry, Telemetry } from '@conclave/telemetry';
 import type { LogConfig } from './config/log-flags.js';
+import { ignoreHangUpIfDetached } from './hang-up.js';
 import { type ProcessLifecycle, type Program, runProgram } from './lifecycle.js';
 import { NO_TRACING_FLAGS, type StartExport, type TracingFlags } from './telemetry-export.js';
 import { CONCLAVE_COMMIT, CONCLAVE_VERSION } from './version.js';
@@ -30,6 +31,7 @@ export interface Service<Config> extends Omit<
 const EXPORT_FLUSH_MS = 500;
 
 export function runService<Config extends LogConfig>(service: Service<Config>): void {
+  ignoreHangUpIfDetached('server');
   trustHostStore();
   const Kind = service.isSilent ? SilentTelemetry : Telemetry;
   runProgram<Config>({

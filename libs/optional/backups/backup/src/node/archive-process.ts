@@ -10,7 +10,7 @@ import { type ArchiveSource, withArchive } from '../restore/archive-reader.js';
 import { type LivePoint, onTimeline, verifyLivePoint } from '../restore/verify-point.js';
 import { listTimelines } from '../restore/timeline-summary.js';
 import { withArchivedRange } from '../restore/restore-point.js';
-import { applyMemoryBudget, memberBudget } from '@conclave/process';
+import { applyMemoryBudget, ignoreHangUpIfDetached, memberBudget } from '@conclave/process';
 import { type ArchiveRange, RangeResponse } from '@conclave/wire';
 import type { MemoryGuard } from './memory-guard.js';
 
@@ -145,6 +145,7 @@ export function runInChildProcess<Name extends JobName>(
 
 /** The entry point of the child process. */
 export function runArchiveProcess(): void {
+  ignoreHangUpIfDetached('server');
   applyMemoryBudget(CHILD_LIMIT, memberBudget(CHILD_LIMIT), NO_PROBE);
   process.once('disconnect', () => process.exit());
   process.once('message', ({ name, source, input }: Job<JobName>) => {

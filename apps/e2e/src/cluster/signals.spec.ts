@@ -1,0 +1,48 @@
+/** The programs under `nohup`, and the signals that etcd ignores. */
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { linuxOnly } from '@conclave/testkit/prerequisites';
+import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
+import { TestProcess, bundle, runApp, until } from '../testing/process.js';
+
+const IGNORED = ['SIGUSR1', 'SIGUSR2', 'SIGHUP'] as const;
+
+let cluster: TestCluster;
+let member: MemberSlot;
+beforeAll(async () => {
+  cluster = await TestCluster.start({ members: 1 });
+  member = cluster.members[0] as MemberSlot;
+});
+afterAll(() => cluster.stop());
+
+const cli = (...args: string[]) => runApp('cli', [`--endpoints=${member.clientUrl}`, ...args]);
+
+test('a member without a terminal ignores SIGUSR1, SIGUSR2 and SIGHUP', async () => {
+  for (const signal of IGNORED) member.process.child.kill(signal);
+  expect((await cli('put', 'key', 'value')).stdout).toBe('OK\n');
+  expect(member.process.output).not.toContain('Debugger');
+});
+
+linuxOnly(test)('under nohup, `register` and its command survive a hang-up', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'conclave-nohup-'));
+  const [pids, output] = [join(folder, 'pids'), join(folder, 'output')];
+  const service = `sh -c 'echo $PPID $$ >${pids}.part; mv ${pids}.part ${pids}; exec sleep 600'`;
+  const register = `${process.execPath} ${bundle('cli')} --endpoints=${member.clientUrl} register service up`;
+  const line = `nohup ${register} -- ${service} >${output} 2>&1`;
+  // script(1) provides the controlling terminal.
+  const terminal = new TestProcess('script', ['-qec', line, '/dev/null']);
+  try {
+    await until('the command runs', () => existsSync(pids));
+    const [parent = NaN, child = NaN] = readFileSync(pids, 'utf8').split(' ').map(Number);
+    for (const signal of IGNORED) process.kill(parent, signal);
+    process.kill(child, 'SIGHUP');
+    await until('it is registered', async () => (await cli('get', 'service')).stdout !== '');
+    process.kill(parent, 'SIGTERM');
+    await until('it has exited', () => terminal.exit !== null);
+    expect(readFileSync(output, 'utf8')).toMatch(/signal: terminated/);
+  } finally {
+    await terminal.stop('SIGKILL');
+    rmSync(folder, { recursive: true });
+  }
+});
