@@ -90,7 +90,8 @@ function readFile(file: string, table: ServerFlagTable): SettingsResult {
   try {
     return parseConfigFile(readFileSync(file), table);
   } catch (error) {
-    return configError(`cannot read the config file: ${(error as Error).message}`, 1);
+    const text = `cannot read the config file: ${(error as Error).message}`;
+    return { ...configError(text, 1), isTransient: true };
   }
 }
 

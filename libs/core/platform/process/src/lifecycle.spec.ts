@@ -230,6 +230,18 @@ test('a configuration error sets the exit code and starts nothing', () => {
   expect([port.exitCode, port.done]).toEqual([2, []]);
 });
 
+test.each([
+  ['an invalid variable', '', {}, 1],
+  ['an invalid variable under systemd', '/nonexistent', {}, 2],
+  ['a missing file under systemd', '/nonexistent', { isTransient: true }, 1],
+] as const)('the exit code for %s', (_name, socket, fields, expected) => {
+  const port = new FakeProcess();
+  port.env['NOTIFY_SOCKET'] = socket;
+  const error = { type: 'error', text: 'expected configuration error', exitCode: 1 } as const;
+  program(port, () => Promise.reject(new Error('never')), { ...error, ...fields });
+  expect(port.exitCode).toBe(expected);
+});
+
 const folder = mkdtempSync(join(tmpdir(), 'conclave-notify-'));
 
 function probe(): { readonly probe: Probe; readonly lines: string[] } {

@@ -10,7 +10,7 @@
 import { writeSync } from 'node:fs';
 import { type LogFormat, Logger, type Telemetry } from '@conclave/telemetry';
 import { timerMs } from '@conclave/base';
-import type { ConfigResult } from './config/config-result.js';
+import type { ConfigError, ConfigResult } from './config/config-result.js';
 import { notifyReady, notifyStatus } from './service-manager.js';
 
 /** The parts that differ between programs. */
@@ -73,13 +73,21 @@ function printStartupError(text: string, format: LogFormat | undefined): void {
   logger.flushSync();
 }
 
+/**
+ * etcd's code 1 also stands for failures that a restart can repair. A service manager gets code 2 for every
+ * invalid setting, so that its unit can prevent a restart.
+ */
+function exitCodeOf({ exitCode, isTransient }: ConfigError, env: NodeJS.ProcessEnv): number {
+  return env['NOTIFY_SOCKET'] && isTransient !== true ? 2 : exitCode;
+}
+
 export function runProgram<Config>(program: Program<Config>, port: ProcessPort = process): void {
   const loaded = program.load(port.argv.slice(2), port.env);
   switch (loaded.type) {
     case 'error':
       printStartupError(loaded.text, loaded.logFormat);
       notifyStatus(loaded.text, port.env);
-      port.exitCode = loaded.exitCode;
+      port.exitCode = exitCodeOf(loaded, port.env);
       return;
     case 'show':
       print(1, program.show(loaded.what));

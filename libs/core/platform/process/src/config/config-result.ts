@@ -11,6 +11,8 @@ export interface ConfigError {
   readonly text: string;
   /** As in etcd: 2 if a flag cannot be parsed, and 1 if the configuration is invalid. */
   readonly exitCode: 1 | 2;
+  /** Set if a later start may succeed with the same settings, for example once a file exists. */
+  readonly isTransient?: true;
   /** Set if the user explicitly selected JSON logs. Otherwise the error is printed as plain text. */
   readonly logFormat?: 'json';
 }
