@@ -19,6 +19,7 @@ import {
   ForeignArchive,
   type TimelineCursor,
   followTimeline,
+  listTimelines,
   openTimeline,
 } from './open-timeline.js';
 import type { ArchiveOptions, UploadContext, UploaderPorts } from './ports.js';
@@ -53,6 +54,7 @@ export class ArchiveUploader {
   readonly #maintenance: ArchiveMaintenance;
   /** Opens the timeline, uploads a segment, or follows the leader's progress. */
   readonly #task = new TaskSlot();
+  readonly #lastCheck = new TaskSlot();
   readonly #backoff: TaskBackoff;
   #cursor: TimelineCursor | null = null;
   /** The term in which this member uploads, or 0 on a follower. */
@@ -183,6 +185,17 @@ export class ArchiveUploader {
     this.#maintenance.reset();
   }
 
+  /** Call this when a shutdown begins, in any role. See `LateRecovery.recordOverlaps`. */
+  checkTimelines(done: () => void): void {
+    const context = this.#context;
+    if (context.replica().leaderId === 0n || !context.machine.archive.isOpen) return done();
+    this.#lastCheck.start(this.#recordOverlaps(), done);
+  }
+
+  *#recordOverlaps(): Steps {
+    yield* this.#recovery.recordOverlaps(yield* listTimelines(this.#context));
+  }
+
   /** Uploads the remaining changes without delay. Calls `done` afterwards, or on the next failure. */
   flush(done: () => void): void {
     this.#flushed = done;
@@ -194,6 +207,7 @@ export class ArchiveUploader {
   /** Cancels all work. Call this before the log is closed. */
   close(): void {
     this.#phase = 'closed';
+    this.#lastCheck.cancel();
     this.#restart(0);
   }
 

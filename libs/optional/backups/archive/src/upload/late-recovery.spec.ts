@@ -1,20 +1,27 @@
 import { EMPTY_BYTES, NO_PROBE } from '@conclave/base';
 import { Feature, type GapMode } from '@conclave/statemachine';
 import { RecoveryStart } from '@conclave/wire';
-import { formatId, overlapName, timelineName } from '../format/object-names.js';
+import { formatId, fullBackupName, overlapName, timelineName } from '../format/object-names.js';
 import { encodeRecord } from '../format/records.js';
 import { LateRecovery } from './late-recovery.js';
 import type { StoreDone } from './ports.js';
-import { TaskSlot } from './task.js';
+import { type Steps, TaskSlot } from './task.js';
 
 const START_MS = Date.UTC(2027, 0, 1);
 const OWN = { number: 1, id: formatId(1n), parentId: null };
 const NEWER = { number: 2, id: formatId(2n), parentId: OWN.id };
 const ORIGIN = 7;
+/** The last entry of `OWN` when `NEWER` began. */
+const END_INDEX = 20;
 const UNDONE_RESTORE = {
   createdMs: START_MS - 1_000,
   origin: 8,
   isSeen: false,
+  tailIndex: END_INDEX,
+  /** When the entries of `OWN` were uploaded that the cluster lacks, if there are any. */
+  overtakenMs: null as number | null,
+  /** When an earlier run started, which was shut down just before this one. */
+  earlierStartMs: null as number | null,
   areAllConnected: false,
   feature: Feature.TERM_GAP as number,
   revisionGap: 'on' as GapMode,
@@ -22,26 +29,51 @@ const UNDONE_RESTORE = {
 
 /** Returns `skipsRevisions` of each recovery that a leader proposes, a minute after its start. */
 function proposed(changes: Partial<typeof UNDONE_RESTORE>): boolean[] {
-  const { createdMs, origin, isSeen, areAllConnected, feature, revisionGap } = {
+  const { createdMs, origin, isSeen, areAllConnected, feature, revisionGap, ...own } = {
     ...UNDONE_RESTORE,
     ...changes,
   };
-  const objects = new Map([
-    [timelineName(NEWER), encodeRecord({ createdMs, origin: formatId(BigInt(origin)) })],
-  ]);
+  const record = {
+    createdMs,
+    origin: formatId(BigInt(origin)),
+    supersedes: { [OWN.id]: END_INDEX },
+  };
+  const objects = new Map([[timelineName(NEWER), encodeRecord(record)]]);
   if (isSeen) objects.set(overlapName(OWN, NEWER.id), EMPTY_BYTES);
+  if (own.overtakenMs !== null) {
+    const point = { term: 2, revision: 9, timeMs: own.overtakenMs };
+    objects.set(
+      fullBackupName(OWN, { ...point, index: 1, parts: 1, backupId: OWN.id }),
+      EMPTY_BYTES,
+    );
+  }
   const [tasks, skips]: [(() => void)[], boolean[]] = [[], []];
-  let nowMs = START_MS;
-  const recovery = new LateRecovery({
+  let nowMs = own.earlierStartMs ?? START_MS;
+  const context = {
     options: { revisionGap, pageSize: 10 },
     clock: { wallMs: () => nowMs, monotonicMs: () => nowMs },
     probe: NO_PROBE,
-    machine: { feature, recoveryStamp: 0, lineage: { origin: ORIGIN }, members: [{ id: 1n }] },
+    machine: {
+      feature,
+      recoveryStamp: 0,
+      lineage: { origin: ORIGIN },
+      members: [{ id: 1n }],
+      archive: { timelineId: 1n },
+    },
     store: {
       read: (name: string, done: StoreDone<unknown>) =>
         tasks.push(() => done(null, objects.get(name) ?? null)),
       list: (...args: [string, string, number, StoreDone<unknown>]) =>
-        tasks.push(() => args[3](null, [])),
+        tasks.push(() =>
+          args[3](
+            null,
+            [...objects.keys()].filter((name) => name.startsWith(args[0])),
+          ),
+        ),
+      create(name: string, _chunks: unknown, done: StoreDone<void>) {
+        objects.set(name, EMPTY_BYTES);
+        tasks.push(() => done(null));
+      },
     },
     replica: () => ({
       isConnected: () => areAllConnected,
@@ -50,16 +82,20 @@ function proposed(changes: Partial<typeof UNDONE_RESTORE>): boolean[] {
         tasks.push(() => done({ ok: true }));
       },
     }),
-  } as never);
-  nowMs += 60_000;
-  for (const steps of [
-    recovery.examine(OWN, [OWN, NEWER], false),
-    recovery.startIfDue(),
-    recovery.startIfDue(),
-  ]) {
+  } as never;
+  const run = (steps: Steps): void => {
     new TaskSlot().start(steps, (failure) => expect(failure).toBeNull());
     while (tasks.length > 0) tasks.shift()?.();
-  }
+  };
+  const earlier = new LateRecovery(context);
+  nowMs = START_MS;
+  if (own.earlierStartMs !== null) run(earlier.recordOverlaps([OWN, NEWER]));
+  const recovery = new LateRecovery(context);
+  nowMs += 60_000;
+  const cursor = { timeline: OWN, tail: { index: own.tailIndex } };
+  run(recovery.examine(cursor, [OWN, NEWER], own.overtakenMs !== null));
+  run(recovery.startIfDue());
+  run(recovery.startIfDue());
   return skips;
 }
 
@@ -70,6 +106,24 @@ test.each<[string, Partial<typeof UNDONE_RESTORE>, boolean[]]>([
   ['nothing is proposed before finalization', { feature: Feature.REVISION_GAP }, []],
   ['a drill beside the running cluster is ignored', { createdMs: START_MS + 1_000 }, []],
   ['a known drill is ignored after a restart', { isSeen: true }, []],
+  ['a drill after which the cluster uploaded is ignored', { tailIndex: END_INDEX + 1 }, []],
+  ['a drill during the previous run is ignored', { earlierStartMs: START_MS - 2_000 }, []],
+  ['a short run does not hide an undone restore', { earlierStartMs: START_MS - 500 }, [true]],
+  [
+    'a running copy does not revive a known drill',
+    { isSeen: true, overtakenMs: START_MS + 1_000 },
+    [],
+  ],
+  [
+    'a known drill does not hide reverted disks',
+    { isSeen: true, overtakenMs: START_MS - 1 },
+    [true],
+  ],
+  [
+    'entries that a forced member lacked do not hide that its start was undone',
+    { origin: ORIGIN, areAllConnected: true, tailIndex: END_INDEX + 1 },
+    [true],
+  ],
   ['a forced member that may still run is not overtaken', { origin: ORIGIN }, []],
   ['an undone forced start starts a gap', { origin: ORIGIN, areAllConnected: true }, [true]],
 ])('%s', (_name, changes, expected) => {

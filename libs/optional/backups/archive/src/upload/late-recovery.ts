@@ -2,21 +2,28 @@
  * Starts a recovery if the archive shows that this cluster has gone back in time without one, because its
  * disks were reverted or a recovery was undone (ADR 33). No start and no request waits for this.
  *
- * A staging cluster may write to the same archive. Whatever it writes while this process runs is
- * ignored, and so is a timeline that this cluster has already seen.
+ * A restore drill or a staging cluster may write to the same archive. Whatever it writes while this process
+ * runs is ignored, and so is a timeline that began while this cluster was serving. The archive shows that
+ * in two ways: by an overlap record, or by an upload of this cluster after the other was restored.
  */
-import type { Revision } from '@conclave/base';
+import type { Index, Revision } from '@conclave/base';
 import { memberProposal } from '@conclave/replica';
 import { Feature, REUSED_REVISIONS_WARNING, revisionBound } from '@conclave/statemachine';
 import { RecoveryStart, RequestField } from '@conclave/wire';
 import { type TimelineName, formatId, overlapName } from '../format/object-names.js';
-import { isNewer, lastPoint, readTimelines } from '../latest-timeline.js';
+import { type Timeline, isNewer, lastPoint, readTimelines } from '../latest-timeline.js';
 import type { UploadContext } from './ports.js';
-import { type Steps, readObject, wait } from './task.js';
+import { type Steps, createRecord, readObject, wait } from './task.js';
 
 const TIMEOUT_MS = 5_000;
 /** An object from further in the future shows that this member's clock was reverted too. */
 const CLOCK_ERROR_MS_MAX = 5_000;
+
+/** This cluster's timeline, and its last entry in the archive. */
+interface OwnTimeline {
+  readonly timeline: TimelineName;
+  readonly tail: { readonly index: Index };
+}
 
 export class LateRecovery {
   readonly #context: UploadContext;
@@ -43,26 +50,39 @@ export class LateRecovery {
     );
   }
 
-  /** `isOvertaken` is true if `own` ends with entries that this cluster lacks. */
-  *examine(own: TimelineName, all: readonly TimelineName[], isOvertaken: boolean): Steps {
+  /** `isOvertaken` is true if the cursor's timeline ends with entries that this cluster lacks. */
+  *examine(cursor: OwnTimeline, all: readonly TimelineName[], isOvertaken: boolean): Steps {
     const context = this.#context;
-    const names = isOvertaken ? [own] : [];
-    for (const other of all.filter((one) => isNewer(one, own))) {
-      if (isOvertaken || (yield* readObject(context, overlapName(own, other.id))) === null)
-        names.push(other);
-    }
-    const { lineage, recoveryStamp: stamp } = context.machine;
+    const own = cursor.timeline;
+    const names = [...(isOvertaken ? [own] : []), ...all.filter((one) => isNewer(one, own))];
+    const stamp = context.machine.recoveryStamp;
     const evidence = { highestRevision: 0, needsAllMembers: false, stamp };
     let isFound = false;
     for (const timeline of yield* readTimelines(context, names)) {
+      const isConcurrent = timeline.id !== own.id && (yield* this.#ranBeside(cursor, timeline));
+      // If the cluster has gone back in time for another reason, the gap must cover this timeline too.
+      if (isConcurrent && !isOvertaken) continue;
       const last = yield* lastPoint(context, timeline);
       evidence.highestRevision = Math.max(evidence.highestRevision, last?.revision ?? 0);
-      // A restore has another origin.
-      evidence.needsAllMembers ||=
-        timeline.id !== own.id && timeline.origin === formatId(BigInt(lineage.origin));
-      isFound ||= !this.#isDuringThisRun(last?.timeMs ?? timeline.createdMs ?? 0);
+      evidence.needsAllMembers ||= timeline.id !== own.id && !this.#isRestore(timeline);
+      isFound ||= !isConcurrent && !this.#isDuringThisRun(last?.timeMs ?? timeline.createdMs ?? 0);
     }
     if (isFound) this.#evidence = evidence;
+  }
+
+  /**
+   * Records the timelines that began during this run. The leader does that only once a minute, and the next
+   * run could not tell them from an undone recovery. Call this only while the cluster has a leader.
+   */
+  *recordOverlaps(all: readonly TimelineName[]): Steps {
+    const context = this.#context;
+    const own = all.find(({ id }) => id === formatId(context.machine.archive.timelineId));
+    if (own === undefined) return;
+    const newer = all.filter((one) => isNewer(one, own));
+    for (const { id, createdMs } of yield* readTimelines(context, newer)) {
+      if (this.#isDuringThisRun(createdMs ?? 0))
+        yield* createRecord(context, overlapName(own, id), {});
+    }
   }
 
   *startIfDue(): Steps {
@@ -92,6 +112,18 @@ export class LateRecovery {
         ? 'new writes skip the lost revisions; if clients have written since the start, restart those that watch or hold locks'
         : `${REUSED_REVISIONS_WARNING}; restart all clients that watch or hold locks`,
     });
+  }
+
+  /** Whether this cluster was still serving when `other` began. */
+  *#ranBeside({ timeline: own, tail }: OwnTimeline, other: Timeline): Steps<boolean> {
+    // A restore records where this timeline ended. A forced start records only what its member had.
+    const endIndex = this.#isRestore(other) ? other.supersedes?.[own.id] : undefined;
+    if (endIndex !== undefined && tail.index > endIndex) return true;
+    return (yield* readObject(this.#context, overlapName(own, other.id))) !== null;
+  }
+
+  #isRestore({ origin }: Timeline): boolean {
+    return origin !== formatId(BigInt(this.#context.machine.lineage.origin));
   }
 
   #isDuringThisRun(timeMs: number): boolean {

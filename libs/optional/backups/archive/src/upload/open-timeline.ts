@@ -170,7 +170,7 @@ export function* openTimeline(
   yield* catchUp(context);
   const isOvertaken = cursor.isForked || !(yield* isInLog(context, cursor.tail));
   // This comes first, because a new timeline hides the evidence from the next leader.
-  yield* recovery.examine(cursor.timeline, yield* listTimelines(context), isOvertaken);
+  yield* recovery.examine(cursor, yield* listTimelines(context), isOvertaken);
   yield* recovery.startIfDue();
   if (!isOvertaken) return cursor;
   probe.log('warn', 'the archive holds changes that this cluster lacks; starting a new timeline', {

@@ -64,7 +64,14 @@ export interface UploaderPorts {
   /** Not called before the first poll. */
   replica(): Pick<
     ReplicaView,
-    'clusterId' | 'isLeader' | 'term' | 'propose' | 'linearizableRead' | 'after' | 'isConnected'
+    | 'clusterId'
+    | 'isLeader'
+    | 'leaderId'
+    | 'term'
+    | 'propose'
+    | 'linearizableRead'
+    | 'after'
+    | 'isConnected'
   >;
   readonly clock: Clock;
   readonly probe: Probe;

@@ -102,6 +102,8 @@ function attachContinuousBackup(
   const appliedIndex = (): number => replica.machine.appliedIndex;
   void new KeyCheck(config.backupKeyFile, { store, probe, appliedIndex }).follow(jobs.stopped);
   const notUploaded = 'shutting down before all changes were backed up';
+  const notChecked = 'shutting down before the backup was checked for new timelines';
+  let checked = Promise.resolve(true);
   return {
     archiveBrowser: new ArchiveBrowser(jobs, () => formatId(replica.machine.archive.timelineId)),
     collectMetrics: () => uploader.report(),
@@ -111,8 +113,10 @@ function attachContinuousBackup(
     beginShutdown: () => {
       jobs.stop();
       uploader.beginShutdown();
+      checked = within(UPLOAD_MS, probe, notChecked, (done) => uploader.checkTimelines(done));
     },
-    drained: () => within(UPLOAD_MS, probe, notUploaded, (done) => uploader.flush(done)),
+    drained: () =>
+      Promise.all([checked, within(UPLOAD_MS, probe, notUploaded, (done) => uploader.flush(done))]),
     stopped: () => store.close(),
   };
 }
