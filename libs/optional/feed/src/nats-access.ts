@@ -13,16 +13,19 @@ import { defaultCertificates, readPemFile } from '@conclave/sockets';
 import type { FeedOptions } from './options.js';
 
 /** Throws if a file cannot be read. */
-export function accessOptions(options: FeedOptions): NodeConnectionOptions {
+export function accessOptions(options: FeedOptions, handshakeFirst = false): NodeConnectionOptions {
   const auth = authenticator(options);
   const isSecure =
+    handshakeFirst ||
     options.caFile !== '' ||
     options.certFile !== '' ||
     options.servers.some((server) => server.startsWith('tls://'));
   return {
     servers: [...options.servers],
     ...(auth === null ? {} : { authenticator: auth }),
-    ...(isSecure ? { tls: tlsOptions(options) } : {}),
+    ...(isSecure
+      ? { tls: { ...tlsOptions(options), ...(handshakeFirst && { handshakeFirst }) } }
+      : {}),
   };
 }
 

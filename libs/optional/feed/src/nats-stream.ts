@@ -17,13 +17,7 @@ import {
   jetstream,
   jetstreamManager,
 } from '@nats-io/jetstream';
-import {
-  type NatsConnection,
-  type Subscription,
-  connect,
-  millis,
-  nanos,
-} from '@nats-io/transport-node';
+import { type NatsConnection, type Subscription, millis, nanos } from '@nats-io/transport-node';
 import { FeedError, asFeedError } from './feed-status.js';
 import {
   type FeedPosition,
@@ -32,10 +26,12 @@ import {
   type HeaderReader,
   readPosition,
 } from './message.js';
-import { accessOptions, hasDefaultToken } from './nats-access.js';
+import { hasDefaultToken } from './nats-access.js';
+import { type Connected, connectToNats } from './nats-connect.js';
 import { NatsPipeline } from './nats-pipeline.js';
 import type { FeedOptions } from './options.js';
 import type { StreamTail } from './publish-session.js';
+import { type StreamScope, encodeScope, mayBeSameStream } from './stream-scope.js';
 import { GAP_TOKEN, STATE_TOKEN, unescapeKey } from './subject.js';
 
 export interface NatsEvents {
@@ -92,18 +88,22 @@ function refused(text: string): FeedError {
 }
 
 /** The client discards TLS and network errors while it reconnects, so this dials each server once. */
-async function connectionErrors(options: FeedOptions): Promise<string> {
+async function dialEach(options: FeedOptions): Promise<{ errors: string; working: Connected[] }> {
   const once = { timeout: CONNECTION.timeout, reconnect: false, ignoreClusterUpdates: true };
-  const results = await Promise.allSettled(
+  const errors = new Set<string>();
+  const working: Connected[] = [];
+  await Promise.all(
     options.servers.map(async (server) => {
-      const nc = await connect({ ...once, ...accessOptions(options), servers: server });
-      await nc.close();
+      try {
+        const connected = await connectToNats(options, { ...once, servers: server });
+        working.push(connected);
+        await connected.nc.close();
+      } catch (error) {
+        errors.add(asFeedError(error).message);
+      }
     }),
   );
-  const errors = results.flatMap((one) =>
-    one.status === 'rejected' ? asFeedError(one.reason).message : [],
-  );
-  return [...new Set(errors)].join('; ');
+  return { errors: [...errors].sort().join('; '), working };
 }
 
 export class NatsStream {
@@ -116,7 +116,7 @@ export class NatsStream {
 
   private constructor(
     options: FeedOptions,
-    nc: NatsConnection,
+    { nc, isHandshakeFirst }: Connected,
     jsm: JetStreamManager,
     timeoutMs: number,
     events: NatsEvents,
@@ -126,7 +126,7 @@ export class NatsStream {
     this.#jsm = jsm;
     this.pipeline = new NatsPipeline(nc, options.stream, timeoutMs);
     this.#js = jetstream(nc, { timeout: REQUEST_TIMEOUT_MS });
-    this.#listen(events).catch((error: unknown) => events.closed(String(error)));
+    this.#listen(events, isHandshakeFirst).catch((error: unknown) => events.closed(String(error)));
     void nc.closed().then((error) => {
       events.closed(error instanceof Error ? error.message : 'the connection was closed');
     });
@@ -139,14 +139,15 @@ export class NatsStream {
     timeoutMs: number,
     events: NatsEvents,
   ): Promise<NatsStream> {
-    const nc = await connect({ ...CONNECTION, name, ...accessOptions(options) });
+    const connected = await connectToNats(options, { ...CONNECTION, name });
+    const { nc } = connected;
     const jsm = await jetstreamManager(nc, { timeout: REQUEST_TIMEOUT_MS, checkAPI: false });
-    const stream = new NatsStream(options, nc, jsm, timeoutMs, events);
+    const stream = new NatsStream(options, connected, jsm, timeoutMs, events);
     events.connected(nc.getServer(), hasDefaultToken(options));
     return stream;
   }
 
-  async #listen(events: NatsEvents): Promise<void> {
+  async #listen(events: NatsEvents, isHandshakeFirst: boolean): Promise<void> {
     let attempts = 0;
     let nextDiagnosisMs = 0;
     for await (const { type } of this.#nc.status()) {
@@ -160,8 +161,11 @@ export class NatsStream {
         performance.now() >= nextDiagnosisMs
       ) {
         nextDiagnosisMs = performance.now() + DIAGNOSIS_INTERVAL_MS;
-        void connectionErrors(this.#options).then((text) => {
-          if (text !== '' && attempts > 0 && !this.#nc.isClosed()) events.rejected(text);
+        void dialEach(this.#options).then(async ({ errors, working }) => {
+          if (attempts === 0 || this.#nc.isClosed()) return;
+          // The servers have changed `handshake_first`, which requires a new connection.
+          if (working.some((one) => one.isHandshakeFirst !== isHandshakeFirst)) await this.close();
+          else if (errors !== '') events.rejected(errors);
         });
       }
     }
@@ -172,16 +176,21 @@ export class NatsStream {
     return `_INBOX.conclave-feed.${this.#options.stream}`;
   }
 
-  /** Responds to `hasOtherPublisher` on other connections, whenever `confirmClaim` succeeds. */
+  get #scope(): StreamScope {
+    return { prefix: this.#options.prefix, domain: this.#nc.info?.domain ?? '' };
+  }
+
+  /** Responds to `findOtherPublisher` for the same stream, whenever `confirmClaim` succeeds. */
   announcePublisher(confirmClaim: () => Promise<unknown>): void {
     this.withdrawPublisher();
     let isConfirming = false;
     this.#presence = this.#nc.subscribe(this.#presenceSubject, {
       callback: (error, request) => {
-        if (error !== null || isConfirming) return;
+        if (error !== null || isConfirming || !mayBeSameStream(this.#scope, request.string()))
+          return;
         isConfirming = true;
         void confirmClaim()
-          .then(() => request.respond())
+          .then(() => request.respond(encodeScope(this.#scope)))
           .catch(() => undefined)
           .finally(() => (isConfirming = false));
       },
@@ -193,12 +202,17 @@ export class NatsStream {
     this.#presence = null;
   }
 
-  /** False does not prove that there is none. */
-  async hasOtherPublisher(): Promise<boolean> {
+  /**
+   * `none` proves nothing. The result is `unidentified` if a publisher of 0.3.0 has responded, whose stream
+   * may be in another domain.
+   */
+  async findOtherPublisher(): Promise<'none' | 'found' | 'unidentified'> {
     this.withdrawPublisher();
-    return this.#nc.request(this.#presenceSubject, '', { timeout: PRESENCE_TIMEOUT_MS }).then(
-      () => true,
-      () => false,
+    const scope = this.#scope;
+    const options = { timeout: PRESENCE_TIMEOUT_MS };
+    return this.#nc.request(this.#presenceSubject, encodeScope(scope), options).then(
+      ({ data }) => (data.length === 0 && scope.domain !== '' ? 'unidentified' : 'found'),
+      () => 'none',
     );
   }
 

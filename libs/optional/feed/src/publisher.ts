@@ -34,6 +34,7 @@ import {
   foreignStream,
   recordOf,
   siteOf,
+  siteOfMessage,
 } from './stream-ownership.js';
 
 export interface FeedPorts {
@@ -127,7 +128,7 @@ export class Publisher {
     const { nats, store, probe, lineage, idSuffix } = this.#ports;
     const facts = await this.#readOwnership();
     checkRecord(facts);
-    if (await nats.hasOtherPublisher()) {
+    if (await this.#hasOtherPublisher()) {
       // Without the record, this cluster would take the stream when the other one restarts.
       await store.writeOwner(OTHER_OWNER);
       throw foreignStream(facts, 'it was found publishing');
@@ -162,6 +163,15 @@ export class Publisher {
     });
     this.#session = new PublishSession(options, tail, storeRevision, this.#sessionPorts());
     this.#session.start();
+  }
+
+  async #hasOtherPublisher(): Promise<boolean> {
+    const { nats } = this.#ports;
+    const result = await nats.findOtherPublisher();
+    if (result !== 'unidentified') return result === 'found';
+    // A publisher of this stream would have written its last message.
+    const last = await nats.lastMessage(await nats.inspect(true));
+    return last !== null && ![this.#site, ''].includes(siteOfMessage(last));
   }
 
   async #readTail(facts: OwnershipFacts, stream: StreamFacts): Promise<[StreamTail, number]> {

@@ -49,6 +49,11 @@ export function siteOf(members: readonly OwnerMember[]): string {
   return createHash('sha256').update(urls.join()).digest('hex').slice(0, 12);
 }
 
+/** Empty if a release before 0.3.0 wrote the message. */
+export function siteOfMessage({ header }: LastMessage): string {
+  return header(Header.SOURCE).split('/')[0] ?? '';
+}
+
 export function foreignStream({ stream, members }: OwnershipFacts, evidence: string): FeedError {
   return new FeedError(
     'foreign',
@@ -70,10 +75,10 @@ export function checkRecord(facts: OwnershipFacts): void {
 }
 
 /** Unless the record names this cluster, the last message is the only evidence. */
-export function checkLastMessage(facts: OwnershipFacts, { position, header }: LastMessage): void {
+export function checkLastMessage(facts: OwnershipFacts, last: LastMessage): void {
   if (facts.record !== null && !isCopyOf(facts.members, facts.record)) return;
-  const [site] = header(Header.SOURCE).split('/');
-  if (site === siteOf(facts.members)) return;
+  if (siteOfMessage(last) === siteOf(facts.members)) return;
+  const { position } = last;
   if (position.cluster !== facts.cluster)
     throw foreignStream(facts, `its ID is ${position.cluster}`);
   if (facts.record !== null || facts.lineage?.isFromOriginal(position.revision))
