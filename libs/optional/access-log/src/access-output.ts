@@ -17,11 +17,15 @@ const WRITE_INTERVAL_MS = 10;
 export function paced(file: SinkFile): SinkFile {
   return {
     prefix: (level) => file.prefix?.(level) ?? '',
-    write: (bytes, done) =>
-      file.write(bytes, (error, written) => {
-        if (written === bytes.length) setTimeout(done, WRITE_INTERVAL_MS, error, written);
-        else done(error, written);
-      }),
+    write: (bytes, done, repeat) =>
+      file.write(
+        bytes,
+        (error, written) => {
+          if (written === bytes.length) setTimeout(done, WRITE_INTERVAL_MS, error, written);
+          else done(error, written);
+        },
+        repeat,
+      ),
     writeSync: (bytes) => file.writeSync(bytes),
     close: () => file.close(),
   };

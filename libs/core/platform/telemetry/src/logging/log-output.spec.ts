@@ -1,4 +1,12 @@
-import { mkdtempSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -71,6 +79,37 @@ describe('rotation', () => {
     await write(file, 'three\n');
     file.close();
     expect(readFileSync(name, 'utf8')).toBe('three\n');
+  });
+
+  test('repeats a line that reached a renamed file just before its deletion', async () => {
+    const [name, renamed] = [join(folder, 'a.log'), join(folder, 'a.log.1')];
+    const file = new RotatingFile(name, NO_ROTATION);
+    // The rest of a line always goes to the open file, like a write that races with the rename.
+    await write(file, 'one');
+    renameSync(name, renamed);
+    const rewritten = new Promise<void>((resolve) => {
+      const sink = new LogSink(
+        {
+          write: (bytes, done, repeat) =>
+            file.write(
+              bytes,
+              (error, written) => {
+                done(error, written);
+                if (existsSync(renamed)) rmSync(renamed);
+                else resolve();
+              },
+              repeat,
+            ),
+          writeSync: (bytes) => file.writeSync(bytes),
+          close: () => file.close(),
+        },
+        () => undefined,
+      );
+      sink.line('two\n');
+    });
+    await rewritten;
+    file.close();
+    expect(readFileSync(name, 'utf8')).toBe('two\n');
   });
 
   test('fails a write that would be lost in a deleted directory', async () => {

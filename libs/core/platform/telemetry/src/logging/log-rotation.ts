@@ -3,7 +3,9 @@
  * renamed to a name such as `etcd-2026-01-31T08-30-00.000.log`, and old files are compressed or
  * deleted. A failure never stops the process: the work is retried at the next rotation.
  *
- * If another program renames or deletes the file, as logrotate does, the next write creates it again.
+ * If another program renames or deletes the file, as logrotate does, the next write creates it again. A write
+ * that races with the rename can reach the old file after it was compressed. If that file is deleted soon
+ * afterwards, the lines are therefore written again, although the compressed file may have them too.
  */
 import {
   close,
@@ -41,6 +43,8 @@ const MIB = 1024 * 1024;
 const MIB_DEFAULT = 100;
 const DAY_MS = 86_400_000;
 const NEW_LINE = 0x0a;
+/** A compressor that still runs this long after a write had not reached the end of the file. */
+const DELETION_WAIT_MS = 1_000;
 
 /** A file that only other programs rotate. */
 export const NO_ROTATION: LogRotation = Object.freeze({
@@ -91,6 +95,7 @@ export class RotatingFile implements SinkFile {
   #inode: number | null;
   /** The file is rotated only at a line boundary. */
   #isAtLineStart = true;
+  #isClosed = false;
   /** Serializes the compression and deletion of old files. */
   #cleanedUp: Promise<void>;
 
@@ -115,11 +120,16 @@ export class RotatingFile implements SinkFile {
   write(
     bytes: Uint8Array,
     done: (error: NodeJS.ErrnoException | null, written: number) => void,
+    repeat?: (bytes: Uint8Array) => void,
   ): void {
     const append = (): void =>
       write(this.#fd, bytes, 0, bytes.length, null, (error, written) => {
         this.#wrote(bytes, written);
-        done(error, written);
+        if (error !== null || this.#inode === null) return done(error, written);
+        this.#isAtPath((isAtPath) => {
+          if (!isAtPath) this.#ifDeletedSoon(() => repeat?.(bytes.subarray(0, written)));
+          done(null, written);
+        });
       });
     if (!this.#isAtLineStart || this.#inode === null) return append();
     this.#follow((isDeleted) => {
@@ -130,11 +140,25 @@ export class RotatingFile implements SinkFile {
     });
   }
 
-  /** Reopens the path if it no longer names the open file. `isDeleted`: no name leads to that file. */
+  #isAtPath(done: (isAtPath: boolean) => void): void {
+    stat(this.#path, (error, stats) => done(error === null && stats.ino === this.#inode));
+  }
+
+  #ifDeletedSoon(task: () => void): void {
+    const fd = this.#fd;
+    const check = (): void => fstat(fd, (_error, stats) => stats?.nlink === 0 && task());
+    setTimeout(() => this.#isClosed || check(), DELETION_WAIT_MS).unref();
+  }
+
+  /** Reopens the path if it no longer names the open file. `isDeleted`: that failed, and the file is gone. */
   #follow(done: (isDeleted: boolean) => void): void {
-    stat(this.#path, (error, stats) => {
-      if (error === null && stats.ino === this.#inode) return done(false);
-      this.#reopen(() => fstat(this.#fd, (_error, own) => done(own?.nlink === 0)));
+    this.#isAtPath((isAtPath) => {
+      if (isAtPath) return done(false);
+      const fd = this.#fd;
+      this.#reopen(() => {
+        if (this.#fd !== fd) return done(false);
+        fstat(fd, (_error, own) => done(own?.nlink === 0));
+      });
     });
   }
 
@@ -142,7 +166,8 @@ export class RotatingFile implements SinkFile {
   #reopen(done: () => void): void {
     open(this.#path, 'a', 0o600, (error, fd) => {
       if (error !== null) return done();
-      close(this.#fd, () => undefined);
+      // `#ifDeletedSoon` may still need the old descriptor.
+      setTimeout(close, 2 * DELETION_WAIT_MS, this.#fd, () => undefined).unref();
       this.#fd = fd;
       fstat(fd, (_error, stats) => {
         this.#inode = stats?.ino ?? null;
@@ -160,6 +185,7 @@ export class RotatingFile implements SinkFile {
   }
 
   close(): void {
+    this.#isClosed = true;
     closeSync(this.#fd);
   }
 

@@ -12,9 +12,11 @@ import type { LogLevel } from '@conclave/base';
 export interface SinkFile {
   /** Returns a prefix for lines of this level. */
   prefix?(level: LogLevel): string;
+  /** `repeat` receives the written bytes later if they may have been lost. */
   write(
     bytes: Uint8Array,
     done: (error: NodeJS.ErrnoException | null, written: number) => void,
+    repeat?: (bytes: Uint8Array) => void,
   ): void;
   writeSync(bytes: Uint8Array): number;
   close(): void;
@@ -100,7 +102,7 @@ export class LogSink {
   }
 
   #write(batch: Batch, retryMs: number): void {
-    this.#file.write(batch.bytes, (error, written) => {
+    const done = (error: NodeJS.ErrnoException | null, written: number): void => {
       if (error?.code === 'EAGAIN' || error?.code === 'EINTR') {
         setTimeout(() => this.#write(batch, RETRY_MS), retryMs).unref();
         return;
@@ -116,7 +118,13 @@ export class LogSink {
       }
       this.#batch = null;
       this.#writeNext();
-    });
+    };
+    this.#file.write(batch.bytes, done, (bytes) => this.#repeat(bytes));
+  }
+
+  #repeat(bytes: Uint8Array): void {
+    for (const line of Buffer.from(bytes).toString().split('\n').slice(0, -1))
+      this.line(`${line}\n`);
   }
 
   #lose(lines: number): void {
