@@ -177,7 +177,9 @@ export class NatsStream {
   }
 
   get #scope(): StreamScope {
-    return { prefix: this.#options.prefix, domain: this.#nc.info?.domain ?? '' };
+    // The client's type lacks this field of the server's greeting.
+    const info = this.#nc.info as { readonly domain?: string } | undefined;
+    return { prefix: this.#options.prefix, domain: info?.domain ?? '' };
   }
 
   /** Responds to `findOtherPublisher` for the same stream, whenever `confirmClaim` succeeds. */

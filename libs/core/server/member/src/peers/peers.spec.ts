@@ -60,6 +60,7 @@ class Fixture {
           setPeer() {},
           removePeer() {},
           send() {},
+          roundTripMs: () => 0,
           channel: () => null,
           openSnapshot: () => fail('unexpected outgoing snapshot'),
           changed() {},
