@@ -14,8 +14,9 @@ export function stopSignals(): NodeJS.Signals[] {
 }
 
 /**
- * A server ignores SIGHUP whenever it may run under `nohup`. A command does so only if it also has a controlling
- * terminal and writes to no pipe, so that a supervisor can still stop it, and a pipeline ends with its terminal.
+ * A server ignores SIGHUP whenever it may run under `nohup`. A command does so only if it also has a
+ * controlling terminal and writes to no pipe, so that a supervisor can still stop it, and a pipeline ends
+ * with its terminal.
  */
 export function ignoreHangUpIfDetached(kind: 'server' | 'command'): void {
   if (kind === 'command' && (!writesToFile() || !hasControllingTerminal())) return;

@@ -8,7 +8,7 @@ const READS_MAX = 65_536;
 const BATCHES_MAX = 64;
 /** etcd's retry interval for ReadIndex. */
 const RETRY_MS = 500;
-/** A retry discards the earlier request, so it must wait for the round trips to the leader and to a quorum. */
+/** A retry discards the earlier request, which needs a round trip to the leader and one to a quorum. */
 const RETRY_ROUND_TRIPS = 2;
 
 interface PendingRead {
