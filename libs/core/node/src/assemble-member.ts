@@ -138,7 +138,7 @@ function sha256(): Sha256 {
 /** The client side of a member: gRPC, health and metrics, and the endpoints of optional features. */
 export function createClientEndpoints(parts: MemberParts): ClientEndpoints {
   const { config, telemetry, tracer, clientTls, member, view, exposition } = parts;
-  const recovery = recoveryPage(() => recoveryStatus(config.name, member, 'client'));
+  const recovery = recoveryPage(() => recoveryStatus(config, member, 'client'));
   const optional = parts.attachments.flatMap(({ endpoints = [] }) => endpoints);
   return new ClientEndpoints(
     {
@@ -178,7 +178,7 @@ export async function checkPortsFree(config: NodeConfig, tls: Tls | null): Promi
 export function memberPeerServer(parts: MemberParts): PeerServer {
   const { config, opened, member, network, view } = parts;
   const { replica } = member;
-  const recovery = recoveryPage(() => recoveryStatus(config.name, member, 'peer'));
+  const recovery = recoveryPage(() => recoveryStatus(config, member, 'peer'));
   const etcdRoutes = peerHttp(
     () => opened.clusterId,
     () => opened.machine,

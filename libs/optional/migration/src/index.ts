@@ -11,9 +11,11 @@ export {
 } from './restore/new-member.js';
 export {
   type RestoreOptions,
+  openBackupFile,
   rejectNewerBackup,
   restoreSnapshot,
 } from './restore/restore-snapshot.js';
+export { type StagedPoint, restoreStagedPoint } from './restore/staged-point.js';
 export { needsConversion } from './restore/restored-directory.js';
 
 export { RowWriter, writeOps } from './restore/state-rows.js';

@@ -66,6 +66,8 @@ export function memoryStartupDisk(
         else home().peerFiles.replaceSync(FORCE_RECORD, encodeUtf8(text));
       },
     },
+    request: { read: () => null, remove: () => undefined },
+    copyAside: (_requestMs, done) => done(),
     restore: (_identity, _known, _point, done) => unsupported(done),
     joinRecord: { read: () => null, write: () => undefined },
     moveAside: (_cause, done) => unsupported(done),

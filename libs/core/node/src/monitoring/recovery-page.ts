@@ -11,6 +11,8 @@ import {
   encodeJoinMessage,
 } from '@conclave/member';
 import type { Http1Handler } from '@conclave/sockets';
+import { AlarmType } from '@conclave/wire';
+import type { NodeConfig } from '../config/node-config.js';
 
 /** Returns a function that serves the page, or returns false for any other request. */
 export function recoveryPage(
@@ -26,7 +28,7 @@ export function recoveryPage(
 
 /** With authentication, anonymous clients receive no addresses or paths. Peers already have them. */
 export function recoveryStatus(
-  name: string,
+  { name, autoJoin }: Pick<NodeConfig, 'name' | 'autoJoin'>,
   { replica, watermarks, peerScheme, opened: { log, home } }: Member,
   port: 'client' | 'peer',
 ): RecoveryStatus {
@@ -52,6 +54,10 @@ export function recoveryStatus(
       peerURLs: isWithheld ? [] : member.peerURLs,
       clientURLs: isWithheld ? [] : member.clientURLs,
     })),
+    corrupt: machine.alarms
+      .filter(({ alarm }) => alarm === AlarmType.CORRUPT)
+      .map((alarm) => alarm.memberId),
+    autoJoins: autoJoin !== null,
     tlsObstacle: peerScheme.obstacle ?? undefined,
     hasForceRecord: existsSync(join(home.path, 'member', FORCE_RECORD)),
   };

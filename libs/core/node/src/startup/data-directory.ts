@@ -15,7 +15,9 @@ import {
   MemberDirectory,
   MixedDirectory,
   NODE_FS,
+  RequestFiles,
   checkDataDirectory,
+  copyMemberAside,
   lockHolder,
   moveMemberAside,
   readMemberLayout,
@@ -32,6 +34,7 @@ export class DataDirectory implements StartupDisk {
   readonly #features: StartupFeatures;
   readonly #isDryRun: boolean;
   readonly #path: string;
+  readonly request: RequestFiles;
   #home: MemberDirectory | null = null;
   #mixed: MixedInspection | null = null;
 
@@ -40,6 +43,7 @@ export class DataDirectory implements StartupDisk {
     this.#features = features;
     this.#isDryRun = isDryRun;
     this.#path = path.resolve(context.config.dataDir);
+    this.request = new RequestFiles(this.#path);
   }
 
   get home(): MemberDirectory {
@@ -64,11 +68,14 @@ export class DataDirectory implements StartupDisk {
   readonly inspect: StartupDisk['inspect'] = (done) => settle(this.#inspect(), done);
   readonly read: StartupDisk['read'] = (done) =>
     settle(readDirectory(this.#path, this.#scratch), done);
-  readonly open: StartupDisk['open'] = (bootstrap, done) => settle(this.#open(bootstrap), done);
+  readonly open: StartupDisk['open'] = (bootstrap, done, skipEntry = '') =>
+    settle(this.#open(bootstrap, skipEntry), done);
   readonly unmix: StartupDisk['unmix'] = (done) =>
     settle(this.#mixed?.recover(this.home, timestamp()) ?? Promise.resolve(), done);
   readonly moveAside: StartupDisk['moveAside'] = (cause, done) =>
     settle(this.#moveAside(cause), done);
+  readonly copyAside: StartupDisk['copyAside'] = (requestMs, done) =>
+    settle(this.#copyAside(requestMs), done);
 
   readonly convert: StartupDisk['convert'] = (done) =>
     settle(this.#features.etcdData.convert(this.#context.config, this.#context.telemetry), done);
@@ -113,7 +120,7 @@ export class DataDirectory implements StartupDisk {
     const etcd = refuseEtcdData(config);
     if (etcd !== null) return etcd;
     if (this.#isDryRun) checkDataDirectory(this.#path);
-    else await this.#lock();
+    else if (this.#home === null) await this.#lock();
     const layout = readMemberLayout(this.#path, config.walDir && path.resolve(config.walDir));
     if (layout === null) return { type: 'empty' };
     const isInUse = this.#isDryRun && lockHolder(this.#inMember('')) !== null;
@@ -135,7 +142,10 @@ export class DataDirectory implements StartupDisk {
     return home;
   }
 
-  async #open(bootstrap: Parameters<StartupDisk['open']>[0]): Promise<OpenedMember> {
+  async #open(
+    bootstrap: Parameters<StartupDisk['open']>[0],
+    skipEntry: string,
+  ): Promise<OpenedMember> {
     const { config, telemetry: probe, hooks } = this.#context;
     const options = {
       logSegmentBytes: config.logSegmentBytes,
@@ -147,7 +157,7 @@ export class DataDirectory implements StartupDisk {
       },
       featureSupported: hooks.featureSupported,
       ...(config.auth.token.type === 'simple' ? { tokenTtlMs: config.auth.token.ttlMs } : {}),
-      skipEntry: config.skipEntry,
+      skipEntry,
     };
     const home = await this.#load();
     const ports = {
@@ -165,14 +175,26 @@ export class DataDirectory implements StartupDisk {
 
   async #moveAside(cause: string): Promise<void> {
     await this.unlock();
-    this.#context.telemetry.log('warn', 'moved the unusable data aside', {
-      path: await moveMemberAside(this.#path, `${cause}-${timestamp()}`),
+    const isRequested = cause === 'saved';
+    const walDir = isRequested ? this.#context.config.walDir : null;
+    const saved = await moveMemberAside(this.#path, `${cause}-${timestamp()}`, walDir);
+    this.#logSaved(`moved the ${isRequested ? 'previous' : 'unusable'} data aside`, saved);
+    await this.#lock();
+  }
+
+  async #copyAside(requestMs: number): Promise<void> {
+    const saved = copyMemberAside(this.#path, `saved-${timestamp(requestMs)}`);
+    this.#logSaved('copied the data before the recovery', saved);
+  }
+
+  #logSaved(message: string, directory: string): void {
+    this.#context.telemetry.log('warn', message, {
+      path: directory,
       advice: 'the member never deletes this directory; delete it when you no longer need it',
     });
-    await this.#lock();
   }
 }
 
-function timestamp(): string {
-  return new Date().toISOString().replace(/[-:.]/g, '');
+function timestamp(ms = Date.now()): string {
+  return new Date(ms).toISOString().replace(/[-:.]/g, '');
 }

@@ -22,7 +22,8 @@ export {
 export { MixedDirectory } from './member/mixed-directory.js';
 export { type StateVersion, stateVersions, withStateCopy } from './member/state-versions.js';
 export { lockHolder } from './member/directory-lock.js';
-export { moveMemberAside } from './member/move-aside.js';
+export { copyMemberAside, moveMemberAside } from './member/move-aside.js';
+export { RequestFiles } from './member/request-files.js';
 export {
   clusterId,
   memberId,

@@ -12,6 +12,18 @@ export {
 export { type Contents, type LogScan, readContents } from './startup/contents.js';
 export { decideStart } from './startup/decide.js';
 export { FORCE_RECORD } from './startup/decide-force.js';
+export { createdWith } from './startup/decide-restore.js';
+export {
+  REQUEST_FILE,
+  RISKS,
+  type RecoveryAction,
+  type RecoveryRequest,
+  type RestorePoint,
+  type Risk,
+  type SeenData,
+  decodeRecoveryRequest,
+  encodeRecoveryRequest,
+} from './startup/recovery-request.js';
 export type {
   BackupFacts,
   ConfiguredMember,

@@ -42,6 +42,10 @@ export interface DataSummary {
   readonly hasForceRecord: boolean;
   /** The peers with which a running member has found a fork. Earlier releases omit it. */
   readonly forkedPeers?: readonly bigint[] | undefined;
+  /** The members with a CORRUPT alarm. Only a running member of 0.4.0 or later reports them. */
+  readonly corrupt?: readonly bigint[] | undefined;
+  /** Whether a running member has `--auto-join`. Earlier releases omit it. */
+  readonly autoJoins?: boolean | undefined;
   /** The `PeerScheme.obstacle` of a running member. */
   readonly tlsObstacle?: string | undefined;
   /** The index that each peer has acknowledged to this member. A shorter log was rolled back. */
@@ -84,6 +88,8 @@ const SCHEMA = union<RecoveryStatus>({
     hasForceRecord: flag,
     forkedPeers: optional(list(id)),
     acknowledged: optional(list(object<{ id: bigint; index: Index }>({ id, index: count }))),
+    corrupt: optional(list(id)),
+    autoJoins: optional(flag),
     isForcing: optional(flag),
     tlsObstacle: optional(text),
     ...START,

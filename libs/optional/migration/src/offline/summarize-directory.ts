@@ -25,6 +25,7 @@ export async function summarizeDirectory(directory: string): Promise<DirectorySu
     const file = path.join(dataDir, 'member', name);
     return fs.existsSync(file) ? fs.readFileSync(file) : null;
   };
+  const record = readJoinRecord({ read: () => read('join') });
   return {
     ...identity,
     ...contents,
@@ -32,6 +33,8 @@ export async function summarizeDirectory(directory: string): Promise<DirectorySu
     commitIndex: committed.index,
     hasForceRecord,
     acknowledged: readAcknowledged((name) => read(`peers/${name}`)),
-    isUnusable: Boolean(readJoinRecord({ read: () => read('join') })?.unusable),
+    isUnusable: Boolean(record?.unusable),
+    // A member that has enabled automatic joining since its first start has no record of that.
+    autoJoins: record?.decision || record?.promotes ? true : undefined,
   };
 }

@@ -34,9 +34,14 @@ export function restoreSnapshot(
   options: RestoreOptions,
   bar: ProgressReporter,
 ): Promise<NewMemberReport> {
-  const open = async (): Promise<StateSource> =>
-    isDatabase(options.file) ? EtcdSnapshot.open(options, bar) : BackupState.open(options);
-  return createRestoredMember(options, open, bar);
+  return createRestoredMember(options, () => openBackupFile(options, bar), bar);
+}
+
+export async function openBackupFile(
+  options: BackupOptions,
+  bar: ProgressReporter,
+): Promise<StateSource> {
+  return isDatabase(options.file) ? EtcdSnapshot.open(options, bar) : BackupState.open(options);
 }
 
 /**

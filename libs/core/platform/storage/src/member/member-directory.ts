@@ -14,6 +14,7 @@
  *     member/trail       the audit log, with trail.old; optional
  *     member/stopped-<n>      the commit index at a clean shutdown; see mixed-directory.ts
  *     member/snap/       see etcd-guard.ts
+ *     recovery-*         see request-files.ts
  *     restoring/         an unfinished restore, which prevents the member from starting
  */
 import * as fs from 'node:fs';

@@ -9,8 +9,8 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import type { BlobStore } from '@conclave/base';
+import { cloneFiles } from '../files/clone-files.js';
 import { NODE_FS, syncDirectorySync } from '../files/file-system.js';
-import { makeDirectory } from '../files/make-directory.js';
 import { defaultLogDirectory } from '../log/log-directory.js';
 import { encodeCurrent } from './member-files.js';
 import type { MemberLayout } from './member-layout.js';
@@ -69,15 +69,16 @@ export class MixedDirectory {
    */
   preserve(suffix: string): string {
     const target = `${this.member}.${suffix}`;
-    cloneFiles(this.member, target, (name) => name === 'identity' || name === 'current');
+    cloneFiles(this.member, target, IMMUTABLE, (name) => name === 'identity' || name === 'current');
     for (const { name } of numbered(this.member, 'state'))
-      cloneFiles(path.join(this.member, name), path.join(target, name));
+      cloneFiles(path.join(this.member, name), path.join(target, name), IMMUTABLE);
     const isDefault = this.layout.logDirectory === defaultLogDirectory(this.member);
     cloneFiles(
       this.layout.logDirectory,
       isDefault
         ? defaultLogDirectory(target)
         : path.join(this.layout.logDirectory, path.basename(target)),
+      IMMUTABLE,
     );
     return target;
   }
@@ -90,7 +91,7 @@ export class MixedDirectory {
   ): void {
     const staged = path.join(this.member, 'checkpoint-1');
     fs.rmSync(staged, { recursive: true, force: true });
-    cloneFiles(directory, staged, (name) => belongsTo(manifest, name));
+    cloneFiles(directory, staged, IMMUTABLE, (name) => belongsTo(manifest, name));
     fs.writeFileSync(path.join(staged, 'CURRENT'), `${manifest}\n`, { mode: 0o600, flush: true });
     syncDirectorySync(NODE_FS, staged);
     const numbers = ['state', 'incoming'].flatMap((kind) => numbered(this.member, kind));
@@ -98,40 +99,5 @@ export class MixedDirectory {
     fs.renameSync(staged, path.join(this.member, `state-${stateNumber}`));
     syncDirectorySync(NODE_FS, this.member);
     files.replaceSync('current', encodeCurrent({ stateNumber, firstSegment }));
-  }
-}
-
-/** Durably links or copies files to a new directory. Subdirectories are skipped. */
-function cloneFiles(
-  from: string,
-  to: string,
-  isWanted: (name: string) => boolean = () => true,
-): void {
-  makeDirectory(to);
-  for (const name of fs.readdirSync(from).filter(isWanted)) {
-    const [source, target] = [path.join(from, name), path.join(to, name)];
-    if (!fs.statSync(source).isFile()) continue;
-    if (!IMMUTABLE.test(name) || !tryLink(source, target)) {
-      fs.copyFileSync(source, target, fs.constants.COPYFILE_EXCL);
-    }
-    // `cp` does not sync the files that it writes.
-    const fd = fs.openSync(target, 'r+');
-    try {
-      fs.fsyncSync(fd);
-    } finally {
-      fs.closeSync(fd);
-    }
-  }
-  syncDirectorySync(NODE_FS, to);
-  syncDirectorySync(NODE_FS, path.dirname(to));
-}
-
-/** Fails across file systems, and on some that have no hard links. */
-function tryLink(source: string, target: string): boolean {
-  try {
-    fs.linkSync(source, target);
-    return true;
-  } catch {
-    return false;
   }
 }

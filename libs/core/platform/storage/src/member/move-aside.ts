@@ -1,25 +1,71 @@
 /** Preserves a member's data under another name, so that a new member can use the directory. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
+import { cloneFiles } from '../files/clone-files.js';
 import { NODE_FS, syncDirectorySync } from '../files/file-system.js';
-import { defaultLogDirectory, moveLog, recordedLogDirectory } from '../log/log-directory.js';
+import {
+  LOG_PATH_FILE,
+  defaultLogDirectory,
+  moveLog,
+  recordedLogDirectory,
+} from '../log/log-directory.js';
+import { storageError } from '../storage-error.js';
 import { DirectoryLock } from './directory-lock.js';
+
+/** RocksDB never modifies these. */
+const TABLE_FILE = /^\d+\.(sst|blob)$/;
 
 /**
  * Renames `member` to `member.SUFFIX`, and returns the new path. A log in its own directory moves
  * to a subdirectory of that name. Nothing leaves its file system, because either directory may be a
- * mount point. Throws `locked` if a process is using the data.
+ * mount point. `walDir` is `--wal-dir`, which finds the log if `member` is lost. Throws `locked` if a
+ * process is using the data.
  */
-export async function moveMemberAside(dataDirectory: string, suffix: string): Promise<string> {
+export async function moveMemberAside(
+  dataDirectory: string,
+  suffix: string,
+  walDir: string | null = null,
+): Promise<string> {
   const member = path.resolve(dataDirectory, 'member');
   const target = `${member}.${suffix}`;
   await (await DirectoryLock.take(member)).release();
   // The log moves first, because only `member` records where it is.
-  const log = separateLogDirectory(member);
+  const log = separateLogDirectory(member) ?? walDir;
   if (log !== null) moveLog(log, path.join(log, path.basename(target)));
   fs.renameSync(member, target);
   syncDirectorySync(NODE_FS, path.dirname(member));
   return target;
+}
+
+/**
+ * Copies `member` to `member.SUFFIX` unless that exists, and returns its path. The copy includes the log,
+ * wherever that is, and appears only when it is complete. The caller holds the lock.
+ */
+export function copyMemberAside(dataDirectory: string, suffix: string): string {
+  const member = path.resolve(dataDirectory, 'member');
+  const target = `${member}.${suffix}`;
+  if (fs.existsSync(target)) return target;
+  const partial = `${member}.partial-copy`;
+  fs.rmSync(partial, { recursive: true, force: true });
+  try {
+    copyTree(member, partial, ['lock', 'log', LOG_PATH_FILE]);
+    cloneFiles(recordedLogDirectory(member), defaultLogDirectory(partial), TABLE_FILE);
+  } catch (error) {
+    fs.rmSync(partial, { recursive: true, force: true });
+    throw storageError('disk', `${member} cannot be copied; free some disk space`, error);
+  }
+  fs.renameSync(partial, target);
+  syncDirectorySync(NODE_FS, path.dirname(member));
+  return target;
+}
+
+function copyTree(from: string, to: string, omitted: readonly string[] = []): void {
+  const isWanted = (name: string): boolean => !omitted.includes(name);
+  cloneFiles(from, to, TABLE_FILE, isWanted);
+  for (const entry of fs.readdirSync(from, { withFileTypes: true })) {
+    if (entry.isDirectory() && isWanted(entry.name))
+      copyTree(path.join(from, entry.name), path.join(to, entry.name));
+  }
 }
 
 function separateLogDirectory(member: string): string | null {

@@ -5,12 +5,11 @@
  * An unreadable record counts as absent. That is safe, because a new incarnation is part of no
  * bootstrap decision.
  */
-import { crc32c, decodeUtf8, encodeUtf8 } from '@conclave/base';
 import type { LineagePosition } from '@conclave/wire';
 import {
   count,
-  decodeJson,
-  encodeJson,
+  decodeChecked,
+  encodeChecked,
   flag,
   id,
   nullable,
@@ -84,14 +83,11 @@ export function newJoinRecord(incarnation: bigint): JoinRecord {
 
 export function readJoinRecord(store: Pick<JoinStore, 'read'>): JoinRecord | null {
   const bytes = store.read();
-  if (bytes === null) return null;
-  const [header, json = ''] = decodeUtf8(bytes).split('\n');
-  return header === headerOf(json) ? decodeJson(SCHEMA, json) : null;
+  return bytes && decodeChecked(HEADER, SCHEMA, bytes);
 }
 
 export function writeJoinRecord(store: JoinStore, record: JoinRecord): void {
-  const json = encodeJson(record);
-  store.write(encodeUtf8(`${headerOf(json)}\n${json}\n`));
+  store.write(encodeChecked(HEADER, record));
 }
 
 /** Records damage that the next start might not detect again. Null clears the mark. */
@@ -118,8 +114,4 @@ export function damageOf(error: {
   return isCorrupt
     ? { cause: 'corrupt', message, code: typeof code === 'string' ? code : undefined }
     : null;
-}
-
-function headerOf(json: string): string {
-  return `${HEADER} ${crc32c(encodeUtf8(json)).toString(16)}`;
 }

@@ -1,5 +1,5 @@
 /** Validating readers for the JSON of automatic joining. 64-bit IDs are strings in hex. */
-import { hexId } from '@conclave/base';
+import { crc32c, decodeUtf8, encodeUtf8, hexId } from '@conclave/base';
 
 /** Returns the validated value, or throws. */
 export type Schema<T> = (value: unknown) => T;
@@ -90,4 +90,20 @@ export function decodeJson<T>(schema: Schema<T>, json: string): T | null {
   } catch {
     return null;
   }
+}
+
+/** Encodes a file with two lines: `header` followed by a CRC-32C, and the JSON. */
+export function encodeChecked(header: string, value: object): Uint8Array {
+  const json = encodeJson(value);
+  return encodeUtf8(`${checkedHeader(header, json)}\n${json}\n`);
+}
+
+/** Returns null if the file is damaged or has another header. */
+export function decodeChecked<T>(header: string, schema: Schema<T>, bytes: Uint8Array): T | null {
+  const [first, json = ''] = decodeUtf8(bytes).split('\n');
+  return first === checkedHeader(header, json) ? decodeJson(schema, json) : null;
+}
+
+function checkedHeader(header: string, json: string): string {
+  return `${header} ${crc32c(encodeUtf8(json)).toString(16)}`;
 }

@@ -22,7 +22,7 @@ import {
 import type { KnownPeer } from '../peers/known-peers.js';
 import { bootstrapAdvice } from './bootstrap-advice.js';
 import { chooseSource, newCluster } from './decide-first-start.js';
-import { restoreFlags } from './decide-restore.js';
+import { predatesRestore, restoreFlags, waitForRestores } from './decide-restore.js';
 import { NO_RESPONSE, type StartFacts, type StartFlags, isProblem, isUnknown } from './facts.js';
 import { type Decision, observe, refuse, waitToJoin, warn } from './plan.js';
 
@@ -52,6 +52,10 @@ export function decideAutoJoin(facts: StartFacts, unusable: UnusableData | null)
     const reason = `it belongs to ${cluster}, which this member's configuration does not name`;
     return { ...contact, reply: wait(reason) };
   });
+  const previous = replies.filter(
+    ({ reply }) => reply.type === 'member' && predatesRestore(facts.flags, reply),
+  );
+  if (previous.length > 0) return waitForRestores(previous.flatMap(({ peerURLs }) => peerURLs));
   if (statusesOf(replies).length > 0) return decideAdmission(facts, replies, unusable);
   if (isUnknown(configured)) return waitToJoin(`discovery failed: ${configured.unknown}`);
   if (facts.backups === undefined) return observe('backups');
@@ -121,6 +125,7 @@ export function consent(facts: StartFacts, unusable: UnusableData | null): Empty
   const name = `"${flags.name}"`;
   if (unusable !== null) return `${name} has data that is unusable (${unusable.cause})`;
   if (facts.data.type !== 'empty') return `${name} has data`;
+  if (flags.request?.action === 'rejoin') return `${name} was prepared to rejoin a cluster`;
   if (flags.onlyJoins) return `${name} has --initial-cluster-state existing`;
   if (survivors[0] !== undefined) {
     return `${name} found a cluster that includes ${survivors[0].join()}, which is not an initial member`;
@@ -143,8 +148,8 @@ export function consent(facts: StartFacts, unusable: UnusableData | null): Empty
   if (point === null && publishedId !== null) {
     return (
       `the discovery token belongs to the existing cluster ${hexId(publishedId)}. If this member's ` +
-      'volume is missing, mount it and restart the member. If the cluster runs nowhere and the data of all members is lost, set ' +
-      '--restore-from. To create a different cluster, use a new token'
+      'volume is missing, mount it and restart the member. If the cluster runs nowhere and the data of all members is lost, run ' +
+      '`conclavectl recover restore`. To create a different cluster, use a new token'
     );
   }
   const ids = { clusterId, memberId: self.id, incarnation: joinRecord?.incarnation ?? 0n };
@@ -213,7 +218,9 @@ function mismatch(own: EmptyStatus, id: bigint, other: EmptyStatus): string | nu
   if (other.clusterId !== own.clusterId || other.memberId !== id) {
     return 'it has a different --initial-cluster';
   }
-  if (other.restores !== own.restores) return 'only one of the two has --restore-from';
+  if (other.restores !== own.restores) {
+    return 'only one of the two has --restore-from, or was prepared with `conclavectl recover restore`';
+  }
   const { restoreFlags: theirs = own.restoreFlags } = other;
   return theirs === own.restoreFlags
     ? null

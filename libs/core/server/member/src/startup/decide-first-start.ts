@@ -6,6 +6,7 @@ import { hexId } from '@conclave/base';
 import { featureTooLow } from '@conclave/statemachine';
 import { sharesUrl } from '../join/join-rule.js';
 import type { KnownPeer } from '../peers/known-peers.js';
+import { waitForRestores } from './decide-restore.js';
 import {
   type BackupFacts,
   type StartFacts,
@@ -14,7 +15,7 @@ import {
   isUnknown,
   reportsOf,
 } from './facts.js';
-import { type Decision, type NewMember, type Plan, observe, refuse } from './plan.js';
+import { type Decision, type NewMember, type Plan, observe, refuse, waitToJoin } from './plan.js';
 import type { BootstrapDecision } from '../join/messages.js';
 
 export function decideFirstStart(facts: StartFacts): Decision {
@@ -22,7 +23,7 @@ export function decideFirstStart(facts: StartFacts): Decision {
   if (configured === undefined) return observe('configured');
   if (isUnknown(configured)) return refuse(configured.unknown);
   const { members: known, clusterId, isComplete } = configured;
-  if (flags.onlyJoins) return decideJoin(facts, known);
+  if (flags.onlyJoins) return (flags.request ? decideRejoin : decideJoin)(facts, known);
   if (!isComplete) {
     return {
       type: 'wait',
@@ -34,14 +35,18 @@ export function decideFirstStart(facts: StartFacts): Decision {
   const self = known.find(({ name }) => name === flags.name);
   if (self === undefined) return refuse(`couldn't find local name "${flags.name}"`);
   // The members could not agree on a point.
-  if (flags.restore !== null && known.length > 1) {
+  if (flags.restore !== null && !flags.request && known.length > 1) {
     return refuse(
       '--restore-from requires --auto-join if the cluster has several members; alternatively, ' +
-        'create each data directory with `conclavectl backup restore`',
+        'run `conclavectl recover restore` on each member',
     );
   }
   if (peers === undefined) return observe('peers');
-  const existing = findExistingCluster(facts, self, known, clusterId);
+  const previous = reportsOf(peers).filter(({ members }) =>
+    members.some((one) => one.hasStarted && sharesUrl(one.peerURLs, self.peerURLs)),
+  );
+  if (flags.request && previous.length > 0) return waitForRestores(previous.map(({ url }) => url));
+  const existing = flags.request ? null : findExistingCluster(facts, self, known, clusterId);
   if (existing !== null) return refuse(existing);
   if (backups === undefined) return observe('backups');
   if (isUnknown(backups)) {
@@ -67,6 +72,15 @@ function findExistingCluster(
     if (previous?.hasStarted && (hasSameToken || flags.tokenKind === 'default')) {
       return `${wiped(previous.id, url)}. To create a new cluster at these addresses, set a new --initial-cluster-token`;
     }
+    // A member starts only after it has applied the initial membership.
+    const isRemoved =
+      members.some((one) => one.hasStarted) && !members.some(({ id }) => id === self.id);
+    if (isRemoved && clusterId === ownClusterId) {
+      return (
+        `the member at ${url} runs in the cluster that these flags created, which has since removed ` +
+        'this member. To join it again, run `conclavectl recover rejoin`. To create a new cluster, set a new --initial-cluster-token'
+      );
+    }
     // Only a restored cluster reports a feature number before all its members have started.
     if (previous?.id === self.id && clusterId === ownClusterId && feature > 0) {
       return (
@@ -82,7 +96,8 @@ function wiped(id: bigint, peerUrl: string): string {
   return (
     `member ${hexId(id)} has a wiped data directory; remove the member and add it again: this ` +
     `member may have lost votes and log entries. The peer at ${peerUrl} reports that it has run ` +
-    'before. If its volume is missing, mount it and restart the member instead'
+    'before. If its volume is missing, mount it and restart the member instead. Otherwise, run ' +
+    '`conclavectl recover rejoin`'
   );
 }
 
@@ -98,7 +113,7 @@ export function chooseSource(
     const problem =
       `--backup-url ${backupUrl} holds the backup of an existing cluster. If this member's volume ` +
       'is missing, mount it and restart the member. If the cluster now runs on other hosts, list those ' +
-      'in --initial-cluster. If it runs nowhere and the data of all members is lost, set --restore-from to the same URL. To create a different cluster, set --backup-url to an unused location';
+      'in --initial-cluster. If it runs nowhere and the data of all members is lost, run `conclavectl recover restore`. To create a different cluster, set --backup-url to an unused location';
     return { problem };
   }
   // With one URL in both flags, one configuration serves both the first start and a recovery.
@@ -164,6 +179,25 @@ function decideJoin(
   if (hasRun) return refuse(wiped(listedId, cluster.url));
   const reason = `cluster ${hexId(clusterId)} lists this member as ${hexId(listedId)}`;
   return { type: 'join', clusterId, memberId: listedId, known: members, reason };
+}
+
+/** After `conclavectl recover rejoin`, the member waits until an operator has added it. */
+function decideRejoin({ flags, peers, listedId }: StartFacts): Decision {
+  if (peers === undefined) return observe('peers');
+  const cluster = runningCluster(peers);
+  if (cluster === undefined) return waitToJoin('no running member was found');
+  const { clusterId, members, feature = 0 } = cluster;
+  if (feature > flags.feature) return refuse(featureTooLow(feature, flags.feature));
+  if (listedId === undefined) return observe('listedId');
+  const listed = members.find(({ id }) => id === listedId);
+  if (listed === undefined || listed.hasStarted) {
+    const isListed = listed !== undefined || members.some(({ name }) => name === flags.name);
+    const command = `conclavectl member ${isListed ? 'replace' : 'add'} ${flags.name} --peer-urls ${flags.advertisePeerURLs.join()}`;
+    const reason = `without --auto-join, an operator must add this member; run \`${command}\``;
+    return { ...waitToJoin(reason), needsOperator: true };
+  }
+  const reason = `cluster ${hexId(clusterId)} lists this member as ${hexId(listed.id)}`;
+  return { type: 'join', clusterId, memberId: listed.id, known: members, reason };
 }
 
 /** Returns the report of a running member. One that has a leader has the current member list. */

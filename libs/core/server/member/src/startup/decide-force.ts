@@ -11,6 +11,7 @@ import type { Contents } from './contents.js';
 import { type StartFacts, isProblem, isUnknown, reportsOf } from './facts.js';
 import type { MemberIdentity } from './initial-log.js';
 import { type Decision, type Plan, type Warning, observe, refuse, warn } from './plan.js';
+import type { Risk } from './recovery-request.js';
 
 /** The name of the record. Operators delete this file, so it must not change. */
 export const FORCE_RECORD = 'force-new-cluster';
@@ -27,7 +28,7 @@ type Reports = ReturnType<typeof reportsOf>;
 
 /** Returns null if the flag has yet to act. A different `--unsafe-skip-entry` is a new request. */
 export function forceOutcome({ flags, forceRecord }: StartFacts): 'done' | 'refused' | null {
-  if (forceRecord === null) return null;
+  if (forceRecord === null || flags.request !== undefined) return null;
   const [outcome, skipped = ''] = forceRecord.trim().split(' ');
   if (flags.skipEntry !== '' && flags.skipEntry !== skipped) return null;
   return outcome === 'done' ? 'done' : 'refused';
@@ -90,18 +91,10 @@ export function decideForce(facts: StartFacts, self: MemberIdentity, contents: C
         'not finished joining; run `conclavectl doctor` to find the newest copy',
     );
   }
-  if (facts.peers === undefined) return observe('peers');
-  const running = reportsOf(facts.peers).filter(
-    ({ clusterId, memberId }) => clusterId === self.clusterId && memberId !== self.memberId,
-  );
-  if (outcome === 'done') return decideSpent(facts, self, contents, running);
-  const isSettled = contents.members.length <= 1 || running.some(({ hasLeader }) => hasLeader);
-  if (!isSettled && facts.listenedMs < FORCE_WAIT_MS) {
-    const reason = 'checking that the other members are not running';
-    return { type: 'wait', activity: 'waiting to force a new cluster', reason };
-  }
-  const obstacle = findObstacle(self, contents, running);
-  if (obstacle !== null) return refusal(facts, obstacle);
+  if (outcome === 'done') return decideSpent(facts, self, contents);
+  // A request has passed this check already.
+  const obstacle = facts.flags.request ? null : checkForce(facts, self, contents, []);
+  if (obstacle !== null) return typeof obstacle === 'string' ? refusal(facts, obstacle) : obstacle;
   if (facts.backupEnd === undefined) return observe('backupEnd');
   const reason =
     'no quorum is reachable, so this member removes all others, and continues from index ' +
@@ -109,7 +102,20 @@ export function decideForce(facts: StartFacts, self: MemberIdentity, contents: C
   return warn({ type: 'force', reason }, ...checkBackup(facts, self, contents));
 }
 
-function findObstacle(self: MemberIdentity, own: Contents, running: Reports): string | null {
+/** Returns why the member must not be forced, null if it may be, or what is needed to decide. */
+export function checkForce(
+  facts: StartFacts,
+  self: MemberIdentity,
+  own: Contents,
+  accepted: readonly Risk[],
+): Decision | string | null {
+  if (facts.peers === undefined) return observe('peers');
+  const running = runningPeers(facts, self);
+  const isSettled = own.members.length <= 1 || running.some(({ hasLeader }) => hasLeader);
+  if (!isSettled && facts.listenedMs < FORCE_WAIT_MS) {
+    const reason = 'checking that the other members are not running';
+    return { type: 'wait', activity: 'waiting to force a new cluster', reason };
+  }
   const urlsOf = (reports: Reports): string =>
     reports
       .map(({ url }) => url)
@@ -117,14 +123,23 @@ function findObstacle(self: MemberIdentity, own: Contents, running: Reports): st
       .join(', ');
   const forcing = running.filter(({ isForcing }) => isForcing);
   if (forcing.length > 0) {
-    return `the members at ${urlsOf(forcing)} have the flag too, as if from a shared configuration`;
+    const cause = facts.request
+      ? 'are about to continue from their own data'
+      : 'have the flag too, as if from a shared configuration';
+    return `the members at ${urlsOf(forcing)} ${cause}`;
   }
-  if (hasQuorum(self, running)) {
+  if (hasQuorum(self, running) && !accepted.includes('live-quorum')) {
     return `the cluster can form a quorum with the members that run at ${urlsOf(running)}`;
   }
   const newer = running.filter(({ commitIndex = 0 }) => commitIndex > own.lastIndex);
-  if (newer.length === 0) return null;
+  if (newer.length === 0 || accepted.includes('lost-writes')) return null;
   return `the members at ${urlsOf(newer)} have writes that this one lacks (run \`conclavectl doctor\`)`;
+}
+
+function runningPeers({ peers = [] }: StartFacts, self: MemberIdentity): Reports {
+  return reportsOf(peers).filter(
+    ({ clusterId, memberId }) => clusterId === self.clusterId && memberId !== self.memberId,
+  );
 }
 
 /** This member counts as running, because a start without the flag would complete the quorum. */
@@ -141,14 +156,10 @@ function hasQuorum({ memberId }: MemberIdentity, running: Reports): boolean {
  * A flag that was left in the configuration looks exactly like a second loss of quorum, so only the
  * operator can decide. The return of the other members settles it too.
  */
-function decideSpent(
-  facts: StartFacts,
-  self: MemberIdentity,
-  { members }: Contents,
-  running: Reports,
-): Plan {
+function decideSpent(facts: StartFacts, self: MemberIdentity, { members }: Contents): Decision {
+  if (facts.peers === undefined) return observe('peers');
   const isAlone = members.every(({ id, isLearner }) => isLearner || id === self.memberId);
-  if (isAlone || hasQuorum(self, running))
+  if (isAlone || hasQuorum(self, runningPeers(facts, self)))
     return { type: 'continue', reason: 'the cluster has a quorum' };
   const reason =
     'the flag has already taken effect on this data, and no quorum is reachable. If the other members ' +

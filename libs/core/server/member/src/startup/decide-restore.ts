@@ -6,6 +6,7 @@
  * bounded time, rejoins, and reports that it has restored nothing.
  */
 import type { JoinRecord } from '../join/join-record.js';
+import type { MemberStatus } from '../join/messages.js';
 import type { StartFacts, StartFlags } from './facts.js';
 import { type Decision, type Plan, waitToJoin, warn } from './plan.js';
 
@@ -13,10 +14,27 @@ import { type Decision, type Plan, waitToJoin, warn } from './plan.js';
 const RESTORE_WAIT_MS = 45_000;
 const NO_RESTORE = 'no --restore-from';
 const HOW_TO_RESTORE =
-  'to restore, stop all members and move their data aside before you start any';
+  'to restore, stop all members and run `conclavectl recover restore` on each before you start any';
 
-export function restoreFlags({ restore }: StartFlags): string {
+export function restoreFlags({ restore, request }: StartFlags): string {
+  if (request?.point) return request.point.label;
   return restore === null ? NO_RESTORE : `--restore-from ${restore.options}`.trim();
+}
+
+/** Whether a running member belongs to the cluster that a requested restore replaces. */
+export function predatesRestore({ request }: StartFlags, status: MemberStatus): boolean {
+  if (!request?.point) return false;
+  // That cluster may have been restored from the same point.
+  const hadThisMember = status.incarnations.some((one) => one === request.data?.incarnation);
+  return hadThisMember || createdWith(status) !== request.point.label;
+}
+
+/** A requested restore never gives way to a running cluster. */
+export function waitForRestores(urls: readonly string[]): Plan {
+  const reason =
+    `the members at ${urls.join(', ')} still run on other data. Run the same \`conclavectl recover restore\` ` +
+    'on each, and restart them. To join them instead, run `conclavectl recover rejoin` and restart this member';
+  return { ...waitToJoin(reason), needsOperator: true };
 }
 
 /** Returns the restore flags that created the cluster, or undefined if they are unknown. */

@@ -108,12 +108,12 @@ describe('a first start', () => {
     [
       'refuses a used backup',
       { backups: { isBackupUsed: true, point: null } },
-      /^refuse: --backup-url .*--restore-from/,
+      /^refuse: --backup-url .*recover restore/,
     ],
     [
       'restores only as the sole member',
       { flags: { restore: RESTORE } },
-      /^refuse: --restore-from requires --auto-join.*backup restore/,
+      /^refuse: --restore-from requires --auto-join.*recover restore/,
     ],
     [
       'restores a backup',
@@ -150,6 +150,11 @@ describe('a first start', () => {
       /wiped/,
     ],
     ['detects it with the default token', peer(foreign), /wiped/],
+    [
+      'refuses to start empty after a forced start has removed it',
+      peer({ members: [{ ...M2, hasStarted: true }] }),
+      /^refuse: .*has since removed this member.*recover rejoin/,
+    ],
     ['takes a new token as a new cluster', { ...peer(foreign), flags: custom }, /^bootstrap/],
     [
       'refuses to start empty beside a restored peer',
@@ -243,7 +248,7 @@ describe('a restart', () => {
     [
       'reports an ignored restore target',
       { flags: { restore: { ...RESTORE, hasTarget: true } } },
-      /\nwarning: not restoring.*move their data/,
+      /\nwarning: not restoring.*recover restore/,
     ],
     [
       'refuses damaged data',
@@ -313,7 +318,7 @@ describe('a restart', () => {
     [
       'refuses a loss that affects peers',
       mixed({ loss: 'certain' }),
-      /^refuse\(rolled-back\): .*mixes two points.*lost votes.*--force-new-cluster/,
+      /^refuse\(rolled-back\): .*mixes two points.*lost votes.*recover continue/,
     ],
     [
       'can be forced after such a loss',
@@ -512,7 +517,7 @@ describe('--auto-join', () => {
       [
         'names a member that restores',
         contacts(empty(2, { restores: true })),
-        /^wait: .*only one of the two has --restore-from; .*m3: it has one of this member's peer URLs/,
+        /^wait: .*only one of the two has --restore-from.*; .*m3: it has one of this member's peer URLs/,
       ],
       [
         'does not join a cluster that is not named',

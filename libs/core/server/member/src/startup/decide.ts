@@ -7,7 +7,8 @@
  * waits for no peer. `startup.ts` runs the loop. `decide.slow.spec.ts` enumerates the facts, and checks:
  *
  * 1. No cluster is created while a peer, a backup or a token shows that one exists, or may exist.
- * 2. Data is replaced only if it is unusable, and by a leader that has its committed entries.
+ * 2. Unless an operator requests it, data is replaced only if it is unusable, and by a leader that
+ *    has its committed entries.
  * 3. A recovery flag takes effect, or the plan states why it does not.
  * 4. No process starts under the identity of one that is running.
  */
@@ -25,12 +26,15 @@ import {
   forceOutcome,
   spentWarning,
 } from './decide-force.js';
+import { decideRequest } from './decide-request.js';
 import { checkRestoreFlags } from './decide-restore.js';
 import { type MixedData, type StartFacts, isUnknown, reportsOf } from './facts.js';
 import type { MemberIdentity } from './initial-log.js';
 import { type Decision, type Warning, observe, refuse, warn } from './plan.js';
 
 export function decideStart(facts: StartFacts): Decision {
+  const preparation = decideRequest(facts);
+  if (preparation !== null) return preparation;
   const { force } = facts.flags;
   const plan = decideByData(facts);
   const isUnforced = plan.type === 'continue' || plan.type === 'replace';
@@ -112,7 +116,7 @@ function mixedProblem(facts: StartFacts, mixed: MixedData): UnusableData | null 
       ? `neither is complete (${problems.join('; ')}); ${REPLACE_MEMBER_ADVICE}; if it is the only ` +
         'member, move the directory aside, then restore a backup or put the copy into an empty directory'
       : 'this member may have lost votes and acknowledged entries, so it cannot safely rejoin; ' +
-        `${REPLACE_MEMBER_ADVICE}; if it is the newest copy, start it with --force-new-cluster`;
+        `${REPLACE_MEMBER_ADVICE}; if it is the newest copy, run \`conclavectl recover continue\``;
   const message =
     `data directory ${facts.flags.dataDir} mixes two points in time, because an older copy was ` +
     `written over it (${evidence}); ${outcome}`;

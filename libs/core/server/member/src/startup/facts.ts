@@ -10,6 +10,7 @@ import type { KnownPeer } from '../peers/known-peers.js';
 import type { RemoteCluster } from '../peers/peers.js';
 import type { Contents } from './contents.js';
 import type { BootstrapFlags, MemberIdentity } from './initial-log.js';
+import type { RecoveryRequest } from './recovery-request.js';
 
 export interface Unknown {
   readonly unknown: string;
@@ -46,6 +47,8 @@ export interface StartFlags extends BootstrapFlags {
   } | null;
   /** The highest feature number that this build supports. */
   readonly feature: number;
+  /** The request of `conclavectl recover` that has set some of these flags. */
+  readonly request?: RecoveryRequest;
 }
 
 /** A directory over which an older copy of itself was written. */
@@ -122,7 +125,7 @@ export interface BackupFacts {
 /** The facts that take time to establish. `decideStart` requests each one when it needs it. */
 export interface Observations {
   readonly contents: Contents;
-  /** What can still be read of unusable data. */
+  /** What can be read of the data without opening it, even if it is unusable. */
   readonly remains: Contents | Unknown;
   /** The processes at this member's own peer URLs, before it listens there. */
   readonly twins: readonly PeerReply[];
@@ -155,6 +158,10 @@ export interface StartFacts extends Partial<Observations> {
   readonly joinRecord: JoinRecord | null;
   /** The text of the file `force-new-cluster`, or null. */
   readonly forceRecord: string | null;
+  /** The request of `conclavectl recover`, until it is dropped or has become part of `flags`. */
+  readonly request?: RecoveryRequest | Unknown | undefined;
+  /** The Unix time at which `request` was read. */
+  readonly wallMs?: number;
   /** The time since this start began. */
   readonly elapsedMs: number;
   /** How long this process has listened for peers since it knew the configured members. */

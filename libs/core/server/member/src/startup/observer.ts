@@ -8,6 +8,7 @@ import { type Contents, readContents } from './contents.js';
 import { statusesOf } from './decide-auto-join.js';
 import { runningCluster } from './decide-first-start.js';
 import { FORCE_WAIT_MS } from './decide-force.js';
+import { withRequest } from './decide-request.js';
 import {
   type BackupFacts,
   type ConfiguredMembers,
@@ -24,6 +25,7 @@ import {
 import { resolveInitialMembers } from './initial-log.js';
 import type { OpenedMember } from './open-member.js';
 import { type Done, type StartupPorts, dataProblemOf } from './ports.js';
+import { type RecoveryRequest, decodeRecoveryRequest } from './recovery-request.js';
 import { type Steps, attempt, parallel, perform } from './steps.js';
 
 /** Limits the requests that a waiting member sends to the backup store. */
@@ -34,6 +36,7 @@ const TWIN_TIMEOUT_MS = 500;
 /** Far more than a cluster has. */
 const QUERIES_MAX = 100;
 const READ_BYTES_MAX = 4 * 1024 * 1024;
+const UNREADABLE: Unknown = { unknown: 'it is damaged, or a newer release wrote it' };
 
 type Known = { -readonly [K in keyof Observations]?: Observations[K] };
 
@@ -49,13 +52,16 @@ export class Observer {
   confirmations = 0;
   /** The last value of every fact, for the responses to peers. */
   readonly latest: Known = {};
-  readonly #flags: StartFlags;
+  /** Includes the request of `conclavectl recover`, once that is adopted. */
+  flags: StartFlags;
   readonly #ports: StartupPorts;
   readonly #isDryRun: boolean;
   readonly #startMs: number;
+  readonly #startWallMs: number;
   /** The facts of the current round. */
   #known: Known = {};
   #forceRecord: string | null = null;
+  #request: StartFacts['request'];
   #isListening = false;
   #listeningMs = Number.POSITIVE_INFINITY;
   #backupsDueMs = 0;
@@ -65,34 +71,53 @@ export class Observer {
     const self = { name: flags.name, peerURLs: flags.advertisePeerURLs };
     this.contacts = new Contacts(self);
     this.namesake = new Namesake(self);
-    this.#flags = flags;
+    this.flags = flags;
     this.#ports = ports;
     this.#isDryRun = isDryRun;
     this.#startMs = this.#nowMs;
+    this.#startWallMs = ports.clock.wallMs();
   }
 
   get facts(): StartFacts {
     const { data, joinRecord, hasApplied, contacts } = this;
     return {
       ...this.#known,
-      flags: this.#flags,
-      listed: resolveInitialMembers(this.#flags, this.#ports.deriveMemberId),
+      flags: this.flags,
+      listed: resolveInitialMembers(this.flags, this.#ports.deriveMemberId),
       data,
       joinRecord,
       hasApplied,
       forceRecord: this.#forceRecord,
+      request: this.#request,
+      wallMs: this.#startWallMs,
       elapsedMs: this.#nowMs - this.#startMs,
       listenedMs: this.#isDryRun ? Number.POSITIVE_INFINITY : this.#nowMs - this.#listeningMs,
       namedClusters: contacts.named,
-      survivors: contacts.survivors,
+      // A requested restore waits for the members that run, but not for those that have stopped.
+      survivors: this.flags.request?.point ? [] : contacts.survivors,
       namesakeAbsentMs: this.namesake.absentMs,
     };
+  }
+
+  /** The data that the member is about to run on. */
+  get contents(): Contents | undefined {
+    const { data } = this;
+    const { contents, remains } = this.#known;
+    if (data.type !== 'member') return undefined;
+    const unopened = this.#pending?.action === 'continue' && !isUnknown(remains);
+    return data.mixed?.point?.contents ?? (unopened ? remains : contents);
   }
 
   *inspect(): Steps<void> {
     const data = yield* attempt<DataFacts>((done) => this.#ports.disk.inspect(done));
     this.data = data instanceof Error ? dataProblemOf(data) : data;
     this.joinRecord = this.#hasRecords ? readJoinRecord(this.#ports.disk.joinRecord) : null;
+    const bytes = this.flags.request ? null : this.#ports.disk.request.read();
+    this.#request = bytes ? (decodeRecoveryRequest(bytes) ?? UNREADABLE) : undefined;
+  }
+
+  adopt(request: RecoveryRequest): void {
+    this.flags = withRequest(this.flags, request);
   }
 
   /** Discards the facts that can change while this process waits. */
@@ -118,6 +143,10 @@ export class Observer {
     if (value === undefined) return;
     Object.assign(this.#known, { [fact]: value });
     Object.assign(this.latest, { [fact]: value });
+  }
+
+  get #pending(): RecoveryRequest | undefined {
+    return isUnknown(this.#request) ? undefined : this.#request;
   }
 
   get #hasRecords(): boolean {
@@ -153,7 +182,7 @@ export class Observer {
         return yield* this.#queryContacts(false);
       case 'confirmation':
         this.#known.backups = this.latest.backups = yield* orUnknown<BackupFacts>((done) =>
-          ports.readBackups(done),
+          this.#readBackupsNow(done),
         );
         return yield* this.#queryContacts(!this.#isDryRun);
       case 'backups':
@@ -168,7 +197,7 @@ export class Observer {
     const { disk } = this.#ports;
     const result = this.#isDryRun
       ? yield* attempt<Contents>((done) => disk.read(done))
-      : yield* attempt<OpenedMember>((done) => disk.open(null, done));
+      : yield* attempt<OpenedMember>((done) => disk.open(null, done, this.flags.skipEntry));
     if (result instanceof Error) return void (this.data = dataProblemOf(result));
     if (!('log' in result)) return result;
     const { engine, log, machine } = result;
@@ -196,8 +225,9 @@ export class Observer {
   #urls(own: boolean): string[] {
     const { data } = this;
     if (data.type !== 'member') return [];
-    const { members = [] } = data.mixed?.point?.contents ?? this.#known.contents ?? {};
-    const selected = members.filter(({ id }) => (id === data.identity.memberId) === own);
+    const selected = (this.contents?.members ?? []).filter(
+      ({ id }) => (id === data.identity.memberId) === own,
+    );
     return selected.flatMap(({ peerURLs }) => peerURLs);
   }
 
@@ -216,11 +246,15 @@ export class Observer {
   *#queryPeers(): Steps<PeerReply[]> {
     const { data } = this;
     const { configured } = this.#known;
-    const { name, initialCluster, advertisePeerURLs } = this.#flags;
+    const { name, initialCluster, advertisePeerURLs } = this.flags;
+    if (this.#pending?.action === 'rejoin') {
+      const others = this.#pending.members.flatMap(({ peerURLs }) => peerURLs);
+      return yield* this.#query(others, PEER_TIMEOUT_MS);
+    }
     const listed = configured && !isUnknown(configured) ? configured.members : initialCluster;
     let urls = listed.flatMap((member) => (member.name === name ? [] : member.peerURLs));
     // Behind proxies that hold connections, new members would wait for each other's timeouts.
-    if (data.type === 'member' || (urls.length > 0 && !this.#flags.onlyJoins)) yield* this.listen();
+    if (data.type === 'member' || (urls.length > 0 && !this.flags.onlyJoins)) yield* this.listen();
     if (data.type !== 'member') return yield* this.#query(urls, PEER_TIMEOUT_MS);
     const queried = new Set(advertisePeerURLs);
     const startMs = this.#nowMs;
@@ -246,8 +280,12 @@ export class Observer {
   /** After a failure to resolve, the previous contacts still serve to find a cluster. */
   *#resolve(): Steps<Observations['configured']> {
     const ports = this.#ports;
-    if (this.#flags.autoJoin !== null) yield* this.listen();
-    const found = yield* orUnknown<ConfiguredMembers>((done) => ports.resolve(done));
+    if (this.flags.autoJoin !== null) yield* this.listen();
+    const { request, autoJoin, initialCluster } = this.flags;
+    const found: ConfiguredMembers | Unknown =
+      request?.action === 'rejoin' && autoJoin === null
+        ? { members: initialCluster, isComplete: true }
+        : yield* orUnknown<ConfiguredMembers>((done) => ports.resolve(done));
     const before = this.latest.configured;
     if (before === undefined || isUnknown(before) || !before.isComplete)
       this.#listeningMs = this.#nowMs;
@@ -263,7 +301,7 @@ export class Observer {
 
   /** Repeats a round whose replies may be older than a decision that this member has confirmed since. */
   *#queryContacts(confirms: boolean): Steps<ContactReply[] | undefined> {
-    const { autoJoin, advertisePeerURLs } = this.#flags;
+    const { autoJoin, advertisePeerURLs } = this.flags;
     const request = {
       type: 'status',
       token: autoJoin?.token ?? '',
@@ -288,8 +326,8 @@ export class Observer {
 
   /** With `--auto-join`, an unresponsive store must not keep the member from finding a running cluster. */
   *#readBackups(): Steps<Observations['backups']> {
-    const read = (done: Done<BackupFacts>): void => this.#ports.readBackups(done);
-    if (this.#flags.autoJoin === null || this.#isDryRun || this.#flags.force)
+    const read = (done: Done<BackupFacts>): void => this.#readBackupsNow(done);
+    if (this.flags.autoJoin === null || this.#isDryRun || this.flags.force)
       return yield* orUnknown(read);
     if (this.#nowMs >= this.#backupsDueMs) {
       this.#backupsDueMs = Number.POSITIVE_INFINITY;
@@ -299,6 +337,13 @@ export class Observer {
       });
     }
     return this.latest.backups ?? NO_RESPONSE;
+  }
+
+  /** A requested restore has its point in the data directory, so it needs no backup store. */
+  #readBackupsNow(done: Done<BackupFacts>): void {
+    const point = this.flags.request?.point;
+    if (point) done({ isBackupUsed: false, point: point.value });
+    else this.#ports.readBackups(done);
   }
 }
 

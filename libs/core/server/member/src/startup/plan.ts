@@ -3,6 +3,7 @@ import type { UnusableData } from '../join/join-record.js';
 import type { BootstrapDecision, MemberStatus, ReportedMember } from '../join/messages.js';
 import type { KnownPeer } from '../peers/known-peers.js';
 import type { Observations } from './facts.js';
+import type { RecoveryRequest } from './recovery-request.js';
 
 export interface NewMember {
   readonly clusterId: bigint;
@@ -23,6 +24,12 @@ type Action =
   | { readonly type: 'continue' | 'force' | 'copy' }
   /** Converts a directory of `etcdutl snapshot restore`, and decides again. */
   | { readonly type: 'convert' }
+  /** Drops or adopts the request, and decides again. `move` and `copy` preserve the data first. */
+  | {
+      readonly type: 'prepare';
+      readonly request: RecoveryRequest;
+      readonly step: 'drop' | 'adopt' | 'move' | 'copy';
+    }
   | (NewMember & {
       readonly type: 'bootstrap' | 'restore';
       readonly restorePoint: string | null;

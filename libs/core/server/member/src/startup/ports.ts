@@ -24,10 +24,13 @@ export interface StartupDisk {
   readonly joinRecord: JoinStore;
   /** The file `force-new-cluster`. It is lost, copied and moved together with the member's data. */
   readonly forceRecord: { read(): string | null; write(text: string | null): void };
-  /** Creates the data, or opens it if `bootstrap` is null. */
+  /** The file `recovery-request`. It stays in place when the member's data is moved. */
+  readonly request: { read(): Uint8Array | null; remove(): void };
+  /** Creates the data, or opens it if `bootstrap` is null. See `StartFlags` for `skipEntry`. */
   open(
     bootstrap: { readonly identity: MemberIdentity; readonly initialLog: InitialLog } | null,
     done: Done<OpenedMember>,
+    skipEntry?: string,
   ): void;
   /** Creates the data from a backup. A failure or a crash leaves no member. */
   restore(
@@ -41,7 +44,9 @@ export interface StartupDisk {
   /** Switches a mixed directory to the point that `inspect` reported, and preserves all its files. */
   unmix(done: Done<void>): void;
   /** Preserves the data elsewhere, and leaves the directory empty. */
-  moveAside(cause: UnusableData['cause'], done: Done<void>): void;
+  moveAside(cause: UnusableData['cause'] | 'saved', done: Done<void>): void;
+  /** Preserves a copy of the data, unless it has done so for the request of this time. */
+  copyAside(requestMs: number, done: Done<void>): void;
 }
 
 export interface StartupPorts {

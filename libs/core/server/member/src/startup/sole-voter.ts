@@ -20,6 +20,8 @@ interface ForceOptions {
   readonly epochId: number | null;
   /** The number of standbys that may rejoin. */
   readonly removedStandbys?: number;
+  /** False if `conclavectl recover` has requested this instead of `--force-new-cluster`. */
+  readonly hasFlag?: boolean;
 }
 
 /**
@@ -38,15 +40,18 @@ export function becomeSoleVoter(
   done: (failure: Error | null) => void,
 ): void {
   const { log, clusterId, memberId } = member;
-  const { epochId } = options;
+  const { epochId, hasFlag = true } = options;
   const term = log.hardState.term + 1;
   const index = log.lastIndex + 1;
+  const next = hasFlag
+    ? 'remove --force-new-cluster from the configuration'
+    : 'check the data, and then run `conclavectl recover rejoin` on each of them';
   probe.log('warn', 'forcing restart member', {
     'cluster-id': hexId(clusterId),
     'local-member-id': hexId(memberId),
     'commit-index': log.hardState.commit,
     'last-index': index,
-    advice: 'all other members were removed; remove --force-new-cluster from the configuration',
+    advice: `all other members were removed; ${next}`,
   });
   const entries: Entry[] = [];
   const add = (data: Uint8Array): void =>

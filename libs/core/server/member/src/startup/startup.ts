@@ -27,11 +27,10 @@ import {
 import { WaitLog } from '../join/wait-log.js';
 import type { KnownPeer } from '../peers/known-peers.js';
 import type { RecoveryStatus } from '../recovery-status.js';
-import type { Contents } from './contents.js';
 import { decideStart, problemOf } from './decide.js';
 import { consent, flagsDigest, storedDecision } from './decide-auto-join.js';
 import { forceOutcome } from './decide-force.js';
-import { joinedClusterCreatedWith } from './decide-restore.js';
+import { joinedClusterCreatedWith, restoreFlags } from './decide-restore.js';
 import { type StartFlags, isUnknown } from './facts.js';
 import { JOINING_LOG, newClusterLog } from './initial-log.js';
 import { moveMember } from './move-member.js';
@@ -54,7 +53,8 @@ export interface StartedMember {
 }
 
 export class Startup {
-  readonly #flags: StartFlags;
+  /** Whether `--force-new-cluster` is set, even if a request overrides it. */
+  readonly #hasForceFlag: boolean;
   readonly #ports: StartupPorts;
   readonly #observer: Observer;
   readonly #isDryRun: boolean;
@@ -67,7 +67,7 @@ export class Startup {
 
   /** With `isDryRun`, only `plan` may be called. */
   constructor(flags: StartFlags, ports: StartupPorts, isDryRun = false) {
-    this.#flags = flags;
+    this.#hasForceFlag = flags.force;
     this.#ports = ports;
     this.#isDryRun = isDryRun;
     this.#observer = new Observer(flags, ports, isDryRun);
@@ -83,17 +83,19 @@ export class Startup {
   /** What this process reports to its peers and to `conclavectl doctor` while it waits. */
   get status(): RecoveryStatus {
     const { facts } = this.#observer;
-    const { flags, data, forceRecord } = facts;
+    const { flags, data, forceRecord, request } = facts;
     const start = { name: flags.name, plan: this.#plan?.type, reason: this.#plan?.reason };
-    const contents = this.#contents;
+    const contents = this.#observer.contents;
     if (data.type !== 'member' || !contents || this.#isJoining) {
       return { type: 'waiting', ...start, hasData: data.type !== 'empty' };
     }
     const { committed, damage: _damage, ...summary } = contents;
     const { clusterId, memberId } = data.identity;
-    const force = { hasForceRecord: forceRecord !== null, isForcing: forceOutcome(facts) === null };
+    const autoJoins = flags.autoJoin !== null;
+    const isForcing = request !== undefined || forceOutcome(facts) === null;
+    const force = { hasForceRecord: forceRecord !== null, isForcing };
     const ids = { clusterId, memberId, dataDir: flags.dataDir, commitIndex: committed.index };
-    return { type: 'member', ...start, ...summary, ...force, ...ids, hasLeader: false };
+    return { type: 'member', ...start, ...summary, ...force, ...ids, autoJoins, hasLeader: false };
   }
 
   /** Responds to a request of automatic joining. */
@@ -134,7 +136,10 @@ export class Startup {
   *#run(abandoned: UnusableData | null): Steps<StartedMember> {
     for (let plan = yield* this.#decideFirst(abandoned); ;) {
       const next = yield* this.#execute(plan);
-      if (next !== null && 'opened' in next) return next;
+      if (next !== null && 'opened' in next) {
+        if (this.#flags.request) this.#ports.disk.request.remove();
+        return next;
+      }
       plan = next ?? (yield* this.#decide());
     }
   }
@@ -146,7 +151,8 @@ export class Startup {
       observer.data = { type: 'unusable', problem: abandoned };
     }
     const { joinRecord, facts } = observer;
-    if (observer.data.type === 'empty' && joinRecord?.decision && storedDecision(facts) === null) {
+    const hasFinalFlags = observer.data.type === 'empty' && facts.request === undefined;
+    if (hasFinalFlags && joinRecord?.decision && storedDecision(facts) === null) {
       this.#record(newJoinRecord(joinRecord.incarnation));
     }
     return yield* this.#decide();
@@ -207,7 +213,8 @@ export class Startup {
       case 'wait': {
         yield* this.#observer.listen();
         this.#waitLog.report(plan.activity, plan.reason, plan.needsOperator, plan.advice);
-        const isSlow = this.#flags.autoJoin === null && !this.#flags.force;
+        const { autoJoin, force, request = this.#observer.facts.request } = this.#flags;
+        const isSlow = autoJoin === null && !force && request === undefined;
         yield* perform((done) =>
           this.#ports.later(() => done(null), isSlow ? STORE_RETRY_MS : RETRY_MS),
         );
@@ -216,6 +223,8 @@ export class Startup {
       case 'convert':
         yield* perform((done) => disk.convert(done));
         return yield* this.#decideFirst(null);
+      case 'prepare':
+        return yield* this.#prepare(plan);
       case 'continue':
       case 'force':
       case 'copy':
@@ -227,6 +236,8 @@ export class Startup {
           const digest = flagsDigest(this.#flags);
           this.#record({ ...newJoinRecord(this.#incarnation), decision, flagsDigest: digest });
           probe.log('info', 'bootstrapping a new cluster', identityFields(plan));
+        } else if (this.#flags.request) {
+          this.#record({ ...newJoinRecord(0n), createdWith: restoreFlags(this.#flags) });
         }
         return yield* this.#create(plan, plan, restorePoint);
       }
@@ -234,6 +245,19 @@ export class Startup {
       case 'replace':
         return yield* 'leader' in plan ? this.#apply(plan) : this.#create(plan, plan, null);
     }
+  }
+
+  *#prepare({ request, step }: Plan & { readonly type: 'prepare' }): Steps<Plan> {
+    const { disk } = this.#ports;
+    const { data } = this.#observer;
+    if (step === 'drop') {
+      disk.request.remove();
+      return yield* this.#decideFirst(data.type === 'unusable' ? data.problem : null);
+    }
+    if (step === 'move') yield* perform((done) => disk.moveAside('saved', done));
+    if (step === 'copy') yield* perform((done) => disk.copyAside(request.createdMs, done));
+    this.#observer.adopt(request);
+    return yield* this.#decideFirst(null);
   }
 
   #announce({ type, reason, warnings = [] }: Plan): void {
@@ -250,26 +274,27 @@ export class Startup {
     // Only a mixed directory is still closed.
     if (observer.opened === null) yield* perform((done) => disk.unmix(done));
     const opened = (observer.opened ??= yield* perform<OpenedMember>((done) =>
-      disk.open(null, done),
+      disk.open(null, done, this.#flags.skipEntry),
     ));
     const record = observer.joinRecord ?? newJoinRecord(0n);
     const wasCopy = record.isCopy === true;
     const isCopy = (wasCopy || type === 'copy') && this.#flags.backupUrl === '';
     if (isCopy !== wasCopy) writeJoinRecord(disk.joinRecord, { ...record, isCopy });
     if (type !== 'continue') {
-      const epochId = this.#contents?.epochs.length
+      const epochId = this.#observer.contents?.epochs.length
         ? epochIdFrom(this.#ports.newIncarnation())
         : null;
       // The standbys of a copy belong to its original.
-      const members = type === 'force' ? (this.#contents?.members ?? []) : [];
+      const members = type === 'force' ? (this.#observer.contents?.members ?? []) : [];
       const removedStandbys = members.filter((m) => m.isStandby && m.id !== opened.memberId).length;
-      const options = { gap: this.#flags.revisionGap, epochId, removedStandbys };
+      const gap = this.#flags.revisionGap;
+      const options = { gap, epochId, removedStandbys, hasFlag: this.#hasForceFlag };
       yield* perform((done) => becomeSoleVoter(opened, options, probe, done));
       if (type === 'copy')
         yield* perform((done) => moveMember(opened, this.#flags.advertisePeerURLs, done));
-      this.#recordForce('done');
-    } else if (!this.#flags.force && observer.facts.forceRecord !== null)
-      disk.forceRecord.write(null);
+      if (this.#hasForceFlag) this.#recordForce('done');
+    }
+    if (!this.#hasForceFlag && observer.facts.forceRecord !== null) disk.forceRecord.write(null);
     if (observer.joinRecord?.unusable) markUnusable(disk.joinRecord, null);
     return opened;
   }
@@ -286,7 +311,7 @@ export class Startup {
     const bootstrap = restorePoint === null ? { identity, initialLog } : null;
     const opened = yield* perform<OpenedMember>((done) => disk.open(bootstrap, done));
     // A member that has replaced its data must not treat a leftover flag as new.
-    if (this.#flags.force) this.#recordForce('done');
+    if (this.#hasForceFlag) this.#recordForce('done');
     return { opened, plan, known };
   }
 
@@ -335,9 +360,8 @@ export class Startup {
     return yield* this.#create(plan, member, null);
   }
 
-  get #contents(): Contents | undefined {
-    const { data, contents } = this.#observer.facts;
-    return data.type === 'member' ? (data.mixed?.point?.contents ?? contents) : undefined;
+  get #flags(): StartFlags {
+    return this.#observer.flags;
   }
 
   get #incarnation(): bigint {

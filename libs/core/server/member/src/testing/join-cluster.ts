@@ -50,6 +50,7 @@ export interface HostOptions extends Partial<StartFlags> {
   readonly stalls?: boolean;
   /** Replaces the result of reading the backups. */
   readonly readBackups?: StartupPorts['readBackups'];
+  readonly queryPeer?: StartupPorts['queryPeer'];
   readonly configured?: Partial<ConfiguredMembers>;
   /** If false, the running member has no `--auto-join`. */
   readonly hasFlag?: boolean;
@@ -62,6 +63,7 @@ export class JoinHost {
   readonly url: string;
   home: MemoryHome;
   record: Uint8Array | null = null;
+  request: Uint8Array | null = null;
   startup: Startup | null = null;
   member: Member | null = null;
   autoJoin: AutoJoin | null = null;
@@ -239,6 +241,7 @@ export class JoinCluster {
     };
     const disk = memoryStartupDisk(() => home, ports.scheduler, {
       joinRecord: host.store,
+      request: { read: () => host.request, remove: () => void (host.request = null) },
       open: (bootstrap, done) =>
         openMember(home, bootstrap, options, { ...ports, v2: new V2Keys() }, (failure, opened) =>
           done(opened ?? (failure as Error)),
@@ -267,6 +270,7 @@ export class JoinCluster {
       later: (task, ms) => void this.clock.after(ms, () => void (host.run === run && task())),
       disk,
       transport: this.#transport(host),
+      ...(given.queryPeer && { queryPeer: given.queryPeer }),
       newIncarnation: () => ++this.#incarnation,
       resolve: (done) => done({ members, isComplete: true, ...given.configured }),
       deriveMemberId: ([url = '']) => BigInt(url.slice(url.lastIndexOf(':') + 1)),

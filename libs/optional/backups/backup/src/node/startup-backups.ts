@@ -15,7 +15,13 @@ import type {
   Observations,
   StartFlags,
 } from '@conclave/member';
-import { type ProgressReporter, fillMember } from '@conclave/migration';
+import {
+  type NewMemberReport,
+  type ProgressReporter,
+  type StagedPoint,
+  fillMember,
+  restoreStagedPoint,
+} from '@conclave/migration';
 import { ArchiveReader, type ArchiveSource, withArchive } from '../restore/archive-reader.js';
 import { ArchiveState } from '../restore/restore-point.js';
 import {
@@ -154,14 +160,18 @@ async function isUsed({ url, keyFile }: Pick<ArchiveSource, 'url' | 'keyFile'>):
 }
 
 /** Creates the member in an empty directory. A failure or a crash leaves no member there. */
-function restoreMember(
+async function restoreMember(
   { config: { restore }, telemetry: probe }: StartContext,
   encodedPoint: string,
   home: MemberDirectory,
   member: MemberIdentity & { readonly members: readonly KnownPeer[] },
 ): Promise<void> {
+  const pinned = JSON.parse(encodedPoint) as RestorePoint | StagedPoint;
+  if ('staged' in pinned) {
+    const restored = await restoreStagedPoint(home, pinned, member, progressLog(probe));
+    return logRestored(probe, restored, pinned.revisionGap === 'on');
+  }
   const config = assertDefined(restore, 'a plan restores only with --restore-from');
-  const pinned = JSON.parse(encodedPoint) as RestorePoint;
   const { bumpRevision, revisionGap = 'on', highestRevision: highest = 0 } = pinned;
   const cluster = { ...member, bumpRevision, revisionGap, highestRevision: highest };
   return withArchive(sourceOf(config, probe), async (archive) => {
@@ -170,17 +180,20 @@ function restoreMember(
     const { member: restored, point } = await ArchiveState.restore(archive, plan, (state) =>
       fillMember(home, state, cluster, progressLog(probe)),
     );
-    probe.log('info', 'restored from a backup', {
-      timeline: point.timeline.number,
-      time: new Date(point.timeMs).toISOString(),
-      revision: restored.revision,
-      keys: restored.keys,
-      hash: restored.hash,
-    });
-    if (revisionGap === 'on' && !restored.hasRevisionGap && bumpRevision === 0) {
-      probe.log('warn', REUSED_REVISIONS_WARNING, { advice: UNFINALIZED_ADVICE });
-    }
+    const source = { timeline: point.timeline.number, time: new Date(point.timeMs).toISOString() };
+    logRestored(probe, restored, revisionGap === 'on' && bumpRevision === 0, source);
   });
+}
+
+function logRestored(
+  probe: Probe,
+  { revision, keys, hash, hasRevisionGap }: NewMemberReport,
+  expectsGap: boolean,
+  source = {},
+): void {
+  probe.log('info', 'restored from a backup', { ...source, revision, keys, hash });
+  if (expectsGap && !hasRevisionGap)
+    probe.log('warn', REUSED_REVISIONS_WARNING, { advice: UNFINALIZED_ADVICE });
 }
 
 function sourceOf({ url, keyFile }: RestoreConfig, probe: Probe): ArchiveSource {

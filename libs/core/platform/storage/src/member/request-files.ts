@@ -1,0 +1,46 @@
+/** The files that `conclavectl recover` leaves beside `member`: a request, and the backup that it restores. */
+import * as fs from 'node:fs';
+import * as path from 'node:path';
+import { REQUEST_FILE } from '@conclave/member';
+import { NODE_FS, syncDirectorySync } from '../files/file-system.js';
+
+const STAGED = /^recovery-[\w-]+\.backup(\.part)?$/;
+
+export class RequestFiles {
+  readonly #directory: string;
+  readonly #file: string;
+
+  constructor(dataDirectory: string) {
+    this.#directory = dataDirectory;
+    this.#file = path.join(dataDirectory, REQUEST_FILE);
+  }
+
+  /** Returns the path of the backup with this ID. */
+  backup(id: string): string {
+    return path.join(this.#directory, `recovery-${id.replaceAll(/[^\w-]/g, '')}.backup`);
+  }
+
+  read(): Uint8Array | null {
+    return fs.existsSync(this.#file) ? fs.readFileSync(this.#file) : null;
+  }
+
+  /** Replaces the request atomically and durably, and deletes every backup other than `backup`. */
+  write(bytes: Uint8Array, backup: string | null): void {
+    fs.writeFileSync(`${this.#file}.tmp`, bytes, { mode: 0o600, flush: true });
+    fs.renameSync(`${this.#file}.tmp`, this.#file);
+    this.#finish(backup);
+  }
+
+  remove(): void {
+    fs.rmSync(this.#file, { force: true });
+    this.#finish(null);
+  }
+
+  #finish(kept: string | null): void {
+    syncDirectorySync(NODE_FS, this.#directory);
+    for (const name of fs.readdirSync(this.#directory)) {
+      const file = path.join(this.#directory, name);
+      if (STAGED.test(name) && file !== kept) fs.rmSync(file, { force: true });
+    }
+  }
+}

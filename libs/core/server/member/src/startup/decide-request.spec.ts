@@ -1,0 +1,226 @@
+import { assertDefined, decodeUtf8, encodeUtf8 } from '@conclave/base';
+import { type HostOptions, JoinCluster } from '../testing/join-cluster.js';
+import type { PeerReport } from './facts.js';
+import {
+  type RecoveryRequest,
+  decodeRecoveryRequest,
+  encodeRecoveryRequest,
+} from './recovery-request.js';
+
+const HOUR_MS = 3_600_000;
+const POINT = { label: 'the backup of revision 5', value: 'five' };
+
+let cluster: JoinCluster;
+beforeEach(() => (cluster = JoinCluster.running(3)));
+
+/** Stops a member, and leaves a request for its data. */
+function prepare(
+  number: number,
+  action: RecoveryRequest['action'],
+  more: Partial<RecoveryRequest> = {},
+): RecoveryRequest {
+  const host = cluster.host(number);
+  const log = host.member?.opened.log;
+  const last = log ? { index: log.lastIndex, term: log.term(log.lastIndex) ?? 0 } : null;
+  const { identity } = host.home;
+  cluster.crash(number);
+  const others = [1, 2, 3].filter((other) => other !== number);
+  const request: RecoveryRequest = {
+    action,
+    name: `m${number}`,
+    peerURLs: [host.url],
+    createdMs: cluster.clock.wallMs(),
+    data: identity && { incarnation: identity.incarnation, last },
+    accepted: [],
+    members: others.map((other) => ({ name: `m${other}`, peerURLs: [cluster.host(other).url] })),
+    revisionGap: 'on',
+    skipEntry: '',
+    point: action === 'restore' ? POINT : null,
+    ...more,
+  };
+  host.request = encodeRecoveryRequest(request);
+  return request;
+}
+
+const queryPeer: HostOptions['queryPeer'] = (url, _timeoutMs, done) => {
+  const replica = [1, 2, 3].map((n) => cluster.host(n)).find((host) => host.url === url)
+    ?.member?.replica;
+  if (replica === undefined) return done(new Error('connection refused'));
+  const { clusterId, memberId, commitIndex, machine, leaderId } = replica;
+  const members = machine.members.map((one) => ({ ...one, hasStarted: true }));
+  done({
+    clusterId,
+    memberId,
+    commitIndex,
+    members,
+    hasLeader: leaderId !== 0n,
+  } satisfies PeerReport);
+};
+
+function start(number: number): ReturnType<JoinCluster['start']> {
+  return cluster.start(number, { queryPeer });
+}
+
+/** Returns the type of the plan with which the member has started. */
+function started(number: number): string {
+  const host = start(number);
+  cluster.until(() => host.outcome !== null);
+  return host.outcome instanceof Error
+    ? host.outcome.message
+    : assertDefined(host.outcome, 'set').type;
+}
+
+function loseQuorum(): void {
+  for (const number of [2, 3]) cluster.crash(number);
+  cluster.advance(3_000);
+}
+
+describe('continue', () => {
+  it('forces a new cluster once', () => {
+    loseQuorum();
+    prepare(1, 'continue');
+    expect(started(1)).toBe('force');
+    cluster.untilVoting(1);
+    expect(cluster.names).toEqual(['m1']);
+    expect(cluster.host(1).request).toBeNull();
+    cluster.crash(1);
+    expect(started(1)).toBe('continue');
+  });
+
+  it('does nothing if the request survives a crash after the forced start', () => {
+    loseQuorum();
+    const request = prepare(1, 'continue');
+    started(1);
+    cluster.crash(1);
+    cluster.host(1).request = encodeRecoveryRequest(request);
+    expect(started(1)).toBe('continue');
+  });
+
+  it.each<[string, (request: RecoveryRequest) => Partial<RecoveryRequest>]>([
+    ['another name', () => ({ name: 'staging' })],
+    ['another address', () => ({ peerURLs: ['http://host:9'] })],
+    ['other data', ({ data }) => ({ data: { incarnation: 7n, last: data?.last ?? null } })],
+    [
+      'another index',
+      ({ data }) => ({ data: data && { ...data, last: { index: 1, term: data.last?.term ?? 0 } } }),
+    ],
+    [
+      'another term',
+      ({ data }) => ({
+        data: data && { ...data, last: { index: data.last?.index ?? 0, term: 99 } },
+      }),
+    ],
+    ['an empty directory', () => ({ data: null })],
+    ['another hour', ({ createdMs }) => ({ createdMs: createdMs + HOUR_MS + 1 })],
+  ])('is dropped if it was made for %s', (_name, change) => {
+    loseQuorum();
+    const request = prepare(1, 'continue');
+    cluster.host(1).request = encodeRecoveryRequest({ ...request, ...change(request) });
+    expect(started(1)).toBe('continue');
+    expect(cluster.host(1).request).toBeNull();
+  });
+
+  it('starts as usual if the other members have a quorum, unless that risk was accepted', () => {
+    prepare(1, 'continue');
+    expect(started(1)).toBe('continue');
+    cluster.untilVoting(1);
+    cluster.advance(3_000);
+    expect(cluster.names).toEqual(['m1', 'm2', 'm3']);
+    prepare(1, 'continue', { accepted: ['live-quorum', 'lost-writes'] });
+    expect(started(1)).toBe('force');
+  });
+});
+
+describe('rejoin', () => {
+  it('moves the data aside, and joins as a new member', () => {
+    const before = cluster.host(3).id;
+    prepare(3, 'rejoin');
+    start(3);
+    cluster.untilVoting(3);
+    expect(cluster.host(3)).toMatchObject({ movedAside: 1, request: null });
+    expect(cluster.host(3).id).not.toBe(before);
+  });
+
+  it('keeps the data for as long as no other member has a leader', () => {
+    prepare(3, 'rejoin');
+    cluster.crash(2);
+    cluster.advance(3_000);
+    start(3);
+    cluster.advance(10_000);
+    expect(cluster.host(3)).toMatchObject({ movedAside: 0, outcome: null });
+    expect(cluster.host(3).reason).toContain('no other member has a leader');
+  });
+
+  it('never bootstraps, however old the request is', () => {
+    for (const number of [1, 2, 3]) cluster.wipe(number);
+    prepare(3, 'rejoin', { createdMs: cluster.clock.wallMs() + 2 * HOUR_MS });
+    for (const number of [1, 2, 3]) start(number);
+    cluster.advance(10_000);
+    expect([1, 2, 3].map((number) => cluster.host(number).outcome)).toEqual([null, null, null]);
+  });
+});
+
+describe('restore', () => {
+  const restored = (): (string | null)[] => [1, 2, 3].map((n) => cluster.host(n).restoring);
+
+  it('waits for members that still run, also if the same point is restored again', () => {
+    for (let round = 0; round < 2; round++) {
+      for (const number of [1, 2, 3]) cluster.host(number).restoring = null;
+      for (const number of [1, 2]) {
+        prepare(number, 'restore');
+        start(number);
+        cluster.advance(number === 1 ? 60_000 : 5_000);
+        expect(cluster.host(number).reason).toContain('still run on other data');
+      }
+      prepare(3, 'restore');
+      start(3);
+      cluster.untilVoting(1, 2, 3);
+      expect(restored()).toEqual(['five', 'five', 'five']);
+    }
+  });
+
+  it('does not form a cluster from different points', () => {
+    for (const number of [1, 2]) prepare(number, 'restore');
+    prepare(3, 'restore', { point: { label: 'the backup of revision 6', value: 'six' } });
+    for (const number of [1, 2, 3]) start(number);
+    cluster.advance(20_000);
+    expect(restored()).toEqual([null, null, null]);
+    expect(cluster.host(1).reason).toContain(
+      'it has the backup of revision 6, but this member has the backup of revision 5',
+    );
+  });
+
+  it('is repeated if the member crashes during it', () => {
+    for (const number of [1, 2, 3]) prepare(number, 'restore');
+    for (const number of [1, 2]) start(number);
+    cluster.start(3, { stalls: true });
+    cluster.until(() => cluster.host(3).restoring !== null);
+    cluster.crash(3);
+    expect(started(3)).toBe('restore');
+    expect(cluster.host(3)).toMatchObject({ movedAside: 1, request: null });
+  });
+});
+
+describe('the file', () => {
+  const VERSION_1 =
+    'conclave-recovery-request 1 5d0a0b1b\n{"action":"restore","name":"m1","peerURLs":["http://host:1"],"createdMs":1798730000000,"data":{"incarnation":"ab","last":{"index":9,"term":2}},"accepted":["lost-writes"],"members":[],"revisionGap":"on","skipEntry":"","point":{"label":"the backup of revision 5","value":"five"}}\n';
+
+  it('is read in version 1', () => {
+    const request = assertDefined(decodeRecoveryRequest(encodeUtf8(VERSION_1)), 'valid');
+    expect(request).toMatchObject({
+      action: 'restore',
+      data: { incarnation: 0xabn },
+      point: POINT,
+    });
+    expect(decodeUtf8(encodeRecoveryRequest(request))).toBe(VERSION_1);
+  });
+
+  it.each([
+    ['damaged', VERSION_1.replace('m1', 'm2')],
+    ['of a later version', VERSION_1.replace('request 1', 'request 2')],
+  ])('stops the member if it is %s', (_name, text) => {
+    cluster.crash(1);
+    cluster.host(1).request = encodeUtf8(text);
+    expect(started(1)).toContain('conclavectl recover cancel');
+  });
+});

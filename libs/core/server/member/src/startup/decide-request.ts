@@ -1,0 +1,110 @@
+/**
+ * Decides whether the request of `conclavectl recover` still holds (ADR 38). If it does, the member
+ * preserves its data, and decides again with the flags that the request stands for.
+ *
+ * Invariant: a request that is stale, or was copied with the directory, has no effect.
+ */
+import { sharesUrl } from '../join/join-rule.js';
+import { checkForce } from './decide-force.js';
+import { type StartFacts, type StartFlags, isUnknown, reportsOf } from './facts.js';
+import { type Decision, type Plan, observe, refuse, waitToJoin } from './plan.js';
+import { REQUEST_FILE, REQUEST_LIFETIME_MS, type RecoveryRequest } from './recovery-request.js';
+
+/** The log is missing, or it is all that remains of the member. */
+const LOST_PART_CODES: readonly unknown[] = ['no-wal', 'foreign'];
+
+/** Returns null if there is no request, or if the directory cannot be used at all. */
+export function decideRequest(facts: StartFacts): Decision | null {
+  const { request, data, flags, remains } = facts;
+  if (request === undefined || data.type === 'etcd') return null;
+  if (data.type === 'unavailable' && !LOST_PART_CODES.includes(data.code)) return null;
+  if (isUnknown(request)) {
+    return refuse(
+      `cannot read ${flags.dataDir}/${REQUEST_FILE}: ${request.unknown}; run \`conclavectl recover\` ` +
+        'again, or withdraw the request with `conclavectl recover cancel`',
+    );
+  }
+  if (data.type === 'member' && remains === undefined) return observe('remains');
+  const staleness = findStaleness(facts, request);
+  if (staleness !== null) return ignore(request, staleness);
+  if (data.type === 'empty') return prepare(request, 'adopt', 'the directory has no data');
+  if (request.action === 'continue') return decideContinue(facts, request);
+  if (request.action === 'rejoin' && !request.accepted.includes('no-quorum')) {
+    if (facts.peers === undefined) return observe('peers');
+    if (!reportsOf(facts.peers).some(({ hasLeader }) => hasLeader)) {
+      return waitToJoin(
+        'no other member has a leader, so the data stays in place. To start on that data, run ' +
+          '`conclavectl recover cancel` and restart the member',
+      );
+    }
+  }
+  return prepare(request, 'move', 'moving the data aside');
+}
+
+function findStaleness(
+  { flags, data, remains, wallMs = 0 }: StartFacts,
+  { action, name, peerURLs, createdMs, data: seen }: RecoveryRequest,
+): string | null {
+  if (name !== flags.name || !sharesUrl(peerURLs, flags.advertisePeerURLs)) {
+    return `it is for member ${name} at ${peerURLs.join()}`;
+  }
+  if (action === 'continue' && data.type !== 'member') return 'the data is missing or damaged';
+  if (data.type === 'empty') return null;
+  const isReplaced = data.type === 'member' && data.identity.incarnation !== seen?.incarnation;
+  if (seen === null || isReplaced) return 'the directory has other data now';
+  if (seen.last !== null && remains !== undefined && !isUnknown(remains)) {
+    const { index, term } = seen.last;
+    if (remains.lastIndex !== index || remains.lastTerm !== term) {
+      return `the log ends at index ${remains.lastIndex} now, and no longer at ${index}`;
+    }
+  }
+  return Math.abs(wallMs - createdMs) > REQUEST_LIFETIME_MS ? 'it is more than an hour old' : null;
+}
+
+/** The other members may have returned since the operator ran the command. */
+function decideContinue(facts: StartFacts, request: RecoveryRequest): Decision {
+  const { data, remains } = facts;
+  if (data.type !== 'member' || remains === undefined || isUnknown(remains)) {
+    return ignore(request, 'the data cannot be read');
+  }
+  // Once this process listens, it would find itself.
+  if (facts.twins === undefined) return observe('twins');
+  const obstacle = checkForce(facts, data.identity, remains, request.accepted);
+  if (obstacle === null) return prepare(request, 'copy', 'copying the data');
+  return typeof obstacle === 'string' ? ignore(request, obstacle) : obstacle;
+}
+
+function prepare(request: RecoveryRequest, step: 'adopt' | 'move' | 'copy', text: string): Plan {
+  const reason = `\`conclavectl recover ${request.action}\` was run; ${text}`;
+  return { type: 'prepare', request, step, reason };
+}
+
+function ignore(request: RecoveryRequest, why: string): Plan {
+  const reason = `ignoring \`conclavectl recover ${request.action}\`, because ${why}`;
+  const advice = 'if the recovery is still needed, run the command again and restart the member';
+  return {
+    type: 'prepare',
+    request,
+    step: 'drop',
+    reason,
+    warnings: [{ message: reason, advice }],
+  };
+}
+
+/** Returns the flags that `request` stands for. They replace any recovery flags in the configuration. */
+export function withRequest(flags: StartFlags, request: RecoveryRequest): StartFlags {
+  const { action, revisionGap, skipEntry, point, members } = request;
+  const isRejoin = action === 'rejoin';
+  const self = { name: flags.name, peerURLs: flags.advertisePeerURLs };
+  return {
+    ...flags,
+    request,
+    revisionGap,
+    skipEntry,
+    force: action === 'continue',
+    onlyJoins: isRejoin,
+    restore: point && { url: '', isBackupUrl: true, hasTarget: false, options: point.label },
+    // The list of the first start may be outdated. Automatic joining finds the members by itself.
+    initialCluster: isRejoin && !flags.autoJoin ? [self, ...members] : flags.initialCluster,
+  };
+}
