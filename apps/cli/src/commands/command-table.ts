@@ -20,6 +20,7 @@ import { LOG_DUMP_COMMANDS } from './log-dump/definitions.js';
 import { MIGRATE_COMMANDS } from './migrate/definitions.js';
 import { MIRROR_COMMANDS } from './mirror/definitions.js';
 import { QUOTA_COMMANDS } from './quota/definitions.js';
+import { RECOVER_COMMANDS } from './recover/definitions.js';
 import { REGISTER_COMMANDS } from './register/definitions.js';
 import { ROLLBACK_COMMANDS } from './rollback/definitions.js';
 import { SNAPSHOT_COMMANDS } from './snapshot/definitions.js';
@@ -33,6 +34,7 @@ export const COMMANDS: readonly Command[] = [
   ...CLUSTER_COMMANDS,
   ...QUOTA_COMMANDS,
   ...AUTH_COMMANDS,
+  ...RECOVER_COMMANDS,
   ...SNAPSHOT_COMMANDS,
   ...BACKUP_COMMANDS,
   ...ETCDUTL_COMMANDS,

@@ -117,7 +117,7 @@ function checkRestores(members: readonly MemberFacts[]): readonly Finding[] {
       code: 'restore-skipped',
       what: `${names} started with restore flags, but nothing was restored, because the cluster has data`,
       why: 'the cluster still has its previous data; a member that is restored alone copies that data from the others',
-      cure: `to restore, stop all members and move their data aside before you start any. Otherwise, remove the --restore-* flags and restart ${names}`,
+      cure: `to restore, stop all members and run \`conclavectl recover restore\` on each before you start any. Otherwise, remove the --restore-* flags and restart ${names}`,
     },
   ];
 }

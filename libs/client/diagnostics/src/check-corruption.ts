@@ -1,10 +1,10 @@
 /** Checks that the members have the same data, and whether a member that differs can be replaced. */
-import { escapeText, hexId, shellWord, quorumOf } from '@conclave/base';
+import { hexId, quorumOf } from '@conclave/base';
 import { AlarmType } from '@conclave/wire';
 import { type ClusterFacts, type Finding, type MemberFacts, memberDisplayName } from './facts.js';
 import { isMemberUp } from './member-state.js';
 
-type Advice = Pick<Finding, 'cure' | 'isBlocked'>;
+type Advice = Pick<Finding, 'cure' | 'isBlocked' | 'rejoins'>;
 
 const COMPARE_WITH_BACKUP: Advice = {
   cure: 'keep every data directory, and compare each member with a backup to find the correct data (see docs/guides/operators/emergencies.md)',
@@ -25,12 +25,10 @@ function replacementAdvice(
     const cure = 'restart the unreachable members first, because the quorum depends on this member';
     return { cure, isBlocked: true };
   }
-  const { ID, peerURLs, isLearner } = one.member;
-  const change = isLearner
-    ? `remove it: conclavectl member remove ${hexId(ID)}`
-    : `replace it: conclavectl member replace ${hexId(ID)} --peer-urls ${shellWord(escapeText(peerURLs.join()))}`;
+  const rejoins = memberDisplayName(one);
   return {
-    cure: `stop ${memberDisplayName(one)}, move its data aside and ${change}; when no member with different data remains, run: conclavectl alarm disarm`,
+    cure: `let ${rejoins} rejoin without its data (\`recover rejoin\`); when no member with different data remains, run: conclavectl alarm disarm`,
+    rejoins,
   };
 }
 

@@ -48,7 +48,7 @@ export function checkForks(members: readonly MemberFacts[]): readonly Finding[] 
   const finding = forkFinding([...ids].map(nameOf));
   if (members.some(({ member }) => ids.has(member.ID))) return [finding];
   const cure =
-    'these members were removed, but still run on their old data; stop them, and move their data aside without deleting it. ' +
+    'these members were removed, but still run on their old data; stop them. To use one again, run `conclavectl recover rejoin` on it. ' +
     'To read the writes that only they have, start a copy as described in docs/guides/operators/membership.md';
   return [{ ...finding, cure }];
 }
@@ -97,11 +97,15 @@ export function changeBlocker(findings: readonly Finding[]): string | null {
 export function withholdUnsafeAdvice(findings: readonly Finding[]): readonly Finding[] {
   return findings.map((one) => {
     const cure = saferAdvice(one, findings);
-    return cure === null ? one : { ...one, cure, isBlocked: true };
+    const { rejoins: _rejoins, ...rest } = one;
+    return cure === null ? one : { ...rest, cure, isBlocked: true };
   });
 }
 
-function saferAdvice({ code, cure }: Finding, findings: readonly Finding[]): string | null {
+function saferAdvice(
+  { code, cure, rejoins }: Finding,
+  findings: readonly Finding[],
+): string | null {
   const after = (first: string): string => `${first} first, then repeat the check`;
   const has = (wanted: Finding['code']): boolean => findings.some((one) => one.code === wanted);
   if (code === 'tls-changed') return null;
@@ -112,7 +116,8 @@ function saferAdvice({ code, cure }: Finding, findings: readonly Finding[]): str
     lacksQuorum(findings) &&
     (NEEDS_QUORUM.test(cure) || (restarts && code !== 'few-files') || code === 'even-members');
   if (has('forked')) {
-    const discards = DISCARDS_HISTORY.test(cure) || CHANGES_MEMBERSHIP.test(cure);
+    const discards =
+      rejoins !== undefined || DISCARDS_HISTORY.test(cure) || CHANGES_MEMBERSHIP.test(cure);
     const isUnsafe = isImpossible || discards || FORK_SYMPTOMS.includes(code);
     if (isUnsafe) return after('resolve the fork');
   }

@@ -175,6 +175,8 @@ export interface Finding {
   readonly rejectsWrites?: 'cluster' | 'member';
   /** Set if the usual action is unsafe or impossible until another problem is resolved. */
   readonly isBlocked?: true;
+  /** The member that the action lets rejoin without its data. */
+  readonly rejoins?: string;
 }
 
 /** Sorts naturally: n2 before n10. */

@@ -196,7 +196,7 @@ test('a fork from former members is resolved by stopping them', () => {
   const status = { ...(memberOf(1).status as StatusResponse), errors };
   expect(diagnose([memberOf(1, { status })])[0]).toMatchObject({
     code: 'forked',
-    cure: expect.stringContaining('stop them, and move their data aside'),
+    cure: expect.stringContaining('stop them. To use one again'),
   });
 });
 

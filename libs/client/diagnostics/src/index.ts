@@ -53,7 +53,17 @@ export {
   type Survey,
   selectCluster,
 } from './recovery/copies.js';
-export { type RecoveryChoice, type RecoveryPlan, planRecovery } from './recovery/recovery-plan.js';
+export {
+  type Assessment,
+  type RecoveryContext,
+  assessRecovery,
+} from './recovery/assess-recovery.js';
+export {
+  type RecoveryChoice,
+  type RecoveryPlan,
+  describeCopies,
+  planRecovery,
+} from './recovery/recovery-plan.js';
 export type { RecoveryStep, StepTarget } from './recovery/recovery-steps.js';
 export { correctRestartAdvice } from './recovery/restart-advice.js';
 export { type ListedMember, surveyFindings } from './recovery/situation.js';

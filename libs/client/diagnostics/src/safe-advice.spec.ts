@@ -50,7 +50,7 @@ test('a corrupt voter is replaced only if the other voters form a quorum', () =>
     const voters = shape.replaceAll('l', '');
     const others = voters.slice(1).replaceAll('x', '').length;
     const cure = cureOf(diagnose(clusterOf(shape), { alarms: corrupt(1n) }), 'corrupt');
-    expect([shape, cure?.includes('member replace')]).toEqual([shape, 2 * others > voters.length]);
+    expect([shape, cure?.includes('recover rejoin')]).toEqual([shape, 2 * others > voters.length]);
   }
 });
 

@@ -33,14 +33,16 @@ export const BACKUP_EXPIRE = [
   ]),
 ];
 
+export const REPLAY = flagsOf([
+  ['branch', 'N', '', 'branch to restore, if two clusters uploaded to one timeline'],
+  ['before-entry', 'INDEX', '', 'stop before a log entry that cannot be applied'],
+]);
+
 export const BACKUP_RESTORE = [
   ...BACKUP_LIST,
   ...RESTORE_TARGET,
-  ...flagsOf([
-    ['branch', 'N', '', 'branch to restore, if two clusters uploaded to one timeline'],
-    ['before-entry', 'INDEX', '', 'stop before a log entry that cannot be applied'],
-    ['snapshot', 'FILE', '', 'write an etcd snapshot instead of a data directory'],
-  ]),
+  ...REPLAY,
+  ...flagsOf([['snapshot', 'FILE', '', 'write an etcd snapshot instead of a data directory']]),
   ...NEW_MEMBER,
   ...RESTORE.filter(({ name }) => name === 'wal-dir' || name === 'revision-gap'),
 ];

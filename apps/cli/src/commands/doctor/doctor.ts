@@ -47,13 +47,16 @@ import {
 import { type CopySources, findCopies, findVoters } from './find-copies.js';
 import { inspectCluster } from './inspect-cluster.js';
 import { httpGet } from './inspect-member.js';
-import { formatRecoveryPlan, recoveryJson } from './plan-text.js';
+import { formatRecoveryPlan, localizeFinding, recoveryJson } from './plan-text.js';
+import { serviceCommands } from './service-commands.js';
 import { readBackup, readDirectories } from './stored-copies.js';
 
 const EXIT_UNKNOWN = 3;
 /** The part of the deadline that is left for comparing the copies of the data. */
 const SURVEY_MS = 3_000;
 const THREADS = '64';
+const USUAL_FLAGS =
+  "USUAL-FLAGS are all of the member's flags. On a member's host with systemd, Compose or Helm, doctor prints the commands for those.\n";
 
 export const doctorCommand = nativeCommand(DOCTOR, runWithDeadline, { failureCode: EXIT_UNKNOWN });
 
@@ -89,7 +92,10 @@ async function runDoctor(context: NativeContext, deadline: Deadline): Promise<nu
   ]);
   const facts =
     inspected instanceof Error ? factsAfter(inspected, survey, connection, responding) : inspected;
-  const findings = correctRestartAdvice(diagnoseCluster(facts, surveyFindings(survey)), survey);
+  const service = serviceCommands(context.environment);
+  const findings = correctRestartAdvice(diagnoseCluster(facts, surveyFindings(survey)), survey).map(
+    (one) => localizeFinding(one, service),
+  );
   const recovery = planRecovery(survey, isListed && !lacksQuorum(findings), !isListed);
   const writesRejected = describeWriteOutage(findings) !== null;
   const result = {
@@ -99,7 +105,9 @@ async function runDoctor(context: NativeContext, deadline: Deadline): Promise<nu
     ...deploymentJson(deployment),
   };
   if (isJson)
-    out.line(safeJson({ ...result, ...(recovery && { recovery: recoveryJson(recovery) }) }));
+    out.line(
+      safeJson({ ...result, ...(recovery && { recovery: recoveryJson(recovery, service) }) }),
+    );
   else out.line(reportOf(facts, findings, recovery, deployment, context));
   out.flush();
   return Math.max(0, LEVELS.indexOf(worstOf(findings) ?? 'note'));
@@ -179,19 +187,21 @@ function worstOf(findings: readonly Finding[]): FindingLevel | null {
 
 function reportOf(
   facts: ClusterFacts | EndpointFacts,
-  findings: readonly Finding[],
+  findings: readonly ReturnType<typeof localizeFinding>[],
   recovery: RecoveryPlan | null,
   deployment: Deployment | null,
   context: NativeContext,
 ): string {
   const { colours } = context;
+  const service = serviceCommands(context.environment);
   const paint = { trouble: colours.bad, warning: colours.strong, note: colours.faint };
-  const parts = findings.map(({ level, code, what, why, cure }) => {
+  const parts = findings.map(({ level, code, what, why, cure, commands = [] }) => {
     const label = paint[level](`${levelLabel(level)} ${code}:`);
-    return `${label} ${what}\n  impact: ${why}\n  action: ${cure}\n`;
+    return `${label} ${what}\n  impact: ${why}\n  action: ${cure}\n${commands.map((line) => `    ${line}\n`).join('')}`;
   });
-  if (recovery !== null) parts.push(formatRecoveryPlan(recovery));
-  const variables = connectionVariables(context);
+  if (recovery !== null) parts.push(formatRecoveryPlan(recovery, service));
+  if (parts.some((part) => part.includes('USUAL-FLAGS'))) parts.push(USUAL_FLAGS);
+  const variables = service.client === 'conclavectl' ? connectionVariables(context) : '';
   if (variables !== '' && parts.some((part) => part.includes('conclavectl '))) {
     parts.push(`to run these commands against this cluster, first run:\n  export ${variables}\n`);
   }

@@ -28,6 +28,8 @@ export interface CopySources {
   readonly peerURLs: readonly string[];
   readonly dataDirs: readonly string[];
   readonly archive: ArchiveSource | null;
+  /** Omits the note for a peer URL at which no process listens. */
+  readonly expectsStopped?: boolean;
 }
 
 /** `known` is empty if no endpoint has returned the member list. */
@@ -195,6 +197,7 @@ class MemberScan {
     }
     const action = 'check the URL, and that the member is running';
     const code = this.#connectErrors.get(url);
+    if (code !== undefined && this.#sources.expectsStopped) return [];
     if (code !== undefined) return [`cannot connect to ${url} (${code}); ${action}`];
     return [
       `${url} did not respond; ${action}. If it uses TLS, check --peer-cacert, --peer-cert and --peer-key`,

@@ -1,10 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Copy, type MemberCopy, type RecoveryPlan, planRecovery } from '@conclave/diagnostics';
-import { type StartFacts, type StartFlags, decideStart } from '@conclave/member';
-import { START_FLAGS } from '@conclave/testkit';
+import {
+  type Finding,
+  type MemberCopy,
+  type RecoveryPlan,
+  planRecovery,
+} from '@conclave/diagnostics';
 import { defaultPeerUrl } from './find-copies.js';
-import { describeStep, formatRecoveryPlan } from './plan-text.js';
+import { describeStep, localizeFinding } from './plan-text.js';
+import { serviceCommands } from './service-commands.js';
 
 const MANUAL = join(__dirname, '../../../../../docs/guides/operators/emergencies.md');
 
@@ -29,98 +33,78 @@ function copyOf(n: number): MemberCopy {
     })),
     hasLeader: false,
     hasForceRecord: false,
+    autoJoins: true,
   };
 }
 
-function commandsOf(copy: MemberCopy): string[] {
+const deployment = (type: string, unit = '') =>
+  serviceCommands({ CONCLAVECTL_DEPLOYMENT: type, CONCLAVECTL_DEPLOYMENT_UNIT: unit });
+
+/** Returns the commands that continue from `copy`. */
+function commandsOf(copy: MemberCopy, type: string, unit = ''): string[] {
   const survey = { copies: [copy], uncompared: [], unreadable: [], notes: [] };
   const { choices } = planRecovery(survey, false, false) as RecoveryPlan;
-  return choices[1]?.steps.flatMap((step) => describeStep(step).commands) ?? [];
+  return (
+    choices[1]?.steps.flatMap((step) => describeStep(step, deployment(type, unit)).commands) ?? []
+  );
 }
 
-test('the manual has the commands that doctor prints for one survivor', () => {
-  const section = /^### Continue without systemd$(.*?)^## /ms.exec(readFileSync(MANUAL, 'utf8'));
-  const documented = [...(section?.[1] ?? '').matchAll(/```sh\n(.*?)\n *```/gs)].flatMap(
-    ([, block = '']) => block.split('\n').map((line) => line.trim()),
+test.each([
+  ['systemd', '', 'n1', /^\| systemd .*/m],
+  ['compose', '', 'n1', /^\| \[Docker Compose.*/m],
+  ['compose', 'member', 'member', /^\| \[Docker Compose.*/m],
+  ['helm', 'prod/n2', '-n prod n1', /^\| \[Helm.*/m],
+])('the manual has the commands that doctor prints for %s %s', (type, unit, name, row) => {
+  const cells = row.exec(readFileSync(MANUAL, 'utf8'))?.[0] ?? '';
+  const documented = [...cells.matchAll(/`(.*?)`/g)].map(([, command = '']) =>
+    command.replace(/SERVICE|POD/, name).replace('...', 'continue'),
   );
-  const printed = commandsOf(copyOf(1)).map((line) =>
-    line.replaceAll('DATA-DIR', '/var/lib/conclave'),
+  const printed = commandsOf(copyOf(1), type, unit).map((line) =>
+    line.replace(/  #.*| --no-block/g, ''),
   );
-  expect(documented).toEqual(printed);
+  expect(documented.length).toBeGreaterThan(1);
+  expect(printed).toEqual(expect.arrayContaining(documented));
+  expect(
+    printed.filter(
+      (line) =>
+        /systemctl/.test(line) !== (type === 'systemd') && !line.startsWith('conclavectl recover'),
+    ),
+  ).toEqual([]);
 });
 
-test('the legend says to remove the variable that forces a new cluster', () => {
-  const survey = { copies: [copyOf(1)], uncompared: [], unreadable: [], notes: [] };
-  const text = formatRecoveryPlan(planRecovery(survey, false, false) as RecoveryPlan);
-  expect(text).toMatch(/ETCD_FORCE_NEW_CLUSTER=true.*\n.*Do not leave ETCD_FORCE_NEW_CLUSTER/);
+test('without automatic joining, each member is added after its start', () => {
+  expect(commandsOf({ ...copyOf(1), autoJoins: false }, 'process').slice(-2)).toEqual([
+    'conclave-node USUAL-FLAGS  # on n3',
+    'conclavectl member add n3 --peer-urls https://10.0.0.3:2380 --endpoints https://10.0.0.1:2379',
+  ]);
 });
 
 test('a name or directory that a member reports cannot add a command', () => {
   const copy = copyOf(1);
   const members = copy.members.map((one) => ({ ...one, name: `${one.name}\nreboot` }));
-  const commands = commandsOf({ ...copy, members, dataDir: '/a b;c' });
-  expect(commands.join()).not.toContain('\n');
-  expect(commands).toContainEqual(expect.stringContaining("rm -f '/a b;c'/member/"));
+  const odd = { ...copy, members, dataDir: '/a b;c' };
+  for (const type of ['process', 'systemd', 'compose', 'helm'])
+    expect(commandsOf(odd, type).join()).not.toContain('\n');
+  expect(commandsOf(odd, 'process')).toContainEqual(expect.stringContaining("--data-dir '/a b;c'"));
 });
 
-const LISTED = copyOf(1).members;
-
-/** Returns the plan of a member whose data is missing, if no other member has data or a leader. */
-function planWithoutData(name: string, flags: Partial<StartFlags>): string {
-  const own = LISTED.find((one) => one.name === name)?.peerURLs ?? [];
-  const contacts = LISTED.filter((one) => one.name !== name).map(({ id, peerURLs }) => {
-    const ids = { clusterId: 7n, memberId: id, incarnation: id };
-    return { peerURLs, reply: { type: 'empty', ...ids, restores: false } as const };
-  });
-  const initialCluster = LISTED.map((one) => ({ name: one.name, peerURLs: one.peerURLs }));
-  const facts: StartFacts = {
-    flags: { ...START_FLAGS, name, advertisePeerURLs: own, initialCluster, ...flags },
-    listed: LISTED,
-    data: { type: 'empty' },
-    joinRecord: null,
-    forceRecord: null,
-    listenedMs: 60_000,
-    namedClusters: [7n],
-    survivors: [],
-    hasApplied: false,
-    elapsedMs: 0,
-    namesakeAbsentMs: 0,
-    configured: { members: LISTED, isComplete: true, clusterId: 7n },
-    peers: [],
-    contacts,
-    confirmation: contacts,
-    backups: { isBackupUsed: false, point: null },
+test("a finding has the deployment's commands", () => {
+  const cure = 'let n3 rejoin; then run: conclavectl alarm disarm';
+  const finding: Finding = {
+    level: 'trouble',
+    code: 'corrupt',
+    what: '',
+    why: '',
+    cure,
+    rejoins: 'n3',
   };
-  return decideStart(facts).type;
-}
-
-describe.each([null, { token: '', rejoinsAfterRemoval: false }])('with autoJoin %j', (autoJoin) => {
-  test('no start that doctor advises can create a cluster, although the usual flags would', () => {
-    expect(planWithoutData('n1', { autoJoin })).toBe('bootstrap');
-    const point = { clusterId: 7n, lastIndex: 12, lastTerm: 2, commitIndex: 12, revision: 5 };
-    const source = { url: 's3://b/p', keyFile: null, timeline: 1, time: '' };
-    const backup: Copy = { type: 'archive', label: 'the backup', ...point, ...source };
-    const epochs = (id: number) => [{ index: 1, term: 2, id }];
-    const fork = [
-      { ...copyOf(2), hasLeader: true, epochs: epochs(1) },
-      { ...copyOf(1), epochs: epochs(2) },
-    ];
-    const plans = [[copyOf(1)], [copyOf(2), backup], fork].flatMap((copies) => {
-      const survey = { copies, uncompared: [], unreadable: [], notes: [] };
-      const { choices } = planRecovery(survey, false, false) as RecoveryPlan;
-      const commands = choices.flatMap(({ steps }) =>
-        steps.flatMap((step) => describeStep(step).commands),
-      );
-      return commands
-        .filter((line) => line.startsWith('conclave-node'))
-        .map((line) => {
-          const onlyJoins = line.includes('--initial-cluster-state existing');
-          const force = line.includes('--force-new-cluster');
-          return planWithoutData(line.slice(-2), { autoJoin, onlyJoins, force });
-        });
-    });
-    expect(plans.length).toBeGreaterThan(15);
-    expect(plans.filter((type) => type !== 'refuse' && type !== 'wait')).toEqual([]);
+  expect(localizeFinding(finding, deployment('compose'))).toMatchObject({
+    cure: 'let n3 rejoin; then run: docker compose run --rm conclavectl alarm disarm',
+    commands: [
+      'docker compose stop n3',
+      'docker compose run --rm --no-deps n3 conclavectl recover rejoin',
+      'docker compose up -d n3',
+    ],
   });
 });
 

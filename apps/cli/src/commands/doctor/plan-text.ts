@@ -1,13 +1,14 @@
 /** Renders a recovery plan as instructions and shell commands. Upper-case words are placeholders. */
 import { escapeText, hexId, shellWord, unreachable } from '@conclave/base';
 import {
+  type Finding,
   type ListedMember,
   type RecoveryPlan,
   type RecoveryStep,
   type StepTarget,
   listOf,
 } from '@conclave/diagnostics';
-import { FORCE_RECORD } from '@conclave/member';
+import { type ServiceCommands, type Target, word } from './service-commands.js';
 
 export interface StepText {
   readonly text: string;
@@ -16,155 +17,152 @@ export interface StepText {
 
 type StepOf<T> = Extract<RecoveryStep, { readonly type: T }>;
 
-const EXISTING = '--initial-cluster-state existing';
-const stepText = (text: string, ...commands: string[]): StepText => ({ text, commands });
-/** Members supply these texts, and the operator pastes them into a shell. */
-const word = (text: string): string => shellWord(escapeText(text));
+const stepText = (text: string, ...commands: (string | null)[]): StepText => ({
+  text,
+  commands: commands.filter((command) => command !== null),
+});
 const nameOf = ({ id, name }: ListedMember): string => escapeText(name) || hexId(id);
 const namesOf = (members: readonly ListedMember[]): string => listOf(members.map(nameOf));
-const flagNameOf = ({ id, name }: ListedMember): string => name || `NAME-OF-${hexId(id)}`;
-const directoryOf = ({ dataDir }: StepTarget): string => word(dataDir || 'DATA-DIR');
-const on = (member: ListedMember, command: string): string => `${command}  # on ${nameOf(member)}`;
-const start = (member: ListedMember, flags: string): string =>
-  on(member, `conclave-node USUAL-FLAGS ${flags}`);
+const targetOf = ({ id, name }: ListedMember): Target => ({ name: name || `NAME-OF-${hexId(id)}` });
+/** The copy that a recovery continues from may be in another directory than the configured one. */
+const sourceOf = (member: StepTarget): Target => ({ ...targetOf(member), dataDir: member.dataDir });
+const allOf = (members: readonly ListedMember[]): Target[] =>
+  members.length > 0 ? members.map(targetOf) : [{ name: 'NAME' }];
 
-function peerUrlsOf(member: ListedMember): readonly string[] {
-  return member.peerURLs.length > 0 ? member.peerURLs : [`PEER-URL-OF-${flagNameOf(member)}`];
+function acceptFlag(
+  { accepted, replacesQuorum }: StepOf<'force' | 'move-aside' | 'restore'>,
+  { type }: ServiceCommands,
+): string {
+  const risks = replacesQuorum && type === 'helm' ? ['live-quorum', ...accepted] : accepted;
+  return risks.length === 0 ? '' : ` --accept ${risks.join()}`;
 }
 
-function initialClusterOf(members: readonly ListedMember[]): string {
-  const entries = members.flatMap((one) =>
-    peerUrlsOf(one).map((url) => `${flagNameOf(one)}=${url}`),
-  );
-  return `--initial-cluster ${word(entries.join())}`;
-}
-
-function endpointsOf({ clientURLs }: ListedMember): string {
-  return `--endpoints ${word(clientURLs.join() || 'CLIENT-URL')}`;
-}
-
-/** The data directory itself may be a mount point. A new name keeps the data of an earlier recovery. */
-function saveData(tool: 'cp -a' | 'mv', member: StepTarget): string {
-  const directory = directoryOf(member);
-  const save = `${tool} ${directory}/member "$(mktemp -d ${directory}/saved.XXXXXX)"`;
-  // A member that has lost its disk has nothing to move.
-  return on(member, tool === 'mv' ? `test ! -e ${directory}/member || ${save}` : save);
-}
-
-export function describeStep(step: RecoveryStep): StepText {
+export function describeStep(step: RecoveryStep, service: ServiceCommands): StepText {
   switch (step.type) {
     case 'start':
-      return stepText(
-        `Repair the network, or start them with their current data directories. ${EXISTING} keeps a member whose data is missing from creating an empty cluster. If a member exits because its data was rolled back or is corrupt, do not repeat this; run doctor with its --data-dir.`,
-        ...step.members.map((one) => start(one, EXISTING)),
-      );
+      return describeRestart(step, service);
     case 'stop-all':
-      return stepText('Stop all members, and make sure that none restarts by itself.');
-    case 'stop':
-      return stepText(`Stop ${namesOf(step.members)} on the forked side.`);
+    case 'stop': {
+      const who =
+        step.type === 'stop' ? `${namesOf(step.members)} on the forked side` : 'all members';
+      const text =
+        service.type === 'helm'
+          ? 'Pods cannot stay stopped, so the next steps prepare running members and restart them.'
+          : `Stop ${who}, and make sure that none restarts by itself. Skip a host that is lost.`;
+      return stepText(text, ...allOf(step.members).map((one) => service.stop(one)));
+    }
     case 'save-snapshot':
       return stepText(
         'Stop the clients, and save the data of the side that has the quorum.',
-        `conclavectl snapshot save "$(mktemp -d majority.XXXXXX)/majority.backup" --endpoints ${word(step.member.clientURLs[0] ?? 'CLIENT-URL')}`,
+        `${service.client} snapshot save ${service.type === 'helm' ? '/data/' : ''}majority-$(date +%s).backup --endpoints ${word(step.member.clientURLs[0] ?? 'CLIENT-URL')}`,
       );
     case 'save-log':
       return stepText(
         `Save the log entries of ${nameOf(step.member)} that the other side lacks.`,
-        on(
-          step.member,
-          `conclavectl log dump --data-dir ${directoryOf(step.member)} --from ${step.fromIndex} >> forked-${hexId(step.member.id)}.log`,
+        service.inspect(
+          targetOf(step.member),
+          `log dump --data-dir ${word(step.member.dataDir || 'DATA-DIR')} --from ${step.fromIndex} >> forked-${hexId(step.member.id)}.log`,
         ),
       );
-    case 'copy-data':
-      return stepText(
-        `Copy the data of ${nameOf(step.member)}, including any --wal-dir. If the directory is on another host, first copy it to the host of ${nameOf(step.member)}.`,
-        saveData('cp -a', step.member),
-      );
     case 'force':
-      return describeForce(step);
-    case 'remove-flag':
       return stepText(
-        `When it logs "ready to serve client requests", restart it without --force-new-cluster${step.member.isLearner ? ' and --standby' : ''}. Do not continue unless it serves your data.`,
-        start(step.member, `--data-dir ${directoryOf(step.member)} ${EXISTING}`),
+        `Prepare ${nameOf(step.member)} to continue alone. If the copy is not in its data directory, put it there first. If an upgrade is not finalized, add --revision-gap finalize, or new writes can get the revisions of lost ones.`,
+        service.recover(sourceOf(step.member), `continue${acceptFlag(step, service)}`),
+      );
+    case 'start-forced':
+      return stepText(
+        `Start it${step.member.isLearner ? ' without --standby' : ''}. Do not continue until it serves your data.`,
+        service.start(sourceOf(step.member)),
       );
     case 'move-aside':
       return stepText(
-        `Move any data of ${namesOf(step.members)} aside, including any --wal-dir.`,
-        ...step.members.map((one) => saveData('mv', one)),
+        `Prepare ${namesOf(step.members)} to rejoin. Any previous data is moved aside at the next start.`,
+        ...allOf(step.members).map((one) =>
+          service.recover(one, `rejoin${acceptFlag(step, service)}`),
+        ),
       );
     case 'join':
-      return describeJoin(step);
-    case 'restore':
+      return describeJoin(step, service);
+    case 'restore': {
+      const { url, timeline } = step.archive;
+      const args = `restore ${shellWord(url)} --timeline ${timeline}${acceptFlag(step, service)}`;
+      return stepText(
+        'Prepare every member to restore the backup. If a host is lost, set up another with its configuration.',
+        ...allOf(step.members).map((one) => service.recover(one, args)),
+      );
+    }
     case 'start-restored':
-      return describeRestore(step);
+      return stepText(
+        'When every member is prepared, start them all.',
+        ...allOf(step.members).map((one) => service.start(one)),
+      );
     default:
       return unreachable(step);
   }
 }
 
-function describeForce({ member }: StepOf<'force'>): StepText {
-  const directory = directoryOf(member);
-  return stepText(
-    `Delete the record of any earlier forced start, and start ${nameOf(member)} with --force-new-cluster. If an upgrade is not finalized, add --revision-gap=finalize, or new writes can get the revisions of lost ones.`,
-    on(member, `rm -f ${directory}/member/${FORCE_RECORD}`),
-    start(member, `--data-dir ${directory} ${EXISTING} --force-new-cluster`),
-  );
-}
-
-function describeJoin({ member, via, replaces, initialCluster }: StepOf<'join'>): StepText {
-  const urls = `--peer-urls ${word(peerUrlsOf(member).join())}`;
-  const endpoints = endpointsOf(via);
-  const id = hexId(member.id);
-  const add = `conclavectl member add ${word(flagNameOf(member))} ${urls}`;
-  // `member replace` always promotes.
-  const learner = [...(replaces ? [`conclavectl member remove ${id}`] : []), `${add} --learner`];
-  const voter = [replaces ? `conclavectl member replace ${id} ${urls}` : add];
-  const when = member.isLearner
-    ? 'then start it'
-    : 'and start it when the command prints "added as learner"';
-  return stepText(
-    `${replaces ? 'Replace' : 'Add'} ${nameOf(member)}, ${when}. With --auto-join, only the start is needed, and discovery flags take the place of --initial-cluster.`,
-    ...(member.isLearner ? learner : voter).map((command) => `${command} ${endpoints}`),
-    start(member, `${initialClusterOf(initialCluster)} ${EXISTING}`),
-  );
-}
-
-const UNKNOWN_MEMBER = { id: 0n, name: 'NAME', isLearner: false, peerURLs: [], clientURLs: [] };
-
-function describeRestore(step: StepOf<'restore' | 'start-restored'>): StepText {
-  const members: readonly ListedMember[] =
-    step.members.length > 0 ? step.members : [UNKNOWN_MEMBER];
-  const flags = `--data-dir NEW-DIR ${initialClusterOf(members)} --initial-cluster-token NEW-TOKEN`;
-  if (step.type === 'start-restored') {
+function describeRestart({ members }: StepOf<'start'>, service: ServiceCommands): StepText {
+  const text =
+    'Repair the network, or start those whose data directories are intact. If a member exits because its data was rolled back or is corrupt, do not repeat this; run doctor with its --data-dir.';
+  if (service.type === 'helm')
     return stepText(
-      'When the restore has succeeded on every host, start each member. Keep the new --data-dir and token in its configuration.',
-      ...members.map((one) => start(one, `${flags} ${EXISTING}`)),
+      `${text} Kubernetes starts the pods once their nodes and volumes are available.`,
     );
-  }
-  const { url, keyFile, timeline } = step.archive;
-  const key = keyFile === null ? '' : ` --backup-key-file ${shellWord(keyFile)}`;
-  const restore = `conclavectl backup restore --from ${shellWord(url)}${key} --timeline ${timeline}`;
-  return stepText(
-    'On each host, restore into a new directory, and keep the old one. Choose a token that you have not used before. If a host is lost, use the name and URLs of another instead.',
-    ...members.map((one) =>
-      on(
-        one,
-        `${restore} ${flags} --name ${word(flagNameOf(one))} --initial-advertise-peer-urls ${word(peerUrlsOf(one).join())}`,
-      ),
-    ),
+  // The flag keeps a member whose data is missing from creating an empty cluster.
+  const start = (member: ListedMember): string =>
+    service.start(targetOf(member)).replace('USUAL-FLAGS', '$& --initial-cluster-state existing');
+  return stepText(text, ...members.map(start));
+}
+
+function describeJoin(step: StepOf<'join'>, service: ServiceCommands): StepText {
+  const { member, via, replaces, autoJoins } = step;
+  const target = targetOf(member);
+  const [text, start] = [`Start ${nameOf(member)}`, service.start(target)];
+  if (autoJoins) return stepText(`${text}. It joins by itself.`, start);
+  const urls = `--peer-urls ${word(member.peerURLs.join() || `PEER-URL-OF-${target.name}`)}`;
+  const id = hexId(member.id);
+  const add = `add ${word(target.name)} ${urls}`;
+  // `member replace` always promotes.
+  const learner = [...(replaces ? [`remove ${id}`] : []), `${add} --learner`];
+  const changes = (member.isLearner ? learner : [replaces ? `replace ${id} ${urls}` : add]).map(
+    (args) =>
+      `${service.client} member ${args} --endpoints ${word(via.clientURLs.join() || 'CLIENT-URL')}`,
   );
+  return autoJoins === false
+    ? stepText(`${text}, and add it to the cluster.`, start, ...changes)
+    : stepText(
+        `${text}. Unless the members have --auto-join, then run: ${changes.join('; ')}`,
+        start,
+      );
+}
+
+/** Rewrites the commands in a finding's action for the deployment, and adds those that it implies. */
+export function localizeFinding(
+  finding: Finding,
+  service: ServiceCommands,
+): Finding & { readonly commands?: readonly string[] } {
+  const { rejoins: name, code } = finding;
+  const cure = finding.cure.replaceAll(/\bconclavectl(?= (?!recover)[a-z])/g, () => service.client);
+  if (name === undefined) return { ...finding, cure };
+  // The member cannot see by itself that its hash differs.
+  const args = code === 'hash-differs' ? 'rejoin --accept needless' : 'rejoin';
+  const all = [service.stop({ name }), service.recover({ name }, args), service.start({ name })];
+  return { ...finding, cure, commands: all.filter((command) => command !== null) };
 }
 
 /** The `recovery` field of `doctor -w json`. */
-export function recoveryJson({ choices, ...rest }: RecoveryPlan): object {
+export function recoveryJson({ choices, ...rest }: RecoveryPlan, service: ServiceCommands): object {
   const described = choices.map(({ steps, ...choice }) => ({
     ...choice,
-    steps: steps.map((step) => ({ type: step.type, ...describeStep(step) })),
+    steps: steps.map((step) => ({ type: step.type, ...describeStep(step, service) })),
   }));
   return { ...rest, choices: described };
 }
 
-export function formatRecoveryPlan({ copies, notes, choices }: RecoveryPlan): string {
+export function formatRecoveryPlan(
+  { copies, notes, choices }: RecoveryPlan,
+  service: ServiceCommands,
+): string {
   const rows = copies.map(
     ({ label, lastTerm, lastIndex, isNewest, detail }) =>
       `  ${label}: term ${lastTerm}, index ${lastIndex}${isNewest ? ', newest' : ''} (${detail})`,
@@ -173,23 +171,16 @@ export function formatRecoveryPlan({ copies, notes, choices }: RecoveryPlan): st
     `choice ${i + 1}: ${title}`,
     `  loses: ${loses.join('; ') || 'nothing'}`,
     ...steps
-      .map(describeStep)
+      .map((step) => describeStep(step, service))
       .flatMap(({ text, commands }, n) => [
         `  ${n + 1}. ${text}`,
         ...commands.map((line) => `       ${line}`),
       ]),
   ]);
-  const legend = [
-    "USUAL-FLAGS are all of the member's flags, including TLS. The flags that follow replace those of the same name.",
-    'With systemd, set each flag as a variable in /etc/default/conclave-node, such as ETCD_FORCE_NEW_CLUSTER=true, and restart the unit.',
-    'When a step restarts the member without a flag, delete its variable. Do not leave ETCD_FORCE_NEW_CLUSTER in the file.',
-    'If authentication is enabled, run conclavectl as a user with the root role.',
-  ];
   return [
     rows.length === 0 ? [] : ['copies of the data:', ...rows],
     notes.map((note) => `note: ${note}`),
     ...sections,
-    choices.length === 0 ? [] : legend,
   ]
     .filter((lines) => lines.length > 0)
     .map((lines) => `${lines.join('\n')}\n`)

@@ -5,8 +5,11 @@ import { parseTimestamp, parseWaitMs } from '@conclave/process';
 import { UsageError, failureText } from '../subcommand/errors.js';
 import type { Flags } from './parse-flags.js';
 
-export function readArchiveSource(flags: Flags, branch?: string): ArchiveSource {
-  const url = flags.text('from');
+export function readArchiveSource(
+  flags: Flags,
+  branch?: string,
+  url = flags.text('from'),
+): ArchiveSource {
   if (url === '') throw new UsageError('--from URL is required');
   try {
     parseStoreUrl(url);

@@ -108,3 +108,8 @@ function fits(copy: Copy, member: Copy): boolean {
 export function areForked(a: Copy, b: Copy): boolean {
   return retainedIndex(a, b) < b.commitIndex && retainedIndex(b, a) < a.commitIndex;
 }
+
+/** Returns the copies that have committed entries which `choice` lacks. */
+export function copiesAhead(choice: Copy, copies: readonly Copy[]): Copy[] {
+  return copies.filter((other) => retainedIndex(choice, other) < other.commitIndex);
+}

@@ -1,51 +1,11 @@
 import type { Finding } from '../facts.js';
-import type { ArchiveCopy, Copy, MemberCopy, Survey } from './copies.js';
+import { FIRST, MEMBERS, archiveAt, copyOf, surveyOf } from '../testing/copies.js';
+import type { Copy, MemberCopy, Survey } from './copies.js';
 import { type RecoveryPlan, planRecovery } from './recovery-plan.js';
 import type { RecoveryStep } from './recovery-steps.js';
 import { correctRestartAdvice } from './restart-advice.js';
 import { surveyFindings } from './situation.js';
 
-const FIRST = { index: 4, term: 2, id: 11 };
-const MEMBERS = [1, 2, 3].map((n) => ({
-  id: BigInt(n),
-  name: `m${n}`,
-  isLearner: false,
-  peerURLs: [`http://m${n}:2380`],
-  clientURLs: [`http://m${n}:2379`],
-}));
-
-function copyOf(n: number, lastIndex: number, more: Partial<MemberCopy> = {}): MemberCopy {
-  const epochs = more.epochs ?? [FIRST];
-  return {
-    type: 'running',
-    label: `m${n}`,
-    name: `m${n}`,
-    clusterId: 7n,
-    memberId: BigInt(n),
-    dataDir: `/data/m${n}`,
-    lastIndex,
-    lastTerm: epochs.at(-1)?.term ?? 2,
-    commitIndex: lastIndex,
-    epochs,
-    members: MEMBERS,
-    hasLeader: false,
-    hasForceRecord: false,
-    ...more,
-  };
-}
-
-function archiveAt(lastIndex: number, lastTerm = 2): ArchiveCopy {
-  const source = { url: 's3://b/p', keyFile: null };
-  const point = { lastIndex, lastTerm, commitIndex: lastIndex, revision: 9, time: '' };
-  return { ...point, type: 'archive', label: 'the backup', clusterId: 7n, ...source, timeline: 1 };
-}
-
-const surveyOf = (copies: readonly Copy[]) => ({
-  copies,
-  uncompared: [],
-  unreadable: [],
-  notes: [],
-});
 function summary(step: RecoveryStep): string {
   const members = 'members' in step ? step.members : 'member' in step ? [step.member] : [];
   return [step.type, ...members.map(({ name }) => name)].join(' ');
@@ -66,10 +26,9 @@ test('a survivor that is ahead of the backup is the newest copy', () => {
     ['up to 5 log entries (index 16 to 20) of m1', UNSEEN],
   ]);
   expect(found.choices[1]?.steps.map(summary)).toEqual([
-    'stop-all',
-    'copy-data m1',
+    'stop-all m1 m2 m3',
     'force m1',
-    'remove-flag m1',
+    'start-forced m1',
     'move-aside m2 m3',
     'join m2',
     'join m3',
@@ -132,7 +91,7 @@ test('a fork has two choices, and each saves the other side first', () => {
   ]);
   expect(choices.map(({ steps }) => steps.slice(0, 3).map(summary))).toEqual([
     ['stop m3', 'save-log m3', 'move-aside m3'],
-    ['save-snapshot m1', 'stop-all', 'copy-data m3'],
+    ['save-snapshot m1', 'stop-all m3 m1 m2', 'force m3'],
   ]);
   expect(choices[0]?.steps[1]).toMatchObject({ fromIndex: 11 });
   expect(recommended(plan(...copies))).toEqual([]);
@@ -170,13 +129,10 @@ test('a forked clone does not replace the member whose identity it has', () => {
   expect(choices[0]?.steps.map(({ type }) => type)).toEqual(['stop', 'save-log', 'move-aside']);
 });
 
-test('each member joins with a list that includes the survivor, and learners join last', () => {
+test('learners join last', () => {
   const members = MEMBERS.map((one) => ({ ...one, isLearner: one.id !== 3n }));
   const { choices } = plan(copyOf(2, 20, { members }));
-  const lists = choices[1]?.steps.flatMap((step) =>
-    step.type === 'join' ? step.initialCluster.map(({ name }) => name).join() : [],
-  );
-  expect(lists).toEqual(['m2,m3', 'm2,m3,m1']);
+  expect(choices[1]?.steps.slice(-2).map(summary)).toEqual(['join m3', 'join m1']);
 });
 
 test('the empty log of a wiped member is not data from which to continue', () => {

@@ -4,16 +4,18 @@
  * Invariant: a choice that discards data is recommended only if it keeps every committed entry of
  * every source, and all sources could be compared.
  */
-import { hexId, quorumOf } from '@conclave/base';
-import { listOf, plural } from '../wording.js';
+import { hexId } from '@conclave/base';
+import { listOf } from '../wording.js';
 import {
   type Copy,
   type MemberCopy,
   type Survey,
   areForked,
+  copiesAhead,
   newestFirst,
   retainedIndex,
 } from './copies.js';
+import { lossesOf, lostVoters, unseenLosses } from './losses.js';
 import {
   type RecoveryStep,
   forceSteps,
@@ -22,7 +24,6 @@ import {
   restoreSteps,
 } from './recovery-steps.js';
 import {
-  type ListedMember,
   type Situation,
   forkedMembers,
   hasQuorumWithout,
@@ -88,18 +89,22 @@ export function planRecovery(
   else if (!hasQuorum) choices = outageChoices(situation, notes);
   const hasStoredCopy = copies.some(({ type }) => type !== 'running');
   if (choices.length + notes.length === 0 && !hasStoredCopy) return null;
-  const newest = completeCopy(copies);
-  const describe = (copy: Copy): RecoveryPlan['copies'][number] => {
-    const { label, type, lastIndex, lastTerm } = copy;
-    const isNewest = newest !== undefined && newestFirst(copy, newest) === 0;
-    return { label, type, lastIndex, lastTerm, isNewest, detail: detailOf(copy, situation) };
-  };
-  if (newest === undefined && copies.length > 0) {
+  if (completeCopy(copies) === undefined && copies.length > 0) {
     notes.push(
       'the copies have different histories, so none has all writes; a higher term or index does not mean newer data',
     );
   }
-  return { copies: copies.map(describe), notes, choices };
+  return { copies: describeCopies(survey), notes, choices };
+}
+
+export function describeCopies(survey: Survey): RecoveryPlan['copies'] {
+  const situation = situationOf(survey);
+  const newest = completeCopy(situation.copies);
+  return situation.copies.map((copy) => {
+    const { label, type, lastIndex, lastTerm } = copy;
+    const isNewest = newest !== undefined && newestFirst(copy, newest) === 0;
+    return { label, type, lastIndex, lastTerm, isNewest, detail: detailOf(copy, situation) };
+  });
 }
 
 /** The commit index on disk is a lower bound, so the last write before a crash can look uncommitted. */
@@ -118,9 +123,7 @@ function uncommittedNotes({ copies, serving }: Situation): string[] {
 
 /** Returns the newest copy, unless another has committed entries that it lacks. */
 function completeCopy(copies: readonly Copy[]): Copy | undefined {
-  return copies.find((one) =>
-    copies.every((other) => retainedIndex(one, other) >= other.commitIndex),
-  );
+  return copies.find((one) => copiesAhead(one, copies).length === 0);
 }
 
 function detailOf(copy: Copy, { members }: Situation): string {
@@ -183,11 +186,6 @@ function restartTitle({ stopped, unusable, empty }: Situation, canRestart: boole
   return `Restart ${names}, after mounting the missing data of ${listOf(empty.map(nameOf))}, if it still exists`;
 }
 
-/** The voters whose acknowledged entries may be in no copy. */
-function lostVoters({ missing, unusable }: Situation): ListedMember[] {
-  return [...new Set([...missing, ...unusable])];
-}
-
 function forkChoices(
   situation: Situation,
   serving: MemberCopy,
@@ -206,16 +204,7 @@ function forkChoices(
 }
 
 function continueFrom(copy: Copy, situation: Situation, isBest: boolean): RecoveryChoice {
-  const { voters, serving, unknown } = situation;
-  const missing = lostVoters(situation);
-  const loses = lossesOf(copy, situation);
-  // Every acknowledged write is on a quorum.
-  if (voters.length === 0) loses.push('any later writes that only the members received');
-  else if (serving === undefined && missing.length >= quorumOf(voters.length)) {
-    loses.push(`any writes that only ${listOf(missing.map(nameOf))} received`);
-  }
-  if (unknown.length > 0)
-    loses.push(`any later writes in ${listOf(unknown)}, which could not be compared`);
+  const loses = [...lossesOf(copy, situation), ...unseenLosses(situation)];
   const action = `${copy.type === 'archive' ? 'restore' : 'continue from'} ${copy.label}`;
   return {
     title: isBest
@@ -225,18 +214,4 @@ function continueFrom(copy: Copy, situation: Situation, isBest: boolean): Recove
     loses,
     steps: copy.type === 'archive' ? restoreSteps(copy, situation) : forceSteps(copy, situation),
   };
-}
-
-function lossesOf(choice: Copy, { copies }: Situation): string[] {
-  const holders = new Map<string, string[]>();
-  for (const other of copies) {
-    const retained = retainedIndex(choice, other);
-    if (retained >= other.lastIndex) continue;
-    const text =
-      retained === 0
-        ? 'the separate history'
-        : `up to ${plural(other.lastIndex - retained, 'log entry', 'log entries')} (index ${retained + 1} to ${other.lastIndex})`;
-    holders.set(text, [...(holders.get(text) ?? []), other.label]);
-  }
-  return [...holders].map(([text, labels]) => `${text} of ${listOf(labels)}`);
 }

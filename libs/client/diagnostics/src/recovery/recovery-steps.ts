@@ -2,12 +2,19 @@
  * The steps of each recovery, as data. `conclavectl doctor` prints them, and the simulator runs them.
  *
  * Invariants:
- * - No step deletes data, and no step moves or replaces the data that the recovery continues from.
- * - Data is moved aside only after another member has a quorum.
- * - Every start forbids a bootstrap, so a member whose data is missing cannot create an empty cluster.
+ * - Only `conclavectl recover` changes a data directory, and its steps accept only risks that the choice states.
+ * - A member gives up its data only after another member has a quorum.
  */
 import type { Index } from '@conclave/base';
-import { type ArchiveCopy, type MemberCopy, areForked, retainedIndex } from './copies.js';
+import type { Risk } from '@conclave/member';
+import {
+  type ArchiveCopy,
+  type Copy,
+  type MemberCopy,
+  areForked,
+  copiesAhead,
+  retainedIndex,
+} from './copies.js';
 import { type ListedMember, type Situation, isMemberCopy, membersOf } from './situation.js';
 
 /** A member, and the place of its data. Unknown values are empty. */
@@ -15,36 +22,54 @@ export interface StepTarget extends ListedMember {
   readonly dataDir: string;
 }
 
+/** The names of the types are part of `doctor -w json`. */
 export type RecoveryStep =
-  /** Starts members on their data, with `--initial-cluster-state existing`. */
+  /** Starts members on their data. */
   | { readonly type: 'start'; readonly members: readonly StepTarget[] }
-  | { readonly type: 'stop-all' }
-  | { readonly type: 'stop'; readonly members: readonly StepTarget[] }
+  /** `members` are those that are known. */
+  | { readonly type: 'stop-all' | 'stop'; readonly members: readonly StepTarget[] }
   | { readonly type: 'save-snapshot'; readonly member: StepTarget }
   | { readonly type: 'save-log'; readonly member: StepTarget; readonly fromIndex: Index }
-  | { readonly type: 'copy-data'; readonly member: StepTarget }
-  /** Deletes the record of an earlier forced start, and starts with `--force-new-cluster`. */
-  | { readonly type: 'force'; readonly member: StepTarget }
-  /** Restarts the member without `--force-new-cluster`. */
-  | { readonly type: 'remove-flag'; readonly member: StepTarget }
-  | { readonly type: 'move-aside'; readonly members: readonly StepTarget[] }
-  /** Adds a member through `via`, and starts it without data and with `--initial-cluster-state existing`. */
+  /** Runs `recover continue`. */
+  | (Acceptance & { readonly type: 'force'; readonly member: StepTarget })
+  | { readonly type: 'start-forced'; readonly member: StepTarget }
+  /** Runs `recover rejoin`. */
+  | (Acceptance & { readonly type: 'move-aside'; readonly members: readonly StepTarget[] })
+  /** Starts a member that is prepared to rejoin. Without automatic joining, also adds it through `via`. */
   | {
       readonly type: 'join';
       readonly member: StepTarget;
       readonly via: StepTarget;
       /** Whether the cluster still lists `member.id`, which must be removed first. */
       readonly replaces: boolean;
-      readonly initialCluster: readonly ListedMember[];
+      /** Undefined if no copy shows it. */
+      readonly autoJoins: boolean | undefined;
     }
-  /** Restores a new data directory for each member. `members` is empty if no copy lists them. */
-  | {
+  /** Runs `recover restore`. `members` is empty if no copy lists them. */
+  | (Acceptance & {
       readonly type: 'restore';
       readonly archive: ArchiveCopy;
       readonly members: readonly StepTarget[];
-    }
-  /** Starts members on the restored directories, with `--initial-cluster-state existing`. */
+    })
   | { readonly type: 'start-restored'; readonly members: readonly StepTarget[] };
+
+interface Acceptance {
+  readonly accepted: readonly Risk[];
+  /** Whether `live-quorum` must be accepted too, in a deployment whose members cannot stay stopped. */
+  readonly replacesQuorum?: boolean;
+}
+
+/** The data of a missing or damaged voter may turn out to be newer when the command runs on its host. */
+function acceptanceOf(choice: Copy, situation: Situation, concernsAll: boolean): Acceptance {
+  const { copies, missing, unusable, serving } = situation;
+  const mayLose = concernsAll && missing.length + unusable.length > 0;
+  const loses = mayLose || copiesAhead(choice, copies).length > 0;
+  return { accepted: loses ? ['lost-writes'] : [], replacesQuorum: serving !== undefined };
+}
+
+function hasAutoJoin({ copies }: Situation): boolean | undefined {
+  return copies.filter(isMemberCopy).find(({ autoJoins }) => autoJoins !== undefined)?.autoJoins;
+}
 
 /** A replacement has another ID than its predecessor, but may use its host and data directory. */
 function isSameHost(a: ListedMember, b: ListedMember): boolean {
@@ -78,8 +103,8 @@ export function restartSteps(situation: Situation): RecoveryStep[] {
 export function restoreSteps(archive: ArchiveCopy, situation: Situation): RecoveryStep[] {
   const members = situation.voters.map((one) => targetOf(one, situation));
   return [
-    { type: 'stop-all' },
-    { type: 'restore', archive, members },
+    { type: 'stop-all', members: situation.members.map((one) => targetOf(one, situation)) },
+    { type: 'restore', archive, members, ...acceptanceOf(archive, situation, true) },
     { type: 'start-restored', members },
   ];
 }
@@ -92,19 +117,17 @@ export function forceSteps(copy: MemberCopy, situation: Situation): RecoveryStep
     // A permanent learner would occupy the place that a joining voter needs.
     .toSorted((a, b) => Number(a.isLearner) - Number(b.isLearner))
     .map((one) => targetOf(one, situation));
-  const joins = others.map((one, i): RecoveryStep => {
-    const initialCluster = [member, ...others.slice(0, i + 1)];
-    return { type: 'join', member: one, via: member, replaces: false, initialCluster };
-  });
+  const joining = { via: member, replaces: false, autoJoins: hasAutoJoin(situation) };
+  const joins = others.map((one): RecoveryStep => ({ type: 'join', member: one, ...joining }));
   const steps: RecoveryStep[] = [
-    { type: 'stop-all' },
-    { type: 'copy-data', member },
-    { type: 'force', member },
-    { type: 'remove-flag', member },
+    { type: 'stop-all', members: [member, ...others] },
+    { type: 'force', member, ...acceptanceOf(copy, situation, false) },
+    { type: 'start-forced', member },
   ];
   if (serving !== undefined)
     steps.unshift({ type: 'save-snapshot', member: ownerOf(serving, situation) });
-  if (others.length > 0) steps.push({ type: 'move-aside', members: others });
+  const { accepted } = acceptanceOf(copy, situation, true);
+  if (others.length > 0) steps.push({ type: 'move-aside', members: others, accepted });
   return [...steps, ...joins];
 }
 
@@ -125,16 +148,15 @@ export function keepSteps(
     const fromIndex = retainedIndex(serving, copy) + 1;
     steps.push({ type: 'save-log', member: ownerOf(copy, situation), fromIndex });
   }
-  steps.push({ type: 'move-aside', members });
-  let initialCluster = situation.members;
+  steps.push({ type: 'move-aside', members, accepted: ['lost-writes'] });
+  const autoJoins = hasAutoJoin(situation);
   for (const [i, own] of members.entries()) {
     // A clone has the identity of another process, which must stay in the cluster.
     if ([...intact, ...members.slice(0, i)].some((other) => isSameHost(own, other))) continue;
     // The serving side no longer lists the member if it was started with `--force-new-cluster`.
     const listed = situation.members.find((one) => isSameHost(own, one));
-    if (listed === undefined) initialCluster = [...initialCluster, own];
     const member = { ...own, ...listed };
-    steps.push({ type: 'join', member, via, replaces: listed !== undefined, initialCluster });
+    steps.push({ type: 'join', member, via, replaces: listed !== undefined, autoJoins });
   }
   return steps;
 }

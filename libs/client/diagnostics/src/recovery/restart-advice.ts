@@ -6,6 +6,7 @@ import type { Survey } from './copies.js';
 import { type ListedMember, hasQuorumWithout, nameOf, situationOf } from './situation.js';
 
 const SEE_NOTE = 'waits for the reason in the note below';
+const REJOIN = 'let it rejoin without that data (`recover rejoin`)';
 
 export function correctRestartAdvice(
   findings: readonly Finding[],
@@ -24,7 +25,7 @@ export function correctRestartAdvice(
       if (!unusable.map(nameOf).some(isAbout)) return null;
       const action = lacksQuorum(findings)
         ? 'keep that data until the cluster has a quorum'
-        : 'move that data aside, and replace the member';
+        : REJOIN;
       return `it cannot run on its data, which was rolled back or damaged; ${action}`;
     }
     if (findings.some((one) => one.code === 'tls-changed')) return null;
@@ -41,7 +42,11 @@ export function correctRestartAdvice(
       'Keep every data directory, and follow a choice below; --data-dir and --from add other copies to the comparison'
     );
   };
-  return findings.map((one) => ({ ...one, cure: cureOf(one) ?? one.cure }));
+  return findings.map((one) => {
+    const cure = cureOf(one) ?? one.cure;
+    const rejoins = unusable.map(nameOf).find((name) => one.what.startsWith(`${name} `));
+    return { ...one, cure, ...(cure.endsWith(REJOIN) && rejoins !== undefined && { rejoins }) };
+  });
 }
 
 function namesOf(members: readonly ListedMember[]): string {

@@ -52,18 +52,18 @@ export function situationOf(survey: Survey): Situation {
   return { copies, members, voters, missing, stopped, unusable, empty, serving, unknown };
 }
 
-/** A peer stops a member whose log lacks entries that it has acknowledged. */
 function hasOnlyUnusableData({ id }: ListedMember, held: readonly MemberCopy[]): boolean {
   const own = held.filter(({ memberId }) => memberId === id);
-  const isUnusable = (copy: MemberCopy): boolean =>
-    copy.isUnusable === true ||
-    held
-      // A restored cluster can have the member IDs of the old one.
-      .filter((peer) => !areForked(peer, copy))
-      .some(({ acknowledged }) =>
-        acknowledged?.some((m) => m.id === id && m.index > copy.lastIndex),
-      );
-  return own.length > 0 && own.every(isUnusable);
+  return own.length > 0 && own.every((copy) => hasUnusableData(copy, held));
+}
+
+/** A peer stops a member whose log lacks entries that it has acknowledged. */
+export function hasUnusableData(copy: MemberCopy, copies: readonly Copy[]): boolean {
+  const isRolledBack = ({ acknowledged = [] }: MemberCopy): boolean =>
+    acknowledged.some(({ id, index }) => id === copy.memberId && index > copy.lastIndex);
+  // A restored cluster can have the member IDs of the old one.
+  const peers = copies.filter(isMemberCopy).filter((peer) => !areForked(peer, copy));
+  return copy.isUnusable === true || peers.some(isRolledBack);
 }
 
 /** A stopped member's state may predate the names, and a client port may withhold the URLs. */

@@ -77,6 +77,8 @@ export class Server {
   /** The optional flags override those of the deployment. */
   flags: BootstrapFlags & Partial<StartFlags>;
   forceNewCluster = false;
+  /** The file that `conclavectl recover` has written. */
+  request: Uint8Array | null = null;
   id = 0n;
   member: Member | null = null;
   /** Null until the member listens. */
@@ -199,12 +201,6 @@ export class Server {
     });
   }
 
-  /** Runs `conclavectl backup restore` on a machine that is held. The host is up until it ends. */
-  restoreOffline(data: NewData, known: readonly KnownPeer[]): void {
-    this.host.start();
-    this.#restore(data, known, () => this.#kill(false));
-  }
-
   #kill(power: boolean): void {
     if (!this.host.isUp) return;
     this.#node = this.node;
@@ -260,13 +256,14 @@ export class Server {
       later: (task, ms) => host.after(ms, task),
       disk: memoryStartupDisk(() => this.#disk.home, host.scheduler, {
         joinRecord: this.#store,
+        request: { read: () => this.request, remove: () => void (this.request = null) },
         open: (bootstrap, done) => this.#open(bootstrap, done),
         restore: (identity, known, restorePoint, done) =>
           this.#restore({ identity, isInitial: true, restorePoint }, known, done),
-        moveAside: (_cause, done) => {
+        moveAside: (cause, done) => {
           const { node } = this;
           this.mount(null);
-          context.events.replaced(this, node);
+          if (cause !== 'saved') context.events.replaced(this, node);
           host.after(5, () => done());
         },
       }),

@@ -39,8 +39,6 @@ export class Operator {
   readonly #isWhole: () => boolean;
   /** The writes that the recovered cluster must have. */
   #required: LineageNode[] = [];
-  /** The states whose loss `doctor` has announced. */
-  #givenUp: LineageNode[] = [];
   /** The machines that were restarted on their data in this recovery. */
   readonly #restarted = new Set<Server>();
 
@@ -84,7 +82,8 @@ export class Operator {
     const before = bootstraps();
     for (let left = CONSULTATIONS_MAX; !this.#isWhole(); left--) {
       if (left === 0) failLiveness('C12', 'the advice does not lead to a whole cluster');
-      const survey = surveyOf(this.#world, yield* this.#readArchive());
+      this.#runner.archive = yield* this.#readArchive();
+      const survey = surveyOf(this.#world, this.#runner.archive);
       if (survey.copies.length === 0) return false;
       const steps = this.#nextSteps(survey, random);
       const isProcedure = steps.length > 1;
@@ -116,11 +115,11 @@ export class Operator {
     const surveyed = members.filter(({ host }) => survey.copies.some((c) => c.label === host.name));
     for (const { host, node } of surveyed) {
       const warning = `${host.name} has log entries that the cluster will overwrite`;
-      if (plan?.notes.some((note) => note.startsWith(warning))) this.#givenUp.push(node);
+      if (plan?.notes.some((note) => note.startsWith(warning))) this.#runner.givenUp.push(node);
     }
     const isForked = surveyFindings(survey).some(({ code }) => code === 'forked');
     if (choice === undefined ? isForked : !choice.isRecommended) {
-      this.#givenUp.push(...members.map(({ node }) => node));
+      this.#runner.givenUp.push(...members.map(({ node }) => node));
       this.#required = [];
       // Both sides of a fork may have a quorum. The title of the choice identifies the surviving side.
       const kept = members.filter((one) =>
@@ -133,14 +132,14 @@ export class Operator {
     if (choice === undefined && serving !== undefined) return this.#repairSteps(serving);
     if (choice === undefined) {
       return plan?.notes.some((note) => note.includes('stop all of them'))
-        ? [{ type: 'stop-all' }]
+        ? [{ type: 'stop-all', members: [] }]
         : [];
     }
     trace.note('operator', `chooses: ${choice.title}`);
     const isGone = survey.copies.every(({ type }) => type === 'archive');
     const steps: readonly Step[] =
       isGone && deployment.restores && choice.steps.length > 1 && random.chance(0.6)
-        ? [{ type: 'stop-all' }, { type: 'move-aside', members: [] }, { type: 'start-restoring' }]
+        ? [{ type: 'stop-all', members: [] }, { type: 'empty' }, { type: 'start-restoring' }]
         : choice.steps;
     coverage.count(
       `procedure ${steps.at(-1)?.type}${steps.some(({ type }) => type === 'force') ? ' after force' : ''}`,
@@ -150,7 +149,8 @@ export class Operator {
 
   #require(node: LineageNode, isChosen: boolean): void {
     const write = node.lastAcknowledged();
-    if (write === null || (!isChosen && this.#givenUp.some((one) => one.includes(write)))) return;
+    if (write === null || (!isChosen && this.#runner.givenUp.some((one) => one.includes(write))))
+      return;
     this.#required.push(write);
   }
 
@@ -206,21 +206,23 @@ export class Operator {
       this.#restarted.add(server);
       return [{ type: 'start', members: [member] }];
     }
-    const initialCluster = [...listed.filter((one) => one !== old), member];
     return [
       { type: 'stop', members: [member] },
-      { type: 'move-aside', members: [member] },
-      { type: 'join', member, via: member, replaces: old !== undefined, initialCluster },
+      {
+        type: 'move-aside',
+        members: [member],
+        accepted: ['lost-writes', 'other-cluster', 'needless'],
+      },
+      { type: 'join', member, via: member, replaces: old !== undefined, autoJoins: undefined },
     ];
   }
 
   /** Stops at the first step that visibly fails. */
   *#follow(steps: readonly Step[], slip: Recovery['slip'], random: Random): Activity {
     const runner = this.#runner;
-    runner.beginProcedure();
     const candidates = steps.filter(
       (step) =>
-        !/^(save|copy)-/.test(step.type) && (slip !== 'partial' || runner.hostsOf(step).length > 1),
+        !step.type.startsWith('save-') && (slip !== 'partial' || runner.hostsOf(step).length > 1),
     );
     const slipped = slip === 'none' || candidates.length === 0 ? null : random.pick(candidates);
     for (const step of steps) {

@@ -1,7 +1,6 @@
 /** Carries out the steps of a recovery on the simulated machines, as their commands would. */
 import { EMPTY_METADATA, Status, unreachable } from '@conclave/base';
-import type { ListedMember, RecoveryStep } from '@conclave/diagnostics';
-import { FORCE_RECORD } from '@conclave/member';
+import type { ArchiveCopy, ListedMember, RecoveryStep } from '@conclave/diagnostics';
 import {
   MemberAddRequest,
   MemberPromoteRequest,
@@ -9,8 +8,10 @@ import {
   MemberUpdateRequest,
 } from '@conclave/wire';
 import { Method } from '../../workload/requests.js';
+import type { LineageNode } from '../lineage-tree.js';
 import type { Server } from '../server.js';
 import type { World } from '../world.js';
+import { type RecoverCommand, runRecover } from './recover-command.js';
 
 /** Yields the milliseconds to wait. */
 export type Activity<T = void> = Generator<number, T>;
@@ -18,7 +19,8 @@ export type Activity<T = void> = Generator<number, T>;
 /** Doctor's steps, and those that only the manual or a finding has. */
 export type Step =
   | RecoveryStep
-  /** Starts empty members with `--auto-join --restore-from`. */
+  /** Empties the data directories by hand, and starts the members with `--auto-join --restore-from`. */
+  | { readonly type: 'empty' }
   | { readonly type: 'start-restoring' }
   | { readonly type: 'promote' | 'remove' | 'update'; readonly member: ListedMember };
 
@@ -27,16 +29,15 @@ type StepOf<T> = Extract<Step, { readonly type: T }>;
 const POLL_MS = 100;
 /** Covers a supervisor's restart, the 5 s for which peers must be connected, and an election. */
 const PATIENCE_MS = 12_000;
-/** A new token gives a restored cluster IDs that no earlier one had. */
-const IDS_PER_TOKEN = 100_000n;
 
 export class StepRunner {
   readonly #world: World;
   /** Turns on a machine that the operator or a disaster has turned off. */
   readonly #releases = new Map<Server, () => void>();
-  /** The machines that have switched to the new data directory of the current restore. */
-  readonly #switched = new Set<Server>();
-  #tokens = 0n;
+  /** The latest point of the backup when the operator last ran `doctor`. */
+  archive: ArchiveCopy | null = null;
+  /** The states whose loss `doctor` or `recover` has announced. */
+  readonly givenUp: LineageNode[] = [];
 
   constructor(world: World) {
     this.#world = world;
@@ -60,11 +61,6 @@ export class StepRunner {
     this.#world.checker.disturbed();
   }
 
-  beginProcedure(): void {
-    this.#tokens++;
-    this.#switched.clear();
-  }
-
   *until(isDone: () => boolean, forMs = PATIENCE_MS): Activity<boolean> {
     for (let leftMs = forMs; leftMs > 0 && !isDone(); leftMs -= POLL_MS) yield POLL_MS;
     return isDone();
@@ -75,7 +71,7 @@ export class StepRunner {
     const { members: all } = this.#world;
     const listed = 'member' in step ? [step.member] : 'members' in step ? step.members : [];
     // The operator fills in the placeholders.
-    if (listed.length === 0) return all;
+    if (listed.length === 0 || step.type === 'stop-all') return all;
     return all.filter((server) => listed.some((one) => isHostOf(server, one)));
   }
 
@@ -87,22 +83,23 @@ export class StepRunner {
       case 'save-snapshot':
       case 'save-log':
         return true;
-      case 'copy-data':
-        for (const server of hosts) this.#fetchDirectory(server, step.member.dataDir);
-        return true;
       case 'stop':
       case 'stop-all':
         for (const server of hosts) this.stop(server);
         return true;
-      case 'move-aside':
+      case 'empty':
         for (const server of hosts) this.empty(server);
         return true;
+      case 'move-aside':
+        return this.#recover(hosts, 'rejoin', step);
       case 'start':
         for (const server of hosts) this.#start(server, { onlyJoins: true });
         return true;
       case 'force':
-      case 'remove-flag':
-        for (const server of hosts) this.#restartSurvivor(server, step.type === 'force');
+        for (const server of hosts) this.#fetchDirectory(server, step.member.dataDir);
+        return this.#recover(hosts, 'continue', step);
+      case 'start-forced':
+        for (const server of hosts) this.#start(server, {});
         return yield* this.until(() => hosts.every((one) => checker.isServing(one)));
       case 'join':
         return hosts[0] === undefined || (yield* this.#join(step, hosts[0]));
@@ -113,13 +110,9 @@ export class StepRunner {
       case 'remove':
         return yield* this.#remove(step.member);
       case 'restore':
-        for (const server of hosts) yield* this.#restore(step, server);
-        return true;
+        return this.#recover(hosts, 'restore', step);
       case 'start-restored':
-        for (const server of hosts) {
-          this.#switchDirectory(server);
-          this.#start(server, { onlyJoins: true, initialCluster: this.#listOf(step) });
-        }
+        for (const server of hosts) this.#start(server, { initialCluster: this.#listOf(step) });
         return true;
       case 'start-restoring':
         for (const server of this.#world.members) {
@@ -136,6 +129,24 @@ export class StepRunner {
   empty(server: Server): void {
     this.stop(server);
     server.mount(null);
+    server.request = null;
+  }
+
+  /** Returns false if the command refuses on any host. */
+  #recover(
+    hosts: readonly Server[],
+    action: RecoverCommand['action'],
+    { accepted }: Pick<RecoverCommand, 'accepted'>,
+  ): boolean {
+    const { archive } = this;
+    const { checker } = this.#world;
+    return hosts.every((server) => {
+      const result = runRecover(this.#world, server, { action, accepted, archive }, this.givenUp);
+      if (result === 'prepared' && action === 'continue') checker.forcing(server);
+      if (result === 'prepared' && action === 'restore')
+        checker.choosing(server)(`${archive?.url} ${archive?.lastIndex}`);
+      return result !== 'refused';
+    });
   }
 
   /** Copies a data directory that is on another machine. */
@@ -150,29 +161,19 @@ export class StepRunner {
     return this.hostsOf(step).map(({ flags, url }) => ({ name: flags.name, peerURLs: [url] }));
   }
 
-  #start(server: Server, flags: Partial<Server['flags']>, force = false): void {
+  #start(server: Server, flags: Partial<Server['flags']>): void {
     this.stop(server);
     const { name, advertisePeerURLs, initialCluster } = server.flags;
     server.flags = { name, advertisePeerURLs, initialCluster, ...flags };
-    server.forceNewCluster = force;
+    server.forceNewCluster = false;
     this.resume(server);
   }
 
-  #restartSurvivor(server: Server, force: boolean): void {
-    this.stop(server);
-    if (force) {
-      const volume = server.image();
-      volume.home.peerFiles.remove(FORCE_RECORD, () => undefined);
-      volume.home.peerFiles.crash('all');
-      server.mount(volume);
-      this.#world.checker.forcing(server);
-    }
-    this.#start(server, { onlyJoins: true }, force);
-  }
-
-  *#join({ member, replaces, initialCluster }: StepOf<'join'>, server: Server): Activity<boolean> {
+  *#join({ member, replaces }: StepOf<'join'>, server: Server): Activity<boolean> {
     const { checker, deployment } = this.#world;
     const isManual = deployment.bootstrap === 'static';
+    // As with `systemctl start`, a member that is running is left alone.
+    if (this.isStopped(server) || server.request !== null) this.#start(server, {});
     if (isManual) {
       // `member replace` rejects a member that is running.
       if (replaces && checker.isServing(server)) return false;
@@ -180,11 +181,6 @@ export class StepRunner {
       const addition = MemberAddRequest.encode({ peerURLs: [server.url], isLearner: true });
       if (!(yield* this.#request(Method.MEMBER_ADD, addition))) return false;
     }
-    const named = initialCluster.map((one) => ({
-      name: this.#world.members.find((other) => isHostOf(other, one))?.flags.name ?? one.name,
-      peerURLs: one.id === member.id ? [server.url] : one.peerURLs,
-    }));
-    this.#start(server, { onlyJoins: true, initialCluster: named });
     if (!(yield* this.until(() => server.member?.replica.published === true))) return false;
     if (isManual) return yield* this.#promote(server);
     return yield* this.until(() => server.member?.replica.isLearner === false);
@@ -225,29 +221,6 @@ export class StepRunner {
       if (!/unhealthy|in sync|leader/.test(result?.text ?? '')) return false;
     }
     return false;
-  }
-
-  /** Returns false if the machine already has the new directory, into which a restore is refused. */
-  #switchDirectory(server: Server): boolean {
-    if (this.#switched.has(server)) return false;
-    this.#switched.add(server);
-    this.empty(server);
-    return true;
-  }
-
-  *#restore(step: StepOf<'restore'>, server: Server): Activity {
-    if (!this.#switchDirectory(server)) return;
-    const { deployment, checker } = this.#world;
-    const idOf = (urls: readonly string[]): bigint =>
-      deployment.memberIdOf(urls) + IDS_PER_TOKEN * this.#tokens;
-    const known = this.#listOf(step).map((one) => ({ ...one, id: idOf(one.peerURLs) }));
-    const memberId = idOf([server.url]);
-    const clusterId = deployment.clusterIdOf(known.map(({ id }) => id));
-    const restorePoint = `${step.archive.url} ${step.archive.lastIndex}`;
-    if (this.#switched.size === 1) checker.choosing(server)(restorePoint);
-    const identity = { clusterId, memberId, incarnation: memberId };
-    server.restoreOffline({ identity, isInitial: true, restorePoint }, known);
-    yield* this.until(() => !server.host.isUp);
   }
 }
 

@@ -51,8 +51,7 @@ function copyOf(server: Server): MemberCopy | null {
   const status = server.waiting?.status;
   if (status?.type === 'member') return { ...status, ...known, type: 'running' };
   if (server.member === null || server.network === null) {
-    const stored = readDirectory(server);
-    return stored && { ...stored, ...known, type: 'directory', name: '', hasLeader: false };
+    return directoryOf(server);
   }
   const { replica, opened } = server.member;
   const { lastIndex, cut } = opened.log;
@@ -68,7 +67,15 @@ function copyOf(server: Server): MemberCopy | null {
     epochs: replica.lineage.epochs,
     forkedPeers: replica.lineage.forks.map(({ peerId }) => peerId),
     members: replica.machine.members,
+    autoJoins: server.deployment.bootstrap !== 'static',
   };
+}
+
+export function directoryOf(server: Server): MemberCopy | null {
+  const { name: label } = server.host;
+  const stored = readDirectory(server);
+  const known = { label, name: '', dataDir: label, hasForceRecord: false, hasLeader: false };
+  return stored && { ...stored, ...known, type: 'directory' };
 }
 
 function readDirectory(server: Server): Omit<DataSummary, 'dataDir' | 'hasForceRecord'> | null {

@@ -1,0 +1,95 @@
+/** Finds the configuration of the member on this host, and parses it with the member's own parser. */
+import { spawnSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import * as path from 'node:path';
+import { ACCESS_LOG_FLAGS } from '@conclave/access-log';
+import { FEED_FLAGS } from '@conclave/feed';
+import { type NodeConfig, loadNodeConfig } from '@conclave/node';
+import { defineFlags } from '@conclave/process';
+import type { Environment } from '../../shared/command.js';
+import { UsageError } from '../../shared/subcommand/errors.js';
+import { SYSTEMD_UNIT } from '../doctor/service-commands.js';
+import { readUnit } from './systemd-unit.js';
+
+/** The Helm chart puts the container's arguments here, one on each line. */
+const FLAGS_VARIABLE = 'CONCLAVECTL_MEMBER_FLAGS';
+const MEMBER_VARIABLE = /^(CONCLAVE|ETCD)_(DATA_DIR|CONFIG_FILE)$/;
+/** A recovery uses none of these, but the parser must accept them. */
+const OPTIONAL_FLAGS = defineFlags([...ACCESS_LOG_FLAGS, ...FEED_FLAGS]);
+
+export interface MemberConfig extends NodeConfig {
+  /** Where the configuration came from, for messages. */
+  readonly source: string;
+  /** The service user, or empty if it is unknown. */
+  readonly user: string;
+}
+
+/** `args` are the flags after `--`, or null without it. The result has an absolute data directory. */
+export function readMemberConfig(
+  args: readonly string[] | null,
+  environment: Environment,
+): MemberConfig {
+  const listed = environment[FLAGS_VARIABLE]?.split('\n').filter(Boolean);
+  if (args !== null) return parse('the flags after --', args, environment);
+  if (listed !== undefined) return parse("the pod's configuration", listed, environment);
+  if (Object.entries(environment).some(([name, value]) => value && MEMBER_VARIABLE.test(name))) {
+    return parse('the environment', [], environment);
+  }
+  const unit = readUnit(SYSTEMD_UNIT);
+  if (unit === null) {
+    throw new UsageError(
+      "cannot find the member's configuration; run this command on the member's host or in its container, or add -- and the member's flags",
+    );
+  }
+  // Relative paths and the S3 credentials are the unit's.
+  if (fs.existsSync(unit.directory)) process.chdir(unit.directory);
+  Object.assign(process.env, unit.environment);
+  const config = parse(`the systemd unit ${SYSTEMD_UNIT}`, unit.args, unit.environment);
+  return { ...config, user: unit.user };
+}
+
+function parse(source: string, args: readonly string[], environment: Environment): MemberConfig {
+  const flagGroups = [['Optional features', OPTIONAL_FLAGS] as const];
+  const result = loadNodeConfig(args, environment, { flagGroups, read: () => ({}) });
+  if (result.type !== 'run') {
+    const problem = result.type === 'error' ? result.text : 'it does not start a member';
+    throw new Error(`cannot use the member's configuration from ${source}: ${problem}`);
+  }
+  return { ...result.config, dataDir: path.resolve(result.config.dataDir), source, user: '' };
+}
+
+/**
+ * If this process runs as root, it continues as the member's user. The member can then use the new files,
+ * and root writes nothing in a directory that another user controls.
+ */
+export function becomeMemberUser({ dataDir, user }: MemberConfig, createsDirectory: boolean): void {
+  const missing: string[] = [];
+  let existing = dataDir;
+  for (; !fs.existsSync(existing); existing = path.dirname(existing)) missing.unshift(existing);
+  const parent = fs.statSync(existing);
+  const isRoot = process.getuid?.() === 0;
+  const { uid, gid, groups } = isRoot && user !== '' ? lookUpUser(user) : { ...parent, groups: [] };
+  const isOther = isRoot && uid !== 0;
+  // systemd creates the unit's state directory only at the first start.
+  if (createsDirectory && isOther && parent.uid === 0 && missing[0] !== undefined) {
+    fs.mkdirSync(missing[0], { mode: 0o700 });
+    fs.lchownSync(missing[0], uid, gid);
+  }
+  if (isOther) {
+    process.setgroups?.([gid, ...groups]);
+    process.setgid?.(gid);
+    process.setuid?.(uid);
+    // It may be private to root.
+    delete process.env['TMPDIR'];
+  }
+  if (createsDirectory) fs.mkdirSync(dataDir, { recursive: true, mode: 0o700 });
+}
+
+function lookUpUser(user: string): { uid: number; gid: number; groups: number[] } {
+  if (/^\d+$/.test(user)) return { uid: Number(user), gid: Number(user), groups: [] };
+  const ids = (flag: string): number[] =>
+    (spawnSync('id', [flag, user], { encoding: 'utf8' }).stdout?.match(/\d+/g) ?? []).map(Number);
+  const [[uid], [gid = 0, ...groups]] = [ids('-u'), ids('-G')];
+  if (uid === undefined) throw new Error(`the member's user ${user} does not exist`);
+  return { uid, gid, groups };
+}

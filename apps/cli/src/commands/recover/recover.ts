@@ -1,0 +1,349 @@
+/**
+ * `conclavectl recover`: compares the copies of the data, and leaves a request in the data directory,
+ * which the member's next start carries out (ADR 38). It never changes the member's own files.
+ */
+import * as fs from 'node:fs';
+import * as os from 'node:os';
+import * as path from 'node:path';
+import { type Assessment, assessRecovery, describeCopies } from '@conclave/diagnostics';
+import {
+  RISKS,
+  type RecoveryAction,
+  type RestorePoint,
+  type Risk,
+  encodeRecoveryRequest,
+} from '@conclave/member';
+import type { StagedPoint } from '@conclave/migration';
+import { GAP_MODES, type GapMode } from '@conclave/statemachine';
+import { RequestFiles } from '@conclave/storage';
+import type { CommandCall, CommandRunner } from '../../shared/command.js';
+import type { CliFlag } from '../../shared/flags/flag-table.js';
+import { type Flags, readFlags } from '../../shared/flags/parse-flags.js';
+import {
+  EXIT_ERROR,
+  UsageError,
+  orUsageError,
+  withFileErrors,
+} from '../../shared/subcommand/errors.js';
+import { interruptible } from '../../shared/subcommand/interruptible.js';
+import { formatRecoveryPlan } from '../doctor/plan-text.js';
+import { PROCESS, serviceCommands } from '../doctor/service-commands.js';
+import { RECOVER, RECOVER_CONTINUE, RECOVER_RESTORE } from './definitions.js';
+import { type MemberConfig, becomeMemberUser, readMemberConfig } from './member-config.js';
+import {
+  type BackupSource,
+  archiveSource,
+  isLatestPoint,
+  openFileSource,
+  stageBackup,
+} from './stage-backup.js';
+import { type MemberSurvey, otherMembers, surveyMember } from './survey-member.js';
+
+export const recoverRejoin = recoverCommand('rejoin', RECOVER);
+export const recoverContinue = recoverCommand('continue', RECOVER_CONTINUE);
+export const recoverRestore = recoverCommand('restore', RECOVER_RESTORE);
+
+export const recoverCancel = withFileErrors('recover', async (call) => {
+  const { memberArgs } = readArguments(call, [], 0);
+  const config = readMemberConfig(memberArgs, call.environment);
+  becomeMemberUser(config, false);
+  const files = new RequestFiles(config.dataDir);
+  if (files.read() === null)
+    return call.out.print(`nothing to do: ${config.name} has no pending recovery`);
+  files.remove();
+  call.out.print(
+    `withdrew the recovery of ${config.name}; if the member is waiting for it, restart the member`,
+  );
+});
+
+function readArguments(
+  { args }: CommandCall,
+  table: readonly CliFlag[],
+  wordsMax: number,
+): { flags: Flags; memberArgs: readonly string[] | null } {
+  const end = args.indexOf('--');
+  const flags = orUsageError(readFlags(end < 0 ? args : args.slice(0, end), table));
+  const extra = flags.words[wordsMax];
+  if (extra !== undefined) throw new UsageError(`unexpected argument ${extra}`);
+  return { flags, memberArgs: end < 0 ? null : args.slice(end + 1) };
+}
+
+function recoverCommand(action: RecoveryAction, table: readonly CliFlag[]): CommandRunner {
+  return withFileErrors('recover', async (call) => {
+    const { flags, memberArgs } = readArguments(call, table, action === 'restore' ? 1 : 0);
+    const options = readOptions(action, flags);
+    const file = action === 'restore' ? openFileSource(flags) : null;
+    const config = readMemberConfig(memberArgs, call.environment);
+    const source = action === 'restore' ? (file ?? archiveSource(flags, config)) : null;
+    if (source !== null) checkRestorable(config);
+    becomeMemberUser(config, !options.isDryRun && action !== 'continue');
+    call.exitWithoutWaiting?.();
+    call.out.print(
+      `member ${config.name}, with the data directory ${config.dataDir} (from ${config.source})\n`,
+    );
+    return withScratch(config, async (scratch) => {
+      const recovery = new Recovery(call, config, options, await surveyMember(config));
+      return source === null ? recovery.prepare() : recovery.prepareRestore(source, scratch);
+    });
+  });
+}
+
+interface Options {
+  readonly action: RecoveryAction;
+  readonly isDryRun: boolean;
+  readonly accepted: readonly Risk[];
+  readonly revisionGap: GapMode;
+  readonly skipEntry: string;
+}
+
+function readOptions(action: RecoveryAction, flags: Flags): Options {
+  const accepted = flags
+    .all('accept')
+    .flatMap((list) => list.split(','))
+    .map((name) => {
+      const risk = RISKS.find((known) => known === name);
+      if (risk !== undefined) return risk;
+      throw new UsageError(`--accept must list some of ${RISKS.join(', ')}, got "${name}"`);
+    });
+  const gap = flags.given('revision-gap') ?? 'on';
+  const revisionGap = GAP_MODES.find((mode) => mode === gap);
+  if (revisionGap === undefined)
+    throw new UsageError(`--revision-gap must be on, off or finalize, got "${gap}"`);
+  const skipEntry = flags.given('unsafe-skip-entry') ?? '';
+  if (!/^(\d+-[\da-f]{8})?$/.test(skipEntry)) {
+    throw new UsageError(
+      `--unsafe-skip-entry must be the ID in the member's log, such as 4711-9f3c01aa, got "${skipEntry}"`,
+    );
+  }
+  return {
+    action,
+    isDryRun: flags.bool('dry-run'),
+    accepted: [...new Set(accepted)],
+    revisionGap,
+    skipEntry,
+  };
+}
+
+function checkRestorable({ standby, autoJoin, bootstrap }: MemberConfig): void {
+  if (standby) {
+    throw new Error(
+      'a standby takes no part in a restore; restore the voting members, and then run `conclavectl recover rejoin` here',
+    );
+  }
+  if (autoJoin === null && (bootstrap.type === 'v2' || bootstrap.type === 'v3')) {
+    throw new Error(
+      'a discovery token creates only one cluster; set --auto-join on every member first',
+    );
+  }
+}
+
+/** Temporary files are as large as the data, so they go to its volume. The next run removes any leftovers. */
+async function withScratch(
+  { dataDir }: MemberConfig,
+  use: (directory: string) => Promise<number>,
+): Promise<number> {
+  const directory = !fs.existsSync(dataDir)
+    ? fs.mkdtempSync(path.join(os.tmpdir(), 'conclave-recover-'))
+    : path.join(dataDir, 'recovery-tmp');
+  const remove = (): void => fs.rmSync(directory, { recursive: true, force: true });
+  const previous = os.tmpdir();
+  remove();
+  fs.mkdirSync(directory, { mode: 0o700 });
+  process.env['TMPDIR'] = directory;
+  return use(directory).finally(() => {
+    process.env['TMPDIR'] = previous;
+    remove();
+  });
+}
+
+class Recovery {
+  readonly #call: CommandCall;
+  readonly #config: MemberConfig;
+  readonly #options: Options;
+  readonly #found: MemberSurvey;
+  readonly #files: RequestFiles;
+
+  constructor(call: CommandCall, config: MemberConfig, options: Options, found: MemberSurvey) {
+    this.#call = call;
+    this.#config = config;
+    this.#options = options;
+    this.#found = found;
+    this.#files = new RequestFiles(config.dataDir);
+    const { survey } = found;
+    const report = formatRecoveryPlan(
+      { copies: describeCopies(survey), notes: survey.notes, choices: [] },
+      PROCESS,
+    );
+    call.out.print(report || 'no copy of the data was found\n');
+  }
+
+  /** For `rejoin` and `continue`. Returns the exit code. */
+  prepare(): number {
+    const { name, autoJoin } = this.#config;
+    const { own, configured } = this.#found;
+    const { action } = this.#options;
+    if (action === 'continue' && typeof own === 'string') {
+      throw new Error(
+        `the data directory of ${name} is ${own}; run \`conclavectl doctor\` to find the newest copy`,
+      );
+    }
+    const assessment = this.#assess();
+    const members = otherMembers(assessment.target?.members ?? configured, this.#config);
+    if (action === 'rejoin' && members.length === 0 && autoJoin === null && own === 'empty') {
+      throw new Error('no other member was found; list the running members in --initial-cluster');
+    }
+    const effect =
+      action === 'continue'
+        ? 'copies its data aside, removes all other members and continues alone'
+        : `${own === 'empty' ? '' : 'moves its data aside and '}joins the cluster as a new member`;
+    const code = this.#review(assessment, effect);
+    if (code !== null) return code;
+    this.#write(members, null, null);
+    this.#printNextSteps(
+      action === 'continue' ? this.#afterContinue() : this.#afterRejoin(assessment),
+    );
+    return 0;
+  }
+
+  async prepareRestore(source: BackupSource, scratch: string): Promise<number> {
+    const { revisionGap } = this.#options;
+    const isLatest = isLatestPoint(source);
+    // Reading a large backup takes long, so this is checked first.
+    const early = this.#assess({ isLatest, point: null, isRepeated: false });
+    if (this.#unaccepted(early).some(({ isNeedless }) => isNeedless))
+      return this.#review(early, '') ?? 0;
+    const file = path.join(scratch, 'staged.backup');
+    const { point, hash, highestRevision, selection } = await interruptible((signal) =>
+      stageBackup(source, file, this.#call.err, signal),
+    );
+    const gap = revisionGap === 'on' ? '' : `, --revision-gap ${revisionGap}`;
+    const label = `the backup of revision ${point.revision} (hash ${hash}${gap})`;
+    const assessment = this.#assess({
+      isLatest,
+      point,
+      isRepeated: this.#found.createdWith === label,
+    });
+    const names = this.#found.configured.map(({ name }) => name || 'an unnamed member').join(', ');
+    const effect = `${this.#found.own === 'empty' ? '' : 'moves its data aside and '}restores ${label}${point.time && `, from ${point.time}`}`;
+    const code = this.#review(assessment, effect);
+    if (code !== null) return code;
+    // Without automatic joining, no member passes its value on, and the backup can grow between two hosts.
+    const isShared = this.#config.autoJoin !== null || this.#found.configured.length === 1;
+    const staged: StagedPoint = {
+      staged: `${point.revision}-${hash}`,
+      revisionGap,
+      highestRevision: isShared ? highestRevision : 0,
+    };
+    const kept = this.#files.backup(staged.staged);
+    fs.renameSync(file, kept);
+    this.#write([], { label, value: JSON.stringify(staged) }, kept);
+    const same =
+      selection === null
+        ? 'the same command'
+        : `this command with ${selection} instead of --to-time`;
+    this.#printNextSteps(
+      [],
+      `Run ${same} on every other member${names && ` of the new cluster (${names})`}. Then start each one`,
+    );
+    return 0;
+  }
+
+  #assess(source?: Parameters<typeof assessRecovery>[0]['source']): Assessment {
+    const { name, advertisePeerURLs: peerURLs } = this.#config;
+    const { survey, own } = this.#found;
+    return assessRecovery({
+      action: this.#options.action,
+      survey,
+      name,
+      peerURLs,
+      own,
+      ...(source && { source }),
+    });
+  }
+
+  #unaccepted({ objections }: Assessment): Assessment['objections'] {
+    return objections.filter(({ risk }) => !this.#options.accepted.includes(risk));
+  }
+
+  /** Prints the assessment. Returns the exit code, or null if the request is to be written. */
+  #review(assessment: Assessment, effect: string): number | null {
+    const { out, err } = this.#call;
+    const open = this.#unaccepted(assessment);
+    const override = `--accept ${[...new Set(assessment.objections.map(({ risk }) => risk))].join()}`;
+    const needless = open.find(({ isNeedless }) => isNeedless);
+    if (needless !== undefined) {
+      out.print(
+        `nothing to do: ${needless.text}. If it is stopped, start it as usual. To proceed anyway, add ${override}`,
+      );
+      return 0;
+    }
+    out.print(`effect: at its next start, ${this.#config.name} ${effect}`);
+    out.print(`loses: ${assessment.loses.join('; ') || 'nothing'}\n`);
+    out.flush();
+    for (const { risk, text } of open) err.print(`conclavectl: refusing (${risk}): ${text}`);
+    if (open.length > 0) {
+      err.print(`Nothing was changed. To proceed anyway, add ${override}`);
+      return EXIT_ERROR;
+    }
+    if (!this.#options.isDryRun) return null;
+    out.print('Nothing was changed, because this is a dry run.');
+    return 0;
+  }
+
+  #write(
+    members: MemberSurvey['configured'],
+    point: RestorePoint | null,
+    backup: string | null,
+  ): void {
+    const { isDryRun: _isDryRun, ...options } = this.#options;
+    const { name, advertisePeerURLs: peerURLs } = this.#config;
+    const request = {
+      ...options,
+      name,
+      peerURLs,
+      createdMs: Date.now(),
+      data: this.#found.seen,
+      members,
+      point,
+    };
+    this.#files.write(encodeRecoveryRequest(request), backup);
+  }
+
+  #afterContinue(): string[] {
+    return [
+      ...(this.#config.standby
+        ? ['This member is a standby. Remove --standby from its configuration first.']
+        : []),
+      'When it serves your data, run `recover rejoin` on each other member, and start it.',
+    ];
+  }
+
+  #afterRejoin({ target }: Assessment): string[] {
+    const { name, autoJoin, advertisePeerURLs } = this.#config;
+    if (autoJoin !== null) return [];
+    const isListed =
+      target && otherMembers(target.members, this.#config).length < target.members.length;
+    const command = `conclavectl member ${isListed ? 'replace' : 'add'} ${name} --peer-urls ${advertisePeerURLs.join()}`;
+    return [`It has no --auto-join, so it then waits until you run: ${command}`];
+  }
+
+  #printNextSteps(later: readonly string[], start = 'Start it'): void {
+    const { name, source } = this.#config;
+    const service = serviceCommands(this.#call.environment);
+    const isRunning =
+      this.#found.survey.copies.some((one) => one.type === 'running' && one.name === name) ||
+      this.#found.survey.waiting?.some((one) => one.name === name);
+    const stop = isRunning ? service.stop({ name }) : null;
+    const isKnown = service.type !== 'process' && source !== 'the flags after --';
+    const commands = isKnown
+      ? [stop, service.start({ name })].flatMap((line) => (line === null ? [] : `  ${line}`))
+      : [];
+    const state = isRunning ? ' It is still running, so it must be restarted.' : '';
+    const lines = [
+      `${name} is prepared.${state} ${start} within an hour${isKnown ? ':' : '.'}`,
+      ...commands,
+      ...later,
+    ];
+    for (const line of lines) this.#call.out.print(line);
+  }
+}

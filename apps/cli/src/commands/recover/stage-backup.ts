@@ -1,0 +1,138 @@
+/**
+ * Turns the argument of `recover restore` into one verified backup file. The member then restores every kind of
+ * backup in the same way, and needs neither the backup store nor the original file when it starts.
+ */
+import * as fs from 'node:fs';
+import { pipeline } from 'node:stream/promises';
+import {
+  type ArchiveSource,
+  type RestoreTarget,
+  highestRevision,
+  planRestoreTo,
+  withArchive,
+  writeArchivedSnapshot,
+} from '@conclave/backup/restore';
+import type { ArchiveCopy } from '@conclave/diagnostics';
+import { openBackupFile } from '@conclave/migration';
+import { readSnapshotStatus } from '@conclave/migration/offline';
+import { readArchiveSource, readReplayTarget } from '../../shared/flags/archive-flags.js';
+import type { Flags } from '../../shared/flags/parse-flags.js';
+import { UsageError, failureText } from '../../shared/subcommand/errors.js';
+import type { Output } from '../../shared/terminal/output.js';
+import { progressBar } from '../../shared/terminal/progress-bar.js';
+import type { MemberConfig } from './member-config.js';
+
+const ARCHIVE_FLAGS = ['to-revision', 'to-time', 'timeline', 'branch', 'before-entry'] as const;
+
+export type BackupSource =
+  | { readonly type: 'file'; readonly name: string; readonly fd: number }
+  | { readonly type: 'archive'; readonly archive: ArchiveSource; readonly target: RestoreTarget };
+
+export interface StagedBackup {
+  readonly point: ArchiveCopy;
+  readonly hash: number;
+  /** The highest revision on any timeline of a continuous backup, or 0. */
+  readonly highestRevision: number;
+  /** The arguments that select this point on another member. */
+  readonly selection: string | null;
+}
+
+/** Returns null if the argument is not a file. Call this before the process changes its user or directory. */
+export function openFileSource(flags: Flags): BackupSource | null {
+  const [name] = flags.words;
+  if (name === undefined || /^[a-z\d]+:\/\//.test(name)) return null;
+  const flag = ARCHIVE_FLAGS.find((one) => flags.given(one) !== undefined);
+  if (flag !== undefined)
+    throw new UsageError(`--${flag} requires a continuous backup, but ${name} is a file`);
+  if (name === '-') return { type: 'file', name: 'standard input', fd: 0 };
+  const fd = fs.openSync(name, 'r');
+  if (fs.fstatSync(fd).isDirectory()) {
+    throw new UsageError(
+      `${name} is a directory; for a continuous backup, use file://${fs.realpathSync(name)}`,
+    );
+  }
+  return { type: 'file', name, fd };
+}
+
+export function archiveSource(flags: Flags, config: MemberConfig): BackupSource {
+  const url = flags.words[0] ?? config.restore?.url ?? config.backupUrl;
+  if (url === '')
+    throw new UsageError('this member has no --backup-url; name a backup file or URL');
+  const archive = readArchiveSource(flags, flags.given('branch'), url);
+  const keyFile = archive.keyFile ?? (config.backupKeyFile || null);
+  return { type: 'archive', archive: { ...archive, keyFile }, target: readReplayTarget(flags) };
+}
+
+export function isLatestPoint(source: BackupSource): boolean {
+  if (source.type === 'file' || source.archive.branch !== undefined) return false;
+  return source.target.type === 'latest' && source.target.beforeIndex === undefined;
+}
+
+/** Writes the backup to `file`. Throws unless this release can restore it. */
+export async function stageBackup(
+  source: BackupSource,
+  file: string,
+  err: Output,
+  signal: AbortSignal,
+): Promise<StagedBackup> {
+  if (source.type === 'file') {
+    const copy = fs.createWriteStream(file, { mode: 0o600, flush: true });
+    await pipeline(
+      source.fd === 0 ? process.stdin : fs.createReadStream('', { fd: source.fd }),
+      copy,
+      { signal },
+    );
+    const described = await describeBackup(file, err).catch((error: unknown) => {
+      throw new Error(failureText(error).replaceAll(file, source.name));
+    });
+    return { ...described, highestRevision: 0, selection: null };
+  }
+  const warn = (text: string): void => err.print(`warning: ${text}`);
+  return withArchive({ ...source.archive, signal, warn }, async (archive) => {
+    const plan = await planRestoreTo(archive, source.target);
+    const { timeline, revision } = await writeArchivedSnapshot(
+      archive,
+      plan,
+      file,
+      progressBar('reading', err),
+    );
+    const selection = `--timeline ${timeline.number} --to-revision ${revision}`;
+    const isMoving = source.target.type === 'time';
+    return {
+      ...(await describeBackup(file, err)),
+      highestRevision: await highestRevision(archive),
+      selection: isMoving ? selection : null,
+    };
+  });
+}
+
+async function describeBackup(
+  file: string,
+  err: Output,
+): Promise<Pick<StagedBackup, 'point' | 'hash'>> {
+  const bar = progressBar('verifying', err);
+  try {
+    (await openBackupFile({ file, skipHashCheck: false }, bar)).close();
+    const status = await readSnapshotStatus(file, bar.show);
+    const head =
+      'head' in status
+        ? status.head
+        : { ...status, clusterId: '0', index: 0, term: 0, createdMs: null };
+    const point: ArchiveCopy = {
+      type: 'archive',
+      label: 'the backup',
+      clusterId: BigInt(`0x${head.clusterId}`),
+      lastIndex: head.index,
+      lastTerm: head.term,
+      commitIndex: head.index,
+      revision: head.revision,
+      time: head.createdMs === null ? '' : new Date(head.createdMs).toISOString(),
+      url: file,
+      keyFile: null,
+      timeline: 0,
+    };
+    return { point, hash: 'head' in status ? (status.end.hash ?? 0) : status.hash };
+  } finally {
+    bar.end();
+  }
+}

@@ -1,0 +1,125 @@
+/** Finds the copies of the data as the member would: with its peer certificate, peers and backup. */
+import * as fs from 'node:fs';
+import * as path from 'node:path';
+import { NO_PROBE } from '@conclave/base';
+import type { RecoveryContext, Survey } from '@conclave/diagnostics';
+import { findMembers } from '@conclave/discovery/node';
+import { type SeenData, createdWith, readJoinRecord, sharesUrl } from '@conclave/member';
+import type { InitialMember } from '@conclave/node';
+import { Tls } from '@conclave/sockets';
+import { checkDataDirectory, readMemberLayout, readRemainingFilesSync } from '@conclave/storage';
+import { failureText } from '../../shared/subcommand/errors.js';
+import { Deadline, within } from '../doctor/deadline.js';
+import { findCopies } from '../doctor/find-copies.js';
+import {
+  NO_COPIES,
+  type StoredCopies,
+  readBackup,
+  readDirectories,
+} from '../doctor/stored-copies.js';
+import type { MemberConfig } from './member-config.js';
+
+const TIMEOUT_MS = 5_000;
+
+export interface MemberSurvey {
+  readonly survey: Survey;
+  readonly own: RecoveryContext['own'];
+  readonly seen: SeenData | null;
+  /** The label of the restore point from which this member's cluster started, if any. */
+  readonly createdWith: string | undefined;
+  /** The members that the configuration or its discovery service lists. */
+  readonly configured: readonly InitialMember[];
+}
+
+export async function surveyMember(config: MemberConfig): Promise<MemberSurvey> {
+  const { dataDir, name, advertisePeerURLs, backupUrl, backupKeyFile } = config;
+  checkDataDirectory(dataDir);
+  const isEmpty = hasNoData(config);
+  const notes: string[] = [];
+  const [directory, configured] = await Promise.all([
+    isEmpty ? NO_COPIES : readDirectories([dataDir]),
+    listMembers(config).catch((error: unknown) => {
+      notes.push(`discovery failed: ${failureText(error)}`);
+      return [];
+    }),
+  ]);
+  const [copy] = directory.copies.filter((one) => one.type !== 'archive');
+  const listed = [...configured, ...(copy?.members ?? [])].flatMap(({ peerURLs }) => peerURLs);
+  const deadline = new Deadline(TIMEOUT_MS);
+  const timeouts = { commandTimeoutMs: TIMEOUT_MS, dialTimeoutMs: TIMEOUT_MS, deadline };
+  const connection = { ...timeouts, endpoints: [], tls: peerTls(config), login: null };
+  const archive = backupUrl === '' ? null : { url: backupUrl, keyFile: backupKeyFile || null };
+  const sources = {
+    connection,
+    peerConnection: connection,
+    peerURLs: [...new Set([...advertisePeerURLs, ...listed])],
+    dataDirs: [dataDir],
+    archive,
+    expectsStopped: true,
+  };
+  const stored: StoredCopies = { ...directory, notes: [...directory.notes, ...notes] };
+  const survey = await findCopies(sources, [], stored, readBackup(archive, deadline.leftMs));
+  const hasLeader = survey.copies.some(
+    (one) => one.type === 'running' && one.name === name && one.hasLeader,
+  );
+  const last = copy && !hasLeader ? { index: copy.lastIndex, term: copy.lastTerm } : null;
+  const join = path.join(dataDir, 'member', 'join');
+  const record = readJoinRecord({
+    read: () => (fs.existsSync(join) ? fs.readFileSync(join) : null),
+  });
+  return {
+    survey,
+    own: copy ?? (isEmpty ? 'empty' : 'unreadable'),
+    seen: isEmpty ? null : { incarnation: incarnationOf(dataDir), last },
+    createdWith: copy && createdWith(record),
+    configured,
+  };
+}
+
+/** Returns the members other than the one that `config` describes. */
+export function otherMembers(
+  members: readonly InitialMember[],
+  config: MemberConfig,
+): InitialMember[] {
+  return members
+    .filter((one) => one.name !== config.name && !sharesUrl(one.peerURLs, config.advertisePeerURLs))
+    .map(({ name, peerURLs }) => ({ name, peerURLs }));
+}
+
+function hasNoData({ dataDir, walDir }: MemberConfig): boolean {
+  // A directory that this user may not read looks like one that does not exist.
+  for (const directory of [dataDir, path.join(dataDir, 'member')]) {
+    if (fs.statSync(directory, { throwIfNoEntry: false })) fs.readdirSync(directory);
+  }
+  try {
+    return readMemberLayout(dataDir, walDir && path.resolve(walDir)) === null;
+  } catch {
+    return false;
+  }
+}
+
+function incarnationOf(dataDir: string): bigint {
+  return readRemainingFilesSync(dataDir).identity?.incarnation ?? 0n;
+}
+
+async function listMembers(config: MemberConfig): Promise<readonly InitialMember[]> {
+  const { bootstrap } = config;
+  if (bootstrap.type === 'static') return config.initialCluster;
+  const source = findMembers(config, bootstrap, NO_PROBE, true);
+  const late = (): Error => new Error('the request timed out');
+  const resolved = within(TIMEOUT_MS, () => source.resolve(), late);
+  return (await resolved.finally(() => source.close())).members;
+}
+
+function peerTls({
+  peerTls: files,
+  peerTlsAnyServer: anyServer,
+  bootstrap,
+}: MemberConfig): Tls | null {
+  // A self-signed certificate is created only at the first start.
+  if (files === null || (anyServer && !fs.existsSync(files.certFile))) return null;
+  return new Tls(files, {
+    anyServer,
+    srvDomain: bootstrap.type === 'srv' ? bootstrap.domain : null,
+  });
+}

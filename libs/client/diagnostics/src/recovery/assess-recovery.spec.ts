@@ -1,0 +1,114 @@
+import { FIRST, MEMBERS, archiveAt, copyOf, surveyOf } from '../testing/copies.js';
+import { type RecoveryContext, assessRecovery } from './assess-recovery.js';
+import type { Copy, MemberCopy } from './copies.js';
+
+const stopped = (index: number, more: Partial<MemberCopy> = {}): MemberCopy =>
+  copyOf(1, index, { type: 'directory', name: '', ...more });
+const led = (n: number, index = 20, more: Partial<MemberCopy> = {}): MemberCopy =>
+  copyOf(n, index, { hasLeader: true, ...more });
+const OTHER_BRANCH = { epochs: [FIRST, { index: 11, term: 3, id: 12 }] };
+const FORCED = { ...OTHER_BRANCH, members: MEMBERS.slice(1, 2) };
+const RESTORED = { epochs: [{ index: 4, term: 2, id: 99 }] };
+
+type Case = [name: string, own: RecoveryContext['own'], others: Copy[], expected: string[]];
+
+/** Returns the risks that member m1 runs. A `?` marks a needless action. */
+function risksOf(
+  action: RecoveryContext['action'],
+  own: RecoveryContext['own'],
+  others: Copy[],
+  source: Partial<RecoveryContext['source']> = {},
+): string[] {
+  const survey = surveyOf(typeof own === 'string' ? others : [...others, own]);
+  const point = { isLatest: true, point: archiveAt(20), isRepeated: false, ...source };
+  const self = { name: 'm1', peerURLs: ['http://m1:2380'] };
+  const { objections } = assessRecovery({ action, survey, own, source: point, ...self });
+  return objections.map(({ risk, isNeedless }) => risk + (isNeedless ? '?' : ''));
+}
+
+test.each<Case>([
+  ['the only survivor', stopped(20), [], []],
+  ['a running survivor', copyOf(1, 20), [archiveAt(20)], []],
+  [
+    'a member of a cluster that serves',
+    stopped(15),
+    [led(2), led(3)],
+    ['live-quorum?', 'lost-writes'],
+  ],
+  [
+    'a member that was forced before',
+    led(1, 20, { members: MEMBERS.slice(0, 1) }),
+    [],
+    ['live-quorum?'],
+  ],
+  ['a leader that has just lost its quorum', led(1), [], ['live-quorum']],
+  ['a member that completes a quorum', stopped(20), [copyOf(2, 20)], ['live-quorum']],
+  ['a copy that is older than the backup', stopped(19), [archiveAt(20)], ['lost-writes']],
+  [
+    'a member beside a forced survivor',
+    stopped(20),
+    [led(2, 30, FORCED)],
+    ['live-quorum', 'lost-writes'],
+  ],
+])('continue from %s', (_name, own, others, expected) => {
+  expect(risksOf('continue', own, others)).toEqual(expected);
+});
+
+test.each<Case>([
+  ['damaged data', 'unreadable', [led(2), led(3)], []],
+  ['no data', 'empty', [], []],
+  ['damaged data and no quorum', 'unreadable', [copyOf(2, 20)], ['no-quorum']],
+  ['a leader that has just lost its quorum', 'unreadable', [led(2)], ['no-quorum']],
+  ['intact data', stopped(15), [led(2), led(3)], ['needless?']],
+  ['data that the quorum needs', led(1), [led(2)], ['needless?', 'no-quorum']],
+  ['a CORRUPT alarm', stopped(15), [2, 3].map((n) => led(n, 20, { corrupt: [1n] })), []],
+  [
+    'rolled-back data',
+    stopped(15),
+    [led(2, 20, { acknowledged: [{ id: 1n, index: 18 }] }), led(3)],
+    [],
+  ],
+  ['older data than a forced survivor', stopped(9), [led(2, 30, FORCED)], []],
+  ['newer data than a forced survivor', stopped(20), [led(2, 30, FORCED)], ['lost-writes']],
+  [
+    'data from before a restore',
+    stopped(20),
+    [2, 3].map((n) => led(n, 30, RESTORED)),
+    ['lost-writes'],
+  ],
+  ["another cluster's data", stopped(20, { clusterId: 8n }), [led(2), led(3)], ['other-cluster']],
+])('rejoin with %s', (_name, own, others, expected) => {
+  expect(risksOf('rejoin', own, others)).toEqual(expected);
+});
+
+test.each<Case>([
+  ['no data', 'empty', [archiveAt(20)], []],
+  ['older data', stopped(15), [], []],
+  ['newer data', stopped(21), [], ['lost-writes']],
+  ['a cluster that serves', led(1), [led(2)], ['live-quorum?']],
+  ["another cluster's data", stopped(15, { clusterId: 8n }), [], ['other-cluster']],
+])('restore the latest point over %s', (_name, own, others, expected) => {
+  expect(risksOf('restore', own, others)).toEqual(expected);
+});
+
+test('an earlier point needs the acceptance of every later copy', () => {
+  const earlier = { isLatest: false, point: { ...archiveAt(99), revision: 5 } };
+  expect(risksOf('restore', 'empty', [], earlier)).toEqual([]);
+  expect(risksOf('restore', 'empty', [archiveAt(20)], earlier)).toEqual(['lost-writes']);
+  expect(risksOf('restore', stopped(20), [], earlier)).toEqual(['lost-writes']);
+  expect(risksOf('restore', led(1), [led(2)], earlier)).toEqual(['live-quorum', 'lost-writes']);
+  expect(risksOf('restore', stopped(20), [], { ...earlier, isRepeated: true })).toContain(
+    'needless?',
+  );
+});
+
+test('a restored majority that waits for this member is no risk', () => {
+  const members = MEMBERS.map((one) => (one.id === 1n ? { ...one, clientURLs: [] } : one));
+  expect(
+    risksOf(
+      'restore',
+      'empty',
+      [2, 3].map((n) => led(n, 5, { members })),
+    ),
+  ).toEqual([]);
+});

@@ -1,0 +1,198 @@
+/**
+ * Decides whether `conclavectl recover` may prepare a member, given the copies that it has found (ADR 38).
+ *
+ * Invariant: unless the operator accepts the risk by name, no action discards a write that a copy is known
+ * to have committed, starts a second cluster beside a quorum, or gives up data that a quorum needs.
+ */
+import { hexId, quorumOf } from '@conclave/base';
+import type { RecoveryAction, Risk } from '@conclave/member';
+import { listOf } from '../wording.js';
+import {
+  type ArchiveCopy,
+  type Copy,
+  type MemberCopy,
+  type Survey,
+  areForked,
+  copiesAhead,
+} from './copies.js';
+import { lossesOf, unseenLosses } from './losses.js';
+import { type Situation, hasUnusableData, isMemberCopy, situationOf } from './situation.js';
+
+export interface RecoveryContext {
+  readonly action: RecoveryAction;
+  readonly survey: Survey;
+  readonly name: string;
+  readonly peerURLs: readonly string[];
+  /** The member's data directory. */
+  readonly own: MemberCopy | 'unreadable' | 'empty';
+  /** For `restore`. */
+  readonly source?: RestoreSource;
+}
+
+export interface RestoreSource {
+  /** True for the latest point of a continuous backup. */
+  readonly isLatest: boolean;
+  /** Null until the backup has been read. An etcd snapshot has the cluster ID 0 and no log position. */
+  readonly point: ArchiveCopy | null;
+  /** Whether the member's cluster was restored from this point. */
+  readonly isRepeated: boolean;
+}
+
+export interface Objection {
+  readonly risk: Risk;
+  readonly text: string;
+  /** The action is not only risky: the cluster is already in the state that it would bring about. */
+  readonly isNeedless?: boolean;
+}
+
+export interface Assessment {
+  readonly objections: readonly Objection[];
+  /** Empty if the action loses nothing. */
+  readonly loses: readonly string[];
+  /** The running member whose cluster this one would join. */
+  readonly target?: MemberCopy | undefined;
+}
+
+export function assessRecovery(context: RecoveryContext): Assessment {
+  const situation = situationOf(context.survey);
+  const running = situation.copies.filter(isMemberCopy).filter(({ type }) => type === 'running');
+  const { action, own, name } = context;
+  const view = { ...context, situation, running, others: running.filter((c) => c.name !== name) };
+  if (action === 'rejoin') return assessRejoin(view);
+  if (action === 'restore') return assessRestore(view);
+  if (typeof own === 'string') throw new Error(`${name} has no data to continue from`);
+  return assessContinue(view, own);
+}
+
+interface View extends RecoveryContext {
+  readonly situation: Situation;
+  readonly running: readonly MemberCopy[];
+  /** The running members other than this one. */
+  readonly others: readonly MemberCopy[];
+}
+
+/** A member that has just lost its leader still reports one, so the voters are counted too. */
+function isServing(copy: MemberCopy, running: readonly MemberCopy[]): boolean {
+  return copy.hasLeader && formQuorum(copy, running);
+}
+
+function formQuorum(reference: MemberCopy, copies: readonly MemberCopy[]): boolean {
+  const voters = reference.members.filter(({ isLearner }) => !isLearner);
+  const up = voters.filter(({ id }) =>
+    copies.some((copy) => copy.memberId === id && !areForked(reference, copy)),
+  );
+  return up.length >= quorumOf(voters.length);
+}
+
+/** Whether `own` is a member of the cluster that `copy` runs in, and can run on its data there. */
+function belongsTo(own: MemberCopy, copy: MemberCopy, view: View): boolean {
+  // The log of a running member has grown since its directory was read.
+  const isRunning = view.running.some(({ name, hasLeader }) => name === view.name && hasLeader);
+  return (
+    copy.clusterId === own.clusterId &&
+    copy.members.some(({ id }) => id === own.memberId) &&
+    !areForked(copy, own) &&
+    (isRunning || !hasUnusableData(own, view.situation.copies))
+  );
+}
+
+function labelsOf(copies: readonly Copy[]): string {
+  return listOf(copies.map(({ label }) => label));
+}
+
+function lostWrites(holders: readonly Copy[], text: string): Objection[] {
+  if (holders.length === 0) return [];
+  return [{ risk: 'lost-writes', text: `committed writes ${text}: see ${labelsOf(holders)}` }];
+}
+
+function otherCluster(what: string, id: bigint, expected: bigint | undefined): Objection[] {
+  if (expected === undefined || expected === id || id === 0n) return [];
+  const text = `${what} belongs to cluster ${hexId(id)}, but the other copies belong to ${hexId(expected)}`;
+  return [{ risk: 'other-cluster', text }];
+}
+
+function assessContinue(view: View, own: MemberCopy): Assessment {
+  const { situation, running, others, name } = view;
+  const objections = [
+    ...otherCluster(`the data of ${name}`, own.clusterId, situation.copies[0]?.clusterId),
+    ...lostWrites(copiesAhead(own, situation.copies), `are missing from the data of ${name}`),
+  ];
+  const led = running.filter(({ hasLeader }) => hasLeader);
+  if (led.length > 0) {
+    const isNeedless = led.every((one) => isServing(one, running) && belongsTo(own, one, view));
+    const text = isNeedless
+      ? `the cluster has a quorum, and ${name} is one of its members`
+      : `a leader is reported by ${labelsOf(led)}, so ${name} would start a second cluster; stop all members first`;
+    objections.unshift({ risk: 'live-quorum', text, isNeedless });
+  } else if (others.length > 0 && formQuorum(own, [own, ...others])) {
+    const text = `${name} forms a quorum with ${labelsOf(others)}; start it as usual, or repair the network`;
+    objections.unshift({ risk: 'live-quorum', text });
+  }
+  return { objections, loses: [...lossesOf(own, situation), ...unseenLosses(situation)] };
+}
+
+function assessRejoin(view: View): Assessment {
+  const { own, running, others, name } = view;
+  const target = others.find((one) => isServing(one, others));
+  if (own === 'empty') return { objections: [], loses: [], target };
+  const objections: Objection[] = [];
+  if (target === undefined) {
+    const text = `no quorum was found among the other members, so the data of ${name} may still be needed; run \`conclavectl doctor\``;
+    objections.push({ risk: 'no-quorum', text });
+  }
+  if (own === 'unreadable') return { objections, loses: [], target };
+  const led = running.filter(({ hasLeader }) => hasLeader);
+  const isIntact = (one: MemberCopy): boolean =>
+    belongsTo(own, one, view) && !one.corrupt?.includes(own.memberId);
+  if (led.length > 0 && led.every(isIntact)) {
+    const text = `${name} is a member of the running cluster, and no damage to its data was found`;
+    objections.unshift({ risk: 'needless', text, isNeedless: true });
+  }
+  if (target === undefined) return { objections, loses: [] };
+  if (target.clusterId !== own.clusterId) {
+    objections.push(...otherCluster(`the data of ${name}`, own.clusterId, target.clusterId));
+    return { objections, loses: [`the data of cluster ${hexId(own.clusterId)}`], target };
+  }
+  const ahead = areForked(target, own) ? [own] : [];
+  objections.push(...lostWrites(ahead, 'are missing from the running cluster'));
+  return { objections, loses: lossesOf(target, { copies: ahead }), target };
+}
+
+function assessRestore(view: View): Assessment {
+  const { situation, running, source, peerURLs, name } = view;
+  const { isLatest = false, point = null, isRepeated = false } = source ?? {};
+  // Without automatic joining, a restored majority starts before this member is prepared.
+  const awaitsThisMember = ({ members }: MemberCopy): boolean =>
+    members.some(
+      (one) =>
+        !one.isLearner &&
+        one.clientURLs.length === 0 &&
+        one.peerURLs.some((url) => peerURLs.includes(url)),
+    );
+  const replaced = situation.copies.filter(
+    (copy) => copy.type !== 'running' || !awaitsThisMember(copy),
+  );
+  const led = running.filter((one) => one.hasLeader && replaced.includes(one));
+  const objections: Objection[] = [];
+  if (isRepeated) {
+    const text = `the data of ${name} was already restored from this point`;
+    objections.push({ risk: 'needless', text, isNeedless: true });
+  }
+  if (led.length > 0) {
+    const isNeedless = isLatest && led.some((one) => isServing(one, running));
+    const text = isNeedless
+      ? 'the cluster has a quorum, so it has at least the data of its backup'
+      : `a leader is reported by ${labelsOf(led)}; stop all members first. If they were already restored, run \`conclavectl recover rejoin\` instead`;
+    objections.push({ risk: 'live-quorum', text, isNeedless });
+  }
+  if (point === null) return { objections, loses: [] };
+  objections.push(...otherCluster('the backup', point.clusterId, situation.copies[0]?.clusterId));
+  // The log positions of an earlier point may be those of an earlier cluster.
+  const members = replaced.filter(isMemberCopy);
+  const ahead = [
+    ...(isLatest ? copiesAhead(point, members) : members),
+    ...replaced.filter((copy) => copy.type === 'archive' && copy.revision > point.revision),
+  ];
+  objections.push(...lostWrites(ahead, `may exist after revision ${point.revision}`));
+  return { objections, loses: [`all writes after revision ${point.revision}`] };
+}

@@ -1,0 +1,40 @@
+/** Describes the writes that a recovery would lose. */
+import { quorumOf } from '@conclave/base';
+import { listOf, plural } from '../wording.js';
+import { type Copy, retainedIndex } from './copies.js';
+import { type ListedMember, type Situation, nameOf } from './situation.js';
+
+/** The voters whose acknowledged entries may be in no copy. */
+export function lostVoters({ missing, unusable }: Situation): ListedMember[] {
+  return [...new Set([...missing, ...unusable])];
+}
+
+/** The entries of other copies that `choice` lacks. */
+export function lossesOf(choice: Copy, { copies }: Pick<Situation, 'copies'>): string[] {
+  const holders = new Map<string, string[]>();
+  for (const other of copies) {
+    const retained = retainedIndex(choice, other);
+    if (retained >= other.lastIndex) continue;
+    const text =
+      retained === 0
+        ? 'the separate history'
+        : `up to ${plural(other.lastIndex - retained, 'log entry', 'log entries')} (index ${retained + 1} to ${other.lastIndex})`;
+    holders.set(text, [...(holders.get(text) ?? []), other.label]);
+  }
+  return [...holders].map(([text, labels]) => `${text} of ${listOf(labels)}`);
+}
+
+/** The writes that may be in none of the copies that were compared. */
+export function unseenLosses(situation: Situation): string[] {
+  const { voters, serving, unknown } = situation;
+  const missing = lostVoters(situation);
+  const loses: string[] = [];
+  // Every acknowledged write is on a quorum.
+  if (voters.length === 0) loses.push('any later writes that only the members received');
+  else if (serving === undefined && missing.length >= quorumOf(voters.length)) {
+    loses.push(`any writes that only ${listOf(missing.map(nameOf))} received`);
+  }
+  if (unknown.length > 0)
+    loses.push(`any later writes in ${listOf(unknown)}, which could not be compared`);
+  return loses;
+}
