@@ -16,12 +16,16 @@
           trap 'kill $member; (sleep 15; kill -9 $member) & wait $member 2>/dev/null; code=$?; [ $code = 143 ] && exit 0; exit $code' TERM
           wait $member
         - conclave-node
-      {{- include "conclave.args" (list (include "conclave.memberFlags" . | fromYaml) $values.flags) | nindent 6 }}
+      {{- $args := include "conclave.args" (list (include "conclave.memberFlags" . | fromYaml) $values.flags) }}
+      {{- $args | nindent 6 }}
       env:
         - name: POD_NAME
           valueFrom:
             fieldRef: { fieldPath: metadata.name }
-        {{- /* For recovery from a loss of quorum. Unlike a flag, an annotation applies to one pod. */}}
+        - name: POD_NAMESPACE
+          valueFrom:
+            fieldRef: { fieldPath: metadata.namespace }
+        {{- /* For scripts that predate `conclavectl recover`. */}}
         - name: CONCLAVE_FORCE_NEW_CLUSTER
           valueFrom:
             fieldRef: { fieldPath: "metadata.annotations['conclave/force-new-cluster']" }
@@ -44,6 +48,10 @@
         {{- range $values.extraEnv }}
         - {{ toJson . }}
         {{- end }}
+        {{- /* For `doctor` and `recover`. These come last, because the flags refer to other variables. */}}
+        - { name: CONCLAVECTL_DEPLOYMENT, value: helm }
+        - { name: CONCLAVECTL_DEPLOYMENT_UNIT, value: $(POD_NAMESPACE)/$(POD_NAME) }
+        - { name: CONCLAVECTL_MEMBER_FLAGS, value: {{ ($args | fromYaml).args | join "\n" | toJson }} }
       {{- with .Values.backup.credentialsSecret }}
       envFrom:
         - secretRef: { name: {{ quote . }} }

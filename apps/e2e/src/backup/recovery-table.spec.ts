@@ -26,7 +26,7 @@ const [[, ...COLUMNS] = [], ...ROWS] = readFileSync(
       .slice(1, -1)
       .map((cell) => cell.trim()),
   );
-const SAMPLE = ['Forced start', 'File with a bump, after a gap', 'Undone recovery'];
+const SAMPLE = ['recover continue', 'recover restore', 'Undone recovery'];
 
 interface Procedure {
   readonly hasBackup?: boolean;
@@ -61,7 +61,16 @@ async function electTwice(): Promise<void> {
 }
 
 const PROCEDURES: Record<string, Procedure> = {
-  'Forced start': { recover: () => site.revert('--force-new-cluster') },
+  'recover continue': { recover: () => site.revertDisk().then(() => site.recover('continue')) },
+  'recover restore': {
+    hasBackup: true,
+    recover: () =>
+      site.recover('restore', `--to-revision=${site.savedRevision}`, '--accept=lost-writes'),
+  },
+  'recover restore FILE': {
+    recover: () => site.recover('restore', site.file, '--accept=lost-writes'),
+  },
+  '--force-new-cluster': { recover: () => site.revertDisk().then(force) },
   'Promoted standby': { recover: () => site.promoteStandby() },
   '--restore-from': { hasBackup: true, recover: restoreAtStart },
   'backup restore': {

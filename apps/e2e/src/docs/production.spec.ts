@@ -99,7 +99,7 @@ function admin(args: string, host = n1): Promise<string> {
 
 /** Returns the names of the data directories, including those that were moved aside. */
 function directories(): string[][] {
-  return hosts.map(({ root }) => fs.readdirSync(join(root, 'var/lib/conclave')));
+  return hosts.map(({ root }) => fs.readdirSync(join(root, 'var/lib/conclave/data')));
 }
 
 function statusOf(host: Host): Promise<string> {
@@ -242,8 +242,12 @@ test('the CA is rotated while a client writes', async () => {
 test('a dead member is replaced', async () => {
   const before = await admin('member list');
   await n3.crash();
-  // A second paste takes 7 seconds, so it is left to the test of a removed member.
-  await run(n3, codeBlocks(EMERGENCIES, 'sh', 'Replace a dead member').join(''));
+  const [block = ''] = codeBlocks(EMERGENCIES, 'sh', 'Replace a dead member');
+  expect(await run(n3, block)).toContain('nothing to do: n3 is a member of the running cluster');
+  await n3.crash();
+  await run(n3, 'rm -r /var/lib/conclave/data/member/log');
+  expect(await run(n3, block)).toContain('n3 is prepared');
+  expect(directories()[2]).toEqual(['member', expect.stringMatching(/^member\.saved-/)]);
   await write('replaced');
   expect(await admin('member list')).not.toBe(before);
 });
@@ -254,8 +258,8 @@ systemdTest(
     const before = directories();
     await n2.crash();
     const [block = ''] = codeBlocks(EMERGENCIES, 'sh', 'Replace a dead member');
-    const pasted = await n3.shell(block);
-    expect(pasted).toMatchObject({ code: 0, stderr: expect.stringContaining('Error') });
+    const pasted = await n3.shell(block.replace('rejoin', 'rejoin --accept needless'));
+    expect(pasted).toMatchObject({ code: 0, stderr: expect.stringContaining('no-quorum') });
     expect(directories()).toEqual(before);
 
     await Promise.all([n1.crash(), n3.crash()]);
@@ -285,62 +289,90 @@ systemdTest('a removed member is not restarted', async () => {
   await expectHealthy();
 });
 
-test('doctor finds a survivor on its peer port, and the cluster continues from it', async () => {
+async function state(): Promise<unknown> {
+  return [directories(), await admin('member list')];
+}
+
+test('the cluster continues from one survivor, and a repetition changes nothing', async () => {
   await admin('get app/greeting --endpoints https://10.0.0.1:2379');
   await Promise.all(hosts.map((host) => host.crash()));
-  await run(n1, 'systemctl start --no-block conclave-node');
-  await until('doctor finds n1', async () => {
-    const report = await follow(EMERGENCIES, 'Compare the remaining copies');
-    return (
-      /n1: term .*running without a leader/.test(report) && report.includes('the backup: term')
-    );
-  });
+  const report = await follow(EMERGENCIES, 'Compare the remaining copies');
+  expect(report).toMatch(/data: term .*newest \(data directory of n1[^]*the backup: term/);
   await follow(EMERGENCIES, 'Continue from one survivor');
   await expectHealthy();
   await write('continued');
 
-  const state = async (): Promise<unknown> => [directories(), await admin('member list')];
   const before = await state();
   const [, ...steps] = codeBlocks(EMERGENCIES, 'sh', 'Continue from one survivor');
-  for (const step of steps) await repeat(step);
+  for (const step of steps) expect(await repeat(step)).toContain('nothing to do');
   expect(await state()).toEqual(before);
 });
 
-systemdTest('an interrupted restore leaves no setting behind', async () => {
-  const [stop = '', start = ''] = codeBlocks(EMERGENCIES, 'sh', 'Restore the continuous backup');
-  const settings = read(n1, 'etc/default/conclave-node');
-  await Promise.all(hosts.map((host) => run(host, stop)));
-  const pasted = n1.shell(`set -m\n{\n${start}} & echo $! > job; wait`);
+systemdTest('the commands that doctor prints continue from a running survivor', async () => {
+  await admin('get app/greeting --endpoints https://10.0.0.1:2379');
+  await Promise.all([n2.crash(), n3.crash()]);
+  let steps: { type: string; commands: string[] }[] = [];
+  await until('doctor offers to continue', async () => {
+    const { stdout } = await n1.shell('. /etc/conclave/admin.env; conclavectl doctor -w json');
+    return (steps = JSON.parse(stdout).recovery?.choices[1]?.steps ?? []).length > 0;
+  });
+  for (const { type, commands } of steps) {
+    for (const line of commands) await run(hosts[Number(line.at(-1)) - 1] as Host, line);
+    if (type !== 'start-forced') continue;
+    await until('n1 serves', async () => (await statusOf(n1)).includes('StatusText=serving'));
+  }
+  await expectHealthy();
+});
+
+const [STOP = '', RESTORE = '', START = ''] = codeBlocks(EMERGENCIES, 'sh', 'Restore a backup');
+const everywhere = (block: string) => Promise.all(hosts.map((host) => run(host, block)));
+
+systemdTest('an interrupted restore is repeated', async () => {
+  await everywhere(STOP);
+  await Promise.all(
+    hosts.map((host) => host.shell('timeout --signal KILL 0.5 conclavectl recover restore')),
+  );
+  await everywhere(`${RESTORE.trim()} --accept lost-writes`);
+  await run(n1, 'systemctl start --no-block conclave-node');
   const waiting = /StatusText=waiting to join the cluster; reason: .*10\.0\.0\.2/;
   await until('n1 waits', async () => waiting.test(await statusOf(n1)));
-  await run(n1, 'test -e /run/conclave-node.env; kill -INT -- -$(cat job)');
-  await pasted;
-  await run(n1, 'test ! -e /run/conclave-node.env');
-  expect(read(n1, 'etc/default/conclave-node')).toEqual(settings);
-  await Promise.all(hosts.map((host) => run(host, start)));
+  await n1.crash();
+  await everywhere(START);
   await expectHealthy();
 });
 
-test('the continuous backup is restored', async () => {
+test('the continuous backup is restored on empty hosts', async () => {
   await admin('snapshot save saved.backup');
   await write('later');
-  await follow(EMERGENCIES, 'Restore the continuous backup');
+  await Promise.all(hosts.map((host) => host.crash()));
+  await everywhere('rm -r /var/lib/conclave/data');
+  await follow(EMERGENCIES, 'Restore a backup');
   await expectHealthy();
+  expect(await repeat(RESTORE)).toContain('nothing to do');
 });
 
-test('a backup file is restored once, and a missing file stops no member', async () => {
-  const [restore = ''] = codeBlocks(EMERGENCIES, 'sh', 'Restore a backup file');
-  expect((await n1.shell(restore)).stderr).toContain('today.backup');
-  await run(n1, 'systemctl is-active --quiet conclave-node');
+test('a backup file is restored once, over running members', async () => {
+  const command = 'conclavectl recover restore today.backup';
+  expect((await n1.shell(command)).stderr).toContain('cannot open today.backup');
   for (const { root } of hosts)
-    fs.writeFileSync(join(root, 'root/today.backup'), read(n1, 'root/saved.backup'));
-  await follow(EMERGENCIES, 'Restore a backup file');
+    fs.writeFileSync(join(root, 'root/today.backup'), read(n1, 'root/saved.backup'), {
+      mode: 0o600,
+    });
+  const refused = await n1.shell(command);
+  expect(refused).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('--accept live-quorum,lost-writes'),
+  });
+  const restore = `${command} --accept live-quorum,lost-writes`;
+  await everywhere(restore);
+  await everywhere('systemctl restart conclave-node');
   greeting = 'continued';
   await expectHealthy();
   expect(await admin('auth status')).toContain('Authentication Status: true');
   await write('restored');
-  await repeat(restore);
-  await expectHealthy();
+  const before = await state();
+  expect(await run(n1, restore)).toContain('nothing to do: the data of n1 was already restored');
+  expect(await state()).toEqual(before);
 });
 
 test('a repeated setup replaces no key and no setting', async () => {

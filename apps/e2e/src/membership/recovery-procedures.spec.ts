@@ -15,6 +15,7 @@ interface Choice {
   readonly steps: readonly { readonly type: string; readonly commands: readonly string[] }[];
 }
 
+const REFERENCE = '../../reference/backup-details.md';
 const exhaustiveTest = exhaustiveOnly(test);
 
 let cluster: TestCluster;
@@ -112,11 +113,10 @@ async function choice(title: RegExp, flags = ''): Promise<Choice> {
   return found as Choice;
 }
 
-/** `fill` replaces the placeholders of the commands. */
-async function followDoctor({ steps }: Choice, fill = (line: string) => line): Promise<void> {
+async function followDoctor({ steps }: Choice): Promise<void> {
   let commands: string[] = [];
   for (const step of steps) {
-    commands.push(...step.commands.map(fill));
+    commands.push(...step.commands);
     if (!step.type.startsWith('stop')) continue;
     await operator.follow(commands);
     commands = [];
@@ -160,26 +160,22 @@ test('a dead member is replaced with the command and the variables that doctor p
   Object.assign(fresh.env, Object.fromEntries(exported), { CONCLAVECTL_PASSWORD });
   const replace = /conclavectl member replace .*/.exec(report)?.[0] ?? '';
   await fresh.follow([
-    `${documentedCommands('membership.md', "Move a member's data aside")[0]}  # on m3`,
+    'conclavectl recover rejoin --accept needless -- USUAL-FLAGS  # on m3',
+    'conclave-node USUAL-FLAGS  # on m3',
     replace.replace('NEW-ADDRESS:2380', new URL(m3.peerUrl).host),
-    'conclave-node USUAL-FLAGS --initial-cluster-state existing  # on m3',
   ]);
   await expectRecovered();
 });
 
-// A unit test of the CLI checks that the manual and doctor have the same commands.
-test('one survivor continues twice in a row: as doctor prints it, and as the manual does', async () => {
+test('one survivor continues twice in a row, as doctor prints it', async () => {
   await stop([m2, m3]);
-  const printed = await choice(/continue from m1/i);
-  // The flag is left set after this rehearsal, so its record is still there the next time.
-  await followDoctor({ ...printed, steps: printed.steps.filter((s) => s.type !== 'remove-flag') });
+  await followDoctor(await choice(/continue from m1/i));
   await expectRecovered();
 
-  await stop();
+  await stop([m2, m3]);
   // m2 keeps its outdated data, and m3 has lost its disk.
   rmSync(m3.dataDir, { recursive: true });
-  const documented = documentedCommands('emergencies.md', 'Continue without systemd');
-  await operator.follow(documented.map(localize));
+  await followDoctor(await choice(/continue from m1/i));
   await expectRecovered();
 });
 
@@ -233,7 +229,7 @@ test('the discarded writes remain in the backup until their timelines are expire
 const testTwice = sampledEach<string>(test, ['once'], ['a second time']);
 
 testTwice('a cluster that is gone is restored %s', async () => {
-  const [flags] = documentedCommands('backup.md', 'Restore at startup');
+  const [flags] = documentedCommands(REFERENCE, 'Restore at startup');
   await stop();
   loseAllData();
   await operator.follow(
@@ -263,7 +259,10 @@ async function restoreEverywhere(restore: string): Promise<void> {
   await expectRecovered();
 }
 
-const [FROM_FILE = ''] = documentedCommands('backup.md', 'Restore a backup');
+const [FROM_FILE = '', TO_TIME = ''] = documentedCommands(
+  REFERENCE,
+  'Restore into a new directory',
+);
 
 test('the backup is restored as doctor prints it', async () => {
   // A clean stop stores the names of the members.
@@ -273,17 +272,16 @@ test('the backup is restored as doctor prints it', async () => {
   const sources = `--data-dir ${m3.dataDir} --from ${backupUrl} --backup-key-file backup.key`;
   const printed = await choice(/^Otherwise, restore the backup/, sources);
   loseAllData();
-  await followDoctor(printed, (line) => line.replace('NEW-DIR', 'DATA-DIR'));
+  await followDoctor(printed);
   await expectRecovered();
 });
 
 exhaustiveTest('the backup is restored again, to a point in time', async () => {
-  const [toTime = ''] = documentedCommands('backup.md', 'Restore to a point in time');
   const clusterFlags = FROM_FILE.slice(FROM_FILE.indexOf('--initial-cluster-token'));
   const time = `--to-time ${new Date().toISOString()}`;
   await write();
   keys.pop();
-  await restoreEverywhere(toTime.replace(/--to-time \S+/, time).replace('...', clusterFlags));
+  await restoreEverywhere(TO_TIME.replace(/--to-time \S+/, time).replace('...', clusterFlags));
 });
 
 testTwice('a backup file is restored %s', async () => {

@@ -201,22 +201,26 @@ export class TestCluster {
     flags: readonly string[] = [],
     env: Readonly<Record<string, string>> = {},
   ): void {
+    const args = [...this.memberArguments(member), ...flags];
+    const served = member.build === 'node-failpoints' ? { GOFAIL_HTTP: member.failpoints } : {};
+    const command = this.#options.command ?? [process.execPath, bundle(member.build)];
+    const line = [...(member.launcher ?? []), ...command, ...args];
+    member.process = this.#spawn(line, { ...served, ...member.env, ...env });
+    this.#started.push(member.process);
+  }
+
+  /** The flags with which `startMember` starts a member. */
+  memberArguments(member: MemberSlot): string[] {
     const named = this.members.includes(member) ? this.members : [...this.members, member];
     const initial = named.map((m) => `${m.name}=${m.peerUrl}`).join(',');
-    const args = [
+    return [
       ...memberAddressFlags(member),
       `--initial-cluster=${initial}`,
       ...this.#tlsFlags,
       ...(this.#options.command === undefined ? SEGMENT_FLAGS : []),
       ...(this.#options.flags ?? []),
       ...member.flags,
-      ...flags,
     ];
-    const served = member.build === 'node-failpoints' ? { GOFAIL_HTTP: member.failpoints } : {};
-    const command = this.#options.command ?? [process.execPath, bundle(member.build)];
-    const line = [...(member.launcher ?? []), ...command, ...args];
-    member.process = this.#spawn(line, { ...served, ...member.env, ...env });
-    this.#started.push(member.process);
   }
 
   startGateway(gateway: GatewaySlot): void {

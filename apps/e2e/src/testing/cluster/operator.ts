@@ -1,6 +1,7 @@
 /** Runs the commands of the manual and of `conclavectl doctor` in a shell, as an operator does. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { shellWord } from '@conclave/base';
 import { REPO_ROOT } from '../paths.js';
 import {
   type CommandResult,
@@ -19,7 +20,7 @@ const PLAIN_COMMAND = /^conclavectl ([\w ,./:=@-]+?) *(?: # .*)?$/;
 /** These commands return once the member that they add has started and caught up. */
 const WAITS_FOR_MEMBER = /^conclavectl member (replace|add(?!.* --learner))/;
 
-/** Returns the commands in one section of an operator guide, without their output. */
+/** Returns the commands in one section of an operator guide or of a page relative to it, without their output. */
 export function documentedCommands(guide: string, heading: string): string[] {
   const text = readFileSync(join(REPO_ROOT, 'docs/guides/operators', guide), 'utf8');
   const section = text.split(/^##+ /m).find((part) => part.startsWith(`${heading}\n`)) ?? '';
@@ -67,8 +68,13 @@ export class Operator {
     for (const command of commands) {
       const name = /# on (\w+)$/.exec(command)?.[1];
       const host = this.#cluster.members.find((one) => one.name === name);
-      const line = host === undefined ? command : command.replaceAll('DATA-DIR', host.dataDir);
+      const line = host === undefined ? command : this.#onHost(host, command);
       const isStart = host !== undefined && line.startsWith('conclave-node ');
+      // A member that was prepared to rejoin is started first, and waits until it is added.
+      if (started.length > 0 && /^conclavectl member (add|replace|remove)/.test(line)) {
+        await this.must(line);
+        continue;
+      }
       if (!isStart || started.includes(host)) {
         await healthy(started.splice(0), undefined, this.#cluster.tls);
       }
@@ -85,6 +91,16 @@ export class Operator {
     }
   }
 
+  #onHost(host: MemberSlot, command: string): string {
+    const usual = this.#cluster
+      .memberArguments(host)
+      .map((one) => shellWord(one))
+      .join(' ');
+    return command
+      .replaceAll('DATA-DIR', host.dataDir)
+      .replace('-- USUAL-FLAGS', () => `-- ${usual}`);
+  }
+
   async #addMember(line: string): Promise<TestProcess> {
     const command = new TestProcess('sh', ['-c', `${FUNCTION}; ${line}`], this.env);
     const isAdded = (): boolean => command.output.includes('added as learner');
@@ -96,6 +112,6 @@ export class Operator {
   async #start(member: MemberSlot, line: string): Promise<void> {
     await member.process.stop('SIGTERM');
     const words = await this.must(line.replace('conclave-node USUAL-FLAGS', "printf '%s\\n'"));
-    this.#cluster.startMember(member, words.trim().split('\n'));
+    this.#cluster.startMember(member, words.split('\n').filter(Boolean));
   }
 }

@@ -1,6 +1,6 @@
 /**
  * The hosts of the production guide as directories. Shell blocks run with local paths and loopback
- * addresses, and `systemctl` is a function that makes this process start the member as its unit does.
+ * addresses, and `systemctl` is a script that makes this process start the member as its unit does.
  * A directory takes the place of the S3 bucket.
  */
 import { once } from 'node:events';
@@ -8,6 +8,7 @@ import * as fs from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { parseUnit } from '../../../../cli/src/commands/recover/systemd-unit.js';
 import { REPO_ROOT } from '../paths.js';
 import { freePorts } from '../ports.js';
 import { type CommandResult, type TestProcess, bundle, run, startApp, until } from '../process.js';
@@ -20,15 +21,22 @@ const UNIT = fs.readFileSync(join(REPO_ROOT, 'deploy/systemd/conclave-node.servi
 const FUNCTIONS = `
   apt-get() { :; }
   scp() { local to=\${!#}; to=\${to#root@}; cp "\${@:1:$#-1}" "../../\${to%:}/root"; }
-  systemctl() { (exec 9<>/dev/tcp/127.0.0.1/$MANAGER; echo "$*" >&9; ! grep . <&9); }
   conclavectl() {
     [ "$1 $2" != 'certs install' ] || set -- "$@" --dest ../etc/conclave --owner ${SERVICE_UID}
     "$NODE" "$CLI" "$@"
   }`;
 
+/** The response to `show` is its output. Any other response is an error message. */
+const SYSTEMCTL = `#!/bin/bash
+exec 9<>/dev/tcp/127.0.0.1/$MANAGER
+echo "$*" >&9
+if [ "$1" = show ]; then cat <&9; else ! grep . <&9; fi
+`;
+
 export async function processSite(): Promise<Site> {
   const directory = fs.mkdtempSync(join(tmpdir(), 'conclave-production-'));
   fs.chmodSync(directory, 0o755);
+  fs.writeFileSync(join(directory, 'systemctl'), SYSTEMCTL, { mode: 0o755 });
   fs.mkdirSync(join(directory, 'bucket'));
   fs.chownSync(join(directory, 'bucket'), SERVICE_UID, -1);
   const ports = await freePorts(3);
@@ -64,7 +72,6 @@ class ProcessHost implements Host {
   }
 
   async shell(script: string): Promise<CommandResult> {
-    // The response to `systemctl` is an error message, or empty.
     const manager = createServer((socket) =>
       socket.once('data', (line) => {
         void this.#systemctl(String(line).trim()).then((error) => socket.end(error));
@@ -72,7 +79,15 @@ class ProcessHost implements Host {
     );
     await once(manager.listen(0, '127.0.0.1'), 'listening');
     const MANAGER = String((manager.address() as AddressInfo).port);
-    const env = { NODE: process.execPath, CLI: bundle('cli'), MEMBER: bundle('node'), MANAGER };
+    const PATH = `${join(this.root, '..')}:${process.env['PATH']}`;
+    const env = {
+      NODE: process.execPath,
+      CLI: bundle('cli'),
+      MEMBER: bundle('node'),
+      MANAGER,
+      PATH,
+      CONCLAVECTL_DEPLOYMENT: 'systemd',
+    };
     const options = { env, cwd: join(this.root, 'root'), input: 'y\n' };
     const args = ['-c', `${FUNCTIONS}\n${this.#localize(script)}`];
     return run('bash', args, options).finally(() => manager.close());
@@ -95,6 +110,7 @@ class ProcessHost implements Host {
 
   async #systemctl(line: string): Promise<string> {
     const command = line.replace(/ conclave-node$/, '');
+    if (command.startsWith('show ')) return this.#show();
     if (command === 'is-active --quiet') return this.#isActive ? '' : 'inactive';
     if (!/^(start( --no-block)?|stop|restart|enable --now)$/.test(command)) {
       return `unsupported command: systemctl ${line}`;
@@ -113,16 +129,18 @@ class ProcessHost implements Host {
     return member?.exit === null && member.output.includes('ready to serve client requests');
   }
 
+  #show(): string {
+    const unit = this.#localize(UNIT.replaceAll('%p', 'conclave-node'));
+    const settings = unit.match(/^(Environment|WorkingDirectory).*$/gm) ?? [];
+    return [...settings, `User=${SERVICE_UID}`, 'LoadState=loaded', '']
+      .join('\n')
+      .replaceAll(/^EnvironmentFile=-(.*)/gm, 'EnvironmentFiles=$1 (ignore_errors=yes)');
+  }
+
   /** Starts the member with the variables and environment files of the unit, unless it is running. */
   #start(): TestProcess {
     if (this.#member?.exit === null) return this.#member;
-    const unit = this.#localize(UNIT.replaceAll('%p', 'conclave-node'));
-    const settings = [...unit.matchAll(/^Environment(File)?=-?(.*)$/gm)].map(
-      ([, isFile, value = '']) =>
-        isFile && fs.existsSync(value) ? fs.readFileSync(value, 'utf8') : value,
-    );
-    const variables = [...settings.join('\n').matchAll(/^(\w+)=(.*)$/gm)];
-    const env = Object.fromEntries(variables.map(([, name, value]) => [name, value]));
+    const env = { ...parseUnit(this.#show())?.environment };
     return (this.#member = startApp('node', [], env, SERVICE_UID));
   }
 }

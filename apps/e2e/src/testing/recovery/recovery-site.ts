@@ -106,13 +106,25 @@ export class RecoverySite {
     await this.voter.process.stop('SIGTERM');
   }
 
-  /** Starts the voter on the saved copy of its disk. */
-  async revert(...flags: string[]): Promise<void> {
+  /** Replaces the voter's disk with the saved copy. */
+  async revertDisk(): Promise<void> {
     const { dataDir } = this.voter;
     await this.voter.process.stop('SIGKILL');
     rmSync(dataDir, { recursive: true });
     renameSync(`${dataDir}.old`, dataDir);
-    await this.start(...flags);
+  }
+
+  async revert(): Promise<void> {
+    await this.revertDisk();
+    await this.start();
+  }
+
+  /** Runs `conclavectl recover` for the stopped voter, and starts it as usual. */
+  async recover(...args: string[]): Promise<void> {
+    const flags = this.cluster.memberArguments(this.voter);
+    const { code, stdout, stderr } = await runApp('cli', ['recover', ...args, '--', ...flags]);
+    if (code !== 0 || !stdout.includes('is prepared')) throw new Error(stdout + stderr);
+    await this.start();
   }
 
   async restoreAtStart(): Promise<void> {
@@ -137,7 +149,8 @@ export class RecoverySite {
   async promoteStandby(): Promise<void> {
     await this.voter.process.stop('SIGKILL');
     this.voter = this.standby;
-    await this.start('--force-new-cluster');
+    this.voter.flags = this.voter.flags.filter((flag) => flag !== '--standby');
+    await this.recover('continue');
   }
 
   async startCopy(): Promise<void> {
