@@ -3,7 +3,7 @@ import { type Flags, readEtcdctlFlags } from '../../shared/flags/parse-flags.js'
 import type { Output } from '../../shared/terminal/output.js';
 import { TestCli } from '../../testing/cli.js';
 import { readNewUser, readPermissionRange, revokedKeysText } from './auth-commands.js';
-import { ROLE, USER } from './definitions.js';
+import { ROLE, USER } from './flags.js';
 
 /** Splits at spaces; `''` is an empty argument. */
 function parse(line: string): Flags {

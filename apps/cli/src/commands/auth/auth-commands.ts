@@ -14,7 +14,7 @@ import {
 import { ALL_KEYS, type KeyRange, ZERO } from '../../shared/subcommand/key-selection.js';
 import { unusedHandler } from '../../shared/subcommand/unused-arguments.js';
 import { promptSecret, readLine } from '../../shared/terminal/standard-input.js';
-import { ROLE, USER } from './definitions.js';
+import { ROLE, USER } from './flags.js';
 
 const FLAGS = [...USER, ...ROLE];
 

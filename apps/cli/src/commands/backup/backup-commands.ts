@@ -42,8 +42,8 @@ import {
 } from '../../shared/subcommand/errors.js';
 import { interruptible } from '../../shared/subcommand/interruptible.js';
 import { progressBar } from '../../shared/terminal/progress-bar.js';
-import { RESTORE } from '../snapshot/definitions.js';
-import { BACKUP_EXPIRE, BACKUP_LIST, BACKUP_RESTORE, BACKUP_VERIFY } from './definitions.js';
+import { RESTORE } from '../snapshot/flags.js';
+import { BACKUP_EXPIRE, BACKUP_LIST, BACKUP_RESTORE, BACKUP_VERIFY } from './flags.js';
 
 const FORMATS = ['simple', 'table', 'json'];
 

@@ -18,7 +18,7 @@ import {
 } from '@conclave/backup/restore';
 import { EXIT_ERROR, UsageError } from '../../shared/subcommand/errors.js';
 import { storeCommand } from './backup-commands.js';
-import { BACKUP_CHECK, BACKUP_REKEY } from './definitions.js';
+import { BACKUP_CHECK, BACKUP_REKEY } from './flags.js';
 
 export const backupCheck = storeCommand(BACKUP_CHECK, (flags) => async (context) => {
   const { source, out, isJson } = context;

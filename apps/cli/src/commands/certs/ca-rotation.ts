@@ -31,7 +31,7 @@ import {
   requireCa,
 } from './certificate-directory.js';
 import { readDays } from './certs-command.js';
-import { CERTS_ROTATE_CA } from './definitions.js';
+import { CERTS_ROTATE_CA } from './flags.js';
 
 const STAGES = { trust, issue, retire };
 const PRIVATE = { mode: 0o600 };

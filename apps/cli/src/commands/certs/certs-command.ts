@@ -22,7 +22,7 @@ import {
   validateHost,
   validateUserName,
 } from './certificate-directory.js';
-import { CERTS } from './definitions.js';
+import { CERTS } from './flags.js';
 
 const DAYS_MAX = 3_650;
 

@@ -31,7 +31,7 @@ import {
   userSettings,
   validateUserName,
 } from './certificate-directory.js';
-import { CERTS_INSTALL } from './definitions.js';
+import { CERTS_INSTALL } from './flags.js';
 import {
   casOnlyIn,
   describeCa,

@@ -22,7 +22,7 @@ import {
 } from '../../shared/subcommand/etcdctl-command.js';
 import type { KeyRange } from '../../shared/subcommand/key-selection.js';
 import { progressBar } from '../../shared/terminal/progress-bar.js';
-import { CHECK_DATASCALE, CHECK_PERF } from './definitions.js';
+import { CHECK_DATASCALE, CHECK_PERF } from './flags.js';
 import { type LoadResult, PutLoad } from './load.js';
 
 const SECONDS = 60;

@@ -16,7 +16,7 @@ import {
   type EtcdctlContext,
   etcdctlCommand,
 } from '../../shared/subcommand/etcdctl-command.js';
-import { DEFRAG, ENDPOINTS, HASHKV } from './definitions.js';
+import { DEFRAG, ENDPOINTS, HASHKV } from './flags.js';
 import {
   type EndpointHealth,
   type EndpointResponse,

@@ -16,7 +16,7 @@ import {
   onlyWord,
   rpcCommand,
 } from '../../shared/subcommand/etcdctl-command.js';
-import { COMPACTION } from './definitions.js';
+import { COMPACTION } from './flags.js';
 
 function noArguments({ words }: CommandArguments, command: string): void {
   if (words.length > 0) throw new ArgumentError(`${command} command accepts no arguments`);

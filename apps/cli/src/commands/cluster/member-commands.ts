@@ -30,7 +30,7 @@ import {
   readMemberArgument,
   resolveMemberId,
 } from '../../shared/subcommand/member-id.js';
-import { MEMBER } from './definitions.js';
+import { MEMBER } from './flags.js';
 import { addLearner, promoteWhenReady } from './learner.js';
 import { removeIfPresent } from './member-remove.js';
 import { type MemberReplaceOptions, replaceMember } from './member-replace.js';

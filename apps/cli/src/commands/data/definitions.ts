@@ -1,32 +1,7 @@
-/** The flags and help of `diff`, `history`, `edit`, `export` and `import`. */
+/** The rows of `diff`, `history`, `edit`, `export` and `import` in the command table. */
 import { clusterCommands } from '../../shared/command.js';
-import { flagsOf, PREFIX, SHOW_SECRETS } from '../../shared/flags/flag-table.js';
-
-export const DIFF = [
-  ...flagsOf([
-    ['rev', 'N', '', 'revision to compare from; repeat the flag for the revision to compare to'],
-    PREFIX,
-    ['keys-only', '', '', 'print only the keys'],
-  ]),
-  ...SHOW_SECRETS,
-];
-
-export const EXPORT = flagsOf([PREFIX, ['rev', 'N', { computed: 'latest' }, 'revision to export']]);
-
-export const IMPORT = flagsOf([
-  ['prefix', 'PREFIX', '', 'import only keys with this prefix'],
-  ['dest-prefix', 'PREFIX', '', 'prefix that replaces --prefix in the imported keys'],
-  ['only-absent', '', '', 'do not overwrite existing keys'],
-  ['delete-others', '', '', 'delete keys under the exported prefix that are not in the file'],
-  ['dry-run', '', '', 'print the changes without applying them'],
-  ['max-txn-ops', 'N', '128', "the cluster's limit on operations per transaction"],
-]);
-
-declare module '../../shared/flags/flag-table.js' {
-  interface FlagTables {
-    data: typeof DIFF | typeof EXPORT | typeof IMPORT;
-  }
-}
+import { SHOW_SECRETS } from '../../shared/flags/flag-table.js';
+import { DIFF, EXPORT, IMPORT } from './flags.js';
 
 export const DATA_COMMANDS = clusterCommands('insight', {
   'diff --rev A [--rev B] [KEY [--prefix]]': {

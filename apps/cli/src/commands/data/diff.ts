@@ -14,7 +14,7 @@ import {
   readRevision,
 } from '../../shared/subcommand/native-command.js';
 import { changeJson, changeText, diffStyle } from './change-text.js';
-import { DIFF } from './definitions.js';
+import { DIFF } from './flags.js';
 import { keyAt, keysOf, newestRevision, suggestPrefix } from './key-pages.js';
 
 /** The number of keys whose values are fetched concurrently. */

@@ -11,7 +11,7 @@ import {
   readRevision,
 } from '../../shared/subcommand/native-command.js';
 import { ProgressBar } from '../../shared/terminal/progress-bar.js';
-import { EXPORT } from './definitions.js';
+import { EXPORT } from './flags.js';
 import { keyPages, suggestPrefix } from './key-pages.js';
 
 export const exportCommand = nativeCommand(EXPORT, async ({ flags, endpoints, out, err }) => {

@@ -24,7 +24,7 @@ import { UsageError, describeFileError } from '../../shared/subcommand/errors.js
 import { ALL_KEYS, type KeyRange } from '../../shared/subcommand/key-selection.js';
 import { nativeCommand } from '../../shared/subcommand/native-command.js';
 import { ProgressBar } from '../../shared/terminal/progress-bar.js';
-import { IMPORT } from './definitions.js';
+import { IMPORT } from './flags.js';
 import { RetryingImportStore, keysNotIn, readTxnOps } from './import-store.js';
 
 interface ImportOptions {

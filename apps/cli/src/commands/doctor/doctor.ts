@@ -37,7 +37,7 @@ import { type NativeContext, nativeCommand } from '../../shared/subcommand/nativ
 import type { Colours } from '../../shared/terminal/output.js';
 import { promptSecret } from '../../shared/terminal/standard-input.js';
 import { BoundedEndpoints, Deadline } from './deadline.js';
-import { DOCTOR } from './definitions.js';
+import { DOCTOR } from './flags.js';
 import {
   type Deployment,
   deploymentJson,

@@ -27,7 +27,7 @@ import {
 import { unusedHandler } from '../../shared/subcommand/unused-arguments.js';
 import type { Output } from '../../shared/terminal/output.js';
 import { progressBar } from '../../shared/terminal/progress-bar.js';
-import { FILE_HASH, MIGRATE_STORAGE } from './definitions.js';
+import { FILE_HASH, MIGRATE_STORAGE } from './flags.js';
 
 const HASH_FORMATS = formatsExcept('protobuf');
 

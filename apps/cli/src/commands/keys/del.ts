@@ -4,7 +4,7 @@ import { goQuote } from '../../shared/print/go-format.js';
 import { ArgumentError } from '../../shared/subcommand/errors.js';
 import { type CommandArguments, etcdctlCommand } from '../../shared/subcommand/etcdctl-command.js';
 import { readKeys } from '../../shared/subcommand/key-selection.js';
-import { DEL } from './definitions.js';
+import { DEL } from './flags.js';
 
 /** The time that the user has to press Ctrl-C after the warning. */
 const GRACE_MS = 2_000;

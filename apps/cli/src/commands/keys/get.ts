@@ -23,7 +23,7 @@ import {
 } from '../../shared/subcommand/etcdctl-command.js';
 import { type KeySelection, readKeys } from '../../shared/subcommand/key-selection.js';
 import { printHint } from '../../shared/terminal/output.js';
-import { GET_COMMAND } from './definitions.js';
+import { GET_COMMAND } from './flags.js';
 
 interface GetOptions {
   readonly keys: KeySelection;

@@ -5,7 +5,7 @@ import { parseGoInt } from '../../shared/flags/parse-flags.js';
 import { ArgumentError } from '../../shared/subcommand/errors.js';
 import { type CommandArguments, rpcCommand } from '../../shared/subcommand/etcdctl-command.js';
 import { readAllInput } from '../../shared/terminal/standard-input.js';
-import { PUT } from './definitions.js';
+import { PUT } from './flags.js';
 
 /** Far above the largest request that any member accepts. */
 const VALUE_BYTES_MAX = 512 * 1024 * 1024;

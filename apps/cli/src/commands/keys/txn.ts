@@ -24,7 +24,7 @@ import {
   unusedHandler,
 } from '../../shared/subcommand/unused-arguments.js';
 import { InputLines } from '../../shared/terminal/standard-input.js';
-import { DEL, GET, PUT, TXN } from './definitions.js';
+import { DEL, GET, PUT, TXN } from './flags.js';
 import { readDel } from './del.js';
 import { readRange } from './get.js';
 import { readPut } from './put.js';

@@ -21,7 +21,7 @@ import {
 } from '../../shared/subcommand/key-selection.js';
 import { type UnusedHandler, unusedHandler } from '../../shared/subcommand/unused-arguments.js';
 import { runCommand } from '../../shared/terminal/child-process.js';
-import { WATCH } from './definitions.js';
+import { WATCH } from './flags.js';
 import { metadataOf } from './get.js';
 import { inputError, splitWords } from './split-input-line.js';
 

@@ -1,16 +1,6 @@
-/** The flags and help of `lease`. */
+/** The rows of `lease` in the command table. */
 import { clusterCommands, loaderFor } from '../../shared/command.js';
-import { flagsOf } from '../../shared/flags/flag-table.js';
-
-export const LEASE_TTL = flagsOf([['keys', '', '', 'also list the keys attached to the lease']]);
-
-export const LEASE_KEEP_ALIVE = flagsOf([['once', '', '', 'renew the lease once and exit']]);
-
-declare module '../../shared/flags/flag-table.js' {
-  interface FlagTables {
-    lease: typeof LEASE_TTL | typeof LEASE_KEEP_ALIVE;
-  }
-}
+import { LEASE_KEEP_ALIVE, LEASE_TTL } from './flags.js';
 
 const leases = loaderFor(() => import('./lease-commands.js'));
 

@@ -18,7 +18,7 @@ import {
   onlyWord,
   rpcCommand,
 } from '../../shared/subcommand/etcdctl-command.js';
-import { LEASE_KEEP_ALIVE, LEASE_TTL } from './definitions.js';
+import { LEASE_KEEP_ALIVE, LEASE_TTL } from './flags.js';
 
 /** etcd's client assumes this TTL until it has received the first response. */
 const FIRST_RENEWAL_TIMEOUT_MS = 5_000;

@@ -1,20 +1,6 @@
-/** The flags and help of `lock` and `elect`. */
+/** The rows of `lock` and `elect` in the command table. */
 import { clusterCommands } from '../../shared/command.js';
-import { flagsOf } from '../../shared/flags/flag-table.js';
-
-export const LOCK = flagsOf([
-  ['ttl', 'TTL', '10', 'seconds, or a duration, after which an unrenewed lock is released'],
-]);
-
-export const ELECT = flagsOf([
-  ['listen', '', '', 'observe the election instead of campaigning', 'l'],
-]);
-
-declare module '../../shared/flags/flag-table.js' {
-  interface FlagTables {
-    lock: typeof LOCK | typeof ELECT;
-  }
-}
+import { ELECT, LOCK } from './flags.js';
 
 export const LOCK_COMMANDS = clusterCommands('concurrency', {
   'lock NAME [COMMAND ARG...]': {

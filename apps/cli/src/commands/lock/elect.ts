@@ -4,7 +4,7 @@ import { ClientError } from '@conclave/sdk';
 import { ElectionService, KvService, RangeResponse } from '@conclave/wire';
 import { ArgumentError } from '../../shared/subcommand/errors.js';
 import { type EtcdctlContext, etcdctlCommand } from '../../shared/subcommand/etcdctl-command.js';
-import { ELECT } from './definitions.js';
+import { ELECT } from './flags.js';
 import { DEFAULT_TTL_SECONDS, withSession } from './lock-session.js';
 
 const RETRY_MS = 500;

@@ -5,7 +5,7 @@ import { numberOf } from '../../shared/flags/parse-flags.js';
 import { ArgumentError, ExitError } from '../../shared/subcommand/errors.js';
 import { type EtcdctlContext, etcdctlCommand } from '../../shared/subcommand/etcdctl-command.js';
 import { runCommand } from '../../shared/terminal/child-process.js';
-import { LOCK } from './definitions.js';
+import { LOCK } from './flags.js';
 import { DEFAULT_TTL_SECONDS, type Session, withSession } from './lock-session.js';
 
 export const lockCommand = etcdctlCommand({

@@ -13,7 +13,7 @@ import {
 import { type Flags, readFlags } from '../../shared/flags/parse-flags.js';
 import { failureText, orUsageError, withFileErrors } from '../../shared/subcommand/errors.js';
 import type { Output } from '../../shared/terminal/output.js';
-import { LOG_DUMP } from './definitions.js';
+import { LOG_DUMP } from './flags.js';
 
 export const logDumpCommand = withFileErrors(
   'log dump',

@@ -1,32 +1,7 @@
-/** The flags and help of `migrate`. */
+/** The rows of `migrate` in the command table. */
 import { type Command, localCommands } from '../../shared/command.js';
-import { flagsOf, NEW_MEMBER } from '../../shared/flags/flag-table.js';
-import { MIGRATE_STORAGE } from '../etcdutl/definitions.js';
-
-export const MIGRATE_FILES = [
-  ...flagsOf([
-    ['from-data-dir', 'DIR', '', 'data directory of a stopped etcd member'],
-    ['wal-dir', 'DIR', '', 'WAL directory of the etcd member, if it has a separate one'],
-    ['etcd-version', 'X.Y.Z', '', 'etcd version that wrote the directory, if WAL replay needs it'],
-  ]),
-  ...NEW_MEMBER,
-];
-
-export const MIGRATE_LIVE = flagsOf([
-  ['from', 'LIST', '', 'comma-separated endpoints of the source cluster'],
-  ['to', 'LIST', '', 'comma-separated endpoints of the target cluster'],
-  ['stop-writes', '', '', 'with migrate switch, raise NOSPACE on the source to stop puts'],
-  ['skip-v2-keys', '', '', 'with migrate switch, do not copy the v2 keys of the source'],
-  ['source-lost', '', '', 'with migrate switch, enable writes without contacting the source'],
-  ['start-over', '', '', 'discard the data of an earlier migration and copy again'],
-  ['temp-dir', 'DIR', { computed: '$TMPDIR' }, 'directory for a temporary snapshot of the source'],
-]);
-
-declare module '../../shared/flags/flag-table.js' {
-  interface FlagTables {
-    migrate: typeof MIGRATE_FILES | typeof MIGRATE_LIVE;
-  }
-}
+import { MIGRATE_STORAGE } from '../etcdutl/flags.js';
+import { MIGRATE_FILES, MIGRATE_LIVE } from './flags.js';
 
 const migrate: Command['load'] = async () => (await import('./migrate-command.js')).migrateCommand;
 

@@ -20,7 +20,7 @@ import { type Flags, readFlags } from '../../shared/flags/parse-flags.js';
 import { describeFileError } from '../../shared/subcommand/errors.js';
 import type { Output } from '../../shared/terminal/output.js';
 import { ProgressBar } from '../../shared/terminal/progress-bar.js';
-import { MIGRATE_LIVE } from './definitions.js';
+import { MIGRATE_LIVE } from './flags.js';
 
 /** How long the migration may take to stop after a signal. */
 const STOP_TIMEOUT_MS = 3_000;

@@ -6,7 +6,7 @@ import { readFlags } from '../../shared/flags/parse-flags.js';
 import { UsageError, orUsageError, withFileErrors } from '../../shared/subcommand/errors.js';
 import { progressBar } from '../../shared/terminal/progress-bar.js';
 import { runStorageMigration } from '../etcdutl/etcdutl-commands.js';
-import { MIGRATE_FILES } from './definitions.js';
+import { MIGRATE_FILES } from './flags.js';
 import { migrateLive, readLiveMigration } from './live.js';
 
 /** Which of three operations `migrate` performs depends on its flags. */

@@ -18,7 +18,7 @@ import {
   onlyWord,
 } from '../../shared/subcommand/etcdctl-command.js';
 import { promptSecret } from '../../shared/terminal/standard-input.js';
-import { MIRROR } from './definitions.js';
+import { MIRROR } from './flags.js';
 
 const REPORT_MS = 30_000;
 

@@ -1,22 +1,6 @@
-/** The flags and help of `quota`. */
+/** The rows of `quota` in the command table. */
 import { clusterCommands, loaderFor } from '../../shared/command.js';
-import { flagsOf } from '../../shared/flags/flag-table.js';
-import { MEMBER } from '../cluster/definitions.js';
-
-export const QUOTA_SET = flagsOf([
-  ['bytes', 'SIZE', '', 'limit on the total size of keys and values, such as 512MiB, or none'],
-  ['keys', 'N', '', 'limit on the number of keys, or none'],
-  ['writes-per-second', 'N', '', 'limit on the rate of requests that put keys, or none'],
-  ['priority', 'high|normal|low|none', '', 'priority under overload and when space is low'],
-]);
-
-export const QUOTA_LIST = MEMBER.filter(({ name }) => name === 'consistency');
-
-declare module '../../shared/flags/flag-table.js' {
-  interface FlagTables {
-    quota: typeof QUOTA_SET | typeof QUOTA_LIST;
-  }
-}
+import { QUOTA_LIST, QUOTA_SET } from './flags.js';
 
 const quota = loaderFor(() => import('./quota-commands.js'));
 

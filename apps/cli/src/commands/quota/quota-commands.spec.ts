@@ -4,7 +4,7 @@ import { QuotaPriority, QuotaSetRequest } from '@conclave/wire';
 import type { Endpoints } from '../../shared/connection/endpoints.js';
 import { readFlags } from '../../shared/flags/parse-flags.js';
 import { UsageError, orUsageError } from '../../shared/subcommand/errors.js';
-import { QUOTA_SET } from './definitions.js';
+import { QUOTA_SET } from './flags.js';
 import { readSetRequest, sendSetRequest } from './quota-commands.js';
 
 beforeEach(() => void jest.useFakeTimers());

@@ -24,7 +24,7 @@ import { type Flags, argumentBytes, isSerializable } from '../../shared/flags/pa
 import { columnLines, tableLines } from '../../shared/print/table.js';
 import { UsageError } from '../../shared/subcommand/errors.js';
 import { type NativeContext, nativeCommand } from '../../shared/subcommand/native-command.js';
-import { QUOTA_LIST, QUOTA_SET } from './definitions.js';
+import { QUOTA_LIST, QUOTA_SET } from './flags.js';
 
 /** `set` and `remove` print their simple output for `table`, which may be set in the environment. */
 const OPTIONS = { formats: ['simple', 'json', 'table'] };

@@ -1,36 +1,6 @@
-/** The flags and help of `recover`. */
+/** The rows of `recover` in the command table. */
 import { loaderFor, localCommands } from '../../shared/command.js';
-import { ARCHIVE_SOURCE, RESTORE_TARGET, flagsOf } from '../../shared/flags/flag-table.js';
-import { REPLAY } from '../backup/definitions.js';
-
-export const RECOVER = flagsOf([
-  ['dry-run', '', '', 'print the findings, and prepare nothing'],
-  ['accept', 'RISKS', '', 'proceed despite these comma-separated risks, which a refusal names'],
-]);
-
-const GAP = flagsOf([
-  ['revision-gap', 'MODE', 'on', 'skip the revisions of lost writes: on, off or finalize'],
-]);
-
-export const RECOVER_CONTINUE = [
-  ...RECOVER,
-  ...GAP,
-  ...flagsOf([['unsafe-skip-entry', 'ID', '', 'discard a log entry that cannot be applied']]),
-];
-
-export const RECOVER_RESTORE = [
-  ...RECOVER,
-  ...RESTORE_TARGET,
-  ...GAP,
-  ...ARCHIVE_SOURCE.filter(({ name }) => name !== 'from'),
-  ...REPLAY,
-];
-
-declare module '../../shared/flags/flag-table.js' {
-  interface FlagTables {
-    recover: typeof RECOVER_CONTINUE | typeof RECOVER_RESTORE;
-  }
-}
+import { RECOVER, RECOVER_CONTINUE, RECOVER_RESTORE } from './flags.js';
 
 const recover = loaderFor(() => import('./recover.js'));
 
@@ -65,7 +35,8 @@ ${COMMON}`,
     flags: RECOVER_RESTORE,
     about: `Verifies a backup file, or a point of a continuous backup, and copies it to the data
 directory. The default is the latest point of the member's own continuous backup. The next start
-moves the data aside and restores the copy. Run the same command on every member before you start any.
+moves the data aside and restores the copy. Run the same command on every member before you start
+any.
 
 ${COMMON}`,
     examples: [

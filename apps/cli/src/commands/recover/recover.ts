@@ -28,7 +28,7 @@ import {
 import { interruptible } from '../../shared/subcommand/interruptible.js';
 import { formatRecoveryPlan } from '../doctor/plan-text.js';
 import { PROCESS, serviceCommands } from '../doctor/service-commands.js';
-import { RECOVER, RECOVER_CONTINUE, RECOVER_RESTORE } from './definitions.js';
+import { RECOVER, RECOVER_CONTINUE, RECOVER_RESTORE } from './flags.js';
 import { type MemberConfig, becomeMemberUser, readMemberConfig } from './member-config.js';
 import {
   type BackupSource,

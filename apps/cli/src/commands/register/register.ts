@@ -13,7 +13,7 @@ import { ExitError, UsageError, failureText } from '../../shared/subcommand/erro
 import { nativeCommand } from '../../shared/subcommand/native-command.js';
 import { runCommand } from '../../shared/terminal/child-process.js';
 import type { Output } from '../../shared/terminal/output.js';
-import { REGISTER } from './definitions.js';
+import { REGISTER } from './flags.js';
 import { type HealthCheck, httpCheck, tcpCheck } from './health-check.js';
 
 const DURATION_MS_MAX = 24 * 3_600_000;

@@ -1,41 +1,6 @@
-/** The flags and help of `rollback`. */
+/** The rows of `rollback` in the command table. */
 import { clusterCommands } from '../../shared/command.js';
-import {
-  flagsOf,
-  ARCHIVE_SOURCE,
-  RESTORE_TARGET,
-  SHOW_SECRETS,
-} from '../../shared/flags/flag-table.js';
-import { IMPORT } from '../data/definitions.js';
-
-export const ROLLBACK = [
-  ...RESTORE_TARGET,
-  ...flagsOf([
-    ['all-keys', '', '', 'roll back every key, instead of a PREFIX'],
-    ['keep-new', '', '', 'do not delete keys that were created after the point'],
-    [
-      'delete-leased',
-      'IDS',
-      '',
-      'also delete later keys that are attached to these leases, or to all',
-    ],
-    ['restore-expired', '', '', 'restore keys whose lease has expired, without a lease'],
-    ['yes', '', '', 'do not ask for confirmation', 'y'],
-    ['keys-only', '', '', 'print only the keys'],
-  ]),
-  ...IMPORT.filter(({ name }) => name === 'dry-run' || name === 'max-txn-ops'),
-  ...SHOW_SECRETS,
-  ...ARCHIVE_SOURCE,
-  ...flagsOf([
-    ['allow-other-history', '', '', 'accept the backup of a different cluster or timeline'],
-  ]),
-];
-
-declare module '../../shared/flags/flag-table.js' {
-  interface FlagTables {
-    rollback: typeof ROLLBACK;
-  }
-}
+import { ROLLBACK } from './flags.js';
 
 export const ROLLBACK_COMMANDS = clusterCommands('files', {
   'rollback PREFIX --to-revision N | --to-time TIME [--from URL]': {

@@ -1,6 +1,6 @@
 import { readFlags } from '../../shared/flags/parse-flags.js';
 import { orUsageError } from '../../shared/subcommand/errors.js';
-import { ROLLBACK } from './definitions.js';
+import { ROLLBACK } from './flags.js';
 import { readRollbackOptions } from './rollback-options.js';
 
 const read = (...args: string[]) => readRollbackOptions(orUsageError(readFlags(args, ROLLBACK)));

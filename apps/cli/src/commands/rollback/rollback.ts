@@ -26,7 +26,7 @@ import { readLine } from '../../shared/terminal/standard-input.js';
 import { changeJson, changeText, diffStyle } from '../data/change-text.js';
 import { RetryingImportStore } from '../data/import-store.js';
 import { CompactedError, keysOf, newestRevision } from '../data/key-pages.js';
-import { ROLLBACK } from './definitions.js';
+import { ROLLBACK } from './flags.js';
 import { type EarlierState, withEarlierState } from './earlier-state.js';
 import { PlanFile } from './plan-file.js';
 import { type RollbackOptions, readRollbackOptions } from './rollback-options.js';

@@ -1,27 +1,7 @@
-/** The flags and help of `snapshot`. */
+/** The rows of `snapshot` in the command table. */
 import { loaderFor, localCommands } from '../../shared/command.js';
-import { flagsOf, NEW_MEMBER, WRITE_OUT } from '../../shared/flags/flag-table.js';
-
-export const RESTORE = [
-  ...NEW_MEMBER,
-  ...flagsOf([
-    [
-      'revision-gap',
-      'MODE',
-      { computed: 'on; off for a file' },
-      'skip lost revisions: on, off, finalize',
-    ],
-    ['wal-dir', 'DIR', '', 'separate directory for the Raft log; must not exist'],
-    ['skip-hash-check', '', '', 'restore even if the SHA-256 checksum is missing or wrong'],
-    ['initial-memory-map-size', 'N', '', 'ignored; accepted for etcdutl compatibility'],
-  ]),
-];
-
-declare module '../../shared/flags/flag-table.js' {
-  interface FlagTables {
-    snapshot: typeof RESTORE;
-  }
-}
+import { WRITE_OUT } from '../../shared/flags/flag-table.js';
+import { RESTORE } from './flags.js';
 
 const snapshot = loaderFor(() => import('./snapshot-commands.js'));
 

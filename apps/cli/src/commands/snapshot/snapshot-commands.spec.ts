@@ -6,7 +6,7 @@ import { dispatch } from '../../dispatch.js';
 import { readFlags } from '../../shared/flags/parse-flags.js';
 import { describeFileError } from '../../shared/subcommand/errors.js';
 import { Output } from '../../shared/terminal/output.js';
-import { RESTORE } from './definitions.js';
+import { RESTORE } from './flags.js';
 import { restoreOptions } from './snapshot-commands.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-snapshot-'));

@@ -22,7 +22,7 @@ import {
   withFileErrors,
 } from '../../shared/subcommand/errors.js';
 import { progressBar } from '../../shared/terminal/progress-bar.js';
-import { RESTORE } from './definitions.js';
+import { RESTORE } from './flags.js';
 
 export const snapshotSave = withFileErrors('snapshot', async ({ args, environment, out, err }) => {
   const flags = orUsageError(readFlags(args, CONNECTION));

@@ -1,14 +1,6 @@
-/** The flags and help of `top`. */
+/** The rows of `top` in the command table. */
 import { clusterCommands } from '../../shared/command.js';
-import { flagsOf } from '../../shared/flags/flag-table.js';
-
-export const TOP = flagsOf([['interval', 'DURATION', '2s', 'refresh interval']]);
-
-declare module '../../shared/flags/flag-table.js' {
-  interface FlagTables {
-    top: typeof TOP;
-  }
-}
+import { TOP } from './flags.js';
 
 export const TOP_COMMANDS = clusterCommands('insight', {
   'top [--interval DURATION]': {

@@ -11,7 +11,7 @@ import { parseWaitMs, stopSignals } from '@conclave/process';
 import { UsageError, failureText } from '../../shared/subcommand/errors.js';
 import { nativeCommand } from '../../shared/subcommand/native-command.js';
 import type { Colours, Output } from '../../shared/terminal/output.js';
-import { TOP } from './definitions.js';
+import { TOP } from './flags.js';
 import { type TopSample, takeSample, topLines, viewOf } from './top-view.js';
 
 const INTERVAL_MS_MIN = 500;

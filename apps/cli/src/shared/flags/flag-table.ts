@@ -116,7 +116,7 @@ export const RESTORE_TARGET = flagsOf([
   ],
 ]);
 
-/** Each subcommand's `definitions.ts` adds its tables, so that this layer imports none of them. */
+/** Each subcommand's `flags.ts` adds its tables, so that this layer imports none of them. */
 export interface FlagTables {
   shared:
     | typeof CONNECTION

@@ -1,10 +1,10 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { USER } from '../../commands/auth/definitions.js';
-import { EXPORT } from '../../commands/data/definitions.js';
-import { GET } from '../../commands/keys/definitions.js';
-import { LOCK } from '../../commands/lock/definitions.js';
+import { USER } from '../../commands/auth/flags.js';
+import { EXPORT } from '../../commands/data/flags.js';
+import { GET } from '../../commands/keys/flags.js';
+import { LOCK } from '../../commands/lock/flags.js';
 import { CONNECTION } from './flag-table.js';
 import { argumentBytes, numberOf, parseGoInt, readEtcdctlFlags, readFlags } from './parse-flags.js';
 

@@ -8,7 +8,6 @@ import * as fs from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { parseUnit } from '../../../../cli/src/commands/recover/systemd-unit.js';
 import { REPO_ROOT } from '../paths.js';
 import { freePorts } from '../ports.js';
 import { type CommandResult, type TestProcess, bundle, run, startApp, until } from '../process.js';
@@ -129,9 +128,12 @@ class ProcessHost implements Host {
     return member?.exit === null && member.output.includes('ready to serve client requests');
   }
 
+  get #unit(): string {
+    return this.#localize(UNIT.replaceAll('%p', 'conclave-node'));
+  }
+
   #show(): string {
-    const unit = this.#localize(UNIT.replaceAll('%p', 'conclave-node'));
-    const settings = unit.match(/^(Environment|WorkingDirectory).*$/gm) ?? [];
+    const settings = this.#unit.match(/^(Environment|WorkingDirectory).*$/gm) ?? [];
     return [...settings, `User=${SERVICE_UID}`, 'LoadState=loaded', '']
       .join('\n')
       .replaceAll(/^EnvironmentFile=-(.*)/gm, 'EnvironmentFiles=$1 (ignore_errors=yes)');
@@ -140,7 +142,12 @@ class ProcessHost implements Host {
   /** Starts the member with the variables and environment files of the unit, unless it is running. */
   #start(): TestProcess {
     if (this.#member?.exit === null) return this.#member;
-    const env = { ...parseUnit(this.#show())?.environment };
+    const settings = [...this.#unit.matchAll(/^Environment(File)?=-?(.*)$/gm)].map(
+      ([, isFile, value = '']) =>
+        isFile && fs.existsSync(value) ? fs.readFileSync(value, 'utf8') : value,
+    );
+    const variables = [...settings.join('\n').matchAll(/^(\w+)=(.*)$/gm)];
+    const env = Object.fromEntries(variables.map(([, name, value]) => [name, value]));
     return (this.#member = startApp('node', [], env, SERVICE_UID));
   }
 }

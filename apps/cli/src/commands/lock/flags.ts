@@ -1,0 +1,16 @@
+/** The flags of `lock` and `elect`. */
+import { flagsOf } from '../../shared/flags/flag-table.js';
+
+export const LOCK = flagsOf([
+  ['ttl', 'TTL', '10', 'seconds, or a duration, after which an unrenewed lock is released'],
+]);
+
+export const ELECT = flagsOf([
+  ['listen', '', '', 'observe the election instead of campaigning', 'l'],
+]);
+
+declare module '../../shared/flags/flag-table.js' {
+  interface FlagTables {
+    lock: typeof LOCK | typeof ELECT;
+  }
+}
