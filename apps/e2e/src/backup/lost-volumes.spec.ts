@@ -114,6 +114,21 @@ test('a restore follows the volume that returned, and asks if both timelines hav
   expect(await has('chosen')).toBe(true);
 });
 
+test('a restart just after a restore drill starts no recovery', async () => {
+  cluster = await TestCluster.start({ members: 1, flags: ['--backup-url', url] });
+  const [member] = cluster.members as [MemberSlot];
+  await putAndArchive('key');
+  const drill = await TestCluster.start({
+    members: 1,
+    flags: ['--backup-url', url, '--restore-from', url],
+  });
+  await logged(drill.members[0] as MemberSlot, 'uploaded full backup').finally(() => drill.stop());
+  await member.process.stop('SIGTERM');
+  await restart();
+  await logged(member, 'the backup has a newer timeline than this cluster');
+  expect(member.process.output).not.toContain('has returned to older data');
+});
+
 test('doctor reports a restore that did not take place, but not --restore-from alone', async () => {
   cluster = await TestCluster.start({ members: 1, flags: ['--backup-url', url] });
   await putAndArchive('key');
