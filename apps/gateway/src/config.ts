@@ -14,9 +14,9 @@ import {
   type LogConfig,
   type MemoryLimit,
   type ServiceDefinition,
+  discoveryUrlErrors,
   gatewayBudget,
   httpUrlErrors,
-  isHttpUrl,
   listenUrlErrors,
   loadServiceConfig,
   parseCredentials,
@@ -28,6 +28,7 @@ import {
   readMemoryLimit,
   readTlsFiles,
   serviceUsage,
+  splitDiscoveryUrls,
 } from '@conclave/process';
 import {
   DEFAULT_V2_CLIENT,
@@ -146,7 +147,7 @@ function validate(config: GatewayConfig): string[] {
 
 /** The flags with which a gateway finds members through a discovery token. */
 export interface DiscoveryFlags extends DialFiles {
-  /** The URL of a v2 token, or ''. */
+  /** The URLs of a v2 token, or ''. */
   readonly url: string;
   readonly proxy: string;
   /** A v3 token, or ''. */
@@ -174,24 +175,23 @@ function discoveryErrors(flags: DiscoveryFlags): string[] {
   if (flags.user !== '' && !/^[^:]+:./.test(flags.user)) {
     errors.push('--discovery-user must have the form name:password');
   }
-  if (flags.url !== '') errors.push(...httpUrlErrors('discovery', [flags.url]));
+  if (flags.url !== '') errors.push(...discoveryUrlErrors(flags.url));
   if (flags.proxy !== '') errors.push(...httpUrlErrors('discovery-proxy', [flags.proxy]));
   errors.push(...httpUrlErrors('discovery-endpoints', flags.endpoints));
-  if (isHttpUrl(flags.url) && new URL(flags.url).pathname === '/') {
-    errors.push(`--discovery: ${flags.url} does not include a token`);
-  }
   return errors;
 }
 
-/** Returns null if no token is set. Throws if a TLS file cannot be used. */
-export function tokenClient(flags: DiscoveryFlags): TokenClient | null {
+/** Returns a client for each discovery service. Throws if a TLS file cannot be used. */
+export function tokenClients(flags: DiscoveryFlags): TokenClient[] {
   if (flags.url !== '') {
     const proxy = flags.proxy === '' ? null : flags.proxy;
-    return new V2TokenClient({ ...DEFAULT_V2_CLIENT, url: flags.url, proxy });
+    return splitDiscoveryUrls(flags.url).map(
+      (url) => new V2TokenClient({ ...DEFAULT_V2_CLIENT, url, proxy }),
+    );
   }
-  if (flags.token === '') return null;
+  if (flags.token === '') return [];
   const user = parseCredentials(flags.user);
   const { endpoints } = flags;
   const tls = readDialSecrets(flags, 'discovery-');
-  return new V3TokenClient(flags.token, new Client({ endpoints, tls, user, roundsMax: 1 }));
+  return [new V3TokenClient(flags.token, new Client({ endpoints, tls, user, roundsMax: 1 }))];
 }

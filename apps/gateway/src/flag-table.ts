@@ -32,7 +32,7 @@ export const GATEWAY_FLAGS = defineFlags([
     'discovery',
     'string',
     '',
-    'Discovery URL that the cluster was bootstrapped with, used to find the members. Can be ' +
+    'Comma-separated discovery URLs of the cluster, used to find the members. Can be ' +
       'combined with --endpoints.',
   ],
   ['discovery-proxy', 'string', '', 'HTTP proxy for requests to the --discovery URL.'],

@@ -25,7 +25,7 @@ import {
 } from '@conclave/process';
 import { PROCESS_FILES, type Telemetry } from '@conclave/telemetry';
 import { ClusterView } from './cluster-view.js';
-import { type GatewayConfig, tokenClient } from './config.js';
+import { type GatewayConfig, tokenClients } from './config.js';
 
 /** Shutdown waits at most this long for the write sessions to be closed. */
 const CLOSE_SESSIONS_MS = 500;
@@ -48,7 +48,7 @@ export class Gateway {
   readonly #beat: Beat;
   readonly #accessLog: AccessLog | null;
   #feed: Feed | null = null;
-  readonly #finder: MemberFinder | null;
+  readonly #finders: readonly MemberFinder[];
   readonly #clientUrls: string[] = [];
   #isListening = false;
   #isLinked = false;
@@ -80,15 +80,14 @@ export class Gateway {
     this.#core = core;
     this.#view = new ClusterView(core.router);
     this.#beat = startBeat(SYSTEM_CLOCK, options.tickMs, () => core.tick());
-    const client = tokenClient(config.discovery);
-    this.#finder =
-      client === null
-        ? null
-        : new MemberFinder(client, {
-            probe: telemetry,
-            found: (urls, clusterId) => core.links.suggest(urls, clusterId),
-            isLinked: () => core.links.size > 0,
-          });
+    this.#finders = tokenClients(config.discovery).map(
+      (client) =>
+        new MemberFinder(client, {
+          probe: telemetry,
+          found: (urls, clusterId) => core.links.suggest(urls, clusterId),
+          isLinked: () => core.links.size > 0,
+        }),
+    );
     this.#endpoints = new ClientEndpoints(
       {
         ...config,
@@ -180,7 +179,7 @@ export class Gateway {
       setTimeout(done, CLOSE_SESSIONS_MS);
       this.#core.router.closeSessions(done);
     });
-    this.#finder?.close();
+    for (const finder of this.#finders) finder.close();
     this.#core.links.close('the gateway is stopping');
     this.#beat.stop();
   }

@@ -4,11 +4,12 @@
  */
 import {
   type DialFiles,
+  discoveryUrlErrors,
   httpUrlErrors,
-  isHttpUrl,
   parseCredentials,
   parseTimestamp,
   readDialFiles,
+  splitDiscoveryUrls,
 } from '@conclave/process';
 import type { NodeFlag, NodeFlags } from './flag-table.js';
 
@@ -25,6 +26,7 @@ export interface V3Discovery extends DialFiles {
 
 export type Bootstrap =
   | { readonly type: 'static' }
+  /** `url` can list several services; see `splitDiscoveryUrls`. */
   | { readonly type: 'v2'; readonly url: string; readonly proxy: string | null }
   | V3Discovery
   | { readonly type: 'srv'; readonly domain: string; readonly serviceName: string };
@@ -68,9 +70,10 @@ export function readBootstrap(read: NodeFlags, errors: string[]): Bootstrap {
 function readV2(read: NodeFlags, errors: string[]): Bootstrap {
   const url = read.text('discovery');
   const proxy = read.text('discovery-proxy');
-  errors.push(...httpUrlErrors('discovery', [url]));
-  if (isHttpUrl(url) && new URL(url).pathname === '/')
-    errors.push(`--discovery: ${url} does not include a token`);
+  errors.push(...discoveryUrlErrors(url));
+  if (splitDiscoveryUrls(url).length > 1 && !read.bool('auto-join')) {
+    errors.push('--discovery with several URLs requires --auto-join');
+  }
   if (proxy !== '') errors.push(...httpUrlErrors('discovery-proxy', [proxy]));
   return { type: 'v2', url, proxy: proxy === '' ? null : proxy };
 }

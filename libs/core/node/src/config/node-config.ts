@@ -32,6 +32,7 @@ import {
   readBootstrap,
   readRestoreConfig,
 } from './bootstrap-config.js';
+import { type DerivedIdentity, deriveIdentity } from './derived-identity.js';
 import { featureGates } from './feature-gates.js';
 import { DEFAULT_FLAGS, FLAG_TABLE, type NodeFlags, checkSupport } from './flag-table.js';
 import { type TlsConfig, readTlsConfig } from './tls-config.js';
@@ -48,6 +49,8 @@ export interface NodeConfig extends MemberSettings, EndpointConfig, LogConfig, T
   readonly memoryLimit: MemoryLimit;
   readonly memory: MemberBudget;
   readonly dataDir: string;
+  /** Null unless the member has derived its name or address, which start-up then stores. */
+  readonly derivedIdentity: DerivedIdentity | null;
   /** Null if the log is in the data directory. */
   readonly walDir: string | null;
   readonly logSegmentBytes: number;
@@ -116,10 +119,13 @@ const PROGRESS_MS_MIN = 100;
 
 /** Builds the configuration, which is valid only if no error was added to `problems`. */
 // oxlint-disable-next-line max-lines-per-function -- one line a setting
-export function buildConfig(settings: Settings, problems: ConfigProblems): NodeConfig {
+export function buildConfig(given: Settings, problems: ConfigProblems): NodeConfig {
   const { errors, warnings } = problems;
   /** Errors in the flags that apply only at bootstrap. */
   const bootstrapErrors: string[] = [];
+  const dataDir =
+    given.get('data-dir') || `${given.get('name') ?? DEFAULT_FLAGS.text('name')}.etcd`;
+  const { settings, identity } = deriveIdentity(given, dataDir, errors);
   const read = new FlagReader(FLAG_TABLE.flags, settings);
   checkSupport(settings, problems);
   const name = read.text('name');
@@ -136,7 +142,6 @@ export function buildConfig(settings: Settings, problems: ConfigProblems): NodeC
   if (gates.has('CompactHashCheck') && read.durationMs('compact-hash-check-time') <= 0) {
     errors.push('--compact-hash-check-time must be >0 (set to 0s)');
   }
-  const dataDir = read.text('data-dir') || `${name}.etcd`;
   const memoryLimit = readMemoryLimit(read, errors);
   checkRequestLimits(read, memoryLimit, warnings);
   const config: NodeConfig = Object.freeze({
@@ -145,6 +150,7 @@ export function buildConfig(settings: Settings, problems: ConfigProblems): NodeC
     memoryLimit,
     memory: memberBudget(memoryLimit),
     dataDir,
+    derivedIdentity: identity,
     auth: readAuthConfig(read, problems),
     rootPasswordFile: read.text('root-password-file'),
     ...readTlsConfig(read, dataDir, problems),

@@ -23,6 +23,7 @@ import {
   readMemberLayout,
   syncDirectorySync,
 } from '@conclave/storage';
+import { storeIdentity } from '../config/derived-identity.js';
 import type { StartContext } from '../start-context.js';
 import { refuseEtcdData } from './etcd-data.js';
 import { type MixedInspection, inspectMixed } from './mixed-directory.js';
@@ -107,10 +108,11 @@ export class DataDirectory implements StartupDisk {
   }
 
   async #lock(): Promise<void> {
-    const { walDir, memory } = this.#context.config;
+    const { walDir, memory, derivedIdentity } = this.#context.config;
     this.#home = await MemberDirectory.lock(this.#path, walDir, {
       memoryBytes: memory.engineBytes,
     });
+    if (derivedIdentity !== null) storeIdentity(this.#path, derivedIdentity);
   }
 
   async #inspect(): Promise<DataFacts> {

@@ -3,11 +3,13 @@ export { CommandLine, type FlagSyntax, parseArguments } from './flags/command-li
 export { type ConfigProblems, type ConfigResult, configError } from './config/config-result.js';
 export {
   type DialFiles,
+  discoveryUrlErrors,
   httpUrlErrors,
   isHttpUrl,
   listenUrlErrors,
   parseCredentials,
   readDialFiles,
+  splitDiscoveryUrls,
   readDialSecrets,
 } from './config/dial-flags.js';
 export {

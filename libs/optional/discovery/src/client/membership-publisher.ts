@@ -71,6 +71,12 @@ export type PublisherStatus =
   /** `sinceMs` is the Unix time of the first of this leader's consecutive failures. */
   | { readonly state: 'failing'; readonly cause: FailureCause; readonly sinceMs: number };
 
+/** An unreachable service is not a failure while another one has the membership. */
+export function combinedStatus(all: readonly PublisherStatus[]): PublisherStatus | undefined {
+  const reached = all.filter((one) => one.state !== 'failing' || one.cause !== 'unreachable');
+  return reached.find(({ state }) => state === 'failing') ?? reached[0] ?? all[0];
+}
+
 export class MembershipPublisher {
   readonly #ports: MembershipPublisherPorts;
   readonly #sleeper = new Sleeper();

@@ -3,10 +3,10 @@ import { type Probe, hexId } from '@conclave/base';
 import type { AssembledNode, NodeAttachment } from '@conclave/node';
 import type { Replica } from '@conclave/replica';
 import { clusterId } from '@conclave/storage';
-import { MembershipPublisher } from '../client/membership-publisher.js';
+import { MembershipPublisher, combinedStatus } from '../client/membership-publisher.js';
 import type { ClusterMembership } from '../published-cluster.js';
 import { watchFirstQuorum } from './first-quorum.js';
-import { type TokenBootstrap, tokenClient, usesToken } from './token-access.js';
+import { type TokenBootstrap, servicesOf, tokenClient, usesToken } from './token-access.js';
 
 const READ_TIMEOUT_MS = 5_000;
 
@@ -17,15 +17,18 @@ export function attachDiscovery({
   telemetry,
 }: AssembledNode): NodeAttachment {
   const stopWatching = watchFirstQuorum(replica, bootstrap, telemetry);
-  let publisher: MembershipPublisher | null = null;
+  let publishers: readonly MembershipPublisher[] = [];
   return {
     serving() {
       stopWatching();
-      if (usesToken(bootstrap)) publisher = startPublisher(bootstrap, replica, telemetry);
+      if (!usesToken(bootstrap)) return;
+      publishers = servicesOf(bootstrap).map((one) => startPublisher(one, replica, telemetry));
     },
     collectMetrics() {
       const idle = { static: 'unused', srv: 'dns', v2: 'follower', v3: 'follower' } as const;
-      const status = publisher?.status ?? { state: idle[bootstrap.type] };
+      const status = combinedStatus(publishers.map((one) => one.status)) ?? {
+        state: idle[bootstrap.type],
+      };
       const { cause = '', sinceMs = 0 } = status.state === 'failing' ? status : {};
       telemetry.clear('conclave_server_discovery_state');
       telemetry.gauge('conclave_server_discovery_state', 1, { cause, state: status.state });
@@ -36,7 +39,7 @@ export function attachDiscovery({
     },
     beginShutdown() {
       stopWatching();
-      publisher?.close();
+      for (const publisher of publishers) publisher.close();
     },
   };
 }

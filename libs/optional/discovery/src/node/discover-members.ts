@@ -25,9 +25,11 @@ import {
 import { type SrvPorts, type SrvQuery, srvCluster } from '../client/srv-records.js';
 import { type NamedUrls, registrationOf } from '../names.js';
 import { parsePublishedCluster } from '../published-cluster.js';
+import { combineSources } from './combine-sources.js';
 import {
   type TokenBootstrap,
   commandOf,
+  servicesOf,
   tokenAccess,
   tokenClient,
   usesToken,
@@ -87,6 +89,17 @@ function joinCandidates(
   if (bootstrap.type === 'srv') {
     return { resolve: () => srvCandidates(config, bootstrap), close() {} };
   }
+  return combineSources(
+    servicesOf(bootstrap).map((one) => tokenSource(config, one, probe, isDryRun)),
+  );
+}
+
+function tokenSource(
+  config: NodeConfig,
+  bootstrap: TokenBootstrap,
+  probe: Probe,
+  isDryRun: boolean,
+): MemberSource {
   // A member with data needs no client.
   let client: TokenClient | null = null;
   const self = ownRegistration(config);

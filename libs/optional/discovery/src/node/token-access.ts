@@ -2,7 +2,7 @@
 import { unescape } from 'node:querystring';
 import { shellWord } from '@conclave/base';
 import type { Bootstrap, V3Discovery } from '@conclave/node';
-import { readDialSecrets } from '@conclave/process';
+import { readDialSecrets, splitDiscoveryUrls } from '@conclave/process';
 import { Client } from '@conclave/sdk';
 import type { TokenClient } from '../client/join.js';
 import { DEFAULT_V2_CLIENT, V2TokenClient } from '../client/v2-client.js';
@@ -13,6 +13,12 @@ export type TokenBootstrap = Extract<Bootstrap, { readonly type: 'v2' | 'v3' }>;
 
 export function usesToken(bootstrap: Bootstrap): bootstrap is TokenBootstrap {
   return bootstrap.type === 'v2' || bootstrap.type === 'v3';
+}
+
+/** Returns one bootstrap for each service that the flags list. */
+export function servicesOf(bootstrap: TokenBootstrap): TokenBootstrap[] {
+  if (bootstrap.type === 'v3') return [bootstrap];
+  return splitDiscoveryUrls(bootstrap.url).map((url) => ({ ...bootstrap, url }));
 }
 
 /** Throws if a TLS file cannot be used. */

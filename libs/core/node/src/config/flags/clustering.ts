@@ -8,7 +8,8 @@ export const CLUSTERING = defineFlags([
     'initial-advertise-peer-urls',
     'urls',
     DEFAULTS.advertisePeerURLs.join(),
-    'Comma-separated peer URLs of this member to advertise to the rest of the cluster.',
+    'Comma-separated peer URLs of this member to advertise to the rest of the cluster. If a new ' +
+      'member listens for peers on 0.0.0.0, the default has the address of its host.',
   ],
   [
     'peer-fallback-host',
@@ -65,7 +66,13 @@ export const CLUSTERING = defineFlags([
     DEFAULTS.advertiseClientURLs.join(),
     'Comma-separated client URLs of this member to advertise to clients.',
   ],
-  ['discovery', 'string', '', 'Discovery URL, including the token, used to bootstrap the cluster.'],
+  [
+    'discovery',
+    'string',
+    '',
+    'Discovery URL, including the token, used to bootstrap the cluster. With --auto-join, it can ' +
+      'list the same token on several independent services, separated by commas.',
+  ],
   ['discovery-proxy', 'string', '', 'HTTP proxy for requests to the --discovery URL.'],
   [
     'discovery-fallback',

@@ -81,6 +81,20 @@ export function httpUrlErrors(flag: string, urls: readonly string[]): string[] {
   return invalid.map((url) => `--${flag}: ${url} is not a valid http or https URL`);
 }
 
+/** Splits the value of `--discovery`. A comma that no scheme follows is part of a token. */
+export function splitDiscoveryUrls(text: string): string[] {
+  return text.split(/\s*,\s*(?=https?:\/\/)/i);
+}
+
+export function discoveryUrlErrors(text: string): string[] {
+  const urls = splitDiscoveryUrls(text);
+  const bare = urls.filter((url) => isHttpUrl(url) && new URL(url).pathname === '/');
+  return [
+    ...httpUrlErrors('discovery', urls),
+    ...bare.map((url) => `--discovery: ${url} does not include a token`),
+  ];
+}
+
 /** Returns an error for each of `urls` that a server cannot listen on. */
 export function listenUrlErrors(urls: readonly string[]): string[] {
   return urls.flatMap((url) => {

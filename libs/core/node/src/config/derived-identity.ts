@@ -1,0 +1,146 @@
+/**
+ * Derives the settings that differ between hosts, for a member that listens for peers on 0.0.0.0.
+ *
+ * As in etcd, the advertised peer URL defaults to the host's address. With `--auto-join` and a discovery
+ * token, and with a client listener on 0.0.0.0 that has no advertised URL, so do the client URL and the
+ * name. All hosts can then have the same configuration (ADR 37).
+ *
+ * Invariant: a member with data never changes its name or address by itself. It uses those in
+ * `identity.json`, and derives nothing if it has no such file.
+ */
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { FlagReader, type Settings, splitDiscoveryUrls } from '@conclave/process';
+import { NODE_FS, holdsMember, syncDirectorySync } from '@conclave/storage';
+import { FLAG_TABLE, type NodeFlags } from './flag-table.js';
+import {
+  type HostNetwork,
+  isLocalAddress,
+  readHostNetwork,
+  selectAddress,
+} from './host-address.js';
+
+/** Beside `member`, so that a member whose data is moved aside replaces itself. */
+const FILE = 'identity.json';
+const VERSION = 1;
+
+export interface DerivedIdentity {
+  readonly name: string;
+  /** An IPv6 address has no brackets. */
+  readonly address: string;
+  /** False behind NAT, and for a host name. */
+  readonly isLocal: boolean;
+}
+
+/** Returns `given` with the derived settings. `identity` is null if there are none. */
+export function deriveIdentity(
+  given: Settings,
+  dataDir: string,
+  errors: string[],
+  readNetwork: () => HostNetwork = readHostNetwork,
+): { readonly settings: Settings; readonly identity: DerivedIdentity | null } {
+  const unchanged = { settings: given, identity: null };
+  const read = new FlagReader(FLAG_TABLE.flags, given);
+  const peerUrlAt = wildcardUrl(read.urls('listen-peer-urls'));
+  const hasToken = read.text('discovery') !== '' || read.text('discovery-token') !== '';
+  const clientUrlAt =
+    hasToken && read.bool('auto-join') && !read.isSet('advertise-client-urls')
+      ? wildcardUrl(read.urls('listen-client-urls'))
+      : null;
+  const isPeerUrlGiven = read.isSet('initial-advertise-peer-urls');
+  if (peerUrlAt === null || (isPeerUrlGiven && clientUrlAt === null)) return unchanged;
+
+  const identity = chooseIdentity(read, dataDir, readNetwork(), clientUrlAt !== null, errors);
+  if (identity === null) return unchanged;
+  const peerUrl = peerUrlAt(identity.address);
+  if (read.isSet('initial-cluster') && !read.text('initial-cluster').includes(`=${peerUrl}`)) {
+    return unchanged;
+  }
+  const derived = new Map([['initial-advertise-peer-urls', peerUrl]]);
+  if (clientUrlAt !== null) {
+    derived.set('name', identity.name).set('advertise-client-urls', clientUrlAt(identity.address));
+  }
+  return { settings: new Map([...derived, ...given]), identity };
+}
+
+function chooseIdentity(
+  read: NodeFlags,
+  dataDir: string,
+  network: HostNetwork,
+  derivesAll: boolean,
+  errors: string[],
+): DerivedIdentity | null {
+  const stored = readIdentity(dataDir, errors);
+  const hasData = holdsMember(dataDir);
+  if (hasData && stored === null) return null;
+  const [chosen] = read.isSet('initial-advertise-peer-urls')
+    ? hostsOf(read.urls('initial-advertise-peer-urls'))
+    : [];
+  const isElsewhere = stored?.isLocal === true && !isLocalAddress(network, stored.address);
+  const kept = hasData || (stored?.isLocal && !isElsewhere) ? stored : null;
+  const services = [
+    ...splitDiscoveryUrls(read.text('discovery')),
+    ...read.text('discovery-endpoints').split(','),
+  ];
+  const address = chosen ?? kept?.address ?? selectAddress(network, hostsOf(services));
+  if (address === null) {
+    if (derivesAll) {
+      errors.push("cannot determine this host's address; set --initial-advertise-peer-urls");
+    }
+    return null;
+  }
+  const isSame = address === kept?.address;
+  if (derivesAll && isSame && isElsewhere) {
+    errors.push(
+      `${dataDir} has the data of member "${kept.name}" at ${address}, which is not an address of this ` +
+        'host. If the data is a copy, or if the other members have a quorum, start with an empty data ' +
+        'directory. To move the member here, run `conclavectl member update` and set --initial-advertise-peer-urls',
+    );
+  }
+  const keptName = hasData || isSame ? kept?.name : undefined;
+  const derivedName = keptName ?? `member-${address.replaceAll(/[.:]+/g, '-')}`;
+  const name = derivesAll && !read.isSet('name') ? derivedName : read.text('name');
+  return { name, address, isLocal: isSame ? kept.isLocal : isLocalAddress(network, address) };
+}
+
+/** If the first listener is on 0.0.0.0, returns a function that puts an address in its place. */
+function wildcardUrl([first = '']: readonly string[]): ((address: string) => string) | null {
+  const [, scheme, port] = /^(https?):\/\/0\.0\.0\.0:([1-9]\d*)$/.exec(first) ?? [];
+  if (port === undefined) return null;
+  return (address) => `${scheme}://${address.includes(':') ? `[${address}]` : address}:${port}`;
+}
+
+function hostsOf(urls: readonly string[]): string[] {
+  return urls
+    .map((url) => (url.includes('://') ? url : `http://${url}`).trim())
+    .filter((url) => URL.canParse(url))
+    .map((url) => new URL(url).hostname.replace(/^\[|\]$/g, ''));
+}
+
+function readIdentity(dataDir: string, errors: string[]): DerivedIdentity | null {
+  const file = join(dataDir, FILE);
+  if (!existsSync(file)) return null;
+  try {
+    const { version, name, address, isLocal } = JSON.parse(readFileSync(file, 'utf8'));
+    if (version !== VERSION) throw new Error(`its version is ${version}, not ${VERSION}`);
+    if (typeof name !== 'string' || typeof address !== 'string')
+      throw new Error('it is incomplete');
+    return { name, address, isLocal: isLocal === true };
+  } catch (error) {
+    errors.push(
+      `cannot read ${file}: ${(error as Error).message}; set --name, --initial-advertise-peer-urls ` +
+        'and --advertise-client-urls to the values in `conclavectl member list`',
+    );
+    return null;
+  }
+}
+
+/** The caller holds the lock of the data directory. */
+export function storeIdentity(dataDir: string, identity: DerivedIdentity): void {
+  const text = `${JSON.stringify({ version: VERSION, ...identity })}\n`;
+  const file = join(dataDir, FILE);
+  if (existsSync(file) && readFileSync(file, 'utf8') === text) return;
+  writeFileSync(`${file}.tmp`, text, { flush: true });
+  renameSync(`${file}.tmp`, file);
+  syncDirectorySync(NODE_FS, dataDir);
+}
