@@ -15,7 +15,11 @@
 # The member receives every variable in .env, except those that this file sets. The URLs of a backup must be s3:// URLs,
 # because the machines share no directory.
 #
-# See docs/getting-started/docker-compose.md.
+# To upgrade, change CONCLAVE_IMAGE on one machine at a time, and run this with a copy of deploy/wait-for-quorum.js:
+#
+#   docker compose exec -T member node -e "$(cat wait-for-quorum.js)" && docker compose up -d --wait
+#
+# For a new cluster, use docs/getting-started/three-hosts.md, which adds gateways, discovery and authentication.
 
 services:
   member:

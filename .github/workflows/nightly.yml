@@ -70,7 +70,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [systemd, compose, compose-guide, helm, kubeadm, linux-release]
+        part: [systemd, compose, compose-guide, compose-hosts, helm, kubeadm, linux-release]
     env:
       DOCKER_HOST: unix:///var/run/docker.sock
       HELM_TEST_FLAGS: --kubeconfig /tmp/kubeconfig --image conclave:test --set image.pullPolicy=Never

@@ -204,6 +204,13 @@ export const LONG_PARTS: readonly Part[] = [
     run: (pipeline) => runCommands(pipeline, 'npm run -s deploy:test -- --guide'),
   },
   {
+    name: 'compose-hosts',
+    summary: 'The three-host guide, on Docker engines in separate network namespaces',
+    needsTestPrograms: false,
+    variables: DOCKER,
+    run: (pipeline) => runCommands(pipeline, 'npm run -s deploy:test -- --hosts'),
+  },
+  {
     name: 'helm',
     summary: 'The Helm chart under continuous writes',
     needsTestPrograms: false,

@@ -15,6 +15,8 @@ const WRITERS_PER_GATEWAY = 4;
 /** Limits each gateway to 100 writes per second, which leaves two cores enough time for the scenarios. */
 const PAUSE_MS = 40;
 const FAILURE_PAUSE_MS = 100;
+/** A host without power closes no connection. */
+const DEADLINE_MS = 30_000;
 const PAGE = 1000;
 /** A fault-handling policy for `etcd3` that neither retries nor opens a circuit breaker. */
 const ONE_ATTEMPT = { execute: async (call: (context: object) => unknown) => call({}) } as never;
@@ -45,6 +47,8 @@ export class Ledger {
   start(tls: ClientSecrets | null): void {
     const options: Omit<IOptions, 'hosts'> = {
       dialTimeout: 2000,
+      defaultCallOptions: ({ isStream }) =>
+        isStream ? {} : { deadline: Date.now() + DEADLINE_MS },
       faultHandling: { global: ONE_ATTEMPT, host: () => ONE_ATTEMPT },
       ...(tls && {
         credentials: { rootCertificate: tls.ca, certChain: tls.cert, privateKey: tls.key },
@@ -57,6 +61,15 @@ export class Ledger {
     this.#writers = this.#clients.flatMap((_, gateway) =>
       Array.from({ length: WRITERS_PER_GATEWAY }, () => this.#write(gateway)),
     );
+  }
+
+  /** Returns a ledger that continues this stopped one at other gateways, and tries each of them. */
+  movedTo(endpoints: readonly string[], pauseMs: number): Ledger {
+    const next = new Ledger(endpoints, endpoints.length, pauseMs);
+    for (const client of this.#clients) client.close();
+    for (const [key, value] of this.#acknowledged) next.#acknowledged.set(key, value);
+    next.#next = this.#next;
+    return next;
   }
 
   /** Begins a new measurement of the longest gap. */

@@ -12,6 +12,7 @@ import { DISASTER_SCENARIOS } from './disasters.js';
 import { docker, seconds } from './engine.js';
 import { guideTest } from './guide/main.js';
 import { helmTest } from './helm/main.js';
+import { hostsTest } from './hosts/main.js';
 import { IMAGE_SCENARIOS } from './image.js';
 import { OBSERVERS, TELEMETRY_VARIABLES, startObservers } from './observe.js';
 
@@ -24,6 +25,7 @@ const FLAGS = {
   secure: [false, 'Use deploy/secure.yml, which enables mutual TLS'],
   observe: [false, 'Test the observe profile instead'],
   guide: [false, 'Follow the guide on one stack instead; see --guide --help'],
+  hosts: [false, 'Follow the three-host guide instead; see --hosts --help'],
   helm: [false, 'Test the Helm chart instead; see --helm --help'],
   keep: [false, 'Leave the containers running at the end'],
 } as const;
@@ -106,5 +108,6 @@ async function testCompose(flags: Options<typeof FLAGS>) {
 }
 
 const args = process.argv.slice(2);
-const other = args.includes('--helm') ? helmTest : args.includes('--guide') && guideTest;
-exitAfter((other || composeTest).run('npm run deploy:test --', args));
+const OTHER_TESTS = { '--helm': helmTest, '--guide': guideTest, '--hosts': hostsTest };
+const other = Object.entries(OTHER_TESTS).find(([flag]) => args.includes(flag))?.[1];
+exitAfter((other ?? composeTest).run('npm run deploy:test --', args));

@@ -14,6 +14,7 @@ import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { loadZstd } from '@conclave/storage';
 import { NODE_CATALOGUE } from '@conclave/telemetry';
 import { type NodeConfig, type NodeHooks, planStart, startContext, usage } from '@conclave/node';
+import { composeEnvironment } from './compose-environment.js';
 import {
   FLAG_GROUPS,
   type ProgramConfig,
@@ -98,7 +99,7 @@ if (!runAsBackupWorker()) {
   runService<ProgramConfig>({
     program: 'conclave-node',
     nameOf: (config) => config.name,
-    load: loadConfig,
+    load: (args, environment) => loadConfig(args, composeEnvironment(args, environment)),
     show: (what) => (what === 'version' ? versionText() : usage(FLAG_GROUPS)),
     stopMsMax: () => STOP_MS_MAX,
     catalogue: NODE_CATALOGUE,

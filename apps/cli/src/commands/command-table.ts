@@ -9,6 +9,7 @@ import { CERTS_COMMANDS } from './certs/definitions.js';
 import { CHECK_COMMANDS } from './check/definitions.js';
 import { CLUSTER_COMMANDS } from './cluster/definitions.js';
 import { COMPLETION_COMMANDS } from './completion/definitions.js';
+import { COMPOSE_COMMANDS } from './compose/definitions.js';
 import { DATA_COMMANDS } from './data/definitions.js';
 import { DOCTOR_COMMANDS } from './doctor/definitions.js';
 import { ETCDUTL_COMMANDS } from './etcdutl/definitions.js';
@@ -41,6 +42,7 @@ export const COMMANDS: readonly Command[] = [
   ...MIGRATE_COMMANDS,
   ...LOG_DUMP_COMMANDS,
   ...CERTS_COMMANDS,
+  ...COMPOSE_COMMANDS,
   ...DOCTOR_COMMANDS,
   ...TOP_COMMANDS,
   ...DATA_COMMANDS,

@@ -191,6 +191,11 @@ function hostsIn(file: string): readonly string[] {
   throw new CertificateError(`${file} not found, so the hostnames are unknown; pass --hosts`);
 }
 
+export function userSpec(user: string, days: number): CertificateSpec {
+  const subject = { commonName: user, organization: ORGANIZATION };
+  return { subject, hosts: [], isServer: false, isClient: true, days };
+}
+
 async function sign(
   ca: CertificatePair,
   { directory, users, days }: CertificateOptions,
@@ -204,10 +209,7 @@ async function sign(
     if (isPeer) all.push(PEER_NAME);
     requests.set(name, { subject, hosts: all, isServer: true, isClient: true, days });
   }
-  for (const user of users) {
-    const subject = { commonName: user, organization: ORGANIZATION };
-    requests.set(`user-${user}`, { subject, hosts: [], isServer: false, isClient: true, days });
-  }
+  for (const user of users) requests.set(`user-${user}`, userSpec(user, days));
   for (const [name, request] of requests) {
     const files = filesOf(directory, name);
     if (isSelected(files.certFile)) writePair(files, await createCertificate(request, ca));

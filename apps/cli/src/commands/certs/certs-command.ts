@@ -36,7 +36,7 @@ async function runCerts({ path, args, out }: CommandCall): Promise<void> {
   out.line(reportOf(issued));
 }
 
-type CertsCommand =
+export type CertsCommand =
   | { readonly subcommand: 'init' | 'renew'; readonly options: CertificateOptions }
   | { readonly subcommand: 'revoke'; readonly options: RevocationOptions };
 

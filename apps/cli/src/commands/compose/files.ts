@@ -1,0 +1,47 @@
+/** The files that the Compose subcommands share. */
+import { randomBytes } from 'node:crypto';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { secretText } from '@conclave/base';
+import { writeFileAtomically } from '@conclave/certs';
+
+/** The user that the servers run as. */
+export const SERVER_UID = 1000;
+/** Where the Compose files mount their own directory. */
+export const PROJECT_DIRECTORY = '/project';
+
+/** Returns the `deploy` directory of the image or the clone. */
+export function deployDirectory(): string {
+  const directory = join(dirname(realpathSync(process.argv[1] ?? '')), '..', 'deploy');
+  if (existsSync(directory)) return directory;
+  throw new Error(`${directory} not found; run this command from the container image`);
+}
+
+/** Starts with a letter, so that NATS parses it as a string. */
+export function newSecret(): string {
+  return `s${randomBytes(24).toString('hex').slice(1)}`;
+}
+
+/** Removes a byte order mark and surrounding white space, and rejects an empty file. */
+export function readSecret(file: string): string {
+  const secret = secretText(readFileSync(file));
+  if (!secret.ok) throw new Error(`${file}: ${secret.reason}`);
+  if (secret.text.trim() === '') throw new Error(`${file} is empty`);
+  return secret.text.trim();
+}
+
+/** Only root can give a file away, so any other caller remains its owner. */
+export function writeFor(uid: number, file: string, text: string | Uint8Array, mode = 0o600): void {
+  writeFileAtomically(file, text, process.getuid?.() === 0 ? { mode, uid } : { mode });
+}
+
+/** Returns the source path of the mount at `target`, relative to its file system, or null. */
+export function mountSource(target: string, mountinfo: string): string | null {
+  const mounts = mountinfo.split('\n').map((line) => line.split(' '));
+  const source = mounts.findLast((fields) => fields[4] === target)?.[3];
+  return (
+    source?.replaceAll(/\\([0-7]{3})/g, (_, code) =>
+      String.fromCodePoint(Number.parseInt(code, 8)),
+    ) ?? null
+  );
+}

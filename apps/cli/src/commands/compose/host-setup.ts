@@ -1,0 +1,101 @@
+/**
+ * `compose setup-host`, which runs before every start of deploy/three-hosts/compose.yml. It reads the copied
+ * directory as root, and gives each server only its own certificate and secrets, in its own volume.
+ */
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { splitDiscoveryUrls } from '@conclave/process';
+import type { Environment } from '../../shared/command.js';
+import { type Server, filesOf, listIn } from '../certs/certificate-directory.js';
+import { readMemberConfig } from '../recover/member-config.js';
+import { SERVER_UID, readSecret, writeFor } from './files.js';
+import { serverPair } from './issue.js';
+
+/** Each volume's certificate, and the user that reads it. NATS has no access to the peer ports. */
+const VOLUMES: Readonly<Record<string, readonly [Server, number]>> = {
+  member: ['member', SERVER_UID],
+  gateway: ['gateway', SERVER_UID],
+  discovery: ['discovery', SERVER_UID],
+  nats: ['discovery', 0],
+};
+
+/** `volumes` has a mount point for each of `VOLUMES`, and for Grafana. Returns the line to print. */
+export async function setUpHost(
+  environment: Environment,
+  project: string,
+  volumes: string,
+): Promise<string> {
+  const config = readMemberConfig(null, environment);
+  if (config.backupUrl.startsWith('file:') && !environment['CONCLAVE_BACKUP_VOLUME']) {
+    throw new Error(
+      `the backup at ${config.backupUrl} would be split among the hosts; use an s3:// URL, or set ` +
+        'CONCLAVE_BACKUP_VOLUME to a directory that all hosts share',
+    );
+  }
+  const address = new URL(config.advertisePeerURLs[0] ?? '').hostname;
+  const pki = join(project, 'pki');
+  const secret = (name: string): string => readSecret(join(project, 'secrets', name));
+  const [feed, system] = [secret('nats-feed'), secret('nats-system')];
+  const files: [uid: number, file: string, text: string | Buffer, mode?: number][] = [];
+  for (const [volume, [server, uid]] of Object.entries(VOLUMES)) {
+    const { certificate, key } = await serverPair(pki, server, address);
+    files.push(
+      [uid, `${volume}/ca.crt`, readFileSync(filesOf(pki, 'ca').certFile)],
+      [uid, `${volume}/own.key`, key],
+      [uid, `${volume}/own.crt`, certificate],
+    );
+    if (existsSync(listIn(pki)))
+      files.push([uid, `${volume}/revoked.crl`, readFileSync(listIn(pki))]);
+  }
+  const urls = config.bootstrap.type === 'v2' ? splitDiscoveryUrls(config.bootstrap.url) : [];
+  const hosts = urls.map((url) => new URL(url).hostname);
+  files.push(
+    [SERVER_UID, 'member/root-password', secret('root-password')],
+    [SERVER_UID, 'member/nats-user', `feed:${feed}`],
+    [0, 'nats/nats.conf', natsConfig(config.name, address, hosts, feed, system)],
+    [0, 'grafana/password', secret('grafana-password'), 0o644],
+  );
+  for (const [uid, file, text, mode] of files) {
+    mkdirSync(join(volumes, file, '..'), { recursive: true });
+    writeFor(uid, join(volumes, file), text, mode);
+  }
+  return `This host runs ${config.name} at ${address}`;
+}
+
+/** Routes need a password too, because the CA also signs the certificates of users. */
+function natsConfig(
+  name: string,
+  address: string,
+  hosts: readonly string[],
+  feed: string,
+  system: string,
+): string {
+  const tls = { cert_file: '/secrets/own.crt', key_file: '/secrets/own.key' };
+  const config = {
+    server_name: name,
+    listen: '0.0.0.0:4222',
+    client_advertise: `${address}:4222`,
+    http: '127.0.0.1:8222',
+    tls,
+    jetstream: {
+      store_dir: '/data',
+      max_memory_store: 64 * 2 ** 20,
+      max_file_store: 10 * 2 ** 30,
+      sync_interval: 'always',
+    },
+    accounts: {
+      FEED: { jetstream: 'enabled', users: [{ user: 'feed', password: feed }] },
+      SYSTEM: { users: [{ user: 'system', password: system }] },
+    },
+    system_account: 'SYSTEM',
+    cluster: {
+      name: 'conclave',
+      listen: '0.0.0.0:6222',
+      advertise: `${address}:6222`,
+      authorization: { user: 'route', password: system },
+      tls: { ...tls, ca_file: '/secrets/ca.crt' },
+      routes: hosts.map((host) => `nats://route:${encodeURIComponent(system)}@${host}:6222`),
+    },
+  };
+  return `${JSON.stringify(config, null, 2)}\n`;
+}

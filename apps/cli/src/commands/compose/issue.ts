@@ -1,0 +1,45 @@
+/** Obtains certificates from a directory of `certs init`, which may lack the CA's key. */
+import { existsSync, readFileSync } from 'node:fs';
+import { type CertificatePair, createCertificate, readCertificate } from '@conclave/certs';
+import { type Server, filesOf, readCa, userSpec } from '../certs/certificate-directory.js';
+import { requireValidCertificate } from '../certs/install-checks.js';
+
+const DAYS = 365;
+
+/** Returns a certificate for the hosts of the existing one, and for `address`. */
+export async function serverPair(
+  pki: string,
+  server: Server,
+  address: string,
+): Promise<CertificatePair> {
+  const spec = readCertificate(readFileSync(filesOf(pki, server).certFile, 'utf8'));
+  const hosts = [...new Set([...spec.hosts, address])];
+  if (holdsCaKey(pki)) {
+    return createCertificate({ ...spec, hosts, days: DAYS }, readCa(filesOf(pki, 'ca')));
+  }
+  if (spec.hosts.includes(address)) return issuedPair(pki, server);
+  throw notIssued(`${server}.crt is not valid for ${address}`, `--hosts ${hosts.join()}`);
+}
+
+export async function userPair(pki: string, user: string): Promise<CertificatePair> {
+  if (holdsCaKey(pki)) return createCertificate(userSpec(user, DAYS), readCa(filesOf(pki, 'ca')));
+  if (existsSync(filesOf(pki, `user-${user}`).keyFile)) return issuedPair(pki, `user-${user}`);
+  throw notIssued(`user ${user} has no certificate`, `--users ${user}`);
+}
+
+function holdsCaKey(pki: string): boolean {
+  return existsSync(filesOf(pki, 'ca').keyFile);
+}
+
+function issuedPair(pki: string, name: string): CertificatePair {
+  requireValidCertificate(pki, name);
+  const { certFile, keyFile } = filesOf(pki, name);
+  return { certificate: readFileSync(certFile, 'utf8'), key: readFileSync(keyFile, 'utf8') };
+}
+
+function notIssued(problem: string, flags: string): Error {
+  return new Error(
+    `${problem}, and this host does not have the CA's key; where the key is, run ` +
+      `\`conclavectl certs renew pki ${flags}\`, and copy pki here without ca.key`,
+  );
+}

@@ -1,0 +1,58 @@
+/** `compose remove-host`. Like the member, a lost NATS server counts toward its quorum until it is removed. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ClusterService } from '@conclave/sdk';
+import { UsageError, failureText } from '../../shared/subcommand/errors.js';
+import { nativeCommand } from '../../shared/subcommand/native-command.js';
+import { PROJECT_DIRECTORY, readSecret } from './files.js';
+
+const NATS_TIMEOUT_MS = 5_000;
+/** NATS takes up to about 20 s to elect a leader after it has lost one. */
+const NATS_ATTEMPTS = 8;
+const NATS_NOT_A_MEMBER = 10_044;
+
+export const composeRemoveHost = nativeCommand(
+  [],
+  async ({ flags, endpoints, out }) => {
+    const [name = '', surplus] = flags.words;
+    if (name === '' || surplus !== undefined) {
+      throw new UsageError('compose remove-host requires one NAME argument');
+    }
+    const password = readSecret(`${PROJECT_DIRECTORY}/secrets/nats-system`);
+    const { members } = await endpoints.request(ClusterService.memberList, { linearizable: true });
+    const member = members.find((one) => one.name === name);
+    if (member) await endpoints.request(ClusterService.memberRemove, { ID: member.ID });
+    const names = members.map((one) => one.name).join(', ');
+    out.print(
+      member ? `Removed the member ${name}` : `${name} is not one of the members (${names})`,
+    );
+    const isRemoved = await removeNatsServer(name, password).catch((error) => {
+      throw new Error(
+        `cannot remove the NATS server ${name}: ${failureText(error)}; start NATS on the other hosts, and run this again`,
+      );
+    });
+    out.print(
+      isRemoved ? `Removed the NATS server ${name}` : `${name} is not one of the NATS servers`,
+    );
+  },
+  { formats: ['simple'] },
+);
+
+/** Returns false if the cluster has no such server. */
+async function removeNatsServer(peer: string, pass: string): Promise<boolean> {
+  const { connect } = await import('@nats-io/transport-node');
+  const tls = { caFile: `${PROJECT_DIRECTORY}/pki/ca.crt` };
+  const nats = await connect({ servers: 'localhost:4222', user: 'system', pass, tls });
+  try {
+    for (let attempt = 1; ; attempt++) {
+      const { error } = await nats
+        .request('$JS.API.SERVER.REMOVE', JSON.stringify({ peer }), { timeout: NATS_TIMEOUT_MS })
+        .then((reply) => reply.json<{ error?: { err_code: number; description: string } }>())
+        .catch((failure) => ({ error: { err_code: 0, description: failureText(failure) } }));
+      if (error === undefined || error.err_code === NATS_NOT_A_MEMBER) return error === undefined;
+      if (attempt === NATS_ATTEMPTS) throw new Error(error.description);
+      await sleep(NATS_TIMEOUT_MS);
+    }
+  } finally {
+    await nats.close();
+  }
+}

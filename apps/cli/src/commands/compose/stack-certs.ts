@@ -1,0 +1,62 @@
+/**
+ * `compose stack-certs`: the certificates of deploy/secure.yml. Each server's volume receives ca.crt and its own
+ * key pair, and the clients' volume receives the user certificates. The CA's key stays in `authority`.
+ */
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { writeFileAtomically } from '@conclave/certs';
+import type { Environment } from '../../shared/command.js';
+import { orUsageError } from '../../shared/subcommand/errors.js';
+import {
+  SERVERS,
+  initCertificates,
+  renewCertificates,
+  renewRevocations,
+} from '../certs/certificate-directory.js';
+import { type CertsCommand, readCerts } from '../certs/certs-command.js';
+
+/** Creates the CA on the first run, and renews the certificates on later runs. */
+export async function renewStackCertificates(root: string, env: Environment): Promise<void> {
+  const authority = join(root, 'authority');
+  const isNew = !fs.existsSync(join(authority, 'ca.key'));
+  const flags = ['--hosts', env['HOSTS'] ?? '', '--users', env['USERS'] ?? ''];
+  const { options } = orUsageError(readCerts(['renew', authority, ...flags])) as Extract<
+    CertsCommand,
+    { subcommand: 'init' | 'renew' }
+  >;
+  await (isNew ? initCertificates : renewCertificates)(options);
+  await renewRevocations(authority, options.days);
+  const copy = (name: string, volume: string, newName = name): void =>
+    writeFileAtomically(join(root, volume, newName), fs.readFileSync(join(authority, name)), {
+      mode: 0o600,
+    });
+  for (const server of Object.keys(SERVERS)) {
+    copy('ca.crt', server);
+    for (const kind of ['crt', 'key']) copy(`${server}.${kind}`, server, `own.${kind}`);
+  }
+  for (const name of fs.readdirSync(authority)) {
+    if (name === 'ca.crt' || name.startsWith('user-')) copy(name, 'clients');
+  }
+}
+
+/**
+ * Runs a stage of a CA rotation, unless another one has not reached all servers. The file `deploying`
+ * names the stage until stack.sh has restarted them. `rotate` returns an exit code.
+ */
+export async function beginStage(
+  authority: string,
+  stage: string,
+  rotate: () => Promise<number>,
+): Promise<number> {
+  const file = join(authority, 'deploying');
+  const pending = fs.existsSync(file) ? fs.readFileSync(file, 'utf8').trim() : '';
+  if (pending !== '' && pending !== stage) {
+    throw new Error(
+      `the previous stage did not finish; run: sh deploy/stack.sh rotate-ca ${pending}`,
+    );
+  }
+  writeFileAtomically(file, `${stage}\n`);
+  const code = await rotate();
+  if (code !== 0 && pending === '') fs.rmSync(file);
+  return code;
+}

@@ -1,0 +1,145 @@
+/**
+ * `compose setup-stack`, which runs before every start of docker-compose.yml. It maintains these files in the
+ * `stack` volume, which release 0.3.0 also reads:
+ *
+ *     nats-token, grafana-password   The secrets in use: the operator's, the generated ones or `change-me`.
+ *     generated/                     The secrets that were generated for a secure stack.
+ *     tls                            The stack has run with secure.yml, and without allow-plaintext.yml.
+ *     nats-tls                       NATS requires TLS.
+ *     compacts                       The stack was created with automatic compaction.
+ *
+ * A stack from before 0.3.0 gets no generated secrets, `nats-tls` or `compacts`, so that it keeps its
+ * clients and its history.
+ */
+import * as fs from 'node:fs';
+import { basename, join } from 'node:path';
+import type { Environment } from '../../shared/command.js';
+import { failureText } from '../../shared/subcommand/errors.js';
+import { SERVER_UID, newSecret, readSecret, writeFor } from './files.js';
+
+const DEFAULT_SECRET = 'change-me';
+const PROJECT_RECORD = '.conclave-project';
+
+export interface StackPaths {
+  readonly stack: string;
+  readonly discoveryData: string;
+  readonly secrets: string;
+  /** The directory of docker-compose.yml. */
+  readonly project: string;
+  /** The paths that `project` may have on the host. */
+  readonly hostPaths: readonly string[];
+}
+
+/** Returns warnings. `securesFeed` generates a new NATS token, and requires TLS if the stack has it. */
+export function setUpStack(paths: StackPaths, env: Environment, securesFeed: boolean): string[] {
+  const has = (name: string): boolean => fs.existsSync(join(paths.stack, name));
+  const write = (name: string, text = '', mode?: number): void =>
+    writeFor(SERVER_UID, join(paths.stack, name), text, mode);
+  const generate = (name: string): void => {
+    const directory = join(paths.stack, 'generated');
+    fs.mkdirSync(directory, { recursive: true });
+    if (process.getuid?.() === 0) fs.chownSync(directory, SERVER_UID, SERVER_UID);
+    write(join('generated', name), newSecret());
+  };
+  const install = (name: string, given: string, mode: number): string => {
+    const isGenerated = given === DEFAULT_SECRET && has(join('generated', name));
+    const secret = isGenerated ? readSecret(join(paths.stack, 'generated', name)) : given;
+    write(name, `${secret}\n`, mode);
+    return secret;
+  };
+
+  const token = readSecret(join(paths.secrets, 'nats-token'));
+  const password = readSecret(join(paths.secrets, 'grafana-password'));
+  const warnings = checkProjectName(paths, env['PROJECT_NAME'] ?? '');
+  const hasTls = Boolean(env['IS_SECURE']);
+  if (has('tls') && !hasTls) {
+    throw new Error(
+      'this stack uses TLS; set COMPOSE_FILE=docker-compose.yml:deploy/secure.yml in .env, and start it again',
+    );
+  }
+  if (env['IS_SECURE'] === 'true') write('tls');
+  const isNew = !has('nats-token') && fs.readdirSync(paths.discoveryData).length === 0;
+  if (isNew) write('compacts');
+  if (isNew && hasTls) generate('grafana-password');
+  // The consumers of a stack with its own token may not have the CA.
+  if (securesFeed || (isNew && hasTls && token === DEFAULT_SECRET)) {
+    generate('nats-token');
+    if (hasTls) write('nats-tls');
+  }
+  if (securesFeed && token !== DEFAULT_SECRET) {
+    warnings.push('the token is from NATS_TOKEN_FILE; to replace it, change that file');
+  }
+  // Grafana runs as another user. The NATS token comes last, because it shows that the stack is set up.
+  install('grafana-password', password, 0o644);
+  const secureFeed = 'run: sh deploy/stack.sh secure-feed';
+  if (install('nats-token', token, 0o600) === DEFAULT_SECRET) {
+    warnings.push(
+      `NATS accepts the token change-me, which reads every key; to replace it, ${secureFeed}`,
+    );
+  } else if (hasTls && !has('nats-tls')) {
+    warnings.push(`NATS does not use TLS; to require it, ${secureFeed}`);
+  }
+  return [...warnings, ...checkCompaction(env, has('compacts')), ...checkVariables(paths, env)];
+}
+
+/**
+ * Compose names the volumes after the directory, so a renamed directory would start an empty cluster. A
+ * container cannot list volumes, so the name is recorded in the directory. A name that the operator chose is
+ * not checked.
+ */
+function checkProjectName({ project, hostPaths }: StackPaths, name: string): string[] {
+  const nameOf = (path: string): string =>
+    basename(path)
+      .toLowerCase()
+      .replaceAll(/[^a-z0-9_-]/g, '')
+      .replace(/^[_-]+/, '');
+  if (name === '' || !hostPaths.some((path) => nameOf(path) === name)) return [];
+  const file = join(project, PROJECT_RECORD);
+  const recorded = fs.existsSync(file) ? fs.readFileSync(file, 'utf8').trim() : '';
+  if (recorded === name) return [];
+  if (recorded !== '') {
+    throw new Error(
+      `this directory was renamed or copied, and its data is in the volumes of the project "${recorded}". ` +
+        `To use that data, run \`docker compose down\`, add COMPOSE_PROJECT_NAME=${recorded} to .env, and ` +
+        `start again. To run the separate project "${name}" instead, delete ${PROJECT_RECORD}`,
+    );
+  }
+  try {
+    writeFor(fs.statSync(project).uid, file, `${name}\n`, 0o644);
+    return [];
+  } catch (error) {
+    return [
+      `set COMPOSE_PROJECT_NAME=${name} in .env before you rename this directory (${failureText(error)})`,
+    ];
+  }
+}
+
+function checkCompaction(env: Environment, compactsByDefault: boolean): string[] {
+  const setting = (name: string) => env[`CONCLAVE_${name}`] || env[`ETCD_${name}`];
+  const isByRevision = setting('AUTO_COMPACTION_MODE') === 'revision';
+  if (setting('AUTO_COMPACTION_RETENTION') || (compactsByDefault && !isByRevision)) return [];
+  return [
+    'the history is never compacted, so the database grows until it rejects writes; set ' +
+      `CONCLAVE_AUTO_COMPACTION_RETENTION in .env to ${isByRevision ? 'a number of revisions' : '1h'}, or to 0 to keep all history`,
+  ];
+}
+
+/** Reports the variables that a Compose file sets without referring to the operator's value. */
+function checkVariables({ project }: StackPaths, env: Environment): string[] {
+  const lines = ['docker-compose.yml', ...(env['IS_SECURE'] ? ['deploy/secure.yml'] : [])]
+    .map((name) => join(project, name))
+    .flatMap((file) => (fs.existsSync(file) ? fs.readFileSync(file, 'utf8').split('\n') : []))
+    .map((line) => line.trim());
+  return Object.keys(env).flatMap((variable) => {
+    if (!/^(CONCLAVE|ETCD)_/.test(variable)) return [];
+    const name = variable.replace(/^ETCD_/, 'CONCLAVE_');
+    const isFixed = lines.some(
+      (line) => line.startsWith(`${name}: `) && !line.includes(`\${${name}`),
+    );
+    return isFixed
+      ? [
+          `${variable} in .env has no effect, because the Compose files set ${name}; use an override file instead`,
+        ]
+      : [];
+  });
+}

@@ -1,0 +1,102 @@
+/**
+ * A host with its own network namespace, address and Docker engine. The hosts are connected by a bridge in
+ * the caller's network namespace, which must be private.
+ */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import * as fs from 'node:fs';
+import * as path from 'node:path';
+import { run, until } from '../engine.js';
+
+const shell = (script: string): Promise<string> => run('sh', ['-ec', script]);
+
+export function createNetwork(): Promise<string> {
+  return shell(
+    'ip link set lo up; ip link add lan type bridge; ip address add 10.0.0.254/24 dev lan; ip link set lan up',
+  );
+}
+
+export class Host {
+  readonly address: string;
+  /** The operator's home directory. */
+  readonly home: string;
+  readonly #folder: string;
+  readonly #namespace: string;
+  #engine: ChildProcess | null = null;
+
+  constructor(
+    folder: string,
+    readonly number: number,
+  ) {
+    this.address = `10.0.0.${number}`;
+    this.#folder = path.join(folder, `${number}`);
+    this.#namespace = path.join(this.#folder, 'net');
+    this.home = path.join(this.#folder, 'home');
+  }
+
+  /** `images` is an archive from `docker save`. */
+  async create(images: string): Promise<void> {
+    fs.mkdirSync(this.home, { recursive: true });
+    const link = `host${this.number}`;
+    await shell(`touch ${this.#namespace}; unshare --net=${this.#namespace} true
+      nsenter --net=${this.#namespace} sh -ec '
+        ip link add eth0 type veth peer name ${link} netns ${process.pid}
+        ip address add ${this.address}/24 dev eth0; ip link set lo up; ip link set eth0 up
+        ip route add default via 10.0.0.254'
+      ip link set ${link} master lan`);
+    await this.boot();
+    await this.shell(`docker load --quiet --input ${images}`, '.');
+  }
+
+  async boot(): Promise<void> {
+    const at = (name: string): string => path.join(this.#folder, name);
+    await shell(`ip link set host${this.number} up`);
+    const log = fs.openSync(at('engine.log'), 'a');
+    const flags = [
+      ...['--host', `unix://${at('docker.sock')}`, '--pidfile', at('pid')],
+      ...['--data-root', at('data'), '--exec-root', at('exec'), '--shutdown-timeout', '1'],
+    ];
+    this.#engine = spawn('nsenter', [`--net=${this.#namespace}`, 'dockerd', ...flags], {
+      stdio: ['ignore', log, log],
+      // Ctrl-C must not stop the engine before its containers.
+      detached: true,
+    });
+    fs.closeSync(log);
+    await until(`the engine at ${this.address}`, 120, () => this.shell('docker version', '.'));
+  }
+
+  /** Disconnects the host, and kills its containers without a chance to shut down. */
+  async powerOff(): Promise<void> {
+    const engine = this.#engine;
+    if (engine === null) return;
+    this.#engine = null;
+    await shell(`ip link set host${this.number} down`);
+    const list = "docker ps -q | xargs -r docker inspect -f '{{.State.Pid}}'";
+    const pids = (await this.shell(list, '.')).split('\n').filter((pid) => Number(pid) > 1);
+    const exited = once(engine, 'exit');
+    engine.kill('SIGTERM');
+    await shell(`kill -KILL ${pids.join(' ')} || true`);
+    await exited;
+  }
+
+  async destroy(): Promise<void> {
+    await this.powerOff();
+    await shell(`findmnt -rn -o TARGET | grep '^${this.#folder}/' | sort -r | xargs -r umount -l`);
+  }
+
+  /** Runs commands in a directory under `home`, and resolves to their standard output and error. */
+  shell(script: string, directory = 'conclave'): Promise<string> {
+    const own = Object.entries(process.env).filter(
+      ([name]) => !/^(AWS|COMPOSE|CONCLAVE|CONCLAVECTL|ETCD|ETCDCTL)_/.test(name),
+    );
+    const env = { ...Object.fromEntries(own), DOCKER_HOST: `unix://${this.#folder}/docker.sock` };
+    return run('sh', ['-ec', `exec 2>&1\n${script}`], {
+      cwd: path.join(this.home, directory),
+      env,
+    });
+  }
+
+  conclavectl(args: string): Promise<string> {
+    return this.shell(`docker compose --progress quiet run --rm -T conclavectl ${args}`);
+  }
+}

@@ -1,0 +1,276 @@
+/** The life of a deployment on three hosts, in order. Each step ends with a whole cluster. */
+import * as assert from 'node:assert/strict';
+import * as fs from 'node:fs';
+import * as path from 'node:path';
+import { codeBlocks } from '../../../apps/e2e/src/testing/doc-blocks.js';
+import { ROOT } from '../../workspace/files.js';
+import { until } from '../engine.js';
+import type { Host } from './host.js';
+import { GUIDE, OPERATOR_UID, type Site } from './site.js';
+
+const UPDATE = 'Change a setting or upgrade';
+const REPLACE = 'Add or replace a host';
+const RESTORE = 'Restore a backup or a snapshot';
+export const UPGRADE_IMAGE = 'conclave-hosts:next';
+/** All hosts share the CPU of one machine, so the timeouts are longer. */
+const TEST_SETTINGS = [
+  'CONCLAVE_HEARTBEAT_INTERVAL=400',
+  'CONCLAVE_ELECTION_TIMEOUT=3000',
+  'CONCLAVECTL_DIAL_TIMEOUT=20s',
+  'CONCLAVECTL_COMMAND_TIMEOUT=30s',
+  'AWS_EC2_METADATA_DISABLED=true',
+];
+
+const hostsOf = (site: Site) => site.hosts as [Host, Host, Host];
+const accepting = (risks: string) => (script: string) =>
+  script.replace('recover restore', `$& --accept ${risks}`);
+
+async function rollOut(site: Site): Promise<void> {
+  for (const host of site.hosts) await site.copyTo(host);
+  await site.followOnAll(UPDATE, 1);
+}
+
+async function createDirectory(site: Site): Promise<void> {
+  const script = site.script('Create the cluster');
+  await site.onWorkstation(
+    script.replace('10.0.0.1,10.0.0.2,10.0.0.3', site.hosts.map((host) => host.address).join()),
+  );
+  site.editEnv((text) => `${text}${TEST_SETTINGS.join('\n')}\n`);
+  for (const host of site.hosts) await site.copyTo(host);
+}
+
+async function startService(site: Site, host: Host): Promise<void> {
+  await host.shell(site.script('Connect a service'));
+  await host.shell(`cp -R ${path.join(ROOT, 'examples/compose-service')} .`, '.');
+  await host.shell(site.script('Connect a service', 1), 'compose-service');
+  await until('the service writes', 300, async () =>
+    assert.match(await host.shell('docker compose logs --tail 1', 'compose-service'), /wrote app/),
+  );
+}
+
+async function bootstrap(site: Site): Promise<void> {
+  for (const number of [1, 2, 3]) site.hosts.push(await site.createHost(number));
+  await createDirectory(site);
+  const [first, , third] = hostsOf(site);
+  for (const host of site.hosts.toReversed())
+    await host.shell(site.script('Create the cluster', 1));
+  await startService(site, third);
+  const inService = (command: string) =>
+    third.shell(`docker compose exec -T app ${command}`, 'compose-service');
+  assert.equal(await inService('ls /credentials'), 'ca.crt\nuser.crt\nuser.key');
+  const asApp =
+    'conclavectl --endpoints https://conclave:2379 --cacert /c/ca.crt --cert /c/user.crt --key /c/user.key';
+  await assert.rejects(
+    third.shell(
+      `docker run --rm --network conclave_clients -v app-credentials:/c ${site.image} ${asApp} get secret`,
+    ),
+    /permission denied/,
+  );
+  const report = await first.shell(`${site.script('Run conclavectl').trim()} || test $? = 1`);
+  // A busy machine causes warnings about latency.
+  assert.match(report, /^gateways: 3 connected$[^]*^(healthy|warning): 3 members/m);
+  assert.doesNotMatch(report, /no-compaction/);
+  await site.startApplication();
+}
+
+/** The lost host also ran the first discovery service in the list. */
+async function replaceHost(site: Site): Promise<void> {
+  const [lost, second, third] = hostsOf(site);
+  await lost.powerOff();
+  await site.ledger.more(20, 300);
+  await second.shell(site.script(REPLACE));
+  assert.match(
+    await second.shell(site.script(REPLACE)),
+    /not one of the members[^]*not one of the NATS/,
+  );
+  const added = await site.createHost(4);
+  site.editEnv((text) => text.replace(lost.address, added.address));
+  await site.copyTo(added);
+  await added.shell(site.script(REPLACE, 1));
+  site.hosts = [second, third, added];
+  await site.startApplication();
+  await site.checkWhole();
+  await rollOut(site);
+}
+
+/** The lost host returns as a clone of a running one: first with its name, and then with its data. */
+async function copyHost(site: Site): Promise<void> {
+  const [original] = hostsOf(site);
+  const [clone] = site.all as [Host];
+  const members = await original.conclavectl('member list');
+  await clone.boot();
+  await clone.shell('docker compose down --volumes');
+  await site.copyTo(clone);
+  await clone.shell('echo CONCLAVE_NAME=member-10-0-0-2 >> .env; docker compose up -d member');
+  await until('the copy waits', 180, async () =>
+    assert.match(
+      await clone.shell('docker compose logs member'),
+      /has the same name and is running/,
+    ),
+  );
+  const dataOf = (host: Host) =>
+    host.shell("docker volume inspect -f '{{.Mountpoint}}' conclave_member-data");
+  await clone.shell('docker compose stop member');
+  await clone.shell(`cp -a ${await dataOf(original)}/. ${await dataOf(clone)} || true`);
+  await site.copyTo(clone);
+  await assert.rejects(clone.shell('docker compose up -d'), /setup/);
+  assert.match(await clone.shell('docker compose logs setup'), /not an address of this host/);
+  assert.equal(await original.conclavectl('member list'), members);
+  await clone.shell('docker compose down --volumes');
+  await clone.powerOff();
+}
+
+async function rebootWithoutDiscovery(site: Site): Promise<void> {
+  for (const host of site.hosts) await host.shell('docker compose stop discovery');
+  await Promise.all(site.hosts.map((host) => host.powerOff()));
+  await Promise.all(site.hosts.map((host) => host.boot()));
+  await site.checkWhole();
+  for (const host of site.hosts) {
+    assert.equal(await host.shell('docker compose ps -q discovery'), '');
+    await host.shell('docker compose up -d --wait');
+  }
+}
+
+/** Also enables the backup, and removes the CA's key from the hosts. */
+async function upgrade(site: Site): Promise<void> {
+  const shared = path.join(site.folder, 'backup');
+  fs.mkdirSync(shared);
+  fs.chownSync(shared, 1000, 1000);
+  const [backup = ''] = codeBlocks(GUIDE, 'dotenv', 'Back up the data');
+  site.editEnv(
+    (text) =>
+      text.replace(site.image, UPGRADE_IMAGE) + backup.replace('/mnt/shared/conclave', shared),
+  );
+  site.image = UPGRADE_IMAGE;
+  await site.onWorkstation(`cd conclave; ${site.script(UPDATE)}`);
+  await site.onWorkstation(
+    site.script("Keep the CA's key off the hosts").replace('10.0.0.4', '$&,10.0.0.5'),
+  );
+  fs.renameSync(path.join(site.original, 'pki/ca.key'), path.join(site.folder, 'ca.key'));
+  for (const host of site.hosts) await host.shell('rm pki/ca.key');
+  const { failures } = site.ledger;
+  await rollOut(site);
+  assert.equal(site.ledger.failures, failures, site.ledger.lastFailure);
+  await startService(site, hostsOf(site)[0]);
+}
+
+async function replaceData(site: Site): Promise<void> {
+  const [first, second] = hostsOf(site);
+  const members = await first.conclavectl('member list');
+  await second.shell(site.script("Replace a member's data"));
+  assert.notEqual(await first.conclavectl('member list'), members);
+}
+
+async function loseQuorum(site: Site): Promise<void> {
+  const [survivor, second, third] = hostsOf(site);
+  const [returned] = site.all as [Host];
+  const { count } = site.ledger;
+  await site.ledger.more(20, 300);
+  await Promise.all([second.powerOff(), third.powerOff()]);
+  const heading = 'Continue from one survivor';
+  await survivor.shell(site.script(heading));
+  site.ledger.forgetAfter(count);
+  await site.ledger.more(5, 120);
+  await returned.boot();
+  const added = await site.createHost(5);
+  site.editEnv((text) =>
+    text.replace(second.address, returned.address).replace(third.address, added.address),
+  );
+  site.hosts = [survivor, returned, added];
+  for (const host of site.hosts) await site.copyTo(host);
+  await survivor.shell(site.script(heading, 1));
+  for (const host of [returned, added]) await host.shell(site.script(REPLACE, 1));
+  await site.startApplication();
+}
+
+async function restoreBackup(site: Site): Promise<void> {
+  const [first] = hostsOf(site);
+  const { count } = site.ledger;
+  const revision = Number(
+    /"Revision" : (\d+)/.exec(await first.conclavectl('get none -w fields'))?.[1],
+  );
+  await until('the backup has the writes', 120, async () => {
+    const pages = site.hosts.map(async ({ address }) =>
+      (await fetch(`http://${address}:2381/metrics`)).text(),
+    );
+    return (await Promise.all(pages)).some(
+      (page) => Number(/^conclave_archive_revision (.+)$/m.exec(page)?.[1]) >= revision,
+    );
+  });
+  await first.conclavectl('backup verify --latest --from file:///backup');
+  await site.followOnAll(RESTORE);
+  await site.followOnAll(RESTORE, 1, accepting('lost-writes'));
+  await site.followOnAll(RESTORE, 3);
+  site.ledger.forgetAfter(count);
+}
+
+async function saveSnapshot(site: Site, host: Host, directory: string): Promise<void> {
+  await host.shell(site.script('Back up the data'), directory);
+  const file = path.join(host.home, directory, 'backup.snapshot');
+  assert.equal(fs.statSync(file).uid, OPERATOR_UID);
+  fs.renameSync(file, path.join(site.folder, 'backup.snapshot'));
+}
+
+async function restoreFile(site: Site, edit?: (script: string) => string): Promise<void> {
+  for (const host of site.hosts) await host.shell(`cp ${site.folder}/backup.snapshot .`);
+  await site.followOnAll(RESTORE, 2, edit);
+  await site.followOnAll(RESTORE, 3);
+}
+
+async function restoreSnapshot(site: Site): Promise<void> {
+  const [first] = hostsOf(site);
+  const { count } = site.ledger;
+  await saveSnapshot(site, first, 'conclave');
+  await first.conclavectl('put after-the-snapshot lost');
+  await site.followOnAll(RESTORE);
+  await restoreFile(site, accepting('lost-writes'));
+  site.ledger.forgetAfter(count);
+  await until(
+    'the later write is gone',
+    120,
+    async () => (await first.conclavectl('get after-the-snapshot')) === '',
+  );
+}
+
+/** Starts again from empty hosts. */
+async function moveFromOneHost(site: Site): Promise<void> {
+  const [first] = hostsOf(site);
+  await site.ledger.stop();
+  site.ledger.forgetAfter(0);
+  for (const host of site.hosts) {
+    await host.shell(
+      '(cd compose-service && docker compose down) || true; cd conclave; docker compose down --volumes; cd ..; rm -r conclave',
+      '.',
+    );
+  }
+  fs.rmSync(site.original, { recursive: true });
+  await first.shell(
+    `mkdir stack; cp -R ${ROOT}/docker-compose.yml ${ROOT}/deploy stack; chown ${OPERATOR_UID} stack
+    echo CONCLAVE_IMAGE=${site.image} > stack/.env`,
+    '.',
+  );
+  await first.shell(
+    'docker compose up -d --wait; docker compose run --rm conclavectl put moved yes',
+    'stack',
+  );
+  await saveSnapshot(site, first, 'stack');
+  await first.shell('docker compose down', 'stack');
+  await createDirectory(site);
+  await restoreFile(site);
+  await startService(site, first);
+  assert.equal(await first.conclavectl('get moved --print-value-only'), 'yes');
+  await site.startApplication();
+}
+
+export const STEPS: Readonly<Record<string, (site: Site) => Promise<void>>> = {
+  bootstrap,
+  'replace-host': replaceHost,
+  'copy-host': copyHost,
+  reboot: rebootWithoutDiscovery,
+  upgrade,
+  'replace-data': replaceData,
+  'lose-quorum': loseQuorum,
+  'restore-backup': restoreBackup,
+  'restore-snapshot': restoreSnapshot,
+  'move-from-one-host': moveFromOneHost,
+};
