@@ -18,12 +18,20 @@ x-conclave: &conclave
   security_opt: ['no-new-privileges:true']
   read_only: true
   tmpfs: [/tmp]
-  env_file: [{ path: .env, required: false }]
+  # The second file passes on the settings of `--env-file` and of the shell.
+  env_file:
+    [{ path: .env, required: false }, { path: deploy/compose/settings.env, required: false }]
 
-x-health: &health
-  test: ['CMD', 'node', '/opt/conclave/healthcheck.js']
-  interval: 3s
-  # Includes the start of Node.js, which is slow on a busy machine.
+x-health:
+  &health # A shell, because starting Node.js for each check would take more CPU time than the idle servers.
+  test:
+    [
+      'CMD',
+      'bash',
+      '-c',
+      'exec 3<>/dev/tcp/127.0.0.1/2381 && printf "GET /health HTTP/1.0\r\n\r\n" >&3 && read -r _ code _ <&3 && test $$code = 200',
+    ]
+  interval: 5s
   timeout: 10s
   retries: 5
   start_period: 30s
@@ -39,13 +47,29 @@ x-served: &served
   <<: *otel
   HEALTH_URL: http://127.0.0.1:2381/health
 
-# Only the members have access to the backup.
+# A variable without a value is passed on only if it is set.
+x-backup-access: &backup-access
+  AWS_ACCESS_KEY_ID:
+  AWS_SECRET_ACCESS_KEY:
+  AWS_SESSION_TOKEN:
+  AWS_REGION:
+  AWS_ENDPOINT_URL:
+  AWS_EC2_METADATA_DISABLED:
+
+# Only the members and conclavectl have access to the backup.
 x-no-backup: &no-backup
   AWS_SECRET_ACCESS_KEY: ''
   AWS_SESSION_TOKEN: ''
 
 x-member: &member
-  <<: *served
+  <<: [*served, *backup-access]
+  CONCLAVECTL_DEPLOYMENT: compose
+  # The member reads its defaults for compaction and the change feed from this volume.
+  STACK_DIR: /stack
+  CONCLAVE_DATA_DIR: /data
+  # For a rollback to release 0.3.0, which does not read them.
+  ETCD_FEED_NATS: ${CONCLAVE_FEED_NATS-${ETCD_FEED_NATS-nats://nats:4222}}
+  ETCD_FEED_NATS_TOKEN_FILE: ${ETCD_FEED_NATS_TOKEN_FILE:-/stack/nats-token}
   CONCLAVE_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
   CONCLAVE_LISTEN_PEER_URLS: http://0.0.0.0:2380
   CONCLAVE_LISTEN_METRICS_URLS: http://0.0.0.0:2381
@@ -53,21 +77,6 @@ x-member: &member
   # In .env, this would apply to every member.
   CONCLAVE_FORCE_NEW_CLUSTER: ''
   ETCD_FORCE_NEW_CLUSTER: ''
-  # The remaining variables can also be set in the shell.
-  CONCLAVE_BACKUP_URL: ${CONCLAVE_BACKUP_URL:-}
-  CONCLAVE_BACKUP_KEY_FILE: ${CONCLAVE_BACKUP_KEY_FILE:-}
-  CONCLAVE_RESTORE_FROM: ${CONCLAVE_RESTORE_FROM:-}
-  # A variable without a value is passed on only if it is set.
-  CONCLAVE_AUTO_FINALIZE_AFTER:
-  CONCLAVE_BACKUP_MAX_AGE:
-  CONCLAVE_RESTORE_BUMP_REVISION:
-  CONCLAVE_RESTORE_TIMELINE:
-  AWS_ACCESS_KEY_ID:
-  AWS_SECRET_ACCESS_KEY:
-  AWS_SESSION_TOKEN:
-  AWS_REGION:
-  AWS_ENDPOINT_URL:
-  AWS_EC2_METADATA_DISABLED:
 
 x-gateway: &gateway
   <<: [*served, *no-backup]
@@ -92,7 +101,7 @@ x-needs-setup: &needs-setup
 x-node: &node
   <<: *conclave
   depends_on: *needs-discovery
-  command: ['sh', '/start-member.sh']
+  command: [conclave-node]
   # For an override file that replaces the command.
   secrets: [nats-token]
   healthcheck:
@@ -110,6 +119,9 @@ x-gateway-service: &gateway-service
   <<: *conclave
   depends_on: *needs-discovery
   command: [conclave-gateway]
+  networks:
+    default:
+    clients: { aliases: [conclave] }
   healthcheck:
     <<: *health
 
@@ -122,17 +134,27 @@ services:
     healthcheck: { disable: true }
     # A new volume is writable only if it is first mounted at a directory that the image provides.
     working_dir: /backup
-    command: ['sh', '/setup.sh', '/data', '/run/secrets', '/compose']
+    # It records the project's name in this directory, whoever owns that.
+    user: '0'
+    cap_add: [CHOWN, DAC_OVERRIDE, FOWNER]
+    command:
+      - sh
+      - -c
+      - |
+        test ! -e /opt/conclave/deploy || exec conclavectl compose setup-stack
+        echo 'warning: the image is older than docker-compose.yml, so it applies no new secret and no default compaction' >&2
+        test -e nats-token
     secrets: [nats-token, grafana-password]
     environment:
       <<: *no-backup
       # Compose does not recreate a container if only the path of a secret has changed.
       SECRET_FILES: ${NATS_TOKEN_FILE:-} ${GRAFANA_PASSWORD_FILE:-}
+      PROJECT_NAME: ${COMPOSE_PROJECT_NAME:-}
+      HOST_DIRECTORY: ${PWD:-}
     volumes:
       - stack:/backup
       - discovery-data:/data:ro
-      - ./deploy/compose/setup.sh:/setup.sh:ro
-      - ./docker-compose.yml:/compose/docker-compose.yml:ro
+      - .:/project
 
   discovery:
     <<: *conclave
@@ -163,7 +185,6 @@ services:
     volumes:
       - node1-data:/data
       - &stack stack:/stack
-      - &start ./deploy/compose/start-member.sh:/start-member.sh:ro
       - &backup ${CONCLAVE_BACKUP_VOLUME:-backup-data}:/backup
       # The key has the same path in the container as on the host.
       - &backup-key ${CONCLAVE_BACKUP_KEY_FILE:-/dev/null}:${CONCLAVE_BACKUP_KEY_FILE:-/run/no-backup-key}:ro
@@ -178,7 +199,7 @@ services:
       CONCLAVE_DISCOVERY: ${NODE2_DISCOVERY-http://discovery:8087/${CONCLAVE_TOKEN:-conclave-compose}}
       CONCLAVE_INITIAL_CLUSTER: ${NODE2_INITIAL_CLUSTER:-}
       CONCLAVE_INITIAL_CLUSTER_STATE: ${NODE2_INITIAL_CLUSTER_STATE:-new}
-    volumes: ['node2-data:/data', *stack, *start, *backup, *backup-key]
+    volumes: ['node2-data:/data', *stack, *backup, *backup-key]
 
   node3:
     <<: *node
@@ -190,7 +211,7 @@ services:
       CONCLAVE_DISCOVERY: ${NODE3_DISCOVERY-http://discovery:8087/${CONCLAVE_TOKEN:-conclave-compose}}
       CONCLAVE_INITIAL_CLUSTER: ${NODE3_INITIAL_CLUSTER:-}
       CONCLAVE_INITIAL_CLUSTER_STATE: ${NODE3_INITIAL_CLUSTER_STATE:-new}
-    volumes: ['node3-data:/data', *stack, *start, *backup, *backup-key]
+    volumes: ['node3-data:/data', *stack, *backup, *backup-key]
 
   node4:
     <<: *node
@@ -200,7 +221,7 @@ services:
       CONCLAVE_NAME: node4
       CONCLAVE_ADVERTISE_CLIENT_URLS: http://node4:2379
       CONCLAVE_INITIAL_ADVERTISE_PEER_URLS: http://node4:2380
-    volumes: ['node4-data:/data', *stack, *start, *backup, *backup-key]
+    volumes: ['node4-data:/data', *stack, *backup, *backup-key]
 
   node5:
     <<: *node
@@ -210,21 +231,21 @@ services:
       CONCLAVE_NAME: node5
       CONCLAVE_ADVERTISE_CLIENT_URLS: http://node5:2379
       CONCLAVE_INITIAL_ADVERTISE_PEER_URLS: http://node5:2380
-    volumes: ['node5-data:/data', *stack, *start, *backup, *backup-key]
+    volumes: ['node5-data:/data', *stack, *backup, *backup-key]
 
   gateway1:
     <<: *gateway-service
     environment:
       <<: *gateway
       CONCLAVE_GATEWAY_NAME: gateway1
-    ports: ['127.0.0.1:${GATEWAY1_PORT:-2379}:2379']
+    ports: ['${PUBLISH_ADDRESS:-127.0.0.1}:${GATEWAY1_PORT:-2379}:2379']
 
   gateway2:
     <<: *gateway-service
     environment:
       <<: *gateway
       CONCLAVE_GATEWAY_NAME: gateway2
-    ports: ['127.0.0.1:${GATEWAY2_PORT:-2389}:2379']
+    ports: ['${PUBLISH_ADDRESS:-127.0.0.1}:${GATEWAY2_PORT:-2389}:2379']
 
   gateway3:
     <<: *gateway-service
@@ -232,7 +253,7 @@ services:
     environment:
       <<: *gateway
       CONCLAVE_GATEWAY_NAME: gateway3
-    ports: ['127.0.0.1:${GATEWAY3_PORT:-2399}:2379']
+    ports: ['${PUBLISH_ADDRESS:-127.0.0.1}:${GATEWAY3_PORT:-2399}:2379']
 
   gateway4:
     <<: *gateway-service
@@ -240,7 +261,7 @@ services:
     environment:
       <<: *gateway
       CONCLAVE_GATEWAY_NAME: gateway4
-    ports: ['127.0.0.1:${GATEWAY4_PORT:-2409}:2379']
+    ports: ['${PUBLISH_ADDRESS:-127.0.0.1}:${GATEWAY4_PORT:-2409}:2379']
 
   # docker compose run --rm conclavectl doctor
   conclavectl:
@@ -248,8 +269,17 @@ services:
     profiles: [tools]
     restart: 'no'
     healthcheck: { disable: true }
-    entrypoint: [conclavectl]
+    # It runs in this directory, as its owner. Other paths are read-only, because files there would vanish.
+    user: '0'
+    cap_add: [DAC_OVERRIDE, SETGID, SETPCAP, SETUID]
+    working_dir: /project
+    entrypoint: [sh, -c, 'exec $$(command -v as-owner) conclavectl "$$@"', conclavectl]
+    tmpfs: ['/data:ro', /var/tmp]
+    volumes: ['.:/project', *backup, *backup-key]
     environment:
+      <<: *backup-access
+      TMPDIR: /var/tmp
+      CONCLAVECTL_DEPLOYMENT: compose
       CONCLAVECTL_ENDPOINTS: http://node1:2379,http://node2:2379,http://node3:2379
       ETCDCTL_USER:
 
@@ -260,14 +290,15 @@ services:
     command: ['sh', '/etc/nats/start.sh', '/stack/nats-token', '/etc/nats/nats.conf']
     # For an override file that replaces the command.
     secrets: [nats-token]
-    ports: ['127.0.0.1:${NATS_PORT:-4222}:4222']
+    networks: [default, clients]
+    ports: ['${PUBLISH_ADDRESS:-127.0.0.1}:${NATS_PORT:-4222}:4222']
     volumes:
       - ./deploy/nats:/etc/nats:ro
       - nats-data:/data
       - stack:/stack:ro
     healthcheck:
       test: ['CMD', 'wget', '-q', '-O', '/dev/null', 'http://127.0.0.1:8222/healthz']
-      interval: 3s
+      interval: 5s
       timeout: 3s
       retries: 5
 
@@ -304,6 +335,11 @@ services:
       - ./deploy/observe/grafana/dashboards:/etc/grafana/dashboards:ro
       - grafana-data:/var/lib/grafana
     ports: ['127.0.0.1:${GRAFANA_PORT:-3000}:3000']
+
+networks:
+  # For the services of other projects. Its only servers are the gateways and NATS.
+  clients:
+    name: ${CONCLAVE_NETWORK:-${COMPOSE_PROJECT_NAME:-conclave}_clients}
 
 secrets:
   nats-token:

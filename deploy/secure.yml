@@ -58,7 +58,7 @@ services:
     command: ['sh', '/opt/conclave/make-certs.sh']
     environment:
       # Members resolve these names in order to check a peer, so those that may not exist come last.
-      HOSTS: node1,node2,node3,gateway1,gateway2,discovery,nats,gateway3,gateway4,node4,node5,${CERTS_HOSTS:-}
+      HOSTS: node1,node2,node3,gateway1,gateway2,discovery,nats,gateway3,gateway4,node4,node5,conclave,${CERTS_HOSTS:-}
       USERS: ${CERTS_USERS:-root}
     volumes:
       - authority:/certs/authority
@@ -70,7 +70,6 @@ services:
   setup:
     environment:
       IS_SECURE: 'true'
-    volumes: ['./deploy/secure.yml:/compose/secure.yml:ro']
 
   # The certificate of the discovery service, which has no access to the peer ports.
   nats:
@@ -84,6 +83,21 @@ services:
       CONCLAVECTL_CACERT: *ca
       CONCLAVECTL_CERT: /certs/user-root.crt
       CONCLAVECTL_KEY: /certs/user-root.key
+
+  # docker compose run --rm -v app-credentials:/credentials credentials app
+  credentials:
+    image: ${CONCLAVE_IMAGE:-conclave:local}
+    profiles: [tools]
+    user: '0'
+    cap_drop: [ALL]
+    cap_add: [CHOWN, DAC_OVERRIDE, FOWNER]
+    security_opt: ['no-new-privileges:true']
+    read_only: true
+    network_mode: none
+    healthcheck: { disable: true }
+    entrypoint: [conclavectl, compose, credentials]
+    environment: { PKI_DIR: /certs/authority, NATS_SECRET_FILE: /stack/nats-token }
+    volumes: ['authority:/certs/authority:ro', 'stack:/stack:ro']
 
   discovery:
     depends_on: *needs-certs

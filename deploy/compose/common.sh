@@ -6,15 +6,12 @@ services=$(docker compose config --services)
 
 fail() { echo "$*" >&2; exit 1; }
 matching() { echo "$services" | grep -x -E "$1" | sort; }
-is_running() { [ "$(docker compose ps --format '{{.State}}' "$1")" = running ]; }
 
 # Without --no-build, Compose would build a missing image of an earlier release from the current sources.
-#
 # Do not add --no-deps. In some versions of Compose, such as 2.26, it changes a container's configuration hash, so
 # the next plain `docker compose up` would recreate all members at once.
 update() {
-  updated=''
-  for updated; do :; done
+  for updated in '' "$@"; do :; done
   echo "updating ${updated:-all services}"
   docker compose --progress quiet up --detach --no-build --wait "$@" ||
     fail "to see the cause, run: docker compose logs --tail 20 $updated"
@@ -22,7 +19,7 @@ update() {
 
 # Returns when the other members have a quorum without this one. Fails after QUORUM_WAIT_S, if that is set.
 await_spare() {
-  is_running "$1" || return 0
+  [ "$(docker compose ps --format '{{.State}}' "$1")" = running ] || return 0
   docker compose exec -T -e "QUORUM_WAIT_S=${QUORUM_WAIT_S:-}" "$1" node -e "$(cat "$deploy/wait-for-quorum.js")"
 }
 
@@ -30,9 +27,7 @@ members=$(matching 'node[0-9]+')
 gateways=$(matching 'gateway[0-9]+')
 
 # A member that is left out would keep its old settings, or its old data after a restore.
-for service in $(docker compose --profile '*' ps --services); do
-  case $service in node[0-9]*)
-    [ -n "$(matching "$service")" ] || [ "${1:-}" = remove-member ] ||
-      fail "$service is running, but its profile is not in COMPOSE_PROFILES; add the profile, or run: sh deploy/stack.sh remove-member $service"
-  esac
+for service in $(docker compose --profile '*' ps --services | grep '^node[0-9]'); do
+  [ -n "$(matching "$service")" ] || [ "${1:-}" = remove-member ] ||
+    fail "$service is running, but its profile is not in COMPOSE_PROFILES; add the profile, or run: sh deploy/stack.sh remove-member $service"
 done

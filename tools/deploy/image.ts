@@ -12,6 +12,7 @@ import { Project, docker, until } from './engine.js';
 export const IMAGE_SCENARIOS: Scenarios = {
   'code-cache': checkCodeCaches,
   'any-uid': checkAnyUid,
+  standalone,
   'three-machines': threeMachines,
 };
 
@@ -48,6 +49,27 @@ async function checkAnyUid({ image }: Deployment): Promise<string> {
     await docker('rm', '-f', '-v', container);
   }
   return `user ${USER}`;
+}
+
+/** Tests the file that developers paste into their projects. */
+async function standalone({ name, image }: Deployment): Promise<void> {
+  const [port] = await freePorts(1);
+  const project = new Project(`${name}-standalone`, {
+    COMPOSE_FILE: 'deploy/compose/standalone.yml',
+    CONCLAVE_IMAGE: image,
+    CONCLAVE_PORT: `${port}`,
+  });
+  try {
+    await project.up();
+    await project.conclavectl('conclave', 'put', 'greeting', 'hello');
+    await project.compose('down');
+    await project.up();
+    await project.wipe('conclave2');
+    const value = await project.conclavectl('conclave', 'get', 'greeting', '--print-value-only');
+    assert.equal(value, 'hello');
+  } finally {
+    await project.destroy();
+  }
 }
 
 /** Tests deploy/three-machines.yml. Each machine is a Compose project with its own loopback address. */

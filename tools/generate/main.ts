@@ -20,6 +20,7 @@ const GENERATORS: Readonly<Record<string, Generator>> = {
   workspace: async () => workspaceFiles(ROOT),
   protobuf: async () => (await import('./protobuf/files.js')).protobufFiles(ROOT),
   flags: async () => page('flags', (await import('./flags-page.js')).flagsPage()),
+  compose: async () => [(await import('./compose-settings.js')).composeSettings()],
   metrics: async () => page('metrics', (await import('./metrics-page.js')).metricsPage()),
   errors: async () => page('errors', (await import('./errors-page.js')).errorsPage()),
   sdk: async () => page('sdk', (await import('./sdk-page.js')).sdkPage()),

@@ -1,0 +1,166 @@
+/** Runs the setup of docker-compose.yml and the start of a member, with directories in place of volumes. */
+import * as fs from 'node:fs';
+import * as os from 'node:os';
+import * as path from 'node:path';
+import { composeEnvironment } from '../../../../node/src/compose-environment.js';
+import { mountSource } from './files.js';
+import { beginStage } from './stack-certs.js';
+import { setUpStack } from './stack-setup.js';
+
+type Variables = Record<string, string>;
+
+const ROOT = path.join(__dirname, '../../../../..');
+const SECURE = { IS_SECURE: 'true' };
+
+let directory = '';
+const at = (...names: string[]): string => path.join(directory, ...names);
+const read = (name: string): string => fs.readFileSync(at('stack', name), 'utf8').trim();
+
+beforeEach(() => {
+  directory = fs.mkdtempSync(path.join(os.tmpdir(), 'conclave-stack-'));
+  for (const name of ['stack', 'discovery', 'data', 'project']) fs.mkdirSync(at(name));
+  fs.cpSync(path.join(ROOT, 'deploy/secrets'), at('secrets'), { recursive: true });
+  fs.copyFileSync(path.join(ROOT, 'docker-compose.yml'), at('project', 'docker-compose.yml'));
+});
+afterEach(() => fs.rmSync(directory, { recursive: true }));
+
+/** Returns the warnings. */
+function setUp(variables: Variables = {}, securesFeed = false, hostPath = '/srv/stack'): string {
+  const paths = {
+    stack: at('stack'),
+    discoveryData: at('discovery'),
+    secrets: at('secrets'),
+    project: at('project'),
+    hostPaths: [hostPath],
+  };
+  const warnings = setUpStack(paths, variables, securesFeed);
+  fs.writeFileSync(at('discovery', 'registry'), '');
+  return warnings.join('\n');
+}
+
+/** Returns the variables that the member uses. */
+function startMember(variables: Variables = {}, ...args: string[]) {
+  const env = composeEnvironment(args, {
+    CONCLAVECTL_DEPLOYMENT: 'compose',
+    STACK_DIR: at('stack'),
+    CONCLAVE_DATA_DIR: at('data'),
+    ETCD_FEED_NATS: variables['CONCLAVE_FEED_NATS'] ?? 'nats://nats:4222',
+    ETCD_FEED_NATS_TOKEN_FILE: '/stack/nats-token',
+    ...variables,
+  });
+  fs.mkdirSync(at('data', 'member'), { recursive: true });
+  return env;
+}
+
+const retention = (variables?: Variables) =>
+  startMember(variables)['CONCLAVE_AUTO_COMPACTION_RETENTION'];
+
+test.each([
+  [{}, '1h', false],
+  [{ CONCLAVE_AUTO_COMPACTION_RETENTION: '' }, '1h', false],
+  [{ CONCLAVE_AUTO_COMPACTION_MODE: 'periodic' }, '1h', false],
+  [{ CONCLAVE_AUTO_COMPACTION_RETENTION: '0' }, '0', false],
+  [{ ETCD_AUTO_COMPACTION_RETENTION: '5h' }, undefined, false],
+  [{ CONCLAVE_AUTO_COMPACTION_MODE: 'revision' }, undefined, true],
+])('with %j, a new stack has the retention %s at every start', (variables, expected, warns) => {
+  for (let start = 0; start < 2; start++) {
+    expect(setUp(variables).includes('never compacted')).toBe(warns);
+    expect(retention(variables)).toBe(expected);
+  }
+});
+
+test.each([
+  ['an existing stack', 'discovery/old'],
+  ["a new stack with an existing member's volume", 'data/member'],
+])('%s keeps its history, also on a replaced member, and warns', (_name, existing) => {
+  fs.mkdirSync(at(existing));
+  setUp();
+  expect(retention()).toBeUndefined();
+  fs.rmSync(at('data'), { recursive: true });
+  fs.mkdirSync(at('data'));
+  expect(retention()).toBeUndefined();
+  expect(setUp({ CONCLAVE_AUTO_COMPACTION_RETENTION: '' })).toContain('never compacted');
+  expect(setUp({ CONCLAVE_AUTO_COMPACTION_RETENTION: '0' })).not.toContain('compacted');
+});
+
+test('a new secure stack generates its secrets once, and requires TLS for the feed', () => {
+  expect(setUp(SECURE)).toBe('');
+  const secrets = [read('nats-token'), read('grafana-password')];
+  expect(secrets.join()).toMatch(/^(\w{48}),(?!\1)\w{48}$/);
+  setUp(SECURE);
+  expect([read('nats-token'), read('grafana-password')]).toEqual(secrets);
+  expect(startMember()).toMatchObject({ CONCLAVE_FEED_NATS_CA_FILE: '/certs/ca.crt' });
+  setUp(SECURE, true);
+  expect(secrets).not.toContain(read('nats-token'));
+});
+
+test('a stack that turns on TLS keeps the documented token until it is replaced', () => {
+  setUp();
+  expect(setUp(SECURE)).toContain('NATS accepts the token change-me');
+  expect(read('nats-token')).toBe('change-me');
+  expect(startMember()).not.toHaveProperty('CONCLAVE_FEED_NATS_CA_FILE');
+  expect(setUp(SECURE, true)).toBe('');
+  expect(read('nats-token')).toMatch(/^\w{48}$/);
+});
+
+test('a stack that requires TLS does not start without it, but can abandon the transition', () => {
+  setUp({ IS_SECURE: 'optional' });
+  setUp();
+  setUp(SECURE);
+  expect(() => setUp()).toThrow('set COMPOSE_FILE=');
+});
+
+test.each(['utf8', 'utf16le'] as const)(
+  "the operator's token in %s with a byte order mark takes precedence, and an empty one changes nothing",
+  (encoding) => {
+    setUp(SECURE);
+    fs.writeFileSync(at('secrets', 'nats-token'), '\uFEFFown\r\n', encoding);
+    expect(setUp(SECURE, true)).toContain('the token is from NATS_TOKEN_FILE');
+    fs.writeFileSync(at('secrets', 'nats-token'), '\n');
+    expect(() => setUp(SECURE)).toThrow('nats-token is empty');
+    expect(fs.readFileSync(at('stack', 'nats-token'), 'latin1')).toBe('own\n');
+  },
+);
+
+test('reports exactly the variables that the Compose file overrides', () => {
+  const ignored = ['CONCLAVE_FORCE_NEW_CLUSTER', 'CONCLAVE_GATEWAY_NAME', 'ETCD_DATA_DIR'];
+  const passed = ['CONCLAVE_BACKUP_URL', 'ETCD_AUTO_JOIN', 'ETCD_FEED_NATS', 'CONCLAVE_TOKEN'];
+  const warnings = setUp(Object.fromEntries([...ignored, ...passed].map((name) => [name, 'a'])));
+  expect(warnings.match(/\w+(?= in \.env has no effect)/g)?.sort()).toEqual(ignored);
+});
+
+test('a renamed directory starts only under a project name that the operator chose', () => {
+  setUp({ PROJECT_NAME: 'mystack' }, false, '/srv/My Stack');
+  expect(() => setUp({ PROJECT_NAME: 'prod' }, false, '/srv/prod')).toThrow(
+    'add COMPOSE_PROJECT_NAME=mystack to .env',
+  );
+  for (const name of ['mystack', 'another']) setUp({ PROJECT_NAME: name }, false, '/srv/prod');
+  expect(fs.readFileSync(at('project', '.conclave-project'), 'utf8')).toBe('mystack\n');
+  const mounts = '1 0 8:1 / / rw - ext4\n2 1 8:1 /srv/My\\040Stack /project rw - ext4\n';
+  expect(mountSource('/project', mounts)).toBe('/srv/My Stack');
+});
+
+test("a member gets neither other programs' variables nor the token of a NATS that it does not use", () => {
+  const given = {
+    CONCLAVE_IMAGE: 'a',
+    CONCLAVE_GATEWAY_LOG_LEVEL: 'a',
+    CONCLAVE_FEED_NATS: 'own:1',
+  };
+  const env = startMember(given);
+  expect(Object.keys(env).filter((name) => /IMAGE|GATEWAY|TOKEN/.test(name))).toEqual([]);
+  expect(startMember({ CONCLAVE_FEED_NATS: '' })['CONCLAVE_FEED_NATS']).toBe('');
+});
+
+test('no default conflicts with the arguments of an override file', () => {
+  const env = startMember({}, '--data-dir=/data', '--feed-nats=nats://nats:4222');
+  expect(Object.keys(env).filter((name) => /^(CONCLAVE|ETCD)_/.test(name) && env[name])).toEqual(
+    [],
+  );
+});
+
+test('a stage of a CA rotation waits until the previous one has been deployed', async () => {
+  const run = (stage: string, code = 0) => beginStage(at('stack'), stage, async () => code);
+  expect(await run('issue', 1)).toBe(1);
+  for (let repeat = 0; repeat < 2; repeat++) expect(await run('trust')).toBe(0);
+  await expect(run('issue')).rejects.toThrow('rotate-ca trust');
+});
