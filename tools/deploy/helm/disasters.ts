@@ -60,19 +60,82 @@ export async function lostQuorum(release: Release): Promise<string> {
   await release.conclavectl('get', 'none');
   await loseVolumes(release, lost);
   for (const pod of lost) await logged(release, pod, 'waiting to join the cluster');
-  const advice = await release.conclavectl('doctor').catch(messageOf);
-  assert.match(advice, new RegExp(`no-quorum[^]*${survivor}: .*newest`));
+  const report = await namespace.kubectl('exec', survivor, '--', 'sh', '-c', 'conclavectl doctor || :');
+  assert.match(report, new RegExp(`no-quorum[^]*${survivor}: .*newest`));
+  const [prepare = '', restart = ''] = report.split('choice 2:')[1]?.match(/kubectl exec .*/g) ?? [];
   const time = await seconds(async () => {
-    await namespace.kubectl('annotate', 'pod', survivor, 'conclave/force-new-cluster=true');
-    await namespace.kubectl('exec', survivor, '--', 'sh', '-c', 'kill 1');
-    await logged(release, survivor, 'forcing restart member');
-    await namespace.kubectl('annotate', 'pod', survivor, 'conclave/force-new-cluster-');
+    // The operator is interrupted, and repeats the step.
+    for (const line of [prepare, prepare, restart]) await runPrinted(release, line);
     await resume(release);
   });
-  // A new pod has no record of the restart, which the caller would report.
-  await namespace.kubectl('delete', 'pod', survivor);
-  await release.whole();
-  return `three members vote ${time} s after the annotation`;
+  assert.match(await runPrinted(release, prepare), /nothing to do/);
+  await forgetRestarts(release, [survivor]);
+  return `three members vote ${time} s after the commands that doctor prints`;
+}
+
+function runPrinted({ namespace }: Release, line: string): Promise<string> {
+  const words = line.match(/'[^']*'|\S+/g) ?? [];
+  return namespace.kubectl(...words.slice(1).map((word) => word.replaceAll("'", '')));
+}
+
+function recover({ namespace }: Release, pod: string, ...args: string[]): Promise<string> {
+  return namespace.kubectl('exec', pod, '--', 'conclavectl', 'recover', ...args);
+}
+
+function restartContainer({ namespace }: Release, pod: string): Promise<string> {
+  return namespace.kubectl('exec', pod, '--', 'sh', '-c', 'kill 1');
+}
+
+/** A new pod has no record of the restart, which the caller would report. */
+async function forgetRestarts(release: Release, pods: readonly string[]): Promise<void> {
+  for (const pod of pods) {
+    await release.namespace.kubectl('delete', 'pod', pod);
+    await release.whole();
+  }
+}
+
+/** A running member rejoins without its data, while clients write. */
+export async function rejoin(release: Release): Promise<string> {
+  const pod = PODS[2] as string;
+  const idOf = async () => (await release.members()).find(({ name }) => name === pod)?.ID;
+  const before = await idOf();
+  assert.match(await recover(release, pod, 'rejoin'), /nothing to do/);
+  await recover(release, pod, 'rejoin', '--accept=needless');
+  const time = await seconds(async () => {
+    await restartContainer(release, pod);
+    await until(`${pod} has a new ID`, WAIT_S, async () => (await idOf()) !== before);
+    await release.whole();
+  });
+  await forgetRestarts(release, [pod]);
+  return `the member votes again after ${time} s`;
+}
+
+/** Restores a backup file over running members. One of them restarts long before the others. */
+export async function restoreFile(release: Release): Promise<string> {
+  const { namespace } = release;
+  const [first = '', ...others] = PODS;
+  await release.ledger.stop();
+  const inShell = (pod: string, line: string) => namespace.kubectl('exec', pod, '--', 'sh', '-c', line);
+  await release.conclavectl('snapshot', 'save', '/tmp/today.backup');
+  const file = `${namespace.directory}/today.backup`;
+  await namespace.kubectl('cp', `${first}:/tmp/today.backup`, file);
+  await release.conclavectl('put', 'mistake', '1');
+  const command = 'conclavectl recover restore - --accept live-quorum,lost-writes < /tmp/copy';
+  for (const pod of PODS) {
+    await namespace.kubectl('cp', file, `${pod}:/tmp/copy`);
+    await inShell(pod, command);
+  }
+  const time = await seconds(async () => {
+    await restartContainer(release, first);
+    await logged(release, first, 'still run on other data');
+    for (const pod of others) await restartContainer(release, pod);
+    for (const pod of PODS) await logged(release, pod, 'restored from a backup');
+    await resume(release);
+  });
+  assert.equal(await release.conclavectl('get', 'mistake'), '');
+  assert.match(await inShell(first, command), /nothing to do/);
+  await forgetRestarts(release, PODS);
+  return `three members vote ${time} s after the first restart`;
 }
 
 /** All members start on empty volumes, and must wait until a restore is configured. */

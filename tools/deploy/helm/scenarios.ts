@@ -6,7 +6,7 @@ import * as assert from 'node:assert/strict';
 import { X509Certificate, randomBytes } from 'node:crypto';
 import { KvService, type Member, PutRequest } from '@conclave/wire';
 import { seconds, until } from '../engine.js';
-import { lostQuorum, missingVolumes, reinstall, restore, volumesReturn } from './disasters.js';
+import { lostQuorum, missingVolumes, reinstall, rejoin, restore, restoreFile, volumesReturn } from './disasters.js';
 import { certificateSerials } from './relay.js';
 import { GATEWAYS, MEMBERS, NAME, type Release, WAIT_S, imageValues, isReady } from './release.js';
 
@@ -47,7 +47,9 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     run: rotateCertificates,
     skips: ({ usesTls }) => !usesTls && 'requires TLS',
   },
+  rejoin: { run: rejoin },
   'lost-quorum': { run: lostQuorum },
+  'restore-file': { run: restoreFile },
   'missing-volumes': { run: missingVolumes, skips: lacksBackup },
   restore: { run: restore, skips: lacksBackup },
   'volumes-return': { run: volumesReturn, skips: lacksBackup },
