@@ -254,9 +254,21 @@ describe('conclave-node --restore-from', () => {
     const flags = ['--backup-url', url, '--restore-from', url, ...target, ...KEY];
     const cluster = await start({ members: 1, flags });
     expect(await observeState(cluster.endpoints, ROOT)).toEqual(before.state);
-    await archived(cluster, before.revision);
+    const { header } = await json(
+      cluster.etcdctl([...ROOT, 'put', 'first', 'write', '-w', 'json']),
+    );
+    await archived(cluster, header.revision);
     await cluster.stop();
     await expect(start({ members: 1, flags })).rejects.toThrow('--restore-timeline 2-of-2');
+    // The revision just before the first write is the end of the gap.
+    const undo = [
+      '--to-revision',
+      `${header.revision - 1}`,
+      '--snapshot',
+      join(directory, 'undone.db'),
+    ];
+    const restored = backup(['restore', ...undo, '-w', 'json'], join(directory, 'revision'));
+    expect(await json(restored)).toMatchObject({ timeline: 2, revision: before.revision });
   });
 
   test.each([

@@ -94,7 +94,7 @@ export async function withReplayedState<T>(
         `a recovery skipped revision ${target.revision} on timeline ${timeline.number}; choose another timeline or revision`,
       );
     }
-    if (store.isCopying || (target.type === 'revision' && store.revision !== target.revision)) {
+    if (store.isCopying || (target.type === 'revision' && !hasStateOf(store, target.revision))) {
       throw new Error('a migration was copying data at this point; restore a later one');
     }
     const beforeIndex = target.type === 'latest' ? target.beforeIndex : undefined;
@@ -195,6 +195,14 @@ async function* readRows(
   }
 }
 
+/** The end of a revision gap has no changes, so its state is that of the recovered revision. */
+function hasStateOf(
+  { revision, gaps }: OfflineMachine['machine']['store'],
+  wanted: Revision,
+): boolean {
+  return revision === wanted || gaps.writeAfter(revision) === wanted + 1;
+}
+
 /** Returns the time of the last entry that it applied, or null if it applied none. */
 async function applySegment(
   offline: OfflineMachine,
@@ -209,7 +217,9 @@ async function applySegment(
   const entries = segment.entries.filter(
     ({ index }) => index > machine.appliedIndex && index <= end,
   );
-  if (entries.length === 0 || machine.store.revision >= revision) return null;
+  const isBefore = (): boolean =>
+    machine.store.revision < revision && !hasStateOf(machine.store, revision);
+  if (entries.length === 0 || !isBefore()) return null;
   if (entries[0]?.index !== machine.appliedIndex + 1) {
     throw new ObjectError(name, 'damaged', `it lacks log entry ${machine.appliedIndex + 1}`);
   }
@@ -217,7 +227,7 @@ async function applySegment(
   await offline.apply(entries, () => {
     const mismatch = check.applied();
     if (mismatch !== null) throw new ObjectError(name, 'damaged', mismatch);
-    return machine.store.revision < revision;
+    return isBefore();
   });
   return segment.marks.find(({ index }) => index >= machine.appliedIndex)?.timeMs ?? null;
 }
