@@ -38,6 +38,7 @@ import { type WatchHub, WatchDispatcher } from '@conclave/watch';
 import { EtcdError } from '@conclave/wire';
 import { createBackups } from './snapshots/backup-service.js';
 import { ClusterLog } from './cluster-log.js';
+import { openForkStore } from './peers/fork-store.js';
 import { openProvisionalStore } from './peers/provisional-store.js';
 import { openWatermarkStore } from './peers/watermark-store.js';
 import { Incarnations } from './peers/peer-table.js';
@@ -333,6 +334,7 @@ export class Member {
         transport: this.#peers,
         snapshots: this.#snapshots,
         watermarks: this.watermarks,
+        forks: openForkStore(ports.peerFiles, (message) => ports.fatal(message)),
         provisionalIds: openProvisionalStore(ports.peerFiles, (message) => ports.fatal(message)),
         removed: () => ports.removed(REMOVAL_DELAY_MS),
       },

@@ -87,6 +87,7 @@ export type {
   ReplicaHooks,
   ReplicaOptions,
   SnapshotTransfer,
+  ForkStore,
   WatermarkStore,
 } from './options.js';
 export { LatencyMeter, LatencyTimeline, type ReadRound } from './telemetry/timeline.js';

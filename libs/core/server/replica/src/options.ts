@@ -147,6 +147,14 @@ export interface ReplicaHooks {
   readonly leaderTasks: LeaderTask[];
 }
 
+/** Persists which members have forked. A change need not be durable when its call returns. */
+export interface ForkStore {
+  /** The commit index of each forked member. */
+  readonly known: ReadonlyMap<bigint, number>;
+  save(id: bigint, peerCommit: number): void;
+  remove(id: bigint): void;
+}
+
 /**
  * Persists the peers' watermarks for Raft's rollback check (`raft/src/election/rollback-check.ts`).
  * They are written when a peer disconnects or the leader changes. Client writes never wait for
@@ -175,6 +183,8 @@ export interface ReplicaPorts {
   readonly watermarks?: WatermarkStore;
   /** If absent, the provisional IDs of the lineage are not persisted. */
   readonly provisionalIds?: ProvisionalStore;
+  /** If absent, forks are not persisted. */
+  readonly forks?: ForkStore;
   readonly hooks: ReplicaHooks;
   /** Called on a disk failure or a broken invariant. The process must exit. */
   readonly fatal: (message: string, cause?: 'rolled-back') => void;

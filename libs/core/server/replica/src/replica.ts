@@ -125,7 +125,7 @@ export class Replica implements ReplicaView {
     this.#leadership = new Leadership(context);
     this.#placement = new LeaderPlacement(context, this.#storage.disk);
     this.#membership = new Membership(context, epochs);
-    this.lineage = new ForkGuard(context, epochs);
+    this.lineage = new ForkGuard(context, epochs, ports.forks);
 
     this.#membership.loaded();
     campaignIfAlone(raft, this.machine.confState, this.memberId);

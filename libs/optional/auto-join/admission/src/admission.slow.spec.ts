@@ -228,6 +228,25 @@ describe('with --replace-dead-after', () => {
       expect(cluster.names).toEqual(['m1', 'm2', name]);
     });
 
+    test('is not replaced after all other members have restarted', () => {
+      cluster.advance(6_000);
+      for (const number of [3, 1, 2]) cluster.crash(number);
+      const saved = cluster.host(1).home.peerFiles.readSync('forks') ?? new Uint8Array();
+      expect(Buffer.from(saved).toString()).toMatch(/^conclave-forks 1\n3 \d+\n$/);
+      for (const number of [1, 2]) cluster.start(number);
+      const host = cluster.start(4, { name: 'm3' });
+      cluster.advance(30_000);
+      expect(host.reason).toContain('its history has forked');
+      expect(replica().machine.isRemoved(3n)).toBe(false);
+      change(removal(replica().machine, 3n));
+      cluster.untilVoting(4);
+      cluster.advance(2_000);
+      expect(replica().lineage.forks).toEqual([]);
+      expect(cluster.leader.home.peerFiles.readSync('forks')).toEqual(
+        new Uint8Array(Buffer.from('conclave-forks 1\n')),
+      );
+    });
+
     test('replaces itself once its data has been moved aside', () => {
       cluster.wipe(3);
       cluster.start(3);

@@ -48,6 +48,14 @@ export class PeerTable<V> {
 
   set(id: bigint, value: V): void {
     this.rows.set(id, value);
+    this.#changed();
+  }
+
+  delete(id: bigint): void {
+    if (this.rows.delete(id)) this.#changed();
+  }
+
+  #changed(): void {
     this.#isDirty = true;
     if (!this.#isWriting) this.#write();
   }

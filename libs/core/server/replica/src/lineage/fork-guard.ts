@@ -18,6 +18,7 @@ import {
   areOtherEpochs,
 } from '@conclave/wire';
 import type { ReplicaContext } from '../context.js';
+import type { ForkStore } from '../options.js';
 import { notice } from '../raft/notice.js';
 import { rollbackMessage } from '../raft/watermarks.js';
 import type { Fork, ReplicaLineage } from '../types.js';
@@ -37,18 +38,32 @@ interface ForkRecord extends Fork {
   readonly seenMs: number;
 }
 
+/** Evidence from an earlier run withholds no message, because the peer may have other data by now. */
+const REMEMBERED: Omit<ForkRecord, 'peerId' | 'peerCommit'> = {
+  isVerified: false,
+  hasRemovedUs: false,
+  hasTakenOver: false,
+  hasOtherStart: false,
+  seenMs: -Infinity,
+};
+
 export class ForkGuard implements ReplicaLineage {
   /** The highest commit index that a peer of the same lineage has reported in this run. */
   peerCommit: Index = 0;
   readonly #log: LogEpochs;
   readonly #context: ReplicaContext;
   readonly #forks = new Map<bigint, ForkRecord>();
+  readonly #store: ForkStore | undefined;
+  /** The forks of earlier runs, until the peer has connected and its log can be compared again. */
+  readonly #remembered: Map<bigint, Index>;
   #noticeMs = 0;
   #logMs = 0;
   /** Whether this process voted before it saw a leader, so the cluster was down when it started. */
   #isColdStart: boolean | null = null;
 
-  constructor(context: ReplicaContext, log: LogEpochs) {
+  constructor(context: ReplicaContext, log: LogEpochs, store?: ForkStore) {
+    this.#store = store;
+    this.#remembered = new Map(store?.known);
     this.#log = log;
     this.#context = context;
   }
@@ -112,7 +127,10 @@ export class ForkGuard implements ReplicaLineage {
       this.#record(from, stamp, isVerified, false);
       return false;
     }
-    if (this.#forks.get(from)?.isVerified === false) this.#forks.delete(from);
+    if (this.#forks.get(from)?.isVerified === false) {
+      this.#forks.delete(from);
+      this.#remembered.delete(from);
+    }
     if (!this.#forks.has(from)) this.peerCommit = Math.max(this.peerCommit, stamp.committed.index);
     if (this.#isUnverifiable(from, message, stamp)) {
       this.#notify(from);
@@ -146,6 +164,7 @@ export class ForkGuard implements ReplicaLineage {
 
   /** The peer may have restarted with other data, so its messages are checked again. */
   reconnected(id: bigint): void {
+    this.#remembered.delete(id);
     // A learner does not campaign, so the two might otherwise exchange no messages. New members
     // compare their states before the first election.
     if (!this.#forks.delete(id) && this.#hasRun) return;
@@ -165,8 +184,26 @@ export class ForkGuard implements ReplicaLineage {
       else if (isStale) this.#forks.set(id, { ...fork, hasRemovedUs: false, hasTakenOver: false });
       if (fork.isVerified && isMember) this.#notify(id);
     }
+    this.#synchronizeStore();
     probe.gauge('conclave_server_forked_peers', this.#forks.size);
     if (nowMs >= this.#logMs) this.#logForks(nowMs);
+  }
+
+  /** The member list is incomplete until the log is replayed, so only a removal ends a remembered fork. */
+  #synchronizeStore(): void {
+    const { machine } = this.#context;
+    for (const id of this.#remembered.keys())
+      if (machine.isRemoved(id)) this.#remembered.delete(id);
+    for (const { id: peerId } of machine.members) {
+      const [fork, peerCommit] = [this.#forks.get(peerId), this.#remembered.get(peerId)];
+      if (fork === undefined && peerCommit !== undefined)
+        this.#forks.set(peerId, { ...REMEMBERED, peerId, peerCommit });
+      if (fork !== undefined && !this.#store?.known.has(peerId))
+        this.#store?.save(peerId, fork.peerCommit);
+    }
+    for (const id of this.#store?.known.keys() ?? []) {
+      if (!this.#forks.has(id) && !this.#remembered.has(id)) this.#store?.remove(id);
+    }
   }
 
   #notify(id: bigint): void {
@@ -299,7 +336,7 @@ const FORK_ADVICE =
 
 const OTHER_START_ADVICE =
   'every member must be restored from the same backup with the same flags; stop the members that ' +
-  'were not, move their data aside, and restore them again';
+  'were not, and run `conclavectl recover restore` on them';
 
 const TAKEOVER_ADVICE =
   'if the failover was intended, stop the members of this site and keep their data; otherwise, stop ' +
