@@ -60,9 +60,17 @@ export async function lostQuorum(release: Release): Promise<string> {
   await release.conclavectl('get', 'none');
   await loseVolumes(release, lost);
   for (const pod of lost) await logged(release, pod, 'waiting to join the cluster');
-  const report = await namespace.kubectl('exec', survivor, '--', 'sh', '-c', 'conclavectl doctor || :');
+  const report = await namespace.kubectl(
+    'exec',
+    survivor,
+    '--',
+    'sh',
+    '-c',
+    'conclavectl doctor || :',
+  );
   assert.match(report, new RegExp(`no-quorum[^]*${survivor}: .*newest`));
-  const [prepare = '', restart = ''] = report.split('choice 2:')[1]?.match(/kubectl exec .*/g) ?? [];
+  const [prepare = '', restart = ''] =
+    report.split('choice 2:')[1]?.match(/kubectl exec .*/g) ?? [];
   const time = await seconds(async () => {
     // The operator is interrupted, and repeats the step.
     for (const line of [prepare, prepare, restart]) await runPrinted(release, line);
@@ -115,7 +123,8 @@ export async function restoreFile(release: Release): Promise<string> {
   const { namespace } = release;
   const [first = '', ...others] = PODS;
   await release.ledger.stop();
-  const inShell = (pod: string, line: string) => namespace.kubectl('exec', pod, '--', 'sh', '-c', line);
+  const inShell = (pod: string, line: string) =>
+    namespace.kubectl('exec', pod, '--', 'sh', '-c', line);
   await release.conclavectl('snapshot', 'save', '/tmp/today.backup');
   const file = `${namespace.directory}/today.backup`;
   await namespace.kubectl('cp', `${first}:/tmp/today.backup`, file);

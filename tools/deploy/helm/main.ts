@@ -27,6 +27,8 @@ async function install(release: Release): Promise<string> {
   if (release.isSecure) {
     // This command logs in with the password from the Secret.
     assert.match(await release.conclavectl('auth', 'status'), /Authentication Status: true/);
+    assert.match(await release.conclavectl('user', 'list'), /^app$/m);
+    assert.match(await release.conclavectl('get', 'price'), /^\$\(5\)$/m);
   }
   await release.checkNoRestarts();
   return `ready after ${time} s`;

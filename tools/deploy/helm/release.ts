@@ -24,6 +24,10 @@ const OTHER_UID = 1_000_650_000;
 const SECURE_VALUES = {
   tls: { enabled: true },
   auth: { enabled: true, existingSecret: 'root-password' },
+  access: {
+    declaration: { users: { app: { passwordFile: 'password' } }, keys: { price: '$(5)' } },
+    passwordSecret: 'root-password',
+  },
   discovery: { enabled: true },
   networkPolicy: { enabled: true },
   podSecurityContext: { runAsUser: OTHER_UID, runAsGroup: 0, fsGroup: OTHER_UID },

@@ -6,7 +6,15 @@ import * as assert from 'node:assert/strict';
 import { X509Certificate, randomBytes } from 'node:crypto';
 import { KvService, type Member, PutRequest } from '@conclave/wire';
 import { seconds, until } from '../engine.js';
-import { lostQuorum, missingVolumes, reinstall, rejoin, restore, restoreFile, volumesReturn } from './disasters.js';
+import {
+  lostQuorum,
+  missingVolumes,
+  reinstall,
+  rejoin,
+  restore,
+  restoreFile,
+  volumesReturn,
+} from './disasters.js';
 import { certificateSerials } from './relay.js';
 import { GATEWAYS, MEMBERS, NAME, type Release, WAIT_S, imageValues, isReady } from './release.js';
 

@@ -70,7 +70,7 @@ const PROCEDURES: Record<string, Procedure> = {
   'recover restore FILE': {
     recover: () => site.recover('restore', site.file, '--accept=lost-writes'),
   },
-  '--force-new-cluster': { recover: () => site.revertDisk().then(force) },
+  '--force-new-cluster': { recover: () => site.revert('--force-new-cluster') },
   'Promoted standby': { recover: () => site.promoteStandby() },
   '--restore-from': { hasBackup: true, recover: restoreAtStart },
   'backup restore': {

@@ -114,13 +114,14 @@ export class RecoverySite {
     renameSync(`${dataDir}.old`, dataDir);
   }
 
-  async revert(): Promise<void> {
+  async revert(...flags: string[]): Promise<void> {
     await this.revertDisk();
-    await this.start();
+    await this.start(...flags);
   }
 
-  /** Runs `conclavectl recover` for the stopped voter, and starts it as usual. */
+  /** Stops the voter, runs `conclavectl recover`, and starts it as usual. */
   async recover(...args: string[]): Promise<void> {
+    await this.voter.process.stop('SIGKILL');
     const flags = this.cluster.memberArguments(this.voter);
     const { code, stdout, stderr } = await runApp('cli', ['recover', ...args, '--', ...flags]);
     if (code !== 0 || !stdout.includes('is prepared')) throw new Error(stdout + stderr);

@@ -42,7 +42,7 @@ function prepare(
   return request;
 }
 
-const queryPeer: HostOptions['queryPeer'] = (url, _timeoutMs, done) => {
+const queryPeer: NonNullable<HostOptions['queryPeer']> = (url, _timeoutMs, done) => {
   const replica = [1, 2, 3].map((n) => cluster.host(n)).find((host) => host.url === url)
     ?.member?.replica;
   if (replica === undefined) return done(new Error('connection refused'));
