@@ -21,7 +21,7 @@ import {
   logListening,
   notifyStatus,
   loadSocketCalls,
-  trustsHostStore,
+  reportTlsSettings,
 } from '@conclave/process';
 import { PROCESS_FILES, type Telemetry } from '@conclave/telemetry';
 import { ClusterView } from './cluster-view.js';
@@ -121,8 +121,7 @@ export class Gateway {
     tracer: Tracer | null = null,
   ): Promise<Gateway> {
     const gateway = new Gateway(config, telemetry, tracer);
-    const isTrusted = trustsHostStore(config.listenClientUrls, config.clientTls);
-    telemetry.gauge('conclave_tls_trusts_host_store', Number(isTrusted), { port: 'clients' });
+    reportTlsSettings(telemetry, 'clients', config.listenClientUrls, config.clientTls);
     for (const url of config.listenClientUrls) {
       const bound = await gateway.#endpoints.listen(url);
       gateway.#clientUrls.push(bound.url);

@@ -68,6 +68,7 @@ const NEEDS_RESTART: Codes = [
   'mixed-tls',
   'no-compaction',
   'host-trust-store',
+  'accepts-plaintext',
   'peer-url-mismatch',
   'slow-disk',
   'few-files',

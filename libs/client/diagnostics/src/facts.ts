@@ -63,6 +63,8 @@ export interface ClusterFacts {
   readonly members: readonly MemberFacts[];
   /** The gateways that the check connected to. Other gateways are not checked. */
   readonly gateways?: readonly GatewayFacts[];
+  /** The deployment includes gateways, even if no member has seen one since it started. */
+  readonly expectsGateways?: boolean;
   /** Configured endpoints that did not respond. */
   readonly silent: readonly { readonly url: string; readonly fault: string }[];
   /** Why a linearizable read failed; '' if it succeeded; null if permission was denied. */
@@ -162,6 +164,8 @@ export const CODES = [
   'feed-storage',
   'feed-state-too-large',
   'host-trust-store',
+  'accepts-plaintext',
+  'gateways-gone',
 ] as const;
 
 export interface Finding {

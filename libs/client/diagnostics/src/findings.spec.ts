@@ -43,6 +43,7 @@ test.each<[string, MemberOverrides]>([
   ],
   ['host-trust-store', { metrics: 'conclave_tls_trusts_host_store{port="clients"} 1' }],
   ['host-trust-store', { metrics: 'conclave_tls_trusts_host_store{port="peers"} 1' }],
+  ['accepts-plaintext', { metrics: 'conclave_tls_accepts_plaintext{port="peers"} 1' }],
   ['few-files', { metrics: 'process_open_fds 900\nprocess_max_fds 1024' }],
   ['many-watches', { metrics: 'etcd_debugging_mvcc_watcher_total 200000' }],
   [
@@ -329,4 +330,21 @@ test.each([
   const parts = splitAdvice(cure);
   expect(parts.filter(({ isCommand }) => isCommand).map(({ text }) => text)).toEqual(commands);
   expect(parts.map(({ text }) => text).join('')).toBe(cure);
+});
+
+test.each([
+  ['all have gone', [0, 0, 0], 60_000, false, ['gateways-gone']],
+  ['one is connected', [0, 1, 0], 0, true, []],
+  ['they were retired', [0, 0, 0], 2 * DAY_MS, false, []],
+  ['the deployment has some, but none has connected', [0, 0, 0], NOW_MS, true, ['gateways-gone']],
+  ['a member cannot report them', [0, 0, null], 0, true, []],
+])('gateways: %s', (_name, counts, agoMs, expectsGateways, expected) => {
+  const seen = `conclave_server_gateways_last_seen_timestamp_seconds ${(NOW_MS - agoMs) / 1_000}`;
+  const members = counts.map((count, i) =>
+    memberOf(
+      i + 1,
+      count === null ? {} : { metrics: `conclave_server_gateways ${count}\n${seen}` },
+    ),
+  );
+  expect(codesOf(diagnose(members, { expectsGateways }))).toEqual(expected);
 });

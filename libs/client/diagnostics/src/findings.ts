@@ -1,5 +1,6 @@
 /** Runs every health check. `conclavectl doctor` and the console both use this. */
 import { checkFeed } from './check-feed.js';
+import { checkEntryPoints } from './check-gateways.js';
 import { checkMachines } from './check-hosts.js';
 import { checkMembers } from './check-members.js';
 import { RECOVERY_ADVICE, checkForks, withholdUnsafeAdvice } from './check-quorum.js';
@@ -51,6 +52,7 @@ function checkFacts(facts: ClusterFacts | EndpointFacts, isExplained: boolean): 
     ...checkState(facts),
     ...checkQuotas(facts),
     ...checkFeed(facts),
+    ...checkEntryPoints(facts),
     ...checkUpgrade(facts.members),
   ];
   return [...known, ...checkProbes(facts, known), ...checkMachines(facts), ...unreachable];

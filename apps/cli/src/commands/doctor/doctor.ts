@@ -93,9 +93,13 @@ async function runDoctor(context: NativeContext, deadline: Deadline): Promise<nu
   const facts =
     inspected instanceof Error ? factsAfter(inspected, survey, connection, responding) : inspected;
   const service = serviceCommands(context.environment);
-  const findings = correctRestartAdvice(diagnoseCluster(facts, surveyFindings(survey)), survey).map(
-    (one) => localizeFinding(one, service),
-  );
+  const findings = correctRestartAdvice(
+    diagnoseCluster(
+      { ...facts, expectsGateways: service.type === 'compose' },
+      surveyFindings(survey),
+    ),
+    survey,
+  ).map((one) => localizeFinding(one, service));
   const recovery = planRecovery(survey, isListed && !lacksQuorum(findings), !isListed);
   const writesRejected = describeWriteOutage(findings) !== null;
   const result = {

@@ -55,6 +55,16 @@ export const CONCLAVE_METRICS = [
     { port: null },
   ),
   gauge(
+    'conclave_tls_accepts_plaintext',
+    'Whether a listener that is reachable from the network accepts both TLS and plaintext (1) or not (0).',
+    { port: null },
+  ),
+  gauge(
+    'conclave_tls_client_cert_auth',
+    "Whether a listener takes the common name of a client's certificate as the user (1) or not (0).",
+    { port: null },
+  ),
+  gauge(
     'conclave_tls_trusts_host_store',
     "Whether a listener verifies client certificates against the host's certificate store (1) or not (0).",
     { port: null },

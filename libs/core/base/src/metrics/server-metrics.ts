@@ -16,6 +16,11 @@ export const SERVER_METRICS = [
     'conclave_server_forked_peers',
     "The number of peers whose history has forked from this member's.",
   ),
+  gauge('conclave_server_gateways', 'Number of gateways that are connected to this member.'),
+  gauge(
+    'conclave_server_gateways_last_seen_timestamp_seconds',
+    'Unix time at which a gateway was last connected to this process, or 0 if none has been.',
+  ),
   gauge('conclave_server_is_standby', 'Whether this member is a learner that runs with --standby.'),
   gauge(
     'conclave_standby_missing',

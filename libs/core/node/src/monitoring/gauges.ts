@@ -1,7 +1,7 @@
 import { hexId } from '@conclave/base';
 import type { NodeView } from '@conclave/client-endpoints';
 import { ALARM_NAMES } from '@conclave/member';
-import { trustsHostStore } from '@conclave/process';
+import { reportTlsSettings } from '@conclave/process';
 import type { Replica } from '@conclave/replica';
 import {
   type Alarm,
@@ -51,12 +51,8 @@ export class Gauges {
     probe.gauge('etcd_server_quota_backend_bytes', config.quotaBytes);
     probe.gauge('conclave_server_auto_compaction_enabled', Number(config.autoCompaction !== null));
     const clientUrls = [...config.listenClientURLs, ...config.listenClientHttpURLs];
-    for (const [port, isTrusted] of [
-      ['clients', trustsHostStore(clientUrls, config.clientTls)],
-      ['peers', trustsHostStore(config.listenPeerURLs, config.peerTls)],
-    ] as const) {
-      probe.gauge('conclave_tls_trusts_host_store', Number(isTrusted), { port });
-    }
+    reportTlsSettings(probe, 'clients', clientUrls, config.clientTls);
+    reportTlsSettings(probe, 'peers', config.listenPeerURLs, config.peerTls);
     for (const [name, gate] of GATES) {
       const labels = { name, stage: gate.stage === 'AllAlpha' ? 'ALPHA' : 'BETA' };
       probe.gauge('etcd_server_feature_enabled', config.featureGates.has(name) ? 1 : 0, labels);

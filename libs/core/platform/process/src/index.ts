@@ -81,7 +81,7 @@ export {
   checkListeners,
   readClientTls,
   readTlsFiles,
-  trustsHostStore,
+  reportTlsSettings,
 } from './config/tls-flags.js';
 export { loadSocketCalls } from './socket-calls.js';
 export {

@@ -2,7 +2,7 @@
  * The TLS flags of every server, with etcd's names, rules and error messages. The contents of the
  * files are validated by `Tls` in @conclave/sockets.
  */
-import type { TlsFiles, TlsVersion } from '@conclave/base';
+import type { Probe, TlsFiles, TlsVersion } from '@conclave/base';
 import { cipherSuitesError, cipherWarnings } from '@conclave/sockets';
 import type { ConfigProblems } from './config-result.js';
 import type { FlagReader, FlagsOf } from '../flags/flag-table.js';
@@ -207,8 +207,24 @@ function isSecure(url: string): boolean {
   return /^(https|unixs):/i.test(url);
 }
 
+/** Sets the gauges from which `conclavectl` learns how the listeners of one kind are secured. */
+export function reportTlsSettings(
+  probe: Probe,
+  port: 'clients' | 'peers',
+  urls: readonly string[],
+  files: TlsFiles | null,
+): void {
+  const remote = urls.filter((url) => !/^\w+:\/\/(127\.|localhost:|\[::1\])/.test(url));
+  const hasBothSchemes = remote.some(
+    (url) => url.startsWith('http:') && urls.includes(url.replace('http:', 'https:')),
+  );
+  probe.gauge('conclave_tls_accepts_plaintext', Number(hasBothSchemes), { port });
+  probe.gauge('conclave_tls_client_cert_auth', Number(files?.clientCertAuth === true), { port });
+  probe.gauge('conclave_tls_trusts_host_store', Number(trustsHostStore(urls, files)), { port });
+}
+
 /** Whether a listener on one of the URLs verifies certificates against the host's certificate store. */
-export function trustsHostStore(urls: readonly string[], files: TlsFiles | null): boolean {
+function trustsHostStore(urls: readonly string[], files: TlsFiles | null): boolean {
   return (
     files !== null && files.clientCertAuth && files.trustedCaFile === '' && urls.some(isSecure)
   );

@@ -36,8 +36,18 @@ export function attachConsole(
   const ports = { process: processView(node, top), backupFiles, archiveBrowser };
   const events = attachInsight(member, ports, auditFile);
   const handle = topPage(config.debugTop ? top : null);
+  let gatewaySeenMs = 0;
   return {
     endpoints: [...(config.console ? [consoleEndpoint] : []), () => ({ handle })],
+    collectMetrics() {
+      const { length } = node.network.gateways();
+      if (length > 0) gatewaySeenMs = Date.now();
+      node.telemetry.gauge('conclave_server_gateways', length);
+      node.telemetry.gauge(
+        'conclave_server_gateways_last_seen_timestamp_seconds',
+        Math.floor(gatewaySeenMs / 1_000),
+      );
+    },
     stopped: () => new Promise((done) => (events ? events.stop(done) : done())),
   };
 }

@@ -1,0 +1,57 @@
+/** Checks the entry points of clients: that gateways are connected, and that no TLS migration is unfinished. */
+import { escapeText } from '@conclave/base';
+import { type ClusterFacts, type Finding, memberDisplayName } from './facts.js';
+import { listOf } from './wording.js';
+
+/** After this time, the gateways count as retired. */
+const RETIRED_MS = 24 * 3_600_000;
+
+export function checkEntryPoints(facts: ClusterFacts): readonly Finding[] {
+  return [...checkGateways(facts), ...checkPlaintext(facts)];
+}
+
+function checkGateways({ members, expectsGateways, nowMs }: ClusterFacts): Finding[] {
+  const reporting = members.flatMap(({ metrics }) => metrics ?? []);
+  // A member of an earlier release has no such metric, and may have all the gateways.
+  if (
+    reporting.length === 0 ||
+    reporting.some((one) => one.value('conclave_server_gateways') !== 0)
+  )
+    return [];
+  const seen = reporting.map(
+    (one) => one.value('conclave_server_gateways_last_seen_timestamp_seconds') ?? 0,
+  );
+  if (!expectsGateways && nowMs - 1_000 * Math.max(...seen) > RETIRED_MS) return [];
+  const retired = expectsGateways
+    ? ''
+    : '. If they were removed on purpose, this finding ends after a day';
+  return [
+    {
+      level: 'warning',
+      code: 'gateways-gone',
+      what: 'no gateway is connected to the cluster',
+      why: 'clients that use a gateway cannot read or write',
+      cure: `start the gateways; if they are running, their logs show why they cannot connect${retired}`,
+    },
+  ];
+}
+
+function checkPlaintext({ members, gateways = [] }: ClusterFacts): Finding[] {
+  const servers = [
+    ...members.map((one) => ({ name: memberDisplayName(one), metrics: one.metrics })),
+    ...gateways.map(({ url, metrics }) => ({ name: `the gateway at ${escapeText(url)}`, metrics })),
+  ];
+  const open = servers.filter(({ metrics }) =>
+    metrics?.all('conclave_tls_accepts_plaintext').some(({ value }) => value === 1),
+  );
+  if (open.length === 0) return [];
+  return [
+    {
+      level: 'warning',
+      code: 'accepts-plaintext',
+      what: `connections without TLS are still accepted by ${listOf(open.map(({ name }) => name))}`,
+      why: 'they are not encrypted and need no certificate; on a peer port, any host that can connect has full access to the data',
+      cure: 'when all clients use https, finish the migration on the members and gateways (see "Enable TLS in a running cluster" in docs/guides/operators/security.md)',
+    },
+  ];
+}
