@@ -141,6 +141,14 @@ auth:
   existingSecret: ''
   passwordKey: password
 
+access:
+  # The roles, users, quotas and initial keys for `conclavectl apply`, which runs after every installation and upgrade.
+  declaration: {}
+  # A Secret whose keys the users name in passwordFile.
+  passwordSecret: ''
+  # Deletes the users, roles, permissions and limits that the declaration omits.
+  prune: false
+
 backup:
   # Enables continuous backup, as in s3://bucket/prefix. If it holds a backup and all volumes are empty, the members
   # wait until restoreFrom is set to the same URL.

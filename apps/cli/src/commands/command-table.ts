@@ -3,6 +3,7 @@
  * their implementations only on demand.
  */
 import type { Command } from '../shared/command.js';
+import { APPLY_COMMANDS } from './apply/definitions.js';
 import { AUTH_COMMANDS } from './auth/definitions.js';
 import { BACKUP_COMMANDS } from './backup/definitions.js';
 import { CERTS_COMMANDS } from './certs/definitions.js';
@@ -34,6 +35,7 @@ export const COMMANDS: readonly Command[] = [
   ...REGISTER_COMMANDS,
   ...CLUSTER_COMMANDS,
   ...QUOTA_COMMANDS,
+  ...APPLY_COMMANDS,
   ...AUTH_COMMANDS,
   ...RECOVER_COMMANDS,
   ...SNAPSHOT_COMMANDS,

@@ -41,6 +41,7 @@ const FULL = {
   },
   tls: { enabled: true, extraDnsNames: ['etcd.example.org'], extraIpAddresses: ['192.0.2.1'] },
   auth: { enabled: true },
+  access: { declaration: { users: { app: { passwordFile: 'app' } } }, passwordSecret: 'users' },
   backup: {
     url: 's3://bucket/new?region=eu-west-1&path-style=true',
     restoreFrom: 's3://bucket/old',

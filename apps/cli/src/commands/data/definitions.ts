@@ -37,8 +37,8 @@ Unsaved edits are kept in a temporary file. Use --hex to edit a binary value.`,
     summary: 'Exports keys and values as JSON Lines',
     group: 'files',
     flags: EXPORT,
-    about:
-      'Writes the keys to standard output, as of a single revision. If KEY is omitted, exports all keys.',
+    about: `Writes the keys to standard output, as of a single revision. If KEY is omitted, exports all
+keys. With -w yaml, writes a file for apply, which also has the users, roles and quotas.`,
     examples: ['export app/ --prefix > app.jsonl'],
     words: ['key', 'none'],
     load: async () => (await import('./export.js')).exportCommand,

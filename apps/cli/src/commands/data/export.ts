@@ -6,6 +6,7 @@ import { formatCount } from '@conclave/base';
 import { entryLine, exportHeaderLine } from '@conclave/diff-export';
 import { ALL_KEYS, type KeyRange } from '../../shared/subcommand/key-selection.js';
 import {
+  type NativeContext,
   nativeCommand,
   readKeyRange,
   readRevision,
@@ -14,9 +15,18 @@ import { ProgressBar } from '../../shared/terminal/progress-bar.js';
 import { EXPORT } from './flags.js';
 import { keyPages, suggestPrefix } from './key-pages.js';
 
-export const exportCommand = nativeCommand(EXPORT, async ({ flags, endpoints, out, err }) => {
+export const exportCommand = nativeCommand(EXPORT, exportKeys, {
+  formats: ['simple', 'json', 'yaml'],
+});
+
+async function exportKeys(context: NativeContext): Promise<void> {
+  const { flags, endpoints, format, out, err } = context;
   const range = readKeyRange(flags);
   const revision = readRevision(flags.given('rev'));
+  if (format === 'yaml') {
+    const { exportDeclaration } = await import('../apply/export-declaration.js');
+    return exportDeclaration(context, range, revision);
+  }
   const isWatched = process.stderr.isTTY && !process.stdout.isTTY;
   const bar = new ProgressBar('exporting', isWatched ? err : null, (keys) =>
     formatCount(keys, 'key'),
@@ -44,7 +54,7 @@ export const exportCommand = nativeCommand(EXPORT, async ({ flags, endpoints, ou
   } finally {
     bar.end();
   }
-});
+}
 
 /** Returns null for a single key. */
 function prefixOf(range: KeyRange): Uint8Array | null {

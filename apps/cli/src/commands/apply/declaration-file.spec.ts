@@ -1,0 +1,97 @@
+import { encodeUtf8 } from '@conclave/base';
+import { formatDeclaration, parseDeclaration } from './declaration-file.js';
+import { type ClusterState, prefixRange } from './declaration.js';
+
+const FILES: Readonly<Record<string, string>> = { secret: '\ufeffpass word\r\n', empty: '\n' };
+
+function parse(text: string): ReturnType<typeof parseDeclaration> {
+  return parseDeclaration(encodeUtf8(text), (name) => {
+    if (FILES[name] === undefined)
+      throw new Error(`ENOENT: no such file or directory, open '${name}'`);
+    return encodeUtf8(FILES[name]);
+  });
+}
+
+test('values keep their text, and root always has its role', () => {
+  const text =
+    '\ufeffusers:\r\n  root: { passwordFile: secret }\r\n  ann:\r\nkeys: { a: 1.10, b: no, 007: "", __proto__: 0x1f }';
+  expect(parse(text)).toEqual({
+    users: new Map([
+      ['root', { roles: ['root'], password: 'pass word' }],
+      ['ann', { roles: [] }],
+    ]),
+    keys: new Map([
+      ['a', '1.10'],
+      ['b', 'no'],
+      ['007', ''],
+      ['__proto__', '0x1f'],
+    ]),
+  });
+});
+
+test('JSON is read too', () => {
+  expect(parse('{"authentication": true, "quotas": {"a/": {"bytes": "1KiB", "keys": 5}}}')).toEqual(
+    {
+      authentication: true,
+      quotas: new Map([['a/', { bytes: 1024, keys: 5 }]]),
+    },
+  );
+});
+
+test('all errors are reported at once, each with its path', () => {
+  const text = `
+    authentication: yes
+    user: {}
+    roles:
+      a: { permissions: [{ prefix: a, key: b, access: read }, { key: b, rangeEnd: a, access: all }] }
+    users:
+      ann: { password: visible, roles: app }
+      bob: { passwordFile: missing }
+      cat: { passwordFile: empty }
+    quotas: { a/: { bytes: lots, keys: 0 } }
+    keys: { a: { b: c } }`;
+  expect(parse(text)).toEqual([
+    'unknown field "user"; did you mean users?',
+    'authentication: must be one of true, false, got "yes"',
+    'roles.a.permissions[0]: set either prefix, or key and optionally rangeEnd',
+    'roles.a.permissions[1].access: must be one of read, write, readwrite, got "all"',
+    'roles.a.permissions[1]: rangeEnd must be greater than key',
+    expect.stringMatching(/^users\.ann: unknown field "password"; .*passwordFile/),
+    'users.ann.roles: must be a list',
+    'users.bob.passwordFile: cannot open missing: no such file or directory; check the path',
+    'users.cat.passwordFile: the password in empty must have 1 to 72 bytes, got 0',
+    'quotas.a/.bytes: must be a size such as 512MiB, got "lots"',
+    'quotas.a/.keys: must be a positive integer, got "0"',
+    'keys.a: must be text; put quotes around it',
+  ]);
+});
+
+test.each([
+  '',
+  '# nothing',
+  'keys: {a: 1, a: 2}',
+  'keys: {}\n---\nusers: {}',
+  '[1]',
+  'keys:\n\ta: b',
+])('%j is not a declaration', (text) => expect(parse(text)).toEqual([expect.any(String)]));
+
+test('an exported state is read as the same state', () => {
+  const permissions = [
+    { ...prefixRange(''), access: 'read' },
+    { ...prefixRange('a\xff'), access: 'write' },
+    { key: 'k', rangeEnd: '', access: 'readwrite' },
+    { key: 'k', rangeEnd: '\0', access: 'read' },
+  ] as const;
+  const values = ['', 'null', '~', ' a\n\nb\n\n', '\xff\0', '\xc3\xa9', '\r\n', '\0\x1b', '<<'];
+  const state: ClusterState = {
+    authentication: true,
+    roles: new Map([['true', permissions]]),
+    users: new Map([['é', { roles: ['true'] }]]),
+    quotas: new Map([
+      ['a/', { bytes: 5, priority: 'low' }],
+      ['\xfe', {}],
+    ]),
+    keys: new Map(values.map((value, i) => [i === 0 ? 'empty' : value, value])),
+  };
+  expect(parse(formatDeclaration(state))).toEqual(state);
+});

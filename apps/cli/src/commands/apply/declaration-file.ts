@@ -1,0 +1,264 @@
+/** Reads and writes the file of `apply`. Every scalar is text, so that the value `1.10` stays `1.10`. */
+import { isUtf8 } from 'node:buffer';
+import {
+  type ByteString,
+  encodeUtf8,
+  escapeText,
+  fileText,
+  fromByteString,
+  parseBytes,
+  secretText,
+  toByteString,
+} from '@conclave/base';
+import { nearest } from '@conclave/process';
+import { QUOTA_PREFIX_BYTES_MAX } from '@conclave/wire';
+import { Document, parseDocument } from 'yaml';
+import { describeFileError } from '../../shared/subcommand/errors.js';
+import {
+  ACCESS,
+  type ClusterState,
+  type Declaration,
+  PRIORITIES,
+  type Permission,
+  type Quota,
+  ROOT,
+  type User,
+  prefixOf,
+  prefixRange,
+} from './declaration.js';
+
+/** Each key costs a request, and `import` is meant for more. */
+export const KEYS_MAX = 10_000;
+/** bcrypt's limit. */
+const PASSWORD_BYTES_MAX = 72;
+
+/** Returns the declaration, or all errors in it. `readFile` resolves the paths of password files. */
+export function parseDeclaration(
+  bytes: Uint8Array,
+  readFile: (file: string) => Uint8Array,
+): Declaration | string[] {
+  const file = fileText(bytes);
+  if (!file.ok) return [file.reason];
+  const document = parseDocument(file.text, {
+    schema: 'failsafe',
+    customTags: ['binary'],
+  });
+  const problems = [...document.errors, ...document.warnings];
+  if (problems.length > 0) return problems.map(({ message }) => message.replace(/:?\n.*/s, ''));
+  const root: unknown = document.toJS({ mapAsMap: true });
+  if (!(root instanceof Map))
+    return ['the file must contain a mapping, such as "authentication: true"'];
+  const reader = new Reader(readFile);
+  const declaration = reader.declaration(root);
+  return reader.errors.length > 0 ? reader.errors : declaration;
+}
+
+/** Each method records an error under `at`, the path in the file, and returns a placeholder. */
+class Reader {
+  readonly errors: string[] = [];
+  readonly #readFile: (file: string) => Uint8Array;
+
+  constructor(readFile: (file: string) => Uint8Array) {
+    this.#readFile = readFile;
+  }
+
+  declaration(root: unknown): Declaration {
+    const all = this.#fields(root, '', ['authentication', 'roles', 'users', 'quotas', 'keys']);
+    const section = <T>(
+      name: keyof typeof all,
+      isName: boolean,
+      read: (value: unknown, at: string, key: string) => T,
+    ): Map<string, T> | undefined =>
+      all[name] === undefined
+        ? undefined
+        : new Map(
+            this.#entries(all[name], name).map(([given, value]) => {
+              const at = `${name}.${escapeText(String(given))}`;
+              const key = isName ? this.#text(given, at) : this.#bytes(given, at);
+              if (key === '') this.#fail(name, 'an entry has an empty name');
+              return [key, read(value, at, key)];
+            }),
+          );
+    const declaration = {
+      authentication:
+        all.authentication === undefined
+          ? undefined
+          : this.#oneOf(all.authentication, 'authentication', { true: 0, false: 0 }) === 'true',
+      roles: section('roles', true, (value, at) => this.#role(value, at)),
+      users: section('users', true, (value, at, name) => this.#user(value, at, name)),
+      quotas: section('quotas', false, (value, at, prefix) => this.#quota(value, at, prefix)),
+      keys: section('keys', false, (value, at) => this.#bytes(value, at)),
+    };
+    if ((declaration.keys?.size ?? 0) > KEYS_MAX)
+      this.#fail('keys', `at most ${KEYS_MAX} are allowed; use conclavectl import for more`);
+    return declaration;
+  }
+
+  #role(value: unknown, at: string): Permission[] {
+    const { permissions } = this.#fields(value, at, ['permissions']);
+    const all = this.#list(permissions, `${at}.permissions`).map((one, i) =>
+      this.#permission(one, `${at}.permissions[${i}]`),
+    );
+    const ranges = new Set(all.map(({ key, rangeEnd }) => JSON.stringify([key, rangeEnd])));
+    if (ranges.size < all.length) this.#fail(at, 'a range is listed twice; use access: readwrite');
+    return all;
+  }
+
+  #permission(value: unknown, at: string): Permission {
+    const { prefix, key, rangeEnd, access } = this.#fields(value, at, [
+      'prefix',
+      'key',
+      'rangeEnd',
+      'access',
+    ]);
+    const type = { access: this.#oneOf(access, `${at}.access`, ACCESS) };
+    if (prefix !== undefined && (key ?? rangeEnd) === undefined)
+      return { ...prefixRange(this.#bytes(prefix, `${at}.prefix`)), ...type };
+    const range = {
+      key: this.#bytes(key ?? '', `${at}.key`),
+      rangeEnd: this.#bytes(rangeEnd ?? '', `${at}.rangeEnd`),
+    };
+    if (prefix !== undefined || range.key === '')
+      this.#fail(at, 'set either prefix, or key and optionally rangeEnd');
+    else if (range.rangeEnd > '\0' && range.rangeEnd <= range.key)
+      this.#fail(at, 'rangeEnd must be greater than key');
+    return { ...range, ...type };
+  }
+
+  #user(value: unknown, at: string, name: string): User {
+    const { roles, passwordFile } = this.#fields(value, at, ['roles', 'passwordFile']);
+    const listed = this.#list(roles, `${at}.roles`).map((role) => this.#text(role, `${at}.roles`));
+    const password =
+      passwordFile === undefined ? undefined : this.#password(passwordFile, `${at}.passwordFile`);
+    return { roles: [...new Set(name === ROOT ? [ROOT, ...listed] : listed)], password };
+  }
+
+  #password(value: unknown, at: string): string {
+    const file = this.#text(value, at);
+    try {
+      const secret = secretText(this.#readFile(file));
+      if (!secret.ok) return this.#fail(at, secret.reason);
+      const { length } = encodeUtf8(secret.text);
+      if (length > 0 && length <= PASSWORD_BYTES_MAX) return secret.text;
+      return this.#fail(
+        at,
+        `the password in ${file} must have 1 to ${PASSWORD_BYTES_MAX} bytes, got ${length}`,
+      );
+    } catch (error) {
+      return this.#fail(at, describeFileError(error));
+    }
+  }
+
+  #quota(value: unknown, at: string, prefix: ByteString): Quota {
+    const { priority, ...limits } = this.#fields(value, at, [
+      'bytes',
+      'keys',
+      'writesPerSecond',
+      'priority',
+    ]);
+    if (prefix.length > QUOTA_PREFIX_BYTES_MAX)
+      this.#fail(at, `the prefix must have at most ${QUOTA_PREFIX_BYTES_MAX} bytes`);
+    const numbers = Object.entries(limits).map(([name, given]): [string, number] => {
+      const text = this.#text(given, `${at}.${name}`);
+      const limit =
+        name === 'bytes' ? parseBytes(text) : /^\d{1,15}$/.test(text) ? Number(text) : 0;
+      const expected = name === 'bytes' ? 'a size such as 512MiB' : 'a positive integer';
+      if (!limit) this.#fail(`${at}.${name}`, `must be ${expected}, got "${escapeText(text)}"`);
+      return [name, limit ?? 0];
+    });
+    return {
+      ...Object.fromEntries(numbers),
+      ...(priority !== undefined && {
+        priority: this.#oneOf(priority, `${at}.priority`, PRIORITIES),
+      }),
+    };
+  }
+
+  #fields<Name extends string>(
+    value: unknown,
+    at: string,
+    names: readonly Name[],
+  ): Partial<Record<Name, unknown>> {
+    const known = this.#entries(value, at).filter(([given]) => {
+      if (names.includes(given as Name)) return true;
+      const meant = nearest(String(given), names);
+      const advice =
+        meant === null ? `the fields are ${names.join(', ')}` : `did you mean ${meant}?`;
+      this.#fail(at, `unknown field "${escapeText(String(given))}"; ${advice}`);
+      return false;
+    });
+    return Object.fromEntries(known) as Partial<Record<Name, unknown>>;
+  }
+
+  #entries(value: unknown, at: string): [unknown, unknown][] {
+    if (value instanceof Map) return [...value];
+    if (!isBlank(value)) this.#fail(at, 'must be a mapping');
+    return [];
+  }
+
+  #list(value: unknown, at: string): unknown[] {
+    if (Array.isArray(value)) return value;
+    if (!isBlank(value)) this.#fail(at, 'must be a list');
+    return [];
+  }
+
+  #oneOf<Name extends string>(
+    value: unknown,
+    at: string,
+    choices: Readonly<Record<Name, number>>,
+  ): Name {
+    const names = Object.keys(choices);
+    if (!names.includes(value as string))
+      this.#fail(at, `must be one of ${names.join(', ')}, got ${JSON.stringify(value ?? '')}`);
+    return value as Name;
+  }
+
+  #text(value: unknown, at: string): string {
+    if (typeof value === 'string' || value === null) return value ?? '';
+    return this.#fail(at, 'must be text; put quotes around it');
+  }
+
+  #bytes(value: unknown, at: string): ByteString {
+    return toByteString(value instanceof Uint8Array ? value : encodeUtf8(this.#text(value, at)));
+  }
+
+  #fail(at: string, problem: string): string {
+    this.errors.push(at === '' ? problem : `${at}: ${problem}`);
+    return '?';
+  }
+}
+
+function isBlank(value: unknown): boolean {
+  return (value ?? '') === '' || value === 'null';
+}
+
+/** `apply` reads the result as the same state. */
+export function formatDeclaration({
+  authentication,
+  roles,
+  users,
+  quotas,
+  keys,
+}: ClusterState): string {
+  const scalar = (text: ByteString): string | Buffer => {
+    const bytes = Buffer.from(fromByteString(text));
+    return isUtf8(bytes) ? bytes.toString() : bytes;
+  };
+  const permission = (one: Permission): object => {
+    const { key, rangeEnd, access } = one;
+    const prefix = prefixOf(one);
+    if (prefix !== null) return { prefix: scalar(prefix), access };
+    return { key: scalar(key), ...(rangeEnd !== '' && { rangeEnd: scalar(rangeEnd) }), access };
+  };
+  const content = {
+    authentication,
+    roles: new Map([...roles].map(([name, all]) => [name, { permissions: all.map(permission) }])),
+    users: new Map([...users].map(([name, user]) => [name, { roles: user.roles }])),
+    quotas: new Map([...quotas].map(([prefix, quota]) => [scalar(prefix), quota])),
+    keys: new Map([...keys].map(([key, value]) => [scalar(key), scalar(value)])),
+  };
+  const document = new Document(content, { customTags: ['binary'], aliasDuplicateObjects: false });
+  document.commentBefore =
+    ' Passwords cannot be exported. Add passwordFile to each user who logs in with one.';
+  return document.toString({ lineWidth: 0 });
+}

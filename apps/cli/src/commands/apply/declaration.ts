@@ -1,0 +1,68 @@
+/** What a file of `apply` declares, and what a cluster has. Keys and prefixes are byte strings. */
+import { type ByteString, fromByteString, prefixRangeEnd, toByteString } from '@conclave/base';
+import { PermissionType, QuotaPriority } from '@conclave/wire';
+
+export const ROOT = 'root';
+
+export const ACCESS = {
+  read: PermissionType.READ,
+  write: PermissionType.WRITE,
+  readwrite: PermissionType.READWRITE,
+} as const;
+
+export const PRIORITIES = {
+  high: QuotaPriority.HIGH,
+  normal: QuotaPriority.NORMAL,
+  low: QuotaPriority.LOW,
+} as const;
+
+export interface Permission {
+  readonly key: ByteString;
+  /** Empty for a single key. */
+  readonly rangeEnd: ByteString;
+  readonly access: keyof typeof ACCESS;
+}
+
+export interface User {
+  readonly roles: readonly string[];
+  /** Absent if the file does not set it. A cluster never reveals it. */
+  readonly password?: string | undefined;
+}
+
+/** A limit that is not set is absent. */
+export interface Quota {
+  readonly bytes?: number;
+  readonly keys?: number;
+  readonly writesPerSecond?: number;
+  readonly priority?: keyof typeof PRIORITIES;
+}
+
+/** A section that the file omits is undefined, and is never pruned. */
+export interface Declaration {
+  readonly authentication?: boolean | undefined;
+  readonly roles?: ReadonlyMap<string, readonly Permission[]> | undefined;
+  readonly users?: ReadonlyMap<string, User> | undefined;
+  readonly quotas?: ReadonlyMap<ByteString, Quota> | undefined;
+  readonly keys?: ReadonlyMap<ByteString, ByteString> | undefined;
+}
+
+export type ClusterState = { readonly [K in keyof Declaration]-?: NonNullable<Declaration[K]> };
+
+/** The empty prefix stands for all keys. */
+export function prefixRange(prefix: ByteString): Pick<Permission, 'key' | 'rangeEnd'> {
+  if (prefix === '') return { key: '\0', rangeEnd: '\0' };
+  return { key: prefix, rangeEnd: toByteString(prefixRangeEnd(fromByteString(prefix))) };
+}
+
+/** Returns the prefix that a range stands for, or null. */
+export function prefixOf({ key, rangeEnd }: Permission): ByteString | null {
+  if (key === '\0' && rangeEnd === '\0') return '';
+  return key !== '' && prefixRange(key).rangeEnd === rangeEnd ? key : null;
+}
+
+export function nameOf<T extends Readonly<Record<string, number>>>(
+  names: T,
+  value: number,
+): (keyof T & string) | undefined {
+  return Object.keys(names).find((name) => names[name] === value);
+}

@@ -1,0 +1,13 @@
+/** The flags of `apply`. */
+import { flagsOf } from '../../shared/flags/flag-table.js';
+
+export const APPLY = flagsOf([
+  ['dry-run', '', '', 'print the changes without applying them'],
+  ['prune', '', '', 'also delete the users, roles, permissions and limits that the file omits'],
+]);
+
+declare module '../../shared/flags/flag-table.js' {
+  interface FlagTables {
+    apply: typeof APPLY;
+  }
+}
