@@ -10,6 +10,7 @@ export const IMPORT_SERVICE: ApiAttachment = {
 };
 
 function importStep(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+  ImportService.step.request.decode(body);
   if (api.checkQuota(call, body.length)) api.write(call, RequestField.IMPORT, body);
 }
 

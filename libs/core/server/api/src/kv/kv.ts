@@ -166,8 +166,9 @@ export function compact(api: ApiContext, call: UnaryCall, body: Uint8Array): voi
   const revision = store.gaps.atOrBefore(request.revision);
   const entry =
     revision === request.revision ? body : CompactionRequest.encode({ ...request, revision });
-  api.write(call, RequestField.COMPACTION, entry, (result) => {
-    if (!request.physical) return api.reply(call, result);
-    store.whenCompacted(revision, () => api.reply(call, result));
+  api.write(call, RequestField.COMPACTION, entry, (result, appliedAt) => {
+    const reply = (): void => call.reply(api.encodeResponse(appliedAt, result));
+    if (request.physical) store.whenCompacted(revision, reply);
+    else reply();
   });
 }

@@ -11,6 +11,7 @@ import {
   type ResponseHeader,
   LeaseGrantRequest,
   LeaseLeasesResponse,
+  LeaseRevokeRequest,
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
   RequestField,
@@ -39,7 +40,7 @@ export function leaseGrant(api: ApiContext, call: UnaryCall, body: Uint8Array): 
   // An excessive TTL is rejected when the entry is applied, so that the order of errors is etcd's.
   const bounded = Math.min(TTL, MAX_TTL_SECONDS + 1);
   const encoded = LeaseGrantRequest.encode({ ID, TTL: bounded });
-  api.write(call, RequestField.LEASE_GRANT, encoded, (response) => api.reply(call, response));
+  api.write(call, RequestField.LEASE_GRANT, encoded);
 }
 
 /**
@@ -55,7 +56,8 @@ export function newLeaseId(api: ApiContext): bigint {
 }
 
 export function leaseRevoke(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
-  api.write(call, RequestField.LEASE_REVOKE, body, (response) => api.reply(call, response));
+  LeaseRevokeRequest.decode(body);
+  api.write(call, RequestField.LEASE_REVOKE, body);
 }
 
 /** Served by the leader, because only the leader knows the deadlines. */

@@ -1,6 +1,7 @@
 /** The unary methods of the Maintenance service. */
 import { EMPTY_BYTES, type MetricName } from '@conclave/base';
 import {
+  AlarmRequest,
   AlarmType,
   DefragmentRequest,
   DowngradeAction,
@@ -64,7 +65,8 @@ function alarmText({ memberId, alarm }: Alarm): string {
 
 /** All three actions, including GET, go through the log. */
 export function alarm(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
-  api.write(call, RequestField.ALARM, body, (response) => api.reply(call, response));
+  AlarmRequest.decode(body);
+  api.write(call, RequestField.ALARM, body);
 }
 
 export function hashKV(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
