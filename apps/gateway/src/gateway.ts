@@ -12,7 +12,7 @@ import { GatewayCore, gatewayOptions } from '@conclave/router';
 import { MemberFinder } from '@conclave/discovery';
 import { ClientEndpoints } from '@conclave/client-endpoints';
 import { Feed } from '@conclave/feed';
-import { type Beat, DEFAULT_LINK_OPTIONS, startBeat } from '@conclave/peer-links';
+import { type Beat, DEFAULT_LINK_OPTIONS, startBeat, whenDrained } from '@conclave/peer-links';
 import { v2Endpoint } from '@conclave/v2-http';
 import { gatewayDial } from './gateway-dial.js';
 import {
@@ -29,6 +29,8 @@ import { type GatewayConfig, tokenClients } from './config.js';
 
 /** Shutdown waits at most this long for the write sessions to be closed. */
 const CLOSE_SESSIONS_MS = 500;
+/** The time to remove the keys of the `Lock` and `Campaign` calls that the shutdown has ended. */
+const LEAVE_QUEUES_MS = 2_000;
 
 /** IDs use the system's entropy for all 64 bits. Jitter needs only a seeded generator. */
 function createRandom(): { uint64(): bigint; fraction(): number } {
@@ -171,6 +173,8 @@ export class Gateway {
   async stop(): Promise<void> {
     await this.#feed?.stop();
     await new Promise<void>((done) => this.#endpoints.shutdown(this.#config.shutdownGraceMs, done));
+    const hasLeft = (): boolean => this.#core.router.pendingLockWrites === 0;
+    await new Promise<void>((done) => whenDrained(hasLeft, LEAVE_QUEUES_MS, done));
     this.#view.stop();
     // The access log needs the links to look up users.
     await this.#accessLog?.close();

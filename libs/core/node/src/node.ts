@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Tracer, hexId, requestTimeoutMs } from '@conclave/base';
 import type { ClientEndpoints } from '@conclave/client-endpoints';
 import type { UnusableData } from '@conclave/member';
+import { whenDrained } from '@conclave/peer-links';
 import { CONCLAVE_VERSION, SYSTEM_CLOCK, logListening, notifyStatus } from '@conclave/process';
 import type { Cancel, Replica } from '@conclave/replica';
 import type { Telemetry } from '@conclave/telemetry';
@@ -37,6 +38,8 @@ const ROUND_TRIP_MS_MAX = 350;
  */
 const AFTER_TRANSFER_MS = 100;
 const DRAIN_MS = 1_000;
+/** The time to remove the keys of the `Lock` and `Campaign` calls that the shutdown has ended. */
+const LEAVE_QUEUES_MS = 1_000;
 /** How long shutdown waits for a snapshot read that is in progress. */
 const CLOSE_MS = 1_000;
 /** Delays the welcome text until a new member has logged its start-up lines. */
@@ -211,6 +214,8 @@ export class ConclaveNode {
       new Promise<void>((resolve) => this.#clients.shutdown(DRAIN_MS, resolve)),
       network.drain(DRAIN_MS),
     ]);
+    const hasLeft = (): boolean => member.api.context.queueKeys.pendingWrites === 0;
+    await new Promise<void>((resolve) => whenDrained(hasLeft, LEAVE_QUEUES_MS, resolve));
     await Promise.all(attachments.flatMap((one) => one.drained?.() ?? []));
     heartbeat.stop();
     this.#peers.stopListening();

@@ -104,6 +104,11 @@ export class Router implements CallHandler {
     return this.#openCalls;
   }
 
+  /** The writes and removals of lock keys that are in flight. */
+  get pendingLockWrites(): number {
+    return this.#lockQueues.keys.pendingWrites;
+  }
+
   /** True if a linked member has a leader. */
   get hasLeader(): boolean {
     return this.#context.members.hasHealthy();

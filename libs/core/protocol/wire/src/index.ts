@@ -131,6 +131,7 @@ export {
 export { QUOTA_PREFIX_BYTES_MAX, QuotaError } from './quota-constants.js';
 export { EtcdError } from './etcd-errors.js';
 export { type LockQueueSource, LockQueues } from './concurrency/lock-queues.js';
+export { QueueEntry, QueueKeys, type RunRemoval } from './concurrency/queue-keys.js';
 export {
   createdAt,
   deleteOp,

@@ -29,6 +29,7 @@ import {
   RequestField,
   describeRequest,
   LockQueues,
+  QueueKeys,
 } from '@conclave/wire';
 import { Access } from './auth/access.js';
 import { Durations } from './call/durations.js';
@@ -69,10 +70,12 @@ export class ApiContext implements CallRecorder {
   readonly access: Access;
   readonly quotas: QuotaAdmission;
   readonly tokenSync: TokenSync;
+  readonly writeIds: WriteIds;
   /** Attached by optional features. */
   readonly listeners: CallListener[] = [];
   readonly writes = new WriteBatcher(this);
   readonly lockQueues = new LockQueues(localQueueSource(this));
+  readonly queueKeys = new QueueKeys();
   /** The MemberRemove calls for this member. Some may have finished. */
   ownRemovals: UnaryCall[] = [];
   readonly writeScheduler: WriteScheduler;
@@ -81,14 +84,13 @@ export class ApiContext implements CallRecorder {
   /** When the most recent call finished. */
   #lastFinishMs = 0;
   readonly #headers: HeaderEncoder;
-  readonly #writeIds: WriteIds;
   #isRaisingAlarm = false;
 
   constructor(options: ApiOptions, ports: ApiPorts) {
     this.options = options;
     this.ports = ports;
     this.replica = ports.replica;
-    this.#writeIds = new WriteIds(ports.replica);
+    this.writeIds = new WriteIds(ports.replica);
     this.durations = new Durations(ports.probe);
     this.access = new Access(ports.replica, ports.auth);
     this.quotas = new QuotaAdmission(ports, this.access, this.quotaBytes);
@@ -185,7 +187,7 @@ export class ApiContext implements CallRecorder {
     // Applying the write without its session would lose the protection against duplicates.
     const isMalformed = session === null || (session !== 0n && call.writeSequence === null);
     if (isMalformed) return call.fail('bad-session');
-    if (call.scope.sessionStartMs !== 0 && !this.#writeIds.admit(call, field)) return;
+    if (call.scope.sessionStartMs !== 0 && !this.writeIds.admit(call, field)) return;
     call.field = field;
     call.body = body;
     call.written = written;
@@ -225,7 +227,7 @@ export class ApiContext implements CallRecorder {
     if (!result.ok) return call.fail(result.code);
     const applied = result.result;
     if (!applied.ok) {
-      if (applied.code === 'write-id-expired') return this.#writeIds.reject(call);
+      if (applied.code === 'write-id-expired') return this.writeIds.reject(call);
       if (applied.violation === undefined) return call.fail(applied.code);
       return this.quotas.rejections.full(call, applied.violation);
     }

@@ -61,6 +61,11 @@ export abstract class RetryingCall
   timerBucket = -1;
   /** Set before `start` if the write is in its client's session, and needs none of the gateway's. */
   clientSequence: WriteSequence | null = null;
+  /**
+   * If set, a write that may have been applied is repeated until its result is known, and this function is
+   * called each time the timeout expires.
+   */
+  onOverdue: (() => void) | null = null;
   protected readonly context: RouterContext;
   readonly #route: CallRoute;
   #rule: MethodRule;
@@ -88,6 +93,7 @@ export abstract class RetryingCall
   /** Null if the client set no deadline, in which case the member applies its own. */
   #clientDeadlineMs: number | null = null;
   #timeoutMs = 0;
+  #startMs = 0;
   /** The last error that caused a retry. The client receives it if the call times out. */
   #lastCode: StatusCode = Status.OK;
   #lastMessage = '';
@@ -126,10 +132,12 @@ export abstract class RetryingCall
     this.#rule = classify(method, this.#rule, request);
     this.#request = request;
     this.#floorAtStart = this.context.floor.revision;
-    if (method === '/etcdserverpb.Lease/LeaseGrant' && wantsLeaseId(request)) {
+    // A member recognizes a write with a client's ID by its checksum, so that request must not change.
+    const mayChange = this.clientSequence === null;
+    if (method === '/etcdserverpb.Lease/LeaseGrant' && mayChange && wantsLeaseId(request)) {
       this.#request = withLeaseId(request, this.#leaseId());
     }
-    const now = this.context.now();
+    const now = (this.#startMs = this.context.now());
     this.#clientDeadlineMs = timeoutMs === null ? null : now + timeoutMs - waitedMs;
     this.#timeoutMs = Math.min(timeoutMs ?? requestTimeoutMs, requestTimeoutMaxMs) - waitedMs;
     this.context.timers.set(this, now + this.#timeoutMs);
@@ -426,12 +434,36 @@ export abstract class RetryingCall
     // A stream may be idle and a Lock may block, so the member enforces their deadlines.
     const open = this.#rule.repeat === 'unsent' || this.#rule.shape !== 'unary';
     if (this.#phase === 'running' && open) return;
+    if (this.#isStillSending) {
+      return this.context.timers.set(this, this.context.now() + this.#timeoutMs);
+    }
+    if (this.onOverdue !== null && (this.#phase === 'running' || this.#outcomeUnknown)) {
+      this.context.timers.set(this, this.context.now() + this.#timeoutMs);
+      return this.onOverdue();
+    }
     this.#detach(true);
     if (this.#lastCode !== Status.OK && this.#lastMessage !== '') {
       this.#finishWithMemberStatus(this.#lastCode, this.#lastMessage);
     } else if (this.context.members.linkCount === 0) {
       this.finish(Status.UNAVAILABLE, EtcdError.TIMEOUT_CONNECTION_LOST);
     } else this.finish(Status.UNAVAILABLE, EtcdError.TIMEOUT);
+  }
+
+  /**
+   * Whether a call without a deadline may be waiting for a slow uplink: its member keeps reporting, but
+   * receives pings late.
+   */
+  get #isStillSending(): boolean {
+    if (this.#phase !== 'running' || this.#clientDeadlineMs !== null) return false;
+    const { entry } = this.#attempt as Attempt;
+    const { options, members } = this.context;
+    const now = this.context.now();
+    const isBacklogged = (entry.channel.sendDelayMs ?? 0) > options.silentMs;
+    return (
+      isBacklogged &&
+      members.isHealthy(entry, now) &&
+      now - this.#startMs < options.requestTimeoutMaxMs
+    );
   }
 
   /** Leaves the current attempt, which stays known as the member to avoid. */

@@ -14,7 +14,10 @@ import type { CallRejection, RouterContext } from '../context.js';
 /** The client on whose behalf calls are made. */
 export type CallOrigin = Pick<CallRoute, 'metadata' | 'address' | 'trace' | 'requiresLeader'>;
 
-/** Uses the retries and the default timeout of a client's call. Returns null if it is rejected. */
+/**
+ * Uses the retries and the default timeout of a client's call. Returns null if it is rejected. For
+ * `onOverdue`, see `RetryingCall`.
+ */
 export function callInternally<Request, Response>(
   context: RouterContext,
   origin: CallOrigin,
@@ -22,6 +25,7 @@ export function callInternally<Request, Response>(
   request: Request,
   done: (response: Response) => void,
   failed: (failure: CallRejection) => void,
+  onOverdue: (() => void) | null = null,
 ): { cancel(): void } | null {
   const rejection = context.admit(origin.requiresLeader === true);
   if (rejection !== null) {
@@ -40,6 +44,7 @@ export function callInternally<Request, Response>(
   const route = { ...origin, method: method.path, rule: methodRule(method.path) as MethodRule };
   const bytes = method.request.encode(request);
   const call = new RoutedUnaryCall(context, route, responder, 0, bytes.length);
+  call.onOverdue = onOverdue;
   call.start(bytes, null);
   return call;
 }

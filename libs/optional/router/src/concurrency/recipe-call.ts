@@ -1,12 +1,9 @@
 /**
  * Runs the writes of the Lock and Election services in the gateway, as KV calls and a watch. Each of
  * those survives the loss of a member, and no member removes a waiter's key.
- *
- * If the client cancels, the gateway removes the key. That write can be delayed by a failure, while the
- * client repeats its call with the same lease on another gateway and acquires the lock. So a call that
- * finds its key claims it by writing it again, and the removal requires that the key is unchanged.
  */
 import {
+  AS_ROOT,
   type ByteString,
   type StatusCode,
   Status,
@@ -17,7 +14,6 @@ import {
   type Timer,
 } from '@conclave/base';
 import {
-  CompareTarget,
   DecodeError,
   DeleteRangeRequest,
   ElectionService,
@@ -26,21 +22,19 @@ import {
   LeaseService,
   LockService,
   type MethodDescriptor,
-  PutRequest,
+  QueueEntry,
+  type QueueKeys,
   type RangeRequest,
   type RangeResponse,
   type Recipe,
   type RecipeCall,
   type RecipeStep,
   Recipes,
-  type RequestOp,
   ResponseHeader,
-  TxnRequest,
+  type TxnRequest,
   type TxnResponse,
   UnlockResponse,
   copyOf,
-  createdAt,
-  deleteOp,
 } from '@conclave/wire';
 import { NEUTRAL_NAMES, selectMetadata } from '../calls/metadata.js';
 import type { CallRoute } from '../calls/retrying-call.js';
@@ -80,17 +74,17 @@ export function recipeHandler(
 class RoutedRecipeCall implements RecipeCall, UnaryServerCall, Timer {
   readonly callId: number;
   readonly requestBytes: number;
+  readonly queueKeys: QueueKeys;
   isFinished = false;
   /** This object is the timer for the client's deadline. */
   timerBucket = -1;
   readonly #context: RouterContext;
   readonly #queues: RoutedQueues;
-  readonly #origin: CallOrigin;
+  #origin: CallOrigin;
   readonly #responder: UnaryResponder;
   /** The header of the latest response from a member. */
   #header = ResponseHeader.create();
-  /** The caller's key in the queue, and the revision at which this call last wrote it. */
-  #entry: { readonly key: Uint8Array; revision: number } | null = null;
+  #entry: QueueEntry | null = null;
   /** The latest operation, unless it must complete even if the client cancels. */
   #operation: { cancel(): void } | null = null;
   #stopWaiting: (() => void) | null = null;
@@ -105,6 +99,7 @@ class RoutedRecipeCall implements RecipeCall, UnaryServerCall, Timer {
   ) {
     this.#context = context;
     this.#queues = queues;
+    this.queueKeys = queues.keys;
     this.#origin = origin;
     this.#responder = responder;
     this.callId = callId;
@@ -131,25 +126,25 @@ class RoutedRecipeCall implements RecipeCall, UnaryServerCall, Timer {
   }
 
   txn(request: TxnRequest, next: RecipeStep<TxnResponse>): void {
-    this.#call(KvService.txn, request, (response, revision) => {
-      // After `enqueue`, a recipe writes only its own key.
-      if (this.#entry !== null && response.succeeded) this.#entry.revision = revision;
-      next(response, revision);
-    });
+    this.#call(KvService.txn, request, next);
   }
 
   enqueue(key: Uint8Array, request: TxnRequest, next: RecipeStep<TxnResponse>): void {
-    const requestPut = PutRequest.create({ key, ignoreValue: true, ignoreLease: true });
-    const claim: RequestOp = { request: { $case: 'requestPut', requestPut } };
-    const written = (response: TxnResponse, revision: number): void => {
-      this.#entry = { key, revision };
-      next(response, revision);
+    this.#entry ??= new QueueEntry(this.queueKeys, key, (removal, done) =>
+      this.#remove(removal, { ...this.#origin, trace: undefined, requiresLeader: false }, done),
+    );
+    const written = this.#entry.beginWrite();
+    const done = (response: TxnResponse): void => {
+      written(response.succeeded ? (response.header?.revision ?? 0) : 0);
+      this.#continue(response, next);
     };
-    const late = ({ succeeded, header }: TxnResponse): void => {
-      // If the key existed, a later call of the same client may have created it.
-      if (succeeded) this.#leaveQueue(key, header?.revision ?? 0);
+    const failed = (failure: CallRejection): void => {
+      written(0);
+      this.#failed(failure);
     };
-    this.#call(KvService.txn, { ...request, failure: [...request.failure, claim] }, written, late);
+    const overdue = (): void => this.#end(Status.UNAVAILABLE, EtcdError.TIMEOUT);
+    this.#operation = null;
+    callInternally(this.#context, this.#origin, KvService.txn, request, done, failed, overdue);
   }
 
   deleteKey(key: Uint8Array, next: (revision: number) => void): void {
@@ -163,8 +158,10 @@ class RoutedRecipeCall implements RecipeCall, UnaryServerCall, Timer {
 
   waitDeletes(prefix: ByteString, own: number, next: () => void): void {
     const stop = this.#queues.wait(this.#origin, prefix, own, (failure) => {
-      if (failure === null) next();
-      else this.#failed(failure);
+      if (failure !== null) return this.#failed(failure);
+      // The watch has enforced the user's permission until now, but the token may have expired.
+      this.#origin = { ...this.#origin, metadata: AS_ROOT };
+      next();
     });
     if (this.isFinished) stop();
     else this.#stopWaiting = stop;
@@ -184,7 +181,7 @@ class RoutedRecipeCall implements RecipeCall, UnaryServerCall, Timer {
   cancel(): void {
     if (!this.#close()) return;
     this.#operation?.cancel();
-    if (this.#entry !== null) this.#leaveQueue(this.#entry.key, this.#entry.revision);
+    this.#entry?.abandon();
   }
 
   timerFired(): void {
@@ -192,40 +189,46 @@ class RoutedRecipeCall implements RecipeCall, UnaryServerCall, Timer {
     this.#responder.onError(this, Status.DEADLINE_EXCEEDED, 'context deadline exceeded');
   }
 
-  #leaveQueue(key: Uint8Array, modRevision: number): void {
-    const targetUnion = { $case: 'modRevision', modRevision } as const;
-    const compare = [{ ...createdAt(key, 0), target: CompareTarget.MOD, targetUnion }];
-    const request = TxnRequest.create({ compare, success: [deleteOp(key)] });
-    const origin = { ...this.#origin, trace: undefined, requiresLeader: false };
-    const ignore = (): void => {};
-    callInternally(this.#context, origin, KvService.txn, request, ignore, ignore);
+  /** Continues as root if the caller's token has expired, or its permission was revoked. */
+  #remove(request: TxnRequest, origin: CallOrigin, done: () => void): void {
+    const context = this.#context;
+    callInternally(context, origin, KvService.txn, request, done, (failure) => {
+      if (isTransient(failure)) {
+        const again = { timerBucket: -1, timerFired: () => this.#remove(request, origin, done) };
+        context.timers.set(again, context.now() + context.options.retryDelayMaxMs);
+      } else if (origin.metadata === AS_ROOT) done();
+      else this.#remove(request, { ...origin, metadata: AS_ROOT }, done);
+    });
   }
 
-  /** With `late`, the operation continues if the client cancels, and `late` receives its response. */
   #call<Request, Response extends { header: ResponseHeader | null }>(
     method: MethodDescriptor<Request, Response>,
     request: Request,
     next: RecipeStep<Response>,
-    late?: (response: Response) => void,
   ): void {
-    const done = (response: Response): void => {
-      if (this.isFinished) return late?.(response);
-      this.#header = response.header ?? this.#header;
-      next(response, this.#header.revision);
-    };
+    const done = (response: Response): void => this.#continue(response, next);
     const failed = (failure: CallRejection): void => this.#failed(failure);
-    const operation = callInternally(this.#context, this.#origin, method, request, done, failed);
-    this.#operation = late === undefined ? operation : null;
+    this.#operation = callInternally(this.#context, this.#origin, method, request, done, failed);
+  }
+
+  #continue<Response extends { header: ResponseHeader | null }>(
+    response: Response,
+    next: RecipeStep<Response>,
+  ): void {
+    if (this.isFinished) return;
+    this.#header = response.header ?? this.#header;
+    next(response, this.#header.revision);
   }
 
   /** As on a member, an error of etcd's becomes UNKNOWN. Overload and unavailability retain their status. */
-  #failed({ code, text }: CallRejection): void {
-    const isOverload = code === Status.RESOURCE_EXHAUSTED && text !== EtcdError.NO_SPACE;
-    this.#end(isOverload || code === Status.UNAVAILABLE ? code : Status.UNKNOWN, text);
+  #failed(failure: CallRejection): void {
+    this.#end(isTransient(failure) ? failure.code : Status.UNKNOWN, failure.text);
   }
 
   #end(code: StatusCode, text: string): void {
-    if (this.#close()) this.#responder.onError(this, code, text);
+    if (!this.#close()) return;
+    this.#entry?.abandon();
+    this.#responder.onError(this, code, text);
   }
 
   /** Returns false if the call had already finished. */
@@ -237,4 +240,9 @@ class RoutedRecipeCall implements RecipeCall, UnaryServerCall, Timer {
     this.#context.closed();
     return true;
   }
+}
+
+function isTransient({ code, text }: CallRejection): boolean {
+  const isOverload = code === Status.RESOURCE_EXHAUSTED && text !== EtcdError.NO_SPACE;
+  return isOverload || code === Status.UNAVAILABLE;
 }

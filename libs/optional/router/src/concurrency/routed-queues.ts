@@ -7,6 +7,7 @@ import {
   KvService,
   type LockQueueSource,
   LockQueues,
+  QueueKeys,
   type RangeRequest,
   type RangeResponse,
   WatchCreateRequest,
@@ -23,6 +24,7 @@ import { type CallOrigin, callInternally } from './internal-call.js';
 const REASON_PREFIX = /^rpc error: code = \w+ desc = /;
 
 export class RoutedQueues {
+  readonly keys = new QueueKeys();
   readonly #context: RouterContext;
   /** An entry exists while it has waiters. */
   readonly #byCredentials = new Map<

@@ -49,6 +49,16 @@ export function createdAt(key: Uint8Array, createRevision: number): Compare {
   });
 }
 
+export function modifiedAt(key: Uint8Array, modRevision: number): Compare {
+  const targetUnion = { $case: 'modRevision', modRevision } as const;
+  return Compare.create({
+    result: CompareResult.EQUAL,
+    target: CompareTarget.MOD,
+    key,
+    targetUnion,
+  });
+}
+
 export function putOp(key: Uint8Array, value: Uint8Array, lease: bigint): RequestOp {
   const requestPut = PutRequest.create({ key, value, lease });
   return { request: { $case: 'requestPut', requestPut } };

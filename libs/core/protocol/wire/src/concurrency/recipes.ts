@@ -10,21 +10,26 @@ import { EtcdError } from '../etcd-errors.js';
 import {
   CampaignRequest,
   CampaignResponse,
+  type KeyValue,
   type LeaderKey,
   LockRequest,
   LockResponse,
   ProclaimRequest,
+  PutRequest,
   RangeRequest,
   type RangeResponse,
+  type RequestOp,
   ResignRequest,
   TxnRequest,
   type TxnResponse,
   UnlockRequest,
 } from '../generated/index.js';
+import type { QueueKeys } from './queue-keys.js';
 import {
   createdAt,
   deleteOp,
   keyOfLease,
+  modifiedAt,
   prefixOf,
   prefixRange,
   putOp,
@@ -43,14 +48,16 @@ export type RecipeStep<Response> = (response: Response, revision: number) => voi
  * status codes. So every failure that etcd has is UNKNOWN with the original text.
  */
 export interface RecipeCall {
+  readonly queueKeys: QueueKeys;
   grant(ttlSeconds: number, next: (lease: bigint) => void): void;
   txn(request: TxnRequest, next: RecipeStep<TxnResponse>): void;
-  /** Runs a transaction that succeeds if it creates `key`. Cancelling the call removes the key. */
+  /** Runs a transaction that succeeds if it writes `key`. If the call then fails, the key is removed. */
   enqueue(key: Uint8Array, request: TxnRequest, next: RecipeStep<TxnResponse>): void;
   deleteKey(key: Uint8Array, next: (revision: number) => void): void;
   /** Performs a linearizable read. */
   range(request: RangeRequest, next: RecipeStep<RangeResponse>): void;
-  /** Waits until no key under `prefix` is older than the caller's, which was created at `own`. */
+  /** Waits until no key under `prefix` is older than the caller's, which was created at `own`. After that,
+   * the call no longer depends on the caller's token, which may have expired. */
   waitDeletes(prefix: ByteString, own: number, next: () => void): void;
   /** `body` is the response without its header. */
   reply(revision: number, body: Uint8Array): void;
@@ -69,10 +76,82 @@ function withSession(call: RecipeCall, lease: bigint, next: (lease: bigint) => v
   else next(lease);
 }
 
-function awaitTurn(call: RecipeCall, prefix: ByteString, own: number, next: () => void): void {
+/** Calls with the same lease compete for one key, and one of them succeeds in each round. */
+const CLAIMS_MAX = 1_000;
+
+/** How a call enters a queue. */
+interface Entrance {
+  readonly key: Uint8Array;
+  /** The operations that create the key. */
+  readonly create: RequestOp[];
+  /** The write with which the call takes over an existing key. */
+  readonly claim: RequestOp;
+}
+
+/** The caller's key in a queue. */
+interface Position {
+  readonly createRevision: number;
+  readonly modRevision: number;
+  /** The key as it was, if the call has not written it because an earlier one holds the lock with it. */
+  readonly held: KeyValue | null;
+  /** The response to `Entrance.create`. */
+  readonly response: TxnResponse;
+  readonly revision: number;
+}
+
+/**
+ * Creates the key or takes it over, which disables the pending removal of an earlier call. The claim
+ * requires the version that was read. Otherwise it could arrive after the client has repeated its call
+ * and acquired the lock, and this call would then remove that key.
+ */
+function enter(
+  call: RecipeCall,
+  entrance: Entrance,
+  next: (at: Position) => void,
+  round = 1,
+): void {
+  const { key, create, claim } = entrance;
+  const failure = [rangeOp(RangeRequest.create({ key }))];
+  const request = TxnRequest.create({ compare: [createdAt(key, 0)], success: create, failure });
+  call.enqueue(key, request, (response, revision) => {
+    const created = {
+      createRevision: revision,
+      modRevision: revision,
+      held: null,
+      response,
+      revision,
+    };
+    if (response.succeeded) return next(created);
+    const present = rangeOf(response, 0).kvs[0];
+    if (present === undefined) return call.fail(EtcdError.SESSION_EXPIRED);
+    const { createRevision, modRevision } = present;
+    const found = { ...created, createRevision, modRevision };
+    if (call.queueKeys.wasGranted(modRevision)) return next({ ...found, held: present });
+    const compare = [modifiedAt(key, modRevision)];
+    call.enqueue(key, TxnRequest.create({ compare, success: [claim] }), (claimed, at) => {
+      if (claimed.succeeded) next({ ...found, modRevision: at, revision: at });
+      else if (round < CLAIMS_MAX) enter(call, entrance, next, round + 1);
+      else call.fail(EtcdError.TOO_MANY_REQUESTS);
+    });
+  });
+}
+
+/** Calls `next` with the current revision once the key is first, and fails with `lost` if it is gone. */
+function awaitTurn(
+  call: RecipeCall,
+  { prefix, key, lost }: { prefix: ByteString; key: Uint8Array; lost: string },
+  own: number,
+  next: (revision: number) => void,
+): void {
   call.waitDeletes(prefix, own, () => {
     // The read fails if the caller has lost its permission, or the member its quorum.
-    call.range(RangeRequest.create({ ...prefixRange(prefix), countOnly: true }), next);
+    call.range(RangeRequest.create({ ...prefixRange(prefix), countOnly: true }), () => {
+      call.range(RangeRequest.create({ key }), ({ kvs }, current) => {
+        // A key that was created again is at the end of the queue.
+        if (kvs[0]?.createRevision === own) next(current);
+        else call.fail(lost);
+      });
+    });
   });
 }
 
@@ -81,33 +160,25 @@ function lock(call: RecipeCall, body: Uint8Array): void {
   const prefix = prefixOf(name);
   withSession(call, lease, (session) => {
     const key = keyOfLease(prefix, session);
-    const acquired = LockResponse.encode({ header: null, key });
     // A compare stops at the first key, whereas a range would count the whole queue.
     const ifEmpty = TxnRequest.create({
       compare: [{ ...createdAt(key, 0), ...prefixRange(prefix) }],
     });
-    const acquire = TxnRequest.create({
-      compare: [createdAt(key, 0)],
-      success: [
-        { request: { $case: 'requestTxn', requestTxn: ifEmpty } },
-        putOp(key, EMPTY_BYTES, session),
-      ],
-      failure: [rangeOp(RangeRequest.create({ key }))],
-    });
-    call.enqueue(key, acquire, (response, revision) => {
-      const own = response.succeeded ? revision : rangeOf(response, 0).kvs[0]?.createRevision;
-      if (own === undefined) return call.fail(EtcdError.SESSION_EXPIRED);
+    const create: RequestOp[] = [
+      { request: { $case: 'requestTxn', requestTxn: ifEmpty } },
+      putOp(key, EMPTY_BYTES, session),
+    ];
+    const requestPut = PutRequest.create({ key, ignoreValue: true, ignoreLease: true });
+    const claim: RequestOp = { request: { $case: 'requestPut', requestPut } };
+    enter(call, { key, create, claim }, ({ createRevision, modRevision, response, revision }) => {
+      const acquired = (current: number): void => {
+        call.queueKeys.granted(modRevision);
+        call.reply(current, LockResponse.encode({ header: null, key }));
+      };
       const first = response.responses[0]?.response;
-      const wasEmpty = first?.$case === 'responseTxn' && first.responseTxn.succeeded;
-      if (wasEmpty) return call.reply(revision, acquired);
-      awaitTurn(call, prefix, own, () => {
-        // The caller holds the lock if its own key still exists. A key that was created again is at
-        // the end of the queue.
-        call.range(RangeRequest.create({ key }), ({ kvs }, current) => {
-          if (kvs[0]?.createRevision === own) call.reply(current, acquired);
-          else call.fail(EtcdError.SESSION_EXPIRED);
-        });
-      });
+      if (first?.$case === 'responseTxn' && first.responseTxn.succeeded) acquired(revision);
+      else
+        awaitTurn(call, { prefix, key, lost: EtcdError.SESSION_EXPIRED }, createRevision, acquired);
     });
   });
 }
@@ -123,23 +194,22 @@ function campaign(call: RecipeCall, body: Uint8Array): void {
   const prefix = prefixOf(name);
   withSession(call, lease, (session) => {
     const key = keyOfLease(prefix, session);
-    const enter = TxnRequest.create({
-      compare: [createdAt(key, 0)],
-      success: [putOp(key, value, session)],
-      failure: [rangeOp(RangeRequest.create({ key }))],
-    });
-    call.enqueue(key, enter, (response, revision) => {
-      const present = rangeOf(response, 0).kvs[0];
-      const rev = response.succeeded ? revision : present?.createRevision;
-      if (rev === undefined) return call.fail(EtcdError.ELECTION_NOT_LEADER);
-      const leader: LeaderKey = { name, key, rev, lease: session };
-      const wait = (): void => {
-        awaitTurn(call, prefix, rev, () => {
-          call.reply(revision, CampaignResponse.encode({ header: null, leader }));
-        });
+    const claim = putOp(key, value, session);
+    enter(call, { key, create: [claim], claim }, ({ createRevision, held, ...at }) => {
+      const leader: LeaderKey = { name, key, rev: createRevision, lease: session };
+      const wait = (modRevision: number): void => {
+        awaitTurn(
+          call,
+          { prefix, key, lost: EtcdError.ELECTION_NOT_LEADER },
+          createRevision,
+          () => {
+            call.queueKeys.granted(modRevision);
+            call.reply(at.revision, CampaignResponse.encode({ header: null, leader }));
+          },
+        );
       };
-      // If the key already exists with another value, update it.
-      if (present === undefined || equalBytes(present.value, value)) wait();
+      // A leader that campaigns again may change its value.
+      if (held === null || equalBytes(held.value, value)) wait(at.modRevision);
       else replace(call, leader, value, wait);
     });
   });
@@ -149,7 +219,10 @@ function proclaim(call: RecipeCall, body: Uint8Array): void {
   const { leader, value } = ProclaimRequest.decode(body);
   if (leader === null) return call.fail(EtcdError.LEADER_MISSING);
   withSession(call, leader.lease, (lease) => {
-    replace(call, { ...leader, lease }, value, (revision) => call.reply(revision, EMPTY_BYTES));
+    replace(call, { ...leader, lease }, value, (revision) => {
+      call.queueKeys.granted(revision);
+      call.reply(revision, EMPTY_BYTES);
+    });
   });
 }
 

@@ -114,6 +114,9 @@ export class MethodHandler implements UnaryHandler, WriteRunner<UnaryCall> {
   }
 
   start(call: UnaryCall): void {
+    // Before it sends a large write, the SDK tests its ID with an empty request.
+    const isProbe = call.request.length === 0 && this.#scope.sessionStartMs > 0;
+    if (isProbe && call.row.rule.repeat === 'session' && !this.#api.writeIds.check(call)) return;
     try {
       this.#method(this.#api, call, call.request);
     } catch (error) {

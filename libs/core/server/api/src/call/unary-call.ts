@@ -185,13 +185,6 @@ export class UnaryCall implements UnaryServerCall, Proposal, ScheduledWrite {
     };
   }
 
-  /** Runs `task` once if the client goes away before the response. */
-  onCancelled(task: () => void): void {
-    this.onFinished((isCancelled) => {
-      if (isCancelled) task();
-    });
-  }
-
   /** Pass `nowMs` if the time is known, because reading the clock is a large part of a get. */
   reply(message: Uint8Array | ChunkedMessage, nowMs = this.#recorder.nowMs): void {
     if (this.isFinished) return;

@@ -16,17 +16,20 @@ export class WriteIds {
     this.#memberStartMs = Math.max(1, Math.floor(replica.clock.wallMs()));
   }
 
+  /** Ends the call and returns false if the cluster cannot honor its ID. */
+  check(call: UnaryCall): boolean {
+    if (this.#replica.machine.feature < Feature.WRITE_IDS) call.fail('write-id-unsupported');
+    else if (call.scope.sessionStartMs > this.#validMs + CLOCK_AHEAD_MS_MAX) this.reject(call);
+    return !call.isFinished;
+  }
+
   /** Adds the client's session to the proposal, or else ends the call and returns false. */
   admit(call: UnaryCall, field: number): boolean {
-    const { machine } = this.#replica;
+    if (!this.check(call)) return false;
     const { sessionStartMs } = call.scope;
-    if (machine.feature < Feature.WRITE_IDS) call.fail('write-id-unsupported');
-    else if (sessionStartMs > this.#validMs + CLOCK_AHEAD_MS_MAX) this.reject(call);
-    else {
-      const checksum = crc32c(call.request, field);
-      call.client = { sessionStartMs, memberStartMs: this.#memberStartMs, checksum };
-    }
-    return !call.isFinished;
+    const checksum = crc32c(call.request, field);
+    call.client = { sessionStartMs, memberStartMs: this.#memberStartMs, checksum };
+    return true;
   }
 
   reject(call: UnaryCall): void {

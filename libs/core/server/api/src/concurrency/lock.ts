@@ -1,8 +1,11 @@
 /** Runs the recipes of the Lock and Election services on this member's state. */
-import { type ByteString, Status } from '@conclave/base';
+import { AS_ROOT, type ByteString, type RequestHeaders, Status } from '@conclave/base';
+import type { ProposalResult } from '@conclave/replica';
 import {
   DeleteRangeRequest,
   LeaseGrantRequest,
+  QueueEntry,
+  type QueueKeys,
   RangeRequest,
   RangeResponse,
   type Recipe,
@@ -18,17 +21,35 @@ import type { UnaryCall } from '../call/unary-call.js';
 import { type ApiErrorCode, failureOf } from '../error-table.js';
 import { newLeaseId } from '../lease/lease.js';
 
+/** How long a member waits for the result of a write that may create a key, even after its call. */
+const ENQUEUE_MS_MAX = 3_600_000;
+
 export function runLocally(recipe: Recipe): UnaryMethod {
   return (api, call, body) => recipe(new LocalRecipeCall(api, call), body);
 }
 
+/** Returns 0 unless the proposal was a transaction whose comparisons were true. */
+function revisionIfSucceeded(result: ProposalResult): number {
+  if (!result.ok || !result.result.ok) return 0;
+  const { body, outcome, revision } = result.result;
+  const succeeded = body === null ? outcome?.choices[0] === 1 : TxnResponse.decode(body).succeeded;
+  return succeeded ? revision : 0;
+}
+
 export class LocalRecipeCall implements RecipeCall {
+  readonly queueKeys: QueueKeys;
   readonly #api: ApiContext;
   readonly #call: UnaryCall;
+  /** After the wait has begun, these name the user instead of a token. */
+  #headers: RequestHeaders;
+  #entry: QueueEntry | null = null;
+  #hasReplied = false;
 
   constructor(api: ApiContext, call: UnaryCall) {
     this.#api = api;
     this.#call = call;
+    this.#headers = call.headers;
+    this.queueKeys = api.queueKeys;
   }
 
   grant(TTL: number, next: (lease: bigint) => void): void {
@@ -37,7 +58,6 @@ export class LocalRecipeCall implements RecipeCall {
   }
 
   txn(request: TxnRequest, next: RecipeStep<TxnResponse>): void {
-    // A lock call may wait for a long time after its write, and must not hold a token meanwhile.
     const release = this.#api.quotas.admit(this.#call, { type: 'txn', request });
     if (release === null) return;
     this.#propose(RequestField.TXN, TxnRequest.encode(request), (body, revision) => {
@@ -47,12 +67,42 @@ export class LocalRecipeCall implements RecipeCall {
   }
 
   enqueue(key: Uint8Array, request: TxnRequest, next: RecipeStep<TxnResponse>): void {
-    this.#call.onCancelled(() => {
-      const body = DeleteRangeRequest.encode(DeleteRangeRequest.create({ key }));
-      const leave = { field: RequestField.DELETE_RANGE, body };
-      this.#api.proposeAsCaller(this.#call.headers, leave, this.#api.requestTimeoutMs, () => {});
+    const [api, call] = [this.#api, this.#call];
+    // A lock call may wait for a long time after its write, and must not hold a token meanwhile.
+    const release = api.quotas.admit(call, { type: 'txn', request });
+    if (release === null) return;
+    const written = (this.#entry ??= this.#newEntry(key)).beginWrite();
+    const stopTimer = api.replica.after(api.requestTimeoutMs, () => this.#reject('timeout'));
+    const proposal = { field: RequestField.TXN, body: TxnRequest.encode(request) };
+    api.proposeAsCaller(this.#headers, proposal, ENQUEUE_MS_MAX, (result) => {
+      stopTimer();
+      written(revisionIfSucceeded(result));
+      this.#settle(result, (body, revision) => {
+        release(false);
+        next(TxnResponse.decode(body), revision);
+      });
     });
-    this.txn(request, next);
+  }
+
+  #newEntry(key: Uint8Array): QueueEntry {
+    const entry = new QueueEntry(this.queueKeys, key, (request, done) =>
+      this.#remove(TxnRequest.encode(request), this.#headers, done),
+    );
+    this.#call.onFinished(() => void (this.#hasReplied || entry.abandon()));
+    return entry;
+  }
+
+  /** Continues as root if the caller's token has expired, or its permission was revoked. */
+  #remove(body: Uint8Array, headers: RequestHeaders, done: () => void): void {
+    const { replica, requestTimeoutMs } = this.#api;
+    const proposal = { field: RequestField.TXN, body };
+    this.#api.proposeAsCaller(headers, proposal, requestTimeoutMs, (result) => {
+      if (!result.ok && result.code !== 'stopped' && result.code !== 'request-too-large') {
+        replica.after(replica.electionMs, () => this.#remove(body, headers, done));
+      } else if (result.ok && !result.result.ok && headers.metadata !== AS_ROOT) {
+        this.#remove(body, { ...headers, metadata: AS_ROOT }, done);
+      } else done();
+    });
   }
 
   deleteKey(key: Uint8Array, next: (revision: number) => void): void {
@@ -64,7 +114,7 @@ export class LocalRecipeCall implements RecipeCall {
     this.#call.hold(() =>
       this.#api.replica.linearizableRead(this.#api.requestTimeoutMs, (error) => {
         if (this.#call.isFinished) return;
-        const refusal = error ?? this.#api.access.checkKeys(this.#call.headers, 'range', request);
+        const refusal = error ?? this.#api.access.checkKeys(this.#headers, 'range', request);
         if (refusal !== null) return this.#reject(refusal);
         this.#api.replica.machine.store.range(request, (result) => {
           if (this.#call.isFinished) return;
@@ -78,14 +128,16 @@ export class LocalRecipeCall implements RecipeCall {
   waitDeletes(prefix: ByteString, own: number, next: () => void): void {
     const { access, lockQueues } = this.#api;
     const request = RangeRequest.create(prefixRange(prefix));
-    const denial = access.checkKeys(this.#call.headers, 'range', request);
+    const denial = access.checkKeys(this.#headers, 'range', request);
     if (denial !== null) return this.#reject(denial);
+    this.#headers = { ...this.#headers, metadata: access.credentials(this.#headers) };
     this.#call.hold(() =>
       lockQueues.wait(prefix, own, (error) => (error === null ? next() : this.#reject(error))),
     );
   }
 
   reply(revision: number, body: Uint8Array): void {
+    this.#hasReplied = true;
     this.#call.reply(this.#api.encodeResponse(revision, body));
   }
 
@@ -105,17 +157,19 @@ export class LocalRecipeCall implements RecipeCall {
     const { requestTimeoutMs } = this.#api;
     this.#call.hold(() =>
       this.#api.proposeAsCaller(
-        this.#call.headers,
+        this.#headers,
         { field, body: request },
         requestTimeoutMs,
-        (result) => {
-          if (this.#call.isFinished) return;
-          if (!result.ok) return this.#reject(result.code);
-          const applied = result.result;
-          if (!applied.ok && applied.violation === undefined) return this.#reject(applied.code);
-          this.#api.settle(this.#call, result, next);
-        },
+        (result) => this.#settle(result, next),
       ),
     );
+  }
+
+  #settle(result: ProposalResult, next: (body: Uint8Array, revision: number) => void): void {
+    if (this.#call.isFinished) return;
+    if (!result.ok) return this.#reject(result.code);
+    const applied = result.result;
+    if (!applied.ok && applied.violation === undefined) return this.#reject(applied.code);
+    this.#api.settle(this.#call, result, next);
   }
 }
