@@ -10,6 +10,7 @@ import { ConnectionState, type Logger } from './connection-state.js';
 import { Credentials } from './credentials.js';
 import { IdleDisconnect } from './idle-disconnect.js';
 import { Liveness } from './liveness.js';
+import { OwnWrites } from './own-writes.js';
 import type { InternalRequestOptions, RequestOptions } from './request-options.js';
 import { UnaryRequest } from './unary-request.js';
 import { WriteIds } from './write-ids.js';
@@ -33,11 +34,14 @@ export class Caller {
   readonly state: ConnectionState;
   readonly liveness: Liveness;
   readonly writeIds: WriteIds | null;
+  readonly ownWrites = new OwnWrites();
   readonly idle = new IdleDisconnect(() => this.channels.reset());
   /** Called when the client is closed. */
   readonly closers = new Set<() => void>();
   /** Why the latest attempt to reach the cluster failed; null once a server responds. */
   lastFailure: ClientError | null = null;
+  /** The number of unary requests so far. */
+  requests = 0;
   #isClosed = false;
 
   constructor(channels: Channels, settings: CallerSettings) {
@@ -61,9 +65,13 @@ export class Caller {
     options: RequestOptions = NO_OPTIONS,
     internalOptions: InternalRequestOptions = NO_OPTIONS,
   ): Promise<R> {
-    return new Promise((resolve, reject) => {
+    let isStarted = false;
+    const result = new Promise<R>((resolve, reject) => {
       new UnaryRequest(this, method, message, options, internalOptions, resolve, reject).start();
+      isStarted = options.signal?.aborted !== true;
     });
+    if (isStarted) this.ownWrites.observe(method, message, result);
+    return result;
   }
 
   /**

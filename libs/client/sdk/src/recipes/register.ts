@@ -1,11 +1,13 @@
 /**
- * Service registration: a key on a lease that is written again whenever the store lacks it.
+ * Service registration: a key on a lease that is written again whenever the store lacks it, unless
+ * this client has deleted it.
  *
  * Invariant: only `register()` and `update()` replace a later write of another client. Two instances with
  * one key therefore cannot overwrite each other in a loop.
  */
 import { offAbort, onAbort } from '../calls/abort.js';
 import { backoffMs } from '../calls/backoff.js';
+import { KeyWrites } from '../calls/own-writes.js';
 import { ClientError } from '../client-error.js';
 import { asyncDispose } from '../disposal.js';
 import type { Entry } from '../entry.js';
@@ -60,8 +62,8 @@ interface Written {
 }
 
 /**
- * A key that exists while this process is running. The client writes it again if it is deleted, if its
- * lease is lost, or if a recovery of the cluster loses its latest value.
+ * A key that exists while this process is running. The client writes it again if another client deletes
+ * it, if its lease is lost, or if a recovery of the cluster loses its latest value.
  */
 export class Registration<T = Value> {
   /** The registered key. */
@@ -70,6 +72,7 @@ export class Registration<T = Value> {
   readonly #options: Partial<TypedRegisterOptions<T>>;
   readonly #end = new AbortController();
   readonly #abortListener = { aborted: () => void this.unregister() };
+  readonly #ownWrites: KeyWrites;
   #value: Value = '';
   /** Calls of `update` are numbered, because an asynchronous codec may finish them out of order. */
   #lastUpdateStarted = 0;
@@ -85,6 +88,7 @@ export class Registration<T = Value> {
     if (options.codec !== undefined) checkCodec(options.codec, 'encode');
     this.#client = client;
     this.#options = options;
+    this.#ownWrites = new KeyWrites(client.space.toStoredKey(name));
     this.name = name;
   }
 
@@ -121,6 +125,7 @@ export class Registration<T = Value> {
     const { signal } = this.#options;
     if (signal !== undefined) offAbort(signal, this.#abortListener);
     this.#end.abort();
+    this.#client.caller.ownWrites.keys.delete(this.#ownWrites);
     if (this.#lease !== null) await revokeQuietly(this.#lease);
   }
 
@@ -146,6 +151,7 @@ export class Registration<T = Value> {
       throw signal.reason;
     }
     if (signal !== undefined) onAbort(signal, this.#abortListener);
+    this.#client.caller.ownWrites.keys.add(this.#ownWrites);
     void this.#maintain();
     return this;
   }
@@ -209,15 +215,19 @@ export class Registration<T = Value> {
       if (this.#isOutdated(lease)) await this.#put(lease, signal);
       return pause(limitMs, signal);
     }
+    // The read can show a write of this client whose response has not arrived yet.
+    await Promise.all(this.#ownWrites.inFlight);
+    signal.throwIfAborted();
     const [entry] = found.entries;
-    if (entry === undefined || this.#mustReplace(entry, lease)) {
+    const isOwnChange = this.#isOwnChange(entry, found.revision);
+    if (isOwnChange ? this.#isOutdated(lease) : this.#mustReplace(entry, lease)) {
       const value = this.#value;
       const unchanged = when(this.name).revision.is(entry?.revision ?? 0);
       const change = { if: [unchanged], do: [put(this.name, value, { lease })] };
       const { succeeded, revision } = await kv.txn(change, { signal });
       if (succeeded) this.#written = { value, lease: lease.id, revision };
     } else {
-      this.#setTaken(entry.lease !== lease.id);
+      this.#setTaken(!isOwnChange && entry?.lease !== lease.id);
       // An update in flight may fail without an event.
       if (this.#updatesInFlight === 0) {
         await waitForChange(this.#client, [this.name], { after: found.revision, limitMs, signal });
@@ -226,9 +236,21 @@ export class Registration<T = Value> {
     await pause(CHECK_PAUSE_MS, signal);
   }
 
-  #mustReplace(entry: Entry, lease: Lease): boolean {
-    // A recovery has lost the last write.
-    if (entry.revision < this.#written.revision) return true;
+  /** Reports whether the application itself has changed the key since it was last registered. */
+  #isOwnChange(entry: Entry | undefined, readAt: number): boolean {
+    const { latest } = this.#ownWrites;
+    if (latest === null) return false;
+    const { isDelete, revision } = latest;
+    if (revision === null) return isDelete === (entry === undefined);
+    if (revision <= this.#written.revision) return false;
+    if (isDelete && entry === undefined) return true;
+    // If the write came after the read, its event causes another read.
+    return revision === entry?.revision || (revision > readAt && readAt >= this.#written.revision);
+  }
+
+  #mustReplace(entry: Entry | undefined, lease: Lease): boolean {
+    // The key was deleted, or a recovery has lost the last write.
+    if (entry === undefined || entry.revision < this.#written.revision) return true;
     const isOwn = entry.lease === lease.id || entry.lease === this.#written.lease;
     return isOwn && this.#isOutdated(lease);
   }
