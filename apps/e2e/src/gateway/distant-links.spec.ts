@@ -1,13 +1,11 @@
 /** Large requests and responses over links with a delay, on which the flow-control windows grow. */
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
-import { type AddressInfo, type Server, type Socket, connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { Client, prefix } from '@conclave/sdk';
 import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
+import { type Path, poorLink } from '../testing/poor-path.js';
 import { PREVIOUS_RELEASE, bundleRelease, run } from '../testing/process.js';
 
-const DELAY_MS = 10;
 const VALUE = randomBytes(500_000).toString('hex');
 
 /** Writes eight values of 1 MiB, four at a time, and prints the MiB in the response to a list. */
@@ -21,29 +19,19 @@ for keys in (b'abcd', b'efgh'):
 print(len(channel.unary_unary('/etcdserverpb.KV/Range')(bytes([10, 1, 112, 18, 1, 113]))) >> 20)
 `;
 
-const relays: Server[] = [];
+const relays: Path[] = [];
 let cluster: TestCluster;
 beforeAll(() => bundleRelease(PREVIOUS_RELEASE), 180_000);
 afterEach(async () => {
   await cluster.stop();
-  for (const relay of relays.splice(0)) relay.close();
+  for (const relay of relays.splice(0)) await relay.close();
 });
 
 /** Returns the `host:port` of a relay to `url`. */
 async function distant(url: string): Promise<string> {
-  const forward = (from: Socket, to: Socket): Socket =>
-    from
-      .on('data', (data) => setTimeout(() => to.write(data), DELAY_MS))
-      .on('close', () => setTimeout(() => to.end(), DELAY_MS))
-      .on('error', () => to.destroy());
-  const relay = createServer({ noDelay: true }, (near) => {
-    const far = connect({ host: '127.0.0.1', port: Number(new URL(url).port), noDelay: true });
-    forward(near, far);
-    forward(far, near);
-  });
+  const relay = await poorLink(url, { roundTripMs: 20 });
   relays.push(relay);
-  await once(relay.listen(0, '127.0.0.1'), 'listening');
-  return `127.0.0.1:${(relay.address() as AddressInfo).port}`;
+  return relay.address;
 }
 
 test.each([

@@ -1,10 +1,17 @@
-/** Repeats writes with IDs on real gateways and members, of this release and of the previous one. */
+/** Repeats writes with IDs on real gateways and members, of this release and of earlier ones. */
 import { randomBytes } from 'node:crypto';
 import { formatSessionUuid } from '@conclave/base';
 import { Client } from '@conclave/sdk';
 import { testWithCommits } from '@conclave/testkit/prerequisites';
+import { isExhaustive } from '@conclave/testkit/exhaustive';
 import { type GatewaySlot, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import { PREVIOUS_RELEASE, bundleRelease, healthy, until } from '../testing/process.js';
+import {
+  LAST_RELEASE_WITHOUT_WRITE_IDS,
+  ONCE_METHODS_RELEASE,
+  bundleRelease,
+  healthy,
+  until,
+} from '../testing/process.js';
 import { CURRENT_FEATURE, featuresOf } from '../testing/release/features.js';
 
 let cluster: TestCluster;
@@ -85,35 +92,41 @@ test('a write ID gives the first result on every server, and only to its request
   expect(await put(gateway, newId(), 'MQ==', token)).toBe('3');
 });
 
-test('the SDK applies each write once, without an error, while gateways die and freeze', async () => {
-  await start({ members: 1, gateways: 2 });
-  client = new Client({ endpoints: cluster.endpoints, timeoutMs: 30_000 });
-  let [acknowledged, isStopped] = [0, false];
-  const writers = Array.from({ length: 16 }, async () => {
-    for (; !isStopped; acknowledged++) await client.kv.put('counter', '');
-  });
-  const progress = async (): Promise<void> => {
-    const goal = acknowledged + 100;
-    await Promise.race([until('more writes', () => acknowledged >= goal), ...writers]);
-  };
-  await progress();
-  for (const gateway of cluster.gateways) {
-    await gateway.process.stop('SIGKILL');
+const GATEWAY_BUILDS = ['gateway', `gateway-${ONCE_METHODS_RELEASE}`] as const;
+
+test.each(GATEWAY_BUILDS.slice(0, isExhaustive ? 2 : 1))(
+  'the SDK applies each write once, without an error, while gateways die and freeze: %s',
+  async (gatewayBuild) => {
+    if (gatewayBuild !== 'gateway') await bundleRelease(ONCE_METHODS_RELEASE);
+    await start({ members: 1, gateways: 2, gatewayBuild });
+    client = new Client({ endpoints: cluster.endpoints, timeoutMs: 30_000 });
+    let [acknowledged, isStopped] = [0, false];
+    const writers = Array.from({ length: 16 }, async () => {
+      for (; !isStopped; acknowledged++) await client.kv.put('counter', '');
+    });
+    const progress = async (): Promise<void> => {
+      const goal = acknowledged + 100;
+      await Promise.race([until('more writes', () => acknowledged >= goal), ...writers]);
+    };
     await progress();
-    cluster.startGateway(gateway);
-    await healthy(gateway);
-  }
-  // A gateway that thaws still sends the writes that have been repeated meanwhile.
-  for (const { process } of cluster.gateways) {
-    process.kill('SIGSTOP');
+    for (const gateway of cluster.gateways) {
+      await gateway.process.stop('SIGKILL');
+      await progress();
+      cluster.startGateway(gateway);
+      await healthy(gateway);
+    }
+    // A gateway that thaws still sends the writes that have been repeated meanwhile.
+    for (const { process } of cluster.gateways) {
+      process.kill('SIGSTOP');
+      await progress();
+      process.kill('SIGCONT');
+    }
     await progress();
-    process.kill('SIGCONT');
-  }
-  await progress();
-  isStopped = true;
-  await Promise.all(writers);
-  expect((await client.kv.get('counter'))?.version).toBe(acknowledged);
-});
+    isStopped = true;
+    await Promise.all(writers);
+    expect((await client.kv.get('counter'))?.version).toBe(acknowledged);
+  },
+);
 
 test('a forced start ends the sessions, and the SDK continues with a new one', async () => {
   await start({ members: 1 });
@@ -130,20 +143,20 @@ test('a forced start ends the sessions, and the SDK continues with a new one', a
   expect((await client.kv.get('counter'))?.version).toBe(2);
 });
 
-testWithCommits(PREVIOUS_RELEASE)(
+testWithCommits(LAST_RELEASE_WITHOUT_WRITE_IDS)(
   'servers that cannot honor an ID apply nothing, and the SDK sends them ordinary writes',
   async () => {
-    await bundleRelease(PREVIOUS_RELEASE);
+    await bundleRelease(LAST_RELEASE_WITHOUT_WRITE_IDS);
     cluster = await TestCluster.start({
       members: 1,
       gateways: 1,
-      build: `node-${PREVIOUS_RELEASE}`,
+      build: `node-${LAST_RELEASE_WITHOUT_WRITE_IDS}`,
     });
     const [member, gateway] = [
       cluster.members[0] as MemberSlot,
       cluster.gateways[0] as GatewaySlot,
     ];
-    const old = await cluster.newGateway(`gateway-${PREVIOUS_RELEASE}`);
+    const old = await cluster.newGateway(`gateway-${LAST_RELEASE_WITHOUT_WRITE_IDS}`);
     let version = 0;
     for (const isUpgraded of [false, true]) {
       if (isUpgraded) {

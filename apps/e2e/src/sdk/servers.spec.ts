@@ -1,45 +1,63 @@
 /**
- * The SDK must behave the same over gRPC on a member and on the etcd on PATH. Put another etcd
- * first on PATH to test that version.
+ * The SDK must behave the same over gRPC on every kind of server and path. ALL=1 runs all and
+ * CONCLAVE_ETCD selects the release of etcd.
  */
 import { Client, type ClientOptions, prefix, put, when } from '@conclave/sdk';
-import { TestCluster } from '../testing/cluster/cluster.js';
+import { sampledEach } from '@conclave/testkit/exhaustive';
+import { type Path, methodRules, poorLink } from '../testing/poor-path.js';
 import { freePorts } from '../testing/ports.js';
 import { TestProcess } from '../testing/process.js';
-import { StockEtcd } from '../testing/etcd/stock-etcd.js';
-import { PEER_ETCD } from '../testing/etcd/releases.js';
+import {
+  PEER_ETCD_NAME,
+  SDK_SERVERS,
+  combinations,
+  distantGateway,
+} from '../testing/sdk-servers.js';
 
-interface Server {
-  readonly endpoints: string;
-  stop(): Promise<void>;
-}
+const POOR_LINK = { roundTripMs: 60, uplinkBitsPerSecond: 20_000_000 };
 
-const SERVERS: Readonly<Record<string, () => Promise<Server>>> = {
-  conclave: () => TestCluster.start({ members: 1, flags: ['--bcrypt-cost=4'] }),
-  [`etcd ${PEER_ETCD.name}`]: async () => {
-    const etcd = await StockEtcd.start(1, ['--bcrypt-cost=4']);
-    return { endpoints: etcd.endpoints, stop: () => etcd.remove() };
-  },
+const SERVERS = { ...SDK_SERVERS, 'a gateway with a poor link': () => distantGateway(POOR_LINK) };
+
+const PATHS: Readonly<Record<string, (address: string) => Promise<Path>>> = {
+  directly: async (address) => ({ address, close: async () => {} }),
+  'over a poor link': (address) => poorLink(address, POOR_LINK),
+  'behind method rules': methodRules,
 };
 
-describe.each(Object.entries(SERVERS))('%s', (_name, start) => {
-  let server: Server;
+const SAMPLE: [string, string][] = [
+  ['member', 'directly'],
+  [PEER_ETCD_NAME, 'behind method rules'],
+];
+
+const OTHERS = Object.keys(SERVERS)
+  .flatMap((server) => Object.keys(PATHS).map((path): [string, string] => [server, path]))
+  .filter((row) => !SAMPLE.some((sampled) => sampled.join() === row.join()));
+
+sampledEach(
+  describe,
+  SAMPLE,
+  OTHERS,
+)('%s, %s', (serverName, pathName) => {
+  let server: Path;
+  let path: Path;
   let client: Client;
   const clients: Client[] = [];
   const another = (options: ClientOptions = {}): Client => {
-    const one = new Client({ endpoints: server.endpoints, ...options });
+    const one = new Client({ endpoints: path.address, ...options });
     clients.push(one);
     return one;
   };
 
   beforeAll(async () => {
-    server = await start();
+    server = await SERVERS[serverName as keyof typeof SERVERS]();
+    path = await PATHS[pathName]!(server.address);
     client = another();
-  });
+  }, 180_000);
 
   afterAll(async () => {
     for (const one of clients) one.close();
-    await server.stop();
+    await path.close();
+    await server.close();
   });
 
   test('keys, transactions and pages', async () => {
@@ -60,7 +78,7 @@ describe.each(Object.entries(SERVERS))('%s', (_name, start) => {
 
   test('watches through etcd grpc-proxy receive their own events', async () => {
     const address = `127.0.0.1:${(await freePorts(1))[0]}`;
-    const flags = ['--endpoints', server.endpoints, '--listen-addr', address];
+    const flags = ['--endpoints', path.address, '--listen-addr', address];
     const proxy = new TestProcess('etcd', ['grpc-proxy', 'start', ...flags]);
     const proxied = new Client({ endpoints: address, timeoutMs: 30_000 });
     try {

@@ -22,7 +22,13 @@ export const PREVIOUS_RELEASE = '5de4b072';
 export const LOWER_FEATURE_RELEASE = 'e0f528a5';
 /** The oldest release to which an upgrade can be rolled back. */
 export const OLDEST_REVERSIBLE_RELEASE = '356e954';
+/** Release 0.2.0, whose servers ignore a write ID. */
+export const LAST_RELEASE_WITHOUT_WRITE_IDS = '5de4b072';
+/** Release 0.3.0, whose servers have the `Once` methods but reject a guarded write. */
+export const ONCE_METHODS_RELEASE = 'b285dfd5';
 export type ReversibleRelease =
+  | typeof LAST_RELEASE_WITHOUT_WRITE_IDS
+  | typeof ONCE_METHODS_RELEASE
   | typeof OLDEST_REVERSIBLE_RELEASE
   | typeof LOWER_FEATURE_RELEASE
   | typeof PREVIOUS_RELEASE;

@@ -43,6 +43,8 @@ export interface ClientCallHost {
   writeHeaders(call: Http2ClientCall, out: OutBuffer): boolean;
   /** Schedules `call.write` at the end of this event-loop iteration. */
   scheduleWrite(call: Http2ClientCall): void;
+  /** The call that has most recently filled a DATA frame. */
+  upload: Http2ClientCall | null;
   /** Queues a WINDOW_UPDATE for the call's stream. */
   sendWindowUpdate(call: Http2ClientCall, bytes: number): void;
   /** Releases the call's stream, and resets it if it is still open. */
@@ -293,6 +295,7 @@ export class Http2ClientCall implements ClientCall, Timer, OutgoingHeaders, Stre
       this.outWindow -= length;
       host.outWindow -= length;
       quantum -= length;
+      if (length === FRAME_BYTES_MAX) host.upload = this;
     }
     if (this.#isDrainWanted && output.bytes <= CREDIT_BYTES / 2) this.#notifyDrained();
     return result;

@@ -46,6 +46,7 @@ export interface ClientConnectionOptions extends ClientStreamOptions {
 export interface ConnectionOwner {
   readonly deadlines: DeadlineWheel;
   readonly flushes: FlushQueue;
+  progress: number;
   /** The connection accepts no more calls. */
   left(connection: Http2ClientConnection): void;
   /** Retries a call that the server has not processed, or ends it as `unsent`. */
@@ -96,6 +97,7 @@ export class Http2ClientConnection implements ClientStreamOwner, ClientConnectio
     });
     // Deferred, so that a large request does not block the event loop.
     socket.on('drain', () => setImmediate(() => this.markDirty()));
+    socket.on('drain', () => this.streams.dataAccepted());
     socket.on('end', () => this.close(this.#lostText()));
     socket.on('error', (error) => this.close(this.#errorText(error)));
     socket.on('close', () => this.close(this.#lostText()));
@@ -171,6 +173,10 @@ export class Http2ClientConnection implements ClientStreamOwner, ClientConnectio
 
   retryUnprocessed(call: Http2ClientCall, reason: string): void {
     this.#owner.retryUnprocessed(call, reason);
+  }
+
+  progressed(): void {
+    this.#owner.progress++;
   }
 
   // Writing.

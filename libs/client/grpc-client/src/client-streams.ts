@@ -52,6 +52,8 @@ export interface ClientStreamOwner {
   markDirty(): void;
   /** A control frame was queued in response to the server. */
   controlFrameQueued(): void;
+  /** The server has accepted more of a large request, or has sent part of a response. */
+  progressed(): void;
   /** Stops accepting calls. The connection closes after its last one. */
   leave(reason: string): void;
   /** The server has certainly not processed this call, so it can be retried. */
@@ -72,6 +74,7 @@ export class ClientStreams implements ClientCallHost, StreamEvents<ResponseField
   readonly connectionWindowBytes: number;
   readonly windowBudget = new WindowBudget(() => performance.now());
   outWindow = WINDOW_DEFAULT;
+  upload: Http2ClientCall | null = null;
   readonly #url: string;
   readonly #owner: ClientStreamOwner;
   readonly #control: ControlQueue;
@@ -164,7 +167,16 @@ export class ClientStreams implements ClientCallHost, StreamEvents<ResponseField
     }
   }
 
+  /**
+   * Records that the peer has accepted data. Without a large request that proves nothing, because a proxy
+   * also accepts the requests for a server that has stopped.
+   */
+  dataAccepted(): void {
+    if (this.upload !== null) this.#owner.progressed();
+  }
+
   callEnded(call: Http2ClientCall): void {
+    if (call === this.upload) this.upload = null;
     if (call.id === 0) {
       this.#waiting.delete(call);
       return;
@@ -208,6 +220,7 @@ export class ClientStreams implements ClientCallHost, StreamEvents<ResponseField
   }
 
   onWindowUpdate(id: number, increment: number): void {
+    this.dataAccepted();
     if (id !== 0) {
       const call = this.#calls.get(id);
       if (call === undefined) this.#isKnown(id, 'window_update_on_idle_stream');
@@ -281,6 +294,7 @@ export class ClientStreams implements ClientCallHost, StreamEvents<ResponseField
   onDataChunk(id: number, bytes: Buffer, lo: number, hi: number, isEnd: boolean): void {
     const call = this.#calls.get(id);
     if (call === undefined) return;
+    this.#owner.progressed();
     call.input(bytes, lo, hi);
     if (isEnd && this.#calls.has(id)) this.#finish(call, null);
   }

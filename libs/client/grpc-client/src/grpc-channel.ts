@@ -63,6 +63,11 @@ export class GrpcChannel implements Channel {
     this.#options = options;
   }
 
+  /** Increases whenever the server accepts more of a large request or sends part of a response. */
+  get progress(): number {
+    return this.#pool?.progress ?? 0;
+  }
+
   #begin(): ClientConnectionPool {
     const { tls, ...options } = this.#options;
     const at = new URL(this.url);
@@ -124,6 +129,7 @@ export class GrpcChannel implements Channel {
 export class ClientConnectionPool implements ConnectionOwner {
   readonly deadlines = new DeadlineWheel();
   readonly flushes = new FlushQueue();
+  progress = 0;
   readonly #options: ClientConnectionOptions;
   readonly #dialSocket: () => Duplex;
   readonly #connections = new Set<Http2ClientConnection>();

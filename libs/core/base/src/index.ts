@@ -141,6 +141,9 @@ export { SequenceWindow } from './calls/sequence-window.js';
 export {
   ONCE_SUFFIX,
   WRITE_ID,
+  TrailerHead,
+  guardOf,
+  WRITE_ID_INVALID,
   WRITE_ID_UNSUPPORTED,
   formatSessionUuid,
   validWriteIdMs,

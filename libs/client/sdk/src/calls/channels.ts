@@ -9,6 +9,11 @@ import type { Channel } from '@conclave/base';
 export interface ClosableChannel extends Channel {
   /** Ends all calls and closes the connection. Later calls end with the origin `unsent`. */
   close(): void;
+  /**
+   * Increases whenever the server accepts more of a large request or sends part of a response. On a slow
+   * link, this shows that the server is alive while a health check waits behind the transfer.
+   */
+  readonly progress?: number;
   /** @deprecated The client never calls this method. */
   ask?(call: unknown): boolean;
   /** @deprecated The client never calls this method. */
@@ -49,6 +54,10 @@ export class Channels {
     let channel = this.#channels.get(url);
     if (channel === undefined) this.#channels.set(url, (channel = this.#dial(url)));
     return channel;
+  }
+
+  progressOf(url: string): number {
+    return this.#channels.get(url)?.progress ?? 0;
   }
 
   /** Records that an endpoint responded. */

@@ -6,6 +6,7 @@
  * silent, the client sends it a gRPC health check. Any response counts, even an error. A request that times
  * out also causes a check, because it may have been slow for reasons of its own. So does a write that
  * has waited for half a second and can move to another endpoint. It stays while the server responds.
+ * On a slow link, a check waits behind a large message, so the progress of that transfer counts as a response.
  *
  * Time is counted in timer ticks, so a pause of this process is not mistaken for a pause of the server.
  */
@@ -50,6 +51,8 @@ interface MonitoredEndpoint {
   /** True from a request's timeout until the endpoint responds or is found unresponsive. */
   isSuspect: boolean;
   check: ClientCall | null;
+  /** The channel's progress at the previous tick. */
+  progress: number;
 }
 
 export class Liveness {
@@ -131,6 +134,7 @@ export class Liveness {
       ticksLeft: this.#ticksMax,
       isSuspect: false,
       check: null,
+      progress: this.#channels.progressOf(url),
     };
     this.#endpoints.set(url, endpoint);
     return endpoint;
@@ -145,7 +149,10 @@ export class Liveness {
   }
 
   #tick(url: string, endpoint: MonitoredEndpoint): void {
-    if (--endpoint.ticksLeft <= 0) this.#unresponsive(url, endpoint);
+    const before = endpoint.progress;
+    endpoint.progress = this.#channels.progressOf(url);
+    if (endpoint.progress > before) this.received(url);
+    else if (--endpoint.ticksLeft <= 0) this.#unresponsive(url, endpoint);
     else if (
       endpoint.check === null &&
       (endpoint.isSuspect ||

@@ -5,22 +5,28 @@
  * according to the method table, or if it had a write ID. After a round over all endpoints, the request
  * backs off and starts another, until its deadline.
  *
+ * A write whose form the server rejects is sent again in another (`write-forms.ts`), and later writes wait
+ * for that (`write-order.ts`).
+ *
  * Invariants: the promise settles once, and a settled request leaves no timer, listener or call behind. Once
  * an attempt with a write ID may have been applied, every later one has the same ID.
  */
 import {
   type ClientCall,
   type ClientCallEvents,
+  EMPTY_BYTES,
   EMPTY_METADATA,
   type EndOrigin,
   type Metadata,
   Status,
   type StatusCode,
+  TrailerHead,
   WRITE_ID,
+  WRITE_ID_INVALID,
   timerMs,
   validWriteIdMs,
 } from '@conclave/base';
-import { EtcdError, type MethodDescriptor, retryOf } from '@conclave/wire';
+import { EtcdError, KvService, type MethodDescriptor, retryOf } from '@conclave/wire';
 import { ClientError, closedError, errorFromStatus, originalStatus } from '../client-error.js';
 import { type Abortable, offAbort, onAbort } from './abort.js';
 import { backoffMs } from './backoff.js';
@@ -31,13 +37,9 @@ import type { IdleDisconnect } from './idle-disconnect.js';
 import type { Liveness, MonitoredWrite } from './liveness.js';
 import { toMetadata } from './metadata.js';
 import type { InternalRequestOptions, RequestOptions } from './request-options.js';
-import {
-  type WriteId,
-  type WriteIds,
-  oncePath,
-  rejectsWriteIds,
-  withWriteId,
-} from './write-ids.js';
+import type { MethodSupport, WriteForm } from './write-forms.js';
+import { type WriteId, type WriteIds, withWriteId } from './write-ids.js';
+import type { OrderedWrite, WriteOrder } from './write-order.js';
 
 /** The minimum timeout of an attempt when the remaining time is divided among endpoints. */
 const MIN_ATTEMPT_MS = 1_000;
@@ -56,10 +58,26 @@ export interface RequestOwner {
   readonly closers: Set<() => void>;
   readonly isClosed: boolean;
   lastFailure: ClientError | null;
+  requests: number;
   metadataOf(extra: Metadata): Metadata;
 }
 
-export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable, MonitoredWrite {
+/** An attempt that carries a write ID. */
+interface IdAttempt {
+  readonly id: WriteId;
+  readonly form: Exclude<WriteForm, 'plain'>;
+  /** An empty request is sent instead of the write. */
+  readonly isProbe: boolean;
+  readonly support: MethodSupport;
+  /** Null if the write may overtake others, or the attempt has ended. */
+  order: WriteOrder | null;
+}
+
+export class UnaryRequest<Q, R>
+  implements ClientCallEvents, Abortable, MonitoredWrite, OrderedWrite
+{
+  readonly position: number;
+  readonly startMs = performance.now();
   waitedTicks = 0;
   readonly #caller: RequestOwner;
   readonly #method: MethodDescriptor<Q, R>;
@@ -84,10 +102,14 @@ export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable, Monitore
   #response: Uint8Array | null = null;
   #credentials: Metadata = EMPTY_METADATA;
   #writeId: WriteId | null = null;
-  #attemptHasId = false;
+  /** Null if the latest attempt is an ordinary call. */
+  #idAttempt: IdAttempt | null = null;
+  #delayedBy: WriteOrder | null = null;
   #rejectedSessions = 0;
   /** The error of the last attempt with `#writeId` that may have been applied. */
   #openError: ClientError | null = null;
+  /** The error that caused the latest retry. */
+  #lastError: ClientError | null = null;
   #isSettled = false;
   /** Set while the attempt at an unresponsive endpoint is being cancelled. */
   #stallError: ClientError | null = null;
@@ -98,8 +120,8 @@ export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable, Monitore
   #unavailableReason = '';
   #timer: ReturnType<typeof setTimeout> | null = null;
   /**
-   * Set once the request waits for a login or a backoff, since closing the channels would not end it
-   * then.
+   * Set once the request waits for a login, a backoff or another write, since closing the channels
+   * would not end it then.
    */
   #onClientClose: (() => void) | null = null;
   #urls: readonly string[];
@@ -117,6 +139,7 @@ export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable, Monitore
     resolve: (response: R) => void,
     reject: (reason: unknown) => void,
   ) {
+    this.position = caller.requests++;
     this.#caller = caller;
     this.#method = method;
     this.#body = method.request.encode(message);
@@ -125,7 +148,7 @@ export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable, Monitore
     if (Number.isNaN(this.#timeoutMs)) {
       throw new ClientError('invalid-argument', 'timeoutMs must be a number, got NaN');
     }
-    this.#deadline = performance.now() + this.#timeoutMs;
+    this.#deadline = this.startMs + this.#timeoutMs;
     this.#metadata = caller.metadataOf(toMetadata(options.metadata, internalOptions.space));
     this.#isAnonymous = internalOptions.isAnonymous ?? false;
     const retry = retryOf(method);
@@ -160,18 +183,9 @@ export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable, Monitore
   }
 
   ended(received: StatusCode, message: string, origin: EndOrigin = 'handler'): void {
-    const status = originalStatus(received, message);
     this.#call = null;
-    if (this.#attemptHasId) this.#caller.liveness.removeWrite(this);
-    if (this.#isSettled) return;
-    const stall = this.#stallError;
-    this.#stallError = null;
-    if (stall !== null && status !== Status.OK) {
-      return this.#attemptFailed(Status.UNAVAILABLE, stall.message, 'lost');
-    }
-    if (!this.#isPinned) this.#updateState(status, message, origin);
-    if (status === Status.OK) this.#succeed();
-    else this.#attemptFailed(status, message, origin);
+    if (!this.#isSettled) this.#attemptEnded(originalStatus(received, message), message, origin);
+    this.#closeIdAttempt();
   }
 
   drained(): void {}
@@ -181,6 +195,16 @@ export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable, Monitore
   abandon(error: ClientError): void {
     this.#stallError = error;
     this.#call?.cancel();
+  }
+
+  // ---- OrderedWrite
+
+  resume(): void {
+    this.#delayedBy = null;
+    if (this.#timer !== null) clearTimeout(this.#timer);
+    // The endpoint may have failed the write for which this one has waited.
+    if (this.#tried === 0) this.#nextRound();
+    else this.#attempt();
   }
 
   // ---- attempts
@@ -194,34 +218,67 @@ export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable, Monitore
     if (this.#caller.isClosed) return this.#fail(closedError());
     const credentials = this.#isAnonymous ? EMPTY_METADATA : this.#caller.credentials.current;
     if (credentials === null) return this.#logIn();
+    // A compaction can take long, and does not depend on the order of writes.
+    const isOrdered = this.#isWrite && this.#method.path !== KvService.compact.path;
+    const order = (isOrdered && this.#caller.writeIds?.at(this.url).order) || null;
+    if (order?.delays(this) === true) return this.#awaitTurn(order);
     this.#credentials = credentials;
     this.#response = null;
-    const writeId = this.#nextWriteId();
-    const path = writeId === null ? this.#method.path : oncePath(this.#method.path);
-    this.#attemptHasId = writeId !== null;
-    // The last endpoint gets the remaining time, because a slow link delays health checks too.
-    const canMove = this.#rounds === 0 && this.#tried + 1 < this.#urls.length;
-    if (writeId !== null && canMove) this.#caller.liveness.addWrite(this);
+    const attempt = (this.#idAttempt = this.#openIdAttempt(order));
+    const path = attempt?.support.pathOf(attempt.form) ?? this.#method.path;
     let call: ClientCall;
     try {
       const channel = this.#caller.channels.get(this.url);
-      const metadata = writeId?.session.addTo(this.#allMetadata()) ?? this.#allMetadata();
+      const metadata = attempt?.id.session.addTo(this.#allMetadata()) ?? this.#allMetadata();
       call = channel.open(path, metadata, this.#attemptTimeoutMs(), this);
     } catch (error) {
       // The settings are invalid, for example a malformed TLS key, so a retry would not help.
       return this.#fail(error);
     }
     this.#call = call;
-    call.send(writeId === null ? this.#body : withWriteId(this.#body, writeId));
+    call.send(attempt === null ? this.#body : messageOf(attempt, this.#body));
     call.halfClose();
   }
 
+  #awaitTurn(order: WriteOrder): void {
+    this.#delayedBy = order;
+    this.#failAtDeadline(() => {
+      const text = 'the write was not sent, because an earlier write has no response yet';
+      const details = { endpoint: this.url, origin: 'unsent' } as const;
+      const unsent = errorFromStatus(Status.DEADLINE_EXCEEDED, text, details);
+      return this.#timeoutError(this.#lastError ?? unsent);
+    });
+  }
+
   /** Returns null if the next attempt must be an ordinary call. */
-  #nextWriteId(): WriteId | null {
-    if (this.#openError !== null) return this.#writeId;
-    if (!this.#writeIds?.maySupport(this.url) || this.#rejectedSessions >= SESSIONS_MAX)
-      return null;
-    return (this.#writeId ??= this.#writeIds.take());
+  #openIdAttempt(order: WriteOrder | null): IdAttempt | null {
+    const writeIds = this.#writeIds;
+    if (writeIds === null) return null;
+    const support = writeIds.at(this.url).supportOf(this.#method.path);
+    const known = support.form;
+    const isPlain = known === 'plain' || this.#rejectedSessions >= SESSIONS_MAX;
+    if (isPlain && this.#openError === null) return null;
+    const form = known === 'plain' ? 'guarded' : known;
+    const isProbe = support.needsProbe(form, this.#body.length);
+    order?.attemptStarted();
+    if (isProbe || !support.isTried) order?.hold(false);
+    support.isTried = true;
+    // The last endpoint gets the remaining time.
+    const canMove = this.#rounds === 0 && this.#tried + 1 < this.#urls.length;
+    if (canMove) this.#caller.liveness.addWrite(this);
+    return { id: (this.#writeId ??= writeIds.take()), form, isProbe, support, order };
+  }
+
+  #supportAt(url: string): MethodSupport | undefined {
+    return this.#writeIds?.at(url).supportOf(this.#method.path);
+  }
+
+  #closeIdAttempt(): void {
+    const attempt = this.#idAttempt;
+    if (attempt === null) return;
+    this.#caller.liveness.removeWrite(this);
+    attempt.order?.attemptEnded();
+    attempt.order = null;
   }
 
   #releaseWriteId(): void {
@@ -229,31 +286,74 @@ export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable, Monitore
     this.#writeId = null;
   }
 
-  /** Continues after a server has rejected the write ID itself. Returns false for any other failure. */
-  #writeIdRejected(status: StatusCode, message: string): boolean {
-    const writeIds = this.#writeIds as WriteIds;
-    const validMs = validWriteIdMs(status, message);
-    if (validMs !== null) writeIds.expire(this.#writeId as WriteId, validMs);
-    else if (rejectsWriteIds(status, message)) writeIds.markUnsupported(this.url, message);
-    else return false;
-    const error = this.#openError;
-    if (error === null) {
-      if (validMs !== null) this.#rejectedSessions++;
-      this.#releaseWriteId();
-      queueMicrotask(() => this.#attempt());
-    } else if (validMs === null && this.#urls.some((url) => writeIds.maySupport(url))) {
-      this.#repeat(error);
-    } else this.#fail(error);
+  #attemptEnded(status: StatusCode, message: string, origin: EndOrigin): void {
+    const stall = this.#stallError;
+    this.#stallError = null;
+    if (stall !== null && status !== Status.OK) {
+      return this.#attemptFailed(Status.UNAVAILABLE, stall.message, 'lost');
+    }
+    if (!this.#isPinned) this.#updateState(status, message, origin);
+    if (this.#tokenRejected(status, message)) return;
+    const attempt = this.#idAttempt;
+    if (attempt !== null && this.#formTested(attempt, status, message, origin)) return;
+    if (attempt === null) this.#supportAt(this.url)?.plainWriteEnded(message);
+    if (status === Status.OK) this.#succeed();
+    else this.#attemptFailed(status, message, origin);
+  }
+
+  /** Logs in again, once, if the token was rejected. Returns false for any other status. */
+  #tokenRejected(status: StatusCode, message: string): boolean {
+    const { credentials } = this.#caller;
+    const usesToken = credentials.hasUser && !this.#isAnonymous;
+    if (!usesToken || this.#hasNewToken || !isTokenRejected(status, message)) return false;
+    this.#hasNewToken = true;
+    credentials.invalidate(this.#credentials);
+    queueMicrotask(() => this.#attempt());
     return true;
+  }
+
+  /** Continues after a status that is about the ID or its form. Returns false if it is about the write. */
+  #formTested(attempt: IdAttempt, status: StatusCode, message: string, origin: EndOrigin): boolean {
+    const { form, isProbe, support } = attempt;
+    const validMs = validWriteIdMs(status, message);
+    if (validMs !== null) {
+      this.#writeIds?.expire(attempt.id, validMs);
+      this.#rejectedSessions++;
+    } else if (isProbe && form === 'once') {
+      if (origin === 'unsent' || status === Status.DEADLINE_EXCEEDED) return false;
+      if (message === WRITE_ID_INVALID) support.confirm();
+      else support.block();
+    } else if (!support.reject(form, status, message)) {
+      const isResponse = origin === 'handler' && !isUnreachable(status);
+      if (isProbe ? isResponse : status === Status.OK) support.confirm();
+      if (!isProbe || !isResponse) return false;
+    }
+    attempt.order?.hold(true);
+    this.#sendInNewForm(support, validMs !== null);
+    return true;
+  }
+
+  #sendInNewForm(support: MethodSupport, isExpired: boolean): void {
+    const error = this.#openError;
+    if (error === null) this.#releaseWriteId();
+    else if (isExpired) return this.#fail(error);
+    else if (support.form === 'plain') {
+      const mayHaveSupport = (url: string): boolean => this.#supportAt(url)?.form !== 'plain';
+      return this.#urls.some(mayHaveSupport) ? this.#repeat(error) : this.#fail(error);
+    }
+    queueMicrotask(() => this.#attempt());
+  }
+
+  #failAtDeadline(reason: () => ClientError): void {
+    this.#failOnClientClose();
+    if (this.#timeoutMs === Infinity) return;
+    const remainingMs = Math.max(0, this.#deadline - performance.now());
+    this.#timer = setTimeout(() => this.#fail(reason()), timerMs(remainingMs));
   }
 
   /** The login is shared and may outlast this request, so the request needs its own timer. */
   #logIn(): void {
-    this.#failOnClientClose();
-    if (this.#timeoutMs !== Infinity) {
-      const remainingMs = Math.max(0, this.#deadline - performance.now());
-      this.#timer = setTimeout(() => this.#fail(this.#loginTimeoutError()), timerMs(remainingMs));
-    }
+    this.#failAtDeadline(() => this.#loginTimeoutError());
     this.#caller.credentials.ensureLoggedIn().then(
       () => {
         if (this.#timer !== null) clearTimeout(this.#timer);
@@ -320,38 +420,28 @@ export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable, Monitore
   }
 
   #attemptFailed(status: StatusCode, message: string, origin: EndOrigin): void {
-    const { credentials, channels } = this.#caller;
-    const usesToken = credentials.hasUser && !this.#isAnonymous;
-    if (usesToken && !this.#hasNewToken && isTokenRejected(status, message)) {
-      this.#hasNewToken = true;
-      credentials.invalidate(this.#credentials);
-      queueMicrotask(() => this.#attempt());
-      return;
-    }
-    if (this.#attemptHasId && this.#writeIdRejected(status, message)) return;
-    const isUnreachable = status === Status.UNAVAILABLE || status === Status.DEADLINE_EXCEEDED;
-    const isOpen = origin === 'lost' || (isUnreachable && origin !== 'unsent');
+    const isDown = isUnreachable(status);
+    const isUnsent = origin === 'unsent' || this.#idAttempt?.isProbe === true;
+    const isOpen = !isUnsent && (origin === 'lost' || isDown);
+    const hasId = this.#idAttempt !== null;
     const needsVoter = message === EtcdError.NOT_FOR_LEARNER && this.#urls.length > 1;
-    const mayRepeat =
-      origin === 'unsent' ||
-      needsVoter ||
-      (isUnreachable && (this.#isRepeatable || this.#attemptHasId));
+    const mayRepeat = isUnsent || needsVoter || (isDown && (this.#isRepeatable || hasId));
     if (isOpen) this.#outcomeUnknown = this.#isWrite;
     const error = errorFromStatus(status, message, {
       endpoint: this.url,
       outcomeUnknown: this.#outcomeUnknown,
       origin,
     });
-    if (isUnreachable) channels.avoid(this.url);
+    if (isDown) this.#caller.channels.avoid(this.url);
     if (status === Status.UNAVAILABLE) this.#unavailableReason = message;
-    if (isUnreachable || origin === 'handler')
-      this.#caller.lastFailure = isUnreachable ? error : null;
-    if (isOpen && this.#attemptHasId) this.#openError = error;
+    if (isDown || origin === 'handler') this.#caller.lastFailure = isDown ? error : null;
+    if (isOpen && hasId) this.#openError = error;
     if (mayRepeat) this.#repeat(error);
     else this.#fail(error);
   }
 
   #repeat(error: ClientError): void {
+    this.#lastError = error;
     this.#tried++;
     if (this.#tried < this.#urls.length) queueMicrotask(() => this.#tryNextEndpoint(error));
     else this.#waitForRound(error);
@@ -414,10 +504,21 @@ export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable, Monitore
   #finish(): void {
     this.#isSettled = true;
     this.#caller.idle.release();
-    if (this.#attemptHasId) this.#caller.liveness.removeWrite(this);
+    this.#closeIdAttempt();
+    this.#delayedBy?.remove(this);
     this.#releaseWriteId();
     if (this.#timer !== null) clearTimeout(this.#timer);
     if (this.#onClientClose !== null) this.#caller.closers.delete(this.#onClientClose);
     if (this.#signal !== undefined) offAbort(this.#signal, this);
   }
+}
+
+function isUnreachable(status: StatusCode): boolean {
+  return status === Status.UNAVAILABLE || status === Status.DEADLINE_EXCEEDED;
+}
+
+/** Without a trailer, the probe of a `Once` method is invalid, whatever the method. */
+function messageOf({ id, form, isProbe, support }: IdAttempt, body: Uint8Array): Uint8Array {
+  if (form === 'once') return isProbe ? EMPTY_BYTES : withWriteId(body, id, TrailerHead.IGNORED);
+  return withWriteId(isProbe ? EMPTY_BYTES : body, id, support.guard);
 }

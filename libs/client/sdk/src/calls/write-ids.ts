@@ -2,23 +2,17 @@
 import {
   EMPTY_METADATA,
   type Metadata,
-  ONCE_SUFFIX,
   SequenceWindow,
   TRAILER_SEQUENCE_MAX,
+  type TrailerHead,
   WRITE_ID,
-  WRITE_ID_UNSUPPORTED,
   WRITE_TRAILER_BYTES,
-  Status,
-  type StatusCode,
   formatSessionUuid,
   setWriteTrailer,
 } from '@conclave/base';
 import { allocate } from '@conclave/wire';
-
-/** An upgrade may add the support. */
-const UNSUPPORTED_MS = 60_000;
-/** The server has the support, and a new cluster enables it moments after its start. */
-const NOT_ENABLED_MS = 1_000;
+import { MethodSupport } from './write-forms.js';
+import { WriteOrder } from './write-order.js';
 
 class Session extends SequenceWindow {
   readonly #id: string;
@@ -54,33 +48,34 @@ export interface WriteId {
   readonly sequence: number;
 }
 
-export function withWriteId(request: Uint8Array, { session, sequence }: WriteId): Uint8Array {
+export function withWriteId(
+  request: Uint8Array,
+  { session, sequence }: WriteId,
+  head: TrailerHead,
+): Uint8Array {
   const message = allocate(request.length + WRITE_TRAILER_BYTES);
   message.set(request);
-  setWriteTrailer(message, sequence, session.lowest);
+  setWriteTrailer(message, head, sequence, session.lowest);
   return message;
 }
 
-/** A transport looks up its headers by path, and would have to hash a new string for each call. */
-const ONCE_PATHS: Record<string, string> = {};
+/** The state of this client's writes to one endpoint. */
+export class EndpointWrites {
+  readonly order = new WriteOrder();
+  readonly #methods = new Map<string, MethodSupport>();
 
-export function oncePath(path: string): string {
-  return (ONCE_PATHS[path] ??= path + ONCE_SUFFIX);
-}
-
-/** Reports whether a server or a proxy has rejected the method that requires a write ID. */
-export function rejectsWriteIds(status: StatusCode, message: string): boolean {
-  const isFromProxy =
-    status === Status.PERMISSION_DENIED && !/^(etcdserver|conclave): /.test(message);
-  return status === Status.UNIMPLEMENTED || isFromProxy;
+  supportOf(path: string): MethodSupport {
+    let support = this.#methods.get(path);
+    if (support === undefined) this.#methods.set(path, (support = new MethodSupport(path)));
+    return support;
+  }
 }
 
 export class WriteIds {
   #session: Session | null = null;
   /** How far the cluster's clock is ahead of this one. */
   #offsetMs = 0;
-  /** By endpoint, relative to `performance.now()`. */
-  readonly #unsupportedUntil = new Map<string, number>();
+  readonly #endpoints = new Map<string, EndpointWrites>();
 
   /** Release the ID when no further attempt can follow. */
   take(): WriteId {
@@ -95,16 +90,9 @@ export class WriteIds {
     this.#offsetMs = validMs - Date.now();
   }
 
-  maySupport(url: string): boolean {
-    const untilMs = this.#unsupportedUntil.get(url);
-    return (
-      untilMs === undefined || (untilMs < performance.now() && this.#unsupportedUntil.delete(url))
-    );
-  }
-
-  /** `message` is the server's rejection. */
-  markUnsupported(url: string, message: string): void {
-    const waitMs = message === WRITE_ID_UNSUPPORTED ? NOT_ENABLED_MS : UNSUPPORTED_MS;
-    this.#unsupportedUntil.set(url, performance.now() + waitMs);
+  at(url: string): EndpointWrites {
+    let endpoint = this.#endpoints.get(url);
+    if (endpoint === undefined) this.#endpoints.set(url, (endpoint = new EndpointWrites()));
+    return endpoint;
   }
 }

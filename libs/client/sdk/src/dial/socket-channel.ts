@@ -30,8 +30,8 @@ const PING_MS = 10_000;
 
 const CALL_OPTIONS: CallsOptions = Object.freeze({
   callBufferedBytesMax: 1024 * 1024,
-  // The server accepts messages of up to 512 KiB.
-  callBatchBytes: 256 * 1024,
+  // The server grants credit only for complete messages, and on a slow link that is its sign of life.
+  callBatchBytes: 32 * 1024,
   callCreditBytes: 256 * 1024,
   requestBytesMax: 0x7fff_ffff,
   responseBytesMax: 0x7fff_ffff,
@@ -48,6 +48,7 @@ export function socketUrl(url: string): string {
 
 export class SocketChannel implements ClosableChannel {
   readonly url: string;
+  progress = 0;
   readonly #open: OpenWebSocket;
   readonly #connectTimeoutMs: number;
   readonly #ports: CallsPorts;
@@ -79,13 +80,16 @@ export class SocketChannel implements ClosableChannel {
     if (this.#isClosed) return failUnsent(events, 'the channel is closed');
     if (this.#link === null || this.#link.isOver) {
       try {
-        const closed = (link: ClientLink): unknown => this.#links.delete(link);
+        const events: ClientLinkEvents = {
+          received: () => void this.progress++,
+          closed: (link) => void this.#links.delete(link),
+        };
         this.#link = new ClientLink(
           this.url,
           this.#open,
           this.#connectTimeoutMs,
           this.#ports,
-          closed,
+          events,
         );
         this.#links.add(this.#link);
       } catch (error) {
@@ -107,13 +111,18 @@ function failUnsent(events: ClientCallEvents, text: string): ClientCall {
   return NO_CALL;
 }
 
+interface ClientLinkEvents {
+  received(): void;
+  closed(link: ClientLink): void;
+}
+
 /** One connection, from dialing until it closes. */
 class ClientLink {
   readonly opener: MuxClient;
   /** True if new calls need another connection. */
   isOver = false;
   readonly #url: string;
-  readonly #onClosed: (link: ClientLink) => unknown;
+  readonly #events: ClientLinkEvents;
   readonly #socket: WebSocketAdapter;
   readonly #stopPings: () => void;
   readonly #dialTimer: unknown;
@@ -126,10 +135,10 @@ class ClientLink {
     open: OpenWebSocket,
     connectTimeoutMs: number,
     ports: CallsPorts,
-    closed: (link: ClientLink) => unknown,
+    events: ClientLinkEvents,
   ) {
     this.#url = url;
-    this.#onClosed = closed;
+    this.#events = events;
     this.#socket = new WebSocketAdapter(open(socketUrl(url)), () => this.#sendHello(), {
       message: (bytes) => this.#message(bytes),
       drained: () => this.opener.drained(),
@@ -165,6 +174,7 @@ class ClientLink {
 
   #message(bytes: Uint8Array): void {
     this.#hasResponded = true;
+    this.#events.received();
     if (this.#isEstablished) this.opener.message(bytes);
     else this.#handshake(bytes);
   }
@@ -207,7 +217,7 @@ class ClientLink {
 
   #closed(reason: string): void {
     this.isOver = true;
-    this.#onClosed(this);
+    this.#events.closed(this);
     clearTimeout(this.#dialTimer as number);
     this.#stopPings();
     this.opener.closed(reason);

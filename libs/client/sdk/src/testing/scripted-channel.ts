@@ -27,16 +27,26 @@ export interface RecordedCall {
 
 export class ScriptedEndpoints {
   readonly calls: RecordedCall[] = [];
+  /** The round-trip time. With 0, a reply arrives in a microtask. */
+  delayMs = 0;
+  /** See `ClosableChannel.progress`. */
+  progress = 0;
   reply: (call: RecordedCall) => ScriptedReply = () => ({ response: {} });
 
-  readonly dial = (url: string): ClosableChannel => ({
-    open: (method, metadata, timeoutMs, events) => {
-      const call = { url, method, metadata, timeoutMs };
-      this.calls.push(call);
-      return this.#play(call, events);
-    },
-    close() {},
-  });
+  readonly dial = (url: string): ClosableChannel => {
+    const progress = (): number => this.progress;
+    return {
+      open: (method, metadata, timeoutMs, events) => {
+        const call = { url, method, metadata, timeoutMs };
+        this.calls.push(call);
+        return this.#play(call, events);
+      },
+      close() {},
+      get progress() {
+        return progress();
+      },
+    };
+  };
 
   get urls(): string[] {
     return this.calls.map(({ url }) => url);
@@ -56,7 +66,9 @@ export class ScriptedEndpoints {
       };
       return { ...NO_CALL, send, cancel };
     } else {
-      queueMicrotask(() => {
+      const later = (task: () => void): unknown =>
+        this.delayMs === 0 ? queueMicrotask(task) : setTimeout(task, this.delayMs);
+      later(() => {
         if ('end' in reply) return events.ended(reply.end, reply.text ?? '', reply.origin);
         const codec = METHODS_BY_PATH.get(method)?.response;
         events.message(codec?.encode(codec.create(reply.response)) ?? new Uint8Array());

@@ -118,6 +118,8 @@ export interface ClientCallEvents extends FragmentReceiver {
 export interface Channel {
   /** The server needs `CallerMetadata.ADDRESS` with every call, and not only with writes. */
   readonly needsClientAddresses?: boolean;
+  /** The latest round-trip time, including the wait behind requests that are still being sent. */
+  readonly sendDelayMs?: number;
   open(
     method: string,
     metadata: Metadata,

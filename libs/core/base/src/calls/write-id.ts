@@ -5,7 +5,8 @@
  *     write-id: UUID/SEQUENCE/LOWEST   A write in a series; the numbers are those of `SessionMetadata`.
  *     write-id: UUID/-                 The same, with both numbers at the end of the message.
  *
- * The SDK uses the last form, because transports are fastest if calls have the same headers.
+ * The SDK uses the last form, because transports are fastest if calls have the same headers. Its trailer
+ * is *guarded*: it makes the request invalid for a server that would ignore the ID.
  *
  * The UUID names a client session, which the first write opens. It must have version 7, which starts with
  * its creation time. From that time, the cluster can tell a new session from one that it has forgotten.
@@ -20,6 +21,9 @@ export const WRITE_ID = 'write-id';
  * the method, so it never applies a write that the client may repeat.
  */
 export const ONCE_SUFFIX = 'Once';
+
+/** INVALID_ARGUMENT. The SDK recognizes release 0.3.0 by this response to a guarded trailer. */
+export const WRITE_ID_INVALID = `conclave: ${WRITE_ID} must be a version 7 UUID, or UUID/SEQUENCE/LOWEST with SEQUENCE >= LOWEST >= 1`;
 
 /** UNIMPLEMENTED: this attempt was not applied. */
 export const WRITE_ID_UNSUPPORTED =
@@ -69,16 +73,42 @@ function positionOf(sequence: number, lowest: number): WriteSequence | null {
   return lowest >= 1 && lowest <= sequence ? { sequence, lowest, address: '' } : null;
 }
 
-/** The trailer is protobuf field 2047 with two 32-bit numbers, so the message stays valid for proxies. */
+/** A trailer has three bytes that identify it, and two 32-bit numbers. */
 export const WRITE_TRAILER_BYTES = 11;
 export const TRAILER_SEQUENCE_MAX = 2 ** 32 - 1;
-/** The field's tag and length, in little-endian order. */
-const TRAILER_HEAD = 0x08_7f_fa;
+
+/** The first bytes of a trailer, in little-endian order, by their effect on a server without write IDs. */
+export const TrailerHead = {
+  /** Field 2047 with a length of 8. Release 0.3.0 accepts only this one. */
+  IGNORED: 0x08_7f_fa,
+  /** The same with wire type 7, which does not exist. */
+  UNDECODABLE: 0x08_7f_ff,
+  /** Sets field 1 to 0, and starts field 15 with 64 bits. */
+  ZERO_ID: 0x79_00_08,
+} as const;
+export type TrailerHead = (typeof TrailerHead)[keyof typeof TrailerHead];
+
+/**
+ * Returns the trailer of a guarded write. Releases up to 0.3.0 commit a `LeaseRevoke` or an `Alarm` without
+ * decoding it, and then stop at that entry, so those two must be valid protobuf. No lease has the ID 0, and
+ * an alarm request is idempotent.
+ */
+export function guardOf(method: string): TrailerHead {
+  if (method === '/etcdserverpb.Lease/LeaseRevoke') return TrailerHead.ZERO_ID;
+  return method === '/etcdserverpb.Maintenance/Alarm'
+    ? TrailerHead.IGNORED
+    : TrailerHead.UNDECODABLE;
+}
 
 /** Fills the last `WRITE_TRAILER_BYTES` of `message`. */
-export function setWriteTrailer(message: Uint8Array, sequence: number, lowest: number): void {
+export function setWriteTrailer(
+  message: Uint8Array,
+  head: TrailerHead,
+  sequence: number,
+  lowest: number,
+): void {
   const at = message.length - WRITE_TRAILER_BYTES;
-  setLittleEndian(message, at, 3, TRAILER_HEAD);
+  setLittleEndian(message, at, 3, head);
   setLittleEndian(message, at + 3, 4, sequence);
   setLittleEndian(message, at + 7, 4, lowest);
 }
@@ -86,7 +116,9 @@ export function setWriteTrailer(message: Uint8Array, sequence: number, lowest: n
 /** Returns null if the message has no valid trailer. */
 export function readWriteTrailer(message: Uint8Array): WriteSequence | null {
   const at = message.length - WRITE_TRAILER_BYTES;
-  if (at < 0 || littleEndian(message, at, 3) !== TRAILER_HEAD) return null;
+  const head = at < 0 ? 0 : littleEndian(message, at, 3);
+  const { IGNORED, UNDECODABLE, ZERO_ID } = TrailerHead;
+  if (head !== UNDECODABLE && head !== IGNORED && head !== ZERO_ID) return null;
   return positionOf(littleEndian(message, at + 3, 4), littleEndian(message, at + 7, 4));
 }
 

@@ -23,6 +23,8 @@ export interface MessageSocket {
   readonly bufferedBytes: number;
   /** The round-trip time of the last ping, or -1 before the first pong. */
   readonly rttMs: number;
+  /** See `Channel.sendDelayMs`. */
+  readonly sendDelayMs?: number;
   /** The caller must not modify `bytes` afterwards. A closed socket discards them. */
   send(bytes: Uint8Array): void;
   /** Like `send`, and calls `drained` once the bytes have been accepted. */

@@ -118,6 +118,10 @@ export class MuxClient implements Channel, FrameSocketEvents {
     return this.#socket.rttMs;
   }
 
+  get sendDelayMs(): number {
+    return this.#socket.sendDelayMs ?? 0;
+  }
+
   /** Enables single-frame calls. The server must support them. */
   allowUnary(): void {
     this.#scheduler.allowUnary();

@@ -126,6 +126,11 @@ export class FrameSocket implements MessageSocket {
     return this.#rttMs;
   }
 
+  get sendDelayMs(): number {
+    const pendingMs = this.#pingSentMs < 0 ? 0 : this.#clock.monotonicMs() - this.#pingSentMs;
+    return Math.max(this.#rttMs, pendingMs);
+  }
+
   /** Replaces the event handler, after the handshake. */
   setEvents(events: FrameSocketEvents): void {
     this.#events = events;

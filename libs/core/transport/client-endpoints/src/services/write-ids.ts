@@ -7,6 +7,7 @@ import {
   Status,
   type UnaryHandler,
   WRITE_ID,
+  WRITE_ID_INVALID,
   WRITE_TRAILER_BYTES,
   collectUnary,
   parseWriteId,
@@ -14,8 +15,6 @@ import {
   rejectCall,
 } from '@conclave/base';
 import type { MethodRow } from '@conclave/wire';
-
-const INVALID = `conclave: ${WRITE_ID} must be a version 7 UUID, or UUID/SEQUENCE/LOWEST with SEQUENCE >= LOWEST >= 1`;
 
 /** Returns the handler for a call with these headers, which is `target` unless the call needs an ID. */
 export function withWriteId(
@@ -28,7 +27,9 @@ export function withWriteId(
   const id = rule.repeat === 'session' ? parseWriteId(text ?? '') : null;
   if (id === null) {
     const error =
-      rule.repeat === 'session' ? INVALID : `conclave: ${path} does not support ${WRITE_ID}`;
+      rule.repeat === 'session'
+        ? WRITE_ID_INVALID
+        : `conclave: ${path} does not support ${WRITE_ID}`;
     return { open: (call) => rejectCall(call, Status.INVALID_ARGUMENT, error) };
   }
   const unary = (headers: RequestHeaders): UnaryHandler => {
@@ -50,7 +51,7 @@ function sequenced(inner: UnaryHandler, { position }: ParsedWriteId): UnaryHandl
         return inner.handle(responder, callId, request, timeoutMs, trailer);
       }
       const rejected = { callId, requestBytes: message.length, isFinished: true, cancel() {} };
-      responder.onError(rejected, Status.INVALID_ARGUMENT, INVALID);
+      responder.onError(rejected, Status.INVALID_ARGUMENT, WRITE_ID_INVALID);
       return rejected;
     },
     flush: () => inner.flush(),

@@ -43,6 +43,13 @@ export interface StreamOwner {
 
 const nowMs = (): number => performance.now();
 
+/**
+ * On a slow link, a client's pings and health checks wait behind its large request. The server shows that
+ * it is alive by granting credit each time this much has arrived in large frames.
+ */
+const UPLOAD_REPORT_BYTES = 32 * 1024;
+const LARGE_FRAME_BYTES = 8 * 1024;
+
 export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<DecodedRequest> {
   readonly limits: GrpcLimits;
   readonly deadlines: DeadlineWheel;
@@ -61,6 +68,8 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
   readonly #opened: TokenBucket | null;
   /** Refilled as bytes arrive, so a paused call blocks only its own stream. */
   readonly #inbound: ReceiveWindow;
+  /** The bytes in large frames since the connection's last WINDOW_UPDATE. */
+  #uploadedBytes = 0;
 
   constructor(owner: StreamOwner, openedMs: number) {
     const { limits } = owner;
@@ -195,8 +204,11 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
       this.#owner.fail(ErrorCode.FLOW_CONTROL_ERROR, 'connection_window_exceeded');
       return;
     }
-    const credit = this.#inbound.refill();
+    if (length >= LARGE_FRAME_BYTES) this.#uploadedBytes += length;
+    const isReportDue = this.#uploadedBytes >= UPLOAD_REPORT_BYTES;
+    const credit = isReportDue ? this.#inbound.grant() : this.#inbound.refill();
     if (credit > 0) {
+      this.#uploadedBytes = 0;
       this.#control.windowUpdate(0, credit);
       this.#owner.markDirty();
     }
