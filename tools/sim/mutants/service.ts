@@ -100,8 +100,8 @@ export const SERVICE_UNIT: Mutant[] = [
     id: '461',
     what: 'a registration does not restore its deleted key',
     ...REGISTER,
-    find: 'entry === undefined || this.#mustReplace(entry, lease)',
-    replace: 'entry !== undefined && this.#mustReplace(entry, lease)',
+    find: 'if (entry === undefined || entry.revision <',
+    replace: 'if (entry === undefined) return false;\n    if (entry.revision <',
   },
   {
     id: '462',

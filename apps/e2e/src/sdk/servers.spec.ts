@@ -1,5 +1,5 @@
 /**
- * The SDK must behave the same over gRPC on every kind of server and path. ALL=1 runs all and
+ * The SDK must behave the same over gRPC on every kind of server and path. ALL=1 runs every combination, and
  * CONCLAVE_ETCD selects the release of etcd.
  */
 import { Client, type ClientOptions, prefix, put, when } from '@conclave/sdk';
@@ -7,12 +7,7 @@ import { sampledEach } from '@conclave/testkit/exhaustive';
 import { type Path, methodRules, poorLink } from '../testing/poor-path.js';
 import { freePorts } from '../testing/ports.js';
 import { TestProcess } from '../testing/process.js';
-import {
-  PEER_ETCD_NAME,
-  SDK_SERVERS,
-  combinations,
-  distantGateway,
-} from '../testing/sdk-servers.js';
+import { PEER_ETCD_NAME, SDK_SERVERS, distantGateway } from '../testing/sdk-servers.js';
 
 const POOR_LINK = { roundTripMs: 60, uplinkBitsPerSecond: 20_000_000 };
 

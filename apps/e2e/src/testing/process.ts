@@ -27,12 +27,10 @@ export const LAST_RELEASE_WITHOUT_WRITE_IDS = '5de4b072';
 /** Release 0.3.0, whose servers have the `Once` methods but reject a guarded write. */
 export const ONCE_METHODS_RELEASE = 'b285dfd5';
 export type ReversibleRelease =
-  | typeof LAST_RELEASE_WITHOUT_WRITE_IDS
-  | typeof ONCE_METHODS_RELEASE
   | typeof OLDEST_REVERSIBLE_RELEASE
   | typeof LOWER_FEATURE_RELEASE
   | typeof PREVIOUS_RELEASE;
-export type Release = (typeof RELEASES)[number] | ReversibleRelease;
+export type Release = (typeof RELEASES)[number] | ReversibleRelease | typeof ONCE_METHODS_RELEASE;
 
 /** A member build: the current one, an older one, or one with failpoints (see `tools/build`). */
 export type MemberBuild = 'node' | 'node-feature-0' | `node-${Release}` | 'node-failpoints';

@@ -6,7 +6,7 @@
  * silent, the client sends it a gRPC health check. Any response counts, even an error. A request that times
  * out also causes a check, because it may have been slow for reasons of its own. So does a write that
  * has waited for half a second and can move to another endpoint. It stays while the server responds.
- * On a slow link, a check waits behind a large message, so the progress of that transfer counts as a response.
+ * On a slow link, a check waits behind a large message, so the transfer's progress counts as a response.
  *
  * Time is counted in timer ticks, so a pause of this process is not mistaken for a pause of the server.
  */

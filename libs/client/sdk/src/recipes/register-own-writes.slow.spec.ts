@@ -12,10 +12,7 @@ let errors: unknown[];
 
 beforeAll(async () => {
   simulation = await Simulation.start(1);
-  [client, other] = [
-    simulation.client({ namespace: 'app/' }),
-    simulation.client({ namespace: 'app/' }),
-  ];
+  [client, other] = [simulation.client({ prefix: 'app/' }), simulation.client({ prefix: 'app/' })];
 });
 beforeEach(async () => {
   errors = [];
@@ -59,7 +56,7 @@ test("a put is not a conflict, but another client's put after it is", async () =
 });
 
 test('a delete stays in effect if its response is lost', async () => {
-  const lossy = simulation.client({ namespace: 'lossy/' }, 0.3);
+  const lossy = simulation.client({ prefix: 'lossy/' }, 0.3);
   const names = Array.from({ length: 12 }, (_, i) => `${i}`);
   await simulation.settle(Promise.all(names.map((name) => lossy.register(name, ''))), 30_000);
   await simulation.run(1_000);

@@ -14,11 +14,12 @@ test('every write rejects a request that is not valid protobuf before it reaches
   const { appliedIndex } = currentLeader.running.machine;
   for (const { path } of WRITES) {
     const method = METHODS_BY_PATH.get(path) as MethodDescriptor<object, unknown>;
+    const create = (fields?: object): object => method.request.create(fields);
     const encode = (fields: object): Uint8Array =>
       concatBytes([method.request.encode(fields), Uint8Array.of(0xff, 0x7f)]);
     const malformed = {
       ...method,
-      request: Object.create(method.request, { encode: { value: encode } }),
+      request: { ...method.request, create, encode },
     };
     const call = startCall(cluster.clientPort(currentLeader), malformed, sampleRequest(path));
     cluster.outcome(call);

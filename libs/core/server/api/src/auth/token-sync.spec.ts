@@ -152,9 +152,8 @@ test.each([
   const members = new Members();
   const [first, second] = [members.open(0, method), members.open(0, method)];
   if (method.endsWith('/Lock') || method.endsWith('/Campaign')) {
-    // A unary call starts with its request. These wait for a proposal that never completes.
-    const { replica } = members.member(0);
-    replica.propose = () => () => undefined;
+    // A unary call starts with its request. These stop at the quota check, and so stay open.
+    members.member(0).api.context.quotas.admit = () => null;
     const request = requestBytes(method, { name: KEY.key, lease: 1n });
     for (const call of [first, second]) call.events?.message(request);
   }

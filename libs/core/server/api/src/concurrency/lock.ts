@@ -31,9 +31,12 @@ export function runLocally(recipe: Recipe): UnaryMethod {
 /** Returns 0 unless the proposal was a transaction whose comparisons were true. */
 function revisionIfSucceeded(result: ProposalResult): number {
   if (!result.ok || !result.result.ok) return 0;
-  const { body, outcome, revision } = result.result;
-  const succeeded = body === null ? outcome?.choices[0] === 1 : TxnResponse.decode(body).succeeded;
-  return succeeded ? revision : 0;
+  const applied = result.result;
+  const succeeded =
+    applied.body === null
+      ? applied.outcome?.choices[0] === 1
+      : TxnResponse.decode(applied.body).succeeded;
+  return succeeded ? applied.revision : 0;
 }
 
 export class LocalRecipeCall implements RecipeCall {
