@@ -18,6 +18,8 @@ export interface OrderedWrite {
 
 const SPACING_SHARE = 0.75;
 const SPACING_MS_MAX = 20;
+/** Later writes make up for this much of a late timer. After a stall, more would send them together. */
+const LATE_MS_MAX = 2;
 
 export class WriteOrder {
   #attempts = 0;
@@ -86,7 +88,10 @@ export class WriteOrder {
       const waitMs = dueMs - performance.now();
       if (this.#isSpaced && waitMs >= 1) return this.#releaseIn(waitMs);
       if (!this.#waiting.delete(write)) continue;
-      this.#previous = { startMs: write.startMs, dueMs };
+      this.#previous = {
+        startMs: write.startMs,
+        dueMs: dueMs + Math.max(0, -waitMs - LATE_MS_MAX),
+      };
       this.#resumed = write;
       write.resume();
       this.#resumed = null;
