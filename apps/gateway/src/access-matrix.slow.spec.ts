@@ -5,7 +5,7 @@
  * The members and the gateway are the production code on virtual time, so a state lasts until all calls
  * have arrived. The calls use real sockets.
  */
-import { ExtensionMetadata, type Metadata } from '@conclave/base';
+import { ExtensionMetadata, type Metadata, decodeUtf8 } from '@conclave/base';
 import { IMPORT_SERVICE } from '@conclave/migration/rpc';
 import { until } from '@conclave/testkit/until';
 import { v2StoreOf } from '@conclave/v2-service';
@@ -28,8 +28,30 @@ const MODES: Readonly<Record<string, Metadata>> = {
   serializable: new Map([[ExtensionMetadata.SERIALIZABLE, 'true']]),
 };
 
+const SECRET = decodeUtf8(KEY);
+
+const PLAIN_ROUTES = [
+  ['GET', `/api/keys/${SECRET}`],
+  ['HEAD', `/api/keys/${SECRET}`],
+  ['GET', `/api/keys?key=${SECRET}&wait=1&after=2-2-0`],
+  ['PUT', `/api/keys/${SECRET}`],
+  ['PUT', `/api/keys/${SECRET}?ttl=60`],
+  ['DELETE', `/api/keys/${SECRET}`],
+  ['POST', `/api/renew/${SECRET}`],
+  ['GET', '/api/list?prefix='],
+  ['GET', `/api/list?prefix=${SECRET}&page=2-2-0.AA`],
+  ['GET', '/api/events?prefix='],
+  ['GET', `/api/events?key=${SECRET}&after=2-2-0`],
+] as const;
+
+/** A condition turns a write into a transaction, and a renewal requires one. */
+function conditionsOf(method: string, route: string): Record<string, string>[] {
+  if (!route.startsWith('/api/') || method === 'GET' || method === 'HEAD') return [{}];
+  return method === 'POST' ? [{ 'if-match': '2' }] : [{}, { 'if-match': '2' }];
+}
+
 /** The routes that are not generated from an RPC. `/v2/members` needs any user to read. */
-const V2_ROUTES: readonly (readonly [string, string, MethodRow['permission']])[] = [
+const HTTP_ROUTES: readonly (readonly [string, string, MethodRow['permission']])[] = [
   ['GET', '/v2/keys/a', 'admin'],
   ['GET', '/v2/keys/a?quorum=true', 'admin'],
   ['GET', '/v2/keys/a?wait=true', 'admin'],
@@ -40,6 +62,7 @@ const V2_ROUTES: readonly (readonly [string, string, MethodRow['permission']])[]
   ['DELETE', '/v2/members/1', 'admin'],
   ['GET', '/v2/members', 'user'],
   ['GET', '/v2/machines', 'user'],
+  ...PLAIN_ROUTES.map(([method, route]) => [method, route, 'keys'] as const),
 ];
 
 function mustReject(permission: MethodRow['permission'], caller: string): boolean {
@@ -64,10 +87,13 @@ function startCalls(calls: Calls, path: string, port: ClientPort, callers: Calle
       }
     }
     const token = credentials.get('token');
-    for (const [method, route, permission] of V2_ROUTES) {
+    for (const [method, route, permission] of HTTP_ROUTES) {
       if (!mustReject(permission, caller)) continue;
       const headers = token === undefined ? {} : { authorization: token };
-      calls.set(`${method} ${route}, ${caller} at the ${path}`, port.http(method, route, headers));
+      for (const condition of conditionsOf(method, route)) {
+        const name = `${method} ${route} ${JSON.stringify(condition)}, ${caller} at the ${path}`;
+        calls.set(name, port.http(method, route, { ...headers, ...condition }));
+      }
     }
   }
 }

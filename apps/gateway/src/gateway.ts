@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { AccessLog, GatewayTokenUsers } from '@conclave/access-log';
 import { consoleEndpoint } from '@conclave/console-server';
-import { jsonEndpoint, socketEndpoint } from '@conclave/http-api';
+import { jsonEndpoint, plainEndpoint, socketEndpoint } from '@conclave/http-api';
 import { Tls } from '@conclave/sockets';
 import { Random, type Tracer } from '@conclave/base';
 import { GatewayCore, gatewayOptions } from '@conclave/router';
@@ -111,6 +111,7 @@ export class Gateway {
         socketEndpoint,
         config.console && consoleEndpoint,
         config.jsonGateway && jsonEndpoint,
+        config.jsonGateway && plainEndpoint,
         config.v2 && v2Endpoint,
       ].filter((endpoint) => endpoint !== false),
     );

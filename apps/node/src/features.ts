@@ -26,7 +26,7 @@ import { attachDiscovery, findMembers } from '@conclave/discovery/node';
 import { openFailpoints } from '@conclave/failpoints';
 import { FEED_FLAGS, type FeedOptions, feedOptions } from '@conclave/feed';
 import { attachFeed } from '@conclave/feed/node';
-import { jsonEndpoint, socketEndpoint } from '@conclave/http-api';
+import { jsonEndpoint, plainEndpoint, socketEndpoint } from '@conclave/http-api';
 import { JOIN_AT_STARTUP, RejoinLoop, attachJoining } from '@conclave/join-node';
 import { convertEtcdData, needsConversion } from '@conclave/migration';
 import { IMPORT_SERVICE } from '@conclave/migration/rpc';
@@ -164,7 +164,13 @@ function nodeFeatures(config: ProgramConfig, accessLog: AccessLog | null): NodeF
 
 function endpoints({ jsonGateway, v2, pprof }: NodeConfig): NodeAttachment {
   const profiles = () => ({ handle: pprofPage() });
-  const all = [socketEndpoint, jsonGateway && jsonEndpoint, v2 && v2Endpoint, pprof && profiles];
+  const all = [
+    socketEndpoint,
+    jsonGateway && jsonEndpoint,
+    jsonGateway && plainEndpoint,
+    v2 && v2Endpoint,
+    pprof && profiles,
+  ];
   return { endpoints: all.filter((endpoint) => endpoint !== false) };
 }
 

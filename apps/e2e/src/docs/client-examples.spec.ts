@@ -48,8 +48,8 @@ const PROGRAMS: Record<string, () => Promise<string[]>> = {
     const loop = `
 import time
 while True:
-    try: client.put('key', ''); print('+', end='')
-    except etcd3.Etcd3Exception: print('-', end='')
+    try: send('PUT', 'key', b''); print('+', end='')
+    except OSError: print('-', end='')
     time.sleep(0.01)`;
     return [process.env['PYTHON'] ?? '/usr/bin/python3', '-uc', example('python', 'Python') + loop];
   },

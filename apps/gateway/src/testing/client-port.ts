@@ -11,7 +11,7 @@ import {
 } from '@conclave/base';
 import { ClientEndpoints } from '@conclave/client-endpoints';
 import { GrpcChannel } from '@conclave/grpc-client';
-import { jsonEndpoint, socketEndpoint } from '@conclave/http-api';
+import { jsonEndpoint, plainEndpoint, socketEndpoint } from '@conclave/http-api';
 import { v2Endpoint } from '@conclave/v2-http';
 import {
   METHODS_BY_HTTP_PATH,
@@ -47,7 +47,7 @@ export class ClientPort {
 
   constructor(handler: CallHandler) {
     const ports = { handler: this.#counted(handler), view: new StubMember(), probe: NO_PROBE };
-    const optional = [socketEndpoint, jsonEndpoint, v2Endpoint];
+    const optional = [socketEndpoint, jsonEndpoint, plainEndpoint, v2Endpoint];
     this.#endpoints = new ClientEndpoints({}, { ...ports, exposition: () => '' }, optional);
   }
 

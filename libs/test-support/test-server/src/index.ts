@@ -10,7 +10,7 @@ import type { Command, Reply } from './messages.js';
 
 /** A cluster of one member that keeps its data in memory. */
 export interface TestServer {
-  /** The URL for clients, such as `http://127.0.0.1:41234`. It serves gRPC, JSON and WebSocket. */
+  /** The URL for clients, such as `http://127.0.0.1:41234`. It serves gRPC, HTTP and WebSocket. */
   readonly endpoint: string;
   /**
    * Moves the server's clock forward, and resolves when the leases that are then past their TTL have been

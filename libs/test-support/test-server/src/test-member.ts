@@ -4,7 +4,7 @@ import { setImmediate as nextIteration } from 'node:timers/promises';
 import type { AuthPorts } from '@conclave/api';
 import { type Clock, NO_PROBE, Random, hexId } from '@conclave/base';
 import { ClientEndpoints, type NodeView } from '@conclave/client-endpoints';
-import { jsonEndpoint, socketEndpoint } from '@conclave/http-api';
+import { jsonEndpoint, plainEndpoint, socketEndpoint } from '@conclave/http-api';
 import {
   ALARM_NAMES,
   type Member,
@@ -85,7 +85,7 @@ export class TestMember {
   async listen(): Promise<number> {
     const { api, replica } = this.#member;
     const ports = { handler: api, view: viewOf(replica), probe: NO_PROBE, exposition: () => '' };
-    const endpoints = new ClientEndpoints({}, ports, [socketEndpoint, jsonEndpoint]);
+    const endpoints = new ClientEndpoints({}, ports, [socketEndpoint, jsonEndpoint, plainEndpoint]);
     return (await endpoints.listen('http://127.0.0.1:0')).port;
   }
 

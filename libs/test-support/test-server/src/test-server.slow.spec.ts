@@ -109,3 +109,11 @@ test('supports authentication, which its controls bypass', async () => {
   await root.auth.disable();
   for (const one of [root, wrong]) one.close();
 });
+
+test('serves the plain HTTP API, whose TTLs follow advanceClock()', async () => {
+  const url = `${server.endpoint}/api/keys/plain`;
+  expect((await fetch(`${url}?ttl=600`, { method: 'PUT', body: 'raw' })).status).toBe(204);
+  expect(await (await fetch(url)).text()).toBe('raw');
+  await server.advanceClock(600_000);
+  expect((await fetch(url)).status).toBe(404);
+});

@@ -15,6 +15,7 @@ import {
 } from '@conclave/wire';
 import { ClientError } from '../client-error.js';
 import type { KeyRange, KeySpace } from '../key-space.js';
+import { isSameHistory } from './same-history.js';
 import type { WatchBuffer, WatchEvent } from './watch-buffer.js';
 import { Watcher } from './watcher.js';
 
@@ -30,8 +31,6 @@ export interface WatcherSettings {
 
 /** The approximate memory of an event, excluding its keys and values. */
 const EVENT_BYTES = 200;
-/** A recovery skips two terms for each second since the previous one, even without a revision gap. */
-const RECOVERY_TERMS_MIN = 10;
 
 export class EventWatcher extends Watcher {
   readonly buffer: WatchBuffer;
@@ -98,9 +97,9 @@ export class EventWatcher extends Watcher {
 
   #endsAt(term: number): boolean {
     if (this.#settings.endsOnRecovery !== true || term === 0) return false;
-    const change = term - (this.#term || term);
+    const previous = this.#term || term;
     this.#term = term;
-    if (change >= 0 && change < RECOVERY_TERMS_MIN) return false;
+    if (isSameHistory(previous, term)) return false;
     this.buffer.fail(new ClientError('compacted', 'the cluster may have returned to older data'));
     return true;
   }

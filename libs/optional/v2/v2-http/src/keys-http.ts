@@ -13,7 +13,7 @@ import {
 import { type LocalCaller, callOnce } from '@conclave/sockets';
 import { EtcdError, V2Request, V2Response, V2Service } from '@conclave/wire';
 
-import { HttpOutput } from '@conclave/http-api';
+import { type Body, BodyReader, HttpOutput } from '@conclave/http-api';
 import type { V2Authenticator } from './v2-authenticator.js';
 import { readForm, readKeyRequest } from './key-request.js';
 import {
@@ -26,7 +26,7 @@ import {
   setIndexes,
 } from './key-error.js';
 import { KeyWait } from './key-wait.js';
-import { type Body, BodyReader, type V2Limits } from './v2-limits.js';
+import type { V2Limits } from './v2-limits.js';
 
 export interface KeysPorts {
   /** Serves `conclave.V2`. */

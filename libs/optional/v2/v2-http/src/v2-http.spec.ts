@@ -432,7 +432,7 @@ describe('authentication', () => {
       else call.end(Status.FAILED_PRECONDITION, 'etcdserver: authentication is not enabled');
     };
     expect((await fetchReply('GET', '/v2/keys', null, basic('a:b'))).status).toBe(200);
-    expect(store.calls.at(-1)?.headers.metadata.has('authorization')).toBe(false);
+    expect(store.calls.at(-1)?.headers.metadata.get('authorization')).toBe('none');
   });
 });
 

@@ -14,9 +14,10 @@ import {
   V2Service,
 } from '@conclave/wire';
 import { PLAIN_TEXT, onlyMethods, sendBody, sendError } from '@conclave/client-endpoints';
+import type { BodyReader } from '@conclave/http-api';
 import { V2Authenticator } from './v2-authenticator.js';
 import { KeysHttp } from './keys-http.js';
-import type { BodyReader, V2Limits } from './v2-limits.js';
+import type { V2Limits } from './v2-limits.js';
 import { JSON_TYPE, isAuthError } from './key-error.js';
 
 export interface V2Ports {

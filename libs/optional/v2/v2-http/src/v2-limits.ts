@@ -1,5 +1,5 @@
-/** The limits of the v2 API, and the buffering of request bodies within them. */
-import type { IncomingMessage } from 'node:http';
+/** The limits of the v2 API. */
+import type { BodyLimits } from '@conclave/http-api';
 
 export interface V2Limits extends BodyLimits {
   /** The timeout for writes. */
@@ -34,53 +34,4 @@ export function v2Limits(requestTimeoutMs: number): V2Limits {
     waitCreditBytes: 256 * 1024,
     waitRetryMs: 30_000,
   });
-}
-
-export interface BodyLimits {
-  readonly bodyBytesMax: number;
-  /** The total size of all partly received bodies. */
-  readonly heldBytesMax: number;
-  /** The time allowed for receiving one body. */
-  readonly bodyMs: number;
-}
-
-export type Body = Buffer | 'too-large' | 'too-many' | 'too-slow';
-
-/** Buffers complete request bodies, with a limit on each and on their total. */
-export class BodyReader {
-  readonly #limits: BodyLimits;
-  #heldBytes = 0;
-
-  constructor(limits: BodyLimits) {
-    this.#limits = limits;
-  }
-
-  /** Calls `done` once, unless the client disconnects first. Any further input is discarded. */
-  read(request: IncomingMessage, done: (body: Body) => void): void {
-    const { bodyBytesMax, heldBytesMax, bodyMs } = this.#limits;
-    const chunks: Buffer[] = [];
-    let bytes = 0;
-    const release = (): void => {
-      clearTimeout(timer);
-      this.#heldBytes -= bytes;
-      bytes = 0;
-      request.off('data', onData).off('end', onEnd).off('close', release);
-      request.resume();
-    };
-    const end = (body: Body): void => {
-      release();
-      done(body);
-    };
-    const onData = (chunk: Buffer): void => {
-      bytes += chunk.length;
-      this.#heldBytes += chunk.length;
-      if (bytes > bodyBytesMax) end('too-large');
-      else if (this.#heldBytes > heldBytesMax) end('too-many');
-      else chunks.push(chunk);
-    };
-    const onEnd = (): void =>
-      end(chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks));
-    const timer = setTimeout(() => end('too-slow'), bodyMs).unref();
-    request.on('data', onData).once('end', onEnd).once('close', release);
-  }
 }

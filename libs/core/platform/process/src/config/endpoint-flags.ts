@@ -56,7 +56,7 @@ export const JSON_API_FLAG = [
   'enable-grpc-gateway',
   'bool',
   true,
-  'Serve the JSON API over HTTP at /v3/.',
+  'Serve the JSON API at /v3/ and the plain HTTP API at /api/.',
 ] as const;
 
 export const CONSOLE_FLAG = [
@@ -86,7 +86,7 @@ export interface EndpointConfig {
   readonly cors: readonly string[];
   readonly hostWhitelist: readonly string[];
   readonly extensiveMetrics: boolean;
-  /** Serve the JSON API at `/v3/`. */
+  /** Serve the JSON API at `/v3/` and the plain HTTP API at `/api/`. */
   readonly jsonGateway: boolean;
   /** Serve etcd's v2 API at `/v2/`. */
   readonly v2: boolean;

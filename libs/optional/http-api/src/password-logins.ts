@@ -1,0 +1,93 @@
+/**
+ * Exchanges the credentials of HTTP Basic authentication for a token, and caches it, because a login
+ * runs bcrypt. Members check the token with every call, so the cache never outlives a revocation.
+ */
+import { createHash } from 'node:crypto';
+import { type CallHandler, EMPTY_METADATA, Status, type StatusCode } from '@conclave/base';
+import { type LocalCaller, callOnce } from '@conclave/sockets';
+import { AuthService, AuthenticateRequest, AuthenticateResponse, EtcdError } from '@conclave/wire';
+
+const LOGINS_MAX = 4_096;
+const LOGIN_MS = 10_000;
+const BASIC = /^basic +([A-Za-z0-9+/]+={0,2})$/i;
+/**
+ * The token while authentication is disabled. Members ignore it then, and reject it afterwards. Without
+ * a token, they would use the client's certificate instead of its password.
+ */
+const PLACEHOLDER_TOKEN = 'none';
+
+export type LoginResult =
+  | { readonly ok: true; readonly token: string }
+  | { readonly ok: false; readonly code: StatusCode; readonly message: string };
+
+interface Login {
+  readonly result: Promise<LoginResult>;
+  readonly startMs: number;
+  /** Null while the login is in progress. */
+  token: string | null;
+}
+
+/** Returns the base64 text of an `Authorization` header, or null if it has another scheme. */
+export function basicCredentials(authorization = ''): string | null {
+  return BASIC.exec(authorization)?.[1] ?? null;
+}
+
+export class PasswordLogins {
+  readonly #handler: CallHandler;
+  readonly #ageMsMax: number;
+  /** Oldest first. Keyed by a hash of the credentials, so that no password is retained. */
+  readonly #logins = new Map<string, Login>();
+
+  /** `handler` serves the Auth service. */
+  constructor(handler: CallHandler, ageMsMax = Infinity) {
+    this.#handler = handler;
+    this.#ageMsMax = ageMsMax;
+  }
+
+  /** Concurrent requests with the same credentials share one login. Failures are not cached. */
+  login(credentials: string, caller: LocalCaller): Promise<LoginResult> {
+    const hash = hashOf(credentials);
+    const startMs = performance.now();
+    const known = this.#logins.get(hash);
+    if (known !== undefined && startMs - known.startMs < this.#ageMsMax) return known.result;
+    const result = this.#authenticate(credentials, caller).then((outcome) => {
+      if (outcome.ok) login.token = outcome.token;
+      else this.#logins.delete(hash);
+      // Only a success evicts, so that wrong passwords cannot displace valid logins.
+      const [oldest = ''] = this.#logins.keys();
+      if (outcome.ok && this.#logins.size > LOGINS_MAX) this.#logins.delete(oldest);
+      return outcome;
+    });
+    const login: Login = { result, startMs, token: null };
+    this.#logins.delete(hash);
+    this.#logins.set(hash, login);
+    return result;
+  }
+
+  /** Evicts a login, unless it has a newer token than `rejected`. Returns whether it did. */
+  evict(credentials: string, rejected?: string): boolean {
+    const hash = hashOf(credentials);
+    if (rejected !== undefined && this.#logins.get(hash)?.token !== rejected) return false;
+    return this.#logins.delete(hash);
+  }
+
+  #authenticate(credentials: string, caller: LocalCaller): Promise<LoginResult> {
+    const [name = '', ...rest] = Buffer.from(credentials, 'base64').toString('utf8').split(':');
+    const request = AuthenticateRequest.encode({ name, password: rest.join(':') });
+    const anonymous = { ...caller, metadata: EMPTY_METADATA };
+    return new Promise((resolve) => {
+      const done = (code: StatusCode, message: string, bytes: Uint8Array | null): void => {
+        if (code === Status.OK && bytes !== null) {
+          resolve({ ok: true, token: AuthenticateResponse.decode(bytes).token });
+        } else if (message === EtcdError.AUTH_NOT_ENABLED) {
+          resolve({ ok: true, token: PLACEHOLDER_TOKEN });
+        } else resolve({ ok: false, code, message });
+      };
+      callOnce(this.#handler, AuthService.authenticate.path, request, LOGIN_MS, done, anonymous);
+    });
+  }
+}
+
+function hashOf(text: string): string {
+  return createHash('sha256').update(text).digest('base64');
+}

@@ -1,0 +1,116 @@
+/** Makes the calls of one HTTP request, with the credentials of its client. */
+import type { IncomingMessage } from 'node:http';
+import {
+  type CallHandler,
+  Status,
+  type StreamedMessage,
+  TraceMetadata,
+  WRITE_ID,
+  assertDefined,
+} from '@conclave/base';
+import { type LocalCaller, callOnce, identityOf } from '@conclave/sockets';
+import type { MethodDescriptor } from '@conclave/wire';
+import { type PasswordLogins, basicCredentials } from '../password-logins.js';
+import { ApiError, callError, hasCode } from './api-error.js';
+
+export interface CallerPorts {
+  /** The gRPC handlers by service name. */
+  readonly services: ReadonlyMap<string, CallHandler>;
+  readonly logins: PasswordLogins;
+  readonly timeoutMs: number;
+}
+
+export interface CallOptions<Response> {
+  readonly writeId?: string | null;
+  /** Reads a large response, which is otherwise collected. */
+  readonly readStreamed?: (message: StreamedMessage) => Promise<Response>;
+}
+
+const AUTHORIZATION = 'authorization';
+/** Other metadata, such as a key pattern, would change what an event ID stands for. */
+const FORWARDED_HEADERS = [AUTHORIZATION, TraceMetadata.PARENT, TraceMetadata.STATE];
+const BEARER = /^bearer +/i;
+/** Any change of a user or a role invalidates all JWTs, so even a new token can be rejected. */
+const ATTEMPTS_MAX = 3;
+
+export class ApiCaller {
+  readonly #ports: CallerPorts;
+  readonly #basic: string | null;
+  #identity: LocalCaller;
+  /** The token for `#basic`, or null before the login. */
+  #token: string | null = null;
+
+  constructor(ports: CallerPorts, request: IncomingMessage, route: string) {
+    this.#ports = ports;
+    this.#basic = basicCredentials(request.headers.authorization);
+    const metadata = new Map<string, string>();
+    for (const name of FORWARDED_HEADERS) {
+      const value = request.headers[name];
+      if (typeof value !== 'string') continue;
+      metadata.set(name, name === AUTHORIZATION ? value.replace(BEARER, '') : value);
+    }
+    const http = { method: request.method ?? '', route };
+    this.#identity = { metadata, peer: identityOf(request.socket), http };
+  }
+
+  handlerOf({ service }: Pick<MethodDescriptor, 'service'>): CallHandler {
+    return assertDefined(this.#ports.services.get(service), 'each service has a handler');
+  }
+
+  /** Returns the identity of the last call, with additional metadata. */
+  identityWith(name: string, value: string): LocalCaller {
+    return { ...this.#identity, metadata: new Map(this.#identity.metadata).set(name, value) };
+  }
+
+  /** Exchanges a password for a token, unless there is none or that has been done. */
+  async login(): Promise<void> {
+    if (this.#basic === null || this.#token !== null) return;
+    const login = await this.#ports.logins.login(this.#basic, this.#identity);
+    if (!login.ok) throw callError(login.code, login.message);
+    this.#token = login.token;
+    this.#identity = this.identityWith(AUTHORIZATION, login.token);
+  }
+
+  /** Resolves with the first response. If a cached token is rejected, it logs in again. */
+  async call<Request, Response>(
+    method: MethodDescriptor<Request, Response>,
+    fields: Partial<Request>,
+    options: CallOptions<Response> = {},
+  ): Promise<Response> {
+    const request = method.request.encode(method.request.create(fields));
+    const basic = this.#basic;
+    if (basic === null) return this.#send(method, request, options);
+    for (let attempt = 1; ; attempt++) {
+      await this.login();
+      try {
+        return await this.#send(method, request, options);
+      } catch (error) {
+        if (!hasCode(error, 'unauthenticated') || attempt === ATTEMPTS_MAX) throw error;
+        this.#ports.logins.evict(basic, this.#token ?? '');
+        this.#token = null;
+      }
+    }
+  }
+
+  #send<Request, Response>(
+    method: MethodDescriptor<Request, Response>,
+    request: Uint8Array,
+    { writeId, readStreamed }: CallOptions<Response>,
+  ): Promise<Response> {
+    return new Promise((resolve, reject) => {
+      callOnce(
+        this.handlerOf(method),
+        method.path,
+        request,
+        this.#ports.timeoutMs,
+        (code, message, bytes) => {
+          if (code !== Status.OK) reject(callError(code, message));
+          else if (bytes !== null) resolve(method.response.decode(bytes));
+          else reject(new ApiError('unavailable', 'the call ended without a response'));
+        },
+        writeId ? this.identityWith(WRITE_ID, writeId) : this.#identity,
+        readStreamed && ((message) => resolve(readStreamed(message))),
+      );
+    });
+  }
+}

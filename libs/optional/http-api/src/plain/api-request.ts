@@ -1,0 +1,28 @@
+/** What the handler of a route works with. */
+import type { IncomingMessage } from 'node:http';
+import type { ByteString } from '@conclave/base';
+import type { BodyReader } from '../body-reader.js';
+import type { ApiCaller } from './api-caller.js';
+import type { EventEncoder } from './event-encoder.js';
+import type { Exchange } from './exchange.js';
+import type { PageReader } from './page-reader.js';
+import type { PlainLimits } from './plain-limits.js';
+import type { RequestTarget } from './request-target.js';
+
+export interface ApiRequest {
+  readonly message: IncomingMessage;
+  readonly target: RequestTarget;
+  /** From the path or the query. */
+  readonly key: ByteString | null;
+  readonly caller: ApiCaller;
+  readonly exchange: Exchange;
+  readonly limits: PlainLimits;
+  readonly bodies: BodyReader;
+  readonly pages: PageReader;
+  readonly encoder: EventEncoder;
+}
+
+/** The API's own response headers. */
+export const EVENT_ID_HEADER = 'Conclave-Event-Id';
+export const FENCING_TOKEN_HEADER = 'Conclave-Fencing-Token';
+export const TTL_HEADER = 'Conclave-TTL';

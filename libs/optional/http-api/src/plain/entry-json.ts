@@ -1,0 +1,18 @@
+/** The JSON form of a key in lists and events. Bytes that are not UTF-8 go into a `...Base64` field. */
+import { isUtf8 } from 'node:buffer';
+import { quoteText } from '@conclave/base';
+import type { KeyValue } from '@conclave/wire';
+
+export function entryJson({ key, value, modRevision }: KeyValue): string {
+  return `{${field('key', key)},${field('value', value)},"revision":${modRevision}}`;
+}
+
+export function deletionJson({ key, modRevision }: KeyValue): string {
+  return `{${field('key', key)},"revision":${modRevision}}`;
+}
+
+function field(name: string, bytes: Uint8Array): string {
+  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  if (isUtf8(buffer)) return `"${name}":${quoteText(buffer.toString())}`;
+  return `"${name}Base64":"${buffer.toString('base64')}"`;
+}

@@ -1,0 +1,73 @@
+/**
+ * `GET /api/events`: the state of a selection, and then its changes, as server-sent events.
+ *
+ *     stream = (state | heartbeat) (state | change | heartbeat)* error
+ *     state  = reset put* sync
+ *     change = (put | delete)+ sync
+ *
+ * Invariant: at each `sync`, a client that has applied all events holds the state at that revision.
+ * A `reset` may also interrupt a state or a change.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { EtcdError } from '@conclave/wire';
+import { ApiError, hasCode } from './api-error.js';
+import type { ApiRequest } from './api-request.js';
+import { RESET_EVENT, positionEvent, putEvent } from './event-encoder.js';
+import type { Exchange } from './exchange.js';
+import { KeySelection, type Position } from './key-selection.js';
+import type { Page, PageStart } from './page-reader.js';
+import { PAGE_KEYS_MAX } from './plain-limits.js';
+import { resumePosition, streamChanges } from './selection-watch.js';
+
+/** Keeps a stream from spinning, for example while a lagging member still reports an earlier term. */
+const RESTART_DELAY_MS = 100;
+
+export async function streamEvents(request: ApiRequest): Promise<void> {
+  const { message, target, key, exchange } = request;
+  const prefix = target.text('prefix');
+  if (key !== null && prefix !== null) {
+    throw new ApiError('invalid-request', 'give either key or prefix, but not both');
+  }
+  const selection = key === null ? KeySelection.ofPrefix(prefix) : KeySelection.ofKey(key);
+  // An EventSource repeats its first URL with a newer header.
+  const eventId = message.headers['last-event-id'] ?? target.text('after') ?? '';
+  let position = await resumePosition(request, selection, String(eventId));
+  if (position !== null) {
+    exchange.send(Buffer.from(positionEvent('heartbeat', selection, position)));
+  }
+  while (!exchange.isStopped) {
+    position ??= await sendState(request, selection);
+    if (position !== null) await streamChanges(request, selection, position);
+    position = null;
+    if (!exchange.isStopped) await sleep(RESTART_DELAY_MS);
+  }
+  throw new ApiError('unavailable', EtcdError.STOPPED);
+}
+
+/** Returns null if the state is incomplete. A page is read only when the client has received the last. */
+async function sendState(request: ApiRequest, selection: KeySelection): Promise<Position | null> {
+  const { caller, exchange, pages } = request;
+  let start: PageStart | null = null;
+  try {
+    while (!exchange.isStopped) {
+      const page: Page = await pages.read(caller, selection, start, PAGE_KEYS_MAX);
+      const { position, entries, next } = page;
+      const opening = start === null ? RESET_EVENT : '';
+      const closing = next === null ? positionEvent('sync', selection, position) : '';
+      await sendAndDrain(exchange, opening + entries.map(putEvent).join('') + closing);
+      if (next === null) return position;
+      start = next;
+    }
+  } catch (error) {
+    if (!hasCode(error, 'page-expired')) throw error;
+  }
+  return null;
+}
+
+function sendAndDrain(exchange: Exchange, events: string): Promise<void> {
+  const hasCredit = exchange.send(Buffer.from(events));
+  return new Promise((resolve) => {
+    if (hasCredit || exchange.isStopped) resolve();
+    else exchange.listener = { stop: resolve, drained: resolve };
+  });
+}

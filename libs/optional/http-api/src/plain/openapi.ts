@@ -1,0 +1,261 @@
+/** The OpenAPI 3.1 document at `/api/openapi.json`. Tests compare it with the routes and the server. */
+import { ERROR_STATUS, type ErrorCode } from './api-error.js';
+import { EVENT_ID_HEADER, FENCING_TOKEN_HEADER, TTL_HEADER } from './api-request.js';
+import { PAGE_KEYS_MAX, TTL_SECONDS_MAX, WAIT_SECONDS_MAX } from './plain-limits.js';
+import { TAG_PATTERN } from './preconditions.js';
+import { PAGE_TOKEN_PATTERN } from './read-routes.js';
+
+const STRING = { type: 'string' };
+const KEY = { type: 'string', minLength: 1 };
+const REVISION = { type: 'integer', format: 'int64', minimum: 1 };
+const BASE64 = { type: 'string', contentEncoding: 'base64' };
+const VALUE = { 'application/octet-stream': { schema: { type: 'string', format: 'binary' } } };
+const UUID = '[0-9a-fA-F]{8}-[0-9a-fA-F]{4}-7[0-9a-fA-F]{3}-[89abAB][0-9a-fA-F]{3}-[0-9a-fA-F]{12}';
+
+const count = (maximum: number): object => ({ type: 'integer', minimum: 1, maximum });
+const matching = (pattern: string): object => ({ type: 'string', pattern });
+const schemaRef = (name: string): object => ({ $ref: `#/components/schemas/${name}` });
+const json = (schema: object): object => ({ 'application/json': { schema } });
+
+function parameter(place: string, name: string, schema: object, description: string): object {
+  return { in: place, name, schema, description };
+}
+
+const required = (optional: object): object => ({ ...optional, required: true });
+
+const PARAMETERS = {
+  pathKey: parameter('path', 'key', KEY, 'UTF-8 without a leading slash, `//`, `/./` or `/../`.'),
+  key: parameter('query', 'key', KEY, 'Any key. Each `%XX` is one byte.'),
+  prefix: parameter('query', 'prefix', STRING, 'The start of the keys. Empty selects all keys.'),
+  limit: parameter('query', 'limit', count(PAGE_KEYS_MAX), 'The maximum number of keys.'),
+  page: parameter(
+    'query',
+    'page',
+    matching(PAGE_TOKEN_PATTERN.source),
+    'The `next` field of the previous page.',
+  ),
+  ttl: parameter('query', 'ttl', count(TTL_SECONDS_MAX), 'Seconds until the key expires.'),
+  wait: parameter(
+    'query',
+    'wait',
+    count(WAIT_SECONDS_MAX),
+    'Seconds to wait for a change after `after`, or of the ETag in `If-None-Match`.',
+  ),
+  after: parameter('query', 'after', STRING, 'The event ID of the state that the client has.'),
+  lastEventId: parameter('header', 'Last-Event-ID', STRING, 'Overrides `after`.'),
+  ifMatch: parameter(
+    'header',
+    'If-Match',
+    matching(TAG_PATTERN.source),
+    'The ETag that the key must have, or `*` if it must exist.',
+  ),
+  ifNoneMatch: parameter(
+    'header',
+    'If-None-Match',
+    matching(TAG_PATTERN.source),
+    'An ETag that the key must not have, or `*` if it must not exist.',
+  ),
+  writeId: parameter(
+    'header',
+    'Write-Id',
+    matching(`^${UUID}(/[0-9]{1,15}/[0-9]{1,15})?$`),
+    'A new version 7 UUID. All attempts with this ID return the result of the first.',
+  ),
+};
+
+const HEADERS = {
+  etag: { ETag: required({ description: 'The revision of the last write.', schema: STRING }) },
+  eventId: { [EVENT_ID_HEADER]: required({ description: 'For `after`.', schema: STRING }) },
+  token: {
+    [FENCING_TOKEN_HEADER]: required({
+      description: 'The revision that created the key.',
+      schema: REVISION,
+    }),
+  },
+  ttl: { [TTL_HEADER]: { description: 'The TTL in seconds.', schema: { type: 'integer' } } },
+};
+
+const COMMON_ERRORS: readonly ErrorCode[] = [
+  'invalid-request',
+  'unauthenticated',
+  'permission-denied',
+  'origin-not-allowed',
+  'too-many-requests',
+  'internal',
+  'unavailable',
+];
+const WRITE_ERRORS: readonly ErrorCode[] = [
+  'precondition-failed',
+  'write-id-rejected',
+  'not-supported',
+];
+
+function errorResponses(...own: ErrorCode[]): object {
+  const codes = [...COMMON_ERRORS, ...own];
+  const entries = codes.map((code) => {
+    const alike = codes.filter((other) => ERROR_STATUS[other] === ERROR_STATUS[code]);
+    return [
+      ERROR_STATUS[code],
+      { description: alike.join(', '), content: json(schemaRef('Error')) },
+    ];
+  });
+  return Object.fromEntries(entries) as object;
+}
+
+/** `suffix` distinguishes the operations of the two ways to give a key. */
+function keyOperations(key: object, suffix: string): object {
+  const { wait, after, ttl, ifMatch, ifNoneMatch, writeId } = PARAMETERS;
+  const headers = { ...HEADERS.etag, ...HEADERS.token, ...HEADERS.eventId };
+  const read = {
+    parameters: [key, wait, after, ifMatch, ifNoneMatch],
+    responses: {
+      200: { description: 'The value.', headers, content: VALUE },
+      304: { description: 'The key matches `If-None-Match`.', headers },
+      ...errorResponses('key-not-found', 'precondition-failed'),
+    },
+  };
+  const written = { ...HEADERS.etag, ...HEADERS.ttl };
+  const bodiless = Object.entries(read.responses).map(([status, response]) => {
+    return [status, { ...response, content: undefined }];
+  });
+  return {
+    get: { operationId: `get${suffix}`, summary: 'Read a key', ...read },
+    head: {
+      operationId: `head${suffix}`,
+      summary: 'Read the headers of a key',
+      parameters: read.parameters,
+      responses: Object.fromEntries(bodiless) as object,
+    },
+    put: {
+      operationId: `put${suffix}`,
+      summary: 'Write a key',
+      parameters: [key, ttl, ifMatch, ifNoneMatch, writeId],
+      requestBody: { content: VALUE },
+      responses: {
+        201: {
+          description: 'The key was created with `If-None-Match: *`.',
+          headers: { ...written, ...HEADERS.token },
+        },
+        204: { description: 'The key was written.', headers: written },
+        ...errorResponses(...WRITE_ERRORS, 'body-timeout', 'too-large', 'quota-exceeded'),
+      },
+    },
+    delete: {
+      operationId: `delete${suffix}`,
+      summary: 'Delete a key',
+      parameters: [key, ifMatch, ifNoneMatch, writeId],
+      responses: {
+        204: { description: 'The key was deleted.' },
+        ...errorResponses(...WRITE_ERRORS, 'key-not-found'),
+      },
+    },
+  };
+}
+
+function renewOperations(key: object, suffix: string): object {
+  const ownTag = matching(TAG_PATTERN.source.replace('\\*|', ''));
+  const headers = { ...HEADERS.etag, ...HEADERS.ttl, ...HEADERS.token };
+  return {
+    post: {
+      operationId: `renew${suffix}`,
+      summary: 'Restart the TTL of a key, without a new revision',
+      parameters: [key, required(parameter('header', 'If-Match', ownTag, 'The ETag of the PUT.'))],
+      responses: {
+        204: { description: 'The TTL was restarted.', headers },
+        ...errorResponses('precondition-failed', 'precondition-required', 'no-ttl'),
+      },
+    },
+  };
+}
+
+const EVENTS_DESCRIPTION = `Give either \`prefix\` or \`key\`. The data of each event is JSON.
+
+- \`reset\`: the state follows, so discard all keys.
+- \`put\`: an Entry.
+- \`delete\`: an Entry without a value.
+- \`sync\`: the state or a revision is complete.
+- \`heartbeat\`: sent after 10 seconds without another event.
+- \`error\`: an Error, after which the stream ends.`;
+
+function selectionPaths(): object {
+  const { key, prefix, limit, page, wait, after, lastEventId } = PARAMETERS;
+  const list = {
+    operationId: 'list',
+    summary: 'List the keys with a prefix, in pages at one revision',
+    parameters: [required(prefix), limit, page, wait, after],
+    responses: {
+      200: { description: 'A page.', headers: HEADERS.eventId, content: json(schemaRef('Page')) },
+      ...errorResponses('page-expired'),
+    },
+  };
+  const events = {
+    operationId: 'events',
+    summary: 'Receive the state of a prefix or a key, and then its changes',
+    description: EVENTS_DESCRIPTION,
+    parameters: [prefix, key, after, lastEventId],
+    responses: {
+      200: { description: 'Server-sent events.', content: { 'text/event-stream': {} } },
+      ...errorResponses(),
+    },
+  };
+  return { '/api/list': { get: list }, '/api/events': { get: events } };
+}
+
+const SCHEMAS = {
+  Entry: {
+    type: 'object',
+    description: 'A key or value that is not UTF-8 is in its base64 field instead.',
+    required: ['revision'],
+    properties: {
+      key: STRING,
+      keyBase64: BASE64,
+      value: STRING,
+      valueBase64: BASE64,
+      revision: { ...REVISION, description: 'The revision of the last write, as in the ETag.' },
+    },
+  },
+  Page: {
+    type: 'object',
+    required: ['revision', 'keys'],
+    properties: {
+      revision: REVISION,
+      keys: { type: 'array', items: schemaRef('Entry') },
+      next: { ...STRING, description: 'Absent on the last page.' },
+    },
+  },
+  Error: {
+    type: 'object',
+    required: ['code', 'message'],
+    properties: { code: { ...STRING, enum: Object.keys(ERROR_STATUS) }, message: STRING },
+  },
+};
+
+export function openApiDocument(): object {
+  const [inPath, inQuery] = [required(PARAMETERS.pathKey), required(PARAMETERS.key)];
+  return {
+    openapi: '3.1.0',
+    info: {
+      title: 'Conclave plain HTTP API',
+      version: '1',
+      description: 'Keys, TTLs, locks and change streams with raw values.',
+    },
+    // Relative to this document, so that it also works behind a proxy with a path prefix.
+    servers: [{ url: '..' }],
+    security: [{}, { password: [] }, { token: [] }, { certificate: [] }],
+    paths: {
+      '/api/keys/{key}': keyOperations(inPath, 'Key'),
+      '/api/keys': keyOperations(inQuery, 'AnyKey'),
+      '/api/renew/{key}': renewOperations(inPath, 'Key'),
+      '/api/renew': renewOperations(inQuery, 'AnyKey'),
+      ...selectionPaths(),
+    },
+    components: {
+      schemas: SCHEMAS,
+      securitySchemes: {
+        password: { type: 'http', scheme: 'basic' },
+        token: { type: 'http', scheme: 'bearer', description: 'From `/v3/auth/authenticate`.' },
+        certificate: { type: 'mutualTLS' },
+      },
+    },
+  };
+}

@@ -1,0 +1,199 @@
+/** The plain HTTP API under `/api/` (ADR 39): its routes, and the checks that precede all of them. */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { assertDefined, jsonText } from '@conclave/base';
+import type { EndpointFactory, HttpGuard } from '@conclave/client-endpoints';
+import { AuthService } from '@conclave/wire';
+import { BodyReader } from '../body-reader.js';
+import { PasswordLogins } from '../password-logins.js';
+import { ApiCaller, type CallerPorts } from './api-caller.js';
+import { ApiError } from './api-error.js';
+import {
+  type ApiRequest,
+  EVENT_ID_HEADER,
+  FENCING_TOKEN_HEADER,
+  TTL_HEADER,
+} from './api-request.js';
+import { EventEncoder } from './event-encoder.js';
+import { streamEvents } from './event-route.js';
+import { Exchange, JSON_TYPE } from './exchange.js';
+import { OpenExchanges } from './open-exchanges.js';
+import { openApiDocument } from './openapi.js';
+import { PageReader } from './page-reader.js';
+import { type PlainLimits, plainLimits } from './plain-limits.js';
+import { getKey, listKeys } from './read-routes.js';
+import { RequestTarget } from './request-target.js';
+import { deleteKey, putKey, renewKey } from './write-routes.js';
+
+interface Operation {
+  readonly serve: (request: ApiRequest) => Promise<void> | void;
+  /** The query parameters, besides the key of a route that has one. */
+  readonly parameters: readonly string[];
+}
+
+interface Route {
+  readonly path: string;
+  /** The key follows the path, or is the parameter `key`. */
+  readonly hasKey: boolean;
+  readonly methods: Readonly<Record<string, Operation>>;
+}
+
+const BASE = '/api/';
+const GET_KEY: Operation = { serve: getKey, parameters: ['wait', 'after'] };
+const LIST_PARAMETERS = ['prefix', 'limit', 'page', 'wait', 'after'];
+
+export const ROUTES: readonly Route[] = [
+  {
+    path: '/api/keys',
+    hasKey: true,
+    methods: {
+      GET: GET_KEY,
+      HEAD: GET_KEY,
+      PUT: { serve: putKey, parameters: ['ttl'] },
+      DELETE: { serve: deleteKey, parameters: [] },
+    },
+  },
+  { path: '/api/renew', hasKey: true, methods: { POST: { serve: renewKey, parameters: [] } } },
+  {
+    path: '/api/list',
+    hasKey: false,
+    methods: { GET: { serve: listKeys, parameters: LIST_PARAMETERS } },
+  },
+  {
+    path: '/api/events',
+    hasKey: false,
+    methods: { GET: { serve: streamEvents, parameters: ['prefix', 'key', 'after'] } },
+  },
+  {
+    path: '/api/openapi.json',
+    hasKey: false,
+    methods: { GET: { serve: sendOpenApi, parameters: [] } },
+  },
+];
+
+const EXPOSED_HEADERS = ['ETag', EVENT_ID_HEADER, FENCING_TOKEN_HEADER, TTL_HEADER].join(', ');
+
+function sendOpenApi({ exchange }: ApiRequest): void {
+  exchange.respond(200, { 'Content-Type': JSON_TYPE }, `${jsonText(openApiDocument())}\n`);
+}
+
+/** Serves the API, with other limits in tests. */
+export function plainEndpointWith(overrides: Partial<PlainLimits>): EndpointFactory {
+  return ({ limits, requestTimeoutMs, services, guard }) => {
+    const defaults = plainLimits(limits.messageBytesMax, requestTimeoutMs);
+    const api = new PlainApi({ ...defaults, ...overrides }, services, guard);
+    return {
+      handle: (request, response, path) => api.handle(request, response, path),
+      callCount: () => api.exchanges.size,
+      shutdown(_graceMs, done) {
+        api.exchanges.stop();
+        done();
+      },
+    };
+  };
+}
+
+export const plainEndpoint: EndpointFactory = (context) => plainEndpointWith({})(context);
+
+class PlainApi {
+  readonly exchanges: OpenExchanges;
+  readonly #limits: PlainLimits;
+  readonly #guard: HttpGuard;
+  readonly #callerPorts: CallerPorts;
+  readonly #bodies: BodyReader;
+  readonly #pages: PageReader;
+  readonly #encoder = new EventEncoder();
+  /** A request counts until its calls have ended, even if its client has disconnected. */
+  readonly #running = { requestsMax: 0, subscribersMax: 0 };
+
+  constructor(limits: PlainLimits, services: CallerPorts['services'], guard: HttpGuard) {
+    this.#limits = limits;
+    this.#guard = guard;
+    this.exchanges = new OpenExchanges(limits);
+    this.#bodies = new BodyReader(limits);
+    this.#pages = new PageReader(limits);
+    const auth = assertDefined(services.get(AuthService.authenticate.service), 'Auth is served');
+    const logins = new PasswordLogins(auth);
+    this.#callerPorts = { services, logins, timeoutMs: limits.requestTimeoutMs };
+  }
+
+  handle(message: IncomingMessage, response: ServerResponse, path: string): boolean {
+    if (!path.startsWith(BASE)) return false;
+    const exchange = new Exchange(response, this.exchanges);
+    this.exchanges.add(exchange);
+    this.#serve(message, response, exchange).catch((error: unknown) => {
+      if (!(error instanceof ApiError)) throw error;
+      exchange.fail(error);
+    });
+    return true;
+  }
+
+  async #serve(
+    message: IncomingMessage,
+    response: ServerResponse,
+    exchange: Exchange,
+  ): Promise<void> {
+    this.#checkOrigin(message, response);
+    const target = new RequestTarget(message.url ?? '');
+    const route = routeOf(target.path);
+    const { serve, parameters } = operationOf(route, message.method ?? '', response);
+    const isKeyInPath = target.path !== route.path;
+    target.allowOnly(route.hasKey && !isKeyInPath ? ['key', ...parameters] : parameters);
+    // Subscribers have their own limit, so that they cannot lock out other requests.
+    const isSubscriber = serve === streamEvents || target.text('wait') !== null;
+    const limit = isSubscriber ? 'subscribersMax' : 'requestsMax';
+    if (this.#running[limit] >= this.#limits[limit]) {
+      const what = isSubscriber ? 'subscribers' : 'requests';
+      throw new ApiError('too-many-requests', `the server has ${this.#limits[limit]} open ${what}`);
+    }
+    this.#running[limit]++;
+    try {
+      await serve({
+        message,
+        target,
+        key: isKeyInPath ? target.path.slice(route.path.length + 1) : target.text('key'),
+        caller: new ApiCaller(this.#callerPorts, message, route.path),
+        exchange,
+        limits: this.#limits,
+        bodies: this.#bodies,
+        pages: this.#pages,
+        encoder: this.#encoder,
+      });
+    } finally {
+      this.#running[limit]--;
+    }
+  }
+
+  /** Browsers send client certificates for any website, so the rule for WebSockets applies. */
+  #checkOrigin(message: IncomingMessage, response: ServerResponse): void {
+    const { origin, 'sec-fetch-site': site = 'none' } = message.headers;
+    if (origin === undefined) {
+      // Links, images and scripts send no origin.
+      if (site === 'none' || site === 'same-origin') return;
+      throw new ApiError('origin-not-allowed', 'other websites may not link to or embed this API');
+    }
+    const rejection = this.#guard.checkUpgrade(message);
+    if (rejection !== null) throw new ApiError('origin-not-allowed', rejection[1]);
+    response.setHeader('Access-Control-Expose-Headers', EXPOSED_HEADERS);
+  }
+}
+
+function routeOf(path: string): Route {
+  for (const route of ROUTES) {
+    if (!path.startsWith(route.path)) continue;
+    if (path === route.path || (route.hasKey && path[route.path.length] === '/')) return route;
+  }
+  const paths = ROUTES.map((route) => route.path).join(', ');
+  throw new ApiError('route-not-found', `the route does not exist; use one of ${paths}`);
+}
+
+function operationOf(
+  { path, methods }: Route,
+  method: string,
+  response: ServerResponse,
+): Operation {
+  const operation = methods[method];
+  if (operation !== undefined) return operation;
+  const allowed = Object.keys(methods).join(', ');
+  response.setHeader('Allow', allowed);
+  throw new ApiError('method-not-allowed', `${path} accepts ${allowed}, got ${method}`);
+}

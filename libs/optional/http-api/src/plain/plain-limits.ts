@@ -1,0 +1,49 @@
+/** The limits of the plain HTTP API. docs/reference/limits.md lists them. */
+import type { BodyLimits } from '../body-reader.js';
+
+const KIB = 1024;
+const MIB = KIB * KIB;
+
+export const PAGE_KEYS_MAX = 1_000;
+export const WAIT_SECONDS_MAX = 300;
+export const TTL_SECONDS_MAX = 1_000_000_000;
+
+export interface PlainLimits extends BodyLimits {
+  /** The timeout of each call. */
+  readonly requestTimeoutMs: number;
+  /** Concurrent requests, without the subscribers. */
+  readonly requestsMax: number;
+  /** Concurrent event streams and waiting reads. */
+  readonly subscribersMax: number;
+  /** A page ends with the key that reaches this size. */
+  readonly pageBytes: number;
+  readonly pageReadsMax: number;
+  /** The interval at which heartbeats and backlogs are checked. */
+  readonly tickMs: number;
+  /** A stream that has sent nothing for this many ticks sends a heartbeat. */
+  readonly heartbeatTicks: number;
+  /** The backlog of one stream above which backpressure applies. */
+  readonly creditBytes: number;
+  /** The total backlog of the clients that have not caught up for a whole tick. */
+  readonly backlogBytesMax: number;
+  /** A client that reads nothing for this long is disconnected. */
+  readonly stalledMs: number;
+}
+
+export function plainLimits(messageBytesMax: number, requestTimeoutMs: number): PlainLimits {
+  return Object.freeze({
+    bodyBytesMax: messageBytesMax,
+    heldBytesMax: Math.max(64 * MIB, 4 * messageBytesMax),
+    bodyMs: 60_000,
+    requestTimeoutMs,
+    requestsMax: 16_384,
+    subscribersMax: 20_000,
+    pageBytes: 512 * KIB,
+    pageReadsMax: 32,
+    tickMs: 1_000,
+    heartbeatTicks: 10,
+    creditBytes: 64 * KIB,
+    backlogBytesMax: Math.max(32 * MIB, 16 * messageBytesMax),
+    stalledMs: 30_000,
+  });
+}

@@ -1,0 +1,158 @@
+/**
+ * The watch of one subscriber. It is an ordinary Watch call, so a gateway shares it with equal watches,
+ * resumes it on another member, and keeps a slow subscriber from delaying the others.
+ */
+import {
+  type ChunkedMessage,
+  type RequestHeaders,
+  type ServerCall,
+  type ServerCallEvents,
+  Status,
+  type StatusCode,
+  unreachable,
+} from '@conclave/base';
+import { KvService, WatchCreateRequest, WatchRequest, WatchService } from '@conclave/wire';
+import { type ApiError, callError } from './api-error.js';
+import type { ApiRequest } from './api-request.js';
+import { type Cursor, positionEvent } from './event-encoder.js';
+import type { ExchangeListener } from './exchange.js';
+import { type KeySelection, type Position, positionOf, revisionOf } from './key-selection.js';
+
+/** Returns null if the client must read the state again, because its ID is not part of this history. */
+export async function resumePosition(
+  { caller }: ApiRequest,
+  selection: KeySelection,
+  eventId: string,
+): Promise<Position | null> {
+  if (revisionOf(eventId) === null) return null;
+  const response = await caller.call(KvService.range, { key: selection.key, countOnly: true });
+  return selection.resume(eventId, positionOf(response));
+}
+
+/** Sends the changes after `from`. Resolves if the state must be sent again, or the exchange stops. */
+export function streamChanges(
+  request: ApiRequest,
+  selection: KeySelection,
+  from: Position,
+): Promise<void> {
+  return new SelectionWatch(request, selection, from, true).run();
+}
+
+/** Resolves as soon as the selection may differ from its state at `from`, or after `seconds`. */
+export function waitForChange(
+  request: ApiRequest,
+  selection: KeySelection,
+  from: Position,
+  seconds: number,
+): Promise<void> {
+  const watch = new SelectionWatch(request, selection, from, false);
+  const timer = setTimeout(() => watch.stop(), 1_000 * seconds);
+  return watch.run().finally(() => clearTimeout(timer));
+}
+
+class SelectionWatch implements ServerCall, ExchangeListener {
+  readonly headers: RequestHeaders;
+  readonly #request: ApiRequest;
+  readonly #selection: KeySelection;
+  /** If false, the first change ends the watch. */
+  readonly #isStream: boolean;
+  #cursor: Cursor;
+  #call: ServerCallEvents | null = null;
+  /** Null unless the watch is running. */
+  #settle: ((error: ApiError | null) => void) | null = null;
+
+  constructor(request: ApiRequest, selection: KeySelection, position: Position, isStream: boolean) {
+    this.#request = request;
+    this.#selection = selection;
+    this.#isStream = isStream;
+    this.#cursor = { position, partialRevision: 0, partialEvents: 0 };
+    // Otherwise a server that is cut off from the leader would keep sending heartbeats.
+    const identity = request.caller.identityWith('hasleader', 'true');
+    this.headers = { method: WatchService.watch.path, timeoutMs: null, ...identity };
+  }
+
+  run(): Promise<void> {
+    const { caller, exchange } = this.#request;
+    return new Promise((resolve, reject) => {
+      if (exchange.isStopped) return resolve();
+      this.#settle = (error) => (error === null ? resolve() : reject(error));
+      exchange.listener = this;
+      const call = caller.handlerOf(WatchService.watch).open(this);
+      if (exchange.listener !== this) return;
+      this.#call = call;
+      const createRequest = WatchCreateRequest.create({
+        key: this.#selection.key,
+        rangeEnd: this.#selection.rangeEnd,
+        startRevision: this.#cursor.position.revision + 1,
+        progressNotify: true,
+        fragment: true,
+      });
+      call.message(
+        WatchRequest.encode({ requestUnion: { $case: 'createRequest', createRequest } }),
+      );
+    });
+  }
+
+  #finish(error: ApiError | null): void {
+    if (this.#settle === null) return;
+    this.#settle(error);
+    this.#settle = null;
+    this.#request.exchange.listener = null;
+    // The handler may be in the middle of a delivery. If it ends the call first, `end` clears it.
+    queueMicrotask(() => this.#call?.cancelled());
+  }
+
+  // Called by the exchange
+
+  stop(): void {
+    this.#finish(null);
+  }
+
+  drained(): void {
+    this.#call?.drained();
+  }
+
+  idle(): void {
+    if (!this.#isStream) return;
+    const heartbeat = positionEvent('heartbeat', this.#selection, this.#cursor.position);
+    this.#request.exchange.send(Buffer.from(heartbeat));
+  }
+
+  // Called by the handler
+
+  send(message: Uint8Array | ChunkedMessage): boolean {
+    if (this.#settle === null) return true;
+    const { exchange, encoder } = this.#request;
+    const update = encoder.encode(this.#selection, this.#cursor, message);
+    switch (update.type) {
+      case 'changes':
+        this.#cursor = update.cursor;
+        if (this.#isStream) return exchange.send(update.events);
+        this.#finish(null);
+        return true;
+      case 'progress':
+        this.#cursor = update.cursor;
+        return true;
+      case 'restart':
+      case 'failure':
+        this.#finish(update.type === 'failure' ? update.error : null);
+        return true;
+      default:
+        return unreachable(update);
+    }
+  }
+
+  sendChunked(message: ChunkedMessage): boolean {
+    return this.send(message);
+  }
+
+  end(code: StatusCode, message: string): void {
+    this.#call = null;
+    this.#finish(callError(code === Status.OK ? Status.UNAVAILABLE : code, message));
+  }
+
+  /** The only request has been sent. */
+  pauseInput(): void {}
+
+  resumeInput(): void {}
+}
