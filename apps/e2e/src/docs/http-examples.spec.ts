@@ -151,7 +151,7 @@ async function restore(gap: string): Promise<void> {
   await healthy(cluster.members, TIMEOUT_MS, cluster.tls);
 }
 
-sampledEach(
+sampledEach<string>(
   test,
   ['off'],
   ['on'],

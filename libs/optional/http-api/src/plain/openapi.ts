@@ -58,7 +58,7 @@ const PARAMETERS = {
   writeId: parameter(
     'header',
     'Write-Id',
-    matching(`^${UUID}(/[0-9]{1,15}/[0-9]{1,15})?$`),
+    { ...matching(`^${UUID}$`), minLength: 36, maxLength: 36 },
     'A new version 7 UUID. All attempts with this ID return the result of the first.',
   ),
 };
@@ -239,8 +239,6 @@ export function openApiDocument(): object {
       version: '1',
       description: 'Keys, TTLs, locks and change streams with raw values.',
     },
-    // Relative to this document, so that it also works behind a proxy with a path prefix.
-    servers: [{ url: '..' }],
     security: [{}, { password: [] }, { token: [] }, { certificate: [] }],
     paths: {
       '/api/keys/{key}': keyOperations(inPath, 'Key'),
