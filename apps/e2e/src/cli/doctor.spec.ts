@@ -188,7 +188,7 @@ test('without a quorum, compares a restarted member, a data directory and the ba
   expect(result.stdout).toMatch(/the backup: term \d+, index \d+/);
   expect(result.stdout).toMatch(/\d \(data directory of m3\)/);
   expect(result.stdout).toContain(
-    `--data-dir ${survivor.dataDir} --initial-cluster-state existing --force-new-cluster`,
+    `conclavectl recover continue -- USUAL-FLAGS --data-dir ${survivor.dataDir}`,
   );
   expect(result.stdout).not.toMatch(/member replace|secret-key/);
   expect(files()).toEqual(before);
