@@ -8,9 +8,9 @@ import {
   etcdctl,
 } from '../testing/cluster/cluster.js';
 import {
-  LOWER_FEATURE_RELEASE,
+  RELEASE_0_1,
   OLDEST_REVERSIBLE_RELEASE,
-  PREVIOUS_RELEASE,
+  RELEASE_0_2,
   RELEASES,
   type Release,
   bundleRelease,
@@ -42,9 +42,9 @@ async function missAuthentication(): Promise<[MemberSlot, ...MemberSlot[]]> {
   return [member, other, third];
 }
 
-const OLDER = [LOWER_FEATURE_RELEASE, OLDEST_REVERSIBLE_RELEASE, ...RELEASES] as const;
+const OLDER = [RELEASE_0_1, OLDEST_REVERSIBLE_RELEASE, ...RELEASES] as const;
 
-sampledEach<Release>(testWithCommits(PREVIOUS_RELEASE, ...OLDER), [PREVIOUS_RELEASE], OLDER)(
+sampledEach<Release>(testWithCommits(RELEASE_0_2, ...OLDER), [RELEASE_0_2], OLDER)(
   'it serves no gateway of release %s until it has caught up',
   async (release) => {
     await bundleRelease(release);

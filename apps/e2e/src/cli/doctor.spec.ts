@@ -24,7 +24,7 @@ import {
 import { freePorts } from '../testing/ports.js';
 import {
   type CommandResult,
-  LOWER_FEATURE_RELEASE,
+  RELEASE_0_1,
   bundle,
   bundleRelease,
   healthy,
@@ -291,12 +291,12 @@ test('reports a member whose data differs, with and without an alarm', async () 
   expect(corrupt.what).toContain('CORRUPT alarm is active: the data on m1 differs');
 });
 
-testWithCommits(LOWER_FEATURE_RELEASE)('reports mixed builds', async () => {
-  await bundleRelease(LOWER_FEATURE_RELEASE);
+testWithCommits(RELEASE_0_1)('reports mixed builds', async () => {
+  await bundleRelease(RELEASE_0_1);
   const { endpoints } = await start({
     members: 2,
     before: async ({ members }) => {
-      (members[1] as MemberSlot).build = `node-${LOWER_FEATURE_RELEASE}`;
+      (members[1] as MemberSlot).build = `node-${RELEASE_0_1}`;
     },
   });
   expect((await finding(endpoints, 'versions-differ')).what).toMatch(

@@ -5,16 +5,16 @@ import { pathToFileURL } from 'node:url';
 import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { verifyWrites } from '../testing/cluster/membership.js';
-import { PREVIOUS_RELEASE, bundleRelease, healthy, httpGet, until } from '../testing/process.js';
+import { RELEASE_0_2, bundleRelease, healthy, httpGet, until } from '../testing/process.js';
 import { CURRENT_FEATURE } from '../testing/release/features.js';
 
 let cluster: TestCluster;
 afterEach(() => cluster.stop());
 
-testWithCommits(PREVIOUS_RELEASE)(
+testWithCommits(RELEASE_0_2)(
   'a quorum has every feature, and the last member joins if its release supports them',
   async () => {
-    await bundleRelease(PREVIOUS_RELEASE);
+    await bundleRelease(RELEASE_0_2);
     cluster = await TestCluster.start({ members: 0, flags: ['--bcrypt-cost=4', '--enable-v2'] });
     const [a, b, late] = [
       await cluster.newMember('a'),
@@ -39,7 +39,7 @@ testWithCommits(PREVIOUS_RELEASE)(
     });
     expect((await etcdctl(a.clientUrl, ['member', 'list'])).stdout).toContain('unstarted');
 
-    late.build = `node-${PREVIOUS_RELEASE}`;
+    late.build = `node-${RELEASE_0_2}`;
     cluster.startMember(late);
     expect((await late.process.ended).code).toBe(1);
     expect(late.process.output).toContain(`supports ${CURRENT_FEATURE}`);

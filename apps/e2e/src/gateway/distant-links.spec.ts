@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Client, prefix } from '@conclave/sdk';
 import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { type Path, poorLink } from '../testing/poor-path.js';
-import { PREVIOUS_RELEASE, bundleRelease, run } from '../testing/process.js';
+import { RELEASE_0_2, bundleRelease, run } from '../testing/process.js';
 
 const VALUE = randomBytes(500_000).toString('hex');
 
@@ -21,7 +21,7 @@ print(len(channel.unary_unary('/etcdserverpb.KV/Range')(bytes([10, 1, 112, 18, 1
 
 const relays: Path[] = [];
 let cluster: TestCluster;
-beforeAll(() => bundleRelease(PREVIOUS_RELEASE), 180_000);
+beforeAll(() => bundleRelease(RELEASE_0_2), 180_000);
 afterEach(async () => {
   await cluster.stop();
   for (const relay of relays.splice(0)) await relay.close();
@@ -36,8 +36,8 @@ async function distant(url: string): Promise<string> {
 
 test.each([
   ['gateway', 'node'],
-  ['gateway', `node-${PREVIOUS_RELEASE}`],
-  [`gateway-${PREVIOUS_RELEASE}`, 'node'],
+  ['gateway', `node-${RELEASE_0_2}`],
+  [`gateway-${RELEASE_0_2}`, 'node'],
 ] as const)(
   'Go, grpcio and the SDK transfer large values through %s to %s',
   async (gatewayBuild, build) => {

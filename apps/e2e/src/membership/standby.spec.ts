@@ -86,6 +86,6 @@ test('a standby takes over, and the first site returns as its standby', async ()
   // This time, the standby keeps running.
   await Promise.all([west, second].map(({ process }) => process.stop('SIGKILL')));
   await until('a plan', async () =>
-    /continue from m1[^]*without --force-new-cluster and --standby/i.test(await doctor(east)),
+    /continue from m1[^]*recover continue[^]*without --standby/i.test(await doctor(east)),
   );
 });

@@ -7,7 +7,7 @@ import { TestCluster } from '../testing/cluster/cluster.js';
 import {
   type MemberBuild,
   OLDEST_REVERSIBLE_RELEASE,
-  LOWER_FEATURE_RELEASE,
+  RELEASE_0_1,
   bundleRelease,
   runApp,
 } from '../testing/process.js';
@@ -51,7 +51,7 @@ async function start(build: MemberBuild) {
   return { clientUrl, client, ctl, v2 };
 }
 
-const TARGETS = [LOWER_FEATURE_RELEASE, OLDEST_REVERSIBLE_RELEASE] as const;
+const TARGETS = [RELEASE_0_1, OLDEST_REVERSIBLE_RELEASE] as const;
 const testEach = testWithCommits(...TARGETS).each(TARGETS);
 
 testEach('migrate switch moves all data into release %s, and lists the rest', async (release) => {

@@ -26,7 +26,7 @@ import { type ClusterOptions, TestCluster } from '../testing/cluster/cluster.js'
 import { putOf } from '../testing/cluster/steady-client.js';
 import {
   type HttpServerProcess,
-  PREVIOUS_RELEASE,
+  RELEASE_0_2,
   bundleRelease,
   httpGet,
   runApp,
@@ -432,16 +432,16 @@ describe('with a cluster for each test', () => {
     expect(texts.flatMap(parse)).toHaveLength(total);
   });
 
-  testWithCommits(PREVIOUS_RELEASE)('works beside released members and gateways', async () => {
-    await bundleRelease(PREVIOUS_RELEASE);
-    await start({ build: `node-${PREVIOUS_RELEASE}` });
+  testWithCommits(RELEASE_0_2)('works beside released members and gateways', async () => {
+    await bundleRelease(RELEASE_0_2);
+    await start({ build: `node-${RELEASE_0_2}` });
     await connect(member()).put(putOf('secret/hot', VALUE));
     await enableAuth('ann', 'bob');
     const [ann, bob] = [await logIn(member(), 'ann'), await logIn(gateway(), 'bob')];
     await expectCachedReads('secret/hot', { ann, bob });
     await stop();
 
-    await start({ gatewayBuild: `gateway-${PREVIOUS_RELEASE}` });
+    await start({ gatewayBuild: `gateway-${RELEASE_0_2}` });
     const client = connect(gateway());
     await client.put(putOf('a', VALUE));
     await client.range({ key: bytes('a') });

@@ -37,9 +37,10 @@ import {
   type CliBuild,
   type DiscoveryBuild,
   type MemberBuild,
-  LOWER_FEATURE_RELEASE,
+  RELEASE_0_1,
   OLDEST_REVERSIBLE_RELEASE,
   PREVIOUS_RELEASE,
+  RELEASE_0_2,
   type ReversibleRelease,
   type TestProcess,
   bundleRelease,
@@ -51,7 +52,16 @@ import {
 } from '../testing/process.js';
 import { CURRENT_FEATURE, featuresOf } from '../testing/release/features.js';
 
-const FEATURES: Record<ReversibleRelease, number> = { '356e954': 9, e0f528a5: 10, '5de4b072': 11 };
+const FEATURES: Record<ReversibleRelease, number> = {
+  '356e954': 9,
+  e0f528a5: 10,
+  '5de4b072': 11,
+  b285dfd5: 13,
+};
+const VERSIONS: Partial<Record<ReversibleRelease, string>> = {
+  '5de4b072': '0.2.0',
+  b285dfd5: '0.3.0',
+};
 const COMMIT = expect.stringMatching(/^[\da-f]{8}/);
 const VERSION: string = JSON.parse(readFileSync(join(REPO_ROOT, 'package.json'), 'utf8')).version;
 /** How the previous release reports a file that it skips or replaces instead of failing. */
@@ -213,7 +223,7 @@ async function expectInProgress(m1: MemberSlot, m2: MemberSlot, m3: MemberSlot):
     members: [
       { version: VERSION, commit: COMMIT, supported_feature: CURRENT_FEATURE },
       ...[m2, m3].map(() => ({
-        version: old === PREVIOUS_RELEASE ? '0.2.0' : '0.1.0',
+        version: VERSIONS[old] ?? '0.1.0',
         supported_feature: FEATURES[old],
       })),
     ],
@@ -283,9 +293,10 @@ async function finalize(): Promise<void> {
 }
 
 const testEach = sampledEach<ReversibleRelease>(
-  testWithCommits(PREVIOUS_RELEASE, LOWER_FEATURE_RELEASE, OLDEST_REVERSIBLE_RELEASE),
-  [PREVIOUS_RELEASE],
-  [LOWER_FEATURE_RELEASE, OLDEST_REVERSIBLE_RELEASE],
+  testWithCommits(PREVIOUS_RELEASE, RELEASE_0_2, RELEASE_0_1, OLDEST_REVERSIBLE_RELEASE),
+  // An upgrade from the first has nothing to finalize.
+  [PREVIOUS_RELEASE, RELEASE_0_2],
+  [RELEASE_0_1, OLDEST_REVERSIBLE_RELEASE],
 );
 
 testEach(

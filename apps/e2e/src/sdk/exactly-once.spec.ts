@@ -5,13 +5,7 @@ import { Client } from '@conclave/sdk';
 import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { isExhaustive } from '@conclave/testkit/exhaustive';
 import { type GatewaySlot, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import {
-  LAST_RELEASE_WITHOUT_WRITE_IDS,
-  ONCE_METHODS_RELEASE,
-  bundleRelease,
-  healthy,
-  until,
-} from '../testing/process.js';
+import { RELEASE_0_2, RELEASE_0_3, bundleRelease, healthy, until } from '../testing/process.js';
 import { CURRENT_FEATURE, featuresOf } from '../testing/release/features.js';
 
 let cluster: TestCluster;
@@ -92,12 +86,12 @@ test('a write ID gives the first result on every server, and only to its request
   expect(await put(gateway, newId(), 'MQ==', token)).toBe('3');
 });
 
-const GATEWAY_BUILDS = ['gateway', `gateway-${ONCE_METHODS_RELEASE}`] as const;
+const GATEWAY_BUILDS = ['gateway', `gateway-${RELEASE_0_3}`] as const;
 
 test.each(GATEWAY_BUILDS.slice(0, isExhaustive ? 2 : 1))(
   'the SDK applies each write once, without an error, while gateways die and freeze: %s',
   async (gatewayBuild) => {
-    if (gatewayBuild !== 'gateway') await bundleRelease(ONCE_METHODS_RELEASE);
+    if (gatewayBuild !== 'gateway') await bundleRelease(RELEASE_0_3);
     await start({ members: 1, gateways: 2, gatewayBuild });
     client = new Client({ endpoints: cluster.endpoints, timeoutMs: 30_000 });
     let [acknowledged, isStopped] = [0, false];
@@ -143,20 +137,20 @@ test('a forced start ends the sessions, and the SDK continues with a new one', a
   expect((await client.kv.get('counter'))?.version).toBe(2);
 });
 
-testWithCommits(LAST_RELEASE_WITHOUT_WRITE_IDS)(
+testWithCommits(RELEASE_0_2)(
   'servers that cannot honor an ID apply nothing, and the SDK sends them ordinary writes',
   async () => {
-    await bundleRelease(LAST_RELEASE_WITHOUT_WRITE_IDS);
+    await bundleRelease(RELEASE_0_2);
     cluster = await TestCluster.start({
       members: 1,
       gateways: 1,
-      build: `node-${LAST_RELEASE_WITHOUT_WRITE_IDS}`,
+      build: `node-${RELEASE_0_2}`,
     });
     const [member, gateway] = [
       cluster.members[0] as MemberSlot,
       cluster.gateways[0] as GatewaySlot,
     ];
-    const old = await cluster.newGateway(`gateway-${LAST_RELEASE_WITHOUT_WRITE_IDS}`);
+    const old = await cluster.newGateway(`gateway-${RELEASE_0_2}`);
     let version = 0;
     for (const isUpgraded of [false, true]) {
       if (isUpgraded) {

@@ -28,8 +28,8 @@ import { TestCluster } from '../testing/cluster/cluster.js';
 import { ETCD_RELEASES, PEER_ETCD } from '../testing/etcd/releases.js';
 import type { Path } from '../testing/poor-path.js';
 import {
-  LAST_RELEASE_WITHOUT_WRITE_IDS,
-  LOWER_FEATURE_RELEASE,
+  RELEASE_0_2,
+  RELEASE_0_1,
   OLDEST_REVERSIBLE_RELEASE,
   RELEASES,
   type Release,
@@ -87,8 +87,8 @@ test('a repeated write returns its first result from a gateway and from a member
 });
 
 const OLD_RELEASES: readonly Release[] = isExhaustive
-  ? [...RELEASES, OLDEST_REVERSIBLE_RELEASE, LOWER_FEATURE_RELEASE, LAST_RELEASE_WITHOUT_WRITE_IDS]
-  : [LAST_RELEASE_WITHOUT_WRITE_IDS];
+  ? [...RELEASES, OLDEST_REVERSIBLE_RELEASE, RELEASE_0_1, RELEASE_0_2]
+  : [RELEASE_0_2];
 
 type Server = readonly [name: string, start: () => Promise<Path>];
 

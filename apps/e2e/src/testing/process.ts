@@ -16,21 +16,21 @@ const HTTP_TIMEOUT_MS = 10_000;
 
 /** The released commits that this build must stay compatible with. */
 export const RELEASES = ['e6a71f5', '8a0dfd4'] as const;
-/** The latest release. */
-export const PREVIOUS_RELEASE = '5de4b072';
-/** The latest release with a lower feature number. An upgrade from it must be finalized. */
-export const LOWER_FEATURE_RELEASE = 'e0f528a5';
 /** The oldest release to which an upgrade can be rolled back. */
 export const OLDEST_REVERSIBLE_RELEASE = '356e954';
-/** Release 0.2.0, whose servers ignore a write ID. */
-export const LAST_RELEASE_WITHOUT_WRITE_IDS = '5de4b072';
-/** Release 0.3.0, whose servers have the `Once` methods but reject a guarded write. */
-export const ONCE_METHODS_RELEASE = 'b285dfd5';
+/** The last release that reports version 0.1.0. */
+export const RELEASE_0_1 = 'e0f528a5';
+/** Its servers ignore a write ID. */
+export const RELEASE_0_2 = '5de4b072';
+/** Its servers have the `Once` methods but reject a guarded write. */
+export const RELEASE_0_3 = 'b285dfd5';
+export const PREVIOUS_RELEASE = RELEASE_0_3;
 export type ReversibleRelease =
   | typeof OLDEST_REVERSIBLE_RELEASE
-  | typeof LOWER_FEATURE_RELEASE
-  | typeof PREVIOUS_RELEASE;
-export type Release = (typeof RELEASES)[number] | ReversibleRelease | typeof ONCE_METHODS_RELEASE;
+  | typeof RELEASE_0_1
+  | typeof RELEASE_0_2
+  | typeof RELEASE_0_3;
+export type Release = (typeof RELEASES)[number] | ReversibleRelease;
 
 /** A member build: the current one, an older one, or one with failpoints (see `tools/build`). */
 export type MemberBuild = 'node' | 'node-feature-0' | `node-${Release}` | 'node-failpoints';

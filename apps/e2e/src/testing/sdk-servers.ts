@@ -3,12 +3,7 @@ import { type ClusterOptions, TestCluster } from './cluster/cluster.js';
 import { type EtcdRelease, PEER_ETCD } from './etcd/releases.js';
 import { StockEtcd } from './etcd/stock-etcd.js';
 import { type LinkQuality, type Path, poorLink } from './poor-path.js';
-import {
-  LAST_RELEASE_WITHOUT_WRITE_IDS,
-  ONCE_METHODS_RELEASE,
-  type Release,
-  bundleRelease,
-} from './process.js';
+import { RELEASE_0_2, RELEASE_0_3, type Release, bundleRelease } from './process.js';
 
 const FLAGS = ['--bcrypt-cost=4'];
 
@@ -52,7 +47,7 @@ export const PEER_ETCD_NAME = `etcd ${PEER_ETCD.name}`;
 export const SDK_SERVERS: Readonly<Record<string, () => Promise<Path>>> = {
   member: () => conclave({}),
   gateway: () => conclave({ gateways: 1 }),
-  'a gateway of 0.3.0': () => released(ONCE_METHODS_RELEASE, 1),
-  'a gateway of 0.2.0': () => released(LAST_RELEASE_WITHOUT_WRITE_IDS, 1),
+  'a gateway of 0.3.0': () => released(RELEASE_0_3, 1),
+  'a gateway of 0.2.0': () => released(RELEASE_0_2, 1),
   [PEER_ETCD_NAME]: () => etcd(PEER_ETCD),
 };

@@ -10,7 +10,7 @@ import { SteadyClient, putOf } from '../testing/cluster/steady-client.js';
 import { RawClient, type RawClientOptions } from '../testing/clients/raw-client.js';
 import {
   type ClientTls,
-  PREVIOUS_RELEASE,
+  RELEASE_0_2,
   bundleRelease,
   healthy,
   httpGet,
@@ -138,11 +138,11 @@ async function diagnosis(): Promise<string> {
 }
 
 beforeAll(async () => {
-  await bundleRelease(PREVIOUS_RELEASE);
+  await bundleRelease(RELEASE_0_2);
   cluster = await TestCluster.start({
     members: 3,
     gateways: 1,
-    build: `node-${PREVIOUS_RELEASE}`,
+    build: `node-${RELEASE_0_2}`,
     failover: true,
     flags: AUTO_JOIN,
     gatewayFlags: () => gatewayFlags,
