@@ -47,7 +47,7 @@ function removed(lifecycle: ProcessLifecycle, delayMs: number): void {
     'the member has been permanently removed from the cluster',
     {
       advice:
-        'the member is shutting down; to add it again, check that the cluster has a quorum, and move its data aside',
+        'the member is shutting down; to add it again, run `conclavectl recover rejoin` and start it',
     },
   );
 }

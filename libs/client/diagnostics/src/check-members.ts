@@ -263,11 +263,11 @@ function checkMissingStandbys(all: readonly MemberFacts[]): readonly Finding[] {
     {
       level: 'warning',
       code: 'standby-missing',
-      what: `${plural(count, 'standby')} did not return after --force-new-cluster`,
+      what: `${plural(count, 'standby')} did not return after a recovery`,
       why: 'the second site receives no writes',
       cure:
         'start it with --auto-join; if it logs a fork, it may have writes that this cluster lacks, ' +
-        'so move its data aside and keep it; see docs/guides/operators/membership.md',
+        'and `conclavectl recover rejoin` keeps them in a copy; see docs/guides/operators/membership.md',
     },
   ];
 }

@@ -169,7 +169,7 @@ export class CorruptionCheck {
       advice:
         id === 0n
           ? 'no majority of members has the same hash; compare each member with a backup'
-          : 'move the data of that member aside and replace the member, then run `conclavectl alarm disarm`',
+          : 'stop that member, run `conclavectl recover rejoin` on its host and start it, then run `conclavectl alarm disarm`',
     });
     proposeCorruptAlarm(replica, id);
   }

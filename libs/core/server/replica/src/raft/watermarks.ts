@@ -1,4 +1,4 @@
-import { hexId } from '@conclave/base';
+import { REPLACE_MEMBER_ADVICE, hexId } from '@conclave/base';
 import type { PeerWatermark, RawNode, Slot } from '@conclave/raft';
 import type { WatermarkStore } from '../options.js';
 import type { SlotTable } from './slot-table.js';
@@ -29,11 +29,7 @@ export function saveWatermarks(
 }
 
 /** Advice for the operator of a member that has lost durable state. */
-export const REPLACE_ADVICE =
-  'this member may have lost votes, so it cannot safely rejoin. ' +
-  'If the other members have a quorum, run `conclavectl member remove` and `conclavectl member add`, ' +
-  'move its data directory aside, and start it with --initial-cluster-state existing. ' +
-  'Otherwise keep the data and run `conclavectl doctor`';
+export const REPLACE_ADVICE = `this member may have lost votes, so it cannot safely continue; ${REPLACE_MEMBER_ADVICE}`;
 
 export function rollbackMessage(from: bigint, held: number, last: number): string {
   return (
