@@ -1,7 +1,10 @@
 /** `conclavectl register`. The test of the Traefik example covers a failing HTTP status. */
 import { once } from 'node:events';
-import { createServer } from 'node:net';
+import { readFileSync } from 'node:fs';
+import { createServer as createHttpServer } from 'node:http';
+import { type AddressInfo, type Server, createServer } from 'node:net';
 import { Client } from '@conclave/sdk';
+import { linuxOnly } from '@conclave/testkit/prerequisites';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
 import { type TestProcess, bundle, startApp, until } from '../testing/process.js';
@@ -34,6 +37,11 @@ const has = (key: string, value: string | undefined): Promise<void> =>
   until(`${key} is ${value}`, async () => (await client.kv.get(key))?.text() === value);
 const prints = (one: TestProcess, text: string): Promise<void> =>
   until(`"${text}"`, () => one.output.includes(text));
+
+async function listen(server: Server): Promise<string> {
+  await once(server.listen(0, '127.0.0.1').unref(), 'listening');
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
 
 test('follows a TCP check, restores a deleted key, and deletes it on a signal', async () => {
   const [port = 0] = await freePorts(1);
@@ -89,6 +97,79 @@ test('deletes the key before it forwards a signal', async () => {
   await prints(one, 'ready');
   await one.stop('SIGTERM');
   expect(one.output).toContain('web: unregistered\nfound []');
+});
+
+test('an HTTP check fails if the body does not end', async () => {
+  const address = await listen(createHttpServer((_, response) => response.write('o')));
+  const one = register(['body', 'up', `--http=http://${address}`, '--check-timeout=500ms']);
+  await prints(one, 'the health check failed: no response within 500 ms');
+  await one.stop('SIGTERM');
+  expect(one.output).not.toContain('body: registered');
+});
+
+test('deletes the key only after consecutive failures', async () => {
+  const statuses = [200, 500, 501, 200, 502, 503, 504];
+  const server = createHttpServer((_, response) =>
+    response.writeHead(statuses.shift() ?? 504).end(),
+  );
+  const check = [`--http=http://${await listen(server)}`, '--check-timeout=1m'];
+  const one = register(['flaky', 'up', ...check, '--failure-threshold=3']);
+  await prints(one, 'HTTP status');
+  await one.stop('SIGTERM');
+  expect(one.output).toMatch(/^flaky: registered\nflaky: not registered: .* 504\n$/);
+});
+
+test('forwards other signals, and keeps the key', async () => {
+  const signals = ['SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGWINCH', 'SIGABRT'] as const;
+  const script = `for (const name of ${JSON.stringify(signals)})
+    process.on(name, () => console.log('received', name)); console.log('ready'); ${IDLE}`;
+  const one = register(['reload', 'up', ...node(script)]);
+  await prints(one, 'ready');
+  await has('reload', 'up');
+  for (const signal of signals) {
+    one.child.kill(signal);
+    await prints(one, `received ${signal}`);
+  }
+  expect(await client.kv.get('reload')).not.toBeNull();
+  await one.stop('SIGTERM');
+});
+
+linuxOnly(test)('ends the service if a signal ends only its wrapper script', async () => {
+  const wrapper = `sh -c 'echo pid $$.; exec sleep 600'; true`;
+  const one = register(['wrapped', 'up', '--', 'sh', '-c', wrapper]);
+  await prints(one, '.\n');
+  const stat = `/proc/${/pid (\d+)/.exec(one.output)?.[1]}/stat`;
+  const state = (): string => readFileSync(stat, 'latin1').replace(/\) Z .*/s, 'zombie');
+  expect(state()).not.toContain('zombie');
+  one.child.kill('SIGHUP');
+  await once(one.child, 'exit');
+  expect(await Promise.resolve().then(state).catch(String)).toMatch(/zombie|ENOENT|ESRCH/);
+});
+
+test('registers a healthy command again if it ignores SIGTERM', async () => {
+  const address = await listen(createServer((socket) => socket.destroy()));
+  const script = `process.on('SIGTERM', () => {}); console.log('ready'); ${IDLE}`;
+  const one = register(['stays', 'up', `--tcp=${address}`, '--ttl=1', ...node(script)]);
+  await prints(one, 'ready');
+  await prints(one, 'stays: registered');
+  one.child.kill('SIGTERM');
+  await prints(one, 'stays: unregistered\nstays: registered');
+  await one.stop('SIGINT');
+  expect(one.output).toContain('signal: interrupt');
+});
+
+test('forwards SIGTERM while the cluster does not respond', async () => {
+  const script = `process.on('SIGTERM', () => { console.log('stopping'); process.exit(0); });
+    console.log('ready'); ${IDLE}`;
+  const one = register(['frozen', 'up', '--command-timeout=1h', ...node(script)]);
+  await prints(one, 'ready');
+  await prints(one, 'frozen: registered');
+  const member = cluster.members[0]?.process.child;
+  member?.kill('SIGSTOP');
+  one.child.kill('SIGTERM');
+  await prints(one, 'stopping').finally(() => member?.kill('SIGCONT'));
+  await one.ended;
+  expect(one.output).toContain('stopping\nfrozen: unregistered');
 });
 
 test('runs the command while the cluster is unreachable', async () => {

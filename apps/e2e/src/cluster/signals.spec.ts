@@ -35,7 +35,7 @@ linuxOnly(test)('under nohup, `register` and its command survive a hang-up', asy
   try {
     await until('the command runs', () => existsSync(pids));
     const [parent = NaN, child = NaN] = readFileSync(pids, 'utf8').split(' ').map(Number);
-    for (const signal of IGNORED) process.kill(parent, signal);
+    process.kill(parent, 'SIGHUP');
     process.kill(child, 'SIGHUP');
     await until('it is registered', async () => (await cli('get', 'service')).stdout !== '');
     process.kill(parent, 'SIGTERM');

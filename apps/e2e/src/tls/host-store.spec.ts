@@ -57,6 +57,11 @@ onLinux('a gateway, conclavectl, S3 and OTLP need no CA flag for a CA of the hos
   expect(await runApp('cli', put, { env })).toMatchObject({ code: 0, stdout: 'OK\n' });
   expect((await runApp('cli', put)).stderr).toContain('unknown authority');
 
+  const check = ['register', 'key', 'value', `--endpoints=${gatewayUrl}`, `--http=${mockUrl}`];
+  const register = startApp('cli', check, env);
+  cleanups.push(() => register.stop('SIGKILL'));
+  await until('the check has a response', () => register.output.includes('HTTP status 403'));
+
   const credentials = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' };
   const list = ['backup', 'list', `--from=s3://bucket?region=r&endpoint=${mockUrl}`];
   await runApp('cli', list, { env: { ...env, ...credentials } });

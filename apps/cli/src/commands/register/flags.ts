@@ -6,6 +6,7 @@ export const REGISTER = flagsOf([
   ['tcp', 'HOST:PORT', '', 'keep the key only while this address accepts connections'],
   ['interval', 'DURATION', '2s', 'time between health checks'],
   ['check-timeout', 'DURATION', '2s', 'time after which a health check fails'],
+  ['failure-threshold', 'N', '1', 'consecutive failed checks after which the key is deleted'],
   ['ttl', 'TTL', '15', 'seconds, or a duration, after which an unrenewed key is deleted'],
 ]);
 

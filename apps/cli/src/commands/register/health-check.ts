@@ -3,6 +3,9 @@ import { once } from 'node:events';
 import { type IncomingMessage, get as getHttp } from 'node:http';
 import { get as getHttps } from 'node:https';
 import { connect } from 'node:net';
+import { finished } from 'node:stream/promises';
+import { createSecureContext } from 'node:tls';
+import { defaultCertificates } from '@conclave/sockets';
 import { UsageError } from '../../shared/subcommand/errors.js';
 
 /** Rejects with the reason if the service is unhealthy. */
@@ -13,14 +16,19 @@ export function httpCheck(text: string): HealthCheck {
   if (url === null || !['http:', 'https:'].includes(url.protocol)) {
     throw new UsageError(`--http must be an http:// or https:// URL, got "${text}"`);
   }
+  const isSecure = url.protocol === 'https:';
+  const tls = isSecure ? { secureContext: createSecureContext({ ca: defaultCertificates() }) } : {};
   return async (signal) => {
-    const request = (url.protocol === 'http:' ? getHttp : getHttps)(url, { agent: false });
+    const request = (isSecure ? getHttps : getHttp)(url, { agent: false, ...tls });
+    // The connection can also fail after the headers have arrived.
+    request.on('error', () => {});
     try {
       const [response] = (await once(request, 'response', { signal })) as [IncomingMessage];
       const { statusCode = 0 } = response;
       if (statusCode < 200 || statusCode > 299) throw new Error(`HTTP status ${statusCode}`);
+      await finished(response.resume(), { signal });
     } finally {
-      request.on('error', () => {}).destroy();
+      request.destroy();
     }
   };
 }

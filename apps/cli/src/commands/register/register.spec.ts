@@ -13,6 +13,7 @@ test.each([
   [['k', 'v', '--tcp=localhost'], '--tcp must be HOST:PORT'],
   [['k', 'v', '--tcp=localhost:65536'], '--tcp must be HOST:PORT'],
   [['k', 'v', '--ttl=0'], '--ttl must be'],
+  [['k', 'v', '--failure-threshold=0'], '--failure-threshold must be'],
   [['k', 'v', '--interval=0s'], '--interval must be'],
   [['k', 'v', '--check-timeout=5'], '--check-timeout must be'],
 ])('rejects %j before it connects', async (args, message) => {

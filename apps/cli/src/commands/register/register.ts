@@ -1,22 +1,25 @@
 /**
  * `register`: keeps a key while a service is healthy.
  *
- * Invariants: the key is deleted before a signal is forwarded to the command, and an outage of the cluster
- * does not stop the command.
+ * Invariants: this process outlives its command. An outage of the cluster neither stops the command nor
+ * delays a signal by more than `DELETE_WAIT_MS`.
  */
 import { setTimeout as pause } from 'node:timers/promises';
+import { timerMs } from '@conclave/base';
 import { parseDurationMs, stopSignals } from '@conclave/process';
 import type { Client, Registration } from '@conclave/sdk';
 import { hasCode, isRefused } from '../../shared/connection/endpoints.js';
 import { type Flags, inSeconds } from '../../shared/flags/parse-flags.js';
 import { ExitError, UsageError, failureText } from '../../shared/subcommand/errors.js';
 import { nativeCommand } from '../../shared/subcommand/native-command.js';
-import { runCommand } from '../../shared/terminal/child-process.js';
 import type { Output } from '../../shared/terminal/output.js';
 import { REGISTER } from './flags.js';
 import { type HealthCheck, httpCheck, tcpCheck } from './health-check.js';
+import { SupervisedCommand } from './supervised-command.js';
 
 const DURATION_MS_MAX = 24 * 3_600_000;
+/** SIGINT and SIGTERM are forwarded when the key is deleted, or after this time. */
+const DELETE_WAIT_MS = 1_500;
 
 interface Service {
   readonly key: string;
@@ -26,6 +29,7 @@ interface Service {
   readonly checks: readonly HealthCheck[];
   readonly intervalMs: number;
   readonly timeoutMs: number;
+  readonly failureThreshold: number;
 }
 
 export const registerCommand = nativeCommand(
@@ -33,31 +37,59 @@ export const registerCommand = nativeCommand(
   async ({ args, flags, endpoints, err }) => {
     const service = readService(flags, args);
     const client = await endpoints.client();
+    const register = (signal: AbortSignal) => keepRegistered(client, service, err, signal);
+    if (service.command.length > 0) return registerWhileRunning(service, register);
     const stop = new AbortController();
-    let forward = (_signal: NodeJS.Signals): void => {};
-    const exited =
-      service.command.length === 0
-        ? null
-        : runCommand(service.command, {}, (child) => {
-            forward = (signal) => void child.kill(signal);
-          }).finally(() => stop.abort());
-    const interrupt = (signal: NodeJS.Signals): void =>
-      stop.signal.aborted ? forward(signal) : stop.abort(signal);
+    const interrupt = (): void => stop.abort();
     for (const signal of stopSignals()) process.on(signal, interrupt);
-    try {
-      await keepRegistered(client, service, err, stop.signal);
-    } finally {
-      stop.abort();
-      const reason: unknown = stop.signal.reason;
-      forward(stopSignals().find((signal) => signal === reason) ?? 'SIGTERM');
-      await exited;
+    await register(stop.signal).finally(() => {
       for (const signal of stopSignals()) process.off(signal, interrupt);
-    }
-    const result = await exited;
-    if (result?.failure != null) throw new ExitError(result.failure, result.exitCode);
+    });
   },
   { formats: ['simple'] },
 );
+
+async function registerWhileRunning(
+  service: Service,
+  register: (signal: AbortSignal) => Promise<void>,
+): Promise<void> {
+  let stop = new AbortController();
+  let forwardPending = (): void => {};
+  const interrupt = (signal: NodeJS.Signals): void => {
+    if (stop.signal.aborted) return command.send(signal);
+    const timer = setTimeout(() => forwardPending(), DELETE_WAIT_MS);
+    forwardPending = () => {
+      forwardPending = () => {};
+      clearTimeout(timer);
+      command.send(signal);
+    };
+    stop.abort();
+  };
+  process.on('SIGINT', interrupt).on('SIGTERM', interrupt);
+  const command = new SupervisedCommand(service.command);
+  const exit = new AbortController();
+  void command.exited.finally(() => [exit, stop].forEach((one) => one.abort())).catch(() => {});
+  try {
+    while (!exit.signal.aborted) {
+      stop = new AbortController();
+      await register(stop.signal);
+      forwardPending();
+      // Only a check can distinguish a command that ignores the signal from one that is still stopping.
+      if (service.checks.length === 0) break;
+      const waitMs = timerMs(service.ttl * 1_000);
+      await pause(waitMs, undefined, { signal: exit.signal }).catch(() => {});
+    }
+  } catch (error) {
+    interrupt('SIGTERM');
+    forwardPending();
+    throw error;
+  } finally {
+    await command.close();
+    process.off('SIGINT', interrupt).off('SIGTERM', interrupt);
+  }
+  const { failure, exitCode } = await command.exited;
+  if (failure !== null) throw new ExitError(failure, exitCode);
+}
 
 function readService(flags: Flags, args: readonly string[]): Service {
   const [key = '', value, ...command] = flags.words;
@@ -72,6 +104,10 @@ function readService(flags: Flags, args: readonly string[]): Service {
   if (!/^[1-9]\d{0,8}$/.test(ttl)) {
     throw new UsageError(`--ttl must be a positive number of seconds, or a duration, got "${ttl}"`);
   }
+  const threshold = flags.text('failure-threshold');
+  if (!/^[1-9]\d{0,8}$/.test(threshold)) {
+    throw new UsageError(`--failure-threshold must be a positive integer, got "${threshold}"`);
+  }
   const durationMs = (name: 'interval' | 'check-timeout'): number => {
     const ms = parseDurationMs(flags.text(name)) ?? 0;
     if (ms >= 1 && ms <= DURATION_MS_MAX) return Math.round(ms);
@@ -83,7 +119,8 @@ function readService(flags: Flags, args: readonly string[]): Service {
     ...(flags.given('tcp') !== undefined ? [tcpCheck(flags.text('tcp'))] : []),
   ];
   const [intervalMs, timeoutMs] = [durationMs('interval'), durationMs('check-timeout')];
-  return { key, value, command, ttl: Number(ttl), checks, intervalMs, timeoutMs };
+  const failureThreshold = Number(threshold);
+  return { key, value, command, ttl: Number(ttl), checks, intervalMs, timeoutMs, failureThreshold };
 }
 
 /** Resolves when `signal` has aborted and the key is deleted. Rejects if the first write is refused. */
@@ -106,11 +143,13 @@ async function keepRegistered(
   };
   let registration: Registration | null = null;
   let wasRegistered = false;
+  let failures = 0;
   while (!signal.aborted) {
     const failure = await runChecks(service, signal);
+    failures = failure === null ? 0 : failures + 1;
     try {
       signal.throwIfAborted();
-      if (failure !== null) {
+      if (failure !== null && (registration === null || failures >= service.failureThreshold)) {
         await registration?.unregister();
         registration = null;
         report(`not registered: the health check failed: ${failure}`);
