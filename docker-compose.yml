@@ -89,6 +89,9 @@ x-gateway: &gateway
   CONCLAVE_GATEWAY_DISCOVERY: http://discovery:8087/${CONCLAVE_TOKEN:-conclave-compose}
   # Used while the discovery service is down or does not know the members.
   CONCLAVE_GATEWAY_ENDPOINTS: http://node1:2380,http://node2:2380,http://node3:2380
+  # The default of CONCLAVE_GATEWAY_ADVERTISE_CLIENT_URLS, if this volume shows that the stack was created with it.
+  STACK_DEFAULTS_DIR: /gateway-defaults
+  STACK_GATEWAY_URLS: auto,http://${PUBLISH_ADDRESS:-127.0.0.1}:${GATEWAY1_PORT:-2379},http://${PUBLISH_ADDRESS:-127.0.0.1}:${GATEWAY2_PORT:-2389}
 
 # No service may depend on a member, because `docker compose up SERVICE` also recreates the dependencies that have
 # changed. The gateways wait for the members by themselves.
@@ -119,6 +122,7 @@ x-gateway-service: &gateway-service
   <<: *conclave
   depends_on: *needs-discovery
   command: [conclave-gateway]
+  volumes: ['gateway-defaults:/gateway-defaults:ro']
   networks:
     default:
     clients: { aliases: [conclave] }
@@ -153,6 +157,7 @@ services:
       HOST_DIRECTORY: ${PWD:-}
     volumes:
       - stack:/backup
+      - gateway-defaults:/gateway-defaults
       - discovery-data:/data:ro
       - .:/project
 
@@ -349,6 +354,7 @@ secrets:
 
 volumes:
   stack:
+  gateway-defaults:
   discovery-data:
   node1-data:
   node2-data:

@@ -89,6 +89,10 @@ export class ClusterView implements NodeView {
     return this.#router.hasLeader;
   }
 
+  reachesCluster(): boolean {
+    return this.#router.reachesCluster;
+  }
+
   isLearner(): boolean {
     return false;
   }

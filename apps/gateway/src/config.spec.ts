@@ -54,6 +54,12 @@ test('rejects its own listen URL as an endpoint (CVE-2020-15114)', () => {
   expect(loadConfig(own, {})).toMatchObject({ exitCode: 1, text });
 });
 
+test('rejects an advertised URL without a scheme', () => {
+  expect(loadConfig(['--advertise-client-urls=auto,g1:2379'], {})).toMatchObject({
+    text: '--advertise-client-urls: g1:2379 is not a valid http or https URL',
+  });
+});
+
 test('warns about an unknown variable', () => {
   const loaded = loadConfig([], { CONCLAVE_GATEWAY_NOPE: '1', OTHER: '2' });
   expect(loaded).toMatchObject({

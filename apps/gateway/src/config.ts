@@ -37,6 +37,7 @@ import {
   V3TokenClient,
 } from '@conclave/discovery';
 import { Client } from '@conclave/sdk';
+import { AUTO } from './advertised-urls.js';
 import { GATEWAY_FLAGS, type GatewayFlag } from './flag-table.js';
 
 export interface GatewayConfig extends EndpointConfig, LogConfig {
@@ -51,6 +52,8 @@ export interface GatewayConfig extends EndpointConfig, LogConfig {
   readonly endpoints: readonly string[];
   readonly discovery: DiscoveryFlags;
   readonly listenClientUrls: readonly string[];
+  /** If empty, the member list is not changed. */
+  readonly advertiseClientUrls: readonly string[];
   readonly listenMetricsUrls: readonly string[];
   readonly electionTimeoutMs: number;
   readonly shutdownGraceMs: number;
@@ -101,6 +104,7 @@ function build(read: FlagReader<GatewayFlag>, problems: ConfigProblems): Gateway
       byDiscovery && read.text('endpoints') === DEFAULT_ENDPOINTS ? [] : read.urls('endpoints'),
     discovery,
     listenClientUrls: read.list('listen-client-urls'),
+    advertiseClientUrls: read.list('advertise-client-urls').map((url) => url.replace(/\/$/, '')),
     listenMetricsUrls: read.list('listen-metrics-urls'),
     ...readEndpointConfig(read),
     electionTimeoutMs: read.number('election-timeout'),
@@ -138,6 +142,8 @@ function validate(config: GatewayConfig): string[] {
         `--endpoints: ${url} is this gateway's own listen URL; use the peer URL of a member`,
       );
   }
+  const advertised = config.advertiseClientUrls.filter((url) => url !== AUTO);
+  errors.push(...httpUrlErrors('advertise-client-urls', advertised));
   if (config.maxRequestBytes === 0) errors.push('--max-request-bytes must be positive');
   if (config.electionTimeoutMs === 0) errors.push('--election-timeout must be positive');
   if (config.limits.concurrentStreamsMax === 0)

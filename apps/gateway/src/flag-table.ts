@@ -65,6 +65,13 @@ export const GATEWAY_FLAGS = defineFlags([
     'Comma-separated URLs to listen on for client traffic.',
   ],
   [
+    'advertise-client-urls',
+    'list',
+    '',
+    'Comma-separated URLs of the gateways, which replace the client URLs in the member list. ' +
+      "With 'auto' in the list, a client that used an unlisted address receives that address.",
+  ],
+  [
     'listen-metrics-urls',
     'list',
     '',

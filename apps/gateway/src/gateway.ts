@@ -7,7 +7,7 @@ import { AccessLog, GatewayTokenUsers } from '@conclave/access-log';
 import { consoleEndpoint } from '@conclave/console-server';
 import { jsonEndpoint, plainEndpoint, socketEndpoint } from '@conclave/http-api';
 import { Tls } from '@conclave/sockets';
-import { Random, type Tracer } from '@conclave/base';
+import { type CallHandler, Random, type Tracer } from '@conclave/base';
 import { GatewayCore, gatewayOptions } from '@conclave/router';
 import { MemberFinder } from '@conclave/discovery';
 import { ClientEndpoints } from '@conclave/client-endpoints';
@@ -24,6 +24,7 @@ import {
   reportTlsSettings,
 } from '@conclave/process';
 import { PROCESS_FILES, type Telemetry } from '@conclave/telemetry';
+import { withAdvertisedUrls } from './advertised-urls.js';
 import { ClusterView } from './cluster-view.js';
 import { type GatewayConfig, tokenClients } from './config.js';
 
@@ -97,8 +98,7 @@ export class Gateway {
         certificateIsUser: clientTls?.clientCertAuth ?? false,
       },
       {
-        handler:
-          this.#accessLog?.observe(core.router, new GatewayTokenUsers(core.router)) ?? core.router,
+        handler: this.#clientHandler(),
         view: this.#view,
         probe: telemetry,
         tracer,
@@ -115,6 +115,12 @@ export class Gateway {
         config.v2 && v2Endpoint,
       ].filter((endpoint) => endpoint !== false),
     );
+  }
+
+  #clientHandler(): CallHandler {
+    const { router } = this.#core;
+    const logged = this.#accessLog?.observe(router, new GatewayTokenUsers(router)) ?? router;
+    return withAdvertisedUrls(logged, this.#config.advertiseClientUrls);
   }
 
   /** Resolves when the listeners are bound. Throws a `ListenError` if one cannot be. */

@@ -2,6 +2,7 @@
 import { exportOverOtlp } from '@conclave/otlp';
 import { applyMemoryBudget, runService, versionText } from '@conclave/process';
 import { GATEWAY_CATALOGUE } from '@conclave/telemetry';
+import { composeEnvironment } from './compose-environment.js';
 import { type GatewayConfig, loadConfig, usage } from './config.js';
 import { Gateway } from './gateway.js';
 
@@ -11,7 +12,7 @@ const CLOSE_MS_MAX = 2_500;
 runService<GatewayConfig>({
   program: 'conclave-gateway',
   nameOf: (config) => config.name,
-  load: loadConfig,
+  load: (args, env) => loadConfig(args, composeEnvironment(env)),
   show: (what) => (what === 'version' ? versionText() : usage()),
   stopMsMax: (config) => config.shutdownGraceMs + CLOSE_MS_MAX,
   catalogue: GATEWAY_CATALOGUE,

@@ -1,9 +1,21 @@
 {{- $values := .Values.gateways -}}
 {{- if $values.replicas -}}
+{{- /*
+The gateways of a new release advertise themselves, and an annotation preserves that. A tool that only renders
+the chart reports every run as an installation. It is recognized by a lookup that does not even return a list.
+*/ -}}
+{{- $existing := lookup "apps/v1" "Deployment" .Release.Namespace (printf "%s-gateway" (include "conclave.name" .)) -}}
+{{- $advertises := dig "metadata" "annotations" "conclave/advertises" "" $existing -}}
+{{- if .Release.IsInstall -}}
+{{- $advertises = not (empty (lookup "v1" "Service" .Release.Namespace "")) -}}
+{{- end -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   {{- include "conclave.metadata" (list . "-gateway" "gateway") | nindent 2 }}
+  {{- if $advertises }}
+  annotations: { conclave/advertises: 'true' }
+  {{- end }}
 spec:
   replicas: {{ $values.replicas }}
   strategy:
@@ -22,6 +34,10 @@ spec:
             - name: POD_NAME
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
+            {{- if $advertises }}
+            # A variable, because an earlier image would reject the flag.
+            - { name: CONCLAVE_GATEWAY_ADVERTISE_CLIENT_URLS, value: auto }
+            {{- end }}
             {{- range $values.extraEnv }}
             - {{ toJson . }}
             {{- end }}

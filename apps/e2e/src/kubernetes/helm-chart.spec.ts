@@ -356,6 +356,7 @@ testWithPrograms(
         await server.reported('create', '-f', file, ...strict);
       }
       await checkUpgrades(server);
+      await checkAdvertising(server);
       await checkUnsafeRestarts(server);
     } finally {
       await Promise.all(started.map((process) => process.stop()));
@@ -369,6 +370,20 @@ function upgrade(values: object, ...flags: string[]): Promise<CommandResult> {
   // kubectl validates the objects. Helm would download and parse the API's schema at every call.
   const options = ['--no-hooks', '--disable-openapi-validation', ...target, ...flags];
   return helm(values, 'upgrade', '--install', 'kv', CHART, ...options);
+}
+
+/** The release has been installed, and upgraded since. */
+async function checkAdvertising(server: ApiServer): Promise<void> {
+  const gateways = ['-n', 'data', 'deployment/kv-conclave-gateway'];
+  const variable = 'CONCLAVE_GATEWAY_ADVERTISE_CLIENT_URLS';
+  expect(await server.reported('get', ...gateways, '-o', 'json')).toContain(variable);
+  // The charts of earlier releases wrote no annotation.
+  await server.reported('annotate', ...gateways, 'conclave/advertises-');
+  const upgraded = await upgrade(FULL, '--dry-run=server');
+  for (const { stdout } of [upgraded, await template({})]) {
+    expect(stdout).toContain('conclave-gateway');
+    expect(stdout).not.toContain(variable);
+  }
 }
 
 /** No controller runs, so this function writes the status of the StatefulSet. */

@@ -71,6 +71,7 @@ export type { BlobStore } from './ports/blob-store.js';
 export {
   BACKUP_POSITION,
   EMPTY_METADATA,
+  type ClientOrigin,
   ExtensionMetadata,
   RESUMABLE_WATCH,
   type HttpOrigin,

@@ -114,6 +114,11 @@ export class Router implements CallHandler {
     return this.#context.members.hasHealthy();
   }
 
+  /** Like `hasLeader`, but it remains true during an ordinary election. */
+  get reachesCluster(): boolean {
+    return this.hasLeader || this.#isElecting;
+  }
+
   open(call: ServerCall): ServerCallEvents {
     const { headers } = call;
     const unary = this.unary(headers);
@@ -164,7 +169,7 @@ export class Router implements CallHandler {
     if (this.#openCalls >= this.#options.callsMax) {
       return { code: Status.RESOURCE_EXHAUSTED, text: EtcdError.TOO_MANY_REQUESTS };
     }
-    if (requiresLeader && !this.hasLeader && !this.#isElecting)
+    if (requiresLeader && !this.reachesCluster)
       return { code: Status.UNAVAILABLE, text: EtcdError.NO_LEADER };
     this.#openCalls++;
     return null;

@@ -35,6 +35,7 @@ export const composeSetupStack = withFileErrors('compose', async ({ args, enviro
   const mounted = mountSource(PROJECT_DIRECTORY, readFileSync('/proc/self/mountinfo', 'utf8'));
   const paths = {
     stack: '/backup',
+    gatewayDefaults: '/gateway-defaults',
     discoveryData: '/data',
     secrets: '/run/secrets',
     project: PROJECT_DIRECTORY,

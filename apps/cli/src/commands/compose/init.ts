@@ -83,6 +83,7 @@ async function writeFiles({ directory, hosts, image }: InitOptions, deploy: stri
       `CONCLAVE_IMAGE=${image}`,
       `CONCLAVE_TOKEN=${newSecret()}`,
       `CONCLAVE_DISCOVERY=${urls.join()}`,
+      `CONCLAVE_GATEWAY_ADVERTISE_CLIENT_URLS=auto,${hosts.map((host) => `https://${host}:2379`).join()}`,
     ],
     0o600,
   );

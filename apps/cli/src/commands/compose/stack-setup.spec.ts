@@ -2,6 +2,7 @@
 import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
+import { composeEnvironment as gatewayEnvironment } from '../../../../gateway/src/compose-environment.js';
 import { composeEnvironment } from '../../../../node/src/compose-environment.js';
 import { mountSource } from './files.js';
 import { beginStage } from './stack-certs.js';
@@ -18,7 +19,7 @@ const read = (name: string): string => fs.readFileSync(at('stack', name), 'utf8'
 
 beforeEach(() => {
   directory = fs.mkdtempSync(path.join(os.tmpdir(), 'conclave-stack-'));
-  for (const name of ['stack', 'discovery', 'data', 'project']) fs.mkdirSync(at(name));
+  for (const name of ['stack', 'gateway', 'discovery', 'data', 'project']) fs.mkdirSync(at(name));
   fs.cpSync(path.join(ROOT, 'deploy/secrets'), at('secrets'), { recursive: true });
   fs.copyFileSync(path.join(ROOT, 'docker-compose.yml'), at('project', 'docker-compose.yml'));
 });
@@ -28,6 +29,7 @@ afterEach(() => fs.rmSync(directory, { recursive: true }));
 function setUp(variables: Variables = {}, securesFeed = false, hostPath = '/srv/stack'): string {
   const paths = {
     stack: at('stack'),
+    gatewayDefaults: at('gateway'),
     discoveryData: at('discovery'),
     secrets: at('secrets'),
     project: at('project'),
@@ -81,6 +83,18 @@ test.each([
   expect(retention()).toBeUndefined();
   expect(setUp({ CONCLAVE_AUTO_COMPACTION_RETENTION: '' })).toContain('never compacted');
   expect(setUp({ CONCLAVE_AUTO_COMPACTION_RETENTION: '0' })).not.toContain('compacted');
+});
+
+test.each([
+  ['a new stack', {}, 'auto'],
+  ['a new stack', { CONCLAVE_GATEWAY_ADVERTISE_CLIENT_URLS: '' }, ''],
+  ['an existing stack', {}, undefined],
+])('the gateways of %s with %j advertise %j', (kind, variables, expected) => {
+  if (kind === 'an existing stack') fs.mkdirSync(at('discovery', 'old'));
+  setUp();
+  setUp();
+  const env = { STACK_DEFAULTS_DIR: at('gateway'), STACK_GATEWAY_URLS: 'auto', ...variables };
+  expect(gatewayEnvironment(env)['CONCLAVE_GATEWAY_ADVERTISE_CLIENT_URLS']).toBe(expected);
 });
 
 test('a new secure stack generates its secrets once, and requires TLS for the feed', () => {

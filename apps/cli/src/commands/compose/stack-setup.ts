@@ -22,6 +22,8 @@ const PROJECT_RECORD = '.conclave-project';
 
 export interface StackPaths {
   readonly stack: string;
+  /** A volume for the gateways, which must not read `stack`. A new stack gets the file `advertises` there. */
+  readonly gatewayDefaults: string;
   readonly discoveryData: string;
   readonly secrets: string;
   /** The directory of docker-compose.yml. */
@@ -60,6 +62,9 @@ export function setUpStack(paths: StackPaths, env: Environment, securesFeed: boo
   if (env['IS_SECURE'] === 'true') write('tls');
   const isNew = !has('nats-token') && fs.readdirSync(paths.discoveryData).length === 0;
   if (isNew) write('compacts');
+  if (isNew && fs.existsSync(paths.gatewayDefaults)) {
+    writeFor(SERVER_UID, join(paths.gatewayDefaults, 'advertises'), '');
+  }
   if (isNew && hasTls) generate('grafana-password');
   // The consumers of a stack with its own token may not have the CA.
   if (securesFeed || (isNew && hasTls && token === DEFAULT_SECRET)) {

@@ -38,6 +38,13 @@ export interface HttpOrigin {
   readonly route: string;
 }
 
+/** What a client reports about itself. It is not verified, so it must not affect permissions. */
+export interface ClientOrigin {
+  /** The scheme and the authority of the request, such as `http://10.0.0.8:2379`. */
+  readonly url: string;
+  readonly userAgent: string;
+}
+
 export interface RequestHeaders {
   /** The gRPC path, such as `/etcdserverpb.KV/Put`. Empty when tracing a plain HTTP request. */
   readonly method: string;
@@ -50,6 +57,8 @@ export interface RequestHeaders {
   readonly trace?: TraceSpan;
   /** Absent for gRPC calls and calls over a link. */
   readonly http?: HttpOrigin;
+  /** Present for gRPC calls and for etcd's HTTP APIs. */
+  readonly client?: ClientOrigin;
 }
 
 /**

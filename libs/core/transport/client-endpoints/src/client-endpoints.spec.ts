@@ -169,7 +169,7 @@ describe('gRPC', () => {
     expect([counted('DeadlineExceeded'), counted('Canceled')]).toEqual([1, 1]);
   });
 
-  test('the health service serves only the empty name and notifies watchers of changes', async () => {
+  test('the health service rejects unknown names and notifies watchers of changes', async () => {
     await start();
     const check = '/grpc.health.v1.Health/Check';
     const encodeRequest = (service: string): Uint8Array =>
@@ -181,7 +181,10 @@ describe('gRPC', () => {
     ]);
     const list = async (): Promise<unknown> =>
       HealthListResponse.decode(await unary('/grpc.health.v1.Health/List', new Uint8Array()));
-    expect(await list()).toEqual({ statuses: [{ key: '', value: { status: 1 } }] });
+    const all = (serving: number) => ({
+      statuses: ['', 'liveness', 'readiness'].map((key) => ({ key, value: { status: serving } })),
+    });
+    expect(await list()).toEqual(all(1));
     const statuses: number[] = [];
     const watch = client.makeServerStreamRequest(
       '/grpc.health.v1.Health/Watch',
@@ -198,7 +201,7 @@ describe('gRPC', () => {
       });
     });
     expect(statuses).toEqual([1, 2]);
-    expect(await list()).toEqual({ statuses: [{ key: '', value: { status: 2 } }] });
+    expect(await list()).toEqual(all(2));
     watch.cancel();
   });
 

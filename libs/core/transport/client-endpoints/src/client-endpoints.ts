@@ -76,7 +76,7 @@ export class ClientEndpoints {
   readonly #http: Http1Server;
   readonly #metricsHttp: Http1Server;
   readonly #optional: readonly Endpoint[];
-  readonly #health = new HealthHandler();
+  readonly #health: HealthHandler;
   readonly #probe: Probe;
   readonly #reusePort: boolean;
   readonly #files: OpenFiles | undefined;
@@ -92,6 +92,7 @@ export class ClientEndpoints {
     optional: readonly EndpointFactory[] = [],
   ) {
     const { handler, view, probe, exposition } = ports;
+    this.#health = new HealthHandler(view);
     this.#probe = probe;
     this.#reusePort = options.reusePort ?? false;
     this.#files = ports.files;

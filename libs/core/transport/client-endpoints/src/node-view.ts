@@ -21,6 +21,8 @@ export interface NodeView {
   alarms(): readonly AlarmName[];
   hasLeader(): boolean;
   isLearner(): boolean;
+  /** Only on a gateway: a linked member has a leader, or an election has only just begun. */
+  reachesCluster?(): boolean;
   /** Additional variables for `/debug/vars`. */
   debugVars?(): Readonly<Record<string, unknown>>;
 }

@@ -18,7 +18,7 @@ export type CallDone = (code: StatusCode, message: string, response: Uint8Array 
 
 /** The identity of the caller. The default is the process itself, with root permissions. */
 export type LocalCaller = Pick<RequestHeaders, 'metadata' | 'peer'> &
-  Partial<Pick<RequestHeaders, 'http'>>;
+  Partial<Pick<RequestHeaders, 'http' | 'client'>>;
 
 const THIS_PROCESS: LocalCaller = Object.freeze({ metadata: AS_ROOT, peer: peerAt('edge') });
 

@@ -21,6 +21,7 @@ export { closeWithHttpError } from './close-with-http-error.js';
 export type { SocketCalls } from './listening-socket.js';
 export { ListenError, memberUrlError, parseListenUrl } from './listen-url.js';
 export { checkPemFile, readPemFile } from './x509/pem-file.js';
+export { clientOriginOf } from './client-origin.js';
 export { identify, identityOf, remoteIp } from './peer-identity.js';
 export { resolveSrv } from './resolve-srv.js';
 export { defaultCertificates, trustHostStore } from './tls/host-store.js';

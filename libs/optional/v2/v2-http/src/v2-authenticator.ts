@@ -5,7 +5,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { CallHandler, Metadata } from '@conclave/base';
 import { PasswordLogins, basicCredentials, readJsonHeaders } from '@conclave/http-api';
-import { type LocalCaller, identityOf } from '@conclave/sockets';
+import { type LocalCaller, clientOriginOf, identityOf } from '@conclave/sockets';
 
 /** Not every route repeats a request whose token has expired, so a token is replaced well before that. */
 const TOKEN_CACHE_MS = 60_000;
@@ -28,7 +28,8 @@ export class V2Authenticator {
     const headers = readJsonHeaders(request.rawHeaders);
     const metadata: Metadata = headers.ok ? headers.metadata : new Map();
     const http = { method: request.method ?? '', route };
-    const caller: LocalCaller = { metadata, peer: identityOf(request.socket), http };
+    const client = clientOriginOf(request);
+    const caller: LocalCaller = { metadata, peer: identityOf(request.socket), http, client };
     const basic = basicCredentials(metadata.get(AUTHORIZATION));
     if (basic === null) return done(caller);
     void this.#logins.login(basic, caller).then((login) => {

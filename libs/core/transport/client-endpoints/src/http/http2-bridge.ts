@@ -43,6 +43,7 @@ export class Http2Bridge implements CallHandler {
     clientEnd.once('close', () => serverEnd.destroy());
     serverEnd.once('close', () => clientEnd.destroy());
     identify(serverEnd as Socket, call.headers.peer);
+    Object.assign(serverEnd, { encrypted: metadata.get(':scheme') === 'https' });
     this.#server.accept(serverEnd as Socket);
     try {
       return new BridgedRequest(call as HttpCall, clientEnd);

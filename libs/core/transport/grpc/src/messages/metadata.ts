@@ -86,6 +86,9 @@ export function decodeBinary(value: string): string | null {
 interface RawHeaders {
   method: string;
   path: string;
+  scheme: string;
+  authority: string;
+  userAgent: string;
   contentType: string;
   timeout: string | null;
   encoding: string | null;
@@ -96,6 +99,9 @@ function collect(fields: readonly string[]): RawHeaders {
   const raw: RawHeaders = {
     method: '',
     path: '',
+    scheme: '',
+    authority: '',
+    userAgent: '',
     contentType: '',
     timeout: null,
     encoding: null,
@@ -111,6 +117,15 @@ function collect(fields: readonly string[]): RawHeaders {
       case ':path':
         raw.path = value;
         break;
+      case ':scheme':
+        raw.scheme = value;
+        break;
+      case ':authority':
+        raw.authority = value;
+        break;
+      case 'user-agent':
+        raw.userAgent = value;
+        break;
       case 'content-type':
         raw.contentType = value;
         break;
@@ -121,7 +136,6 @@ function collect(fields: readonly string[]): RawHeaders {
         raw.encoding ??= value;
         break;
       case 'te':
-      case 'user-agent':
       case 'accept-encoding':
       case 'content-length':
       case 'host':
@@ -194,7 +208,9 @@ export function parseRequestHeaders(
     const text = `grpc: Decompressor is not installed for grpc-encoding ${JSON.stringify(raw.encoding)}`;
     return refuse(200, Status.UNIMPLEMENTED, text);
   }
-  const headers = { method: path, metadata: raw.metadata ?? EMPTY_METADATA, timeoutMs, peer };
+  const metadata = raw.metadata ?? EMPTY_METADATA;
+  const client = { url: `${raw.scheme}://${raw.authority}`, userAgent: raw.userAgent };
+  const headers = { method: path, metadata, timeoutMs, peer, client };
   return { ok: true, headers, service: path.slice(1, slash), contentType, isGzip };
 }
 
