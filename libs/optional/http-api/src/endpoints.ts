@@ -3,14 +3,19 @@ import { type EndpointFactory, sendError } from '@conclave/client-endpoints';
 import { EtcdError } from '@conclave/wire';
 import { JsonGateway } from './json/json-gateway.js';
 import { jsonGatewayLimits } from './json/json-protocol.js';
+import { JsonSockets } from './json/json-sockets.js';
 import { CLIENT_SOCKET_PATH, ClientSockets, socketLimits } from './socket/client-sockets.js';
 
 /** Serves JSON under `/v3/` (`--enable-grpc-gateway`). */
-export const jsonEndpoint: EndpointFactory = ({ limits, services }) => {
+export const jsonEndpoint: EndpointFactory = ({ limits, services, guard }) => {
   const json = new JsonGateway(jsonGatewayLimits(limits), services);
+  const sockets = new JsonSockets(json, guard);
   return {
     handle: (request, response, path) => json.handle(request, response, path),
+    upgrade: (request, socket, head) => sockets.handleUpgrade(request, socket, head),
     callCount: () => json.callCount,
+    connectionCount: () => sockets.connectionCount,
+    shutdown: (graceMs, done) => sockets.shutdown(graceMs, EtcdError.STOPPED, done),
     abort: () => json.endCalls(EtcdError.STOPPED),
   };
 };

@@ -4,7 +4,16 @@
  *
  * Invariant: `bytes` counts what has been pushed but not yet accepted by the kernel.
  */
-import type { ServerResponse } from 'node:http';
+import type { Writable } from 'node:stream';
+
+/** The part of `ServerResponse` that a WebSocket can also provide. */
+export interface ResponseSink extends Writable {
+  statusCode: number;
+  chunkedEncoding: boolean;
+  readonly headersSent: boolean;
+  setHeader(name: string, value: string | number): unknown;
+  writeHead(status: number): unknown;
+}
 
 const CHUNK_BYTES = 64 * 1024;
 /** One is being written, and the next is ready. */
@@ -13,7 +22,7 @@ const CHUNK_END = Buffer.from('\r\n');
 
 export class HttpOutput {
   bytes = 0;
-  readonly #response: ServerResponse;
+  readonly #response: ResponseSink;
   readonly #stalledMs: number;
   readonly #onFlushed: () => void;
   readonly #mayPause: () => boolean;
@@ -26,7 +35,7 @@ export class HttpOutput {
 
   /** `onFlushed` is called whenever `bytes` decreases. */
   constructor(
-    response: ServerResponse,
+    response: ResponseSink,
     stalledMs: number,
     onFlushed: () => void,
     mayPause = (): boolean => false,

@@ -1,5 +1,5 @@
 /**
- * Adapts one HTTP request of the JSON gateway to a `ServerCall`.
+ * Adapts one HTTP request or WebSocket of the JSON gateway to a `ServerCall`.
  *
  * - `reading`: no message has arrived yet. An error is returned without opening a call.
  * - `open`: the handler is running.
@@ -9,7 +9,7 @@
  * stream has one line and one HTTP chunk per message, and its headers are sent with the first. As in
  * gRPC, `send` returns false above `callCreditBytes`.
  */
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Readable } from 'node:stream';
 import {
   type CallHandler,
   type RequestHeaders,
@@ -21,7 +21,7 @@ import {
   timerMs,
 } from '@conclave/base';
 import type { MethodDescriptor } from '@conclave/wire';
-import { HttpOutput } from '../http-output.js';
+import { HttpOutput, type ResponseSink } from '../http-output.js';
 import { JsonBody } from './json-body.js';
 import { type JsonGatewayLimits, errorBody, errorLine, httpStatusOf } from './json-protocol.js';
 import type { MessagePlan } from './message-plan.js';
@@ -29,6 +29,7 @@ import { StreamedJson, writeMessage } from './message-writer.js';
 
 export interface JsonMethod {
   readonly descriptor: MethodDescriptor<object, object>;
+  readonly route: string;
   readonly request: MessagePlan;
   readonly response: MessagePlan;
   readonly handler: CallHandler;
@@ -53,8 +54,8 @@ const SINGLE_WRITE_BYTES_MAX = 64 * 1024;
 export class JsonExchange implements ServerCall {
   readonly headers: RequestHeaders;
   readonly #method: JsonMethod;
-  readonly #request: IncomingMessage;
-  readonly #response: ServerResponse;
+  readonly #request: Readable;
+  readonly #response: ResponseSink;
   readonly #host: JsonExchangeHost;
   readonly #body: JsonBody;
   readonly #output: HttpOutput;
@@ -73,8 +74,8 @@ export class JsonExchange implements ServerCall {
   constructor(
     headers: RequestHeaders,
     method: JsonMethod,
-    request: IncomingMessage,
-    response: ServerResponse,
+    request: Readable,
+    response: ResponseSink,
     host: JsonExchangeHost,
   ) {
     this.headers = headers;

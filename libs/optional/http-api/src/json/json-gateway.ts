@@ -6,10 +6,12 @@
  * UNIMPLEMENTED, and unknown paths with NOT_FOUND.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { identityOf } from '@conclave/sockets';
+import type { Readable } from 'node:stream';
+import { clientOriginOf, identityOf } from '@conclave/sockets';
 import { type CallHandler, Status, assertDefined } from '@conclave/base';
 import { METHODS_BY_HTTP_PATH, type MethodDescriptor } from '@conclave/wire';
 import { redirect } from '@conclave/client-endpoints';
+import type { ResponseSink } from '../http-output.js';
 import { type JsonGatewayLimits, readJsonHeaders, sendStatus } from './json-protocol.js';
 import { JsonExchange, type JsonExchangeHost, type JsonMethod } from './json-exchange.js';
 import { MessagePlans } from './message-plan.js';
@@ -32,6 +34,7 @@ export class JsonGateway implements JsonExchangeHost {
       const descriptor = method as MethodDescriptor<object, object>;
       methods.set(path, {
         descriptor,
+        route: path,
         request: plans.of(descriptor.request.typeName),
         response: plans.of(descriptor.response.typeName),
         handler: assertDefined(services.get(descriptor.service), 'each service has a handler'),
@@ -50,23 +53,29 @@ export class JsonGateway implements JsonExchangeHost {
       redirect(request, response, `${path}/`);
       return true;
     }
-    const stable = path.startsWith(BETA) ? STABLE + path.slice(BETA.length) : path;
-    if (!stable.startsWith(STABLE)) return false;
-    const method = this.#methods.get(stable);
+    if (!path.startsWith(STABLE) && !path.startsWith(BETA)) return false;
+    const method = this.methodAt(path);
     if (method === undefined) sendStatus(response, Status.NOT_FOUND, 'Not Found');
     else if (request.method !== 'POST') {
       sendStatus(response, Status.UNIMPLEMENTED, 'Method Not Allowed');
-    } else this.#begin(method, stable, request, response);
+    } else this.begin(method, request, request, response);
     return true;
   }
 
-  #begin(
+  methodAt(path: string): JsonMethod | undefined {
+    return this.#methods.get(path.startsWith(BETA) ? STABLE + path.slice(BETA.length) : path);
+  }
+
+  /** Starts a call with the headers of `request`. `token` applies if it has no `Authorization`. */
+  begin(
     method: JsonMethod,
-    route: string,
     request: IncomingMessage,
-    response: ServerResponse,
+    body: Readable,
+    response: ResponseSink,
+    token?: string,
   ): void {
-    const headers = readJsonHeaders(request.rawHeaders);
+    const { rawHeaders } = request;
+    const headers = readJsonHeaders(token ? [...rawHeaders, 'authorization', token] : rawHeaders);
     if (!headers.ok) {
       sendStatus(response, Status.INVALID_ARGUMENT, headers.message);
       return;
@@ -81,11 +90,11 @@ export class JsonGateway implements JsonExchangeHost {
     // As in etcd, a JSON client whose certificate has no common name is anonymous.
     const isNameless = identity.certificate?.commonName === '';
     const peer = isNameless ? { ...identity, certificate: null } : identity;
-    const http = { method: 'POST', route };
+    const http = { method: request.method ?? '', route: method.route };
     const exchange = new JsonExchange(
-      { method: path, metadata, timeoutMs, peer, http },
+      { method: path, metadata, timeoutMs, peer, http, client: clientOriginOf(request) },
       method,
-      request,
+      body,
       response,
       this,
     );

@@ -2,7 +2,7 @@
  * How the JSON gateway maps calls to HTTP: statuses and error bodies as in etcd 3.5 and earlier,
  * request headers, and limits.
  */
-import { STATUS_CODES, type ServerResponse } from 'node:http';
+import { STATUS_CODES } from 'node:http';
 import {
   EMPTY_METADATA,
   type Metadata,
@@ -14,7 +14,7 @@ import {
 } from '@conclave/base';
 import { type GrpcLimits, parseTimeout } from '@conclave/grpc';
 import { JsonError, readBase64 } from './json-values.js';
-import { sendBody } from '@conclave/client-endpoints';
+import type { ResponseSink } from '../http-output.js';
 
 /** FAILED_PRECONDITION is 400 in every release of etcd. */
 const HTTP_STATUS: Readonly<Record<StatusCode, number>> = Object.freeze({
@@ -58,8 +58,12 @@ export function errorLine(code: StatusCode, message: string): string {
 }
 
 /** Rejects a request for which no call was opened. */
-export function sendStatus(response: ServerResponse, code: StatusCode, message: string): void {
-  sendBody(response, httpStatusOf(code), 'application/json', errorBody(code, message));
+export function sendStatus(response: ResponseSink, code: StatusCode, message: string): void {
+  const body = errorBody(code, message);
+  response.statusCode = httpStatusOf(code);
+  response.setHeader('Content-Type', 'application/json');
+  response.setHeader('Content-Length', Buffer.byteLength(body));
+  response.end(body);
 }
 
 export type JsonHeaders =
