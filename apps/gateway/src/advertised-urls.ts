@@ -1,6 +1,6 @@
 /**
- * `--advertise-client-urls`: replaces the members' client URLs in `MemberList`, so that a client that syncs its
- * endpoints with that list stays on the gateways.
+ * `--advertise-client-urls`: replaces the members' client URLs in `MemberList`, so that a client that syncs
+ * its endpoints with that list stays on the gateways.
  *
  * IDs, names and peer URLs remain true, so `etcdctl member` still works. Conclave's own clients receive the
  * true client URLs too, because they use them to reach a particular member.

@@ -1,6 +1,6 @@
 /**
- * Presents a WebSocket as the body and the response of a JSON request, as etcd does. The client's messages form
- * the body, and each line of the response is one text message. Statuses and headers are not sent.
+ * Presents a WebSocket as the body and the response of a JSON request, as etcd does. The client's messages
+ * form the body, and each line of the response is one text message. Statuses and headers are not sent.
  *
  * A line of a stream is one frame, because some clients cannot join fragments. A unary response is sent in
  * fragments while it is produced, because it can be larger than memory. The server sends no pings.
