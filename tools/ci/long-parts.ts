@@ -201,7 +201,7 @@ export const LONG_PARTS: readonly Part[] = [
     name: 'compose-guide',
     summary: 'One Compose stack through an upgrade and the whole guide, twice',
     variables: DOCKER,
-    run: (pipeline) => runCommands(pipeline, 'npm run -s deploy:test -- --guide'),
+    run: (pipeline) => runCommands(pipeline, 'npm run -s deploy:test -- --guide', 'npm run -s deploy:test -- --guide --from b285dfd5'),
   },
   {
     name: 'compose-hosts',

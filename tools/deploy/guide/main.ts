@@ -21,6 +21,7 @@ const FLAGS = {
   guide: [false, 'Selects this test'],
   seed: [0, 'Selects the order and the interruptions of the second pass; 0 picks a seed'],
   only: ['', 'Comma-separated headings of the sections to follow'],
+  from: [PREVIOUS_RELEASE as string, 'The commit of the previous release'],
   image: ['', 'The image of the previous release, instead of building it'],
   upgradeImage: ['', 'The image of this release, instead of building it'],
   keep: [false, 'Leave the containers running at the end'],
@@ -33,10 +34,10 @@ async function imageOf(given: string, directory: string, tag: string): Promise<s
   return tag;
 }
 
-async function startPreviousRelease(stack: Stack, { image }: Flags): Promise<void> {
+async function startPreviousRelease(stack: Stack, { image, from }: Flags): Promise<void> {
   const { directory, project, ledger } = stack;
-  const extract = `git archive ${PREVIOUS_RELEASE} | tar -x -C "$0"`;
-  await run('sh', ['-c', extract, directory], { cwd: ROOT });
+  const extract = 'git archive "$1" | tar -x -C "$0"';
+  await run('sh', ['-c', extract, directory, from], { cwd: ROOT });
   stack.set('CONCLAVE_IMAGE', await imageOf(image, directory, `${project.name}:previous`));
   await project.up();
   ledger.start(null);
@@ -44,22 +45,24 @@ async function startPreviousRelease(stack: Stack, { image }: Flags): Promise<voi
   await stack.checkFeed('change-me');
 }
 
-/** The stack must keep its history and its NATS token, and warn about both. */
+/** The stack must keep its NATS token and, if it did not compact, its history. It must warn about both. */
 async function upgrade(stack: Stack, { upgradeImage }: Flags): Promise<void> {
   const { directory, project } = stack;
+  const compacts = (await project.metric('node1', 'conclave_server_auto_compaction_enabled')) === 1;
   for (const file of ['docker-compose.yml', 'deploy']) {
     await run('cp', ['-R', path.join(ROOT, file), directory]);
   }
   stack.set('CONCLAVE_IMAGE', await imageOf(upgradeImage, ROOT, `${project.name}:current`));
   stack.set('CONCLAVE_NAME', 'ignored');
   const output = await stack.shell('sh deploy/rolling-update.sh');
-  for (const warning of ['never compacted', 'change-me', 'CONCLAVE_NAME in .env has no effect']) {
+  for (const warning of ['change-me', 'CONCLAVE_NAME in .env has no effect']) {
     assert.ok(output.includes(warning), `no warning "${warning}" in ${output}`);
   }
   assert.equal(await natsToken(stack), 'change-me');
   const report = await stack.conclavectl('doctor');
-  for (const code of ['no-compaction', 'default-feed-token'])
-    assert.ok(report.includes(code), report);
+  assert.match(report, /default-feed-token/);
+  assert.equal(output.includes('never compacted'), !compacts, output);
+  assert.equal(report.includes('no-compaction'), !compacts, report);
 }
 
 async function step(stack: Stack, heading: string, section: Section): Promise<void> {
