@@ -18,7 +18,7 @@ x-conclave: &conclave
   security_opt: ['no-new-privileges:true']
   read_only: true
   tmpfs: [/tmp]
-  # The second file passes on the settings of `--env-file` and of the shell.
+  # The second file passes on the settings of `--env-file` and of the shell that .env lacks.
   env_file:
     [{ path: .env, required: false }, { path: deploy/compose/settings.env, required: false }]
 
@@ -77,6 +77,14 @@ x-member: &member
   # In .env, this would apply to every member.
   CONCLAVE_FORCE_NEW_CLUSTER: ''
   ETCD_FORCE_NEW_CLUSTER: ''
+  # For these, the shell takes precedence over .env.
+  CONCLAVE_BACKUP_URL: ${CONCLAVE_BACKUP_URL:-}
+  CONCLAVE_BACKUP_KEY_FILE: ${CONCLAVE_BACKUP_KEY_FILE:-}
+  CONCLAVE_RESTORE_FROM: ${CONCLAVE_RESTORE_FROM:-}
+  CONCLAVE_AUTO_FINALIZE_AFTER:
+  CONCLAVE_BACKUP_MAX_AGE:
+  CONCLAVE_RESTORE_BUMP_REVISION:
+  CONCLAVE_RESTORE_TIMELINE:
 
 x-gateway: &gateway
   <<: [*served, *no-backup]
