@@ -22,18 +22,20 @@ x-conclave: &conclave
   env_file:
     [{ path: .env, required: false }, { path: deploy/compose/settings.env, required: false }]
 
-x-health:
-  &health # A shell, because starting Node.js for each check would take more CPU time than the idle servers.
+# Starting Node.js, or even a shell, every few seconds would take more CPU time than the idle server. A check that
+# follows a successful one therefore waits first. `start_interval` would do the same, but needs Docker 25.
+x-health: &health
   test:
-    [
-      'CMD',
-      'bash',
-      '-c',
-      'exec 3<>/dev/tcp/127.0.0.1/2381 && printf "GET /health HTTP/1.0\r\n\r\n" >&3 && read -r _ code _ <&3 && test $$code = 200',
-    ]
-  interval: 5s
-  timeout: 10s
-  retries: 5
+    - CMD
+    - bash
+    - -c
+    - |
+      test ! -e /dev/shm/healthy || { sleep 30; rm /dev/shm/healthy; }
+      exec 3<>/dev/tcp/127.0.0.1/2381 && printf 'GET /health HTTP/1.0\r\n\r\n' >&3 &&
+        read -t 10 -r _ code _ <&3 && test $$code = 200 && : > /dev/shm/healthy
+  interval: 2s
+  timeout: 60s
+  retries: 8
   start_period: 30s
 
 x-otel: &otel
@@ -310,10 +312,10 @@ services:
       - nats-data:/data
       - stack:/stack:ro
     healthcheck:
-      test: ['CMD', 'wget', '-q', '-O', '/dev/null', 'http://127.0.0.1:8222/healthz']
-      interval: 5s
-      timeout: 3s
-      retries: 5
+      <<: *health
+      test: |
+        test ! -e /dev/shm/healthy || { sleep 30; rm /dev/shm/healthy; }
+        wget -q -T 10 -O /dev/null http://127.0.0.1:8222/healthz && : > /dev/shm/healthy
 
   otel-collector:
     image: otel/opentelemetry-collector-contrib:0.155.0

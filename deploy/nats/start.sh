@@ -18,7 +18,7 @@ fi
 config=$2
 [ ! -e "$tls" ] || config=$(dirname "$2")/tls.conf
 
-while sleep 1 && kill -0 $$; do
+while sleep 5 && kill -0 $$; do
   [ "$(access "$1")" = "$started" ] || kill -TERM $$
   current=$(certificate)
   [ "$current" = "$loaded" ] || kill -HUP $$

@@ -27,16 +27,19 @@ x-server: &server
   depends_on: &needs-setup
     setup: { condition: service_completed_successfully }
   healthcheck:
-    # A shell, because starting Node.js for each check would take more CPU time than the idle servers.
+    # Starting Node.js, or even a shell, every few seconds would take more CPU time than the idle server. A check that
+    # follows a successful one therefore waits first. `start_interval` would do the same, but needs Docker 25.
     test:
-      [
-        'CMD',
-        'bash',
-        '-c',
-        'exec 3<>/dev/tcp/127.0.0.1/$$HEALTH_PORT && printf "GET /health HTTP/1.0\r\n\r\n" >&3 && read -r _ code _ <&3 && test $$code = 200',
-      ]
-    interval: 5s
-    timeout: 10s
+      - CMD
+      - bash
+      - -c
+      - |
+        test ! -e /dev/shm/healthy || { sleep 30; rm /dev/shm/healthy; }
+        exec 3<>/dev/tcp/127.0.0.1/$$HEALTH_PORT && printf 'GET /health HTTP/1.0\r\n\r\n' >&3 &&
+          read -t 10 -r _ code _ <&3 && test $$code = 200 && : > /dev/shm/healthy
+    interval: 2s
+    timeout: 60s
+    retries: 8
     # A member that joins or restores must first copy all data.
     start_period: 10m
 
@@ -186,12 +189,12 @@ services:
     volumes: ['nats-data:/data', 'nats-secrets:/secrets:ro']
     healthcheck:
       # The check also makes NATS load the certificate that setup has renewed.
-      test:
-        [
-          'CMD-SHELL',
-          'cmp -s /secrets/own.crt /tmp/loaded || { cp /secrets/own.crt /tmp/loaded; kill -HUP 1; }; wget -q -O /dev/null http://127.0.0.1:8222/healthz?js-enabled-only=true',
-        ]
-      interval: 5s
+      test: |
+        test ! -e /dev/shm/healthy || { sleep 30; rm /dev/shm/healthy; }
+        cmp -s /secrets/own.crt /dev/shm/loaded || { cp /secrets/own.crt /dev/shm/loaded; kill -HUP 1; }
+        wget -q -T 10 -O /dev/null 'http://127.0.0.1:8222/healthz?js-enabled-only=true' && : > /dev/shm/healthy
+      interval: 2s
+      timeout: 60s
       start_period: 10m
 
   # Applies access.yml once for each version of the file, so that a restart does not undo a later change. It then
@@ -209,8 +212,11 @@ services:
       ]
     volumes: ['.:/project:ro', 'access-state:/state']
     healthcheck:
-      test: ['CMD', 'test', '-e', '/var/tmp/done']
-      interval: 5s
+      test: |
+        test ! -e /dev/shm/healthy || sleep 600
+        test -e /var/tmp/done && : > /dev/shm/healthy
+      interval: 2s
+      timeout: 11m
       start_period: 10m
 
   # docker compose run --rm conclavectl doctor
