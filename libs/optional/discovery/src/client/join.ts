@@ -62,6 +62,8 @@ export interface TokenState {
 /** A client for one token. Methods reject with `DiscoveryUnavailable` or `DiscoveryError`. */
 export interface TokenClient {
   read(): Promise<TokenState>;
+  /** Present if it takes fewer requests than `read`. */
+  readPublication?(): Promise<TokenState['publication']>;
   register(id: string, value: string): Promise<'registered' | 'exists'>;
   /**
    * Replaces the publication, and renews the token if it expires. Resolves to false unless the

@@ -10,6 +10,7 @@ class Fixture {
   publication: Publication | null = null;
   failure: Error | null = null;
   attempts = 0;
+  reads = 0;
   writes = 0;
   quorumReads = 0;
   readonly warnings: string[] = [];
@@ -35,7 +36,13 @@ class Fixture {
     this.attempts++;
     if (this.failure !== null) throw this.failure;
     return {
-      read: async () => ({ size: 1, members: [], publication: this.publication, index: 0 }),
+      read: async () => ({
+        size: 1,
+        members: [],
+        publication: this.publication,
+        index: this.reads++,
+      }),
+      readPublication: async () => this.publication,
       publish: async (value) => {
         this.publication = { value, createdIndex: 1, modifiedIndex: ++this.writes };
         return true;
@@ -77,7 +84,7 @@ test('repairs a recreated token within 2 s, and renews it every 10 minutes', asy
   await pass(2);
   expect(fixture.writes).toBe(2);
   await pass(590);
-  expect(fixture).toMatchObject({ writes: 2, quorumReads: 3 });
+  expect(fixture).toMatchObject({ writes: 2, quorumReads: 3, reads: 3 });
   await pass(40);
   expect(fixture.writes).toBe(3);
 });

@@ -160,10 +160,13 @@ export class MembershipPublisher {
 
   async #publish(client: TokenClient, ports: PublishPorts): Promise<PublishOutcome> {
     const renew = this.#ports.clock.monotonicMs() >= this.#renewAtMs;
+    // A cluster in conflict has nothing to renew.
+    const verified = !renew || this.#lastWarning !== '' ? this.#verified : null;
+    if (verified !== null && (await client.readPublication?.())?.value === verified)
+      return 'unchanged';
     const state = await client.read();
     const value = state.publication?.value;
-    // A cluster in conflict has nothing to renew.
-    if (value === this.#verified && (!renew || this.#lastWarning !== '')) return 'unchanged';
+    if (value === verified) return 'unchanged';
     const outcome = await publishMembership(client, state, renew, ports);
     if (outcome === 'retry') return outcome;
     this.#verified = outcome === 'published' ? null : (value ?? null);

@@ -67,7 +67,7 @@ export class V2TokenClient implements TokenClient {
     const text = sized.event.node.value;
     const size = /^\d{1,9}$/.test(text) ? Number(text) : 0;
     if (size === 0) throw new DiscoveryError('bad-size');
-    const publication = await this.#readPublication();
+    const publication = await this.readPublication();
     const listed = await this.#get('', true);
     if ('errorCode' in listed.event) throw new DiscoveryError('size-not-found');
     const nodes = listed.event.node.nodes.slice(0, MEMBERS_MAX).map(nodeOf);
@@ -114,7 +114,7 @@ export class V2TokenClient implements TokenClient {
   }
 
   /** A service that supports only etcd's keys responds with a plain 404, which also means none. */
-  async #readPublication(): Promise<Publication | null> {
+  async readPublication(): Promise<Publication | null> {
     try {
       const { event } = await this.#get('/_config/cluster', false);
       return 'errorCode' in event ? null : event.node;
