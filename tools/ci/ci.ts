@@ -6,12 +6,14 @@ import { installEtcd } from './etcd.js';
 import { installNats } from './nats.js';
 import { Pipeline } from './pipeline.js';
 import { installCondaPackages, installDebianPackages } from './prerequisites.js';
+import { installSchemathesis } from './schemathesis.js';
 import { chooseSeed } from './seeds.js';
 import { type Selection, selectParts, usage } from './selection.js';
 
 function installPrograms(pipeline: Pipeline): void {
   pipeline.step('install Debian packages', installDebianPackages);
   pipeline.step('install conda-forge packages', installCondaPackages);
+  pipeline.step('install Schemathesis', installSchemathesis);
   pipeline.step('build etcd', installEtcd);
   pipeline.step('build NATS', () => installNats(NEWEST_NATS));
 }

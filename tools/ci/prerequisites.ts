@@ -23,7 +23,7 @@ const DEBIAN_PACKAGES = {
   fish: 'fish',
   groff: 'groff-base',
   'systemd-analyze': 'systemd',
-  '/usr/lib/python3/dist-packages/etcd3': 'python3-etcd3',
+  '/usr/share/doc/python3-venv': 'python3-venv',
   '/usr/lib/python3/dist-packages/grpc': 'python3-grpcio',
 };
 

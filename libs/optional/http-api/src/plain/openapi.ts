@@ -58,7 +58,7 @@ const PARAMETERS = {
   writeId: parameter(
     'header',
     'Write-Id',
-    { ...matching(`^${UUID}$`), minLength: 36, maxLength: 36 },
+    { ...matching(`^${UUID}$`), examples: ['019b76da-a800-7c3e-9d41-5f0a6e2b8c17'] },
     'A new version 7 UUID. All attempts with this ID return the result of the first.',
   ),
 };
