@@ -9,6 +9,7 @@ import { backup } from './backup/main.js';
 import { type Command, UsageError, exitAfter } from '../command.js';
 import { failover } from './failover/main.js';
 import { hosts } from './hosts/main.js';
+import { http } from './http/main.js';
 import { feed } from './feed.js';
 import { isolation } from './isolation/main.js';
 import { loadCommand } from './key-load.js';
@@ -32,6 +33,7 @@ const COMMANDS: Record<string, Command> = {
   feed,
   soak,
   standby,
+  http,
   'access-log': accessLog,
   'write-ids': writeIds,
   put: loadCommand('Send puts to running servers', 0),

@@ -6,6 +6,7 @@ import { ROOT } from '../workspace/files.js';
 import { BACKUP } from './backup/main.js';
 import { FAILOVER } from './failover/report.js';
 import { HOSTS } from './hosts/report.js';
+import { HTTP } from './http/main.js';
 import { ISOLATION } from './isolation/report.js';
 import { KUBERNETES } from './kubernetes/report.js';
 import { ORDINARY } from './ordinary.js';
@@ -36,6 +37,7 @@ const PUBLICATIONS = [
   ISOLATION,
   FAILOVER,
   BACKUP,
+  HTTP,
 ] as Publication<Point>[];
 
 test.each(PUBLICATIONS)('the manual shows the results in $name.json', (publication) => {
