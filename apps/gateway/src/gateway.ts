@@ -111,7 +111,7 @@ export class Gateway {
         socketEndpoint,
         config.console && consoleEndpoint,
         config.jsonGateway && jsonEndpoint,
-        config.jsonGateway && plainEndpoint,
+        config.jsonGateway && plainEndpoint({ subscriberBytesMax: config.memoryLimit.bytes / 2 }),
         config.v2 && v2Endpoint,
       ].filter((endpoint) => endpoint !== false),
     );

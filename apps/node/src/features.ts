@@ -162,12 +162,13 @@ function nodeFeatures(config: ProgramConfig, accessLog: AccessLog | null): NodeF
   };
 }
 
-function endpoints({ jsonGateway, v2, pprof }: NodeConfig): NodeAttachment {
+function endpoints({ jsonGateway, v2, pprof, memoryLimit }: NodeConfig): NodeAttachment {
   const profiles = () => ({ handle: pprofPage() });
   const all = [
     socketEndpoint,
     jsonGateway && jsonEndpoint,
-    jsonGateway && plainEndpoint,
+    // A member's caches take most of its memory.
+    jsonGateway && plainEndpoint({ subscriberBytesMax: memoryLimit.bytes / 4 }),
     v2 && v2Endpoint,
     pprof && profiles,
   ];

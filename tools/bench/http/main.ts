@@ -37,7 +37,7 @@ const FLAGS = {
   seconds: [2, 'Duration of one measurement'],
   clients: [100, 'Connections, each with one request in flight'],
   subscribers: [10_000, 'Subscribers of one prefix; needs as many file descriptors'],
-  memoryMib: [512, 'The memory limit of the gateway that serves the subscribers'],
+  memoryMib: [640, 'The memory limit of the gateway that serves the subscribers'],
   ...SERVER_FLAGS,
   ...RESULT_FLAGS,
 } as const;
@@ -122,7 +122,7 @@ function measureSubscribers(options: HttpOptions, file: ResultsFile): Promise<vo
   const setup = { members: 3, gateways: 1, gatewayFlags };
   return Cluster.run(conclaveProgram(options), setup, async ({ harness }) => {
     const { clientUrl, process: gateway } = harness.gateways[0]!;
-    const load = new SubscriberLoad(clientUrl, harness.members[0]!.clientUrl);
+    const load = new SubscriberLoad(clientUrl, gateway.pid, harness.members[0]!.clientUrl);
     try {
       const idleMib = residentMib(gateway.pid);
       await load.subscribe(subscribers);

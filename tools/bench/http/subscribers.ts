@@ -1,6 +1,7 @@
 /** Many subscribers of one prefix at one gateway: the time to deliver a change, also beside a stalled one. */
 import { type Socket, connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { cpuMeter, threadSeconds } from '../resource-usage.js';
 import { median } from '../results.js';
 import { httpRequest } from './http-load.js';
 
@@ -11,8 +12,10 @@ const CHANGES_PER_ROUND = 3;
 /** Together, more than the kernel buffers for one connection. */
 const BACKLOG_VALUES = 16;
 const BACKLOG_VALUE = 'x'.repeat(1 << 20);
-/** The time in which the gateway fills those buffers. */
-const STALL_MS = 1_000;
+/** The gateway is idle if it takes less than this part of a core for one interval. */
+const IDLE_CPU = 0.015;
+const IDLE_INTERVAL_MS = 400;
+const IDLE_INTERVALS_MAX = 15;
 
 /** Waits for text in an event stream, without parsing it. */
 class Subscriber {
@@ -46,6 +49,7 @@ class Subscriber {
 
 export class SubscriberLoad {
   readonly #url: URL;
+  readonly #pid: number;
   /** Receives the writes. */
   readonly #memberUrl: string;
   readonly #subscribers: Subscriber[] = [];
@@ -53,7 +57,8 @@ export class SubscriberLoad {
   #backlogId = '';
   #changes = 0;
 
-  constructor(gatewayUrl: string, memberUrl: string) {
+  constructor(gatewayUrl: string, gatewayPid: number, memberUrl: string) {
+    this.#pid = gatewayPid;
     this.#url = new URL(gatewayUrl);
     this.#memberUrl = memberUrl;
   }
@@ -79,7 +84,7 @@ export class SubscriberLoad {
   async deliveryMs(hasStalled: boolean): Promise<number> {
     const stalled = hasStalled ? new Subscriber(this.#url, this.#backlogId) : null;
     stalled?.socket.pause();
-    await sleep(STALL_MS);
+    await this.#untilIdle();
     const times: number[] = [];
     for (let i = 0; i < CHANGES_PER_ROUND; i++) times.push(await this.#changeMs());
     // It was still connected, and has missed nothing.
@@ -91,6 +96,15 @@ export class SubscriberLoad {
 
   close(): void {
     for (const { socket } of this.#subscribers) socket.destroy();
+  }
+
+  /** Waits until the gateway has filled the buffers of a stalled subscriber, and has collected garbage. */
+  async #untilIdle(): Promise<void> {
+    for (let i = 0; i < IDLE_INTERVALS_MAX; i++) {
+      const cpu = cpuMeter([this.#pid], threadSeconds);
+      await sleep(IDLE_INTERVAL_MS);
+      if (i > 0 && cpu() < (IDLE_CPU * IDLE_INTERVAL_MS) / 1_000) return;
+    }
   }
 
   async #changeMs(): Promise<number> {

@@ -47,7 +47,7 @@ export class ClientPort {
 
   constructor(handler: CallHandler) {
     const ports = { handler: this.#counted(handler), view: new StubMember(), probe: NO_PROBE };
-    const optional = [socketEndpoint, jsonEndpoint, plainEndpoint, v2Endpoint];
+    const optional = [socketEndpoint, jsonEndpoint, plainEndpoint(), v2Endpoint];
     this.#endpoints = new ClientEndpoints({}, { ...ports, exposition: () => '' }, optional);
   }
 

@@ -85,7 +85,11 @@ export class TestMember {
   async listen(): Promise<number> {
     const { api, replica } = this.#member;
     const ports = { handler: api, view: viewOf(replica), probe: NO_PROBE, exposition: () => '' };
-    const endpoints = new ClientEndpoints({}, ports, [socketEndpoint, jsonEndpoint, plainEndpoint]);
+    const endpoints = new ClientEndpoints({}, ports, [
+      socketEndpoint,
+      jsonEndpoint,
+      plainEndpoint(),
+    ]);
     return (await endpoints.listen('http://127.0.0.1:0')).port;
   }
 

@@ -3,7 +3,7 @@ import { encodeUtf8 } from '@conclave/base';
 import { KvService, deleteOp, putOp } from '@conclave/wire';
 import { EventStream } from '../testing/event-stream.js';
 import { PlainBench, type Reply, SERVERS } from '../testing/plain-bench.js';
-import type { PlainLimits } from './plain-limits.js';
+import { PLAINTEXT_SUBSCRIBER_BYTES, type PlainLimits } from './plain-limits.js';
 
 const LARGE = 'x'.repeat(1 << 20);
 
@@ -126,7 +126,7 @@ describe.each(SERVERS)('on a %s', (server) => {
   });
 
   test('subscribers have their own limit, and end when the server stops', async () => {
-    await start({ subscribersMax: 2 });
+    await start({ subscriberBytesMax: 2 * PLAINTEXT_SUBSCRIBER_BYTES });
     const gone = await bench.subscribe('prefix=c/');
     const stream = await bench.subscribe('prefix=c/');
     expect(await bench.outcome('GET /api/events?prefix=c/')).toBe('429 too-many-requests');

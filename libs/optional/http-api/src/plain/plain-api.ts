@@ -1,5 +1,6 @@
 /** The plain HTTP API under `/api/` (ADR 39): its routes, and the checks that precede all of them. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { Socket } from 'node:net';
 import { assertDefined, jsonText } from '@conclave/base';
 import type { EndpointFactory, HttpGuard } from '@conclave/client-endpoints';
 import { AuthService } from '@conclave/wire';
@@ -19,7 +20,13 @@ import { Exchange, JSON_TYPE } from './exchange.js';
 import { OpenExchanges } from './open-exchanges.js';
 import { openApiDocument } from './openapi.js';
 import { PageReader } from './page-reader.js';
-import { type PlainLimits, plainLimits } from './plain-limits.js';
+import {
+  PLAINTEXT_SUBSCRIBER_BYTES,
+  type PlainLimits,
+  SUBSCRIBER_BYTES_MAX,
+  TLS_SUBSCRIBER_BYTES,
+  plainLimits,
+} from './plain-limits.js';
 import { getKey, listKeys } from './read-routes.js';
 import { RequestTarget } from './request-target.js';
 import { deleteKey, putKey, renewKey } from './write-routes.js';
@@ -76,8 +83,8 @@ function sendOpenApi({ exchange }: ApiRequest): void {
   exchange.respond(200, { 'Content-Type': JSON_TYPE }, `${jsonText(openApiDocument())}\n`);
 }
 
-/** Serves the API, with other limits in tests. */
-export function plainEndpointWith(overrides: Partial<PlainLimits>): EndpointFactory {
+/** A program with a memory limit passes a share of it as `subscriberBytesMax`. */
+export function plainEndpoint(overrides: Partial<PlainLimits> = {}): EndpointFactory {
   return ({ limits, requestTimeoutMs, services, guard }) => {
     const defaults = plainLimits(limits.messageBytesMax, requestTimeoutMs);
     const api = new PlainApi({ ...defaults, ...overrides }, services, guard);
@@ -92,8 +99,6 @@ export function plainEndpointWith(overrides: Partial<PlainLimits>): EndpointFact
   };
 }
 
-export const plainEndpoint: EndpointFactory = (context) => plainEndpointWith({})(context);
-
 class PlainApi {
   readonly exchanges: OpenExchanges;
   readonly #limits: PlainLimits;
@@ -103,7 +108,8 @@ class PlainApi {
   readonly #pages: PageReader;
   readonly #encoder = new EventEncoder();
   /** A request counts until its calls have ended, even if its client has disconnected. */
-  readonly #running = { requestsMax: 0, subscribersMax: 0 };
+  #requests = 0;
+  #subscriberBytes = 0;
 
   constructor(limits: PlainLimits, services: CallerPorts['services'], guard: HttpGuard) {
     this.#limits = limits;
@@ -140,12 +146,10 @@ class PlainApi {
     target.allowOnly(route.hasKey && !isKeyInPath ? ['key', ...parameters] : parameters);
     // Subscribers have their own limit, so that they cannot lock out other requests.
     const isSubscriber = serve === streamEvents || target.text('wait') !== null;
-    const limit = isSubscriber ? 'subscribersMax' : 'requestsMax';
-    if (this.#running[limit] >= this.#limits[limit]) {
-      const what = isSubscriber ? 'subscribers' : 'requests';
-      throw new ApiError('too-many-requests', `the server has ${this.#limits[limit]} open ${what}`);
-    }
-    this.#running[limit]++;
+    const bytes = isSubscriber ? subscriberBytes(message) : 0;
+    this.#checkCapacity(bytes);
+    this.#requests += Number(!isSubscriber);
+    this.#subscriberBytes += bytes;
     try {
       await serve({
         message,
@@ -159,7 +163,21 @@ class PlainApi {
         encoder: this.#encoder,
       });
     } finally {
-      this.#running[limit]--;
+      this.#requests -= Number(!isSubscriber);
+      this.#subscriberBytes -= bytes;
+    }
+  }
+
+  /** `bytes` is 0 unless the request is a subscriber. */
+  #checkCapacity(bytes: number): void {
+    const { requestsMax, subscriberBytesMax } = this.#limits;
+    if (bytes === 0 && this.#requests >= requestsMax) {
+      throw new ApiError('too-many-requests', `the server has ${requestsMax} open requests`);
+    }
+    if (this.#subscriberBytes + bytes > Math.min(subscriberBytesMax, SUBSCRIBER_BYTES_MAX)) {
+      const text =
+        'the memory for subscribers is full; use another server, or raise its memory limit';
+      throw new ApiError('too-many-requests', text);
     }
   }
 
@@ -175,6 +193,12 @@ class PlainApi {
     if (rejection !== null) throw new ApiError('origin-not-allowed', rejection[1]);
     response.setHeader('Access-Control-Expose-Headers', EXPOSED_HEADERS);
   }
+}
+
+/** An HTTP/2 stream arrives on an in-process socket, and counts like a TLS connection. */
+function subscriberBytes({ socket }: IncomingMessage): number {
+  const isPlaintext = socket instanceof Socket && !('encrypted' in socket);
+  return isPlaintext ? PLAINTEXT_SUBSCRIBER_BYTES : TLS_SUBSCRIBER_BYTES;
 }
 
 function routeOf(path: string): Route {

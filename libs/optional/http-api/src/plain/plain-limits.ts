@@ -8,13 +8,19 @@ export const PAGE_KEYS_MAX = 1_000;
 export const WAIT_SECONDS_MAX = 300;
 export const TTL_SECONDS_MAX = 1_000_000_000;
 
+/** The measured growth of a gateway's resident memory per subscriber, rounded up. */
+export const PLAINTEXT_SUBSCRIBER_BYTES = 32 * KIB;
+export const TLS_SUBSCRIBER_BYTES = 80 * KIB;
+/** However much memory there is, subscribers leave some of a port's sockets to other clients. */
+export const SUBSCRIBER_BYTES_MAX = 1_024 * MIB;
+
 export interface PlainLimits extends BodyLimits {
   /** The timeout of each call. */
   readonly requestTimeoutMs: number;
   /** Concurrent requests, without the subscribers. */
   readonly requestsMax: number;
-  /** Concurrent event streams and waiting reads. */
-  readonly subscribersMax: number;
+  /** The memory for event streams and waiting reads. */
+  readonly subscriberBytesMax: number;
   /** A page ends with the key that reaches this size. */
   readonly pageBytes: number;
   readonly pageReadsMax: number;
@@ -37,7 +43,7 @@ export function plainLimits(messageBytesMax: number, requestTimeoutMs: number): 
     bodyMs: 60_000,
     requestTimeoutMs,
     requestsMax: 16_384,
-    subscribersMax: 20_000,
+    subscriberBytesMax: SUBSCRIBER_BYTES_MAX,
     pageBytes: 512 * KIB,
     pageReadsMax: 32,
     tickMs: 1_000,

@@ -7,7 +7,7 @@ import { KvService } from '@conclave/wire';
 import { MemoryLinks } from '../../../../../apps/gateway/src/testing/memory-links.js';
 import { ApiCluster } from '../../../../core/server/api/src/testing/api-cluster.js';
 import { StubMember } from '../../../../core/transport/client-endpoints/src/testing/stub-member.js';
-import { plainEndpointWith } from '../plain/plain-api.js';
+import { plainEndpoint } from '../plain/plain-api.js';
 import type { PlainLimits } from '../plain/plain-limits.js';
 import { EventStream } from './event-stream.js';
 
@@ -62,7 +62,7 @@ export class PlainBench {
     bench.endpoints = new ClientEndpoints(
       { cors: ['*', LISTED_ORIGIN], requestTimeoutMs: 50_000 },
       { handler, view: new StubMember(), probe: NO_PROBE, exposition: () => '' },
-      [plainEndpointWith(limits)],
+      [plainEndpoint(limits)],
     );
     bench.port = (await bench.endpoints.listen('http://127.0.0.1:0')).port;
     return bench;
