@@ -51,7 +51,7 @@
         {{- /* For `doctor` and `recover`. These come last, because the flags refer to other variables. */}}
         - { name: CONCLAVECTL_DEPLOYMENT, value: helm }
         - { name: CONCLAVECTL_DEPLOYMENT_UNIT, value: $(POD_NAMESPACE)/$(POD_NAME) }
-        - { name: CONCLAVECTL_MEMBER_FLAGS, value: {{ ($args | fromYaml).args | join "\n" | toJson }} }
+        - { name: CONCLAVECTL_MEMBER_FLAGS, value: {{ ($args | fromYaml).args | join "\n" | replace "$(POD_NAME)" "%H" | toJson }} }
       {{- with .Values.backup.credentialsSecret }}
       envFrom:
         - secretRef: { name: {{ quote . }} }

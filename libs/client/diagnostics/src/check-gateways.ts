@@ -1,4 +1,4 @@
-/** Checks the entry points of clients: that gateways are connected, and that no TLS migration is unfinished. */
+/** Checks that gateways are connected, and that no TLS migration is unfinished. */
 import { escapeText } from '@conclave/base';
 import { type ClusterFacts, type Finding, memberDisplayName } from './facts.js';
 import { listOf } from './wording.js';

@@ -8,7 +8,7 @@ export const APPLY_COMMANDS = clusterCommands('access', {
     flags: APPLY,
     about: `Validates the whole YAML or JSON file, and then makes only the changes that are missing.
 It never overwrites or deletes a key, and enables authentication last, and only if root can then log
-in. It exits with code 3 if the file is invalid. export -w yaml writes the current state in this form:
+in. It exits with code 3 if the file is invalid. export -w yaml writes the state in this form:
 
   authentication: true
   roles:

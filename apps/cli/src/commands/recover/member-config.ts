@@ -1,6 +1,7 @@
 /** Finds the configuration of the member on this host, and parses it with the member's own parser. */
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
+import { hostname } from 'node:os';
 import * as path from 'node:path';
 import { ACCESS_LOG_FLAGS } from '@conclave/access-log';
 import { FEED_FLAGS } from '@conclave/feed';
@@ -11,7 +12,10 @@ import { UsageError } from '../../shared/subcommand/errors.js';
 import { SYSTEMD_UNIT } from '../doctor/service-commands.js';
 import { readUnit } from './systemd-unit.js';
 
-/** The Helm chart puts the container's arguments here, one on each line. */
+/**
+ * The Helm chart puts the container's arguments here, one on each line, with `%H` for the pod's
+ * name. A copy from `kubectl debug` has another name, but the same host name.
+ */
 const FLAGS_VARIABLE = 'CONCLAVECTL_MEMBER_FLAGS';
 const MEMBER_VARIABLE = /^(CONCLAVE|ETCD)_(DATA_DIR|CONFIG_FILE)$/;
 /** A recovery uses none of these, but the parser must accept them. */
@@ -29,7 +33,10 @@ export function readMemberConfig(
   args: readonly string[] | null,
   environment: Environment,
 ): MemberConfig {
-  const listed = environment[FLAGS_VARIABLE]?.split('\n').filter(Boolean);
+  const listed = environment[FLAGS_VARIABLE]
+    ?.replaceAll('%H', hostname())
+    .split('\n')
+    .filter(Boolean);
   if (args !== null) return parse('the flags after --', args, environment);
   if (listed !== undefined) return parse("the pod's configuration", listed, environment);
   if (Object.entries(environment).some(([name, value]) => value && MEMBER_VARIABLE.test(name))) {

@@ -1,5 +1,5 @@
 import * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
+import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { decodeRecoveryRequest } from '@conclave/member';
 import { FLAG_GROUPS } from '../../../../node/src/features.js';
@@ -37,8 +37,11 @@ test('every flag of a member is known', () => {
 });
 
 test('the flags of a pod take the place of arguments', () => {
-  const environment = { CONCLAVECTL_MEMBER_FLAGS: '--name=a b\n--data-dir=/data/x' };
-  expect(readMemberConfig(null, environment)).toMatchObject({ name: 'a b', dataDir: '/data/x' });
+  const environment = { CONCLAVECTL_MEMBER_FLAGS: '--name=%H b\n--data-dir=/data/x' };
+  expect(readMemberConfig(null, environment)).toMatchObject({
+    name: `${hostname()} b`,
+    dataDir: '/data/x',
+  });
 });
 
 test('a request is written, except in a dry run, and can be withdrawn', async () => {
