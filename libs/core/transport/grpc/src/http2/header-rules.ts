@@ -36,9 +36,12 @@ const PSEUDO_BIT: Readonly<Record<string, number>> = Object.freeze({
   ':authority': 8,
 });
 
+/** `:method` and `:path`. Trailers have no pseudo-headers at all. */
+const REQUIRED_BITS = 3;
+
 /**
- * Returns false for an unknown, repeated or misplaced pseudo-header, a connection-specific field,
- * or a `te` other than `trailers`. `fields` alternates names and values.
+ * Returns false for an unknown, repeated, misplaced or missing pseudo-header, a connection-specific
+ * field, or a `te` other than `trailers`. `fields` alternates names and values.
  */
 export function areFieldsInOrder(fields: readonly string[]): boolean {
   let pseudo = 0;
@@ -48,6 +51,7 @@ export function areFieldsInOrder(fields: readonly string[]): boolean {
     if (name.charCodeAt(0) === COLON) {
       const bit = Object.hasOwn(PSEUDO_BIT, name) ? (PSEUDO_BIT[name] as number) : 0;
       if (bit === 0 || isRegular || (pseudo & bit) !== 0) return false;
+      if ((bit & REQUIRED_BITS) !== 0 && fields[i + 1] === '') return false;
       pseudo |= bit;
       continue;
     }
@@ -64,5 +68,5 @@ export function areFieldsInOrder(fields: readonly string[]): boolean {
         break;
     }
   }
-  return true;
+  return pseudo === 0 || (pseudo & REQUIRED_BITS) === REQUIRED_BITS;
 }

@@ -284,11 +284,12 @@ const WRONG: readonly (readonly [string, Buffer, string])[] = [
     'RST 1 PROTOCOL_ERROR',
   ],
   ['te: gzip', headers(1, requestTo('Hang', [['te', 'gzip']])), 'RST 1 PROTOCOL_ERROR'],
+  ['no :method', headers(1, without(':method'), END), 'RST 1 PROTOCOL_ERROR'],
+  ['no :path', headers(1, without(':path'), END), 'RST 1 PROTOCOL_ERROR'],
+  ['an empty :path', headers(1, [[':path', ''], ...without(':path')], END), 'RST 1 PROTOCOL_ERROR'],
   ['a list of 40 KB in 8 KB', headers(1, requestTo('Hang', bomb())), 'RST 1 ENHANCE_YOUR_CALM'],
   // Requests that are not gRPC.
   ['a GET', headers(1, [[':method', 'GET'], ...without(':method')], END), 'END 1 13'],
-  ['no :method', headers(1, without(':method'), END), 'END 1 13'],
-  ['no :path', headers(1, without(':path'), END), 'END 1 12'],
   ['no content-type', headers(1, without('content-type'), END), 'END 1 3'],
   ['no message', headers(1, requestTo('Fail'), END), ''],
 ];
@@ -431,7 +432,7 @@ test('reuses a cached header block only while the dynamic table is unchanged', (
   const moved = Buffer.concat([block(REQUEST), field('x', 'y', 0x40)]);
   wire.feed(frame(1, 4, 21, moved), data(21, message('c'), 1));
   wire.feed(frame(1, 4, 23, indexed), data(23, message('d'), 1));
-  expect(wire.transcript()).toEqual(['DATA 21 6', 'END 21 0', 'END 23 13']);
+  expect(wire.transcript()).toEqual(['DATA 21 6', 'END 21 0', 'RST 23 PROTOCOL_ERROR']);
 });
 
 test("respects the client's header table size", () => {
