@@ -2,6 +2,7 @@
 import { NEWEST_NATS } from '../../apps/e2e/src/testing/feed/nats-releases.js';
 import { UsageError, messageOf } from '../command.js';
 import { ROOT } from '../workspace/files.js';
+import { installCheckers } from './checkers.js';
 import { installEtcd } from './etcd.js';
 import { installNats } from './nats.js';
 import { Pipeline } from './pipeline.js';
@@ -16,6 +17,7 @@ function installPrograms(pipeline: Pipeline): void {
   pipeline.step('install Schemathesis', installSchemathesis);
   pipeline.step('build etcd', installEtcd);
   pipeline.step('build NATS', () => installNats(NEWEST_NATS));
+  pipeline.step('build Porcupine and h2spec', installCheckers);
 }
 
 async function main({ parts, omitted, isLong }: Selection): Promise<void> {

@@ -1,10 +1,13 @@
 /**
  * A short run of the most important faults of `npm run chaos`, or of all of them. Each run checks
- * every response, every watch, the leases and the hashes of all members.
+ * every response, every watch, the leases and the hashes of all members, and passes a history
+ * to Porcupine.
  */
 import { testSeed } from '@conclave/testkit';
 import { sampledEach } from '@conclave/testkit/exhaustive';
-import { testWithPrograms } from '@conclave/testkit/prerequisites';
+import { requiring, testWithPrograms } from '@conclave/testkit/prerequisites';
+import { hasChecker } from '../testing/checkers.js';
+import { type Operation, checkLinearizable } from '../testing/chaos/porcupine.js';
 import { FAULT_NAMES, reportLines, runChaos } from '../testing/chaos/run.js';
 
 const SEED = testSeed(process.env);
@@ -12,9 +15,20 @@ const TEST_MS = 300_000;
 
 type Row = [faults: string, members: number, pauseMs: number];
 
+/** Returns the history with one read that misses a write which was acknowledged before it began. */
+function withStaleRead(history: readonly Operation[]): Operation[] {
+  const write = history.find(
+    ({ type, outcome }) => type === 'put' && outcome === 'ok',
+  ) as Operation;
+  const read = history.find(
+    ({ type, key, startUs }) => type === 'get' && key === write.key && startUs > write.endUs,
+  );
+  return history.map((one) => (one === read ? { ...one, value: '' } : one));
+}
+
 sampledEach<Row>(
-  testWithPrograms('gcc'),
-  [['partition-one-way disk-eio power-loss disk-stall', 3, 60]],
+  requiring(testWithPrograms('gcc'), 'Porcupine', hasChecker('porcupine')),
+  [['partition-one-way disk-eio power-loss disk-stall move-leader', 3, 60]],
   [
     // kill-rounds.spec.ts also kills members. The tests of start-up and of doctor also pause a member
     // and stall the disk of a single member.
@@ -35,6 +49,10 @@ sampledEach<Row>(
     if (typeof report === 'string') throw new Error(report);
     console.log(reportLines(options, report).join('\n'));
     expect(report.writes).toBeGreaterThan(0);
+    const swaps = report.history.filter(({ type, outcome }) => type === 'swap' && outcome === 'ok');
+    const protocols = new Set(swaps.map(({ path }) => path.split(' ')[0]));
+    expect(protocols).toEqual(new Set(['gRPC', 'SDK', 'HTTP']));
+    expect(() => checkLinearizable(withStaleRead(report.history))).toThrow('is not linearizable');
   },
   TEST_MS,
 );

@@ -6,6 +6,10 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { Random } from '@conclave/base';
 import { TestCluster, type ClusterOptions, type MemberSlot } from '../cluster/cluster.js';
 import { LeaseKeeper, RecordedClient } from './load.js';
+import { type Operation, checkLinearizable } from './porcupine.js';
+import { RegisterLoad } from './register-load.js';
+import { grpcPath, httpPath, sdkPath } from './register-paths.js';
+import { hasChecker } from '../checkers.js';
 import { CheckedWatch } from './watch.js';
 import { COUNTER_PREFIX, HistoryChecker, LEASE_PREFIX } from './history-checker.js';
 import { until } from '../process.js';
@@ -29,6 +33,8 @@ export interface ChaosTotals {
   readonly keepalives: number;
   readonly revision: number;
   readonly errors: ReadonlyMap<string, number>;
+  /** The operations that Porcupine has checked. Empty if it is not installed. */
+  readonly history: readonly Operation[];
 }
 
 export class ChaosCluster {
@@ -43,6 +49,7 @@ export class ChaosCluster {
   /** Includes the clients of removed members, because their counts are checked at the end. */
   readonly #clients: RecordedClient[];
   readonly #keepers: readonly LeaseKeeper[];
+  readonly #registers: RegisterLoad;
   readonly #readers: RawClient[];
   readonly #onAck: (startMs: number, endMs: number) => void;
   readonly #pauseMs: number;
@@ -70,6 +77,12 @@ export class ChaosCluster {
     this.#keepers = [...gateways, ...members.slice(0, 1)].map((p) =>
       new LeaseKeeper(p.clientUrl, this.checker, random.fork()).start(),
     );
+    const urls = [...gateways, ...members].map((p) => p.clientUrl);
+    const paths = hasChecker('porcupine')
+      ? [...urls.map(grpcPath), sdkPath(urls), httpPath(urls), httpPath(urls.toReversed())]
+      : [];
+    const newValue = (): string => `r#${this.checker.tag(this.checker.begin('register'))}`;
+    this.#registers = new RegisterLoad(paths, random.fork(), pauseMs, newValue);
     this.#readers = members.map((m) => new RawClient(m.clientUrl, { deadlineMs: 10_000 }));
     this.#compactor = setInterval(() => void this.compact(), COMPACT_MS);
   }
@@ -208,8 +221,7 @@ export class ChaosCluster {
   async finish(): Promise<ChaosTotals> {
     await this.ready();
     clearInterval(this.#compactor);
-    await Promise.all([...this.#clients, ...this.#keepers].map((load) => load.stop()));
-    this.#stopped = true;
+    await this.#stopLoad();
     await until(
       'abandoned leases expire',
       () => this.checker.alive(LEASE_PREFIX).length === 0,
@@ -219,12 +231,14 @@ export class ChaosCluster {
     });
     await this.#checkHistory(true);
     this.#checkCounters();
+    const { history } = this.#registers;
+    if (history.length > 0) checkLinearizable(history);
     const errors = new Map<string, number>();
     for (const client of this.#clients) {
       for (const [text, n] of client.errors) errors.set(text, (errors.get(text) ?? 0) + n);
     }
     const { writes, reads, renewals, head } = this.checker;
-    return { writes, reads, keepalives: renewals, revision: head, errors };
+    return { writes, reads, keepalives: renewals, revision: head, errors, history };
   }
 
   #checkCounters(): void {
@@ -238,11 +252,16 @@ export class ChaosCluster {
     }
   }
 
+  async #stopLoad(): Promise<void> {
+    if (this.#stopped) return;
+    this.#stopped = true;
+    const loads = [...this.#clients, ...this.#keepers, this.#registers];
+    await Promise.all(loads.map((load) => load.stop()));
+  }
+
   async stop(): Promise<void> {
     clearInterval(this.#compactor);
-    if (!this.#stopped) {
-      await Promise.all([...this.#clients, ...this.#keepers].map((load) => load.stop()));
-    }
+    await this.#stopLoad();
     for (const watch of this.watches) watch.close();
     for (const reader of this.#readers) reader.close();
     await this.cluster.stop();

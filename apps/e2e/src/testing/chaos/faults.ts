@@ -3,6 +3,8 @@
  * checks its effect on the affected process; the cluster checks for data loss.
  */
 import { setTimeout as pause } from 'node:timers/promises';
+import { MaintenanceService } from '@conclave/wire';
+import { RawClient } from '../clients/raw-client.js';
 import type { GatewaySlot, MemberSlot } from '../cluster/cluster.js';
 import type { ChaosCluster } from './chaos-cluster.js';
 
@@ -58,6 +60,18 @@ const sigstop: FaultInjector = async (chaos) => {
   } finally {
     victim.process.kill('SIGCONT');
   }
+};
+
+/** Transfers leadership several times. A transfer may fail, for example during an election. */
+const moveLeader: FaultInjector = async ({ cluster, random }) => {
+  const clients = cluster.members.map(({ clientUrl }) => new RawClient(clientUrl));
+  for (let round = 0; round < 5; round++) {
+    const from = clients[cluster.members.indexOf((await cluster.leader()) as MemberSlot)];
+    const targetID = (await random.pick(clients).status()).header?.memberId ?? 0n;
+    await from?.call(MaintenanceService.moveLeader, { targetID }).catch(() => undefined);
+    await pause(random.below(400));
+  }
+  for (const client of clients) client.close();
 };
 
 /** Blocks links to create a partition of the given shape. */
@@ -187,6 +201,7 @@ export const PLAIN_FAULTS: Readonly<Record<string, FaultInjector>> = {
   kill,
   'gateway-kill': gatewayKill,
   sigstop,
+  'move-leader': moveLeader,
   partition: partition(),
   'partition-one-way': partition(['one-way']),
   delay,

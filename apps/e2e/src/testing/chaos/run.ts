@@ -175,6 +175,9 @@ export function reportLines(options: ChaosOptions, report: ChaosReport): string[
     `${options.faults.join()}, seed ${options.seed}: ${report.rounds} rounds, nothing lost`,
     `${report.writes} writes, ${report.reads} reads, ${report.keepalives} keepalives checked, ` +
       `to revision ${report.revision}`,
+    report.history.length > 0
+      ? `Porcupine found ${report.history.length} operations linearizable`
+      : 'Porcupine did not run; .ci/run builds it',
     ...[...report.gapsMs].map(
       ([kind, list]) =>
         `writes back, ${kind} (${list.length}): p50 ${ms(list, 0.5)}, p99 ${ms(list, 0.99)}, ` +

@@ -1,0 +1,14 @@
+/** The third-party checkers that `.ci/run` builds from `tools/ci/checkers`. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { hasPrerequisite } from '@conclave/testkit/prerequisites';
+
+export type Checker = 'h2spec' | 'porcupine';
+
+export function checkerProgram(name: Checker): string {
+  return join(__dirname, '../../../../.nx/checkers', name);
+}
+
+export function hasChecker(name: Checker): boolean {
+  return hasPrerequisite(name, existsSync(checkerProgram(name)));
+}
