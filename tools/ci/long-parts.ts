@@ -201,7 +201,12 @@ export const LONG_PARTS: readonly Part[] = [
     name: 'compose-guide',
     summary: 'One Compose stack through an upgrade and the whole guide, twice',
     variables: DOCKER,
-    run: (pipeline) => runCommands(pipeline, 'npm run -s deploy:test -- --guide', 'npm run -s deploy:test -- --guide --from b285dfd5'),
+    run: (pipeline) =>
+      runCommands(
+        pipeline,
+        'npm run -s deploy:test -- --guide',
+        'npm run -s deploy:test -- --guide --from 5de4b072',
+      ),
   },
   {
     name: 'compose-hosts',

@@ -84,7 +84,7 @@ async function replaceHost(site: Site): Promise<void> {
     /not one of the members[^]*not one of the NATS/,
   );
   const added = await site.createHost(4);
-  site.editEnv((text) => text.replace(lost.address, added.address));
+  site.editEnv((text) => text.replaceAll(lost.address, added.address));
   await site.copyTo(added);
   await added.shell(site.script(REPLACE, 1));
   site.hosts = [second, third, added];
@@ -174,7 +174,7 @@ async function loseQuorum(site: Site): Promise<void> {
   await returned.boot();
   const added = await site.createHost(5);
   site.editEnv((text) =>
-    text.replace(second.address, returned.address).replace(third.address, added.address),
+    text.replaceAll(second.address, returned.address).replaceAll(third.address, added.address),
   );
   site.hosts = [survivor, returned, added];
   for (const host of site.hosts) await site.copyTo(host);
