@@ -102,7 +102,7 @@ test("a finding has the deployment's commands", () => {
     cure: 'let n3 rejoin; then run: docker compose run --rm conclavectl alarm disarm',
     commands: [
       'docker compose stop n3',
-      'docker compose run --rm --no-deps n3 conclavectl recover rejoin',
+      'docker compose run --rm --no-deps --use-aliases n3 conclavectl recover rejoin',
       'docker compose up -d n3',
     ],
   });

@@ -58,7 +58,7 @@ function compose(service: string | undefined): ServiceCommands {
     return service ? on(member, command) : command;
   };
   const inspect = (member: Target, args: string): string =>
-    run(member, 'run --rm --no-deps', `conclavectl ${args}`);
+    run(member, 'run --rm --no-deps --use-aliases', `conclavectl ${args}`);
   return {
     type: 'compose',
     stop: (member) => run(member, 'stop'),

@@ -188,7 +188,9 @@ class Recovery {
       );
     }
     const assessment = this.#assess();
-    const members = otherMembers(assessment.target?.members ?? configured, this.#config);
+    // With authentication, a client port withholds the peer URLs.
+    const listed = assessment.target?.members.filter(({ peerURLs }) => peerURLs.length > 0) ?? [];
+    const members = otherMembers(listed.length > 0 ? listed : configured, this.#config);
     if (action === 'rejoin' && members.length === 0 && autoJoin === null && own === 'empty') {
       throw new Error('no other member was found; list the running members in --initial-cluster');
     }
