@@ -6,7 +6,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isExhaustive, sampledEach } from '@conclave/testkit/exhaustive';
 import { TestCluster } from '../testing/cluster/cluster.js';
-import { run } from '../testing/process.js';
+import { httpGet, run, until } from '../testing/process.js';
 import { SCHEMATHESIS } from '../testing/schemathesis.js';
 
 const SEED = process.env['SEED'] ?? process.env['FRESH_SEED'] ?? '1';
@@ -39,6 +39,10 @@ sampledEach<string>(test, ['member'], ['gateway'])(
   `a %s conforms to its OpenAPI document (seed ${SEED})`,
   async (server) => {
     cluster = await TestCluster.start({ members: 1, gateways: Number(server === 'gateway') });
+    await until('the cluster supports write IDs', async () => {
+      const { body } = await httpGet(`${cluster.members[0]?.clientUrl}/metrics`);
+      return Number(/^conclave_cluster_feature_number (\d+)/m.exec(body)?.[1]) >= 12;
+    });
     writeFileSync(join(cluster.directory, 'schemathesis.toml'), CONFIG);
     const args = [
       ...['run', `http://${cluster.endpoints}/api/openapi.json`, `--seed=${SEED}`, '--no-color'],

@@ -92,6 +92,11 @@ describe.each(SERVERS)('on a %s', (server) => {
       ['PUT /api/keys/k', { 'if-match': '' }, '400 invalid-request'],
       ['PUT /api/keys/k', { 'if-match': '"0"' }, '400 invalid-request'],
       ['PUT /api/keys/k?ttl=5', { 'write-id': 'abc' }, '400 invalid-request'],
+      [
+        'PUT /api/keys/k',
+        { 'write-id': formatSessionUuid(0, '0'.repeat(19)) },
+        '409 write-id-rejected',
+      ],
       ['POST /api/keys/k', {}, '405 method-not-allowed'],
       ['PUT /api/keysk', {}, '404 route-not-found'],
       ['GET /api/list', {}, '400 invalid-request'],

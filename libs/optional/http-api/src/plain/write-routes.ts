@@ -30,6 +30,10 @@ function writeOf({ message, key }: ApiRequest): Write {
   if (writeId !== null && !parseWriteId(writeId)?.position) {
     throw invalidValue('Write-Id', 'a version 7 UUID, or UUID/SEQUENCE/LOWEST', writeId);
   }
+  // Members find the time 0 malformed, and a gateway would conclude that they lack write IDs.
+  if (writeId?.startsWith('00000000-0000-')) {
+    throw new ApiError('write-id-rejected', 'Write-Id has expired, because its time is 0');
+  }
   const conditions = new Preconditions(message.headers);
   return { key: KeySelection.ofKey(key).key, conditions, writeId };
 }
