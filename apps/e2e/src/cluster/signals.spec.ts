@@ -1,10 +1,10 @@
-/** The programs under `nohup`, and the signals that etcd ignores. */
+/** The programs under `nohup`, the signals that etcd ignores, and the exit of a server. */
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { linuxOnly } from '@conclave/testkit/prerequisites';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import { TestProcess, bundle, runApp, until } from '../testing/process.js';
+import { TestProcess, bundle, run, runApp, until } from '../testing/process.js';
 
 const IGNORED = ['SIGUSR1', 'SIGUSR2', 'SIGHUP'] as const;
 
@@ -45,4 +45,19 @@ linuxOnly(test)('under nohup, `register` and its command survive a hang-up', asy
     await terminal.stop('SIGKILL');
     rmSync(folder, { recursive: true });
   }
+});
+
+linuxOnly(test)('a member that fails exits although one of its threads is blocked', async () => {
+  const fifo = join(cluster.directory, 'fifo');
+  await run('mkfifo', [fifo]);
+  // Opening a FIFO blocks until it has a writer.
+  const block = `data:text/javascript,import { open } from 'node:fs'; open('${fifo}', () => {})`;
+  const flags = [`--data-dir=${member.dataDir}`, `--listen-peer-urls=${member.peerUrl}`];
+  const { code, stderr } = await run(process.execPath, [
+    '--import',
+    block,
+    bundle('node'),
+    ...flags,
+  ]);
+  expect([code, stderr]).toEqual([1, expect.stringContaining('cannot start')]);
 });

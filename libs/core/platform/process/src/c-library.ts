@@ -11,8 +11,11 @@ export function loadCFunction(declaration: string): NativeFunction | null {
   }
 }
 
-/** Unlike `process.exit`, this does not wait for a thread that is blocked, as in a DNS lookup. */
+/**
+ * Runs the exit listeners, but unlike `process.exit`, waits for no other thread. One may be blocked in a
+ * DNS lookup, on a stalled disk, or in V8's compiler (https://github.com/nodejs/node/issues/54918).
+ */
 export function exitImmediately(code: number): void {
-  loadCFunction('void _exit(int)')?.(code);
+  process.once('exit', () => loadCFunction('void _exit(int)')?.(code));
   process.exit(code);
 }

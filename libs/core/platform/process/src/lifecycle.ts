@@ -10,6 +10,7 @@
 import { writeSync } from 'node:fs';
 import { type LogFormat, Logger, type Telemetry } from '@conclave/telemetry';
 import { timerMs } from '@conclave/base';
+import { exitImmediately } from './c-library.js';
 import type { ConfigError, ConfigResult } from './config/config-result.js';
 import { notifyReady, notifyStatus } from './service-manager.js';
 
@@ -53,6 +54,20 @@ export interface ProcessPort {
   exit(code: number): unknown;
 }
 
+const SYSTEM_PROCESS: ProcessPort = {
+  pid: process.pid,
+  argv: process.argv,
+  env: process.env,
+  set exitCode(code: number) {
+    process.exitCode = code;
+  },
+  on: process.on.bind(process),
+  listenerCount: process.listenerCount.bind(process),
+  removeAllListeners: process.removeAllListeners.bind(process),
+  kill: process.kill.bind(process),
+  exit: exitImmediately,
+};
+
 /** How long shutdown waits for a slow reader of the log. */
 const FLUSH_MS = 250;
 
@@ -81,7 +96,7 @@ function exitCodeOf({ exitCode, isTransient }: ConfigError, env: NodeJS.ProcessE
   return env['NOTIFY_SOCKET'] && isTransient !== true ? 2 : exitCode;
 }
 
-export function runProgram<Config>(program: Program<Config>, port: ProcessPort = process): void {
+export function runProgram<Config>(program: Program<Config>, port = SYSTEM_PROCESS): void {
   const loaded = program.load(port.argv.slice(2), port.env);
   switch (loaded.type) {
     case 'error':
