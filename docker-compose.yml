@@ -148,7 +148,7 @@ services:
     healthcheck: { disable: true }
     # A new volume is writable only if it is first mounted at a directory that the image provides.
     working_dir: /backup
-    # It records the project's name in this directory, whoever owns that.
+    # It records the project's name in this directory, regardless of its owner.
     user: '0'
     cap_add: [CHOWN, DAC_OVERRIDE, FOWNER]
     command:

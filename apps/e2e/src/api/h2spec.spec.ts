@@ -1,5 +1,5 @@
 /** Runs h2spec, a conformance suite for HTTP/2 and HPACK, against a member's client port. */
-import { requiring } from '@conclave/testkit/prerequisites';
+import { hasPrerequisite, requiring } from '@conclave/testkit/prerequisites';
 import { checkerProgram, hasChecker } from '../testing/checkers.js';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { run } from '../testing/process.js';
@@ -15,7 +15,7 @@ const DEPARTURES = [
 requiring(
   test,
   'h2spec',
-  hasChecker('h2spec'),
+  hasPrerequisite('h2spec', hasChecker('h2spec')),
 )('passes all cases except the documented departures', async () => {
   // One case opens more streams than the limit.
   const cluster = await TestCluster.start({ members: 1, flags: ['--max-concurrent-streams=100'] });

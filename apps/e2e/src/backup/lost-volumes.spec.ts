@@ -122,7 +122,11 @@ test('a restart just after a restore drill starts no recovery', async () => {
     members: 1,
     flags: ['--backup-url', url, '--restore-from', url],
   });
-  await logged(drill.members[0] as MemberSlot, 'uploaded full backup').finally(() => drill.stop());
+  try {
+    await logged(drill.members[0] as MemberSlot, 'uploaded full backup');
+  } finally {
+    await drill.stop();
+  }
   await member.process.stop('SIGTERM');
   await restart();
   await logged(member, 'the backup has a newer timeline than this cluster');

@@ -5,7 +5,7 @@
  */
 import { testSeed } from '@conclave/testkit';
 import { sampledEach } from '@conclave/testkit/exhaustive';
-import { requiring, testWithPrograms } from '@conclave/testkit/prerequisites';
+import { hasPrerequisite, requiring, testWithPrograms } from '@conclave/testkit/prerequisites';
 import { hasChecker } from '../testing/checkers.js';
 import { type Operation, checkLinearizable } from '../testing/chaos/porcupine.js';
 import { FAULT_NAMES, reportLines, runChaos } from '../testing/chaos/run.js';
@@ -27,7 +27,11 @@ function withStaleRead(history: readonly Operation[]): Operation[] {
 }
 
 sampledEach<Row>(
-  requiring(testWithPrograms('gcc'), 'Porcupine', hasChecker('porcupine')),
+  requiring(
+    testWithPrograms('gcc'),
+    'Porcupine',
+    hasPrerequisite('Porcupine', hasChecker('porcupine')),
+  ),
   [['partition-one-way disk-eio power-loss disk-stall move-leader', 3, 60]],
   [
     // kill-rounds.spec.ts also kills members. The tests of start-up and of doctor also pause a member

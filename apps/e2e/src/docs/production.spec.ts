@@ -313,7 +313,9 @@ systemdTest('the commands that doctor prints continue from a running survivor', 
   await Promise.all([n2.crash(), n3.crash()]);
   let steps: { type: string; commands: string[] }[] = [];
   await until('doctor offers to continue', async () => {
-    const { stdout } = await n1.shell('. /etc/conclave/admin.env; conclavectl doctor -w json');
+    const { stdout } = await n1.shell(
+      '. /etc/conclave/admin.env; conclavectl doctor -w json || true',
+    );
     return (steps = JSON.parse(stdout).recovery?.choices[1]?.steps ?? []).length > 0;
   });
   for (const { type, commands } of steps) {

@@ -1,7 +1,6 @@
 /** The third-party checkers that `.ci/run` builds from `tools/ci/checkers`. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { hasPrerequisite } from '@conclave/testkit/prerequisites';
 
 export type Checker = 'h2spec' | 'porcupine';
 
@@ -10,5 +9,5 @@ export function checkerProgram(name: Checker): string {
 }
 
 export function hasChecker(name: Checker): boolean {
-  return hasPrerequisite(name, existsSync(checkerProgram(name)));
+  return existsSync(checkerProgram(name));
 }
