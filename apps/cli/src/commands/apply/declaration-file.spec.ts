@@ -75,6 +75,11 @@ test.each([
   'keys:\n\ta: b',
 ])('%j is not a declaration', (text) => expect(parse(text)).toEqual([expect.any(String)]));
 
+test.each(['prefix:', 'prefix: # app/'])('%j does not grant access to all keys', (line) => {
+  const text = `roles:\n  a:\n    permissions:\n      - access: read\n        ${line}\n`;
+  expect(parse(text)).toEqual([expect.stringContaining('permissions[0].prefix: has no value')]);
+});
+
 test('an exported state is read as the same state', () => {
   const permissions = [
     { ...prefixRange(''), access: 'read' },

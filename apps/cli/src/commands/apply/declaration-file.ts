@@ -12,7 +12,7 @@ import {
 } from '@conclave/base';
 import { nearest } from '@conclave/process';
 import { QUOTA_PREFIX_BYTES_MAX } from '@conclave/wire';
-import { Document, parseDocument } from 'yaml';
+import { Document, isScalar, parseDocument, visit } from 'yaml';
 import { describeFileError } from '../../shared/subcommand/errors.js';
 import {
   ACCESS,
@@ -44,7 +44,16 @@ export function parseDeclaration(
     customTags: ['binary'],
   });
   const problems = [...document.errors, ...document.warnings];
+  if (problems.some(({ code }) => code === 'MULTIPLE_DOCS'))
+    return ['the file must contain one YAML document; remove the --- between its sections'];
   if (problems.length > 0) return problems.map(({ message }) => message.replace(/:?\n.*/s, ''));
+  // A missing value becomes null, so that it differs from "".
+  visit(document, {
+    Pair(_, pair) {
+      if (isScalar(pair.value) && pair.value.type === 'PLAIN' && pair.value.value === '')
+        pair.value = null;
+    },
+  });
   const root: unknown = document.toJS({ mapAsMap: true });
   if (!(root instanceof Map))
     return ['the file must contain a mapping, such as "authentication: true"'];
@@ -112,7 +121,8 @@ class Reader {
       'access',
     ]);
     const type = { access: this.#oneOf(access, `${at}.access`, ACCESS) };
-    if (prefix !== undefined && (key ?? rangeEnd) === undefined)
+    if (prefix === null) this.#fail(`${at}.prefix`, 'has no value; for all keys, write prefix: ""');
+    if (prefix !== undefined && key === undefined && rangeEnd === undefined)
       return { ...prefixRange(this.#bytes(prefix, `${at}.prefix`)), ...type };
     const range = {
       key: this.#bytes(key ?? '', `${at}.key`),
