@@ -124,6 +124,9 @@ function checkReachability(
   const replacement = member.isLearner
     ? `conclavectl member remove ${id}`
     : `conclavectl member replace ${id} --peer-urls ${examplePeerUrl(all, 'NEW-ADDRESS')}`;
+  const rejoin = member.isLearner
+    ? ''
+    : 'If its data is damaged, let it rejoin without that data (`recover rejoin`). ';
   return [
     {
       level,
@@ -136,7 +139,7 @@ function checkReachability(
         'check the end of its log, then restart it with its existing data directory. ' +
           (spare < 0
             ? 'It cannot be replaced until the cluster has a quorum'
-            : `If its host is permanently lost, run: ${replacement}`),
+            : `${rejoin}If its host is permanently lost, run: ${replacement}`),
     },
   ];
 }

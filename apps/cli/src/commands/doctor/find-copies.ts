@@ -30,6 +30,8 @@ export interface CopySources {
   readonly archive: ArchiveSource | null;
   /** Omits the note for a peer URL at which no process listens. */
   readonly expectsStopped?: boolean;
+  /** The flags behind `peerConnection`, for messages. The default is those of `doctor`. */
+  readonly peerTlsFlags?: string;
 }
 
 /** `known` is empty if no endpoint has returned the member list. */
@@ -191,7 +193,7 @@ class MemberScan {
     const reason = this.#rejections.get(url)?.trim().slice(0, REASON_LENGTH_MAX);
     if (reason !== undefined) {
       const action = reason.includes('certificate')
-        ? "; pass a member's certificate with --peer-cert and --peer-key"
+        ? `; pass a member's certificate with ${this.#sources.peerTlsFlags ?? '--peer-cert and --peer-key'}`
         : '';
       return [`${url} rejected the request: ${escapeText(reason)}${action}`];
     }
@@ -199,9 +201,8 @@ class MemberScan {
     const code = this.#connectErrors.get(url);
     if (code !== undefined && this.#sources.expectsStopped) return [];
     if (code !== undefined) return [`cannot connect to ${url} (${code}); ${action}`];
-    return [
-      `${url} did not respond; ${action}. If it uses TLS, check --peer-cacert, --peer-cert and --peer-key`,
-    ];
+    const flags = this.#sources.peerTlsFlags ?? '--peer-cacert, --peer-cert and --peer-key';
+    return [`${url} did not respond; ${action}. If it uses TLS, check ${flags}`];
   }
 
   #add(status: RecoveryStatus): void {

@@ -49,7 +49,8 @@ ${COMMON}`,
   },
   'recover cancel [-- MEMBER-FLAG...]': {
     summary: 'Withdraws a recovery that the member has not carried out yet',
-    about: 'If the member is waiting for the recovery, restart it afterwards.',
+    about: `If the member is waiting for the recovery, restart it afterwards. If it has already moved its
+data aside, the command refuses, and prints how to put that data back.`,
     load: recover('recoverCancel'),
   },
 });

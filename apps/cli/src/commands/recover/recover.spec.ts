@@ -1,10 +1,13 @@
 import * as fs from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { MemberCopy } from '@conclave/diagnostics';
 import { decodeRecoveryRequest } from '@conclave/member';
 import { FLAG_GROUPS } from '../../../../node/src/features.js';
 import { TestCli } from '../../testing/cli.js';
 import { readMemberConfig } from './member-config.js';
+import { type BackupSource, isRestoredFrom, selectionOf } from './stage-backup.js';
+import { checkOwnDirectory } from './survey-member.js';
 
 const cli = new TestCli();
 let dataDir: string;
@@ -54,6 +57,40 @@ test('a request is written, except in a dry run, and can be withdrawn', async ()
   expect((await recover('cancel')).out).toContain('withdrew');
   expect(fs.readdirSync(dataDir)).toEqual([]);
   expect((await recover('cancel')).out).toContain('nothing to do');
+});
+
+test('a request is not withdrawn after the member has moved its data aside', async () => {
+  await recover('rejoin');
+  for (const time of ['20260302', '20260301']) fs.mkdirSync(join(dataDir, `member.saved-${time}`));
+  const advice = expect.stringContaining(`previous data is in ${dataDir}/member.saved-20260302`);
+  expect(await recover('cancel')).toMatchObject({ code: 1, err: advice });
+  expect(fs.readdirSync(dataDir)).toContain('recovery-request');
+  expect(await recover('rejoin')).toMatchObject({ code: 0, out: advice });
+});
+
+test('an empty directory is not that of a running member', () => {
+  const running = { type: 'running', name: 'm1', dataDir: '/data/m1' } as MemberCopy;
+  const check = (name: string) => () =>
+    checkOwnDirectory({ name, dataDir }, { copies: [running] }, 'empty');
+  expect(check('m1')).toThrow('m1 is running on /data/m1');
+  expect(check('m2')).not.toThrow();
+});
+
+test('the other members are given the exact time, because a revision has several states', () => {
+  expect(selectionOf({ type: 'time', timeMs: Date.UTC(2026, 2, 1, 9, 30, 0, 7) }, 2)).toBe(
+    '--timeline 2 --to-time 2026-03-01T09:30:00.007Z',
+  );
+  expect(selectionOf({ type: 'revision', revision: 5 }, 2)).toBeNull();
+});
+
+test.each([
+  ['time', 'index 7, hash 1', true],
+  ['time', 'index 8, hash 1', false],
+  ['revision', 'index 8, hash 1', true],
+  ['revision', 'index 7, hash 2', false],
+])('a restore to a %s with %s repeats one with index 7, hash 1: %s', (type, label, expected) => {
+  const source = { type: 'archive', target: { type } } as BackupSource;
+  expect(isRestoredFrom(source, label, 'index 7, hash 1')).toBe(expected);
 });
 
 test.each([

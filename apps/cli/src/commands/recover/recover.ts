@@ -34,10 +34,11 @@ import {
   type BackupSource,
   archiveSource,
   isLatestPoint,
+  isRestoredFrom,
   openFileSource,
   stageBackup,
 } from './stage-backup.js';
-import { type MemberSurvey, otherMembers, surveyMember } from './survey-member.js';
+import { type MemberSurvey, findSavedData, otherMembers, surveyMember } from './survey-member.js';
 
 export const recoverRejoin = recoverCommand('rejoin', RECOVER);
 export const recoverContinue = recoverCommand('continue', RECOVER_CONTINUE);
@@ -50,6 +51,17 @@ export const recoverCancel = withFileErrors('recover', async (call) => {
   const files = new RequestFiles(config.dataDir);
   if (files.read() === null)
     return call.out.print(`nothing to do: ${config.name} has no pending recovery`);
+  const saved = findSavedData(config);
+  if (saved !== null) {
+    const log = config.walDir
+      ? ` move its log from ${path.join(config.walDir, path.basename(saved))} to ${config.walDir},`
+      : '';
+    throw new Error(
+      `cannot withdraw the recovery, because ${config.name} would then start without data. Its previous data is in ${saved}. ` +
+        `To return to it, stop the member, replace ${path.join(config.dataDir, 'member')} with that directory,${log} and repeat this command. ` +
+        'Otherwise, run `conclavectl recover restore` or `conclavectl recover rejoin`, which replaces the request',
+    );
+  }
   files.remove();
   call.out.print(
     `withdrew the recovery of ${config.name}; if the member is waiting for it, restart the member`,
@@ -215,15 +227,15 @@ class Recovery {
     if (this.#unaccepted(early).some(({ isNeedless }) => isNeedless))
       return this.#review(early, '') ?? 0;
     const file = path.join(scratch, 'staged.backup');
-    const { point, hash, highestRevision, selection } = await interruptible((signal) =>
+    const { point, fingerprint, highestRevision, selection } = await interruptible((signal) =>
       stageBackup(source, file, this.#call.err, signal),
     );
     const gap = revisionGap === 'on' ? '' : `, --revision-gap ${revisionGap}`;
-    const label = `the backup of revision ${point.revision} (hash ${hash}${gap})`;
+    const label = `the backup of revision ${point.revision} (${fingerprint}${gap})`;
     const assessment = this.#assess({
       isLatest,
       point,
-      isRepeated: this.#found.createdWith === label,
+      isRepeated: isRestoredFrom(source, label, this.#found.createdWith),
     });
     const names = this.#found.configured.map(({ name }) => name || 'an unnamed member').join(', ');
     const effect = `${this.#found.own === 'empty' ? '' : 'moves its data aside and '}restores ${label}${point.time && `, from ${point.time}`}`;
@@ -232,17 +244,14 @@ class Recovery {
     // Without automatic joining, no member passes its value on, and the backup can grow between two hosts.
     const isShared = this.#config.autoJoin !== null || this.#found.configured.length === 1;
     const staged: StagedPoint = {
-      staged: `${point.revision}-${hash}`,
+      staged: `${point.revision}-${fingerprint.replaceAll(/\W+/g, '-')}`,
       revisionGap,
       highestRevision: isShared ? highestRevision : 0,
     };
     const kept = this.#files.backup(staged.staged);
     fs.renameSync(file, kept);
     this.#write([], { label, value: JSON.stringify(staged) }, kept);
-    const same =
-      selection === null
-        ? 'the same command'
-        : `this command with ${selection} instead of --to-time`;
+    const same = selection === null ? 'the same command' : `this command with ${selection}`;
     this.#printNextSteps(
       [],
       `Run ${same} on every other member${names && ` of the new cluster (${names})`}. Then start each one`,
@@ -275,7 +284,7 @@ class Recovery {
     const needless = open.find(({ isNeedless }) => isNeedless);
     if (needless !== undefined) {
       out.print(
-        `nothing to do: ${needless.text}. If it is stopped, start it as usual. To proceed anyway, add ${override}`,
+        `nothing to do: ${needless.text}. If ${this.#config.name} is stopped, start it as usual. To proceed anyway, add ${override}`,
       );
       return 0;
     }

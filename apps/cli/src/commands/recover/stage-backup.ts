@@ -30,7 +30,8 @@ export type BackupSource =
 
 export interface StagedBackup {
   readonly point: ArchiveCopy;
-  readonly hash: number;
+  /** Distinguishes the states that have one revision. */
+  readonly fingerprint: string;
   /** The highest revision on any timeline of a continuous backup, or 0. */
   readonly highestRevision: number;
   /** The arguments that select this point on another member. */
@@ -68,6 +69,15 @@ export function isLatestPoint(source: BackupSource): boolean {
   return source.target.type === 'latest' && source.target.beforeIndex === undefined;
 }
 
+/**
+ * Compares the label of `source` with the one that the member's cluster was created with. After a restore, a
+ * revision or the latest point is found on the new timeline, at another index, so only a file or a time fixes that.
+ */
+export function isRestoredFrom(source: BackupSource, label: string, createdWith = ''): boolean {
+  if (source.type === 'file' || source.target.type === 'time') return label === createdWith;
+  return label.replace(/index \d+/, '') === createdWith.replace(/index \d+/, '');
+}
+
 /** Writes the backup to `file`. Throws unless this release can restore it. */
 export async function stageBackup(
   source: BackupSource,
@@ -90,26 +100,30 @@ export async function stageBackup(
   const warn = (text: string): void => err.print(`warning: ${text}`);
   return withArchive({ ...source.archive, signal, warn }, async (archive) => {
     const plan = await planRestoreTo(archive, source.target);
-    const { timeline, revision } = await writeArchivedSnapshot(
+    const { timeline } = await writeArchivedSnapshot(
       archive,
       plan,
       file,
       progressBar('reading', err),
     );
-    const selection = `--timeline ${timeline.number} --to-revision ${revision}`;
-    const isMoving = source.target.type === 'time';
     return {
       ...(await describeBackup(file, err)),
       highestRevision: await highestRevision(archive),
-      selection: isMoving ? selection : null,
+      selection: selectionOf(source.target, timeline.number),
     };
   });
+}
+
+/** A duration depends on the clock, and a revision would omit the changes to users and leases that follow it. */
+export function selectionOf(target: RestoreTarget, timeline: number): string | null {
+  if (target.type !== 'time') return null;
+  return `--timeline ${timeline} --to-time ${new Date(target.timeMs).toISOString()}`;
 }
 
 async function describeBackup(
   file: string,
   err: Output,
-): Promise<Pick<StagedBackup, 'point' | 'hash'>> {
+): Promise<Pick<StagedBackup, 'point' | 'fingerprint'>> {
   const bar = progressBar('verifying', err);
   try {
     (await openBackupFile({ file, skipHashCheck: false }, bar)).close();
@@ -131,7 +145,12 @@ async function describeBackup(
       keyFile: null,
       timeline: 0,
     };
-    return { point, hash: 'head' in status ? (status.end.hash ?? 0) : status.hash };
+    // Conclave's hash covers only the keys, while that of an etcd snapshot covers the whole file.
+    const fingerprint =
+      'head' in status
+        ? `index ${head.index}, hash ${status.end.hash ?? 0}`
+        : `hash ${status.hash}`;
+    return { point, fingerprint };
   } finally {
     bar.end();
   }

@@ -7,7 +7,12 @@ import { findMembers } from '@conclave/discovery/node';
 import { type SeenData, createdWith, readJoinRecord, sharesUrl } from '@conclave/member';
 import type { InitialMember } from '@conclave/node';
 import { Tls } from '@conclave/sockets';
-import { checkDataDirectory, readMemberLayout, readRemainingFilesSync } from '@conclave/storage';
+import {
+  checkDataDirectory,
+  lockHolder,
+  readMemberLayout,
+  readRemainingFilesSync,
+} from '@conclave/storage';
 import { failureText } from '../../shared/subcommand/errors.js';
 import { Deadline, within } from '../doctor/deadline.js';
 import { findCopies } from '../doctor/find-copies.js';
@@ -35,7 +40,8 @@ export async function surveyMember(config: MemberConfig): Promise<MemberSurvey> 
   const { dataDir, name, advertisePeerURLs, backupUrl, backupKeyFile } = config;
   checkDataDirectory(dataDir);
   const isEmpty = hasNoData(config);
-  const notes: string[] = [];
+  const saved = findSavedData(config);
+  const notes = saved === null ? [] : [`${name} has no data; its previous data is in ${saved}`];
   const [directory, configured] = await Promise.all([
     isEmpty ? NO_COPIES : readDirectories([dataDir]),
     listMembers(config).catch((error: unknown) => {
@@ -56,9 +62,12 @@ export async function surveyMember(config: MemberConfig): Promise<MemberSurvey> 
     dataDirs: [dataDir],
     archive,
     expectsStopped: true,
+    peerTlsFlags: '--peer-trusted-ca-file, --peer-cert-file and --peer-key-file',
   };
   const stored: StoredCopies = { ...directory, notes: [...directory.notes, ...notes] };
   const survey = await findCopies(sources, [], stored, readBackup(archive, deadline.leftMs));
+  const own = copy ?? (isEmpty ? 'empty' : 'unreadable');
+  checkOwnDirectory(config, survey, own);
   const hasLeader = survey.copies.some(
     (one) => one.type === 'running' && one.name === name && one.hasLeader,
   );
@@ -69,11 +78,40 @@ export async function surveyMember(config: MemberConfig): Promise<MemberSurvey> 
   });
   return {
     survey,
-    own: copy ?? (isEmpty ? 'empty' : 'unreadable'),
+    own,
     seen: isEmpty ? null : { incarnation: incarnationOf(dataDir), last },
     createdWith: copy && createdWith(record),
     configured,
   };
+}
+
+/** Throws if a running member shows that `--data-dir` and `--name` belong to different members. */
+export function checkOwnDirectory(
+  { name, dataDir }: Pick<MemberConfig, 'name' | 'dataDir'>,
+  { copies }: Pick<Survey, 'copies'>,
+  own: RecoveryContext['own'],
+): void {
+  for (const one of copies) {
+    if (one.type !== 'running' || one.dataDir === '') continue;
+    const isSamePath = one.dataDir === dataDir;
+    const advice = "use the member's own --name and --data-dir";
+    if (own === 'empty' && one.name === name && !isSamePath) {
+      throw new Error(`${dataDir} is empty, but ${name} is running on ${one.dataDir}; ${advice}`);
+    }
+    // Hosts can have the same path, and a cloned one has the same member ID, so the lock decides.
+    const isOther = typeof own !== 'string' && one.name !== name && one.memberId === own.memberId;
+    if (isOther && lockHolder(path.join(dataDir, 'member')) !== null) {
+      throw new Error(`${dataDir} is in use by ${one.label}, not ${name}; ${advice}`);
+    }
+  }
+}
+
+/** If the member has no data, returns the directory to which a recovery last moved or copied it. */
+export function findSavedData(config: MemberConfig): string | null {
+  if (!fs.existsSync(config.dataDir) || !hasNoData(config)) return null;
+  const saved = fs.readdirSync(config.dataDir).filter((name) => name.startsWith('member.saved-'));
+  const newest = saved.sort().at(-1);
+  return newest === undefined ? null : path.join(config.dataDir, newest);
 }
 
 /** Returns the members other than the one that `config` describes. */

@@ -60,6 +60,7 @@ test.each<Case>([
   ['damaged data and no quorum', 'unreadable', [copyOf(2, 20)], ['no-quorum']],
   ['a leader that has just lost its quorum', 'unreadable', [led(2)], ['no-quorum']],
   ['intact data', stopped(15), [led(2), led(3)], ['needless?']],
+  ["a copy of another member's data", stopped(15, { memberId: 2n }), [led(2), led(3)], []],
   ['data that the quorum needs', led(1), [led(2)], ['needless?', 'no-quorum']],
   ['a CORRUPT alarm', stopped(15), [2, 3].map((n) => led(n, 20, { corrupt: [1n] })), []],
   [
@@ -111,4 +112,14 @@ test('a restored majority that waits for this member is no risk', () => {
       [2, 3].map((n) => led(n, 5, { members })),
     ),
   ).toEqual([]);
+});
+
+test('without a quorum, a rejoin is not reported as free of loss', () => {
+  const self = { action: 'rejoin', name: 'm1', peerURLs: [] } as const;
+  for (const own of [stopped(20), 'unreadable'] as const) {
+    const losses = (others: Copy[]) =>
+      assessRecovery({ ...self, own, survey: surveyOf(others) }).loses;
+    expect(losses([])).toEqual(['any writes that only m1 still has']);
+    expect(losses([led(2), led(3)])).toEqual([]);
+  }
 });

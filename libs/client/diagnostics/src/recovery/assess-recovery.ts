@@ -140,15 +140,17 @@ function assessRejoin(view: View): Assessment {
     const text = `no quorum was found among the other members, so the data of ${name} may still be needed; run \`conclavectl doctor\``;
     objections.push({ risk: 'no-quorum', text });
   }
-  if (own === 'unreadable') return { objections, loses: [], target };
+  const unshared = target === undefined ? [`any writes that only ${name} still has`] : [];
+  if (own === 'unreadable') return { objections, loses: unshared, target };
   const led = running.filter(({ hasLeader }) => hasLeader);
   const isIntact = (one: MemberCopy): boolean =>
     belongsTo(own, one, view) && !one.corrupt?.includes(own.memberId);
-  if (led.length > 0 && led.every(isIntact)) {
+  const isClone = others.some(({ memberId }) => memberId === own.memberId);
+  if (led.length > 0 && !isClone && led.every(isIntact)) {
     const text = `${name} is a member of the running cluster, and no damage to its data was found`;
     objections.unshift({ risk: 'needless', text, isNeedless: true });
   }
-  if (target === undefined) return { objections, loses: [] };
+  if (target === undefined) return { objections, loses: unshared };
   if (target.clusterId !== own.clusterId) {
     objections.push(...otherCluster(`the data of ${name}`, own.clusterId, target.clusterId));
     return { objections, loses: [`the data of cluster ${hexId(own.clusterId)}`], target };
