@@ -120,13 +120,6 @@ function checkReachability(
       },
     ];
   }
-  // `member replace` would turn a learner into a voter.
-  const replacement = member.isLearner
-    ? `conclavectl member remove ${id}`
-    : `conclavectl member replace ${id} --peer-urls ${examplePeerUrl(all, 'NEW-ADDRESS')}`;
-  const rejoin = member.isLearner
-    ? ''
-    : 'If its data is damaged, let it rejoin without that data (`recover rejoin`). ';
   return [
     {
       level,
@@ -139,9 +132,20 @@ function checkReachability(
         'check the end of its log, then restart it with its existing data directory. ' +
           (spare < 0
             ? 'It cannot be replaced until the cluster has a quorum'
-            : `${rejoin}If its host is permanently lost, run: ${replacement}`),
+            : replacementAdvice(one, all)),
     },
   ];
+}
+
+function replacementAdvice({ member }: MemberFacts, all: readonly MemberFacts[]): string {
+  const id = hexId(member.ID);
+  const ifLost = 'If its host is permanently lost, run: conclavectl member';
+  // A replacement would turn a learner into a voter.
+  if (member.isLearner) return `${ifLost} remove ${id}`;
+  return (
+    'If its data is damaged, let it rejoin without that data (`recover rejoin`). ' +
+    `${ifLost} replace ${id} --peer-urls ${examplePeerUrl(all, 'NEW-ADDRESS')}`
+  );
 }
 
 function examplePeerUrl(all: readonly MemberFacts[], host: string): string {

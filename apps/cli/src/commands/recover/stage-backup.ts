@@ -70,8 +70,8 @@ export function isLatestPoint(source: BackupSource): boolean {
 }
 
 /**
- * Compares the label of `source` with the one that the member's cluster was created with. After a restore, a
- * revision or the latest point is found on the new timeline, at another index, so only a file or a time fixes that.
+ * Compares the label of `source` with the one that the member's cluster was created with. After a restore,
+ * a revision or the latest point is found on the new timeline, so its index is ignored.
  */
 export function isRestoredFrom(source: BackupSource, label: string, createdWith = ''): boolean {
   if (source.type === 'file' || source.target.type === 'time') return label === createdWith;
@@ -114,7 +114,7 @@ export async function stageBackup(
   });
 }
 
-/** A duration depends on the clock, and a revision would omit the changes to users and leases that follow it. */
+/** A duration depends on the clock, and a revision would omit later changes to users and leases. */
 export function selectionOf(target: RestoreTarget, timeline: number): string | null {
   if (target.type !== 'time') return null;
   return `--timeline ${timeline} --to-time ${new Date(target.timeMs).toISOString()}`;
