@@ -42,8 +42,7 @@ continue_from() {
   # A member that is joining may be needed for the quorum, so none is stopped until all are prepared.
   stale=$(for member in $members; do is_ready "$member" || ! recover "$member" rejoin --accept lost-writes >&2 || echo "$member"; done)
   [ -z "$stale" ] || docker compose stop $gateways $stale
-  update
-  echo "$outcome"
+  update && echo "$outcome"
 }
 
 # Usage: restore INPUT [-]. The gateways are stopped too, because `up --wait` fails at once if one is unhealthy.
@@ -52,8 +51,7 @@ restore() {
   recover node1 "$@" --dry-run < "$input" > /dev/null || fail 'the cluster was not changed'
   docker compose stop $gateways $members
   for member in $members; do recover "$member" "$@" < "$input"; done
-  update
-  echo 'the cluster is restored; the change feed continues with a gap message'
+  update && echo 'the cluster is restored; the change feed continues with a gap message'
 }
 
 # Some connections load the CA only at startup, and open ones still rely on the previous certificates.
