@@ -80,6 +80,10 @@ test.each(['prefix:', 'prefix: # app/'])('%j does not grant access to all keys',
   expect(parse(text)).toEqual([expect.stringContaining('permissions[0].prefix: has no value')]);
 });
 
+test('a section without a value counts as missing, so that --prune leaves it alone', () => {
+  expect(parse('users:\nroles: {}\n')).toMatchObject({ users: undefined, roles: new Map() });
+});
+
 test('an exported state is read as the same state', () => {
   const permissions = [
     { ...prefixRange(''), access: 'read' },

@@ -78,7 +78,7 @@ class Reader {
       isName: boolean,
       read: (value: unknown, at: string, key: string) => T,
     ): Map<string, T> | undefined =>
-      all[name] === undefined
+      isBlank(all[name])
         ? undefined
         : new Map(
             this.#entries(all[name], name).map(([given, value]) => {
