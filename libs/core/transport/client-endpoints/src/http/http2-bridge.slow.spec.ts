@@ -99,11 +99,15 @@ test.each<[string, TestRequest]>([
 
 test.each<[string, TestRequest]>([
   ['a path with a space', { path: '/a b' }],
-  ['an empty path', { path: '' }],
   ['a non-ASCII path', { path: '/\u00e9' }],
   ['a lower-case method', { path: '/health', method: 'get' }],
 ])('rejects %s and serves the next request', async (_what, sent) => {
   expect(await overHttp2(sent)).toMatchObject({ status: 400, body: '' });
+  expect((await overHttp2({ path: '/health' })).status).toBe(200);
+});
+
+test('resets a request with an empty path, which is malformed, and serves the next', async () => {
+  await expect(overHttp2({ path: '' })).rejects.toThrow('PROTOCOL_ERROR');
   expect((await overHttp2({ path: '/health' })).status).toBe(200);
 });
 
