@@ -289,11 +289,11 @@ services:
     cap_add: [DAC_OVERRIDE, SETGID, SETPCAP, SETUID]
     working_dir: /project
     entrypoint: [sh, -c, 'exec $$(command -v as-owner) conclavectl "$$@"', conclavectl]
-    tmpfs: ['/data:ro', /var/tmp]
+    tmpfs: ['/data:ro', '/run/scratch:mode=1777']
     volumes: ['.:/project', *backup, *backup-key]
     environment:
       <<: *backup-access
-      TMPDIR: /var/tmp
+      TMPDIR: /run/scratch
       CONCLAVECTL_DEPLOYMENT: compose
       CONCLAVECTL_ENDPOINTS: http://node1:2379,http://node2:2379,http://node3:2379
       ETCDCTL_USER:

@@ -95,6 +95,9 @@ services:
     read_only: true
     network_mode: none
     healthcheck: { disable: true }
+    # In a renamed directory, setup fails. This service would replace working credentials with those of a new CA.
+    depends_on:
+      setup: { condition: service_completed_successfully }
     entrypoint: [conclavectl, compose, credentials]
     environment: { PKI_DIR: /certs/authority, NATS_SECRET_FILE: /stack/nats-token }
     volumes: ['authority:/certs/authority:ro', 'stack:/stack:ro']

@@ -90,9 +90,9 @@ x-conclavectl: &conclavectl
   user: '0'
   cap_add: [DAC_OVERRIDE, SETGID, SETPCAP, SETUID]
   working_dir: /project
-  tmpfs: ['/data:ro', /var/tmp]
+  tmpfs: ['/data:ro', '/run/scratch:mode=1777']
   environment:
-    TMPDIR: /var/tmp
+    TMPDIR: /run/scratch
     CONCLAVECTL_DEPLOYMENT: compose
     CONCLAVECTL_DEPLOYMENT_UNIT: member
     CONCLAVECTL_ENDPOINTS: https://localhost:2378
@@ -208,13 +208,13 @@ services:
       [
         sh,
         -c,
-        'until cmp -s access.yml /state/applied; do conclavectl apply access.yml && cp access.yml /state/applied || sleep 5; done; touch /var/tmp/done; exec sleep infinity',
+        'until cmp -s access.yml /state/applied; do conclavectl apply access.yml && cp access.yml /state/applied || sleep 5; done; touch /run/scratch/done; exec sleep infinity',
       ]
     volumes: ['.:/project:ro', 'access-state:/state']
     healthcheck:
       test: |
         test ! -e /dev/shm/healthy || sleep 600
-        test -e /var/tmp/done && : > /dev/shm/healthy
+        test -e /run/scratch/done && : > /dev/shm/healthy
       interval: 2s
       timeout: 11m
       start_period: 10m
