@@ -83,6 +83,8 @@ describe.each(SERVERS)('on a %s', (server) => {
   test('an invalid request has no effect, and gets a JSON error', async () => {
     const requests = [
       ['PUT /api/keys/k?tll=5', {}, '400 invalid-request'],
+      ['PUT /api/keys/k', { 'conclave-ttl': '5' }, '400 invalid-request'],
+      ['DELETE /api/keys/k?recurse', {}, '400 invalid-request'],
       ['PUT /api/keys/k?ttl=0', {}, '400 invalid-request'],
       ['PUT /api/keys/k?ttl=', {}, '400 invalid-request'],
       ['PUT /api/keys/k?ttl=5&ttl=6', {}, '400 invalid-request'],

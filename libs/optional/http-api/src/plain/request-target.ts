@@ -30,8 +30,8 @@ export class RequestTarget {
   allowOnly(names: readonly string[]): void {
     for (const name of this.#query.keys()) {
       if (names.includes(name)) continue;
-      const rule = names.length === 0 ? 'absent' : `one of ${names.join(', ')}`;
-      throw invalidValue('a parameter of this request', rule, name);
+      if (names.length === 0) throw invalidValue('the query of this request', 'empty', name);
+      throw invalidValue('a parameter of this request', names.join(' or '), name);
     }
   }
 

@@ -41,6 +41,10 @@ function writeOf({ message, key }: ApiRequest): Write {
 export async function putKey(request: ApiRequest): Promise<void> {
   const write = writeOf(request);
   const wanted = request.target.count('ttl', TTL_SECONDS_MAX);
+  // Responses have this header, so a client may send it too, and its lock would never expire.
+  if (wanted === null && TTL_HEADER.toLowerCase() in request.message.headers) {
+    throw new ApiError('invalid-request', `${TTL_HEADER} is a response header; use ?ttl=SECONDS`);
+  }
   const value = await readValue(request);
   const { revision, ttl }: Stored =
     wanted === null
