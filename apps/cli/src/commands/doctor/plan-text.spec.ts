@@ -4,8 +4,10 @@ import {
   type Finding,
   type MemberCopy,
   type RecoveryPlan,
+  diagnoseCluster,
   planRecovery,
 } from '@conclave/diagnostics';
+import { clusterOf } from '../../../../../libs/client/diagnostics/src/testing/members.js';
 import { defaultPeerUrl } from './find-copies.js';
 import { describeStep, localizeFinding } from './plan-text.js';
 import { serviceCommands } from './service-commands.js';
@@ -105,6 +107,45 @@ test("a finding has the deployment's commands", () => {
       'docker compose run --rm --no-deps --use-aliases n3 conclavectl recover rejoin',
       'docker compose up -d n3',
     ],
+  });
+});
+
+describe('the advice for Docker Compose', () => {
+  function adviceOf(members: string, code: string, unit = ''): string {
+    const fault = members.includes('xx') ? 'timeout' : '';
+    const findings = diagnoseCluster({
+      members: clusterOf(members),
+      silent: [],
+      readFault: fault,
+      writeFault: fault,
+      alarms: [],
+      authEnabled: true,
+      leases: 0,
+      prefixes: null,
+      quotas: [],
+      backup: null,
+      showedCertificate: false,
+      nowMs: 0,
+    });
+    const finding = findings.find((one) => one.code === code) as Finding;
+    return localizeFinding(finding, deployment('compose', unit)).cure;
+  }
+
+  test('starts a member that is down, and does not replace the only host', () => {
+    expect(adviceOf('..x', 'member-down')).toContain('`docker compose up -d n3`');
+    expect(adviceOf('..x', 'member-down')).not.toContain('host');
+  });
+
+  test('removes a lost host together with its NATS server', () => {
+    expect(adviceOf('..x', 'member-down', 'member')).toMatch(
+      /up -d member`.* run: docker compose run --rm conclavectl compose remove-host n3$/,
+    );
+  });
+
+  test('reads a data directory in the container that has it', () => {
+    expect(adviceOf('.xx', 'no-quorum')).toContain(
+      'with: docker compose run --rm --no-deps --use-aliases MEMBER conclavectl doctor --data-dir /data ',
+    );
   });
 });
 

@@ -142,7 +142,10 @@ export function localizeFinding(
   service: ServiceCommands,
 ): Finding & { readonly commands?: readonly string[] } {
   const { rejoins: name, code } = finding;
-  const cure = finding.cure.replaceAll(/\bconclavectl(?= (?!recover)[a-z])/g, () => service.client);
+  const cure = (service.correct?.(finding) ?? finding.cure).replaceAll(
+    /\bconclavectl(?= (?!recover|doctor --data-dir \/)[a-z])/g,
+    () => service.client,
+  );
   if (name === undefined) return { ...finding, cure };
   // The member cannot see by itself that its hash differs.
   const args = code === 'hash-differs' ? 'rejoin --accept needless' : 'rejoin';

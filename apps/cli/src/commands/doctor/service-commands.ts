@@ -1,6 +1,7 @@
 /** The commands that stop, recover and start a member in the deployment where `conclavectl` runs. */
 import { existsSync } from 'node:fs';
 import { escapeText, shellWord } from '@conclave/base';
+import type { Finding } from '@conclave/diagnostics';
 import type { Environment } from '../../shared/command.js';
 
 export const SYSTEMD_UNIT = 'conclave-node';
@@ -27,6 +28,8 @@ export interface ServiceCommands {
   inspect(member: Target, args: string): string;
   /** Takes the place of the word `conclavectl` in a command that needs only a connection. */
   readonly client: string;
+  /** Corrects the general advice of a finding where this deployment has its own procedure. */
+  readonly correct?: (finding: Finding) => string;
 }
 
 const on = ({ name }: Target, command: string): string => `${command}  # on ${escapeText(name)}`;
@@ -59,8 +62,24 @@ function compose(service: string | undefined): ServiceCommands {
   };
   const inspect = (member: Target, args: string): string =>
     run(member, 'run --rm --no-deps --use-aliases', `conclavectl ${args}`);
+  const correct = ({ what, cure }: Finding): string => {
+    const name = word(what.split(' is unreachable')[0] ?? '');
+    const start = `docker compose up -d ${service ? word(service) : name}`;
+    // `member replace` would leave the host's NATS server in its cluster. One host has no host to replace.
+    const ifLost = ` If its host is permanently lost, run: conclavectl compose remove-host ${name}`;
+    return (
+      cure
+        .replace(/restart it with its existing data directory/, (text) => `${text} (\`${start}\`)`)
+        .replace(/ If its host is permanently lost, .*/, () => (service ? ifLost : ''))
+        // Only a member's own container has its data.
+        .replace(/conclavectl (doctor --data-dir) DIR(.*)/, (_all, command, rest) =>
+          inspect({ name: 'MEMBER' }, `${command} /data${rest}`),
+        )
+    );
+  };
   return {
     type: 'compose',
+    correct,
     stop: (member) => run(member, 'stop'),
     start: (member) => run(member, 'up -d'),
     recover: (member, args) => inspect(member, `recover ${args}`),
