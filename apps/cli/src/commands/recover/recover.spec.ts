@@ -59,6 +59,10 @@ test('a request is written, except in a dry run, and can be withdrawn', async ()
   expect((await recover('cancel')).out).toContain('nothing to do');
 });
 
+test('a member is not assumed to be stopped if its peer port accepts connections', async () => {
+  expect((await recover('rejoin')).out).toContain('If it is still running, it must be restarted');
+});
+
 test('a request is not withdrawn after the member has moved its data aside', async () => {
   await recover('rejoin');
   for (const time of ['20260302', '20260301']) fs.mkdirSync(join(dataDir, `member.saved-${time}`));

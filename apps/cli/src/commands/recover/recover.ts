@@ -339,17 +339,22 @@ class Recovery {
   }
 
   #printNextSteps(later: readonly string[], start = 'Start it'): void {
-    const { name, source } = this.#config;
+    const { name, source, advertisePeerURLs } = this.#config;
     const service = serviceCommands(this.#call.environment);
     const isRunning =
       this.#found.survey.copies.some((one) => one.type === 'running' && one.name === name) ||
       this.#found.survey.waiting?.some((one) => one.name === name);
-    const stop = isRunning ? service.stop({ name }) : null;
+    // A stopped member leaves no note. A running one may not respond to a container that shares its DNS name.
+    const mayBeRunning = this.#found.survey.notes.some((note) =>
+      advertisePeerURLs.some((url) => note.startsWith(`${url} `)),
+    );
+    const stop = isRunning || mayBeRunning ? service.stop({ name }) : null;
     const isKnown = service.type !== 'process' && source !== 'the flags after --';
     const commands = isKnown
       ? [stop, service.start({ name })].flatMap((line) => (line === null ? [] : `  ${line}`))
       : [];
-    const state = isRunning ? ' It is still running, so it must be restarted.' : '';
+    const unknownState = mayBeRunning ? ' If it is still running, it must be restarted.' : '';
+    const state = isRunning ? ' It is still running, so it must be restarted.' : unknownState;
     const lines = [
       `${name} is prepared.${state} ${start} within an hour${isKnown ? ':' : '.'}`,
       ...commands,
