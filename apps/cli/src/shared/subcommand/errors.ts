@@ -79,7 +79,7 @@ export function withEtcdctlErrors(action: Action, failureCode?: number): Command
       return (await action(call)) ?? 0;
     } catch (error) {
       const { bad } = coloursFor(process.stderr.isTTY, process.env);
-      call.err.print(`${bad('Error:')} ${failureText(error)}`);
+      call.err.print(`${bad('Error:')} ${describeFileError(error)}`);
       if (error instanceof ExitError && error.hint !== null) printHint(call.err, error.hint);
       return failureCode ?? (error instanceof ExitError ? error.exitCode : EXIT_ERROR);
     }
@@ -117,7 +117,7 @@ const FILE_ERROR = /^([A-Z]+): ([^,]+), (\w+) '([^']+)'/;
  * unchanged.
  */
 export function describeFileError(error: unknown): string {
-  const { message } = error as Error;
+  const message = failureText(error);
   const [, code, reason, operation, file] = FILE_ERROR.exec(message) ?? [];
   if (code === undefined) return message;
   const advice = code === 'ENOENT' ? '; check the path' : '';
