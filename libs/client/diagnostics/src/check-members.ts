@@ -139,12 +139,12 @@ function checkReachability(
 
 function replacementAdvice({ member }: MemberFacts, all: readonly MemberFacts[]): string {
   const id = hexId(member.ID);
-  const ifLost = 'If its host is permanently lost, run: conclavectl member';
+  const ifLost = 'If its host is permanently lost, run:';
   // A replacement would turn a learner into a voter.
-  if (member.isLearner) return `${ifLost} remove ${id}`;
+  if (member.isLearner) return `${ifLost} conclavectl member remove ${id}`;
   return (
     'If its data is damaged, let it rejoin without that data (`recover rejoin`). ' +
-    `${ifLost} replace ${id} --peer-urls ${examplePeerUrl(all, 'NEW-ADDRESS')}`
+    `${ifLost} conclavectl member replace ${id} --peer-urls ${examplePeerUrl(all, 'NEW-ADDRESS')}`
   );
 }
 
