@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { withFileErrors } from '../../shared/subcommand/errors.js';
+import { UsageError, withFileErrors } from '../../shared/subcommand/errors.js';
 import { certsRotateCa } from '../certs/ca-rotation.js';
 import { readMemberConfig } from '../recover/member-config.js';
 import { writeCredentials } from './credentials.js';
@@ -10,6 +10,15 @@ import { PROJECT_DIRECTORY, deployDirectory, mountSource } from './files.js';
 import { setUpHost } from './host-setup.js';
 import { beginStage, renewStackCertificates } from './stack-certs.js';
 import { setUpStack } from './stack-setup.js';
+
+/** Rejects surplus arguments before the command touches a volume. */
+function withArguments(countMax: number, action: Parameters<typeof withFileErrors>[1]) {
+  return withFileErrors('compose', (call) => {
+    const surplus = call.args[countMax];
+    if (surplus !== undefined) throw new UsageError(`unexpected argument "${surplus}"`);
+    return action(call);
+  });
+}
 
 export const composeCredentials = withFileErrors(
   'compose credentials',
@@ -20,18 +29,18 @@ export const composeCredentials = withFileErrors(
   },
 );
 
-export const composeWaitForQuorum = withFileErrors('compose', async ({ environment }) => {
+export const composeWaitForQuorum = withArguments(0, async ({ environment }) => {
   const { name, advertisePeerURLs } = readMemberConfig(null, environment);
   const script = readFileSync(join(deployDirectory(), 'wait-for-quorum.js'), 'utf8');
   const args = ['-e', script, name, advertisePeerURLs[0] ?? ''];
   return spawnSync(process.execPath, args, { stdio: 'inherit' }).status ?? 1;
 });
 
-export const composeSetupHost = withFileErrors('compose', async ({ environment, out }) => {
+export const composeSetupHost = withArguments(0, async ({ environment, out }) => {
   out.line(await setUpHost(environment, PROJECT_DIRECTORY, '/volumes'));
 });
 
-export const composeSetupStack = withFileErrors('compose', async ({ args, environment, err }) => {
+export const composeSetupStack = withArguments(1, async ({ args, environment, err }) => {
   const mounted = mountSource(PROJECT_DIRECTORY, readFileSync('/proc/self/mountinfo', 'utf8'));
   const paths = {
     stack: '/backup',
@@ -47,7 +56,7 @@ export const composeSetupStack = withFileErrors('compose', async ({ args, enviro
   }
 });
 
-export const composeStackCerts = withFileErrors('compose', async (call) => {
+export const composeStackCerts = withArguments(1, async (call) => {
   const [stage] = call.args;
   if (stage === undefined) return renewStackCertificates('/certs', call.environment);
   const args = ['/certs/authority', '--stage', stage];
