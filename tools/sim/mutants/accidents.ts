@@ -86,8 +86,8 @@ export const ACCIDENTS: Mutant[] = [
     limit: 60,
     draw: draw(['force'], { backup: 'none' }),
     file: `${MEMBER}/startup/decide-force.ts`,
-    find: 'findObstacle(self, contents, running);',
-    replace: 'null;',
+    find: "hasQuorum(self, running) && !accepted.includes('live-quorum')",
+    replace: 'false',
   },
   {
     id: '238',
