@@ -86,8 +86,8 @@ export const ACCIDENTS: Mutant[] = [
     limit: 60,
     draw: draw(['force'], { backup: 'none' }),
     file: `${MEMBER}/startup/decide-force.ts`,
-    find: "hasQuorum(self, running) && !accepted.includes('live-quorum')",
-    replace: 'false',
+    find: 'checkForce(facts, self, contents, []);',
+    replace: 'null;',
   },
   {
     id: '238',
