@@ -83,6 +83,23 @@ const SERVERS: Record<string, () => CallHandler> = {
 const METHODS = [LockService.lock, ElectionService.campaign] as MethodDescriptor<object, unknown>[];
 const CASES = Object.keys(SERVERS).flatMap((at) => METHODS.map((m) => [m.name, at, m] as const));
 
+test('a member stops waiting for a write that was lost on its way to the leader', () => {
+  const follower = cluster.followers[0] as MiniMember;
+  const { carry } = cluster.network;
+  cluster.network.carry = () => undefined;
+  const call = startCall(
+    cluster.clientPort(follower),
+    LockService.lock,
+    { name, lease: 1n },
+    cluster.root,
+  );
+  links.advance(40);
+  cluster.network.carry = carry;
+  links.advance(OUTAGE_MS);
+  expect([call.ended?.message, queue()]).toEqual([expect.stringContaining('timed out'), []]);
+  expect(follower.process?.api.context.queueKeys.pendingWrites).toBe(0);
+});
+
 describe.each(CASES)('%s on a %s', (_name, at, method) => {
   const start = (lease: bigint, server = (SERVERS[at] as () => CallHandler)()): TestCall<unknown> =>
     startCall(server, method, { name, lease }, ann);

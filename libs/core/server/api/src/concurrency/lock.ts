@@ -1,5 +1,5 @@
 /** Runs the recipes of the Lock and Election services on this member's state. */
-import { AS_ROOT, type ByteString, type RequestHeaders, Status } from '@conclave/base';
+import { AS_ROOT, type ByteString, EMPTY_BYTES, type RequestHeaders, Status } from '@conclave/base';
 import type { ProposalResult } from '@conclave/replica';
 import {
   DeleteRangeRequest,
@@ -75,15 +75,41 @@ export class LocalRecipeCall implements RecipeCall {
     const release = api.quotas.admit(call, { type: 'txn', request });
     if (release === null) return;
     const written = (this.#entry ??= this.#newEntry(key)).beginWrite();
-    const stopTimer = api.replica.after(api.requestTimeoutMs, () => this.#reject('timeout'));
+    let isPending = true;
+    const stopTimer = api.replica.after(api.requestTimeoutMs, () => {
+      this.#reject('timeout');
+      this.#afterEarlierWrites(
+        () => isPending,
+        () => {
+          cancel();
+          written(0);
+        },
+      );
+    });
     const proposal = { field: RequestField.TXN, body: TxnRequest.encode(request) };
-    api.proposeAsCaller(this.#headers, proposal, ENQUEUE_MS_MAX, (result) => {
+    const cancel = api.proposeAsCaller(this.#headers, proposal, ENQUEUE_MS_MAX, (result) => {
+      isPending = false;
       stopTimer();
       written(revisionIfSucceeded(result));
       this.#settle(result, (body, revision) => {
         release(false);
         next(TxnResponse.decode(body), revision);
       });
+    });
+  }
+
+  /**
+   * A write that is still pending at `done` was lost on its way to the leader. It takes two empty
+   * transactions, because after an election the first can overtake a write that is submitted again.
+   */
+  #afterEarlierWrites(isPending: () => boolean, done: () => void, count = 2): void {
+    const { replica, requestTimeoutMs } = this.#api;
+    if (!isPending()) return;
+    if (count === 0) return done();
+    const proposal = { field: RequestField.TXN, body: EMPTY_BYTES };
+    this.#api.proposeAsCaller(this.#headers, proposal, requestTimeoutMs, ({ ok }) => {
+      if (ok) return this.#afterEarlierWrites(isPending, done, count - 1);
+      replica.after(replica.electionMs, () => this.#afterEarlierWrites(isPending, done));
     });
   }
 
