@@ -134,7 +134,8 @@ describe.each(fronts)('a %s', (name) => {
   });
 
   test('lists its health statuses', async () => {
-    const statuses = [{ value: { status: 1 } }];
+    const value = { status: 1 };
+    const statuses = [{ value }, { key: 'liveness', value }, { key: 'readiness', value }];
     expect(plain(await front(name).call(HealthService.list, {}))).toEqual({ statuses });
   });
 });
