@@ -135,7 +135,8 @@ describe.each(fronts)('a %s', (name) => {
 
   test('lists its health statuses', async () => {
     const value = { status: 1 };
-    const statuses = [{ value }, { key: 'liveness', value }, { key: 'readiness', value }];
+    const names = name === 'etcd' ? [] : ['liveness', 'readiness'];
+    const statuses = [{ value }, ...names.map((key) => ({ key, value }))];
     expect(plain(await front(name).call(HealthService.list, {}))).toEqual({ statuses });
   });
 });
