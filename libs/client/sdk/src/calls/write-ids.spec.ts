@@ -131,7 +131,7 @@ test.each<[ScriptedReply, string]>([
   expect(sent()).toEqual(['a Put?', form, form]);
 });
 
-test('guards a revocation with the lease ID 0, and tells a missing lease from an old server', async () => {
+test('guards a revocation with the lease ID 0, and distinguishes a missing lease from a server without write IDs', async () => {
   const NOT_FOUND = { end: Status.NOT_FOUND, text: EtcdError.LEASE_NOT_FOUND } as const;
   const revoke = (): Promise<unknown> => caller.call(LeaseService.leaseRevoke, { ID: 7n });
   replyInTurn(NOT_FOUND, NOT_FOUND, OK, NOT_FOUND);
