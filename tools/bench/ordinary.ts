@@ -24,6 +24,7 @@ import { passesOf } from './report/stage.js';
 import { cpuMeter, residentMib, threadSeconds } from './resource-usage.js';
 import {
   type Figures,
+  BASELINE,
   OURS,
   type Point,
   type Results,
@@ -45,7 +46,6 @@ const FLAGS = {
   ...RESULT_FLAGS,
 } as const;
 
-const BASELINE = 'baseline';
 const SIZE = { pods: 2_000, nodes: 1, podBytes: 4_096 };
 const RATES = [20, 200];
 const WARM_UP_RATE = 500;

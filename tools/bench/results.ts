@@ -11,6 +11,8 @@ import * as path from 'node:path';
 /** The names of Conclave in the results, when accessed directly and through a gateway. */
 export const OURS = 'Conclave';
 export const GATEWAY = 'Conclave, gateway';
+/** The name of the build that `--against` selects. */
+export const BASELINE = 'baseline';
 
 export type Figures = Record<string, number | null>;
 

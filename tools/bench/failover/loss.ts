@@ -3,7 +3,6 @@ import { KvService, MaintenanceService } from '@conclave/wire';
 import type { Cluster, Member } from '../cluster.js';
 import { startGoClient } from '../go-client.js';
 import { Load } from '../load.js';
-import { OURS } from '../results.js';
 
 export interface Loss {
   readonly title: string;
@@ -69,7 +68,7 @@ export async function loseLeader(
     await member.process.stop('SIGKILL');
     await cluster.restart(member);
   }
-  if (cluster.program.name === OURS) await warmUp(cluster);
+  if (cluster.program.isConclave) await warmUp(cluster);
   const { leader } = await cluster.leadership();
   const followers = cluster.members.filter((member) => member !== leader);
   const client = await startGoClient([keyPrefix, ...followers.map(({ clientUrl }) => clientUrl)]);

@@ -7,7 +7,6 @@ import { log } from '../../command.js';
 import { Cluster, type Member, type Program } from '../cluster.js';
 import { Connection } from '../connection.js';
 import { Load } from '../load.js';
-import { OURS } from '../results.js';
 import { type Conditions, Rig } from './rig.js';
 
 const KEYS = 500;
@@ -78,7 +77,7 @@ export class Testbed {
 }
 
 async function startGateway({ harness, program, urls }: Cluster): Promise<string> {
-  if (program.name === OURS) return (await harness.newGateway('gateway')).clientUrl;
+  if (program.isConclave) return (await harness.newGateway('gateway')).clientUrl;
   const { name, clientUrl } = await harness.reserve('proxy');
   const process = new TestProcess(program.command[0]!, [
     'grpc-proxy',

@@ -8,7 +8,7 @@ import { download } from '../connection.js';
 import { elapsedMs } from '../load.js';
 import { figuresText } from '../page.js';
 import { cpuMeter, diskMb, mainThreadSeconds } from '../resource-usage.js';
-import { type Figures, OURS, median } from '../results.js';
+import { type Figures, median } from '../results.js';
 import { NAMESPACES, type Resource } from './resources.js';
 import {
   LEASE_HEAVY,
@@ -79,7 +79,7 @@ async function timed({ cluster, member }: PhaseContext, work: () => Promise<unkn
   return {
     seconds: (await elapsedMs(work)) / 1_000,
     cpuSeconds: server(),
-    mainThreadSeconds: cluster.program.name === OURS ? mainThread() : null,
+    mainThreadSeconds: cluster.program.isConclave ? mainThread() : null,
     clientSeconds: client(),
   };
 }

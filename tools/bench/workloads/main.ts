@@ -4,12 +4,12 @@ import { type Program, ROOT_USER, SERVER_FLAGS, conclaveProgram, etcdProgram } f
 import { buildGoClient, startGoClient } from '../go-client.js';
 import { RESULT_FLAGS, figuresText, measureOrPublish } from '../page.js';
 import { cpuMeter } from '../resource-usage.js';
-import { type Figures, type ResultsFile } from '../results.js';
+import { BASELINE, type Figures, type ResultsFile } from '../results.js';
 import { Deployment } from '../service/deployment.js';
 import { SECURITY_TITLES, WORKLOADS, WORKLOAD_TITLES, table } from './report.js';
 
 const PATHS = ['members', 'gateway'];
-const BASELINE = 'baseline';
+const WARM_UP_ROUND_SECONDS = 5;
 const FLAGS = {
   only: ['', `Workloads: ${Object.keys(WORKLOAD_TITLES).join(', ')}`],
   security: ['', `Kinds of security: ${Object.keys(SECURITY_TITLES).join(', ')}`],
@@ -17,7 +17,7 @@ const FLAGS = {
   clusters: [1, 'New clusters for each workload'],
   rounds: [3, 'Rounds on each warm cluster, which alternate between the stores'],
   seconds: [2, 'Duration of a round'],
-  warmUpSeconds: [10, 'Duration of the load on each path before the warm rounds'],
+  warmUpSeconds: [30, "Duration of Conclave's load on each path before the warm rounds"],
   peer: ['', 'Also measure this etcd, and its gRPC proxy'],
   against: ['', 'Compare with this conclave-node bundle instead'],
   ...SERVER_FLAGS,
@@ -65,13 +65,26 @@ async function measurePass(programs: readonly Program[], pass: Pass, file: Resul
     record(deployment, 'new', await runRound(deployment, workload, 'members', seconds));
   }
   for (const path of pass.paths) {
-    for (const one of deployments) await runRound(one, workload, path, pass.warmUpSeconds);
+    await warmUp(deployments, pass, path);
     for (let round = 0; round < pass.rounds; round++) {
       for (const one of deployments)
         record(one, path, await runRound(one, workload, path, seconds));
     }
   }
   await Promise.all(deployments.map(({ cluster }) => cluster.stop()));
+}
+
+/**
+ * The stores take turns, so that none is idle for long before the measurement. etcd compiles no code
+ * while it runs, so it needs only one round.
+ */
+async function warmUp(deployments: readonly Deployment[], pass: Pass, path: string) {
+  for (let done = 0; done < pass.warmUpSeconds; done += WARM_UP_ROUND_SECONDS) {
+    for (const one of deployments) {
+      if (done > 0 && !one.cluster.program.isConclave) continue;
+      await runRound(one, pass.workload, path, WARM_UP_ROUND_SECONDS);
+    }
+  }
 }
 
 /** The CPU time is that of all four servers. A round that fails on etcd has no figures. */
