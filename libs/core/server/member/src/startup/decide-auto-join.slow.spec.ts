@@ -76,6 +76,29 @@ test('an initial member that was wiped before it published its name is replaced'
   expect(cluster.names).toEqual(['m1', 'm2', 'm3']);
 });
 
+test('initial members that were removed before they started join, and form no second cluster', () => {
+  const cluster = new JoinCluster(3);
+  cluster.route = (from) => (from.number === 1 ? 1 : null);
+  startAll(cluster, 1, 2, 3);
+  cluster.until(() => cluster.host(1).member !== null);
+  cluster.crash(1);
+  cluster.start(1, { force: true });
+  cluster.untilVoting(1);
+  cluster.route = () => 1;
+  cluster.untilVoting(2, 3);
+  expect(cluster.host(2).outcome).toMatchObject({ type: 'join' });
+  expect(cluster.names).toEqual(['m1', 'm2', 'm3']);
+});
+
+test('a member that may only join advises listing a running member', () => {
+  const cluster = new JoinCluster(3);
+  const { startup } = cluster.start(1, { onlyJoins: true });
+  let plan: unknown;
+  startup?.plan((result) => (plan = result));
+  cluster.until(() => plan !== undefined);
+  expect(plan).toMatchObject({ advice: expect.stringContaining('add one of its members') });
+});
+
 test.each(['before', 'after'])('a join record from %s the first run is not reused', (when) => {
   const cluster = withLateMember();
   const early = cluster.host(3).record;

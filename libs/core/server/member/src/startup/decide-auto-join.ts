@@ -35,15 +35,19 @@ const ANNOUNCEMENT_WAIT_MS = 3_000;
 const REBOOT_MS = 900_000;
 /** A member that has lost its data is removed, and added again within this time. */
 const REPAIR_MS = 5_000;
+const LIST_A_MEMBER =
+  'if the cluster runs only at other addresses, add one of its members to --initial-cluster and restart this member';
 
 export function decideAutoJoin(facts: StartFacts, unusable: UnusableData | null): Decision {
   const { configured, contacts, namedClusters } = facts;
   if (configured === undefined) return observe('configured');
   if (contacts === undefined) return observe('contacts');
   const reported = contacts.map(({ reply }) => ('decision' in reply ? reply.decision : null));
-  for (const decision of unusable === null ? [storedDecision(facts), ...reported] : []) {
+  const mayFollow = unusable === null && facts.flags.request?.action !== 'rejoin';
+  for (const decision of mayFollow ? [storedDecision(facts), ...reported] : []) {
     const own = decision && ownEntry(facts, decision);
-    if (decision && own) return follow(facts.flags, decision, own.id);
+    if (own && !wasRemoved(contacts, decision.clusterId, own.id))
+      return follow(facts.flags, decision, own.id);
   }
   const replies = contacts.map((contact) => {
     const { reply } = contact;
@@ -64,10 +68,19 @@ export function decideAutoJoin(facts: StartFacts, unusable: UnusableData | null)
     typeof own === 'string'
       ? waitToJoin(`cannot bootstrap, because ${own}; ${findLeader(replies) as string}`)
       : decideBootstrap(facts, own, configured.members, replies);
-  const mayBootstrap = unusable === null && !facts.flags.onlyJoins && facts.survivors.length === 0;
-  if (plan.type !== 'wait' || !mayBootstrap) return plan;
+  if (plan.type !== 'wait') return plan;
+  if (unusable !== null || facts.flags.onlyJoins) {
+    return (configured.source ?? 'flags') === 'flags' ? { ...plan, advice: LIST_A_MEMBER } : plan;
+  }
+  if (facts.survivors.length > 0) return plan;
   const advice = bootstrapAdvice(configured, replies, typeof own !== 'string');
   return advice === null ? plan : { ...plan, advice };
+}
+
+/** Initial members that were removed before they started could otherwise form a second, empty cluster. */
+function wasRemoved(contacts: readonly ContactReply[], clusterId: bigint, id: bigint): boolean {
+  const lists = statusesOf(contacts).filter((one) => one.clusterId === clusterId);
+  return lists.some(({ members }) => members.length > 0 && members.every((one) => one.id !== id));
 }
 
 /** The clone of a waiting member's disk has the same incarnation, so the peer URLs come first. */

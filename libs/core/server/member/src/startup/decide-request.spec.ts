@@ -151,6 +151,31 @@ describe('rejoin', () => {
     expect(cluster.host(3).reason).toContain('no other member has a leader');
   });
 
+  it('contacts the members that the command found, even if the configuration omits them', () => {
+    const { url } = start(4);
+    cluster.untilVoting(4);
+    for (const number of [1, 2, 3]) cluster.crash(number);
+    cluster.advance(3_000);
+    prepare(4, 'continue');
+    expect(started(4)).toBe('force');
+    prepare(3, 'rejoin', { members: [{ name: 'm4', peerURLs: [url] }], accepted: ['no-quorum'] });
+    start(3);
+    cluster.untilVoting(3);
+    expect(cluster.names).toEqual(['m3', 'm4']);
+  });
+
+  it('does not follow a bootstrap decision that lists this member', () => {
+    cluster = new JoinCluster(3);
+    cluster.route = (from) => (from.number === 3 ? null : 1);
+    for (const number of [1, 2, 3]) start(number);
+    cluster.untilVoting(1, 2);
+    cluster.route = () => 1;
+    prepare(3, 'rejoin');
+    start(3);
+    cluster.untilVoting(3);
+    expect(cluster.host(3).outcome).toMatchObject({ type: 'join' });
+  });
+
   it('never bootstraps, however old the request is', () => {
     for (const number of [1, 2, 3]) cluster.wipe(number);
     prepare(3, 'rejoin', { createdMs: cluster.clock.wallMs() + 2 * HOUR_MS });

@@ -104,7 +104,7 @@ export function withRequest(flags: StartFlags, request: RecoveryRequest): StartF
     force: action === 'continue',
     onlyJoins: isRejoin,
     restore: point && { url: '', isBackupUrl: true, hasTarget: false, options: point.label },
-    // The list of the first start may be outdated. Automatic joining finds the members by itself.
+    // The list of the first start may be outdated. Automatic joining adds `members` to its contacts.
     initialCluster: isRejoin && !flags.autoJoin ? [self, ...members] : flags.initialCluster,
   };
 }

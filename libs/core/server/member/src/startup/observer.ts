@@ -118,6 +118,9 @@ export class Observer {
 
   adopt(request: RecoveryRequest): void {
     this.flags = withRequest(this.flags, request);
+    if (request.action !== 'rejoin') return;
+    // The command may have found the cluster through the old data, which is no longer in place.
+    for (const { peerURLs } of request.members) this.contacts.learn(peerURLs);
   }
 
   /** Discards the facts that can change while this process waits. */

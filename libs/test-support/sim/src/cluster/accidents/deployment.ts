@@ -10,7 +10,8 @@ type Members = BootstrapFlags['initialCluster'];
 export class Deployment {
   readonly number: number;
   readonly bootstrap: AccidentScenario['bootstrap'];
-  readonly initialCluster: Members;
+  /** The operator updates it for a restore. */
+  initialCluster: Members;
   readonly archive: SimObjectStore | null;
   readonly restores: boolean;
   /** The discovery token, which is a model: its client needs promises. */
@@ -64,6 +65,9 @@ export class Deployment {
   publish({ clusterId, machine, isLeader, leaderId }: Replica): void {
     const isOwn = isLeader && this.published?.publishedId === clusterId;
     const claims = this.published === null && (isLeader || leaderId === 0n);
-    if (isOwn || claims) this.published = { members: machine.members, publishedId: clusterId };
+    if (!isOwn && !claims) return;
+    // A restore derives the IDs from the URLs, and does not use those of the published cluster.
+    const members = machine.members.map(({ name, peerURLs }) => ({ name, peerURLs }));
+    this.published = { members, publishedId: clusterId };
   }
 }

@@ -1,6 +1,7 @@
 /** Carries out the steps of a recovery on the simulated machines, as their commands would. */
 import { EMPTY_METADATA, Status, unreachable } from '@conclave/base';
 import type { ArchiveCopy, ListedMember, RecoveryStep } from '@conclave/diagnostics';
+import { sharesUrl } from '@conclave/member';
 import {
   MemberAddRequest,
   MemberPromoteRequest,
@@ -112,12 +113,12 @@ export class StepRunner {
       case 'restore':
         return this.#recover(hosts, 'restore', step);
       case 'start-restored':
-        for (const server of hosts) this.#start(server, { initialCluster: this.#listOf(step) });
+        for (const server of hosts) this.#start(server, { initialCluster: this.#updateList(step) });
         return true;
       case 'start-restoring':
         for (const server of this.#world.members) {
           const restore = hosts.includes(server) ? {} : { restore: null };
-          this.#start(server, { initialCluster: this.#listOf(step), ...restore });
+          this.#start(server, { initialCluster: this.#updateList(step), ...restore });
         }
         return true;
       default:
@@ -157,8 +158,23 @@ export class StepRunner {
     server.mount(source.image());
   }
 
-  #listOf(step: Step): Server['flags']['initialCluster'] {
-    return this.hostsOf(step).map(({ flags, url }) => ({ name: flags.name, peerURLs: [url] }));
+  /**
+   * A restore waits for every configured member. As the waiting members advise, the operator lists the current
+   * machines in `--initial-cluster`, or replaces a discovery token that lists others.
+   */
+  #updateList(step: Step): Server['flags']['initialCluster'] {
+    const { deployment } = this.#world;
+    const list = this.hostsOf(step).map(({ flags, url }) => ({
+      name: flags.name,
+      peerURLs: [url],
+    }));
+    if (deployment.bootstrap === 'auto-join') deployment.initialCluster = list;
+    const urls = list.flatMap(({ peerURLs }) => peerURLs);
+    if (deployment.published?.members.some(({ peerURLs }) => !sharesUrl(peerURLs, urls))) {
+      deployment.published = null;
+      deployment.registered = [];
+    }
+    return list;
   }
 
   #start(server: Server, flags: Partial<Server['flags']>): void {
