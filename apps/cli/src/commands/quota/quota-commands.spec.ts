@@ -26,6 +26,16 @@ test.each<[ClientErrorCode, number, string]>([
   expect(await result).toBe(expected);
 });
 
+test('a request that the member has held for long is not repeated', async () => {
+  const request = jest.fn(async () => {
+    jest.advanceTimersByTime(7_000);
+    throw new ClientError('failed-precondition', 'rejected');
+  });
+  const sent = sendSetRequest({ request } as unknown as Endpoints, QuotaSetRequest.create());
+  await Promise.all([expect(sent).rejects.toThrow('rejected'), jest.runAllTimersAsync()]);
+  expect(request).toHaveBeenCalledTimes(1);
+});
+
 const read = (line: string): QuotaSetRequest =>
   readSetRequest(orUsageError(readFlags(line.split(' '), QUOTA_SET)));
 

@@ -90,7 +90,7 @@ function explainUnimplemented(error: unknown): never {
   );
 }
 
-const TRIES_MAX = 6;
+const RETRY_MS = 2_500;
 const PAUSE_MS = 500;
 
 /**
@@ -102,8 +102,10 @@ export async function sendSetRequest(
   request: QuotaSetRequest,
 ): Promise<QuotaSetResponse> {
   const send = () => endpoints.request(QuotaService.set, request);
-  return retry(send, PAUSE_MS, (error, tries) => {
-    return hasCode(error, 'failed-precondition') && tries < TRIES_MAX;
+  // A member may hold a request while it waits for the same event, so the limit is a time.
+  const deadlineMs = performance.now() + RETRY_MS;
+  return retry(send, PAUSE_MS, (error) => {
+    return hasCode(error, 'failed-precondition') && performance.now() < deadlineMs;
   });
 }
 
