@@ -298,7 +298,8 @@ export class Admission {
 function hasForked({ id }: MemberRecord): string {
   return (
     `member ${hexId(id)} has the same name, but it has forked, so it is not replaced ` +
-    'automatically; keep its data, and run `conclavectl doctor` with the endpoints of all members'
+    'automatically; keep its data, and run `conclavectl doctor` with the endpoints of all members. ' +
+    `If that data is already saved or lost, run \`conclavectl member remove ${hexId(id)}\``
   );
 }
 

@@ -5,7 +5,7 @@
  * Checks that the advice loses no write without saying so and creates no empty cluster (I59), and that
  * it leads to a whole cluster (C12).
  */
-import { Random } from '@conclave/base';
+import { Random, hexId } from '@conclave/base';
 import {
   type ArchiveCopy,
   type RecoveryChoice,
@@ -192,6 +192,10 @@ export class Operator {
     const server =
       broken.find((one) => listed.some((m) => m.isLearner && isHostOf(one, m))) ?? broken[0];
     if (server === undefined) return [];
+    // A waiting member may name another that it does not replace by itself.
+    const reason = server.waiting?.status.reason ?? '';
+    const obstacle = listed.find(({ id }) => reason.includes(`member remove ${hexId(id)}\``));
+    if (obstacle !== undefined) return [{ type: 'remove', member: obstacle }];
     const { name, advertisePeerURLs: peerURLs } = server.flags;
     const old = listed.find((one) => isHostOf(server, one));
     const member = {
