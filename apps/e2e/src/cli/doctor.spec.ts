@@ -1,5 +1,13 @@
 /** Creates each condition that `conclavectl doctor` detects, and checks that it is reported. */
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Random, encodeUtf8 } from '@conclave/base';
@@ -192,6 +200,20 @@ test('without a quorum, compares a restarted member, a data directory and the ba
   );
   expect(result.stdout).not.toMatch(/member replace|secret-key/);
   expect(files()).toEqual(before);
+
+  // A cluster that is created again with the same flags has the same ID, and a backup at the same URL.
+  const old = join(directory, 'old');
+  await Promise.all([survivor, wiped].map((one) => one.process.stop('SIGKILL')));
+  renameSync(stale.dataDir, old);
+  for (const { dataDir } of [survivor, wiped]) rmSync(dataDir, { recursive: true });
+  rmSync(join(directory, 'archive'), { recursive: true });
+  mkdirSync(join(directory, 'archive'));
+  for (const one of cluster.members) cluster.startMember(one);
+  await until('another full backup', succeeds(['backup', 'verify', '--from', url]));
+  await Promise.all(cluster.members.map((one) => one.process.stop('SIGKILL')));
+  result = await conclavectl(address(survivor), ['doctor', '--data-dir', old, '--from', url]);
+  expect(result.stdout).toContain('the copies are on different timelines');
+  expect(result.stdout).not.toContain('the newest copy');
 });
 
 test('reports an unstarted member, a leftover learner and an even number of voters', async () => {

@@ -59,12 +59,15 @@ async function readDirectory(directory: string): Promise<MemberCopy> {
 
 async function readArchive(source: ArchiveSource): Promise<ArchiveCopy[]> {
   const { readLatestPoints, withArchive } = await import('@conclave/backup/restore');
-  const points = await withArchive(source, readLatestPoints);
+  const { points, archiveId } = await withArchive(source, async (archive) => ({
+    points: await readLatestPoints(archive),
+    archiveId: archive.id,
+  }));
   const { url, keyFile } = source;
   return points.map(({ index, term, timeMs, ...rest }) => {
     const label = points.length === 1 ? 'the backup' : `timeline ${rest.timeline} of the backup`;
     const time = new Date(timeMs).toISOString();
     const position = { lastIndex: index, lastTerm: term, commitIndex: index };
-    return { ...rest, ...position, type: 'archive', label, url, keyFile, time };
+    return { ...rest, ...position, type: 'archive', archiveId, label, url, keyFile, time };
   });
 }

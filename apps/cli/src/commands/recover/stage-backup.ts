@@ -106,8 +106,10 @@ export async function stageBackup(
       file,
       progressBar('reading', err),
     );
+    const { point, fingerprint } = await describeBackup(file, err);
     return {
-      ...(await describeBackup(file, err)),
+      point: { ...point, archiveId: archive.id },
+      fingerprint,
       highestRevision: await highestRevision(archive),
       selection: selectionOf(source.target, timeline.number),
     };

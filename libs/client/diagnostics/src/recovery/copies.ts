@@ -15,7 +15,7 @@ export interface MemberCopy extends DataSummary {
 
 export interface ArchiveCopy extends Pick<
   DataSummary,
-  'clusterId' | 'lastIndex' | 'lastTerm' | 'commitIndex'
+  'clusterId' | 'archiveId' | 'lastIndex' | 'lastTerm' | 'commitIndex'
 > {
   readonly type: 'archive';
   readonly label: string;
@@ -93,6 +93,8 @@ function retainedByTerm(choice: Copy, other: Copy): Index {
 /** False if `copy` is the backup, and its last entry cannot belong to the timeline of `member`. */
 function fits(copy: Copy, member: Copy): boolean {
   if (copy.type !== 'archive' || member.type === 'archive') return true;
+  // A cluster that was created again with the same flags has the same cluster ID, and similar terms.
+  if (copy.archiveId && member.archiveId && copy.archiveId !== member.archiveId) return false;
   const { lastIndex: index, lastTerm: term } = copy;
   const known = [...member.epochs, { index: member.lastIndex, term: member.lastTerm }];
   // Terms never decrease along a log. Only a committed entry is evidence.

@@ -44,6 +44,16 @@ test.each([
   expect(recommended(found)).toEqual([RESTART, 'Otherwise, restore the backup (the newest copy)']);
 });
 
+test.each([
+  [1n, 1n, true],
+  [0n, 2n, true],
+  [1n, 0n, true],
+  [1n, 2n, false],
+])('for backup ID %d in a member, a longer backup %d is newest: %s', (own, archiveId, isNewest) => {
+  const found = plan(copyOf(1, 20, { archiveId: own }), { ...archiveAt(25), archiveId });
+  expect(found.copies.some((copy) => copy.isNewest)).toBe(isNewest);
+});
+
 test('only a restart is recommended if the data of a majority exists', () => {
   const found = plan(copyOf(1, 20), copyOf(2, 22, { type: 'directory' }));
   expect(recommended(found)).toEqual(['Restart m2 and m3']);

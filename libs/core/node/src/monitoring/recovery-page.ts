@@ -46,6 +46,7 @@ export function recoveryStatus(
     commitIndex: Math.min(commitIndex, log.lastIndex),
     epochs: replica.timeline.epochs,
     clusterFeature: machine.feature,
+    archiveId: machine.archive.archiveId,
     forkedPeers: replica.timeline.forks.map(({ peerId }) => peerId),
     acknowledged: acknowledgedIn(watermarks),
     members: machine.members.map((member) => ({

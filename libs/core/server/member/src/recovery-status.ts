@@ -42,6 +42,8 @@ export interface DataSummary {
   readonly hasForceRecord: boolean;
   /** A lower bound of the cluster's feature number. Releases before 0.4.0 omit it. */
   readonly clusterFeature?: number | undefined;
+  /** The ID of the cluster's continuous backup, or 0n if it has had none. Releases before 0.4.0 omit it. */
+  readonly archiveId?: bigint | undefined;
   /** The peers with which a running member has found a fork. Earlier releases omit it. */
   readonly forkedPeers?: readonly bigint[] | undefined;
   /** The members with a CORRUPT alarm. Only a running member of 0.4.0 or later reports them. */
@@ -89,6 +91,7 @@ const SCHEMA = union<RecoveryStatus>({
     members: list(object<ListedMember>(MEMBER)),
     hasForceRecord: flag,
     clusterFeature: optional(count),
+    archiveId: optional(id),
     forkedPeers: optional(list(id)),
     acknowledged: optional(list(object<{ id: bigint; index: Index }>({ id, index: count }))),
     corrupt: optional(list(id)),

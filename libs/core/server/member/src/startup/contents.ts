@@ -6,7 +6,7 @@ import type { DataSummary, ListedMember } from '../recovery-status.js';
 
 export interface Contents extends Pick<
   DataSummary,
-  'lastIndex' | 'lastTerm' | 'epochs' | 'clusterFeature'
+  'lastIndex' | 'lastTerm' | 'epochs' | 'clusterFeature' | 'archiveId'
 > {
   readonly members: readonly (ListedMember & { readonly isStandby?: true | undefined })[];
   /** The last entry that is known to be committed. */
@@ -55,6 +55,7 @@ export function readContents(state: StateSummary | string, scan: LogScan): Conte
     lastTerm,
     epochs,
     clusterFeature: known?.feature,
+    archiveId: known?.archiveId,
     members,
     committed,
     damage,

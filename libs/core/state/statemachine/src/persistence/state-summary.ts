@@ -1,4 +1,4 @@
-/** Reads the position, members and epochs of a state, without loading its key index. */
+/** Reads the position, members, epochs and backup ID of a state, without loading its key index. */
 import type { EngineReader, EngineRow } from '@conclave/base';
 import {
   ClusterMemberAttrSetRequest,
@@ -12,6 +12,7 @@ import {
   decodeInternalRaftRequest,
   requestFieldOf,
 } from '@conclave/wire';
+import { ArchiveTimeline } from '../archive-timeline.js';
 import { type Epoch, AppliedTimeline, epochOf } from '../timeline.js';
 import { Membership } from '../membership.js';
 import type { MemberRecord } from '../types.js';
@@ -20,6 +21,7 @@ import { RowKind, type StateMeta, readStateMeta, scanRows } from './rows.js';
 export interface StateSummary extends StateMeta {
   readonly members: readonly MemberRecord[];
   readonly epochs: readonly Epoch[];
+  readonly archiveId: bigint;
   isRemoved(id: bigint): boolean;
   /** Updates `members` with the next log entry. */
   follow(entry: Entry): void;
@@ -52,9 +54,11 @@ export function readStateSummary(
 ): void {
   const membership = new Membership();
   const timeline = new AppliedTimeline();
+  const archive = new ArchiveTimeline();
   const visit = (kind: number, row: EngineRow): string | null => {
     try {
       if (kind === RowKind.REMOVED) return membership.restoreRemoved(row);
+      if (kind === RowKind.TIMELINE) return archive.restore(row);
       return kind === RowKind.MEMBER ? membership.restoreMember(row) : timeline.restore(row);
     } catch (error) {
       if (error instanceof DecodeError) return `state: cannot decode row: ${error.message}`;
@@ -78,13 +82,15 @@ export function readStateSummary(
   };
   readStateMeta(reader, (failure, meta) => {
     if (meta === null) return done(failure, null);
-    scanRows(reader, [RowKind.MEMBER, RowKind.REMOVED, RowKind.EPOCH], visit, (error) => {
+    const kinds = [RowKind.MEMBER, RowKind.REMOVED, RowKind.EPOCH, RowKind.TIMELINE];
+    scanRows(reader, kinds, visit, (error) => {
       if (error !== null) return done(error, null);
       done(null, {
         ...meta,
         follow,
         isRemoved: (id) => membership.isRemoved(id),
         epochs: timeline.epochs,
+        archiveId: archive.view.archiveId,
         get members() {
           return membership.members;
         },

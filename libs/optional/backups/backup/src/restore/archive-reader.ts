@@ -57,6 +57,7 @@ export class ArchiveReader {
   #timelines: readonly TimelineName[] = [];
   #allTimelines: readonly TimelineName[] = [];
   #markerProblem: ArchiveProblem | null = null;
+  #id = 0n;
 
   private constructor(source: ArchiveSource) {
     this.source = source;
@@ -112,6 +113,11 @@ export class ArchiveReader {
   /** A restore does not need the marker, but a cluster that uploads to the archive does. */
   get markerProblem(): ArchiveProblem | null {
     return this.#markerProblem;
+  }
+
+  /** 0n if the marker is missing or damaged. */
+  get id(): bigint {
+    return this.#id;
   }
 
   async list(prefix: string, options: Omit<ListOptions, 'signal'> = {}): Promise<string[]> {
@@ -173,6 +179,7 @@ export class ArchiveReader {
     }
     const marker = decodeMarker(bytes);
     if (typeof marker === 'string') throw new Error(`cannot read ${this.url}: ${marker}`);
+    this.#id = BigInt(`0x${marker.id}`);
   }
 
   async #findTimelines(): Promise<void> {

@@ -1,8 +1,10 @@
 /** What `conclavectl doctor` finds if it is given every peer URL, every data directory and the backup. */
 import {
+  ARCHIVE_MARKER,
   TaskSlot,
   buildCatalog,
   decodeManifest,
+  decodeMarker,
   findLatestTimeline,
   timelinePrefix,
 } from '@conclave/archive';
@@ -65,6 +67,7 @@ function copyOf(server: Server): MemberCopy | null {
     lastTerm: opened.log.term(lastIndex) ?? cut.term,
     commitIndex: Math.min(replica.commitIndex, lastIndex),
     epochs: replica.timeline.epochs,
+    archiveId: replica.machine.archive.archiveId,
     forkedPeers: replica.timeline.forks.map(({ peerId }) => peerId),
     members: replica.machine.members,
     autoJoins: server.deployment.bootstrap !== 'static',
@@ -115,6 +118,9 @@ export function readArchive(
       type: 'archive',
       label: 'the backup',
       clusterId: BigInt(`0x${decoded(objects, full.name, decodeManifest).head.clusterId}`),
+      archiveId: objects.has(ARCHIVE_MARKER)
+        ? BigInt(`0x${decoded(objects, ARCHIVE_MARKER, decodeMarker).id}`)
+        : 0n,
       lastIndex: last.index,
       lastTerm: last.term,
       commitIndex: last.index,
