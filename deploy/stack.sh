@@ -12,8 +12,9 @@ is_ready() { docker compose exec -T -e HEALTH_URL=http://127.0.0.1:2381/readyz "
 
 replace_member() {
   await_spare "$1" || fail "$1 keeps its data; start or replace the other members first"
-  recover "$1" rejoin --accept needless,lost-writes,other-cluster || fail "$1 keeps its data"
+  # The member would ignore the request if its log grew after `recover` had read it.
   docker compose stop "$1"
+  recover "$1" rejoin --accept needless,lost-writes,other-cluster || { docker compose start "$1"; fail "$1 keeps its data"; }
   update "$1"
 }
 

@@ -78,7 +78,7 @@ test('a directory that does not exist is reported as a lost disk', async () => {
 });
 
 test('a member is not assumed to be stopped if its peer port accepts connections', async () => {
-  expect((await recover('rejoin')).out).toContain('If it is still running, it must be restarted');
+  expect((await recover('rejoin')).out).toContain('If it is still running, stop it and repeat');
 });
 
 test('a request is not withdrawn after the member has moved its data aside', async () => {

@@ -371,7 +371,9 @@ class Recovery {
     const commands = isKnown
       ? [stop, service.start({ name })].flatMap((line) => (line === null ? [] : `  ${line}`))
       : [];
-    const unknownState = mayBeRunning ? ' If it is still running, it must be restarted.' : '';
+    const unknownState = mayBeRunning
+      ? ' If it is still running, stop it and repeat this command, because a new write would cancel the recovery.'
+      : '';
     const state = isRunning ? ' It is still running, so it must be restarted.' : unknownState;
     const lines = [
       `${name} is prepared.${state} ${start} within an hour${isKnown ? ':' : '.'}`,
