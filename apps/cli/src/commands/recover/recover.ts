@@ -3,7 +3,6 @@
  * which the member's next start carries out (ADR 38). It never changes the member's own files.
  */
 import * as fs from 'node:fs';
-import * as os from 'node:os';
 import * as path from 'node:path';
 import { type Assessment, assessRecovery, describeCopies } from '@conclave/diagnostics';
 import {
@@ -36,6 +35,7 @@ import {
   readMemberConfig,
 } from './member-config.js';
 import { checkDataIsNotElsewhere } from './misplaced-data.js';
+import { withScratch } from './scratch-directory.js';
 import {
   type BackupSource,
   archiveSource,
@@ -104,7 +104,7 @@ function recoverCommand(action: RecoveryAction, table: readonly CliFlag[]): Comm
     call.out.print(
       `member ${config.name}, with the data directory ${config.dataDir} (from ${config.source})\n`,
     );
-    return withScratch(config, async (scratch) => {
+    return withScratch(config.dataDir, async (scratch) => {
       const found = await surveyMember(config);
       if (found.own === 'empty' && findSavedData(config) === null) {
         const state = isMissing ? 'does not exist' : 'has no data';
@@ -165,25 +165,6 @@ function checkRestorable({ standby, autoJoin, bootstrap }: MemberConfig): void {
       'a discovery token creates only one cluster; set --auto-join on every member first',
     );
   }
-}
-
-/** Temporary files are as large as the data, so they go to its volume. The next run removes any leftovers. */
-async function withScratch(
-  { dataDir }: MemberConfig,
-  use: (directory: string) => Promise<number>,
-): Promise<number> {
-  const directory = !fs.existsSync(dataDir)
-    ? fs.mkdtempSync(path.join(os.tmpdir(), 'conclave-recover-'))
-    : path.join(dataDir, 'recovery-tmp');
-  const remove = (): void => fs.rmSync(directory, { recursive: true, force: true });
-  const previous = os.tmpdir();
-  remove();
-  fs.mkdirSync(directory, { mode: 0o700 });
-  process.env['TMPDIR'] = directory;
-  return use(directory).finally(() => {
-    process.env['TMPDIR'] = previous;
-    remove();
-  });
 }
 
 class Recovery {
