@@ -17,12 +17,12 @@ type Row = [faults: string, members: number, pauseMs: number];
 
 /** Returns the history with one read that misses a write which was acknowledged before it began. */
 function withStaleRead(history: readonly Operation[]): Operation[] {
-  const write = history.find(
-    ({ type, outcome }) => type === 'put' && outcome === 'ok',
-  ) as Operation;
+  const writes = history.filter(({ type, outcome }) => type !== 'get' && outcome === 'ok');
   const read = history.find(
-    ({ type, key, startUs }) => type === 'get' && key === write.key && startUs > write.endUs,
+    ({ type, key, startUs }) =>
+      type === 'get' && writes.some((write) => write.key === key && write.endUs < startUs),
   );
+  expect(read).toBeDefined();
   return history.map((one) => (one === read ? { ...one, value: '' } : one));
 }
 
