@@ -6,8 +6,8 @@ import * as path from 'node:path';
 const PREFIX = 'recovery-tmp';
 
 /**
- * Deletes the directories of earlier commands first. Each command has its own, because an earlier one may still
- * be running, for example in a container that Ctrl-C has not stopped yet.
+ * Deletes the directories of earlier commands first. Each command has its own, because an earlier one
+ * may still be running, for example in a container that Ctrl-C has not stopped yet.
  */
 export async function withScratch<T>(
   dataDir: string,
