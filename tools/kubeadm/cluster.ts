@@ -9,9 +9,9 @@ import { temporaryFolder } from '../release/host.js';
 import { NODE_VERSION } from '../release/linux/pins.js';
 import { ROOT } from '../workspace/files.js';
 
-export const CONCLAVE_IMAGE = 'localhost/conclave/etcd:0.3.0';
-/** The same image, so that an upgrade replaces the pod. */
-export const NEWER_CONCLAVE_IMAGE = 'localhost/conclave/etcd:0.2.1';
+export const CONCLAVE_IMAGE = 'localhost/conclave/etcd:0.0.1';
+/** The same image. kubeadm replaces the pod only if the tag is a higher version. */
+export const NEWER_CONCLAVE_IMAGE = 'localhost/conclave/etcd:0.0.2';
 export const ETCD_IMAGE = 'localhost/upstream/etcd:3.6.0';
 export const PAUSE_IMAGE = 'localhost/pause:test';
 export const MANIFEST = '/etc/kubernetes/manifests/etcd.yaml';
