@@ -159,8 +159,8 @@ export class StepRunner {
   }
 
   /**
-   * A restore waits for every configured member. As the waiting members advise, the operator lists the current
-   * machines in `--initial-cluster`, or replaces a discovery token that lists others.
+   * A restore waits for every configured member. As the waiting members advise, the operator lists
+   * the current machines in `--initial-cluster`, or replaces a discovery token that lists others.
    */
   #updateList(step: Step): Server['flags']['initialCluster'] {
     const { deployment } = this.#world;
