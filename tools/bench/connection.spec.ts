@@ -35,7 +35,7 @@ beforeEach(async () => {
 });
 afterEach(async () => {
   connection.close();
-  await once(server.close(), 'close');
+  await new Promise((resolve) => server.close(resolve));
 });
 
 test('sends more than the initial window, with the headers of each method', async () => {
