@@ -38,9 +38,7 @@ test('a failed installation fails the run, and later stages still run', () => {
   pipeline.step('install', () => false);
   pipeline.checkAndTest();
   expect(pipeline.finish()).toEqual({
-    summary: expect.stringMatching(
-      /failed: install[^]*skipped: a\n\n3 passed, 1 failed, 1 skipped$/,
-    ),
+    summary: expect.stringMatching(/skipped: a\n\nfailed: install\n3 passed, 1 failed, 1 skipped$/),
     exitCode: 1,
   });
 });
@@ -59,7 +57,7 @@ test('the summary lists the cases that a command skips', () => {
 test('commands that run in pairs count as one test each', async () => {
   const pipeline = new Pipeline(new TestWorkspace().root, []);
   await pipeline.commandsInPairs(['true', 'exit 3', '[ "$A" = b ]'], { A: 'b' });
-  expect(pipeline.finish().summary).toMatch(/failed: exit 3\n[^]*\n2 passed, 1 failed, 0 skipped$/);
+  expect(pipeline.finish().summary).toMatch(/failed: exit 3\n2 passed, 1 failed, 0 skipped$/);
 });
 
 test('a part reports its own results, and records its files longest first', async () => {
@@ -80,7 +78,7 @@ test('a part reports its own results, and records its files longest first', asyn
     pipeline.jest('no runtime', { node: path.join(root, 'missing'), args: [], env: {} });
   });
   expect(pipeline.finish().summary).toMatch(
-    /\npart one \(\d+ s\): 2 passed, 1 failed, 0 skipped\n3 passed, 1 failed, 0 skipped$/,
+    /\npart one \(\d+ s\): 2 passed, 1 failed, 0 skipped\nfailed: .*\n3 passed, 1 failed, 0 skipped$/,
   );
   expect(readText(root, `${DURATIONS_FOLDER}/one.tsv`)).toBe('2.0\tb\n0.5\ta\n');
 });

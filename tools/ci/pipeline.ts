@@ -140,10 +140,13 @@ export class Pipeline {
     const total = mergeResults(this.#stages.map(({ results }) => results));
     const lines = this.#stages.flatMap(({ name, seconds, results }) => [
       `${name} (${seconds} s): ${outcome(results)}`,
-      ...results.failed.map((test) => `  failed: ${test}`),
       ...results.skipped.map((test) => `  skipped: ${test}`),
     ]);
-    const summary = ['', ...lines, '', ...this.#partLines, formatCounts(total)].join('\n');
+    // Failures are last, because only the end of a long log may be kept.
+    const failures = total.failed.map((test) => `failed: ${test}`);
+    const summary = ['', ...lines, '', ...this.#partLines, ...failures, formatCounts(total)].join(
+      '\n',
+    );
     return { summary, exitCode: total.failed.length > 0 ? 1 : 0 };
   }
 
