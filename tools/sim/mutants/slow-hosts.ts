@@ -57,15 +57,15 @@ export const SLOW_HOSTS_UNIT: Mutant[] = [
     what: 'distance counts as a delay',
     tests: 'placement/delay-meter',
     file: `${PLACEMENT}/delay-meter.ts`,
-    find: 'l.longest[second] - l.usualMs',
-    replace: 'l.longest[second]',
+    find: 'l.usualMs + workMs',
+    replace: 'workMs',
   },
   {
     id: '536',
     what: 'work counts as a delay',
     tests: 'placement/delay-meter',
     file: `${PLACEMENT}/delay-meter.ts`,
-    find: ' - workMs - peer.workMs',
+    find: ' + workMs + (l.stamp?.workMs ?? 0)',
     replace: '',
   },
   {

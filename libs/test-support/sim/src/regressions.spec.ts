@@ -25,14 +25,3 @@ for (const name of NAMES) {
     180_000,
   );
 }
-
-// The leader's measured delay lags, so it can transfer leadership seconds after its network has recovered.
-slowTest(
-  'expected failure: leadership is transferred after the network has recovered',
-  () => {
-    const name = '../known-failures/l2-transfer-after-the-network-has-recovered.json';
-    const scenario = JSON.parse(fs.readFileSync(path.join(DIRECTORY, name), 'utf8'));
-    expect(cluster.runScenario(scenario).message).toContain('the term increased without faults');
-  },
-  180_000,
-);

@@ -28,7 +28,7 @@ function setUp() {
       peer.polled(peerMs(), peerWorkMs);
       for (const meter of [own, peer]) meter.endSecond(nowMs, [1n], 2, () => address);
     }
-    return own.own;
+    return { ...own.own, confirmedAtMs: own.confirmedAtMs };
   };
 }
 
@@ -38,6 +38,15 @@ test('separates a lasting delay from the distance and from a short stall', () =>
   expect(run(3, 280)).toMatchObject({ distanceMs: 80, delayMs: 0, peakDelayMs: 200 });
   expect(run(1, 280)).toMatchObject({ distanceMs: 80, delayMs: 200 });
   expect(run(4, 80).delayMs).toBe(0);
+});
+
+test('stops confirming a delay as soon as it ends', () => {
+  const run = setUp();
+  run(7, 80);
+  const earlier = run(6, 280).confirmedAtMs;
+  const { confirmedAtMs } = run(1, 280);
+  expect(confirmedAtMs).toBeGreaterThan(earlier);
+  expect(run(3, 80)).toMatchObject({ delayMs: 200, confirmedAtMs });
 });
 
 test('counts the long retransmissions of a link that also has frequent short ones', () => {

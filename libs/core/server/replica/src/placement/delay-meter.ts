@@ -59,6 +59,9 @@ class LinkTiming {
   echoOffsetMs = Infinity;
   bytes = 0;
   address: string | undefined;
+  /** A round trip of this length confirms the measured delay, and `confirmedAtMs` is when one last did. */
+  confirmingMs = Infinity;
+  confirmedAtMs = 0;
   readonly longest = new RecentMaxima();
   /** Its samples are negated. */
   readonly #shortest = new RecentMaxima(-Number.MAX_SAFE_INTEGER);
@@ -76,7 +79,8 @@ class LinkTiming {
     return Math.min(previousMs, currentMs, this.stamp?.usualMs || Infinity, this.longest.peak);
   }
 
-  add(roundTripMs: number): void {
+  add(roundTripMs: number, nowMs: number): void {
+    if (roundTripMs >= this.confirmingMs) this.confirmedAtMs = nowMs;
     this.longest.add(roundTripMs);
     this.#shortest.add(-roundTripMs);
   }
@@ -104,6 +108,9 @@ export class DelayMeter {
   readonly #links = new Map<bigint, LinkTiming>();
   readonly #stalls = new RecentMaxima();
   readonly #work = new RecentMaxima();
+  /** The links to the other voters, and the rank of the last one that a quorum needs. */
+  #quorum = { links: [] as LinkTiming[], last: 0 };
+  #stalledAtMs = 0;
   #cpuMs = 0;
   #secondEndMs = 0;
 
@@ -114,6 +121,16 @@ export class DelayMeter {
   /** The longest time in a typical second for which this process did not run. */
   get stallMs(): number {
     return this.#stalls.typical;
+  }
+
+  /**
+   * When samples last showed at least half of `own.delayMs`. That value is a median, so it outlasts a fault
+   * by several seconds, but this time stops advancing when the fault ends.
+   */
+  get confirmedAtMs(): number {
+    const { links, last } = this.#quorum;
+    const times = links.map((link) => link.confirmedAtMs).sort((a, b) => a - b);
+    return Math.max(times[last] ?? 0, this.#stalledAtMs);
   }
 
   /** Returns null if the peer runs a release that does not measure. */
@@ -149,7 +166,7 @@ export class DelayMeter {
     if (timing === undefined) return;
     link.stamp = timing;
     link.echoOffsetMs = Math.min(link.echoOffsetMs, timing.sentMs - nowMs);
-    if (timing.echoMs > 0) link.add(Math.max(0, Math.round(nowMs - timing.echoMs)));
+    if (timing.echoMs > 0) link.add(Math.max(0, Math.round(nowMs - timing.echoMs)), nowMs);
   }
 
   /** The peer may have restarted with another release, and with another clock. */
@@ -167,6 +184,7 @@ export class DelayMeter {
     this.#cpuMs = cpuMs;
     this.#work.add(isWork ? Math.floor(lateMs) : 0);
     this.#stalls.add(isWork ? 0 : Math.floor(lateMs));
+    if (!isWork && lateMs >= this.own.delayMs / 2) this.#stalledAtMs = nowMs;
     return nowMs >= this.#secondEndMs;
   }
 
@@ -190,12 +208,13 @@ export class DelayMeter {
       else this.#links.delete(id);
     }
     const links = peers.flatMap((id) => this.#links.get(id) ?? []);
-    const sorted = (ms: (link: LinkTiming, peer: MeasuredDelay) => number): number[] =>
-      links.map((link) => (link.stamp ? ms(link, link.stamp) : 0)).sort((a, b) => a - b);
+    const sorted = (ms: (link: LinkTiming) => number): number[] =>
+      links.map((link) => (link.stamp ? ms(link) : 0)).sort((a, b) => a - b);
     // A message waits for the iteration in progress, and then for the input before it.
     const workMs = this.#work.peak + this.#work.typical;
+    const expectedMs = (l: LinkTiming): number => l.usualMs + workMs + (l.stamp?.workMs ?? 0);
     const excess = (second: 'typical' | 'peak'): number[] =>
-      sorted((l, peer) => l.longest[second] - l.usualMs - workMs - peer.workMs);
+      sorted((l) => l.longest[second] - expectedMs(l));
     const last = quorumOf(voters) - 2;
     const [typicalMs = 0, peakMs = 0] = [excess('typical')[last], excess('peak')[last]];
     // TCP repairs most losses quickly, so a typical second understates a lossy link. The cap keeps a
@@ -208,6 +227,8 @@ export class DelayMeter {
       peakDelayMs: Math.max(peakMs, this.#stalls.peak),
       distanceMs: sorted((l) => l.usualMs)[last] ?? 0,
     };
+    this.#quorum = { links, last };
+    for (const link of links) link.confirmingMs = expectedMs(link) + this.own.delayMs / 2;
     this.needsSamples = sorted((l) => l.longest.peak - l.usualMs).some(
       (ms) => Math.max(ms, this.#stalls.peak) >= SLOW_MEMBER_MS,
     );

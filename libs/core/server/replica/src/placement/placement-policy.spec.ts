@@ -34,6 +34,7 @@ class Leader {
         candidates,
         isHeld,
         slowWrites,
+        confirmedAtMs: input.confirmedAtMs ?? this.nowMs,
       });
       if (decision === null) continue;
       if (input.fails !== true) this.policy.stepDown();
@@ -113,6 +114,13 @@ describe('slow network', () => {
   test('transfers to a member on a busy host', () => {
     const candidates = [{ ...member(2n, 0), peakDelayMs: 80 }];
     expect(new Leader().run(60, { delay, candidates })).toBe('slow-network to 2 after 4 s');
+  });
+
+  test('transfers only when a new sample confirms the delay', () => {
+    const leader = new Leader();
+    expect(leader.run(3, slow)).toBeNull();
+    expect(leader.run(4, { ...slow, confirmedAtMs: leader.nowMs })).toBeNull();
+    expect(leader.run(60, slow)).toBe('slow-network to 2 after 0 s');
   });
 
   test('tolerates a late report', () => {

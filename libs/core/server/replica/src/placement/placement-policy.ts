@@ -54,6 +54,8 @@ export interface PlacementInput {
   readonly distanceMs: number;
   /** The leader's count of slow writes, which never decreases. */
   readonly slowWrites: number;
+  /** When a sample last confirmed the delay from the network or the CPU. */
+  readonly confirmedAtMs: number;
   /** Whether an operator chose this leader, which suspends priorities. */
   readonly isHeld: boolean;
   readonly candidates: readonly Candidate[];
@@ -80,6 +82,7 @@ export class PlacementPolicy {
   #faster: Streaks = new Map();
   #preferred: Streaks = new Map();
   #slowWrites = 0;
+  #confirmedAtMs = 0;
   #leadsSinceMs: number | null = null;
   #retries = 0;
   #inherited: { readonly delayMs: number; seenMs: number } | null = null;
@@ -100,7 +103,7 @@ export class PlacementPolicy {
   }
 
   #leaveIfSlow(nowMs: number, input: PlacementInput): PlacementDecision | null {
-    const { delay, distanceMs, slowWrites, candidates } = input;
+    const { delay, distanceMs, slowWrites, confirmedAtMs, candidates } = input;
     const delayMs = totalDelayMs(delay);
     const cause = mainCause(delay);
     // Under equal packet loss, one member's typical second can be far better by chance. Half of the peak
@@ -114,17 +117,19 @@ export class PlacementPolicy {
       ([id, { seenMs }]) => nowMs - seenMs < ABSENT_MS && candidates.every((c) => c.id !== id),
     );
     this.#faster = new Map([...absent, ...extend(this.#faster, faster, nowMs, slowWrites)]);
-    const isStillSlow = slowWrites > this.#slowWrites;
+    // A measured delay outlasts its fault, so only a new slow sample triggers a transfer.
+    const isStillSlow =
+      cause === 'disk' ? slowWrites > this.#slowWrites : confirmedAtMs > this.#confirmedAtMs;
     this.#slowWrites = slowWrites;
+    this.#confirmedAtMs = confirmedAtMs;
 
     const to = best(comparableToFastest(faster).sort((a, b) => a.distanceMs - b.distanceMs));
     if (to === undefined) return null;
     const streak = this.#faster.get(to.id) as Streak;
     if (cause === 'disk') {
-      // The latency of an idle disk is outdated, so only a new slow write triggers a transfer.
-      if (!isStillSlow || slowWrites - streak.slowWrites < SLOW_WRITES_MIN) return null;
+      if (slowWrites - streak.slowWrites < SLOW_WRITES_MIN) return null;
     } else if (this.#isInherited(nowMs, delayMs, faster)) return null;
-    if (nowMs - streak.startMs < SLOW_FOR_MS) return null;
+    if (!isStillSlow || nowMs - streak.startMs < SLOW_FOR_MS) return null;
     const decision = { to, reason: `slow-${cause}` } as const;
     if (!this.#slowBackoff.isActive(nowMs)) {
       this.#retries = RETRIES_MAX;

@@ -183,6 +183,7 @@ export class LeaderPlacement {
       delay,
       distanceMs: this.meter.own.distanceMs,
       slowWrites: this.#disk.slowWrites,
+      confirmedAtMs: this.meter.confirmedAtMs,
       isHeld:
         this.#hold?.to === replica.memberId ||
         [...this.#reports.values()].some(({ report }) => report.holdsLeader),
