@@ -37,18 +37,31 @@ const REBOOT_MS = 900_000;
 const REPAIR_MS = 5_000;
 const LIST_A_MEMBER =
   'if the cluster runs only at other addresses, add one of its members to --initial-cluster and restart this member';
+const CANCEL_REJOIN =
+  'this is an initial member of a new cluster; if that cluster needs its vote, run `conclavectl recover cancel` and restart this member';
 
 export function decideAutoJoin(facts: StartFacts, unusable: UnusableData | null): Decision {
-  const { configured, contacts, namedClusters } = facts;
+  const { configured, contacts, flags } = facts;
   if (configured === undefined) return observe('configured');
   if (contacts === undefined) return observe('contacts');
   const reported = contacts.map(({ reply }) => ('decision' in reply ? reply.decision : null));
-  const mayFollow = unusable === null && facts.flags.request?.action !== 'rejoin';
-  for (const decision of mayFollow ? [storedDecision(facts), ...reported] : []) {
+  for (const decision of unusable === null ? [storedDecision(facts), ...reported] : []) {
     const own = decision && ownEntry(facts, decision);
-    if (own && !wasRemoved(contacts, decision.clusterId, own.id))
-      return follow(facts.flags, decision, own.id);
+    if (!own || wasRemoved(contacts, decision.clusterId, own.id)) continue;
+    if (flags.request?.action !== 'rejoin') return follow(flags, decision, own.id);
+    const plan = decideWithoutDecision(facts, configured, contacts, unusable);
+    return plan.type === 'wait' ? { ...plan, advice: CANCEL_REJOIN } : plan;
   }
+  return decideWithoutDecision(facts, configured, contacts, unusable);
+}
+
+function decideWithoutDecision(
+  facts: StartFacts,
+  configured: NonNullable<StartFacts['configured']>,
+  contacts: readonly ContactReply[],
+  unusable: UnusableData | null,
+): Decision {
+  const { namedClusters } = facts;
   const replies = contacts.map((contact) => {
     const { reply } = contact;
     if (reply.type !== 'member' || namedClusters.includes(reply.clusterId)) return contact;

@@ -176,6 +176,23 @@ describe('rejoin', () => {
     expect(cluster.host(3).outcome).toMatchObject({ type: 'join' });
   });
 
+  it('advises withdrawing the request if a new cluster needs the vote of this member', () => {
+    cluster = new JoinCluster(3);
+    cluster.route = (from) => (from.number === 1 ? 1 : null);
+    for (const number of [1, 2, 3]) start(number);
+    cluster.until(() => cluster.host(1).member !== null);
+    cluster.crash(2);
+    prepare(3, 'rejoin');
+    cluster.route = () => 1;
+    start(3);
+    cluster.until(() => cluster.host(3).advice.includes('conclavectl recover cancel'));
+    cluster.crash(3);
+    cluster.host(3).request = null;
+    start(3);
+    cluster.untilVoting(1, 3);
+    expect(cluster.host(3).outcome).toMatchObject({ type: 'bootstrap' });
+  });
+
   it('never bootstraps, however old the request is', () => {
     for (const number of [1, 2, 3]) cluster.wipe(number);
     prepare(3, 'rejoin', { createdMs: cluster.clock.wallMs() + 2 * HOUR_MS });

@@ -75,8 +75,9 @@ export class JoinHost {
   skipsRestore = false;
   /** Incremented by a crash, so that the tasks of the earlier run are dropped. */
   run = 0;
-  /** The last logged reason for waiting. */
+  /** The last logged reason for waiting, and its advice. */
   reason = '';
+  advice = '';
   readonly store: JoinStore = {
     read: () => this.record,
     write: (bytes) => void (this.record = bytes),
@@ -87,7 +88,9 @@ export class JoinHost {
       if (name === 'conclave_server_restore_skipped') this.skipsRestore = value === 1;
     },
     log: (_level, message, fields) => {
-      if (message.startsWith('waiting')) this.reason = String(fields?.['reason']);
+      if (!message.startsWith('waiting')) return;
+      this.reason = String(fields?.['reason']);
+      this.advice = String(fields?.['advice']);
     },
   };
 
