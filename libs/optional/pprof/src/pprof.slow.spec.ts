@@ -1,4 +1,5 @@
 import { type Server, createServer } from 'node:http';
+import { Session } from 'node:inspector/promises';
 import type { AddressInfo } from 'node:net';
 import { gunzipSync } from 'node:zlib';
 import { parse } from 'protobufjs';
@@ -51,6 +52,15 @@ function stacks(profile: Read): string[] {
     return locationId.map((id) => names.get(at.get(id) ?? 0)).join(' < ');
   });
 }
+
+// A `Profiler` samples allocations until its process exits, and later test files share this process.
+afterAll(async () => {
+  const session = new Session();
+  session.connect();
+  // V8 has one sampler for all sessions, and stops it when a session that has started it disconnects.
+  await session.post('HeapProfiler.startSampling');
+  session.disconnect();
+});
 
 test('encodes a profile that the pprof schema decodes', () => {
   const [inner, outer] = [
