@@ -47,8 +47,8 @@ export class AccessOutput {
   #unreported = 0;
   #warningTimer: NodeJS.Timeout | null = null;
   readonly #onExit = (): void => {
+    this.#sink.prepareExit();
     for (const line of this.#held) this.release(line);
-    this.#sink.flushSync();
   };
 
   constructor(file: SinkFile, probe: Probe) {

@@ -16,6 +16,7 @@ class FakeProcess implements ProcessPort {
   readonly pid: number;
   readonly done: string[] = [];
   exitCode: number | string | null | undefined = 0;
+  isThreadPoolBusy = false;
   readonly #listeners = new Map<string, (what: never) => void>();
 
   constructor(pid = 77) {
@@ -80,6 +81,7 @@ function program(
             outputs: ['stderr'],
             open: () => ({
               write(bytes, done) {
+                if (port.isThreadPoolBusy) return;
                 note(port, bytes);
                 setImmediate(() => done(null, bytes.length));
               },
@@ -116,6 +118,14 @@ function twoParts(port: FakeProcess): (lifecycle: ProcessLifecycle) => Promise<v
     return Promise.resolve();
   };
 }
+
+test('a fatal error is logged even if the thread pool is busy', async () => {
+  const port = new FakeProcess();
+  port.isThreadPoolBusy = true;
+  program(port, () => Promise.reject(new Error('damaged')), { ...RUN, warnings: [] });
+  await port.exited();
+  expect(port.done).toEqual(['cannot start: damaged', 'exit 1']);
+});
 
 test('a signal runs the shutdown handlers in reverse order and is then raised again', async () => {
   const port = new FakeProcess();

@@ -84,8 +84,8 @@ function print(fd: 1 | 2, text: string): void {
 function printStartupError(text: string, format: LogFormat | undefined): void {
   if (format !== 'json') return print(2, text);
   const logger = new Logger({ level: 'fatal', format, outputs: ['stderr'] });
+  logger.prepareExit();
   logger.log('fatal', text);
-  logger.flushSync();
 }
 
 /**
@@ -181,6 +181,7 @@ class RunningProcess implements ProcessLifecycle {
     if (this.#hasFailed) return;
     this.#hasFailed = true;
     this.#isExiting = true;
+    this.telemetry.logger.prepareExit();
     this.telemetry.log('fatal', message, fields);
     notifyStatus(message, this.#port.env);
     this.#exit(1);
@@ -194,7 +195,7 @@ class RunningProcess implements ProcessLifecycle {
   }
 
   #exit(code: number): void {
-    this.telemetry.logger.flushSync();
+    this.telemetry.logger.prepareExit();
     this.#port.exit(code);
   }
 
@@ -204,6 +205,7 @@ class RunningProcess implements ProcessLifecycle {
     this.telemetry.log('info', 'received signal; shutting down', { signal });
     const late = setTimeout(() => {
       const text = `graceful shutdown timed out after ${this.#stopMsMax} ms; exiting`;
+      this.telemetry.logger.prepareExit();
       this.telemetry.log('error', text);
       this.#exit(1);
     }, this.#stopMsMax);
@@ -225,7 +227,7 @@ class RunningProcess implements ProcessLifecycle {
   #flushed(): Promise<void> {
     return new Promise((resolve) => {
       const timer = setTimeout(() => {
-        this.telemetry.logger.flushSync();
+        this.telemetry.logger.prepareExit();
         resolve();
       }, FLUSH_MS);
       this.telemetry.close(() => {

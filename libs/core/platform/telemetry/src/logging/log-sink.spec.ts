@@ -96,7 +96,7 @@ test('counts all lines as dropped once the reader has gone', () => {
   file.writes[0]?.done(failure('EPIPE'), 0);
   sink.line('c\n');
   expect([file.writes.length, dropped]).toEqual([1, 3]);
-  sink.flushSync();
+  sink.prepareExit();
   expect(file.sync).toEqual([]);
 });
 
@@ -112,13 +112,21 @@ test('close waits for pending writes', async () => {
   await new Promise<void>((done) => sink.close(done));
 });
 
-test('flushSync writes the remaining lines without the event loop', () => {
+test('prepareExit writes the remaining lines without the event loop', () => {
   const file = new SlowFile();
   const sink = new LogSink(file, () => undefined);
   sink.line('in flight\n');
   sink.line('last\n');
-  sink.flushSync();
+  sink.prepareExit();
   expect(file.sync).toEqual(['last\n']);
+});
+
+test('after prepareExit, a line does not depend on the thread pool', () => {
+  const file = new SlowFile();
+  const sink = new LogSink(file, () => undefined);
+  sink.prepareExit();
+  sink.line('the reason\n');
+  expect([file.writes, file.sync]).toEqual([[], ['the reason\n']]);
 });
 
 test('appends to a file, and reports one that cannot be opened', async () => {

@@ -29,7 +29,7 @@ const RETRY_MS = 20;
 const NEW_LINE = 0x0a;
 /** After one of these errors, the lines are dropped but later writes are still attempted. */
 const TRANSIENT_ERRORS: ReadonlySet<string | undefined> = new Set(['ENOSPC', 'EDQUOT', 'EIO']);
-/** How long `flushSync` waits for the write in flight. */
+/** How long `prepareExit` waits for the write in flight. */
 const LAST_WAIT_MS = 10;
 
 interface Batch {
@@ -54,6 +54,7 @@ export class LogSink {
   #isMidLine = false;
   #isDead = false;
   #isClosing = false;
+  #isSynchronous = false;
   #whenEmpty: (() => void) | null = null;
 
   constructor(file: SinkFile, dropped: (lines: number) => void, charsMax = BUFFER_CHARS_MAX) {
@@ -77,7 +78,8 @@ export class LogSink {
     }
     this.#lines.push(text);
     this.#chars += text.length;
-    if (this.#batch === null) this.#writeNext();
+    if (this.#isSynchronous) this.#writeQueueSync();
+    else if (this.#batch === null) this.#writeNext();
   }
 
   #writeNext(): void {
@@ -175,13 +177,21 @@ export class LogSink {
     this.flush(done);
   }
 
-  /** Writes the queued lines synchronously, just before the process exits. */
-  flushSync(): void {
-    if (this.#isDead) return;
+  /**
+   * Writes the queued lines and all later ones synchronously. Call this before logging the reason for an
+   * exit, because a busy thread pool may not start a write before the process ends.
+   */
+  prepareExit(): void {
+    if (this.#isDead || this.#isSynchronous) return;
+    this.#isSynchronous = true;
     if (this.#batch !== null) {
       // Give the write in flight time to finish, to keep the lines in order.
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, LAST_WAIT_MS);
     }
+    this.#writeQueueSync();
+  }
+
+  #writeQueueSync(): void {
     if (this.#lines.length === 0) return;
     try {
       this.#file.writeSync(this.#takeBatch().bytes);

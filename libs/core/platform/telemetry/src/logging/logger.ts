@@ -62,9 +62,9 @@ export class Logger {
     }
   }
 
-  /** Flushes synchronously, just before the process exits. */
-  flushSync(): void {
-    for (const sink of this.#sinks) sink.flushSync();
+  /** See `LogSink.prepareExit`. */
+  prepareExit(): void {
+    for (const sink of this.#sinks) sink.prepareExit();
   }
 }
 
