@@ -23,17 +23,18 @@ function connect({ clientUrl }: MemberSlot | GatewaySlot): RawClient {
   return client;
 }
 
-beforeAll(async () => {
-  const limits = ['--max-txn-ops', `${TXN_KEYS}`, '--memory-limit', '256MiB'];
-  // A member that misses a few entries needs a snapshot.
-  const flags = [...limits, '--snapshot-count', '1', '--snapshot-catchup-entries', '1'];
+async function start(...flags: string[]): Promise<void> {
+  flags.push('--max-txn-ops', `${TXN_KEYS}`, '--memory-limit', '256MiB');
   cluster = await TestCluster.start({ members: 3, gateways: 1, flags });
-});
+}
 
-afterAll(async () => {
-  for (const client of clients) client.close();
+async function stop(): Promise<void> {
+  for (const client of clients.splice(0)) client.close();
   await cluster.stop();
-});
+}
+
+beforeAll(() => start());
+afterAll(stop);
 
 /** Returns the last revision. */
 async function fill(client: RawClient, keys: number, valueBytes = 0): Promise<number> {
@@ -122,8 +123,10 @@ test('large responses and revisions reach clients despite a compaction, also thr
 exhaustiveTest(
   'a large delete is applied once if the leader crashes and then needs a snapshot',
   async () => {
+    await stop();
+    // A member that misses a few entries needs a snapshot. In the tests above, that would cancel watchers.
+    await start('--snapshot-count', '1', '--snapshot-catchup-entries', '1');
     const gateway = connect(cluster.gateways[0] as GatewaySlot);
-    await gateway.deleteRange(ALL);
     const filled = await fill(gateway, 5 * KEYS);
     const leader = await leaderOf(cluster);
     const direct = connect(leader);
