@@ -20,7 +20,7 @@ import {
   MaintenanceService,
 } from '@conclave/wire';
 import { Shims } from '../testing/chaos/disk-faults.js';
-import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
+import { type MemberSlot, TestCluster, memberAddressFlags } from '../testing/cluster/cluster.js';
 import { startCorruptedCluster } from '../testing/cluster/corrupted-cluster.js';
 import {
   EXISTING,
@@ -38,6 +38,7 @@ import {
   healthy,
   httpGet,
   run,
+  runApp,
   until,
 } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
@@ -214,6 +215,10 @@ test('without a quorum, compares a restarted member, a data directory and the ba
   result = await conclavectl(address(survivor), ['doctor', '--data-dir', old, '--from', url]);
   expect(result.stdout).toContain('the copies are on different timelines');
   expect(result.stdout).not.toContain('the newest copy');
+  const flags = [...memberAddressFlags({ ...stale, dataDir: old }), '--auto-join'];
+  result = await runApp('cli', ['recover', 'restore', url, '--dry-run', '--', ...flags]);
+  expect(result.code).not.toBe(0);
+  expect(result.stdout + result.stderr).toContain('committed writes may exist after revision');
 });
 
 test('reports an unstarted member, a leftover learner and an even number of voters', async () => {
