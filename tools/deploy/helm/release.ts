@@ -87,8 +87,8 @@ export class Release {
     return this.submit(changes, chart, ['--wait', `--timeout=${2 * WAIT_S}s`]);
   }
 
-  /** Like `apply`, but does not wait. */
-  async submit(changes: Values, chart = CHART, flags: readonly string[] = []): Promise<void> {
+  /** Like `apply`, but does not wait. It skips the hooks, because the access Job waits for the members. */
+  async submit(changes: Values, chart = CHART, flags = ['--no-hooks']): Promise<void> {
     for (const [key, value] of Object.entries(changes)) this.#sets.set(key, value);
     const secrets = { credentialsSecret: 's3', encryptionSecret: 'backup-key' };
     const file = this.namespace.writeJson('values', {
