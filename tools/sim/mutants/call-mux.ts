@@ -27,7 +27,7 @@ export const CALL_MUX: Mutant[] = [
     },
     file: 'libs/core/protocol/call-mux/src/inbound.ts',
     find: 'this.#paused = false;\n    this.#deliver();\n    this.#giveCredit();',
-    replace: 'this.#paused = false;\n    this.#deliver();\n    this.#taken = 0;',
+    replace: 'this.#paused = false;\n    this.#deliver();\n    this.#window.refill();',
   },
   {
     id: '92',

@@ -1,5 +1,6 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
+import { transformSync } from 'esbuild';
 import { ROOT, listFiles } from '../../workspace/files.js';
 import { SCRIPTS_FOLDER } from '../scripts.js';
 import { MUTANTS } from './index.js';
@@ -9,10 +10,12 @@ test('every mutant has its own ID', () => {
   expect(new Set(MUTANTS.map(({ id }) => id)).size).toBe(MUTANTS.length);
 });
 
-test.each(MUTANTS)('mutant $id applies to the current sources', (mutant) => {
+test.each(MUTANTS)('mutant $id applies to the current sources, and compiles', (mutant) => {
   for (const { file } of patchesOf(mutant)) {
     const text = fs.readFileSync(path.join(ROOT, file), 'utf8');
-    expect(mutate(mutant, path.join(ROOT, file), text) === text).toBe(false);
+    const mutated = mutate(mutant, path.join(ROOT, file), text);
+    expect(mutated === text).toBe(false);
+    expect(() => transformSync(mutated, { loader: 'ts' })).not.toThrow();
   }
 });
 
