@@ -37,6 +37,14 @@ export const PLACEMENT: Mutant[] = [
     replace: 'delayMs, 0)',
   },
   {
+    id: '143',
+    what: 'a leader transfers leadership after its network has recovered',
+    scripts: ['l2-transfer-after-the-network-has-recovered'],
+    file: POLICY,
+    find: 'confirmedAtMs > this.#confirmedAtMs',
+    replace: 'true',
+  },
+  {
     id: '142',
     what: 'the state is written before the log entries that it was built from',
     limit: 20,

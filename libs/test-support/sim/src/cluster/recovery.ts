@@ -30,6 +30,8 @@ const SETTLE_MS = 60_000;
 const REPAIR_MS = 120_000;
 /** How long a cluster without a quorum of disks is observed for safety violations. */
 const STUCK_MS = 30_000;
+/** A round trip that a fault has delayed can end after the fault, and cause a leadership transfer. */
+const LAST_ROUND_TRIP_MS = 1_000;
 const POLL_MS = 100;
 
 export class Recovery {
@@ -43,6 +45,7 @@ export class Recovery {
     const cluster = this.#cluster;
     cluster.isEnding = true;
     this.#heal();
+    const healedMs = cluster.time.nowMs;
     const { electionMs } = cluster;
     // C5 allows 10 election timeouts. The extra time is for log replay.
     const leaderMs = 10 * electionMs + 10_000;
@@ -68,6 +71,7 @@ export class Recovery {
         return cluster.oracle.leaseCount === 0;
       }) &&
       this.#until('all members have the same applied index', SETTLE_MS, () => this.#allEqual()) &&
+      cluster.runUntil(Math.max(cluster.time.nowMs, healedMs + LAST_ROUND_TRIP_MS)) &&
       this.#staysStable() &&
       this.#until('the archive has every revision', 2 * SETTLE_MS, () => this.#isArchived())
     );
