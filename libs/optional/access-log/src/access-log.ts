@@ -15,7 +15,7 @@ import {
   observeCall,
   observeUnary,
 } from '@conclave/base';
-import { NO_ROTATION, type SinkFile, isLogFile, openOutput, openPipe } from '@conclave/telemetry';
+import { NO_ROTATION, type SinkFile, openOutput } from '@conclave/telemetry';
 import { AuthService, METHOD_ROWS_BY_PATH } from '@conclave/wire';
 import { AccessOutput, paced } from './access-output.js';
 import type { CallResult } from './call-result.js';
@@ -42,12 +42,7 @@ export class AccessLog {
   /** Throws a `ConclaveError` with code `log-output` if the output cannot be opened. */
   static open({ output, prefixes, rotation }: AccessLogOptions, probe: Probe): AccessLog {
     try {
-      const pipe = isLogFile(output) ? openPipe(output) : null;
-      return new AccessLog(
-        paced(pipe ?? openOutput(output, rotation ?? NO_ROTATION)),
-        prefixes,
-        probe,
-      );
+      return new AccessLog(paced(openOutput(output, rotation ?? NO_ROTATION)), prefixes, probe);
     } catch (cause) {
       const text = `--access-log-output: ${(cause as Error).message}`;
       throw new ConclaveError('log-output', text, { output }, cause);

@@ -4,7 +4,6 @@ export {
   connectUnixSocket,
   isLogFile,
   openOutput,
-  openPipe,
   resolveLogRotation,
 } from './logging/log-output.js';
 export {

@@ -48,12 +48,14 @@ export function resolveLogRotation(
   return null;
 }
 
-/** Opens `stderr`, `default`, `stdout`, `systemd/journal` or a file to append to. */
+/** Opens `stderr`, `default`, `stdout`, `systemd/journal`, a named pipe or a file to append to. */
 export function openOutput(output: string, rotation: LogRotation | null = null): SinkFile {
-  if (output === 'stderr' || output === 'default') return fileOf(2, false);
-  if (output === 'stdout') return fileOf(1, false);
+  if (output === 'stderr' || output === 'default') return openStandardStream(2);
+  if (output === 'stdout') return openStandardStream(1);
   try {
     if (output === JOURNAL) return openJournal(JOURNAL_SOCKET);
+    const pipe = openPipe(output);
+    if (pipe !== null) return pipe;
     if (rotation !== null) return new RotatingFile(output, rotation);
     return fileOf(openSync(output, 'a', 0o600), true);
   } catch (cause) {
@@ -65,11 +67,17 @@ export function openOutput(output: string, rotation: LogRotation | null = null):
   }
 }
 
+function openStandardStream(fd: 1 | 2): SinkFile {
+  // On the first access to the stream, Node.js switches a pipe or socket to non-blocking mode.
+  void (fd === 1 ? process.stdout : process.stderr);
+  return fileOf(fd, false);
+}
+
 /**
  * Opens a named pipe so that neither a missing nor a stalled reader blocks a thread, and so that the
  * reader can restart. Returns null if `file` is not a named pipe or cannot be opened in this way.
  */
-export function openPipe(file: string): SinkFile | null {
+function openPipe(file: string): SinkFile | null {
   try {
     if (!statSync(file).isFIFO()) return null;
     return fileOf(openSync(file, constants.O_RDWR | constants.O_NONBLOCK), true);

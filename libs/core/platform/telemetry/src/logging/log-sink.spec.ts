@@ -5,6 +5,7 @@ import { join } from 'node:path';
 
 import { openOutput } from './log-output.js';
 import { LogSink, type SinkFile } from './log-sink.js';
+import { Logger } from './logger.js';
 
 type Done = (error: NodeJS.ErrnoException | null, written: number) => void;
 
@@ -156,7 +157,7 @@ test('an unread pipe neither blocks the event loop nor loses lines within the li
   const sink = new LogSink(openOutput(path), () => undefined);
   const line = `${'x'.repeat(999)}\n`;
   for (let i = 0; i < 500; i++) sink.line(line);
-  // A pipe holds 64 KiB, so the write is now blocked while the event loop keeps running.
+  // A pipe holds 64 KiB, so the write must now be retried while the event loop keeps running.
   for (let turn = 0; turn < 100; turn++) await new Promise((next) => setImmediate(next));
   let isClosed = false;
   sink.close(() => (isClosed = true));
@@ -174,12 +175,55 @@ test('an unread pipe neither blocks the event loop nor loses lines within the li
   closeSync(reader);
 });
 
-test('ignores a pipe whose reader has closed', async () => {
+test('a named pipe retains lines for a reader that restarts', async () => {
   const { path, reader } = pipe();
   const sink = new LogSink(openOutput(path), () => undefined);
   closeSync(reader);
   sink.line('unread\n');
   await new Promise<void>((done) => sink.flush(done));
-  sink.line('also unread\n');
+  const next = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
+  const part = Buffer.alloc(100);
+  expect(part.toString('utf8', 0, readSync(next, part))).toBe('unread\n');
+  closeSync(next);
   await new Promise<void>((done) => sink.close(done));
+});
+
+test('a named pipe without a reader blocks neither the start nor the exit', async () => {
+  const { path, reader } = pipe();
+  closeSync(reader);
+  const sink = new LogSink(openOutput(path), () => undefined);
+  sink.prepareExit();
+  sink.line(`${'x'.repeat(1024 * 1023)}\n`);
+  expect(sink.isDead).toBe(true);
+  await new Promise<void>((done) => sink.close(done));
+});
+
+test('after prepareExit, a slow reader receives the whole line', () => {
+  const file = new SlowFile();
+  let calls = 0;
+  file.writeSync = (bytes) => {
+    if (calls++ % 2 === 0) throw failure('EAGAIN');
+    return SlowFile.prototype.writeSync.call(file, bytes.subarray(0, 4));
+  };
+  const sink = new LogSink(file, () => undefined);
+  sink.prepareExit();
+  sink.line('the reason\n');
+  expect(file.sync.join('')).toBe('the reason\n');
+});
+
+test.each([
+  [['full'], 1],
+  [['full', 'other'], 0],
+  [['full', 'stderr'], 1],
+])('with the outputs %j, stderr receives a fatal error %i times', (outputs, times) => {
+  const [stderr, full] = [new SlowFile(), new SlowFile()];
+  full.writeSync = () => {
+    throw failure('ENOSPC');
+  };
+  const files: Record<string, SinkFile> = { stderr, full };
+  const open = (output: string): SinkFile => files[output] ?? new SlowFile();
+  const logger = new Logger({ level: 'info', format: 'json', outputs, open });
+  logger.prepareExit();
+  logger.log('fatal', 'the reason');
+  expect(stderr.sync.filter((line) => line.includes('the reason'))).toHaveLength(times);
 });

@@ -29,8 +29,9 @@ const RETRY_MS = 20;
 const NEW_LINE = 0x0a;
 /** After one of these errors, the lines are dropped but later writes are still attempted. */
 const TRANSIENT_ERRORS: ReadonlySet<string | undefined> = new Set(['ENOSPC', 'EDQUOT', 'EIO']);
-/** How long `prepareExit` waits for the write in flight. */
+/** How long an exit waits for the write in flight, and each time that a pipe is full. */
 const LAST_WAIT_MS = 10;
+const FULL_PIPE_WAITS_MAX = 25;
 
 interface Batch {
   /** The part that has not been written. */
@@ -55,6 +56,7 @@ export class LogSink {
   #isDead = false;
   #isClosing = false;
   #isSynchronous = false;
+  #fullPipeWaits = 0;
   #whenEmpty: (() => void) | null = null;
 
   constructor(file: SinkFile, dropped: (lines: number) => void, charsMax = BUFFER_CHARS_MAX) {
@@ -66,6 +68,11 @@ export class LogSink {
   /** The number of lines that were accepted but have not been written. */
   get pendingLines(): number {
     return this.#lines.length + (this.#batch === null ? 0 : unwrittenLines(this.#batch));
+  }
+
+  /** True if the sink drops all further lines. */
+  get isDead(): boolean {
+    return this.#isDead;
   }
 
   /** Queues a line, or counts it as dropped. */
@@ -184,21 +191,30 @@ export class LogSink {
   prepareExit(): void {
     if (this.#isDead || this.#isSynchronous) return;
     this.#isSynchronous = true;
-    if (this.#batch !== null) {
-      // Give the write in flight time to finish, to keep the lines in order.
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, LAST_WAIT_MS);
-    }
+    // Give the write in flight time to finish, to keep the lines in order.
+    if (this.#batch !== null) sleepSync(LAST_WAIT_MS);
     this.#writeQueueSync();
   }
 
   #writeQueueSync(): void {
     if (this.#lines.length === 0) return;
-    try {
-      this.#file.writeSync(this.#takeBatch().bytes);
-    } catch {
-      this.#die();
+    let { bytes } = this.#takeBatch();
+    while (bytes.length > 0) {
+      try {
+        const written = this.#file.writeSync(bytes);
+        if (written === 0) return this.#die();
+        bytes = bytes.subarray(written);
+      } catch (error) {
+        const isFull = (error as NodeJS.ErrnoException).code === 'EAGAIN';
+        if (!isFull || ++this.#fullPipeWaits > FULL_PIPE_WAITS_MAX) return this.#die();
+        sleepSync(LAST_WAIT_MS);
+      }
     }
   }
+}
+
+function sleepSync(ms: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }
 
 function unwrittenLines({ bytes, lines, lost }: Batch): number {

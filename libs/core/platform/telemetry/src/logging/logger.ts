@@ -24,6 +24,8 @@ const OUTPUTS_MAX = 16;
 
 export class Logger {
   readonly #sinks: readonly LogSink[];
+  /** Receives a fatal error that no output has accepted. Null if stderr is an output. */
+  readonly #openFallback: (() => LogSink) | null;
   readonly #format: LogFormat;
   readonly #wallMs: () => number;
   readonly #levelIndex: number;
@@ -39,6 +41,8 @@ export class Logger {
     // `default` means `stderr`, which must not receive a line twice.
     const outputs = new Set(options.outputs.map((o) => (o === 'default' ? 'stderr' : o)));
     this.#sinks = [...outputs].map((output) => new LogSink(open(output), dropped));
+    const hasFallback = outputs.size > 0 && !outputs.has('stderr');
+    this.#openFallback = hasFallback ? () => new LogSink(open('stderr'), dropped) : null;
   }
 
   /** A `caller` field overrides the caller from `KNOWN_MESSAGES`. */
@@ -49,6 +53,11 @@ export class Logger {
     const caller = typeof given === 'string' ? given : known;
     const line = formatLine(this.#format, this.#wallMs(), level, caller, message, fields);
     for (const sink of this.#sinks) sink.line(line, level);
+    if (level === 'fatal' && this.#sinks.every((sink) => sink.isDead)) {
+      const fallback = this.#openFallback?.();
+      fallback?.prepareExit();
+      fallback?.line(line, level);
+    }
   }
 
   /** Calls `done` when every output is flushed or has failed. */
