@@ -219,6 +219,7 @@ test('without a quorum, compares a restarted member, a data directory and the ba
   result = await runApp('cli', ['recover', 'restore', url, '--dry-run', '--', ...flags]);
   expect(result.code).not.toBe(0);
   expect(result.stdout + result.stderr).toContain('committed writes may exist after revision');
+  expect(result.stdout).toContain(`loses: the separate timeline of ${old}`);
 });
 
 test('reports an unstarted member, a leftover learner and an even number of voters', async () => {

@@ -103,6 +103,22 @@ test('an earlier point needs the acceptance of every later copy', () => {
   );
 });
 
+test.each([true, false])(
+  'a restore names the data of a recreated cluster (latest: %s)',
+  (isLatest) => {
+    const point = { ...archiveAt(20), archiveId: 2n };
+    const losses = (own: MemberCopy): readonly string[] => {
+      const source = { isLatest, point, isRepeated: false };
+      const self = { name: 'm1', peerURLs: ['http://m1:2380'] };
+      return assessRecovery({ action: 'restore', survey: surveyOf([own]), own, source, ...self })
+        .loses;
+    };
+    const later = `all writes after revision ${point.revision}`;
+    expect(losses(stopped(15, { archiveId: 2n }))).toEqual([later]);
+    expect(losses(stopped(15, { archiveId: 1n }))).toEqual(['the separate timeline of m1', later]);
+  },
+);
+
 test('a restored majority that waits for this member is no risk', () => {
   const members = MEMBERS.map((one) => (one.id === 1n ? { ...one, clientURLs: [] } : one));
   expect(

@@ -14,6 +14,7 @@ import {
   type Survey,
   areForked,
   copiesAhead,
+  haveDifferentBackups,
 } from './copies.js';
 import { lossesOf, unseenLosses } from './losses.js';
 import { type Situation, hasUnusableData, isMemberCopy, situationOf } from './situation.js';
@@ -196,5 +197,10 @@ function assessRestore(view: View): Assessment {
     ...replaced.filter((copy) => copy.type === 'archive' && copy.revision > point.revision),
   ];
   objections.push(...lostWrites(ahead, `may exist after revision ${point.revision}`));
-  return { objections, loses: [`all writes after revision ${point.revision}`] };
+  // Another timeline also loses its writes at earlier revisions.
+  const copies = members.filter((copy) =>
+    (isLatest ? areForked : haveDifferentBackups)(point, copy),
+  );
+  const loses = [...lossesOf(point, { copies }), `all writes after revision ${point.revision}`];
+  return { objections, loses };
 }

@@ -90,11 +90,15 @@ function retainedByTerm(choice: Copy, other: Copy): Index {
   return Math.min(certain, other.lastIndex);
 }
 
+/** A cluster that was created again with the same flags has the same cluster ID, and similar terms. */
+export function haveDifferentBackups(a: Copy, b: Copy): boolean {
+  return Boolean(a.archiveId && b.archiveId && a.archiveId !== b.archiveId);
+}
+
 /** False if `copy` is the backup, and its last entry cannot belong to the timeline of `member`. */
 function fits(copy: Copy, member: Copy): boolean {
   if (copy.type !== 'archive' || member.type === 'archive') return true;
-  // A cluster that was created again with the same flags has the same cluster ID, and similar terms.
-  if (copy.archiveId && member.archiveId && copy.archiveId !== member.archiveId) return false;
+  if (haveDifferentBackups(copy, member)) return false;
   const { lastIndex: index, lastTerm: term } = copy;
   const known = [...member.epochs, { index: member.lastIndex, term: member.lastTerm }];
   // Terms never decrease along a log. Only a committed entry is evidence.
