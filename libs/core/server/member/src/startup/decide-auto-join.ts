@@ -39,6 +39,8 @@ const LIST_A_MEMBER =
   'if the cluster runs only at other addresses, add one of its members to --initial-cluster and restart this member';
 const CANCEL_REJOIN =
   'this is an initial member of a new cluster; if that cluster needs its vote, run `conclavectl recover cancel` and restart this member';
+const CANCEL_IF_NEW =
+  'if the cluster has never run, run `conclavectl recover cancel` and restart this member';
 
 export function decideAutoJoin(facts: StartFacts, unusable: UnusableData | null): Decision {
   const { configured, contacts, flags } = facts;
@@ -83,7 +85,10 @@ function decideWithoutDecision(
       : decideBootstrap(facts, own, configured.members, replies);
   if (plan.type !== 'wait') return plan;
   if (unusable !== null || facts.flags.onlyJoins) {
-    return (configured.source ?? 'flags') === 'flags' ? { ...plan, advice: LIST_A_MEMBER } : plan;
+    const advice = (configured.source ?? 'flags') === 'flags' ? [LIST_A_MEMBER] : [];
+    const blocksBootstrap = replies.every(({ reply }) => reply.type === 'empty');
+    if (facts.flags.request?.action === 'rejoin' && blocksBootstrap) advice.push(CANCEL_IF_NEW);
+    return advice.length === 0 ? plan : { ...plan, advice: advice.join('; ') };
   }
   if (facts.survivors.length > 0) return plan;
   const advice = bootstrapAdvice(configured, replies, typeof own !== 'string');

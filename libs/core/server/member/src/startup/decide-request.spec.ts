@@ -193,6 +193,16 @@ describe('rejoin', () => {
     expect(cluster.host(3).outcome).toMatchObject({ type: 'bootstrap' });
   });
 
+  it('advises withdrawing the request only if all other initial members are empty', () => {
+    cluster = new JoinCluster(3);
+    prepare(3, 'rejoin');
+    for (const number of [1, 3]) start(number);
+    cluster.advance(10_000);
+    expect(cluster.host(3).advice).not.toContain('recover cancel');
+    start(2);
+    cluster.until(() => cluster.host(3).advice.includes('conclavectl recover cancel'));
+  });
+
   it('never bootstraps, however old the request is', () => {
     for (const number of [1, 2, 3]) cluster.wipe(number);
     prepare(3, 'rejoin', { createdMs: cluster.clock.wallMs() + 2 * HOUR_MS });
