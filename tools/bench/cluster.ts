@@ -1,5 +1,5 @@
 /** A `TestCluster` of Conclave or etcd, with the membership changes that the benchmarks measure. */
-import { execFileSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
@@ -67,8 +67,13 @@ export const builtSdk = (): Promise<Sdk> => import(path.join(ROOT, 'dist/client'
 
 /** etcdctl and etcdutl are expected next to `peer`. */
 export function etcdProgram({ peer, dir }: { peer: string; dir: string }): Program {
-  const version = /etcd Version: (\S+)/.exec(execFileSync(peer, ['--version']).toString())?.[1];
-  if (version === undefined) throw new UsageError(`--peer must be an etcd program, got ${peer}`);
+  const { stdout, error } = spawnSync(peer, ['--version'], { encoding: 'utf8' });
+  const version = error ? undefined : /etcd Version: (\S+)/.exec(stdout)?.[1];
+  if (version === undefined) {
+    throw new UsageError(
+      `--peer must be an etcd program, got ${peer}; tools/bench/README.md shows how to build one`,
+    );
+  }
   const tool = (name: string): string[] => [peer.replace(/[^/]*$/, name)];
   return {
     name: `etcd ${version}`,
@@ -342,5 +347,5 @@ async function stopProcess(server: TestProcess, signal: NodeJS.Signals): Promise
 /** Runs a command to completion, and rejects if it fails. */
 export async function runCommand(...[file, ...args]: string[]): Promise<void> {
   const { code, stderr } = await run(file!, args, { timeoutMs: RETRY_TIMEOUT_MS });
-  if (code !== 0) throw new Error(`${args.join(' ')} failed: ${stderr}`);
+  if (code !== 0) throw new Error(`${file} ${args.join(' ')} failed: ${stderr}`);
 }

@@ -1,14 +1,18 @@
 /** Builds and runs the load generator in `client/`, which uses etcd's Go client. */
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import * as path from 'node:path';
 import { createInterface } from 'node:readline';
+import { UsageError } from '../command.js';
 import { ROOT } from '../workspace/files.js';
 import { runCommand } from './cluster.js';
 
 const PROGRAM = path.join(ROOT, 'node_modules/.cache/bench-client');
 
-export const buildGoClient = (): Promise<void> =>
-  runCommand('go', 'build', '-C', path.join(ROOT, 'tools/bench/client'), '-o', PROGRAM);
+export async function buildGoClient(): Promise<void> {
+  if (spawnSync('go', ['version']).error)
+    throw new UsageError('this command needs Go; install it, and add `go` to the PATH');
+  await runCommand('go', 'build', '-C', path.join(ROOT, 'tools/bench/client'), '-o', PROGRAM);
+}
 
 export interface GoClient {
   /** Closes the client's standard input, which starts its next phase. */
