@@ -52,6 +52,16 @@ export function decideFirstStart(facts: StartFacts): Decision {
   if (isUnknown(backups)) {
     return { type: 'wait', activity: 'waiting for the backup store', reason: backups.unknown };
   }
+  const running = runningCluster(peers);
+  const isAwaited =
+    running?.clusterId === clusterId &&
+    running.members.some(({ id, hasStarted }) => id === self.id && !hasStarted);
+  if (backups.isBackupUsed && flags.restore === null && isAwaited) {
+    return refuse(
+      `--backup-url ${flags.backupUrl} holds the backup of an existing cluster, and the member at ${running.url} ` +
+        'already runs without this one. To join it, start this member with --initial-cluster-state existing',
+    );
+  }
   const point = chooseSource(flags, backups);
   if (isProblem(point)) return refuse(point.problem);
   return newCluster(flags, { clusterId, memberId: self.id, known }, point, null);

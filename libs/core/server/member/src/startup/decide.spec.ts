@@ -111,6 +111,11 @@ describe('a first start', () => {
       /^refuse: --backup-url .*recover restore/,
     ],
     [
+      'is advised to join if its peers have already started the backup',
+      { ...peer({ feature: 0 }), backups: { isBackupUsed: true, point: null } },
+      /^refuse: --backup-url .*with --initial-cluster-state existing$/,
+    ],
+    [
       'restores only as the sole member',
       { flags: { restore: RESTORE } },
       /^refuse: --restore-from requires --auto-join.*recover restore/,
