@@ -28,7 +28,12 @@ function readOptions(args: readonly string[]): ChaosOptions | null {
 }
 
 async function main(): Promise<number> {
-  const options = readOptions(process.argv.slice(2));
+  const args = process.argv.slice(2);
+  if (args.includes('--help')) {
+    console.log(USAGE);
+    return 0;
+  }
+  const options = readOptions(args);
   if (options === null) {
     console.error(USAGE);
     return 2;
