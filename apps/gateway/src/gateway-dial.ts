@@ -1,7 +1,7 @@
 /** Connects a gateway to members, and reconnects when a link closes. */
 import { randomBytes } from 'node:crypto';
 import type { Clock } from '@conclave/base';
-import type { Dial, LinkOwner } from '@conclave/router';
+import type { Dial } from '@conclave/router';
 import type { Hello, MembersFrame } from '@conclave/wire';
 import { MuxClient, type MuxClientEvents } from '@conclave/call-mux';
 import {
@@ -15,6 +15,7 @@ import {
   LinkVersion,
   PeerAddresses,
   RELEASE_HEADER,
+  ignoreNotifier,
   whenDrained,
 } from '@conclave/peer-links';
 import { CONCLAVE_COMMIT, CONCLAVE_VERSION } from '@conclave/process';
@@ -46,14 +47,16 @@ export function gatewayDial(options: LinkOptions, ports: GatewayDialPorts, name:
         const link = owner.connected(response);
         if (typeof link === 'string') return link;
         const forgetSettings = ports.settings?.linked(socket.memberSettings);
+        const report = (frame: MembersFrame): void => notify(!link.members(frame));
         const events: MuxClientEvents = {
-          members: repeatingReports(link, socket, options, ports.clock),
+          members: repeatingReports(report, socket, options, ports.clock),
           closed(reason) {
             forgetSettings?.();
             link.closed(reason);
           },
         };
         client = new MuxClient(socket, options, events, LINK_CALLS_PORTS);
+        const notify = ignoreNotifier(client);
         if (socket.linkVersion >= LinkVersion.UNARY_FRAMES) client.allowUnary();
         if (socket.linkVersion >= LinkVersion.AUTH_STATE) client.allowLargeRequests();
         client.needsClientAddresses = socket.needsClientAddresses;
@@ -78,7 +81,7 @@ export function gatewayDial(options: LinkOptions, ports: GatewayDialPorts, name:
  * Otherwise the router would regard the member as silent, and start its transfers again elsewhere.
  */
 function repeatingReports(
-  link: LinkOwner,
+  report: (frame: MembersFrame) => void,
   socket: FrameSocket,
   { reportMs }: LinkOptions,
   clock: Clock,
@@ -86,7 +89,7 @@ function repeatingReports(
   let last: { readonly frame: MembersFrame; readonly atMs: number } | null = null;
   const members = (frame: MembersFrame): void => {
     last = { frame, atMs: clock.monotonicMs() };
-    link.members(frame);
+    report(frame);
   };
   socket.onProgress = (nowMs) => {
     if (last !== null && nowMs - last.atMs > 2 * reportMs) members({ ...last.frame, members: [] });

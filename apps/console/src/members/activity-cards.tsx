@@ -69,7 +69,8 @@ function GatewayList({ of }: { readonly of: MemberResponses<GatewaysResponse> })
 }
 
 function Gateway({ row, all }: { readonly row: GatewayRow; readonly all: string[] }): VNode {
-  const missing = all.filter((name) => !row.members.includes(name));
+  const { members, ignoredMembers: ignored } = row;
+  const missing = all.filter((name) => !members.includes(name) && !ignored.includes(name));
   return (
     <li>
       <div>
@@ -80,7 +81,8 @@ function Gateway({ row, all }: { readonly row: GatewayRow; readonly all: string[
         </p>
       </div>
       <p class="row">
-        <Tag tone="good">Connected to {row.members.join(', ')}</Tag>
+        {members.length > 0 && <Tag tone="good">Connected to {members.join(', ')}</Tag>}
+        {ignored.length > 0 && <Tag tone="bad">Ignores {ignored.join(', ')}</Tag>}
         {missing.length > 0 && <Tag tone="warn">Not connected to {missing.join(', ')}</Tag>}
       </p>
     </li>

@@ -109,6 +109,9 @@ test('a reverted majority reports the intact member, whose writes can be recover
       stdout,
     );
   });
+  const report = (await conclavectl(a.clientUrl, ['doctor'])).stdout;
+  expect(report).toContain('gateway-forked');
+  expect(report).not.toContain('restart the gateway');
 
   await stop([a, b, c]);
   await start([c], ['--force-new-cluster']);
@@ -118,6 +121,36 @@ test('a reverted majority reports the intact member, whose writes can be recover
   for (const member of [a, b]) await logged(member, 'elections are suspended');
   await forkedPeers(c, 2);
   expect([a.process.exit, b.process.exit]).toEqual([null, null]);
+});
+
+test('doctor reports a gateway that ignores a cluster whose disks were all reverted', async () => {
+  cluster = await TestCluster.start({ members: 1, gateways: 1 });
+  const [member] = cluster.members as [MemberSlot];
+  const gateway = cluster.gateways[0]?.clientUrl ?? '';
+  const doctor = async (): Promise<string> =>
+    (await conclavectl(member.clientUrl, ['doctor'])).stdout;
+  await haveEpochs([member]);
+  await stop([member]);
+  cpSync(member.dataDir, `${member.dataDir}.old`, { recursive: true });
+  await start([member]);
+  await put([member], 'first');
+  expect(await keysAt(gateway)).toBe('first');
+  await stop([member]);
+  renameSync(member.dataDir, `${member.dataDir}.new`);
+  renameSync(`${member.dataDir}.old`, member.dataDir);
+  await start([member]);
+  await put([member], 'second');
+  await until('the finding', async () => (await doctor()).includes('critical gateway-forked'));
+  expect(await doctor()).toMatch(/version [^,]+, ignores m1$/m);
+
+  await stop([member]);
+  renameSync(`${member.dataDir}.new`, `${member.dataDir}.old`);
+  putBack(member);
+  await start([member]);
+  expect(await keysAt(gateway)).toBe('first');
+  const report = await doctor();
+  expect(report).toMatch(/version [^,]+, connected to m1$/m);
+  expect(report).not.toContain('gateway-forked');
 });
 
 test('a write that --force-new-cluster missed is reported after the log is compacted', async () => {

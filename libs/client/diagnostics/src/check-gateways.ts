@@ -1,4 +1,4 @@
-/** Checks that gateways are connected, and that no TLS migration is unfinished. */
+/** Checks that gateways are connected and use the members, and that no TLS migration is unfinished. */
 import { escapeText } from '@conclave/base';
 import { type ClusterFacts, type Finding, memberDisplayName } from './facts.js';
 import { listOf } from './wording.js';
@@ -7,7 +7,12 @@ import { listOf } from './wording.js';
 const RETIRED_MS = 24 * 3_600_000;
 
 export function checkEntryPoints(facts: ClusterFacts): readonly Finding[] {
-  return [...checkGateways(facts), ...checkGatewayCount(facts), ...checkPlaintext(facts)];
+  return [
+    ...checkGateways(facts),
+    ...checkGatewayTimelines(facts),
+    ...checkGatewayCount(facts),
+    ...checkPlaintext(facts),
+  ];
 }
 
 function checkGateways({ members, expectsGateways, nowMs }: ClusterFacts): Finding[] {
@@ -32,6 +37,24 @@ function checkGateways({ members, expectsGateways, nowMs }: ClusterFacts): Findi
       what: 'no gateway is connected to the cluster',
       why: 'clients that use a gateway cannot read or write',
       cure: `start the gateways; if they are running, their logs show why they cannot connect${retired}`,
+    },
+  ];
+}
+
+function checkGatewayTimelines({ members }: ClusterFacts): Finding[] {
+  const ignored = members.filter(({ metrics }) =>
+    metrics?.value('conclave_server_gateways_forked'),
+  );
+  if (ignored.length === 0) return [];
+  return [
+    {
+      level: 'trouble',
+      code: 'gateway-forked',
+      what: `a gateway ignores ${listOf(ignored.map(memberDisplayName))}, because it has served another timeline of this cluster`,
+      why: 'its clients time out or use other members, and the writes of that timeline may be missing here, as after a second bootstrap or reverted disks',
+      cure:
+        'if the members have the data that you want to serve, stop any other members that the gateway uses, and restart the gateway and its clients; ' +
+        'otherwise, stop the members, and restore their data directories or a backup',
     },
   ];
 }

@@ -69,7 +69,13 @@ const DISCARDS_HISTORY = /conclavectl (compaction|backup expire|snapshot restore
 const CHANGES_MEMBERSHIP = /\bmember (add|remove|replace|promote|update)\b/;
 
 type Codes = readonly Finding['code'][];
-const FORK_SYMPTOMS: Codes = ['not-from-here', 'cut-off', 'behind', 'even-members'];
+const FORK_SYMPTOMS: Codes = [
+  'not-from-here',
+  'cut-off',
+  'behind',
+  'even-members',
+  'gateway-forked',
+];
 const ADDS_MEMBER: Codes = ['one-member', 'not-started'];
 /** The advice for these findings restarts a member that is running. */
 const NEEDS_RESTART: Codes = [

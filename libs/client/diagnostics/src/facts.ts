@@ -57,6 +57,8 @@ export interface BackupFacts {
 export interface EndpointFacts extends Pick<ClusterFacts, 'silent'> {
   /** Endpoints whose metrics report no leader. With authentication, only metrics work without one. */
   readonly leaderless?: readonly string[];
+  /** The check was given peer URLs, and has tried them too. */
+  readonly hasPeerUrls?: boolean;
 }
 
 export interface ClusterFacts {
@@ -168,6 +170,7 @@ export const CODES = [
   'feed-state-too-large',
   'host-trust-store',
   'accepts-plaintext',
+  'gateway-forked',
   'gateways-gone',
   'gateways-missing',
 ] as const;

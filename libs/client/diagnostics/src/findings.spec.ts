@@ -370,6 +370,20 @@ test.each([
   expect(findings.map(({ level, code }) => `${level} ${code}`)).toEqual(expected);
 });
 
+test.each([
+  ['none is ignored', ['0', '0', '0'], []],
+  ['all are ignored', ['1', '2', '1'], ['trouble a gateway ignores n1, n2 and n3,']],
+  ['one is ignored', ['0', '1', '0'], ['trouble a gateway ignores n2,']],
+])('a gateway on another timeline: %s', (_name, values, expected) => {
+  const members = values.map((value, i) =>
+    memberOf(i + 1, { metrics: `conclave_server_gateways_forked ${value}` }),
+  );
+  const findings = diagnose(members).filter(({ code }) => code === 'gateway-forked');
+  expect(findings.map(({ level, what }) => `${level} ${what.split(' because')[0]}`)).toEqual(
+    expected,
+  );
+});
+
 test('the summary names an interrupted feed and missing gateways, but no other note', () => {
   const summaryOf = (metrics: string): string | null => {
     const members = [1, 2, 3].map((i) => memberOf(i, { metrics }));
@@ -380,3 +394,13 @@ test('the summary names an interrupted feed and missing gateways, but no other n
     summaryOf('conclave_server_gateways 1\nconclave_feed_stopped_seconds{reason="unavailable"} 4'),
   ).toBe('the change feed is not publishing and not all gateways are connected');
 });
+
+test.each([false, true])(
+  'no-answer suggests --peer-urls unless it was given: %s',
+  (hasPeerUrls) => {
+    const silent = [{ url: 'http://a:2379', fault: 'connection refused' }];
+    const [finding] = diagnoseCluster({ silent, hasPeerUrls });
+    expect(finding?.code).toBe('no-answer');
+    expect(finding?.cure.includes('--peer-urls')).toBe(!hasPeerUrls);
+  },
+);

@@ -42,7 +42,7 @@ function checkFacts(facts: ClusterFacts | EndpointFacts, isExplained: boolean): 
   if (!('members' in facts)) {
     return [
       ...(facts.leaderless ?? []).map(leaderlessEndpoint),
-      ...(isExplained ? [] : unreachable.map(noAnswer)),
+      ...(isExplained ? [] : unreachable.map((one) => noAnswer(one, facts))),
     ];
   }
   const known = [
@@ -58,10 +58,11 @@ function checkFacts(facts: ClusterFacts | EndpointFacts, isExplained: boolean): 
   return [...known, ...checkProbes(facts, known), ...checkMachines(facts), ...unreachable];
 }
 
-function noAnswer(silent: Finding): Finding {
+function noAnswer(silent: Finding, { hasPeerUrls }: EndpointFacts): Finding {
+  const next = hasPeerUrls ? '' : ', or try: conclavectl doctor --peer-urls URLS';
   const cure =
     `${silent.cure}; a member that is still starting, or has started without a quorum, listens only on its peer URL, ` +
-    'so read its log, or try: conclavectl doctor --peer-urls URLS';
+    `so read its log${next}`;
   return { ...silent, level: 'trouble', code: 'no-answer', cure };
 }
 

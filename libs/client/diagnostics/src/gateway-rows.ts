@@ -12,8 +12,10 @@ export interface GatewayRow {
   readonly commit: string;
   /** Several, if the gateway reaches members from different addresses. */
   readonly addresses: readonly string[];
-  /** The names of the members that it is connected to. */
+  /** The names of the members that it is connected to, except for those that it ignores. */
   readonly members: readonly string[];
+  /** The names of the members that it ignores, because it serves another timeline. */
+  readonly ignoredMembers: readonly string[];
   /** The age of its oldest connection. */
   readonly connectedMs: number;
 }
@@ -27,7 +29,8 @@ export function gatewayRows(
   const rows = new Map<string, GatewayRow>();
   for (const { name: member, response } of reports) {
     const counts = new Map<string, number>();
-    for (const { instance, name, address, connectedMs, version, commit } of response.gateways) {
+    for (const link of response.gateways) {
+      const { instance, name, address, connectedMs, version, commit, ignoresMember } = link;
       // Older gateways have no instance ID, so those that share a name and a host are counted.
       const origin = `${name} ${address}`;
       if (instance === 0n) counts.set(origin, (counts.get(origin) ?? 0) + 1);
@@ -38,8 +41,9 @@ export function gatewayRows(
         name,
         version: version || (known?.version ?? ''),
         commit: commit || (known?.commit ?? ''),
-        addresses: [...new Set([...(known?.addresses ?? []), address])],
-        members: [...new Set([...(known?.members ?? []), member])],
+        addresses: union(known?.addresses, [address]),
+        members: union(known?.members, ignoresMember ? [] : [member]),
+        ignoredMembers: union(known?.ignoredMembers, ignoresMember ? [member] : []),
         connectedMs: Math.max(known?.connectedMs ?? 0, connectedMs),
       });
     }
@@ -48,6 +52,10 @@ export function gatewayRows(
   return [...rows.values()].sort((a, b) =>
     label(a).localeCompare(label(b), 'en', { numeric: true }),
   );
+}
+
+function union(known: readonly string[] | undefined, added: readonly string[]): string[] {
+  return [...new Set([...(known ?? []), ...added])];
 }
 
 /** Returns the gateway's version and commit, for display. */

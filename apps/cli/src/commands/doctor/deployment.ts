@@ -53,9 +53,15 @@ export function deploymentLines({ gateways, discovery }: Deployment): string[] {
   if (typeof gateways === 'string') return [`gateways: unknown; ${gateways}`, last];
   const rows = gateways.map(
     (row) =>
-      `  ${escapeText(row.name)} at ${row.addresses.join(', ')}: version ${gatewayRelease(row)}, connected to ${row.members.join(', ')}`,
+      `  ${escapeText(row.name)} at ${row.addresses.join(', ')}: version ${gatewayRelease(row)}, ${linksText(row)}`,
   );
   return [`gateways: ${rows.length === 0 ? 'none' : rows.length} connected`, ...rows, last];
+}
+
+function linksText({ members, ignoredMembers }: GatewayRow): string {
+  const connected = members.length === 0 ? [] : [`connected to ${members.join(', ')}`];
+  const ignored = ignoredMembers.length === 0 ? [] : [`ignores ${ignoredMembers.join(', ')}`];
+  return [...connected, ...ignored].join('; ');
 }
 
 export function deploymentJson(deployment: Deployment | null): object {
@@ -67,8 +73,9 @@ export function deploymentJson(deployment: Deployment | null): object {
     gateways:
       typeof gateways === 'string'
         ? null
-        : gateways.map(({ name, addresses, version, commit, members }) => {
-            return { name, addresses, version: version || null, commit: commit || null, members };
+        : gateways.map(({ name, addresses, version, commit, members, ignoredMembers }) => {
+            const release = { version: version || null, commit: commit || null };
+            return { name, addresses, ...release, members, ignoredMembers };
           }),
     discovery: {
       state,

@@ -98,6 +98,7 @@ async function runDoctor(context: NativeContext, deadline: Deadline): Promise<nu
     diagnoseCluster(
       {
         ...facts,
+        hasPeerUrls: sources.peerURLs.length > 0,
         expectsGateways: service.type === 'compose',
         hasGatewayPerMember: service.hasGatewayPerMember === true,
       },

@@ -15,6 +15,10 @@ export const SERVER_METRICS = [
   gauge('conclave_server_forked_peers', 'The number of peers that have forked from this member.'),
   gauge('conclave_server_gateways', 'Number of gateways that are connected to this member.'),
   gauge(
+    'conclave_server_gateways_forked',
+    'Number of connected gateways that ignore this member, because they serve another timeline.',
+  ),
+  gauge(
     'conclave_server_gateways_last_seen_timestamp_seconds',
     'Unix time at which a gateway was last connected to this process, or 0 if none has been.',
   ),

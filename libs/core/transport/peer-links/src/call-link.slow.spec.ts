@@ -140,6 +140,9 @@ afterEach(async () => {
   for (const clean of cleanups.splice(0).reverse()) await clean();
 });
 
+/** The gateway ignores a member while it reports this leader. */
+const IGNORED_LEADER = 99n;
+
 interface Linked {
   readonly member: Member;
   readonly dialling: DialHandle;
@@ -171,7 +174,10 @@ async function linked(
         channels.push(channel as MuxClient);
         events.push('up');
       },
-      members: (frame) => void frames.push(frame),
+      members: (frame) => {
+        frames.push(frame);
+        return frame.leaderId !== IGNORED_LEADER;
+      },
       closed: () => void events.push('closed'),
     }),
     refused() {},
@@ -408,4 +414,17 @@ describe('a link that closes on purpose', () => {
     await until(() => results.length > 0);
     expect(results).toEqual(['lost']);
   });
+});
+
+test('a member lists a gateway as ignoring it only while the gateway does', async () => {
+  const { member, events } = await linked();
+  const ignoresMember = (): boolean | undefined => member.host.gateways()[0]?.ignoresMember;
+  expect(ignoresMember()).toBe(false);
+  for (const leaderId of [IGNORED_LEADER, 1n, IGNORED_LEADER]) {
+    member.leaderId = leaderId;
+    member.host.changed();
+    await until('the notice', () => ignoresMember() === (leaderId === IGNORED_LEADER));
+  }
+  expect(member.seen).toEqual([]);
+  expect(events).toEqual(['up']);
 });

@@ -11,6 +11,7 @@ import { MuxServer } from '@conclave/call-mux';
 import type { LinkPorts } from './dialer.js';
 import { whenDrained } from './drain.js';
 import type { FrameSocket, FrameSocketEvents } from './frame-socket.js';
+import { withIgnoreNotice } from './ignore-notice.js';
 import { LinkVersion, withTimelineIfSupported } from './link-version.js';
 import { LINK_CALLS_PORTS, type LinkOptions } from './options.js';
 
@@ -52,10 +53,13 @@ export class LinkHost {
   accepted(socket: FrameSocket, hello: Hello, peer: string): FrameSocketEvents {
     const name = hello.role === 'member' ? `member ${hexId(hello.from)}` : `gateway ${hello.name}`;
     if (hello.role === 'gateway') socket.sentBytes = this.#toGateways;
-    const link = new MuxServer(
+    const link: MuxServer = new MuxServer(
       socket,
       this.#options,
-      this.#ports.handler,
+      withIgnoreNotice(this.#ports.handler, (isIgnored) => {
+        const gateway = this.#gateways.get(link);
+        if (gateway !== undefined) gateway.ignoresMember = isIgnored;
+      }),
       peerAt(`${name} ${peer}`),
       () => this.#onLinkClosed(link),
       LINK_CALLS_PORTS,
@@ -68,7 +72,7 @@ export class LinkHost {
     if (hello.role === 'gateway') {
       const address = peer.replace(/:\d+$/, '');
       const gateway = { instance: hello.incarnation, name: hello.name, address, ...socket.release };
-      this.#gateways.set(link, { ...gateway, sinceMs: clock.monotonicMs() });
+      this.#gateways.set(link, { ...gateway, ignoresMember: false, sinceMs: clock.monotonicMs() });
     }
     this.#beat ??= startBeat(clock, this.#options.reportMs, () => this.#heartbeat());
     this.#report(link, socket.linkVersion, this.#ports.members());

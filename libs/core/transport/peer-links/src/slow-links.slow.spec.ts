@@ -128,7 +128,7 @@ test("a gateway repeats the member's report while a response arrives", async () 
     clusterId: () => 0n,
     connected: () => ({
       up: call,
-      members: () => events.push('report'),
+      members: () => events.push('report') > 0,
       closed: (reason) => events.push(reason),
     }),
     refused() {},

@@ -47,7 +47,8 @@ export type ConnectedMember = Pick<HelloResponse, 'clusterId' | 'memberId' | 'na
 export interface LinkOwner {
   /** Called once, before the other methods. */
   up(channel: Channel): void;
-  members(frame: MembersFrame): void;
+  /** Returns false if the member is ignored, because it is on another timeline. */
+  members(frame: MembersFrame): boolean;
   /** Called last, before the calls on the channel end. */
   closed(reason: string): void;
 }
@@ -224,7 +225,7 @@ export class LinkPool {
           this.#release(memberId, linkId);
         }
         wasServed = isServed;
-        if (!isServed) return;
+        if (!isServed) return false;
         this.#linked.set(memberId, linkId);
         const isCurrent = this.#isCurrentList(linkId, frame);
         if (isCurrent) this.#applyList(frame);
@@ -238,6 +239,7 @@ export class LinkPool {
         }
         wasExcluded = isExcluded && frame.leaderId === 0n;
         this.#router.memberReport(linkId, { ...frame, members, isExcluded });
+        return true;
       },
       closed: (error) => {
         this.#linksWithIndex.delete(linkId);

@@ -462,8 +462,9 @@ export interface GatewayLink {
   connectedMs: number;
   version: string;
   commit: string;
+  ignoresMember: boolean;
 }
-export const GatewayLink: Codec<GatewayLink> = /* @__PURE__ */ tableCodec('conclave.GatewayLink', 'instance:L1 name:s2 address:s3 connectedMs:N4 version:s5 commit:s6');
+export const GatewayLink: Codec<GatewayLink> = /* @__PURE__ */ tableCodec('conclave.GatewayLink', 'instance:L1 name:s2 address:s3 connectedMs:N4 version:s5 commit:s6 ignoresMember:o7');
 
 /** `conclave.GatewaysResponse` */
 export interface GatewaysResponse {

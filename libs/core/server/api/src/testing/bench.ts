@@ -14,7 +14,7 @@ import {
 import { type ProcessView, insightService } from '@conclave/insight';
 import { IMPORT_SERVICE } from '@conclave/migration/rpc';
 import { v2Attachment } from '@conclave/v2-service';
-import { type Codec, LoadHistory, METHODS_BY_PATH } from '@conclave/wire';
+import { type Codec, GatewayLink, LoadHistory, METHODS_BY_PATH } from '@conclave/wire';
 import { API_DEFAULTS, Api, type ApiOptions, type AuthPorts } from '../index.js';
 import type { BackupSource } from '../options.js';
 import { FakeAuth } from './fake-auth.js';
@@ -67,7 +67,7 @@ const PROCESS: ProcessView = {
   vars: () => '{}',
   load: (sinceMs) => LoadHistory.create({ startMs: sinceMs }),
   gateways: () => [
-    { instance: 7n, name: 'g1', address: '10.0.0.9', connectedMs: 3, version: '', commit: '' },
+    GatewayLink.create({ instance: 7n, name: 'g1', address: '10.0.0.9', connectedMs: 3 }),
   ],
   version: '0.1.0',
   startedMs: 5,

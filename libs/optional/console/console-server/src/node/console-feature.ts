@@ -40,9 +40,11 @@ export function attachConsole(
   return {
     endpoints: [...(config.console ? [consoleEndpoint] : []), () => ({ handle })],
     collectMetrics() {
-      const { length } = node.network.gateways();
-      if (length > 0) gatewaySeenMs = Date.now();
-      node.telemetry.gauge('conclave_server_gateways', length);
+      const gateways = node.network.gateways();
+      if (gateways.length > 0) gatewaySeenMs = Date.now();
+      node.telemetry.gauge('conclave_server_gateways', gateways.length);
+      const forked = gateways.filter(({ ignoresMember }) => ignoresMember);
+      node.telemetry.gauge('conclave_server_gateways_forked', forked.length);
       node.telemetry.gauge(
         'conclave_server_gateways_last_seen_timestamp_seconds',
         Math.floor(gatewaySeenMs / 1_000),
