@@ -182,6 +182,10 @@ async function failedScaleDown(release: Release): Promise<string> {
   await release.whole(5);
   await assert.rejects(release.apply({ 'members.replicas': 3, [size]: '9Gi' }), /Forbidden/);
   assert.equal((await release.members()).length, 3);
+  // Until then, the disruption budget counts the removed pods as available.
+  await until('the removed pods are not ready', WAIT_S, async () => {
+    return (await namespace.pods(MEMBERS)).filter(isReady).length === 3;
+  });
   await until('a removed pod can be evicted', 60, () => namespace.checkEvictable(`${NAME}-4`));
   const time = await seconds(() =>
     until('a member can be evicted', 2 * WAIT_S, () => namespace.checkEvictable(`${NAME}-0`)),
