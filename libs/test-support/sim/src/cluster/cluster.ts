@@ -195,6 +195,8 @@ export class Cluster {
     const { newest } = this.oracle.configurations;
     if (newest === null || this.operator?.isSettled === false) return false;
     if (this.joins?.isRememberedWithout([this.member(id)]) === false) return false;
+    // A cluster of two voters needs both.
+    if (newest.voters.length === 1 && this.operator?.mayPromote(id) === true) return false;
     const ids = memberIds(newest);
     return (
       !ids.some((one) => this.isPermanentlyLost(one)) && hasQuorum(newest, (one) => one !== id)

@@ -45,6 +45,8 @@ export class Operator {
   #nextId: bigint;
   /** Requested removals that may still take effect. */
   #openRemovals = 0;
+  /** The learners of requested promotions that may still take effect. */
+  readonly #openPromotions: bigint[] = [];
 
   constructor(
     client: SimClient,
@@ -65,6 +67,11 @@ export class Operator {
    */
   get isSettled(): boolean {
     return this.#openRemovals === 0;
+  }
+
+  /** Whether the learner may become a voter even if it is lost now. */
+  mayPromote(id: bigint): boolean {
+    return this.#openPromotions.includes(id);
   }
 
   #again(): void {
@@ -161,7 +168,12 @@ export class Operator {
 
   #promote(ID: bigint): void {
     const body = MemberPromoteRequest.encode({ ID });
-    this.#client.unary('promote', Method.MEMBER_PROMOTE, body, 8_000, () => this.#again());
+    this.#openPromotions.push(ID);
+    this.#client.unary('promote', Method.MEMBER_PROMOTE, body, 8_000, (outcome) => {
+      // Only one request is in flight at a time.
+      if (outcome.type !== 'unknown') this.#openPromotions.pop();
+      this.#again();
+    });
   }
 
   #remove(ID: bigint, label = 'remove'): void {
