@@ -25,3 +25,14 @@ for (const name of NAMES) {
     180_000,
   );
 }
+
+// A peer's clock that is 8% slow adds 80 ms to a stamp that it holds for a second (ADR 19).
+slowTest(
+  'expected failure: clock drift keeps leadership from the member with the highest priority',
+  () => {
+    const name = '../known-failures/l2-clock-drift-counts-as-delay.json';
+    const scenario = JSON.parse(fs.readFileSync(path.join(DIRECTORY, name), 'utf8'));
+    expect(cluster.runScenario(scenario).message).toContain('until the best voter leads');
+  },
+  180_000,
+);
