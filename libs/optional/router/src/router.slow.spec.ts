@@ -365,6 +365,11 @@ describe('sessions', () => {
     [Status.PERMISSION_DENIED, 'etcdserver: permission denied'],
     [Status.INVALID_ARGUMENT, 'etcdserver: user name is empty'],
     [Status.FAILED_PRECONDITION, 'etcdserver: rpc not supported for learner'],
+    [Status.FAILED_PRECONDITION, 'etcdserver: user name not found'],
+    [Status.INVALID_ARGUMENT, 'etcdserver: revision of auth store is old'],
+    [Status.INVALID_ARGUMENT, 'etcdserver: request is too large'],
+    [Status.DATA_LOSS, 'etcdserver: corrupt cluster'],
+    [Status.FAILED_PRECONDITION, 'an error of a later release'],
   ])(
     'reports a timeout instead of %i %s if an earlier attempt may have been applied',
     (code, text) => {
@@ -385,6 +390,23 @@ describe('sessions', () => {
       expect(sure.end).toMatchObject({ code, text });
     },
   );
+
+  test.each([
+    [Status.NOT_FOUND, 'etcdserver: requested lease not found'],
+    [Status.FAILED_PRECONDITION, 'etcdserver: user name already exists'],
+    [Status.FAILED_PRECONDITION, 'conclave: quota exceeded for prefix "a": 1 of 1 keys used'],
+    [Status.DATA_LOSS, 'conclave: the request was already applied'],
+  ])('reports the stored result %i %s of a repeated write', (code, text) => {
+    const { clock, script, cluster } = scripted();
+    let tries = 0;
+    script.respond = (call) => {
+      if (++tries === 1) call.end(Status.UNAVAILABLE, 'etcdserver: leader changed');
+      else call.end(code, text);
+    };
+    const call = cluster.call(PUT).request(writeId(1));
+    clock.run(10_000);
+    expect(call.end).toMatchObject({ code, text });
+  });
 
   test('opens another session if one stuck write fills the window', () => {
     const { clock, model, cluster } = setUp(1);

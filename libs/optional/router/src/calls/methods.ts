@@ -9,16 +9,15 @@ import {
   METHOD_ROWS,
   type MethodRule,
   MethodRules,
+  QuotaError,
 } from '@conclave/wire';
 import {
   ExtensionMetadata,
   type RequestHeaders,
-  SEQUENCE_BELOW_MARK,
-  SESSION_MALFORMED,
   Status,
   type StatusCode,
+  WRITE_ID_REUSED,
   concatBytes,
-  validWriteIdMs,
 } from '@conclave/base';
 import { FieldScanner, varintField, withVarints } from '../protobuf/scanner.js';
 
@@ -119,27 +118,46 @@ function txnReads(bytes: Uint8Array, lo: number, hi: number, depth: number): Txn
   return ranges > 0 && serializable ? 'serializable' : 'reads';
 }
 
-/** Errors that a member returns without a stored result: quota, load, authentication and the session. */
-const EARLY_ERRORS: ReadonlySet<StatusCode | string> = new Set<StatusCode | string>([
-  Status.RESOURCE_EXHAUSTED,
-  Status.UNAUTHENTICATED,
-  Status.PERMISSION_DENIED,
-  Status.UNIMPLEMENTED,
-  EtcdError.TOO_MANY_REQUESTS,
-  EtcdError.USER_EMPTY,
-  EtcdError.NOT_FOR_LEARNER,
-  SEQUENCE_BELOW_MARK,
-  SESSION_MALFORMED,
+/** Errors that come only from the stored result of a write, or that every attempt gets. */
+const CONCLUSIVE_ERRORS: ReadonlySet<string> = new Set([
+  EtcdError.EMPTY_KEY,
+  EtcdError.DUPLICATE_KEY,
+  EtcdError.VALUE_PROVIDED,
+  EtcdError.LEASE_PROVIDED,
+  EtcdError.KEY_NOT_FOUND,
+  EtcdError.COMPACTED,
+  EtcdError.FUTURE_REVISION,
+  EtcdError.LEASE_NOT_FOUND,
+  EtcdError.LEASE_EXISTS,
+  EtcdError.LEASE_TTL_TOO_LARGE,
+  EtcdError.ROOT_USER_MISSING,
+  EtcdError.ROOT_ROLE_MISSING,
+  EtcdError.USER_EXISTS,
+  EtcdError.ROLE_EXISTS,
+  EtcdError.ROLE_NOT_FOUND,
+  EtcdError.ROLE_NOT_GRANTED,
+  EtcdError.PERMISSION_NOT_GRANTED,
+  WRITE_ID_REUSED,
 ]);
 
 /**
- * Reports whether the error of a repeated write says nothing about its earlier attempts. The quota, for
- * example, may have been sufficient then.
+ * Reports whether the error of a repeated write would wrongly imply that no earlier attempt was applied.
+ * A member checks the caller, its quota and its limits before it looks for a stored result, and those may
+ * have changed between the attempts. Any error that is not known to be conclusive is therefore suspect.
  */
 export function leavesOutcomeOpen(code: StatusCode, message: string): boolean {
-  return (
-    EARLY_ERRORS.has(code) || EARLY_ERRORS.has(message) || validWriteIdMs(code, message) !== null
-  );
+  switch (code) {
+    // These statuses do not claim that nothing was applied.
+    case Status.OK:
+    case Status.UNAVAILABLE:
+    case Status.DEADLINE_EXCEEDED:
+      return false;
+    // The others with this status report an applied write whose response is lost.
+    case Status.DATA_LOSS:
+      return message === EtcdError.CORRUPT;
+    default:
+      return !CONCLUSIVE_ERRORS.has(message) && !message.startsWith(QuotaError.FULL);
+  }
 }
 
 /** Reports whether a LeaseGrantRequest lets the server choose the ID. */
