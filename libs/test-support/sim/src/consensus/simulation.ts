@@ -346,6 +346,8 @@ export class RaftSimulation {
         this.#leaderTerm = e.term;
       }
       if (member && isJoint(member.confState)) this.coverage.count('sim:leader-elected-in-joint');
+    } else if (e.kind === 'role') {
+      this.raftChecker.steppedDown(slot);
     } else if (e.kind === 'disk-reverted') {
       // A member that lost part of its log never restarts at level 1, so this event is always
       // wrong.

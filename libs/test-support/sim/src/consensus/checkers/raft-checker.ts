@@ -216,6 +216,11 @@ export class RaftChecker {
     this.electedCount++;
   }
 
+  /** Records that a member does not lead. It may truncate its log before `observe` runs. */
+  steppedDown(slot: number): void {
+    this.#model(slot).leading = 0;
+  }
+
   /** Checks a member after each event, once its Ready has been processed. */
   observe(member: CheckedMember): void {
     const { node, slot } = member;
