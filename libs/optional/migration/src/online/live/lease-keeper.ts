@@ -6,15 +6,23 @@
  * renewals share one stream, which is reopened indefinitely.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { LeaseKeepAliveRequest, LeaseService } from '@conclave/wire';
+import { LeaseKeepAliveRequest, LeaseKeepAliveResponse, LeaseService } from '@conclave/wire';
 import type { BidirectionalStream, RemoteCluster } from '../remote-cluster.js';
 
 const PERIOD_MS = 250;
 
+interface KeptLease {
+  /** In seconds. */
+  readonly ttl: number;
+  /** The time of the next renewal. */
+  dueMs: number;
+  /** The cluster has responded to a renewal. */
+  isRenewed: boolean;
+}
+
 export class LeaseKeeper {
   readonly #cluster: RemoteCluster;
-  /** The TTL of each lease in seconds, and the time of its next renewal. */
-  readonly #leases = new Map<bigint, { readonly ttl: number; dueMs: number }>();
+  readonly #leases = new Map<bigint, KeptLease>();
   #isClosed = false;
   #stream: BidirectionalStream | null = null;
 
@@ -25,6 +33,10 @@ export class LeaseKeeper {
 
   get ttls(): ReadonlyMap<bigint, number> {
     return new Map([...this.#leases].map(([id, { ttl }]) => [id, ttl]));
+  }
+
+  get hasRenewedAll(): boolean {
+    return [...this.#leases.values()].every(({ isRenewed }) => isRenewed);
   }
 
   /** Updates the set of leases to those that currently exist in the cluster. */
@@ -41,7 +53,7 @@ export class LeaseKeeper {
 
   /** `ttl` is the granted TTL in seconds. */
   keep(id: bigint, ttl: number): void {
-    this.#leases.set(id, { ttl, dueMs: 0 });
+    this.#leases.set(id, { ttl, dueMs: 0, isRenewed: false });
   }
 
   forget(id: bigint): void {
@@ -68,7 +80,10 @@ export class LeaseKeeper {
     this.#stream = stream;
     let hasEnded = false;
     const responses = (async () => {
-      for await (const _ of stream);
+      for await (const message of stream) {
+        const lease = this.#leases.get(LeaseKeepAliveResponse.decode(message).ID);
+        if (lease !== undefined) lease.isRenewed = true;
+      }
     })().catch(() => void (hasEnded = true));
     while (!this.#isClosed && !hasEnded) {
       const nowMs = performance.now();

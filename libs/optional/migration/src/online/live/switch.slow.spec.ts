@@ -1,5 +1,13 @@
+import { EventEmitter, once } from 'node:events';
 import { encodeUtf8 } from '@conclave/base';
-import { Event, EventType, HashKVResponse, KeyValue, WatchResponse } from '@conclave/wire';
+import {
+  Event,
+  EventType,
+  HashKVResponse,
+  KeyValue,
+  LeaseKeepAliveResponse,
+  WatchResponse,
+} from '@conclave/wire';
 import type { MigrationReporter } from '../../progress-reporter.js';
 import type { RemoteCluster } from '../remote-cluster.js';
 import { switchOver } from './switch.js';
@@ -43,17 +51,18 @@ function clusters() {
     sourceWrites: async () => state.v2Writes,
   };
   const report: Partial<MigrationReporter> = { log: () => undefined };
-  const run = (): Promise<void> => {
+  const run = (stopClients?: () => void): Promise<void> => {
     const options = {
       source: source as RemoteCluster,
       targetCluster: {} as RemoteCluster,
       target: target as MigrationTarget,
       v2: v2 as V2Copier,
-      stopsWrites: true,
+      stopsWrites: stopClients === undefined,
+      stopClients,
     };
     return switchOver(options, report as MigrationReporter, new AbortController().signal);
   };
-  return { state, target, run };
+  return { state, source, target, run };
 }
 
 test.concurrent('the switch fails and leaves the target closed if it is compacted further than the source', async () => {
@@ -83,4 +92,34 @@ test.concurrent('the switch copies users again if they change while it compares 
   await run();
   expect(copied).toEqual([1, 2]);
   expect(state.isOpen).toBe(true);
+});
+
+test.concurrent('a switch that stops the clients itself waits until every lease has been renewed', async () => {
+  const { state, source, target, run } = clusters();
+  const events: string[] = [];
+  const [sent, read] = [new EventEmitter(), new EventEmitter()];
+  const stream = {
+    send: async () => void sent.emit('renewal'),
+    cancel() {},
+    async *[Symbol.asyncIterator]() {
+      await once(sent, 'renewal');
+      // More reads than a whole switch needs.
+      for (let i = 0; i < 10; i++) await once(read, 'revision');
+      events.push('renewed');
+      yield LeaseKeepAliveResponse.encode(LeaseKeepAliveResponse.create({ ID: 7n, TTL: 15 }));
+    },
+  };
+  Object.assign(source, {
+    revision: async () => {
+      read.emit('revision');
+      return state.revision;
+    },
+    leases: async () => new Set([7n]),
+    ttlsOf: async () => new Map([[7n, 15]]),
+    nextEndpoint: async () => 'http://source',
+    endpoints: { openStream: async () => stream },
+  });
+  target.open = async () => void events.push('opened');
+  await run(() => events.push('stopped'));
+  expect(events).toEqual(['stopped', 'renewed', 'opened']);
 });

@@ -68,6 +68,8 @@ export async function switchOver(
     await keeper.follow();
     for (;;) {
       const revision = await quietRevision(options, report, signal);
+      // This switch is quick, and the caller would take a lease that expires just after it for a late write.
+      if (stopClients !== undefined && !keeper.hasRenewedAll) continue;
       const state = await unversionedState(options);
       if (!(await makeEqual(source, target, keeper, revision, report))) continue;
       await v2.copy();
