@@ -42,7 +42,7 @@ export const AREAS: readonly Area[] = [
   },
   {
     name: 'revision-gaps',
-    scoreMin: 95.8,
+    scoreMin: 96.2,
     targets: [
       {
         sources: [
@@ -56,7 +56,7 @@ export const AREAS: readonly Area[] = [
   },
   {
     name: 'startup',
-    scoreMin: 98,
+    scoreMin: 98.2,
     sampling: 8,
     targets: [{ sources: ['member/src/startup/decide'], tests: /member\/src\/startup\/decide/ }],
   },

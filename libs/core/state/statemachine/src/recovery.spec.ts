@@ -1,4 +1,4 @@
-import { EMPTY_BYTES, type EngineOp, NO_PROBE } from '@conclave/base';
+import { EMPTY_BYTES, type EngineOp, NO_PROBE, assertDefined } from '@conclave/base';
 import { v2StoreOf } from '@conclave/v2-service';
 import {
   AuthRoleAddRequest,
@@ -163,6 +163,15 @@ test('only a revision that the clock can have produced follows an unknown gap', 
   expect(claims.filter((one) => followsUnknownGap(one, 22, Date.UTC(2027, 0, 1)))).toEqual([BOUND]);
 });
 
+test('the limits of an unknown gap are inclusive', () => {
+  const nowMs = Date.UTC(2027, 0, 1);
+  const latest = revisionBound(nowMs + 86_400_000);
+  const follows = (claimed: number, current = 0) => followsUnknownGap(claimed, current, nowMs);
+  expect([follows(1e12 - 1), follows(1e12)]).toEqual([false, true]);
+  expect([follows(BOUND, BOUND - 99_999), follows(BOUND, BOUND - 100_000)]).toEqual([false, true]);
+  expect([follows(latest), follows(latest + 1)]).toEqual([true, false]);
+});
+
 describe('Recovery', () => {
   const SKIP = { skipsRevisions: true, highestRevision: 50 };
 
@@ -210,6 +219,54 @@ describe('Recovery', () => {
     expect(takeOps(recovery)).toEqual([]);
     recovery.complete(70, false, NO_PROBE);
     expect(takeOps(recovery)).toEqual([{ type: 'put', ...recoveryRow(70, null) }]);
+  });
+
+  /** Its stamp stands for the term 1,000, and its rows have been written. */
+  function completed(): Recovery {
+    const { recovery } = started();
+    recovery.complete(100_000_000, false, NO_PROBE);
+    takeOps(recovery);
+    return recovery;
+  }
+
+  test('skips terms only if the reported term is below that of the stamp', () => {
+    const recovery = completed();
+    const skip = (raftTerm: number): number[] => {
+      recovery.skipTerms(raftTerm);
+      return [recovery.termOffset, takeOps(recovery).length];
+    };
+    expect([skip(1_000), skip(10), skip(10), skip(20)]).toEqual([
+      [0, 0],
+      [990, 2],
+      [990, 0],
+      [990, 0],
+    ]);
+  });
+
+  test('counts the missing standbys down to 0, and writes each change', () => {
+    const recovery = completed();
+    const add = (change: number): number[] => {
+      recovery.addMissingStandbys(change);
+      return [recovery.missingStandbys, takeOps(recovery).length];
+    };
+    expect([add(-1), add(2), add(-1), add(-5)]).toEqual([
+      [0, 0],
+      [2, 2],
+      [1, 2],
+      [0, 2],
+    ]);
+  });
+
+  test('restores the row of its effects, and rejects an invalid one', () => {
+    const saved = completed();
+    saved.skipTerms(10);
+    saved.addMissingStandbys(1);
+    const row = assertDefined(saved.rows()[1], 'the row of the effects');
+    const recovery = completed();
+    const invalid = { ...row, value: EMPTY_BYTES };
+    expect(recovery.restoreEffects(invalid)).toBe('state: invalid recovery row');
+    expect(recovery.restoreEffects(row)).toBeNull();
+    expect(recovery.rows()).toEqual(saved.rows());
   });
 
   test.each([

@@ -4,9 +4,11 @@ import { type UnusableData, newJoinRecord } from '../join/join-record.js';
 import type { BootstrapDecision, JoinReply, MemberStatus } from '../join/messages.js';
 import type { Contents } from './contents.js';
 import { flagsDigest } from './decide-auto-join.js';
+import { joinedClusterCreatedWith } from './decide-restore.js';
 import { decideStart } from './decide.js';
 import type { MixedData, PeerReport, StartFacts, StartFlags } from './facts.js';
-import { describePlan } from './plan.js';
+import { type Decision, type Plan, describePlan } from './plan.js';
+import type { RecoveryRequest } from './recovery-request.js';
 
 const CLUSTER = 7n;
 const UNKNOWN = { unknown: 'timed out' };
@@ -43,6 +45,18 @@ const IDENTITY = { clusterId: CLUSTER, memberId: 1n, incarnation: 11n };
 const DATA = { type: 'member', identity: IDENTITY, mixed: null } as const;
 const RESTORE = { url: 'backup', isBackupUrl: true, hasTarget: false, options: '' };
 const AUTO_JOIN = { token: 't', rejoinsAfterRemoval: false };
+const REQUEST: RecoveryRequest = {
+  action: 'rejoin',
+  name: 'm1',
+  peerURLs: M1.peerURLs,
+  createdMs: 0,
+  data: null,
+  accepted: [],
+  members: [],
+  revisionGap: 'on',
+  skipEntry: '',
+  point: null,
+};
 
 /** An empty member whose peers are down. */
 const FACTS: StartFacts = {
@@ -68,10 +82,13 @@ type Changes = Partial<Omit<StartFacts, 'flags'>> & { readonly flags?: Partial<S
 /** `expected` matches `TYPE(CODE): REASON`, followed by one line for each warning. */
 type Example = readonly [name: string, changes: Changes, expected: RegExp];
 
+function decide(changes: Changes): Decision {
+  return decideStart({ ...FACTS, ...changes, flags: { ...FLAGS, ...changes.flags } });
+}
+
 function examples(base: Changes, table: readonly Example[]): void {
   test.each(table)('%s', (_name, changes, expected) => {
-    const flags = { ...FLAGS, ...base.flags, ...changes.flags };
-    const decision = decideStart({ ...FACTS, ...base, ...changes, flags });
+    const decision = decide({ ...base, ...changes, flags: { ...base.flags, ...changes.flags } });
     if (decision.type === 'observe') throw new Error(`the example lacks ${decision.fact}`);
     const code = 'code' in decision && decision.code ? `(${decision.code})` : '';
     const text = describePlan(decision).replace(/^plan: (\w+)\nreason/, `$1${code}`);
@@ -114,6 +131,25 @@ describe('a first start', () => {
       'is advised to join if its peers have already started the backup',
       { ...peer({ feature: 0 }), backups: { isBackupUsed: true, point: null } },
       /^refuse: --backup-url .*with --initial-cluster-state existing$/,
+    ],
+    [
+      'is not advised to join peers that do not list it',
+      { ...peer({ feature: 0, members: [M2] }), backups: { isBackupUsed: true, point: null } },
+      /^refuse: --backup-url .*recover restore/,
+    ],
+    [
+      'bootstraps beside a peer that has started',
+      peer({ feature: 0, members: [M1, member(2, { hasStarted: true })] }),
+      /^bootstrap/,
+    ],
+    [
+      'performs a requested restore beside a peer that waits for it',
+      {
+        ...peer({ feature: 0 }),
+        flags: { restore: RESTORE, request: { ...REQUEST, action: 'restore' } },
+        backups: { isBackupUsed: true, point: 'p' },
+      },
+      /^restore/,
     ],
     [
       'restores only as the sole member',
@@ -231,6 +267,57 @@ describe('a member that an operator has added', () => {
       /^refuse: .*peer URLs http:\/\/m1; --initial-advertise-peer-urls/,
     ],
   ]);
+});
+
+describe('a requested rejoin without --auto-join', () => {
+  const { feature } = FLAGS;
+  const flags = { onlyJoins: true, request: REQUEST };
+  const absent = { listedId: null, ...peer({ feature, members: [M2, M3] }) };
+  examples({ flags, listedId: 1n, ...peer({ feature, members: [M2, M1] }) }, [
+    ['joins once it has been added', {}, /^join: cluster 7 lists this member as 1/],
+    ['waits for a running member', { peers: [report({})] }, /^wait: no running member/],
+    ['must support the feature number', peer({ feature: feature + 1 }), /^refuse: .*feature/],
+    ['waits to be added', absent, /^wait: .*member add m1 --peer-urls http:\/\/m1`/],
+    [
+      'waits to replace its predecessor, whatever its name',
+      peer({ feature, members: [member(1, { name: 'old', hasStarted: true }), M2] }),
+      /^wait: .*member replace m1 /,
+    ],
+    ['waits to replace a member with its name', { listedId: null }, /^wait: .*member replace m1 /],
+  ]);
+
+  test('needs an operator until it has been added', () => {
+    expect(decide({ flags, ...absent })).toMatchObject({ needsOperator: true });
+  });
+});
+
+describe('a request to continue', () => {
+  const data = { incarnation: IDENTITY.incarnation, last: null };
+  const request = { ...REQUEST, action: 'continue', data } as const;
+  examples({ data: DATA, remains: CONTENTS, request }, [
+    ['first copies the data', {}, /^prepare: .*copying the data/],
+    ['is ignored for unreadable data', { remains: UNKNOWN }, /because the data cannot be read/],
+    [
+      'is ignored if a peer has one too',
+      peer({ isForcing: true }),
+      /because the members at http:\/\/m2 are about to continue from their own data/,
+    ],
+  ]);
+});
+
+test('a request to rejoin moves unusable data aside', () => {
+  const request: RecoveryRequest = {
+    ...REQUEST,
+    data: { incarnation: 11n, last: null },
+    accepted: ['no-quorum'],
+  };
+  const data = { type: 'unusable', problem: { cause: 'corrupt', message: 'torn' } } as const;
+  expect(decide({ request, data, remains: UNKNOWN })).toMatchObject({ step: 'move' });
+});
+
+test('a first start reports that it waits for discovery', () => {
+  const configured = { ...CONFIGURED, isComplete: false };
+  expect(decide({ configured })).toMatchObject({ activity: 'waiting for discovery' });
 });
 
 describe('a restart', () => {
@@ -577,6 +664,11 @@ describe('--auto-join', () => {
         }),
         /^wait/,
       ],
+      [
+        'follows a decision that lists it at other URLs',
+        decided({ members: [{ id: 1n, peerURLs: ['http://old'], incarnation: 11n }] }),
+        /^bootstrap/,
+      ],
       ['follows its stored decision', stored({}), /^bootstrap/],
       ['follows one without a digest', stored({ flagsDigest: undefined }), /^bootstrap/],
       [
@@ -595,6 +687,34 @@ describe('--auto-join', () => {
         /^wait/,
       ],
     ]);
+  });
+
+  describe('advice', () => {
+    const silent = contacts({ type: 'unreachable', error: 'timed out' });
+    const adviceOf = (changes: Changes): string | undefined =>
+      (decide({ ...silent, ...changes, flags: { ...flags, ...changes.flags } }) as Plan).advice;
+
+    test('for a member that only joins names --initial-cluster only if that is its source', () => {
+      const onlyJoins = { flags: { onlyJoins: true } };
+      expect(adviceOf(onlyJoins)).toMatch(/--initial-cluster/);
+      const configured = { ...CONFIGURED, source: 'token' } as const;
+      expect(adviceOf({ ...onlyJoins, configured })).toBeUndefined();
+    });
+
+    test('for a bootstrap is withheld if a member has been found elsewhere', () => {
+      expect(adviceOf({})).toMatch(/^start "m2" at/);
+      expect(adviceOf({ survivors: [['u']] })).toBeUndefined();
+    });
+  });
+
+  test('a wiped member with a restore target waits for the operator for 45 seconds', () => {
+    const restore = { ...RESTORE, hasTarget: true, options: '--restore-to-revision 5' };
+    const other = status({ clusterId: 8n, isLeader: false, createdWith: 'x' });
+    const after = (elapsedMs: number): Decision =>
+      decide({ flags: { ...flags, restore }, ...contacts(status()), elapsedMs });
+    expect(after(44_999)).toMatchObject({ type: 'wait', needsOperator: true });
+    expect(after(45_000)).toMatchObject({ type: 'join' });
+    expect(joinedClusterCreatedWith({ ...FACTS, contacts: round(other) }, CLUSTER)).toBeUndefined();
   });
 
   describe('with a running member', () => {
@@ -622,6 +742,15 @@ describe('--auto-join', () => {
       [
         'rejoins after a removal on request',
         { ...removed, flags: { autoJoin: { ...AUTO_JOIN, rejoinsAfterRemoval: true } } },
+        /^replace/,
+      ],
+      [
+        'rejoins as a standby that the leader awaits',
+        {
+          ...removed,
+          ...contacts(status({ members: [M2, M3], awaitsStandby: true })),
+          flags: { standby: true },
+        },
         /^replace/,
       ],
       ['completes a rejoin that it has begun', { ...removed, hasApplied: true }, /^replace/],
