@@ -107,7 +107,7 @@ linuxOnly(describe)('with a wrong DNS record', () => {
         refused() {},
         connected: ({ memberId }) => ({
           up: () => linked.add(memberId),
-          members() {},
+          members: () => true,
           closed() {},
         }),
       });
