@@ -61,7 +61,10 @@ export const AUTO_JOIN: Mutant[] = [
     file: `${STARTUP}/decide-auto-join.ts`,
     find: 'statusesOf(replies).some(seesPredecessor)',
     replace: 'false',
-    also: [{ file: `${JOIN}/admission.ts`, find: 'this.#checkDead(predecessor) ?? ', replace: '' }],
+    also: [
+      { file: `${JOIN}/admission.ts`, find: 'this.#checkDead(predecessor) ?? ', replace: '' },
+      { file: `${JOIN}/admission.ts`, find: "replica.isConnected(id) ? 'dropped' : ", replace: '' },
+    ],
   },
   {
     id: '175',
