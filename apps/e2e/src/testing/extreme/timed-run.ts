@@ -16,6 +16,8 @@ const KNOWN_PEAKS_MIB: Record<string, number> = {
   'import-large-step': 450,
   'v2-escaped-value': 340,
   'v2-many-large-values': 340,
+  'v2-large-listings': 340,
+  'json-wide-txn': 320,
 };
 /** Detects a hang. */
 const TIMEOUT_MS = 180_000;
