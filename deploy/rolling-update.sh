@@ -32,7 +32,8 @@ for service in $(matching 'certs|setup'); do
   echo "$output" | grep -o 'warning: .*' || :
 done
 for service in $(matching discovery); do update "$@" "$service"; done
-for service in $(matching nats); do update "$service"; done
+# NATS restarts once, a few seconds after `setup` has changed its token. That can interrupt the first wait.
+for service in $(matching nats); do (update "$service") 2> /dev/null || update "$service"; done
 for member in $(in_order $members); do await_spare "$member"; update "$@" "$member"; done
 for gateway in $(in_order $gateways); do update "$@" "$gateway"; done
 for service in $(matching 'otel-collector|prometheus|grafana'); do update "$service"; done
