@@ -65,7 +65,9 @@ test('nothing changes in a dry run, or if root could not log in afterwards', asy
 });
 
 test('one run secures the store, and a second changes nothing', async () => {
-  expect((await apply(FILE)).stdout).toMatch(/\+ authentication\n\d+ changes made\n$/);
+  expect((await apply(FILE)).stdout).toMatch(
+    /\+ authentication\n\+ key .*\n\+ quota .*\n\d+ changes made\n$/,
+  );
   expect((await ctl('get app/port')).stderr).toContain('user name is empty');
   expect((await ctl('get app/port', ['--user=app:app-1'])).stdout).toBe('app/port\n8080\n');
   expect((await ctl('get other', ['--user=app:app-1'])).stderr).toContain('permission denied');
@@ -87,9 +89,9 @@ test('a changed key is kept, and other items are deleted only with --prune', asy
   expect((await apply(FILE)).stdout).toMatch(/^nothing to change\nkept 1 key .*\nkept 3 items/);
   const withoutRoot = FILE.replace(/ {2}root: .*/, '');
   expect((await apply(withoutRoot, '--prune')).stdout.split('\n').slice(0, 4)).toEqual([
-    '- quota app/: keys',
-    '- role app: read on key shared',
     '- user old',
+    '- role app: read on key shared',
+    '- quota app/: keys',
     '3 changes made',
   ]);
   expect((await ctl('user list')).stdout).toBe('app\nroot\n');

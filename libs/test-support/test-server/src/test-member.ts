@@ -55,8 +55,11 @@ class OffsetClock implements Clock {
 export class TestMember {
   readonly #member: Member;
   readonly #clock: OffsetClock;
+  readonly #loop: PollLoop;
+  #endpoints: ClientEndpoints | null = null;
 
-  private constructor(member: Member, clock: OffsetClock) {
+  private constructor(member: Member, clock: OffsetClock, loop: PollLoop) {
+    this.#loop = loop;
     this.#member = member;
     this.#clock = clock;
   }
@@ -71,14 +74,26 @@ export class TestMember {
         resolve(opened);
       }),
     );
-    new PollLoop(member, { clock, after: (ms, task) => clock.after(ms, task) }).start();
+    const loop = new PollLoop(member, { clock, after: (ms, task) => clock.after(ms, task) });
+    loop.start();
     const { replica } = member;
     // A new cluster enables its features in a periodic task, which the clock's steps bring forward.
     while (!replica.published || replica.machine.feature < replica.machine.featureSupported) {
       await nextIteration();
       clock.jump(STARTUP_STEP_MS);
     }
-    return new TestMember(member, clock);
+    return new TestMember(member, clock, loop);
+  }
+
+  get machine(): Replica['machine'] {
+    return this.#member.replica.machine;
+  }
+
+  /** Needed only outside a worker thread, which is terminated instead. */
+  async stop(): Promise<void> {
+    const endpoints = this.#endpoints;
+    if (endpoints !== null) await new Promise<void>((resolve) => endpoints.shutdown(0, resolve));
+    this.#loop.stop();
   }
 
   /** Serves clients on a free loopback port, and returns that port. */
@@ -90,6 +105,7 @@ export class TestMember {
       jsonEndpoint,
       plainEndpoint(),
     ]);
+    this.#endpoints = endpoints;
     return (await endpoints.listen('http://127.0.0.1:0')).port;
   }
 

@@ -1,16 +1,25 @@
 /** Reads the users, roles, quotas and keys of a cluster. */
 import { type ByteString, fromByteString, toByteString } from '@conclave/base';
-import { AuthService, KvService, type QuotaLimits, QuotaService } from '@conclave/wire';
+import {
+  AuthService,
+  KvService,
+  type Permission,
+  type QuotaLimits,
+  QuotaService,
+} from '@conclave/wire';
 import { type Endpoints, hasCode } from '../../shared/connection/endpoints.js';
 import {
   ACCESS,
   type ClusterState,
   PRIORITIES,
-  type Permission,
   type Quota,
+  ROOT,
+  type StoredPermission,
   type User,
   nameOf,
+  rangeId,
 } from './declaration.js';
+import { INITIAL_ROLE } from './initial-run.js';
 
 const CONCURRENCY = 32;
 
@@ -20,15 +29,12 @@ export async function readClusterState(
   keys: readonly ByteString[],
 ): Promise<ClusterState> {
   const { enabled } = await endpoints.request(AuthService.authStatus, {});
-  const readRole = async (role: string): Promise<Permission[]> =>
-    (await endpoints.request(AuthService.roleGet, { role })).perm
-      // The role root has an implicit permission for all keys, which is reported with an empty key.
-      .filter(({ key }) => key.length > 0)
-      .map(({ key, rangeEnd, permType }) => ({
-        key: toByteString(key),
-        rangeEnd: toByteString(rangeEnd),
-        access: nameOf(ACCESS, permType) ?? 'read',
-      }));
+  const { roles } = await endpoints.request(AuthService.roleList, {});
+  // The role root is always reported with one implicit permission.
+  const readRole = async (role: string): Promise<StoredPermission[]> =>
+    role === ROOT
+      ? []
+      : mergeByRange((await endpoints.request(AuthService.roleGet, { role })).perm);
   const readUser = async (name: string): Promise<User> => ({
     roles: (await endpoints.request(AuthService.userGet, { name })).roles,
   });
@@ -38,11 +44,29 @@ export async function readClusterState(
   };
   return {
     authentication: enabled,
-    roles: await readEach((await endpoints.request(AuthService.roleList, {})).roles, readRole),
+    roles: await readEach(
+      roles.filter((name) => name !== INITIAL_ROLE),
+      readRole,
+    ),
     users: await readEach((await endpoints.request(AuthService.userList, {})).users, readUser),
-    quotas: await readQuotas(endpoints),
+    ...(await readQuotas(endpoints)),
     keys: await readEach(keys, readKey),
   };
+}
+
+function mergeByRange(entries: readonly Permission[]): StoredPermission[] {
+  const merged = new Map<string, StoredPermission>();
+  for (const entry of entries) {
+    const [key, rangeEnd] = [toByteString(entry.key), toByteString(entry.rangeEnd)];
+    const isEmpty = key === '' || (rangeEnd > '\0' && rangeEnd <= key);
+    const own = isEmpty ? 'nothing' : (nameOf(ACCESS, entry.permType) ?? 'nothing');
+    const id = rangeId({ key, rangeEnd, access: own });
+    const other = merged.get(id)?.access ?? 'nothing';
+    const access =
+      other === 'nothing' || other === own ? own : own === 'nothing' ? other : 'readwrite';
+    merged.set(id, { key, rangeEnd, access, isRepeated: merged.has(id) });
+  }
+  return [...merged.keys()].sort().flatMap((id) => merged.get(id) ?? []);
 }
 
 async function readEach<T>(
@@ -60,13 +84,18 @@ async function readEach<T>(
 }
 
 /** etcd has no quotas. */
-async function readQuotas(endpoints: Endpoints): Promise<ClusterState['quotas']> {
+async function readQuotas(endpoints: Endpoints): Promise<Pick<ClusterState, 'quotas' | 'usage'>> {
   const response = await endpoints.request(QuotaService.list, {}).catch((error: unknown) => {
     if (hasCode(error, 'unimplemented')) return { quotas: [] };
     throw error;
   });
-  const all = response.quotas.flatMap(({ limits }) => limits ?? []);
-  return new Map(all.map((limits) => [toByteString(limits.prefix), quotaOf(limits)]));
+  const all = response.quotas.flatMap(({ limits, usedBytes: bytes, usedKeys: keys }) =>
+    limits ? { prefix: toByteString(limits.prefix), limits, used: { bytes, keys } } : [],
+  );
+  return {
+    quotas: new Map(all.map(({ prefix, limits }) => [prefix, quotaOf(limits)])),
+    usage: new Map(all.map(({ prefix, used }) => [prefix, used])),
+  };
 }
 
 function quotaOf({ maxBytes, maxKeys, writesPerSecond, priority: number }: QuotaLimits): Quota {

@@ -1,6 +1,8 @@
-import { encodeUtf8 } from '@conclave/base';
+import { Random, encodeUtf8 } from '@conclave/base';
+import { testSeed } from '@conclave/testkit';
 import { formatDeclaration, parseDeclaration } from './declaration-file.js';
-import { type ClusterState, prefixRange } from './declaration.js';
+import { prefixRange } from './declaration.js';
+import { awkwardBytes } from './testing/generated-case.js';
 
 const FILES: Readonly<Record<string, string>> = { secret: '\ufeffpass word\r\n', empty: '\n' };
 
@@ -84,6 +86,61 @@ test('a section without a value counts as missing, so that --prune leaves it alo
   expect(parse('users:\nroles: {}\n')).toMatchObject({ users: undefined, roles: new Map() });
 });
 
+test.each(['null', '~', 'NULL'])('%s is not read as text', (word) => {
+  const role = (fields: string) =>
+    parse(`roles: { a: { permissions: [{ access: read, ${fields} }] } }`);
+  expect(role(`key: K, rangeEnd: ${word}`)).toEqual(role('key: K'));
+  expect(role(`key: K, rangeEnd: "${word}"`)).toEqual({
+    roles: new Map([['a', [{ key: 'K', rangeEnd: word, access: 'read' }]]]),
+  });
+  for (const field of ['prefix', 'key'])
+    expect(role(`${field}: ${word}`)).toEqual([expect.stringContaining('set either')]);
+  for (const text of [
+    `keys: { a: ${word} }`,
+    `users: { a: { roles: [${word}] } }`,
+    `authentication: ${word}`,
+  ])
+    expect(parse(text)).toEqual([expect.any(String)]);
+});
+
+test('anchors may be used often, and a mapping overrides the fields that it merges', () => {
+  const users = (one: string) =>
+    `users: { ${Array.from({ length: 200 }, (_, i) => `u${i}: ${one}`).join()} }`;
+  const anchors = 'x-a: &a { roles: [a], passwordFile: secret }\nx-b: &b { passwordFile: empty }\n';
+  expect(parse(anchors + users('{ roles: [own], <<: [*a, *b] }'))).toEqual(
+    parse(users('{ roles: [own], passwordFile: secret }')),
+  );
+});
+
+test.each([
+  ['levels of nesting', `keys: ${'['.repeat(100_000)}`],
+  ['must come before', 'keys: &a { a: *a }'],
+  [
+    'expand to too much',
+    `x-0: &0 x${Array.from({ length: 40 }, (_, i) => `\nx-${i + 1}: &${i + 1} [*${i}, *${i}]`).join('')}`,
+  ],
+  ['too many entries', '\n'.repeat(600_001)],
+])('a file is refused with "%s"', (problem, text) =>
+  expect(parse(text)).toEqual([expect.stringContaining(problem)]),
+);
+
+test(`SEED=${testSeed(process.env)}: any key and value survive an export`, () => {
+  const random = new Random(testSeed(process.env));
+  const keys = new Map(
+    Array.from({ length: 1_500 }, () => [awkwardBytes(random) || 'k', awkwardBytes(random)]),
+  );
+  const read = parse(
+    formatDeclaration({
+      authentication: false,
+      roles: new Map(),
+      users: new Map(),
+      quotas: new Map(),
+      keys,
+    }),
+  );
+  expect(Array.isArray(read) ? read : [...read.keys!]).toEqual([...keys]);
+});
+
 test('an exported state is read as the same state', () => {
   const permissions = [
     { ...prefixRange(''), access: 'read' },
@@ -92,7 +149,7 @@ test('an exported state is read as the same state', () => {
     { key: 'k', rangeEnd: '\0', access: 'read' },
   ] as const;
   const values = ['', 'null', '~', ' a\n\nb\n\n', '\xff\0', '\xc3\xa9', '\r\n', '\0\x1b', '<<'];
-  const state: ClusterState = {
+  const state: Parameters<typeof formatDeclaration>[0] = {
     authentication: true,
     roles: new Map([['true', permissions]]),
     users: new Map([['é', { roles: ['true'] }]]),

@@ -1,4 +1,4 @@
-/** Reads and writes the file of `apply`. Every scalar is text, so that the value `1.10` stays `1.10`. */
+/** Reads and writes the file of `apply`. */
 import { isUtf8 } from 'node:buffer';
 import {
   type ByteString,
@@ -12,11 +12,10 @@ import {
 } from '@conclave/base';
 import { nearest } from '@conclave/process';
 import { QUOTA_PREFIX_BYTES_MAX } from '@conclave/wire';
-import { Document, isScalar, parseDocument, visit } from 'yaml';
-import { describeFileError } from '../../shared/subcommand/errors.js';
+import { Document, visit } from 'yaml';
+import { describeFileError, failureText } from '../../shared/subcommand/errors.js';
 import {
   ACCESS,
-  type ClusterState,
   type Declaration,
   PRIORITIES,
   type Permission,
@@ -25,10 +24,13 @@ import {
   type User,
   prefixOf,
   prefixRange,
+  rangeId,
 } from './declaration.js';
+import { FILE_BYTES_MAX, readYaml } from './read-yaml.js';
 
-/** Each key costs a request, and `import` is meant for more. */
+/** Each key is read with a request, and `import` is meant for more. */
 export const KEYS_MAX = 10_000;
+const ERRORS_MAX = 100;
 /** bcrypt's limit. */
 const PASSWORD_BYTES_MAX = 72;
 
@@ -37,26 +39,19 @@ export function parseDeclaration(
   bytes: Uint8Array,
   readFile: (file: string) => Uint8Array,
 ): Declaration | string[] {
+  if (bytes.length > FILE_BYTES_MAX) return ['the file exceeds 16 MiB'];
   const file = fileText(bytes);
   if (!file.ok) return [file.reason];
-  const document = parseDocument(file.text, {
-    schema: 'failsafe',
-    customTags: ['binary'],
-  });
-  const problems = [...document.errors, ...document.warnings];
-  if (problems.some(({ code }) => code === 'MULTIPLE_DOCS'))
-    return ['the file must contain one YAML document; remove the --- between its sections'];
-  if (problems.length > 0) return problems.map(({ message }) => message.replace(/:?\n.*/s, ''));
-  // A missing value becomes null, so that it differs from "".
-  visit(document, {
-    Pair(_, pair) {
-      if (isScalar(pair.value) && pair.value.type === 'PLAIN' && pair.value.value === '')
-        pair.value = null;
-    },
-  });
-  const root: unknown = document.toJS({ mapAsMap: true });
+  let root: unknown;
+  try {
+    root = readYaml(file.text);
+  } catch (error) {
+    return [failureText(error)];
+  }
   if (!(root instanceof Map))
     return ['the file must contain a mapping, such as "authentication: true"'];
+  // As in a Compose file, such fields only hold anchors.
+  for (const name of root.keys()) if (String(name).startsWith('x-')) root.delete(name);
   const reader = new Reader(readFile);
   const declaration = reader.declaration(root);
   return reader.errors.length > 0 ? reader.errors : declaration;
@@ -90,9 +85,7 @@ class Reader {
           );
     const declaration = {
       authentication:
-        all.authentication === undefined
-          ? undefined
-          : this.#oneOf(all.authentication, 'authentication', { true: 0, false: 0 }) === 'true',
+        'authentication' in all ? this.#boolean(all.authentication, 'authentication') : undefined,
       roles: section('roles', true, (value, at) => this.#role(value, at)),
       users: section('users', true, (value, at, name) => this.#user(value, at, name)),
       quotas: section('quotas', false, (value, at, prefix) => this.#quota(value, at, prefix)),
@@ -108,7 +101,7 @@ class Reader {
     const all = this.#list(permissions, `${at}.permissions`).map((one, i) =>
       this.#permission(one, `${at}.permissions[${i}]`),
     );
-    const ranges = new Set(all.map(({ key, rangeEnd }) => JSON.stringify([key, rangeEnd])));
+    const ranges = new Set(all.map(rangeId));
     if (ranges.size < all.length) this.#fail(at, 'a range is listed twice; use access: readwrite');
     return all;
   }
@@ -136,11 +129,19 @@ class Reader {
   }
 
   #user(value: unknown, at: string, name: string): User {
-    const { roles, passwordFile } = this.#fields(value, at, ['roles', 'passwordFile']);
+    const { roles, passwordFile, keepPassword } = this.#fields(value, at, [
+      'roles',
+      'passwordFile',
+      'keepPassword',
+    ]);
     const listed = this.#list(roles, `${at}.roles`).map((role) => this.#text(role, `${at}.roles`));
     const password =
       passwordFile === undefined ? undefined : this.#password(passwordFile, `${at}.passwordFile`);
-    return { roles: [...new Set(name === ROOT ? [ROOT, ...listed] : listed)], password };
+    return {
+      roles: [...new Set(name === ROOT ? [ROOT, ...listed] : listed)],
+      password,
+      ...(this.#boolean(keepPassword ?? 'false', `${at}.keepPassword`) && { keepPassword: true }),
+    };
   }
 
   #password(value: unknown, at: string): string {
@@ -168,7 +169,8 @@ class Reader {
     ]);
     if (prefix.length > QUOTA_PREFIX_BYTES_MAX)
       this.#fail(at, `the prefix must have at most ${QUOTA_PREFIX_BYTES_MAX} bytes`);
-    const numbers = Object.entries(limits).map(([name, given]): [string, number] => {
+    const set = Object.entries(limits).filter(([, given]) => given !== undefined);
+    const numbers = set.map(([name, given]): [string, number] => {
       const text = this.#text(given, `${at}.${name}`);
       const limit =
         name === 'bytes' ? parseBytes(text) : /^\d{1,15}$/.test(text) ? Number(text) : 0;
@@ -223,7 +225,13 @@ class Reader {
     return value as Name;
   }
 
+  #boolean(value: unknown, at: string): boolean {
+    return this.#oneOf(value, at, { true: 0, false: 0 }) === 'true';
+  }
+
   #text(value: unknown, at: string): string {
+    if (value === undefined)
+      return this.#fail(at, 'is null; if you mean the text, put quotes around it');
     if (typeof value === 'string' || value === null) return value ?? '';
     return this.#fail(at, 'must be text; put quotes around it');
   }
@@ -233,13 +241,14 @@ class Reader {
   }
 
   #fail(at: string, problem: string): string {
-    this.errors.push(at === '' ? problem : `${at}: ${problem}`);
+    if (this.errors.length < ERRORS_MAX)
+      this.errors.push(at === '' ? problem : `${at}: ${problem}`);
     return '?';
   }
 }
 
 function isBlank(value: unknown): boolean {
-  return (value ?? '') === '' || value === 'null';
+  return (value ?? '') === '';
 }
 
 /** `apply` reads the result as the same state. */
@@ -249,7 +258,7 @@ export function formatDeclaration({
   users,
   quotas,
   keys,
-}: ClusterState): string {
+}: { [K in keyof Declaration]-?: NonNullable<Declaration[K]> }): string {
   const scalar = (text: ByteString): string | Buffer => {
     const bytes = Buffer.from(fromByteString(text));
     return isUtf8(bytes) ? bytes.toString() : bytes;
@@ -263,12 +272,28 @@ export function formatDeclaration({
   const content = {
     authentication,
     roles: new Map([...roles].map(([name, all]) => [name, { permissions: all.map(permission) }])),
-    users: new Map([...users].map(([name, user]) => [name, { roles: user.roles }])),
+    users: new Map(
+      [...users].map(([name, user]) => [
+        name,
+        { roles: user.roles, keepPassword: user.keepPassword },
+      ]),
+    ),
     quotas: new Map([...quotas].map(([prefix, quota]) => [scalar(prefix), quota])),
     keys: new Map([...keys].map(([key, value]) => [scalar(key), scalar(value)])),
   };
   const document = new Document(content, { customTags: ['binary'], aliasDuplicateObjects: false });
+  // The library's other styles change some texts with control characters, or with white space at either end.
+  visit(document, {
+    Scalar(position, node) {
+      if (typeof node.value !== 'string') return;
+      const isSafe =
+        position === 'key'
+          ? /^[ -~]*$/.test(node.value)
+          : !/^\s|[^\n -~]|\s\s$| $/.test(node.value);
+      if (!isSafe) node.type = 'QUOTE_DOUBLE';
+    },
+  });
   document.commentBefore =
-    ' Passwords cannot be exported. Add passwordFile to each user who logs in with one.';
-  return document.toString({ lineWidth: 0 });
+    ' Passwords cannot be exported. For a new cluster, replace keepPassword with passwordFile where a user needs one.';
+  return document.toString({ lineWidth: 0, doubleQuotedAsJSON: true });
 }

@@ -23,10 +23,20 @@ export interface Permission {
   readonly access: keyof typeof ACCESS;
 }
 
+/** All entries of a role for one range. A store from etcd may have some that a file cannot declare. */
+export interface StoredPermission extends Omit<Permission, 'access'> {
+  /** `nothing` if the range is empty or the type is unknown. */
+  readonly access: Permission['access'] | 'nothing';
+  /** The role has several entries for the range, and a grant would replace only the first. */
+  readonly isRepeated?: boolean;
+}
+
 export interface User {
   readonly roles: readonly string[];
   /** Absent if the file does not set it. A cluster never reveals it. */
   readonly password?: string | undefined;
+  /** `--prune` leaves a password alone that the file does not set. */
+  readonly keepPassword?: boolean;
 }
 
 /** A limit that is not set is absent. */
@@ -46,7 +56,19 @@ export interface Declaration {
   readonly keys?: ReadonlyMap<ByteString, ByteString> | undefined;
 }
 
-export type ClusterState = { readonly [K in keyof Declaration]-?: NonNullable<Declaration[K]> };
+export interface ClusterState {
+  readonly authentication: boolean;
+  readonly roles: ReadonlyMap<string, readonly StoredPermission[]>;
+  readonly users: ReadonlyMap<string, User>;
+  readonly quotas: ReadonlyMap<ByteString, Quota>;
+  /** By the prefix of a quota. */
+  readonly usage: ReadonlyMap<ByteString, { readonly bytes: number; readonly keys: number }>;
+  readonly keys: ReadonlyMap<ByteString, ByteString>;
+}
+
+export function rangeId({ key, rangeEnd }: StoredPermission): string {
+  return JSON.stringify([key, rangeEnd]);
+}
 
 /** The empty prefix stands for all keys. */
 export function prefixRange(prefix: ByteString): Pick<Permission, 'key' | 'rangeEnd'> {
@@ -55,7 +77,7 @@ export function prefixRange(prefix: ByteString): Pick<Permission, 'key' | 'range
 }
 
 /** Returns the prefix that a range stands for, or null. */
-export function prefixOf({ key, rangeEnd }: Permission): ByteString | null {
+export function prefixOf({ key, rangeEnd }: StoredPermission): ByteString | null {
   if (key === '\0' && rangeEnd === '\0') return '';
   return key !== '' && prefixRange(key).rangeEnd === rangeEnd ? key : null;
 }

@@ -7,8 +7,8 @@ export const APPLY_COMMANDS = clusterCommands('access', {
     summary: 'Creates the users, roles, quotas and initial keys that a file declares',
     flags: APPLY,
     about: `Validates the whole YAML or JSON file, and then makes only the changes that are missing.
-It never overwrites or deletes a key, and enables authentication last, and only if root can then log
-in. It exits with code 3 if the file is invalid. export -w yaml writes the state in this form:
+It never overwrites or deletes a key, revokes before it grants, and enables authentication only if
+root can then log in. It exits with code 3 if the file is invalid. export -w yaml writes this form:
 
   authentication: true
   roles:

@@ -3,7 +3,13 @@ import { flagsOf } from '../../shared/flags/flag-table.js';
 
 export const APPLY = flagsOf([
   ['dry-run', '', '', 'print the changes without applying them'],
-  ['prune', '', '', 'also delete the users, roles, permissions and limits that the file omits'],
+  ['initial', '', '', 'do nothing if the users and roles of the cluster are already set up'],
+  [
+    'prune',
+    '',
+    '',
+    'also delete users, passwords, roles, permissions and limits that the file omits',
+  ],
 ]);
 
 declare module '../../shared/flags/flag-table.js' {

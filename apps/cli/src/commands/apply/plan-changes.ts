@@ -1,46 +1,34 @@
 /**
  * Compares a declaration with a cluster, and orders the requests that remove the differences.
  *
- * Invariants: no change touches an existing key, or takes the user or role root away from a cluster that has
- * authentication. Authentication is enabled last. After an interruption, the next run plans the rest.
+ * Invariants, which hold after every request:
+ * - A credential has no access that it neither had before nor has at the end. So permissions are revoked
+ *   first, then passwords change, and then permissions are granted.
+ * - While authentication is enabled, root can log in.
+ * - No existing key is changed, and another run would plan the rest.
  */
-import { isDeepStrictEqual } from 'node:util';
-import { type ByteString, escapeBytes, escapeText, fromByteString } from '@conclave/base';
-import {
-  AuthService,
-  Compare,
-  CompareTarget,
-  KvService,
-  type MethodDescriptor,
-  PutRequest,
-  QuotaPriority,
-  QuotaService,
-  RequestOp,
-} from '@conclave/wire';
+import { escapeText, fromByteString } from '@conclave/base';
+import { AuthService } from '@conclave/wire';
+import { type Change, change, shown } from './change.js';
 import {
   ACCESS,
   type ClusterState,
   type Declaration,
-  PRIORITIES,
   type Permission,
-  type Quota,
   ROOT,
+  type StoredPermission,
   type User,
   prefixOf,
+  rangeId,
 } from './declaration.js';
-
-export interface Change {
-  /** One line of the diff. It starts with `+`, `~` or `-`. */
-  readonly text: string;
-  readonly method: MethodDescriptor<never, unknown>;
-  readonly request: object;
-}
+import type { PasswordAction } from './passwords.js';
+import { planData, pruneQuotas } from './plan-data.js';
 
 export interface PlanOptions {
   readonly prunes: boolean;
-  /** The users whose password differs from the declared one, or cannot be compared with it. */
-  readonly otherPasswords: ReadonlySet<string>;
-  /** The user whose password this command has logged in with, if any. */
+  /** By the name of an existing user. */
+  readonly passwords: ReadonlyMap<string, PasswordAction>;
+  /** The user that this command acts as, if any. */
   readonly caller: string | undefined;
 }
 
@@ -50,74 +38,64 @@ export interface ChangePlan {
   readonly unpruned: number;
 }
 
-function change<Q, R>(text: string, method: MethodDescriptor<Q, R>, request: Partial<Q>): Change {
-  return { text, method: method as unknown as Change['method'], request };
-}
-
-const shown = (bytes: ByteString): string => escapeBytes(fromByteString(bytes));
-
 export function planChanges(
   wanted: Declaration,
   state: ClusterState,
   options: PlanOptions,
 ): ChangePlan {
-  const { prunes, otherPasswords, caller } = options;
+  const { prunes, passwords, caller } = options;
   const isEnabling = wanted.authentication === true && !state.authentication;
   const users = new Map(wanted.users);
   if (isEnabling && !users.has(ROOT)) users.set(ROOT, { roles: [ROOT] });
   const roles = new Map(wanted.roles);
-  if (!roles.has(ROOT) && [...users.values()].some((user) => user.roles.includes(ROOT)))
+  // The role root has every permission, and does not report any that are granted to it.
+  if (roles.has(ROOT) || [...users.values()].some((user) => user.roles.includes(ROOT)))
     roles.set(ROOT, []);
-  const [current, recreated] = [new Map(state.users), [] as Change[]];
-  const oldRoot = state.users.get(ROOT);
-  const newRoot = users.get(ROOT);
-  // A user who was created without a password cannot get one, and only a login would reveal that.
-  if (isEnabling && oldRoot !== undefined && newRoot?.password !== undefined) {
-    recreated.push(
-      change(`- user ${ROOT}, to create it again with its password`, AuthService.userDelete, {
-        name: ROOT,
-      }),
-    );
-    current.delete(ROOT);
-    users.set(ROOT, {
-      ...newRoot,
-      roles: [...new Set([...newRoot.roles, ...(prunes ? [] : oldRoot.roles)])],
-    });
-  }
-  const password = (name: string): Change[] =>
-    current.has(name) && otherPasswords.has(name)
-      ? [
-          change(`~ user ${escapeText(name)}: password`, AuthService.userChangePassword, {
-            name,
-            password: users.get(name)?.password ?? '',
-          }),
-        ]
-      : [];
-  const deletions = planDeletions(wanted, { ...state, users: current });
-  const changes = [
-    ...[...roles].flatMap(([name, all]) => addRole(name, all, state.roles.get(name))),
-    ...recreated,
-    ...[...users].flatMap(([name, user]) => addUser(name, user, current.get(name))),
-    ...[...(wanted.quotas ?? [])].flatMap(([prefix, quota]) =>
-      setQuota(prefix, quota, state.quotas.get(prefix)),
-    ),
-    ...[...(wanted.keys ?? [])].flatMap(([key, value]) =>
-      state.keys.has(key) ? [] : createKey(key, value),
-    ),
-    ...[...users.keys()].filter((name) => name !== caller).flatMap(password),
-    ...(prunes ? deletions : []),
-    // This ends the caller's session.
-    ...(caller === undefined ? [] : password(caller)),
-    ...(isEnabling ? [change('+ authentication', AuthService.authEnable, {})] : []),
+  const ofRoles = [...roles].map(([name, all]) => planRole(name, all, state.roles.get(name)));
+  const [accessDeletions, quotaDeletions] = [
+    pruneAccess(wanted, state),
+    pruneQuotas(wanted, state),
   ];
-  return { changes, unpruned: prunes ? 0 : deletions.length };
+  const revocations = [
+    ...(prunes ? accessDeletions : []),
+    ...ofRoles.flatMap((role) => role.revocations),
+  ];
+  const data = [...(prunes ? quotaDeletions : []), ...planData(wanted, state)];
+  const [recreations, additions, ownPassword] = [[] as Change[], [] as Change[], [] as Change[]];
+  for (const [name, user] of users) {
+    const [action, current] = [passwords.get(name), state.users.get(name)];
+    if (action === 'recreate') {
+      const text = `- user ${escapeText(name)}, to create it again ${user.password ? 'with its' : 'without a'} password`;
+      recreations.push(change(text, AuthService.userDelete, { name }));
+      const held = new Set([...user.roles, ...(prunes ? [] : (current?.roles ?? []))]);
+      additions.push(...addUser(name, { ...user, roles: [...held] }, undefined));
+    } else additions.push(...addUser(name, user, current));
+    if (action !== 'set') continue;
+    const login = { name, password: user.password ?? '' };
+    const set = change(
+      `~ user ${escapeText(name)}: password`,
+      AuthService.userChangePassword,
+      login,
+    );
+    // The caller has all access already. Its password changes last, so that the same command can be repeated.
+    if (name === caller && state.authentication) ownPassword.push({ ...set, nextLogin: login });
+    else revocations.push(set);
+  }
+  const grants = [...recreations, ...ofRoles.flatMap((role) => role.grants), ...additions];
+  // A new user finds its keys and quotas in place. But an open store is closed first, because a key may be
+  // secret, or be rejected. Its grants precede that, so that running clients are never denied.
+  const changes = isEnabling
+    ? [...revocations, ...grants, enableAuthentication(users.get(ROOT)?.password), ...data]
+    : [...revocations, ...data, ...grants, ...ownPassword];
+  return { changes, unpruned: prunes ? 0 : accessDeletions.length + quotaDeletions.length };
 }
 
-function isSameRange(a: Permission, b: Permission): boolean {
-  return a.key === b.key && a.rangeEnd === b.rangeEnd;
+function enableAuthentication(password: string | undefined): Change {
+  const nextLogin = password === undefined ? null : { name: ROOT, password };
+  return { ...change('+ authentication', AuthService.authEnable, {}), nextLogin };
 }
 
-function permissionText(role: string, permission: Permission): string {
+export function permissionText(role: string, permission: StoredPermission): string {
   const { key, rangeEnd, access } = permission;
   const prefix = prefixOf(permission);
   const range = rangeEnd === '' ? `key ${shown(key)}` : `range [${shown(key)}, ${shown(rangeEnd)})`;
@@ -125,28 +103,48 @@ function permissionText(role: string, permission: Permission): string {
   return `role ${escapeText(role)}: ${access} on ${keys}`;
 }
 
-function addRole(
+function grant(sign: '+' | '~', name: string, one: Permission): Change {
+  const perm = {
+    permType: ACCESS[one.access],
+    key: fromByteString(one.key),
+    rangeEnd: fromByteString(one.rangeEnd),
+  };
+  return change(`${sign} ${permissionText(name, one)}`, AuthService.roleGrantPermission, {
+    name,
+    perm,
+  });
+}
+
+function revoke(role: string, one: StoredPermission): Change {
+  const range = { key: fromByteString(one.key), rangeEnd: fromByteString(one.rangeEnd) };
+  return change(`- ${permissionText(role, one)}`, AuthService.roleRevokePermission, {
+    role,
+    ...range,
+  });
+}
+
+function planRole(
   name: string,
   wanted: readonly Permission[],
-  current: readonly Permission[] | undefined,
-): Change[] {
-  const grants = wanted.flatMap((one) => {
-    const existing = current?.find((other) => isSameRange(one, other));
-    if (existing?.access === one.access) return [];
-    const perm = {
-      permType: ACCESS[one.access],
-      key: fromByteString(one.key),
-      rangeEnd: fromByteString(one.rangeEnd),
-    };
-    return change(
-      `${existing ? '~' : '+'} ${permissionText(name, one)}`,
-      AuthService.roleGrantPermission,
-      { name, perm },
-    );
-  });
-  return current
-    ? grants
-    : [change(`+ role ${escapeText(name)}`, AuthService.roleAdd, { name }), ...grants];
+  current: readonly StoredPermission[] | undefined,
+): { revocations: Change[]; grants: Change[] } {
+  const revocations: Change[] = [];
+  const grants = current
+    ? []
+    : [change(`+ role ${escapeText(name)}`, AuthService.roleAdd, { name })];
+  const held = new Map(current?.map((one) => [rangeId(one), one]));
+  for (const one of wanted) {
+    const old = held.get(rangeId(one));
+    if (old?.access === one.access) continue;
+    if (old === undefined || one.access === 'readwrite')
+      grants.push(grant(old ? '~' : '+', name, one));
+    else if (old.access === 'readwrite' && !old.isRepeated) revocations.push(grant('~', name, one));
+    else {
+      revocations.push(revoke(name, old));
+      grants.push(grant('+', name, one));
+    }
+  }
+  return { revocations, grants };
 }
 
 function addUser(name: string, { roles, password }: User, current: User | undefined): Change[] {
@@ -165,49 +163,7 @@ function addUser(name: string, { roles, password }: User, current: User | undefi
   ];
 }
 
-function setQuota(prefix: ByteString, wanted: Quota, current: Quota | undefined): Change[] {
-  if (current && isDeepStrictEqual({ ...current, ...wanted }, current)) return [];
-  const { bytes: maxBytes = 0, keys: maxKeys = 0, writesPerSecond = 0, priority } = wanted;
-  const limits = Object.entries(wanted).map(([name, value]) => `${name} ${value}`);
-  const request = {
-    prefix: fromByteString(prefix),
-    maxBytes,
-    maxKeys,
-    writesPerSecond,
-    priority: priority ? PRIORITIES[priority] : QuotaPriority.INHERIT,
-  };
-  return [
-    change(
-      `${current ? '~' : '+'} quota ${shown(prefix)}: ${limits.join(', ') || 'no limits'}`,
-      QuotaService.set,
-      request,
-    ),
-  ];
-}
-
-/** The comparison leaves a key alone that a client has created since it was read. */
-function createKey(name: ByteString, value: ByteString): Change {
-  const key = fromByteString(name);
-  const compare = [
-    Compare.create({
-      key,
-      target: CompareTarget.CREATE,
-      targetUnion: { $case: 'createRevision', createRevision: 0 },
-    }),
-  ];
-  const requestPut = PutRequest.create({ key, value: fromByteString(value) });
-  const success = [RequestOp.create({ request: { $case: 'requestPut', requestPut } })];
-  return change(`+ key ${shown(name)}`, KvService.txn, { compare, success });
-}
-
-const CLEAR = {
-  bytes: 'clearMaxBytes',
-  keys: 'clearMaxKeys',
-  writesPerSecond: 'clearWritesPerSecond',
-  priority: 'clearPriority',
-} as const;
-
-function planDeletions({ users, roles, quotas }: Declaration, state: ClusterState): Change[] {
+function pruneAccess({ users, roles }: Declaration, state: ClusterState): Change[] {
   const ofUsers = [...(users ? state.users : [])].flatMap(([name, user]) => {
     const kept = users?.get(name)?.roles;
     const label = `- user ${escapeText(name)}`;
@@ -225,28 +181,8 @@ function planDeletions({ users, roles, quotas }: Declaration, state: ClusterStat
       return role === ROOT
         ? []
         : change(`- role ${escapeText(role)}`, AuthService.roleDelete, { role });
-    return all
-      .filter((one) => !kept.some((other) => isSameRange(one, other)))
-      .map((one) =>
-        change(`- ${permissionText(role, one)}`, AuthService.roleRevokePermission, {
-          role,
-          key: fromByteString(one.key),
-          rangeEnd: fromByteString(one.rangeEnd),
-        }),
-      );
+    const ranges = new Set(kept.map(rangeId));
+    return all.filter((one) => !ranges.has(rangeId(one))).map((one) => revoke(role, one));
   });
-  const ofQuotas = [...(quotas ? state.quotas : [])].flatMap(([name, quota]) => {
-    const [kept, prefix, label] = [
-      quotas?.get(name),
-      fromByteString(name),
-      `- quota ${shown(name)}`,
-    ];
-    if (kept === undefined) return change(label, QuotaService.remove, { prefix });
-    return (Object.keys(quota) as (keyof Quota)[])
-      .filter((limit) => kept[limit] === undefined)
-      .map((limit) =>
-        change(`${label}: ${limit}`, QuotaService.set, { prefix, [CLEAR[limit]]: true }),
-      );
-  });
-  return [...ofQuotas, ...ofRoles, ...ofUsers];
+  return [...ofUsers, ...ofRoles];
 }

@@ -51,7 +51,13 @@ export {
   convertBucketRow,
   timelineRow,
 } from './backup/from-etcd-buckets.js';
-export { type Priority, type QuotaView, effectivePriority, isValidQuota } from './quotas/quotas.js';
+export {
+  type Priority,
+  QUOTAS_MAX,
+  type QuotaView,
+  effectivePriority,
+  isValidQuota,
+} from './quotas/quotas.js';
 export type {
   Alarm,
   Applied,

@@ -1,0 +1,294 @@
+/**
+ * Runs `apply` on generated pairs of a store and a file, against a real member. The member is inspected after
+ * every write, and each case is also interrupted and run again. `SEED` selects the cases.
+ */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Random } from '@conclave/base';
+import { testSeed } from '@conclave/testkit';
+import { isExhaustive } from '@conclave/testkit/exhaustive';
+import { dispatch } from '../../dispatch.js';
+import { Endpoints } from '../../shared/connection/endpoints.js';
+import { CapturedOutput } from '../../testing/cli.js';
+import {
+  type Model,
+  PASSWORDS,
+  accessOf,
+  expectedStore,
+  generateFile,
+  generateStore,
+  textOf,
+} from './testing/generated-case.js';
+import { TestStore } from './testing/test-store.js';
+
+const SEED = testSeed(process.env);
+const CASES = Array.from({ length: isExhaustive ? 600 : 60 }, (_, i) => i);
+const EMPTY: Model = { authentication: false, roles: {}, users: {}, quotas: {}, keys: {} };
+const ONLY_ROOT: Model = {
+  ...EMPTY,
+  authentication: true,
+  roles: { root: [] },
+  users: { root: { roles: ['root'], password: 'old' } },
+};
+const READS = /(Get|List|Range|Status|Authenticate)$/;
+
+const directory = mkdtempSync(join(tmpdir(), 'conclave-apply-'));
+let store: TestStore;
+/** Runs after each write of a command. If it throws, the command loses the response. */
+let afterWrite: (count: number) => unknown;
+let writes = 0;
+
+beforeAll(async () => {
+  store = await TestStore.start();
+  for (const password of PASSWORDS) writeFileSync(join(directory, password), password);
+  const request = Reflect.get(Endpoints.prototype, 'request');
+  jest.spyOn(Endpoints.prototype, 'request').mockImplementation(async function (
+    this: Endpoints,
+    method,
+    ...rest
+  ) {
+    const response = await request.call(this, method, ...rest);
+    if (!READS.test(method.path)) await afterWrite(++writes);
+    return response;
+  });
+});
+beforeEach(() => void (afterWrite = () => undefined));
+afterAll(async () => {
+  jest.restoreAllMocks();
+  await store.stop();
+  rmSync(directory, { recursive: true });
+});
+
+async function ctl(args: string[], user = 'root') {
+  const [out, err] = [new CapturedOutput(), new CapturedOutput()];
+  const environment = {
+    CONCLAVECTL_ENDPOINTS: store.url,
+    CONCLAVECTL_COMMAND_TIMEOUT: '60s',
+    ...(store.auth.enabled && { CONCLAVECTL_USER: `${user}:${store.passwordOf(user)}` }),
+  };
+  writes = 0;
+  const code = await dispatch({ args, program: 'conclavectl', environment, out, err });
+  return { code, out: out.captured, err: err.captured, writes };
+}
+
+function apply(text: string, flags: string[] = [], user = 'root') {
+  writeFileSync(join(directory, 'access.yml'), text);
+  return ctl(['apply', join(directory, 'access.yml'), ...flags], user);
+}
+
+function interruptAt(last: number): (count: number) => void {
+  return (count) => {
+    if (count === last) throw new Error('interrupted');
+  };
+}
+
+const isCertificate = (line: string): boolean => line.includes(' certificate ');
+
+async function expectStore(model: Model): Promise<void> {
+  expect(store.auth.enabled).toBe(model.authentication);
+  expect(await store.data()).toEqual({ keys: model.keys, quotas: model.quotas });
+  expect(store.access().filter(isCertificate)).toEqual(accessOf(model).filter(isCertificate));
+  if (model.authentication)
+    expect(await store.triedAccess()).toEqual(
+      accessOf(model).filter((line) => !isCertificate(line)),
+    );
+}
+
+/** The documented reasons for exit code 3 that apply to a case. */
+function refusals(before: Model, file: Partial<Model>, prunes: boolean, caller: string): string[] {
+  const after = expectedStore(before, file, prunes);
+  const users = Object.entries(file.users ?? {});
+  const overflows = Object.entries(before.quotas).some(([prefix, old]) => {
+    const held = Object.entries(after.keys).filter(([key]) => key.startsWith(prefix));
+    const used = { keys: held.length, bytes: held.flat().join('').length };
+    return (
+      held.some(([key]) => !(key in before.keys)) &&
+      (['keys', 'bytes'] as const).some(
+        (limit) =>
+          used[limit] > Math.max(old[limit] ?? Infinity, after.quotas[prefix]?.[limit] ?? Infinity),
+      )
+    );
+  });
+  return Object.entries({
+    'is not declared': users.some(([, { roles }]) =>
+      roles.some((role) => role !== 'root' && !after.roles[role]),
+    ),
+    'root could not log in':
+      after.authentication && !before.authentication && !file.users?.['root']?.password,
+    'who runs this command':
+      caller !== 'root' &&
+      !(after.users[caller]?.roles.includes('root') && after.users[caller].password),
+    'created without a password':
+      before.authentication &&
+      !prunes &&
+      users.some(([name, { password }]) => password && before.users[name]?.password === null),
+    'raise the limit': overflows,
+  }).flatMap(([reason, applies]) => (applies ? reason : []));
+}
+
+/** Until authentication is enabled, no request reveals that a user cannot get a password. A dry run only warns. */
+function hasHiddenConflict(before: Model, file: Partial<Model>, prunes: boolean): boolean {
+  if (prunes || before.authentication || !file.authentication) return false;
+  return Object.entries(file.users ?? {}).some(([name, { password, roles }]) => {
+    const old = before.users[name];
+    return (
+      name !== 'root' &&
+      password &&
+      old?.password === null &&
+      old.roles.some((role) => !roles.includes(role))
+    );
+  });
+}
+
+test.each(CASES)(
+  `SEED=${SEED}, case %i: no step gives access that was not granted`,
+  async (index) => {
+    const random = new Random(SEED * 1_000 + index);
+    const [before, file, prunes] = [
+      generateStore(random),
+      generateFile(random),
+      random.chance(0.6),
+    ];
+    const admins = Object.entries(before.users).filter(
+      ([, user]) => user.password && user.roles.includes('root'),
+    );
+    const caller = before.authentication ? random.pick(admins)[0] : 'root';
+    const run = (...flags: string[]) =>
+      apply(textOf(file), [...flags, `--prune=${prunes}`], caller);
+    const after = expectedStore(before, file, prunes);
+    const allowed = new Set([...accessOf(before), ...accessOf(after)]);
+    const violations: string[] = [];
+    const inspect = (): void => {
+      if (!store.auth.enabled) return void (before.authentication && violations.push('open'));
+      const access = store.access();
+      violations.push(...access.filter((line) => !allowed.has(line)));
+      if (!PASSWORDS.some((one) => access.includes(`root ${one} admin`)))
+        violations.push('no root');
+    };
+    afterWrite = inspect;
+    await store.load(before);
+    const [dry, real] = [await run('--dry-run'), await run()];
+    expect(violations).toEqual([]);
+    const reasons = refusals(before, file, prunes, caller);
+    if (reasons.length === 0 && hasHiddenConflict(before, file, prunes)) {
+      expect(dry.err).toContain('the command will fail if');
+      expect(real).toMatchObject({ code: 1, err: expect.stringContaining('still differs') });
+      return;
+    }
+    expect({ ...dry, out: dry.out.replace('would be made', 'made') }).toEqual({
+      ...real,
+      writes: 0,
+    });
+    for (const reason of reasons)
+      expect(real).toMatchObject({ code: 3, writes: 0, err: expect.stringContaining(reason) });
+    if (reasons.length > 0) return;
+    expect(real).toMatchObject({ code: 0, err: expect.not.stringContaining('Error') });
+    await expectStore(after);
+    expect(await run()).toMatchObject({ code: 0, writes: 0 });
+
+    if (real.writes === 0) return;
+    await store.load(before);
+    afterWrite = interruptAt(1 + random.below(real.writes));
+    expect((await run()).code).not.toBe(0);
+    afterWrite = inspect;
+    expect((await run()).code).toBe(0);
+    expect(violations).toEqual([]);
+    await expectStore(after);
+  },
+);
+
+test.each(CASES.slice(0, CASES.length / 3))(
+  `SEED=${SEED}, case %i: export and apply reproduce a store`,
+  async (index) => {
+    const original = generateStore(new Random(SEED * 1_000 + index));
+    await store.load(original);
+    const exported = await ctl(['export', '-w', 'yaml']);
+    expect((await apply(exported.out, ['--prune'])).code).toBe(0);
+    const root = original.users['root'];
+    if (root && !root.roles.includes('root')) {
+      expect(exported.err).toContain('apply will give it that role');
+      root.roles.push('root');
+    }
+    await expectStore(original);
+    await store.load(original.authentication ? ONLY_ROOT : EMPTY);
+    expect((await apply(exported.out)).code).toBe(0);
+    for (const [name, user] of Object.entries(original.users))
+      if (name !== 'root') user.password = null;
+    await expectStore(original);
+    expect((await ctl(['export', '-w', 'yaml'])).out).toBe(exported.out);
+  },
+);
+
+test('keys are created under a rate limit, in few requests', async () => {
+  await store.load({ ...EMPTY, quotas: { 'q/': { writesPerSecond: 3 } } });
+  const keys = Object.fromEntries(Array.from({ length: 250 }, (_, i) => [`q/${i}`, 'v']));
+  expect(await apply(textOf({ keys }))).toMatchObject({ code: 0, writes: 4 });
+  expect((await store.data()).keys).toEqual(keys);
+});
+
+test('a value that the server rejects does not leave the store open', async () => {
+  await store.load(EMPTY);
+  const result = await apply(textOf({ ...ONLY_ROOT, keys: { big: 'x'.repeat(1_800_000) } }));
+  expect(result.err).toMatch(/\+ key big.*too large/);
+  expect(store.auth.enabled).toBe(true);
+});
+
+test('the command fails if another client has created one of its users differently', async () => {
+  await store.load(ONLY_ROOT);
+  afterWrite = () => {
+    afterWrite = () => undefined;
+    return ctl(['user', 'add', 'ann:old']);
+  };
+  const result = await apply('roles: { team: }\nusers: { ann: { passwordFile: new } }');
+  expect(result).toMatchObject({ code: 1, err: expect.stringContaining('~ user ann: password') });
+});
+
+describe.each([
+  ['a new cluster', EMPTY, 1],
+  ['--root-password-file', ONLY_ROOT, 4],
+])('--initial, with %s', (_, fresh, revision) => {
+  const file: Model = {
+    ...ONLY_ROOT,
+    roles: { team: [{ key: 'b', end: '', type: 0 }] },
+    users: { ...ONLY_ROOT.users, ann: { roles: ['team'], password: 'new' } },
+    keys: { k: 'v' },
+  };
+  const boot = () => apply(textOf(file), ['--initial']);
+  beforeEach(() => store.load(fresh, revision));
+
+  test('continues after an interruption at any step', async () => {
+    const steps = (await boot()).writes;
+    await expectStore(file);
+    for (let step = 1; step <= steps; step++) {
+      await store.load(fresh, revision);
+      afterWrite = interruptAt(step);
+      await boot();
+      afterWrite = () => undefined;
+      expect((await boot()).code).toBe(0);
+      await expectStore(file);
+      expect(store.auth.roleNames).toEqual(['root', 'team']);
+    }
+  });
+
+  test.each([[['--initial']], [[]]])('does not undo a change after apply %j', async (flags) => {
+    await apply(textOf(file), flags);
+    await ctl(['user', 'delete', 'ann']);
+    await ctl(['role', 'delete', 'team']);
+    expect(await boot()).toMatchObject({
+      code: 0,
+      writes: 0,
+      out: expect.stringMatching(/^skipped/),
+    });
+  });
+
+  test('stops if a newer file is applied while it runs', async () => {
+    afterWrite = () => {
+      afterWrite = () => undefined;
+      return apply('roles: {}\nusers: {}', ['--prune']);
+    };
+    await boot();
+    await boot();
+    expect(store.auth.user('ann')).toBeNull();
+  });
+});

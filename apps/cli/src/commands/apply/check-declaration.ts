@@ -1,0 +1,106 @@
+/** Finds the reasons why a valid file cannot be applied to a cluster, before anything is changed. */
+import { X509Certificate } from 'node:crypto';
+import * as fs from 'node:fs';
+import { escapeText } from '@conclave/base';
+import { MetricsText } from '@conclave/diagnostics';
+import { QUOTAS_MAX } from '@conclave/statemachine';
+import { settingOf } from '../../shared/connection/connection-settings.js';
+import type { NativeContext } from '../../shared/subcommand/native-command.js';
+import { httpGet } from '../doctor/inspect-member.js';
+import { shown } from './change.js';
+import { type ClusterState, type Declaration, ROOT } from './declaration.js';
+import { missingKeys } from './plan-data.js';
+
+/** Returns the user that this command acts as while authentication is enabled. */
+export function callerOf(context: NativeContext): string | undefined {
+  const { login, token } = context.connection;
+  if (!token) return login?.name ?? certificateUser(context);
+  const claims = Buffer.from(token.split('.')[1] ?? '', 'base64url').toString();
+  return /"username":\s*"([^"]*)"/.exec(claims)?.[1];
+}
+
+function certificateUser({ flags, environment }: NativeContext): string | undefined {
+  const file = settingOf(flags, environment, 'cert');
+  if (file === '') return undefined;
+  return /^CN=(.*)$/m.exec(new X509Certificate(fs.readFileSync(file)).subject)?.[1];
+}
+
+export function checkDeclaration(
+  wanted: Declaration,
+  state: ClusterState,
+  prunes: boolean,
+  caller: string | undefined,
+): string[] {
+  const problems: string[] = [];
+  if (wanted.authentication === false && state.authentication) {
+    problems.push('authentication: it is enabled, and only `conclavectl auth disable` disables it');
+  }
+  const keepsRoles = !prunes || wanted.roles === undefined;
+  for (const [name, { roles }] of wanted.users ?? []) {
+    const unknown = roles.filter(
+      (role) => role !== ROOT && !wanted.roles?.has(role) && !(keepsRoles && state.roles.has(role)),
+    );
+    problems.push(
+      ...unknown.map(
+        (role) => `users.${escapeText(name)}.roles: role "${escapeText(role)}" is not declared`,
+      ),
+    );
+  }
+  const isPruned =
+    prunes && wanted.users !== undefined && state.authentication && caller !== undefined;
+  if (isPruned && caller !== ROOT && !wanted.users?.get(caller)?.roles.includes(ROOT)) {
+    problems.push(
+      `users: --prune would take the root role from ${escapeText(caller)}, who runs this command; run it as root`,
+    );
+  }
+  return problems;
+}
+
+/** Root needs a password from the file, or the certificate that this command has been accepted with. */
+export async function checkRootAccess(
+  context: NativeContext,
+  wanted: Declaration,
+  state: ClusterState,
+): Promise<string[]> {
+  const isEnabling = wanted.authentication === true && !state.authentication;
+  if (!isEnabling || wanted.users?.get(ROOT)?.password !== undefined) return [];
+  const { connection, endpoints } = context;
+  if (certificateUser(context) === ROOT && endpoints.current.startsWith('https:')) {
+    const metrics = new MetricsText(
+      (await httpGet(`${endpoints.current}/metrics`, connection))?.body ?? '',
+    );
+    if (metrics.value('conclave_tls_client_cert_auth', { port: 'clients' }) === 1) return [];
+  }
+  return [
+    "authentication: root could not log in afterwards; add users.root.passwordFile, or connect with root's certificate to a server that has --client-cert-auth",
+  ];
+}
+
+/** A limit rejects new keys only if it exists both before and after the run; the higher value counts. */
+export function checkQuotas(wanted: Declaration, state: ClusterState, prunes: boolean): string[] {
+  const problems: string[] = [];
+  const kept = prunes && wanted.quotas ? undefined : state.quotas;
+  const { size } = new Set([...(kept?.keys() ?? []), ...(wanted.quotas?.keys() ?? [])]);
+  if (size > QUOTAS_MAX) problems.push(`quotas: a cluster has at most ${QUOTAS_MAX}, got ${size}`);
+  const missing = missingKeys(wanted, state);
+  for (const [prefix, used] of state.usage) {
+    const added = missing.filter(([key]) => key.startsWith(prefix));
+    if (added.length === 0) continue;
+    const needed = {
+      keys: used.keys + added.length,
+      bytes: added.reduce((sum, [key, value]) => sum + key.length + value.length, used.bytes),
+    };
+    const [before, after] = [
+      state.quotas.get(prefix),
+      { ...kept?.get(prefix), ...wanted.quotas?.get(prefix) },
+    ];
+    for (const unit of ['keys', 'bytes'] as const) {
+      const limit = Math.max(before?.[unit] ?? Infinity, after[unit] ?? Infinity);
+      if (needed[unit] > limit)
+        problems.push(
+          `keys: the prefix ${shown(prefix)} would have ${needed[unit]} ${unit}, and its quota allows ${limit}; raise the limit`,
+        );
+    }
+  }
+  return problems;
+}
