@@ -1,5 +1,6 @@
-import { parse } from 'yaml';
+import { parse, parseDocument } from 'yaml';
 import { EtcdPod } from './etcd-pod.js';
+import { checkExtraArgs } from './extra-args.js';
 
 const MANIFEST = `metadata:
   labels:
@@ -55,4 +56,13 @@ test.each([
   [' path: /var/lib/etcd', ' path: /var/lib/restored', 'from the same path on the host'],
 ])('rejects a manifest in which "%s" is replaced by "%s"', (from, to, error) => {
   expect(() => new EtcdPod(MANIFEST.replace(from, to))).toThrow(error);
+});
+
+test("a flag that remains only in kubeadm's configuration prevents the return to etcd", () => {
+  const check = (args: string) => () =>
+    checkExtraArgs(parseDocument(`etcd: { local: { extraArgs: ${args} } }`), new EtcdPod(MANIFEST));
+  for (const args of ['null', '{ name: b }', '[{ name: name, value: b }]'])
+    expect(check(args)).not.toThrow();
+  for (const args of ['{ name: b, memory-limit: 1GiB }', '[{ name: memory-limit, value: 1GiB }]'])
+    expect(check(args)).toThrow('extraArgs has memory-limit, which');
 });

@@ -59,6 +59,10 @@ export class EtcdPod {
     }
   }
 
+  hasFlag(name: string): boolean {
+    return this.#command.some((word) => word.split('=')[0] === `--${name}`);
+  }
+
   flag(name: string): string {
     const found = this.#command.findLast((word) => word.startsWith(`--${name}=`));
     if (found === undefined) throw new Error(`the etcd pod does not set --${name}=VALUE`);

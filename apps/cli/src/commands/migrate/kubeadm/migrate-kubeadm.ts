@@ -41,6 +41,7 @@ import {
   waitForPodCleanup,
 } from './control-plane-node.js';
 import { EtcdPod, STAGING_POD } from './etcd-pod.js';
+import { checkExtraArgs } from './extra-args.js';
 
 const MANIFEST = `${KUBERNETES_DIR}/manifests/etcd.yaml`;
 const STAGING_MANIFEST = `${KUBERNETES_DIR}/manifests/${STAGING_POD}.yaml`;
@@ -150,7 +151,8 @@ class KubeadmMigration {
     if (this.#apiServers().length === 0 || serversOf(dataDir).length === 0) {
       throw new Error('cannot find the processes of kube-apiserver and the etcd pod on this host');
     }
-    await readClusterConfiguration();
+    const configuration = await readClusterConfiguration();
+    if (this.#isFromConclave) checkExtraArgs(configuration, this.#pod);
   }
 
   /** Returns the client URL of the staging pod. */
