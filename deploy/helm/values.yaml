@@ -142,11 +142,13 @@ auth:
   passwordKey: password
 
 access:
-  # The roles, users, quotas and initial keys for `conclavectl apply`, which runs after every installation and upgrade.
+  # The roles, users, quotas and initial keys for `conclavectl apply`, which runs after every installation, upgrade
+  # and rollback. If the chart or cert-manager issues the certificates, each user gets one in the Secret NAME-user-USER.
   declaration: {}
   # A Secret whose keys the users name in passwordFile.
   passwordSecret: ''
-  # Deletes the users, roles, permissions and limits that the declaration omits.
+  # Deletes the users, passwords, roles, permissions and limits that the declaration omits. Without it, a rollback
+  # keeps what an upgrade has granted.
   prune: false
 
 backup:

@@ -59,6 +59,24 @@ labels:
 {{ .Values.tls.existingSecret | default (printf "%s-tls" (include "conclave.name" .)) }}
 {{- end -}}
 
+{{/*
+The declared users that get a certificate, as JSON by the suffix of their Secret. A name that is not valid in
+Kubernetes is replaced with its checksum. A common name has at most 64 bytes.
+*/}}
+{{- define "conclave.certificateUsers" -}}
+{{- $users := dict -}}
+{{- $tls := .Values.tls -}}
+{{- if and $tls.enabled $tls.clientCertAuth (not $tls.existingSecret) -}}
+{{- range $user, $_ := ((.Values.access).declaration).users -}}
+{{- if and (ne $user "root") (le (len $user) 64) -}}
+{{- $isValid := regexMatch "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$" $user -}}
+{{- $_ := set $users (ternary (printf "-user-%s" $user) (printf "-user.%s" (sha256sum $user | trunc 16)) $isValid) $user -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- toJson $users -}}
+{{- end -}}
+
 {{- define "conclave.rootSecret" -}}
 {{ .Values.auth.existingSecret | default (printf "%s-root" (include "conclave.name" .)) }}
 {{- end -}}

@@ -1,4 +1,12 @@
-{{/* Runs `conclavectl apply` after every installation and upgrade. An earlier chart's values have no such key. */}}
+{{/*
+Runs `conclavectl apply` after every installation, upgrade and rollback. An earlier chart's values have no such key.
+
+The Job of an earlier revision may still be waiting for the members. Each attempt therefore reads the declaration
+from the ConfigMap once they respond, so that it cannot undo a later revision.
+
+`helm template` always renders an installation, and `kubectl apply` can neither change a Job nor run it again.
+That Job gets a random name, because with a checksum, a return to earlier values would not run it.
+*/}}
 {{- $access := .Values.access | default dict -}}
 {{- with $access.declaration }}
 {{- if and (hasKey . "authentication") (not $.Values.auth.enabled) }}
@@ -8,31 +16,44 @@
 {{- range until (int $.Values.members.replicas) -}}
 {{- $members = append $members (include "conclave.memberUrl" (list $ (printf "%s-%d" (include "conclave.name" $) .) 2379)) -}}
 {{- end }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- include "conclave.metadata" (list $ "-declaration" "access") | nindent 2 }}
+data:
+  DECLARATION: {{ toJson . | toJson }}
+  PRUNE: {{ $access.prune | default false | quote }}
+---
+{{- $suffix := ternary (printf "-access-%s" (randAlphaNum 8 | lower)) "-access" $.Release.IsInstall }}
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "conclave.metadata" (list $ "-access" "access") | nindent 2 }}
+  {{- include "conclave.metadata" (list $ $suffix "access") | nindent 2 }}
   annotations:
-    helm.sh/hook: post-install,post-upgrade
+    helm.sh/hook: post-install,post-upgrade,post-rollback
     helm.sh/hook-delete-policy: before-hook-creation
 spec:
-  backoffLimit: 0
+  backoffLimit: 20
+  {{- /* Exit code 3 reports an invalid declaration. */}}
+  podFailurePolicy:
+    rules:
+      - { action: FailJob, onExitCodes: { containerName: apply, operator: In, values: [3] } }
   activeDeadlineSeconds: 3600
   ttlSecondsAfterFinished: 86400
   template:
     {{- include "conclave.pod" (list $ "access" $.Values.scaleDownJob) | nindent 4 }}
       restartPolicy: Never
-      containers:
-        - name: apply
+      {{- $wait := list "wait" "until conclavectl user list > /dev/null; do sleep 3; done" }}
+      {{- $apply := list "apply" "printenv DECLARATION | conclavectl apply - --prune=$PRUNE" }}
+      {{- range $field, $step := dict "initContainers" $wait "containers" $apply }}
+      {{ $field }}:
+        - name: {{ first $step }}
           {{- include "conclave.container" (list $ $.Values.scaleDownJob) | nindent 10 }}
           workingDir: /etc/conclave/passwords
-          {{- /* It waits for the members, but does not repeat an invalid declaration, which has exit code 3. */}}
-          command:
-            - sh
-            - -c
-            - until printenv DECLARATION | conclavectl apply -{{ if $access.prune }} --prune{{ end }}; do [ $? != 3 ] || exit 3; sleep 3; done
+          command: [sh, -c, {{ last $step | quote }}]
+          envFrom:
+            - configMapRef: { name: {{ include "conclave.name" $ }}-declaration }
           env:
-            - { name: DECLARATION, value: {{ toJson . | replace "$" "$$" | toJson }} }
             - { name: CONCLAVECTL_ENDPOINTS, value: {{ join "," $members | quote }} }
             {{- include "conclave.clientEnv" $ | indent 12 }}
           volumeMounts:
@@ -40,6 +61,7 @@ spec:
             {{- if $.Values.tls.enabled }}
             - { name: tls, mountPath: /etc/conclave/tls, readOnly: true }
             {{- end }}
+      {{- end }}
       volumes:
         {{- with $access.passwordSecret }}
         - { name: passwords, secret: { secretName: {{ quote . }} } }

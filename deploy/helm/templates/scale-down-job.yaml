@@ -8,7 +8,11 @@ That has an entry for the new size only if the cluster shrinks. Unlike `lookup`,
 A failed upgrade can update the ConfigMap but not the StatefulSet, whose removed members then rejoin. Without
 an entry, the Job therefore looks for extra members in the member list. If the list is unavailable, it removes
 none, so a cluster that is down can still be upgraded.
+
+`helm template` always renders an installation, and `kubectl apply` cannot change a Job, so that name has a checksum.
 */}}
+{{- $checksum := list .Chart.Version .Values | toJson | sha256sum | trunc 8 -}}
+{{- $suffix := ternary (printf "-scale-down-%s" $checksum) "-scale-down" .Release.IsInstall -}}
 {{- $name := include "conclave.name" . -}}
 {{- $remaining := list -}}
 {{- range until (int .Values.members.replicas) -}}
@@ -17,7 +21,7 @@ none, so a cluster that is down can still be upgraded.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "conclave.metadata" (list . "-scale-down" "scale-down") | nindent 2 }}
+  {{- include "conclave.metadata" (list . $suffix "scale-down") | nindent 2 }}
   annotations:
     helm.sh/hook: pre-upgrade,pre-rollback
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded

@@ -5,7 +5,11 @@
 {{- $server := dict "commonName" (printf "%s-server" $name) "dnsNames" $names.dns "ipAddresses" $names.ips -}}
 {{- $_ := set $server "usages" (list "digital signature" "server auth" "client auth") -}}
 {{- $client := dict "commonName" "root" "usages" (list "digital signature" "client auth") -}}
-{{- range $suffix, $subject := dict "-tls" $server "-client-tls" $client }}
+{{- $subjects := dict "-tls" $server "-client-tls" $client }}
+{{- range $suffix, $user := include "conclave.certificateUsers" . | fromJson }}
+{{- $_ := set $subjects $suffix (set (deepCopy $client) "commonName" $user) }}
+{{- end }}
+{{- range $suffix, $subject := $subjects }}
 ---
 apiVersion: cert-manager.io/v1
 kind: Certificate

@@ -1,6 +1,6 @@
 {{/*
-A CA, a server certificate and a client certificate for root. An upgrade reuses them, unless the CA, the
-names, tls.days or tls.revision have changed.
+A CA, a server certificate and client certificates for root and the declared users. An upgrade reuses them,
+unless the CA, the names, tls.days or tls.revision have changed.
 */}}
 {{- $tls := .Values.tls -}}
 {{- if and $tls.enabled (not $tls.existingSecret) (not $tls.certManager.issuerRef) -}}
@@ -23,7 +23,11 @@ data:
   tls.key: {{ b64enc $ca.Key }}
 {{- $server := set (include "conclave.serverNames" . | fromJson) "commonName" (printf "%s-server" $name) }}
 {{- $client := dict "commonName" "root" "dns" (list) "ips" (list) }}
-{{- range $suffix, $subject := dict "-tls" $server "-client-tls" $client }}
+{{- $subjects := dict "-tls" $server "-client-tls" $client }}
+{{- range $suffix, $user := include "conclave.certificateUsers" . | fromJson }}
+{{- $_ := set $subjects $suffix (set (deepCopy $client) "commonName" $user) }}
+{{- end }}
+{{- range $suffix, $subject := $subjects }}
 {{- $inputs := list $ca.Cert $subject $tls.days $tls.revision | toJson | sha256sum }}
 {{- $existing := lookup "v1" "Secret" $.Release.Namespace (printf "%s%s" $name $suffix) }}
 ---

@@ -102,6 +102,8 @@ async function render(values: object): Promise<Record<string, Manifest>> {
   return Object.fromEntries(objects.map((one) => [`${one.kind}/${one.metadata.name}`, one]));
 }
 
+const jobOf = (objects: Record<string, Manifest>, name: string): Manifest =>
+  Object.entries(objects).find(([id]) => id.startsWith(`Job/kv-conclave-${name}`))?.[1];
 const containerOf = (workload: Manifest): Manifest => workload.spec.template.spec.containers[0];
 
 withHelm('helm lint accepts the default values and every feature', async () => {
@@ -118,7 +120,7 @@ withHelm(
       expect(five[name].spec.template).toEqual(three[name].spec.template);
     }
     const removals = (from: Manifest, to: Manifest): string | undefined => {
-      const { env } = containerOf(to['Job/kv-conclave-scale-down']);
+      const { env } = containerOf(jobOf(to, 'scale-down'));
       const { valueFrom } = env.find(({ name }: Manifest) => name === 'CONCLAVECTL_REMOVE_MEMBERS');
       return from[`ConfigMap/${valueFrom.configMapKeyRef.name}`].data[
         valueFrom.configMapKeyRef.key
@@ -153,7 +155,7 @@ withHelm('this release and release 356e954 accept every flag that the chart pass
 withHelm(
   'the Job removes extra members that the ConfigMap omits, if it can list them',
   async () => {
-    const job = (await render({ members: { replicas: 1 } }))['Job/kv-conclave-scale-down'];
+    const job = jobOf(await render({ members: { replicas: 1 } }), 'scale-down');
     const [shell, ...args] = containerOf(job).command;
     const bin = mkdtempSync(join(directory, 'bin-'));
     symlinkSync(bundle('cli'), join(bin, 'conclavectl'));
@@ -247,6 +249,7 @@ withHelm('the server certificate covers all names, and the client one is not a p
     expect([host, server.checkHost(host)]).toEqual([host, expect.any(String)]);
   }
   expect(server.checkIP('192.0.2.1')).toBe('192.0.2.1');
+  expect(certificate('kv-conclave-user-app').subject).toBe('CN=app');
   expect(client.subject).toBe('CN=root');
   expect(client.checkHost(peerName)).toBeUndefined();
   expect(server.verify(certificate('kv-conclave-ca').publicKey)).toBe(true);
@@ -269,6 +272,37 @@ withHelm('existing Secrets and cert-manager replace the generated Secrets', asyn
     usages: expect.arrayContaining(['server auth', 'client auth']),
   });
 });
+
+withHelm(
+  'every declared user gets a certificate of its own, and a rollback applies the declaration',
+  async () => {
+    const users = { app: {}, App: {}, 'a@b': {}, root: {} };
+    const objects = await render({ tls: OPERATORS.tls, access: { declaration: { users } } });
+    const issued = Object.values(objects).filter(({ spec }) =>
+      /-user[-.][a-z0-9]+$/.test(spec?.secretName),
+    );
+    expect(new Set(issued.map(({ spec }) => spec.commonName))).toEqual(
+      new Set(['app', 'App', 'a@b']),
+    );
+    expect(jobOf(objects, 'access').metadata.annotations['helm.sh/hook']).toContain(
+      'post-rollback',
+    );
+  },
+);
+
+withHelm(
+  'the notes name the Secrets for a restore, and the users without a credential',
+  async () => {
+    const notes = async (values: object) =>
+      (await helm(values, 'install', 'kv', CHART, '--dry-run=client')).stdout.split('NOTES:')[1];
+    expect(await notes(FULL)).toContain(
+      'get secret backup-key s3 users kv-conclave-root kv-conclave-ca -o',
+    );
+    expect(await notes({ access: { declaration: { users: { app: {} } } } })).toMatch(
+      /no credential for the user app[^]*without access.prune/,
+    );
+  },
+);
 
 withHelm('the alerts and the dashboard are those of deploy/observe, for this release', async () => {
   const objects = await render(OPERATORS);
@@ -355,6 +389,7 @@ testWithPrograms(
         const strict = ['--dry-run=server', '--validate=strict', '--warnings-as-errors'];
         await server.reported('create', '-f', file, ...strict);
       }
+      await checkRepeatedApply(server);
       await checkUpgrades(server);
       await checkAdvertising(server);
       await checkUnsafeRestarts(server);
@@ -370,6 +405,18 @@ function upgrade(values: object, ...flags: string[]): Promise<CommandResult> {
   // kubectl validates the objects. Helm would download and parse the API's schema at every call.
   const options = ['--no-hooks', '--disable-openapi-validation', ...target, ...flags];
   return helm(values, 'upgrade', '--install', 'kv', CHART, ...options);
+}
+
+/** `helm template | kubectl apply` must accept a change, and run the access Job again when it is undone. */
+async function checkRepeatedApply(server: ApiServer): Promise<void> {
+  const file = join(directory, 'objects.yaml');
+  for (const tag of ['first', 'second', 'first']) {
+    const values = { ...MINIMAL, access: FULL.access, image: { tag } };
+    writeFileSync(file, (await helm(values, 'template', 'applied', CHART)).stdout);
+    expect(await server.reported('apply', '-f', file, '--validate=false')).toMatch(
+      /job.batch.applied-conclave-access\S* created/,
+    );
+  }
 }
 
 /** The release has been installed, and upgraded since. */
@@ -422,12 +469,13 @@ async function checkUpgrades(server: ApiServer): Promise<void> {
     );
   };
   const first = await secretsAfter(FULL);
-  expect(Object.keys(first)).toHaveLength(5);
+  expect(Object.keys(first)).toHaveLength(6);
   expect(await secretsAfter({ ...FULL, members: { replicas: 3 } })).toEqual(first);
   const renewed = await secretsAfter({ ...FULL, tls: { ...FULL.tls, revision: 2 } });
   expect(Object.keys(first).filter((name) => renewed[name] !== first[name])).toEqual([
     'kv-conclave-client-tls',
     'kv-conclave-tls',
+    'kv-conclave-user-app',
   ]);
   const withoutTls = await upgrade({ tls: { enabled: false } });
   expect(withoutTls.stderr).toContain('TLS cannot be turned off');
