@@ -33,7 +33,7 @@ const SECURE_VALUES = {
   podSecurityContext: { runAsUser: OTHER_UID, runAsGroup: 0, fsGroup: OTHER_UID },
 };
 
-type Values = Readonly<Record<string, string | number | boolean>>;
+type Values = Readonly<Record<string, string | number | boolean | object>>;
 
 export class Release {
   readonly isSecure: boolean;
@@ -87,9 +87,14 @@ export class Release {
     return this.submit(changes, chart, ['--wait', `--timeout=${2 * WAIT_S}s`]);
   }
 
+  /** Sets values for all later upgrades. */
+  remember(changes: Values): void {
+    for (const [key, value] of Object.entries(changes)) this.#sets.set(key, value);
+  }
+
   /** Like `apply`, but does not wait. It skips the hooks, because the access Job waits for the members. */
   async submit(changes: Values, chart = CHART, flags = ['--no-hooks']): Promise<void> {
-    for (const [key, value] of Object.entries(changes)) this.#sets.set(key, value);
+    this.remember(changes);
     const secrets = { credentialsSecret: 's3', encryptionSecret: 'backup-key' };
     const file = this.namespace.writeJson('values', {
       members: LIMITED,
@@ -107,7 +112,7 @@ export class Release {
   async connect(): Promise<void> {
     await this.disconnect();
     this.relay ??= await startRelay(this.namespace, NAME, `${NAME}-0`);
-    const secrets = this.usesTls ? await this.#clientSecrets() : null;
+    const secrets = this.usesTls ? await this.clientSecrets(`${NAME}-client-tls`) : null;
     // gRPC does not accept an IP address as a TLS server name.
     const url = `${this.usesTls ? 'https://localhost' : 'http://127.0.0.1'}:${this.relay.port}`;
     this.client = new Client({ endpoints: [url], ...(secrets && { tls: secrets }) });
@@ -121,8 +126,8 @@ export class Release {
     this.client?.close();
   }
 
-  async #clientSecrets(): Promise<ClientSecrets> {
-    const secret = await this.namespace.secret(`${NAME}-client-tls`);
+  async clientSecrets(secretName: string): Promise<ClientSecrets> {
+    const secret = await this.namespace.secret(secretName);
     const [ca, cert, key] = ['ca.crt', 'tls.crt', 'tls.key'].map((name) => secret.get(name));
     assert.ok(ca && cert && key, 'the client Secret is incomplete');
     return { ca, cert, key };

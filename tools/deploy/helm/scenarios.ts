@@ -17,6 +17,7 @@ import {
 } from './disasters.js';
 import { certificateSerials } from './relay.js';
 import { GATEWAYS, MEMBERS, NAME, type Release, WAIT_S, imageValues, isReady } from './release.js';
+import { withdrawal } from './withdrawal.js';
 
 export interface Scenario {
   run(release: Release): Promise<string>;
@@ -55,6 +56,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     run: rotateCertificates,
     skips: ({ usesTls }) => !usesTls && 'requires TLS',
   },
+  withdrawal: { run: withdrawal, skips: ({ isSecure }) => !isSecure && 'requires authentication' },
   rejoin: { run: rejoin },
   'lost-quorum': { run: lostQuorum },
   'restore-file': { run: restoreFile },

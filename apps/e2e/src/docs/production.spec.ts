@@ -6,14 +6,27 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { Client, prefix as keysWith } from '@conclave/sdk';
-import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
+import { exhaustiveOnly, isExhaustive } from '@conclave/testkit/exhaustive';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { codeBlocks } from '../testing/doc-blocks.js';
 import { containerSite } from '../testing/hosts/container-site.js';
 import { processSite } from '../testing/hosts/process-site.js';
 import type { Host, Site } from '../testing/hosts/site.js';
 import { REPO_ROOT } from '../testing/paths.js';
-import { httpGet, run as runProgram, until } from '../testing/process.js';
+import {
+  type MemberBuild,
+  RELEASE_0_4,
+  bundleRelease,
+  httpGet,
+  run as runProgram,
+  until,
+} from '../testing/process.js';
+import {
+  type AccessDeployment,
+  PASSWORD_FILES,
+  readKeyAs,
+  testWithdrawal,
+} from '../testing/withdrawal.js';
 
 const SETUP = 'docs/guides/operators/production.md';
 const EMERGENCIES = 'docs/guides/operators/emergencies.md';
@@ -130,9 +143,9 @@ async function whileWriting(
   expect(await reader.kv.count(keysWith(prefix)).finally(() => reader.close())).toBe(count);
 }
 
-function appTls(): { ca: Buffer; cert: Buffer; key: Buffer } {
+function appTls(user = 'app'): { ca: Buffer; cert: Buffer; key: Buffer } {
   const file = (name: string): Buffer => read(workstation, `root/pki/${name}`);
-  return { ca: file('ca.crt'), cert: file('user-app.crt'), key: file('user-app.key') };
+  return { ca: file('ca.crt'), cert: file(`user-${user}.crt`), key: file(`user-${user}.key`) };
 }
 
 function endpoints(scheme = 'https'): string[] {
@@ -309,6 +322,15 @@ test('the cluster continues from one survivor, and a repetition changes nothing'
   expect(await state()).toEqual(before);
 });
 
+async function setUpNewHost(): Promise<void> {
+  // The hosts have no SSH server, so the test copies the files.
+  const [setup = ''] = codeBlocks(EMERGENCIES, 'sh', 'Set up a new host');
+  const [ssh = '', files = ''] = /^ssh .* -cP (.*) \| tar -xP/m.exec(setup) ?? [];
+  const copy = `tar -cC ${n1.root} ${files.replaceAll('/etc', 'etc')} | tar -xC ${n3.root}`;
+  expect(await runProgram('sh', ['-c', copy])).toMatchObject({ code: 0 });
+  await run(n3, setup.replace(ssh, ':'));
+}
+
 exhaustiveOnly(test)('a new host joins the survivor with a copy of its settings', async () => {
   await admin('get app/greeting --endpoints https://10.0.0.1:2379');
   await Promise.all([n2.crash(), n3.crash()]);
@@ -318,13 +340,7 @@ exhaustiveOnly(test)('a new host joins the survivor with a copy of its settings'
   const steps = codeBlocks(EMERGENCIES, 'sh', 'Continue from one survivor');
   const [stop = '', proceed = '', rejoin = ''] = steps;
   await run(n1, stop + proceed);
-
-  // The hosts have no SSH server, so the test copies the files.
-  const [setup = ''] = codeBlocks(EMERGENCIES, 'sh', 'Set up a new host');
-  const [ssh = '', files = ''] = /^ssh .* -cP (.*) \| tar -xP/m.exec(setup) ?? [];
-  const copy = `tar -cC ${n1.root} ${files.replaceAll('/etc', 'etc')} | tar -xC ${n3.root}`;
-  expect(await runProgram('sh', ['-c', copy])).toMatchObject({ code: 0 });
-  await run(n3, setup.replace(ssh, ':'));
+  await setUpNewHost();
   await run(n2, rejoin);
   await expectHealthy();
 });
@@ -422,6 +438,59 @@ test('a repeated setup replaces no key and no setting', async () => {
   await run(workstation, 'mv lost.key pki/backup.key');
   expect(files()).toEqual(before);
   await expectHealthy();
+});
+
+async function restartWith(build: MemberBuild): Promise<void> {
+  for (const host of hosts) {
+    host.install(build);
+    await run(host, 'systemctl restart conclave-node');
+  }
+}
+
+test('withdrawn access stays withdrawn', async () => {
+  const certificates = new Map<string, ReturnType<typeof appTls>>();
+  const save = (name: string, text: string) =>
+    fs.writeFileSync(join(n1.root, 'etc/conclave', name), text);
+  for (const [name, password] of Object.entries(PASSWORD_FILES)) save(name, password);
+  const deployment: AccessDeployment = {
+    declare(file) {
+      save('access.yml', JSON.stringify(file));
+      return admin('apply /etc/conclave/access.yml --prune');
+    },
+    conclavectl: (...args) => admin(args.join(' ')),
+    async issue(users) {
+      await run(workstation, `conclavectl certs renew pki --users ${users.join()}`);
+      for (const user of users) certificates.set(user, appTls(user));
+    },
+    async revoke(user) {
+      for (const block of codeBlocks(SECURITY, 'sh', 'Revoke a certificate'))
+        for (const host of hostsOf(block)) await run(host, block.replace('pki ann', `pki ${user}`));
+      await restartWith('node');
+    },
+    get: (key, { certificate, user }) =>
+      readKeyAs(endpoints(), key, certificates.get(certificate)!, user),
+    disturbances: {
+      'a reboot': { run: () => n1.reboot() },
+      'a new host': {
+        async run() {
+          await n3.crash();
+          await run(n3, 'rm -r /var/lib/conclave/data /etc/conclave /etc/default/conclave-node');
+          await setUpNewHost();
+          await expectHealthy();
+        },
+      },
+      ...((isExhaustive || SYSTEMD_ROOT !== undefined) && {
+        'a downgrade': {
+          run: () => bundleRelease(RELEASE_0_4).then(() => restartWith(`node-${RELEASE_0_4}`)),
+        },
+        'an upgrade': { run: () => restartWith('node') },
+      }),
+    },
+  };
+  const roles = { app: { permissions: [{ prefix: 'app/', access: 'readwrite' }] } };
+  expect(await testWithdrawal(deployment, { roles, users: { app: { roles: ['app'] } } })).toMatch(
+    /^8 withdrawn/,
+  );
 });
 
 systemdTest('a plaintext cluster with data turns on TLS while a client writes', async () => {

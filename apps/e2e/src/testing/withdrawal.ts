@@ -3,6 +3,8 @@
  * method, and then disturb the deployment. No withdrawn credential may work again.
  */
 import * as assert from 'node:assert/strict';
+import { Client } from '@conclave/sdk';
+import { KvService } from '@conclave/wire';
 
 /** A file for `conclavectl apply`. */
 export interface AccessFile {
@@ -43,7 +45,7 @@ export interface AccessDeployment {
 export const PASSWORD_FILES = { 'first.password': 'first', 'second.password': 'second' };
 
 const [KEY, VALUE] = ['withdrawal/key', 'confidential'];
-const DENIED = /permission denied/;
+const DENIED = /permission denied|user name not found/;
 const CERTIFICATE_USERS = [
   'stays',
   'pruned',
@@ -59,6 +61,29 @@ const BY_HAND = [
   ['user', 'revoke-role', 'demoted', 'reader'],
   ['role', 'revoke-permission', 'emptied', KEY],
 ];
+
+/** Implements `get` for servers that this process can reach. */
+export function readKeyAs(
+  urls: readonly string[],
+  key: string,
+  tls: Record<'ca' | 'cert' | 'key', Buffer>,
+  user: Login['user'],
+): Promise<string[]> {
+  const read = (url: string): Promise<string> => {
+    const client = new Client({
+      endpoints: [url],
+      tls,
+      user: user ?? null,
+      timeoutMs: 60_000,
+      maxAttemptsPerEndpoint: 1,
+    });
+    return client
+      .request(KvService.range, { key: Buffer.from(key) })
+      .then(({ kvs }) => Buffer.from(kvs[0]?.value ?? []).toString(), String)
+      .finally(() => client.close());
+  };
+  return Promise.all(urls.map(read));
+}
 
 /** `base` has the roles and users that the deployment needs for itself. */
 function declaration(base: AccessFile, isWithdrawn: boolean): AccessFile {

@@ -9,7 +9,7 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { REPO_ROOT } from '../paths.js';
-import { run } from '../process.js';
+import { run, until } from '../process.js';
 import { S3Server } from '../s3-server.js';
 import { Container } from './container.js';
 import { type Host, type Site, forHost } from './site.js';
@@ -76,14 +76,19 @@ export async function containerSite(template: string): Promise<Site> {
     );
     await once(forwarder.listen(0, BRIDGE_ADDRESS), 'listening');
     const endpoint = `http://${BRIDGE_ADDRESS}:${(forwarder.address() as AddressInfo).port}`;
+    const running = new Map<number, Container>();
     const boot = async (number: number): Promise<Host> => {
       const root = join(directory, `host${number}`);
       sh(`cp -a base ${root}`, directory);
-      const container = await Container.boot(root, FLAGS);
-      cleanups.push(() => container.stop());
-      const ip = `nsenter --target=${container.initPid} --net ip`;
-      sh(`${ip} address add 10.0.0.${number}/24 dev host0; ${ip} link set host0 up`);
-      return hostOf(container, root, (script) => withS3(forHost(script, number), s3, endpoint));
+      const start = async (): Promise<Container> => {
+        const container = await Container.boot(root, FLAGS);
+        running.set(number, container);
+        const ip = `nsenter --target=${container.initPid} --net ip`;
+        sh(`${ip} address add 10.0.0.${number}/24 dev host0; ${ip} link set host0 up`);
+        return container;
+      };
+      cleanups.push(() => running.get(number)?.stop());
+      return hostOf(start, root, (script) => withS3(forHost(script, number), s3, endpoint));
     };
     const hosts = [await boot(1), await boot(2), await boot(3)] as const;
     const workstation = await boot(9);
@@ -105,7 +110,12 @@ function withS3(script: string, { env }: S3Server, endpoint: string): string {
     .replace(/ AWS_REGION=.*/, settings.join(' '));
 }
 
-function hostOf(container: Container, root: string, edit: (script: string) => string): Host {
+async function hostOf(
+  start: () => Promise<Container>,
+  root: string,
+  edit: (script: string) => string,
+): Promise<Host> {
+  let container = await start();
   const shell: Host['shell'] = (script) => {
     const bash = ['AWS_EC2_METADATA_DISABLED=true', 'bash', '-c', `${PROLOGUE}\n${edit(script)}`];
     return run('nsenter', container.enter(bash), { input: 'y\n', timeoutMs: SCRIPT_TIMEOUT_MS });
@@ -113,5 +123,18 @@ function hostOf(container: Container, root: string, edit: (script: string) => st
   const crash = async (): Promise<void> => {
     await shell('systemctl kill --signal KILL conclave-node; systemctl stop conclave-node');
   };
-  return { root, shell, crash };
+  const reboot = async (): Promise<void> => {
+    await container.stop();
+    container = await start();
+    const isActive = async () => (await shell('systemctl is-active conclave-node')).code === 0;
+    await until('the member has started by itself', isActive, SCRIPT_TIMEOUT_MS);
+  };
+  const install: Host['install'] = (build) => {
+    const file = join(root, 'usr/bin/conclave-node');
+    fs.writeFileSync(
+      file,
+      fs.readFileSync(file, 'utf8').replace(/conclave-node\S*/, `conclave-${build}.js`),
+    );
+  };
+  return { root, shell, crash, reboot, install };
 }

@@ -10,7 +10,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { REPO_ROOT } from '../paths.js';
 import { freePorts } from '../ports.js';
-import { type CommandResult, type TestProcess, bundle, run, startApp, until } from '../process.js';
+import {
+  type CommandResult,
+  type MemberBuild,
+  type TestProcess,
+  bundle,
+  run,
+  startApp,
+  until,
+} from '../process.js';
 import { type Host, type Site, forHost } from './site.js';
 
 /** Root switches to an unused ID, so that a file with the wrong owner stops the member. */
@@ -58,6 +66,7 @@ class ProcessHost implements Host {
   readonly #number: number;
   readonly #url: Site['url'];
   #member: TestProcess | null = null;
+  #build: MemberBuild = 'node';
 
   /** Host N has the address 127.0.0.N. */
   constructor(directory: string, number: number, url: Site['url']) {
@@ -94,6 +103,15 @@ class ProcessHost implements Host {
 
   async crash(): Promise<void> {
     await this.#member?.stop('SIGKILL');
+  }
+
+  async reboot(): Promise<void> {
+    const error = await this.#systemctl('restart');
+    if (error !== '') throw new Error(error);
+  }
+
+  install(build: MemberBuild): void {
+    this.#build = build;
   }
 
   #localize(text: string): string {
@@ -148,6 +166,6 @@ class ProcessHost implements Host {
     );
     const variables = [...settings.join('\n').matchAll(/^(\w+)=(.*)$/gm)];
     const env = Object.fromEntries(variables.map(([, name, value]) => [name, value]));
-    return (this.#member = startApp('node', [], env, SERVICE_UID));
+    return (this.#member = startApp(this.#build, [], env, SERVICE_UID));
   }
 }

@@ -1,5 +1,5 @@
 /** The machines of the production guide, on which tests run the manual's shell blocks. */
-import type { CommandResult } from '../process.js';
+import type { CommandResult, MemberBuild } from '../process.js';
 
 export interface Host {
   /** The directory that is this host's `/`. The operator's shell starts in its `root`. */
@@ -8,6 +8,10 @@ export interface Host {
   shell(script: string): Promise<CommandResult>;
   /** Kills the member, and leaves it stopped. */
   crash(): Promise<void>;
+  /** Resolves when the member serves again. */
+  reboot(): Promise<void>;
+  /** Selects the program for the member's next start. */
+  install(build: MemberBuild): void;
 }
 
 export interface Site {
