@@ -7,6 +7,7 @@ const MODULE = path.join(__dirname, 'checkers');
 const PACKAGES: Record<Checker, string> = {
   h2spec: 'github.com/summerwind/h2spec/cmd/h2spec',
   porcupine: './porcupine',
+  x509: './x509',
 };
 
 export function installCheckers(): boolean {

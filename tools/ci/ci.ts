@@ -17,7 +17,7 @@ function installPrograms(pipeline: Pipeline): void {
   pipeline.step('install Schemathesis', installSchemathesis);
   pipeline.step('build etcd', installEtcd);
   pipeline.step('build NATS', () => installNats(NEWEST_NATS));
-  pipeline.step('build Porcupine and h2spec', installCheckers);
+  pipeline.step('build the checkers', installCheckers);
 }
 
 async function main({ parts, omitted, isLong }: Selection): Promise<void> {

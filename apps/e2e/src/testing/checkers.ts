@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
-export type Checker = 'h2spec' | 'porcupine';
+export type Checker = 'h2spec' | 'porcupine' | 'x509';
 
 export function checkerProgram(name: Checker): string {
   return join(__dirname, '../../../../.nx/checkers', name);

@@ -2,7 +2,10 @@
  * Parses the fields of an X.509 certificate that path validation needs (RFC 5280 section 4).
  * Node's `X509Certificate` exposes neither constraints nor criticality, nor names as raw bytes.
  */
+import { isIP } from 'node:net';
+
 import { DerReader, Tag, unsigned } from './der.js';
+import { isDomain, parseMailbox, uriAuthority } from './name-syntax.js';
 
 export interface GeneralNames {
   readonly dns: readonly string[];
@@ -15,6 +18,8 @@ export interface GeneralNames {
 /** Object identifiers and raw names are in hexadecimal. An absent limit is `Infinity`. */
 interface Extensions {
   altNames: GeneralNames;
+  /** Includes the names of unsupported types. Empty if there is no such extension. */
+  rawAltNames: string;
   /** Null if there is no basic constraints extension. */
   isCa: boolean | null;
   maxPathLength: number;
@@ -47,6 +52,8 @@ export interface Certificate extends Readonly<Extensions> {
 }
 
 const COMMON_NAME = '550403';
+/** The two key identifiers and authorityInfoAccess. */
+const NEVER_CRITICAL = ['551d0e', '551d23', '2b06010505070101'];
 const KEY_CERT_SIGN = 0x04;
 const NO_NAMES: GeneralNames = { dns: [], emails: [], uris: [], ips: [] };
 const NameTag = { EMAIL: 0x81, DNS: 0x82, URI: 0x86, IP: 0x87 } as const;
@@ -146,6 +153,7 @@ function limit(content: Buffer | null): number {
 function readExtensions(list: DerReader): Extensions {
   const result: Extensions = {
     altNames: NO_NAMES,
+    rawAltNames: '',
     isCa: null,
     maxPathLength: Infinity,
     maySignCertificates: true,
@@ -165,6 +173,8 @@ function readExtensions(list: DerReader): Extensions {
     if (seen.has(oid)) throw new Error('duplicate extension');
     seen.add(oid);
     const isCritical = extension.flag();
+    if (isCritical && NEVER_CRITICAL.includes(oid))
+      throw new Error('an extension is incorrectly marked critical');
     const isHandled = readExtension(oid, extension.enter(Tag.OCTET_STRING), result);
     if (isCritical && !isHandled) result.hasUnhandledCriticalExtension = true;
   }
@@ -174,21 +184,15 @@ function readExtensions(list: DerReader): Extensions {
 /** Returns whether the extension may be marked critical. */
 function readExtension(oid: string, value: DerReader, result: Extensions): boolean {
   switch (oid) {
-    // keyUsage. The first byte counts the unused bits.
+    // keyUsage, which has nine bits.
     case '551d0f': {
-      const [, first = 0, second = 0] = value.next(Tag.BIT_STRING).content;
-      result.maySignCertificates = first + second === 0 || (first & KEY_CERT_SIGN) !== 0;
+      const [first = 0, second = 0] = value.bits();
+      result.maySignCertificates = first + (second >> 7) === 0 || (first & KEY_CERT_SIGN) !== 0;
       return true;
     }
     // subjectAltName
-    case '551d11': {
-      const { names, known } = readGeneralNames(value.enter().each((list) => list.next()));
-      if (names.ips.some(({ length }) => length !== 4 && length !== 16)) {
-        throw new Error('invalid IP address');
-      }
-      result.altNames = names;
-      return known > 0;
-    }
+    case '551d11':
+      return readAltNames(value, result);
     // basicConstraints
     case '551d13': {
       const fields = value.enter();
@@ -202,7 +206,8 @@ function readExtension(oid: string, value: DerReader, result: Extensions): boole
       const permitted = readSubtrees(fields.optional(Tag.CONSTRUCTED));
       const excluded = readSubtrees(fields.optional(Tag.CONSTRUCTED + 1));
       const total = permitted.total + excluded.total;
-      if (total === 0 || !fields.isEmpty) throw new Error('invalid name constraints');
+      if (total === 0 || !fields.isEmpty || !value.isEmpty)
+        throw new Error('invalid name constraints');
       result.nameConstraints = { permitted: permitted.names, excluded: excluded.names };
       return permitted.known + excluded.known === total;
     }
@@ -272,21 +277,31 @@ function readGeneralNames(elements: readonly { tag: number; content: Buffer }[])
   return { names, total: elements.length, known: Object.values(names).flat().length };
 }
 
+function readAltNames(value: DerReader, result: Extensions): boolean {
+  const { raw, content } = value.next(Tag.SEQUENCE);
+  const list = readGeneralNames(new DerReader(content).each((names) => names.next()));
+  const { ips, uris } = list.names;
+  if (ips.some(({ length }) => length !== 4 && length !== 16))
+    throw new Error('invalid IP address');
+  const invalid = uris.find((uri) => uriAuthority(uri) === null);
+  if (invalid !== undefined) throw new Error(`cannot parse URI ${JSON.stringify(invalid)}`);
+  result.altNames = list.names;
+  result.rawAltNames = raw.toString('hex');
+  return list.known > 0;
+}
+
 function readSubtrees(content: Buffer | null): NameList {
   const subtrees = new DerReader(content ?? Buffer.alloc(0));
   const list = readGeneralNames(subtrees.each((subtree) => subtree.enter().next()));
   const { dns, emails, uris, ips } = list.names;
-  const domains = [...dns, ...uris, ...emails.map((email) => email.replace(/^[^@]+@/, ''))];
+  const isRule = (domain: string): boolean => isDomain(domain.replace(/^\.(?=.)/, ''));
   const isValid =
-    domains.every((domain) => domain === '' || isDomain(domain.replace(/^\./, ''))) &&
+    dns.every(isRule) &&
+    uris.every((domain) => isRule(domain) && isIP(domain) === 0) &&
+    emails.every((rule) => (rule.includes('@') ? parseMailbox(rule) !== null : isRule(rule))) &&
     ips.every(isIpRange);
   if (!isValid) throw new Error('invalid name constraints');
   return list;
-}
-
-/** Whether `name` consists of non-empty labels of visible ASCII characters. */
-export function isDomain(name: string): boolean {
-  return name.split('.').every((label) => /^[!-~]+$/.test(label));
 }
 
 function isIpRange(range: Buffer): boolean {

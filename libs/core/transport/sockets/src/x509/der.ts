@@ -79,7 +79,21 @@ export class DerReader {
 
   /** Returns the encoded object identifier in hexadecimal. */
   oid(): string {
-    return this.next(Tag.OID).content.toString('hex');
+    const { content } = this.next(Tag.OID);
+    // Padding would give one identifier two encodings, of which only one is recognized.
+    const isPadded = content.some((byte, i) => byte === 0x80 && (content[i - 1] ?? 0) < 0x80);
+    if (isPadded || (content.at(-1) ?? 0x80) >= 0x80)
+      throw new Error('invalid DER object identifier');
+    return content.toString('hex');
+  }
+
+  /** Returns the bytes of a BIT STRING, whose unused bits must be zero. */
+  bits(): Buffer {
+    const { content } = this.next(Tag.BIT_STRING);
+    const [unused, bytes] = [content[0] ?? 8, content.subarray(1)];
+    if (unused > 7 || (bytes.at(-1) ?? 0xff) % 2 ** unused !== 0)
+      throw new Error('invalid DER bit string');
+    return bytes;
   }
 
   /** Reads a `BOOLEAN DEFAULT FALSE`. */

@@ -1,7 +1,8 @@
 /** Name constraints (RFC 5280 section 4.2.1.10). As in Go, they apply to alternative names only. */
 import { isIP } from 'node:net';
 
-import { type Certificate, type GeneralNames, isDomain } from './certificate.js';
+import type { Certificate, GeneralNames } from './certificate.js';
+import { isDomain, parseMailbox, uriAuthority } from './name-syntax.js';
 
 /** Limits the work for one pair of certificates. */
 const COMPARISONS_MAX = 250_000;
@@ -13,37 +14,51 @@ export function forbiddenName(ca: Certificate, { altNames }: Certificate): strin
   if (count(altNames) * (count(permitted) + count(excluded)) > COMPARISONS_MAX) {
     return 'too many names';
   }
-  const violates = <T>(allow: readonly T[], deny: readonly T[], matches: (rule: T) => boolean) =>
-    (allow.length > 0 && !allow.some(matches)) || deny.some(matches);
+  const violates = <T>(
+    allow: readonly T[],
+    deny: readonly T[],
+    matches: (rule: T, excludes: boolean) => boolean,
+  ) =>
+    (allow.length > 0 && !allow.some((rule) => matches(rule, false))) ||
+    deny.some((rule) => matches(rule, true));
 
   for (const name of altNames.dns) {
-    const isForbidden =
-      !isDomain(name) ||
-      violates(permitted.dns, excluded.dns, (rule) => isInDomain(name, rule)) ||
-      // A wildcard must not cover an excluded name.
-      (name.startsWith('*') && excluded.dns.some((rule) => parent(rule) === parent(name)));
-    if (isForbidden) return name;
+    if (!isDomain(name) || violates(permitted.dns, excluded.dns, domainMatcher(name))) return name;
   }
   for (const ip of altNames.ips) {
-    if (violates(permitted.ips, excluded.ips, (rule) => isInRange(ip, rule))) return formatIp(ip);
+    // An IPv4-mapped address is valid for the IPv4 host, which a wider IPv6 range does not permit.
+    const matches = (rule: Buffer, excludes: boolean): boolean =>
+      isInRange(ip, rule) && (excludes || isMapped(ip) === isMapped(rule));
+    if (violates(permitted.ips, excluded.ips, matches)) return formatIp(ip);
   }
   for (const email of altNames.emails) {
-    const [, local, domain = ''] = /^([\w!#-'*+\-./=?^`{-~]+)@([^@]+)$/.exec(email) ?? [];
-    const matches = (rule: string): boolean => {
-      const at = rule.indexOf('@');
-      if (at < 0) return isInDomain(domain, rule);
-      return (
-        rule.slice(0, at) === local && rule.slice(at + 1).toLowerCase() === domain.toLowerCase()
-      );
+    const mailbox = parseMailbox(email);
+    if (mailbox === null) return email;
+    const matches = (rule: string, excludes: boolean): boolean => {
+      const exact = parseMailbox(rule);
+      if (exact === null) return domainMatcher(mailbox.domain)(rule, excludes);
+      return exact.local === mailbox.local && exact.domain === mailbox.domain;
     };
-    if (!isDomain(domain) || violates(permitted.emails, excluded.emails, matches)) return email;
+    if (violates(permitted.emails, excluded.emails, matches)) return email;
   }
   for (const uri of altNames.uris) {
-    const host = /^[a-z][a-z\d+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/i.exec(uri)?.[1];
-    if (host === undefined || !isDomain(host) || isIP(host) !== 0) return uri;
-    if (violates(permitted.uris, excluded.uris, (rule) => isInDomain(host, rule))) return uri;
+    const authority = uriAuthority(uri) ?? '';
+    const host = authority.replace(/:\d*$/, '');
+    if (authority === '' || !isDomain(host) || host.includes(':') || isIP(host) !== 0) return uri;
+    if (violates(permitted.uris, excluded.uris, domainMatcher(host))) return uri;
   }
   return null;
+}
+
+/** A wildcard is also excluded if it covers an excluded name. */
+function domainMatcher(name: string): (rule: string, excludes: boolean) => boolean {
+  const covered = name.startsWith('*') ? parent(name) : '';
+  return (rule, excludes) =>
+    isInDomain(name, rule) || (excludes && covered !== '' && parent(rule) === covered);
+}
+
+function isMapped(ip: Buffer): boolean {
+  return ip.toString('hex', 0, 12) === '00000000000000000000ffff';
 }
 
 function count({ dns, emails, uris, ips }: GeneralNames): number {

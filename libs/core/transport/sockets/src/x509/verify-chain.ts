@@ -115,9 +115,7 @@ export function verifyIssuers(
 /** Detects loops among cross-signed certificates. */
 function isSameEntity(a: Certificate, b: Certificate): boolean {
   return (
-    a.subject === b.subject &&
-    a.publicKey.equals(b.publicKey) &&
-    JSON.stringify(a.altNames) === JSON.stringify(b.altNames)
+    a.subject === b.subject && a.publicKey.equals(b.publicKey) && a.rawAltNames === b.rawAltNames
   );
 }
 
@@ -182,6 +180,9 @@ function chainError(leaf: Certificate, chain: readonly Certificate[]): Certifica
       return rejected(`${text}: ${JSON.stringify(name)}`, ca);
     }
   }
+  const mapsAny = chain.slice(1, -1).find((ca) => ca.policyMappings.flat().includes(ANY_POLICY));
+  if (mapsAny !== undefined)
+    return rejected('invalid certificate policies: anyPolicy is mapped', mapsAny);
   return hasValidPolicies(chain) ? null : rejected('invalid certificate policies', leaf);
 }
 
@@ -239,7 +240,6 @@ function hasValidPolicies(chain: readonly Certificate[]): boolean {
     if (isLeaf)
       return valid.size > 0 || (explicitPolicy > 1 && certificate.requireExplicitPolicy > 0);
 
-    if (policyMappings.flat().includes(ANY_POLICY)) return false;
     expected = new Set(valid);
     for (const [from] of policyMappings) expected.delete(from);
     for (const [from, to] of policyMappings) {
