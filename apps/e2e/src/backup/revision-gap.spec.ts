@@ -90,11 +90,10 @@ test('no revision is reused, through repeated restores and the move back to etcd
   expect((await restore(uncrossed)).stdout).toBe(plain.stdout);
   await etcd.restore(uncrossed);
   const migration = ['migrate', 'switch', '--from', endpoints, '--to', etcd.endpoints];
-  const refused = await runApp('cli', migration, { timeoutMs: 90_000 });
-  const [, end = ''] = /compact --from at revision (\d+)/.exec(refused.stderr) ?? [];
-  expect([Number(end) > first, refused.stderr]).toEqual([true, refused.stderr]);
-  await cli('compaction', end, '--endpoints', endpoints);
-  await cli(...migration);
+  const { stdout, stderr } = await cli(...migration);
+  const [, end = ''] = /keys match at revision (\d+)/.exec(stdout + stderr) ?? [];
+  expect(Number(end)).toBeGreaterThan(first);
+  expect(await get(endpoints, 2)).toBe('old');
   expect(await get(etcd.endpoints, first)).toBe(COMPACTED);
   expect(await put(etcd.endpoints, 'last')).toBe(Number(end) + 1);
 });

@@ -5,6 +5,7 @@
  * Idempotent requests are retried indefinitely, because a migration may run for days, through
  * restarts and leader elections.
  */
+import { createHash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Status, toByteString } from '@conclave/base';
 import { type Client, ClientError, type RequestOptions } from '@conclave/sdk';
@@ -14,6 +15,7 @@ import {
   AuthService,
   EtcdError,
   type HashKVResponse,
+  KeyValue,
   KvService,
   LeaseService,
   MaintenanceService,
@@ -54,6 +56,7 @@ const RETRY_MS = 500;
 /** The retry limit for a cluster that has never responded, whose address is probably wrong. */
 const FIRST_CONTACT_RETRIES = 20;
 const HASH_TIMEOUT_MS = 300_000;
+const PAGE_KEYS = 500;
 const PROBE_TIMEOUT_MS = 2_000;
 const PROBE_TTL = 60;
 /** The number of lease requests in flight. */
@@ -126,6 +129,19 @@ export class RemoteCluster {
   async keyCount(revision: number): Promise<number> {
     const all = { key: FIRST_KEY, rangeEnd: FIRST_KEY, countOnly: true, revision };
     return (await this.request(KvService.range, all, HASH_TIMEOUT_MS)).count;
+  }
+
+  /** Hashes the keys at a revision, with their values and metadata but without their history. */
+  async keysDigest(revision: number): Promise<string> {
+    const hash = createHash('sha256');
+    for (let key: Uint8Array = FIRST_KEY; ;) {
+      const range = { key, rangeEnd: FIRST_KEY, limit: PAGE_KEYS, revision };
+      const { kvs, more } = await this.request(KvService.range, range, HASH_TIMEOUT_MS);
+      for (const kv of kvs) hash.update(KeyValue.encode(kv));
+      const last = kvs.at(-1);
+      if (!more || last === undefined) return hash.digest('hex');
+      key = Buffer.concat([last.key, Uint8Array.of(0)]);
+    }
   }
 
   /** Whether a revision, at most the current one, can no longer be read. */

@@ -54,7 +54,7 @@ function clusters() {
   const run = (stopClients?: () => void): Promise<void> => {
     const options = {
       source: source as RemoteCluster,
-      targetCluster: {} as RemoteCluster,
+      targetCluster: { keysDigest: async (_revision) => 'target' } as RemoteCluster,
       target: target as MigrationTarget,
       v2: v2 as V2Copier,
       stopsWrites: stopClients === undefined,
@@ -65,10 +65,11 @@ function clusters() {
   return { state, source, target, run };
 }
 
-test.concurrent('the switch fails and leaves the target closed if it is compacted further than the source', async () => {
-  const { state, target, run } = clusters();
+test.concurrent('the switch fails and leaves the target closed if it is compacted further than the source and has other keys', async () => {
+  const { state, source, target, run } = clusters();
   target.hash = async () => HashKVResponse.create({ compactRevision: 5 });
-  await expect(run()).rejects.toThrow('compact --from at revision 5 and switch again');
+  source.keysDigest = async () => 'source';
+  await expect(run()).rejects.toThrow('the keys of --to differ');
   expect(state).toMatchObject({ isOpen: false, hasAlarm: false });
 });
 

@@ -71,7 +71,7 @@ export async function switchOver(
       // This switch is quick, and the caller would take a lease that expires just after it for a late write.
       if (stopClients !== undefined && !keeper.hasRenewedAll) continue;
       const state = await unversionedState(options);
-      if (!(await makeEqual(source, target, keeper, revision, report))) continue;
+      if (!(await makeEqual(options, keeper, revision, report))) continue;
       await v2.copy();
       if ((await source.revision()) !== revision) continue;
       if ((await changesSince(state, options)).length > 0) continue;
@@ -197,8 +197,7 @@ async function quietRevision(
  * throws if they differ.
  */
 async function makeEqual(
-  source: RemoteCluster,
-  target: MigrationTarget,
+  { source, target, targetCluster }: SwitchOptions,
   keeper: LeaseKeeper,
   revision: number,
   report: MigrationReporter,
@@ -224,10 +223,20 @@ async function makeEqual(
       );
       return false;
     }
-    throw new Error(
-      `--to is compacted at revision ${compactRevision} and --from is not, so their hashes ` +
-        `cannot be compared: compact --from at revision ${compactRevision} and switch again`,
+    // etcd receives a revision gap as a compaction, and HashKV covers the history.
+    const [expected, found] = await Promise.all([
+      source.keysDigest(revision),
+      targetCluster.keysDigest(revision),
+    ]);
+    if (expected !== found) {
+      throw new Error(
+        `the keys of --to differ from those of --from at revision ${revision}. The switch was canceled. ${target.recopyAdvice}`,
+      );
+    }
+    report.log(
+      `keys match at revision ${revision}; --to has no history before revision ${compactRevision}`,
     );
+    return true;
   }
   if (onSource.hash !== onTarget.hash) {
     throw new Error(
