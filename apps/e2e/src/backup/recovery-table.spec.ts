@@ -163,6 +163,9 @@ sampledEach(
     Standby: await observeStandby(),
     Warning: observeWarning(),
   };
+  if (column.startsWith('recover ')) {
+    expect(site.voter.process.output).toMatch(/gap canceled a watch","user":"\w+","remote":"[^"]/);
+  }
   const at = 1 + COLUMNS.indexOf(column);
   expect(observed).toEqual(Object.fromEntries(ROWS.map((row) => [row[0], row[at]])));
 });

@@ -50,6 +50,7 @@ import type {
 } from './call/unary-call.js';
 import { WriteIds } from './call/write-ids.js';
 import { localQueueSource } from './concurrency/internal-watch.js';
+import { GapLog } from './watch/gap-log.js';
 
 /** etcd's default of --warning-apply-duration. */
 const WARNING_APPLY_MS = 100;
@@ -63,6 +64,7 @@ export interface StreamReader {
 }
 
 export class ApiContext implements CallRecorder {
+  readonly gapLog: GapLog;
   readonly options: ApiOptions;
   readonly ports: ApiPorts;
   readonly replica: ReplicaView;
@@ -91,6 +93,7 @@ export class ApiContext implements CallRecorder {
     this.ports = ports;
     this.replica = ports.replica;
     this.writeIds = new WriteIds(ports.replica);
+    this.gapLog = new GapLog(ports.probe);
     this.durations = new Durations(ports.probe);
     this.access = new Access(ports.replica, ports.auth);
     this.quotas = new QuotaAdmission(ports, this.access, this.quotaBytes);

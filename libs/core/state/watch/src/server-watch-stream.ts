@@ -66,6 +66,7 @@ export class ServerWatchStream implements WatchStream {
   readonly glob: KeyGlob | null;
   /** See `WatchSink`. */
   readonly isResumable: boolean;
+  readonly sink: Pick<WatchSink, 'canceledByGap'>;
   readonly #watchers = new Map<number, Watcher>();
   readonly #notified = new Set<Watcher>();
   /** Watchers that block progress notifications until the store reaches their floor. */
@@ -95,6 +96,7 @@ export class ServerWatchStream implements WatchStream {
     this.#header = header;
     this.#permissions = permissions;
     this.glob = glob;
+    this.sink = sink;
     this.isResumable = sink.isResumable === true;
     this.outbox = new Outbox(options, sink, header, host, () => {
       if (this.parked.size > 0) host.unpark(this);

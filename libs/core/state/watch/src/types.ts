@@ -14,6 +14,8 @@ export interface WatchSink {
   readonly acceptsStreamed?: boolean;
   /** The outbox has space. It also fills while it waits for the store, without any `drained`. */
   hasSpace?(): void;
+  /** A watcher was canceled, because its client has seen revisions that a recovery lost. */
+  canceledByGap?(start: Revision): void;
   /** Ends the stream, because a response cannot be sent. */
   fail(code: StatusCode, text: string): void;
   /** Sends `count` single-event responses in the format of `sendFramed`. Optional. */

@@ -486,6 +486,8 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
   }
 
   #compact(watcher: Watcher, compactRevision: Revision): void {
+    if (this.#ports.store.gaps.canceling(watcher.next) !== null)
+      watcher.stream.sink.canceledByGap?.(watcher.next);
     watcher.state = 'compacted';
     watcher.stream.compacted++;
     watcher.stream.sendCompacted(watcher, compactRevision);

@@ -28,6 +28,7 @@ export interface WatcherOptions extends WatchRange {
 
 /** A watcher's stream, as the dispatcher uses it. `ServerWatchStream` documents the members. */
 export interface WatcherStream {
+  readonly sink: { canceledByGap?(start: Revision): void };
   readonly glob: KeyGlob | null;
   readonly outbox: Outbox;
   readonly parked: Set<Watcher>;

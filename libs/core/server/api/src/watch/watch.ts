@@ -3,6 +3,7 @@
  * This file handles decoding, flow control and termination.
  */
 import {
+  CallerMetadata,
   RESUMABLE_WATCH,
   type ChunkedMessage,
   type ServerCall,
@@ -30,6 +31,7 @@ export class WatchCall extends StreamingCall {
         acceptsStreamed: call.acceptsStreamed === true,
         isResumable: call.headers.metadata.has(RESUMABLE_WATCH),
         hasSpace: () => this.#resumeInput(),
+        canceledByGap: (start) => this.#logGap(api, start),
         fail: (code, text) => this.end(code, text),
         sendMany: (framed, count) => this.isEnded || this.#sendMany(api, framed, count),
       },
@@ -42,6 +44,18 @@ export class WatchCall extends StreamingCall {
       typeof glob === 'string' ? null : glob,
     );
     if (typeof glob === 'string') this.end(Status.INVALID_ARGUMENT, glob);
+  }
+
+  #logGap(api: ApiContext, start: number): void {
+    const { headers } = this.call;
+    const caller = api.access.callerOf(headers);
+    const remote = headers.metadata.get(CallerMetadata.ADDRESS) ?? headers.peer.address;
+    api.gapLog.record(
+      typeof caller === 'string' ? '' : caller.username,
+      remote,
+      start,
+      api.replica.nowMs,
+    );
   }
 
   #send(api: ApiContext, response: ChunkedMessage, events: number): boolean {
