@@ -117,3 +117,4 @@ export {
   hasCorruption,
   lacksQuorum,
 } from './check-quorum.js';
+export { memberListConflict } from './recovery/restored-members.js';

@@ -45,6 +45,8 @@ export interface FeedPorts {
   /** Identifies this process in the claim and to NATS. */
   readonly name: string;
   readonly timeline?: FeedTimeline;
+  /** See `OwnershipFacts`. */
+  readonly formerPeerUrl?: string | undefined;
 }
 
 export interface PublisherPorts extends FeedPorts {
@@ -121,7 +123,14 @@ export class Publisher {
     const [membership, record] = await Promise.all([store.membership(), store.readOwner()]);
     this.#site = siteOf(membership.members);
     const { stream, servers } = this.#options;
-    return { ...membership, record, timeline, stream, servers };
+    return {
+      ...membership,
+      record,
+      timeline,
+      stream,
+      servers,
+      formerPeerUrl: this.#ports.formerPeerUrl,
+    };
   }
 
   async #start(): Promise<void> {

@@ -32,6 +32,14 @@ export interface OwnershipFacts {
   /** Null if this data has never published to the stream, or only with an earlier release. */
   readonly record: string | null;
   readonly timeline: FeedTimeline | undefined;
+  /** The URL that this member's flags stood for before 0.4.0, which a restore replaces with a derived one. */
+  readonly formerPeerUrl?: string | undefined;
+}
+
+function isOwner({ members, record, formerPeerUrl }: OwnershipFacts): boolean {
+  if (record === null) return false;
+  const hadUrl = members.length === 1 && record.split('\n').some((line) => line === formerPeerUrl);
+  return hadUrl || !isCopyOf(members, record);
 }
 
 /** The record of a cluster that has found another one publishing. It matches no member. */
@@ -65,9 +73,9 @@ export function foreignStream({ stream, members }: OwnershipFacts, evidence: str
 
 /** Runs before any request to NATS, because a copy must not even create a missing stream. */
 export function checkRecord(facts: OwnershipFacts): void {
-  const { members, record } = facts;
+  const { record } = facts;
   if (record === OTHER_OWNER) throw foreignStream(facts, 'it was found publishing');
-  if (record === null || !isCopyOf(members, record)) return;
+  if (record === null || isOwner(facts)) return;
   const recorded = record.split('\n').filter((line) => line.startsWith(SERVER_PREFIX));
   const hasOwnNats =
     recorded.length > 0 && facts.servers.every((url) => !recorded.includes(SERVER_PREFIX + url));
@@ -76,7 +84,7 @@ export function checkRecord(facts: OwnershipFacts): void {
 
 /** Unless the record names this cluster, the last message is the only evidence. */
 export function checkLastMessage(facts: OwnershipFacts, last: LastMessage): void {
-  if (facts.record !== null && !isCopyOf(facts.members, facts.record)) return;
+  if (isOwner(facts)) return;
   if (siteOfMessage(last) === siteOf(facts.members)) return;
   const { position } = last;
   if (position.cluster !== facts.cluster)

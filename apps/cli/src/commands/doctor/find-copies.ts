@@ -59,12 +59,14 @@ export async function findCopies(
     await scan.query(sources.connection.endpoints.flatMap(defaultPeerUrl), true);
   }
   const given = [...scan.running, ...directories.copies];
-  const clusterId = served ?? given[0]?.clusterId;
+  const clusterId =
+    served ?? (scan.running.find(({ hasLeader }) => hasLeader) ?? given[0])?.clusterId;
   const isOurs = (copy: Copy): boolean => copy.clusterId === clusterId;
   const listed = known.flatMap(({ member, url }) =>
     url === null ? [{ ...member, id: member.ID }] : [],
   );
   await scan.follow([...listed, ...directories.copies.filter(isOurs).flatMap(membersOf)], isOurs);
+  if (known.length > 0 && known.length < 3) await scan.queryUnlisted(known);
   const stored = mergeCopies([directories, await backup]);
   if (isWithheld()) {
     const action =
@@ -198,6 +200,19 @@ class MemberScan {
         ),
       ]);
     }
+  }
+
+  /** After `recover continue`, the other configured hosts may be waiting to be added. */
+  async queryUnlisted(known: readonly MemberFacts[]): Promise<void> {
+    const withheld = this.running.some(({ dataDir }) => dataDir === '') ? known : [];
+    await this.query(
+      withheld.flatMap(({ member }) => member.peerURLs),
+      true,
+    );
+    await this.query(
+      this.running.flatMap(({ unlistedURLs = [] }) => unlistedURLs),
+      true,
+    );
   }
 
   /** Returns a note if `url` has not responded. */

@@ -6,6 +6,10 @@ import type { Environment } from '../../shared/command.js';
 
 export const SYSTEMD_UNIT = 'conclave-node';
 const SYSTEMD_SETTINGS = `/etc/default/${SYSTEMD_UNIT}`;
+export const KUBEADM_MANIFESTS = [
+  '/etc/kubernetes/manifests/etcd.yaml',
+  '/etc/kubernetes/etcd.yaml',
+];
 const COMPOSE_UP = 'docker compose up -d';
 
 /** Members supply these texts, and the operator pastes them into a shell. */

@@ -7,9 +7,11 @@ import { ACCESS_LOG_FLAGS } from '@conclave/access-log';
 import { FEED_FLAGS } from '@conclave/feed';
 import { type NodeConfig, loadNodeConfig } from '@conclave/node';
 import { defineFlags } from '@conclave/process';
+import { findPreviousData } from '@conclave/storage';
+import { parse as parseYaml } from 'yaml';
 import type { Environment } from '../../shared/command.js';
 import { UsageError } from '../../shared/subcommand/errors.js';
-import { SYSTEMD_UNIT, serviceCommands } from '../doctor/service-commands.js';
+import { KUBEADM_MANIFESTS, SYSTEMD_UNIT, serviceCommands } from '../doctor/service-commands.js';
 import { readUnit } from './systemd-unit.js';
 
 /**
@@ -46,6 +48,8 @@ export function readMemberConfig(
     return parse('the environment', [], environment);
   }
   const unit = readUnit(SYSTEMD_UNIT);
+  const manifest = KUBEADM_MANIFESTS.find((file) => fs.existsSync(file));
+  if (unit === null && manifest !== undefined) return readManifest(manifest);
   if (unit === null) {
     const service = serviceCommands(environment);
     const action =
@@ -59,6 +63,28 @@ export function readMemberConfig(
   Object.assign(process.env, unit.environment);
   const config = parse(`the systemd unit ${SYSTEMD_UNIT}`, unit.args, unit.environment);
   return { ...config, user: unit.user };
+}
+
+interface StaticPod {
+  readonly spec?: {
+    readonly containers?: readonly {
+      readonly command?: readonly string[];
+      readonly args?: readonly string[];
+      readonly env?: readonly { readonly name: string; readonly value?: string }[];
+    }[];
+  };
+}
+
+/** kubeadm mounts the data and the certificates at their paths on the host. */
+export function readManifest(file: string): MemberConfig {
+  const pod = parseYaml(fs.readFileSync(file, 'utf8')) as StaticPod | null;
+  const { command = [], args = [], env = [] } = pod?.spec?.containers?.[0] ?? {};
+  if (command.length + args.length === 0)
+    throw new Error(`${file} has no container with flags; add -- and the member's flags`);
+  const environment = Object.fromEntries(env.map(({ name, value = '' }) => [name, value]));
+  // The S3 credentials are the pod's.
+  Object.assign(process.env, environment);
+  return parse(file, [...command.slice(1), ...args], environment);
 }
 
 function parse(source: string, args: readonly string[], environment: Environment): MemberConfig {
@@ -82,7 +108,13 @@ export function becomeMemberUser({ dataDir, user }: MemberConfig, createsDirecto
   for (; !fs.existsSync(existing); existing = path.dirname(existing)) missing.unshift(existing);
   const parent = fs.statSync(existing);
   const isRoot = process.getuid?.() === 0;
-  const { uid, gid, groups } = isRoot && user !== '' ? lookUpUser(user) : { ...parent, groups: [] };
+  // A mount point can belong to root, while the member writes to it through its group.
+  const data = [path.join(dataDir, 'member'), findPreviousData(dataDir) ?? ''].find((one) =>
+    fs.existsSync(one),
+  );
+  const owner = parent.uid === 0 && data !== undefined ? fs.lstatSync(data) : parent;
+  const { uid, gid, groups } =
+    isRoot && user !== '' ? lookUpUser(user) : { ...owner, groups: [parent.gid] };
   const isOther = isRoot && uid !== 0;
   // systemd creates the unit's state directory only at the first start.
   if (createsDirectory && isOther && parent.uid === 0 && missing[0] !== undefined) {

@@ -4,7 +4,12 @@
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import { type Assessment, assessRecovery, describeCopies } from '@conclave/diagnostics';
+import {
+  type Assessment,
+  assessRecovery,
+  describeCopies,
+  memberListConflict,
+} from '@conclave/diagnostics';
 import {
   RISKS,
   type RecoveryAction,
@@ -13,7 +18,7 @@ import {
   encodeRecoveryRequest,
 } from '@conclave/member';
 import type { StagedPoint } from '@conclave/migration';
-import { GAP_MODES, type GapMode } from '@conclave/statemachine';
+import { GAP_MODES, type GapMode, revisionBound } from '@conclave/statemachine';
 import { RequestFiles } from '@conclave/storage';
 import type { CommandCall, CommandRunner } from '../../shared/command.js';
 import type { CliFlag } from '../../shared/flags/flag-table.js';
@@ -39,12 +44,20 @@ import { withScratch } from './scratch-directory.js';
 import {
   type BackupSource,
   archiveSource,
+  highestArchivedRevision,
   isLatestPoint,
   isRestoredFrom,
   openFileSource,
   stageBackup,
 } from './stage-backup.js';
 import { type MemberSurvey, findSavedData, otherMembers, surveyMember } from './survey-member.js';
+
+const CLIENTS =
+  "clients: afterwards, restart the clients that do not list their keys again when a watch is canceled, such as etcd's gRPC resolver, koanf and viper. " +
+  'They would keep lost values and miss all later changes. The members log them as "a revision gap canceled a watch"';
+const ACCESS =
+  'access: users, passwords and permissions return to their state in the backup, so access that was withdrawn since then comes back. Withdraw it again';
+const CONSEQUENCES = { rejoin: [], continue: [CLIENTS], restore: [ACCESS, CLIENTS] } as const;
 
 export const recoverRejoin = recoverCommand('rejoin', RECOVER);
 export const recoverContinue = recoverCommand('continue', RECOVER_CONTINUE);
@@ -162,7 +175,7 @@ function checkRestorable({ standby, autoJoin, bootstrap }: MemberConfig): void {
   }
   if (autoJoin === null && (bootstrap.type === 'v2' || bootstrap.type === 'v3')) {
     throw new Error(
-      'a discovery token creates only one cluster; set --auto-join on every member first',
+      'a discovery token creates only one cluster; add --auto-join to the flags of every member, and repeat this command',
     );
   }
 }
@@ -235,17 +248,17 @@ class Recovery {
       isLatest,
       point,
       isRepeated: isRestoredFrom(source, label, this.#found.createdWith),
+      members: this.#config.autoJoin === null ? this.#found.configured : undefined,
     });
     const names = this.#found.configured.map(({ name }) => name || 'an unnamed member').join(', ');
     const effect = `${this.#found.own === 'empty' ? '' : 'moves its data aside and '}restores ${label}${point.time && `, from ${point.time}`}`;
+    this.#warnAboutMembers(point.members ?? []);
     const code = this.#review(assessment, effect);
     if (code !== null) return code;
-    // Without automatic joining, no member passes its value on, and the backup can grow between two hosts.
-    const isShared = this.#config.autoJoin !== null || this.#found.configured.length === 1;
     const staged: StagedPoint = {
       staged: `${point.revision}-${fingerprint.replaceAll(/\W+/g, '-')}`,
       revisionGap,
-      highestRevision: isShared ? highestRevision : 0,
+      highestRevision: await this.#highestRevision(source, highestRevision),
     };
     const kept = this.#files.backup(staged.staged);
     fs.renameSync(file, kept);
@@ -256,6 +269,41 @@ class Recovery {
       `Run ${same} on every other member${names && ` of the new cluster (${names})`}. Then start each one`,
     );
     return 0;
+  }
+
+  #warnAboutMembers(inBackup: MemberSurvey['configured']): void {
+    const { own, configured } = this.#found;
+    const inData = typeof own === 'string' ? [] : own.members;
+    const conflict = this.#config.autoJoin && memberListConflict(configured, inData, inBackup);
+    if (conflict) {
+      this.#call.out.print(
+        `warning: the restore waits for every configured member, and all must have the same list; ${conflict}`,
+      );
+    } else if (this.#config.autoJoin === null && inData.length + inBackup.length === 0) {
+      this.#call.out.print(
+        'warning: the members cannot be verified; unless all have the same --initial-cluster, they form separate clusters',
+      );
+    }
+  }
+
+  /** The result becomes part of the restored state, which must be the same on all members. */
+  async #highestRevision(source: BackupSource, inSource: number): Promise<number> {
+    const config = this.#config;
+    const isOwn = source.type === 'archive' && source.archive.url === config.backupUrl;
+    const highest = Math.max(
+      inSource,
+      isOwn ? 0 : await highestArchivedRevision(config, this.#call.err),
+    );
+    // Without automatic joining, no member passes its value on, and the backup can grow between two
+    // hosts. The value is then used only if the clock would not suffice.
+    const isShared = config.autoJoin !== null || this.#found.configured.length === 1;
+    const isClockBehind = highest >= revisionBound(Date.now());
+    if (isClockBehind) {
+      this.#call.out.print(
+        `warning: this host's clock is behind revision ${highest} of the continuous backup, so new writes skip past that revision. If another member does not print this warning, correct the clocks and repeat the command on all members`,
+      );
+    }
+    return isShared || isClockBehind ? highest : 0;
   }
 
   #assess(source?: Parameters<typeof assessRecovery>[0]['source']): Assessment {
@@ -288,7 +336,9 @@ class Recovery {
       return 0;
     }
     out.print(`effect: at its next start, ${this.#config.name} ${effect}`);
-    out.print(`loses: ${assessment.loses.join('; ') || 'nothing'}\n`);
+    out.print(`loses: ${assessment.loses.join('; ') || 'nothing'}`);
+    for (const line of CONSEQUENCES[this.#options.action]) out.print(line);
+    out.print('');
     out.flush();
     for (const { risk, text } of open) err.print(`conclavectl: refusing (${risk}): ${text}`);
     if (open.length > 0) {

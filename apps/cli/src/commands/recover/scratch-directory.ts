@@ -3,7 +3,7 @@ import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
 
-const PREFIX = 'recovery-tmp';
+const PREFIX = '.conclavectl-recover';
 
 /**
  * Deletes the directories of earlier commands first. Each command has its own, because an earlier one

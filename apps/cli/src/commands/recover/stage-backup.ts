@@ -21,7 +21,9 @@ import { UsageError, failureText } from '../../shared/subcommand/errors.js';
 import type { Output } from '../../shared/terminal/output.js';
 import { progressBar } from '../../shared/terminal/progress-bar.js';
 import type { MemberConfig } from './member-config.js';
+import { within } from '../doctor/deadline.js';
 
+const ARCHIVE_TIMEOUT_MS = 20_000;
 const ARCHIVE_FLAGS = ['to-revision', 'to-time', 'timeline', 'branch', 'before-entry'] as const;
 
 export type BackupSource =
@@ -116,6 +118,24 @@ export async function stageBackup(
   });
 }
 
+/** Returns the highest revision in the member's own continuous backup, or 0. */
+export async function highestArchivedRevision(
+  { backupUrl: url, backupKeyFile }: MemberConfig,
+  err: Output,
+): Promise<number> {
+  if (url === '') return 0;
+  const read = (signal: AbortSignal): Promise<number> =>
+    withArchive({ url, keyFile: backupKeyFile || null, signal }, highestRevision);
+  return within(ARCHIVE_TIMEOUT_MS, read, () => new Error('the request timed out')).catch(
+    (error: unknown) => {
+      err.print(
+        `warning: cannot read the highest revision from ${url}, so new revisions depend on the clock alone: ${failureText(error)}`,
+      );
+      return 0;
+    },
+  );
+}
+
 /** A duration depends on the clock, and a revision would omit later changes to users and leases. */
 export function selectionOf(target: RestoreTarget, timeline: number): string | null {
   if (target.type !== 'time') return null;
@@ -146,6 +166,7 @@ async function describeBackup(
       url: file,
       keyFile: null,
       timeline: 0,
+      members: 'head' in status ? status.head.members : [],
     };
     // Conclave's hash covers only the keys, while that of an etcd snapshot covers the whole file.
     const fingerprint =

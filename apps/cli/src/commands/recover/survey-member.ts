@@ -9,6 +9,7 @@ import type { InitialMember } from '@conclave/node';
 import { Tls } from '@conclave/sockets';
 import {
   checkDataDirectory,
+  findPreviousData,
   lockHolder,
   readMemberLayout,
   readRemainingFilesSync,
@@ -109,9 +110,7 @@ export function checkOwnDirectory(
 /** If the member has no data, returns the directory to which a recovery last moved or copied it. */
 export function findSavedData(config: MemberConfig): string | null {
   if (!fs.existsSync(config.dataDir) || !hasNoData(config)) return null;
-  const saved = fs.readdirSync(config.dataDir).filter((name) => name.startsWith('member.saved-'));
-  const newest = saved.sort().at(-1);
-  return newest === undefined ? null : path.join(config.dataDir, newest);
+  return findPreviousData(config.dataDir) ?? null;
 }
 
 /** Returns the members other than the one that `config` describes. */

@@ -70,6 +70,12 @@ test.each<Case>([
     [],
   ],
   ['older data than a forced survivor', stopped(9), [led(2, 30, FORCED)], []],
+  [
+    'a write that looks uncommitted',
+    stopped(11, { commitIndex: 10 }),
+    [led(2, 30, FORCED)],
+    ['lost-writes'],
+  ],
   ['newer data than a forced survivor', stopped(20), [led(2, 30, FORCED)], ['lost-writes']],
   [
     'data from before a restore',
@@ -136,6 +142,29 @@ test('without a quorum, a rejoin is not reported as free of loss', () => {
     const losses = (others: Copy[]) =>
       assessRecovery({ ...self, own, survey: surveyOf(others) }).loses;
     expect(losses([])).toEqual(['any writes that only m1 still has']);
-    expect(losses([led(2), led(3)])).toEqual([]);
+    const unknown = own === 'unreadable' ? [expect.stringMatching(/^unknown/)] : [];
+    expect(losses([led(2), led(3)])).toEqual(unknown);
   }
 });
+
+test.each([
+  ['123', '123', '123', false],
+  ['1', '123', '123', true],
+  ['1', '', '123', true],
+  ['1', '123', '1', true],
+  ['123', '1', '1', true],
+  ['123', '1', '123', false],
+  ['12', '', '3', false],
+  ['1', '123', '', true],
+])(
+  'a restore with the members %j, %j in the data and %j in the backup is refused: %s',
+  (configured, data, backup, expected) => {
+    const listed = (ids: string) => MEMBERS.filter(({ id }) => ids.includes(String(id)));
+    const own = data === '' ? 'empty' : stopped(15, { members: listed(data) });
+    const source = {
+      members: listed(configured),
+      point: { ...archiveAt(20), members: listed(backup) },
+    };
+    expect(risksOf('restore', own, [], source)).toEqual(expected ? ['other-members'] : []);
+  },
+);

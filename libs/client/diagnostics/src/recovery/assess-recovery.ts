@@ -11,13 +11,16 @@ import {
   type ArchiveCopy,
   type Copy,
   type MemberCopy,
+  type NamedMember,
   type Survey,
   areForked,
   copiesAhead,
   haveDifferentBackups,
+  retainedIndex,
 } from './copies.js';
 import { lossesOf, unseenLosses } from './losses.js';
 import { type Situation, hasUnusableData, isMemberCopy, situationOf } from './situation.js';
+import { memberListConflict } from './restored-members.js';
 
 export interface RecoveryContext {
   readonly action: RecoveryAction;
@@ -37,6 +40,8 @@ export interface RestoreSource {
   readonly point: ArchiveCopy | null;
   /** Whether the member's cluster was restored from this point. */
   readonly isRepeated: boolean;
+  /** The configured members. Absent with automatic joining, whose members compare their lists. */
+  readonly members?: readonly NamedMember[] | undefined;
 }
 
 export interface Objection {
@@ -142,7 +147,10 @@ function assessRejoin(view: View): Assessment {
     objections.push({ risk: 'no-quorum', text });
   }
   const unshared = target === undefined ? [`any writes that only ${name} still has`] : [];
-  if (own === 'unreadable') return { objections, loses: unshared, target };
+  if (own === 'unreadable') {
+    const unknown = `unknown, because the data of ${name} cannot be read; nothing, unless the cluster was recovered or reverted after ${name} last served`;
+    return { objections, loses: target === undefined ? unshared : [unknown], target };
+  }
   const led = running.filter(({ hasLeader }) => hasLeader);
   const isIntact = (one: MemberCopy): boolean =>
     belongsTo(own, one, view) && !one.corrupt?.includes(own.memberId);
@@ -154,11 +162,28 @@ function assessRejoin(view: View): Assessment {
   if (target === undefined) return { objections, loses: unshared };
   if (target.clusterId !== own.clusterId) {
     objections.push(...otherCluster(`the data of ${name}`, own.clusterId, target.clusterId));
-    return { objections, loses: [`the data of cluster ${hexId(own.clusterId)}`], target };
+    return { objections, loses: [incomparable(name)], target };
   }
-  const ahead = areForked(target, own) ? [own] : [];
-  objections.push(...lostWrites(ahead, 'are missing from the running cluster'));
-  return { objections, loses: lossesOf(target, { copies: ahead }), target };
+  const retained = retainedIndex(target, own);
+  const isForked = areForked(target, own);
+  const isListed = target.members.some(({ id }) => id === own.memberId);
+  // The commit index on disk is a lower bound, so any entry that the cluster lacks may be acknowledged.
+  // A follower that only lags has no entry after `retained`.
+  const lacksEntries =
+    isForked || retained < Math.min(own.lastIndex, isListed ? target.lastIndex : Infinity);
+  if (isForked || (lacksEntries && !isListed)) {
+    const text = `${name} may have the only copy of acknowledged writes that the running cluster lacks`;
+    objections.push({ risk: 'lost-writes', text });
+  }
+  const hasEpochs = own.epochs.length > 0 && target.epochs.length > 0;
+  if (lacksEntries ? retained === 0 : !hasEpochs && !isListed)
+    return { objections, loses: [incomparable(name)], target };
+  const entries = lossesOf(target, { copies: lacksEntries ? [own] : [] });
+  return { objections, loses: entries.map((text) => `any writes among ${text}`), target };
+}
+
+function incomparable(name: string): string {
+  return `unknown, because the logs cannot be compared; any writes of ${name} that were not in the backup or the survivor from which the running cluster started`;
 }
 
 function assessRestore(view: View): Assessment {
@@ -190,6 +215,13 @@ function assessRestore(view: View): Assessment {
   }
   if (point === null) return { objections, loses: [] };
   objections.push(...otherCluster('the backup', point.clusterId, situation.copies[0]?.clusterId));
+  const recorded = typeof view.own === 'string' ? [] : view.own.members;
+  const conflict =
+    source?.members && memberListConflict(source.members, recorded, point.members ?? []);
+  if (conflict) {
+    const text = `the restore could create two clusters, or one without a quorum: ${conflict}. Set the same --initial-cluster on every member, including those that are already prepared`;
+    objections.push({ risk: 'other-members', text });
+  }
   // The log positions of an earlier point may be those of an earlier cluster.
   const members = replaced.filter(isMemberCopy);
   const ahead = [

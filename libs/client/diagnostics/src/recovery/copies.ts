@@ -13,6 +13,12 @@ export interface MemberCopy extends DataSummary {
   readonly isUnusable?: boolean;
 }
 
+export interface NamedMember {
+  readonly name: string;
+  readonly peerURLs: readonly string[];
+  readonly isLearner?: boolean;
+}
+
 export interface ArchiveCopy extends Pick<
   DataSummary,
   'clusterId' | 'archiveId' | 'lastIndex' | 'lastTerm' | 'commitIndex'
@@ -23,6 +29,8 @@ export interface ArchiveCopy extends Pick<
   readonly keyFile: string | null;
   readonly timeline: number;
   readonly revision: number;
+  /** The members at this point. Absent until the backup has been read, and for an etcd snapshot. */
+  readonly members?: readonly NamedMember[];
   /** In RFC 3339 format. */
   readonly time: string;
 }

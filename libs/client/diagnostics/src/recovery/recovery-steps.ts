@@ -68,7 +68,8 @@ interface Acceptance {
 /** The data of a missing or damaged voter may turn out to be newer when the command runs on its host. */
 function acceptanceOf(choice: Copy, situation: Situation, concernsAll: boolean): Acceptance {
   const { copies, missing, unusable, serving } = situation;
-  const mayLose = concernsAll && missing.length + unusable.length > 0;
+  const lacksEntries = copies.some((other) => retainedIndex(choice, other) < other.lastIndex);
+  const mayLose = concernsAll && (lacksEntries || missing.length + unusable.length > 0);
   const loses = mayLose || copiesAhead(choice, copies).length > 0;
   return { accepted: loses ? ['lost-writes'] : [], replacesQuorum: serving !== undefined };
 }

@@ -2,7 +2,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { deriveIdentity, storeIdentity } from './derived-identity.js';
-import { type HostNetwork, selectAddress } from './host-address.js';
+import { type HostNetwork, resolveHosts, selectAddress } from './host-address.js';
 
 /** A public interface with the default route, and a private one in 10.0.0.0/24. */
 function host(privateAddress: string): HostNetwork {
@@ -40,10 +40,15 @@ function createMember(): void {
 }
 
 /** Returns the errors, or else the added settings. */
-function start(flags: Record<string, string>, network: HostNetwork): object {
+function start(flags: Record<string, string>, network: HostNetwork, later = network): object {
   const errors: string[] = [];
   const given = new Map(Object.entries(flags));
-  const { settings, identity } = deriveIdentity(given, dataDir, errors, () => network);
+  let sleptMs = 0;
+  const { settings, identity } = deriveIdentity(given, dataDir, errors, {
+    network: () => (sleptMs < 5_000 ? network : later),
+    resolve: (hosts) => hosts.map((name) => name.replace(/^host(\d)$/, '10.0.0.$1')),
+    sleep: (ms) => (sleptMs += ms),
+  });
   if (errors.length > 0) return errors;
   if (identity !== null) storeIdentity(dataDir, identity);
   return Object.fromEntries([...settings].filter(([name]) => !given.has(name)));
@@ -120,4 +125,32 @@ test('reports a host without a route, and a file of another version', () => {
   ]);
   fs.writeFileSync(join(dataDir, 'identity.json'), '{"version":2}');
   expect(start(IDENTICAL, host('10.0.0.4'))).toEqual([expect.stringContaining('version is 2')]);
+});
+
+const PUBLIC_ONLY: HostNetwork = {
+  addresses: host('').addresses.slice(0, 3),
+  routes: host('').routes.replaceAll(/\neth1.*/g, ''),
+};
+
+test('a listed host name selects its address', () => {
+  expect(resolveHosts(['10.0.0.1', 'localhost']).slice(0, 2)).toEqual(['10.0.0.1', '127.0.0.1']);
+  const named = { ...IDENTICAL, discovery: 'https://host1:8087/t,https://host2:8087/t' };
+  expect(start(named, host('10.0.0.2'))).toEqual(at('10.0.0.2'));
+});
+
+test('a listed address corrects the choice of a member without data', () => {
+  expect(start(IDENTICAL, PUBLIC_ONLY)).toEqual(at('192.0.2.10'));
+  expect(start(IDENTICAL, host('10.0.0.2'))).toEqual(at('10.0.0.2'));
+});
+
+test('a member waits for its interface, and does not move to another', () => {
+  expect(start(IDENTICAL, PUBLIC_ONLY, host('10.0.0.2'))).toEqual(at('10.0.0.2'));
+  expect(start(IDENTICAL, PUBLIC_ONLY)).toEqual([expect.stringContaining('interface is down')]);
+  createMember();
+  expect(start(IDENTICAL, PUBLIC_ONLY, host('10.0.0.2'))).toEqual(at('10.0.0.2'));
+});
+
+test('a member that relies on localhost keeps it while its data is moved aside', () => {
+  fs.mkdirSync(join(dataDir, 'member.saved-20260301T093000000Z'));
+  expect(start(WILDCARD, host('10.0.0.4'))).toEqual({});
 });

@@ -11,18 +11,23 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FlagReader, type Settings, splitDiscoveryUrls } from '@conclave/process';
-import { NODE_FS, holdsMember, syncDirectorySync } from '@conclave/storage';
+import { NODE_FS, findPreviousData, holdsMember, syncDirectorySync } from '@conclave/storage';
 import { FLAG_TABLE, type NodeFlags } from './flag-table.js';
 import {
   type HostNetwork,
   isLocalAddress,
   readHostNetwork,
+  isAttached,
+  resolveHosts,
   selectAddress,
 } from './host-address.js';
 
 /** Beside `member`, so that a member whose data is moved aside replaces itself. */
 const FILE = 'identity.json';
 const VERSION = 1;
+/** How long a member waits for an interface, such as a VPN, that comes up after it. */
+const INTERFACE_WAIT_MS = 20_000;
+const POLL_MS = 250;
 
 export interface DerivedIdentity {
   readonly name: string;
@@ -32,12 +37,25 @@ export interface DerivedIdentity {
   readonly isLocal: boolean;
 }
 
+export interface HostPorts {
+  network(): HostNetwork;
+  /** Replaces host names with their addresses. */
+  resolve(hosts: readonly string[]): readonly string[];
+  sleep(ms: number): void;
+}
+
+const SYSTEM_HOST: HostPorts = {
+  network: readHostNetwork,
+  resolve: resolveHosts,
+  sleep: (ms) => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms),
+};
+
 /** Returns `given` with the derived settings. `identity` is null if there are none. */
 export function deriveIdentity(
   given: Settings,
   dataDir: string,
   errors: string[],
-  readNetwork: () => HostNetwork = readHostNetwork,
+  host: HostPorts = SYSTEM_HOST,
 ): { readonly settings: Settings; readonly identity: DerivedIdentity | null } {
   const unchanged = { settings: given, identity: null };
   const read = new FlagReader(FLAG_TABLE.flags, given);
@@ -50,7 +68,7 @@ export function deriveIdentity(
   const isPeerUrlGiven = read.isSet('initial-advertise-peer-urls');
   if (peerUrlAt === null || (isPeerUrlGiven && clientUrlAt === null)) return unchanged;
 
-  const identity = chooseIdentity(read, dataDir, readNetwork(), clientUrlAt !== null, errors);
+  const identity = chooseIdentity(read, dataDir, host, clientUrlAt !== null, errors);
   if (identity === null) return unchanged;
   const peerUrl = peerUrlAt(identity.address);
   if (read.isSet('initial-cluster') && !read.text('initial-cluster').includes(`=${peerUrl}`)) {
@@ -66,23 +84,41 @@ export function deriveIdentity(
 function chooseIdentity(
   read: NodeFlags,
   dataDir: string,
-  network: HostNetwork,
+  host: HostPorts,
   derivesAll: boolean,
   errors: string[],
 ): DerivedIdentity | null {
   const stored = readIdentity(dataDir, errors);
-  const hasData = holdsMember(dataDir);
+  // A recovery that is interrupted has moved the data aside, and must continue under the same identity.
+  const hasData = holdsMember(dataDir) || (!derivesAll && findPreviousData(dataDir) !== undefined);
   if (hasData && stored === null) return null;
   const [chosen] = read.isSet('initial-advertise-peer-urls')
     ? hostsOf(read.urls('initial-advertise-peer-urls'))
     : [];
-  const isElsewhere = stored?.isLocal === true && !isLocalAddress(network, stored.address);
-  const kept = hasData || (stored?.isLocal && !isElsewhere) ? stored : null;
-  const services = [
+  const services = hostsOf([
     ...splitDiscoveryUrls(read.text('discovery')),
     ...read.text('discovery-endpoints').split(','),
-  ];
-  const address = chosen ?? kept?.address ?? selectAddress(network, hostsOf(services));
+  ]);
+  const listed = hasData || chosen !== undefined ? [] : host.resolve(services);
+  const isUp = (network: HostNetwork): boolean => {
+    if (!derivesAll || chosen !== undefined) return true;
+    if (hasData) return !stored?.isLocal || isAttached(network, [stored.address]);
+    // Several services usually run on the members' own hosts.
+    return services.length < 2 || isAttached(network, listed);
+  };
+  let network = host.network();
+  for (let ms = 0; ms < INTERFACE_WAIT_MS && !isUp(network); ms += POLL_MS) {
+    host.sleep(POLL_MS);
+    network = host.network();
+  }
+  const isElsewhere = stored?.isLocal === true && !isLocalAddress(network, stored.address);
+  // Until the member has data, a listed address corrects an earlier choice.
+  const own = listed.filter((one) => isLocalAddress(network, one));
+  const isCorrected = own.length > 0 && !own.includes(stored?.address ?? '');
+  const isAwaited = !isUp(network) && listed.includes(stored?.address ?? '');
+  const kept =
+    hasData || isAwaited || (stored?.isLocal && !isElsewhere && !isCorrected) ? stored : null;
+  const address = chosen ?? kept?.address ?? selectAddress(network, listed);
   if (address === null) {
     if (derivesAll) {
       errors.push("cannot determine this host's address; set --initial-advertise-peer-urls");
@@ -93,7 +129,7 @@ function chooseIdentity(
   if (derivesAll && isSame && isElsewhere) {
     errors.push(
       `${dataDir} has the data of member "${kept.name}" at ${address}, which is not an address of this ` +
-        'host. If the data is a copy, or if the other members have a quorum, start with an empty data ' +
+        'host. If its interface is down, bring it up and start the member again. If the data is a copy, start with an empty data ' +
         'directory. To move the member here, run `conclavectl member update` and set --initial-advertise-peer-urls',
     );
   }

@@ -1,6 +1,7 @@
 /** Selects the IPv4 address under which other hosts are most likely to reach this one. */
+import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { BlockList, isIPv4 } from 'node:net';
+import { BlockList, isIP, isIPv4 } from 'node:net';
 import { endianness, networkInterfaces } from 'node:os';
 
 export interface HostNetwork {
@@ -30,6 +31,39 @@ export function readHostNetwork(): HostNetwork {
 
 export function isLocalAddress({ addresses }: HostNetwork, host: string): boolean {
   return addresses.some(({ address }) => address === host);
+}
+
+const LOOKUP_TIMEOUT_MS = 10_000;
+const LOOKUP = `process.argv.slice(1).forEach((name) =>
+  require('dns').lookup(name, { family: 4, all: true }, (_, all = []) =>
+    all.forEach(({ address }) => console.log(name, address))))`;
+
+/** Omits the names that do not resolve. Node.js has no synchronous lookup, so this runs a process. */
+export function resolveHosts(hosts: readonly string[]): string[] {
+  const names = hosts.filter((host) => isIP(host) === 0);
+  const options = { encoding: 'utf8', timeout: LOOKUP_TIMEOUT_MS } as const;
+  const output =
+    names.length > 0 && spawnSync(process.execPath, ['-e', LOOKUP, '--', ...names], options).stdout;
+  const found = (output || '').split('\n').map((line) => line.split(' '));
+  return hosts.flatMap((host) =>
+    isIP(host) === 0
+      ? found.flatMap(([name, address = '']) => (name === host ? address : []))
+      : host,
+  );
+}
+
+/** False if all of `peers` are other IPv4 hosts, which at most the default route leads to. */
+export function isAttached(network: HostNetwork, peers: readonly string[]): boolean {
+  const routes = parseRoutes(network.routes).filter(({ prefix }) => prefix > 0);
+  const targets = peers.filter((host) => isIPv4(host) && !host.startsWith('127.'));
+  return (
+    targets.length === 0 ||
+    targets.some(
+      (host) =>
+        isLocalAddress(network, host) ||
+        routes.some(({ subnet, prefix }) => contains(subnet, prefix, host)),
+    )
+  );
 }
 
 /**

@@ -28,8 +28,8 @@ export function recoveryPage(
 
 /** With authentication, anonymous clients receive no addresses or paths. Peers already have them. */
 export function recoveryStatus(
-  { name, autoJoin }: Pick<NodeConfig, 'name' | 'autoJoin'>,
-  { replica, watermarks, peerScheme, opened: { log, home } }: Member,
+  { name, autoJoin, initialCluster }: Pick<NodeConfig, 'name' | 'autoJoin' | 'initialCluster'>,
+  { replica, watermarks, peerScheme, rejectedPeers, opened: { log, home } }: Member,
   port: 'client' | 'peer',
 ): RecoveryStatus {
   const { machine, clusterId, memberId, commitIndex } = replica;
@@ -59,6 +59,10 @@ export function recoveryStatus(
     corrupt: machine.alarms
       .filter(({ alarm }) => alarm === AlarmType.CORRUPT)
       .map((alarm) => alarm.memberId),
+    rejectedPeers,
+    unlistedURLs: (isWithheld ? [] : initialCluster)
+      .filter((one) => machine.members.every((member) => member.name !== one.name))
+      .flatMap(({ peerURLs }) => peerURLs),
     autoJoins: autoJoin !== null,
     tlsObstacle: peerScheme.obstacle ?? undefined,
     hasForceRecord: existsSync(join(home.path, 'member', FORCE_RECORD)),

@@ -18,9 +18,11 @@ import {
   RequestFiles,
   checkDataDirectory,
   copyMemberAside,
+  findPreviousData,
   lockHolder,
   moveMemberAside,
   readMemberLayout,
+  settleLogMove,
   syncDirectorySync,
 } from '@conclave/storage';
 import { storeIdentity } from '../config/derived-identity.js';
@@ -112,6 +114,7 @@ export class DataDirectory implements StartupDisk {
     const stateOptions = { memoryBytes: memory.engineBytes };
     const copies = this.#features.newCopyDetector?.();
     this.#home = await MemberDirectory.lock(this.#path, walDir, stateOptions, copies);
+    settleLogMove(this.#path, walDir);
     if (derivedIdentity !== null) storeIdentity(this.#path, derivedIdentity);
   }
 
@@ -124,7 +127,7 @@ export class DataDirectory implements StartupDisk {
     if (this.#isDryRun) checkDataDirectory(this.#path);
     else if (this.#home === null) await this.#lock();
     const layout = readMemberLayout(this.#path, config.walDir && path.resolve(config.walDir));
-    if (layout === null) return { type: 'empty' };
+    if (layout === null) return { type: 'empty', previous: findPreviousData(this.#path) };
     const isInUse = this.#isDryRun && lockHolder(this.#inMember('')) !== null;
     this.#mixed = isInUse
       ? null

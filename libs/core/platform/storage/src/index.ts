@@ -23,7 +23,12 @@ export {
 export { MixedDirectory } from './member/mixed-directory.js';
 export { type StateVersion, stateVersions, withStateCopy } from './member/state-versions.js';
 export { lockHolder } from './member/directory-lock.js';
-export { copyMemberAside, moveMemberAside } from './member/move-aside.js';
+export {
+  copyMemberAside,
+  findPreviousData,
+  moveMemberAside,
+  settleLogMove,
+} from './member/move-aside.js';
 export { RequestFiles } from './member/request-files.js';
 export {
   clusterId,

@@ -202,6 +202,11 @@ export class Member {
     this.#attachments.push(attachment);
   }
 
+  /** See `RejectedPeers`. */
+  get rejectedPeers(): readonly string[] {
+    return this.#peers.rejected.names;
+  }
+
   /** Resumes a partially received snapshot. Serve peers only after `done`. */
   resume(done: () => void): void {
     this.#snapshots.resume(done);

@@ -50,6 +50,10 @@ export interface DataSummary {
   readonly corrupt?: readonly bigint[] | undefined;
   /** Whether a running member has `--auto-join`. Earlier releases omit it. */
   readonly autoJoins?: boolean | undefined;
+  /** The names of the `RejectedPeers` of a running member. Releases before 0.5.0 omit this and the next. */
+  readonly rejectedPeers?: readonly string[] | undefined;
+  /** The URLs in a running member's `--initial-cluster` at which the cluster has no member. */
+  readonly unlistedURLs?: readonly string[] | undefined;
   /** The `PeerScheme.obstacle` of a running member. */
   readonly tlsObstacle?: string | undefined;
   /** The index that each peer has acknowledged to this member. A shorter log was reverted. */
@@ -95,6 +99,8 @@ const SCHEMA = union<RecoveryStatus>({
     forkedPeers: optional(list(id)),
     acknowledged: optional(list(object<{ id: bigint; index: Index }>({ id, index: count }))),
     corrupt: optional(list(id)),
+    rejectedPeers: optional(list(text)),
+    unlistedURLs: optional(list(text)),
     autoJoins: optional(flag),
     isForcing: optional(flag),
     tlsObstacle: optional(text),

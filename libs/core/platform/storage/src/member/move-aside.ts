@@ -14,6 +14,8 @@ import { DirectoryLock } from './directory-lock.js';
 
 /** RocksDB never modifies these. */
 const TABLE_FILE = /^\d+\.(sst|blob)$/;
+const MOVING = '.moving';
+const PREVIOUS = /^member\.(?:saved|corrupt|rolled-back|removed)-(\d\w+)$/;
 
 /**
  * Renames `member` to `member.SUFFIX`, and returns the new path. A log in its own directory moves
@@ -31,10 +33,50 @@ export async function moveMemberAside(
   await (await DirectoryLock.take(member)).release();
   // The log moves first, because only `member` records where it is.
   const log = separateLogDirectory(member) ?? walDir;
-  if (log !== null) moveLog(log, path.join(log, path.basename(target)));
+  if (log !== null) moveLog(log, path.join(log, path.basename(target) + MOVING));
   fs.renameSync(member, target);
   syncDirectorySync(NODE_FS, path.dirname(member));
+  settleLogMove(dataDirectory, log);
   return target;
+}
+
+/**
+ * Completes the move of a log if `member` was renamed, and otherwise undoes it, so that a crash never
+ * separates a log from its state. No other process may be using the data.
+ */
+export function settleLogMove(dataDirectory: string, walDir: string | null): void {
+  const log = separateLogDirectory(path.resolve(dataDirectory, 'member')) ?? walDir;
+  if (log === null) return;
+  for (const name of entriesOf(log).filter(
+    (one) => one.startsWith('member.') && one.endsWith(MOVING),
+  )) {
+    const [moving, saved] = [path.join(log, name), name.slice(0, -MOVING.length)];
+    if (fs.existsSync(path.join(dataDirectory, saved)))
+      fs.renameSync(moving, path.join(log, saved));
+    else {
+      moveLog(moving, log);
+      fs.rmdirSync(moving);
+    }
+    syncDirectorySync(NODE_FS, log);
+  }
+}
+
+/** Returns the directory to which a member has last moved or copied its data, if any. */
+export function findPreviousData(dataDirectory: string): string | undefined {
+  const timeOf = (name: string): string => PREVIOUS.exec(name)?.[1] ?? '';
+  const [newest] = entriesOf(dataDirectory)
+    .filter(timeOf)
+    .sort((a, b) => timeOf(b).localeCompare(timeOf(a)));
+  return newest && path.join(dataDirectory, newest);
+}
+
+/** Opening the member reports a directory that cannot be read. */
+function entriesOf(directory: string): string[] {
+  try {
+    return fs.readdirSync(directory);
+  } catch {
+    return [];
+  }
 }
 
 /**

@@ -4,7 +4,8 @@ import * as path from 'node:path';
 import { REQUEST_FILE } from '@conclave/member';
 import { NODE_FS, syncDirectorySync } from '../files/file-system.js';
 
-const STAGED = /^recovery-[\w-]+\.backup(\.part)?$/;
+/** Matches only the IDs that the command derives, because operators keep their own backups here too. */
+const STAGED = /^recovery-\d+-(index-\d+-)?hash-\d+\.backup$/;
 
 export class RequestFiles {
   readonly #directory: string;
@@ -26,7 +27,9 @@ export class RequestFiles {
 
   /** Replaces the request atomically and durably, and deletes every backup other than `backup`. */
   write(bytes: Uint8Array, backup: string | null): void {
-    fs.writeFileSync(`${this.#file}.tmp`, bytes, { mode: 0o600, flush: true });
+    fs.rmSync(`${this.#file}.tmp`, { force: true });
+    fs.writeFileSync(`${this.#file}.tmp`, bytes, { flag: 'wx', mode: 0o600, flush: true });
+    for (const file of [`${this.#file}.tmp`, backup]) if (file !== null) this.#shareWithGroup(file);
     fs.renameSync(`${this.#file}.tmp`, this.#file);
     this.#finish(backup);
   }
@@ -34,6 +37,19 @@ export class RequestFiles {
   remove(): void {
     fs.rmSync(this.#file, { force: true });
     this.#finish(null);
+  }
+
+  /** On an empty volume that root owns, only the group that may write identifies the member's user. */
+  #shareWithGroup(file: string): void {
+    const { gid, mode } = fs.statSync(this.#directory);
+    if (process.getuid?.() !== 0 || (mode & 0o020) === 0) return;
+    const fd = fs.openSync(file, fs.constants.O_RDONLY | fs.constants.O_NOFOLLOW);
+    try {
+      if (fs.fstatSync(fd).gid !== gid) fs.fchownSync(fd, 0, gid);
+      fs.fchmodSync(fd, 0o640);
+    } finally {
+      fs.closeSync(fd);
+    }
   }
 
   #finish(kept: string | null): void {

@@ -37,6 +37,7 @@ import {
 } from './handshake.js';
 import type { Incarnations } from './peer-table.js';
 import { type KnownPeer, KnownPeers } from './known-peers.js';
+import { RejectedPeers } from './rejected-peers.js';
 
 /** The minimum interval between requests for a peer's member list. */
 const FETCH_INTERVAL_MS = 1_000;
@@ -133,6 +134,7 @@ export interface PeersPorts extends PeerHostPorts {
 export class Peers implements PeerTransport, PeerNetworkEvents {
   readonly handler: CallHandler;
   readonly acceptSnapshot: PeerNetworkEvents['acceptSnapshot'];
+  readonly rejected: RejectedPeers;
   readonly #ports: PeersPorts;
   readonly #identity: LinkIdentity;
   readonly #network: PeerNetwork;
@@ -152,6 +154,7 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
 
   constructor(ports: PeersPorts, known: readonly KnownPeer[]) {
     this.#ports = ports;
+    this.rejected = new RejectedPeers(ports.clock);
     this.#identity = {
       ...ports.identity,
       stampFor: (to) => ports.replica()?.timeline.stampFor(to),
@@ -218,6 +221,7 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
     const feature = this.#ports.replica()?.machine.feature ?? 0;
     const reason = validateHello(hello, identity, path, (id) => this.#lookup(id), feature);
     if (reason?.code === 'unknown-member') this.#fetchMembers(hello.peerURLs);
+    if (hello.role === 'member') this.rejected.record(hello, reason?.code ?? null);
     if (reason !== null) return done(this.#withTimeline(reason, hello));
     if (hello.role !== 'member') return done(null);
     const active = this.#activeUrls(hello.from);
@@ -448,8 +452,7 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
         'remote-peer-id': hexId(to),
         error: text,
         advice:
-          'to join their cluster, run `conclavectl member add`, move the data directory of this member aside, and start it with ' +
-          '--initial-cluster-state existing',
+          'to join their cluster, run `conclavectl recover rejoin --accept other-cluster`, and restart this member',
       },
     );
   }

@@ -173,7 +173,7 @@ export function consent(facts: StartFacts, unusable: UnusableData | null): Empty
     return `${name} is not one of the initial members (${members.map((m) => m.name).join(', ')})`;
   }
   if (isUnknown(backups)) return backups.unknown;
-  const point = chooseSource(flags, backups);
+  const point = chooseSource(facts, backups);
   if (isProblem(point)) return point.problem;
   // A token that a cluster has published to permits a restore, but no empty cluster.
   if (point === null && publishedId !== null) {

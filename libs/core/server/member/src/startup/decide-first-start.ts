@@ -42,8 +42,10 @@ export function decideFirstStart(facts: StartFacts): Decision {
     );
   }
   if (peers === undefined) return observe('peers');
-  const previous = reportsOf(peers).filter(({ members }) =>
-    members.some((one) => one.hasStarted && sharesUrl(one.peerURLs, self.peerURLs)),
+  const previous = reportsOf(peers).filter(
+    (peer) =>
+      peer.clusterId !== clusterId ||
+      peer.members.some((one) => one.hasStarted && sharesUrl(one.peerURLs, self.peerURLs)),
   );
   if (flags.request && previous.length > 0) return waitForRestores(previous.map(({ url }) => url));
   const existing = flags.request ? null : findExistingCluster(facts, self, known, clusterId);
@@ -62,7 +64,7 @@ export function decideFirstStart(facts: StartFacts): Decision {
         'already runs without this one. To join it, start this member with --initial-cluster-state existing',
     );
   }
-  const point = chooseSource(flags, backups);
+  const point = chooseSource(facts, backups);
   if (isProblem(point)) return refuse(point.problem);
   return newCluster(flags, { clusterId, memberId: self.id, known }, point, null);
 }
@@ -116,7 +118,7 @@ function wiped(id: bigint, peerUrl: string): string {
  * (ADR 21). An archive at `--backup-url` shows that the cluster has existed.
  */
 export function chooseSource(
-  { backupUrl, restore }: StartFlags,
+  { flags: { backupUrl, restore }, data }: StartFacts,
   { isBackupUsed, point }: BackupFacts,
 ): BackupFacts['point'] {
   if (isBackupUsed && restore?.isBackupUrl !== true) {
@@ -124,6 +126,12 @@ export function chooseSource(
       `--backup-url ${backupUrl} holds the backup of an existing cluster. If this member's volume ` +
       'is missing, mount it and restart the member. If the cluster now runs on other hosts, list those ' +
       'in --initial-cluster. If it runs nowhere and the data of all members is lost, run `conclavectl recover restore`. To create a different cluster, set --backup-url to an unused location';
+    return { problem };
+  }
+  if (point === null && data.type === 'empty' && data.previous !== undefined) {
+    const problem =
+      `this member has had data, which is now in ${data.previous}. Run \`conclavectl recover rejoin\` or ` +
+      '`conclavectl recover restore`. To create an empty cluster, move that directory out of the data directory';
     return { problem };
   }
   // With one URL in both flags, one configuration serves both the first start and a recovery.

@@ -2,7 +2,8 @@
  * Decides whether the request of `conclavectl recover` still holds (ADR 38). If it does, the member
  * preserves its data, and decides again with the flags that the request stands for.
  *
- * Invariant: a request that is stale, or was copied with the directory, has no effect.
+ * Invariant: a request that is stale, or was copied with the directory, has no effect on data. Without data,
+ * it prevents the start, because the member could otherwise create an empty cluster.
  */
 import { sharesUrl } from '../join/join-rule.js';
 import { checkForce } from './decide-force.js';
@@ -26,6 +27,12 @@ export function decideRequest(facts: StartFacts): Decision | null {
   }
   if (data.type === 'member' && remains === undefined) return observe('remains');
   const staleness = findStaleness(facts, request);
+  if (staleness !== null && data.type === 'empty') {
+    return refuse(
+      `cannot carry out \`conclavectl recover ${request.action}\`, because ${staleness}, and ${flags.dataDir} ` +
+        'has no data to start on; correct the flags, or run `conclavectl recover restore` or `conclavectl recover rejoin`',
+    );
+  }
   if (staleness !== null) return ignore(request, staleness);
   if (data.type === 'empty') return prepare(request, 'adopt', 'the directory has no data');
   if (request.action === 'continue') return decideContinue(facts, request);

@@ -33,7 +33,7 @@ export function predatesRestore({ request }: StartFlags, status: MemberStatus): 
 export function waitForRestores(urls: readonly string[]): Plan {
   const reason =
     `the members at ${urls.join(', ')} still run on other data. Run the same \`conclavectl recover restore\` ` +
-    'on each, and restart them. To join them instead, run `conclavectl recover rejoin` and restart this member';
+    'on each, with the same --initial-cluster and --initial-cluster-token, and restart them. To join them instead, run `conclavectl recover rejoin` and restart this member';
   return { ...waitToJoin(reason), needsOperator: true };
 }
 

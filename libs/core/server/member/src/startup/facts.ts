@@ -66,7 +66,8 @@ export interface MixedData {
 }
 
 export type DataFacts =
-  | { readonly type: 'empty' }
+  /** `previous` is the directory to which earlier data was moved. */
+  | { readonly type: 'empty'; readonly previous?: string | undefined }
   /** It is locked, not mounted, or of a newer release. This shows nothing about its contents. */
   | { readonly type: 'unavailable'; readonly message: string; readonly code?: string | undefined }
   /** `refusal` is null if `etcdutl snapshot restore` created the directory. */

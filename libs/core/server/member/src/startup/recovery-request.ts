@@ -32,6 +32,7 @@ export const RISKS = [
   'lost-writes',
   'other-cluster',
   'needless',
+  'other-members',
 ] as const;
 export type Risk = (typeof RISKS)[number];
 
@@ -84,7 +85,9 @@ const SCHEMA = object<RecoveryRequest>({
 });
 
 export function encodeRecoveryRequest(request: RecoveryRequest): Uint8Array {
-  return encodeChecked(HEADER, request);
+  // Only the command checks this risk, and version 1 of the format does not have it.
+  const accepted = request.accepted.filter((risk) => risk !== 'other-members');
+  return encodeChecked(HEADER, { ...request, accepted });
 }
 
 /** Returns null if the file is damaged or has another version. */

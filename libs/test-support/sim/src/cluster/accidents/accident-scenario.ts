@@ -31,8 +31,8 @@ export interface Accident {
 }
 
 export interface Recovery {
-  /** With `none`, the operator repairs what the accidents have left. */
-  readonly disaster: 'none' | 'member-loss' | 'quorum-loss' | 'total-loss' | 'fork';
+  /** With `none`, the operator repairs what the accidents have left. After an `outage`, the lost hosts return. */
+  readonly disaster: 'none' | 'member-loss' | 'quorum-loss' | 'outage' | 'total-loss' | 'fork';
   /** What happens to one step of the procedure. `partial` does it on only some hosts. */
   readonly slip: 'none' | 'skip' | 'repeat' | 'interrupt' | 'partial';
   /** Afterwards, the operator puts back the disks from before the disaster. */
@@ -57,6 +57,8 @@ export interface AccidentScenario {
   readonly replaceDeadMs?: number;
   /** Adds clients that list and watch, and a job that compacts. */
   readonly hasWatchers?: boolean;
+  /** Before the recoveries, each host gets the `--initial-cluster` that this history would have left. */
+  readonly history?: 'unchanged' | 'grown' | 'shrunk';
   readonly faults: readonly Accident[];
   /** These follow the accidents, one after the other. */
   readonly recoveries?: readonly Recovery[];

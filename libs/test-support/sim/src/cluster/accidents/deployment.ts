@@ -10,8 +10,7 @@ type Members = BootstrapFlags['initialCluster'];
 export class Deployment {
   readonly number: number;
   readonly bootstrap: AccidentScenario['bootstrap'];
-  /** The operator updates it for a restore. */
-  initialCluster: Members;
+  readonly initialCluster: Members;
   readonly archive: SimObjectStore | null;
   readonly restores: boolean;
   /** The discovery token, which is a model: its client needs promises. */
@@ -44,11 +43,12 @@ export class Deployment {
     ids.reduce((sum, id) => sum + id ** 3n, 0n);
 
   /** Returns the members that a new member contacts, and registers it if the token has room. */
-  resolve(flags: BootstrapFlags & Partial<StartFlags>): ConfiguredMembers {
+  resolve(flags: BootstrapFlags & Partial<StartFlags>, listed: Members | null): ConfiguredMembers {
     const { name, advertisePeerURLs: peerURLs, initialCluster, onlyJoins } = flags;
     if (onlyJoins && this.bootstrap !== 'discovery')
       return { members: initialCluster, isComplete: true };
-    if (this.bootstrap !== 'discovery') return { members: this.initialCluster, isComplete: true };
+    if (this.bootstrap !== 'discovery')
+      return { members: listed ?? this.initialCluster, isComplete: true };
     if (this.published !== null) return { ...this.published, isComplete: true, source: 'token' };
     const size = this.initialCluster.length;
     if (this.registered.length < size && !this.registered.some((one) => one.name === name)) {

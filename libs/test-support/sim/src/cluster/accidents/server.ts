@@ -79,6 +79,10 @@ export class Server {
   forceNewCluster = false;
   /** The file that `conclavectl recover` has written. */
   request: Uint8Array | null = null;
+  /** The `--initial-cluster` of this host, if it differs from the deployment's. */
+  listed: BootstrapFlags['initialCluster'] | null = null;
+  /** The operator can neither read nor start this machine. */
+  isAway = false;
   id = 0n;
   member: Member | null = null;
   /** Null until the member listens. */
@@ -278,7 +282,7 @@ export class Server {
         const report = this.#reportAt(url);
         host.after(1, () => done(report ?? new Error('connection refused')));
       },
-      resolve: (done) => host.after(1, () => done(deployment.resolve(flags))),
+      resolve: (done) => host.after(1, () => done(deployment.resolve(flags, this.listed))),
       findSelf: (members, done) =>
         done(members.find(({ peerURLs }) => peerURLs.includes(this.url))),
       readBackups: (done) => {

@@ -36,6 +36,16 @@ export function* strike(
       if (random.chance(0.7)) resume(minority);
       if (deployment.bootstrap !== 'static' && random.chance(0.5)) resume(majority);
       return;
+    case 'outage': {
+      // The power fails just after a write, whose commit index is not yet on disk.
+      stop(minority);
+      const last = () => majority[0]?.node.lastAcknowledged();
+      const before = last();
+      yield* runner.until(() => last() !== before);
+      stop(majority);
+      for (const server of majority) server.isAway = true;
+      return resume(minority);
+    }
     case 'fork': {
       stop(members);
       const volumes = majority.map((server) => server.image());

@@ -2,8 +2,8 @@
  * An operator who recovers from each disaster with the steps of `planRecovery` and of the manual, makes
  * one slip, and then follows the advice until the cluster is whole.
  *
- * Checks that the advice loses no write without saying so and creates no empty cluster (I59), and that
- * it leads to a whole cluster (C12).
+ * Checks that the advice loses no write without saying so and creates no empty or second cluster (I59),
+ * and that it leads to a whole cluster (C12).
  */
 import { Random, hexId } from '@conclave/base';
 import {
@@ -30,6 +30,11 @@ const SETTLE_MS = 6_000;
 const WATCH_MS = 4_000;
 /** A restart, a recovery with a slip, its repetition, and two attempts for each of five members. */
 const CONSULTATIONS_MAX = 14;
+
+/** Matches the reasons of a waiting member that blame the member list. */
+const LIST_ADVICE = /requires every initial member|not one of the initial members/;
+
+const clusterOf = ({ member }: Server): bigint | undefined => member?.replica.clusterId;
 
 export class Operator {
   isDone = false;
@@ -62,6 +67,7 @@ export class Operator {
     for (const { disaster, slip, salt, isUndone } of scenario.recoveries ?? []) {
       const random = new Random(salt);
       yield SETTLE_MS;
+      if (salt === scenario.recoveries?.[0]?.salt) this.#outdateLists();
       trace.note('sim', disaster);
       coverage.count(`disaster ${disaster}`);
       const undo = isUndone ? prepareUndo(this.#world, this.#runner, this.#isWhole) : null;
@@ -72,6 +78,25 @@ export class Operator {
     }
   }
 
+  #outdateLists(): void {
+    const { members, deployment, scenario } = this.#world;
+    const { history = 'unchanged' } = scenario;
+    if (history === 'unchanged') return;
+    const all = deployment.initialCluster;
+    const retired = { name: 'retired', peerURLs: [this.#world.newAddress()] };
+    for (const [i, server] of members.entries()) {
+      server.listed =
+        history === 'shrunk' ? [...all, retired] : all.slice(0, i === 0 ? 1 : undefined);
+    }
+  }
+
+  #checkOneCluster(before: ReadonlySet<bigint | undefined>): void {
+    const { members, checker } = this.#world;
+    const ids = new Set(members.filter((one) => checker.isServing(one)).map(clusterOf));
+    if (ids.size > 1 && [...ids].some((id) => !before.has(id)))
+      failSafety('I59', 'the advice leads to two clusters');
+  }
+
   /** Returns false if no copy of the data is left. */
   *#recover(slip: Recovery['slip'], random: Random): Activity<boolean> {
     const { members, coverage } = this.#world;
@@ -80,8 +105,13 @@ export class Operator {
     yield WATCH_MS;
     const bootstraps = (): number => coverage.counts.get('member bootstrapped') ?? 0;
     const before = bootstraps();
+    const clusters = new Set(members.map(clusterOf));
     for (let left = CONSULTATIONS_MAX; !this.#isWhole(); left--) {
       if (left === 0) failLiveness('C12', 'the advice does not lead to a whole cluster');
+      if (members.some(({ waiting }) => LIST_ADVICE.test(waiting?.status.reason ?? ''))) {
+        this.#runner.correctLists();
+        if (yield* this.#runner.until(this.#isWhole)) break;
+      }
       this.#runner.archive = yield* this.#readArchive();
       const survey = surveyOf(this.#world, this.#runner.archive);
       if (survey.copies.length === 0) return false;
@@ -91,6 +121,7 @@ export class Operator {
       if (isProcedure) slip = 'none';
       yield* this.#runner.until(this.#isWhole, 2 * WATCH_MS);
       if (bootstraps() > before) failSafety('I59', 'the advice leads to an empty cluster');
+      this.#checkOneCluster(clusters);
     }
     yield 1_000;
     for (const write of this.#required) {
@@ -110,6 +141,7 @@ export class Operator {
   #nextSteps(survey: Survey, random: Random): readonly Step[] {
     const { members, checker, deployment, trace, coverage } = this.#world;
     const serving = members.find((one) => one.member?.replica.isLeader && checker.isServing(one));
+    if (serving !== undefined) for (const server of members) server.isAway = false;
     const plan = planRecovery(survey, serving !== undefined, false);
     const choice = this.#choose(plan?.choices ?? [], random);
     const surveyed = members.filter(({ host }) => survey.copies.some((c) => c.label === host.name));

@@ -2,6 +2,7 @@
 import { Random } from '@conclave/base';
 import { type AccidentScenario, type Recovery, drawAccidents } from '../accident-scenario.js';
 
+const HISTORIES = ['unchanged', 'grown', 'grown', 'shrunk'] as const;
 const SLIPS = ['none', 'skip', 'skip', 'repeat', 'interrupt', 'interrupt', 'partial'] as const;
 
 export function drawRecoveries(seed: number): AccidentScenario {
@@ -22,9 +23,14 @@ export function drawRecoveries(seed: number): AccidentScenario {
     ...scenario,
     faults: hasAccidents ? scenario.faults : [],
     hasWatchers: true,
-    recoveries: recoveries.map((one) => ({
-      ...one,
-      isUndone: ['quorum-loss', 'total-loss'].includes(one.disaster) && random.chance(0.4),
-    })),
+    recoveries: recoveries
+      .map((one) => ({
+        ...one,
+        isUndone: ['quorum-loss', 'total-loss'].includes(one.disaster) && random.chance(0.4),
+      }))
+      .concat(random.chance(0.2) ? { ...draw('outage'), isUndone: false } : []),
+    // With other backup flags, an empty member that lists only itself starts a cluster, as in etcd.
+    history:
+      scenario.backup === 'backup-url' && !hasAccidents ? random.pick(HISTORIES) : 'unchanged',
   };
 }

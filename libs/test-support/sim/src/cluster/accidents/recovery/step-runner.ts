@@ -113,12 +113,12 @@ export class StepRunner {
       case 'restore':
         return this.#recover(hosts, 'restore', step);
       case 'start-restored':
-        for (const server of hosts) this.#start(server, { initialCluster: this.#updateList(step) });
+        for (const server of hosts) this.#start(server, {});
         return true;
       case 'start-restoring':
         for (const server of this.#world.members) {
           const restore = hosts.includes(server) ? {} : { restore: null };
-          this.#start(server, { initialCluster: this.#updateList(step), ...restore });
+          this.#start(server, restore);
         }
         return true;
       default:
@@ -141,8 +141,15 @@ export class StepRunner {
   ): boolean {
     const { archive } = this;
     const { checker } = this.#world;
+    for (const server of hosts) server.isAway = false;
     return hosts.every((server) => {
-      const result = runRecover(this.#world, server, { action, accepted, archive }, this.givenUp);
+      const run = (risks: RecoverCommand['accepted']) =>
+        runRecover(this.#world, server, { action, accepted: risks, archive }, this.givenUp);
+      let result = run(accepted);
+      if (result === 'other-members') {
+        this.correctLists();
+        result = run([...accepted, 'other-members']);
+      }
       if (result === 'prepared' && action === 'continue') checker.forcing(server);
       if (result === 'prepared' && action === 'restore')
         checker.choosing(server)(`${archive?.url} ${archive?.lastIndex}`);
@@ -159,25 +166,26 @@ export class StepRunner {
   }
 
   /**
-   * A restore waits for every configured member. As the waiting members advise, the operator lists
-   * the current machines in `--initial-cluster`, or replaces a discovery token that lists others.
+   * Lists the current machines in `--initial-cluster` on all of them, or replaces a discovery token that
+   * lists others. The operator does this only if a message has advised it.
    */
-  #updateList(step: Step): Server['flags']['initialCluster'] {
-    const { deployment } = this.#world;
-    const list = this.hostsOf(step).map(({ flags, url }) => ({
-      name: flags.name,
-      peerURLs: [url],
-    }));
-    if (deployment.bootstrap === 'auto-join') deployment.initialCluster = list;
+  correctLists(): void {
+    const { deployment, members, coverage } = this.#world;
+    const list = members.map(({ flags, url }) => ({ name: flags.name, peerURLs: [url] }));
+    coverage.count('member lists corrected');
+    for (const server of members) {
+      server.listed = list;
+      server.flags = { ...server.flags, initialCluster: list };
+    }
     const urls = list.flatMap(({ peerURLs }) => peerURLs);
     if (deployment.published?.members.some(({ peerURLs }) => !sharesUrl(peerURLs, urls))) {
       deployment.published = null;
       deployment.registered = [];
     }
-    return list;
   }
 
   #start(server: Server, flags: Partial<Server['flags']>): void {
+    if (server.isAway) return;
     this.stop(server);
     const { name, advertisePeerURLs, initialCluster } = server.flags;
     server.flags = { name, advertisePeerURLs, initialCluster, ...flags };

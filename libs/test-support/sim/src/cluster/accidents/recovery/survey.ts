@@ -25,7 +25,7 @@ import type { World } from '../world.js';
 
 /** A copy's label, and a member's data directory, is the name of its machine. */
 export function surveyOf({ members }: World, archive: ArchiveCopy | null): Survey {
-  const found = members.flatMap((server) => copyOf(server) ?? []);
+  const found = members.filter(({ isAway }) => !isAway).flatMap((server) => copyOf(server) ?? []);
   const copies = found.toSorted(
     (a, b) => Number(b.type === 'running') - Number(a.type === 'running'),
   );
@@ -114,10 +114,12 @@ export function readArchive(
     const { ranges, fullBackups } = buildCatalog(timeline, names);
     const [last, full] = [ranges.at(-1)?.last, fullBackups.at(-1)];
     if (last === undefined || full === undefined) return;
+    const { head } = decoded(objects, full.name, decodeManifest);
     copy = {
       type: 'archive',
       label: 'the backup',
-      clusterId: BigInt(`0x${decoded(objects, full.name, decodeManifest).head.clusterId}`),
+      clusterId: BigInt(`0x${head.clusterId}`),
+      members: head.members,
       archiveId: objects.has(ARCHIVE_MARKER)
         ? BigInt(`0x${decoded(objects, ARCHIVE_MARKER, decodeMarker).id}`)
         : 0n,

@@ -1,0 +1,40 @@
+/**
+ * Compares the members that a restore would start with those that the cluster has had. `--initial-cluster`
+ * is ignored after the first start, so it is outdated after every membership change.
+ *
+ * All hosts read the same backup. If each one's list equals the backup's, they form one cluster.
+ */
+import { escapeText } from '@conclave/base';
+import type { NamedMember } from './copies.js';
+
+type Members = readonly NamedMember[];
+
+const votersOf = (members: Members): Members => members.filter(({ isLearner }) => !isLearner);
+const urlsOf = (members: Members): string[] =>
+  votersOf(members).flatMap(({ peerURLs }) => peerURLs);
+const covers = (a: Members, b: Members): boolean =>
+  urlsOf(b).every((url) => urlsOf(a).includes(url));
+
+/** Describes the lists if they disagree. An empty list is unknown. */
+export function memberListConflict(
+  configured: Members,
+  data: Members,
+  backup: Members,
+): string | null {
+  const all = [configured, data, backup];
+  if (all.every((list) => votersOf(list).length <= 1)) return null;
+  // A backup from other addresses is being restored on new hosts.
+  const isRelated = urlsOf(backup).some((url) => urlsOf(configured).includes(url));
+  const reference = isRelated ? backup : data;
+  if (reference.length === 0) return null;
+  if (covers(configured, [...data, ...reference]) && covers(reference, configured)) return null;
+  const nameAt = (url: string): string =>
+    all.flat().find(({ name, peerURLs }) => name !== '' && peerURLs.includes(url))?.name ?? 'NAME';
+  return Object.entries({ configuration: configured, data, backup })
+    .filter(([, list]) => list.length > 0)
+    .map(([source, list]) => {
+      const entries = urlsOf(list).map((url) => escapeText(`${nameAt(url)}=${url}`));
+      return `the ${source} lists ${entries.sort().join()}`;
+    })
+    .join('; ');
+}
