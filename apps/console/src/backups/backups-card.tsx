@@ -1,12 +1,17 @@
 /** Lists, takes, verifies and downloads backups, and explains how to restore one. */
 import { escapeText, hexId } from '@conclave/base';
-import { memberDisplayName, restoreCommandLines } from '@conclave/diagnostics';
+import {
+  ACCESS_RETURNS,
+  RESTART_CLIENTS,
+  memberDisplayName,
+  restoreBackup,
+} from '@conclave/diagnostics';
 import { type Client, ClientError } from '@conclave/sdk';
 import { InsightService, type Member } from '@conclave/wire';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { Select } from '../components/controls.js';
-import { Card, Command, Notice, Tag } from '../components/layout.js';
+import { Card, Notice, Tag } from '../components/layout.js';
 import { ErrorNotice, QueryView } from '../components/query-view.js';
 import { agoText, countOf, countText, formatBytes, spanText, timeText } from '../format/units.js';
 import { toClientError, useQuery } from '../query.js';
@@ -29,6 +34,7 @@ import {
   download,
   startDownload,
 } from './download.js';
+import { Procedure } from '../components/procedure.js';
 
 const POLL_INTERVAL_MS = 2_000;
 const REQUEST_TIMEOUT_MS = 4_000;
@@ -70,7 +76,7 @@ export function BackupsCard({ members, isAdmin, isContinuous }: CardProps): VNod
               No member has <code>--backup-dir</code>, so there are no local backup files.
             </p>
           ) : (
-            <Backups of={value} members={members} start={start} />
+            <Backups of={value} start={start} />
           )
         }
       </QueryView>
@@ -101,14 +107,13 @@ async function fetchBackups(
 
 interface BackupsProps {
   readonly of: readonly MemberBackups[];
-  readonly members: readonly Member[];
   readonly start: (send: (client: Client) => Promise<unknown>) => void;
 }
 
-function Backups({ of, members, start }: BackupsProps): VNode {
+function Backups({ of, start }: BackupsProps): VNode {
   const [showsAll, setShowAll] = useState(false);
   const schedule = backupSchedule(of);
-  if (schedule === null) return <NoDirectory members={members} />;
+  if (schedule === null) return <NoDirectory />;
   const rows = backupRows(of);
   const taking = tasksInProgress(of, 'taking');
   const checking = tasksInProgress(of, 'checking');
@@ -136,7 +141,7 @@ function Backups({ of, members, start }: BackupsProps): VNode {
           Show all {countText(rows.length)}
         </button>
       )}
-      <HowToRestore file={rows[0]?.name ?? 'FILE'} members={members} />
+      <HowToRestore file={rows[0]?.name ?? 'FILE'} />
     </>
   );
 }
@@ -175,7 +180,8 @@ function BackupFailures({ of }: { readonly of: readonly MemberBackups[] }): VNod
   );
 }
 
-interface BackUpNowProps extends Pick<BackupsProps, 'start' | 'members'> {
+interface BackUpNowProps extends Pick<BackupsProps, 'start'> {
+  readonly members: readonly Member[];
   readonly isTaking: boolean;
 }
 
@@ -267,42 +273,31 @@ function VerificationTag({ of: { check } }: { readonly of: BackupRow }): VNode |
   );
 }
 
-function NoDirectory({ members }: { readonly members: readonly Member[] }): VNode {
+function NoDirectory(): VNode {
   return (
     <>
       <Notice tone="warn" title="Scheduled backups are not configured">
         Start the members with <code>--backup-url URL</code> for a continuous backup, or with{' '}
         <code>--backup-dir DIR</code> for a local backup every hour.
       </Notice>
-      <HowToRestore file="FILE" members={members} />
+      <HowToRestore file="FILE" />
     </>
   );
 }
 
 /** Shows the commands that restore a backup. */
-function HowToRestore({
-  file,
-  members,
-}: Pick<CardProps, 'members'> & { readonly file: string }): VNode {
-  const voters = members.filter(({ isLearner, name }) => !isLearner && name !== '');
-  const token = `restored-${new Date().toISOString().slice(0, 10)}`;
+function HowToRestore({ file }: { readonly file: string }): VNode {
   return (
     <details class="restoring">
       <summary>How to restore a backup</summary>
       <div class="stack">
         <p>
-          Restoring creates a new cluster with the keys, users and leases in the backup. Stop all
-          members, copy the backup file to their hosts, and run the matching command on each host:
+          A restore loses all writes after the backup, and moves each member's data aside. Copy the
+          file to every member's host or container first.
         </p>
-        {voters.map((member) => (
-          <Command key={member.ID}>
-            {restoreCommandLines({ file, token, members: voters }, member).join('\n')}
-          </Command>
-        ))}
-        <p>
-          Then start each member with its previous flags and the new data directory. The original
-          data directories are not modified.
-        </p>
+        <Procedure of={restoreBackup(file)} />
+        <p>{ACCESS_RETURNS}</p>
+        <p>{RESTART_CLIENTS}</p>
       </div>
     </details>
   );

@@ -1,11 +1,12 @@
 /** Shows when the TLS certificates of members and gateways expire, and how to renew them. */
-import { memberDisplayName } from '@conclave/diagnostics';
+import { RENEW_CERTIFICATES, memberDisplayName } from '@conclave/diagnostics';
 import type { VNode } from 'preact';
 import { Card, Command, Tag } from '../components/layout.js';
 import { timeText } from '../format/units.js';
 import type { ClusterSnapshot } from '../overview/cluster-snapshot.js';
 import { useGatewayMetrics } from '../overview/gateway-metrics.js';
 import { type CertificateExpiry, certificateExpiries } from './certificates.js';
+import { Procedure } from '../components/procedure.js';
 
 interface CertificateHolder {
   readonly name: string;
@@ -53,11 +54,7 @@ export function CertificatesCard({ of: { cluster } }: { readonly of: ClusterSnap
           </div>
         ) : (
           <div class="stack">
-            <Command>conclavectl certs renew certs</Command>
-            <p>
-              Run this command where you created the certificates, then replace the old files on
-              each host. Members and gateways reload them without a restart.
-            </p>
+            <Procedure of={RENEW_CERTIFICATES} />
           </div>
         )}
       </details>

@@ -1,10 +1,9 @@
 /** Shows health findings, each with a command, button or link that resolves it. */
 import {
   type ClusterFacts,
-  type Finding,
+  type Diagnosis,
   levelLabel,
   memberDisplayName,
-  splitAdvice,
 } from '@conclave/diagnostics';
 import type { VNode } from 'preact';
 import { CopyButton, Tag, type Tone } from '../components/layout.js';
@@ -12,14 +11,14 @@ import { routeHref } from '../route.js';
 import { type FindingGroup, groupFindings } from './health.js';
 import { SpaceButton } from './storage.js';
 
-const TONES: Readonly<Record<Finding['level'], Tone>> = {
+const TONES: Readonly<Record<Diagnosis['level'], Tone>> = {
   trouble: 'bad',
   warning: 'warn',
   note: 'quiet',
 };
 
 /** The console page that resolves a finding or has more details. */
-const PAGES: Partial<Record<Finding['code'], readonly [page: string, words: string]>> = {
+const PAGES: Partial<Record<Diagnosis['code'], readonly [page: string, words: string]>> = {
   'member-down': ['members', 'Replace member'],
   'not-started': ['members', 'View members'],
   learner: ['members', 'View members'],
@@ -53,7 +52,7 @@ interface FindingsProps<T> {
   readonly done: () => void;
 }
 
-export function Findings({ of, ...props }: FindingsProps<readonly Finding[]>): VNode | null {
+export function Findings({ of, ...props }: FindingsProps<readonly Diagnosis[]>): VNode | null {
   if (of.length === 0) return null;
   return (
     <section class="card findings" aria-label="Health findings">
@@ -78,7 +77,7 @@ function keyOf(groups: readonly FindingGroup[], at: number): string {
 /** Critical findings are expanded by default. */
 function FindingRow({ of, facts, isAdmin, done }: FindingsProps<FindingGroup>): VNode {
   const { first: one, similar } = of;
-  const parts = splitAdvice(one.cure);
+  const { parts } = one;
   const command = parts.find(({ isCommand }) => isCommand)?.text;
   const page = one.isBlocked ? undefined : PAGES[one.code];
   const isAboutSpace = one.code === 'no-space' || one.code === 'quota-near';
@@ -102,7 +101,9 @@ function FindingRow({ of, facts, isAdmin, done }: FindingsProps<FindingGroup>): 
         </p>
         {command?.startsWith('conclavectl') && (
           <p class="muted">
-            Run <code>conclavectl</code> with the endpoints and credentials of this cluster.
+            Run <code>conclavectl</code> with the endpoints and credentials of this cluster. With
+            systemd, Compose, Helm or kubeadm, <code>conclavectl doctor</code> prints the commands
+            for that deployment.
           </p>
         )}
         {command !== undefined && <CopyButton text={command} />}

@@ -1,8 +1,8 @@
-import type { Finding } from '@conclave/diagnostics';
+import type { Diagnosis } from '@conclave/diagnostics';
 import { groupFindings } from './health.js';
 
-const found = (level: Finding['level'], code: Finding['code'], what: string): Finding => {
-  return { level, code, what, why: '', cure: '' };
+const found = (level: Diagnosis['level'], code: Diagnosis['code'], what: string): Diagnosis => {
+  return { level, code, what, why: '', cure: '', parts: [] };
 };
 
 test('groups warnings by code, but not critical findings', () => {

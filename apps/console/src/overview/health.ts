@@ -1,6 +1,6 @@
 /** Summarizes health findings. */
 import {
-  type Finding,
+  type Diagnosis,
   type MemberFacts,
   describeWriteOutage,
   faultTolerance,
@@ -8,16 +8,16 @@ import {
 
 /** Groups findings with the same code, so that three slow disks take one row. */
 export interface FindingGroup {
-  readonly first: Finding;
-  readonly similar: readonly Finding[];
+  readonly first: Diagnosis;
+  readonly similar: readonly Diagnosis[];
 }
 
 /**
  * Groups findings with the same code, so that three slow disks take one row. Preserves the order.
  * Critical findings are not grouped, because each has its own advice.
  */
-export function groupFindings(findings: readonly Finding[]): readonly FindingGroup[] {
-  const groups = new Map<string, { first: Finding; similar: Finding[] }>();
+export function groupFindings(findings: readonly Diagnosis[]): readonly FindingGroup[] {
+  const groups = new Map<string, { first: Diagnosis; similar: Diagnosis[] }>();
   for (const one of findings) {
     // A row shows only the first advice, and each port has a different flag.
     const advice = one.code === 'host-trust-store' ? one.cure : '';
@@ -37,7 +37,7 @@ export interface HealthHeadline {
 /** The one-line cluster status. Stale facts can still show a failure, but never health. */
 export function healthHeadline(
   members: readonly MemberFacts[],
-  findings: readonly Finding[],
+  findings: readonly Diagnosis[],
   isFresh: boolean,
 ): HealthHeadline {
   const { text, spare } = faultTolerance(members);

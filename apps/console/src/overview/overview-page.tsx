@@ -2,7 +2,7 @@
 import { hexId } from '@conclave/base';
 import {
   type ClusterFacts,
-  type Finding,
+  type Diagnosis,
   type MemberFacts,
   type RestartEvidence,
   changeBlocker,
@@ -158,7 +158,7 @@ function chooseScanMember({ members }: ClusterSnapshot): bigint {
 
 interface HeadlineProps {
   readonly snapshot: ClusterSnapshot;
-  readonly findings: readonly Finding[];
+  readonly findings: readonly Diagnosis[];
   readonly isFresh: boolean;
 }
 

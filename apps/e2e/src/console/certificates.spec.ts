@@ -33,13 +33,13 @@ withBrowser(
       }
       await page.waitForText(/m2\s+for clients 1 day left\s+for peers 1 day left/);
       await page.click('How to renew certificates');
-      await page.waitForText('conclavectl certs renew certs');
+      await page.waitForText('conclavectl certs renew DIR');
       await page.saveScreenshots('members-secure');
       expect(await page.violations()).toEqual([]);
       await page.goTo('backups');
       await page.waitForText('Scheduled backups are not configured');
       await page.click('How to restore a backup');
-      await page.waitForText('conclavectl snapshot restore FILE');
+      await page.waitForText('conclavectl recover restore FILE');
       expect(await page.violations()).toEqual([]);
       await page.close();
     } finally {

@@ -1,5 +1,15 @@
 /** Checks the continuous backup or, if it is not configured, the age of the latest full backup. */
 import {
+  EXPIRE_TIMELINE,
+  LIST_BACKUPS,
+  VERIFY_BACKUP,
+  VERIFY_LATEST,
+  changeFlags,
+  restoreBackup,
+  saveSnapshot,
+} from './advice/actions.js';
+import { advice } from './advice/advice.js';
+import {
   type BackupFacts,
   type ClusterFacts,
   type Finding,
@@ -117,7 +127,7 @@ function checkRestores(members: readonly MemberFacts[]): readonly Finding[] {
       code: 'restore-skipped',
       what: `${names} started with restore flags, but nothing was restored, because the cluster has data`,
       why: 'the cluster still has its previous data; a member that is restored alone copies that data from the others',
-      cure: `to restore, stop all members and run \`conclavectl recover restore\` on each before you start any. Otherwise, remove the --restore-* flags and restart ${names}`,
+      cure: advice`if no restore was intended, ${changeFlags(`remove the --restore-* flags and restart ${names}`)}. To restore, ${restoreBackup(null)}`,
     },
   ];
 }
@@ -131,9 +141,7 @@ function checkKeys(members: readonly MemberFacts[]): readonly Finding[] {
       code: 'backup-key',
       what: `the --backup-key-file of ${listOf(wrong.map(memberDisplayName))} cannot open the continuous backup`,
       why: 'a restore with that file fails, and a member that starts with it cannot upload',
-      cure:
-        'copy the correct key file from another member or from your own copy, which needs no restart unless the flag is missing. ' +
-        'If the key is lost, save the data (conclavectl snapshot save FILE), then restart every member with an unused --backup-url',
+      cure: advice`copy the correct key file from another member or from your own copy, which needs no restart unless the flag is missing. If the key is lost, save the data (${saveSnapshot()}), then restart every member with an unused --backup-url`,
     },
   ];
 }
@@ -164,7 +172,7 @@ function checkConfiguration(members: readonly MemberFacts[]): readonly Finding[]
       code: 'backup-partial',
       what: `continuous backup is not configured on ${listOf(lacking.map(memberDisplayName))}`,
       why: 'nothing is uploaded while a member without --backup-url is the leader',
-      cure: 'start every member with the same --backup-url',
+      cure: changeFlags('start every member with the same --backup-url'),
     },
   ];
 }
@@ -194,7 +202,7 @@ function checkMissingRanges({ gaps }: ContinuousBackup): readonly Finding[] {
       code: 'backup-gap',
       what: `continuous backup recorded ${plural(gaps, 'missing range')} since the members started`,
       why: 'the revisions in a missing range cannot be restored',
-      cure: 'list the restorable ranges: conclavectl backup list --from URL',
+      cure: advice`list the restorable ranges: ${LIST_BACKUPS}`,
     },
   ];
 }
@@ -207,7 +215,7 @@ function checkLosses({ losses }: ContinuousBackup): readonly Finding[] {
       code: 'backup-objects-lost',
       what: `objects of the continuous backup were missing or damaged ${plural(losses, 'time')} since the members started`,
       why: 'the leader uploads a new full backup, but earlier points may be lost',
-      cure: 'check the store for expiration rules and disk errors, and find the restorable ranges: conclavectl backup verify --from URL',
+      cure: advice`check the store for expiration rules and disk errors, and find the restorable ranges: ${VERIFY_BACKUP}`,
     },
   ];
 }
@@ -226,14 +234,14 @@ export function verifiedText(
 function checkVerification(backup: ContinuousBackup, nowMs: number): readonly Finding[] {
   const last = `last verified: ${verifiedText(backup, nowMs)}`;
   const why = 'only a restore proves that the backup is usable';
-  const cure = `search the members' logs for "verification of the backup", and run: conclavectl backup verify --latest --from URL`;
+  const cure = advice`search the members' logs for "verification of the backup", and run: ${VERIFY_LATEST}`;
   if (backup.isVerificationFailing) {
     const what = `the test restore of the continuous backup failed (${last})`;
     return [{ level: 'warning', code: 'backup-verification-failed', what, why, cure }];
   }
   if (backup.verificationDeadlineMs > 0 && nowMs > backup.verificationDeadlineMs) {
     const what = `the test restore of the continuous backup is overdue (${last})`;
-    const check = `check that --backup-verify-interval is not 0, ${cure}`;
+    const check = advice`check that --backup-verify-interval is not 0, ${cure}`;
     return [{ level: 'warning', code: 'backup-unverified', what, why, cure: check }];
   }
   if (backup.skippedVerifications === 0 || nowMs - backup.verifiedMs < 2 * DAY_S * 1_000) return [];
@@ -250,9 +258,7 @@ function checkTimelines(members: readonly MemberFacts[]): readonly Finding[] {
       code: 'backup-forked',
       what: 'the continuous backup has another timeline that may hold writes that this cluster lacks',
       why: 'a restore may stop until you choose a timeline',
-      cure:
-        'compare the timelines: conclavectl backup list --from URL. If the other one still grows, a second cluster is running, and may be the one ' +
-        'that clients use; stop one of the two. Save what you need, then delete its timeline: conclavectl backup expire --from URL --timeline N',
+      cure: advice`compare the timelines: ${LIST_BACKUPS}. If the other one still grows, a second cluster is running, and may be the one that clients use; stop one of the two. Save what you need, then delete its timeline: ${EXPIRE_TIMELINE}`,
     },
   ];
 }
@@ -269,7 +275,7 @@ function checkFullBackups(facts: ClusterFacts): readonly Finding[] {
         code: 'backup-old',
         what: `the latest backup is ${Math.round(ageS / HOUR_S)} hours old`,
         why: 'restoring it would lose every later write',
-        cure: `search the leader's log for "scheduled backup failed", or take a backup now: conclavectl snapshot save FILE`,
+        cure: advice`search the leader's log for "scheduled backup failed", or take a backup now: ${saveSnapshot()}`,
       },
     ];
   }
@@ -282,7 +288,7 @@ function checkFullBackups(facts: ClusterFacts): readonly Finding[] {
       code: 'no-backup',
       what: 'no backup recorded',
       why: 'replication does not protect against accidental deletion. A manual snapshot is recorded only until its member restarts',
-      cure: 'enable continuous backup with --backup-url, or take a backup now: conclavectl snapshot save FILE',
+      cure: advice`enable continuous backup with --backup-url, or take a backup now: ${saveSnapshot()}`,
     },
   ];
 }

@@ -1,12 +1,14 @@
 /** Checks that the members have the same data, and whether a member that differs can be replaced. */
 import { hexId, quorumOf } from '@conclave/base';
 import { AlarmType } from '@conclave/wire';
+import { DISARM } from './advice/actions.js';
+import { advice } from './advice/advice.js';
 import { type ClusterFacts, type Finding, type MemberFacts, memberDisplayName } from './facts.js';
 import { isMemberUp } from './member-state.js';
 
-type Advice = Pick<Finding, 'cure' | 'isBlocked' | 'rejoins'>;
+type Remedy = Pick<Finding, 'cure' | 'isBlocked' | 'rejoins'>;
 
-const COMPARE_WITH_BACKUP: Advice = {
+const COMPARE_WITH_BACKUP: Remedy = {
   cure: 'keep every data directory, and compare each member with a backup to find the correct data (see docs/guides/operators/emergencies.md)',
   isBlocked: true,
 };
@@ -16,7 +18,7 @@ function replacementAdvice(
   one: MemberFacts,
   suspects: readonly MemberFacts[],
   members: readonly MemberFacts[],
-): Advice {
+): Remedy {
   const voters = members.filter(({ member }) => !member.isLearner);
   const intact = voters.filter((other) => !suspects.includes(other));
   const quorum = quorumOf(voters.length);
@@ -27,7 +29,7 @@ function replacementAdvice(
   }
   const rejoins = memberDisplayName(one);
   return {
-    cure: `let ${rejoins} rejoin without its data (\`recover rejoin\`); when no member with different data remains, run: conclavectl alarm disarm`,
+    cure: advice`let ${rejoins} rejoin without its data (\`recover rejoin\`); when no member with different data remains, run: ${DISARM}`,
     rejoins,
   };
 }
@@ -36,11 +38,11 @@ export function checkCorruption({ members, alarms }: ClusterFacts): readonly Fin
   const corrupt = (alarms ?? []).filter(({ alarm }) => alarm === AlarmType.CORRUPT);
   const suspects = members.filter(({ member }) => corrupt.some((a) => a.memberID === member.ID));
   const isUnattributed = corrupt.some(({ memberID }) => memberID === 0n);
-  const adviceFor = (one: MemberFacts | undefined): Advice => {
+  const adviceFor = (one: MemberFacts | undefined): Remedy => {
     if (isUnattributed) return COMPARE_WITH_BACKUP;
     if (one !== undefined) return replacementAdvice(one, suspects, members);
     // The command disarms every alarm.
-    if (suspects.length === 0) return { cure: 'conclavectl alarm disarm' };
+    if (suspects.length === 0) return { cure: DISARM };
     return { cure: 'resolve the other CORRUPT alarms first', isBlocked: true };
   };
   const alarmFindings = corrupt.map(({ memberID }): Finding => {

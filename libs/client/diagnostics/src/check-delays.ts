@@ -6,6 +6,8 @@ import {
   mainCause,
   totalDelayMs,
 } from '@conclave/base';
+import { MOVE_LEADER } from './advice/actions.js';
+import { advice } from './advice/advice.js';
 import { type Finding, type MemberFacts, memberDisplayName } from './facts.js';
 
 const CAUSES: Readonly<Record<DelayCause, readonly [what: string, cure: string]>> = {
@@ -40,7 +42,7 @@ export function checkDelays(members: readonly MemberFacts[]): readonly Finding[]
         why: 'all writes are delayed while this member is the leader or is needed for a quorum',
         cure:
           one.status?.leader === one.member.ID
-            ? `${cure}; if it remains the leader, run conclavectl move-leader with the ID of another member`
+            ? advice`${cure}; if it remains the leader, choose another: ${MOVE_LEADER}`
             : cure,
       };
     });

@@ -1,5 +1,7 @@
 /** Checks the change feed. */
 import { FEED_STOP_REASONS, type FeedStopReason } from '@conclave/base';
+import { CLAIM_FEED, LIMIT_STREAM, RETIRE_FEED, SECURE_FEED } from './advice/actions.js';
+import { type Advice, advice } from './advice/advice.js';
 import type { ClusterFacts, Finding } from './facts.js';
 import { usesTls } from './url-schemes.js';
 
@@ -8,12 +10,11 @@ const STOPPED_SECONDS = 30;
 const USED_RATIO = 0.8;
 
 const READ_LOG = 'search the logs of the members or gateways that have --feed-nats for "feed:"';
-const SET_LIMIT = 'nats stream edit STREAM --max-bytes=SIZE --discard=old';
 
-const STOPS: Readonly<Record<FeedStopReason, readonly [cause: string, cure: string]>> = {
+const STOPS: Readonly<Record<FeedStopReason, readonly [cause: string, cure: Advice]>> = {
   foreign: [
     'its stream belongs to another cluster',
-    'on a copy, remove --feed-nats, or set a different --feed-stream and --feed-prefix. If this cluster replaces the other, stop that one, and run this with a peer URL of this cluster: conclavectl put _conclave/feed-owner/STREAM PEER_URL',
+    advice`on a copy, remove --feed-nats, or set a different --feed-stream and --feed-prefix. If this cluster replaces the other, stop that one, and run this with a peer URL of this cluster: ${CLAIM_FEED}`,
   ],
   refused: [
     'its stream is unsuitable or cannot be created',
@@ -21,7 +22,7 @@ const STOPS: Readonly<Record<FeedStopReason, readonly [cause: string, cure: stri
   ],
   full: [
     'NATS is out of space',
-    `give NATS more storage, or limit the stream to less than its size: ${SET_LIMIT}`,
+    advice`give NATS more storage, or limit the stream to less than its size: ${LIMIT_STREAM}`,
   ],
   unavailable: [
     'the stream does not accept messages',
@@ -41,7 +42,7 @@ const STOPS: Readonly<Record<FeedStopReason, readonly [cause: string, cure: stri
   ],
   'no-publisher': [
     'no process is its publisher',
-    'clear any alarm, and start NATS and the processes that have --feed-nats. If the feed is no longer used, run: conclavectl del --prefix _conclave/feed-owner/',
+    advice`clear any alarm, and start NATS and the processes that have --feed-nats. If the feed is no longer used, run: ${RETIRE_FEED}`,
   ],
 };
 
@@ -76,7 +77,7 @@ function checkStopped(highest: Highest): readonly Finding[] {
         code: 'feed-interrupted',
         what: `the change feed is not publishing: ${cause}`,
         why: `its consumers receive no changes; during a start or a failover, this lasts less than ${STOPPED_SECONDS} s`,
-        cure: `check again in ${STOPPED_SECONDS} s; if the feed has not resumed, ${cure}`,
+        cure: advice`check again in ${String(STOPPED_SECONDS)} s; if the feed has not resumed, ${cure}`,
       },
     ];
   }
@@ -103,7 +104,7 @@ function checkStorage(highest: Highest): readonly Finding[] {
         ? `the stream of the change feed uses ${Math.round(100 * ratio)}% of the storage intended for it`
         : 'the stream of the change feed has no size or age limit',
       why: 'the feed stops when NATS is out of space',
-      cure: `let NATS discard the oldest messages: ${SET_LIMIT}`,
+      cure: advice`let NATS discard the oldest messages: ${LIMIT_STREAM}`,
     },
   ];
 }
@@ -116,7 +117,7 @@ function checkState(highest: Highest): readonly Finding[] {
       code: 'feed-state-too-large',
       what: 'the stream of the change feed cannot hold all keys',
       why: 'a new consumer cannot build its view from NATS',
-      cure: `raise the limits of the stream to several times the size of the data: ${SET_LIMIT}`,
+      cure: advice`raise the limits of the stream to several times the size of the data: ${LIMIT_STREAM}`,
     },
   ];
 }
@@ -131,7 +132,7 @@ function checkToken({ members, authEnabled }: ClusterFacts): readonly Finding[] 
       code: 'default-feed-token',
       what: 'NATS accepts the default token, change-me',
       why: "any client that can connect to NATS can read every change, regardless of the store's TLS and authentication",
-      cure: 'set a secret token in NATS, in --feed-nats-token-file and in the consumers. With Docker Compose, run: sh deploy/stack.sh secure-feed',
+      cure: advice`set a secret token in NATS, in --feed-nats-token-file and in the consumers. With Docker Compose, run: ${SECURE_FEED}`,
     },
   ];
 }

@@ -1,5 +1,6 @@
 /** Checks that gateways are connected and use the members, and that no TLS migration is unfinished. */
 import { escapeText } from '@conclave/base';
+import { restart } from './advice/actions.js';
 import { type ClusterFacts, type Finding, memberDisplayName } from './facts.js';
 import { listOf } from './wording.js';
 
@@ -92,7 +93,9 @@ function checkPlaintext({ members, gateways = [] }: ClusterFacts): Finding[] {
       code: 'accepts-plaintext',
       what: `connections without TLS are still accepted by ${listOf(open.map(({ name }) => name))}`,
       why: 'they are not encrypted and need no certificate; on a peer port, any host that can connect has full access to the data',
-      cure: 'when all clients use https, finish the migration on the members and gateways (see "Enable TLS in a running cluster" in docs/guides/operators/security.md)',
+      cure: restart(
+        'when all clients use https, finish the migration on the members and gateways (see "Enable TLS in a running cluster" in docs/guides/operators/security.md)',
+      ),
     },
   ];
 }

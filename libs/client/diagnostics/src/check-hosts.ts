@@ -1,5 +1,15 @@
 /** Checks disks, CPU, clocks, certificates, versions, addresses and access control. */
 import { escapeText, hexId, shellWord } from '@conclave/base';
+import {
+  ENABLE_AUTHENTICATION,
+  RENEW_CERTIFICATES,
+  SHOW_TOP,
+  SYNCHRONIZE_CLOCK,
+  changeFlags,
+  restart,
+  updateMember,
+} from './advice/actions.js';
+import { advice } from './advice/advice.js';
 import { checkDelays, lacksCpu } from './check-delays.js';
 import { type ClusterFacts, type Finding, type MemberFacts, memberDisplayName } from './facts.js';
 import type { MetricsText } from './metrics-text.js';
@@ -56,7 +66,9 @@ function checkResources(one: MemberFacts): readonly Finding[] {
       code: 'slow-disk',
       what: `${memberDisplayName(one)}: p99 WAL fsync latency above ${secondsText(fsync.seconds)} (${fsync.when})`,
       why: 'write latency increases, and a leader with a slow disk gives up leadership',
-      cure: `${first}use a faster disk, or move the WAL to a dedicated disk with --wal-dir`,
+      cure: restart(
+        `${first}use a faster disk, or move the WAL to a dedicated disk with --wal-dir`,
+      ),
     });
   }
   if (loop.seconds >= LATENCY_WARNING_SECONDS) {
@@ -65,7 +77,7 @@ function checkResources(one: MemberFacts): readonly Finding[] {
       code: 'slow-cpu',
       what: `${memberDisplayName(one)}: p99 event-loop delay above ${secondsText(loop.seconds)} (${loop.when})`,
       why: 'heartbeats and all requests on this member are delayed',
-      cure: 'allocate more CPU or reduce the load; conclavectl top shows the busiest clients',
+      cure: advice`allocate more CPU or reduce the load; ${SHOW_TOP} shows the busiest clients`,
     });
   }
   const [open, most] = [metrics.value('process_open_fds'), metrics.value('process_max_fds')];
@@ -75,7 +87,9 @@ function checkResources(one: MemberFacts): readonly Finding[] {
       code: 'few-files',
       what: `${memberDisplayName(one)} is using ${open} of ${most} file descriptors`,
       why: 'new client connections fail once the limit is reached',
-      cure: 'raise the limit (LimitNOFILE= in the systemd unit, or ulimit -n) and restart the member',
+      cure: restart(
+        'raise the limit (LimitNOFILE= in the systemd unit, or ulimit -n) and restart the member',
+      ),
     });
   }
   return findings;
@@ -107,7 +121,7 @@ function checkClocks(members: readonly MemberFacts[]): readonly Finding[] {
       code: 'clocks-apart',
       what: `the clocks of ${memberDisplayName(first.one)} and ${memberDisplayName(last.one)} differ by about ${seconds} s`,
       why: 'clock skew affects certificate and token expiry, and makes logs hard to correlate',
-      cure: 'enable time synchronization on every host: timedatectl set-ntp true',
+      cure: advice`enable time synchronization on every host: ${SYNCHRONIZE_CLOCK}`,
     },
   ];
 }
@@ -127,7 +141,7 @@ function checkCertificate(one: MemberFacts, nowMs: number): readonly Finding[] {
       code: 'certificate-ends',
       what: `${memberDisplayName(one)}: a TLS certificate ${isExpired ? 'has expired' : `expires in ${days === 0 ? 'less than a day' : plural(days, 'day')}`}`,
       why: 'clients and peers reject an expired certificate',
-      cure: 'renew the certificate with your CA or with: conclavectl certs renew DIR; then replace the files (no restart is required)',
+      cure: RENEW_CERTIFICATES,
     },
   ];
 }
@@ -160,7 +174,9 @@ function checkBuilds(members: readonly MemberFacts[]): readonly Finding[] {
       code: 'versions-differ',
       what: `members run different versions (${each.join('; ')})`,
       why: 'the older members lack fixes, and new features stay disabled until every member supports them',
-      cure: 'finish the rolling upgrade, one member at a time (see docs/guides/operators/upgrade.md)',
+      cure: restart(
+        'finish the rolling upgrade, one member at a time (see docs/guides/operators/upgrade.md)',
+      ),
     },
   ];
 }
@@ -184,7 +200,7 @@ function checkAddresses(members: readonly MemberFacts[]): readonly Finding[] {
     const peers = members.length > 1 ? peerURLs.filter(isLoopback) : [];
     const clients = clientURLs.filter(isLoopback);
     if (peers.length + clients.length === 0) return [];
-    const update = `conclavectl member update ${hexId(ID)} --peer-urls ${exampleUrl(listed, 'peerURLs', 'ADDRESS')}`;
+    const update = updateMember(hexId(ID), exampleUrl(listed, 'peerURLs', 'ADDRESS'));
     return [
       {
         level: 'warning',
@@ -193,8 +209,10 @@ function checkAddresses(members: readonly MemberFacts[]): readonly Finding[] {
         why: 'peers and clients on other hosts cannot connect to these URLs',
         cure:
           peers.length > 0
-            ? `run: ${update}; then restart the member with that URL in --listen-peer-urls and --initial-advertise-peer-urls`
-            : `restart the member with --advertise-client-urls ${exampleUrl([one.member], 'clientURLs', 'ADDRESS')}`,
+            ? advice`run: ${update}; then ${changeFlags('restart the member with that URL in --listen-peer-urls and --initial-advertise-peer-urls')}`
+            : changeFlags(
+                `restart the member with --advertise-client-urls ${exampleUrl([one.member], 'clientURLs', 'ADDRESS')}`,
+              ),
       },
     ];
   });
@@ -210,9 +228,7 @@ function checkPeerUrls(one: MemberFacts): readonly Finding[] {
       code: 'peer-url-mismatch',
       what: `${memberDisplayName(one)} is configured for ${configured}, and cannot reach itself at its registered peer URL ${registered}`,
       why: 'new members and gateways use the registered URL, so they may be unable to connect',
-      cure:
-        `restart the member with --initial-advertise-peer-urls ${shellWord(registered)} and matching --listen-peer-urls; ` +
-        `or run: conclavectl member update ${hexId(one.member.ID)} --peer-urls ${shellWord(configured)}`,
+      cure: advice`${changeFlags(`restart the member with --initial-advertise-peer-urls ${shellWord(registered)} and matching --listen-peer-urls`)}; or run: ${updateMember(hexId(one.member.ID), shellWord(configured))}`,
     },
   ];
 }
@@ -239,12 +255,14 @@ function checkSchemes(members: readonly MemberFacts[]): readonly Finding[] {
     const peerFinding = {
       ...finding('peer', peers),
       why: 'replication is not encrypted, and any host that can connect to this URL has full access to the data',
-      cure: `run: conclavectl member update ${hexId(ID)} --peer-urls ${urls}; then restart the member with https peer URLs and the peer TLS flags of the other members`,
+      cure: advice`run: ${updateMember(hexId(ID), urls)}; then ${changeFlags('restart the member with https peer URLs and the peer TLS flags of the other members')}`,
     };
     const clientFinding = {
       ...finding('client', clients),
       why: 'passwords and data are not encrypted at this URL, and no client certificate is required',
-      cure: 'restart the member with https client URLs and the TLS flags of the other members',
+      cure: changeFlags(
+        'restart the member with https client URLs and the TLS flags of the other members',
+      ),
     };
     return [
       ...(peers.length > 0 ? [peerFinding] : []),
@@ -280,7 +298,9 @@ function checkTrust(
     code: 'host-trust-store',
     what: `${name} verifies ${kind} certificates against the host's certificate store`,
     why: `any CA in that store, including public ones, can issue a certificate ${risk}`,
-    cure: `restart the ${role} with ${flag} set to the certificate of the CA that issues your ${kind} certificates`,
+    cure: restart(
+      `restart the ${role} with ${flag} set to the certificate of the CA that issues your ${kind} certificates`,
+    ),
   }));
 }
 
@@ -299,7 +319,7 @@ function checkAccess({
       code: 'open-to-all',
       what: `authentication is disabled on ${open.map(memberDisplayName).join(', ')}`,
       why: 'any client that can connect can read, change and delete all data',
-      cure: 'create a user for each application, then run: conclavectl user add root && conclavectl auth enable; clients without credentials are then rejected. Alternatively, require client certificates with --client-cert-auth (see docs/guides/operators/security.md)',
+      cure: advice`create a user for each application, then run: ${ENABLE_AUTHENTICATION}; clients without credentials are then rejected. Alternatively, require client certificates with --client-cert-auth (see docs/guides/operators/security.md)`,
     },
   ];
 }

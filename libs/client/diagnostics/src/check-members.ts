@@ -1,6 +1,18 @@
 /** Checks quorum, member reachability, leadership and replication lag. */
 import { hexId, quorumOf } from '@conclave/base';
-import { IF_HOST_IS_LOST, RESTART_ADVICE, noQuorumFinding } from './check-quorum.js';
+import {
+  INSTALL_CERTIFICATE,
+  LIST_MEMBERS,
+  SCALE_DOWN,
+  addMember,
+  changeFlags,
+  promote,
+  removeMember,
+  replaceLostHost,
+  startMember,
+} from './advice/actions.js';
+import { type Advice, advice } from './advice/advice.js';
+import { noQuorumFinding } from './check-quorum.js';
 import { type ClusterFacts, type Finding, type MemberFacts, memberDisplayName } from './facts.js';
 import type { MetricsText } from './metrics-text.js';
 import {
@@ -56,14 +68,10 @@ function hidden(one: MemberFacts, all: readonly MemberFacts[]): Finding {
 }
 
 /** Returns null unless the member's certificate failed verification, which shows that it is listening. */
-function certificateAdvice({ faults }: MemberFacts, all: readonly MemberFacts[]): string | null {
+function certificateAdvice({ faults }: MemberFacts, all: readonly MemberFacts[]): Advice | null {
   if (!faults.some((fault) => fault.includes('x509: '))) return null;
   const isCaProven = all.some((one) => one.url?.startsWith('https:') && one.faults.length === 0);
-  return (
-    (isCaProven ? '' : 'check --cacert; if it is correct, ') +
-    "install a certificate on that member that is unexpired, is signed by the cluster's CA and lists " +
-    "the member's address; with systemd, run there: conclavectl certs install DIR member"
-  );
+  return advice`${isCaProven ? '' : 'check --cacert; if it is correct, '}install a certificate on that member that is unexpired, is signed by the cluster's CA and lists the member's address${INSTALL_CERTIFICATE}`;
 }
 
 function whyUnreachable({ faults }: MemberFacts): string {
@@ -85,7 +93,9 @@ function checkReachability(
         code: 'dead-url',
         what: `${memberDisplayName(one)} advertises a client URL that does not reach it: ${faults.join('; ')}`,
         why: 'clients that sync their endpoints from the member list cannot reach the member at this URL',
-        cure: 'restart the member with --advertise-client-urls set to an address that clients can reach',
+        cure: changeFlags(
+          'restart the member with --advertise-client-urls set to an address that clients can reach',
+        ),
       },
     ];
   }
@@ -100,9 +110,10 @@ function checkReachability(
         why: member.isLearner
           ? 'it counts toward --max-learners, which can block adding another member'
           : 'it counts toward the quorum size but cannot vote',
-        cure:
-          'start the member with --initial-cluster-state existing' +
-          (spare < 0 ? '' : `, or remove it: conclavectl member remove ${id}`),
+        cure: [
+          'start the member with --initial-cluster-state existing',
+          spare < 0 ? '' : advice`, or remove it: ${removeMember(id)}`,
+        ],
       },
     ];
   }
@@ -128,24 +139,20 @@ function checkReachability(
       ...(spare < 0 && { isBlocked: true }),
       what: `${memberDisplayName(one)} is unreachable: ${reason}`,
       why: member.isLearner ? 'a learner does not affect quorum' : impactOfFailure(spare),
-      cure:
-        certificateAdvice(one, all) ??
-        `${RESTART_ADVICE}. ` +
-          (spare < 0
-            ? 'It cannot be replaced until the cluster has a quorum'
-            : replacementAdvice(one, all)),
+      cure: certificateAdvice(one, all) ?? [
+        startMember(memberDisplayName(one)),
+        spare < 0
+          ? '. It cannot be replaced until the cluster has a quorum'
+          : replacementAdvice(one, all),
+      ],
     },
   ];
 }
 
-function replacementAdvice({ member }: MemberFacts, all: readonly MemberFacts[]): string {
-  const id = hexId(member.ID);
-  // A replacement would turn a learner into a voter.
-  if (member.isLearner) return `${IF_HOST_IS_LOST} conclavectl member remove ${id}`;
-  return (
-    'If its data is damaged, let it rejoin without that data (`recover rejoin`). ' +
-    `${IF_HOST_IS_LOST} conclavectl member replace ${id} --peer-urls ${examplePeerUrl(all, 'NEW-ADDRESS')}`
-  );
+function replacementAdvice({ member }: MemberFacts, all: readonly MemberFacts[]): Advice {
+  const [id, name] = [hexId(member.ID), memberDisplayName({ member })];
+  if (member.isLearner) return replaceLostHost(id, name, null);
+  return advice`. If its data is damaged, let it rejoin without that data (\`recover rejoin\`)${replaceLostHost(id, name, examplePeerUrl(all, 'NEW-ADDRESS'))}`;
 }
 
 function examplePeerUrl(all: readonly MemberFacts[], host: string): string {
@@ -171,7 +178,7 @@ function checkLeader({ members, nowMs }: ClusterFacts): readonly Finding[] {
       rejectsWrites: 'cluster',
       what: 'the cluster has no leader, although a majority of members is running',
       why: 'writes and linearizable reads fail until a leader is elected',
-      cure: 'check that the members can reach each other at the peer URLs listed by: conclavectl member list',
+      cure: advice`check that the members can reach each other at the peer URLs listed by: ${LIST_MEMBERS}`,
     });
   } else if (lost.length > 0) {
     findings.push({
@@ -237,7 +244,7 @@ function checkLearner(one: MemberFacts, all: readonly MemberFacts[]): readonly F
       code: 'learner',
       what: `${memberDisplayName(one)} is a learner and ${hasLeader ? state : 'has no leader'}`,
       why: 'a learner does not vote, so it adds no fault tolerance',
-      cure: `${condition}${wait}${condition + wait && 'run: '}conclavectl member promote ${id}`,
+      cure: advice`${condition}${wait}${condition + wait && 'run: '}${promote(id)}`,
     },
   ];
 }
@@ -274,7 +281,7 @@ function checkMissingStandbys(all: readonly MemberFacts[]): readonly Finding[] {
       why: 'the second site receives no writes',
       cure:
         'start it with --auto-join; if it logs a fork, it may have writes that this cluster lacks, ' +
-        'and `conclavectl recover rejoin` keeps them in a copy; see docs/guides/operators/membership.md',
+        'and `recover rejoin` keeps them in a copy; see docs/guides/operators/membership.md',
     },
   ];
 }
@@ -297,7 +304,7 @@ function checkLag(one: MemberFacts, all: readonly MemberFacts[]): readonly Findi
 
 function checkCount(voting: readonly MemberFacts[], alive: number): readonly Finding[] {
   const voters = voting.length;
-  const add = `with --auto-join, just start it; otherwise, run: conclavectl member add NAME --peer-urls ${examplePeerUrl(voting, 'ADDRESS')}`;
+  const add = addMember(examplePeerUrl(voting, 'ADDRESS'));
   if (voters === 1) {
     return [
       {
@@ -305,13 +312,13 @@ function checkCount(voting: readonly MemberFacts[], alive: number): readonly Fin
         code: 'one-member',
         what: 'the cluster has only one voting member',
         why: 'the cluster tolerates no member failure',
-        cure: `add a member, and then another: ${add}`,
+        cure: advice`add a member, and then another: ${add}`,
       },
     ];
   }
   if (voters % 2 === 1) return [];
   // Removing one of two members would leave a single copy of the data.
-  const remove = voters > 2 ? '; or remove one: conclavectl member remove NAME' : '';
+  const remove = voters > 2 ? advice`; or remove one: ${SCALE_DOWN}` : '';
   return [
     {
       level: 'warning',
@@ -321,7 +328,7 @@ function checkCount(voting: readonly MemberFacts[], alive: number): readonly Fin
       cure:
         alive < voters
           ? 'restart or replace the unreachable members first'
-          : `add a member: ${add}${remove}`,
+          : advice`add a member: ${add}${remove}`,
     },
   ];
 }

@@ -1,22 +1,13 @@
 /** The findings for a lost quorum and a fork, and the advice that they rule out. */
 import { hexId, quorumOf } from '@conclave/base';
+import { COMPARE_COPIES, runDoctor, startMember } from './advice/actions.js';
+import { type Advice, actionsOf, advice } from './advice/advice.js';
 import { type Finding, type MemberFacts, memberDisplayName } from './facts.js';
 import { parseStatusErrors } from './member-state.js';
 import { listOf } from './wording.js';
 
-/** A deployment adds its own command to this advice. */
-export const RESTART_ADVICE =
-  'check the end of its log, then restart it with its existing data directory';
-/** Starts the last sentence of an advice, which a deployment may replace. */
-export const IF_HOST_IS_LOST = 'If its host is permanently lost, run:';
-
-/** Compares the copies of the data, including the backup. A deployment runs it where the member's data is. */
-export const COMPARE_COPIES = 'conclavectl recover continue --dry-run';
-
 /** What to do if restarting the members is not possible. */
-export const RECOVERY_ADVICE =
-  'if they are permanently lost, keep every data directory, and compare the remaining copies on each surviving member: ' +
-  COMPARE_COPIES;
+export const RECOVERY_ADVICE = advice`if they are permanently lost, keep every data directory, and compare the remaining copies on each surviving member: ${COMPARE_COPIES}`;
 
 export function noQuorumFinding(voters: number, unreachable: readonly string[]): Finding {
   return {
@@ -25,7 +16,7 @@ export function noQuorumFinding(voters: number, unreachable: readonly string[]):
     rejectsWrites: 'cluster',
     what: `quorum is lost: ${voters - unreachable.length} of ${voters} voting members available, ${quorumOf(voters)} required`,
     why: 'writes, linearizable reads and membership changes fail',
-    cure: `restart the unreachable members (${unreachable.join(', ')}) with their existing data directories; ${RECOVERY_ADVICE}`,
+    cure: advice`restart the unreachable members (${unreachable.join(', ')}) with their existing data directories; ${RECOVERY_ADVICE}`,
   };
 }
 
@@ -37,9 +28,7 @@ export function forkFinding(names: readonly string[]): Finding {
     code: 'forked',
     what: `${side} ${names.length === 1 ? 'has' : 'have'} forked from the other members`,
     why: 'each side may have acknowledged writes that the other lacks, and the two cannot be merged',
-    cure:
-      `do not delete any data directory. Either keep the other members' timeline and save the data of ${side} first, ` +
-      `or continue from ${side} and save the other members' data first; for what each choice loses and its commands, run: conclavectl doctor (with --peer-urls for members that it does not find)`,
+    cure: advice`do not delete any data directory. Either keep the other members' timeline and save the data of ${side} first, or continue from ${side} and save the other members' data first; for what each choice loses and its commands, run: ${runDoctor()} (with --peer-urls for members that it does not find)`,
   };
 }
 
@@ -57,16 +46,10 @@ export function checkForks(members: readonly MemberFacts[]): readonly Finding[] 
   const finding = forkFinding([...ids].map(nameOf));
   if (members.some(({ member }) => ids.has(member.ID))) return [finding];
   const cure =
-    'these members were removed, but still run on their old data; stop them. To use one again, run `conclavectl recover rejoin` on it. ' +
+    'these members were removed, but still run on their old data; stop them. To use one again, let it rejoin (`recover rejoin`). ' +
     'To read the writes that only they have, start a copy as described in docs/reference/membership.md';
   return [{ ...finding, cure }];
 }
-
-/** Commands that go through the Raft log, or wait for a linearizable read. */
-const NEEDS_QUORUM =
-  /conclavectl (?!doctor|recover continue|member list|certs|backup list|top|upgrade status)[a-z]/;
-const DISCARDS_HISTORY = /conclavectl (compaction|backup expire|snapshot restore|migrate abort)/;
-const CHANGES_MEMBERSHIP = /\bmember (add|remove|replace|promote|update)\b/;
 
 type Codes = readonly Finding['code'][];
 const FORK_SYMPTOMS: Codes = [
@@ -77,20 +60,6 @@ const FORK_SYMPTOMS: Codes = [
   'gateway-forked',
 ];
 const ADDS_MEMBER: Codes = ['one-member', 'not-started'];
-/** The advice for these findings restarts a member that is running. */
-const NEEDS_RESTART: Codes = [
-  'dead-url',
-  'localhost-urls',
-  'mixed-tls',
-  'no-compaction',
-  'host-trust-store',
-  'accepts-plaintext',
-  'peer-url-mismatch',
-  'slow-disk',
-  'few-files',
-  'versions-differ',
-  'backup-partial',
-];
 
 /** Reports whether the findings show that no request can be committed. */
 export function lacksQuorum(findings: readonly Finding[]): boolean {
@@ -120,40 +89,46 @@ export function withholdUnsafeAdvice(findings: readonly Finding[]): readonly Fin
 }
 
 function saferAdvice(
-  { code, cure, rejoins }: Finding,
+  { code, cure, rejoins, member = '' }: Finding,
   findings: readonly Finding[],
-): string | null {
+): Advice | null {
   const after = (first: string): string => `${first} first, then repeat the check`;
   const has = (wanted: Finding['code']): boolean => findings.some((one) => one.code === wanted);
   if (code === 'tls-changed') return null;
   if (code === 'no-quorum' && has('tls-changed')) return after('correct the TLS settings');
-  const restarts = NEEDS_RESTART.includes(code);
+  const actions = actionsOf(cure);
+  const restarts = actions.some(({ requires }) => requires === 'restart');
+  const needsQuorum =
+    rejoins !== undefined || actions.some(({ requires }) => requires === 'quorum');
+  const discarded = actions.flatMap(({ discards }) => discards ?? []);
   // A member that restarts without a quorum does not open its client port.
   const isImpossible =
     lacksQuorum(findings) &&
-    (NEEDS_QUORUM.test(cure) || (restarts && code !== 'few-files') || code === 'even-members');
+    (needsQuorum || (restarts && code !== 'few-files') || code === 'even-members');
   if (has('forked')) {
-    const discards =
-      rejoins !== undefined || DISCARDS_HISTORY.test(cure) || CHANGES_MEMBERSHIP.test(cure);
+    const discards = rejoins !== undefined || discarded.length > 0;
     const isUnsafe = isImpossible || discards || FORK_SYMPTOMS.includes(code);
     if (isUnsafe) return after('resolve the fork');
   }
-  if (isImpossible && code === 'member-down') return RESTART_ADVICE;
+  if (isImpossible && code === 'member-down') return startMember(member);
   // The quorum may depend on a new member that cannot join until the registered URL works.
   if (isImpossible && code === 'peer-url-mismatch' && has('not-started')) {
     return 'restart the member at its registered peer URL, which cannot be changed without a quorum';
   }
   if (isImpossible) return after('restore the quorum');
   if (ADDS_MEMBER.includes(code) && has('peer-url-mismatch')) {
-    return `${cure}; this may fail until the peer URL mismatch is corrected`;
+    return advice`${cure}; this may fail until the peer URL mismatch is corrected`;
   }
   // `alarm disarm` also disarms the CORRUPT alarm, and the history shows which member is correct.
-  if (hasCorruption(findings) && (code === 'no-space' || DISCARDS_HISTORY.test(cure))) {
+  if (
+    hasCorruption(findings) &&
+    (code === 'no-space' || discarded.some((one) => one !== 'membership'))
+  ) {
     return after('resolve the difference between the members');
   }
   const hasNoSpare = findings.some(
     (one) => one.level === 'trouble' && ['member-down', 'not-started'].includes(one.code),
   );
   if (!restarts || !hasNoSpare || lacksQuorum(findings)) return null;
-  return `restarting a running member would lose the quorum, so bring back the unreachable members first; then ${cure}`;
+  return advice`restarting a running member would lose the quorum, so bring back the unreachable members first; then ${cure}`;
 }

@@ -1,6 +1,16 @@
 /** Checks the storage quota, data consistency, backups, leases and watches. */
 import { escapeText, formatBytes } from '@conclave/base';
 import { AlarmType } from '@conclave/wire';
+import {
+  DEFRAGMENT,
+  DISARM,
+  LIST_LEASES,
+  SHOW_TOP,
+  changeFlags,
+  compact,
+  runDoctor,
+} from './advice/actions.js';
+import { type Advice, advice } from './advice/advice.js';
 import { checkBackups } from './check-backups.js';
 import { checkCorruption } from './check-corruption.js';
 import { checkDiscovery } from './check-discovery.js';
@@ -20,7 +30,7 @@ const HASH_SKIPPED: Finding = {
   code: 'hash-skipped',
   what: 'not all data hashes were compared: a request failed or timed out, or a compaction intervened',
   why: 'a difference between the members may be undetected',
-  cure: 'to wait longer for the hashes, run as a user with the root role: conclavectl doctor --hash --command-timeout 1m',
+  cure: advice`to wait longer for the hashes, run as a user with the root role: ${runDoctor('--hash --command-timeout 1m')}`,
 };
 
 export function checkState(given: ClusterFacts): readonly Finding[] {
@@ -125,15 +135,19 @@ function checkSpace({ members, alarms, prefixes }: ClusterFacts): readonly Findi
  * Returns one command line. Conclave also frees space in the background, but the defragmentation
  * ensures that it is free before the alarm is disarmed.
  */
-function spaceAdvice(members: readonly MemberFacts[], isFull: boolean, isNear: boolean): string {
-  const disarm = 'conclavectl alarm disarm';
+function spaceAdvice(members: readonly MemberFacts[], isFull: boolean, isNear: boolean): Advice {
   // After a migration, the alarm is all that keeps clients from writing to both clusters.
   if (!isNear)
-    return `unless a migration with --stop-writes has replaced this cluster, run: ${disarm}`;
+    return advice`unless a migration with --stop-writes has replaced this cluster, run: ${DISARM}`;
   const revision = Math.max(...members.map(({ status }) => status?.header?.revision ?? 0));
-  const steps = [`conclavectl compaction ${revision}`, 'conclavectl defrag --cluster'];
-  if (isFull) steps.push(disarm);
-  return `${steps.join(' && ')}; if this does not free enough space, delete keys first or raise --quota-backend-bytes`;
+  const disarm = isFull ? [' && ', DISARM] : [];
+  return [
+    compact(revision),
+    ' && ',
+    DEFRAGMENT,
+    ...disarm,
+    '; if this does not free enough space, delete keys first or raise --quota-backend-bytes',
+  ];
 }
 
 /** A cluster that has been compacted is assumed to have a client that does so, as Kubernetes does. */
@@ -153,7 +167,9 @@ function checkCompaction({ members }: ClusterFacts): readonly Finding[] {
       code: 'no-compaction',
       what: 'automatic compaction is off, and the history has never been compacted',
       why: 'every write uses more space, until the storage quota is exceeded and writes are rejected',
-      cure: 'unless you need the whole history, restart the members one at a time with --auto-compaction-retention 1h (CONCLAVE_AUTO_COMPACTION_RETENTION), which permanently deletes older history',
+      cure: changeFlags(
+        'unless you need the whole history, restart the members one at a time with --auto-compaction-retention 1h (CONCLAVE_AUTO_COMPACTION_RETENTION), which permanently deletes older history',
+      ),
     },
   ];
 }
@@ -166,7 +182,7 @@ function checkCounts({ members, leases }: ClusterFacts): readonly Finding[] {
       code: 'many-leases',
       what: `the cluster has ${plural(leases, 'lease')}`,
       why: 'the leader processes every lease renewal',
-      cure: 'share one lease among all keys of a process; conclavectl lease list shows the current leases',
+      cure: advice`share one lease among all keys of a process; ${LIST_LEASES} shows the current leases`,
     });
   }
   for (const one of members) {
@@ -179,7 +195,7 @@ function checkCounts({ members, leases }: ClusterFacts): readonly Finding[] {
         code: 'many-watches',
         what: `${memberDisplayName(one)} has ${plural(watches, 'watch', 'watches')}`,
         why: 'matching and delivering events to this many watches uses significant CPU',
-        cure: 'replace watches on single keys with a shared prefix watch; conclavectl top shows the watches by client',
+        cure: advice`replace watches on single keys with a shared prefix watch; ${SHOW_TOP} shows the watches by client`,
       });
     }
     if (slow > 0 && waiting >= EVENTS_WAITING) {
@@ -188,7 +204,7 @@ function checkCounts({ members, leases }: ClusterFacts): readonly Finding[] {
         code: 'slow-watches',
         what: `${memberDisplayName(one)} has ${plural(slow, 'slow watch', 'slow watches')} with ${plural(waiting, 'pending event')}`,
         why: 'the affected clients receive events late',
-        cure: 'speed up these clients or narrow their watches; conclavectl top shows the slow watches',
+        cure: advice`speed up these clients or narrow their watches; ${SHOW_TOP} shows the slow watches`,
       });
     }
   }

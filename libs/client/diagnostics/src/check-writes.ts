@@ -1,5 +1,7 @@
 /** Checks for causes of failing writes other than quorum, leadership and alarms. */
 import { escapeText, quorumOf } from '@conclave/base';
+import { ABORT_MIGRATION, RESUME_MIGRATION, SWITCH_MIGRATION } from './advice/actions.js';
+import { advice } from './advice/advice.js';
 import { type ClusterFacts, type Finding, memberDisplayName } from './facts.js';
 import { mostCurrent, parseStatusErrors } from './member-state.js';
 
@@ -9,10 +11,7 @@ const MIGRATING: Finding = {
   rejectsWrites: 'cluster',
   what: 'this cluster is the target of an unfinished migration',
   why: 'writes and lease renewals are rejected until the switch, and reads are rejected during the initial copy',
-  cure:
-    'to finish the migration, run: conclavectl migrate switch --from SOURCE --to TARGET; ' +
-    'if it was interrupted, resume it with: conclavectl migrate --from SOURCE --to TARGET; ' +
-    'to abandon it and delete the copied data, run: conclavectl migrate abort --to TARGET',
+  cure: advice`to finish the migration, run: ${SWITCH_MIGRATION}; if it was interrupted, resume it with: ${RESUME_MIGRATION}; to abandon it and delete the copied data, run: ${ABORT_MIGRATION}`,
 };
 
 export function checkStatusErrors({ members }: ClusterFacts): readonly Finding[] {

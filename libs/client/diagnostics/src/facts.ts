@@ -10,6 +10,7 @@ import type {
   QuotaListResponse,
   StatusResponse,
 } from '@conclave/wire';
+import type { Advice, AdvicePart } from './advice/advice.js';
 import type { MetricsText } from './metrics-text.js';
 
 /** The facts that membership changes need. */
@@ -110,6 +111,7 @@ export const CODES = [
   'cut-off',
   'member-down',
   'not-started',
+  'not-joined',
   'not-from-here',
   'dead-url',
   'silent-endpoint',
@@ -180,8 +182,8 @@ export interface Finding {
   readonly code: (typeof CODES)[number];
   readonly what: string;
   readonly why: string;
-  /** The recommended action, most effective step first. `splitAdvice` extracts the commands. */
-  readonly cure: string;
+  /** The recommended action, most effective step first. */
+  readonly cure: Advice;
   /** Set if writes fail right now, either on every member or on some members. */
   readonly rejectsWrites?: 'cluster' | 'member';
   /** Set if the usual action is unsafe or impossible until another problem is resolved. */
@@ -190,6 +192,14 @@ export interface Finding {
   readonly member?: string;
   /** The member that the action lets rejoin without its data. */
   readonly rejoins?: string;
+}
+
+/** A finding whose advice is rendered for a deployment. */
+export interface Diagnosis extends Finding {
+  readonly cure: string;
+  readonly parts: readonly AdvicePart[];
+  /** The commands that let the member in `rejoins` rejoin. */
+  readonly commands?: readonly string[];
 }
 
 /** Sorts naturally: n2 before n10. */

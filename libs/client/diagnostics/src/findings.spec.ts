@@ -1,19 +1,20 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AlarmType, HashKVResponse, type StatusResponse } from '@conclave/wire';
-import { CODES, type ClusterFacts, type Finding, type MemberFacts } from './facts.js';
 import {
-  describeInterruptions,
-  describeWriteOutage,
-  diagnoseCluster,
-  splitAdvice,
-} from './findings.js';
+  CODES,
+  type ClusterFacts,
+  type Diagnosis,
+  type Finding,
+  type MemberFacts,
+} from './facts.js';
+import { describeInterruptions, describeWriteOutage, diagnoseCluster } from './findings.js';
 import { DAY_MS, type MemberOverrides, NOW_MS, clusterOf, memberOf } from './testing/members.js';
 
 function diagnose(
   members: readonly MemberFacts[],
   more: Partial<ClusterFacts> = {},
-): readonly Finding[] {
+): readonly Diagnosis[] {
   const fine = {
     silent: [],
     readFault: '',
@@ -186,7 +187,7 @@ test('without a quorum, no finding advises a command that needs one', () => {
   const findings = diagnose(clusterOf('oxxxl'), { readFault: 'x', writeFault: 'x', alarms });
   expect(codesOf(findings)).toEqual(expect.arrayContaining(['corrupt', 'learner', 'even-members']));
   const commands = findings.flatMap(({ cure }) => cure.match(/conclavectl .*/g) ?? []);
-  expect(commands).toEqual(['conclavectl recover continue --dry-run']);
+  expect(commands).toEqual(['conclavectl recover continue --dry-run -- USUAL-FLAGS  # on MEMBER']);
 });
 
 test('a fork is critical, and no finding advises replacing the forked member', () => {
@@ -315,28 +316,6 @@ test('each finding is explained in docs/guides/operators/troubleshooting.md', ()
     'utf8',
   );
   expect(CODES.filter((code) => !page.includes(`\`${code}\``))).toEqual([]);
-});
-
-test.each([
-  ['conclavectl alarm disarm', ['conclavectl alarm disarm']],
-  [
-    'conclavectl compaction 9 && conclavectl defrag --cluster; if that gives no room, delete keys',
-    ['conclavectl compaction 9 && conclavectl defrag --cluster'],
-  ],
-  [
-    'add one (conclavectl member add) or remove one (conclavectl member remove)',
-    ['conclavectl member add', 'conclavectl member remove'],
-  ],
-  ['give it more CPU; conclavectl top shows the busiest clients', ['conclavectl top']],
-  [
-    'replace it: conclavectl member replace 5 --peer-urls URL; then run: conclavectl alarm disarm',
-    ['conclavectl member replace 5 --peer-urls URL', 'conclavectl alarm disarm'],
-  ],
-  ['give the log a faster disk: --wal-dir', []],
-])('extracts from %j the commands %j', (cure, commands) => {
-  const parts = splitAdvice(cure);
-  expect(parts.filter(({ isCommand }) => isCommand).map(({ text }) => text)).toEqual(commands);
-  expect(parts.map(({ text }) => text).join('')).toBe(cure);
 });
 
 test.each([

@@ -1,4 +1,6 @@
 /** Runs every health check. `conclavectl doctor` and the console both use this. */
+import { recoverCommands, runDoctor } from './advice/actions.js';
+import { advice, adviceText, renderAdvice } from './advice/advice.js';
 import { checkFeed } from './check-feed.js';
 import { checkEntryPoints } from './check-gateways.js';
 import { checkMachines } from './check-hosts.js';
@@ -6,9 +8,12 @@ import { checkMembers } from './check-members.js';
 import { RECOVERY_ADVICE, checkForks, withholdUnsafeAdvice } from './check-quorum.js';
 import { checkState } from './check-state.js';
 import { checkProbes, checkStatusErrors } from './check-writes.js';
-import type { ClusterFacts, EndpointFacts, Finding, FindingLevel } from './facts.js';
+import type { ClusterFacts, Diagnosis, EndpointFacts, Finding, FindingLevel } from './facts.js';
 import { checkQuotas } from './prefix-quotas.js';
 import { checkUpgrade } from './upgrade.js';
+import { PROCESS, type ServiceCommands } from './advice/service-commands.js';
+import type { Survey } from './recovery/copies.js';
+import { correctRestartAdvice } from './recovery/restart-advice.js';
 
 /** In ascending order of severity. */
 export const LEVELS: readonly FindingLevel[] = ['note', 'warning', 'trouble'];
@@ -20,11 +25,33 @@ export const LEVELS: readonly FindingLevel[] = ['note', 'warning', 'trouble'];
 export function diagnoseCluster(
   facts: ClusterFacts | EndpointFacts,
   surveyed: readonly Finding[] = [],
-): readonly Finding[] {
-  const found = checkFacts(facts, surveyed.length > 0);
+  service = PROCESS,
+  survey?: Survey,
+): readonly Diagnosis[] {
+  const found = checkFacts(
+    facts,
+    surveyed.some(({ level }) => level === 'trouble'),
+  );
   const added = surveyed.filter(({ code }) => !found.some((one) => one.code === code));
-  const all = withholdUnsafeAdvice([...added, ...found]);
+  const safe = withholdUnsafeAdvice([...added, ...found]);
+  const all = (survey ? correctRestartAdvice(safe, survey) : safe).map((one) =>
+    renderFinding(one, service),
+  );
   return all.toSorted((a, b) => LEVELS.indexOf(b.level) - LEVELS.indexOf(a.level));
+}
+
+function renderFinding(finding: Finding, service: ServiceCommands): Diagnosis {
+  const { cure, rejoins, code } = finding;
+  const rendered = {
+    ...finding,
+    cure: adviceText(cure, service),
+    parts: renderAdvice(cure, service),
+  };
+  // The member cannot see by itself that its hash differs.
+  const args = code === 'hash-differs' ? 'rejoin --accept needless' : 'rejoin';
+  return rejoins === undefined
+    ? rendered
+    : { ...rendered, commands: recoverCommands(service, rejoins, args) };
 }
 
 function checkFacts(facts: ClusterFacts | EndpointFacts, isExplained: boolean): readonly Finding[] {
@@ -59,10 +86,8 @@ function checkFacts(facts: ClusterFacts | EndpointFacts, isExplained: boolean): 
 }
 
 function noAnswer(silent: Finding, { hasPeerUrls }: EndpointFacts): Finding {
-  const next = hasPeerUrls ? '' : ', or try: conclavectl doctor --peer-urls URLS';
-  const cure =
-    `${silent.cure}; a member that is still starting, or has started without a quorum, listens only on its peer URL, ` +
-    `so read its log${next}`;
+  const next = hasPeerUrls ? '' : advice`, or try: ${runDoctor('--peer-urls URLS')}`;
+  const cure = advice`${silent.cure}; a member that is still starting, or has started without a quorum, listens only on its peer URL, so read its log${next}`;
   return { ...silent, level: 'trouble', code: 'no-answer', cure };
 }
 
@@ -73,7 +98,7 @@ function leaderlessEndpoint(url: string): Finding {
     rejectsWrites: 'member',
     what: `endpoint ${url} is running, but has no leader`,
     why: 'writes, linearizable reads and logins fail there, so the other checks could not run',
-    cure: `repair the network, or restart the failed members with their existing data directories; ${RECOVERY_ADVICE}`,
+    cure: advice`repair the network, or restart the failed members with their existing data directories; ${RECOVERY_ADVICE}`,
   };
 }
 
@@ -103,27 +128,4 @@ export function describeInterruptions(findings: readonly Finding[]): string | nu
 function isMemberUrl(url: string, facts: ClusterFacts | EndpointFacts): boolean {
   if (!('members' in facts)) return false;
   return facts.members.some(({ member }) => member.clientURLs.includes(url));
-}
-
-// Splits a finding's advice into prose and commands.
-
-export interface AdvicePart {
-  readonly text: string;
-  /** The text can be pasted into a terminal. */
-  readonly isCommand: boolean;
-}
-
-/** A command extends to the end of its clause. */
-const COMMAND = /(?:conclavectl|timedatectl) (?:(?! shows )[^;,()])+/g;
-
-export function splitAdvice(cure: string): readonly AdvicePart[] {
-  const parts: AdvicePart[] = [];
-  let at = 0;
-  for (const { index, 0: text } of cure.matchAll(COMMAND)) {
-    if (index > at) parts.push({ text: cure.slice(at, index), isCommand: false });
-    parts.push({ text, isCommand: true });
-    at = index + text.length;
-  }
-  if (at < cure.length) parts.push({ text: cure.slice(at), isCommand: false });
-  return parts;
 }

@@ -32,11 +32,12 @@ export {
   describeWriteOutage,
   diagnoseCluster,
   levelLabel,
-  splitAdvice,
 } from './findings.js';
 export {
   type BackupFacts,
+  CODES,
   type ClusterFacts,
+  type Diagnosis,
   type EndpointFacts,
   type Finding,
   type FindingLevel,
@@ -66,7 +67,6 @@ export {
   planRecovery,
 } from './recovery/recovery-plan.js';
 export type { RecoveryStep, StepTarget } from './recovery/recovery-steps.js';
-export { correctRestartAdvice } from './recovery/restart-advice.js';
 export { type ListedMember, surveyFindings } from './recovery/situation.js';
 export { type DiscoveryState, discoveryState, discoveryText } from './discovery-state.js';
 export { type GatewayRow, gatewayRelease, gatewayRows } from './gateway-rows.js';
@@ -88,12 +88,7 @@ export {
   priorityName,
   quotaWarnings,
 } from './prefix-quotas.js';
-export {
-  joinEnvironment,
-  otherFlagsText,
-  restoreCommandLines,
-  startCommandLines,
-} from './start-commands.js';
+export { joinEnvironment, otherFlagsText, startCommandLines } from './start-commands.js';
 export { type RestartEvidence, assessRestart, faultTolerance } from './fault-tolerance.js';
 export { type LatencyCause, type SlowCallExplanation, explainSlowCall } from './slow-call.js';
 export {
@@ -109,12 +104,25 @@ export {
 } from './upgrade.js';
 export { exampleUrl, plaintextPeerWarning } from './url-schemes.js';
 export { formatBinaryBytes, listOf, plural } from './wording.js';
-export {
-  COMPARE_COPIES,
-  IF_HOST_IS_LOST,
-  RESTART_ADVICE,
-  changeBlocker,
-  hasCorruption,
-  lacksQuorum,
-} from './check-quorum.js';
+export { changeBlocker, hasCorruption, lacksQuorum } from './check-quorum.js';
 export { memberListConflict } from './recovery/restored-members.js';
+export {
+  ACCESS_RETURNS,
+  RENEW_CERTIFICATES,
+  RESTART_CLIENTS,
+  restoreBackup,
+  saveSnapshot,
+} from './advice/actions.js';
+export { type Advice, adviceText, renderAdvice } from './advice/advice.js';
+export {
+  KUBEADM,
+  KUBEADM_MANIFESTS,
+  PROCESS,
+  SYSTEMD,
+  SYSTEMD_UNIT,
+  type ServiceCommands,
+  type Target,
+  composeCommands,
+  helmCommands,
+  word,
+} from './advice/service-commands.js';

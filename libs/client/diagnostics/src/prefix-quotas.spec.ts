@@ -1,7 +1,8 @@
 import { encodeUtf8 } from '@conclave/base';
 import { QuotaLimits, QuotaListResponse, QuotaStatus, ResponseHeader } from '@conclave/wire';
 import type { ClusterFacts, Finding } from './facts.js';
-import { splitAdvice } from './findings.js';
+import { adviceText, renderAdvice } from './advice/advice.js';
+import { PROCESS } from './advice/service-commands.js';
 import { checkQuotas } from './prefix-quotas.js';
 import { clusterOf } from './testing/members.js';
 
@@ -56,7 +57,9 @@ test('uses the usage of the newest member and the rejections of all members', ()
 
 test('attributes history to the innermost prefix', () => {
   const quotas = ['a/', 'a/b/'].map((prefix) => quota(prefix, { historyBytes: 300 }));
-  expect(check(response(9, ...quotas))).toMatchObject([
+  expect(
+    check(response(9, ...quotas)).map((one) => ({ ...one, cure: adviceText(one.cure, PROCESS) })),
+  ).toMatchObject([
     { what: expect.stringContaining('"a/b/"'), cure: expect.stringContaining('compaction 9;') },
   ]);
 });
@@ -77,7 +80,7 @@ test.each([
 ])('the prefix %j is displayed safely, and the advice can be pasted', (prefix, shown, argument) => {
   const [finding] = check(response(9, quota(prefix, { maxKeys: 1, usedKeys: 1 })));
   expect(finding?.what).toContain(`"${shown}"`);
-  expect(splitAdvice(finding?.cure ?? '').at(-1)).toEqual({
+  expect(renderAdvice(finding?.cure ?? '', PROCESS).at(-1)).toEqual({
     text: `conclavectl quota set ${argument} --keys N`,
     isCommand: true,
   });

@@ -1,6 +1,8 @@
 /** The usage and state of quotas by prefix, for `quota list`, the health checks and the console. */
 import { equalBytes, escapeBytes, formatBytes } from '@conclave/base';
 import { QuotaLimits, type QuotaListResponse, QuotaPriority } from '@conclave/wire';
+import { SHOW_TOP, compact, setQuota } from './advice/actions.js';
+import { type Advice, advice } from './advice/advice.js';
 import { highestQuotaUsage } from './check-state.js';
 import type { ClusterFacts, Finding } from './facts.js';
 import { formatBinaryBytes, plural } from './wording.js';
@@ -94,7 +96,7 @@ const HISTORY_FRACTION = 0.25;
 export function checkQuotas({ members, quotas: responses }: ClusterFacts): readonly Finding[] {
   const quotas = mergeQuotas(responses);
   const revision = Math.max(0, ...responses.map(({ header }) => header?.revision ?? 0));
-  const compaction = `conclavectl compaction ${revision}`;
+  const compaction = compact(revision);
   return [
     ...checkReserve(responses, compaction),
     ...quotas.flatMap((quota) => [
@@ -131,7 +133,7 @@ function checkMeter(quota: PrefixQuota, meter: QuotaMeter): readonly Finding[] {
       code: state === 'nearly full' ? 'prefix-near' : 'prefix-full',
       what: `${nameOf(quota)} ${problem}: ${meterText(meter)}`,
       why: 'writes that would exceed the limit are rejected; reads, deletes and other prefixes are not affected',
-      cure: `delete keys under the prefix, or raise the limit: conclavectl quota set ${argumentOf(quota)} ${flag}`,
+      cure: advice`delete keys under the prefix, or raise the limit: ${setQuota(`${argumentOf(quota)} ${flag}`)}`,
     },
   ];
 }
@@ -144,7 +146,7 @@ function checkRate(quota: PrefixQuota): readonly Finding[] {
       code: 'prefix-rate-limited',
       what: `${nameOf(quota)} exceeded its limit of ${plural(quota.limits.writesPerSecond, 'write')} per second in the last minute`,
       why: 'writes above the limit are rejected, and clients must retry them',
-      cure: `slow down the client (conclavectl top shows the busiest ones), or raise the limit: conclavectl quota set ${argumentOf(quota)} --writes-per-second N`,
+      cure: advice`slow down the client (${SHOW_TOP} shows the busiest ones), or raise the limit: ${setQuota(`${argumentOf(quota)} --writes-per-second N`)}`,
     },
   ];
 }
@@ -152,7 +154,7 @@ function checkRate(quota: PrefixQuota): readonly Finding[] {
 function checkHistory(
   quotas: readonly PrefixQuota[],
   storageQuota: number,
-  compaction: string,
+  compaction: Advice,
 ): readonly Finding[] {
   const large = quotas.filter((quota) => quota.historyBytes >= HISTORY_FRACTION * storageQuota);
   // History includes nested prefixes, so only the innermost one identifies the source.
@@ -163,7 +165,7 @@ function checkHistory(
       code: 'prefix-history',
       what: `the history of ${nameOf(quota)} uses ${formatBinaryBytes(quota.historyBytes)} of the ${formatBytes(storageQuota)} storage quota`,
       why: 'byte limits exclude history, so this prefix can exhaust the storage quota of the whole cluster',
-      cure: `${compaction}; to prevent a recurrence, compact more often or restrict the prefix: conclavectl quota set ${argumentOf(quota)} --writes-per-second N${priorityName(quota.limits.priority) === 'low' ? '' : ' --priority low'}`,
+      cure: advice`${compaction}; to prevent a recurrence, compact more often or restrict the prefix: ${setQuota(`${argumentOf(quota)} --writes-per-second N${priorityName(quota.limits.priority) === 'low' ? '' : ' --priority low'}`)}`,
     }));
 }
 
@@ -173,7 +175,7 @@ function isNested(inner: Uint8Array, outer: Uint8Array): boolean {
 
 function checkReserve(
   responses: readonly QuotaListResponse[],
-  compaction: string,
+  compaction: Advice,
 ): readonly Finding[] {
   for (const field of ['normalPriorityDbSizeLimit', 'lowPriorityDbSizeLimit'] as const) {
     const full = responses.find((one) => one[field] > 0 && one.dbSizeInUse >= one[field]);
@@ -187,7 +189,7 @@ function checkReserve(
         why: isLowOnly
           ? 'puts to low-priority prefixes are rejected'
           : 'puts are rejected, except to high-priority prefixes; reads and deletes still work',
-        cure: `${compaction}; if this does not free enough space, delete keys first or raise --quota-backend-bytes`,
+        cure: advice`${compaction}; if this does not free enough space, delete keys first or raise --quota-backend-bytes`,
       },
     ];
   }

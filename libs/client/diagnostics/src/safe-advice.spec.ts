@@ -1,5 +1,5 @@
 import { AlarmType, Member, StatusResponse } from '@conclave/wire';
-import type { ClusterFacts, Finding, MemberFacts } from './facts.js';
+import type { ClusterFacts, Diagnosis, Finding, MemberFacts } from './facts.js';
 import { diagnoseCluster } from './findings.js';
 import { hasVisibleLeader } from './member-state.js';
 import { MetricsText } from './metrics-text.js';
@@ -24,7 +24,7 @@ function withUrls(one: MemberFacts, change: (url: string) => string): MemberFact
 }
 
 const secure = (one: MemberFacts) => withUrls(one, (url) => url.replace('http:', 'https:'));
-const cureOf = (findings: readonly Finding[], wanted: Finding['code']) =>
+const cureOf = (findings: readonly Diagnosis[], wanted: Finding['code']) =>
   findings.find(({ code }) => code === wanted)?.cure;
 const corrupt = (...ids: bigint[]) =>
   ids.map((memberID) => ({ memberID, alarm: AlarmType.CORRUPT }));
@@ -126,4 +126,11 @@ test('a start command does not listen on a host name', () => {
   expect(startCommandLines(options, added, [added]).join()).toMatch(
     /--listen-peer-urls https:\/\/LISTEN_IP:2380 .*--listen-client-urls '?https:\/\/\[::1\]:2379/,
   );
+});
+
+test('no restore is advised while the members have different data', () => {
+  const metrics = new MetricsText('conclave_server_restore_skipped 1');
+  const members = clusterOf('ooo').map((one) => ({ ...one, metrics }));
+  expect(cureOf(diagnose(members), 'restore-skipped')).toContain('recover restore');
+  expect(cureOf(diagnose(members, { alarms: corrupt(0n) }), 'restore-skipped')).toMatch(/^resolve/);
 });

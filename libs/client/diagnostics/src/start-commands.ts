@@ -1,4 +1,4 @@
-/** Builds the commands that start a new member or restore a backup. */
+/** Builds the commands that start a new member. */
 import { shellWord } from '@conclave/base';
 import type { Member } from '@conclave/wire';
 import { usesTls } from './url-schemes.js';
@@ -59,27 +59,5 @@ export function startCommandLines(
     `  --listen-client-urls ${listenClients} --advertise-client-urls ${clients} \\`,
     `  --initial-cluster ${shellWord(initialCluster(name, added, members))} \\`,
     '  --initial-cluster-state existing',
-  ];
-}
-
-/** Describes the cluster to create from a backup. */
-export interface RestoreCommandOptions {
-  readonly file: string;
-  /** A cluster token that has not been used before. */
-  readonly token: string;
-  readonly members: readonly Member[];
-}
-
-/** Returns the shell command that creates one member's data directory. */
-export function restoreCommandLines(
-  { file, token, members }: RestoreCommandOptions,
-  { name, peerURLs }: Member,
-): readonly string[] {
-  return [
-    `conclavectl snapshot restore ${shellWord(file)} \\`,
-    `  --name ${shellWord(name)} --data-dir ${shellWord(`${name}.restored`)} \\`,
-    `  --initial-cluster ${shellWord(urlsByName(members))} \\`,
-    `  --initial-cluster-token ${shellWord(token)} \\`,
-    `  --initial-advertise-peer-urls ${shellWord(peerURLs.join(','))}`,
   ];
 }

@@ -1,5 +1,7 @@
 /** The status of an upgrade, for `conclavectl upgrade status`, `doctor` and the console. */
 import { escapeText, quorumOf } from '@conclave/base';
+import { FINALIZE_UPGRADE, HOLD_UPGRADE, SHOW_UPGRADE } from './advice/actions.js';
+import { advice } from './advice/advice.js';
 import { type Finding, type MemberFacts, memberDisplayName } from './facts.js';
 import { isStandby } from './member-state.js';
 import { listOf, plural } from './wording.js';
@@ -138,14 +140,14 @@ export function checkUpgrade(members: readonly UpgradeMember[]): readonly Findin
   if (status.state !== 'pending' && status.state !== 'in-progress') return [];
   const hold = status.isHeld
     ? ''
-    : '; to postpone automatic finalization, run: conclavectl upgrade hold';
+    : advice`; to postpone automatic finalization, run: ${HOLD_UPGRADE}`;
   return [
     {
       level: 'note',
       code: 'upgrade-pending',
       what: `the upgrade is not finalized (finalization: ${finalizationText(status)})`,
       why: `a downgrade is ${downgradeText(status)}. Finalization ends that, and enables ${enablesText(status)}`,
-      cure: `check the details with: conclavectl upgrade status; once you trust the release, run: conclavectl upgrade finalize${hold}`,
+      cure: advice`check the details with: ${SHOW_UPGRADE}; once you trust the release, run: ${FINALIZE_UPGRADE}${hold}`,
     },
   ];
 }

@@ -6,6 +6,7 @@
 import { shellWord } from '@conclave/base';
 import {
   type ClusterFacts,
+  type Diagnosis,
   type EndpointFacts,
   type Finding,
   type FindingLevel,
@@ -15,7 +16,6 @@ import {
   describeInterruptions,
   describeWriteOutage,
   continuousBackup,
-  correctRestartAdvice,
   diagnoseCluster,
   lacksQuorum,
   levelLabel,
@@ -48,7 +48,7 @@ import {
 import { type CopySources, findCopies, findVoters } from './find-copies.js';
 import { inspectCluster } from './inspect-cluster.js';
 import { httpGet } from './inspect-member.js';
-import { formatRecoveryPlan, localizeFinding, recoveryJson } from './plan-text.js';
+import { formatRecoveryPlan, recoveryJson } from './plan-text.js';
 import { serviceCommands } from './service-commands.js';
 import { readBackup, readDirectories } from './stored-copies.js';
 
@@ -94,24 +94,26 @@ async function runDoctor(context: NativeContext, deadline: Deadline): Promise<nu
   const facts =
     inspected instanceof Error ? factsAfter(inspected, survey, connection, responding) : inspected;
   const service = serviceCommands(context.environment);
-  const findings = correctRestartAdvice(
-    diagnoseCluster(
-      {
-        ...facts,
-        hasPeerUrls: sources.peerURLs.length > 0,
-        expectsGateways: service.type === 'compose',
-        hasGatewayPerMember: service.hasGatewayPerMember === true,
-      },
-      surveyFindings(survey),
-    ),
+  const findings = diagnoseCluster(
+    {
+      ...facts,
+      hasPeerUrls: sources.peerURLs.length > 0,
+      expectsGateways: service.type.startsWith('compose'),
+      hasGatewayPerMember: service.type === 'compose-hosts',
+    },
+    surveyFindings(survey),
+    service,
     survey,
-  ).map((one) => localizeFinding(one, service));
+  );
   const recovery = planRecovery(survey, isListed && !lacksQuorum(findings), !isListed);
   const writesRejected = describeWriteOutage(findings) !== null;
   const result = {
     status: worstOf(findings),
     writesRejected,
-    findings,
+    findings: findings.map(({ member: _member, parts, ...one }) => ({
+      ...one,
+      cureCommands: parts.filter(({ isCommand }) => isCommand).map(({ text }) => text),
+    })),
     ...deploymentJson(deployment),
   };
   if (isJson)
@@ -167,7 +169,7 @@ function factsAfter(
   connection: ConnectionSettings,
   isResponding: boolean,
 ): EndpointFacts {
-  if (surveyFindings(survey).length > 0) return { silent: [] };
+  if (surveyFindings(survey).some(({ level }) => level === 'trouble')) return { silent: [] };
   const { endpoints: urls } = connection;
   if (survey.copies.length + survey.notes.length === 0 || isResponding) throw error;
   return { silent: urls.map((url) => ({ url, fault: failureText(error) })) };
@@ -197,7 +199,7 @@ function worstOf(findings: readonly Finding[]): FindingLevel | null {
 
 function reportOf(
   facts: ClusterFacts | EndpointFacts,
-  findings: readonly ReturnType<typeof localizeFinding>[],
+  findings: readonly Diagnosis[],
   recovery: RecoveryPlan | null,
   deployment: Deployment | null,
   context: NativeContext,

@@ -6,10 +6,11 @@ import {
   type RecoveryPlan,
   diagnoseCluster,
   planRecovery,
+  saveSnapshot,
 } from '@conclave/diagnostics';
 import { clusterOf } from '../../../../../libs/client/diagnostics/src/testing/members.js';
 import { defaultPeerUrl } from './find-copies.js';
-import { describeStep, formatRecoveryPlan, localizeFinding } from './plan-text.js';
+import { describeStep, formatRecoveryPlan } from './plan-text.js';
 import { serviceCommands } from './service-commands.js';
 
 const MANUAL = join(__dirname, '../../../../../docs/guides/operators/emergencies.md');
@@ -91,7 +92,7 @@ test('a name or directory that a member reports cannot add a command', () => {
 });
 
 test("a finding has the deployment's commands", () => {
-  const cure = 'let n3 rejoin; then run: conclavectl alarm disarm';
+  const cure = ['let n3 rejoin; then run: ', saveSnapshot()];
   const finding: Finding = {
     level: 'trouble',
     code: 'corrupt',
@@ -100,8 +101,8 @@ test("a finding has the deployment's commands", () => {
     cure,
     rejoins: 'n3',
   };
-  expect(localizeFinding(finding, deployment('compose'))).toMatchObject({
-    cure: 'let n3 rejoin; then run: docker compose run --rm conclavectl alarm disarm',
+  expect(diagnoseCluster({ silent: [] }, [finding], deployment('compose'))[0]).toMatchObject({
+    cure: 'let n3 rejoin; then run: docker compose run --rm conclavectl snapshot save FILE',
     commands: [
       'docker compose stop n3',
       'docker compose run --rm --no-deps --use-aliases n3 conclavectl recover rejoin',
@@ -113,22 +114,25 @@ test("a finding has the deployment's commands", () => {
 describe('the advice for Docker Compose', () => {
   function adviceOf(members: string, code: string, unit = ''): string {
     const fault = members.includes('xx') ? 'timeout' : '';
-    const findings = diagnoseCluster({
-      members: clusterOf(members),
-      silent: [],
-      readFault: fault,
-      writeFault: fault,
-      alarms: [],
-      authEnabled: true,
-      leases: 0,
-      prefixes: null,
-      quotas: [],
-      backup: null,
-      showedCertificate: false,
-      nowMs: 0,
-    });
-    const finding = findings.find((one) => one.code === code) as Finding;
-    return localizeFinding(finding, deployment('compose', unit)).cure;
+    const findings = diagnoseCluster(
+      {
+        members: clusterOf(members),
+        silent: [],
+        readFault: fault,
+        writeFault: fault,
+        alarms: [],
+        authEnabled: true,
+        leases: 0,
+        prefixes: null,
+        quotas: [],
+        backup: null,
+        showedCertificate: false,
+        nowMs: 0,
+      },
+      [],
+      deployment('compose', unit),
+    );
+    return findings.find((one) => one.code === code)?.cure ?? '';
   }
 
   test('starts a member that is down, and does not replace the only host', () => {
@@ -149,7 +153,7 @@ describe('the advice for Docker Compose', () => {
   });
 
   test('does not require `member add` from members that join by themselves', () => {
-    expect(adviceOf('.', 'one-member', 'member')).toContain('with --auto-join, just start it');
+    expect(adviceOf('.', 'one-member', 'member')).toMatch(/run there: docker compose up -d$/);
   });
 
   test('sets up a host that has lost its disk, and starts all its servers', () => {

@@ -1,15 +1,17 @@
 /** Renders a recovery plan as instructions and shell commands. Upper-case words are placeholders. */
 import { escapeText, hexId, shellWord, unreachable } from '@conclave/base';
 import {
-  COMPARE_COPIES,
-  type Finding,
   type ListedMember,
   type RecoveryPlan,
   type RecoveryStep,
   type StepTarget,
+  type ServiceCommands,
+  type Target,
+  adviceText,
   listOf,
+  saveSnapshot,
+  word,
 } from '@conclave/diagnostics';
-import { type ServiceCommands, type Target, word } from './service-commands.js';
 
 export interface StepText {
   readonly text: string;
@@ -58,7 +60,12 @@ export function describeStep(step: RecoveryStep, service: ServiceCommands): Step
     case 'save-snapshot':
       return stepText(
         'Stop the clients, and save the data of the side that has the quorum.',
-        `${service.client} snapshot save ${service.type === 'helm' ? '/data/' : ''}majority-$(date +%s).backup --endpoints ${word(step.member.clientURLs[0] ?? 'CLIENT-URL')}`,
+        adviceText(
+          saveSnapshot(
+            `majority-$(date +%s).backup --endpoints ${word(step.member.clientURLs[0] ?? 'CLIENT-URL')}`,
+          ),
+          service,
+        ),
       );
     case 'save-log':
       return stepText(
@@ -138,26 +145,6 @@ function describeJoin(step: StepOf<'join'>, service: ServiceCommands): StepText 
         `${text}. Unless the members have --auto-join, then run: ${changes.join('; ')}`,
         start,
       );
-}
-
-/** Rewrites the commands in a finding's action for the deployment, and adds those that it implies. */
-export function localizeFinding(
-  finding: Finding,
-  service: ServiceCommands,
-): Finding & { readonly commands?: readonly string[] } {
-  // The result is also the JSON output, which does not have `member`.
-  const { member: _member, ...output } = finding;
-  const { rejoins: name, code } = finding;
-  const cure = (service.correct?.(finding) ?? finding.cure)
-    .replaceAll(/\bconclavectl(?= (?!recover)[a-z])/g, () => service.client)
-    .replace(COMPARE_COPIES, () =>
-      service.recover({ name: 'MEMBER' }, COMPARE_COPIES.replace('conclavectl recover ', '')),
-    );
-  if (name === undefined) return { ...output, cure };
-  // The member cannot see by itself that its hash differs.
-  const args = code === 'hash-differs' ? 'rejoin --accept needless' : 'rejoin';
-  const all = [service.stop({ name }), service.recover({ name }, args), service.start({ name })];
-  return { ...output, cure, commands: all.filter((command) => command !== null) };
 }
 
 /** The `recovery` field of `doctor -w json`. */

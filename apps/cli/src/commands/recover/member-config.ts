@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import { hostname } from 'node:os';
 import * as path from 'node:path';
 import { ACCESS_LOG_FLAGS } from '@conclave/access-log';
+import { KUBEADM_MANIFESTS, SYSTEMD_UNIT } from '@conclave/diagnostics';
 import { FEED_FLAGS } from '@conclave/feed';
 import { type NodeConfig, loadNodeConfig } from '@conclave/node';
 import { defineFlags } from '@conclave/process';
@@ -11,7 +12,7 @@ import { findPreviousData } from '@conclave/storage';
 import { parse as parseYaml } from 'yaml';
 import type { Environment } from '../../shared/command.js';
 import { UsageError } from '../../shared/subcommand/errors.js';
-import { KUBEADM_MANIFESTS, SYSTEMD_UNIT, serviceCommands } from '../doctor/service-commands.js';
+import { serviceCommands } from '../doctor/service-commands.js';
 import { readUnit } from './systemd-unit.js';
 
 /**
@@ -47,15 +48,14 @@ export function readMemberConfig(
   if (Object.entries(environment).some(([name, value]) => value && MEMBER_VARIABLE.test(name))) {
     return parse('the environment', [], environment);
   }
-  const unit = readUnit(SYSTEMD_UNIT);
+  const service = serviceCommands(environment);
   const manifest = KUBEADM_MANIFESTS.find((file) => fs.existsSync(file));
-  if (unit === null && manifest !== undefined) return readManifest(manifest);
+  if (service.type === 'kubeadm' && manifest !== undefined) return readManifest(manifest);
+  const unit = readUnit(SYSTEMD_UNIT);
   if (unit === null) {
-    const service = serviceCommands(environment);
-    const action =
-      service.type === 'compose'
-        ? `run this command in the member's container: ${service.inspect({ name: 'MEMBER' }, '...').split('  #')[0]}`
-        : "run this command on the member's host or in its container, or add -- and the member's flags";
+    const action = service.type.startsWith('compose')
+      ? `run this command in the member's container: ${service.inspect({ name: 'MEMBER' }, '...').split('  #')[0]}`
+      : "run this command on the member's host or in its container, or add -- and the member's flags";
     throw new UsageError(`cannot find the member's configuration; ${action}`);
   }
   // Relative paths and the S3 credentials are the unit's.

@@ -5,7 +5,10 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import {
+  ACCESS_RETURNS,
   type Assessment,
+  PROCESS,
+  RESTART_CLIENTS,
   assessRecovery,
   describeCopies,
   memberListConflict,
@@ -31,7 +34,7 @@ import {
 } from '../../shared/subcommand/errors.js';
 import { interruptible } from '../../shared/subcommand/interruptible.js';
 import { formatRecoveryPlan } from '../doctor/plan-text.js';
-import { PROCESS, serviceCommands } from '../doctor/service-commands.js';
+import { serviceCommands } from '../doctor/service-commands.js';
 import { RECOVER, RECOVER_CONTINUE, RECOVER_RESTORE } from './flags.js';
 import {
   COMMAND_LINE_SOURCE,
@@ -52,11 +55,7 @@ import {
 } from './stage-backup.js';
 import { type MemberSurvey, findSavedData, otherMembers, surveyMember } from './survey-member.js';
 
-const CLIENTS =
-  "clients: afterwards, restart the clients that do not list their keys again when a watch is canceled, such as etcd's gRPC resolver, koanf and viper. " +
-  'They would keep lost values and miss all later changes. The members log them as "a revision gap canceled a watch"';
-const ACCESS =
-  'access: users, passwords and permissions return to their state in the backup, so access that was withdrawn since then comes back. Withdraw it again';
+const [ACCESS, CLIENTS] = [`access: ${ACCESS_RETURNS}`, `clients: ${RESTART_CLIENTS}`];
 const CONSEQUENCES = { rejoin: [], continue: [CLIENTS], restore: [ACCESS, CLIENTS] } as const;
 
 export const recoverRejoin = recoverCommand('rejoin', RECOVER);
@@ -383,7 +382,7 @@ class Recovery {
     if (autoJoin !== null) return [];
     const isListed =
       target && otherMembers(target.members, this.#config).length < target.members.length;
-    const command = `conclavectl member ${isListed ? 'replace' : 'add'} ${name} --peer-urls ${advertisePeerURLs.join()}`;
+    const command = `${serviceCommands(this.#call.environment).client} member ${isListed ? 'replace' : 'add'} ${name} --peer-urls ${advertisePeerURLs.join()}`;
     return [`It has no --auto-join, so it then waits until you run: ${command}`];
   }
 

@@ -5,6 +5,8 @@ import { type RecoveryPlan, planRecovery } from './recovery-plan.js';
 import type { RecoveryStep } from './recovery-steps.js';
 import { correctRestartAdvice } from './restart-advice.js';
 import { surveyFindings } from './situation.js';
+import { adviceText } from '../advice/advice.js';
+import { PROCESS } from '../advice/service-commands.js';
 
 function summary(step: RecoveryStep): string {
   const members = 'members' in step ? step.members : 'member' in step ? [step.member] : [];
@@ -192,7 +194,9 @@ describe('members that a restart does not bring back', () => {
   const titles = (survey: Survey) =>
     planRecovery(survey, false, false)?.choices.map(({ title }) => title);
   const cures = (survey: Survey, more: Finding[] = []) =>
-    correctRestartAdvice([...surveyFindings(survey), ...more], survey).map(({ cure }) => cure);
+    correctRestartAdvice([...surveyFindings(survey), ...more], survey).map(({ cure }) =>
+      adviceText(cure, PROCESS),
+    );
 
   test.each([
     ['wait with unusable data', waiting(true, 'm2', 'm3')],

@@ -1,4 +1,5 @@
 /** Replaces the advice to restart a member if the survey shows that a restart would change nothing. */
+import { type Advice, advice } from '../advice/advice.js';
 import { RECOVERY_ADVICE, lacksQuorum } from '../check-quorum.js';
 import type { Finding } from '../facts.js';
 import { listOf } from '../wording.js';
@@ -18,7 +19,7 @@ export function correctRestartAdvice(
     survey.waiting?.some(({ name }) => name === member) === true;
   const isUnusable = ({ member }: Finding): boolean =>
     unusable.some((one) => nameOf(one) === member);
-  const cureOf = (finding: Finding): string | null => {
+  const cureOf = (finding: Finding): Advice | null => {
     const { code } = finding;
     if (code === 'no-answer' && survey.waiting?.length) {
       return 'the members are running, but have not opened their client ports; the notes below give the reasons';
@@ -38,7 +39,7 @@ export function correctRestartAdvice(
       const others = situation.stopped.filter((one) => !blocked.includes(one));
       return others.length === 0
         ? null
-        : `restart ${namesOf(others)} with the existing data; ${RECOVERY_ADVICE}`;
+        : advice`restart ${namesOf(others)} with the existing data; ${RECOVERY_ADVICE}`;
     }
     return (
       `the data of ${namesOf(blocked)} is missing, reverted or damaged, so a restart alone does not restore the quorum. ` +

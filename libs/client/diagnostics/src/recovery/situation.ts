@@ -132,6 +132,41 @@ export function tlsFindings({ copies }: Situation): Finding[] {
   });
 }
 
+/** Reports the processes that run beside a cluster with a quorum, but are not its members. */
+function outsiderFindings(
+  { waiting = [] }: Survey,
+  { copies, members, serving }: Situation,
+): Finding[] {
+  if (serving === undefined) return [];
+  const led = copies.filter(isMemberCopy).filter(({ hasLeader }) => hasLeader);
+  const rejected = led.flatMap(({ rejectedPeers = [] }) =>
+    rejectedPeers.map((name) => escapeText(name)),
+  );
+  const waits = waiting.map(({ name }) => name);
+  const names = [...new Set([...waits, ...rejected])].filter(
+    (name) => !members.some((one) => nameOf(one) === name),
+  );
+  const common = {
+    level: 'warning',
+    code: 'not-joined',
+    why: 'it is not a member, so it serves no clients and adds no fault tolerance',
+  } as const;
+  return names.sort().map((name) =>
+    waits.includes(name)
+      ? {
+          ...common,
+          what: `${name} is running, but is waiting to join`,
+          cure: 'follow its reason in the note below',
+        }
+      : {
+          ...common,
+          what: `${name} keeps connecting with data from before a removal or a recovery, or of another cluster`,
+          cure: 'stop it if it is retired; otherwise, let it rejoin. `recover rejoin` shows what that would lose, and names any risk to accept',
+          rejoins: name,
+        },
+  );
+}
+
 /** The findings that do not depend on a client port. */
 export function surveyFindings(survey: Survey): Finding[] {
   const situation = situationOf(survey);
@@ -147,6 +182,6 @@ export function surveyFindings(survey: Survey): Finding[] {
   return [
     ...tlsFindings(situation),
     ...(isLost ? [noQuorumFinding(voters.length, stopped.map(nameOf))] : []),
-    ...(forked.length > 0 ? [forkFinding(forked)] : []),
+    ...(forked.length > 0 ? [forkFinding(forked)] : outsiderFindings(survey, situation)),
   ];
 }
