@@ -67,9 +67,35 @@ export const RECOVERY: Mutant[] = [
     find: 'if (isFound) this.#evidence = evidence;',
     replace: '',
   },
+  {
+    id: '1410',
+    what: 'a restore uses an outdated member list',
+    limit: 200,
+    draw: { recoveries: true },
+    file: 'libs/client/diagnostics/src/recovery/assess-recovery.ts',
+    find: 'if (conflict) {',
+    replace: 'if (false) {',
+  },
+  {
+    id: '1411',
+    what: 'a rejoin trusts the commit index on disk',
+    limit: 200,
+    draw: { recoveries: true },
+    file: 'libs/client/diagnostics/src/recovery/assess-recovery.ts',
+    find: 'Math.min(own.lastIndex, isListed',
+    replace: 'Math.min(own.commitIndex, isListed',
+  },
 ];
 
 export const RECOVERY_UNIT: Mutant[] = [
+  {
+    id: '1412',
+    what: 'the saved log is a hard link',
+    tests: 'move-aside',
+    file: 'libs/core/platform/storage/src/member/move-aside.ts',
+    find: '(partial), TABLE_FILE',
+    replace: '(partial), /log/',
+  },
   {
     id: '1105',
     what: 'a member that lags cancels a valid watch',

@@ -27,6 +27,11 @@ import {
   readKeyAs,
   testWithdrawal,
 } from '../testing/withdrawal.js';
+import {
+  type AdvisedSite,
+  followAdvice,
+  followClientAdvice,
+} from '../testing/recovery/follow-advice.js';
 
 const SETUP = 'docs/guides/operators/production.md';
 const EMERGENCIES = 'docs/guides/operators/emergencies.md';
@@ -252,6 +257,21 @@ test('the CA is rotated while a client writes', async () => {
   expect((await httpGet(health, tls)).status).toBe(200);
   expect((await httpGet(health, { ...old, ca: tls.ca })).status).toBe(0);
 });
+
+(SYSTEMD_ROOT === undefined ? exhaustiveOnly(test) : test)(
+  'the commands that doctor prints resolve its findings',
+  async () => {
+    const advised = (host: Host): AdvisedSite => ({
+      conclavectl: async (args) =>
+        (await n1.shell(`. /etc/conclave/admin.env; conclavectl ${args}`)).stdout,
+      shell: (line) => run(host, `. /etc/conclave/admin.env; ${line}`),
+    });
+    await followClientAdvice(advised(n1));
+    await n3.crash();
+    await followAdvice(advised(n3), 'member-down');
+    await write('advised');
+  },
+);
 
 test('a dead member is replaced', async () => {
   const before = await admin('member list');

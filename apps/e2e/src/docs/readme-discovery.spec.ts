@@ -1,10 +1,11 @@
 /** Runs the README's script for bootstrapping a cluster by discovery, with only the ports replaced. */
-import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { exhaustiveOnly } from '@conclave/testkit/exhaustive';
 import { codeBlocks } from '../testing/doc-blocks.js';
 import { freePorts } from '../testing/ports.js';
-import { TestProcess, bundle, until } from '../testing/process.js';
+import { TestProcess, bundle, runApp, startApp, until } from '../testing/process.js';
 
 /** Replaces each port with a free one. A port such as `${i}2379` becomes one free port per member. */
 async function withFreePorts(script: string): Promise<string> {
@@ -24,9 +25,12 @@ async function withFreePorts(script: string): Promise<string> {
   ].join('\n');
 }
 
-test('the discovery script in the README starts three members and lists them', async () => {
+/** Passes the process IDs of the three members to `use`. */
+async function withCluster(
+  use: (pids: number[], directory: string) => Promise<void>,
+): Promise<void> {
   const [block = ''] = codeBlocks('README.md', 'sh', 'Bootstrap a cluster by discovery');
-  const script = `${await withFreePorts(block)}\necho "script exited with $?"\nwait`;
+  const script = `${await withFreePorts(block)}\necho "script exited with $?; jobs" $(jobs -p)\nwait`;
   const directory = mkdtempSync(join(tmpdir(), 'conclave-readme-'));
   symlinkSync(dirname(bundle('node')), join(directory, 'dist'));
   // The script leaves its servers running. A process group lets the test stop all of them.
@@ -40,9 +44,73 @@ test('the discovery script in the README starts three members and lists them', a
       stdout: expect.stringContaining('script exited with 0'),
       started: ['n1', 'n2', 'n3'],
     });
+    await use(
+      (/; jobs (.*)/.exec(stdout)?.[1] ?? '').split(' ').slice(1, 4).map(Number),
+      directory,
+    );
   } finally {
     if (shell.exit === null) process.kill(-shell.pid, 'SIGKILL');
     await shell.ended;
     rmSync(directory, { recursive: true, force: true });
   }
-});
+}
+
+test('the discovery script in the README starts three members and lists them', () =>
+  withCluster(async (pids) => expect(pids).toHaveLength(3)));
+
+exhaustiveOnly(test)(
+  'the emergency procedures work for that cluster',
+  () =>
+    withCluster(async (pids, cwd) => {
+      const flags = pids.map((pid, i) => [
+        ...readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0').slice(2, -1),
+        `--data-dir=${cwd}/n${i + 1}.etcd`,
+      ]);
+      const gateway = /ETCDCTL_ENDPOINTS=([^\0]+)/.exec(
+        readFileSync(`/proc/${pids[0]}/environ`, 'utf8'),
+      );
+      const cli = (...args: string[]) =>
+        runApp('cli', args, { cwd, env: { ETCDCTL_ENDPOINTS: gateway?.[1] ?? '' } });
+      const stop = async (...members: number[]): Promise<void> => {
+        for (const pid of members.map((i) => pids[i] as number)) {
+          if (existsSync(`/proc/${pid}`)) process.kill(pid, 'SIGKILL');
+          await until('the exit', () => !existsSync(`/proc/${pid}`));
+        }
+      };
+      /** Follows the row "Any other", and waits until the cluster has `size` voters and the saved value. */
+      const recover = async (members: number[], size: number, ...args: string[]): Promise<void> => {
+        for (const i of members) {
+          expect(await cli('recover', ...args, '--', ...(flags[i] ?? []))).toMatchObject({
+            code: 0,
+            stdout: expect.stringContaining('is prepared'),
+          });
+        }
+        const started = members.map((i) => startApp('node', flags[i] ?? []));
+        for (const [n, i] of members.entries()) pids[i] = started[n]?.pid as number;
+        await until(
+          `${size} voters after ${args[0]}`,
+          async () =>
+            started.every(({ output }) => output.includes('ready to serve')) &&
+            (await cli('member', 'list')).stdout.match(/ started.*false$/gm)?.length === size,
+          90_000,
+        );
+        expect((await cli('get', 'k')).stdout).toBe('k\nsaved\n');
+      };
+      try {
+        await cli('put', 'k', 'saved');
+        await cli('snapshot', 'save', 'today.backup');
+        await stop(2);
+        rmSync(join(cwd, 'n3.etcd/member/log'), { recursive: true });
+        await recover([2], 3, 'rejoin');
+        await stop(1, 2, 0);
+        await recover([0], 1, 'continue');
+        await recover([1, 2], 3, 'rejoin', '--accept=lost-writes');
+        await cli('put', 'k', 'lost');
+        await stop(0, 1, 2);
+        await recover([0, 1, 2], 3, 'restore', 'today.backup', '--accept=lost-writes');
+      } finally {
+        await stop(0, 1, 2);
+      }
+    }),
+  400_000,
+);

@@ -197,9 +197,9 @@ export function recoverCommands(service: ServiceCommands, name: string, args: st
   return all.filter((command) => command !== null);
 }
 
-/** `file` is null for the latest point of the continuous backup. */
+/** `file` is null for a point of the continuous backup. */
 export function restoreBackup(file: string | null): Action {
-  const source = file === null ? '' : ` ${word(file)}`;
+  const source = file === null ? ' --to-revision REVISION' : ` ${word(file)}`;
   const steps = (service: ServiceCommands): Advice => {
     // A pod cannot stay stopped.
     const [first, risks] =

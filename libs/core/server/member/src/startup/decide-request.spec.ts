@@ -276,3 +276,12 @@ describe('the file', () => {
     expect(started(1)).toContain('conclavectl recover cancel');
   });
 });
+
+test('an empty directory does not start with a request for another address', () => {
+  prepare(1, 'restore', { peerURLs: ['http://host:9'] });
+  const { request } = cluster.host(1);
+  cluster.wipe(1);
+  cluster.host(1).request = request;
+  expect(started(1)).toContain('has no data to start on');
+  expect(cluster.host(1).request).toBe(request);
+});
