@@ -9,6 +9,7 @@ import {
   type RegistryStore,
   StoreError,
   type StoreLimits,
+  abbreviateToken,
 } from '@conclave/discovery';
 import {
   CONCLAVE_VERSION,
@@ -133,10 +134,11 @@ export class DiscoveryService {
   async #createTokens(): Promise<void> {
     for (const [token, size] of this.#config.initialTokens) {
       try {
-        const changed = await this.#store.createToken(token, size);
-        if (changed.ok) this.#telemetry.log('info', 'created initial token', { token, size });
+        const changed = await this.#store.createToken(token, size, true);
+        const fields = { token: abbreviateToken(token), size };
+        if (changed.ok) this.#telemetry.log('info', 'created initial token', fields);
         else if (changed.code !== 'token-exists') {
-          throw new Error(`--initial-tokens: cannot create ${token}: ${changed.code}`);
+          throw new Error(`--initial-tokens: cannot create ${fields.token}: ${changed.code}`);
         }
       } catch (error) {
         if (!(error instanceof StoreError)) throw error;

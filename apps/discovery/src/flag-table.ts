@@ -71,7 +71,12 @@ export const DISCOVERY_GROUPS = [
   [
     'Limits',
     defineFlags([
-      ['max-tokens', 'uint', STORE.tokensMax, 'Maximum number of tokens.'],
+      [
+        'max-tokens',
+        'uint',
+        STORE.tokensMax,
+        'Maximum number of tokens. Those of --initial-tokens count, but are always created.',
+      ],
       [
         'max-members',
         'uint',

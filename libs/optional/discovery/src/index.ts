@@ -5,7 +5,7 @@ export { LocalStore } from './registry/local-store.js';
 export { MemberFinder, tokenMembers } from './client/member-finder.js';
 export { MembershipPublisher } from './client/membership-publisher.js';
 export type { ClusterMembership } from './published-cluster.js';
-export { isToken, registrationOf } from './names.js';
+export { abbreviateToken, isToken, registrationOf } from './names.js';
 export {
   DEFAULT_STORE_LIMITS,
   type RegistryStore,

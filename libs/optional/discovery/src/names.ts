@@ -13,6 +13,12 @@ export function isToken(text: string): boolean {
   return TOKEN.test(text);
 }
 
+/** Shortens a token or its URL for a log, because the token lets its holder change the registrations. */
+export function abbreviateToken(text: string): string {
+  const tokens = /(^|\/)([\w-]{4})[\w-]{4,}(?=\/?(,|$))/g;
+  return text.replaceAll(tokens, '$1$2...');
+}
+
 export function isMemberId(text: string): boolean {
   return MEMBER_ID.test(text);
 }

@@ -23,7 +23,7 @@ import {
   registerIfNeeded,
 } from '../client/join.js';
 import { type SrvPorts, type SrvQuery, srvCluster } from '../client/srv-records.js';
-import { type NamedUrls, registrationOf } from '../names.js';
+import { type NamedUrls, abbreviateToken, registrationOf } from '../names.js';
 import { parsePublishedCluster } from '../published-cluster.js';
 import { combineSources } from './combine-sources.js';
 import {
@@ -140,7 +140,7 @@ async function discoverByToken(
   const [client, token] = [tokenClient(bootstrap), tokenAccess(bootstrap)];
   const self = ownRegistration(config);
   probe.log('info', 'bootstrapping through discovery', {
-    'discovery-token': config.initialClusterToken,
+    'discovery-token': abbreviateToken(config.initialClusterToken),
     'local-member-id': self.id,
   });
   const sleep = (ms: number): Promise<void> => new Promise((done) => setTimeout(done, ms));
@@ -194,7 +194,7 @@ function logWayOut(state: TokenState, self: NamedUrls, token: TokenAccess, probe
 
 /** Logs advice for the error, with etcd's messages where etcd has them. */
 function logAdvice(error: DiscoveryError, config: NodeConfig, probe: Probe): void {
-  const token = { 'discovery-token': config.initialClusterToken };
+  const token = { 'discovery-token': abbreviateToken(config.initialClusterToken) };
   if (error.code === 'duplicate-id') {
     probe.log('warn', 'member has been registered with discovery service', {
       name: config.name,

@@ -58,9 +58,15 @@ export function tokenAccess(bootstrap: TokenBootstrap): TokenAccess {
     cacert: protocol === 'https:' ? process.env['NODE_EXTRA_CA_CERTS'] : '',
   });
   const urlOf = (id: string): string => `${origin}${path}/${encodeURIComponent(id)}`;
+  const name = unescape(path.slice(path.lastIndexOf('/') + 1));
+  // The command is logged. The Compose files have the token in this variable of `.env`.
+  const wordOf = (id: string): string =>
+    name === process.env['CONCLAVE_TOKEN']
+      ? urlOf(id).split(name).map(shellWord).join('$CONCLAVE_TOKEN')
+      : shellWord(urlOf(id));
   return {
-    name: unescape(path.slice(path.lastIndexOf('/') + 1)),
-    deleteCommand: (id) => commandOf('curl', [...flags, '-X', 'DELETE', urlOf(id)]),
+    name,
+    deleteCommand: (id) => `${commandOf('curl', [...flags, '-X', 'DELETE'])} ${wordOf(id)}`,
   };
 }
 

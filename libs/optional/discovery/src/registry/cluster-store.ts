@@ -103,12 +103,12 @@ export class ClusterStore implements RegistryStore {
     return this.#load(token);
   }
 
-  async createToken(token: string, size: number): Promise<RegistryChange> {
+  async createToken(token: string, size: number, isInitial = false): Promise<RegistryChange> {
     const { count, revision } = await withErrorMapping(() => {
       const { kv } = this.#ports.client;
       return kv.list(prefix(`${this.#prefix}_tokens/`), { limit: 1, keysOnly: true });
     });
-    if (count >= this.#limits.tokensMax) {
+    if (!isInitial && count >= this.#limits.tokensMax) {
       return { ok: false, code: 'too-many-tokens', index: revision };
     }
     const ttlMs = this.#limits.tokenTtlMs;

@@ -128,10 +128,10 @@ export class LocalStore implements RegistryStore {
     return Promise.resolve({ index: this.#index, record: { ...record, publication } });
   }
 
-  createToken(token: string, size: number): Promise<RegistryChange> {
+  createToken(token: string, size: number, isInitial = false): Promise<RegistryChange> {
     return this.#change(token, () => {
       if (this.#find(token) !== null) return 'token-exists';
-      if (this.#tokens.size >= this.#limits.tokensMax) return 'too-many-tokens';
+      if (!isInitial && this.#tokens.size >= this.#limits.tokensMax) return 'too-many-tokens';
       const index = this.#index + 1;
       const createdMs = Math.floor(this.#ports.clock.wallMs());
       const ttlMs = this.#limits.tokenTtlMs;

@@ -83,7 +83,8 @@ export const DEFAULT_STORE_LIMITS: StoreLimits = Object.freeze({
  * unknown.
  */
 export interface RegistryStore {
-  createToken(token: string, size: number): Promise<RegistryChange>;
+  /** A token of `--initial-tokens` is created even if the store has reached its limit. */
+  createToken(token: string, size: number, isInitial?: boolean): Promise<RegistryChange>;
   read(token: string): Promise<TokenView>;
   putMember(token: string, id: string, value: string, mode: PutMode): Promise<RegistryChange>;
   removeMember(token: string, id: string): Promise<RegistryChange>;
