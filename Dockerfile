@@ -2,7 +2,7 @@
 #
 #   docker build -t conclave .            (add --build-arg NODE_TAG=... to use another Node.js image)
 #   docker buildx build --platform linux/amd64,linux/arm64 -t REGISTRY/conclave --push .
-#   docker build --target etcd -t REGISTRY/etcd:VERSION .      (for kubeadm)
+#   docker build --target etcd -t REGISTRY/etcd:VERSION .      (replaces etcd's image, also for kubeadm)
 #
 # Every stage runs on the target platform, because npm selects the native addons for it and V8's code cache is
 # specific to it. Building for another platform therefore needs emulation or a builder of that platform.
@@ -37,19 +37,21 @@ RUN node tools/run.cjs tools/build/bundle.ts \
 
 FROM node:${NODE_TAG} AS runtime
 # A new volume inherits the mode of its mount point, so these directories are writable by any uid, like /tmp.
+# Compose files for etcd commonly use those on the last line.
 RUN --mount=type=cache,target=/var/cache/apt,sharing=locked --mount=type=cache,target=/var/lib/apt,sharing=locked \
   apt-get update && apt-get install -y --no-install-recommends libatomic1 \
   && mkdir -m 1777 /data /backup /certs && cd /certs && mkdir -m 1777 authority clients discovery gateway member \
-  && chown -R node:node /data /backup /certs
+  && chown -R node:node /data /backup /certs \
+  && mkdir -p -m 1777 /etcd /etcd-data /etcd_data /var/lib/etcd /bitnami/etcd
 COPY --from=build /image /opt/conclave/
+# Talos and others run etcd's commands by their paths in etcd's image.
+RUN cd /opt/conclave/bin && ln -s conclave-node etcd && ln -s conclavectl etcdctl && ln -s conclavectl etcdutl \
+  && ln -s /opt/conclave/bin/etcd* /usr/local/bin/
 # tools/release/node-options.ts explains the option.
 ENV PATH=/opt/conclave/bin:$PATH NODE_ENV=production NODE_OPTIONS=--v8-pool-size=0
 
-# A replacement for the image of kubeadm's etcd pod. Like that image, it runs as root, which owns the pod's keys and data.
-# Talos and others run the commands by their paths in that image.
+# A replacement for etcd's own image. Like that image, it runs as root, which owns the existing keys and data.
 FROM runtime AS etcd
-RUN cd /opt/conclave/bin && ln -s conclave-node etcd && ln -s conclavectl etcdctl && ln -s conclavectl etcdutl \
-  && ln -s /opt/conclave/bin/etcd* /usr/local/bin/
 EXPOSE 2379 2380
 CMD ["etcd"]
 

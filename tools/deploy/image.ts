@@ -12,6 +12,7 @@ import { Project, docker, until } from './engine.js';
 export const IMAGE_SCENARIOS: Scenarios = {
   'code-cache': checkCodeCaches,
   'any-uid': checkAnyUid,
+  'files-for-etcd': checkFilesForEtcd,
   standalone,
   'three-machines': threeMachines,
 };
@@ -49,6 +50,33 @@ async function checkAnyUid({ image }: Deployment): Promise<string> {
     await docker('rm', '-f', '-v', container);
   }
   return `user ${USER}`;
+}
+
+/** The settings of Compose files for etcd's and Bitnami's images. The key must outlast its container. */
+async function checkFilesForEtcd({ name, image }: Deployment): Promise<void> {
+  const volume = `${name}-etcd`;
+  const layouts = [
+    { login: [], run: `-v ${volume}:/etcd ${image} /usr/local/bin/etcd --data-dir /etcd` },
+    {
+      login: ['--user=root:example'],
+      run: `-v ${volume}:/bitnami/etcd -e ETCD_ROOT_PASSWORD=example ${image}`,
+    },
+  ];
+  for (const { login, run } of layouts) {
+    try {
+      for (const [command, expected] of Object.entries({ 'put k v': 'OK', 'get k': 'k\nv' })) {
+        await docker('run', '-d', '--init', '--network=none', '--name', volume, ...run.split(' '));
+        const etcdctl = (...flags: string[]) =>
+          docker('exec', volume, 'etcdctl', ...flags, ...command.split(' '));
+        assert.equal(await until(command, 60, () => etcdctl(...login)), expected);
+        if (login.length > 0) await assert.rejects(etcdctl(), /user name is empty/);
+        await docker('rm', '-f', '-v', volume);
+      }
+    } finally {
+      await docker('rm', '-f', '-v', volume);
+      await docker('volume', 'rm', '-f', volume);
+    }
+  }
 }
 
 /** Tests the file that developers paste into their projects. */

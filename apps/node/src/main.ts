@@ -14,6 +14,7 @@ import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { loadZstd } from '@conclave/storage';
 import { NODE_CATALOGUE } from '@conclave/telemetry';
 import { type NodeConfig, type NodeHooks, planStart, startContext, usage } from '@conclave/node';
+import { loadInImage } from './bitnami-layout.js';
 import { composeEnvironment } from './compose-environment.js';
 import {
   FLAG_GROUPS,
@@ -99,7 +100,8 @@ if (!runAsBackupWorker()) {
   runService<ProgramConfig>({
     program: 'conclave-node',
     nameOf: (config) => config.name,
-    load: (args, environment) => loadConfig(args, composeEnvironment(args, environment)),
+    load: (args, environment) =>
+      loadInImage(args, composeEnvironment(args, environment), (env) => loadConfig(args, env)),
     show: (what) => (what === 'version' ? versionText() : usage(FLAG_GROUPS, what)),
     stopMsMax: () => STOP_MS_MAX,
     catalogue: NODE_CATALOGUE,

@@ -84,7 +84,7 @@ export class ConclaveNode {
     const probe = telemetry;
     const start = startContext(config, telemetry, hooks);
     const auth = authPorts(config.auth, SYSTEM_CLOCK, probe);
-    const rootPassword = readRootPassword(config.rootPasswordFile, probe);
+    const rootPassword = config.rootPassword ?? readRootPassword(config.rootPasswordFile, probe);
     const prepared = features.prepare(start);
     await checkPortsFree(config, start.clientTls);
     notifyStatus('reading the data directory, and contacting the peers');

@@ -44,6 +44,8 @@ export interface NodeConfig extends MemberSettings, EndpointConfig, LogConfig, T
   readonly auth: AuthConfig;
   /** '' if the member does not enable authentication. */
   readonly rootPasswordFile: string;
+  /** Replaces the file. Only the container image sets it, from `ETCD_ROOT_PASSWORD`. */
+  readonly rootPassword: string | null;
   /** The names of the enabled feature gates. */
   readonly featureGates: ReadonlySet<string>;
   readonly memoryLimit: MemoryLimit;
@@ -152,6 +154,7 @@ export function buildConfig(given: Settings, problems: ConfigProblems): NodeConf
     dataDir,
     derivedIdentity: identity,
     auth: readAuthConfig(read, problems),
+    rootPassword: null,
     rootPasswordFile: read.text('root-password-file'),
     ...readTlsConfig(read, dataDir, problems),
     walDir: read.text('wal-dir') || null,
