@@ -36,4 +36,4 @@ for service in $(matching discovery); do update "$@" "$service"; done
 for service in $(matching nats); do (update "$service") 2> /dev/null || update "$service"; done
 for member in $(in_order $members); do await_spare "$member"; update "$@" "$member"; done
 for gateway in $(in_order $gateways); do update "$@" "$gateway"; done
-for service in $(matching 'otel-collector|prometheus|grafana'); do update "$service"; done
+for service in $(matching 'renewal|otel-collector|prometheus|grafana'); do update "$service"; done

@@ -21,6 +21,8 @@ x-member: &member
   CONCLAVE_PEER_CLIENT_CERT_AUTH: 'true'
   CONCLAVE_PEER_TRUSTED_CA_FILE: *ca
   CONCLAVE_PEER_CERT_ALLOWED_HOSTNAME: peer.conclave
+  ETCD_CLIENT_CRL_FILE: ${ETCD_CLIENT_CRL_FILE:-/certs/revoked.crl}
+  ETCD_PEER_CRL_FILE: ${ETCD_PEER_CRL_FILE:-/certs/revoked.crl}
   # Used to verify the certificate of the discovery service.
   NODE_EXTRA_CA_CERTS: *ca
   # For `docker compose exec node1 conclavectl ...`
@@ -40,6 +42,7 @@ x-gateway: &gateway
     CONCLAVE_GATEWAY_KEY_FILE: *key
     CONCLAVE_GATEWAY_CLIENT_CERT_AUTH: 'true'
     CONCLAVE_GATEWAY_TRUSTED_CA_FILE: *ca
+    CONCLAVE_GATEWAY_CLIENT_CRL_FILE: ${CONCLAVE_GATEWAY_CLIENT_CRL_FILE:-/certs/revoked.crl}
     CONCLAVE_GATEWAY_PEER_CERT_FILE: *cert
     CONCLAVE_GATEWAY_PEER_KEY_FILE: *key
     CONCLAVE_GATEWAY_PEER_TRUSTED_CA_FILE: *ca
@@ -55,17 +58,56 @@ services:
     read_only: true
     network_mode: none
     healthcheck: { disable: true }
-    command: ['sh', '/opt/conclave/make-certs.sh']
+    # An image before release 0.5.0 writes no revocation list, without which the servers would not start.
+    command:
+      - sh
+      - -ec
+      - |
+        sh /opt/conclave/make-certs.sh
+        for list in /certs/member/revoked.crl /certs/gateway/revoked.crl; do test -e $$list || echo "$$EMPTY_LIST" > $$list; done
     environment:
       # Members resolve these names in order to check a peer, so those that may not exist come last.
       HOSTS: node1,node2,node3,gateway1,gateway2,discovery,nats,gateway3,gateway4,node4,node5,conclave,${CERTS_HOSTS:-}
       USERS: ${CERTS_USERS:-root}
+      EMPTY_LIST: |
+        -----BEGIN X509 CRL-----
+        MIGTMDswCgYIKoZIzj0EAwIwDzENMAsGA1UEAwwEbm9uZRcNMjcwMTAxMTA1NTIy
+        WhcNMjcwMTAyMTA1NTIyWjAKBggqhkjOPQQDAgNIADBFAiBkIjPrvH4hOCa5aJlB
+        JSIv0sUGmljTRjiohzRcW4tyzQIhAMFgkqBYFwMXVQeISVWTea0uJ5ZUdpN5Ywe/
+        Ox4mXHar
+        -----END X509 CRL-----
     volumes:
       - authority:/certs/authority
       - client-certs:/certs/clients
       - discovery-certs:/certs/discovery
       - gateway-certs:/certs/gateway
       - member-certs:/certs/member
+
+  # Renews the certificates every month, including the credentials that an override file mounts in /credentials.
+  # It only sleeps in an image before release 0.5.0, which lacks `etcd`.
+  renewal:
+    image: ${CONCLAVE_IMAGE:-conclave:local}
+    build: .
+    init: true
+    restart: unless-stopped
+    logging: { driver: '${LOG_DRIVER:-}' }
+    depends_on: *needs-certs
+    user: '0'
+    cap_drop: [ALL]
+    cap_add: [CHOWN, DAC_OVERRIDE, FOWNER]
+    security_opt: ['no-new-privileges:true']
+    read_only: true
+    tmpfs: [/tmp]
+    network_mode: none
+    healthcheck: { disable: true }
+    command: [sh, -c, '! hash etcd || exec conclavectl compose run-renewal; exec sleep infinity']
+    volumes:
+      - authority:/certs/authority
+      - client-certs:/certs/clients
+      - discovery-certs:/certs/discovery
+      - gateway-certs:/certs/gateway
+      - member-certs:/certs/member
+      - host-state:/state
 
   setup:
     environment:
@@ -77,7 +119,7 @@ services:
     volumes: ['discovery-certs:/certs:ro']
 
   conclavectl:
-    volumes: ['client-certs:/certs:ro']
+    volumes: ['client-certs:/certs:ro', 'host-state:/state:ro']
     environment:
       CONCLAVECTL_ENDPOINTS: https://node1:2379,https://node2:2379,https://node3:2379
       CONCLAVECTL_CACERT: *ca
@@ -100,7 +142,7 @@ services:
       setup: { condition: service_completed_successfully }
     entrypoint: [conclavectl, compose, credentials]
     environment: { PKI_DIR: /certs/authority, NATS_SECRET_FILE: /stack/nats-token }
-    volumes: ['authority:/certs/authority:ro', 'stack:/stack:ro']
+    volumes: ['authority:/certs/authority', 'host-state:/state', 'stack:/stack:ro']
 
   discovery:
     depends_on: *needs-certs
@@ -166,3 +208,4 @@ volumes:
   discovery-certs:
   gateway-certs:
   member-certs:
+  host-state:

@@ -64,6 +64,16 @@ rotate_ca() {
   echo "the servers have completed the stage $1; give the files in certs:/certs/clients to all clients before the next stage"
 }
 
+# The second run distributes the list, and issues new certificates for CERTS_USERS.
+revoke() {
+  [ -n "$(matching certs)" ] || fail 'COMPOSE_FILE does not list deploy/secure.yml'
+  if [ -f "$1" ]; then input=$1 name=/dev/shm/user.crt; else input=/dev/null name=$1; fi
+  run certs sh -ec 'hash etcd || { echo "this requires an image of release 0.5.0 or later" >&2; exit 1; }
+    cat > /dev/shm/user.crt; conclavectl certs revoke /certs/authority "$0"' "$name" < "$input" > /dev/null
+  run certs
+  echo "revoked $1; existing connections stay open, so to end their access too, delete the user"
+}
+
 secure_feed() {
   run setup conclavectl compose setup-stack secure-feed
   docker compose stop nats
@@ -78,7 +88,8 @@ case "$#:${1:-}" in
   1:restore-backup) restore /dev/null ;;
   2:restore-snapshot) restore "$2" - ;;
   2:rotate-ca) rotate_ca "$2" ;;
+  2:revoke) revoke "$2" ;;
   1:secure-feed) secure_feed ;;
   *) fail 'Usage: sh deploy/stack.sh replace-member NODE | remove-member NODE... | continue-from NODE | restore-backup |
-       restore-snapshot FILE | rotate-ca trust|issue|retire | secure-feed' ;;
+       restore-snapshot FILE | rotate-ca trust|issue|retire | revoke USER|FILE | secure-feed' ;;
 esac

@@ -1,4 +1,4 @@
-# The users and roles of this cluster, for `conclavectl apply`. Each host applies a new version of this file when it starts.
+# The users and roles of this cluster. A new cluster starts with them. After a change, run `conclavectl apply access.yml`.
 authentication: true
 roles:
   app:

@@ -3,6 +3,7 @@
 #
 #   docker compose up -d
 #   docker compose run --rm conclavectl doctor
+#   docker compose run --rm check && docker compose up -d --wait      Applies a change, on one host at a time.
 #
 # Put settings in .env, and other changes in compose.override.yml, because an upgrade replaces this file.
 # See docs/getting-started/three-hosts.md. Requires Linux and Compose 2.24 or later.
@@ -18,6 +19,7 @@ x-conclave: &conclave
   tmpfs: [/tmp]
   env_file: .env
   healthcheck: { disable: true }
+  logging: &logging { driver: '${LOG_DRIVER:-}' }
 
 x-server: &server
   <<: *conclave
@@ -43,6 +45,16 @@ x-server: &server
     # A member that joins or restores must first copy all data.
     start_period: 10m
 
+# The health check of `access` and `renewal`. Both only sleep in an image of release 0.4.0, which lacks `etcd`, so a
+# downgrade can keep this file and with it the revocations.
+x-background-health: &background-health
+  test: |
+    test ! -e /dev/shm/healthy || { sleep 600; rm /dev/shm/healthy; }
+    test -e /tmp/ready && : > /dev/shm/healthy
+  interval: 2s
+  timeout: 11m
+  start_period: 10m
+
 x-no-backup: &no-backup
   AWS_SECRET_ACCESS_KEY: ''
   AWS_SESSION_TOKEN: ''
@@ -55,6 +67,7 @@ x-member-environment: &member-environment
   CONCLAVE_LISTEN_PEER_URLS: https://0.0.0.0:2380
   CONCLAVE_LISTEN_METRICS_URLS: http://0.0.0.0:2381
   HEALTH_PORT: 2381
+  STACK_MEMORY_FRACTION: 0.75
   CONCLAVE_CERT_FILE: &cert /secrets/own.crt
   CONCLAVE_KEY_FILE: &key /secrets/own.key
   CONCLAVE_CLIENT_CERT_AUTH: 'true'
@@ -70,6 +83,9 @@ x-member-environment: &member-environment
   CONCLAVE_ROOT_PASSWORD_FILE: /secrets/root-password
   # A CONCLAVE_ variable in .env takes precedence over these defaults.
   ETCD_AUTO_COMPACTION_RETENTION: ${ETCD_AUTO_COMPACTION_RETENTION:-1h}
+  ETCD_CLIENT_CRL_FILE: ${ETCD_CLIENT_CRL_FILE:-/secrets/revoked.crl}
+  ETCD_PEER_CRL_FILE: ${ETCD_PEER_CRL_FILE:-/secrets/revoked.crl}
+  ETCD_BACKUP_KEY_FILE: ${ETCD_BACKUP_KEY_FILE:-${BACKUP_KEY:+/secrets/backup-key}}
   ETCD_METRICS: ${ETCD_METRICS:-extensive}
   ETCD_FEED_STREAM_REPLICAS: ${ETCD_FEED_STREAM_REPLICAS:-3}
   ETCD_FEED_STREAM_MAX_BYTES: ${ETCD_FEED_STREAM_MAX_BYTES:-4294967296}
@@ -83,26 +99,9 @@ x-member-environment: &member-environment
   CONCLAVECTL_CERT: *cert
   CONCLAVECTL_KEY: *key
 
-# Runs conclavectl in this directory, as its owner. Other paths are read-only, because files there would vanish.
-x-conclavectl: &conclavectl
-  <<: *conclave
-  network_mode: host
-  user: '0'
-  cap_add: [DAC_OVERRIDE, SETGID, SETPCAP, SETUID]
-  working_dir: /project
-  tmpfs: ['/data:ro', '/run/scratch:mode=1777']
-  environment:
-    TMPDIR: /run/scratch
-    CONCLAVECTL_DEPLOYMENT: compose
-    CONCLAVECTL_DEPLOYMENT_UNIT: member
-    CONCLAVECTL_ENDPOINTS: https://localhost:2378
-    CONCLAVECTL_CACERT: /project/pki/ca.crt
-    CONCLAVECTL_CERT: /project/pki/user-root.crt
-    CONCLAVECTL_KEY: /project/pki/user-root.key
-
 services:
   # Runs before every start. It issues this host's certificates, and gives each server its own secrets.
-  setup:
+  setup: &setup
     <<: *conclave
     network_mode: host
     user: '0'
@@ -118,7 +117,9 @@ services:
       - gateway-secrets:/volumes/gateway
       - discovery-secrets:/volumes/discovery
       - nats-secrets:/volumes/nats
+      - access-secrets:/volumes/access
       - grafana-secrets:/volumes/grafana
+      - host-state:/state
 
   member:
     <<: *server
@@ -140,17 +141,19 @@ services:
     ports: ['${PUBLISH_ADDRESS:-0.0.0.0}:2379:2379', '2383:2383']
     # The gateway finds this host's member without discovery, under a name in the member's certificate.
     extra_hosts: ['peer.conclave:host-gateway']
-    environment:
+    environment: &gateway-environment
       <<: *no-backup
       CONCLAVE_GATEWAY_DISCOVERY: ${CONCLAVE_DISCOVERY}
       CONCLAVE_GATEWAY_ENDPOINTS: https://peer.conclave:2380
       CONCLAVE_GATEWAY_LISTEN_CLIENT_URLS: https://0.0.0.0:2379
       CONCLAVE_GATEWAY_LISTEN_METRICS_URLS: http://0.0.0.0:2383
       HEALTH_PORT: 2383
+      STACK_MEMORY_FRACTION: 0.25
       CONCLAVE_GATEWAY_CERT_FILE: *cert
       CONCLAVE_GATEWAY_KEY_FILE: *key
       CONCLAVE_GATEWAY_CLIENT_CERT_AUTH: 'true'
       CONCLAVE_GATEWAY_TRUSTED_CA_FILE: *ca
+      CONCLAVE_GATEWAY_CLIENT_CRL_FILE: ${CONCLAVE_GATEWAY_CLIENT_CRL_FILE:-/secrets/revoked.crl}
       CONCLAVE_GATEWAY_PEER_CERT_FILE: *cert
       CONCLAVE_GATEWAY_PEER_KEY_FILE: *key
       CONCLAVE_GATEWAY_PEER_TRUSTED_CA_FILE: *ca
@@ -166,10 +169,12 @@ services:
     <<: *server
     network_mode: host
     command: [conclave-discovery]
-    environment:
+    environment: &discovery-environment
       <<: *no-backup
       CONCLAVE_DISCOVERY_DATA_DIR: /data
       CONCLAVE_DISCOVERY_INITIAL_TOKENS: ${CONCLAVE_TOKEN}=3
+      # The port needs no credentials, so it must not create further tokens.
+      CONCLAVE_DISCOVERY_MAX_TOKENS: ${CONCLAVE_DISCOVERY_MAX_TOKENS:-1}
       CONCLAVE_DISCOVERY_TOKEN_TTL: '0'
       CONCLAVE_DISCOVERY_LISTEN_CLIENT_URLS: https://0.0.0.0:8087
       CONCLAVE_DISCOVERY_LISTEN_METRICS_URLS: http://127.0.0.1:2384
@@ -180,6 +185,7 @@ services:
 
   nats:
     image: nats:2.15-alpine
+    logging: *logging
     restart: unless-stopped
     cap_drop: [ALL]
     depends_on: *needs-setup
@@ -188,7 +194,7 @@ services:
     ports: ['4222:4222', '6222:6222']
     volumes: ['nats-data:/data', 'nats-secrets:/secrets:ro']
     healthcheck:
-      # The check also makes NATS load the certificate that setup has renewed.
+      # The check also makes NATS load a renewed certificate.
       test: |
         test ! -e /dev/shm/healthy || { sleep 30; rm /dev/shm/healthy; }
         cmp -s /secrets/own.crt /dev/shm/loaded || { cp /secrets/own.crt /dev/shm/loaded; kill -HUP 1; }
@@ -197,34 +203,84 @@ services:
       timeout: 60s
       start_period: 10m
 
-  # Applies access.yml once for each version of the file, so that a restart does not undo a later change. It then
-  # stays up, because `up --wait` reports a container that has exited as a failure.
-  access:
-    <<: *conclavectl
-    restart: unless-stopped
-    cap_add: [DAC_OVERRIDE]
-    depends_on: *needs-setup
+  # Renews the certificates, and gives the servers the revocation list. It has the CA's key, and therefore no network.
+  renewal:
+    <<: *server
+    network_mode: none
+    user: '0'
+    cap_add: [CHOWN, DAC_OVERRIDE, FOWNER]
+    env_file: []
     command:
       [
         sh,
         -c,
-        'until cmp -s access.yml /state/applied; do conclavectl apply access.yml && cp access.yml /state/applied || sleep 5; done; touch /run/scratch/done; exec sleep infinity',
+        '! hash etcd || exec conclavectl compose run-renewal; touch /tmp/ready; exec sleep infinity',
       ]
-    volumes: ['.:/project:ro', 'access-state:/state']
-    healthcheck:
-      test: |
-        test ! -e /dev/shm/healthy || sleep 600
-        test -e /run/scratch/done && : > /dev/shm/healthy
-      interval: 2s
-      timeout: 11m
-      start_period: 10m
+    volumes:
+      - .:/project
+      - member-secrets:/volumes/member
+      - gateway-secrets:/volumes/gateway
+      - discovery-secrets:/volumes/discovery
+      - nats-secrets:/volumes/nats
+      - access-secrets:/volumes/access
+      - host-state:/state
+    healthcheck: *background-health
+
+  # Applies access.yml to a new cluster, and exchanges the revocation list with the other hosts through the cluster.
+  access:
+    <<: *server
+    network_mode: host
+    working_dir: /project
+    command:
+      [
+        sh,
+        -c,
+        '! hash etcd || exec conclavectl compose run-access; touch /tmp/ready; exec sleep infinity',
+      ]
+    environment:
+      <<:
+        - *no-backup
+        - &as-root
+          CONCLAVECTL_CACERT: /project/pki/ca.crt
+          CONCLAVECTL_CERT: /project/pki/user-root.crt
+          CONCLAVECTL_KEY: /project/pki/user-root.key
+    volumes: ['access-secrets:/project:ro', 'host-state:/state']
+    healthcheck: *background-health
+
+  # Validates .env without changing anything, and waits until the other members have a quorum.
+  check:
+    <<: *setup
+    profiles: [tools]
+    command:
+      [
+        sh,
+        -c,
+        '! hash etcd || exec conclavectl compose check-host; exec conclavectl compose wait-for-quorum',
+      ]
+    environment:
+      <<: [*member-environment, *gateway-environment, *discovery-environment]
+      NODE_EXTRA_CA_CERTS: ''
+    volumes: ['.:/project:ro', 'member-data:/data:ro', 'member-secrets:/secrets:ro']
 
   # docker compose run --rm conclavectl doctor
+  # It runs in this directory, as its owner. Other paths are read-only, because files there would vanish.
   conclavectl:
-    <<: *conclavectl
+    <<: *conclave
     profiles: [tools]
+    network_mode: host
+    user: '0'
+    cap_add: [DAC_OVERRIDE, SETGID, SETPCAP, SETUID]
+    working_dir: /project
     entrypoint: [as-owner, conclavectl]
-    volumes: ['.:/project', *backup, *backup-key]
+    tmpfs: ['/data:ro', '/run/scratch:mode=1777']
+    environment:
+      <<: *as-root
+      TMPDIR: /run/scratch
+      CONCLAVECTL_DEPLOYMENT: compose
+      CONCLAVECTL_DEPLOYMENT_UNIT: member
+      # If this member is not healthy, conclavectl uses another host of CONCLAVE_DISCOVERY.
+      CONCLAVECTL_ENDPOINTS: https://localhost:2378
+    volumes: ['.:/project', 'host-state:/state:ro', *backup, *backup-key]
 
   # docker compose run --rm -v app-credentials:/credentials credentials app
   credentials:
@@ -235,10 +291,11 @@ services:
     cap_add: [CHOWN, DAC_OVERRIDE, FOWNER]
     working_dir: /project
     entrypoint: [conclavectl, compose, credentials]
-    volumes: ['.:/project:ro']
+    volumes: ['.:/project', 'host-state:/state']
 
   prometheus:
     image: prom/prometheus:v3.8.0
+    logging: *logging
     profiles: [observe]
     restart: unless-stopped
     command: ['--config.file=/etc/prometheus/prometheus.yml', '--storage.tsdb.path=/prometheus']
@@ -247,6 +304,7 @@ services:
 
   grafana:
     image: grafana/grafana:12.3.0
+    logging: *logging
     profiles: [observe]
     restart: unless-stopped
     depends_on: *needs-setup
@@ -268,12 +326,13 @@ volumes:
   member-data:
   discovery-data:
   nats-data:
-  access-state:
+  host-state:
   no-backup:
   member-secrets:
   gateway-secrets:
   discovery-secrets:
   nats-secrets:
+  access-secrets:
   grafana-secrets:
   prometheus-data:
   grafana-data:

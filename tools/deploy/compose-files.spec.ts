@@ -3,12 +3,18 @@ import { ROOT, readText } from '../workspace/files.js';
 
 const servicesOf = (file: string) => parse(readText(ROOT, file), { merge: true }).services;
 
-test.each(['docker-compose.yml', 'deploy/three-hosts/compose.yml'])(
+test.each(['deploy/compose/base.yml', 'deploy/three-hosts/compose.yml'])(
   'in %s, conclavectl cannot save a file in a common directory that vanishes',
   (file) => {
-    const { read_only, tmpfs, environment } = servicesOf(file).conclavectl;
+    const { read_only, tmpfs, volumes, environment } = servicesOf(file).conclavectl;
     expect(read_only).toBe(true);
-    expect(tmpfs).toEqual(['/data:ro', `${environment.TMPDIR}:mode=1777`]);
+    const isDataReadOnly = volumes.some(
+      (one: Record<string, unknown>) => one['target'] === '/data' && one['read_only'],
+    );
+    expect([...(isDataReadOnly ? ['/data:ro'] : []), ...tmpfs]).toEqual([
+      '/data:ro',
+      `${environment.TMPDIR}:mode=1777`,
+    ]);
     expect(['/tmp', '/var/tmp']).not.toContain(environment.TMPDIR);
   },
 );
@@ -17,4 +23,22 @@ test('credentials are written only if setup accepts the name of the project', ()
   expect(servicesOf('deploy/secure.yml').credentials.depends_on).toEqual({
     setup: { condition: 'service_completed_successfully' },
   });
+});
+
+test.each(['deploy/secure.yml', 'deploy/three-hosts/compose.yml'])(
+  "in %s, a service that keeps running with the CA's key has no network",
+  (file) => {
+    const holders = Object.entries<{ restart?: string; volumes?: string[]; network_mode?: string }>(
+      servicesOf(file),
+    ).filter(
+      ([, { restart, volumes }]) => restart && volumes?.some((one) => /^(\.|authority):/.test(one)),
+    );
+    expect(holders.map(([name, service]) => [name, service.network_mode])).toEqual([
+      ['renewal', 'none'],
+    ]);
+  },
+);
+
+test('.env is the last file of variables, so the shell cannot override it', () => {
+  expect(servicesOf('docker-compose.yml').node1.env_file.at(-1).path).toBe('.env');
 });

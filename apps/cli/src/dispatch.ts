@@ -53,7 +53,13 @@ export async function dispatch(call: Invocation): Promise<number> {
   }
 }
 
-async function runCommand(command: Command, call: CommandCall): Promise<number> {
+async function runCommand(command: Command, given: CommandCall): Promise<number> {
+  const { CONCLAVECTL_DEPLOYMENT: deployment, CONCLAVECTL_DEPLOYMENT_UNIT: unit } =
+    given.environment;
+  const call =
+    command.connects === true && deployment === 'compose' && unit === 'member'
+      ? await (await import('./commands/compose/host-endpoints.js')).withHostDefaults(given)
+      : given;
   clearFailureLog();
   const run = await command.load();
   const exitCode =

@@ -40,7 +40,7 @@ const NOT_EXECUTED: Readonly<Record<string, string>> = {
   'the condition takes a day, a wrong system clock or several hosts':
     'backup-old clocks-apart localhost-urls mixed-tls',
   'it needs Compose, or the command-line client of NATS':
-    'gateways-missing default-feed-token feed-storage feed-state-too-large',
+    'hosts-differ host-service-failing gateways-missing default-feed-token feed-storage feed-state-too-large',
   'the tests of its feature run the same command, but do not read it from doctor':
     'feed-interrupted feed-stopped backup-forked certificate-ends',
 };

@@ -162,6 +162,8 @@ export const CODES = [
   'few-files',
   'clocks-apart',
   'certificate-ends',
+  'hosts-differ',
+  'host-service-failing',
   'versions-differ',
   'upgrade-pending',
   'open-to-all',

@@ -25,6 +25,8 @@ export interface CertificateSpec {
   readonly isServer: boolean;
   readonly isClient: boolean;
   readonly days: number;
+  /** In hex. The default is random. */
+  readonly serial?: string;
 }
 
 /** Allows for clock skew between hosts. */
@@ -69,6 +71,7 @@ export async function createCertificate(
   const subject = toName(x509, spec.subject);
   const certificate = await x509.X509CertificateGenerator.create({
     ...serialAndValidity(spec.days),
+    ...(spec.serial !== undefined && { serialNumber: spec.serial }),
     subject,
     issuer: issuer?.subjectName ?? subject,
     publicKey: keys.publicKey,

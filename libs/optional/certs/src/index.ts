@@ -11,6 +11,8 @@ export {
   type Revocation,
   createRevocationList,
   lostRevocations,
+  mergeRevocationLists,
   readRevocationList,
+  signedRevocationLists,
 } from './revocation-list.js';
 export { makeSelfSigned } from './self-signed.js';

@@ -7,6 +7,7 @@ import { ALGORITHM, DAY_MS, loadX509, signingKey } from './signing.js';
 
 /** Other tools do not recognize the library's default PEM label. */
 const LABEL = 'X509 CRL';
+const LISTS = /-----BEGIN X509 CRL-----[^-]+-----END X509 CRL-----/g;
 
 export interface Revocation {
   /** In hex. */
@@ -40,12 +41,40 @@ export async function createRevocationList(
   return `${x509.PemConverter.encode(list.rawData, LABEL).trim()}\n`;
 }
 
-/** Throws if `pem` is not a revocation list. */
+/** Returns the entries of all lists in `pem`. Throws if it has none, or a malformed one. */
 export async function readRevocationList(pem: string): Promise<readonly Revocation[]> {
   const { X509Crl } = await loadX509();
-  return new X509Crl(pem).entries.map(({ serialNumber, revocationDate }) => {
-    return { serial: serialNumber, since: revocationDate };
-  });
+  const entries = (pem.match(LISTS) ?? [pem]).flatMap((list) => new X509Crl(list).entries);
+  const dates = new Map(entries.map((one) => [one.serialNumber, one.revocationDate]));
+  return [...dates].map(([serial, since]) => ({ serial, since }));
+}
+
+/** Concatenates the PEM lists in `files`, which needs no key. Omits each list that adds no entry. */
+export async function mergeRevocationLists(files: readonly string[]): Promise<string> {
+  const pems = new Set(files.flatMap((file) => file.match(LISTS) ?? []));
+  const lists = await Promise.all(
+    [...pems].map(async (pem) => ({ pem, entries: await readRevocationList(pem) })),
+  );
+  const serials = new Set<string>();
+  let merged = '';
+  for (const { pem, entries } of lists.sort((a, b) => b.entries.length - a.entries.length)) {
+    if (entries.some(({ serial }) => !serials.has(serial))) merged += `${pem}\n`;
+    for (const { serial } of entries) serials.add(serial);
+  }
+  return merged;
+}
+
+/** Returns the PEM lists in `text` that one of `cas` has signed, and ignores everything else. */
+export async function signedRevocationLists(text: string, cas: readonly string[]): Promise<string> {
+  const { X509Certificate, X509Crl } = await loadX509();
+  let signed = '';
+  for (const pem of text.match(LISTS) ?? []) {
+    const verify = async (ca: string) =>
+      new X509Crl(pem).verify({ publicKey: new X509Certificate(ca) });
+    const results = await Promise.all(cas.map((ca) => verify(ca).catch(() => false)));
+    if (results.includes(true)) signed += `${pem}\n`;
+  }
+  return signed;
 }
 
 /** Identifies a CA. The CAs of a rotation can have the same name, and key identifiers are optional. */
@@ -55,9 +84,9 @@ interface Issuer {
 }
 
 /**
- * Returns the serial numbers that would become valid again if `next` replaced `current`. Entries are ignored
- * if their CA neither is in `trusted` nor issued a list in `next`. Each file is one DER list, or any number of
- * PEM lists. Throws if one cannot be parsed.
+ * Returns the serial numbers that would become valid again if `next` replaced `current`. Entries are
+ * ignored if their CA neither is in `trusted` nor issued a list in `next`. Each file is one DER list, or
+ * any number of PEM lists. Throws if one cannot be parsed.
  */
 export async function lostRevocations(
   current: Buffer,

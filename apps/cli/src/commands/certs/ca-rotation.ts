@@ -31,6 +31,7 @@ import {
   requireCa,
 } from './certificate-directory.js';
 import { readDays } from './certs-command.js';
+import { withDirectoryLock } from './directory-lock.js';
 import { CERTS_ROTATE_CA } from './flags.js';
 
 const STAGES = { trust, issue, retire };
@@ -62,7 +63,9 @@ async function rotateCa({ args, out }: CommandCall): Promise<void> {
     throw new UsageError(`--stage must be trust, issue or retire, got "${stage}"`);
   }
   const rotation = readRotation(directory, orUsageError(readDays(flags)));
-  out.line(await STAGES[stage as keyof typeof STAGES](rotation));
+  out.line(
+    await withDirectoryLock(directory, async () => STAGES[stage as keyof typeof STAGES](rotation)),
+  );
 }
 
 function readRotation(directory: string, days: number): Rotation {
@@ -133,7 +136,9 @@ function writeTrusted(directory: string, cas: readonly string[]): string {
   return file;
 }
 
-/** The copy is a certificate directory of the stage `trust`, which a host that missed that stage can install. */
+/**
+ * The copy is a certificate directory of the stage `trust`, which a host that missed that stage can install.
+ */
 function copyPairs(directory: string, archive: string): void {
   mkdirSync(archive, { recursive: true, mode: 0o700 });
   for (const name of readdirSync(directory).filter((file) => /\.(crt|key)$/.test(file))) {

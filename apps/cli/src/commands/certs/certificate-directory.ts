@@ -5,6 +5,7 @@
  *
  *     ca.crt ca.key member.crt member.key gateway.crt ... discovery.crt ... user-root.crt ...
  *     revoked.crl, after the first revocation
+ *     issued.jsonl, the serial numbers of user certificates that are elsewhere (issued-serials.ts)
  *     ca-next.pem and old-ca/, from a rotation of the CA (ca-rotation.ts)
  *
  * Only user certificates have a common name, so a server cannot authenticate as a user. Only member
@@ -29,6 +30,7 @@ import {
   writePair,
 } from '@conclave/certs';
 import { PEER_NAME, readPemFile } from '@conclave/sockets';
+import { issuedSerials, recordSerial } from './issued-serials.js';
 
 export interface CertificateOptions {
   readonly directory: string;
@@ -212,10 +214,24 @@ async function sign(
   for (const user of users) requests.set(`user-${user}`, userSpec(user, days));
   for (const [name, request] of requests) {
     const files = filesOf(directory, name);
-    if (isSelected(files.certFile)) writePair(files, await createCertificate(request, ca));
+    if (!isSelected(files.certFile)) continue;
+    if (!request.isServer) recordReplaced(directory, request.subject.commonName, files.certFile);
+    writePair(files, await createCertificate(request, ca));
   }
   const member = readFileSync(filesOf(directory, 'member').certFile, 'utf8');
   return { directory, users, validTo: readCertificate(member).validTo };
+}
+
+function recordReplaced(directory: string, user: string, file: string): void {
+  let replaced: X509Certificate;
+  try {
+    replaced = certificateIn(file);
+  } catch {
+    // The user is new, or the renewal repairs a damaged file.
+    return;
+  }
+  const serial = replaced.serialNumber.toLowerCase();
+  recordSerial(directory, { user, serial, untilMs: Date.parse(replaced.validTo) });
 }
 
 // `certs revoke`: maintains the certificate revocation list in the certificate directory. Members
@@ -241,9 +257,12 @@ export async function revokeCertificates(options: RevocationOptions): Promise<Re
   const known = await revocationsIn(directory);
   const all = new Map(known.map((one) => [one.serial, one]));
   const since = new Date();
+  const before = new Set(all.keys());
   for (const name of names) {
-    const serial = serialOf(directory, name);
-    if (!all.has(serial)) all.set(serial, { serial, since });
+    const serials = issuedSerials(directory, name, before);
+    const hasFile = existsSync(filesOf(directory, `user-${name}`).certFile);
+    if (hasFile || serials.length === 0) serials.push(serialOf(directory, name));
+    for (const serial of serials) if (!all.has(serial)) all.set(serial, { serial, since });
   }
   await write(directory, [...all.values()], ca, days);
   for (const name of names) {

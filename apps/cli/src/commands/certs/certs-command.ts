@@ -22,18 +22,24 @@ import {
   validateHost,
   validateUserName,
 } from './certificate-directory.js';
+import { withDirectoryLock } from './directory-lock.js';
 import { CERTS } from './flags.js';
+import { isHostsDirectory } from './issued-serials.js';
 
 const DAYS_MAX = 3_650;
 
 export const certsCommand = withFileErrors('certs', runCerts, failureText);
 
 async function runCerts({ path, args, out }: CommandCall): Promise<void> {
-  const { subcommand, options } = orUsageError(readCerts([...path.slice(1), ...args]));
-  if (subcommand === 'revoke') return out.line(revocationText(await revokeCertificates(options)));
+  const command = orUsageError(readCerts([...path.slice(1), ...args]));
+  out.line(await withDirectoryLock(command.options.directory, () => changeDirectory(command)));
+}
+
+async function changeDirectory({ subcommand, options }: CertsCommand): Promise<string> {
+  if (subcommand === 'revoke') return revocationText(await revokeCertificates(options));
   const issued = await (subcommand === 'init' ? initCertificates : renewCertificates)(options);
   await renewRevocations(options.directory, options.days);
-  out.line(reportOf(issued));
+  return reportOf(issued);
 }
 
 export type CertsCommand =
@@ -97,8 +103,18 @@ function flagsText(settings: readonly Setting[]): string {
 }
 
 function revocationText({ file, count }: RevocationSummary): string {
+  const summary = `${file} lists ${formatCount(count, 'revoked certificate')}`;
+  if (isHostsDirectory(dirname(file))) {
+    return [
+      summary,
+      'Once this file is in pki on one running host, all hosts reject them within a minute. That needs the compose.yml of release 0.5.0 or later.',
+      "If the hosts have the CA's key, run this command on one of them, because another copy may not know the latest certificates.",
+      'A name does not cover what `credentials` issued before release 0.5.0; revoke such a certificate by its file.',
+      'Existing connections stay open. To end their access too, delete the user.',
+    ].join('\n');
+  }
   return [
-    `${file} lists ${formatCount(count, 'revoked certificate')}`,
+    summary,
     `conclave-node: ${flagsText(revocationSettings(dirname(file), 'member'))}`,
     `conclave-gateway: ${flagsText(revocationSettings(dirname(file), 'gateway'))}`,
     'With these flags, later revocations apply without a restart. Existing connections stay open.',
@@ -111,8 +127,12 @@ function reportOf({ directory, users, validTo }: IssuedCertificates): string {
   };
   const server = (program: string, name: Server): string =>
     part(`${program} flags (use https URLs)`, serverSettings(directory, name));
+  const summary = `Wrote certificates to ${directory}, valid until ${validTo.toISOString().slice(0, 10)}`;
+  if (isHostsDirectory(directory)) {
+    return `${summary}\nCopy them to pki on every host, and run there: docker compose up -d`;
+  }
   return [
-    `Wrote certificates to ${directory}, valid until ${validTo.toISOString().slice(0, 10)}`,
+    summary,
     server('conclave-node', 'member'),
     server('conclave-gateway', 'gateway'),
     server('conclave-discovery', 'discovery'),

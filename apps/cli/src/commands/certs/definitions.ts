@@ -59,8 +59,8 @@ A stage can be repeated, also after an interruption. A stage that is out of orde
   'certs revoke DIR USER...': {
     summary: 'Revokes the client certificates of users',
     flags: CERTS.filter(({ name }) => name === 'days'),
-    about:
-      'Adds each certificate to DIR/revoked.crl. USER can also be the path of a certificate file.',
+    about: `Adds each user's certificates to DIR/revoked.crl, including those that a renewal has replaced and those from
+"compose credentials". USER can also be the path of a certificate file.`,
     words: ['dir', 'file'],
     load: certs,
   },

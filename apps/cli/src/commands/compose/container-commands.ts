@@ -1,16 +1,25 @@
 /** The subcommands that run in a service of a Compose file, with the paths of its volumes. */
 import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { chownSync, existsSync, mkdirSync, mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Environment } from '../../shared/command.js';
 import { UsageError, withFileErrors } from '../../shared/subcommand/errors.js';
 import { argumentsMax, rowOf } from '../../shared/subcommand/unused-arguments.js';
 import { certsRotateCa } from '../certs/ca-rotation.js';
+import { withDirectoryLock } from '../certs/directory-lock.js';
 import { readMemberConfig } from '../recover/member-config.js';
+import { runAccess, runRenewal } from './background-services.js';
+import { checkSettings } from './check-settings.js';
 import { writeCredentials } from './credentials.js';
-import { PROJECT_DIRECTORY, deployDirectory, mountSource } from './files.js';
-import { setUpHost } from './host-setup.js';
+import { PROJECT_DIRECTORY, SERVER_UID, deployDirectory, mountSource } from './files.js';
+import { connectToHosts } from './host-endpoints.js';
+import { hostVolumes, setUpHost } from './host-setup.js';
+import { STATE_DIRECTORY } from './host-state.js';
+import { fetchRevocations, installRevocations } from './revocations.js';
 import { beginStage, renewStackCertificates } from './stack-certs.js';
 import { setUpStack } from './stack-setup.js';
+
+const PKI = join(PROJECT_DIRECTORY, 'pki');
 
 /** Rejects more arguments than the command's usage has, before the command touches a volume. */
 function containerCommand(action: Parameters<typeof withFileErrors>[1]) {
@@ -26,21 +35,73 @@ export const composeCredentials = withFileErrors(
   async ({ args, environment, out }) => {
     const { PKI_DIR: pki = 'pki', NATS_SECRET_FILE: natsSecret = 'secrets/nats-feed' } =
       environment;
-    const paths = { pki, natsSecret, target: '/credentials', access: 'access.yml' };
-    out.line(await writeCredentials(args, paths));
+    const paths = {
+      pki,
+      natsSecret,
+      target: '/credentials',
+      access: 'access.yml',
+      state: STATE_DIRECTORY,
+    };
+    out.line(await withDirectoryLock(pki, () => writeCredentials(args, paths)));
   },
 );
 
-export const composeWaitForQuorum = containerCommand(async ({ environment }) => {
+function waitForQuorum(environment: Environment): number {
   const { name, advertisePeerURLs } = readMemberConfig(null, environment);
   const script = readFileSync(join(deployDirectory(), 'wait-for-quorum.js'), 'utf8');
   const args = ['-e', script, name, advertisePeerURLs[0] ?? ''];
   return spawnSync(process.execPath, args, { stdio: 'inherit' }).status ?? 1;
+}
+
+export const composeWaitForQuorum = containerCommand(async ({ environment }) =>
+  waitForQuorum(environment),
+);
+
+export const composeCheckHost = containerCommand(async ({ environment, out }) => {
+  const errors = checkSettings(environment, join(deployDirectory(), '..', 'dist'));
+  if (errors.length > 0) {
+    throw new Error(`.env is not valid, and nothing was changed:\n  ${errors.join('\n  ')}`);
+  }
+  const scratch = mkdtempSync('/tmp/volumes-');
+  mkdirSync(join(scratch, 'access'));
+  out.print(
+    `${await setUpHost(environment, PROJECT_DIRECTORY, scratch)}, and its settings are valid`,
+  );
+  if (environment['LOG_DRIVER'] === undefined) {
+    out.print(
+      'warning: by default, Docker keeps all logs; set LOG_DRIVER=local in .env, or LOG_DRIVER= to keep its setting',
+    );
+  }
+  // The installed certificate may have expired, and a new host has none.
+  const files = { CACERT: 'ca.crt', CERT: 'own.crt', KEY: 'own.key' };
+  for (const [name, file] of Object.entries(files))
+    process.env[`CONCLAVECTL_${name}`] = join(scratch, 'member', file);
+  return waitForQuorum(environment);
 });
 
-export const composeSetupHost = containerCommand(async ({ environment, out }) => {
-  out.line(await setUpHost(environment, PROJECT_DIRECTORY, '/volumes'));
+export const composeSetupHost = containerCommand(async ({ environment, out, err }) => {
+  const isCurrent = existsSync(STATE_DIRECTORY);
+  if (isCurrent) chownSync(STATE_DIRECTORY, SERVER_UID, SERVER_UID);
+  else
+    err.line(
+      'warning: compose.yml is older than the image, so certificates are neither renewed nor revoked automatically; take the file from the image',
+    );
+  const isNew = isCurrent && !existsSync('/volumes/member/own.crt');
+  await withDirectoryLock(PKI, async () => {
+    out.print(await setUpHost(environment, PROJECT_DIRECTORY, '/volumes'));
+    if (!isNew) return;
+    // A new host may have an old copy of the directory. If no member responds, `access` fetches the list
+    // later.
+    const endpoints = connectToHosts(environment, '/volumes/access/pki');
+    const received = await fetchRevocations(endpoints, PKI).catch(() => '');
+    endpoints.close();
+    await installRevocations(PKI, hostVolumes('/volumes'), received);
+  });
 });
+
+export const composeRunRenewal = containerCommand(runRenewal);
+
+export const composeRunAccess = containerCommand(runAccess);
 
 export const composeSetupStack = containerCommand(async ({ args, environment, err }) => {
   const mounted = mountSource(PROJECT_DIRECTORY, readFileSync('/proc/self/mountinfo', 'utf8'));
@@ -60,7 +121,10 @@ export const composeSetupStack = containerCommand(async ({ args, environment, er
 
 export const composeStackCerts = containerCommand(async (call) => {
   const [stage] = call.args;
-  if (stage === undefined) return renewStackCertificates('/certs', call.environment);
+  if (stage === undefined)
+    return withDirectoryLock('/certs/authority', () =>
+      renewStackCertificates('/certs', call.environment),
+    );
   const args = ['/certs/authority', '--stage', stage];
   return beginStage('/certs/authority', stage, () => certsRotateCa({ ...call, args }));
 });

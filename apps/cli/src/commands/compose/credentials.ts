@@ -1,14 +1,16 @@
 /** `compose credentials`: writes the files with which one service connects as its user. */
-import { existsSync, readFileSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
-import { readCertificate } from '@conclave/certs';
-import { parseDocument } from 'yaml';
+import { chownSync, existsSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { readCertificate, writeFileAtomically } from '@conclave/certs';
 import { readFlags } from '../../shared/flags/parse-flags.js';
 import { UsageError, orUsageError } from '../../shared/subcommand/errors.js';
-import { filesOf, validateUserName } from '../certs/certificate-directory.js';
+import { filesOf, listIn, validateUserName } from '../certs/certificate-directory.js';
+import { credentialSerial, declaresUser, recordSerial, serialOf } from '../certs/issued-serials.js';
 import { COMPOSE_CREDENTIALS } from './flags.js';
-import { readSecret, writeFor } from './files.js';
+import { locationOf, readIfExists, readSecret, writeFor } from './files.js';
+import { readCredentialRecords, writeCredentialRecord } from './host-state.js';
 import { userPair } from './issue.js';
+import { serialsIn } from './revocations.js';
 
 export interface CredentialPaths {
   readonly pki: string;
@@ -16,12 +18,14 @@ export interface CredentialPaths {
   readonly target: string;
   /** The file that declares the users. It may not exist. */
   readonly access: string;
+  /** With the Compose files of release 0.4.0, this does not exist, and `pki` is read-only. */
+  readonly state: string;
 }
 
 /** Returns the text to print. */
 export async function writeCredentials(
   args: readonly string[],
-  { pki, natsSecret, target, access }: CredentialPaths,
+  { pki, natsSecret, target, access, state }: CredentialPaths,
 ): Promise<string> {
   const flags = orUsageError(readFlags(args, COMPOSE_CREDENTIALS));
   const [user, surplus] = flags.words;
@@ -40,15 +44,59 @@ export async function writeCredentials(
   }
   const uid = Number(flags.text('uid'));
   const secret = flags.bool('feed') ? readSecret(natsSecret) : null;
-  const { certificate, key } = await userPair(pki, user);
-  const warning = checkDeclared(user, access, join(target, 'user.crt'));
+  const revoked = await serialsIn(readIfExists(listIn(pki)));
+  const { certificate, key } = await userPair(pki, user, credentialSerial(user, revoked));
+  if (revoked.has(serialOf(certificate))) {
+    throw new Error(
+      `the certificate of ${user} is revoked; where the CA's key is, run \`conclavectl certs renew pki --users ${user}\`, and copy pki here`,
+    );
+  }
+  const certFile = join(target, 'user.crt');
+  const warning = checkDeclared(user, access, certFile);
+  if (existsSync(state)) recordSerials(pki, [readIfExists(certFile), certificate]);
+  const writeSecret = secretWriter(uid, target, resolve(dirname(access)));
   writeFor(uid, join(target, 'ca.crt'), readFileSync(filesOf(pki, 'ca').certFile), 0o644);
-  writeFor(uid, join(target, 'user.key'), key);
-  writeFor(uid, join(target, 'user.crt'), certificate, 0o644);
+  writeSecret('user.key', key);
+  writeFor(uid, certFile, certificate, 0o644);
   if (secret === null) rmSync(join(target, 'nats-secret'), { force: true });
-  else writeFor(uid, join(target, 'nats-secret'), secret);
+  else writeSecret('nats-secret', secret);
+  const location = locationOf(target);
+  const isRenewed = readCredentialRecords(state).some(
+    (one) => one.location === location && one.isRenewed,
+  );
+  writeCredentialRecord(state, { location, certificate, isRenewed });
   const until = readCertificate(certificate).validTo.toISOString().slice(0, 10);
-  return `Wrote the credentials of ${user} for uid ${uid}, valid until ${until}${warning}`;
+  const renewal = isRenewed
+    ? ''
+    : '\nThey are renewed only if the service renewal mounts them; see "Renew certificates" in the guide';
+  return `Wrote the credentials of ${user} for uid ${uid}, valid until ${until}${renewal}${warning}`;
+}
+
+function recordSerials(pki: string, certificates: readonly string[]): void {
+  for (const certificate of certificates.filter((pem) => pem.includes('END CERTIFICATE'))) {
+    const user = readCertificate(certificate).subject.commonName;
+    recordSerial(pki, { user, serial: serialOf(certificate), untilMs: null });
+  }
+}
+
+/**
+ * The operator must be able to copy everything in the project's directory, so there, its group can read
+ * the files.
+ */
+function secretWriter(
+  uid: number,
+  target: string,
+  project: string,
+): (name: string, text: string) => void {
+  if (process.getuid?.() !== 0 || !locationOf(target).startsWith(`${locationOf(project)}/`)) {
+    return (name, text) => writeFor(uid, join(target, name), text);
+  }
+  const operator = statSync(project);
+  // Docker creates a missing directory for root.
+  if (statSync(target).uid === 0) chownSync(target, operator.uid, operator.gid);
+  const mode = uid === operator.uid ? 0o600 : 0o640;
+  return (name, text) =>
+    writeFileAtomically(join(target, name), text, { mode, uid, gid: operator.gid });
 }
 
 /**
@@ -56,9 +104,7 @@ export async function writeCredentials(
  * restored backup need not be declared, so in other cases, this only returns a warning.
  */
 function checkDeclared(user: string, access: string, certFile: string): string {
-  if (user === 'root' || !existsSync(access)) return '';
-  const declaration = parseDocument(readFileSync(access, 'utf8'), { schema: 'failsafe' });
-  if (declaration.hasIn(['users', user])) return '';
+  if (user === 'root' || !existsSync(access) || declaresUser(access, user)) return '';
   const problem = `${access} does not declare the user ${user}`;
   const current = existsSync(certFile)
     ? readCertificate(readFileSync(certFile, 'utf8')).subject.commonName

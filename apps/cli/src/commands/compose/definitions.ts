@@ -19,7 +19,7 @@ which has the templates.`,
     summary: "Gives a service its user's certificate",
     flags: COMPOSE_CREDENTIALS,
     about: `Writes ca.crt, user.crt and user.key to the volume or directory that is mounted at /credentials.
-Run it as "docker compose run --rm -v VOLUME:/credentials credentials USER", and again to renew them.`,
+Run it as "docker compose run --rm -v VOLUME:/credentials credentials USER".`,
     words: ['none'],
     load: container('composeCredentials'),
   },
@@ -42,6 +42,21 @@ Run it as "docker compose run --rm -v VOLUME:/credentials credentials USER", and
     summary: 'Prepares one of three hosts',
     hidden: true,
     load: container('composeSetupHost'),
+  },
+  'compose check-host': {
+    summary: "Validates a host's settings, and waits until its member may stop",
+    hidden: true,
+    load: container('composeCheckHost'),
+  },
+  'compose run-renewal': {
+    summary: "Keeps a host's certificates and revocation lists current",
+    hidden: true,
+    load: container('composeRunRenewal'),
+  },
+  'compose run-access': {
+    summary: 'Creates the first users, and exchanges revocations with the other hosts',
+    hidden: true,
+    load: container('composeRunAccess'),
   },
   'compose setup-stack [secure-feed]': {
     summary: 'Prepares the stack of docker-compose.yml',

@@ -30,6 +30,10 @@ export function readSecret(file: string): string {
   return secret.text.trim();
 }
 
+export function readIfExists(file: string): string {
+  return existsSync(file) ? readFileSync(file, 'utf8') : '';
+}
+
 /** Only root can give a file away, so any other caller remains its owner. */
 export function writeFor(uid: number, file: string, text: string | Uint8Array, mode = 0o600): void {
   writeFileAtomically(file, text, process.getuid?.() === 0 ? { mode, uid } : { mode });
@@ -54,6 +58,12 @@ function mountsOf(mountinfo: string): Mount[] {
 /** Returns the source path of the mount at `target`, relative to its file system, or null. */
 export function mountSource(target: string, mountinfo: string): string | null {
   return mountsOf(mountinfo).findLast((mount) => mount.target === target)?.source ?? null;
+}
+
+/** Returns the name of the volume that is mounted at `target`, or else the mount's source path. */
+export function locationOf(target: string): string {
+  const source = mountSource(target, readIfExists('/proc/self/mountinfo')) ?? target;
+  return /\/([^/]+)\/_data$/.exec(source)?.[1] ?? source;
 }
 
 /**

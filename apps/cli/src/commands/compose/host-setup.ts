@@ -3,13 +3,16 @@
  * directory as root, and gives each server only its own certificate and secrets, in its own volume.
  */
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative, resolve } from 'node:path';
+import { readBackupKey } from '@conclave/backup';
 import { splitDiscoveryUrls } from '@conclave/process';
 import type { Environment } from '../../shared/command.js';
-import { type Server, filesOf, listIn } from '../certs/certificate-directory.js';
+import { parseDeclaration } from '../apply/declaration-file.js';
+import { type Server, filesOf } from '../certs/certificate-directory.js';
 import { readMemberConfig } from '../recover/member-config.js';
 import { SERVER_UID, readSecret, writeFor } from './files.js';
-import { serverPair } from './issue.js';
+import { serverPair, userPair } from './issue.js';
+import { installRevocations } from './revocations.js';
 
 /** Each volume's certificate, and the user that reads it. NATS has no access to the peer ports. */
 const VOLUMES: Readonly<Record<string, readonly [Server, number]>> = {
@@ -19,7 +22,18 @@ const VOLUMES: Readonly<Record<string, readonly [Server, number]>> = {
   nats: ['discovery', 0],
 };
 
-/** `volumes` has a mount point for each of `VOLUMES`, and for Grafana. Returns the line to print. */
+type VolumeFile = [uid: number, file: string, text: string | Buffer, mode?: number];
+
+/**
+ * Returns the directories that have certificates. The compose.yml of release 0.4.0 has no volume for
+ * `access`.
+ */
+export function hostVolumes(volumes: string): string[] {
+  const all = [...Object.keys(VOLUMES), 'access/pki'].map((name) => join(volumes, name));
+  return all.filter((directory) => existsSync(directory));
+}
+
+/** `volumes` has a mount point for each service. Returns the line to print. */
 export async function setUpHost(
   environment: Environment,
   project: string,
@@ -36,7 +50,7 @@ export async function setUpHost(
   const pki = join(project, 'pki');
   const secret = (name: string): string => readSecret(join(project, 'secrets', name));
   const [feed, system] = [secret('nats-feed'), secret('nats-system')];
-  const files: [uid: number, file: string, text: string | Buffer, mode?: number][] = [];
+  const files = existsSync(join(volumes, 'access')) ? await accessFiles(project) : [];
   for (const [volume, [server, uid]] of Object.entries(VOLUMES)) {
     const { certificate, key } = await serverPair(pki, server, address);
     files.push(
@@ -44,8 +58,6 @@ export async function setUpHost(
       [uid, `${volume}/own.key`, key],
       [uid, `${volume}/own.crt`, certificate],
     );
-    if (existsSync(listIn(pki)))
-      files.push([uid, `${volume}/revoked.crl`, readFileSync(listIn(pki))]);
   }
   const urls = config.bootstrap.type === 'v2' ? splitDiscoveryUrls(config.bootstrap.url) : [];
   const hosts = urls.map((url) => new URL(url).hostname);
@@ -55,11 +67,40 @@ export async function setUpHost(
     [0, 'nats/nats.conf', natsConfig(config.name, address, hosts, feed, system)],
     [0, 'grafana/password', secret('grafana-password'), 0o644],
   );
+  if (environment['BACKUP_KEY']) {
+    const file = join(project, environment['BACKUP_KEY']);
+    readBackupKey(file);
+    files.push([SERVER_UID, 'member/backup-key', readFileSync(file)]);
+  }
   for (const [uid, file, text, mode] of files) {
     mkdirSync(join(volumes, file, '..'), { recursive: true });
     writeFor(uid, join(volumes, file), text, mode);
   }
+  await installRevocations(pki, hostVolumes(volumes));
   return `This host runs ${config.name} at ${address}`;
+}
+
+/**
+ * The service has its own certificate for root if possible, so that it can publish the revocation of the
+ * operator's.
+ */
+async function accessFiles(project: string): Promise<VolumeFile[]> {
+  const { certificate, key } = await userPair(join(project, 'pki'), 'root');
+  const files: VolumeFile[] = [
+    [SERVER_UID, 'access/pki/user-root.key', key],
+    [SERVER_UID, 'access/pki/user-root.crt', certificate],
+  ];
+  const copy = (name: string): Buffer => {
+    const file = resolve(project, name);
+    const [inProject, bytes] = [relative(project, file), readFileSync(file)];
+    if (!inProject.startsWith('..')) files.push([SERVER_UID, join('access', inProject), bytes]);
+    return bytes;
+  };
+  copy('pki/ca.crt');
+  // The parser reads the password files. An error in the file must not stop the servers, so `access`
+  // reports it.
+  if (existsSync(join(project, 'access.yml'))) parseDeclaration(copy('access.yml'), copy);
+  return files;
 }
 
 /** Routes need a password too, because the CA also signs the certificates of users. */

@@ -1,4 +1,5 @@
 /** `compose init`: creates the directory that every host of a three-host deployment gets a copy of. */
+import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { join, resolve } from 'node:path';
@@ -86,7 +87,7 @@ export async function initDeployment(options: InitOptions, deploy: string): Prom
 async function writeFiles({ directory, hosts, image }: InitOptions, deploy: string): Promise<void> {
   const write = (name: string, lines: readonly string[], mode: number): void =>
     fs.writeFileSync(join(directory, name), `${lines.join('\n')}\n`, { mode });
-  for (const name of ['compose.yml', 'access.yml']) {
+  for (const name of ['compose.yml', 'compose.override.yml', 'access.yml']) {
     fs.copyFileSync(join(deploy, 'three-hosts', name), join(directory, name));
   }
   const urls = hosts.map((host) => `https://${host}:8087/\${CONCLAVE_TOKEN}`);
@@ -98,11 +99,14 @@ async function writeFiles({ directory, hosts, image }: InitOptions, deploy: stri
       `CONCLAVE_TOKEN=${newSecret()}`,
       `CONCLAVE_DISCOVERY=${urls.join()}`,
       `CONCLAVE_GATEWAY_ADVERTISE_CLIENT_URLS=auto,${hosts.map((host) => `https://${host}:2379`).join()}`,
+      '# Keeps 100 MB of logs for each container. An empty value selects the default of your Docker engine.',
+      'LOG_DRIVER=local',
     ],
     0o600,
   );
   fs.mkdirSync(join(directory, 'secrets'), { mode: 0o700 });
   for (const name of SECRETS) write(join('secrets', name), [newSecret()], 0o600);
+  write(join('secrets', 'backup-key'), [randomBytes(32).toString('base64')], 0o600);
   await initCertificates({
     directory: join(directory, 'pki'),
     hosts: [...hosts, ...SERVICE_NAMES],

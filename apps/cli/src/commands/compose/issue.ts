@@ -1,10 +1,11 @@
 /** Obtains certificates from a directory of `certs init`, which may lack the CA's key. */
+import { X509Certificate, createPrivateKey } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { type CertificatePair, createCertificate, readCertificate } from '@conclave/certs';
 import { type Server, filesOf, readCa, userSpec } from '../certs/certificate-directory.js';
 import { requireValidCertificate } from '../certs/install-checks.js';
 
-const DAYS = 365;
+export const DAYS = 365;
 
 /** Returns a certificate for the hosts of the existing one, and for `address`. */
 export async function serverPair(
@@ -21,20 +22,29 @@ export async function serverPair(
   throw notIssued(`${server}.crt is not valid for ${address}`, `--hosts ${hosts.join()}`);
 }
 
-export async function userPair(pki: string, user: string): Promise<CertificatePair> {
-  if (holdsCaKey(pki)) return createCertificate(userSpec(user, DAYS), readCa(filesOf(pki, 'ca')));
+/** `serial` applies only if this host issues the certificate. */
+export async function userPair(
+  pki: string,
+  user: string,
+  serial?: string,
+): Promise<CertificatePair> {
+  const spec = { ...userSpec(user, DAYS), ...(serial !== undefined && { serial }) };
+  if (holdsCaKey(pki)) return createCertificate(spec, readCa(filesOf(pki, 'ca')));
   if (existsSync(filesOf(pki, `user-${user}`).keyFile)) return issuedPair(pki, `user-${user}`);
   throw notIssued(`user ${user} has no certificate`, `--users ${user}`);
 }
 
-function holdsCaKey(pki: string): boolean {
+export function holdsCaKey(pki: string): boolean {
   return existsSync(filesOf(pki, 'ca').keyFile);
 }
 
-function issuedPair(pki: string, name: string): CertificatePair {
+export function issuedPair(pki: string, name: string): CertificatePair {
   requireValidCertificate(pki, name);
   const { certFile, keyFile } = filesOf(pki, name);
-  return { certificate: readFileSync(certFile, 'utf8'), key: readFileSync(keyFile, 'utf8') };
+  const [certificate, key] = [readFileSync(certFile, 'utf8'), readFileSync(keyFile, 'utf8')];
+  if (new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key)))
+    return { certificate, key };
+  throw new Error(`${keyFile} does not match ${certFile}; copy both again`);
 }
 
 function notIssued(problem: string, flags: string): Error {

@@ -1,10 +1,14 @@
-/** `compose remove-host`. Like the member, a lost NATS server counts toward its quorum until it is removed. */
+/**
+ * `compose remove-host`. Like the member, a lost NATS server counts toward its quorum until it is removed.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ClusterService } from '@conclave/sdk';
 import type { Member } from '@conclave/wire';
 import { UsageError, failureText } from '../../shared/subcommand/errors.js';
 import { nativeCommand } from '../../shared/subcommand/native-command.js';
 import { PROJECT_DIRECTORY, readSecret } from './files.js';
+import { listedHosts } from './host-endpoints.js';
+import { connectAsSystem, natsPeerId } from './nats-system.js';
 
 const NATS_TIMEOUT_MS = 5_000;
 /** NATS takes up to about 20 s to elect a leader after it has lost one. */
@@ -13,16 +17,17 @@ const NATS_NOT_A_MEMBER = 10_044;
 
 export const composeRemoveHost = nativeCommand(
   [],
-  async ({ flags, endpoints, out }) => {
+  async ({ flags, endpoints, environment, out }) => {
     const [name = '', surplus] = flags.words;
     if (name === '' || surplus !== undefined) {
       throw new UsageError('compose remove-host requires one NAME argument');
     }
-    const password = readSecret(`${PROJECT_DIRECTORY}/secrets/nats-system`);
+    // Outside a host's directory, this fails before the member is removed.
+    readSecret(`${PROJECT_DIRECTORY}/secrets/nats-system`);
     const { members } = await endpoints.request(ClusterService.memberList, { linearizable: true });
     await removeHost(name, members, {
       removeMember: (ID) => endpoints.request(ClusterService.memberRemove, { ID }),
-      removeNatsServer: () => removeNatsServer(name, password),
+      removeNatsServer: () => removeNatsServer(name, listedHosts(environment)),
       print: (text) => out.print(text),
     });
   },
@@ -63,14 +68,13 @@ export async function removeHost(
 }
 
 /** Returns false if the cluster has no such server. */
-async function removeNatsServer(peer: string, pass: string): Promise<boolean> {
-  const { connect } = await import('@nats-io/transport-node');
-  const tls = { caFile: `${PROJECT_DIRECTORY}/pki/ca.crt` };
-  const nats = await connect({ servers: 'localhost:4222', user: 'system', pass, tls });
+async function removeNatsServer(peer: string, hosts: readonly string[]): Promise<boolean> {
+  const nats = await connectAsSystem(PROJECT_DIRECTORY, hosts, 4 * NATS_TIMEOUT_MS);
+  const request = JSON.stringify({ peer, peer_id: natsPeerId(peer) });
   try {
     for (let attempt = 1; ; attempt++) {
       const { error } = await nats
-        .request('$JS.API.SERVER.REMOVE', JSON.stringify({ peer }), { timeout: NATS_TIMEOUT_MS })
+        .request('$JS.API.SERVER.REMOVE', request, { timeout: NATS_TIMEOUT_MS })
         .then((reply) => reply.json<{ error?: { err_code: number; description: string } }>())
         .catch((failure) => ({ error: { err_code: 0, description: failureText(failure) } }));
       if (error === undefined || error.err_code === NATS_NOT_A_MEMBER) return error === undefined;

@@ -1,6 +1,7 @@
 /**
- * `compose stack-certs`: the certificates of deploy/secure.yml. Each server's volume receives ca.crt and its own
- * key pair, and the clients' volume receives the user certificates. The CA's key stays in `authority`.
+ * `compose stack-certs`: the certificates of deploy/secure.yml. Each server's volume receives ca.crt and
+ * its own key pair, and the clients' volume receives the user certificates. The CA's key stays in
+ * `authority`.
  */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -14,6 +15,11 @@ import {
   renewRevocations,
 } from '../certs/certificate-directory.js';
 import { type CertsCommand, readCerts } from '../certs/certs-command.js';
+import { installRevocations } from './revocations.js';
+
+export function stackVolumes(root: string): string[] {
+  return [...Object.keys(SERVERS), 'clients'].map((name) => join(root, name));
+}
 
 /** Creates the CA on the first run, and renews the certificates on later runs. */
 export async function renewStackCertificates(root: string, env: Environment): Promise<void> {
@@ -37,6 +43,7 @@ export async function renewStackCertificates(root: string, env: Environment): Pr
   for (const name of fs.readdirSync(authority)) {
     if (name === 'ca.crt' || name.startsWith('user-')) copy(name, 'clients');
   }
+  await installRevocations(authority, stackVolumes(root));
 }
 
 /**

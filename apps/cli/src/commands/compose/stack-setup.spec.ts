@@ -21,7 +21,8 @@ beforeEach(() => {
   directory = fs.mkdtempSync(path.join(os.tmpdir(), 'conclave-stack-'));
   for (const name of ['stack', 'gateway', 'discovery', 'data', 'project']) fs.mkdirSync(at(name));
   fs.cpSync(path.join(ROOT, 'deploy/secrets'), at('secrets'), { recursive: true });
-  fs.copyFileSync(path.join(ROOT, 'docker-compose.yml'), at('project', 'docker-compose.yml'));
+  for (const file of ['docker-compose.yml', 'deploy/compose/base.yml'])
+    fs.cpSync(path.join(ROOT, file), at('project', file));
 });
 afterEach(() => fs.rmSync(directory, { recursive: true }));
 

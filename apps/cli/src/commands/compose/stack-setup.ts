@@ -131,7 +131,11 @@ function checkCompaction(env: Environment, compactsByDefault: boolean): string[]
 
 /** Reports the variables that a Compose file sets without referring to the operator's value. */
 function checkVariables({ project }: StackPaths, env: Environment): string[] {
-  const lines = ['docker-compose.yml', ...(env['IS_SECURE'] ? ['deploy/secure.yml'] : [])]
+  const lines = [
+    'docker-compose.yml',
+    'deploy/compose/base.yml',
+    ...(env['IS_SECURE'] ? ['deploy/secure.yml'] : []),
+  ]
     .map((name) => join(project, name))
     .flatMap((file) => (fs.existsSync(file) ? fs.readFileSync(file, 'utf8').split('\n') : []))
     .map((line) => line.trim());

@@ -3,14 +3,10 @@ import { X509Certificate } from 'node:crypto';
 import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
-import { parse } from 'yaml';
 import { renewCertificates } from '../certs/certificate-directory.js';
-import { writeCredentials } from './credentials.js';
-import { setUpHost } from './host-setup.js';
+import { compareHosts } from './host-findings.js';
 import { checkMounted, initDeployment, readInit } from './init.js';
-
-const DEPLOY = path.join(__dirname, '../../../../../deploy');
-const ARGS = ['--hosts', '10.0.0.1,10.0.0.2,10.0.0.3', '--image', 'conclave:1'];
+import { DEPLOY, INIT_FLAGS as ARGS, TestHost } from './testing/test-host.js';
 
 let directory = '';
 const at = (...names: string[]): string => path.join(directory, ...names);
@@ -22,31 +18,8 @@ beforeEach(async () => {
 });
 afterEach(() => fs.rmSync(directory, { recursive: true }));
 
-/** Uses the variables of the real Compose file. */
-function setUp(address: string, more: Record<string, string> = {}): Promise<string> {
-  const { services } = parse(read('project', 'compose.yml'), { merge: true });
-  const fixed = Object.entries(services.setup.environment).filter(
-    ([, value]) => !/\$/.test(`${value}`),
-  );
-  const env = {
-    ...(Object.fromEntries(fixed) as Record<string, string>),
-    CONCLAVE_DATA_DIR: at('data'),
-    CONCLAVE_DISCOVERY: /^CONCLAVE_DISCOVERY=(.*)$/m.exec(read('project', '.env'))?.[1],
-    CONCLAVE_INITIAL_ADVERTISE_PEER_URLS: `https://${address}:2380`,
-    ...more,
-  };
-  return setUpHost(env, at('project'), at('volumes'));
-}
-
-function credentials(...args: string[]): Promise<string> {
-  const natsSecret = at('project', 'secrets', 'nats-feed');
-  return writeCredentials(args, {
-    pki: at('project', 'pki'),
-    natsSecret,
-    target: at('service'),
-    access: at('project', 'access.yml'),
-  });
-}
+const setUp = (address: string, more = {}) => new TestHost(directory).setUp(address, more);
+const credentials = (...args: string[]) => new TestHost(directory).credentials('service', ...args);
 
 test.each([
   ['10.0.0.1,10.0.0.2', 'must list 3 different hosts'],
@@ -136,4 +109,32 @@ test("a mistyped user gets a warning, and does not replace a service's credentia
   const key = read('service', 'user.key');
   await expect(credentials('ap')).rejects.toThrow('has the credentials of app');
   expect(read('service', 'user.key')).toBe(key);
+});
+
+test("access receives its password files but not the CA's key, and the member receives the backup's key", async () => {
+  fs.writeFileSync(at('project/secrets/ann'), 'password');
+  fs.appendFileSync(
+    at('project/access.yml'),
+    '  ann: { roles: [app], passwordFile: secrets/ann }\n',
+  );
+  await expect(setUp('10.0.0.1', { BACKUP_KEY: 'secrets/ann' })).rejects.toThrow('secrets/ann');
+  await setUp('10.0.0.1', { BACKUP_KEY: 'secrets/backup-key' });
+  expect(
+    fs.readdirSync(at('volumes/access'), { recursive: true, encoding: 'utf8' }).sort().join(' '),
+  ).toBe(
+    'access.yml pki pki/ca.crt pki/revoked.crl pki/user-root.crt pki/user-root.key secrets secrets/ann',
+  );
+  expect(read('volumes/member/backup-key')).toBe(read('project/secrets/backup-key'));
+});
+
+test('doctor compares the listed hosts with the members by address', async () => {
+  const members = [1, 2, 3].map((n) => ({
+    name: `m${n}`,
+    peerURLs: [`https://127.0.0.${n}:2380`],
+  }));
+  const findings = await compareHosts(['localhost', '127.0.0.2', '127.0.0.4'], members);
+  expect(findings.map(({ what }) => what)).toEqual([
+    '.env lists the host 127.0.0.4, which has no member in the cluster',
+    '.env does not list the host of m3, 127.0.0.3',
+  ]);
 });

@@ -37,6 +37,7 @@ import { UsageError, failureText, orUsageError } from '../../shared/subcommand/e
 import { type NativeContext, nativeCommand } from '../../shared/subcommand/native-command.js';
 import type { Colours } from '../../shared/terminal/output.js';
 import { promptSecret } from '../../shared/terminal/standard-input.js';
+import { composeFindings } from '../compose/host-findings.js';
 import { BoundedEndpoints, Deadline } from './deadline.js';
 import { DOCTOR } from './flags.js';
 import {
@@ -87,9 +88,13 @@ async function runDoctor(context: NativeContext, deadline: Deadline): Promise<nu
     inspectThroughVoters(context, sources),
   );
   const isListed = !(inspected instanceof Error) && 'members' in inspected;
-  const [survey, deployment] = await Promise.all([
+  const [survey, deployment, ofCompose] = await Promise.all([
     findCopies(sources, isListed ? inspected.members : [], directories, backup),
     isListed ? inspectDeployment(context.endpoints, inspected.members) : null,
+    composeFindings(
+      context.environment,
+      isListed ? inspected.members.map((one) => one.member) : null,
+    ),
   ]);
   const facts =
     inspected instanceof Error ? factsAfter(inspected, survey, connection, responding) : inspected;
@@ -101,7 +106,7 @@ async function runDoctor(context: NativeContext, deadline: Deadline): Promise<nu
       expectsGateways: service.type.startsWith('compose'),
       hasGatewayPerMember: service.type === 'compose-hosts',
     },
-    surveyFindings(survey),
+    [...surveyFindings(survey), ...ofCompose],
     service,
     survey,
   );

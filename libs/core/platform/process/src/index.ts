@@ -56,7 +56,7 @@ export {
   readLogConfig,
   withLogFormat,
 } from './config/log-flags.js';
-export type { ProcessLifecycle } from './lifecycle.js';
+export { CHECK_SETTINGS_VARIABLE, type ProcessLifecycle } from './lifecycle.js';
 export { enableNativeCrc32c } from './native-crc32c.js';
 export { applyMemoryBudget } from './memory/apply-budget.js';
 export {

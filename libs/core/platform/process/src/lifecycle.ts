@@ -14,6 +14,9 @@ import { exitImmediately } from './c-library.js';
 import type { ConfigError, ConfigResult, ShowRequest } from './config/config-result.js';
 import { notifyReady, notifyStatus } from './service-manager.js';
 
+/** If this is set, a server validates its settings, prints the warnings and exits. */
+export const CHECK_SETTINGS_VARIABLE = 'STACK_CHECK_SETTINGS';
+
 /** The parts that differ between programs. */
 export interface Program<Config> {
   load(args: readonly string[], env: NodeJS.ProcessEnv): ConfigResult<Config>;
@@ -108,7 +111,8 @@ export function runProgram<Config>(program: Program<Config>, port = SYSTEM_PROCE
       print(1, program.show(loaded.what));
       return;
     case 'run':
-      void run(program, loaded.config, loaded.warnings, port);
+      if (port.env[CHECK_SETTINGS_VARIABLE]) print(1, loaded.warnings.join('\n'));
+      else void run(program, loaded.config, loaded.warnings, port);
   }
 }
 

@@ -91,7 +91,10 @@ function share(
 ): number {
   const divisible =
     limit.source === 'machine'
-      ? Math.min(limit.bytes / 2 - RUNTIME_BYTES, SHARED_MACHINE_BYTES_MAX)
+      ? Math.min(
+          (limit.bytes * (limit.fraction ?? 1)) / 2 - RUNTIME_BYTES,
+          SHARED_MACHINE_BYTES_MAX,
+        )
       : limit.bytes - RUNTIME_BYTES;
   return (
     Math.min(mibMax, Math.max(mibMin, Math.floor(((divisible - reserveBytes) * fraction) / MIB))) *
@@ -102,12 +105,18 @@ function share(
 export interface MemoryLimit {
   readonly bytes: number;
   readonly source: 'flag' | 'cgroup' | 'machine';
+  /**
+   * This server's part of a machine that runs several. It scales the caches and queues, but no limit on
+   * requests.
+   */
+  readonly fraction?: number;
 }
 
 export interface HostMemory {
   /** 0 or a value above `machineBytes` if the process has no cgroup limit. */
   readonly cgroupBytes: number;
   readonly machineBytes: number;
+  readonly fraction?: number;
 }
 
 export const MEMORY_LIMIT_FLAG = [
@@ -122,14 +131,20 @@ const LIMIT_BYTES_MIN = 128 * 2 ** 20;
 
 /** Node.js reads the limit from cgroup v1 or v2. Version 20 returns undefined if there is none. */
 function hostMemory(): HostMemory {
-  return { cgroupBytes: process.constrainedMemory() ?? 0, machineBytes: totalmem() };
+  // The Compose files set this, because they cannot compute a size from the machine's memory.
+  const fraction = Number(process.env['STACK_MEMORY_FRACTION']);
+  return {
+    cgroupBytes: process.constrainedMemory() ?? 0,
+    machineBytes: totalmem(),
+    ...(fraction > 0 && fraction < 1 && { fraction }),
+  };
 }
 
 /** The memory limit of a server: `--memory-limit`, the cgroup's limit or the machine's memory. */
 export function readMemoryLimit(
   read: FlagSubset<FlagsOf<[typeof MEMORY_LIMIT_FLAG]>>,
   errors: string[],
-  { cgroupBytes, machineBytes }: HostMemory = hostMemory(),
+  { cgroupBytes, machineBytes, ...shared }: HostMemory = hostMemory(),
 ): MemoryLimit {
   const text = read.text('memory-limit');
   if (text !== '') {
@@ -144,5 +159,5 @@ export function readMemoryLimit(
   }
   return cgroupBytes > 0 && cgroupBytes < machineBytes
     ? { bytes: cgroupBytes, source: 'cgroup' }
-    : { bytes: machineBytes, source: 'machine' };
+    : { bytes: machineBytes, source: 'machine', ...shared };
 }

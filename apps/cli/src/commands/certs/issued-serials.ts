@@ -1,0 +1,80 @@
+/**
+ * The serial numbers of user certificates that are not in the certificate directory, so that `certs
+ * revoke USER` covers them too: those that `certs renew` has replaced, and those of `compose credentials`
+ * (ADR 42).
+ */
+import { X509Certificate, createHash } from 'node:crypto';
+import { existsSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { writeFileAtomically } from '@conclave/certs';
+import { parseDocument } from 'yaml';
+
+/** One line of issued.jsonl. */
+interface IssuedSerial {
+  readonly user: string;
+  readonly serial: string;
+  /** Null if the certificate may be renewed with the same serial number. */
+  readonly untilMs: number | null;
+}
+
+const FILE = 'issued.jsonl';
+
+export function serialOf(certificate: string): string {
+  return new X509Certificate(certificate).serialNumber.toLowerCase();
+}
+
+/** Every host derives the same serial number for a user, and the next one once that is revoked. */
+export function credentialSerial(user: string, revoked: ReadonlySet<string>): string {
+  for (let generation = 0; ; generation++) {
+    const digest = createHash('sha256').update(`${generation} ${user}`).digest('hex');
+    const serial = `4${digest.slice(0, 31)}`;
+    if (!revoked.has(serial)) return serial;
+  }
+}
+
+export function recordSerial(directory: string, issued: IssuedSerial): void {
+  const all = readSerials(directory);
+  if (all.some(({ serial }) => serial === issued.serial)) return;
+  const text = [...all, issued].map((one) => `${JSON.stringify(one)}\n`).join('');
+  const { uid, gid } = statSync(directory);
+  const owner = process.getuid?.() === 0 ? { uid, gid } : {};
+  writeFileAtomically(join(directory, FILE), text, { mode: 0o644, ...owner });
+}
+
+/** Returns nothing for an unknown user, so that a mistyped name is an error. */
+export function issuedSerials(
+  directory: string,
+  user: string,
+  revoked: ReadonlySet<string>,
+): string[] {
+  const recorded = readSerials(directory).flatMap((one) => (one.user === user ? one.serial : []));
+  if (!isHostsDirectory(directory)) return recorded;
+  const isKnown =
+    recorded.length > 0 ||
+    existsSync(join(directory, `user-${user}.crt`)) ||
+    declaresUser(join(directory, '..', 'access.yml'), user);
+  return isKnown ? [...recorded, credentialSerial(user, revoked)] : [];
+}
+
+/** Reports whether this is the `pki` of `compose init`, of which other hosts have copies. */
+export function isHostsDirectory(directory: string): boolean {
+  return existsSync(join(directory, '..', 'secrets', 'nats-system'));
+}
+
+export function declaresUser(access: string, user: string): boolean {
+  if (!existsSync(access)) return false;
+  return parseDocument(readFileSync(access, 'utf8'), { schema: 'failsafe' }).hasIn(['users', user]);
+}
+
+function readSerials(directory: string): IssuedSerial[] {
+  const file = join(directory, FILE);
+  const lines = existsSync(file) ? readFileSync(file, 'utf8').split('\n').filter(Boolean) : [];
+  try {
+    return lines
+      .map((line) => JSON.parse(line) as IssuedSerial)
+      .filter(({ untilMs }) => untilMs === null || untilMs > Date.now());
+  } catch (error) {
+    const advice = 'restore the file, or delete the damaged line';
+    throw new Error(`${file}: ${(error as Error).message}; ${advice}`, { cause: error });
+  }
+}

@@ -1,0 +1,196 @@
+/**
+ * The findings of `doctor` that need the files of a Compose deployment: `.env`, `pki` and the host's state.
+ */
+import { lookup } from 'node:dns/promises';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { connect } from 'node:net';
+import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { escapeText, shellWord } from '@conclave/base';
+import { readCertificate } from '@conclave/certs';
+import { type Finding, plural } from '@conclave/diagnostics';
+import type { Member } from '@conclave/wire';
+import type { Environment } from '../../shared/command.js';
+import { casIn, filesOf, listIn } from '../certs/certificate-directory.js';
+import { isHostsDirectory, serialOf } from '../certs/issued-serials.js';
+import { readIfExists } from './files.js';
+import { listedHosts } from './host-endpoints.js';
+import {
+  type BackgroundService,
+  STATE_DIRECTORY,
+  STATUS_INTERVAL_MS,
+  readCredentialRecords,
+  readStatus,
+} from './host-state.js';
+import { holdsCaKey } from './issue.js';
+import { connectAsSystem, natsClusterSize } from './nats-system.js';
+import { daysLeft } from './renewal.js';
+import { serialsIn } from './revocations.js';
+
+const TIMEOUT_MS = 3_000;
+const WARNING_DAYS = 90;
+const CA_WARNING_DAYS = 365;
+/** Credentials that expired longer ago than this belong to a service that no longer runs. */
+const ABANDONED_DAYS = 30;
+const SERVICE_PORTS = { discovery: 8087, nats: 4222 };
+const IMPACTS = {
+  access: 'this host does not learn of revoked certificates, and a new cluster has no users',
+  renewal: "this host's certificates expire, and revocations do not reach its servers",
+  discovery: 'new hosts depend on the remaining discovery services',
+  nats: 'the change feed stops if most NATS servers are down',
+};
+const REMOVE_HOST = 'docker compose run --rm conclavectl compose remove-host';
+
+type ListedMember = Pick<Member, 'name' | 'peerURLs'>;
+
+/** Never rejects. `members` is null if no member has listed them. */
+export async function composeFindings(
+  environment: Environment,
+  members: readonly ListedMember[] | null,
+  state = STATE_DIRECTORY,
+): Promise<Finding[]> {
+  const caFile = environment['CONCLAVECTL_CACERT'];
+  if (environment['CONCLAVECTL_DEPLOYMENT'] !== 'compose' || !caFile) return [];
+  const pki = dirname(caFile);
+  const hosts = isHostsDirectory(pki) ? listedHosts(environment) : [];
+  const checks = [
+    checkCertificates(pki),
+    checkCredentials(pki, state),
+    checkService(state, 'renewal'),
+  ];
+  if (members !== null && hosts.length > 0) {
+    checks.push(
+      checkService(state, 'access'),
+      compareHosts(hosts, members),
+      checkNatsSize(join(pki, '..'), hosts, members.length),
+      ...hosts.flatMap((host) => [checkPort(host, 'discovery'), checkPort(host, 'nats')]),
+    );
+  }
+  const timeout = sleep(TIMEOUT_MS, [], { ref: false });
+  const results = checks.map((check) => Promise.race([check.catch(() => []), timeout]));
+  return (await Promise.all(results)).flat();
+}
+
+function expiry(subject: string, days: number, cure: string): Finding {
+  return {
+    level: days < 0 ? 'trouble' : 'warning',
+    code: 'certificate-ends',
+    what: `${subject} ${days < 0 ? 'has expired' : `expires in ${plural(Math.ceil(days), 'day')}`}`,
+    why: 'clients and servers reject an expired certificate',
+    cure,
+  };
+}
+
+async function checkCertificates(pki: string): Promise<Finding[]> {
+  const caDays = Math.max(...casIn(pki).map(daysLeft));
+  const rotate = 'follow "Replace the CA" in the guide of this deployment';
+  const findings =
+    caDays < CA_WARNING_DAYS && casIn(pki).length > 0 ? [expiry('the CA', caDays, rotate)] : [];
+  if (!isHostsDirectory(pki) || holdsCaKey(pki)) return findings;
+  const days = daysLeft(readIfExists(filesOf(pki, 'member').certFile));
+  const cure = `this host does not have the CA's key; follow "Keep the CA's key off the hosts" in the guide to renew the certificates where the key is, and copy pki to every host`;
+  return days < WARNING_DAYS ? [...findings, expiry('pki/member.crt', days, cure)] : findings;
+}
+
+async function checkCredentials(pki: string, state: string): Promise<Finding[]> {
+  const revoked = await serialsIn(readIfExists(listIn(pki)));
+  return readCredentialRecords(state).flatMap(({ location, certificate }) => {
+    if (certificate === '' || revoked.has(serialOf(certificate))) return [];
+    const days = daysLeft(certificate);
+    if (days >= WARNING_DAYS || days < -ABANDONED_DAYS) return [];
+    const user = readCertificate(certificate).subject.commonName;
+    const mount = shellWord(`${location}:/credentials`);
+    const command = `docker compose run --rm -v ${mount} credentials ${shellWord(user)}`;
+    const cure = `if a service still uses it, renew it with the same flags as before: ${command}`;
+    return expiry(escapeText(`the certificate of ${user} in ${location}`), days, cure);
+  });
+}
+
+function failing(service: keyof typeof IMPACTS, host: string, problem: string): Finding {
+  return {
+    level: 'warning',
+    code: 'host-service-failing',
+    what: `the service ${service} on ${host} does not work: ${escapeText(problem)}`,
+    why: IMPACTS[service],
+    cure: `on ${host}, correct any error in its log, and run: docker compose up -d ${service}`,
+  };
+}
+
+async function checkService(state: string, service: BackgroundService): Promise<Finding[]> {
+  if (!existsSync(state)) return [];
+  const status = readStatus(state, service);
+  const isRunning = status !== null && Date.now() - status.atMs < 2 * STATUS_INTERVAL_MS;
+  const problem = isRunning ? status.problem : 'it is not running';
+  return problem === '' ? [] : [failing(service, 'this host', problem)];
+}
+
+/** A host that is down does not refuse connections, and has its own finding. */
+async function checkPort(host: string, service: keyof typeof SERVICE_PORTS): Promise<Finding[]> {
+  const port = SERVICE_PORTS[service];
+  const socket = connect({ host, port, signal: AbortSignal.timeout(TIMEOUT_MS) });
+  const error = await once(socket, 'connect').then(
+    () => null,
+    (failure: NodeJS.ErrnoException) => failure,
+  );
+  socket.destroy();
+  return error?.code === 'ECONNREFUSED'
+    ? [failing(service, host, `port ${port} refuses connections`)]
+    : [];
+}
+
+function differing(what: string, why: string, cure: string): Finding {
+  return { level: 'warning', code: 'hosts-differ', what: escapeText(what), why, cure };
+}
+
+export async function compareHosts(
+  hosts: readonly string[],
+  members: readonly ListedMember[],
+): Promise<Finding[]> {
+  const addresses = new Map<string, string[]>();
+  const hostOf = ({ peerURLs }: ListedMember): string => new URL(peerURLs[0] ?? '').hostname;
+  const lookups = [...hosts, ...members.map(hostOf)].map(async (host) => {
+    const found = await lookup(host, { all: true }).catch(() => []);
+    addresses.set(host, [host, ...found.map(({ address }) => address)]);
+  });
+  await Promise.all(lookups);
+  const runs = (host: string, member: ListedMember): boolean =>
+    addresses.get(host)?.some((one) => addresses.get(hostOf(member))?.includes(one)) === true;
+  const absent = hosts.filter((host) => !members.some((member) => runs(host, member)));
+  const unlisted = members.filter(
+    (member) => member.name !== '' && !hosts.some((host) => runs(host, member)),
+  );
+  return [
+    ...absent.map((host) =>
+      differing(
+        `.env lists the host ${host}, which has no member in the cluster`,
+        'the cluster may tolerate fewer failures than intended',
+        'start that host and read the log of its member, or replace its address in .env on all hosts',
+      ),
+    ),
+    ...unlisted.map((member) =>
+      differing(
+        `.env does not list the host of ${member.name}, ${hostOf(member)}`,
+        'gateways do not advertise that host, and if it is lost, it still counts toward the quorum',
+        `add its address to .env on all hosts, or if it is permanently lost, run: ${REMOVE_HOST} ${shellWord(member.name)}`,
+      ),
+    ),
+  ];
+}
+
+async function checkNatsSize(
+  project: string,
+  hosts: readonly string[],
+  memberCount: number,
+): Promise<Finding[]> {
+  const nats = await connectAsSystem(project, hosts, TIMEOUT_MS);
+  const size = await natsClusterSize(nats, TIMEOUT_MS).finally(() => void nats.close());
+  if (size <= memberCount) return [];
+  return [
+    differing(
+      `NATS has ${size} servers, but the cluster has ${plural(memberCount, 'member')}`,
+      'a lost NATS server counts toward the quorum, so the next failure can stop the change feed',
+      `if a host is permanently lost, remove it by the name that its member had: ${REMOVE_HOST} NAME`,
+    ),
+  ];
+}

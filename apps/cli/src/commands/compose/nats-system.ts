@@ -1,0 +1,42 @@
+/** Requests to the system account of the NATS servers on three hosts. */
+import { createHash } from 'node:crypto';
+import { join } from 'node:path';
+import type { NatsConnection } from '@nats-io/transport-node';
+import { readSecret } from './files.js';
+
+const DIGITS = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
+
+export async function connectAsSystem(
+  project: string,
+  hosts: readonly string[],
+  timeoutMs: number,
+): Promise<NatsConnection> {
+  const { connect } = await import('@nats-io/transport-node');
+  return connect({
+    servers: ['localhost', ...hosts].map((host) => `${host}:4222`),
+    noRandomize: true,
+    timeout: timeoutMs,
+    user: 'system',
+    pass: readSecret(join(project, 'secrets', 'nats-system')),
+    tls: { caFile: join(project, 'pki', 'ca.crt') },
+  });
+}
+
+/**
+ * NATS stores only this hash of a server's name. After a restart, it has no name for a server that is down.
+ */
+export function natsPeerId(name: string): string {
+  const digest = createHash('sha256').update(name).digest().subarray(0, 8);
+  return [...digest].map((byte) => DIGITS[byte % DIGITS.length]).join('');
+}
+
+/** Returns the number of servers that count toward the quorum of JetStream. */
+export async function natsClusterSize(nats: NatsConnection, timeoutMs: number): Promise<number> {
+  const options = JSON.stringify({ leader_only: true });
+  const reply = await nats.request('$SYS.REQ.SERVER.PING.JSZ', options, { timeout: timeoutMs });
+  return (
+    1 +
+    (reply.json<{ data?: { meta_cluster?: { replicas?: unknown[] } } }>().data?.meta_cluster
+      ?.replicas?.length ?? 0)
+  );
+}

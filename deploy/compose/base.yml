@@ -1,0 +1,176 @@
+# The details that the services of docker-compose.yml extend: hardening, health checks, the variables that are passed
+# on, and whatever keeps the stacks and images of earlier releases working. This file has no paths of the host.
+
+x-container: &container
+  init: true
+  restart: unless-stopped
+  stop_grace_period: 15s
+  cap_drop: [ALL]
+  security_opt: ['no-new-privileges:true']
+  read_only: true
+  tmpfs: [/tmp]
+
+# Starting Node.js, or even a shell, every few seconds would take more CPU time than the idle server. A check that
+# follows a successful one therefore waits first. `start_interval` would do the same, but needs Docker 25.
+x-health: &health
+  test:
+    - CMD
+    - bash
+    - -c
+    - |
+      test ! -e /dev/shm/healthy || { sleep 30; rm /dev/shm/healthy; }
+      test "$$HEALTH_URL" = http://127.0.0.1:2381/health || { node /opt/conclave/healthcheck.js && : > /dev/shm/healthy; exit; }
+      exec 3<>/dev/tcp/127.0.0.1/2381 && printf 'GET /health HTTP/1.0\r\n\r\n' >&3 &&
+        read -t 10 -r _ code _ <&3 && test $$code = 200 && : > /dev/shm/healthy
+  interval: 2s
+  timeout: 60s
+  retries: 8
+  start_period: 30s
+
+x-otel: &otel
+  OTEL_SDK_DISABLED: ${OTEL_SDK_DISABLED:-true}
+  OTEL_EXPORTER_OTLP_ENDPOINT: ${OTEL_EXPORTER_OTLP_ENDPOINT:-http://otel-collector:4318}
+  OTEL_TRACES_SAMPLER: ${OTEL_TRACES_SAMPLER:-parentbased_traceidratio}
+  OTEL_TRACES_SAMPLER_ARG: ${OTEL_TRACES_SAMPLER_ARG:-0.01}
+  OTEL_METRIC_EXPORT_INTERVAL: ${OTEL_METRIC_EXPORT_INTERVAL:-60000}
+
+x-served: &served
+  <<: *otel
+  HEALTH_URL: http://127.0.0.1:2381/health
+
+# A variable without a value is passed on only if it is set.
+x-backup-access: &backup-access
+  AWS_ACCESS_KEY_ID:
+  AWS_SECRET_ACCESS_KEY:
+  AWS_SESSION_TOKEN:
+  AWS_REGION:
+  AWS_ENDPOINT_URL:
+  AWS_EC2_METADATA_DISABLED:
+
+# Only the members and conclavectl have access to the backup.
+x-no-backup: &no-backup
+  AWS_SECRET_ACCESS_KEY: ''
+  AWS_SESSION_TOKEN: ''
+
+services:
+  member:
+    <<: *container
+    command: [conclave-node]
+    # For an override file that replaces the command.
+    secrets: [nats-token]
+    healthcheck:
+      <<: *health
+      # A member that joins or restores must first copy all data.
+      start_period: 10m
+    environment:
+      <<: [*served, *backup-access]
+      CONCLAVECTL_DEPLOYMENT: compose
+      # The member reads its defaults for compaction and the change feed from this volume.
+      STACK_DIR: /stack
+      STACK_MEMORY_FRACTION: 0.25
+      CONCLAVE_DATA_DIR: /data
+      # For a downgrade to release 0.3.0, which does not read them.
+      ETCD_FEED_NATS: ${CONCLAVE_FEED_NATS-${ETCD_FEED_NATS-nats://nats:4222}}
+      ETCD_FEED_NATS_TOKEN_FILE: ${ETCD_FEED_NATS_TOKEN_FILE:-/stack/nats-token}
+      CONCLAVE_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
+      CONCLAVE_LISTEN_PEER_URLS: http://0.0.0.0:2380
+      CONCLAVE_LISTEN_METRICS_URLS: http://0.0.0.0:2381
+      CONCLAVE_AUTO_JOIN: ${CONCLAVE_AUTO_JOIN:-${ETCD_AUTO_JOIN:-true}}
+      # In .env, this would apply to every member.
+      CONCLAVE_FORCE_NEW_CLUSTER: ''
+      ETCD_FORCE_NEW_CLUSTER: ''
+      # For these, the shell takes precedence over .env.
+      CONCLAVE_BACKUP_URL: ${CONCLAVE_BACKUP_URL:-}
+      CONCLAVE_BACKUP_KEY_FILE: ${CONCLAVE_BACKUP_KEY_FILE:-}
+      CONCLAVE_RESTORE_FROM: ${CONCLAVE_RESTORE_FROM:-}
+      CONCLAVE_AUTO_FINALIZE_AFTER:
+      CONCLAVE_BACKUP_MAX_AGE:
+      CONCLAVE_RESTORE_BUMP_REVISION:
+      CONCLAVE_RESTORE_TIMELINE:
+
+  gateway:
+    <<: *container
+    command: [conclave-gateway]
+    healthcheck: *health
+    environment:
+      <<: [*served, *no-backup]
+      CONCLAVE_GATEWAY_METRICS: ${CONCLAVE_GATEWAY_METRICS:-extensive}
+      # A gateway learns these from its members, unless either runs a release before 0.4.0.
+      CONCLAVE_GATEWAY_ELECTION_TIMEOUT: ${CONCLAVE_GATEWAY_ELECTION_TIMEOUT:-${CONCLAVE_ELECTION_TIMEOUT:-${ETCD_ELECTION_TIMEOUT:-}}}
+      CONCLAVE_GATEWAY_MAX_REQUEST_BYTES: ${CONCLAVE_GATEWAY_MAX_REQUEST_BYTES:-${CONCLAVE_MAX_REQUEST_BYTES:-${ETCD_MAX_REQUEST_BYTES:-}}}
+      CONCLAVE_GATEWAY_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
+      CONCLAVE_GATEWAY_LISTEN_METRICS_URLS: http://0.0.0.0:2381
+      STACK_MEMORY_FRACTION: 0.125
+      # The default of CONCLAVE_GATEWAY_ADVERTISE_CLIENT_URLS, if this volume shows that the stack was created with it.
+      STACK_DEFAULTS_DIR: /gateway-defaults
+      STACK_GATEWAY_URLS: auto,http://${PUBLISH_ADDRESS:-127.0.0.1}:${GATEWAY1_PORT:-2379},http://${PUBLISH_ADDRESS:-127.0.0.1}:${GATEWAY2_PORT:-2389}
+
+  discovery:
+    <<: *container
+    command: [conclave-discovery]
+    healthcheck: *health
+    environment:
+      <<: [*served, *no-backup]
+      CONCLAVE_DISCOVERY_DATA_DIR: /data
+      CONCLAVE_DISCOVERY_LISTEN_CLIENT_URLS: http://0.0.0.0:8087
+      CONCLAVE_DISCOVERY_LISTEN_METRICS_URLS: http://0.0.0.0:2381
+
+  nats:
+    restart: unless-stopped
+    command: ['sh', '/etc/nats/start.sh', '/stack/nats-token', '/etc/nats/nats.conf']
+    # For an override file that replaces the command.
+    secrets: [nats-token]
+    healthcheck:
+      <<: *health
+      test: |
+        test ! -e /dev/shm/healthy || { sleep 30; rm /dev/shm/healthy; }
+        wget -q -T 10 -O /dev/null http://127.0.0.1:8222/healthz && : > /dev/shm/healthy
+
+  setup:
+    <<: *container
+    restart: 'no'
+    network_mode: none
+    healthcheck: { disable: true }
+    # A new volume is writable only if it is first mounted at a directory that the image provides.
+    working_dir: /backup
+    # It records the project's name in this directory, regardless of its owner.
+    user: '0'
+    cap_add: [CHOWN, DAC_OVERRIDE, FOWNER]
+    command:
+      - sh
+      - -c
+      - |
+        test ! -e /opt/conclave/deploy || exec conclavectl compose setup-stack
+        echo 'warning: the image is older than docker-compose.yml, so it applies no new secret and no default compaction' >&2
+        test -e nats-token
+    secrets: [nats-token, grafana-password]
+    environment:
+      <<: *no-backup
+      # Compose does not recreate a container if only the path of a secret has changed.
+      SECRET_FILES: ${NATS_TOKEN_FILE:-} ${GRAFANA_PASSWORD_FILE:-}
+      PROJECT_NAME: ${COMPOSE_PROJECT_NAME:-}
+      HOST_DIRECTORY: ${PWD:-}
+
+  conclavectl:
+    <<: *container
+    restart: 'no'
+    healthcheck: { disable: true }
+    # It runs in the stack's directory as its owner, or in a volume that the operator has mounted at /data. Other paths
+    # are read-only, because files there would vanish.
+    user: '0'
+    cap_add: [DAC_OVERRIDE, SETGID, SETPCAP, SETUID]
+    working_dir: /project
+    entrypoint:
+      [
+        sh,
+        -c,
+        'test ! -w /data && test -z "$$(ls -A /data)" || cd /data; exec $$(command -v as-owner) conclavectl "$$@"',
+        conclavectl,
+      ]
+    tmpfs: ['/run/scratch:mode=1777']
+    volumes: [{ type: tmpfs, target: /data, read_only: true }]
+    environment:
+      <<: *backup-access
+      TMPDIR: /run/scratch
+      CONCLAVECTL_DEPLOYMENT: compose
+      ETCDCTL_USER:
