@@ -10,8 +10,13 @@ import * as path from 'node:path';
 import { Random } from '@conclave/base';
 import { freePorts } from '@conclave/testkit/ports';
 import { PREVIOUS_RELEASE } from '../../../apps/e2e/src/testing/process.js';
+import {
+  followAdvice,
+  followClientAdvice,
+} from '../../../apps/e2e/src/testing/recovery/follow-advice.js';
 import { type Options, defineCommand, messageOf, selection } from '../../command.js';
 import { ROOT } from '../../workspace/files.js';
+import { testComposeWithdrawal } from '../compose-withdrawal.js';
 import { docker, run, seconds, until } from '../engine.js';
 import { SECTIONS, type Section, checkWhole, natsToken } from './sections.js';
 import { DEFAULT_PORTS, Stack } from './stack.js';
@@ -65,6 +70,34 @@ async function upgrade(stack: Stack, { upgradeImage }: Flags): Promise<void> {
   assert.equal(report.includes('no-compaction'), !compacts, report);
 }
 
+async function followDoctor(stack: Stack): Promise<void> {
+  await followClientAdvice(stack);
+  await stack.shell('docker compose stop node2');
+  await followAdvice(stack, 'member-down');
+}
+
+function withdrawAccess(stack: Stack, { from }: Flags): Promise<void> {
+  const useImage = (tag: string): Promise<string> => {
+    stack.set('CONCLAVE_IMAGE', `${stack.project.name}:${tag}`);
+    return stack.shell('sh deploy/rolling-update.sh');
+  };
+  return testComposeWithdrawal({
+    directory: stack.directory,
+    shell: (script) => stack.shell(script),
+    servers: () => [stack.address('GATEWAY1_PORT'), stack.address('GATEWAY2_PORT')],
+    revocation: 'sh deploy/stack.sh revoke app',
+    disturbances: {
+      'a restart': () => stack.shell('docker compose down && docker compose up -d --wait'),
+      'a new member': () => stack.follow('Replace a failed member'),
+      // The scenario reads through the plain HTTP API, which earlier releases lack.
+      ...(from === '46d0a3e3' && {
+        'a downgrade': () => useImage('previous'),
+        'an upgrade': () => useImage('current'),
+      }),
+    },
+  });
+}
+
 async function step(stack: Stack, heading: string, section: Section): Promise<void> {
   const { ledger } = stack;
   const { failures } = ledger;
@@ -92,7 +125,13 @@ async function testGuide(flags: Flags): Promise<void> {
   try {
     await startPreviousRelease(stack, flags);
     await step(stack, 'Upgrade', { run: () => upgrade(stack, flags) });
+    await step(stack, "Follow doctor's advice", { run: followDoctor });
     for (const heading of headings) await step(stack, heading, SECTIONS[heading] as Section);
+    if (stack.isSecure)
+      await step(stack, 'Withdraw access', {
+        run: () => withdrawAccess(stack, flags),
+        isOutage: true,
+      });
     for (const left = [...headings]; left.length > 0;) {
       const [heading = ''] = left.splice(random.uint32() % left.length, 1);
       stack.interruptMs = random.uint32() % INTERRUPT_MS_MAX;

@@ -3,6 +3,7 @@ import * as assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { httpGet } from '../../../apps/e2e/src/testing/process.js';
+import { issueCredentials } from '../compose-withdrawal.js';
 import { docker, until } from '../engine.js';
 import type { Stack } from './stack.js';
 
@@ -43,6 +44,19 @@ async function enableTls(stack: Stack, heading: string): Promise<void> {
   await stack.conclavectl('user add root --no-password');
   await stack.conclavectl('auth enable');
   assert.match(await stack.conclavectl('auth status'), /Authentication Status: true/);
+}
+
+async function revoke(stack: Stack, heading: string): Promise<void> {
+  const issue = async () => {
+    const secrets = await issueCredentials(stack, 'app', '--uid "$(id -u)"');
+    assert.ok(await stack.accepts(secrets), 'new credentials are rejected');
+    return secrets;
+  };
+  fs.mkdirSync(path.join(stack.directory, 'app'), { recursive: true });
+  stack.withdrawn.push(await issue());
+  await stack.follow(heading);
+  stack.withdrawn.push(await issue());
+  await stack.shell('sh deploy/stack.sh revoke app/user.crt');
 }
 
 async function protectFeed(stack: Stack, heading: string): Promise<void> {
@@ -134,6 +148,15 @@ export const SECTIONS: Readonly<Record<string, Section>> = {
   'Start and stop the cluster': {
     async run(stack, heading) {
       assert.match(await stack.follow(heading), /^OK$[^]*: \d members/m);
+      const volume = fs.mkdtempSync(path.join(stack.directory, 'saved-'));
+      await stack.shell(
+        `docker compose run --rm -v ${volume}:/data conclavectl snapshot save a.snapshot`,
+      );
+      assert.deepEqual(fs.readdirSync(volume), ['a.snapshot']);
+      await assert.rejects(
+        stack.shell('docker compose run --rm conclavectl snapshot save /data/a.snapshot'),
+        /read-only/i,
+      );
     },
   },
   'Change a setting or upgrade': {
@@ -143,6 +166,7 @@ export const SECTIONS: Readonly<Record<string, Section>> = {
     },
   },
   'Enable TLS': { run: enableTls },
+  'Revoke a certificate': { run: revoke },
   'Protect the change feed': { run: protectFeed },
   'Replace the CA': { run: replaceCa },
   'Run five members': { run: configureAndFollow },
@@ -172,6 +196,10 @@ export async function checkWhole(stack: Stack): Promise<void> {
   await until('the cluster is whole', 90, async () => {
     const voters = (await clusterOf(stack)).filter((line) => /, started, .*false$/.test(line));
     assert.equal(voters.length, size);
-    assert.match(await stack.conclavectl('doctor'), RegExp(`^(healthy|warning): ${size} `, 'm'));
+    const report = await stack.conclavectl('doctor');
+    assert.match(report, RegExp(`^(healthy|warning): ${size} `, 'm'));
+    assert.doesNotMatch(report, /host-service-failing/);
   });
+  for (const one of stack.withdrawn)
+    assert.ok(!(await stack.accepts(one)), 'a revoked certificate works');
 }

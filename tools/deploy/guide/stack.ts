@@ -5,15 +5,20 @@ import { once } from 'node:events';
 import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { jetstreamManager } from '@nats-io/jetstream';
 import { connect } from '@nats-io/transport-node';
 import { codeBlocks } from '../../../apps/e2e/src/testing/doc-blocks.js';
+import { getOnNewConnection } from '../compose-withdrawal.js';
 import { Project, run, until } from '../engine.js';
 import { type ClientSecrets, Ledger } from '../ledger.js';
 
 const GUIDE = 'docs/getting-started/docker-compose.md';
 /** About 30 writes per second, so that the data stays small during a long run. */
 const WRITE_PAUSE_MS = 250;
+/** A script that hangs fails after this time, with its output. */
+const SCRIPT_MS_MAX = 15 * 60_000;
+const SECOND_INTERRUPT_MS = 20_000;
 export const DEFAULT_PORTS = {
   GATEWAY1_PORT: 2379,
   GATEWAY2_PORT: 2389,
@@ -28,6 +33,8 @@ export class Stack {
   readonly project = new Project(`conclave-guide-${process.pid}`, {}, this.directory);
   readonly ledger: Ledger;
   readonly profiles = new Set<string>();
+  /** No gateway may accept these again. */
+  readonly withdrawn: ClientSecrets[] = [];
   /** If set, the next script is stopped with Ctrl-C after this time, and is then run again. */
   interruptMs: number | null = null;
   /** The time of the first message. One stream continues through every upgrade and restore. */
@@ -84,7 +91,10 @@ export class Stack {
   }
 
   shell(script: string): Promise<string> {
-    return run('sh', ['-ec', `exec 2>&1\n${script}`], this.#shellOptions);
+    return run('sh', ['-ec', `exec 2>&1\n${script}`], {
+      ...this.#shellOptions,
+      timeout: SCRIPT_MS_MAX,
+    });
   }
 
   get #shellOptions() {
@@ -101,9 +111,16 @@ export class Stack {
     const options = { ...this.#shellOptions, detached: true };
     const child = spawn('sh', ['-ec', script], options);
     for (const output of [child.stdout, child.stderr]) output.resume();
-    const timer = setTimeout(() => process.kill(-(child.pid as number), 'SIGINT'), afterMs);
-    child.once('exit', () => clearTimeout(timer));
-    await once(child, 'close');
+    const closed = once(child, 'close').then(() => true);
+    // Compose can outlast the first Ctrl-C, and exits at the third.
+    for (const waitMs of [afterMs, ...Array<number>(3).fill(SECOND_INTERRUPT_MS)]) {
+      if (await Promise.race([closed, sleep(waitMs, false, { ref: false })])) return;
+      await run('sh', ['-c', `kill -INT -${child.pid} || true`]);
+    }
+    assert.ok(
+      await Promise.race([closed, sleep(SCRIPT_MS_MAX, false, { ref: false })]),
+      `Ctrl-C does not stop: ${script}`,
+    );
   }
 
   etcdctl(args: string, gateway: keyof typeof DEFAULT_PORTS = 'GATEWAY1_PORT'): Promise<string> {
@@ -114,6 +131,14 @@ export class Stack {
   conclavectl(args: string): Promise<string> {
     return this.shell(
       `docker compose run --rm -T conclavectl ${args} 2> /dev/null || test $? -le 2`,
+    );
+  }
+
+  async accepts(secrets: ClientSecrets): Promise<boolean> {
+    const url = `https://${this.address('GATEWAY1_PORT')}/version`;
+    return (
+      (await getOnNewConnection(url, { ...secrets, ca: this.#secrets?.ca ?? secrets.ca }))
+        .status === 200
     );
   }
 

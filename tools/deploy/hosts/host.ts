@@ -8,6 +8,9 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { run, until } from '../engine.js';
 
+/** Neither root nor the user of the servers. */
+export const OPERATOR_UID = 1234;
+
 const shell = (script: string): Promise<string> => run('sh', ['-ec', script]);
 
 export function createNetwork(): Promise<string> {
@@ -34,9 +37,14 @@ export class Host {
     this.home = path.join(this.#folder, 'home');
   }
 
+  get directory(): string {
+    return path.join(this.home, 'conclave');
+  }
+
   /** `images` is an archive from `docker save`. */
   async create(images: string): Promise<void> {
     fs.mkdirSync(this.home, { recursive: true });
+    fs.chownSync(this.home, OPERATOR_UID, OPERATOR_UID);
     const link = `host${this.number}`;
     await shell(`touch ${this.#namespace}; unshare --net=${this.#namespace} true
       nsenter --net=${this.#namespace} sh -ec '
@@ -45,7 +53,7 @@ export class Host {
         ip route add default via 10.0.0.254'
       ip link set ${link} master lan`);
     await this.boot();
-    await this.shell(`docker load --quiet --input ${images}`, '.');
+    await this.asRoot(`docker load --quiet --input ${images}`, '.');
   }
 
   async boot(): Promise<void> {
@@ -53,7 +61,14 @@ export class Host {
     await shell(`ip link set host${this.number} up`);
     const log = fs.openSync(at('engine.log'), 'a');
     const flags = [
-      ...['--host', `unix://${at('docker.sock')}`, '--pidfile', at('pid')],
+      ...[
+        '--host',
+        `unix://${at('docker.sock')}`,
+        '--pidfile',
+        at('pid'),
+        '--group',
+        `${OPERATOR_UID}`,
+      ],
       ...['--data-root', at('data'), '--exec-root', at('exec'), '--shutdown-timeout', '1'],
     ];
     this.#engine = spawn('nsenter', [`--net=${this.#namespace}`, 'dockerd', ...flags], {
@@ -84,15 +99,25 @@ export class Host {
     await shell(`findmnt -rn -o TARGET | grep '^${this.#folder}/' | sort -r | xargs -r umount -l`);
   }
 
-  /** Runs commands in a directory under `home`, and resolves to their standard output and error. */
-  shell(script: string, directory = 'conclave'): Promise<string> {
+  asRoot(script: string, directory = 'conclave'): Promise<string> {
+    return this.shell(script, directory, 0);
+  }
+
+  /** Runs the operator's commands in a directory under `home`, and resolves to their output and errors. */
+  shell(script: string, directory = 'conclave', uid = OPERATOR_UID): Promise<string> {
     const own = Object.entries(process.env).filter(
       ([name]) => !/^(AWS|COMPOSE|CONCLAVE|CONCLAVECTL|ETCD|ETCDCTL)_/.test(name),
     );
-    const env = { ...Object.fromEntries(own), DOCKER_HOST: `unix://${this.#folder}/docker.sock` };
+    const env = {
+      ...Object.fromEntries(own),
+      HOME: this.home,
+      DOCKER_HOST: `unix://${this.#folder}/docker.sock`,
+    };
     return run('sh', ['-ec', `exec 2>&1\n${script}`], {
-      cwd: path.join(this.home, directory),
+      cwd: path.resolve(this.home, directory),
       env,
+      uid,
+      gid: uid,
     });
   }
 

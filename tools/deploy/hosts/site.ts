@@ -3,17 +3,22 @@ import * as assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
+import type { Random } from '@conclave/base';
 import { jetstreamManager } from '@nats-io/jetstream';
 import { connect } from '@nats-io/transport-node';
 import { codeBlocks } from '../../../apps/e2e/src/testing/doc-blocks.js';
-import { run, until } from '../engine.js';
-import { Ledger } from '../ledger.js';
-import { Host } from './host.js';
+import { getOnNewConnection } from '../compose-withdrawal.js';
+import { ROOT } from '../../workspace/files.js';
+import { until } from '../engine.js';
+import { type ClientSecrets, Ledger } from '../ledger.js';
+import { Host, OPERATOR_UID } from './host.js';
 
 export const GUIDE = 'docs/getting-started/three-hosts.md';
 const WRITE_PAUSE_MS = 3_000;
-/** Neither root nor the user of the servers. */
-export const OPERATOR_UID = 1234;
+export const UPDATE = 'Change a setting or upgrade';
+/** The findings of `doctor` that a busy machine does not explain. */
+const UNEXPECTED =
+  /^(critical|\w+ (hosts-differ|host-service-failing|certificate-ends|gateways-missing))/m;
 
 export class Site {
   readonly folder = fs.mkdtempSync(path.join(os.tmpdir(), 'hosts-'));
@@ -24,8 +29,22 @@ export class Site {
   /** The hosts that belong to the cluster. */
   hosts: Host[] = [];
   ledger = new Ledger([], 1);
+  copiesCaKey = true;
+  /** No server may accept these again. */
+  readonly withdrawn: ClientSecrets[] = [];
+  readonly cleanups: (() => unknown)[] = [];
 
-  constructor(public image: string) {}
+  constructor(
+    public image: string,
+    readonly random: Random,
+  ) {
+    fs.chownSync(this.folder, OPERATOR_UID, OPERATOR_UID);
+    fs.chmodSync(this.folder, 0o755);
+  }
+
+  pick<T>(choices: readonly T[]): T {
+    return choices[this.random.uint32() % choices.length] as T;
+  }
 
   async createHost(number: number): Promise<Host> {
     const host = new Host(this.folder, number);
@@ -46,11 +65,12 @@ export class Site {
   }
 
   onWorkstation(script: string): Promise<string> {
-    return run('sh', ['-ec', script], { cwd: this.folder });
+    return (this.hosts[0] as Host).shell(script, this.folder);
   }
 
   async copyTo(host: Host): Promise<void> {
-    await host.shell(`cp -R ${this.original} .; chown -R ${OPERATOR_UID} conclave`, '.');
+    const excluded = this.copiesCaKey ? '' : '--exclude ca.key';
+    await host.shell(`tar -C ${this.folder} ${excluded} -c conclave | tar -x --overwrite`, '.');
   }
 
   editEnv(edit: (text: string) => string): void {
@@ -73,6 +93,50 @@ export class Site {
     this.ledger.start({ ca, cert, key });
   }
 
+  async startService(host: Host): Promise<void> {
+    await host.shell(this.script('Connect a service'));
+    await host.asRoot(`cp -R ${path.join(ROOT, 'examples/compose-service')} .`, '.');
+    await host.shell(this.script('Connect a service', 1), 'compose-service');
+    await this.expectServiceWrites(host);
+  }
+
+  /** The restart closes a connection that an expired or revoked certificate had opened. */
+  async expectServiceWrites(host: Host): Promise<void> {
+    await host.shell('docker compose up -d --force-recreate', 'compose-service');
+    await until('the service writes', 300, async () =>
+      assert.match(
+        await host.shell('docker compose logs --tail 1', 'compose-service'),
+        /wrote app/,
+      ),
+    );
+  }
+
+  servers(): string[] {
+    return this.hosts.flatMap(({ address }) => [`${address}:2378`, `${address}:2379`]);
+  }
+
+  /** Returns the gateways and members at which a new connection can read the application's keys. */
+  async portsAccepting(secrets: ClientSecrets): Promise<string[]> {
+    const ports = this.servers();
+    const tls = { ...secrets, ca: this.read('pki/ca.crt') };
+    const pages = await Promise.all(
+      ports.map((port) => getOnNewConnection(`https://${port}/api/keys/app/heartbeat`, tls)),
+    );
+    return ports.filter((_, at) => [200, 404].includes(pages[at]?.status ?? 0));
+  }
+
+  async checkWithdrawn(): Promise<void> {
+    for (const secrets of this.withdrawn) assert.deepEqual(await this.portsAccepting(secrets), []);
+  }
+
+  async expectFinding(finding: RegExp, hosts = this.hosts): Promise<void> {
+    for (const host of hosts) {
+      await until(`doctor reports the problem at ${host.address}`, 120, async () =>
+        assert.match(await host.conclavectl('doctor || true'), finding),
+      );
+    }
+  }
+
   /** Throws unless each host has a voting member, no write is lost, and the feed has three replicas. */
   async checkWhole(): Promise<void> {
     const [first] = this.hosts as [Host];
@@ -88,6 +152,13 @@ export class Site {
     const value = `${Date.now()}`;
     await first.conclavectl(`put probe ${value}`);
     await until('the feed has the change', 180, () => this.#checkFeed(value));
+    await this.checkWithdrawn();
+  }
+
+  async checkNoFinding(host: Host): Promise<void> {
+    await until(`doctor finds no problem at ${host.address}`, 120, async () =>
+      assert.doesNotMatch(await host.conclavectl('doctor || test $? = 1'), UNEXPECTED),
+    );
   }
 
   async #checkFeed(value: string): Promise<void> {

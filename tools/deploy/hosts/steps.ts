@@ -1,16 +1,25 @@
 /** The life of a deployment on three hosts, in order. Each step ends with a whole cluster. */
 import * as assert from 'node:assert/strict';
 import * as fs from 'node:fs';
+import { connect, createServer } from 'node:net';
 import * as path from 'node:path';
 import { codeBlocks } from '../../../apps/e2e/src/testing/doc-blocks.js';
+import {
+  followAdvice,
+  followClientAdvice,
+} from '../../../apps/e2e/src/testing/recovery/follow-advice.js';
+import { S3Server } from '../../../apps/e2e/src/testing/s3-server.js';
+import { reportSkipped } from '../../ci/skipped.js';
 import { ROOT } from '../../workspace/files.js';
-import { until } from '../engine.js';
-import type { Host } from './host.js';
-import { GUIDE, OPERATOR_UID, type Site } from './site.js';
+import { testComposeWithdrawal } from '../compose-withdrawal.js';
+import { run, until } from '../engine.js';
+import { removeCaKey, replaceCa, revoke, twoYears } from './access-steps.js';
+import { type Host, OPERATOR_UID } from './host.js';
+import { GUIDE, type Site, UPDATE } from './site.js';
 
-const UPDATE = 'Change a setting or upgrade';
 const REPLACE = 'Add or replace a host';
 const RESTORE = 'Restore a backup or a snapshot';
+export const FIRST_IMAGE = 'conclave-hosts:first';
 export const UPGRADE_IMAGE = 'conclave-hosts:next';
 /** All hosts share the CPU of one machine, so the timeouts are longer. */
 const TEST_SETTINGS = [
@@ -39,22 +48,13 @@ async function createDirectory(site: Site): Promise<void> {
   for (const host of site.hosts) await site.copyTo(host);
 }
 
-async function startService(site: Site, host: Host): Promise<void> {
-  await host.shell(site.script('Connect a service'));
-  await host.shell(`cp -R ${path.join(ROOT, 'examples/compose-service')} .`, '.');
-  await host.shell(site.script('Connect a service', 1), 'compose-service');
-  await until('the service writes', 300, async () =>
-    assert.match(await host.shell('docker compose logs --tail 1', 'compose-service'), /wrote app/),
-  );
-}
-
 async function bootstrap(site: Site): Promise<void> {
   for (const number of [1, 2, 3]) site.hosts.push(await site.createHost(number));
   await createDirectory(site);
   const [first, , third] = hostsOf(site);
   for (const host of site.hosts.toReversed())
     await host.shell(site.script('Create the cluster', 1));
-  await startService(site, third);
+  await site.startService(third);
   const inService = (command: string) =>
     third.shell(`docker compose exec -T app ${command}`, 'compose-service');
   assert.equal(await inService('ls /credentials'), 'ca.crt\nuser.crt\nuser.key');
@@ -73,12 +73,27 @@ async function bootstrap(site: Site): Promise<void> {
   await site.startApplication();
 }
 
+async function expectNoToken(site: Site, host: Host): Promise<void> {
+  const token = /^CONCLAVE_TOKEN=(.*)$/m.exec(String(site.read('.env')))?.[1] ?? '';
+  const lines = (await host.shell('docker compose logs')).split('\n');
+  assert.deepEqual(
+    lines.filter((line) => line.includes(token)),
+    [],
+  );
+}
+
 /** The lost host also ran the first discovery service in the list. */
 async function replaceHost(site: Site): Promise<void> {
   const [lost, second, third] = hostsOf(site);
   await lost.powerOff();
   await site.ledger.more(20, 300);
-  await second.shell(site.script(REPLACE));
+  // After a restart, NATS no longer has the name of the lost server.
+  for (const host of [second, third]) await host.shell('docker compose restart nats');
+  await site.expectFinding(/member-down/, [second, third]);
+  // The slip: this leaves the NATS server.
+  await second.conclavectl('member remove member-10-0-0-1');
+  await site.expectFinding(/hosts-differ: NATS has 3 servers/, [second, third]);
+  assert.match(await second.shell(site.script(REPLACE)), /Removed the NATS server/);
   assert.match(
     await second.shell(`${site.script(REPLACE).trimEnd()} || echo "exit code $?"`),
     /nothing was removed[^]*exit code [1-9]/,
@@ -90,6 +105,8 @@ async function replaceHost(site: Site): Promise<void> {
   site.hosts = [second, third, added];
   await site.startApplication();
   await site.checkWhole();
+  await site.expectFinding(/hosts-differ: .env lists the host 10.0.0.1/, [second, third]);
+  await expectNoToken(site, added);
   await rollOut(site);
 }
 
@@ -111,7 +128,7 @@ async function copyHost(site: Site): Promise<void> {
   const dataOf = (host: Host) =>
     host.shell("docker volume inspect -f '{{.Mountpoint}}' conclave_member-data");
   await clone.shell('docker compose stop member');
-  await clone.shell(`cp -a ${await dataOf(original)}/. ${await dataOf(clone)} || true`);
+  await clone.asRoot(`cp -a ${await dataOf(original)}/. ${await dataOf(clone)} || true`);
   await site.copyTo(clone);
   await assert.rejects(clone.shell('docker compose up -d'), /setup/);
   assert.match(await clone.shell('docker compose logs setup'), /not an address of this host/);
@@ -131,27 +148,102 @@ async function rebootWithoutDiscovery(site: Site): Promise<void> {
   }
 }
 
-/** Also enables the backup, and removes the CA's key from the hosts. */
-async function upgrade(site: Site): Promise<void> {
-  const shared = path.join(site.folder, 'backup');
-  fs.mkdirSync(shared);
-  fs.chownSync(shared, 1000, 1000);
-  const [backup = ''] = codeBlocks(GUIDE, 'dotenv', 'Back up the data');
-  site.editEnv(
-    (text) =>
-      text.replace(site.image, UPGRADE_IMAGE) + backup.replace('/mnt/shared/conclave', shared),
-  );
-  site.image = UPGRADE_IMAGE;
-  await site.onWorkstation(`cd conclave; ${site.script(UPDATE)}`);
-  await site.onWorkstation(
-    site.script("Keep the CA's key off the hosts").replace('10.0.0.4', '$&,10.0.0.5'),
-  );
-  fs.renameSync(path.join(site.original, 'pki/ca.key'), path.join(site.folder, 'ca.key'));
-  for (const host of site.hosts) await host.shell('rm pki/ca.key');
+async function changeImage(site: Site, image: string): Promise<void> {
+  site.editEnv((text) => text.replace(site.image, image));
+  site.image = image;
   const { failures } = site.ledger;
   await rollOut(site);
   assert.equal(site.ledger.failures, failures, site.ledger.lastFailure);
-  await startService(site, hostsOf(site)[0]);
+}
+
+async function upgrade(site: Site): Promise<void> {
+  const [override] = codeBlocks(GUIDE, 'yaml', 'Renew certificates');
+  await site.onWorkstation(`cd conclave; echo '${override}' > compose.override.yml
+    ${site.script(UPDATE).replace(site.image, UPGRADE_IMAGE)}`);
+  await changeImage(site, UPGRADE_IMAGE);
+}
+
+/** The other hosts and the workstation keep the first access.yml, which grants everything. */
+function withdrawAccess(site: Site): Promise<void> {
+  const [, second] = hostsOf(site);
+  const thenWhole = (step: () => Promise<void>) => () => step().then(() => site.checkWhole());
+  return testComposeWithdrawal({
+    directory: second.directory,
+    shell: (script) => second.shell(script),
+    servers: () => site.servers(),
+    revocation: site.script('Withdraw access'),
+    async afterFirstDeclaration() {
+      await second.shell(`cp access.yml *.password ${site.original}`);
+      for (const host of site.hosts) await site.copyTo(host);
+    },
+    disturbances: {
+      'a downgrade': thenWhole(() => changeImage(site, FIRST_IMAGE)),
+      'an upgrade': thenWhole(() => changeImage(site, UPGRADE_IMAGE)),
+      'a reboot': thenWhole(() => rebootWithoutDiscovery(site)),
+      'a new host': thenWhole(() => replaceHost(site)),
+    },
+  });
+}
+
+/** Returns the settings for an S3 server on the hosts' network, or none if SeaweedFS is not installed. */
+async function startS3(site: Site): Promise<string> {
+  if ((await run('sh', ['-c', 'command -v weed || true'])) === '') {
+    reportSkipped('S3 on three hosts', 'requires weed');
+    return '';
+  }
+  const s3 = await S3Server.start();
+  const port = Number(new URL(s3.env['AWS_ENDPOINT_URL'] ?? '').port);
+  const relay = createServer((client) => {
+    const server = connect(port, '127.0.0.1').on('error', () => client.destroy());
+    client
+      .on('error', () => server.destroy())
+      .pipe(server)
+      .pipe(client);
+    client.unref();
+  }).listen(port, '10.0.0.254');
+  site.cleanups.push(
+    () => relay.close(),
+    () => s3.stop(),
+  );
+  const access = ['ACCESS_KEY_ID', 'SECRET_ACCESS_KEY', 'REGION'].map(
+    (name) => `AWS_${name}=${s3.env[`AWS_${name}`]}\n`,
+  );
+  return `${access.join('')}AWS_ENDPOINT_URL=http://10.0.0.254:${port}\nCONCLAVE_BACKUP_URL=${s3.url('conclave')}\n`;
+}
+
+async function enableBackup(site: Site): Promise<void> {
+  const shared = path.join(site.folder, 'backup');
+  fs.mkdirSync(shared);
+  fs.chownSync(shared, 1000, 1000);
+  await site.onWorkstation(
+    'cd conclave/secrets; test -s backup-key || (umask 077; openssl rand -base64 32 > backup-key)',
+  );
+  const [backup = ''] = codeBlocks(GUIDE, 'dotenv', 'Back up the data');
+  const s3 = await startS3(site);
+  site.editEnv((text) => text + backup.replace('/mnt/shared/conclave', shared) + s3);
+  await rollOut(site);
+}
+
+async function followDoctor(site: Site): Promise<void> {
+  const host = site.pick(site.hosts);
+  const advised = {
+    conclavectl: (args: string) => host.conclavectl(`${args} 2> /dev/null || true`),
+    shell: (line: string) => host.shell(line),
+  };
+  await followClientAdvice(advised);
+  await host.shell('docker compose stop member');
+  await followAdvice(advised, 'member-down');
+}
+
+async function monitor(site: Site): Promise<void> {
+  const [first] = hostsOf(site);
+  await first.shell('COMPOSE_PROFILES=observe docker compose up -d prometheus');
+  const query =
+    "fetch('http://127.0.0.1:9090/api/v1/query?query=sum(up)').then((r) => r.text()).then(console.log)";
+  await until('Prometheus scrapes every member and gateway', 120, async () =>
+    assert.match(await first.shell(`docker compose exec -T member node -e "${query}"`), /,"6"\]/),
+  );
+  await first.shell('docker compose rm --stop --force prometheus');
 }
 
 async function replaceData(site: Site): Promise<void> {
@@ -197,7 +289,9 @@ async function restoreBackup(site: Site): Promise<void> {
       (page) => Number(/^conclave_archive_revision (.+)$/m.exec(page)?.[1]) >= revision,
     );
   });
-  await first.conclavectl('backup verify --latest --from file:///backup');
+  const verify = 'backup verify --latest --from "$(. ./.env; echo $CONCLAVE_BACKUP_URL)"';
+  await assert.rejects(first.conclavectl(verify), /encrypted/);
+  await first.conclavectl(`${verify} --backup-key-file secrets/backup-key`);
   await site.followOnAll(RESTORE);
   await site.followOnAll(RESTORE, 1, accepting('lost-writes'));
   await site.followOnAll(RESTORE, 3);
@@ -211,9 +305,9 @@ async function saveSnapshot(site: Site, host: Host, directory: string): Promise<
   fs.renameSync(file, path.join(site.folder, 'backup.snapshot'));
 }
 
-async function restoreFile(site: Site, edit?: (script: string) => string): Promise<void> {
+async function restoreFile(site: Site): Promise<void> {
   for (const host of site.hosts) await host.shell(`cp ${site.folder}/backup.snapshot .`);
-  await site.followOnAll(RESTORE, 2, edit);
+  await site.followOnAll(RESTORE, 2);
   await site.followOnAll(RESTORE, 3);
 }
 
@@ -223,7 +317,12 @@ async function restoreSnapshot(site: Site): Promise<void> {
   await saveSnapshot(site, first, 'conclave');
   await first.conclavectl('put after-the-snapshot lost');
   await site.followOnAll(RESTORE);
-  await restoreFile(site, accepting('lost-writes'));
+  for (const host of site.hosts) await host.shell(`cp ${site.folder}/backup.snapshot .`);
+  await site.followOnAll(RESTORE, 2, accepting('lost-writes'));
+  // The slip: only one host is started.
+  await first.shell(site.script(RESTORE, 3));
+  await site.expectFinding(RegExp(`member-10-0-0-${first.number}.* wait`));
+  await site.followOnAll(RESTORE, 3);
   site.ledger.forgetAfter(count);
   await until(
     'the later write is gone',
@@ -244,7 +343,8 @@ async function moveFromOneHost(site: Site): Promise<void> {
     );
   }
   fs.rmSync(site.original, { recursive: true });
-  await first.shell(
+  site.copiesCaKey = true;
+  await first.asRoot(
     `mkdir stack; cp -R ${ROOT}/docker-compose.yml ${ROOT}/deploy stack; chown ${OPERATOR_UID} stack
     echo CONCLAVE_IMAGE=${site.image} > stack/.env`,
     '.',
@@ -257,20 +357,27 @@ async function moveFromOneHost(site: Site): Promise<void> {
   await first.shell('docker compose down', 'stack');
   await createDirectory(site);
   await restoreFile(site);
-  await startService(site, first);
+  await site.startService(hostsOf(site)[2]);
   assert.equal(await first.conclavectl('get moved --print-value-only'), 'yes');
+  await expectNoToken(site, first);
   await site.startApplication();
 }
 
 export const STEPS: Readonly<Record<string, (site: Site) => Promise<void>>> = {
   bootstrap,
-  'replace-host': replaceHost,
-  'copy-host': copyHost,
-  reboot: rebootWithoutDiscovery,
   upgrade,
+  monitor,
+  advice: followDoctor,
+  revoke,
+  'two-years': twoYears,
+  'downgrade-reboot-replace': withdrawAccess,
+  'copy-host': copyHost,
+  'remove-ca-key': removeCaKey,
+  backup: enableBackup,
   'replace-data': replaceData,
   'lose-quorum': loseQuorum,
   'restore-backup': restoreBackup,
   'restore-snapshot': restoreSnapshot,
   'move-from-one-host': moveFromOneHost,
+  'replace-ca': replaceCa,
 };
