@@ -155,22 +155,25 @@ services:
     <<: *container
     restart: 'no'
     healthcheck: { disable: true }
-    # It runs in the stack's directory as its owner, or in a volume that the operator has mounted at /data. Other paths
-    # are read-only, because files there would vanish.
+    # It runs in the stack's directory as its owner, or in a volume that the operator has mounted at /data. A file at any
+    # other path would vanish, so writing one is an error.
     user: '0'
     cap_add: [DAC_OVERRIDE, SETGID, SETPCAP, SETUID]
     working_dir: /project
     entrypoint:
-      [
-        sh,
-        -c,
-        'test ! -w /data && test -z "$$(ls -A /data)" || cd /data; exec $$(command -v as-owner) conclavectl "$$@"',
-        conclavectl,
-      ]
+      - sh
+      - -c
+      - |
+        run="$$(command -v as-owner) conclavectl"
+        grep -q -E '/[0-9a-f]{64}/_data /data ' /proc/self/mountinfo || { cd /data && exec $$run "$$@"; }
+        trap : INT TERM
+        $$run "$$@" || exit
+        test -z "$$(ls -A /data)" || { echo 'Error: nothing was saved, because /data is removed with this container; use a relative path' >&2; exit 1; }
+      - conclavectl
     tmpfs: ['/run/scratch:mode=1777']
-    volumes: [{ type: tmpfs, target: /data, read_only: true }]
     environment:
       <<: *backup-access
+      TINI_KILL_PROCESS_GROUP: '1'
       TMPDIR: /run/scratch
       CONCLAVECTL_DEPLOYMENT: compose
       ETCDCTL_USER:

@@ -6,15 +6,12 @@ const servicesOf = (file: string) => parse(readText(ROOT, file), { merge: true }
 test.each(['deploy/compose/base.yml', 'deploy/three-hosts/compose.yml'])(
   'in %s, conclavectl cannot save a file in a common directory that vanishes',
   (file) => {
-    const { read_only, tmpfs, volumes, environment } = servicesOf(file).conclavectl;
+    const { read_only, tmpfs, entrypoint, environment } = servicesOf(file).conclavectl;
     expect(read_only).toBe(true);
-    const isDataReadOnly = volumes.some(
-      (one: Record<string, unknown>) => one['target'] === '/data' && one['read_only'],
-    );
-    expect([...(isDataReadOnly ? ['/data:ro'] : []), ...tmpfs]).toEqual([
-      '/data:ro',
+    expect(tmpfs.filter((one: string) => !one.endsWith(':ro'))).toEqual([
       `${environment.TMPDIR}:mode=1777`,
     ]);
+    expect([...tmpfs, ...entrypoint].join()).toMatch(/\/data:ro|\/data is removed/);
     expect(['/tmp', '/var/tmp']).not.toContain(environment.TMPDIR);
   },
 );

@@ -77,7 +77,7 @@ export async function testComposeWithdrawal(layout: ComposeLayout): Promise<void
       async revoke(user) {
         await layout.shell(layout.revocation.replace(/app$/m, user));
         await until('every server has the list', 60, async () =>
-          (await get('none', user)).every(({ status }) => status === 0),
+          (await get('none', user)).every(({ body }) => /serial \w+ revoked/.test(body)),
         );
       },
       async get(key, { certificate, user }) {

@@ -155,7 +155,7 @@ export const SECTIONS: Readonly<Record<string, Section>> = {
       assert.deepEqual(fs.readdirSync(volume), ['a.snapshot']);
       await assert.rejects(
         stack.shell('docker compose run --rm conclavectl snapshot save /data/a.snapshot'),
-        /read-only/i,
+        /nothing was saved/,
       );
     },
   },

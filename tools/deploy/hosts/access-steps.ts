@@ -4,6 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { createCertificate, readCertificate, writePair } from '@conclave/certs';
+import { withDirectoryLock } from '../../../apps/cli/src/commands/certs/directory-lock.js';
 import { httpGet } from '../../../apps/e2e/src/testing/process.js';
 import { issueCredentials } from '../compose-withdrawal.js';
 import { until } from '../engine.js';
@@ -45,16 +46,16 @@ async function age(site: Site, keyFile: string, days: number): Promise<void> {
     key: fs.readFileSync(keyFile, 'utf8'),
   };
   for (const host of site.hosts) {
-    await host.shell('docker compose pause renewal');
-    const find =
-      "find \"$PWD/pki\" ../../data/volumes -name '*.crt' ! -name ca.crt ! -path '*/old-ca/*' -exec realpath {} +";
-    for (const certFile of (await host.asRoot(find)).split('\n')) {
-      const pem = fs.readFileSync(certFile, 'utf8');
-      const spec = { ...readCertificate(pem), serial: new X509Certificate(pem).serialNumber };
-      const aged = await createCertificate({ ...spec, days: daysUntil(spec.validTo) - days }, ca);
-      writePair({ certFile, keyFile: certFile.replace(/crt$/, 'key') }, aged);
-    }
-    await host.shell('docker compose unpause renewal');
+    await withDirectoryLock(path.join(host.directory, 'pki'), async () => {
+      const find =
+        "find \"$PWD/pki\" ../../data/volumes -name '*.crt' ! -name ca.crt ! -path '*/old-ca/*' -exec realpath {} +";
+      for (const certFile of (await host.asRoot(find)).split('\n')) {
+        const pem = fs.readFileSync(certFile, 'utf8');
+        const spec = { ...readCertificate(pem), serial: new X509Certificate(pem).serialNumber };
+        const aged = await createCertificate({ ...spec, days: daysUntil(spec.validTo) - days }, ca);
+        writePair({ certFile, keyFile: certFile.replace(/crt$/, 'key') }, aged);
+      }
+    });
   }
 }
 
