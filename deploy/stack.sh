@@ -21,10 +21,13 @@ replace_member() {
 remove_members() {
   for member; do case $member in node4 | node5) ;; *) fail "only node4 and node5 can be removed, got $member" ;; esac; done
   for member; do
-    # A running member would join again.
     await_spare "$member" || fail "$member was not removed; start or replace the other members first"
-    docker compose stop "$member"
+    # Only a member whose data records its removal can join again after the cluster has been restored.
     run conclavectl member remove --ignore-missing "$member"
+    for _ in $(seq 30); do is_ready "$member" && sleep 1 || break; done
+    docker compose stop "$member"
+    # If it has restarted in the meantime, it has joined again.
+    run conclavectl member remove --ignore-missing "$member" > /dev/null
     docker compose --progress quiet rm --force "$member" > /dev/null
   done
 }
