@@ -255,7 +255,7 @@ scenario(['upgrade-pending'], async () => {
     site,
     'upgrade-pending',
     async ({ cureCommands: [status, finalize, hold] }) => {
-      await site.shell(`${status} && ${hold} && ${finalize} --yes`);
+      await site.shell(`${status} && ${hold} && ${finalize}`);
     },
   );
 });

@@ -61,6 +61,6 @@ test('a member that bootstrapped a cluster instead of joining one logs how to jo
   cluster.startMember(member, ['--initial-cluster', all, '--initial-cluster-state', 'new']);
   const text = 'this member was bootstrapped into a different cluster than its peers';
   await until(text, () => member.process.output.includes(text));
-  expect(member.process.output).toContain('--initial-cluster-state existing');
+  expect(member.process.output).toContain('conclavectl recover rejoin');
   cluster.forget(member);
 });

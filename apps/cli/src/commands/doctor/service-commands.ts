@@ -24,6 +24,7 @@ export function serviceCommands(environment: Environment): ServiceCommands {
 
 /** The package that provides `conclavectl` on a control plane node also installs an unused unit. */
 function installedType(): ServiceCommands['type'] {
-  if (KUBEADM_MANIFESTS.some((file) => existsSync(file))) return 'kubeadm';
+  const hasUnitRun = existsSync('/var/lib/conclave');
+  if (!hasUnitRun && KUBEADM_MANIFESTS.some((file) => existsSync(file))) return 'kubeadm';
   return existsSync(`/etc/default/${SYSTEMD_UNIT}`) ? 'systemd' : 'process';
 }

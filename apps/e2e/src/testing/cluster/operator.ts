@@ -110,7 +110,8 @@ export class Operator {
   }
 
   async #start(member: MemberSlot, line: string): Promise<void> {
-    await member.process.stop('SIGTERM');
+    // A new member has no process yet.
+    await member.process?.stop('SIGTERM');
     const words = await this.must(line.replace('conclave-node USUAL-FLAGS', "printf '%s\\n'"));
     this.#cluster.startMember(member, words.split('\n').filter(Boolean));
   }

@@ -154,3 +154,9 @@ test('a member that relies on localhost keeps it while its data is moved aside',
   fs.mkdirSync(join(dataDir, 'member.saved-20260301T093000000Z'));
   expect(start(WILDCARD, host('10.0.0.4'))).toEqual({});
 });
+
+test('an unlisted address is not corrected during a recovery', () => {
+  start(IDENTICAL, PUBLIC_ONLY);
+  fs.mkdirSync(join(dataDir, 'member.saved-20260301T093000000Z'));
+  expect(start(IDENTICAL, host('10.0.0.2'))).toEqual(at('192.0.2.10'));
+});

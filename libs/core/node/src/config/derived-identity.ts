@@ -90,7 +90,8 @@ function chooseIdentity(
 ): DerivedIdentity | null {
   const stored = readIdentity(dataDir, errors);
   // A recovery that is interrupted has moved the data aside, and must continue under the same identity.
-  const hasData = holdsMember(dataDir) || (!derivesAll && findPreviousData(dataDir) !== undefined);
+  const hadData = findPreviousData(dataDir) !== undefined;
+ const hasData = holdsMember(dataDir) || (!derivesAll && hadData);
   if (hasData && stored === null) return null;
   const [chosen] = read.isSet('initial-advertise-peer-urls')
     ? hostsOf(read.urls('initial-advertise-peer-urls'))
@@ -114,7 +115,7 @@ function chooseIdentity(
   const isElsewhere = stored?.isLocal === true && !isLocalAddress(network, stored.address);
   // Until the member has data, a listed address corrects an earlier choice.
   const own = listed.filter((one) => isLocalAddress(network, one));
-  const isCorrected = own.length > 0 && !own.includes(stored?.address ?? '');
+  const isCorrected = !hadData && own.length > 0 && !own.includes(stored?.address ?? '');
   const isAwaited = !isUp(network) && listed.includes(stored?.address ?? '');
   const kept =
     hasData || isAwaited || (stored?.isLocal && !isElsewhere && !isCorrected) ? stored : null;
