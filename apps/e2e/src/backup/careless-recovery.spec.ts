@@ -171,6 +171,7 @@ exhaustiveOnly(test)(
     await until('the removal', () => cli('member', 'remove', 'm2').then(Boolean, () => false));
     await until('m2 is idle', () => m2.process.output.includes('permanently removed'));
     await Promise.all([m1.process.stop(), m2.process.stop()]);
+    expect(fs.readFileSync(join(m2.dataDir, 'member/join'), 'utf8')).toContain('"removed"');
     cluster.forget(m2);
     await cli(...recoverArgs('restore'));
     await serves();

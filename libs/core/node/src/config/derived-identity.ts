@@ -91,7 +91,7 @@ function chooseIdentity(
   const stored = readIdentity(dataDir, errors);
   // A recovery that is interrupted has moved the data aside, and must continue under the same identity.
   const hadData = findPreviousData(dataDir) !== undefined;
- const hasData = holdsMember(dataDir) || (!derivesAll && hadData);
+  const hasData = holdsMember(dataDir) || (!derivesAll && hadData);
   if (hasData && stored === null) return null;
   const [chosen] = read.isSet('initial-advertise-peer-urls')
     ? hostsOf(read.urls('initial-advertise-peer-urls'))

@@ -99,7 +99,8 @@ export class RejoinLoop {
       ready();
     });
     const data = await Promise.race([interrupted, serving.then(() => interrupted)]);
-    if (data !== REMOVED) markUnusable(node.opened.home.joinFile, data);
+    if (data !== REMOVED || this.#recordsRemoval(node))
+      markUnusable(node.opened.home.joinFile, data);
     const wasPublished = node.isPublished;
     if (wasPublished) await serving;
     if (this.#isStopping) return null;
@@ -112,6 +113,15 @@ export class RejoinLoop {
     if (!this.#config.autoJoin?.rejoinsAfterRemoval) return data;
     await this.#awaitRestart();
     return null;
+  }
+
+  /**
+   * A removed member often does not store the commit of its removal, and after a restore no peer reports it.
+   * A removal that this member's own log has not begun may be that of a forced start, which can be undone.
+   */
+  #recordsRemoval({ opened: { machine, memberId } }: ConclaveNode): boolean {
+    if (!this.#config.autoJoin?.rejoinsAfterRemoval) return false;
+    return machine.isRemoved(memberId) || machine.leaving.some(({ id }) => id === memberId);
   }
 
   #interceptedHooks(

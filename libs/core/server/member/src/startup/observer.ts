@@ -37,10 +37,6 @@ const TWIN_TIMEOUT_MS = 500;
 const QUERIES_MAX = 100;
 const READ_BYTES_MAX = 4 * 1024 * 1024;
 const UNREADABLE: Unknown = { unknown: 'it is damaged, or a newer release wrote it' };
-const REMOVED: DataFacts = {
-  type: 'unusable',
-  problem: { cause: 'removed', message: 'this member was removed' },
-};
 
 type Known = { -readonly [K in keyof Observations]?: Observations[K] };
 
@@ -213,12 +209,9 @@ export class Observer {
         done(summary ?? new Error(`cannot load the state: ${failure}`)),
       ),
     );
-    // After a restore, no peer remembers the removal, so none would report it.
-    const { autoJoin, force } = this.flags;
-    const rejoins = autoJoin?.rejoinsAfterRemoval && !force && machine.isRemoved(result.memberId);
-    if (state instanceof Error || rejoins) {
+    if (state instanceof Error) {
       yield* perform((done) => log.close(() => engine.close(() => done(null))));
-      return void (this.data = state instanceof Error ? dataProblemOf(state) : REMOVED);
+      return void (this.data = dataProblemOf(state));
     }
     this.opened = result;
     return readContents(state, (visit) => {
