@@ -1,6 +1,7 @@
 /** The scenarios that lose volumes. Each follows the steps in docs/guides/operators/helm.md. */
 import * as assert from 'node:assert/strict';
 import { KvService } from '@conclave/wire';
+import { followClientAdvice } from '../../../apps/e2e/src/testing/recovery/follow-advice.js';
 import { messageOf } from '../../command.js';
 import { seconds, until } from '../engine.js';
 import { MEMBERS, NAME, type Release, WAIT_S, isReady } from './release.js';
@@ -84,6 +85,15 @@ export async function lostQuorum(release: Release): Promise<string> {
 function runPrinted({ namespace }: Release, line: string): Promise<string> {
   const words = line.match(/'[^']*'|\S+/g) ?? [];
   return namespace.kubectl(...words.slice(1).map((word) => word.replaceAll("'", '')));
+}
+
+export async function advice(release: Release): Promise<string> {
+  await followClientAdvice({
+    conclavectl: (args) =>
+      release.namespace.kubectl('exec', `${NAME}-0`, '--', 'sh', '-c', `conclavectl ${args} || :`),
+    shell: (line) => runPrinted(release, line),
+  });
+  return "doctor's commands resolve its findings";
 }
 
 function recover({ namespace }: Release, pod: string, ...args: string[]): Promise<string> {

@@ -7,6 +7,7 @@ import { X509Certificate, randomBytes } from 'node:crypto';
 import { KvService, type Member, PutRequest } from '@conclave/wire';
 import { seconds, until } from '../engine.js';
 import {
+  advice,
   lostQuorum,
   missingVolumes,
   reinstall,
@@ -57,6 +58,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     skips: ({ usesTls }) => !usesTls && 'requires TLS',
   },
   withdrawal: { run: withdrawal, skips: ({ isSecure }) => !isSecure && 'requires authentication' },
+  advice: { run: advice },
   rejoin: { run: rejoin },
   'lost-quorum': { run: lostQuorum },
   'restore-file': { run: restoreFile },
