@@ -491,15 +491,15 @@ test('withdrawn access stays withdrawn', async () => {
       readKeyAs(endpoints(), key, certificates.get(certificate)!, user),
     disturbances: {
       'a reboot': { run: () => n1.reboot() },
-      'a new host': {
-        async run() {
-          await n3.crash();
-          await run(n3, 'rm -r /var/lib/conclave/data /etc/conclave /etc/default/conclave-node');
-          await setUpNewHost();
-          await expectHealthy();
-        },
-      },
       ...((isExhaustive || SYSTEMD_ROOT !== undefined) && {
+        'a new host': {
+          async run() {
+            await n3.crash();
+            await run(n3, 'rm -r /var/lib/conclave/data /etc/conclave /etc/default/conclave-node');
+            await setUpNewHost();
+            await expectHealthy();
+          },
+        },
         'a downgrade': {
           run: () => bundleRelease(RELEASE_0_4).then(() => restartWith(`node-${RELEASE_0_4}`)),
         },
