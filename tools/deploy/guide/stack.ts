@@ -49,6 +49,9 @@ export class Stack {
     for (const [i, name] of Object.keys(DEFAULT_PORTS).entries()) this.set(name, `${ports[i]}`);
     this.set('COMPOSE_PROJECT_NAME', this.project.name);
     this.set('AWS_EC2_METADATA_DISABLED', 'true');
+    // On a busy machine, the defaults make `doctor` report an outage.
+    this.set('CONCLAVECTL_DIAL_TIMEOUT', '20s');
+    this.set('CONCLAVECTL_COMMAND_TIMEOUT', '30s');
     const gateways = [this.address('GATEWAY1_PORT'), this.address('GATEWAY2_PORT')];
     this.ledger = new Ledger(gateways, gateways.length, WRITE_PAUSE_MS);
   }
