@@ -99,8 +99,19 @@ services:
     read_only: true
     tmpfs: [/tmp]
     network_mode: none
-    healthcheck: { disable: true }
-    command: [sh, -c, '! hash etcd || exec conclavectl compose run-renewal; exec sleep infinity']
+    healthcheck:
+      test: |
+        test ! -e /dev/shm/healthy || { sleep 600; rm /dev/shm/healthy; }
+        test -e /tmp/ready && : > /dev/shm/healthy
+      interval: 2s
+      timeout: 11m
+      start_period: 10m
+    command:
+      [
+        sh,
+        -c,
+        '! hash etcd || exec conclavectl compose run-renewal; touch /tmp/ready; exec sleep infinity',
+      ]
     volumes:
       - authority:/certs/authority
       - client-certs:/certs/clients

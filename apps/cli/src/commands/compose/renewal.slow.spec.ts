@@ -157,6 +157,18 @@ test(`in two years of events, granted certificates work and revoked ones do not 
   expect(withdrawn.size).toBeGreaterThan(0);
 }, 120_000);
 
+test('a copy with another list adds its entries, and removes none', async () => {
+  const host = await createHost();
+  await host.credentials(SERVICE, 'app');
+  const certificates = [host.read(SERVICE, 'user.crt'), host.read('project/pki/user-root.crt')];
+  await revoke(host.paths.pki, 'app');
+  await host.renew();
+  await revoke(`${original}/pki`, 'root');
+  copyTo(host);
+  await host.setUp('10.0.0.1');
+  for (const one of certificates) expect(await accepts(host, one)).toBe(false);
+});
+
 test('a round is due every hour, and changes nothing while the certificates are new', async () => {
   const host = await createHost();
   const inputs = inputsOf(host.paths);
