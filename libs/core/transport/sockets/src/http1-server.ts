@@ -15,7 +15,6 @@ import { timerMs } from '@conclave/base';
 export interface Http1Limits {
   /** The size of the request line and headers. Larger requests get 431. */
   readonly headerBytesMax: number;
-  readonly headerFieldsMax: number;
   /** The time allowed for the first request's headers. `idleMs` applies between requests. */
   readonly headersMs: number;
   readonly idleMs: number;
@@ -23,7 +22,6 @@ export interface Http1Limits {
 
 const DEFAULT_HTTP1_LIMITS: Http1Limits = Object.freeze({
   headerBytesMax: 16 * 1024,
-  headerFieldsMax: 100,
   headersMs: 10_000,
   idleMs: 120_000,
 });
@@ -69,8 +67,16 @@ export class Http1Server {
     this.#limits = { ...DEFAULT_HTTP1_LIMITS, ...options.limits };
     this.#handler = options.handler;
     this.#upgrade = options.upgrade ?? null;
-    const server = createServer({ maxHeaderSize: this.#limits.headerBytesMax, noDelay: true });
-    server.maxHeadersCount = this.#limits.headerFieldsMax;
+    const serverOptions = {
+      maxHeaderSize: this.#limits.headerBytesMax,
+      noDelay: true,
+      // Node.js 26 consumes the body of an upgrade request, which then could not be served again.
+      shouldUpgradeCallback: ({ method, headers }: IncomingMessage): boolean =>
+        method === 'GET' && headers.upgrade?.toLowerCase() === 'websocket',
+    };
+    const server = createServer(serverOptions);
+    // Node.js ignores the headers above this limit, and one of them could be a condition.
+    server.maxHeadersCount = 0;
     // `#setTimeout` replaces Node's timeouts.
     server.keepAliveTimeout = 0;
     server.timeout = 0;
@@ -78,7 +84,11 @@ export class Http1Server {
     server.on('upgrade', (request, socket, head) => this.#onUpgrade(request, socket, head));
     server.on('connect', (_request, socket) => socket.end(BAD_REQUEST));
     server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
-      if (!socket.writable) socket.destroy();
+      const current = this.#connections.get(socket)?.[0]?.request;
+      // The invalid bytes may be the rest of a body whose length is wrong, so that body must not be
+      // used. If its request has already been carried out, an error status would be false.
+      if (current?.complete === true) current.destroy(error);
+      if (!socket.writable || current?.complete === true) socket.destroy();
       else socket.end(error.code === 'HPE_HEADER_OVERFLOW' ? TOO_LARGE : BAD_REQUEST);
     });
     this.#server = server;

@@ -75,11 +75,17 @@ class BridgedRequest implements ServerCallEvents {
   readonly #request: ClientRequest;
   readonly #connection: Duplex;
   #response: IncomingMessage | null = null;
+  /** The rest of `Content-Length`, or null if the request has none. */
+  #missingBytes: number | null;
+  /** It would complete the body, so it waits until the stream has ended without further data. */
+  #lastChunk: Buffer | undefined;
 
   constructor(call: HttpCall, connection: Duplex) {
     this.#call = call;
     this.#connection = connection;
     const { metadata } = call.headers;
+    const length = metadata.get('content-length');
+    this.#missingBytes = length === undefined ? null : Number(length);
     this.#request = httpRequest({
       createConnection: () => connection,
       method: metadata.get(':method') ?? 'GET',
@@ -89,18 +95,23 @@ class BridgedRequest implements ServerCallEvents {
     });
     this.#request.on('response', (response) => this.#onResponse(response));
     this.#request.on('drain', () => call.resumeInput());
-    this.#request.on('error', () => this.#fail());
+    // The server may respond and close the connection before it has read the whole body.
+    this.#request.on('error', () => void (this.#response?.complete === true || this.#fail()));
   }
 
   message(bytes: Uint8Array): void {
+    if (bytes.length === 0) return;
+    if (this.#missingBytes !== null && (this.#missingBytes -= bytes.length) < 0)
+      return this.#fail();
     // Copy the bytes, because the connection reuses its buffer.
-    this.#tryWrite(() => {
-      if (!this.#request.write(Buffer.from(bytes))) this.#call.pauseInput();
-    });
+    const chunk = Buffer.from(bytes);
+    if (this.#missingBytes === 0) this.#lastChunk = chunk;
+    else this.#tryWrite(() => void (this.#request.write(chunk) || this.#call.pauseInput()));
   }
 
   halfClosed(): void {
-    this.#tryWrite(() => this.#request.end());
+    if ((this.#missingBytes ?? 0) > 0) this.#fail();
+    else this.#tryWrite(() => this.#request.end(this.#lastChunk));
   }
 
   /** Node detects some invalid headers only when it sends the request. */
@@ -137,10 +148,10 @@ class BridgedRequest implements ServerCallEvents {
     response.on('error', () => this.#fail());
   }
 
-  /** The server closes the connection if it cannot parse the request. */
+  /** Resets the stream. The request may have been carried out, so no status would be true. */
   #fail(): void {
-    if (this.#response === null) sendBadRequest(this.#call);
-    else this.#call.end(0, '');
+    this.#call.end(Status.INTERNAL, '');
+    this.#connection.destroy();
   }
 }
 

@@ -39,7 +39,10 @@ function framingStatus(failure: FramingFailure): readonly [StatusCode, string] {
   }
 }
 
-/** A plain HTTP request. Its messages are chunks of the request and response bodies. */
+/**
+ * A plain HTTP request. Its messages are chunks of the request and response bodies. If it ends with an
+ * error or before `respond`, the stream is reset.
+ */
 export interface HttpCall extends ServerCall {
   /** Sets the response headers. Must precede the first `send`. Names must be lowercase. */
   respond(status: number, fields: readonly (readonly [name: string, value: string])[]): void;

@@ -22,6 +22,7 @@ import {
 import { CallOutput } from '../messages/call-output.js';
 import type { DeadlineWheel, Timer } from '../deadlines.js';
 import {
+  ErrorCode,
   Flag,
   Frame,
   FRAME_BYTES_MAX,
@@ -86,7 +87,8 @@ export class ServerStream implements UnaryResponder, Timer, StreamWriter {
   protected readonly host: ServerCallHost;
   /** Cancelled if the stream ends before the handler has finished. */
   protected work: { cancel(isExpired?: boolean): void } | null = null;
-  protected httpStatus = 200;
+  /** Null until it is set. Only gRPC has a default, because its result is in the trailers. */
+  protected httpStatus: number | null = null;
   /** The headers of a response that is not gRPC. */
   protected httpFields = NO_FIELDS;
   /** Empty if the request is not gRPC. */
@@ -247,9 +249,12 @@ export class ServerStream implements UnaryResponder, Timer, StreamWriter {
       if (this.#writeResponse(out, response)) return WriteResult.All;
       this.output.push(response);
     }
+    if (this.#contentType === '' && (this.httpStatus === null || this.#code !== Status.OK)) {
+      return this.#resetHttp(out);
+    }
     if (!this.areHeadersSent) {
       this.areHeadersSent = true;
-      if (this.#contentType === '') this.#writeHttpHeaders(out);
+      if (this.#contentType === '') this.#writeHttpHeaders(out, this.httpStatus as number);
       else if (this.#state === 'ending' && this.queuedBytes === 0) {
         this.#writeTrailersOnly(out);
         return WriteResult.All;
@@ -332,13 +337,22 @@ export class ServerStream implements UnaryResponder, Timer, StreamWriter {
     this.#finishHeaders(out, hi - lo, Flag.END_HEADERS);
   }
 
-  #writeHttpHeaders(out: OutBuffer): void {
+  /** Plain HTTP has no trailers, so only a reset shows that its response is missing or incomplete. */
+  #resetHttp(out: OutBuffer): WriteResult {
+    this.discard();
+    out.reserve(RST_BYTES);
+    out.at = writeReset(out.bytes, out.at, this.id, ErrorCode.INTERNAL_ERROR);
+    this.host.callEnded(this);
+    return WriteResult.All;
+  }
+
+  #writeHttpHeaders(out: OutBuffer, status: number): void {
     const { encoder } = this.host;
     let bytes = encoder.blockBytesMax('', '');
     for (const [name, value] of this.httpFields) bytes += FIELD_BYTES + name.length + value.length;
     out.reserve(FRAME_HEADER_BYTES + bytes);
     const lo = out.at + FRAME_HEADER_BYTES;
-    const hi = encoder.writeHttpHeaders(out.bytes, lo, this.httpStatus, this.httpFields);
+    const hi = encoder.writeHttpHeaders(out.bytes, lo, status, this.httpFields);
     this.#finishHeaders(out, hi - lo, Flag.END_HEADERS);
   }
 
@@ -365,7 +379,7 @@ export class ServerStream implements UnaryResponder, Timer, StreamWriter {
     out.reserve(FRAME_HEADER_BYTES + encoder.blockBytesMax(this.#contentType, message) + RST_BYTES);
     const lo = out.at + FRAME_HEADER_BYTES;
     const type = this.#contentType;
-    const http = this.httpStatus;
+    const http = this.httpStatus ?? 200;
     const hi = encoder.writeTrailersOnly(out.bytes, lo, http, type, this.#code, message);
     this.#finishHeaders(out, hi - lo, Flag.END_HEADERS | Flag.END_STREAM);
     this.#closeStream(out);
