@@ -140,6 +140,40 @@ describe.each(CASES)('%s on a %s', (_name, at, method) => {
     expect(queue()).toEqual(['lock/1']);
   });
 
+  /** Cancels a call as soon as the leader has applied the next revision. */
+  const cancelAtNextWrite = (call: TestCall<unknown>): void => {
+    const { store } = survivor.running.machine;
+    const commit = store.commit.bind(store);
+    const { revision } = store;
+    jest.spyOn(store, 'commit').mockImplementation(() => {
+      const result = commit();
+      if (store.revision === revision + 1 && call.ended === null) call.cancel();
+      return result;
+    });
+  };
+
+  test('keeps the key of a holder whose repetition on another server ends after its write', () => {
+    run(1n, cluster.clientPort(cluster.followers[0] as MiniMember));
+    const repeated = start(1n);
+    cancelAtNextWrite(repeated);
+    expect([queue(), queue(), repeated.responses]).toEqual([['lock/1'], ['lock/1'], []]);
+  });
+
+  test('does not report a lock whose key a canceled repetition removes', () => {
+    run(1n);
+    const first = run(2n);
+    const follower = cluster.followers[0] as MiniMember;
+    const second = run(2n, cluster.clientPort(follower));
+    cluster.isolate(follower);
+    unlock();
+    links.advance(3_000);
+    expect(first.ended?.code).toBe(Status.OK);
+    second.cancel();
+    cluster.network.cut.clear();
+    links.advance(OUTAGE_MS);
+    expect(queue()).toEqual(['lock/2']);
+  });
+
   test.each([0, 20, 40, 60, 200])('removes the key if a repetition ends after %d ms', (ms) => {
     run(1n);
     const [first, second] = [run(2n), start(2n)];

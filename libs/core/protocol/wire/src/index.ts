@@ -140,6 +140,7 @@ export {
   createdAt,
   deleteOp,
   firstUnder,
+  modifiedAt,
   prefixOf,
   prefixRange,
   putOp,

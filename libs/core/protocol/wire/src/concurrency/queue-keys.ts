@@ -3,7 +3,8 @@
  *
  * A removal may be delayed for as long as the cluster has no leader, while the client repeats its call
  * elsewhere and acquires the lock. So every call writes its key, and the removal requires that the key is
- * unchanged. The call that has written the key last is therefore the one that must remove it.
+ * unchanged. The call that has written the key last is therefore the one that must remove it, unless
+ * it found the key at the head of the queue.
  */
 import { TxnRequest } from '../generated/index.js';
 import { deleteOp, modifiedAt } from './queue-requests.js';

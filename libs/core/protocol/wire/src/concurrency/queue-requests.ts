@@ -31,6 +31,12 @@ export function firstUnder(prefix: ByteString): RangeRequest {
   });
 }
 
+/** A request for the key that directly precedes the one created at `own`. */
+export function predecessorOf(prefix: ByteString, own: number): RangeRequest {
+  const order = { sortOrder: SortOrder.DESCEND, maxCreateRevision: own - 1 };
+  return { ...firstUnder(prefix), ...order, keysOnly: true };
+}
+
 /** Returns `<name>/`. The queue's keys are `<name>/<lease ID in hex>`. */
 export function prefixOf(name: Uint8Array): ByteString {
   return `${toByteString(name)}/`;

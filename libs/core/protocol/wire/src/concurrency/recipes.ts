@@ -30,6 +30,7 @@ import {
   deleteOp,
   keyOfLease,
   modifiedAt,
+  predecessorOf,
   prefixOf,
   prefixRange,
   putOp,
@@ -81,6 +82,7 @@ const CLAIMS_MAX = 1_000;
 
 /** How a call enters a queue. */
 interface Entrance {
+  readonly prefix: ByteString;
   readonly key: Uint8Array;
   /** The operations that create the key. */
   readonly create: RequestOp[];
@@ -103,6 +105,8 @@ interface Position {
  * Creates the key or takes it over, which disables the pending removal of an earlier call. The claim
  * requires the version that was read. Otherwise it could arrive after the client has repeated its call
  * and acquired the lock, and this call would then remove that key.
+ *
+ * The first key of a queue may have been reported as held, so a call that claims it never removes it.
  */
 function enter(
   call: RecipeCall,
@@ -110,7 +114,7 @@ function enter(
   next: (at: Position) => void,
   round = 1,
 ): void {
-  const { key, create, claim } = entrance;
+  const { prefix, key, create, claim } = entrance;
   const failure = [rangeOp(RangeRequest.create({ key }))];
   const request = TxnRequest.create({ compare: [createdAt(key, 0)], success: create, failure });
   call.enqueue(key, request, (response, revision) => {
@@ -127,29 +131,54 @@ function enter(
     const { createRevision, modRevision } = present;
     const found = { ...created, createRevision, modRevision };
     if (call.queueKeys.wasGranted(modRevision)) return next({ ...found, held: present });
-    const compare = [modifiedAt(key, modRevision)];
-    call.enqueue(key, TxnRequest.create({ compare, success: [claim] }), (claimed, at) => {
-      if (claimed.succeeded) next({ ...found, modRevision: at, revision: at });
+    const claimed: RecipeStep<TxnResponse> = ({ succeeded }, at) => {
+      if (succeeded) next({ ...found, modRevision: at, revision: at });
       else if (round < CLAIMS_MAX) enter(call, entrance, next, round + 1);
       else call.fail(EtcdError.TOO_MANY_REQUESTS);
+    };
+    call.range(predecessorOf(prefix, createRevision), ({ kvs }) => {
+      const stillWaits = kvs.map((older) => createdAt(older.key, older.createRevision));
+      const compare = [modifiedAt(key, modRevision), ...stillWaits];
+      const write = TxnRequest.create({ compare, success: [claim] });
+      if (kvs.length === 0) call.txn(write, claimed);
+      else call.enqueue(key, write, claimed);
     });
   });
 }
 
-/** Calls `next` with the current revision once the key is first, and fails with `lost` if it is gone. */
+/** A write that changes only the version of a key. */
+function touchOp(key: Uint8Array): RequestOp {
+  const requestPut = PutRequest.create({ key, ignoreValue: true, ignoreLease: true });
+  return { request: { $case: 'requestPut', requestPut } };
+}
+
+/**
+ * Calls `next` with the current revision once the key is first and no other call can remove it. Fails with
+ * `lost` if it is gone.
+ */
 function awaitTurn(
   call: RecipeCall,
   { prefix, key, lost }: { prefix: ByteString; key: Uint8Array; lost: string },
-  own: number,
+  own: Pick<Position, 'createRevision' | 'modRevision'>,
   next: (revision: number) => void,
 ): void {
-  call.waitDeletes(prefix, own, () => {
+  const grant = (modRevision: number, revision: number): void => {
+    call.queueKeys.granted(modRevision);
+    next(revision);
+  };
+  call.waitDeletes(prefix, own.createRevision, () => {
     // The read fails if the caller has lost its permission, or the member its quorum.
     call.range(RangeRequest.create({ ...prefixRange(prefix), countOnly: true }), () => {
-      call.range(RangeRequest.create({ key }), ({ kvs }, current) => {
+      call.range(RangeRequest.create({ key }), ({ kvs: [present] }, current) => {
         // A key that was created again is at the end of the queue.
-        if (kvs[0]?.createRevision === own) next(current);
-        else call.fail(lost);
+        if (present?.createRevision !== own.createRevision) return call.fail(lost);
+        if (present.modRevision === own.modRevision) return grant(own.modRevision, current);
+        // Another call has claimed the key, and would remove it if that call failed.
+        const compare = [createdAt(key, own.createRevision)];
+        call.txn(TxnRequest.create({ compare, success: [touchOp(key)] }), ({ succeeded }, at) => {
+          if (succeeded) grant(at, at);
+          else call.fail(lost);
+        });
       });
     });
   });
@@ -168,17 +197,14 @@ function lock(call: RecipeCall, body: Uint8Array): void {
       { request: { $case: 'requestTxn', requestTxn: ifEmpty } },
       putOp(key, EMPTY_BYTES, session),
     ];
-    const requestPut = PutRequest.create({ key, ignoreValue: true, ignoreLease: true });
-    const claim: RequestOp = { request: { $case: 'requestPut', requestPut } };
-    enter(call, { key, create, claim }, ({ createRevision, modRevision, response, revision }) => {
-      const acquired = (current: number): void => {
-        call.queueKeys.granted(modRevision);
-        call.reply(current, LockResponse.encode({ header: null, key }));
-      };
-      const first = response.responses[0]?.response;
-      if (first?.$case === 'responseTxn' && first.responseTxn.succeeded) acquired(revision);
-      else
-        awaitTurn(call, { prefix, key, lost: EtcdError.SESSION_EXPIRED }, createRevision, acquired);
+    enter(call, { prefix, key, create, claim: touchOp(key) }, (at) => {
+      const reply = (revision: number): void =>
+        call.reply(revision, LockResponse.encode({ header: null, key }));
+      const first = at.response.responses[0]?.response;
+      if (first?.$case === 'responseTxn' && first.responseTxn.succeeded) {
+        call.queueKeys.granted(at.modRevision);
+        reply(at.revision);
+      } else awaitTurn(call, { prefix, key, lost: EtcdError.SESSION_EXPIRED }, at, reply);
     });
   });
 }
@@ -195,17 +221,14 @@ function campaign(call: RecipeCall, body: Uint8Array): void {
   withSession(call, lease, (session) => {
     const key = keyOfLease(prefix, session);
     const claim = putOp(key, value, session);
-    enter(call, { key, create: [claim], claim }, ({ createRevision, held, ...at }) => {
+    enter(call, { prefix, key, create: [claim], claim }, ({ createRevision, held, ...at }) => {
       const leader: LeaderKey = { name, key, rev: createRevision, lease: session };
       const wait = (modRevision: number): void => {
         awaitTurn(
           call,
           { prefix, key, lost: EtcdError.ELECTION_NOT_LEADER },
-          createRevision,
-          () => {
-            call.queueKeys.granted(modRevision);
-            call.reply(at.revision, CampaignResponse.encode({ header: null, leader }));
-          },
+          { createRevision, modRevision },
+          () => call.reply(at.revision, CampaignResponse.encode({ header: null, leader })),
         );
       };
       // A leader that campaigns again may change its value.
