@@ -6,12 +6,19 @@ import { Status, hexId } from '@conclave/base';
 import type { AlarmName, NodeVersions, NodeView } from '@conclave/client-endpoints';
 import { callOnce } from '@conclave/sockets';
 import { ETCD_VERSION } from '@conclave/process';
-import { AlarmType, DecodeError, type MethodDescriptor, StatusResponse } from '@conclave/wire';
+import {
+  AlarmType,
+  ClusterService,
+  DecodeError,
+  type MethodDescriptor,
+  StatusResponse,
+} from '@conclave/wire';
 import type { Router } from '@conclave/router';
 import { MaintenanceService } from '@conclave/sdk';
 
 const POLL_INTERVAL_MS = 2_000;
 const POLL_TIMEOUT_MS = 1_500;
+const CHECK_TIMEOUT_MS = 5_000;
 
 const NAMES: Readonly<Record<number, AlarmName>> = {
   [AlarmType.NOSPACE]: 'NOSPACE',
@@ -91,6 +98,24 @@ export class ClusterView implements NodeView {
 
   reachesCluster(): boolean {
     return this.#router.reachesCluster;
+  }
+
+  checkMembers(done: (failure: string | null) => void): void {
+    const { path, request, response } = ClusterService.memberList;
+    callOnce(
+      this.#router,
+      path,
+      request.encode(request.create({ linearizable: true })),
+      CHECK_TIMEOUT_MS,
+      (_code, text, bytes) => {
+        if (bytes === null) return done(`cannot list the members: ${text}`);
+        const names = response
+          .decode(bytes)
+          .members.filter(({ ID, isLearner }) => !isLearner && !this.#router.isMemberHealthy(ID))
+          .map(({ ID, name }) => name || hexId(ID));
+        done(names.length === 0 ? null : `unhealthy members: ${names.join(', ')}`);
+      },
+    );
   }
 
   isLearner(): boolean {

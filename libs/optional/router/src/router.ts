@@ -119,6 +119,11 @@ export class Router implements CallHandler {
     return this.hasLeader || this.#isElecting;
   }
 
+  /** Whether this member is linked, responds and has a leader. */
+  isMemberHealthy(memberId: bigint): boolean {
+    return this.#context.members.hasHealthyLink(memberId, this.#context.now());
+  }
+
   open(call: ServerCall): ServerCallEvents {
     const { headers } = call;
     const unary = this.unary(headers);

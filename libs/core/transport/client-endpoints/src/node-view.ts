@@ -23,6 +23,8 @@ export interface NodeView {
   isLearner(): boolean;
   /** Only on a gateway: a linked member has a leader, or an election has only just begun. */
   reachesCluster?(): boolean;
+  /** Only on a gateway: calls `done` with null if every member responds and has a leader, or else with the reason. */
+  checkMembers?(done: (failure: string | null) => void): void;
   /** Additional variables for `/debug/vars`. */
   debugVars?(): Readonly<Record<string, unknown>>;
 }

@@ -161,6 +161,12 @@ export class MemberTable {
     return entry.leaderId !== 0n && nowMs - entry.lastReportMs <= this.#options.silentMs;
   }
 
+  hasHealthyLink(memberId: bigint, nowMs: number): boolean {
+    return [...this.#links.values()].some(
+      (one) => one.memberId === memberId && this.isHealthy(one, nowMs),
+    );
+  }
+
   hasHealthy(): boolean {
     return this.#noLeaderSinceMs < 0;
   }

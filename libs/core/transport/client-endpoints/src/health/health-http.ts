@@ -60,6 +60,10 @@ export class HealthHttp {
     } else if (!serializable && !this.#view.hasLeader()) {
       this.#probe.log('warn', 'serving /health false; no leader', {});
       this.#sendHealth(response, 'RAFT NO LEADER');
+    } else if (query.has('members')) {
+      if (this.#view.checkMembers === undefined)
+        sendError(response, 400, 'only a gateway checks other members');
+      else this.#view.checkMembers((failure) => this.#sendHealth(response, failure ?? ''));
     } else {
       this.#store(serializable, (failure) => {
         if (failure !== null)
