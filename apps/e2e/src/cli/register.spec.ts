@@ -146,16 +146,15 @@ linuxOnly(test)('ends the service if a signal ends only its wrapper script', asy
   expect(await Promise.resolve().then(state).catch(String)).toMatch(/zombie|ENOENT|ESRCH/);
 });
 
-test('registers a healthy command again if it ignores SIGTERM', async () => {
+test('keeps the key deleted while a command drains for longer than the TTL', async () => {
   const address = await listen(createServer((socket) => socket.destroy()));
-  const script = `process.on('SIGTERM', () => {}); console.log('ready'); ${IDLE}`;
+  const script = `process.on('SIGTERM', () => setTimeout(process.exit, 2500)); console.log('ready'); ${IDLE}`;
   const one = register(['stays', 'up', `--tcp=${address}`, '--ttl=1', ...node(script)]);
   await prints(one, 'ready');
   await prints(one, 'stays: registered');
   one.child.kill('SIGTERM');
-  await prints(one, 'stays: unregistered\nstays: registered');
-  await one.stop('SIGINT');
-  expect(one.output).toContain('signal: interrupt');
+  await one.ended;
+  expect(one.output.match(/stays: \w+/g)).toEqual(['stays: registered', 'stays: unregistered']);
 });
 
 test('forwards SIGTERM while the cluster does not respond', async () => {

@@ -5,7 +5,6 @@
  * delays a signal by more than `DELETE_WAIT_MS`.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { timerMs } from '@conclave/base';
 import { parseDurationMs, stopSignals } from '@conclave/process';
 import type { Client, Registration } from '@conclave/sdk';
 import { hasCode, isRefused } from '../../shared/connection/endpoints.js';
@@ -53,7 +52,7 @@ async function registerWhileRunning(
   service: Service,
   register: (signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
-  let stop = new AbortController();
+  const stop = new AbortController();
   let forwardPending = (): void => {};
   const interrupt = (signal: NodeJS.Signals): void => {
     if (stop.signal.aborted) return command.send(signal);
@@ -67,18 +66,11 @@ async function registerWhileRunning(
   };
   process.on('SIGINT', interrupt).on('SIGTERM', interrupt);
   const command = new SupervisedCommand(service.command);
-  const exit = new AbortController();
-  void command.exited.finally(() => [exit, stop].forEach((one) => one.abort())).catch(() => {});
+  void command.exited.finally(() => stop.abort()).catch(() => {});
   try {
-    while (!exit.signal.aborted) {
-      stop = new AbortController();
-      await register(stop.signal);
-      forwardPending();
-      // Only a check can distinguish a command that ignores the signal from one that is still stopping.
-      if (service.checks.length === 0) break;
-      const waitMs = timerMs(service.ttl * 1_000);
-      await pause(waitMs, undefined, { signal: exit.signal }).catch(() => {});
-    }
+    // The key stays deleted afterward, because a service that is draining still passes its checks.
+    await register(stop.signal);
+    forwardPending();
   } catch (error) {
     interrupt('SIGTERM');
     forwardPending();
