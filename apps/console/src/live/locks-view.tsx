@@ -10,6 +10,7 @@ import { QueryView } from '../components/query-view.js';
 import { agoText, countOf, countText, countdownText, timeText } from '../format/units.js';
 import { useQuery } from '../query.js';
 import { keyHref, route as here, routeHref } from '../route.js';
+import { type ExpiringKeyList, ExpiringKeys, listExpiringKeys } from './expiring-keys.js';
 import { PollIntervalNote, RevokeLeaseDialog, useLeasePolling } from './leases-view.js';
 import {
   HolderTracker,
@@ -34,7 +35,7 @@ export function LocksView(): VNode {
     async (client) => {
       const response = await client.request(InsightService.locks, { find: encodeUtf8(find) });
       polling.setLeaseCount(response.leaseCount);
-      return response;
+      return { ...response, expiring: await listExpiringKeys(client, find, response.locks) };
     },
     [find],
     polling.intervalMs,
@@ -54,13 +55,14 @@ export function LocksView(): VNode {
 }
 
 interface LocksProps {
-  readonly response: LocksResponse;
+  readonly response: LocksResponse & { readonly expiring: ExpiringKeyList };
   readonly find: string;
   readonly onRevoke: (revoking: RevokeTarget) => void;
 }
 
 function Locks({ response, find, onRevoke }: LocksProps): VNode {
-  const { locks, lockCount, hidesSome } = response;
+  const { locks, lockCount, hidesSome, expiring } = response;
+  const isEmpty = locks.length === 0 && expiring.keys.length === 0 && !expiring.isPartial;
   const tracker = useRef(new HolderTracker()).current;
   useMemo(() => tracker.update(locks, Date.now()), [locks]);
   const places = useMemo(() => locks.flatMap((lock) => lock.places), [locks]);
@@ -76,14 +78,15 @@ function Locks({ response, find, onRevoke }: LocksProps): VNode {
           onRevoke={onRevoke}
         />
       ))}
-      {locks.length === 0 && <EmptyState find={find} hidesSome={hidesSome} />}
+      <ExpiringKeys {...expiring} />
+      {isEmpty && <EmptyState find={find} hidesSome={hidesSome} />}
       {lockCount > locks.length && (
         <p class="muted">
           Showing {countText(locks.length)} of {countOf(lockCount, 'lock')}, longest queues first.
           Search by name to find others.
         </p>
       )}
-      {hidesSome && (find !== '' || locks.length > 0) && (
+      {hidesSome && (find !== '' || !isEmpty) && (
         <p class="muted">Some locks are hidden because you do not have permission to read them.</p>
       )}
       {locks.some(({ placeCount, maxHolders }) => placeCount > 1 && maxHolders === 0) && (

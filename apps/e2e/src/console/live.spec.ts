@@ -185,13 +185,17 @@ withBrowser('a lock shows its holder and waiters, and passes on when the holder 
   await until('worker-2 waits', async () => (await client.kv.count(prefix('jobs/'))) === 2);
   const third = client.acquire('jobs/nightly', { value: 'worker-3', ttl: 60 });
   const leader = await client.election('leader/scheduler').campaign('10.0.0.7:8080');
+  const httpLock = `${gatewayUrl()}/api/keys/http/report`;
+  await fetch(`${httpLock}?ttl=600`, { method: 'PUT', body: '<b>worker-9' });
   const page = await ConsolePage.open(gatewayUrl(), 'live?view=locks');
+  await page.waitForText(/Keys with a TTL in http\/[^]*http\/report\s+<b>worker-9\s+\d/);
   await page.waitForText(
     /jobs\/nightly\s+2 waiting\s+holding\s+127.0.0.1[^]*waiting\s+worker-2[^]*waiting\s+worker-3/,
   );
   await page.waitForText(/leader\/scheduler\s+no waiters\s+holding\s+10.0.0.7:8080/);
   expect(await page.violations()).toEqual([]);
   await page.saveScreenshots('live-locks');
+  await fetch(httpLock, { method: 'DELETE' });
   await holder.stop('SIGKILL');
   await page.waitForText(/lease not renewed, expires/);
   await page.waitForText(/1 waiting\s+holding\s+worker-2/);
