@@ -5,7 +5,7 @@
  * The members and the gateway are the production code on virtual time, so a state lasts until all calls
  * have arrived. The calls use real sockets.
  */
-import { ExtensionMetadata, type Metadata, decodeUtf8 } from '@conclave/base';
+import { ExtensionMetadata, type Metadata } from '@conclave/base';
 import { IMPORT_SERVICE } from '@conclave/migration/rpc';
 import { until } from '@conclave/testkit/until';
 import { v2StoreOf } from '@conclave/v2-service';
@@ -14,6 +14,7 @@ import { ApiCluster, startCall } from '../../../libs/core/server/api/src/testing
 import { KEY, sampleRequest } from '../../../libs/core/server/api/src/testing/sample-requests.js';
 import type { MiniMember } from '../../../libs/core/server/replica/src/testing/mini-cluster.js';
 import { ClientPort, JSON_ROUTES, PROTOCOLS, SERVED } from './testing/client-port.js';
+import { HTTP_ROUTES, conditionsOf } from './testing/http-routes.js';
 import { type Callers, MEMBER_STATES, type Stage } from './testing/member-states.js';
 import { MemoryLinks } from './testing/memory-links.js';
 
@@ -27,43 +28,6 @@ const MODES: Readonly<Record<string, Metadata>> = {
   'with hasleader': new Map([['hasleader', 'true']]),
   serializable: new Map([[ExtensionMetadata.SERIALIZABLE, 'true']]),
 };
-
-const SECRET = decodeUtf8(KEY);
-
-const PLAIN_ROUTES = [
-  ['GET', `/api/keys/${SECRET}`],
-  ['HEAD', `/api/keys/${SECRET}`],
-  ['GET', `/api/keys?key=${SECRET}&wait=1&after=2-2-0`],
-  ['PUT', `/api/keys/${SECRET}`],
-  ['PUT', `/api/keys/${SECRET}?ttl=60`],
-  ['DELETE', `/api/keys/${SECRET}`],
-  ['POST', `/api/renew/${SECRET}`],
-  ['GET', '/api/list?prefix='],
-  ['GET', `/api/list?prefix=${SECRET}&page=2-2-0.AA`],
-  ['GET', '/api/events?prefix='],
-  ['GET', `/api/events?key=${SECRET}&after=2-2-0`],
-] as const;
-
-/** A condition turns a write into a transaction, and a renewal requires one. */
-function conditionsOf(method: string, route: string): Record<string, string>[] {
-  if (!route.startsWith('/api/') || method === 'GET' || method === 'HEAD') return [{}];
-  return method === 'POST' ? [{ 'if-match': '2' }] : [{}, { 'if-match': '2' }];
-}
-
-/** The routes that are not generated from an RPC. `/v2/members` needs any user to read. */
-const HTTP_ROUTES: readonly (readonly [string, string, MethodRow['permission']])[] = [
-  ['GET', '/v2/keys/a', 'admin'],
-  ['GET', '/v2/keys/a?quorum=true', 'admin'],
-  ['GET', '/v2/keys/a?wait=true', 'admin'],
-  ['PUT', '/v2/keys/a?value=1', 'admin'],
-  ['POST', '/v2/keys/a?value=1', 'admin'],
-  ['DELETE', '/v2/keys/a', 'admin'],
-  ['GET', '/v2/stats/store', 'admin'],
-  ['DELETE', '/v2/members/1', 'admin'],
-  ['GET', '/v2/members', 'user'],
-  ['GET', '/v2/machines', 'user'],
-  ...PLAIN_ROUTES.map(([method, route]) => [method, route, 'keys'] as const),
-];
 
 function mustReject(permission: MethodRow['permission'], caller: string): boolean {
   if (permission === 'open' || permission === 'optional' || permission === 'internal') return false;

@@ -1,9 +1,11 @@
 /**
  * Exchanges the credentials of HTTP Basic authentication for a token, and caches it, because a login
- * runs bcrypt. Members check the token with every call, so the cache never outlives a revocation.
+ * runs bcrypt. The cache must not outlive a revocation: members reject an outdated token in calls that
+ * use keys, and all other calls use `verifiedLogin`.
  */
 import { createHash } from 'node:crypto';
 import { type CallHandler, EMPTY_METADATA, Status, type StatusCode } from '@conclave/base';
+import { readAuthStatus } from '@conclave/client-endpoints';
 import { type LocalCaller, callOnce } from '@conclave/sockets';
 import { AuthService, AuthenticateRequest, AuthenticateResponse, EtcdError } from '@conclave/wire';
 
@@ -16,13 +18,20 @@ const BASIC = /^basic +([A-Za-z0-9+/]+={0,2})$/i;
  */
 const PLACEHOLDER_TOKEN = 'none';
 
+const WRONG_CREDENTIALS = [
+  EtcdError.LOGIN_FAILED,
+  'auth: authentication failed',
+  'bcrypt: password length',
+];
+
 export type LoginResult =
   | { readonly ok: true; readonly token: string }
   | { readonly ok: false; readonly code: StatusCode; readonly message: string };
 
 interface Login {
   readonly result: Promise<LoginResult>;
-  readonly startMs: number;
+  /** An auth revision from before the login, or 0. */
+  readonly authRevision: number;
   /** Null while the login is in progress. */
   token: string | null;
 }
@@ -34,22 +43,19 @@ export function basicCredentials(authorization = ''): string | null {
 
 export class PasswordLogins {
   readonly #handler: CallHandler;
-  readonly #ageMsMax: number;
   /** Oldest first. Keyed by a hash of the credentials, so that no password is retained. */
   readonly #logins = new Map<string, Login>();
 
   /** `handler` serves the Auth service. */
-  constructor(handler: CallHandler, ageMsMax = Infinity) {
+  constructor(handler: CallHandler) {
     this.#handler = handler;
-    this.#ageMsMax = ageMsMax;
   }
 
   /** Concurrent requests with the same credentials share one login. Failures are not cached. */
-  login(credentials: string, caller: LocalCaller): Promise<LoginResult> {
+  login(credentials: string, caller: LocalCaller, authRevision = 0): Promise<LoginResult> {
     const hash = hashOf(credentials);
-    const startMs = performance.now();
     const known = this.#logins.get(hash);
-    if (known !== undefined && startMs - known.startMs < this.#ageMsMax) return known.result;
+    if (known !== undefined && known.authRevision >= authRevision) return known.result;
     const result = this.#authenticate(credentials, caller).then((outcome) => {
       if (outcome.ok) login.token = outcome.token;
       else this.#logins.delete(hash);
@@ -58,10 +64,26 @@ export class PasswordLogins {
       if (outcome.ok && this.#logins.size > LOGINS_MAX) this.#logins.delete(oldest);
       return outcome;
     });
-    const login: Login = { result, startMs, token: null };
+    const login: Login = { result, authRevision, token: null };
     this.#logins.delete(hash);
     this.#logins.set(hash, login);
     return result;
+  }
+
+  /**
+   * Like `login`, but replaces a cached token if it has expired or users have changed. As in etcd, a JWT
+   * remains valid for administration after its password has changed.
+   */
+  async verifiedLogin(credentials: string, caller: LocalCaller): Promise<LoginResult> {
+    const token = this.#logins.get(hashOf(credentials))?.token ?? undefined;
+    let status = await readAuthStatus(this.#handler, token);
+    if (!status.ok && isTokenRejection(status.message)) {
+      this.evict(credentials, token);
+      status = await readAuthStatus(this.#handler);
+    }
+    if (!status.ok) return status;
+    if (!status.enabled) return { ok: true, token: PLACEHOLDER_TOKEN };
+    return this.login(credentials, caller, status.authRevision);
   }
 
   /** Evicts a login, unless it has a newer token than `rejected`. Returns whether it did. */
@@ -81,11 +103,22 @@ export class PasswordLogins {
           resolve({ ok: true, token: AuthenticateResponse.decode(bytes).token });
         } else if (message === EtcdError.AUTH_NOT_ENABLED) {
           resolve({ ok: true, token: PLACEHOLDER_TOKEN });
-        } else resolve({ ok: false, code, message });
+        } else resolve({ ok: false, code: loginStatus(code, message), message });
       };
       callOnce(this.#handler, AuthService.authenticate.path, request, LOGIN_MS, done, anonymous);
     });
   }
+}
+
+/** Whether a call failed because of its token, so that it may succeed after a new login. */
+export function isTokenRejection(message: string): boolean {
+  return message === EtcdError.BAD_TOKEN || message === EtcdError.OLD_AUTH_REVISION;
+}
+
+/** Returns UNAUTHENTICATED exactly if the credentials are wrong. */
+function loginStatus(code: StatusCode, message: string): StatusCode {
+  if (WRONG_CREDENTIALS.some((start) => message.startsWith(start))) return Status.UNAUTHENTICATED;
+  return isTokenRejection(message) ? Status.UNAVAILABLE : code;
 }
 
 function hashOf(text: string): string {

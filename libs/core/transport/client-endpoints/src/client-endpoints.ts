@@ -2,6 +2,7 @@
  * The endpoints that clients connect to: gRPC, health and metrics, and any optional ones. All of them
  * forward calls to one handler, which is a member's API or a gateway's router.
  */
+import type { Socket } from 'node:net';
 import type { CallHandler, Probe, Tracer } from '@conclave/base';
 import {
   createGrpcServer,
@@ -18,8 +19,10 @@ import {
   PortListener,
   type SocketCalls,
   type Tls,
+  identityOf,
 } from '@conclave/sockets';
 import { ElectionService, EtcdError, WatchService } from '@conclave/wire';
+import { readAuthStatus } from './services/auth-status.js';
 import { etcdServices } from './services/etcd-services.js';
 import { HealthHttp, type StoreCheck, storeCheck } from './health/health-http.js';
 import { HealthHandler } from './health/health-service.js';
@@ -122,18 +125,26 @@ export class ClientEndpoints {
       else done('the server is not ready to serve clients');
     };
     const routes = { health: new HealthHttp(view, check, probe), view, probe, exposition };
-    const guard = new HttpGuard({ cors: options.cors ?? ANY, hosts: options.hostWhitelist ?? ANY });
+    const guard = new HttpGuard({
+      cors: options.cors ?? ANY,
+      hosts: options.hostWhitelist ?? ANY,
+      checkAuthEnabled: (done) =>
+        void readAuthStatus(handler).then((status) => done(status.ok && status.enabled)),
+    });
     const context = { services, limits: this.#limits, guard, view, probe };
     this.#optional = optional.map((create) => create(context));
     const extension: HttpExtension = (...request) =>
       this.#optional.some((one) => one.handle(...request));
+    const rejectRedirect: HttpExtension = (...request) =>
+      this.#optional.some((one) => one.rejectRedirect?.(...request));
+    const guarded = [...services].map(([name, one]) => [name, guard.guardCalls(one)] as const);
     this.#http = new Http1Server({
-      handler: httpRouter({ guard, metricsOnly: false, extension }, routes),
+      handler: httpRouter({ guard, metricsOnly: false, extension, rejectRedirect }, routes),
       limits: HTTP_LIMITS,
       upgrade: (...request) => this.#optional.some((one) => one.upgrade?.(...request)),
     });
     this.#grpc = createGrpcServer({
-      services: new Map([...services, [HTTP_SERVICE, new Http2Bridge(this.#http)]]),
+      services: new Map([...guarded, [HTTP_SERVICE, new Http2Bridge(this.#http)]]),
       limits,
       shutdownMessage: EtcdError.STOPPED,
       probe,
@@ -150,6 +161,12 @@ export class ClientEndpoints {
     const bound = await listener.listen(url);
     if (protocols !== 'metrics') this.#servesClients = true;
     return bound;
+  }
+
+  /** Serves a connection that has no listener, such as one of the simulator. */
+  accept(socket: Socket, isHttp2: boolean): void {
+    if (isHttp2) this.#grpc.accept(socket, identityOf(socket));
+    else this.#http.accept(socket);
   }
 
   #createListener(protocols: EndpointProtocols): PortListener {

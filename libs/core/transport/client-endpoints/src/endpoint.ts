@@ -17,6 +17,8 @@ export interface EndpointContext {
 
 export interface Endpoint {
   readonly handle: HttpExtension;
+  /** Responds to a request that would be redirected to its normalized path, or returns false. */
+  readonly rejectRedirect?: HttpExtension;
   readonly upgrade?: UpgradeHook;
   readonly callCount?: () => number;
   /** The connections that `upgrade` has taken. */

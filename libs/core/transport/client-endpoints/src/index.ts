@@ -5,3 +5,4 @@ export { type AlarmName, type NodeVersions, type NodeView, versionsJson } from '
 export { HttpGuard } from './http/http-guard.js';
 export type { EndpointFactory } from './endpoint.js';
 export { etcdServices } from './services/etcd-services.js';
+export { readAuthStatus } from './services/auth-status.js';

@@ -22,6 +22,7 @@ import {
 } from '@conclave/base';
 import type { MethodDescriptor } from '@conclave/wire';
 import { HttpOutput, type ResponseSink } from '../http-output.js';
+import { type LoginResult, isTokenRejection } from '../password-logins.js';
 import { JsonBody } from './json-body.js';
 import { type JsonGatewayLimits, errorBody, errorLine, httpStatusOf } from './json-protocol.js';
 import type { MessagePlan } from './message-plan.js';
@@ -52,7 +53,7 @@ const JSON_TYPE = 'application/json';
 const SINGLE_WRITE_BYTES_MAX = 64 * 1024;
 
 export class JsonExchange implements ServerCall {
-  readonly headers: RequestHeaders;
+  headers: RequestHeaders;
   readonly #method: JsonMethod;
   readonly #request: Readable;
   readonly #response: ResponseSink;
@@ -62,6 +63,7 @@ export class JsonExchange implements ServerCall {
   #state: 'reading' | 'open' | 'over' = 'reading';
   #events: ServerCallEvents | null = null;
   #heldBytes = 0;
+  #hasPassword = false;
   #isPaused = false;
   #isHalfClosed = false;
   #isDrainWanted = false;
@@ -96,7 +98,8 @@ export class JsonExchange implements ServerCall {
     return this.#output.bytes;
   }
 
-  start(): void {
+  /** The body is read once `login` has succeeded. */
+  start(login: Promise<LoginResult> | null): void {
     const { timeoutMs } = this.headers;
     this.#response.once('close', () => this.#onClose());
     if (timeoutMs !== null && timeoutMs < DEADLINE_MS_MIN) {
@@ -106,6 +109,20 @@ export class JsonExchange implements ServerCall {
     if (timeoutMs !== null) {
       this.#deadline = setTimeout(() => this.#timerFired(), timerMs(timeoutMs));
     }
+    if (login === null) this.#startReading();
+    else void login.then((result) => this.#onLogin(result));
+  }
+
+  #onLogin(login: LoginResult): void {
+    if (this.#state === 'over') return;
+    if (!login.ok) return this.#reject(login.code, login.message);
+    const metadata = new Map(this.headers.metadata).set('authorization', login.token);
+    this.headers = { ...this.headers, metadata };
+    this.#hasPassword = true;
+    this.#startReading();
+  }
+
+  #startReading(): void {
     this.#startBodyTimer();
     this.#request.on('data', this.#onData);
     this.#request.on('end', this.#onEnd);
@@ -312,7 +329,9 @@ export class JsonExchange implements ServerCall {
   }
 
   end(code: StatusCode, message: string): void {
-    this.#end(code, message, false);
+    // Users have changed since the password was accepted. A repetition logs in again.
+    const isOutdated = this.#hasPassword && isTokenRejection(message);
+    this.#end(isOutdated ? Status.UNAVAILABLE : code, message, false);
   }
 
   endWithStreamed(message: StreamedMessage): void {

@@ -8,10 +8,17 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Readable } from 'node:stream';
 import { clientOriginOf, identityOf } from '@conclave/sockets';
-import { type CallHandler, Status, assertDefined } from '@conclave/base';
-import { METHODS_BY_HTTP_PATH, type MethodDescriptor } from '@conclave/wire';
-import { redirect } from '@conclave/client-endpoints';
+import {
+  type CallHandler,
+  type RequestHeaders,
+  Status,
+  WRITE_ID,
+  assertDefined,
+} from '@conclave/base';
+import { AuthService, METHODS_BY_HTTP_PATH, type MethodDescriptor } from '@conclave/wire';
+import { type HttpGuard, redirect } from '@conclave/client-endpoints';
 import type { ResponseSink } from '../http-output.js';
+import { type LoginResult, PasswordLogins, basicCredentials } from '../password-logins.js';
 import { type JsonGatewayLimits, readJsonHeaders, sendStatus } from './json-protocol.js';
 import { JsonExchange, type JsonExchangeHost, type JsonMethod } from './json-exchange.js';
 import { MessagePlans } from './message-plan.js';
@@ -23,11 +30,20 @@ export class JsonGateway implements JsonExchangeHost {
   readonly limits: JsonGatewayLimits;
   readonly #methods: ReadonlyMap<string, JsonMethod>;
   readonly #open = new Set<JsonExchange>();
+  readonly #guard: Pick<HttpGuard, 'checkOrigin'>;
+  readonly #logins: PasswordLogins;
   #heldBytes = 0;
 
   /** `services` holds the gRPC handlers by service name. */
-  constructor(limits: JsonGatewayLimits, services: ReadonlyMap<string, CallHandler>) {
+  constructor(
+    limits: JsonGatewayLimits,
+    services: ReadonlyMap<string, CallHandler>,
+    guard: Pick<HttpGuard, 'checkOrigin'>,
+  ) {
     this.limits = limits;
+    this.#guard = guard;
+    const auth = assertDefined(services.get(AuthService.authenticate.service), 'Auth is served');
+    this.#logins = new PasswordLogins(auth);
     const plans = new MessagePlans();
     const methods = new Map<string, JsonMethod>();
     for (const [path, method] of METHODS_BY_HTTP_PATH) {
@@ -84,7 +100,12 @@ export class JsonGateway implements JsonExchangeHost {
       sendStatus(response, Status.RESOURCE_EXHAUSTED, 'too many concurrent requests');
       return;
     }
-    const { metadata, timeoutMs } = headers;
+    const { timeoutMs } = headers;
+    const writeId = request.headers[WRITE_ID];
+    const metadata =
+      typeof writeId === 'string'
+        ? new Map(headers.metadata).set(WRITE_ID, writeId)
+        : headers.metadata;
     const { path } = method.descriptor;
     const identity = identityOf(request.socket);
     // As in etcd, a JSON client whose certificate has no common name is anonymous.
@@ -99,7 +120,19 @@ export class JsonGateway implements JsonExchangeHost {
       this,
     );
     this.#open.add(exchange);
-    exchange.start();
+    exchange.start(this.#login(request, exchange.headers));
+  }
+
+  /** Returns null unless the caller is identified by a password. */
+  #login(
+    request: IncomingMessage,
+    { method, metadata, peer, http }: RequestHeaders,
+  ): Promise<LoginResult> | null {
+    const basic = basicCredentials(request.headers.authorization);
+    // In these requests, the password is for a proxy. A browser then attaches it for any page.
+    const isForProxy = metadata.has('token') || method === AuthService.authenticate.path;
+    if (basic === null || isForProxy || this.#guard.checkOrigin(request) !== null) return null;
+    return this.#logins.verifiedLogin(basic, { metadata, peer, ...(http && { http }) });
   }
 
   hold(bytes: number): boolean {

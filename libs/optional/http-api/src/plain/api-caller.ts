@@ -53,6 +53,12 @@ export class ApiCaller {
     this.#identity = { metadata, peer: identityOf(request.socket), http };
   }
 
+  /** After `login`, this is equal only for callers with the same permissions. */
+  get credentials(): string {
+    const { metadata, peer } = this.#identity;
+    return JSON.stringify([metadata.get(AUTHORIZATION), peer.certificate?.commonName]);
+  }
+
   handlerOf({ service }: Pick<MethodDescriptor, 'service'>): CallHandler {
     return assertDefined(this.#ports.services.get(service), 'each service has a handler');
   }
@@ -66,6 +72,8 @@ export class ApiCaller {
   async login(): Promise<void> {
     if (this.#basic === null || this.#token !== null) return;
     const login = await this.#ports.logins.login(this.#basic, this.#identity);
+    if (!login.ok && login.code === Status.UNAVAILABLE)
+      throw new ApiError('unavailable', login.message);
     if (!login.ok) throw callError(login.code, login.message);
     this.#token = login.token;
     this.#identity = this.identityWith(AUTHORIZATION, login.token);
@@ -85,9 +93,11 @@ export class ApiCaller {
       try {
         return await this.#send(method, request, options);
       } catch (error) {
-        if (!hasCode(error, 'unauthenticated') || attempt === ATTEMPTS_MAX) throw error;
+        if (!hasCode(error, 'unauthenticated')) throw error;
         this.#ports.logins.evict(basic, this.#token ?? '');
         this.#token = null;
+        // Only a login can show that the password is wrong.
+        if (attempt === ATTEMPTS_MAX) throw new ApiError('unavailable', error.message);
       }
     }
   }

@@ -7,6 +7,7 @@ import {
   WRITE_ID_REUSED,
   jsonText,
   quoteText,
+  validWriteIdMs,
 } from '@conclave/base';
 import { EtcdError, QuotaError } from '@conclave/wire';
 
@@ -21,6 +22,7 @@ export const ERROR_STATUS = {
   'body-timeout': 408,
   'no-ttl': 409,
   'write-id-rejected': 409,
+  'not-applied': 409,
   'page-expired': 410,
   'precondition-failed': 412,
   'too-large': 413,
@@ -42,8 +44,13 @@ export class ApiError extends Error {
     this.code = code;
   }
 
+  /** The time for a new write ID, if this error rejects the time of one. */
+  get writeIdTime(): number | undefined {
+    return validWriteIdMs(Status.FAILED_PRECONDITION, this.message) ?? undefined;
+  }
+
   get json(): string {
-    return jsonText({ code: this.code, message: this.message });
+    return jsonText({ code: this.code, message: this.message, writeIdTime: this.writeIdTime });
   }
 }
 
@@ -60,9 +67,7 @@ const CODES_BY_MESSAGE: readonly (readonly [start: string, code: ErrorCode])[] =
   [EtcdError.USER_EMPTY, 'unauthenticated'],
   [EtcdError.BAD_TOKEN, 'unauthenticated'],
   [EtcdError.OLD_AUTH_REVISION, 'unauthenticated'],
-  [EtcdError.LOGIN_FAILED, 'unauthenticated'],
-  ['auth: authentication failed', 'unauthenticated'],
-  ['bcrypt: password length', 'unauthenticated'],
+  [EtcdError.USER_NOT_FOUND, 'unauthenticated'],
   [EtcdError.PERMISSION_DENIED, 'permission-denied'],
   [EtcdError.COMPACTED, 'page-expired'],
   [EtcdError.FUTURE_REVISION, 'page-expired'],
@@ -73,8 +78,8 @@ const CODES_BY_MESSAGE: readonly (readonly [start: string, code: ErrorCode])[] =
   [QuotaError.RESERVED, 'quota-exceeded'],
   [EtcdError.NO_SPACE, 'quota-exceeded'],
   [EtcdError.NOT_FOR_LEARNER, 'unavailable'],
-  // The lease of a put has expired before the put was applied.
-  [EtcdError.LEASE_NOT_FOUND, 'unavailable'],
+  // The lease of a put has expired before the put was applied. A write ID stores this result.
+  [EtcdError.LEASE_NOT_FOUND, 'not-applied'],
   [WRITE_ID_NOT_CURRENT, 'write-id-rejected'],
   [WRITE_ID_REUSED, 'write-id-rejected'],
   [SEQUENCE_BELOW_MARK, 'write-id-rejected'],
@@ -97,6 +102,15 @@ export function callError(status: StatusCode, message: string): ApiError {
   return new ApiError(code ?? CODES_BY_STATUS[status] ?? 'internal', message);
 }
 
+export function hasMessage(error: unknown, message: string): boolean {
+  return error instanceof ApiError && error.message === message;
+}
+
 export function hasCode(error: unknown, code: ErrorCode): error is ApiError {
   return error instanceof ApiError && error.code === code;
+}
+
+/** Whether a repetition of the same request may succeed. */
+export function isTemporary({ code }: ApiError): boolean {
+  return code === 'unavailable' || code === 'too-many-requests' || code === 'internal';
 }

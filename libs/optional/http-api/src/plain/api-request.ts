@@ -1,12 +1,15 @@
 /** What the handler of a route works with. */
 import type { IncomingMessage } from 'node:http';
 import type { ByteString } from '@conclave/base';
+import type { RangeResponse } from '@conclave/wire';
 import type { BodyReader } from '../body-reader.js';
 import type { ApiCaller } from './api-caller.js';
 import type { EventEncoder } from './event-encoder.js';
 import type { Exchange } from './exchange.js';
+import type { KeyLeases } from './key-leases.js';
 import type { PageReader } from './page-reader.js';
 import type { PlainLimits } from './plain-limits.js';
+import type { ReadQueue } from './read-queue.js';
 import type { RequestTarget } from './request-target.js';
 
 export interface ApiRequest {
@@ -19,6 +22,8 @@ export interface ApiRequest {
   readonly limits: PlainLimits;
   readonly bodies: BodyReader;
   readonly pages: PageReader;
+  readonly gets: ReadQueue<RangeResponse>;
+  readonly leases: KeyLeases;
   readonly encoder: EventEncoder;
 }
 

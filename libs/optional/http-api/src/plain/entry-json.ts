@@ -13,6 +13,8 @@ export function deletionJson({ key, modRevision }: KeyValue): string {
 
 function field(name: string, bytes: Uint8Array): string {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  if (isUtf8(buffer)) return `"${name}":${quoteText(buffer.toString())}`;
+  // Python's `splitlines` takes U+0085 for the end of a line.
+  if (isUtf8(buffer))
+    return `"${name}":${quoteText(buffer.toString()).replaceAll('\x85', '\\u0085')}`;
   return `"${name}Base64":"${buffer.toString('base64')}"`;
 }

@@ -23,7 +23,7 @@ describe.each(SERVERS)('on a %s', (server) => {
     bench.put('c/a', '1');
     const [prefix, key] = [await bench.subscribe('prefix=c/'), await bench.subscribe('key=c/b')];
     expect(prefix.response.headers).toMatchObject({
-      'content-type': 'text/event-stream',
+      'content-type': 'text/event-stream; charset=utf-8',
       'x-accel-buffering': 'no',
     });
     bench.put('d', 'outside');
@@ -140,6 +140,20 @@ describe.each(SERVERS)('on a %s', (server) => {
     await bench.until(() => stream.isEnded);
     expect(stream.types).toBe('reset sync error');
     expect(bench.links.gateway.router.openCalls).toBe(0);
+  });
+
+  test('readers who wait for the same change share a read', async () => {
+    await start({ readsMax: 2 });
+    const tag = { 'if-none-match': String(bench.put('k', '')) };
+    const replies = Array.from({ length: 50 }, () => bench.begin('GET /api/keys/k?wait=300', tag));
+    await bench.until(() => watches() === replies.length);
+    bench.links.advance(500);
+    bench.calls.length = 0;
+    bench.put('k', 'new');
+    expect((await bench.settle(Promise.all(replies))).map(({ text }) => text)).toEqual(
+      Array(50).fill('new'),
+    );
+    expect(bench.calls).toEqual(['Range', 'Range', 'Range']);
   });
 
   test('a read waits for a change after its event ID or ETag', async () => {

@@ -29,8 +29,9 @@ export async function streamEvents(request: ApiRequest): Promise<void> {
     throw new ApiError('invalid-request', 'give either key or prefix, but not both');
   }
   const selection = key === null ? KeySelection.ofPrefix(prefix) : KeySelection.ofKey(key);
-  // An EventSource repeats its first URL with a newer header.
-  const eventId = message.headers['last-event-id'] ?? target.text('after') ?? '';
+  // An EventSource repeats its first URL with a newer header. Its polyfill adds a parameter instead.
+  const eventId =
+    message.headers['last-event-id'] ?? target.text('lastEventId') ?? target.text('after') ?? '';
   let position = await resumePosition(request, selection, String(eventId));
   if (position !== null) {
     exchange.send(Buffer.from(positionEvent('heartbeat', selection, position)));

@@ -1,7 +1,7 @@
 /** The response to one request: a single body, or a stream of events. */
 import type { OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import { HttpOutput } from '../http-output.js';
-import { type ApiError, ERROR_STATUS } from './api-error.js';
+import { type ApiError, ERROR_STATUS, isTemporary } from './api-error.js';
 import type { PlainLimits } from './plain-limits.js';
 
 export interface ExchangeHost {
@@ -29,6 +29,8 @@ export class Exchange {
   listener: ExchangeListener | null = null;
   /** True once the client has disconnected or the server is stopping. */
   isStopped = false;
+  /** If set, a temporary failure is an `error` event even before the stream has begun. */
+  streamsOutages = false;
   readonly #response: ServerResponse;
   readonly #host: ExchangeHost;
   #output: HttpOutput | null = null;
@@ -76,7 +78,7 @@ export class Exchange {
 
   /** Responds with the error, or ends the stream with it. */
   fail(error: ApiError, headers: OutgoingHttpHeaders = {}): void {
-    if (this.#response.headersSent) {
+    if (this.#response.headersSent || (this.streamsOutages && isTemporary(error))) {
       this.send(Buffer.from(`event: error\ndata: ${error.json}\n\n`));
       this.flush();
       this.#output?.end();
@@ -93,7 +95,10 @@ export class Exchange {
   send(events: Buffer): boolean {
     if (this.#response.destroyed) return true;
     if (this.#output === null) {
-      this.#writeHead(200, { 'Content-Type': 'text/event-stream', 'X-Accel-Buffering': 'no' });
+      this.#writeHead(200, {
+        'Content-Type': 'text/event-stream; charset=utf-8',
+        'X-Accel-Buffering': 'no',
+      });
       this.#openOutput();
     }
     if (this.#pending.push(events) === 1) this.#host.scheduleFlush(this);

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { connect } from 'node:net';
 import { encodeUtf8, formatSessionUuid } from '@conclave/base';
 import { AuthService, KvService, LeaseService, PermissionType, QuotaService } from '@conclave/wire';
+import { leaseIdOf, legacyLeaseId } from './key-leases.js';
 import { LISTED_ORIGIN, PlainBench, SERVERS, basic } from '../testing/plain-bench.js';
 
 const CREATE = { 'if-none-match': '*' };
@@ -183,6 +184,31 @@ describe.each(SERVERS)('on a %s', (server) => {
     }
   });
 
+  test('a put whose lease has expired asks for a new ID, and one of 0.4.0 can be repeated', async () => {
+    const [late, old] = [newWriteId(), newWriteId()];
+    const key = encodeUtf8('k');
+    const attempt = (headers: Record<string, string>, lease: bigint): Promise<string> =>
+      bench.outcome('POST /v3/kv/put', headers, `{"key":"${btoa('k')}","lease":"${lease}"}`);
+    expect(await attempt(late, leaseIdOf(key, 600, late['write-id'] ?? ''))).toBe('404 5');
+    expect(await bench.outcome('PUT /api/keys/k?ttl=600', late)).toBe('409 not-applied');
+    const ID = legacyLeaseId(key, 600, old['write-id'] ?? '');
+    bench.cluster.ok(LeaseService.leaseGrant, { ID, TTL: 600 });
+    expect(await attempt(old, ID)).toBe('200');
+    const { headers } = await bench.send('PUT /api/keys/k?ttl=600', old);
+    expect([headers.etag, headers['conclave-ttl'], bench.machine.leases.ids()]).toEqual([
+      '"2"',
+      '600',
+      [ID],
+    ]);
+  });
+
+  test('a condition applies after any number of other headers', async () => {
+    const others = Object.fromEntries(Array.from({ length: 150 }, (_, i) => [`x-${i}`, '1']));
+    expect(await bench.outcome('PUT /api/keys/k', { ...others, 'if-match': '9' })).toBe(
+      '412 precondition-failed',
+    );
+  });
+
   test('a quota rejects a put, which leaves no lease', async () => {
     bench.cluster.ok(QuotaService.set, { prefix: encodeUtf8('q/'), maxKeys: 1 });
     expect(await bench.outcome('PUT /api/keys/q/1')).toBe('204');
@@ -233,7 +259,7 @@ describe.each(SERVERS)('on a %s', (server) => {
         expected,
       ]);
     }
-    expect(bench.calls).toEqual(['Put', 'Put']);
+    expect(bench.machine.store.revision).toBe(3);
   });
 
   test('a password is checked once, and a revocation applies to the next request', async () => {

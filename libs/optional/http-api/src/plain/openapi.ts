@@ -43,6 +43,7 @@ const PARAMETERS = {
   ),
   after: parameter('query', 'after', STRING, 'The event ID of the state that the client has.'),
   lastEventId: parameter('header', 'Last-Event-ID', STRING, 'Overrides `after`.'),
+  lastEventIdInQuery: parameter('query', 'lastEventId', STRING, 'Like `Last-Event-ID`.'),
   ifMatch: parameter(
     'header',
     'If-Match',
@@ -72,7 +73,12 @@ const HEADERS = {
       schema: REVISION,
     }),
   },
-  ttl: { [TTL_HEADER]: { description: 'The TTL in seconds.', schema: { type: 'integer' } } },
+  ttl: {
+    [TTL_HEADER]: {
+      description: 'The seconds that remain. 0 if the key has expired or was replaced.',
+      schema: { type: 'integer' },
+    },
+  },
 };
 
 const COMMON_ERRORS: readonly ErrorCode[] = [
@@ -137,7 +143,13 @@ function keyOperations(key: object, suffix: string): object {
           headers: { ...written, ...HEADERS.token },
         },
         204: { description: 'The key was written.', headers: written },
-        ...errorResponses(...WRITE_ERRORS, 'body-timeout', 'too-large', 'quota-exceeded'),
+        ...errorResponses(
+          ...WRITE_ERRORS,
+          'not-applied',
+          'body-timeout',
+          'too-large',
+          'quota-exceeded',
+        ),
       },
     },
     delete: {
@@ -192,7 +204,7 @@ function selectionPaths(): object {
     operationId: 'events',
     summary: 'Receive the state of a prefix or a key, and then its changes',
     description: EVENTS_DESCRIPTION,
-    parameters: [prefix, key, after, lastEventId],
+    parameters: [prefix, key, after, lastEventId, PARAMETERS.lastEventIdInQuery],
     responses: {
       200: { description: 'Server-sent events.', content: { 'text/event-stream': {} } },
       ...errorResponses(),
@@ -226,7 +238,14 @@ const SCHEMAS = {
   Error: {
     type: 'object',
     required: ['code', 'message'],
-    properties: { code: { ...STRING, enum: Object.keys(ERROR_STATUS) }, message: STRING },
+    properties: {
+      code: { ...STRING, enum: Object.keys(ERROR_STATUS) },
+      message: STRING,
+      writeIdTime: {
+        ...REVISION,
+        description: 'The Unix time in milliseconds for a new `Write-Id`.',
+      },
+    },
   },
 };
 

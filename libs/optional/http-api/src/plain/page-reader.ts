@@ -4,16 +4,17 @@
  */
 import {
   FieldReader,
-  Fifo,
   type StatusCode,
   type StreamedMessage,
   concatBytes,
+  toByteString,
 } from '@conclave/base';
 import { type KeyValue, KvService, RangeResponse } from '@conclave/wire';
 import type { ApiCaller } from './api-caller.js';
 import { ApiError, callError } from './api-error.js';
 import { type KeySelection, type Position, positionOf, revisionOf } from './key-selection.js';
 import type { PlainLimits } from './plain-limits.js';
+import { ReadQueue } from './read-queue.js';
 
 /** Where a later page starts. */
 export interface PageStart {
@@ -39,36 +40,32 @@ export function pageExpired(): ApiError {
 
 export class PageReader {
   readonly #limits: PlainLimits;
-  readonly #waiting = new Fifo<() => void>();
-  #reads = 0;
+  readonly #queue: ReadQueue<Page>;
 
   constructor(limits: PlainLimits) {
     this.#limits = limits;
+    this.#queue = new ReadQueue(limits);
   }
 
   /** Fails with `page-expired` if a compaction or a recovery has removed the state of `start`. */
-  async read(
+  read(
     caller: ApiCaller,
     selection: KeySelection,
     start: PageStart | null,
     limit: number,
   ): Promise<Page> {
-    // A wrong password must not occupy a slot while it is checked.
-    await caller.login();
-    const deadlineMs = performance.now() + this.#limits.requestTimeoutMs;
-    if (this.#reads < this.#limits.pageReadsMax) this.#reads++;
-    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    try {
+    return this.#queue.read(caller, {
+      group: '',
+      name: JSON.stringify([
+        selection.name,
+        limit,
+        start?.eventId,
+        start && toByteString(start.key),
+      ]),
       // In an overload, the lists that have begun are completed first.
-      if (start === null && performance.now() > deadlineMs) {
-        throw new ApiError('unavailable', 'timed out while other lists were read; try again');
-      }
-      return await this.#read(caller, selection, start, limit);
-    } finally {
-      const next = this.#waiting.shift();
-      if (next === undefined) this.#reads--;
-      else next();
-    }
+      mustComplete: start !== null,
+      run: () => this.#read(caller, selection, start, limit),
+    });
   }
 
   async #read(

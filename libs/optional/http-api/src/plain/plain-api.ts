@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Socket } from 'node:net';
 import { assertDefined, jsonText } from '@conclave/base';
 import type { EndpointFactory, HttpGuard } from '@conclave/client-endpoints';
-import { AuthService } from '@conclave/wire';
+import { AuthService, type RangeResponse } from '@conclave/wire';
 import { BodyReader } from '../body-reader.js';
 import { PasswordLogins } from '../password-logins.js';
 import { ApiCaller, type CallerPorts } from './api-caller.js';
@@ -17,6 +17,7 @@ import {
 import { EventEncoder } from './event-encoder.js';
 import { streamEvents } from './event-route.js';
 import { Exchange, JSON_TYPE } from './exchange.js';
+import { KeyLeases } from './key-leases.js';
 import { OpenExchanges } from './open-exchanges.js';
 import { openApiDocument } from './openapi.js';
 import { PageReader } from './page-reader.js';
@@ -27,6 +28,7 @@ import {
   TLS_SUBSCRIBER_BYTES,
   plainLimits,
 } from './plain-limits.js';
+import { ReadQueue } from './read-queue.js';
 import { getKey, listKeys } from './read-routes.js';
 import { RequestTarget } from './request-target.js';
 import { deleteKey, putKey, renewKey } from './write-routes.js';
@@ -68,7 +70,9 @@ export const ROUTES: readonly Route[] = [
   {
     path: '/api/events',
     hasKey: false,
-    methods: { GET: { serve: streamEvents, parameters: ['prefix', 'key', 'after'] } },
+    methods: {
+      GET: { serve: streamEvents, parameters: ['prefix', 'key', 'after', 'lastEventId'] },
+    },
   },
   {
     path: '/api/openapi.json',
@@ -93,10 +97,11 @@ export function plainEndpoint(overrides: Partial<PlainLimits> = {}): EndpointFac
     const api = new PlainApi(own, services, guard);
     return {
       handle: (request, response, path) => api.handle(request, response, path),
+      rejectRedirect: (_request, response, path) => api.rejectRedirect(response, path),
       callCount: () => api.exchanges.size,
-      shutdown(_graceMs, done) {
+      shutdown(graceMs, done) {
         api.exchanges.stop();
-        done();
+        api.leases.stop(graceMs, done);
       },
     };
   };
@@ -104,11 +109,13 @@ export function plainEndpoint(overrides: Partial<PlainLimits> = {}): EndpointFac
 
 class PlainApi {
   readonly exchanges: OpenExchanges;
+  readonly leases: KeyLeases;
   readonly #limits: PlainLimits;
   readonly #guard: HttpGuard;
   readonly #callerPorts: CallerPorts;
   readonly #bodies: BodyReader;
   readonly #pages: PageReader;
+  readonly #gets: ReadQueue<RangeResponse>;
   readonly #encoder = new EventEncoder();
   /** A request counts until its calls have ended, even if its client has disconnected. */
   #requests = 0;
@@ -120,19 +127,30 @@ class PlainApi {
     this.exchanges = new OpenExchanges(limits);
     this.#bodies = new BodyReader(limits);
     this.#pages = new PageReader(limits);
+    this.#gets = new ReadQueue(limits);
+    this.leases = new KeyLeases(limits);
     const auth = assertDefined(services.get(AuthService.authenticate.service), 'Auth is served');
     const logins = new PasswordLogins(auth);
     this.#callerPorts = { services, logins, limits };
   }
 
   handle(message: IncomingMessage, response: ServerResponse, path: string): boolean {
-    if (!path.startsWith(BASE)) return false;
+    if (!`${path}/`.startsWith(BASE)) return false;
     const exchange = new Exchange(response, this.exchanges);
     this.exchanges.add(exchange);
     this.#serve(message, response, exchange).catch((error: unknown) => {
       if (!(error instanceof ApiError)) throw error;
       exchange.fail(error);
     });
+    return true;
+  }
+
+  /** A redirect would select another key, and `curl -f` would take it for a success. */
+  rejectRedirect(response: ServerResponse, path: string): boolean {
+    if (!path.startsWith(BASE)) return false;
+    const text =
+      'the path has //, /./ or /../; pass such a key as a parameter, as in /api/keys?key=/app/color';
+    new Exchange(response, this.exchanges).fail(new ApiError('invalid-request', text));
     return true;
   }
 
@@ -147,6 +165,7 @@ class PlainApi {
     const { serve, parameters } = operationOf(route, message.method ?? '', response);
     const isKeyInPath = target.path !== route.path;
     target.allowOnly(route.hasKey && !isKeyInPath ? ['key', ...parameters] : parameters);
+    exchange.streamsOutages = serve === streamEvents && isEventSource(message);
     // Subscribers have their own limit, so that they cannot lock out other requests.
     const isSubscriber = serve === streamEvents || target.text('wait') !== null;
     const bytes = isSubscriber ? subscriberBytes(message) : 0;
@@ -163,6 +182,8 @@ class PlainApi {
         limits: this.#limits,
         bodies: this.#bodies,
         pages: this.#pages,
+        gets: this.#gets,
+        leases: this.leases,
         encoder: this.#encoder,
       });
     } finally {
@@ -184,18 +205,20 @@ class PlainApi {
     }
   }
 
-  /** Browsers send client certificates for any website, so the rule for WebSockets applies. */
+  /** Unlike etcd's APIs, this one rejects other sites even if they have no credentials. */
   #checkOrigin(message: IncomingMessage, response: ServerResponse): void {
-    const { origin, 'sec-fetch-site': site = 'none' } = message.headers;
-    if (origin === undefined) {
-      // Links, images and scripts send no origin.
-      if (site === 'none' || site === 'same-origin') return;
-      throw new ApiError('origin-not-allowed', 'other websites may not link to or embed this API');
-    }
-    const rejection = this.#guard.checkUpgrade(message);
-    if (rejection !== null) throw new ApiError('origin-not-allowed', rejection[1]);
-    response.setHeader('Access-Control-Expose-Headers', EXPOSED_HEADERS);
+    const rejection = this.#guard.checkOrigin(message);
+    if (rejection !== null) throw new ApiError('origin-not-allowed', rejection);
+    if ('origin' in message.headers)
+      response.setHeader('Access-Control-Expose-Headers', EXPOSED_HEADERS);
   }
+}
+
+/** A browser never reconnects after an error status. Other clients need it to choose another server. */
+function isEventSource({ headers }: IncomingMessage): boolean {
+  return (
+    headers.accept === 'text/event-stream' && (headers['user-agent'] ?? '').startsWith('Mozilla/')
+  );
 }
 
 /** An HTTP/2 stream arrives on an in-process socket, and counts like a TLS connection. */

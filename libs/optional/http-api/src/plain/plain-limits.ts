@@ -23,7 +23,12 @@ export interface PlainLimits extends BodyLimits {
   readonly subscriberBytesMax: number;
   /** A page ends with the key that reaches this size. */
   readonly pageBytes: number;
-  readonly pageReadsMax: number;
+  /** The concurrent reads of pages, and those of each key. */
+  readonly readsMax: number;
+  /** How long the lease of a failed write is retained for a repetition. */
+  readonly cleanupDelayMs: number;
+  /** Above this number of delayed cleanups, the oldest starts at once. */
+  readonly cleanupsMax: number;
   /** The interval at which heartbeats and backlogs are checked. */
   readonly tickMs: number;
   /** A stream that has sent nothing for this many ticks sends a heartbeat. */
@@ -45,7 +50,9 @@ export function plainLimits(messageBytesMax: number, requestTimeoutMs: number): 
     requestsMax: 16_384,
     subscriberBytesMax: SUBSCRIBER_BYTES_MAX,
     pageBytes: 512 * KIB,
-    pageReadsMax: 32,
+    readsMax: 32,
+    cleanupDelayMs: 30_000,
+    cleanupsMax: 1_024,
     tickMs: 1_000,
     heartbeatTicks: 10,
     creditBytes: 64 * KIB,

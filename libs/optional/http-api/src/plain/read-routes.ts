@@ -20,13 +20,19 @@ export function keyNotFound(): ApiError {
 }
 
 export async function getKey(request: ApiRequest): Promise<void> {
-  const { message, target, caller, exchange } = request;
+  const { message, target, caller, exchange, gets } = request;
   const selection = KeySelection.ofKey(request.key);
   const conditions = new Preconditions(message.headers);
   const seconds = target.count('wait', WAIT_SECONDS_MAX);
   // A limit bypasses a gateway's cache. Its revision may be compacted, which would end every wait at once.
   const range = { key: selection.key, limit: seconds === null ? 0 : 1 };
-  const read = (): Promise<RangeResponse> => caller.call(KvService.range, range);
+  const read = (): Promise<RangeResponse> =>
+    gets.read(caller, {
+      group: selection.name,
+      name: String(range.limit),
+      mustComplete: false,
+      run: () => caller.call(KvService.range, range),
+    });
   if (seconds !== null) await waitAfterEventId(request, selection, seconds);
   let response = await read();
   const isUnchanged = !conditions.passesIfNoneMatch(response.kvs[0]?.modRevision ?? 0);

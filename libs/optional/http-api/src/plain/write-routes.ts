@@ -1,10 +1,10 @@
 /** `PUT`, `DELETE` and renewals. A key with a TTL has a lease of its own, which clients never see. */
-import { createHash, randomBytes } from 'node:crypto';
 import type { OutgoingHttpHeaders } from 'node:http';
-import { WRITE_ID, parseWriteId } from '@conclave/base';
-import { EtcdError, KvService, LeaseService, deleteOp, putOp } from '@conclave/wire';
-import { ApiError, type ErrorCode, hasCode, invalidValue } from './api-error.js';
+import { WRITE_ID, WRITE_ID_REUSED, parseWriteId } from '@conclave/base';
+import { EtcdError, type KeyValue, KvService, LeaseService, deleteOp, putOp } from '@conclave/wire';
+import { ApiError, type ErrorCode, hasMessage, invalidValue, isTemporary } from './api-error.js';
 import { type ApiRequest, FENCING_TOKEN_HEADER, TTL_HEADER } from './api-request.js';
+import { leaseIdOf, legacyLeaseId } from './key-leases.js';
 import { KeySelection, positionOf } from './key-selection.js';
 import { TTL_SECONDS_MAX } from './plain-limits.js';
 import { Preconditions, entityTag, preconditionFailed } from './preconditions.js';
@@ -18,12 +18,9 @@ interface Write {
 
 interface Stored {
   readonly revision: number;
-  /** The granted TTL, which a member raises to its minimum. */
+  /** The granted TTL, which a member raises to its minimum. 0 if the key is already gone. */
   readonly ttl: number | null;
 }
-
-/** After these errors, the put is known not to have been applied. */
-const REJECTIONS: readonly ErrorCode[] = ['permission-denied', 'too-large', 'quota-exceeded'];
 
 function writeOf({ message, key }: ApiRequest): Write {
   const writeId = (message.headers[WRITE_ID] as string | undefined) ?? null;
@@ -45,6 +42,9 @@ export async function putKey(request: ApiRequest): Promise<void> {
   if (wanted === null && TTL_HEADER.toLowerCase() in request.message.headers) {
     throw new ApiError('invalid-request', `${TTL_HEADER} is a response header; use ?ttl=SECONDS`);
   }
+  if ('content-range' in request.message.headers) {
+    throw new ApiError('invalid-request', 'Content-Range is not supported; send the whole value');
+  }
   const value = await readValue(request);
   const { revision, ttl }: Stored =
     wanted === null
@@ -52,7 +52,15 @@ export async function putKey(request: ApiRequest): Promise<void> {
       : await putWithTtl(request, write, value, wanted);
   const headers: OutgoingHttpHeaders = { ETag: entityTag(revision) };
   if (ttl !== null) headers[TTL_HEADER] = ttl;
-  if (write.conditions.ifNoneMatch !== '*') return request.exchange.respond(204, headers);
+  if (write.conditions.ifNoneMatch !== '*') {
+    request.exchange.respond(204, headers);
+    return request.leases.releasePrevious(request.caller, write.key, revision);
+  }
+  // Clients take 201 to mean that they hold the lock.
+  if (ttl === 0) {
+    const text = 'this write created the key, but the key has since expired or was replaced';
+    throw new ApiError('write-id-rejected', text);
+  }
   headers[FENCING_TOKEN_HEADER] = revision;
   request.exchange.respond(201, headers, '');
 }
@@ -80,48 +88,53 @@ async function putWithTtl(
   value: Uint8Array,
   wanted: number,
 ): Promise<Stored> {
-  const { caller } = request;
+  const { caller, leases } = request;
   const { key, conditions, writeId } = write;
   // This read saves the lease if the caller lacks permission, or polls a lock that is held. A repeated
   // write must get its first result instead, which may be that it holds the lock.
-  const { kvs } = await caller.call(KvService.range, { key, keysOnly: true });
-  const current = kvs[0]?.modRevision ?? 0;
+  const before = await caller.call(KvService.range, { key, keysOnly: true });
+  const current = before.kvs[0]?.modRevision ?? 0;
   const passes = conditions.passesIfMatch(current) && conditions.passesIfNoneMatch(current);
   if (!passes && writeId === null) throw preconditionFailed();
-  const ID = leaseIdOf(write, wanted);
-  const ttl = await grantLease(request, ID, wanted);
+  const ID = leaseIdOf(key, wanted, writeId);
+  if (passes) leases.retain(ID);
   try {
-    return { revision: await put(request, write, value, ID), ttl };
+    const granted = passes ? await grantLease(request, ID, wanted) : null;
+    const revision = await put(request, write, value, ID).catch((error: unknown) => {
+      if (writeId === null || !hasMessage(error, WRITE_ID_REUSED)) throw error;
+      return put(request, write, value, legacyLeaseId(key, wanted, writeId));
+    });
+    if (granted !== null && revision > positionOf(before).revision)
+      return { revision, ttl: granted };
+    // The result or the lease is from an earlier attempt, so some or all of the TTL has passed.
+    const renewed = await renew(request, key, revision);
+    if (passes && renewed?.lease !== ID) await leases.release(caller, ID, writeId);
+    return { revision, ttl: renewed?.ttl ?? 0 };
   } catch (error) {
-    // With a write ID, a rejection says nothing about earlier attempts, whose key has the same lease.
-    const isUnused =
-      hasCode(error, 'precondition-failed') ||
-      (writeId === null && REJECTIONS.some((code) => hasCode(error, code)));
-    // If this fails, the empty lease expires by itself.
-    if (isUnused) await caller.call(LeaseService.leaseRevoke, { ID }).catch(() => null);
-    throw error;
+    if (!(error instanceof ApiError)) throw error;
+    if (passes && isStillOpen(error, writeId)) leases.releaseLater(caller, ID, writeId);
+    else if (passes) await leases.release(caller, ID, writeId);
+    if (error.code !== 'not-applied') throw error;
+    if (!passes) throw preconditionFailed();
+    const text = 'the TTL ended before the key was written';
+    if (writeId === null) throw new ApiError('unavailable', `${text}; try again`);
+    throw new ApiError('not-applied', `${text}; repeat the write with a new Write-Id`);
   }
 }
 
-/** All attempts of a write must send the same request, so their lease is derived from its ID. */
-function leaseIdOf({ key, writeId }: Write, ttl: number): bigint {
-  const bytes =
-    writeId === null
-      ? randomBytes(8)
-      : createHash('sha256').update(`${writeId.toLowerCase()} ${ttl} `).update(key).digest();
-  return BigInt.asUintN(63, bytes.readBigUInt64BE()) || 1n;
+/** Whether a write that has failed may yet use its lease, because it is in flight or is repeated. */
+function isStillOpen(error: ApiError, writeId: string | null): boolean {
+  if (writeId === null) return error.code === 'unavailable' || error.code === 'internal';
+  return isTemporary(error) || error.code === 'unauthenticated';
 }
 
-/** Returns the granted TTL. */
-async function grantLease({ caller }: ApiRequest, ID: bigint, TTL: number): Promise<number> {
+/** Returns the granted TTL, or null if an earlier attempt has granted the lease. */
+async function grantLease({ caller }: ApiRequest, ID: bigint, TTL: number): Promise<number | null> {
   try {
     return (await caller.call(LeaseService.leaseGrant, { ID, TTL })).TTL;
   } catch (error) {
-    if (!(error instanceof ApiError) || error.message !== EtcdError.LEASE_EXISTS) throw error;
-    // An earlier attempt has granted it, and part of its time has passed.
-    const renewed = await caller.call(LeaseService.leaseKeepAlive, { ID });
-    if (renewed.TTL > 0) return renewed.TTL;
-    throw new ApiError('unavailable', 'the TTL expired while the write was repeated; try again');
+    if (hasMessage(error, EtcdError.LEASE_EXISTS)) return null;
+    throw error;
   }
 }
 
@@ -144,42 +157,60 @@ function readValue({ message, bodies, limits }: ApiRequest): Promise<Uint8Array>
 }
 
 export async function deleteKey(request: ApiRequest): Promise<void> {
-  const { caller, exchange } = request;
-  const { key, conditions, writeId } = writeOf(request);
-  let deleted: number;
-  if (conditions.isEmpty) {
-    ({ deleted } = await caller.call(KvService.deleteRange, { key }, { writeId }));
-  } else {
-    const txn = { compare: conditions.compares(key), success: [deleteOp(key)] };
-    const { succeeded, responses } = await caller.call(KvService.txn, txn, { writeId });
-    if (!succeeded) throw preconditionFailed();
-    const result = responses[0]?.response;
-    deleted = result?.$case === 'responseDeleteRange' ? result.responseDeleteRange.deleted : 0;
-  }
+  const write = writeOf(request);
+  const { deleted, revision } = await remove(request, write);
   if (deleted === 0) throw keyNotFound();
-  exchange.respond(204, {});
+  request.exchange.respond(204, {});
+  await request.leases.releasePrevious(request.caller, write.key, revision);
 }
 
-/**
- * The ETag proves that the caller still owns the key. If the key is replaced after the read, it gets
- * another lease, so a paused holder cannot renew the lock of its successor.
- */
+async function remove(
+  { caller }: ApiRequest,
+  { key, conditions, writeId }: Write,
+): Promise<{ deleted: number; revision: number }> {
+  if (conditions.isEmpty) {
+    const response = await caller.call(KvService.deleteRange, { key }, { writeId });
+    return { deleted: response.deleted, revision: positionOf(response).revision };
+  }
+  const txn = { compare: conditions.compares(key), success: [deleteOp(key)] };
+  const response = await caller.call(KvService.txn, txn, { writeId });
+  if (!response.succeeded) throw preconditionFailed();
+  const result = response.responses[0]?.response;
+  const deleted = result?.$case === 'responseDeleteRange' ? result.responseDeleteRange.deleted : 0;
+  return { deleted, revision: positionOf(response).revision };
+}
+
 export async function renewKey(request: ApiRequest): Promise<void> {
-  const { message, caller, exchange } = request;
   const { key } = KeySelection.ofKey(request.key);
-  const { ifMatch } = new Preconditions(message.headers);
+  const { ifMatch } = new Preconditions(request.message.headers);
   if (typeof ifMatch !== 'number') {
     const text = 'a renewal needs If-Match with the ETag of the PUT that wrote the key';
     throw new ApiError('precondition-required', text);
   }
-  const [entry] = (await caller.call(KvService.range, { key })).kvs;
-  if (entry?.modRevision !== ifMatch) throw preconditionFailed();
+  const renewed = await renew(request, key, ifMatch);
+  if (renewed === null) throw preconditionFailed();
+  request.exchange.respond(204, {
+    ETag: entityTag(ifMatch),
+    [TTL_HEADER]: renewed.ttl,
+    [FENCING_TOKEN_HEADER]: renewed.createRevision,
+  });
+}
+
+/**
+ * Restarts the TTL of the key that was written at `revision`, or returns null if it is gone. A key that
+ * replaces it gets another lease, so a paused holder cannot renew the lock of its successor.
+ */
+async function renew(
+  { caller }: ApiRequest,
+  key: Uint8Array,
+  revision: number,
+): Promise<(KeyValue & { readonly ttl: number }) | null> {
+  const read = async (): Promise<KeyValue | undefined> =>
+    (await caller.call(KvService.range, { key })).kvs.find((one) => one.modRevision === revision);
+  const entry = await read();
+  if (entry === undefined) return null;
   if (entry.lease === 0n) throw new ApiError('no-ttl', 'the key was written without a TTL');
   const { TTL } = await caller.call(LeaseService.leaseKeepAlive, { ID: entry.lease });
-  if (TTL <= 0) throw preconditionFailed();
-  exchange.respond(204, {
-    ETag: entityTag(ifMatch),
-    [TTL_HEADER]: TTL,
-    [FENCING_TOKEN_HEADER]: entry.createRevision,
-  });
+  // The lease may have expired after the read, and a late attempt of the write may have granted it again.
+  return TTL > 0 && (await read()) !== undefined ? { ...entry, ttl: TTL } : null;
 }

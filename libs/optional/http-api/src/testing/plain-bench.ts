@@ -7,6 +7,7 @@ import { KvService } from '@conclave/wire';
 import { MemoryLinks } from '../../../../../apps/gateway/src/testing/memory-links.js';
 import { ApiCluster } from '../../../../core/server/api/src/testing/api-cluster.js';
 import { StubMember } from '../../../../core/transport/client-endpoints/src/testing/stub-member.js';
+import { jsonEndpoint } from '../endpoints.js';
 import { plainEndpoint } from '../plain/plain-api.js';
 import type { PlainLimits } from '../plain/plain-limits.js';
 import { EventStream } from './event-stream.js';
@@ -62,7 +63,7 @@ export class PlainBench {
     bench.endpoints = new ClientEndpoints(
       { cors: ['*', LISTED_ORIGIN], requestTimeoutMs: 50_000 },
       { handler, view: new StubMember(), probe: NO_PROBE, exposition: () => '' },
-      [plainEndpoint(limits)],
+      [plainEndpoint(limits), jsonEndpoint],
     );
     bench.port = (await bench.endpoints.listen('http://127.0.0.1:0')).port;
     return bench;

@@ -117,6 +117,7 @@ export class KeysHttp {
           else this.#sendError(response, error);
         };
         if (caller === null) this.#sendError(response, UNAUTHORIZED);
+        else if (typeof caller === 'string') failed(toKeyError(Status.UNAVAILABLE, caller));
         else if (v2Request.wait && !v2Request.quorum)
           this.#wait(response, v2Request, caller, failed);
         else this.#do(response, v2Request, read.noValueOnSuccess, caller, failed);

@@ -3,12 +3,10 @@
  * a token. Bare tokens and certificates work as in v3.
  */
 import type { IncomingMessage } from 'node:http';
-import type { CallHandler, Metadata } from '@conclave/base';
+import { type CallHandler, type Metadata, Status } from '@conclave/base';
 import { PasswordLogins, basicCredentials, readJsonHeaders } from '@conclave/http-api';
 import { type LocalCaller, clientOriginOf, identityOf } from '@conclave/sockets';
 
-/** Not every route repeats a request whose token has expired, so a token is replaced well before that. */
-const TOKEN_CACHE_MS = 60_000;
 const AUTHORIZATION = 'authorization';
 
 export class V2Authenticator {
@@ -16,14 +14,14 @@ export class V2Authenticator {
 
   /** `handler` serves the Auth service. */
   constructor(handler: CallHandler) {
-    this.#logins = new PasswordLogins(handler, TOKEN_CACHE_MS);
+    this.#logins = new PasswordLogins(handler);
   }
 
-  /** Calls `done` with null if the login fails. */
+  /** Calls `done` with null if the credentials are wrong, or with an error if they cannot be checked. */
   authenticate(
     request: IncomingMessage,
     route: string,
-    done: (caller: LocalCaller | null) => void,
+    done: (caller: LocalCaller | string | null) => void,
   ): void {
     const headers = readJsonHeaders(request.rawHeaders);
     const metadata: Metadata = headers.ok ? headers.metadata : new Map();
@@ -32,8 +30,8 @@ export class V2Authenticator {
     const caller: LocalCaller = { metadata, peer: identityOf(request.socket), http, client };
     const basic = basicCredentials(metadata.get(AUTHORIZATION));
     if (basic === null) return done(caller);
-    void this.#logins.login(basic, caller).then((login) => {
-      if (!login.ok) done(null);
+    void this.#logins.verifiedLogin(basic, caller).then((login) => {
+      if (!login.ok) done(login.code === Status.UNAUTHENTICATED ? null : login.message);
       else done({ ...caller, metadata: new Map(metadata).set(AUTHORIZATION, login.token) });
     });
   }

@@ -18,6 +18,7 @@ import {
 import {
   AuthenticateResponse,
   AuthService,
+  AuthStatusResponse,
   METHODS,
   MemberListResponse,
   V2Request,
@@ -43,7 +44,9 @@ class FakeV2Store implements CallHandler {
       message: (bytes) => {
         if (call.headers.method.startsWith('/conclave.V2/'))
           this.requests.push(V2Request.decode(bytes));
-        this.respond(call, bytes);
+        if (call.headers.method !== AuthService.authStatus.path) return this.respond(call, bytes);
+        call.send(AuthStatusResponse.encode(AuthStatusResponse.create({ enabled: true })));
+        call.end(Status.OK, '');
       },
       halfClosed() {},
       cancelled: () => void this.cancelled++,
@@ -424,6 +427,11 @@ describe('authentication', () => {
       expect(status).toBe(401);
       expect(JSON.parse(body)).toMatchObject({ errorCode: 110, cause: 'Insufficient credentials' });
     }
+  });
+
+  test('does not report a password as wrong if it cannot be checked', async () => {
+    store.respond = (call) => call.end(Status.UNAVAILABLE, 'etcdserver: no leader');
+    expect((await fetchReply('GET', '/v2/keys', null, basic('root:a'))).status).toBe(500);
   });
 
   test('ignores credentials while authentication is disabled', async () => {

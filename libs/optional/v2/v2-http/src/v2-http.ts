@@ -75,6 +75,7 @@ export class V2Http {
     this.#members.authenticator.authenticate(response.req, route, (caller) => {
       if (response.destroyed) return;
       if (caller === null) sendMessage(response, 401, 'Insufficient credentials');
+      else if (typeof caller === 'string') sendMessage(response, 500, caller);
       else next(new MembersRequest(this.#members, response, caller));
     });
   }

@@ -8,6 +8,8 @@ import type { HttpGuard } from './http-guard.js';
 import { type NodeView, versionsJson } from '../node-view.js';
 
 const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
+const START_HINT =
+  '\nUnless they are disabled, the console is at /console/, and the HTTP API at /api/.';
 const GET = ['GET'];
 const JSON_TYPE = 'application/json';
 const VARS_TYPE = 'application/json; charset=utf-8';
@@ -36,10 +38,12 @@ export interface HttpRouterOptions {
   readonly metricsOnly: boolean;
   /** Receives the paths that the router does not serve itself. */
   readonly extension: HttpExtension | null;
+  /** Receives a path that is not normalized, and then its normalized form. */
+  readonly rejectRedirect?: HttpExtension;
 }
 
 export function httpRouter(options: HttpRouterOptions, ports: HttpRouterPorts): Http1Handler {
-  const { guard, metricsOnly, extension } = options;
+  const { guard, metricsOnly, extension, rejectRedirect } = options;
   const { health, view, probe, exposition } = ports;
   for (const code of SCRAPE_CODES) {
     probe.count('promhttp_metric_handler_requests_total', 0, { code });
@@ -73,21 +77,24 @@ export function httpRouter(options: HttpRouterOptions, ports: HttpRouterPorts): 
     return true;
   }
 
-  return (request, response) => {
-    if (guard !== null && !guard.admits(request, response)) return;
+  const serve: Http1Handler = (request, response) => {
     const target = parseTarget(request.url ?? '/');
     if (target === null) {
       sendError(response, 400, '400 Bad Request');
       return;
     }
-    if (target.path !== '*' && cleanPath(target.path) !== target.path) {
-      redirect(request, response, `${encodeURI(cleanPath(target.path))}${target.rawQuery}`);
+    const clean = cleanPath(target.path);
+    if (target.path !== '*' && clean !== target.path) {
+      if ([target.path, clean].some((path) => rejectRedirect?.(request, response, path))) return;
+      redirect(request, response, `${encodeURI(clean)}${target.rawQuery}`);
       return;
     }
     if (route(request, response, target)) return;
     if (extension !== null && extension(request, response, target.path)) return;
-    sendError(response, 404, '404 page not found');
+    const isStart = target.path === '/' && !metricsOnly;
+    sendError(response, 404, `404 page not found${isStart ? START_HINT : ''}`);
   };
+  return guard === null ? serve : (request, response) => guard.admit(request, response, serve);
 }
 
 export interface HttpTarget {

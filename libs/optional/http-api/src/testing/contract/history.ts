@@ -1,0 +1,119 @@
+/**
+ * What the clients have observed, and its comparison with the changes that the store has made. The numbers
+ * are those of the guarantees in docs/reference/http-api.md. Every written value is unique.
+ */
+import {
+  type RegisterAction,
+  type RegisterOperation,
+  checkRegister,
+} from '../../../../../test-support/sim/src/cluster/checkers/linearizability.js';
+
+export interface Change {
+  readonly key: string;
+  /** Null for a deletion. */
+  readonly value: string | null;
+  readonly revision: number;
+}
+
+export interface Write {
+  readonly key: string;
+  readonly value: string;
+  /** The reported revision, if the write has succeeded. */
+  outcome: number | 'rejected' | 'unknown';
+}
+
+/** The time during which a response has entitled its client to a lock. */
+export interface Hold {
+  readonly token: number;
+  readonly fromMs: number;
+  toMs: number;
+}
+
+export interface View {
+  readonly prefix: string;
+  readonly revision: number;
+  readonly keys: ReadonlyMap<string, string>;
+}
+
+/** The characters after the number break careless encoders and line readers. */
+const AWKWARD_TEXT = ' Zürich Århus \u0085\u2028\r\n\ndata: "\u{1f512}".';
+
+export class History {
+  readonly violations: string[] = [];
+  /** The statuses, error codes and situations that have occurred. */
+  readonly seen = new Set<string>();
+  readonly holds: Hold[] = [];
+  readonly views: View[] = [];
+  readonly #writes = new Map<string, Write>();
+  readonly #registers = new Map<string, RegisterOperation[]>();
+  #clock = 0;
+
+  report(guarantee: number, text: string): void {
+    this.violations.push(`${guarantee}: ${text}`);
+  }
+
+  newWrite(key: string): Write {
+    const write: Write = { key, value: this.#writes.size + AWKWARD_TEXT, outcome: 'unknown' };
+    this.#writes.set(write.value, write);
+    return write;
+  }
+
+  /** Starts an operation on a key without a TTL. The result records its end. */
+  begin(key: string): (action: RegisterAction, isKnown?: boolean) => void {
+    const call = this.#clock++;
+    const operations = this.#registers.get(key) ?? [];
+    this.#registers.set(key, operations);
+    return (action, isKnown = true) => {
+      operations.push({ id: call, call, ret: isKnown ? this.#clock++ : Infinity, action });
+    };
+  }
+
+  check(changes: readonly Change[]): void {
+    this.#checkWrites(changes);
+    const stored = new Set(changes.map(({ value }) => value));
+    for (const [key, all] of this.#registers) {
+      // An interrupted write that the store has never had would only enlarge the search.
+      const verdict = checkRegister(
+        all.filter((op) => op.ret < Infinity || stored.has(op.action.value)),
+      );
+      if (verdict !== 'linearizable')
+        this.report(1, `the history of ${key} is not linearizable (${verdict})`);
+    }
+    const holds = this.holds.filter(({ fromMs, toMs }) => fromMs < toMs);
+    for (const one of holds) {
+      const next = holds.find(({ token, fromMs }) => token > one.token && fromMs < one.toMs);
+      if (next)
+        this.report(2, `the holder with token ${one.token} outlasts the start of ${next.token}`);
+    }
+    for (const view of this.views) this.#checkView(view, changes);
+  }
+
+  #checkWrites(changes: readonly Change[]): void {
+    const revisions = new Map<string, number>();
+    for (const { key, value, revision } of changes) {
+      if (value === null) continue;
+      if (this.#writes.get(value)?.key !== key)
+        this.report(3, `no client wrote ${JSON.stringify(value)} to ${key}`);
+      if (revisions.has(value))
+        this.report(4, `a write to ${key} was applied again at ${revision}`);
+      revisions.set(value, revision);
+    }
+    for (const { key, value, outcome } of this.#writes.values()) {
+      const actual = revisions.get(value) ?? 'rejected';
+      if (outcome === 'unknown' || outcome === actual) continue;
+      this.report(1, `a write to ${key} was reported as ${outcome}, but was ${actual}`);
+    }
+  }
+
+  #checkView({ prefix, revision, keys }: View, changes: readonly Change[]): void {
+    const state = new Map<string, string>();
+    for (const change of changes) {
+      if (change.revision > revision || !change.key.startsWith(prefix)) continue;
+      if (change.value === null) state.delete(change.key);
+      else state.set(change.key, change.value);
+    }
+    const isEqual =
+      state.size === keys.size && [...state].every(([key, value]) => keys.get(key) === value);
+    if (!isEqual) this.report(6, `a client has a wrong state of ${prefix} at revision ${revision}`);
+  }
+}
