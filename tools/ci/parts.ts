@@ -40,8 +40,8 @@ export const RUNTIME_UNIT_TESTS = [
   'process/src/socket-calls',
   'grpc/src/server/grpc-server.spec',
 ];
-/** Starts members and clients with mutual TLS. */
-const SMOKE_TEST = `${E2E}/tls/smoke.spec`;
+/** Mutual TLS, and the HTTP clients of other languages. */
+const SMOKE_TESTS = [`${E2E}/tls/smoke.spec`, `${E2E}/api/outside-clients.spec`];
 /** Together, these cover each program and each transport. */
 export const OLDEST_NODE_E2E_TESTS = [
   `${E2E}/api/json-gateway.spec`,
@@ -50,7 +50,7 @@ export const OLDEST_NODE_E2E_TESTS = [
   `${E2E}/discovery/tls.spec`,
   `${E2E}/sdk/transports.spec`,
   `${E2E}/tls/secure-cluster.spec`,
-  SMOKE_TEST,
+  ...SMOKE_TESTS,
 ];
 
 /** One for each way of detection: level 1, level 2, accidents, a saved scenario and unit tests. */
@@ -190,7 +190,7 @@ export const PARTS: readonly Part[] = [
     run(pipeline) {
       runUnitTests(pipeline, SHIPPED_NODE, RUNTIME_UNIT_TESTS);
       runEndToEnd(pipeline, OLDEST_NODE, OLDEST_NODE_E2E_TESTS);
-      for (const major of SMOKE_TESTED_NODES) runEndToEnd(pipeline, major, [SMOKE_TEST]);
+      for (const major of SMOKE_TESTED_NODES) runEndToEnd(pipeline, major, SMOKE_TESTS);
     },
   },
 ];

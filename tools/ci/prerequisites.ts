@@ -11,6 +11,7 @@ const DEBIAN_PACKAGES = {
   'nats-server': 'nats-server',
   curl: 'curl',
   gcc: 'gcc',
+  javac: 'default-jdk-headless',
   openssl: 'openssl',
   xz: 'xz-utils',
   promtool: 'prometheus',

@@ -88,7 +88,12 @@ async function startServices(): Promise<void> {
   };
   // Compiling Go's HTTP client takes longer than the rest of this test.
   if (isExhaustive) {
-    const build = ['build', '-o', file('service'), join(EXAMPLES, 'service.go')];
+    const build = [
+      'build',
+      '-o',
+      file('service'),
+      ...['service.go', 'conclave.go'].map((name) => join(EXAMPLES, name)),
+    ];
     expect(await run('go', build, { timeoutMs: 600_000 })).toMatchObject({ code: 0 });
     commands['go'] = [file('service')];
   }

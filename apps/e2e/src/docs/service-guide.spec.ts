@@ -1,8 +1,9 @@
 /** Follows the guide to a Python service from an empty directory, with only the ports replaced. */
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { codeBlocks } from '../testing/doc-blocks.js';
+import { REPO_ROOT } from '../testing/paths.js';
 import { freePorts } from '../testing/ports.js';
 import { TestProcess, bundle, run, until } from '../testing/process.js';
 
@@ -26,11 +27,16 @@ function terminal(script: string, env: Record<string, string>): TestProcess {
 
 test('two instances register, follow the configuration and take turns under the lock', async () => {
   const [port, peerPort] = await freePorts(2);
-  const env = { ETCD_LISTEN_PEER_URLS: `http://127.0.0.1:${peerPort}`, no_proxy: '127.0.0.1' };
+  const env = {
+    ETCD_LISTEN_PEER_URLS: `http://127.0.0.1:${peerPort}`,
+    no_proxy: '127.0.0.1',
+    HOME: directory,
+  };
   const [server = '', access = '', services = ''] = codeBlocks(GUIDE, 'sh').map((block) =>
     block.replaceAll(':2379', `:${port}`),
   );
   symlinkSync(dirname(bundle('node')), join(directory, 'dist'));
+  symlinkSync(join(REPO_ROOT, 'examples'), join(directory, 'examples'));
   writeFileSync(join(directory, 'service.py'), codeBlocks(GUIDE, 'python').join('\n\n'));
 
   const member = terminal(server, env);
@@ -50,10 +56,17 @@ test('two instances register, follow the configuration and take turns under the 
   const list = async (login: string): Promise<string> => {
     const url = `https://127.0.0.1:${port}/api/list?prefix=app/services/`;
     const command = `curl --cacert pki/ca.crt -u "${login}" '${url}'`;
-    return (await run('sh', ['-c', command], { cwd: directory, env })).stdout;
+    return (await run('sh', ['-c', command], { cwd: join(directory, 'conclave-trial'), env }))
+      .stdout;
   };
   await until('both are registered', async () =>
     /10\.0\.0\.5:8080.*10\.0\.0\.6:8080/.test(await list('app:$(cat app.password)')),
   );
   expect(await list('app:wrong')).toContain('unauthenticated');
+
+  process.kill(-shell.pid, 'SIGTERM');
+  await shell.ended;
+  expect(await list('app:$(cat app.password)')).toContain('"keys":[]');
+  const files = readdirSync(directory).filter((name) => !name.startsWith('.'));
+  expect(files).toEqual(['conclave-trial', 'dist', 'examples', 'service.py']);
 });
