@@ -189,7 +189,8 @@ services:
     restart: unless-stopped
     cap_drop: [ALL]
     depends_on: *needs-setup
-    command: [nats-server, --config, /secrets/nats.conf]
+    command:
+      [sh, -c, 'cp /secrets/own.crt /dev/shm/loaded; exec nats-server --config /secrets/nats.conf']
     networks: [clients]
     ports: ['4222:4222', '6222:6222']
     volumes: ['nats-data:/data', 'nats-secrets:/secrets:ro']

@@ -24,7 +24,7 @@ import {
   readStatus,
 } from './host-state.js';
 import { holdsCaKey } from './issue.js';
-import { connectAsSystem, natsClusterSize } from './nats-system.js';
+import { connectToNats, natsClusterSize, stalledReplicas } from './nats-system.js';
 import { daysLeft } from './renewal.js';
 import { serialsIn } from './revocations.js';
 
@@ -64,6 +64,7 @@ export async function composeFindings(
       checkService(state, 'access'),
       compareHosts(hosts, members),
       checkNatsSize(join(pki, '..'), hosts, members.length),
+      checkReplicas(join(pki, '..'), hosts),
       ...hosts.flatMap((host) => [checkPort(host, 'discovery'), checkPort(host, 'nats')]),
     );
   }
@@ -183,7 +184,7 @@ async function checkNatsSize(
   hosts: readonly string[],
   memberCount: number,
 ): Promise<Finding[]> {
-  const nats = await connectAsSystem(project, hosts, TIMEOUT_MS);
+  const nats = await connectToNats('system', project, hosts, TIMEOUT_MS);
   const size = await natsClusterSize(nats, TIMEOUT_MS).finally(() => void nats.close());
   if (size <= memberCount) return [];
   return [
@@ -193,4 +194,13 @@ async function checkNatsSize(
       `if a host is permanently lost, remove it by the name that its member had: ${REMOVE_HOST} NAME`,
     ),
   ];
+}
+
+async function checkReplicas(project: string, hosts: readonly string[]): Promise<Finding[]> {
+  const nats = await connectToNats('feed', project, hosts, TIMEOUT_MS);
+  const names = await stalledReplicas(nats, TIMEOUT_MS).finally(() => void nats.close());
+  return names.map((name) => ({
+    ...failing('nats', `the host of ${escapeText(name)}`, 'its replica of the stream is stalled'),
+    cure: 'on that host, run: docker compose restart nats',
+  }));
 }

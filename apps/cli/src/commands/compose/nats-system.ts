@@ -1,12 +1,14 @@
-/** Requests to the system account of the NATS servers on three hosts. */
+/** Requests to the NATS servers on three hosts. */
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import type { NatsConnection } from '@nats-io/transport-node';
 import { readSecret } from './files.js';
 
+const STALLED_NS = 60e9;
 const DIGITS = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
 
-export async function connectAsSystem(
+export async function connectToNats(
+  user: 'system' | 'feed',
   project: string,
   hosts: readonly string[],
   timeoutMs: number,
@@ -16,8 +18,8 @@ export async function connectAsSystem(
     servers: ['localhost', ...hosts].map((host) => `${host}:4222`),
     noRandomize: true,
     timeout: timeoutMs,
-    user: 'system',
-    pass: readSecret(join(project, 'secrets', 'nats-system')),
+    user,
+    pass: readSecret(join(project, 'secrets', `nats-${user}`)),
     tls: { caFile: join(project, 'pki', 'ca.crt') },
   });
 }
@@ -39,4 +41,17 @@ export async function natsClusterSize(nats: NatsConnection, timeoutMs: number): 
     (reply.json<{ data?: { meta_cluster?: { replicas?: unknown[] } } }>().data?.meta_cluster
       ?.replicas?.length ?? 0)
   );
+}
+
+/**
+ * Returns the servers that run, but whose replica of a stream has not responded to its leader for a minute.
+ */
+export async function stalledReplicas(nats: NatsConnection, timeoutMs: number): Promise<string[]> {
+  type Replica = { name: string; current: boolean; offline?: boolean; active: number };
+  const reply = await nats.request('$JS.API.STREAM.LIST', '', { timeout: timeoutMs });
+  const { streams = [] } = reply.json<{ streams?: { cluster?: { replicas?: Replica[] } }[] }>();
+  return streams
+    .flatMap(({ cluster }) => cluster?.replicas ?? [])
+    .filter(({ current, offline, active }) => !current && !offline && active > STALLED_NS)
+    .map(({ name }) => name);
 }

@@ -8,7 +8,7 @@ import { UsageError, failureText } from '../../shared/subcommand/errors.js';
 import { nativeCommand } from '../../shared/subcommand/native-command.js';
 import { PROJECT_DIRECTORY, readSecret } from './files.js';
 import { listedHosts } from './host-endpoints.js';
-import { connectAsSystem, natsPeerId } from './nats-system.js';
+import { connectToNats, natsPeerId } from './nats-system.js';
 
 const NATS_TIMEOUT_MS = 5_000;
 /** NATS takes up to about 20 s to elect a leader after it has lost one. */
@@ -69,7 +69,7 @@ export async function removeHost(
 
 /** Returns false if the cluster has no such server. */
 async function removeNatsServer(peer: string, hosts: readonly string[]): Promise<boolean> {
-  const nats = await connectAsSystem(PROJECT_DIRECTORY, hosts, 4 * NATS_TIMEOUT_MS);
+  const nats = await connectToNats('system', PROJECT_DIRECTORY, hosts, 4 * NATS_TIMEOUT_MS);
   const request = JSON.stringify({ peer, peer_id: natsPeerId(peer) });
   try {
     for (let attempt = 1; ; attempt++) {
