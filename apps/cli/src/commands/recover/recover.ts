@@ -265,7 +265,9 @@ class Recovery {
     const same = selection === null ? 'the same command' : `this command with ${selection}`;
     this.#printNextSteps(
       [],
-      `Run ${same} on every other member${names && ` of the new cluster (${names})`}. Then start each one`,
+      this.#found.configured.length === 1
+        ? 'It will be the only member. Start it'
+        : `Run ${same} on every other member${names && ` of the new cluster (${names})`}. Then start each one`,
     );
     return 0;
   }

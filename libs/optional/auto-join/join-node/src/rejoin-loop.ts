@@ -99,8 +99,7 @@ export class RejoinLoop {
       ready();
     });
     const data = await Promise.race([interrupted, serving.then(() => interrupted)]);
-    if (data !== REMOVED || this.#recordsRemoval(node))
-      markUnusable(node.opened.home.joinFile, data);
+    if (data !== REMOVED) markUnusable(node.opened.home.joinFile, data);
     const wasPublished = node.isPublished;
     if (wasPublished) await serving;
     if (this.#isStopping) return null;
@@ -129,6 +128,7 @@ export class RejoinLoop {
     interrupt: (data: UnusableData) => void,
   ): NodeHooks {
     const hooks = this.#hooks;
+    let isRecorded = false;
     return {
       ...hooks,
       fatal: (message, cause) => {
@@ -148,6 +148,10 @@ export class RejoinLoop {
       },
       removed: (delayMs) => {
         const node = current();
+        if (!isRecorded && node !== null && this.#recordsRemoval(node)) {
+          isRecorded = true;
+          markUnusable(node.opened.home.joinFile, REMOVED);
+        }
         const wasRunning = node !== null && (node.isPublished || node.opened.bootstrapped);
         // There is a delay only if the member has applied its removal, which rules out a forced start.
         if (!wasRunning || (this.#config.standby && delayMs === 0)) interrupt(REMOVED);
