@@ -138,3 +138,10 @@ test('revokes the lease on resigning', () => {
   harness.respond('LeaseRevoke', null);
   expect(done).toBe(true);
 });
+
+test('does not read a key that is known to be current, but renews its lease', () => {
+  const harness = new ClaimHarness();
+  harness.win();
+  for (harness.nowMs of [1_000, 2_000]) harness.claim.tick(true);
+  expect(harness.calls.map(({ method }) => method)).toEqual(['LeaseKeepAlive']);
+});

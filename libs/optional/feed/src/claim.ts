@@ -106,12 +106,13 @@ export class PublisherClaim {
     this.#revoke(done);
   }
 
-  tick(): void {
+  /** `isCurrent`: the key has not changed since it was read, so no read is necessary. */
+  tick(isCurrent = false): void {
     const now = this.#ports.nowMs();
     if (this.#held && now >= this.#deadlineMs) this.#lose('the publisher lease expired');
     if (this.#isCallInFlight) return;
     if (this.#held && now >= this.#nextKeepAliveMs) this.#keepAlive(now);
-    else if (now >= this.#nextPollMs) this.#poll(now);
+    else if (!isCurrent && now >= this.#nextPollMs) this.#poll(now);
   }
 
   #lose(why: string): void {

@@ -40,7 +40,7 @@ export class Feed {
   readonly #ports: FeedPorts;
   readonly #claim: PublisherClaim;
   readonly #stopGauge: StopGauge;
-  readonly #timer: NodeJS.Timeout;
+  #timer: NodeJS.Timeout | undefined;
   #nats: NatsStream | null = null;
   #connected = false;
   #connecting = false;
@@ -89,15 +89,14 @@ export class Feed {
     probe.count('conclave_feed_published_total', 0, { type: 'gap' });
     probe.gauge('conclave_feed_connected', 0);
     probe.gauge('conclave_feed_lag_revisions', 0);
-    this.#timer = setInterval(() => this.#tick(), FEED_LIMITS.tickMs);
-    this.#timer.unref();
+    this.#schedule(false);
   }
 
   /** Releases the claim, so that another process takes over immediately. Takes a bounded time. */
   async stop(): Promise<void> {
     if (this.#stopped) return;
     this.#stopped = true;
-    clearInterval(this.#timer);
+    clearTimeout(this.#timer);
     this.#publisher?.end('stopped', new FeedError('no-publisher', 'the feed is shutting down'));
     await new Promise<void>((resolve) => {
       setTimeout(resolve, STOP_MS_MAX);
@@ -108,10 +107,18 @@ export class Feed {
     await nats?.close();
   }
 
+  #schedule(isIdle: boolean): void {
+    const idleMs = Math.min(FEED_LIMITS.idleTickMs, (this.#options.leaseTtlS * 1_000) / 10);
+    this.#timer = setTimeout(() => this.#tick(), isIdle ? idleMs : FEED_LIMITS.tickMs).unref();
+  }
+
   #tick(): void {
     const now = this.#ports.nowMs();
+    const isIdle =
+      this.#ports.localRevision?.() === this.#storeRevision && this.#stopReason(now) === null;
+    this.#schedule(isIdle);
     // This must come first, because the claim may have expired while the process was paused.
-    this.#claim.tick();
+    this.#claim.tick(isIdle && now - this.#claimed.atMs < FEED_LIMITS.idlePollMs);
     if (this.#nats === null) void this.#connect(now);
     const downMs = this.#connected ? 0 : now - this.#downSinceMs;
     if (this.#connected) this.#claim.campaign();

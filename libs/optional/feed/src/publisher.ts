@@ -45,6 +45,8 @@ export interface FeedPorts {
   /** Identifies this process in the claim and to NATS. */
   readonly name: string;
   readonly timeline?: FeedTimeline;
+  /** On a member, the revision that it has applied. The feed rests while that does not change. */
+  readonly localRevision?: () => number;
   /** See `OwnershipFacts`. */
   readonly formerPeerUrl?: string | undefined;
 }
