@@ -20,10 +20,6 @@ test.each(SEEDS)(
       extraJobs: [abandon],
     });
     const { violations, seen } = await simulation.settle(run, 900_000);
-    if (process.env['DBG'])
-      console.log([...seen].join(), simulation.cluster.time.executed, [
-        ...new Set(violations.map((v) => v.replace(/\d{2,}/g, 'N'))),
-      ]);
     expect(violations.slice(0, 20)).toEqual([]);
     expect([...seen]).toEqual(expect.arrayContaining(['0', '201', '412', '429', '507']));
   },
