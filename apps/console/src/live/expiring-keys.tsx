@@ -79,6 +79,12 @@ export function ExpiringKeys({ keys, isPartial }: ExpiringKeyList): VNode {
           </div>
         </Card>
       ))}
+      {keys.length > 0 && (
+        <p class="muted">
+          A client that is holding a lock of the HTTP API, or has registered a service, has a key
+          with a TTL.
+        </p>
+      )}
       {isPartial && (
         <p class="muted">Not all keys with a TTL are shown. Search by name to find others.</p>
       )}
