@@ -14,6 +14,8 @@ export const LONGEST_FILES = [
   'backup/s3.spec.ts',
   'membership/auto-join.spec.ts',
   'backup/save-and-restore.spec.ts',
+  'gateway/contract.spec.ts',
+  'cli/advice.spec.ts',
   'gateway/gateway-reads.spec.ts',
   'console/live.spec.ts',
   'console/access.spec.ts',
