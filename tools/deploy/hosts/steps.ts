@@ -135,6 +135,9 @@ async function copyHost(site: Site): Promise<void> {
   assert.equal(await original.conclavectl('member list'), members);
   await clone.shell('docker compose down --volumes');
   await clone.powerOff();
+  // NATS may have admitted the removed server again when its host started.
+  const output = await original.shell(`${site.script(REPLACE).trimEnd()} || true`);
+  assert.match(output, /Removed the NATS server|nothing was removed/);
 }
 
 async function rebootWithoutDiscovery(site: Site): Promise<void> {
