@@ -15,7 +15,7 @@ import { readAllInput } from '../../shared/terminal/standard-input.js';
 import { callerOf, checkDeclaration, checkQuotas, checkRootAccess } from './check-declaration.js';
 import { readClusterState } from './cluster-state.js';
 import { parseDeclaration } from './declaration-file.js';
-import type { ClusterState, Declaration } from './declaration.js';
+import { type ClusterState, type Declaration, ROOT } from './declaration.js';
 import { APPLY } from './flags.js';
 import { beginInitialRun, endInitialRun, isInitializing, needsInitialRun } from './initial-run.js';
 import { type PasswordOptions, comparePasswords } from './passwords.js';
@@ -81,6 +81,12 @@ async function compare(
           `user ${escapeText(name)} keeps the role ${escapeText(role)}; to revoke it, add --prune`,
         );
     }
+  }
+  for (const section of options.prunes ? (wanted.blankSections ?? []) : []) {
+    if ([...state[section].keys()].every((name) => name === ROOT)) continue;
+    warnings.push(
+      `"${section}:" has no value, so all ${section} keep their access; to delete them, write "${section}: {}"`,
+    );
   }
   return { state, problems, warnings, ...planChanges(wanted, state, { ...options, passwords }) };
 }

@@ -83,7 +83,11 @@ test.each(['prefix:', 'prefix: # app/'])('%j does not grant access to all keys',
 });
 
 test('a section without a value counts as missing, so that --prune leaves it alone', () => {
-  expect(parse('users:\nroles: {}\n')).toMatchObject({ users: undefined, roles: new Map() });
+  expect(parse('users:\nroles: {}\n')).toMatchObject({
+    users: undefined,
+    roles: new Map(),
+    blankSections: ['users'],
+  });
 });
 
 test.each(['null', '~', 'NULL'])('%s is not read as text', (word) => {

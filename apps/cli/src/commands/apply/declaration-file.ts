@@ -93,7 +93,10 @@ class Reader {
     };
     if ((declaration.keys?.size ?? 0) > KEYS_MAX)
       this.#fail('keys', `at most ${KEYS_MAX} are allowed; use conclavectl import for more`);
-    return declaration;
+    const blankSections = (['users', 'roles'] as const).filter(
+      (name) => name in all && isBlank(all[name]),
+    );
+    return blankSections.length === 0 ? declaration : { ...declaration, blankSections };
   }
 
   #role(value: unknown, at: string): Permission[] {
