@@ -93,6 +93,7 @@ export async function findCopies(
       ...waiting.filter(({ hasData }) => hasData).map(({ name }) => name),
     ],
     waiting,
+    restoring: [...scan.restoring],
     notes: [
       ...stored.notes,
       ...notes,
@@ -151,6 +152,7 @@ class MemberScan {
   readonly waiting = new Set<string>();
   /** Whether each process that waits to join has data. */
   readonly joining = new Map<string, boolean>();
+  readonly restoring = new Set<string>();
   readonly #rejections = new Map<string, string>();
   /** The error codes of the URLs to which no TCP connection could be opened. */
   readonly #connectErrors = new Map<string, string>();
@@ -239,6 +241,7 @@ class MemberScan {
       this.waiting.add(
         `${label} is waiting to join, and has ${data}; ${reason ?? 'its log gives the reason'}`,
       );
+      if (status.isRestoring) this.restoring.add(label);
       this.joining.set(label, status.hasData || this.joining.get(label) === true);
       return;
     }

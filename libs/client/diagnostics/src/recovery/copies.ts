@@ -46,6 +46,8 @@ export interface Survey {
   readonly unreadable: readonly string[];
   /** The processes that wait to join. With `hasData`, they cannot use their data. */
   readonly waiting?: readonly { readonly name: string; readonly hasData: boolean }[];
+  /** The waiting processes for which `recover restore` has been run. */
+  readonly restoring?: readonly string[];
   /** Sources that were not usable, and processes that are waiting to join. */
   readonly notes: readonly string[];
 }

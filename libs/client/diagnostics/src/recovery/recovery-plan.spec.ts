@@ -198,6 +198,14 @@ describe('members that a restart does not bring back', () => {
       adviceText(cure, PROCESS),
     );
 
+  test('an unfinished restore is named, and no choice undoes it', () => {
+    const survey = { ...waiting(false, 'm2', 'm3'), restoring: ['m2', 'm3'] };
+    expect(titles(survey)).toEqual([]);
+    expect(cures(survey)).toContainEqual(
+      expect.stringContaining('a restore is unfinished on m2 and m3'),
+    );
+  });
+
   test.each([
     ['wait with unusable data', waiting(true, 'm2', 'm3')],
     [

@@ -23,6 +23,7 @@ import {
   restartSteps,
   restoreSteps,
 } from './recovery-steps.js';
+import { finishRestore } from './restart-advice.js';
 import {
   type Situation,
   forkedMembers,
@@ -86,6 +87,8 @@ export function planRecovery(
   notes.push(...uncommittedNotes(situation));
   let choices: RecoveryChoice[] = [];
   if (serving !== undefined && forked.length > 0) choices = forkChoices(situation, serving, forked);
+  // Every choice would undo the restore.
+  else if (survey.restoring?.length) notes.push(finishRestore(survey.restoring));
   else if (!hasQuorum) choices = outageChoices(situation, notes);
   const hasStoredCopy = copies.some(({ type }) => type !== 'running');
   if (choices.length + notes.length === 0 && !hasStoredCopy) return null;

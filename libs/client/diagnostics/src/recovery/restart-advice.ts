@@ -9,6 +9,13 @@ import { type ListedMember, hasQuorumWithout, nameOf, situationOf } from './situ
 const SEE_NOTE = 'waits for the reason in the note below';
 const REJOIN = 'let it rejoin without that data (`recover rejoin`)';
 
+export function finishRestore(restoring: readonly string[]): string {
+  return (
+    `a restore is unfinished on ${listOf(restoring)}. Run the same \`recover restore\` on each member that has not had it, and start all members. ` +
+    'To abandon it, run `recover cancel` on the waiting members, and follow its output'
+  );
+}
+
 export function correctRestartAdvice(
   findings: readonly Finding[],
   survey: Survey,
@@ -35,6 +42,7 @@ export function correctRestartAdvice(
     if (findings.some((one) => one.code === 'tls-changed')) return null;
     const blocked = [...unusable, ...empty];
     if ((code !== 'no-quorum' && code !== 'no-leader') || blocked.length === 0) return null;
+    if (survey.restoring?.length) return finishRestore(survey.restoring);
     if (hasQuorumWithout(situation, blocked)) {
       const others = situation.stopped.filter((one) => !blocked.includes(one));
       return others.length === 0

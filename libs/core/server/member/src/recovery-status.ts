@@ -76,7 +76,13 @@ export type RecoveryStatus =
         readonly isForcing?: boolean | undefined;
       })
   /** The process is waiting to join. With `hasData`, it has data that it cannot use. */
-  | (StartStatus & { readonly type: 'waiting'; readonly name: string; readonly hasData: boolean });
+  | (StartStatus & {
+      readonly type: 'waiting';
+      readonly name: string;
+      readonly hasData: boolean;
+      /** Set while the process waits to carry out `recover restore`. */
+      readonly isRestoring?: boolean | undefined;
+    });
 
 const START = { plan: optional(text), reason: optional(text) };
 const MEMBER = { id, name: text, isLearner: flag, peerURLs: list(text), clientURLs: list(text) };
@@ -106,7 +112,7 @@ const SCHEMA = union<RecoveryStatus>({
     tlsObstacle: optional(text),
     ...START,
   }),
-  waiting: object({ name: text, hasData: flag, ...START }),
+  waiting: object({ name: text, hasData: flag, isRestoring: optional(flag), ...START }),
 });
 
 /** The marker for dropped epochs has a negative ID. */

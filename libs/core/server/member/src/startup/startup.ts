@@ -87,7 +87,12 @@ export class Startup {
     const start = { name: flags.name, plan: this.#plan?.type, reason: this.#plan?.reason };
     const contents = this.#observer.contents;
     if (data.type !== 'member' || !contents || this.#isJoining) {
-      return { type: 'waiting', ...start, hasData: data.type !== 'empty' };
+      return {
+        type: 'waiting',
+        ...start,
+        hasData: data.type !== 'empty',
+        ...(request?.point && { isRestoring: true }),
+      };
     }
     const { committed, damage: _damage, ...summary } = contents;
     const { clusterId, memberId } = data.identity;
