@@ -8,8 +8,6 @@ import type { HttpGuard } from './http-guard.js';
 import { type NodeView, versionsJson } from '../node-view.js';
 
 const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
-const START_HINT =
-  '\nUnless they are disabled, the console is at /console/, and the HTTP API at /api/.';
 const GET = ['GET'];
 const JSON_TYPE = 'application/json';
 const VARS_TYPE = 'application/json; charset=utf-8';
@@ -91,8 +89,7 @@ export function httpRouter(options: HttpRouterOptions, ports: HttpRouterPorts): 
     }
     if (route(request, response, target)) return;
     if (extension !== null && extension(request, response, target.path)) return;
-    const isStart = target.path === '/' && !metricsOnly;
-    sendError(response, 404, `404 page not found${isStart ? START_HINT : ''}`);
+    sendError(response, 404, '404 page not found');
   };
   return guard === null ? serve : (request, response) => guard.admit(request, response, serve);
 }
