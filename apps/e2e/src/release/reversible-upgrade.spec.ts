@@ -57,10 +57,12 @@ const FEATURES: Record<ReversibleRelease, number> = {
   e0f528a5: 10,
   '5de4b072': 11,
   b285dfd5: 13,
+  '46d0a3e3': 13,
 };
 const VERSIONS: Partial<Record<ReversibleRelease, string>> = {
   '5de4b072': '0.2.0',
   b285dfd5: '0.3.0',
+  '46d0a3e3': '0.4.0',
 };
 const COMMIT = expect.stringMatching(/^[\da-f]{8}/);
 const VERSION: string = JSON.parse(readFileSync(join(REPO_ROOT, 'package.json'), 'utf8')).version;

@@ -130,11 +130,11 @@ test("access receives its password files but not the CA's key, and the member re
 test('doctor compares the listed hosts with the members by address', async () => {
   const members = [1, 2, 3].map((n) => ({
     name: `m${n}`,
-    peerURLs: [`https://127.0.0.${n}:2380`],
+    peerURLs: [`https://${n === 1 ? '127' : '10'}.0.0.${n}:2380`],
   }));
-  const findings = await compareHosts(['localhost', '127.0.0.2', '127.0.0.4'], members);
+  const findings = await compareHosts(['localhost', '10.0.0.2', '10.0.0.4'], members);
   expect(findings.map(({ what }) => what)).toEqual([
-    '.env lists the host 127.0.0.4, which has no member in the cluster',
-    '.env does not list the host of m3, 127.0.0.3',
+    '.env lists the host 10.0.0.4, which has no member in the cluster',
+    '.env does not list the host of m3, 10.0.0.3',
   ]);
 });
