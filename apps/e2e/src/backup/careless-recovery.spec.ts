@@ -5,6 +5,7 @@ import { decodeRecoveryRequest } from '@conclave/member';
 import { exhaustiveOnly, sampledEach } from '@conclave/testkit/exhaustive';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { healthy, httpGet, runApp, startApp, until } from '../testing/process.js';
+import { CURRENT_FEATURE, featuresOf } from '../testing/release/features.js';
 
 const FAULTS = { NODE_OPTIONS: `--require=${join(__dirname, '../testing/recovery/faults.cjs')}` };
 const ALL_CALLS = 'rename,mkdir,rm,rmdir,unlink,link,copyFile,writeFile';
@@ -23,6 +24,11 @@ async function start(members: number, flags: (directory: string) => string[]): P
   cluster = await TestCluster.start({ members, before });
   m1 = cluster.members[0] as MemberSlot;
   file = join(cluster.directory, 'today.backup');
+  // A backup from the first moments of a cluster predates revision gaps.
+  await until(
+    'the cluster is finalized',
+    async () => (await featuresOf(m1))[0] === CURRENT_FEATURE,
+  );
   await put('saved');
   await cli('snapshot', 'save', file);
 }

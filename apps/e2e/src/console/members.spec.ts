@@ -122,10 +122,24 @@ withBrowser('a backup is taken, checked and downloaded, and conclavectl accepts 
   await page.saveScreenshots('members-backups');
   await downloaded('Download the backup from …');
   await page.click('How to restore a backup');
-  const shown = `document.querySelector('.restoring .command pre').textContent`;
-  const restored = typed(await page.browser.evaluate<string>(shown), downloads);
+  await page.browser.evaluate(`{
+    const select = document.querySelector('.restoring select');
+    select.value = 'Other';
+    select.dispatchEvent(new Event('change'));
+  }`);
+  await page.waitForText('USUAL-FLAGS');
+  const shown = await page.browser.evaluate<string>(
+    `document.querySelector('.restoring code').textContent`,
+  );
+  // The cluster must keep running for the next test, so the restore is only prepared, and then canceled.
+  const flags = cluster.memberArguments(cluster.members[0]!);
+  const restored = typed(
+    shown.replace('-- USUAL-FLAGS', `--accept=lost-writes,live-quorum -- ${flags.join(' ')}`),
+    downloads,
+  );
   const { code } = await restored.ended;
-  expect([code, restored.output]).toEqual([0, expect.stringContaining('restored member')]);
+  expect([code, restored.output]).toEqual([0, expect.stringContaining('is prepared')]);
+  expect(await runApp('cli', ['recover', 'cancel', '--', ...flags])).toMatchObject({ code: 0 });
   await downloaded('Download snapshot');
 });
 

@@ -261,7 +261,7 @@ export function formatDeclaration({
   users,
   quotas,
   keys,
-}: { [K in keyof Declaration]-?: NonNullable<Declaration[K]> }): string {
+}: { [K in keyof Omit<Declaration, 'blankSections'>]-?: NonNullable<Declaration[K]> }): string {
   const scalar = (text: ByteString): string | Buffer => {
     const bytes = Buffer.from(fromByteString(text));
     return isUtf8(bytes) ? bytes.toString() : bytes;

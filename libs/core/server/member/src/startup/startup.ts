@@ -91,7 +91,7 @@ export class Startup {
         type: 'waiting',
         ...start,
         hasData: data.type !== 'empty',
-        ...(request?.point && { isRestoring: true }),
+        ...(flags.request?.point && { isRestoring: true }),
       };
     }
     const { committed, damage: _damage, ...summary } = contents;
