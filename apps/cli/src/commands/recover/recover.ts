@@ -21,7 +21,13 @@ import {
   encodeRecoveryRequest,
 } from '@conclave/member';
 import type { StagedPoint } from '@conclave/migration';
-import { GAP_MODES, type GapMode, revisionBound } from '@conclave/statemachine';
+import {
+  GAP_MODES,
+  type GapMode,
+  REUSED_REVISIONS_WARNING,
+  UNFINALIZED_ADVICE,
+  revisionBound,
+} from '@conclave/statemachine';
 import { RequestFiles } from '@conclave/storage';
 import type { CommandCall, CommandRunner } from '../../shared/command.js';
 import type { CliFlag } from '../../shared/flags/flag-table.js';
@@ -238,8 +244,8 @@ class Recovery {
     if (this.#unaccepted(early).some(({ isNeedless }) => isNeedless))
       return this.#review(early, '') ?? 0;
     const file = path.join(scratch, 'staged.backup');
-    const { point, fingerprint, highestRevision, selection } = await interruptible((signal) =>
-      stageBackup(source, file, this.#call.err, signal),
+    const { point, fingerprint, highestRevision, selection, predatesGaps } = await interruptible(
+      (signal) => stageBackup(source, file, this.#call.err, signal),
     );
     const gap = revisionGap === 'on' ? '' : `, --revision-gap ${revisionGap}`;
     const label = `the backup of revision ${point.revision} (${fingerprint}${gap})`;
@@ -251,6 +257,8 @@ class Recovery {
     });
     const names = this.#found.configured.map(({ name }) => name || 'an unnamed member').join(', ');
     const effect = `${this.#found.own === 'empty' ? '' : 'moves its data aside and '}restores ${label}${point.time && `, from ${point.time}`}`;
+    if (predatesGaps && revisionGap === 'on')
+      this.#call.out.print(`warning: ${REUSED_REVISIONS_WARNING}; ${UNFINALIZED_ADVICE}`);
     this.#warnAboutMembers(point.members ?? []);
     const code = this.#review(assessment, effect);
     if (code !== null) return code;

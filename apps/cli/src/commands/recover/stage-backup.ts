@@ -15,6 +15,7 @@ import {
 import type { ArchiveCopy } from '@conclave/diagnostics';
 import { openBackupFile } from '@conclave/migration';
 import { readSnapshotStatus } from '@conclave/migration/offline';
+import { Feature } from '@conclave/statemachine';
 import { readArchiveSource, readReplayTarget } from '../../shared/flags/archive-flags.js';
 import type { Flags } from '../../shared/flags/parse-flags.js';
 import { UsageError, failureText } from '../../shared/subcommand/errors.js';
@@ -34,6 +35,8 @@ export interface StagedBackup {
   readonly point: ArchiveCopy;
   /** Distinguishes the states that have one revision. */
   readonly fingerprint: string;
+  /** The backup's feature number does not allow a revision gap. */
+  readonly predatesGaps: boolean;
   /** The highest revision on any timeline of a continuous backup, or 0. */
   readonly highestRevision: number;
   /** The arguments that select this point on another member. */
@@ -108,10 +111,10 @@ export async function stageBackup(
       file,
       progressBar('reading', err),
     );
-    const { point, fingerprint } = await describeBackup(file, err);
+    const { point, ...described } = await describeBackup(file, err);
     return {
       point: { ...point, archiveId: archive.id },
-      fingerprint,
+      ...described,
       highestRevision: await highestRevision(archive),
       selection: selectionOf(source.target, timeline.number),
     };
@@ -145,7 +148,7 @@ export function selectionOf(target: RestoreTarget, timeline: number): string | n
 async function describeBackup(
   file: string,
   err: Output,
-): Promise<Pick<StagedBackup, 'point' | 'fingerprint'>> {
+): Promise<Pick<StagedBackup, 'point' | 'fingerprint' | 'predatesGaps'>> {
   const bar = progressBar('verifying', err);
   try {
     (await openBackupFile({ file, skipHashCheck: false }, bar)).close();
@@ -173,7 +176,8 @@ async function describeBackup(
       'head' in status
         ? `index ${head.index}, hash ${status.end.hash ?? 0}`
         : `hash ${status.hash}`;
-    return { point, fingerprint };
+    const predatesGaps = 'head' in status && status.head.feature < Feature.REVISION_GAP;
+    return { point, fingerprint, predatesGaps };
   } finally {
     bar.end();
   }
