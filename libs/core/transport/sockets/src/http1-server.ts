@@ -72,7 +72,7 @@ export class Http1Server {
       noDelay: true,
       // Node.js 26 consumes the body of an upgrade request, which then could not be served again.
       shouldUpgradeCallback: ({ method, headers }: IncomingMessage): boolean =>
-        method === 'GET' && headers.upgrade?.toLowerCase() === 'websocket',
+        method === 'GET' && headers.upgrade?.toLowerCase() !== 'h2c',
     };
     const server = createServer(serverOptions);
     // Node.js ignores the headers above this limit, and one of them could be a condition.
