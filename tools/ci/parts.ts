@@ -54,7 +54,7 @@ export const OLDEST_NODE_E2E_TESTS = [
 ];
 
 /** One for each way of detection: level 1, level 2, accidents, a saved scenario and unit tests. */
-export const MUTANT_SAMPLE = ['1', '33', '236', '401', '420'];
+export const MUTANT_SAMPLE = ['1', '33', '236', '401', '299a'];
 
 /** Installs a Node.js version, and returns the variables that select it. */
 export function useNode(pipeline: Pipeline, major: number): Record<string, string> {

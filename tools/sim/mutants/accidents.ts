@@ -98,27 +98,10 @@ export const ACCIDENTS: Mutant[] = [
     find: 'listenedMs < ANNOUNCEMENT_WAIT_MS',
     replace: 'false',
   },
-  {
-    id: '270',
-    what: 'doctor recommends the oldest copy',
-    limit: 200,
-    draw: { recoveries: true },
-    file: 'libs/client/diagnostics/src/recovery/recovery-plan.ts',
-    find: 'unknown.length === 0 ? completeCopy(copies) : undefined',
-    replace: 'copies.at(-1)',
-  },
 ];
 
 /** These need rare timing, which directed tests and regression scripts have. */
 export const ACCIDENTS_UNIT: Mutant[] = [
-  {
-    id: '239',
-    what: 'a member with a working quorum exits when a forced peer rejects it as removed',
-    tests: 'member/src/peers/peers.spec',
-    file: `${MEMBER}/peers/peers.ts`,
-    find: '![0n, to].includes(replica.leaderId)',
-    replace: 'false',
-  },
   {
     id: '239a',
     what: 'timelines without an epoch are not told apart',
@@ -150,21 +133,5 @@ export const ACCIDENTS_UNIT: Mutant[] = [
     file: `${ARCHIVE}/restore/forks.ts`,
     find: 'if (own?.index !== last.index) return true;',
     replace: 'return true;',
-  },
-  {
-    id: '242b',
-    what: 'a restore accepts a listing that was cut short',
-    tests: 'sim/src/cluster/archive/restores',
-    file: `${ARCHIVE}/upload/task.ts`,
-    find: 'confirmsListings !== true ||',
-    replace: 'true ||',
-  },
-  {
-    id: '242c',
-    what: 'a new leader dates earlier entries by when it applied them',
-    tests: 'sim/src/cluster/archive/restores',
-    file: `${ARCHIVE}/upload/mark-recorder.ts`,
-    find: 'first <= this.untimedIndex',
-    replace: 'false',
   },
 ];

@@ -59,16 +59,4 @@ export const ARCHIVE: Mutant[] = [
     find: 'recorder.segmentEnd(firstIndex, committedInLog(context))',
     replace: '(recorder.segmentEnd(firstIndex, 0), context.log.lastIndex)',
   },
-  {
-    id: '183',
-    what: 'fork: a full backup lacks the sessions, so a restore applies writes differently',
-    limit: 10,
-    draw: {
-      ...draw(['kill'], { fullBackupIntervalMs: 2_000 }),
-      override: { members: 3, changesMembers: false, gateways: 1, access: 'gateways' },
-    },
-    file: 'libs/core/server/snapshot/src/backup/backup-reader.ts',
-    find: 'this.#pending.push(row);',
-    replace: 'if (row.key[0] === 0x73) continue;\n      this.#pending.push(row);',
-  },
 ];

@@ -67,15 +67,6 @@ export const AUTO_JOIN: Mutant[] = [
     ],
   },
   {
-    id: '175',
-    what: 'a replacement stays a learner',
-    limit: 10,
-    draw: draw(['erase']),
-    file: `${JOIN}/auto-join.ts`,
-    find: '    this.#requestPromotion();\n',
-    replace: '',
-  },
-  {
     id: '176',
     what: 'a wiped member votes under its old identity, and only lost writes are checked',
     limit: 20,

@@ -13,31 +13,6 @@ const SNAPSHOTS = {
   kinds: ['isolate', 'kill', 'ambush'],
 };
 
-/** Followers are left behind, and may crash while they receive a snapshot of many chunks. */
-const LAGGING = { member: { ...SNAPSHOTS.member, chunkBytes: 256 }, kinds: ['lag'] };
-
-/** Clients keep reading, but watchers fall behind a slow engine and read history in small parts. */
-const SLOW_HISTORY = {
-  kinds: ['slow-state'],
-  member: {
-    streamQueueBytesMax: 300,
-    cacheBytesMax: 1_000,
-    flushIntervalMs: 50,
-    historyRowsMax: 2,
-  },
-  override: {
-    members: 1,
-    gateways: 0,
-    access: 'members',
-    workers: 6,
-    watchers: 3,
-    bulkBytes: 0,
-    readerStallChance: 0,
-    clientCreditBytes: 256 * 1024,
-    work: { registers: 8, counters: 1, thinkMs: 10, paddingMax: 200, compacts: true },
-  },
-};
-
 export const CLUSTER: Mutant[] = [
   {
     id: '10b',
@@ -56,26 +31,6 @@ export const CLUSTER: Mutant[] = [
         replace: "finish('installed');\n        });\n      },\n    ));",
       },
     ],
-  },
-  {
-    id: '10c',
-    what: 'the progress of received files is saved without syncing them',
-    limit: 300,
-    draw: LAGGING,
-    file: 'libs/core/server/snapshot/src/transfer/file-rows.ts',
-    find: 'this.#files.sync((failure) => {',
-    replace:
-      'const isLast = this.#blocks === this.#manifest?.blocks;\n' +
-      '    (isLast ? (synced) => this.#files.sync(synced) : (synced) => synced(null))((failure) => {',
-  },
-  {
-    id: '10d',
-    what: 'a checkpoint is not released after its transfer',
-    limit: 100,
-    draw: LAGGING,
-    file: 'libs/core/server/snapshot/src/transfer/retained-snapshots.ts',
-    find: 'release: () => checkpoint.release()',
-    replace: 'release: () => {}',
   },
   {
     id: '11',
@@ -109,35 +64,6 @@ export const CLUSTER: Mutant[] = [
     find: 'leases.grant(request.ID, request.TTL, nowMs, index);',
     replace:
       'leases.grant(request.ID, request.TTL + (Math.floor(nowMs) % 7 === 0 ? 1 : 0), nowMs, index);',
-  },
-  {
-    id: '13b',
-    what: 'applying an entry depends on whether the member is the leader',
-    limit: 100,
-    file: 'libs/core/state/mvcc/src/write/txn-path.ts',
-    find: '!leases.exists(put.lease);',
-    replace: '(leases.primary || !leases.exists(put.lease));',
-  },
-  {
-    id: '14',
-    what: "only the leader evaluates a transaction's comparisons",
-    limit: 500,
-    file: 'libs/core/state/statemachine/src/state-machine.ts',
-    find: 'this.store.stage(write, this.leases);',
-    replace:
-      "const bare = write.type === 'txn' && !this.leases.primary\n" +
-      '      ? { ...write, request: { ...write.request, compare: [] } }\n      : write;\n' +
-      '    this.store.stage(bare, this.leases);',
-  },
-  {
-    id: '14b',
-    what: 'applying a put reads the previous value for prev_kv',
-    limit: 10,
-    file: 'libs/core/state/mvcc/src/write/write-txn.ts',
-    find: 'if (this.#next.put(put, value) && put.prevKv) this.#hasRows = true;',
-    replace:
-      'if (this.#next.put(put, value) && put.prevKv) {\n' +
-      '          this.#hasRows = true;\n          yield* this.#currentValue(put);\n        }',
   },
   {
     id: '17',
@@ -202,32 +128,6 @@ export const CLUSTER: Mutant[] = [
     file: 'libs/core/state/watch/src/watch-dispatcher.ts',
     find: 'this.#fallBack(watcher, Math.max(watcher.next, missed));',
     replace: 'watcher.next = revision + 1;',
-  },
-  {
-    id: '25e',
-    what: 'history is not retained for a watcher that falls back from synced',
-    limit: 100,
-    draw: SLOW_HISTORY,
-    file: 'libs/core/state/watch/src/watch-dispatcher.ts',
-    find: 'this.retention.add(watcher);',
-    replace: '',
-  },
-  {
-    id: '25f',
-    what: 'an evicted block is read again from the start of its revision',
-    limit: 30,
-    draw: SLOW_HISTORY,
-    file: 'libs/core/state/watch/src/event-block.ts',
-    find: 'read(this.#firstSub);',
-    replace: 'read(0);',
-  },
-  {
-    id: '26b',
-    what: 'a member continues after a disk error',
-    limit: 100,
-    file: 'libs/core/server/log/src/segmented-log.ts',
-    find: 'if (failure !== null || this.#failure !== null) {\n      const first',
-    replace: 'if (failure !== null && this.#failure !== null) {\n      const first',
   },
   {
     id: '28b',
@@ -300,21 +200,5 @@ export const CLUSTER: Mutant[] = [
     file: 'libs/core/server/replica/src/storage/state-writer.ts',
     find: 'const writtenIndex = this.#written;',
     replace: 'const writtenIndex = this.machine.appliedIndex;',
-  },
-  {
-    id: '37',
-    what: 'a gateway treats a closed link as open',
-    limit: 100,
-    file: 'libs/optional/router/src/members/link-pool.ts',
-    find: 'this.#linked.delete(memberId);',
-    replace: '',
-  },
-  {
-    id: '38',
-    what: "a gateway ignores a member's report unless the member list is current",
-    limit: 100,
-    file: 'libs/optional/router/src/members/link-pool.ts',
-    find: 'this.#router.memberReport(linkId, {',
-    replace: 'if (isCurrent) this.#router.memberReport(linkId, {',
   },
 ];

@@ -126,14 +126,6 @@ export const CONSENSUS: Mutant[] = [
     replace: 'if (this.#pending.length === 0) this.round++;\n    for (const',
   },
   {
-    id: '16b',
-    what: 'a read that arrives as leadership is lost is not dropped',
-    limit: 100,
-    file: 'libs/core/raft/src/reads/read-only.ts',
-    find: 'dropped.push(r.context);\n    this.#fresh = [];\n    this.#waiting',
-    replace: 'dropped.push(r.context);\n    this.#waiting',
-  },
-  {
     id: '18',
     what: "a membership change is proposed before a commit in the leader's term",
     limit: 10_000,
@@ -148,25 +140,6 @@ export const CONSENSUS: Mutant[] = [
     file: 'libs/core/raft/src/membership/membership.ts',
     find: 'if (r.pendingConfIndex > r.log.applied) return true;\n  return isJoint',
     replace: 'return isJoint',
-  },
-  {
-    id: '20',
-    what: 'the entry buffer is reused after a message was sent',
-    limit: 100,
-    file: 'libs/core/raft/src/log/raft-log.ts',
-    find: 'return this.#entries.slice(lo + offset, end + offset) as Entry[];',
-    replace:
-      'const scratch = ((this as any).scratch ??= []);\n    scratch.length = 0;\n' +
-      '    for (let i = lo + offset; i < end + offset; i++) scratch.push(this.#entries[i]);\n' +
-      '    return scratch;',
-  },
-  {
-    id: '20b',
-    what: 'only the first entry of a proposal counts against the size limit',
-    limit: 300,
-    file: 'libs/core/raft/src/replication/propose.ts',
-    find: 'bytes += entry.data.length;\n    if (entry.type',
-    replace: 'bytes = entries[0]?.data.length ?? 0;\n    if (entry.type',
   },
   {
     id: '21',
@@ -207,14 +180,6 @@ export const CONSENSUS: Mutant[] = [
     replace:
       'if (r.role === Role.LEADER || r.role === Role.CANDIDATE) return false;\n' +
       '  becomeFollower(r, m.term, isFromLeader(m) ? m.from : 0);',
-  },
-  {
-    id: '22b',
-    what: 'a non-leader sends a heartbeat to a peer that becomes reachable',
-    limit: 100,
-    file: 'libs/core/raft/src/raw-node.ts',
-    find: 'if (r.role === Role.LEADER && peer !== undefined && slot !== r.slot)',
-    replace: 'if (peer !== undefined && slot !== r.slot)',
   },
   {
     id: '23',

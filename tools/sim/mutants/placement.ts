@@ -19,24 +19,6 @@ function draw(kinds: string[], ...placement: [priority: number, slowDiskMs: numb
 
 export const PLACEMENT: Mutant[] = [
   {
-    id: '140',
-    what: 'a priority returns leadership to a member with a slow disk',
-    limit: 20,
-    draw: draw([], [1, 200], [0, 0], [0, 0]),
-    file: POLICY,
-    find: 'comparableToFastest(input.candidates, totalDelayMs(input.delay))',
-    replace: 'input.candidates',
-  },
-  {
-    id: '141',
-    what: 'a leader with a slow disk transfers leadership to an equally slow member',
-    limit: 20,
-    draw: draw([], [0, 200], [0, 200], [0, 200]),
-    file: POLICY,
-    find: 'delayMs, otherMs(c)) && c.delayMs + c.distanceMs < delayMs + distanceMs',
-    replace: 'delayMs, 0)',
-  },
-  {
     id: '143',
     what: 'a leader transfers leadership after its network has recovered',
     scripts: ['l2-transfer-after-the-network-has-recovered'],

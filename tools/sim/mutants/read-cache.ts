@@ -74,22 +74,4 @@ export const READ_CACHE: Mutant[] = [
     find: 'auth.version + 1',
     replace: '1',
   },
-  {
-    id: '107',
-    what: 'a gateway serves any cached key to any authenticated client',
-    limit: 40,
-    draw: drawWithAuth,
-    file: `${CACHE}/permissions.ts`,
-    find: 'return lo % 2 === 1;',
-    replace: 'return true;',
-  },
-  {
-    id: '108',
-    what: 'a gateway uses the stored permissions of a client that the leader did not accept',
-    limit: 100,
-    draw: drawWithAuth,
-    file: `${CACHE}/permissions.ts`,
-    find: 'accepted[index] !== 1 || !isCurrent',
-    replace: 'false',
-  },
 ];

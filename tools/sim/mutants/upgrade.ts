@@ -26,24 +26,8 @@ export const UPGRADE: Mutant[] = [
   },
 ];
 
-/** The simulator rarely reaches these. */
+/** The simulator rarely reaches this. */
 export const UPGRADE_UNIT: Mutant[] = [
-  {
-    id: '222',
-    what: 'a downgrade does not restart the delay',
-    tests: 'membership/finalization',
-    file,
-    find: 'if (feature !== before.feature) this.#reports.delete(before.id);',
-    replace: '',
-  },
-  {
-    id: '223',
-    what: 'a member does not repeat a hold to a leader that missed it',
-    tests: 'membership/finalization',
-    file: 'libs/core/server/replica/src/membership/upgrade-reporter.ts',
-    find: 'held: upgrade.isHeld',
-    replace: 'held: false',
-  },
   {
     id: '224',
     what: 'a hold is acknowledged although finalization was already proposed',

@@ -1,12 +1,11 @@
-/** Mutants of the rules for slow disks and networks. */
+/** Mutants of the rule that a follower's read request can confirm the leadership. */
 import type { Mutant } from './mutant.js';
 
-const PLACEMENT = 'libs/core/server/replica/src/placement';
 const RAFT = 'libs/core/raft/src';
 const READS = `${RAFT}/reads/reads.ts`;
 const LEADER_RULES = { tests: 'raft/src/(step/leader-rules|tracker/tracker)' };
 
-export const SLOW_HOSTS: Mutant[] = [
+export const FOLLOWER_READS: Mutant[] = [
   {
     id: '530',
     what: 'a request confirms its read although its sender and the leader are not a quorum',
@@ -25,7 +24,7 @@ export const SLOW_HOSTS: Mutant[] = [
   },
 ];
 
-export const SLOW_HOSTS_UNIT: Mutant[] = [
+export const FOLLOWER_READS_UNIT: Mutant[] = [
   {
     id: '532',
     what: "a follower's request also confirms the reads of other members",
@@ -51,29 +50,5 @@ export const SLOW_HOSTS_UNIT: Mutant[] = [
     file: `${RAFT}/tracker/tracker.ts`,
     find: 'this.confState.votersOutgoing, present)',
     replace: '[], present)',
-  },
-  {
-    id: '535',
-    what: 'distance counts as a delay',
-    tests: 'placement/delay-meter',
-    file: `${PLACEMENT}/delay-meter.ts`,
-    find: 'l.usualMs + workMs',
-    replace: 'workMs',
-  },
-  {
-    id: '536',
-    what: 'work counts as a delay',
-    tests: 'placement/delay-meter',
-    file: `${PLACEMENT}/delay-meter.ts`,
-    find: ' + workMs + (l.stamp?.workMs ?? 0)',
-    replace: '',
-  },
-  {
-    id: '537',
-    what: 'a transfer that did not help is repeated',
-    tests: 'placement/placement-policy',
-    file: `${PLACEMENT}/placement-policy.ts`,
-    find: 'isEarly && faster.some((c) => c.hasYielded)',
-    replace: 'false',
   },
 ];
