@@ -5,6 +5,7 @@
 import * as assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Etcd3, type IOptions } from 'etcd3';
+import { type StoredKey, WriteLedger } from '../../apps/e2e/src/testing/cluster/write-ledger.js';
 import { messageOf } from '../command.js';
 import { until } from './engine.js';
 
@@ -28,8 +29,7 @@ export class Ledger {
   longestGapMs = 0;
   /** When that gap ended. */
   resumedAtMs = 0;
-  /** Values by key, of acknowledged puts only. */
-  readonly #acknowledged = new Map<string, string>();
+  #acknowledged = new WriteLedger();
   #clients: Etcd3[] = [];
   #writers: Promise<void>[] = [];
   #isStopping = false;
@@ -67,7 +67,7 @@ export class Ledger {
   movedTo(endpoints: readonly string[], pauseMs: number): Ledger {
     const next = new Ledger(endpoints, endpoints.length, pauseMs);
     for (const client of this.#clients) client.close();
-    for (const [key, value] of this.#acknowledged) next.#acknowledged.set(key, value);
+    next.#acknowledged = this.#acknowledged;
     next.#next = this.#next;
     return next;
   }
@@ -89,7 +89,7 @@ export class Ledger {
 
   /** Call after a recovery that may lose all but the first `count` acknowledged puts. */
   forgetAfter(count: number): void {
-    for (const key of [...this.#acknowledged.keys()].slice(count)) this.#acknowledged.delete(key);
+    this.#acknowledged.forgetAfter(count);
   }
 
   /** Resolves when `count` more puts have been acknowledged. */
@@ -100,17 +100,12 @@ export class Ledger {
 
   /** Throws unless every gateway returns every acknowledged key with its value. */
   async check(): Promise<void> {
-    // The writers continue. The next check covers the puts that are acknowledged during this one.
-    const expected = [...this.#acknowledged];
+    const { count } = this;
     for (const client of this.#clients) {
-      const stored = await readAll(client);
-      const lost = expected.filter(([key, value]) => stored.get(key) !== value);
-      assert.ok(
-        lost.length === 0,
-        `${lost.length} acknowledged writes are lost, first ${lost[0]?.[0]}`,
-      );
+      const lost = await this.#acknowledged.violations(() => readAll(client));
+      assert.ok(lost.length === 0, `${lost.length} acknowledged writes are not stored: ${lost[0]}`);
     }
-    console.log(`  all ${expected.length} acknowledged writes are stored`);
+    console.log(`  all ${count} acknowledged writes are stored`);
   }
 
   async #put(gateway: number, key: string, value: string, attempts: number): Promise<void> {
@@ -128,7 +123,7 @@ export class Ledger {
       const [key, value] = [`deploy/${gateway}/${String(n).padStart(8, '0')}`, `value ${n}`];
       try {
         await this.#put(gateway, key, value, this.attempts);
-        this.#acknowledged.set(key, value);
+        this.#acknowledged.record(key, value);
         const gapMs = Date.now() - this.#lastResponseMs;
         this.#lastResponseMs += gapMs;
         if (gapMs > this.longestGapMs) [this.longestGapMs, this.resumedAtMs] = [gapMs, Date.now()];
@@ -142,11 +137,14 @@ export class Ledger {
 }
 
 /** Reads all keys with the prefix `deploy/`, one page at a time. */
-async function readAll(client: Etcd3): Promise<Map<string, string>> {
-  const stored = new Map<string, string>();
+async function readAll(client: Etcd3): Promise<StoredKey[]> {
+  const stored: StoredKey[] = [];
   for (let start = 'deploy/'; ;) {
     const page = await client.getAll().inRange({ start, end: 'deploy0' }).limit(PAGE).exec();
-    for (const { key, value } of page.kvs) stored.set(key.toString(), value.toString());
+    for (const kv of page.kvs) {
+      const [version, modRevision] = [Number(kv.version), Number(kv.mod_revision)];
+      stored.push({ key: kv.key.toString(), value: kv.value.toString(), version, modRevision });
+    }
     if (!page.more) return stored;
     start = `${page.kvs.at(-1)!.key.toString()}\0`;
   }

@@ -5,12 +5,18 @@
 import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { Client } from '@conclave/sdk';
-import { SecureCluster } from '../testing/tls/secure-cluster.js';
+import { TestCluster } from '../testing/cluster/cluster.js';
 
-let cluster: SecureCluster;
+let cluster: TestCluster;
 beforeAll(async () => {
-  cluster = await SecureCluster.start(['--client-cert-auth'], ['--bcrypt-cost=4']);
-  for (const name of ['root', 'ann', 'eve']) await cluster.certify(name);
+  cluster = await TestCluster.start({
+    members: 3,
+    gateways: 1,
+    tls: 'per-process',
+    flags: ['--client-cert-auth', '--bcrypt-cost=4'],
+    gatewayFlags: () => ['--client-cert-auth'],
+  });
+  for (const name of ['root', 'ann', 'eve']) await cluster.pki.certify(name);
   const commands = [
     ['user', 'add', 'root', '--no-password'],
     ['user', 'add', 'ann', '--no-password'],
@@ -35,12 +41,12 @@ function fronts(): string[] {
 }
 
 async function done(command: readonly string[], name: string): Promise<void> {
-  const result = await cluster.etcdctl(cluster.gatewayUrl, command, name);
+  const result = await cluster.etcdctlWithTls(cluster.gatewayUrl, command, name);
   expect({ command, code: result.code, err: result.stderr }).toEqual({ command, code: 0, err: '' });
 }
 
 async function refusal(url: string, command: readonly string[], name: string): Promise<string> {
-  const { stderr } = await cluster.etcdctl(url, command, name);
+  const { stderr } = await cluster.etcdctlWithTls(url, command, name);
   return /Error: (.*)/.exec(stderr)?.[1] ?? 'allowed';
 }
 
@@ -72,14 +78,14 @@ test('the certificate identifies the user of a JSON request', async () => {
 });
 
 test('a WebSocket requires a certificate, and a token takes precedence over it', async () => {
-  const ca = readFileSync(cluster.caFile);
+  const ca = readFileSync(cluster.pki.caFile);
   for (const url of fronts()) {
     const endpoints = url.replace('https:', 'wss:');
     const ask = async (
       name: string,
       user?: { name: string; password: string },
     ): Promise<string> => {
-      const { certFile, keyFile } = cluster.files(name);
+      const { certFile, keyFile } = cluster.pki.files(name);
       const tls = { ca, cert: readFileSync(certFile), key: readFileSync(keyFile) };
       const client = new Client({ endpoints, tls, ...(user === undefined ? {} : { user }) });
       const outcome = await client.kv.put('a1', 'x').then(
@@ -100,8 +106,8 @@ test('a WebSocket requires a certificate, and a token takes precedence over it',
 });
 
 function json(url: string, body: string, name: string): Promise<unknown> {
-  const { certFile, keyFile } = cluster.files(name);
-  const [ca, cert, key] = [cluster.caFile, certFile, keyFile].map((file) => readFileSync(file));
+  const { certFile, keyFile } = cluster.pki.files(name);
+  const [ca, cert, key] = [cluster.pki.caFile, certFile, keyFile].map((file) => readFileSync(file));
   return new Promise((resolve, reject) => {
     const asked = request(url, { method: 'POST', ca, cert, key, agent: false }, (response) => {
       let text = '';

@@ -3,7 +3,6 @@
  * the newest etcd, and are checked against it. The cases that
  * docs/reference/differences-from-etcd.md declares list etcd's result separately.
  */
-import { readFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
 import { join } from 'node:path';
@@ -23,11 +22,10 @@ import {
   type RequestOp,
   TxnRequest,
 } from '@conclave/wire';
-import { memberAddressFlags } from '../testing/cluster/cluster.js';
+import { TestCluster, memberAddressFlags } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
-import { TestProcess, until } from '../testing/process.js';
+import { TestProcess, isReady, until } from '../testing/process.js';
 import { type RawCallError, RawClient } from '../testing/clients/raw-client.js';
-import { SecureCluster, isReady } from '../testing/tls/secure-cluster.js';
 import { NEWEST_ETCD } from '../testing/etcd/releases.js';
 
 const OK = 'ok';
@@ -39,12 +37,18 @@ const INVALID = { token: 'AbCdEfGhIjKlMnOp.1' };
 /** The name of the certificate that has no common name. */
 const NAMELESS = '';
 
-let cluster: SecureCluster;
+let cluster: TestCluster;
 const clients: RawClient[] = [];
 
 beforeAll(async () => {
-  cluster = await SecureCluster.start(['--client-cert-auth']);
-  for (const name of ['root', 'ann', NAMELESS]) await cluster.certify(name);
+  cluster = await TestCluster.start({
+    members: 3,
+    gateways: 1,
+    tls: 'per-process',
+    flags: ['--client-cert-auth'],
+    gatewayFlags: () => ['--client-cert-auth'],
+  });
+  for (const name of ['root', 'ann', NAMELESS]) await cluster.pki.certify(name);
   await enableAuth(cluster.gatewayUrl);
 });
 
@@ -53,11 +57,7 @@ afterAll(async () => {
   await cluster?.stop();
 });
 
-function tlsOf(name: string): { ca: Buffer; cert: Buffer; key: Buffer } {
-  const { certFile, keyFile } = cluster.files(name);
-  const ca = readFileSync(cluster.caFile);
-  return { ca, cert: readFileSync(certFile), key: readFileSync(keyFile) };
-}
+const tlsOf = (name: string) => cluster.pki.credentials(name);
 
 function connect(url: string, name: string): RawClient {
   const client = new RawClient(url, { tls: tlsOf(name) });
@@ -260,7 +260,8 @@ test('etcd returns the same results', async () => {
     ...memberAddressFlags({ name: 'etcd', dataDir, clientUrl, peerUrl }),
     '--initial-cluster',
     `etcd=${peerUrl}`,
-    ...cluster.flagsOf('m1'),
+    ...cluster.pki.serverFlags('m1'),
+    '--client-cert-auth',
   ]);
   cluster.started.push(etcd);
   await until('etcd is ready', () => isReady(etcd));

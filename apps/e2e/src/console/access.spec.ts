@@ -8,22 +8,28 @@ import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { ConsolePage } from '../testing/console/console-page.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import { freePorts } from '../testing/ports.js';
-import { TestProcess, until } from '../testing/process.js';
-import { SecureCluster, isReady } from '../testing/tls/secure-cluster.js';
+import { TestProcess, isReady, until } from '../testing/process.js';
+import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 
 jest.setTimeout(600_000);
 const withBrowser = testWithPrograms('chromium');
 
-let cluster: SecureCluster;
+let cluster: TestCluster;
 let page: ConsolePage | null = null;
 /** A gateway that does not require client certificates, which the browser lacks. */
 const open = { url: '', process: null as unknown as TestProcess };
 
 beforeAll(async () => {
-  cluster = await SecureCluster.start(['--client-cert-auth'], ['--bcrypt-cost=4']);
+  cluster = await TestCluster.start({
+    members: 3,
+    gateways: 1,
+    tls: 'per-process',
+    flags: ['--client-cert-auth', '--bcrypt-cost=4'],
+    gatewayFlags: () => ['--client-cert-auth'],
+  });
   const [port] = await freePorts(1);
   open.url = `https://127.0.0.1:${port}`;
-  await cluster.certify('g2');
+  await cluster.pki.certify('g2');
   open.process = startOpen();
   await until('the other gateway serves', () => isReady(open.process));
   await ctl('role add app', 'role grant-permission app --prefix=true readwrite app/');
@@ -46,17 +52,13 @@ afterEach(async () => {
 afterAll(() => cluster?.stop());
 
 function startOpen(): TestProcess {
-  const { certFile, keyFile } = cluster.files('g2');
-  const own = ['--cert-file', certFile, '--key-file', keyFile];
-  const peer = ['--peer-cert-file', certFile, '--peer-key-file', keyFile];
-  const flags = [...own, ...peer, '--peer-trusted-ca-file', cluster.caFile];
-  return cluster.startGateway('g2', open.url, flags);
+  return cluster.spawnGateway('g2', open.url, cluster.pki.openServerFlags('g2'));
 }
 
 async function ctl(...commands: readonly string[]): Promise<void> {
   for (const command of commands) {
     const args = ['--command-timeout=15s', ...command.split(' ')];
-    const result = await cluster.etcdctl(cluster.gatewayUrl, args);
+    const result = await cluster.etcdctlWithTls(cluster.gatewayUrl, args);
     if (result.code !== 0) throw new Error(`${command}: ${result.stderr}`);
   }
 }
@@ -183,7 +185,7 @@ withBrowser('a WebSocket is accepted only from the same origin', async () => {
  * Chromium reads client certificates only from the system store.
  */
 async function certified(name: string): Promise<{ readonly url: string; close(): void }> {
-  const { certFile, keyFile } = cluster.files(name);
+  const { certFile, keyFile } = cluster.pki.files(name);
   const files = { cert: readFileSync(certFile), key: readFileSync(keyFile) };
   const port = Number(new URL(cluster.gatewayUrl).port);
   const tunnel = listenFor((near) => {
@@ -202,7 +204,7 @@ const USER = `document.querySelector('.who .user')?.textContent ?? ''`;
 withBrowser(
   'a user with a certificate needs no login, and root can toggle authentication with it',
   async () => {
-    await cluster.certify('root');
+    await cluster.pki.certify('root');
     const tunnel = await certified('root');
     page = await ConsolePage.open(tunnel.url, 'access');
     await page.waitForText('Authentication enabled');
@@ -245,9 +247,9 @@ withBrowser('the page reports a gateway restart and a leader failure, and recove
   await closeAfterBreaks(looking);
 });
 
-async function leadingMember(): Promise<SecureCluster['members'][number]> {
+async function leadingMember(): Promise<MemberSlot> {
   for (const member of cluster.members) {
-    const { stdout } = await cluster.etcdctl(member.clientUrl, [
+    const { stdout } = await cluster.etcdctlWithTls(member.clientUrl, [
       'endpoint',
       'status',
       '-w',
@@ -263,7 +265,7 @@ withBrowser('works behind nginx at another path, with the documented configurati
   const manual = readFileSync(join(REPO_ROOT, 'docs/reference/http-api.md'), 'utf8');
   const block = /```nginx\n(location [^`]*\/db\/[^`]+)```/.exec(manual)?.[1] ?? '';
   const [port = 0] = await freePorts(1);
-  const { certFile, keyFile } = cluster.files('g2');
+  const { certFile, keyFile } = cluster.pki.files('g2');
   const config = `
 daemon off; master_process off; pid nginx.pid; error_log stderr; events { worker_connections 1024; }
 http { access_log off; client_body_temp_path t1; proxy_temp_path t2; fastcgi_temp_path t3;

@@ -2,20 +2,15 @@
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { ConsolePage } from '../testing/console/console-page.js';
 import { freePorts } from '../testing/ports.js';
-import { until } from '../testing/process.js';
-import { SecureCluster, isReady } from '../testing/tls/secure-cluster.js';
+import { isReady, until } from '../testing/process.js';
+import { TestCluster } from '../testing/cluster/cluster.js';
 
 const withBrowser = testWithPrograms('chromium');
 
 /** Starts a gateway that does not require client certificates, which the browser lacks. */
-async function openGateway(cluster: SecureCluster): Promise<string> {
+async function openGateway(cluster: TestCluster): Promise<string> {
   const url = `https://127.0.0.1:${(await freePorts(1))[0]}`;
-  const { certFile, keyFile } = cluster.files('g1');
-  const files = ['', 'peer-'].flatMap((kind) => {
-    return [`--${kind}cert-file`, certFile, `--${kind}key-file`, keyFile];
-  });
-  const flags = [...files, '--peer-trusted-ca-file', cluster.caFile];
-  const gateway = cluster.startGateway('g2', url, flags);
+  const gateway = cluster.spawnGateway('g2', url, cluster.pki.openServerFlags('g1'));
   await until('the gateway serves', () => isReady(gateway));
   return url;
 }
@@ -23,7 +18,7 @@ async function openGateway(cluster: SecureCluster): Promise<string> {
 withBrowser(
   'shows the days until the certificates of the members and the gateway expire',
   async () => {
-    const cluster = await SecureCluster.start([], [], 2);
+    const cluster = await TestCluster.start({ members: 2, gateways: 1, tls: 'per-process' });
     const url = await openGateway(cluster);
     const page = await ConsolePage.open(url, 'members');
     try {

@@ -2,19 +2,24 @@
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { ConsolePage } from '../testing/console/console-page.js';
 import { freePorts } from '../testing/ports.js';
-import { until } from '../testing/process.js';
-import { SecureCluster, type SecureMember, isReady } from '../testing/tls/secure-cluster.js';
+import { isReady, until } from '../testing/process.js';
+import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 
 const withBrowser = testWithPrograms('chromium');
 
-let cluster: SecureCluster;
-let member: SecureMember;
+let cluster: TestCluster;
+let member: MemberSlot;
 /** A gateway that does not require client certificates. */
 let pageUrl = '';
 
 beforeAll(async () => {
-  cluster = await SecureCluster.start([], ['--bcrypt-cost=4'], 1);
-  member = cluster.members[0] as SecureMember;
+  cluster = await TestCluster.start({
+    members: 1,
+    gateways: 1,
+    tls: 'per-process',
+    flags: ['--bcrypt-cost=4'],
+  });
+  member = cluster.members[0] as MemberSlot;
   await as('', 'user add root:root');
   await as('', 'user grant-role root root');
   await as('', 'role add app');
@@ -25,9 +30,7 @@ beforeAll(async () => {
   }
   await as('', 'auth enable');
   pageUrl = `https://127.0.0.1:${(await freePorts(1))[0]}`;
-  const flags = cluster.flagsOf('g1');
-  flags.splice(flags.indexOf('--trusted-ca-file'), 2);
-  const gateway = cluster.startGateway('g2', pageUrl, flags);
+  const gateway = cluster.spawnGateway('g2', pageUrl, cluster.pki.openServerFlags('g1'));
   await until('the gateway serves', () => isReady(gateway));
 });
 
@@ -36,7 +39,10 @@ afterAll(() => cluster?.stop());
 /** Runs etcdctl as `user`. */
 async function as(user: string, command: string, url = member.clientUrl): Promise<string> {
   const who = user === '' ? [] : ['--user', `${user}:${user}`];
-  const { code, stdout, stderr } = await cluster.etcdctl(url, [...who, ...command.split(' ')]);
+  const { code, stdout, stderr } = await cluster.etcdctlWithTls(url, [
+    ...who,
+    ...command.split(' '),
+  ]);
   if (code !== 0) throw new Error(`${command}: ${stderr}`);
   return stdout;
 }

@@ -8,7 +8,7 @@ import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { codeBlocks, consoleSteps, outputPattern } from '../testing/doc-blocks.js';
 import { ApiServer } from '../testing/kubernetes/control-plane.js';
 import { runApp, until } from '../testing/process.js';
-import { SecureCluster, type SecureMember } from '../testing/tls/secure-cluster.js';
+import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 
 jest.setTimeout(600_000);
 
@@ -28,16 +28,22 @@ const CONTROLLERS = [
 /** Some control plane actions wait for leases to expire. */
 const SETTLE_MS = 90_000;
 
-let cluster: SecureCluster;
+let cluster: TestCluster;
 const servers: ApiServer[] = [];
 
 beforeAll(async () => {
   if (withKubernetes === test.skip) return;
-  cluster = await SecureCluster.start(['--client-cert-auth']);
+  cluster = await TestCluster.start({
+    members: 3,
+    gateways: 1,
+    tls: 'per-process',
+    flags: ['--client-cert-auth'],
+    gatewayFlags: () => ['--client-cert-auth'],
+  });
   const members = cluster.members.map(({ clientUrl }) => clientUrl);
   // Start the servers sequentially, because the first one creates the initial objects.
   for (const [name, endpoints] of Object.entries({ a1: members, a2: [cluster.gatewayUrl] })) {
-    await cluster.certify(name);
+    await cluster.pki.certify(name);
     servers.push(await ApiServer.start(cluster, name, endpoints));
   }
   const guide = consoleSteps(GUIDE, 'Recommended quotas');
@@ -48,8 +54,7 @@ beforeAll(async () => {
 afterAll(() => cluster?.stop());
 
 async function conclavectl(...args: string[]): Promise<void> {
-  const { certFile, keyFile } = cluster.files('client');
-  const tls = ['--cacert', cluster.caFile, '--cert', certFile, '--key', keyFile];
+  const tls = cluster.pki.clientFlags('client');
   const connection = ['--endpoints', cluster.gatewayUrl, '--command-timeout', '30s', ...tls];
   const result = await runApp('cli', [...args, ...connection], { timeoutMs: 60_000 });
   expect(result).toMatchObject({ code: 0 });
@@ -62,9 +67,9 @@ function manifest(apiVersion: string, kind: string, name: string, fields: object
   return file;
 }
 
-async function leader(): Promise<SecureMember> {
+async function leader(): Promise<MemberSlot> {
   const urls = cluster.members.map(({ clientUrl }) => clientUrl).join(',');
-  const { stdout } = await cluster.etcdctl(urls, ['endpoint', 'status', '-w', 'json']);
+  const { stdout } = await cluster.etcdctlWithTls(urls, ['endpoint', 'status', '-w', 'json']);
   const all: { Endpoint: string; Status: { leader: number; header: { member_id: number } } }[] =
     JSON.parse(stdout);
   const leads = all.find(({ Status }) => Status.leader === Status.header.member_id);
@@ -106,7 +111,7 @@ withKubernetes('a deleted namespace leaves no keys in the store', async () => {
   const [straight] = servers as [ApiServer];
   await straight.reported('delete', 'namespace', 'demo', '--timeout=80s');
   const all = ['get', '/registry/', '--prefix', '--keys-only'];
-  const { stdout } = await cluster.etcdctl(cluster.gatewayUrl, all);
+  const { stdout } = await cluster.etcdctlWithTls(cluster.gatewayUrl, all);
   expect(stdout).toContain('/registry/namespaces/default');
   expect(stdout.split('\n').filter((key) => /\/demo(\/|$)/.test(key))).toEqual([]);
 });

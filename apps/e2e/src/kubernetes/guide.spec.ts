@@ -11,8 +11,7 @@ import { memberAddressFlags } from '../testing/cluster/cluster.js';
 import { ApiServer, type Workspace } from '../testing/kubernetes/control-plane.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import { freePorts } from '../testing/ports.js';
-import { type CommandResult, bundle, run, startApp, until } from '../testing/process.js';
-import { isReady } from '../testing/tls/secure-cluster.js';
+import { type CommandResult, bundle, isReady, run, startApp, until } from '../testing/process.js';
 
 const GUIDE = readFileSync(join(REPO_ROOT, 'docs/guides/operators/kubernetes.md'), 'utf8');
 const withKubernetes = testWithPrograms('kube-apiserver', 'kubectl');

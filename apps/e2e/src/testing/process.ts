@@ -124,6 +124,11 @@ export class TestProcess {
   }
 }
 
+/** Whether a member, a gateway or etcd has logged that it serves clients. */
+export function isReady({ output }: TestProcess): boolean {
+  return output.includes('ready to serve client requests');
+}
+
 /** Starts `node <bundle> args`, as the user `uid` if given. */
 export function startApp(
   app: Bundle,

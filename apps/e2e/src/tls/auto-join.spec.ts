@@ -1,16 +1,20 @@
 /** Automatic joining with peer certificates and client authentication. */
 import { AUTO_JOIN, PROMOTED, logged, wipe } from '../testing/cluster/auto-join.js';
-import { memberAddressFlags } from '../testing/cluster/cluster.js';
+import { type MemberSlot, TestCluster, memberAddressFlags } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
 import { startApp, until } from '../testing/process.js';
-import { SecureCluster, type SecureMember } from '../testing/tls/secure-cluster.js';
 
-let cluster: SecureCluster;
+let cluster: TestCluster;
 afterEach(async () => cluster?.stop());
 
 test('the peer certificate authorizes a replacement, and only for its own host', async () => {
-  cluster = await SecureCluster.start([], [...AUTO_JOIN, '--bcrypt-cost=4']);
-  const [first, , victim] = cluster.members as [SecureMember, SecureMember, SecureMember];
+  cluster = await TestCluster.start({
+    members: 3,
+    gateways: 1,
+    tls: 'per-process',
+    flags: [...AUTO_JOIN, '--bcrypt-cost=4'],
+  });
+  const [first, , victim] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   const root = ['--user', 'root:secret'];
   const steps = [
     ['put', 'k', 'v'],
@@ -20,7 +24,7 @@ test('the peer certificate authorizes a replacement, and only for its own host',
   ];
   for (const args of steps) {
     const isDone = async (): Promise<boolean> => {
-      const { code, stderr } = await cluster.etcdctl(first.clientUrl, args);
+      const { code, stderr } = await cluster.etcdctlWithTls(first.clientUrl, args);
       return code === 0 || stderr.includes('already exists');
     };
     await until(args.join(' '), isDone);
@@ -39,7 +43,7 @@ test('the peer certificate authorizes a replacement, and only for its own host',
     ...memberAddressFlags({ name: 'm4', dataDir: `${victim.dataDir}-4`, ...urls }),
     '--initial-cluster',
     `m1=${first.peerUrl}`,
-    ...cluster.flagsOf('g1'),
+    ...cluster.pki.serverFlags('g1'),
     ...AUTO_JOIN,
   ]);
   cluster.started.push(process);
@@ -47,7 +51,7 @@ test('the peer certificate authorizes a replacement, and only for its own host',
 
   await logged(victim, PROMOTED);
   const hasKey = async (): Promise<boolean> =>
-    (await cluster.etcdctl(victim.clientUrl, ['get', 'k', ...root])).stdout === 'k\nv\n';
+    (await cluster.etcdctlWithTls(victim.clientUrl, ['get', 'k', ...root])).stdout === 'k\nv\n';
   await until('the replacement serves the key', hasKey);
-  expect((await cluster.etcdctl(victim.clientUrl, ['get', 'k'])).code).not.toBe(0);
+  expect((await cluster.etcdctlWithTls(victim.clientUrl, ['get', 'k'])).code).not.toBe(0);
 });

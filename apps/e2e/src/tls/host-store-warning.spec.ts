@@ -5,8 +5,7 @@ import { TestAuthority } from '../../../../libs/core/transport/sockets/src/testi
 import { SEGMENT_FLAGS, memberAddressFlags } from '../testing/cluster/cluster.js';
 import { ConsolePage } from '../testing/console/console-page.js';
 import { freePorts } from '../testing/ports.js';
-import { type TestProcess, httpGet, runApp, startApp, until } from '../testing/process.js';
-import { isReady } from '../testing/tls/secure-cluster.js';
+import { type TestProcess, httpGet, isReady, runApp, startApp, until } from '../testing/process.js';
 
 jest.setTimeout(120_000);
 

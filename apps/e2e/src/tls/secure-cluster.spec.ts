@@ -10,15 +10,15 @@ import { encodeUtf8 } from '@conclave/base';
 import { createCa } from '@conclave/certs';
 import { Etcd3 } from 'etcd3';
 import { freePorts } from '../testing/ports.js';
-import { type TestProcess, run, until } from '../testing/process.js';
+import { type TestProcess, isReady, run, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
-import { SecureCluster, isReady } from '../testing/tls/secure-cluster.js';
+import { TestCluster } from '../testing/cluster/cluster.js';
 
 const LOAD_PAUSE_MS = 100;
 
-let cluster: SecureCluster;
+let cluster: TestCluster;
 beforeAll(async () => {
-  cluster = await SecureCluster.start();
+  cluster = await TestCluster.start({ members: 3, gateways: 1, tls: 'per-process' });
 });
 afterAll(() => cluster?.stop());
 
@@ -27,14 +27,7 @@ const urls = (): string[] => [
   cluster.gatewayUrl,
 ];
 
-function secrets(): { ca: Buffer; cert: Buffer; key: Buffer } {
-  const { certFile, keyFile } = cluster.files('client');
-  return {
-    ca: readFileSync(cluster.caFile),
-    cert: readFileSync(certFile),
-    key: readFileSync(keyFile),
-  };
-}
+const secrets = () => cluster.pki.credentials('client');
 
 /** Returns the logged reasons for rejected connections. */
 function reasons({ output }: TestProcess): string {
@@ -44,10 +37,12 @@ function reasons({ output }: TestProcess): string {
 
 test('etcdctl writes and reads through every member and the gateway', async () => {
   for (const url of urls()) {
-    expect(await cluster.etcdctl(url, ['put', 'a', url])).toMatchObject({ stdout: 'OK\n' });
-    expect(await cluster.etcdctl(url, ['get', 'a'])).toMatchObject({ stdout: `a\n${url}\n` });
+    expect(await cluster.etcdctlWithTls(url, ['put', 'a', url])).toMatchObject({ stdout: 'OK\n' });
+    expect(await cluster.etcdctlWithTls(url, ['get', 'a'])).toMatchObject({
+      stdout: `a\n${url}\n`,
+    });
   }
-  const listed = await cluster.etcdctl(cluster.gatewayUrl, ['member', 'list']);
+  const listed = await cluster.etcdctlWithTls(cluster.gatewayUrl, ['member', 'list']);
   expect(listed.stdout.match(/started/g)).toHaveLength(3);
   for (const process of cluster.started) expect(reasons(process)).toBe('');
 });
@@ -63,10 +58,10 @@ print('answered')
 `;
 
 test('grpcio connects with a certificate', async () => {
-  await cluster.etcdctl(cluster.gatewayUrl, ['put', 'python', '1']);
-  const { certFile, keyFile } = cluster.files('client');
+  await cluster.etcdctlWithTls(cluster.gatewayUrl, ['put', 'python', '1']);
+  const { certFile, keyFile } = cluster.pki.files('client');
   for (const url of urls()) {
-    const args = ['-c', PYTHON, url.replace('https://', ''), cluster.caFile, certFile, keyFile];
+    const args = ['-c', PYTHON, url.replace('https://', ''), cluster.pki.caFile, certFile, keyFile];
     expect(await run('/usr/bin/python3', args)).toMatchObject({ code: 0, stdout: 'answered\n' });
   }
 });
@@ -91,8 +86,7 @@ test('npm etcd3 with a certificate puts, reads and watches', async () => {
 });
 
 test('curl negotiates HTTP/2, and gets the same response as over HTTP/1.1', async () => {
-  const { certFile, keyFile } = cluster.files('client');
-  const files = ['--cacert', cluster.caFile, '--cert', certFile, '--key', keyFile];
+  const files = cluster.pki.clientFlags('client');
   const ask = async (...args: string[]): Promise<string> => {
     const result = await run('curl', ['-sS', '-w', ' %{http_version}', ...files, ...args]);
     expect(result).toMatchObject({ code: 0, stderr: '' });
@@ -121,10 +115,10 @@ test('a client without a certificate is rejected, and each process logs the reas
 
 test('a gateway with a certificate from another CA cannot connect to any member', async () => {
   const other = await createCa({ commonName: 'other', organization: 'other' }, 2);
-  await cluster.certify('stranger', other);
+  await cluster.pki.certify('stranger', other);
   const [port] = await freePorts(1);
   const url = `https://127.0.0.1:${port}`;
-  const outsider = cluster.startGateway('stranger', url, cluster.flagsOf('stranger'));
+  const outsider = cluster.spawnGateway('stranger', url, cluster.pki.serverFlags('stranger'));
   await until('members refuse it', () => {
     return cluster.members.some(({ process }) => reasons(process).includes('unknown authority'));
   });
@@ -158,8 +152,8 @@ test('all certificates are replaced under load, and no call fails', async () => 
     }),
   ];
   const before = await serialAt(first);
-  for (const name of ['m1', 'm2', 'm3', 'g1', 'client']) await cluster.certify(name);
-  const own = new X509Certificate(readFileSync(cluster.files('m1').certFile)).serialNumber;
+  for (const name of ['m1', 'm2', 'm3', 'g1', 'client']) await cluster.pki.certify(name);
+  const own = new X509Certificate(readFileSync(cluster.pki.files('m1').certFile)).serialNumber;
   await until('the new one is shown', async () => (await serialAt(first)) === own);
   expect(own).not.toBe(before);
   const sofar = calls;
@@ -174,7 +168,7 @@ test('a member that restarts with its new certificate rejoins the cluster', asyn
   await member.process.stop('SIGTERM');
   cluster.startMember(member);
   await until('it serves', () => isReady(member.process));
-  const put = await cluster.etcdctl(member.clientUrl, ['put', 'again', '1']);
+  const put = await cluster.etcdctlWithTls(member.clientUrl, ['put', 'again', '1']);
   expect(put.stdout).toBe('OK\n');
 });
 

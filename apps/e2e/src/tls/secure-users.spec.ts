@@ -1,9 +1,15 @@
 /** Runs etcdctl through a gateway with both client certificates and authentication. */
-import { SecureCluster } from '../testing/tls/secure-cluster.js';
+import { TestCluster } from '../testing/cluster/cluster.js';
 
-let cluster: SecureCluster;
+let cluster: TestCluster;
 beforeAll(async () => {
-  cluster = await SecureCluster.start(['--client-cert-auth'], [], 2);
+  cluster = await TestCluster.start({
+    members: 2,
+    gateways: 1,
+    tls: 'per-process',
+    flags: ['--client-cert-auth'],
+    gatewayFlags: () => ['--client-cert-auth'],
+  });
 });
 afterAll(() => cluster?.stop());
 
@@ -41,7 +47,7 @@ const COMMANDS: readonly (readonly [command: string, output: RegExp])[] = [
 
 test('etcdctl commands work through the gateway with authentication enabled', async () => {
   const ask = async (command: string): Promise<string> => {
-    const { stdout, stderr } = await cluster.etcdctl(cluster.gatewayUrl, command.split(' '));
+    const { stdout, stderr } = await cluster.etcdctlWithTls(cluster.gatewayUrl, command.split(' '));
     return stdout + stderr;
   };
   for (const name of ['root', 'client']) {

@@ -35,7 +35,7 @@ describe('load on a running etcd', () => {
     for (const step of ['user add root:x', 'user grant-role root root', 'auth enable']) {
       expect(await etcdctl(etcd.endpoint, step.split(' '))).toMatchObject({ code: 0 });
     }
-    expect(await load('put --user=root:x')).toMatch(/failedPart 0\n$/);
+    expect(await load('get --user=root:x')).toMatch(/failedPart 0\n$/);
   });
 });
 

@@ -2,7 +2,7 @@
  * The cluster harness of the end-to-end tests, the chaos tests and the benchmarks. Its members run any
  * build of Conclave, or etcd.
  */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Random } from '@conclave/base';
@@ -21,6 +21,7 @@ import {
 import { RawClient } from '../clients/raw-client.js';
 import { ProxyMesh } from '../chaos/tcp-proxy.js';
 import { TestCa } from '../tls/certificates.js';
+import { ClusterPki } from '../tls/cluster-pki.js';
 
 export interface MemberSlot extends HttpServerProcess {
   readonly dataDir: string;
@@ -56,8 +57,11 @@ export interface ClusterOptions {
   /** The command that starts a member, such as `['etcd']`. It overrides `build`. */
   readonly command?: readonly string[];
   readonly gatewayCommand?: readonly string[];
-  /** If set, clients and peers use TLS with generated certificates. */
-  readonly tls?: boolean;
+  /**
+   * Enables mutual TLS for clients and peers. With `true`, all use the certificate `shared`, which OpenSSL
+   * issues. With `per-process`, Conclave issues one to each initial member and gateway, and to `client`.
+   */
+  readonly tls?: boolean | 'per-process';
   /** Where the cluster's directory is created. Defaults to the temporary directory. */
   readonly parentDirectory?: string;
   /** Extra flags for every member. */
@@ -100,14 +104,15 @@ export class TestCluster {
   readonly mesh: ProxyMesh;
   /** The credentials of a client, if the cluster uses TLS. */
   tls: ClientTls | undefined;
-  #tlsFlags: string[] = [];
+  readonly pki: ClusterPki;
+  /** All processes ever started, in order. A test can add its own, which `stop` then also kills. */
+  readonly started: TestProcess[] = [];
   readonly #options: ClusterOptions;
-  /** All member processes ever started, including those of removed members. */
-  readonly #started: TestProcess[] = [];
 
   private constructor(options: ClusterOptions) {
     this.#options = options;
     this.directory = mkdtempSync(join(options.parentDirectory ?? tmpdir(), 'conclave-e2e-'));
+    this.pki = new ClusterPki(this.directory);
     this.mesh = new ProxyMesh(options.proxied ?? new Random(1), () =>
       [...this.members, ...this.gateways].map((p) => ({ name: p.name, pid: p.process.pid })),
     );
@@ -135,14 +140,22 @@ export class TestCluster {
   }
 
   async #createCertificates(): Promise<void> {
-    const ca = await TestCa.make(this.directory, 'ca');
-    const { cert, key } = await ca.sign('shared');
-    this.tls = { ca: readFileSync(ca.cert), cert: readFileSync(cert), key: readFileSync(key) };
-    this.#tlsFlags = ['', 'peer-'].flatMap((side) => [
-      `--${side}cert-file=${cert}`,
-      `--${side}key-file=${key}`,
-      `--${side}trusted-ca-file=${ca.cert}`,
-    ]);
+    const { tls, members, gateways = 0 } = this.#options;
+    if (tls === 'per-process') {
+      await this.pki.createCa();
+      await this.pki.certify('client');
+      for (let i = 1; i <= members; i++) await this.pki.certify(`m${i}`);
+      for (let i = 1; i <= gateways; i++) await this.pki.certify(`g${i}`);
+    } else await (await TestCa.make(this.directory, 'ca')).sign('shared');
+    this.tls = this.pki.credentials(this.#certificateOf('client'));
+  }
+
+  #certificateOf(name: string): string {
+    return this.#options.tls === 'per-process' ? name : 'shared';
+  }
+
+  #tlsFlags(name: string): string[] {
+    return this.#options.tls ? this.pki.serverFlags(this.#certificateOf(name)) : [];
   }
 
   #url(port: number | undefined): string {
@@ -167,6 +180,11 @@ export class TestCluster {
   get endpoints(): string {
     const from = this.gateways.length > 0 ? this.gateways : this.members;
     return from.map((p) => p.clientUrl.replace('http://', '')).join(',');
+  }
+
+  /** The client URL of the first gateway. */
+  get gatewayUrl(): string {
+    return (this.gateways[0] as GatewaySlot).clientUrl;
   }
 
   /** Allocates ports and a directory for a member, without adding it to `members`. */
@@ -206,7 +224,6 @@ export class TestCluster {
     const command = this.#options.command ?? [process.execPath, bundle(member.build)];
     const line = [...(member.launcher ?? []), ...command, ...args];
     member.process = this.#spawn(line, { ...served, ...member.env, ...env });
-    this.#started.push(member.process);
   }
 
   /** The flags with which `startMember` starts a member. */
@@ -216,7 +233,7 @@ export class TestCluster {
     return [
       ...memberAddressFlags(member),
       `--initial-cluster=${initial}`,
-      ...this.#tlsFlags,
+      ...this.#tlsFlags(member.name),
       ...(this.#options.command === undefined ? SEGMENT_FLAGS : []),
       ...(this.#options.flags ?? []),
       ...member.flags,
@@ -224,18 +241,31 @@ export class TestCluster {
   }
 
   startGateway(gateway: GatewaySlot): void {
-    gateway.process = this.#spawn([
-      ...(this.#options.gatewayCommand ?? [process.execPath, bundle(gateway.build)]),
-      `--name=${gateway.name}`,
-      `--listen-client-urls=${gateway.clientUrl}`,
+    const { name, clientUrl, build } = gateway;
+    const flags = [...this.#tlsFlags(name), ...(this.#options.gatewayFlags?.(gateway, this) ?? [])];
+    gateway.process = this.spawnGateway(name, clientUrl, flags, build);
+  }
+
+  /** Starts a gateway without a slot, and with `flags` instead of the cluster's TLS and gateway flags. */
+  spawnGateway(
+    name: string,
+    clientUrl: string,
+    flags: readonly string[],
+    build: GatewayBuild = 'gateway',
+  ): TestProcess {
+    return this.#spawn([
+      ...(this.#options.gatewayCommand ?? [process.execPath, bundle(build)]),
+      `--name=${name}`,
+      `--listen-client-urls=${clientUrl}`,
       `--endpoints=${this.members.map((m) => m.peerUrl).join(',')}`,
-      ...this.#tlsFlags,
-      ...(this.#options.gatewayFlags?.(gateway, this) ?? []),
+      ...flags,
     ]);
   }
 
   #spawn([file, ...args]: string[], env: Record<string, string> = {}): TestProcess {
-    return new TestProcess(file as string, args, { ...this.#options.env, ...env });
+    const started = new TestProcess(file as string, args, { ...this.#options.env, ...env });
+    this.started.push(started);
+    return started;
   }
 
   /** Waits until `/health` returns 200 on every process. */
@@ -263,8 +293,17 @@ export class TestCluster {
     return etcdctl(this.endpoints, args, input);
   }
 
+  /** Runs etcdctl against `urls` with the certificate of `name`. */
+  etcdctlWithTls(
+    urls: string,
+    args: readonly string[],
+    name = this.#certificateOf('client'),
+  ): Promise<CommandResult> {
+    return etcdctl(urls, [...this.pki.clientFlags(name), ...args]);
+  }
+
   async stop(): Promise<void> {
-    const processes = [...this.gateways.map((p) => p.process), ...this.#started];
+    const processes = [...this.gateways.map((p) => p.process), ...this.started];
     await Promise.all(processes.map((p) => p.stop('SIGKILL')));
     this.mesh.close();
     rmSync(this.directory, { recursive: true, force: true });

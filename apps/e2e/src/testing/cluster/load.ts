@@ -6,6 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { RawClient, type RawCallError, type RawWatch } from '../clients/raw-client.js';
 import { SteadyClient, modRevisionEquals, putOf, putOp } from './steady-client.js';
+import { WriteLedger } from './write-ledger.js';
 import { until } from '../process.js';
 
 /** With a shorter pause, the load would occupy every core while a test waits for a timer. */
@@ -36,8 +37,7 @@ abstract class RecordedLoad extends SteadyClient {
 /** Writes a sequence of unique keys. */
 export class Writer extends RecordedLoad {
   readonly prefix: string;
-  /** The revision of every acknowledged write, by key. */
-  readonly acknowledged = new Map<string, number>();
+  readonly acknowledged = new WriteLedger();
   /** Start and end times of the writes acknowledged since the test last cleared this list. */
   recent: { readonly startMs: number; readonly endMs: number }[] = [];
   protected what = '';
@@ -52,8 +52,9 @@ export class Writer extends RecordedLoad {
     const key = `${this.prefix}/${String(this.#sequence++).padStart(7, '0')}`;
     this.what = `put ${key}`;
     const startMs = performance.now();
-    const response = await this.client.put(putOf(key, `value of ${key}`));
-    this.acknowledged.set(key, response.header?.revision ?? 0);
+    const value = `value of ${key}`;
+    const response = await this.client.put(putOf(key, value));
+    this.acknowledged.record(key, value, response.header?.revision ?? 0);
     this.recent.push({ startMs, endMs: performance.now() });
   }
 }
@@ -144,23 +145,15 @@ export class FullWatcher {
 }
 
 /** Describes each acknowledged write that is missing, duplicated or different in the store. */
-export async function missingWrites(client: RawClient, writer: Writer): Promise<string[]> {
-  const acknowledged = [...writer.acknowledged];
-  const response = await client.range({
-    key: encodeUtf8(`${writer.prefix}/`),
-    rangeEnd: encodeUtf8(`${writer.prefix}0`),
+export function missingWrites(
+  client: RawClient,
+  { prefix, acknowledged }: Writer,
+): Promise<string[]> {
+  return acknowledged.violations(async () => {
+    const range = { key: encodeUtf8(`${prefix}/`), rangeEnd: encodeUtf8(`${prefix}0`) };
+    const { kvs } = await client.range(range);
+    return kvs.map((kv) => ({ ...kv, key: decodeUtf8(kv.key), value: decodeUtf8(kv.value) }));
   });
-  const found = new Map(response.kvs.map((kv) => [decodeUtf8(kv.key), kv]));
-  const faults: string[] = [];
-  for (const [key, revision] of acknowledged) {
-    const kv = found.get(key);
-    if (kv === undefined) faults.push(`${key} is lost`);
-    else if (kv.version !== 1) faults.push(`${key} was applied ${kv.version} times`);
-    else if (kv.modRevision !== revision) {
-      faults.push(`${key} is at ${kv.modRevision}, acknowledged at ${revision}`);
-    } else if (decodeUtf8(kv.value) !== `value of ${key}`) faults.push(`${key} has a wrong value`);
-  }
-  return faults;
 }
 
 /** Returns the value of a counter, or 0 if it does not exist. */

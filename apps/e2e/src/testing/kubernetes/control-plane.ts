@@ -5,7 +5,7 @@ import { get } from 'node:https';
 import { join } from 'node:path';
 import { freePorts } from '../ports.js';
 import { type CommandResult, TestProcess, run, until } from '../process.js';
-import type { SecureCluster } from '../tls/secure-cluster.js';
+import type { TestCluster } from '../cluster/cluster.js';
 
 /** The administrator's bearer token on the test's API servers. */
 export const TOKEN = 'administrator';
@@ -16,7 +16,7 @@ export const RARE_GC = { GOGC: '400' };
 const IS_TEST = process.env['CONCLAVE_E2E'] !== undefined;
 
 /** A directory for files, and the list of processes that the test stops at its end. */
-export type Workspace = Pick<SecureCluster, 'directory' | 'started'>;
+export type Workspace = Pick<TestCluster, 'directory' | 'started'>;
 
 export class ApiServer {
   readonly process: TestProcess;
@@ -42,14 +42,14 @@ export class ApiServer {
 
   /** Starts an API server that connects to `endpoints` with the client certificate `name`. */
   static start(
-    cluster: SecureCluster,
+    cluster: TestCluster,
     name: string,
     endpoints: readonly string[],
   ): Promise<ApiServer> {
-    const { certFile, keyFile } = cluster.files(name);
+    const { certFile, keyFile } = cluster.pki.files(name);
     return ApiServer.startWith(cluster, name, [
       `--etcd-servers=${endpoints.join(',')}`,
-      `--etcd-cafile=${cluster.caFile}`,
+      `--etcd-cafile=${cluster.pki.caFile}`,
       `--etcd-certfile=${certFile}`,
       `--etcd-keyfile=${keyFile}`,
     ]);
@@ -143,7 +143,7 @@ export class ApiServer {
   }
 
   /** Starts `kubectl get --watch`. */
-  watch(cluster: SecureCluster, ...args: readonly string[]): TestProcess {
+  watch(cluster: TestCluster, ...args: readonly string[]): TestProcess {
     const flags = ['--kubeconfig', this.#configFile, 'get', '--watch', '-o', 'name', ...args];
     return started(cluster, 'kubectl', flags);
   }
