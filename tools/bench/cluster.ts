@@ -7,16 +7,17 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { AuthService, ClusterService } from '@conclave/wire';
 import {
   type ClusterOptions,
+  type GatewaySlot,
   type MemberSlot,
   TestCluster,
 } from '../../apps/e2e/src/testing/cluster/cluster.js';
-import { type TestProcess, bundle, httpGet, run } from '../../apps/e2e/src/testing/process.js';
-import { type Options, UsageError, log, messageOf } from '../command.js';
+import { TestProcess, bundle, httpGet, run } from '../../apps/e2e/src/testing/process.js';
+import { type Options, UsageError, log, messageOf, selection } from '../command.js';
 import { NODE_START_OPTION } from '../release/node-options.js';
 import { ROOT } from '../workspace/files.js';
 import { Connection, type Server, withConnections } from './connection.js';
 import { residentMib } from './resource-usage.js';
-import { OURS } from './results.js';
+import { BASELINE, OURS } from './results.js';
 
 export const SERVER_FLAGS = {
   node: ['', 'The conclave-node bundle, instead of dist/conclave-node.js'],
@@ -66,7 +67,7 @@ export type Sdk = typeof import('@conclave/sdk');
 export const builtSdk = (): Promise<Sdk> => import(path.join(ROOT, 'dist/client'));
 
 /** etcdctl and etcdutl are expected next to `peer`. */
-export function etcdProgram({ peer, dir }: { peer: string; dir: string }): Program {
+function etcdProgram({ peer, dir }: { peer: string; dir: string }): Program {
   const { stdout, error } = spawnSync(peer, ['--version'], { encoding: 'utf8' });
   const version = error ? undefined : /etcd Version: (\S+)/.exec(stdout)?.[1];
   if (version === undefined) {
@@ -84,6 +85,26 @@ export function etcdProgram({ peer, dir }: { peer: string; dir: string }): Progr
     saveCommand: tool('etcdctl'),
     restoreCommand: tool(version.startsWith('3.4.') ? 'etcdctl' : 'etcdutl'),
   };
+}
+
+const STORES = ['conclave', 'etcd'];
+export const STORE_FLAGS = {
+  peer: ['', 'Also measure this etcd'],
+  stores: ['', `Stores to measure: ${STORES.join(', ')}; the other keeps its saved figures`],
+} as const;
+
+/** Returns this build, followed by the build of `--against` or the etcd of `--peer`. */
+export function programsOf(
+  options: ServerOptions & { peer: string; against?: string; stores?: string },
+): Program[] {
+  const { peer, against, stores = '' } = options;
+  if (against) {
+    const baseline = { ...conclaveProgram({ ...options, node: against }), name: BASELINE };
+    return [conclaveProgram(options), baseline];
+  }
+  const names = selection('stores', stores, STORES, peer ? STORES : ['conclave']);
+  if (names.includes('etcd') && peer === '') throw new UsageError('--stores etcd requires --peer');
+  return names.map((name) => (name === 'etcd' ? etcdProgram : conclaveProgram)(options));
 }
 
 export interface Member extends MemberSlot {
@@ -211,6 +232,31 @@ export class Cluster {
     this.harness.startMember(member);
     member.isKilled = false;
     await this.retry(`starting ${member.name}`, check);
+  }
+
+  /** Starts another gateway, without waiting for it. */
+  async addGateway(): Promise<GatewaySlot> {
+    const { name, clientUrl } = await this.harness.reserve(`g${this.harness.gateways.length + 1}`);
+    const gateway = { name, clientUrl, build: 'gateway' } as GatewaySlot;
+    this.startGateway(gateway);
+    this.harness.gateways.push(gateway);
+    return gateway;
+  }
+
+  /** etcd's gateway is its gRPC proxy. With TLS, it needs the client certificate `proxy`. */
+  startGateway(gateway: GatewaySlot): void {
+    const { harness, program } = this;
+    if (program.isConclave) return harness.startGateway(gateway);
+    const serverFlags = harness.pki.serverFlags('shared').filter((f) => !f.startsWith('--peer-'));
+    gateway.process = new TestProcess(program.command[0]!, [
+      'grpc-proxy',
+      'start',
+      `--endpoints=${this.urls.join(',')}`,
+      `--listen-addr=${new URL(gateway.clientUrl).host}`,
+      `--advertise-client-url=${gateway.clientUrl}`,
+      `--data-dir=${path.join(harness.directory, gateway.name)}`,
+      ...(this.tls ? [...serverFlags, ...harness.pki.clientFlags('proxy')] : []),
+    ]);
   }
 
   /** Restarts every process with its existing data. */

@@ -164,7 +164,6 @@ export function download<Q>(
   { urls, tls, token }: Server,
   method: MethodDescriptor<Q, unknown>,
   fields: Partial<Q>,
-  onChunk: (bytes: number) => void = () => undefined,
 ): Promise<number> {
   const message = encode(method, fields);
   const prefix = Buffer.alloc(GRPC_PREFIX_BYTES);
@@ -182,10 +181,7 @@ export function download<Q>(
   });
   let bytes = 0;
   stream.end(Buffer.concat([prefix, message]));
-  stream.on('data', (chunk: Buffer) => {
-    bytes += chunk.length;
-    onChunk(chunk.length);
-  });
+  stream.on('data', (chunk: Buffer) => (bytes += chunk.length));
   return new Promise<number>((resolve, reject) => {
     let status: http2.IncomingHttpHeaders = {};
     for (const event of ['response', 'trailers']) stream.on(event, (last) => (status = last));

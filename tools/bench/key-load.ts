@@ -1,9 +1,8 @@
-/** Puts and gets of numbered keys, and the commands that send them to running servers. */
+/** Puts and gets of numbered keys, and the command that sends gets to running servers. */
 import { randomBytes } from 'node:crypto';
-import * as fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KvService } from '@conclave/wire';
-import { type Command, UsageError, defineCommand } from '../command.js';
+import { UsageError, defineCommand } from '../command.js';
 import { Connection, type KeyRange, type Server, withConnections } from './connection.js';
 import { Load, type LoadShape } from './load.js';
 import { figuresText } from './page.js';
@@ -19,30 +18,28 @@ export interface RoundShape extends LoadShape {
 /** Values are slices of a random pool, so that they do not compress. */
 const POOL_BYTES = 64 * 1024;
 const POOL_STEP = 61;
+const KEY_BYTES = 8;
 const FILL = { clients: 200, conns: 20, attemptsMax: 100, retryMs: 50 };
 
 export class KeySpace {
   readonly range: KeyRange;
   readonly #pool: Buffer;
-  readonly #key: Buffer;
+  readonly #key = Buffer.alloc(KEY_BYTES);
   #poolAt = 0;
 
-  /** A key is the prefix and a zero-padded number, so that keys sort numerically. */
+  /** A key is a zero-padded number, so that keys sort numerically. */
   constructor(
     readonly count: number,
     readonly valueBytes = 256,
-    readonly prefix = '',
-    digits = 8,
   ) {
     this.#pool = randomBytes(POOL_BYTES + valueBytes);
-    this.#key = Buffer.from(prefix.padEnd(prefix.length + digits));
     const rangeEnd = Buffer.concat([this.key(count - 1), Buffer.of(0)]);
     this.range = { key: Buffer.from(this.key(0)), rangeEnd };
   }
 
   /** The result is valid until the next call. The default is a random key. */
   key(index = Math.floor(Math.random() * this.count)): Buffer {
-    for (let at = this.#key.length - 1, rest = index; at >= this.prefix.length; at--) {
+    for (let at = this.#key.length - 1, rest = index; at >= 0; at--) {
       this.#key[at] = 0x30 + (rest % 10);
       rest = Math.floor(rest / 10);
     }
@@ -54,8 +51,8 @@ export class KeySpace {
     return this.#pool.subarray(this.#poolAt, this.#poolAt + this.valueBytes);
   }
 
-  put(connection: Connection, index?: number, lease = 0n): Promise<number> {
-    return connection.measure(KvService.put, { key: this.key(index), value: this.value(), lease });
+  put(connection: Connection, index?: number): Promise<number> {
+    return connection.measure(KvService.put, { key: this.key(index), value: this.value() });
   }
 
   async get(connection: Connection): Promise<void> {
@@ -80,12 +77,7 @@ export class KeySpace {
 }
 
 /** Sends `total` requests. Each is repeated after a failure, such as a leader change. */
-export async function fill(
-  server: Server,
-  total: number,
-  request: Request,
-  clients = FILL.clients,
-) {
+export async function fill(server: Server, total: number, request: Request) {
   const retried: Request = async (...args) => {
     for (let attempt = 1; ; attempt++) {
       try {
@@ -96,7 +88,7 @@ export async function fill(
       }
     }
   };
-  const shape = { clients, conns: FILL.conns, total: Math.ceil(total) };
+  const shape = { clients: FILL.clients, conns: FILL.conns, total: Math.ceil(total) };
   await (await runRound(server, shape, retried)).checked();
 }
 
@@ -128,36 +120,29 @@ export function loadFigures(load: Load) {
 }
 
 const FLAGS = {
-  endpoints: ['127.0.0.1:2379', 'Comma-separated host:port or https://host:port'],
-  cacert: ['', 'The CA file for TLS'],
-  cert: ['', 'The client certificate file'],
-  key: ['', 'The client key file'],
+  endpoints: ['127.0.0.1:2379', 'Comma-separated host:port'],
   user: ['', 'Authenticate as NAME:PASSWORD'],
   clients: [1_000, 'Concurrent requests'],
   conns: [100, 'Connections'],
-  rate: [0, 'Use an open loop with this many requests per second'],
   seconds: [5, 'Duration, after a warm-up of one second'],
   keys: [100_000, 'Number of distinct keys'],
-  keySize: [8, 'Key size in bytes'],
   valSize: [256, 'Value size in bytes'],
 } as const;
 
-/** `reads` is the fraction of gets. The command fails only if every request fails. */
-export function loadCommand(summary: string, reads: number): Command {
-  return defineCommand(summary, FLAGS, async (options) => {
-    const { cacert: ca, cert, key, user, keys, keySize } = options;
-    if (keys > 10 ** keySize) throw new UsageError(`${keys} keys need more than ${keySize} digits`);
-    const files = Object.entries({ ca, cert, key }).filter(([, file]) => file !== '');
-    const tls = Object.fromEntries(files.map(([name, file]) => [name, fs.readFileSync(file)]));
-    const server = await login({ urls: options.endpoints.split(','), tls }, user);
-    const space = new KeySpace(keys, options.valSize, '', keySize);
-    if (reads > 0) await space.fill(server);
-    const load = await runRound(server, { ...options, warmupSeconds: 1 }, space.mix(reads));
+/** Fails only if every request fails. The tests of the gateway's read cache use this load. */
+export const get = defineCommand(
+  'Write keys to running servers, then send gets',
+  FLAGS,
+  async (options) => {
+    const server = await login({ urls: options.endpoints.split(',') }, options.user);
+    const space = new KeySpace(options.keys, options.valSize);
+    await space.fill(server);
+    const load = await runRound(server, { ...options, warmupSeconds: 1 }, space.mix(1));
     console.log(figuresText(loadFigures(load)));
     if (load.failed > 0) console.log(`last error: ${load.lastError}`);
     if (load.succeeded === 0) process.exitCode = 1;
-  });
-}
+  },
+);
 
 async function login(server: Server, user: string): Promise<Server> {
   if (user === '') return server;

@@ -23,12 +23,13 @@ export interface LoadShape {
 }
 
 /** Sends request number `index`. A rejection counts as a failure. */
-export type Send = (client: number, index: number, dueMs: number) => Promise<unknown>;
+export type Send = (client: number, index: number) => Promise<unknown>;
 
 /** A request fails if it has no response this long after the end of the load. */
 const DRAIN_MS = 10_000;
 /** The load is abandoned if no request completes for this long. */
 const STALL_MS = 120_000;
+const POLL_MS = 20;
 const CLOSED_LOOP_TICK_MS = 100;
 
 export class Load {
@@ -37,7 +38,6 @@ export class Load {
   readonly startMs = performance.now();
   sent = 0;
   succeeded = 0;
-  rejected = 0;
   lastError = 'no response';
   readonly #latencyUs = createHistogram();
   readonly #shape: Required<LoadShape>;
@@ -113,12 +113,11 @@ export class Load {
 
   async #request(client: number, dueMs: number): Promise<void> {
     try {
-      await this.#send(client, this.sent++, dueMs);
+      await this.#send(client, this.sent++);
       this.succeeded++;
       this.#lastResponseMs = performance.now();
       this.#latencyUs.record(Math.max(1, Math.round(1_000 * (this.#lastResponseMs - dueMs))));
     } catch (error) {
-      this.rejected++;
       this.lastError = messageOf(error);
       this.#lastResponseMs = performance.now();
     }
@@ -137,9 +136,8 @@ export async function elapsedMs(work: () => Promise<unknown>): Promise<number> {
 export async function holdsWithin(
   timeoutMs: number,
   condition: () => boolean | Promise<boolean>,
-  pollMs = 20,
 ): Promise<boolean> {
-  for (const endMs = performance.now() + timeoutMs; !(await condition()); await sleep(pollMs)) {
+  for (const endMs = performance.now() + timeoutMs; !(await condition()); await sleep(POLL_MS)) {
     if (performance.now() > endMs) return false;
   }
   return true;

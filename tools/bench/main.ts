@@ -3,23 +3,16 @@
  *
  * Exit codes: 0 on success, 1 if a measurement failed, and 2 for a usage error.
  */
-import { accessLog } from './access-log.js';
-import { writeIds } from './write-ids.js';
-import { backup } from './backup/main.js';
 import { type Command, UsageError, exitAfter } from '../command.js';
 import { failover } from './failover/main.js';
 import { hosts } from './hosts/main.js';
-import { http } from './http/main.js';
-import { feed } from './feed.js';
-import { isolation } from './isolation/main.js';
-import { loadCommand } from './key-load.js';
+import { get } from './key-load.js';
 import { kubernetes } from './kubernetes/main.js';
 import { ordinary } from './ordinary.js';
-import { features, report } from './report/main.js';
+import { recovery, report } from './report/main.js';
 import { service } from './service/main.js';
 import { churn } from './soak/churn.js';
 import { soak } from './soak/main.js';
-import { standby } from './standby.js';
 import { workloads } from './workloads/main.js';
 
 const COMMANDS: Record<string, Command> = {
@@ -27,21 +20,13 @@ const COMMANDS: Record<string, Command> = {
   ordinary,
   workloads,
   report,
-  features,
+  recovery,
   kubernetes,
-  isolation,
   failover,
   service,
-  backup,
-  feed,
   soak,
   churn,
-  standby,
-  http,
-  'access-log': accessLog,
-  'write-ids': writeIds,
-  put: loadCommand('Send puts to running servers', 0),
-  get: loadCommand('Write all keys to running servers, then send gets', 1),
+  get,
 };
 
 const USAGE = `Usage: npm run bench -- COMMAND [FLAGS]

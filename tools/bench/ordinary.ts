@@ -2,12 +2,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KvService } from '@conclave/wire';
 import { type Options, defineCommand, log } from '../command.js';
-import { Cluster, type Program, SERVER_FLAGS, conclaveProgram, etcdProgram } from './cluster.js';
+import { Cluster, type Program, SERVER_FLAGS, programsOf } from './cluster.js';
 import { newResources } from './kubernetes/resources.js';
 import { Workload } from './kubernetes/workload.js';
 import { Load } from './load.js';
 import {
-  type Publication,
   RESULT_FLAGS,
   SUMMARY_PAGE,
   cell,
@@ -15,10 +14,9 @@ import {
   figuresText,
   head,
   hundredths,
-  machineLine,
   measureOrPublish,
-  paragraphs,
   row,
+  tablePublication,
 } from './page.js';
 import { passesOf } from './report/stage.js';
 import { cpuMeter, residentMib, threadSeconds } from './resource-usage.js';
@@ -26,7 +24,6 @@ import {
   type Figures,
   BASELINE,
   OURS,
-  type Point,
   type Results,
   type ResultsFile,
   figureOf,
@@ -65,12 +62,7 @@ const ROWS = [
   ['Memory of a member at 200 writes/s (MiB)', '200', 'memoryMib'],
 ] as const;
 
-export const ORDINARY: Publication<Point> = {
-  name: 'ordinary',
-  sections: (all) => [
-    { marker: 'ordinary', page: SUMMARY_PAGE, lines: paragraphs(machineLine(all), table(all)) },
-  ],
-};
+export const ORDINARY = tablePublication('ordinary', SUMMARY_PAGE, table);
 
 export const ordinary = defineCommand(
   'Measure three members at low write rates',
@@ -79,10 +71,8 @@ export const ordinary = defineCommand(
 );
 
 async function measure(options: Options<typeof FLAGS>, file: ResultsFile): Promise<string[]> {
-  const { against, peer } = options;
-  const programs = [conclaveProgram(options)];
-  if (against) programs.push({ ...conclaveProgram({ ...options, node: against }), name: BASELINE });
-  else if (peer) programs.push(etcdProgram(options));
+  const { against } = options;
+  const programs = programsOf(options);
   const passes = passesOf(against);
   const rounds = Math.ceil(options.rounds / passes.length);
   for (const isSwapped of passes) {

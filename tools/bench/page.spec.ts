@@ -3,15 +3,12 @@ import * as os from 'node:os';
 import * as path from 'node:path';
 import { CONTROL_PLANE } from '../control-plane/report.js';
 import { ROOT } from '../workspace/files.js';
-import { BACKUP } from './backup/main.js';
 import { FAILOVER } from './failover/report.js';
 import { HOSTS } from './hosts/report.js';
-import { HTTP } from './http/main.js';
-import { ISOLATION } from './isolation/report.js';
 import { KUBERNETES } from './kubernetes/report.js';
 import { ORDINARY } from './ordinary.js';
 import { DETAILS_PAGE, type Publication, RESULTS_FOLDER, SUMMARY_PAGE, publish } from './page.js';
-import { FEATURES, REPORT } from './report/tables.js';
+import { RECOVERY, REPORT } from './report/tables.js';
 import { type Point, readResults } from './results.js';
 import { SERVICE } from './service/report.js';
 import { WORKLOADS } from './workloads/report.js';
@@ -34,12 +31,9 @@ const PUBLICATIONS = [
   WORKLOADS,
   CONTROL_PLANE,
   REPORT,
-  FEATURES,
+  RECOVERY,
   KUBERNETES,
-  ISOLATION,
   FAILOVER,
-  BACKUP,
-  HTTP,
 ] as Publication<Point>[];
 
 test.each(PUBLICATIONS)('the manual shows the results in $name.json', (publication) => {

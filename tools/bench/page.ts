@@ -73,6 +73,18 @@ export interface Publication<P extends Point> {
   plots?(results: Results<P>): Record<string, string>;
 }
 
+/** Returns a publication that is one table, in the section of `page` with the marker `name`. */
+export function tablePublication<P extends Point>(
+  name: string,
+  page: string,
+  table: (results: Results<P>) => string[],
+): Publication<P> {
+  return {
+    name,
+    sections: (all) => [{ marker: name, page, lines: paragraphs(machineLine(all), table(all)) }],
+  };
+}
+
 /** Merges `measured` into the results that the manual stores, and rewrites its sections and plots. */
 export function publish<P extends Point>(how: Publication<P>, measured: Results<P>, root: string) {
   const folder = path.resolve(ROOT, root, RESULTS_FOLDER);

@@ -1,5 +1,5 @@
 /** `npm run bench:control-plane`. */
-import { Cluster, SERVER_FLAGS, conclaveProgram, etcdProgram } from '../bench/cluster.js';
+import { Cluster, SERVER_FLAGS, programsOf } from '../bench/cluster.js';
 import { RESULT_FLAGS, figuresText, measureOrPublish } from '../bench/page.js';
 import { defineCommand, exitAfter, log } from '../command.js';
 import { CONTROL_PLANE, SCENARIO, table } from './report.js';
@@ -27,7 +27,7 @@ const command = defineCommand(
   },
   (options) =>
     measureOrPublish(CONTROL_PLANE, options, async (file) => {
-      const programs = [conclaveProgram(options), ...(options.peer ? [etcdProgram(options)] : [])];
+      const programs = programsOf(options);
       const { nodes, pods, seconds } = options;
       for (let round = 0; round < options.rounds; round++) {
         for (const program of round % 2 === 0 ? programs : programs.toReversed()) {

@@ -1,14 +1,12 @@
 /** Presents the results of the control plane benchmark in the manual. */
 import {
-  type Publication,
   SUMMARY_PAGE,
   cell,
   digits,
   head,
   hundredths,
-  machineLine,
-  paragraphs,
   row,
+  tablePublication,
   whole,
 } from '../bench/page.js';
 import { OURS, type Point, type Results, figureOf, peerOf, ratioOf } from '../bench/results.js';
@@ -21,16 +19,7 @@ export interface ControlPlanePoint extends Point {
 
 export const SCENARIO = 'control-plane';
 
-export const CONTROL_PLANE: Publication<ControlPlanePoint> = {
-  name: 'control-plane',
-  sections: (all) => [
-    {
-      marker: 'control-plane',
-      page: SUMMARY_PAGE,
-      lines: paragraphs(machineLine(all), table(all)),
-    },
-  ],
-};
+export const CONTROL_PLANE = tablePublication('control-plane', SUMMARY_PAGE, table);
 
 const format = (n: number): string => (Number.isInteger(n) ? whole(n) : digits(n));
 

@@ -1,8 +1,10 @@
 /** Causes one loss of the leader, while the Go client loads the other members. */
 import { KvService, MaintenanceService } from '@conclave/wire';
 import type { Cluster, Member } from '../cluster.js';
+import type { Connection } from '../connection.js';
 import { startGoClient } from '../go-client.js';
 import { Load } from '../load.js';
+import type { Outcome } from './outcome.js';
 
 export interface Loss {
   readonly title: string;
@@ -28,31 +30,17 @@ export const LOSSES: Readonly<Record<string, Loss>> = {
   },
 };
 
-/** The `result` of `../client/main.go`. */
-export interface Outcome {
-  readonly failed: Partial<Record<'write' | 'read' | 'renewal' | 'watch' | 'lock', number>>;
-  readonly errors: Record<string, number>;
-  readonly slowestMs: number;
-  readonly slowestSuccessMs: number;
-  readonly acknowledged: number;
-  readonly lost: number;
-  readonly duplicated: number;
-}
-
 const WARM_UP_REQUESTS = 3_000;
 const warmProcesses = new WeakSet<Member['process']>();
 
 /** A new Node.js process compiles its code under its first load, which takes most of a core. */
-async function warmUp({ members }: Cluster): Promise<void> {
+export function warmUp(connection: (index: number) => Connection): Promise<unknown> {
   const key = Buffer.from('warm-up');
-  for (const { process, connection } of members.filter((m) => !warmProcesses.has(m.process))) {
-    warmProcesses.add(process);
-    await new Load({ clients: 16, total: WARM_UP_REQUESTS }, (_client, n) =>
-      n % 2 === 0
-        ? connection.call(KvService.put, { key })
-        : connection.call(KvService.range, { key }),
-    ).checked();
-  }
+  return new Load({ clients: 16, total: WARM_UP_REQUESTS }, (_client, n) =>
+    n % 2 === 0
+      ? connection(n).call(KvService.put, { key })
+      : connection(n).call(KvService.range, { key }),
+  ).checked();
 }
 
 /**
@@ -68,7 +56,10 @@ export async function loseLeader(
     await member.process.stop('SIGKILL');
     await cluster.restart(member);
   }
-  if (cluster.program.isConclave) await warmUp(cluster);
+  for (const { process, connection } of cluster.program.isConclave ? cluster.members : []) {
+    if (!warmProcesses.has(process)) await warmUp(() => connection);
+    warmProcesses.add(process);
+  }
   const { leader } = await cluster.leadership();
   const followers = cluster.members.filter((member) => member !== leader);
   const client = await startGoClient([keyPrefix, ...followers.map(({ clientUrl }) => clientUrl)]);

@@ -1,22 +1,9 @@
 /** The table of the `failover` command. */
-import {
-  type Publication,
-  SUMMARY_PAGE,
-  head,
-  machineLine,
-  paragraphs,
-  row,
-  whole,
-} from '../page.js';
-import { type Figures, OURS, type Point, type Results, median, peerOf, sum } from '../results.js';
+import { SUMMARY_PAGE, head, row, tablePublication, whole } from '../page.js';
+import { type Figures, OURS, type Results, median, peerOf, sum } from '../results.js';
 import { LOSSES } from './loss.js';
 
-export const FAILOVER: Publication<Point> = {
-  name: 'failover',
-  sections: (all) => [
-    { marker: 'failover', page: SUMMARY_PAGE, lines: paragraphs(machineLine(all), table(all)) },
-  ],
-};
+export const FAILOVER = tablePublication('failover', SUMMARY_PAGE, table);
 
 export function table(results: Pick<Results, 'scenarios'>): string[] {
   const rows = Object.entries(LOSSES).flatMap(([kind, { title }]) => {

@@ -1,7 +1,7 @@
 /** The `hosts` command: latency on realistic networks and disks, and while the leader's machine is sick. */
 import * as os from 'node:os';
 import { type Options, defineCommand, log, messageOf, selection } from '../../command.js';
-import { type Program, SERVER_FLAGS, conclaveProgram, etcdProgram } from '../cluster.js';
+import { type Program, SERVER_FLAGS, programsOf } from '../cluster.js';
 import { RESULT_FLAGS, figuresText, measureOrPublish } from '../page.js';
 import type { Figures, ResultsFile } from '../results.js';
 import { HOSTS, table } from './report.js';
@@ -27,7 +27,7 @@ export const hosts = defineCommand(
 
 async function measure(options: Options<typeof FLAGS>, file: ResultsFile): Promise<string[]> {
   const ids = selection('only', options.only, Object.keys(SCENARIOS));
-  const programs = [conclaveProgram(options), ...(options.peer ? [etcdProgram(options)] : [])];
+  const programs = programsOf(options);
   await enterNamespaces();
   await Promise.all(
     programs.map(async (program) => {

@@ -1,8 +1,6 @@
 /** One store on the rig: its members, and a gateway on the client's host (for etcd, its gRPC proxy). */
 import { randomBytes } from 'node:crypto';
-import * as path from 'node:path';
 import { KvService } from '@conclave/wire';
-import { TestProcess } from '../../../apps/e2e/src/testing/process.js';
 import { log } from '../../command.js';
 import { Cluster, type Member, type Program } from '../cluster.js';
 import { Connection } from '../connection.js';
@@ -48,7 +46,7 @@ export class Testbed {
         if (++placed === members) await rig.set(conditions);
       },
     });
-    const testbed = new Testbed(rig, cluster, await startGateway(cluster));
+    const testbed = new Testbed(rig, cluster, (await cluster.addGateway()).clientUrl);
     await cluster.retry('starting the gateway', () => get(testbed.gateway));
     return testbed;
   }
@@ -74,21 +72,6 @@ export class Testbed {
     await this.cluster.stop();
     await this.rig.stop();
   }
-}
-
-async function startGateway({ harness, program, urls }: Cluster): Promise<string> {
-  if (program.isConclave) return (await harness.newGateway('gateway')).clientUrl;
-  const { name, clientUrl } = await harness.reserve('proxy');
-  const process = new TestProcess(program.command[0]!, [
-    'grpc-proxy',
-    'start',
-    `--endpoints=${urls.join(',')}`,
-    `--listen-addr=${new URL(clientUrl).host}`,
-    `--advertise-client-url=${clientUrl}`,
-    `--data-dir=${path.join(harness.directory, name)}`,
-  ]);
-  harness.gateways.push({ name, clientUrl, process, build: 'gateway' });
-  return clientUrl;
 }
 
 /** Starves a member of CPU time until the returned function is called. */

@@ -2,7 +2,7 @@
  * The `kubernetes` command. Each round starts one member, fills it once and runs the phases on it. The
  * systems take turns.
  */
-import { Cluster, SERVER_FLAGS, conclaveProgram, etcdProgram, peakMib } from '../cluster.js';
+import { Cluster, SERVER_FLAGS, STORE_FLAGS, programsOf, peakMib } from '../cluster.js';
 import {
   type Options,
   UsageError,
@@ -24,8 +24,7 @@ const PHASE_NAMES = [...Object.keys(PHASES), 'stall'];
 
 const FLAGS = {
   profile: ['5k-nodes', `Default sizes and phases: ${Object.keys(PROFILES).join(', ')}`],
-  peer: ['', 'Also measure this etcd'],
-  only: ['', 'With the value etcd, measure only --peer and keep the saved figures of Conclave'],
+  ...STORE_FLAGS,
   pods: [null, 'Pods'],
   nodes: [null, 'Nodes, each with a lease'],
   podBytes: [null, 'Size of a pod'],
@@ -62,10 +61,6 @@ function settingsOf(options: Options<typeof FLAGS>) {
       `--steps must be ascending integers below ${pods}, got ${options.steps || steps.join()}`,
     );
   }
-  if (options.only !== '' && options.only !== 'etcd') {
-    throw new UsageError(`--only must be etcd, got ${options.only}`);
-  }
-  if (options.only !== '' && options.peer === '') throw new UsageError('--only requires --peer');
   return {
     ...options,
     pods,
@@ -82,8 +77,7 @@ function settingsOf(options: Options<typeof FLAGS>) {
 
 async function measure(settings: Settings, file: ResultsFile<SizedPoint>): Promise<string[]> {
   const { profile, nodes, podBytes } = settings;
-  const programs = settings.only === '' ? [conclaveProgram(settings)] : [];
-  if (settings.peer !== '') programs.push(etcdProgram(settings));
+  const programs = programsOf(settings);
   for (let round = 1; round <= settings.rounds; round++) {
     for (const program of programs) {
       const record: Recorder = (phase, figures, x = settings.pods) => {

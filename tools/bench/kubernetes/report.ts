@@ -1,4 +1,4 @@
-/** The profiles of the Kubernetes workload, their tables and plots, and the sizing guide's figures. */
+/** The profiles of the Kubernetes workload, their tables, and the sizing guide's figures. */
 import {
   type Publication,
   cell,
@@ -10,7 +10,6 @@ import {
   row,
   whole,
 } from '../page.js';
-import { plot } from '../plot.js';
 import { OURS, type Point, type Results, figureOf, peerOf, ratioOf, sum } from '../results.js';
 import type { ClusterSize } from './resources.js';
 
@@ -116,20 +115,11 @@ const BULK_READS = {
   backup: 'Backup at rest',
 };
 
-const CURVES = [
-  { id: 'memory', figure: 'memoryMib', title: 'Peak memory', unit: 'MiB' },
-  { id: 'disk', figure: 'diskMb', title: 'Data directory', unit: 'MB' },
-  { id: 'restart', figure: 'restartSeconds', title: 'Restart after kill -9', unit: 'seconds' },
-  { id: 'page', figure: 'pageMs', title: 'Page of 500 pods', unit: 'milliseconds' },
-  { id: 'count', figure: 'countMs', title: 'Count of all pods', unit: 'milliseconds' },
-] as const;
-const SIZING_CURVES = CURVES.slice(0, 3);
+const SIZING_FIGURES = ['memoryMib', 'diskMb', 'restartSeconds'];
 
 const numberText = (n: number): string => (n === 0 ? '0' : digits(n));
 const sizeText = ({ x, nodes, podBytes }: SizedPoint): string =>
   `${whole(nodes)} nodes, ${whole(x)} pods of ${whole(podBytes)} bytes`;
-const growthOf = (results: KubernetesResults, profile: string): SizedPoint[] =>
-  results.scenarios[`${profile}/growth`] ?? [];
 
 /** Returns the heading and the table of one profile, or no lines if it was not measured. */
 export function profileTable(results: KubernetesResults, profile: string): string[] {
@@ -182,23 +172,11 @@ function cpuTable(scenarios: KubernetesResults['scenarios'], profile: string, sy
   return ['', ...head('CPU seconds', ...columns.map(({ title }) => title)), ...rows];
 }
 
-function plotsOf(results: KubernetesResults, profile: string) {
-  const points = growthOf(results, profile);
-  if (points.length < 2) return [];
-  return CURVES.map(({ id, figure, title, unit }) => {
-    const lines = [OURS, peerOf(results) ?? ''].map((system) => ({ system, figure }));
-    const xTitle = `pods of ${whole(points[0]!.podBytes)} bytes`;
-    const file = `kubernetes-${profile}-${id}.svg`;
-    const link = `![${title}: ${unit}](results/${file})`;
-    return { file, link, svg: plot({ title, unit, xTitle, lines }, points) };
-  });
-}
-
 /** Returns the measured sizes of a profile, and the cost of a million pods as a least-squares slope. */
 export function sizingTable(results: KubernetesResults, profile: string): string[] {
-  const points = growthOf(results, profile).filter(({ runs }) => OURS in runs);
+  const points = (results.scenarios[`${profile}/growth`] ?? []).filter(({ runs }) => OURS in runs);
   if (points.length < 2) return [];
-  const columns = SIZING_CURVES.map(({ figure }) =>
+  const columns = SIZING_FIGURES.map((figure) =>
     points.map((point) => figureOf(point, OURS, figure)!.median),
   );
   const millions = points.map(({ x }) => x / 1e6);
@@ -236,19 +214,12 @@ export const KUBERNETES: Publication<SizedPoint> = {
   name: 'kubernetes',
   sections(results) {
     const profiles = Object.keys(PROFILES);
-    const tables = profiles.flatMap((profile) => [
-      profileTable(results, profile),
-      plotsOf(results, profile).map(({ link }) => link),
-    ]);
+    const tables = profiles.map((profile) => profileTable(results, profile));
     const sizing = profiles.map((profile) => sizingTable(results, profile));
     const [marker, hardware] = ['kubernetes', machineLine(results)];
     return [
       { marker, lines: paragraphs(hardware, ...tables) },
       { marker, lines: paragraphs(hardware, ...sizing), page: 'docs/guides/operators/sizing.md' },
     ];
-  },
-  plots(results) {
-    const plots = Object.keys(PROFILES).flatMap((profile) => plotsOf(results, profile));
-    return Object.fromEntries(plots.map(({ file, svg }) => [file, svg]));
   },
 };

@@ -1,21 +1,21 @@
-/** The `report` and `features` commands. The systems alternate, so that machine noise affects all. */
+/** The `report` and `recovery` commands. The systems alternate, so that machine noise affects all. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { SERVER_FLAGS, conclaveProgram, etcdProgram } from '../cluster.js';
+import { SERVER_FLAGS, programsOf } from '../cluster.js';
 import { type Options, defineCommand, log, messageOf, selection } from '../../command.js';
 import { KeySpace } from '../key-load.js';
 import { type Publication, RESULT_FLAGS, figuresText, measureOrPublish, publish } from '../page.js';
 import { OURS, type Point, type ResultsFile } from '../results.js';
 import { DEFAULT_SETTINGS, MEASURES, type Measure, type Settings } from './measures.js';
 import {
-  FEATURE_ROWS,
-  FEATURE_SCENARIOS,
+  RECOVERY_ROWS,
+  RECOVERY_SCENARIOS,
   REPORT_ROWS,
   REPORT_SCENARIOS,
   type Row,
   type Scenario,
 } from './scenarios.js';
 import { PEER, Stage, baselineOf, passesOf } from './stage.js';
-import { FEATURES, REPORT, baselineTable } from './tables.js';
+import { RECOVERY, REPORT, baselineTable } from './tables.js';
 
 const FLAGS = {
   peer: ['etcd', 'The etcd to compare with'],
@@ -28,8 +28,6 @@ const FLAGS = {
 } as const;
 type ReportOptions = Options<typeof FLAGS>;
 
-/** A curve needs fewer rounds, because neighboring points confirm each other. */
-const CURVE_ROUNDS = 3;
 const FIRST_ROUND = { seconds: 0.5, warmupSeconds: 0 };
 /**
  * Two builds share the machine, so that changes in its speed affect both. Their rounds are long enough to
@@ -42,7 +40,6 @@ const QUICK_MAX: Partial<Settings> = {
   compileSeconds: 0.1,
   settleSeconds: 0,
   keys: 500,
-  leases: 1_000,
   watchers: 1_000,
   deliveries: 10_000,
 };
@@ -51,10 +48,8 @@ export const report = defineCommand('Measure throughput, latency and memory', FL
   runSuite(REPORT_SCENARIOS, REPORT_ROWS, REPORT, options),
 );
 
-export const features = defineCommand(
-  'Measure TLS, authentication, tracing, backup, restart and the SDK',
-  FLAGS,
-  (options) => runSuite(FEATURE_SCENARIOS, Object.values(FEATURE_ROWS).flat(), FEATURES, options),
+export const recovery = defineCommand('Measure backup, restore and restart', FLAGS, (options) =>
+  runSuite(RECOVERY_SCENARIOS, RECOVERY_ROWS, RECOVERY, options),
 );
 
 function runSuite(
@@ -70,8 +65,7 @@ function runSuite(
     (id) => rows.find((row) => row.id === id)?.scenario ?? id,
   );
   return measureOrPublish(publication, options, async (file) => {
-    const ours = conclaveProgram(options);
-    const other = against ? conclaveProgram({ ...options, node: against }) : etcdProgram(options);
+    const [ours, other] = programsOf({ ...options, stores: 'conclave,etcd' });
     let stage: Stage | undefined;
     const failed = new Set<string>();
     const steps = passesOf(against).flatMap((isSwapped) =>
@@ -81,7 +75,7 @@ function runSuite(
       if (!selected.includes(id) || failed.has(id)) continue;
       if (stage?.setup !== scenario.stage || stage.isSwapped !== isSwapped) {
         await stage?.stop();
-        stage = new Stage(scenario.stage, ours, other, isSwapped);
+        stage = new Stage(scenario.stage, ours!, other!, isSwapped);
       }
       try {
         await runScenario(id, scenario, stage, options, file);
@@ -119,43 +113,35 @@ async function runScenario(
   const isPaired = options.against !== '' && measure.prepare === 'round';
   /** The systems of a group are under load at the same time. */
   const groups = measure.isConcurrent ? [names] : isPaired ? builds : names.map((name) => [name]);
-  for (const x of scenario.curve?.values ?? [null]) {
-    const settings = settingsOf(scenario, x, options, isPaired);
-    const keys = new KeySpace(settings.keys, settings.valueBytes);
-    const run = async (name: string, changes = {}) =>
-      measure.run(await stage.system(name, settings.gateways), { ...settings, ...changes }, keys);
-    for (const name of names) await stage.system(name);
-    if (!measure.isEmpty) await stage.fill(names, keys, settings.compileSeconds);
-    if (measure.prepare === 'pause') await sleep(settings.settleSeconds * 1_000);
-    for (const group of measure.prepare === 'round' ? groups : []) {
-      await Promise.all(
-        group.map((name) => run(name, isPaired && !options.quick ? {} : FIRST_ROUND)),
-      );
-    }
-    const record = async (name: string): Promise<void> => {
-      const figures = await run(name);
-      file.record(id, { x }, name, figures, x !== null);
-      log(`${id}${x === null ? '' : ` ${x}`}, ${name}: ${figuresText(figures)}`);
-    };
-    for (let round = 0; round < settings.rounds / passesOf(options.against).length; round++) {
-      for (const group of groups) await Promise.all(group.map(record));
-    }
-    if (measure.isEmpty) continue;
-    for (const name of names) await keys.expectStored(await stage.system(name), keys.count);
+  const settings = settingsOf(scenario, options, isPaired);
+  const keys = new KeySpace(settings.keys, settings.valueBytes);
+  const run = async (name: string, changes = {}) =>
+    measure.run(await stage.system(name), { ...settings, ...changes }, keys);
+  for (const name of names) await stage.system(name);
+  if (!measure.isEmpty) await stage.fill(names, keys, settings.compileSeconds);
+  if (measure.prepare === 'pause') await sleep(settings.settleSeconds * 1_000);
+  for (const group of measure.prepare === 'round' ? groups : []) {
+    await Promise.all(
+      group.map((name) => run(name, isPaired && !options.quick ? {} : FIRST_ROUND)),
+    );
   }
+  const record = async (name: string): Promise<void> => {
+    const figures = await run(name);
+    file.record(id, { x: null }, name, figures);
+    log(`${id}, ${name}: ${figuresText(figures)}`);
+  };
+  for (let round = 0; round < settings.rounds / passesOf(options.against).length; round++) {
+    for (const group of groups) await Promise.all(group.map(record));
+  }
+  if (measure.isEmpty) return;
+  for (const name of names) await keys.expectStored(await stage.system(name), keys.count);
 }
 
-function settingsOf(
-  scenario: Scenario,
-  x: number | null,
-  options: ReportOptions,
-  isPaired: boolean,
-): Settings {
+function settingsOf(scenario: Scenario, options: ReportOptions, isPaired: boolean): Settings {
   const settings = {
     ...DEFAULT_SETTINGS,
     ...(isPaired && PAIRED),
     ...scenario.settings,
-    ...(scenario.curve && { rounds: CURVE_ROUNDS, [scenario.curve.setting]: x }),
     ...(options.rounds > 0 && { rounds: options.rounds }),
   };
   for (const name of options.quick ? (Object.keys(QUICK_MAX) as (keyof Settings)[]) : []) {

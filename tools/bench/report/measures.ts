@@ -1,9 +1,8 @@
-/** The kinds of measurement in the `report` and `features` commands. */
+/** The kinds of measurement in the `report` and `recovery` commands. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KvService, LeaseService } from '@conclave/wire';
-import { ROOT } from '../../workspace/files.js';
 import { runCommand } from '../cluster.js';
 import { type Connection, download, encode, ifUnchanged, withConnections } from '../connection.js';
 import {
@@ -34,10 +33,8 @@ export const DEFAULT_SETTINGS = {
   reads: 0,
   keys: 100_000,
   valueBytes: 256,
-  leases: 0,
   watchers: 100_000,
   deliveries: 400_000,
-  gateways: 1,
 };
 export type Settings = typeof DEFAULT_SETTINGS;
 
@@ -55,7 +52,6 @@ export interface Measure {
 export const MEASURES = {
   load: { run: (system, s, keys) => measureLoad(system, s, keys.mix(s.reads)), prepare: 'round' },
   keepAlives: { run: keepAlives, prepare: 'round' },
-  leasedPuts: { run: leasedPuts, prepare: 'round' },
   deletes: { run: deletes, isEmpty: true },
   fanOut: { run: fanOut, isEmpty: true },
   idle: { run: idle, isEmpty: true, prepare: 'pause', isConcurrent: true },
@@ -63,7 +59,6 @@ export const MEASURES = {
   range: { run: range },
   join: { run: join },
   recovery: { run: recovery },
-  libraries: { run: libraries, isEmpty: true, prepare: 'round' },
 } satisfies Record<string, Measure>;
 
 const CPU_PER_REQUESTS = 100_000;
@@ -88,7 +83,6 @@ async function measureLoad(system: System, shape: RoundShape, request: Request):
     cpu: members + gateways,
     memberCpu: members,
     mainThreadUs: (1e6 * mainThreads) / CPU_PER_REQUESTS,
-    gatewayCpu: gatewayPids.length === 0 ? null : gateways,
     memoryMib: sum([...memberPids, ...gatewayPids].map((pid) => residentMib(pid))),
   };
 }
@@ -127,12 +121,6 @@ function keepAliveStream(connection: Connection, ID: bigint): () => Promise<unkn
       pending = { resolve, reject };
       call.send(request);
     });
-}
-
-async function leasedPuts(system: System, settings: Settings, keys: KeySpace): Promise<Figures> {
-  await grantLeases(system, settings.leases);
-  const lease = (): bigint => BigInt(1 + Math.floor(Math.random() * settings.leases));
-  return measureLoad(system, settings, (connection) => keys.put(connection, undefined, lease()));
 }
 
 /** Deletes keys one by one as kube-apiserver does. */
@@ -224,28 +212,4 @@ async function recovery({ cluster }: System, _: Settings, keys: KeySpace): Promi
     restoreSeconds: restoreMs / 1_000,
     restartSeconds: restartMs / 1_000,
   };
-}
-
-/** Compares the put throughput of the built client package with that of the `etcd3` package. */
-async function libraries({ urls }: System, settings: Settings, keys: KeySpace): Promise<Figures> {
-  const { Client } = (await import(
-    path.join(ROOT, 'dist/client')
-  )) as typeof import('@conclave/sdk');
-  const { Etcd3 } = await import('etcd3');
-  const [ours, etcd3] = [new Client(urls[0]!), new Etcd3({ hosts: urls[0]! })];
-  const throughput = async (put: (key: string, value: Buffer) => Promise<unknown>) => {
-    const run = (seconds: number): Promise<Load> =>
-      new Load({ ...settings, seconds }, () => put(keys.key().toString(), keys.value())).checked();
-    await run(settings.seconds / 2);
-    return (await run(settings.seconds)).perSecond;
-  };
-  try {
-    return {
-      perSecond: await throughput((key, value) => ours.kv.put(key, value)),
-      etcd3PerSecond: await throughput((key, value) => etcd3.put(key).value(value).exec()),
-    };
-  } finally {
-    ours.close();
-    etcd3.close();
-  }
 }

@@ -1,8 +1,7 @@
-/** The scenarios of the `report` and `features` commands, and the rows of their tables. */
-import type { Chart } from '../plot.js';
+/** The scenarios of the `report` and `recovery` commands, and the rows of their tables. */
 import { GATEWAY, OURS, type Series } from '../results.js';
 import type { MEASURES, Settings } from './measures.js';
-import { AUTHENTICATED, PEER, type StageSetup, TRACED } from './stage.js';
+import { PEER, type StageSetup } from './stage.js';
 
 export interface Scenario {
   /** Consecutive scenarios with the same stage object share its processes. */
@@ -13,8 +12,6 @@ export interface Scenario {
   readonly settings?: Partial<Settings>;
   /** If set, the scenario appears under this title in the table of loads. */
   readonly title?: string;
-  /** A curve is measured once for each value of a setting, and plotted. */
-  readonly curve?: Chart & { readonly setting: keyof Settings; readonly values: readonly number[] };
 }
 
 /** A higher rate (`/s`) is better. For other units, lower is better. */
@@ -29,10 +26,8 @@ export interface Row extends Series {
 
 const SHARED = { members: 1, gateways: 1 };
 const THREE = { members: 3 };
-const TLS = { members: 1, tls: true };
-const PLAIN = { members: 1 };
 const WITH_GATEWAY = [OURS, GATEWAY, PEER];
-const [GETS, MIXED] = [{ reads: 1 }, { reads: 0.5 }];
+const GETS = { reads: 1 };
 
 const load = (
   title: string,
@@ -40,11 +35,6 @@ const load = (
   systems = [OURS, PEER],
 ): Scenario => {
   return { title, stage: SHARED, measure: 'load', settings, systems };
-};
-const cpuOf = (system: string): Series => ({ system, figure: 'cpu' });
-const curve = (title: string, xTitle: string, setting: keyof Settings, values: number[]) => {
-  const unit = 'Server CPU seconds per 100,000 requests';
-  return { title, xTitle, setting, values, unit, lines: [OURS, PEER].map(cpuOf) };
 };
 
 /** In order of execution. */
@@ -57,22 +47,12 @@ export const REPORT_SCENARIOS: Readonly<Record<string, Scenario>> = {
   'put-1': load('put, 1 client', { clients: 1 }),
   'put-open': load('put, open loop at 5,000/s', { rate: 5_000 }),
   keepalive: { ...load('lease keepalive, 1,000 clients'), measure: 'keepAlives' },
-  connections: {
-    stage: SHARED,
-    measure: 'load',
-    settings: MIXED,
-    curve: curve('Connections', 'connections shared by 1,000 clients', 'conns', [1, 10, 100, 1e3]),
-  },
   watchers: { stage: SHARED, measure: 'fanOut', systems: [GATEWAY, PEER] },
   'fan-out': {
     stage: SHARED,
     measure: 'fanOut',
     systems: WITH_GATEWAY,
-    curve: {
-      ...curve('Watchers', 'watchers of one key', 'watchers', [100, 1_000, 10_000]),
-      unit: 'Server CPU seconds per million delivered events',
-      lines: WITH_GATEWAY.map(cpuOf),
-    },
+    settings: { watchers: 100, rounds: 3 },
   },
   'get-auth': {
     ...load('get, 1,000 clients, authentication', GETS, [OURS, GATEWAY]),
@@ -90,51 +70,10 @@ export const REPORT_SCENARIOS: Readonly<Record<string, Scenario>> = {
   // This variable would make Node.js load about 150 certificates that a member does not need.
   start: { stage: { members: 1, env: { NODE_EXTRA_CA_CERTS: '' } }, measure: 'start' },
   join: { stage: { members: 3 }, measure: 'join', settings: { rate: 1_000, seconds: 2 } },
-  keys: {
-    stage: { members: 1 },
-    measure: 'load',
-    settings: MIXED,
-    curve: curve('Stored keys', 'stored keys', 'keys', [1_000, 10_000, 100_000, 300_000]),
-  },
-  leases: {
-    stage: { members: 1 },
-    measure: 'leasedPuts',
-    curve: curve('Leases', 'leases with attached keys', 'leases', [100, 1_000, 10_000, 100_000]),
-  },
-  gateways: {
-    stage: { members: 1, gateways: 4 },
-    measure: 'load',
-    systems: [GATEWAY],
-    settings: MIXED,
-    curve: {
-      ...curve('Gateways', 'gateways', 'gateways', [1, 2, 3, 4]),
-      lines: [
-        { name: 'the member', system: GATEWAY, figure: 'memberCpu' },
-        { name: 'all gateways', system: GATEWAY, figure: 'gatewayCpu' },
-      ],
-    },
-  },
 };
 
-const SDK_CLIENTS = [1, 100, 1_000];
-
-export const FEATURE_SCENARIOS: Readonly<Record<string, Scenario>> = {
-  'put-tls': { stage: TLS, measure: 'load', settings: { seconds: 2 } },
-  'get-tls': { stage: TLS, measure: 'load', settings: { ...GETS, seconds: 2 } },
-  // The expected differences are small, so these need many short rounds.
-  overhead: {
-    stage: { members: 1 },
-    measure: 'load',
-    systems: [AUTHENTICATED, OURS, TRACED],
-    settings: { rounds: 20, seconds: 0.5 },
-  },
+export const RECOVERY_SCENARIOS: Readonly<Record<string, Scenario>> = {
   recovery: { stage: THREE, measure: 'recovery' },
-  ...Object.fromEntries(
-    SDK_CLIENTS.map((clients) => [
-      `sdk-${clients}`,
-      { stage: PLAIN, measure: 'libraries', settings: { clients, rounds: 3 } },
-    ]),
-  ),
 };
 
 const rate = (id: string, title: string, scenario = id, system = OURS): Row => {
@@ -157,6 +96,8 @@ export const REPORT_ROWS: readonly Row[] = [
   rate('get-through', 'Get throughput, 1,000 clients, through a gateway', 'get-1000', GATEWAY),
   rate('keepalive', 'Lease keepalive throughput, 1,000 clients'),
   rate('watchers', 'Watch events to 100,000 watchers, through a gateway', 'watchers', GATEWAY),
+  cost('fan-out', 'CPU per million events to 100 watchers', 'fan-out.cpu', 's'),
+  cost('fan-out-through', 'The same, through a gateway', 'fan-out.cpu', 's', GATEWAY),
   cost('get-open', 'Get latency (p50) at 5,000 requests/s', 'get-open.p50', 'ms'),
   cost('put-open', 'Put latency (p50) at 5,000 requests/s', 'put-open.p50', 'ms'),
   cost('get-gateway', 'Member CPU per 100,000 gateway gets', 'get-1000.memberCpu', 's', GATEWAY),
@@ -170,32 +111,8 @@ export const REPORT_ROWS: readonly Row[] = [
   cost('start', 'CPU to start a member', 'start.cpuSeconds', 's'),
 ];
 
-const overhead = (id: string, title: string, system: string): Row => {
-  return { ...rate(id, title, 'overhead', system), base: { system: OURS, figure: 'perSecond' } };
-};
-
-/** The rows of `features`, by the marker of their section on the page. */
-export const FEATURE_ROWS = {
-  security: [
-    rate('put-tls', 'Put throughput with TLS'),
-    rate('get-tls', 'Get throughput with TLS'),
-    overhead('put-auth', 'Put throughput with authentication', AUTHENTICATED),
-    overhead('put-traced', 'Put throughput with 1% of requests traced', TRACED),
-  ],
-  recovery: [
-    cost('save', 'Time to save a backup', 'recovery.saveSeconds', 's'),
-    cost('restore', 'Time to restore a backup', 'recovery.restoreSeconds', 's'),
-    cost(
-      'restart',
-      'Time until a restarted member serves all keys',
-      'recovery.restartSeconds',
-      's',
-    ),
-  ],
-  sdk: [OURS, PEER].flatMap((system) =>
-    SDK_CLIENTS.map((clients): Row => {
-      const row = rate(`sdk-${clients}`, clients.toLocaleString('en-US'), undefined, system);
-      return { ...row, base: { system, figure: 'etcd3PerSecond' } };
-    }),
-  ),
-};
+export const RECOVERY_ROWS: readonly Row[] = [
+  cost('save', 'Time to save a backup', 'recovery.saveSeconds', 's'),
+  cost('restore', 'Time to restore a backup', 'recovery.restoreSeconds', 's'),
+  cost('restart', 'Time until a restarted member serves all keys', 'recovery.restartSeconds', 's'),
+];

@@ -1,21 +1,14 @@
 /** Runs the clusters that a scenario measures side by side. */
-import { once } from 'node:events';
-import * as http from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { Cluster, type Program, type Setup } from '../cluster.js';
 import type { Server } from '../connection.js';
 import { type KeySpace, runRound } from '../key-load.js';
-import { GATEWAY, OURS } from '../results.js';
+import { BASELINE, GATEWAY, OURS } from '../results.js';
 
 /** A placeholder for the name of the etcd that is measured. */
 export const PEER = 'etcd';
-export const AUTHENTICATED = 'Conclave, authentication';
-export const TRACED = 'Conclave, tracing';
-
-const BASELINE = ' (baseline)';
 
 /** Returns the name of the same system in the build that `--against` selects. */
-export const baselineOf = (system: string): string => system + BASELINE;
+export const baselineOf = (system: string): string => `${system} (${BASELINE})`;
 
 /**
  * Returns, for each pass, whether the baseline goes first. The order in which two builds are started, filled
@@ -40,12 +33,6 @@ export interface System extends Server {
 export class Stage {
   readonly #clusters = new Map<string, Promise<Cluster>>();
   readonly #state = new Map<Cluster, { keys: number; leases: { count: number } }>();
-  /** An OTLP collector that discards its input. */
-  readonly #collector = http.createServer((request, response) => {
-    request
-      .resume()
-      .on('end', () => response.setHeader('Content-Type', 'application/json').end('{}'));
-  });
 
   /** `other` is etcd or the baseline build. */
   constructor(
@@ -56,17 +43,16 @@ export class Stage {
   ) {}
 
   /** Starts the cluster on first use. The result is valid until a process restarts. */
-  async system(name: string, gatewaysMax = Infinity): Promise<System> {
+  async system(name: string): Promise<System> {
     const owner = name.replace(GATEWAY, OURS);
     if (!this.#clusters.has(owner)) this.#clusters.set(owner, this.#start(owner));
     const cluster = await this.#clusters.get(owner)!;
-    const gateways = name === owner ? [] : cluster.harness.gateways.slice(0, gatewaysMax);
+    const gateways = name === owner ? [] : cluster.harness.gateways;
     return {
       name,
       cluster,
       urls: name === owner ? cluster.urls : gateways.map(({ clientUrl }) => clientUrl),
-      tls: cluster.tls,
-      token: this.#hasAuth(owner) ? await cluster.login() : undefined,
+      token: this.setup.auth ? await cluster.login() : undefined,
       memberPids: cluster.members.map(({ process }) => process.pid),
       gatewayPids: gateways.map(({ process }) => process.pid),
       leases: this.#state.get(cluster)!.leases,
@@ -88,7 +74,7 @@ export class Stage {
         await cluster.restartAll();
         filled.add(cluster);
       }
-      if (!filled.has(cluster) || !name.startsWith(OURS)) continue;
+      if (!filled.has(cluster) || !cluster.program.isConclave) continue;
       const shape = { clients: 1_000, conns: 100, seconds: compileSeconds };
       await runRound(await this.system(name), shape, keys.mix(0.9));
     }
@@ -96,32 +82,13 @@ export class Stage {
 
   async stop(): Promise<void> {
     await Promise.allSettled([...this.#clusters.values()].map(async (one) => (await one).stop()));
-    this.#collector.close().closeAllConnections();
-  }
-
-  #hasAuth(name: string): boolean {
-    return this.setup.auth === true || name.startsWith(AUTHENTICATED);
   }
 
   async #start(name: string): Promise<Cluster> {
-    const isConclave = name.startsWith(OURS);
-    const program = isConclave && !name.endsWith(BASELINE) ? this.ours : this.other;
-    const cluster = await Cluster.start(program, {
-      ...this.setup,
-      ...(!isConclave && { gateways: 0 }),
-      ...(name.startsWith(TRACED) && { env: await this.#tracingVariables() }),
-    });
+    const program = name === OURS ? this.ours : this.other;
+    const setup = program.isConclave ? this.setup : { ...this.setup, gateways: 0 };
+    const cluster = await Cluster.start(program, setup);
     this.#state.set(cluster, { keys: 0, leases: { count: 0 } });
     return cluster;
-  }
-
-  async #tracingVariables(): Promise<Record<string, string>> {
-    if (!this.#collector.listening) await once(this.#collector.listen(0, '127.0.0.1'), 'listening');
-    const { port } = this.#collector.address() as AddressInfo;
-    return {
-      OTEL_EXPORTER_OTLP_ENDPOINT: `http://127.0.0.1:${port}`,
-      OTEL_TRACES_SAMPLER: 'parentbased_traceidratio',
-      OTEL_TRACES_SAMPLER_ARG: '0.01',
-    };
   }
 }

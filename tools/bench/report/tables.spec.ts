@@ -1,7 +1,7 @@
 import { GATEWAY, OURS, type Point, type Results } from '../results.js';
-import { FEATURE_ROWS, FEATURE_SCENARIOS, REPORT_ROWS, REPORT_SCENARIOS } from './scenarios.js';
-import { AUTHENTICATED, PEER, baselineOf } from './stage.js';
-import { FEATURES, REPORT, baselineTable } from './tables.js';
+import { RECOVERY_ROWS, RECOVERY_SCENARIOS, REPORT_ROWS, REPORT_SCENARIOS } from './scenarios.js';
+import { PEER, baselineOf } from './stage.js';
+import { REPORT, baselineTable } from './tables.js';
 
 const ETCD = 'etcd 3.10.0';
 const rates = (...all: number[]) => all.map((perSecond) => ({ perSecond }));
@@ -34,22 +34,9 @@ test('compares with a baseline build so that a higher ratio is better for rates 
   ]);
 });
 
-test.each([
-  [
-    resultsOf('overhead', { [OURS]: rates(100), [AUTHENTICATED]: rates(80) }),
-    '| Put throughput with authentication | 80/s | Conclave without it: 100/s | 0.80 |',
-  ],
-  [
-    resultsOf('sdk-100', { [ETCD]: [{ perSecond: 900, etcd3PerSecond: 300 }] }),
-    `| ${ETCD} | 100 | 900/s | 300/s | 3.00 |`,
-  ],
-])('a feature replaces only its own table', (results, line) => {
-  expect(FEATURES.sections(results).map(({ lines }) => lines.at(-1))).toEqual([line]);
-});
-
 test('every row has a scenario that measures its system', () => {
-  const scenarios = { ...REPORT_SCENARIOS, ...FEATURE_SCENARIOS };
-  for (const { scenario, system } of [REPORT_ROWS, ...Object.values(FEATURE_ROWS)].flat()) {
+  const scenarios = { ...REPORT_SCENARIOS, ...RECOVERY_SCENARIOS };
+  for (const { scenario, system } of [...REPORT_ROWS, ...RECOVERY_ROWS]) {
     expect(scenarios[scenario]!.systems ?? [OURS, PEER]).toContain(system);
   }
 });

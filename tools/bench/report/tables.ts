@@ -1,5 +1,6 @@
-/** The tables and plots of the `report` and `features` commands. */
+/** The tables of the `report` and `recovery` commands. */
 import {
+  DETAILS_PAGE,
   type Publication,
   cell,
   digits,
@@ -8,11 +9,11 @@ import {
   machineLine,
   paragraphs,
   row,
+  tablePublication,
   whole,
 } from '../page.js';
-import { plot } from '../plot.js';
 import { GATEWAY, OURS, type Point, type Results, figureOf, peerOf, ratioOf } from '../results.js';
-import { FEATURE_ROWS, REPORT_ROWS, REPORT_SCENARIOS, type Row } from './scenarios.js';
+import { RECOVERY_ROWS, REPORT_ROWS, REPORT_SCENARIOS, type Row } from './scenarios.js';
 import { PEER, baselineOf } from './stage.js';
 
 /** Smaller failure rates are artifacts of stopping a run and are not reported. */
@@ -121,16 +122,6 @@ function failures({ scenarios }: Results): string[] {
   );
 }
 
-function curvesOf(results: Results) {
-  return Object.entries(REPORT_SCENARIOS).flatMap(([id, { curve }]) => {
-    const points = results.scenarios[id];
-    if (curve === undefined || points === undefined) return [];
-    const lines = curve.lines.map((line) => ({ ...line, system: nameOf(results, line.system) }));
-    const link = `![${curve.title}: ${curve.unit}](results/${id}.svg)`;
-    return [{ file: `${id}.svg`, link, svg: plot({ ...curve, lines }, points) }];
-  });
-}
-
 export const REPORT: Publication<Point> = {
   name: 'results',
   sections(results) {
@@ -140,31 +131,10 @@ export const REPORT: Publication<Point> = {
       ceilingTable(results),
       failures(results),
     ];
-    const links = curvesOf(results).map(({ link }) => link);
-    return [{ marker: 'report', lines: paragraphs(machineLine(results), ...tables, links) }];
+    return [{ marker: 'report', lines: paragraphs(machineLine(results), ...tables) }];
   },
-  plots: (results) => Object.fromEntries(curvesOf(results).map(({ file, svg }) => [file, svg])),
 };
 
-export const FEATURES: Publication<Point> = {
-  name: 'features',
-  sections(results) {
-    const security = compare(results, FEATURE_ROWS.security).map(({ title, base, texts }) => {
-      const name = base.system === OURS ? `${OURS} without it` : base.system;
-      return row(title, ...texts.with(1, `${name}: ${base.text}`));
-    });
-    const sdk = compare(results, FEATURE_ROWS.sdk).map(({ ours, title, texts }) => {
-      return row(ours.system, title, ...texts);
-    });
-    const tables = {
-      security: [...head('Measurement', OURS, 'Baseline', 'Ratio'), ...security],
-      recovery: comparisonTable(results, FEATURE_ROWS.recovery),
-      sdk: [...head('Server', 'Concurrent puts', '`@conclave/client`', '`etcd3`', 'Ratio'), ...sdk],
-    };
-    // A table without rows does not replace the one on the page.
-    const measured = Object.entries(tables).filter(([, lines]) => lines.length > 2);
-    return measured.map(([marker, table]) => {
-      return { marker, lines: paragraphs(machineLine(results), table) };
-    });
-  },
-};
+export const RECOVERY = tablePublication('recovery', DETAILS_PAGE, (results) =>
+  comparisonTable(results, RECOVERY_ROWS),
+);

@@ -1,19 +1,18 @@
 /** The two clients of the `service` command. Both have the same load, and run at the same time. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@conclave/sdk';
+import { WriteLedger } from '../../../apps/e2e/src/testing/cluster/write-ledger.js';
 import { messageOf } from '../../command.js';
 import { ROOT_USER, type Sdk, builtSdk } from '../cluster.js';
-import type { Outcome } from '../failover/loss.js';
+import type { Outcome } from '../failover/outcome.js';
 import { startGoClient } from '../go-client.js';
 import { sum } from '../results.js';
 import type { Deployment } from './deployment.js';
 
 export interface RunningClient {
   /** Stops the load, and checks the stored keys and the quiet watch. */
-  finish(): Promise<ClientOutcome>;
+  finish(): Promise<Outcome>;
 }
-
-export type ClientOutcome = Omit<Outcome, 'slowestSuccessMs'>;
 
 /** Starts `../client/service.go`, and resolves after its warm-up. */
 export async function startGo(deployment: Deployment, prefix: string): Promise<RunningClient> {
@@ -41,7 +40,7 @@ export class SdkLoad implements RunningClient {
   readonly #prefix: string;
   readonly #failed: Outcome['failed'] = {};
   readonly #errors: Outcome['errors'] = {};
-  readonly #acknowledged: string[] = [];
+  readonly #acknowledged = new WriteLedger();
   readonly #pending: Promise<unknown>[] = [];
   #quietEvent: Promise<unknown> = Promise.resolve();
   #slowestMs = 0;
@@ -70,7 +69,7 @@ export class SdkLoad implements RunningClient {
     return this.#client.endpoint;
   }
 
-  async finish(): Promise<ClientOutcome> {
+  async finish(): Promise<Outcome> {
     const { kv } = this.#client;
     const options = { timeoutMs: CHECK_TIMEOUT_MS };
     this.#isStopped = true;
@@ -82,13 +81,20 @@ export class SdkLoad implements RunningClient {
     await this.#quietEvent;
     clearTimeout(timer);
     this.#client.close();
-    const stored = new Set(entries.map(({ key }) => key));
+    const lost = await this.#acknowledged.violations(async () =>
+      entries.map((e) => ({
+        key: e.key,
+        value: e.text(),
+        version: e.version,
+        modRevision: e.revision,
+      })),
+    );
     return {
       failed: this.#failed,
       errors: this.#errors,
       slowestMs: this.#slowestMs,
-      acknowledged: this.#acknowledged.length,
-      lost: this.#acknowledged.filter((key) => !stored.has(key)).length,
+      acknowledged: this.#acknowledged.size,
+      lost: lost.length,
       duplicated: sum(entries.map(({ version }) => version - 1)),
     };
   }
@@ -105,7 +111,7 @@ export class SdkLoad implements RunningClient {
     for (let n = 0, dueMs = performance.now(); !this.#isStopped; n++, dueMs += INTERVAL_MS) {
       await sleep(Math.max(0, dueMs - performance.now()));
       const key = `${this.#prefix}${n}`;
-      const write = () => kv.put(key, 'value').then(() => this.#acknowledged.push(key));
+      const write = () => kv.put(key, 'value').then(() => this.#acknowledged.record(key, 'value'));
       requests.push(this.#attempt('write', write, dueMs));
       requests.push(this.#attempt('read', () => kv.get(`${this.#prefix}0`), dueMs));
     }

@@ -3,26 +3,14 @@ import * as path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KvService } from '@conclave/wire';
 import type { GatewaySlot } from '../../../apps/e2e/src/testing/cluster/cluster.js';
-import { TestProcess } from '../../../apps/e2e/src/testing/process.js';
 import { Cluster, type Member, type Program, runCommand } from '../cluster.js';
 import { withConnections } from '../connection.js';
-import { Load } from '../load.js';
+import { warmUp } from '../failover/loss.js';
 
-const WARM_UP_REQUESTS = 3_000;
-const PROBE = { key: Buffer.from('warm-up') };
 /** The time between two steps of an event, and after the last. */
 const SETTLE_MS = 2_000;
 /** Longer than the 13 seconds after which Go's client closes a silent connection. */
 const FREEZE_MS = 15_000;
-
-const PROXY_FILES = {
-  cacert: 'ca.crt',
-  cert: 'proxy.crt',
-  key: 'proxy.key',
-  'cert-file': 'shared.crt',
-  'key-file': 'shared.key',
-  'trusted-ca-file': 'ca.crt',
-};
 
 export interface ServiceEvent {
   readonly title: string;
@@ -78,13 +66,7 @@ export class Deployment {
     const cluster = await Cluster.start(program, { members: 3, tls });
     if (tls && !program.isConclave) await signProxyCertificate(cluster.harness.directory);
     const deployment = new Deployment(cluster);
-    for (let n = 1; n <= gateways; n++) {
-      const name = `g${n}`;
-      const { clientUrl } = await cluster.harness.reserve(name);
-      const gateway = { name, clientUrl, build: 'gateway' } as GatewaySlot;
-      deployment.gateways.push(gateway);
-      await deployment.startGateway(gateway);
-    }
+    for (let n = 0; n < gateways; n++) await deployment.#ready(await cluster.addGateway());
     return deployment;
   }
 
@@ -97,21 +79,11 @@ export class Deployment {
   }
 
   async startGateway(gateway: GatewaySlot): Promise<void> {
-    const { harness, program, urls } = this.cluster;
-    const file = (name: string): string => path.join(harness.directory, name);
-    const tlsFlags = Object.entries(PROXY_FILES).map(([flag, name]) => `--${flag}=${file(name)}`);
-    if (program.isConclave) harness.startGateway(gateway);
-    else {
-      gateway.process = new TestProcess(program.command[0]!, [
-        'grpc-proxy',
-        'start',
-        `--endpoints=${urls.join(',')}`,
-        `--listen-addr=${new URL(gateway.clientUrl).host}`,
-        `--advertise-client-url=${gateway.clientUrl}`,
-        `--data-dir=${file(gateway.name)}`,
-        ...(this.cluster.tls ? tlsFlags : []),
-      ]);
-    }
+    this.cluster.startGateway(gateway);
+    await this.#ready(gateway);
+  }
+
+  async #ready(gateway: GatewaySlot): Promise<void> {
     await this.cluster.retry(`starting ${gateway.name}`, () => this.#read(gateway.clientUrl));
   }
 
@@ -122,18 +94,11 @@ export class Deployment {
     await sleep(SETTLE_MS);
   }
 
-  /** A new Node.js process compiles its code under its first load, which takes most of a core. */
   async warmUp(): Promise<void> {
     if (!this.cluster.program.isConclave) return;
     const urls = [...this.urls, ...this.cluster.urls];
     const server = { urls, tls: this.cluster.tls, token: await this.cluster.login() };
-    await withConnections(server, urls.length, (at) =>
-      new Load({ clients: 16, total: WARM_UP_REQUESTS }, (_client, n) =>
-        n % 2 === 0
-          ? at(n % urls.length).call(KvService.put, PROBE)
-          : at(n % urls.length).call(KvService.range, PROBE),
-      ).checked(),
-    );
+    await withConnections(server, urls.length, warmUp);
   }
 
   /** Compacts all history, including the revision at which a quiet watch started. */

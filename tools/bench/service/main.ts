@@ -1,19 +1,18 @@
 /** The `service` command: what the clients of two gateways see when a member or a gateway fails. */
-import { type Options, UsageError, defineCommand, log, selection } from '../../command.js';
-import { SERVER_FLAGS, conclaveProgram, etcdProgram } from '../cluster.js';
+import { type Options, defineCommand, selection } from '../../command.js';
+import { SERVER_FLAGS, STORE_FLAGS, programsOf } from '../cluster.js';
+import { recordOutcome } from '../failover/outcome.js';
 import { buildGoClient } from '../go-client.js';
-import { RESULT_FLAGS, figuresText, measureOrPublish } from '../page.js';
-import { OURS, type ResultsFile } from '../results.js';
-import { type ClientOutcome, SdkLoad, startGo } from './clients.js';
+import { RESULT_FLAGS, measureOrPublish } from '../page.js';
+import type { ResultsFile } from '../results.js';
+import { SdkLoad, startGo } from './clients.js';
 import { Deployment, EVENTS } from './deployment.js';
 import { SERVICE, table } from './report.js';
 
-const STORES = ['conclave', 'etcd'];
 const FLAGS = {
   rounds: [20, 'Repetitions of each event, per store'],
   events: ['', `Events: ${Object.keys(EVENTS).join(', ')}`],
-  peer: ['', 'Also measure this etcd, behind its gRPC proxy'],
-  stores: ['', `Stores to measure: ${STORES.join(', ')}; the other keeps its saved figures`],
+  ...STORE_FLAGS,
   ...SERVER_FLAGS,
   ...RESULT_FLAGS,
 } as const;
@@ -27,11 +26,7 @@ export const service = defineCommand(
 /** Fails if Conclave lost a write or applied one twice. */
 async function measure(options: Options<typeof FLAGS>, file: ResultsFile): Promise<string[]> {
   const events = selection('events', options.events, Object.keys(EVENTS));
-  const stores = selection('stores', options.stores, STORES, options.peer ? STORES : ['conclave']);
-  if (stores.includes('etcd') && options.peer === '') {
-    throw new UsageError('--stores etcd requires --peer');
-  }
-  const programs = stores.map((name) => (name === 'etcd' ? etcdProgram : conclaveProgram)(options));
+  const programs = programsOf(options);
   await buildGoClient();
   const deployments: Deployment[] = [];
   for (const program of programs)
@@ -41,7 +36,7 @@ async function measure(options: Options<typeof FLAGS>, file: ResultsFile): Promi
       for (const deployment of deployments) {
         const outcomes = await runEvent(deployment, event, `${event}/${round}/`);
         for (const [client, outcome] of Object.entries(outcomes)) {
-          record(file, deployment.cluster.program.name, `${event}.${client}`, round, outcome);
+          recordOutcome(file, `${event}.${client}`, deployment.cluster.program, outcome);
         }
       }
     }
@@ -63,21 +58,4 @@ async function runEvent(deployment: Deployment, event: string, prefix: string) {
     await deployment.startGateway(gateway);
   }
   return { sdk: outcomes[0], go: outcomes[1] };
-}
-
-function record(
-  file: ResultsFile,
-  system: string,
-  scenario: string,
-  round: number,
-  outcome: ClientOutcome,
-) {
-  const { failed, errors, slowestMs, acknowledged, lost, duplicated } = outcome;
-  const { write = 0, read = 0, lock = 0, watch = 0 } = failed;
-  const failures = { writes: write, reads: read, locks: lock, watches: watch };
-  const figures = { ...failures, slowestMs, acknowledged, lost, duplicated };
-  log(`${system}, ${scenario} ${round}: ${figuresText(figures)}`);
-  for (const [message, count] of Object.entries(errors)) log(`  ${count} x ${message}`);
-  file.record(scenario, { x: null }, system, figures);
-  if (system === OURS && lost + duplicated > 0) process.exitCode = 1;
 }

@@ -1,15 +1,10 @@
 /** The table of the `service` command. */
 import { outcomeCells } from '../failover/report.js';
-import { type Publication, SUMMARY_PAGE, head, machineLine, paragraphs, row } from '../page.js';
-import { OURS, type Point, type Results, peerOf } from '../results.js';
+import { SUMMARY_PAGE, head, row, tablePublication } from '../page.js';
+import { OURS, type Results, peerOf } from '../results.js';
 import { EVENTS } from './deployment.js';
 
-export const SERVICE: Publication<Point> = {
-  name: 'service',
-  sections: (all) => [
-    { marker: 'service', page: SUMMARY_PAGE, lines: paragraphs(machineLine(all), table(all)) },
-  ],
-};
+export const SERVICE = tablePublication('service', SUMMARY_PAGE, table);
 
 const CLIENTS = { sdk: 'SDK', go: 'Go' };
 const COLUMNS = {

@@ -1,6 +1,6 @@
 /** The `workloads` command: locks, swaps, registrations and short-lived clients. */
 import { type Options, defineCommand, log, selection } from '../../command.js';
-import { type Program, ROOT_USER, SERVER_FLAGS, conclaveProgram, etcdProgram } from '../cluster.js';
+import { type Program, ROOT_USER, SERVER_FLAGS, programsOf } from '../cluster.js';
 import { buildGoClient, startGoClient } from '../go-client.js';
 import { RESULT_FLAGS, figuresText, measureOrPublish } from '../page.js';
 import { cpuMeter } from '../resource-usage.js';
@@ -31,10 +31,8 @@ export const workloads = defineCommand(
 );
 
 async function measure(options: Options<typeof FLAGS>, file: ResultsFile): Promise<string[]> {
-  const { against, peer } = options;
-  const programs = [conclaveProgram(options)];
-  if (against) programs.push({ ...conclaveProgram({ ...options, node: against }), name: BASELINE });
-  else if (peer) programs.push(etcdProgram(options));
+  const { against } = options;
+  const programs = programsOf(options);
   const securities = selection('security', options.security, Object.keys(SECURITY_TITLES));
   const paths = selection('paths', options.paths, PATHS);
   await buildGoClient();

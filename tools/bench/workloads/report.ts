@@ -1,15 +1,5 @@
 /** The table of the `workloads` command. */
-import {
-  type Publication,
-  SUMMARY_PAGE,
-  cell,
-  head,
-  hundredths,
-  machineLine,
-  paragraphs,
-  row,
-  whole,
-} from '../page.js';
+import { SUMMARY_PAGE, cell, head, hundredths, row, tablePublication, whole } from '../page.js';
 import { OURS, type Point, type Results, figureOf, peerOf, ratioOf } from '../results.js';
 
 /** The keys are those of `../client/workloads.go`. */
@@ -22,12 +12,7 @@ export const WORKLOAD_TITLES = {
 export const SECURITY_TITLES = { plain: 'None', secure: 'TLS and password' };
 const PATH_TITLES = { members: 'Members', gateway: 'Gateway', new: 'New members' };
 
-export const WORKLOADS: Publication<Point> = {
-  name: 'workloads',
-  sections: (all) => [
-    { marker: 'workloads', page: SUMMARY_PAGE, lines: paragraphs(machineLine(all), table(all)) },
-  ],
-};
+export const WORKLOADS = tablePublication('workloads', SUMMARY_PAGE, table);
 
 export function table(results: Pick<Results, 'scenarios'>, baseline?: string): string[] {
   const peer = baseline ?? peerOf(results) ?? 'etcd';
