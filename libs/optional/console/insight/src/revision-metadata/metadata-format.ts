@@ -9,10 +9,10 @@
  *
  * Time may go backwards, so a delta of n seconds is stored as 2n, and one of -n as 2n - 1.
  */
-import { concatBytes, crc32c, decodeUtf8, encodeUtf8 } from '@conclave/base';
+import { concatBytes, crc32c, encodeUtf8 } from '@conclave/base';
 import { VarintReader, writeVarint } from '@conclave/mvcc';
+import { AUTHORS_MAX, readAuthor } from './author-table.js';
 import {
-  AUTHORS_MAX,
   SEGMENT_REVISIONS,
   CHUNK_REVISIONS,
   type MetadataChunk,
@@ -44,18 +44,12 @@ export function encodeUnsaved(segment: MetadataSegment, saved: SavedCounts): Uin
 
 /** Encodes the consecutive revisions up to position `end`. */
 function encodeBlock(segment: MetadataSegment, saved: SavedCounts, end: number): Uint8Array {
-  const names = segment.authors
-    .slice(saved.authors)
-    .flatMap(({ user, client, operation }) => [user, client, operation].map(encodeUtf8));
-  const nameBytes = names.reduce((sum, name) => sum + name.length + 2, 0);
+  const authors = segment.authors.encodedFrom(saved.authors);
   const rowBytes = (end - saved.count) * ROW_BYTES;
-  const bytes = new Uint8Array(FRAME_BYTES + BLOCK_HEADER_BYTES + nameBytes + rowBytes);
-  let at = writeVarint(bytes, FRAME_BYTES, names.length / 3);
-  for (const name of names) {
-    at = writeVarint(bytes, at, name.length);
-    bytes.set(name, at);
-    at += name.length;
-  }
+  const bytes = new Uint8Array(FRAME_BYTES + BLOCK_HEADER_BYTES + authors.length + rowBytes);
+  let at = writeVarint(bytes, FRAME_BYTES, segment.authors.length - saved.authors);
+  bytes.set(authors, at);
+  at += authors.length;
   at = writeVarint(bytes, at, segment.revisionAt(saved.count));
   at = writeVarint(bytes, at, segment.timeAt(saved.count));
   at = writeVarint(bytes, at, end - saved.count);
@@ -122,11 +116,9 @@ export function decodeSegment(file: Uint8Array): { segment: MetadataSegment; isI
 function decodeBlock(segment: MetadataSegment, body: Uint8Array): boolean {
   const reader = new VarintReader(body);
   for (let left = reader.next(); left > 0; left--) {
-    const user = readString(reader);
-    const client = readString(reader);
-    const operation = readString(reader);
-    if (operation === null || segment.authors.length === AUTHORS_MAX) return false;
-    segment.addAuthor({ user: user ?? '', client: client ?? '', operation });
+    const author = readAuthor(reader);
+    if (author === null || segment.authors.length === AUTHORS_MAX) return false;
+    segment.authors.push(author);
   }
   const first = reader.next();
   let time = reader.next();
@@ -140,13 +132,4 @@ function decodeBlock(segment: MetadataSegment, body: Uint8Array): boolean {
     segment.addBy(first + i, time, author);
   }
   return reader.done;
-}
-
-/** Returns null if the string is truncated. */
-function readString(reader: VarintReader): string | null {
-  const end = reader.next() + reader.at;
-  if (!(end <= reader.bytes.length)) return null;
-  const text = decodeUtf8(reader.bytes.subarray(reader.at, end));
-  reader.at = end;
-  return text;
 }

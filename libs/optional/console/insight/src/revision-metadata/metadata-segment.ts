@@ -8,27 +8,14 @@
  *
  * Invariant: revisions increase.
  */
-import { type Revision, assert, assertLt } from '@conclave/base';
+import { type Revision, assertLt } from '@conclave/base';
+import { AUTHORS_MAX, AuthorTable, type RevisionAuthor } from './author-table.js';
 
 /** The revision metadata consists of two segments of this size. */
 export const SEGMENT_REVISIONS = 524_288;
 export const CHUNK_REVISIONS = 16_384;
-/** An author's index is stored in 16 bits. */
-export const AUTHORS_MAX = 65_535;
 const NAME_CHARACTERS = 256;
 const AUTHOR_CACHE_MAX = 4_096;
-
-export interface RevisionAuthor {
-  /** Empty if authentication was disabled or the cluster made the change itself. */
-  readonly user: string;
-  /**
-   * The client's host, followed by `gateway NAME` if it used one. Empty if another member received
-   * the request.
-   */
-  readonly client: string;
-  /** The name used in metrics, such as `Put`, `Txn` or `LeaseExpire`. */
-  readonly operation: string;
-}
 
 /** The metadata of one revision. */
 export interface RevisionRecord extends RevisionAuthor {
@@ -57,12 +44,11 @@ interface RevisionRun {
 }
 
 export class MetadataSegment {
-  readonly authors: RevisionAuthor[] = [];
+  readonly authors = new AuthorTable();
   readonly runs: RevisionRun[] = [];
   /** All but the last are full. */
   readonly chunks: MetadataChunk[] = [];
   count = 0;
-  readonly #ids = new Map<string, number>();
   #authorCache = new Map<string, CachedAuthor>();
   /** 0 if the segment is empty. */
   #last: Revision = 0;
@@ -118,13 +104,6 @@ export class MetadataSegment {
     this.#last = revision;
   }
 
-  /** Returns the author's index in `authors`. */
-  addAuthor(author: RevisionAuthor): number {
-    assert(this.authors.length < AUTHORS_MAX, 'MetadataSegment: not full');
-    this.#ids.set(authorKey(author), this.authors.length);
-    return this.authors.push(author) - 1;
-  }
-
   /** Returns -1 if the revision is not in this segment. */
   positionOf(revision: Revision): number {
     const position = this.firstFrom(revision);
@@ -153,9 +132,7 @@ export class MetadataSegment {
 
   recordAt(position: number): RevisionRecord {
     const chunk = this.chunks[Math.floor(position / CHUNK_REVISIONS)] as MetadataChunk;
-    const author = this.authors[
-      chunk.authors[position % CHUNK_REVISIONS] as number
-    ] as RevisionAuthor;
+    const author = this.authors.at(chunk.authors[position % CHUNK_REVISIONS] as number);
     return { ...author, revision: this.revisionAt(position), time: this.timeAt(position) };
   }
 
@@ -165,17 +142,12 @@ export class MetadataSegment {
       client: formatClient(client, gateway).slice(0, NAME_CHARACTERS),
       operation,
     };
-    const known = this.#ids.get(authorKey(author));
-    const cached = { user, gateway, operation, author: known ?? this.addAuthor(author) };
+    const cached = { user, gateway, operation, author: this.authors.intern(author) };
     // Bound the cache, which otherwise accumulates closed connections.
     if (this.#authorCache.size >= AUTHOR_CACHE_MAX) this.#authorCache = new Map();
     this.#authorCache.set(client, cached);
     return cached;
   }
-}
-
-function authorKey({ user, client, operation }: RevisionAuthor): string {
-  return `${operation} ${user.length} ${user} ${client}`;
 }
 
 /**
