@@ -12,6 +12,7 @@ import (
 	"net"
 	"net/http"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -29,15 +30,20 @@ const (
 	visitorLeaseSeconds = 2
 	// A lease that must not expire during a visit, even on a busy machine.
 	lockLeaseSeconds = 20
-	// The revision metadata retains up to 131,070 combinations of user, address and operation. With a new
-	// address for each visitor, it would still be growing at the end of the run.
-	visitorAddresses = 4096
+	// Their product exceeds the 131,070 combinations of user, address and operation in the revision metadata.
+	fillUsers, fillAddresses = 128, 1040
+	// Their product exceeds a gateway's read cache of 8 MiB.
+	fillKeys, fillKeyBytes = 10_000, 1000
+	// Above the number of any other visitor.
+	firstFillVisitor = 15_000_000
+	// The endpoints start with the members.
+	churnMembers = 3
 )
 
 // Large enough to fill the members' caches early.
 var visitorValue = strings.Repeat("v", 500)
 
-// A visitor is a client that connects once. No other has its name, certificate or keys.
+// A visitor is a client that connects once. No other has its name, address, certificate or keys.
 type visitor struct {
 	number int64
 	name   string
@@ -53,24 +59,70 @@ func churn(first, end int64, directory, password string, endpoints []string) {
 	shared := clientConfig(directory, password)
 	visits := []func(visitor, context.Context){visitor.register, visitor.lock, visitor.writeOnce, visitor.callHTTP}
 	fmt.Println("ready")
+	if first == 0 {
+		fillCaches(shared, ca, endpoints)
+	}
+	visitAll(first, end, func(ctx context.Context, n int64) {
+		endpoint := endpoints[int(n)/len(visits)%len(endpoints)]
+		visits[int(n)%len(visits)](newVisitor(n, shared, ca, endpoint), ctx)
+	})
+	fmt.Println("done")
+}
+
+func visitAll(first, end int64, visit func(context.Context, int64)) {
 	var started atomic.Int64
 	var running sync.WaitGroup
 	for range concurrentVisitors {
 		running.Go(func() {
 			for n := first + started.Add(1) - 1; n < end; n = first + started.Add(1) - 1 {
-				v := newVisitor(n, shared, ca)
-				v.config.Endpoints = []string{endpoints[int(n)/len(visits)%len(endpoints)]}
 				ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
-				visits[int(n)%len(visits)](v, ctx)
+				visit(ctx, n)
 				cancel()
 			}
 		})
 	}
 	running.Wait()
-	fmt.Println("done")
 }
 
-func newVisitor(n int64, config clientv3.Config, ca tls.Certificate) visitor {
+// fillCaches exceeds the bounds that ordinary visitors would reach only after half a million visits.
+func fillCaches(shared clientv3.Config, ca tls.Certificate, endpoints []string) {
+	for _, gateway := range endpoints[churnMembers:] {
+		shared.Endpoints = []string{gateway}
+		client := must(clientv3.New(shared))
+		visitAll(0, fillKeys, func(ctx context.Context, n int64) {
+			must(client.Get(ctx, fmt.Sprintf("%0*d", fillKeyBytes, n)))
+		})
+		client.Close()
+	}
+	shared.Endpoints = endpoints[:1]
+	root := must(clientv3.New(shared))
+	defer root.Close()
+	ctx, tokens := context.Background(), make([]string, fillUsers)
+	for n := range tokens {
+		must(root.UserAdd(ctx, fmt.Sprint("u", n), shared.Password))
+		must(root.UserGrantRole(ctx, fmt.Sprint("u", n), "root"))
+	}
+	visitAll(0, fillUsers, func(ctx context.Context, n int64) {
+		tokens[n] = must(root.Authenticate(ctx, fmt.Sprint("u", n), shared.Password)).Token
+	})
+	shared.Username, shared.Password = "", ""
+	visitAll(0, churnMembers*fillAddresses, func(ctx context.Context, n int64) {
+		client := newVisitor(firstFillVisitor+n, shared, ca, endpoints[n%churnMembers]).connect()
+		defer client.Close()
+		var writers sync.WaitGroup
+		for group := range slices.Chunk(tokens, fillUsers/8) {
+			writers.Go(func() {
+				for _, token := range group {
+					must(client.Put(metadata.AppendToOutgoingContext(ctx, "token", token), "fill", ""))
+				}
+			})
+		}
+		writers.Wait()
+	})
+}
+
+func newVisitor(n int64, config clientv3.Config, ca tls.Certificate, endpoint string) visitor {
+	config.Endpoints = []string{endpoint}
 	v := visitor{number: n, name: fmt.Sprint("client-", n), config: config}
 	own := config.TLS.Certificates[0]
 	template := x509.Certificate{Subject: pkix.Name{CommonName: v.name}, NotBefore: ca.Leaf.NotBefore, NotAfter: ca.Leaf.NotAfter}
@@ -78,7 +130,7 @@ func newVisitor(n int64, config clientv3.Config, ca tls.Certificate) visitor {
 	own.Leaf = nil
 	v.config.TLS = &tls.Config{RootCAs: config.TLS.RootCAs, Certificates: []tls.Certificate{own}}
 	// Linux treats all of 127.0.0.0/8 as local addresses.
-	v.dialer.LocalAddr = &net.TCPAddr{IP: net.IPv4(127, 1, byte(n%visitorAddresses>>8), byte(n))}
+	v.dialer.LocalAddr = &net.TCPAddr{IP: net.IPv4(127, byte(1+n>>16), byte(n>>8), byte(n))}
 	return v
 }
 

@@ -1,11 +1,11 @@
 /**
- * The `churn` command: a soak test with short-lived clients whose names never return. It exits with code 1
- * if a request fails, if a server exits, or if a resource of a server does not level off.
+ * The `churn` command: a soak test with short-lived clients whose names and addresses never repeat.
+ * It exits with code 1 if a request fails, if a server exits, or if a resource does not level off.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { KvService } from '@conclave/wire';
+import { InsightService, KvService } from '@conclave/wire';
 import { NatsServer } from '../../../apps/e2e/src/testing/feed/nats.js';
 import { type HttpServerProcess, httpGet, until } from '../../../apps/e2e/src/testing/process.js';
 import { type Options, defineCommand, log } from '../../command.js';
@@ -36,6 +36,7 @@ const MEMBER_FLAGS = [
   '--auth-token-ttl=20',
   '--backup-interval=20s',
   '--backup-max-age=1m',
+  '--bcrypt-cost=4',
   '--feed-stream-max-bytes=4000000',
   '--memory-limit=256MiB',
   `--log-segment-bytes=${4 * 2 ** 20}`,
@@ -53,6 +54,7 @@ export const churn = defineCommand(
       members: 3,
       gateways: 2,
       tls: true,
+      gatewayFlags: () => ['--memory-limit=128MiB'],
       env: { NODE_OPTIONS: `--expose-gc --require ${JSON.stringify(PRELOAD)}` },
       configure(member: { dataDir: string; flags: readonly string[] }) {
         const folder = archive(path.dirname(member.dataDir));
@@ -95,6 +97,10 @@ async function run(
     const client = await startGoClient(['--churn', numberAt(step - 1), numberAt(step), ...target]);
     await client.nextLine();
     const first = { urls: cluster.urls, tls: cluster.tls, token: await cluster.login() };
+    if (step === 1) {
+      for (const url of cluster.members.map(({ clientUrl }) => clientUrl))
+        await withConnections({ ...first, urls: [url] }, 1, (at) => assertMetadataFull(at(0)));
+    }
     await withConnections(first, 1, (at) => settle(cluster, at(0)));
     for (const server of servers) {
       add(server.name, 'live MiB', await liveMib(server));
@@ -108,6 +114,12 @@ async function run(
     log(`${numberAt(step)} clients; live MiB: ${memory.join(', ')}`);
   }
   return samples;
+}
+
+/** Call before the first compaction. The first write has revision 2. */
+async function assertMetadataFull(connection: Connection): Promise<void> {
+  const { moments } = await connection.call(InsightService.moments, { limit: 2 });
+  if ((moments[0]?.revision ?? 0) <= 2) throw new Error('the revision metadata is not full');
 }
 
 /** Waits until the clients' keys have expired and the feed has published that, and compacts the history. */
