@@ -40,7 +40,7 @@ const LINKED: Readonly<Partial<Record<string, readonly Row[]>>> = {
     ['generic/openbsd-bcrypt', 'ISC AND BSD-4-Clause'],
     ['npm/node-addon-api', 'MIT'],
   ],
-  'koffi@3.3.4': [['npm/node-addon-api', 'MIT']],
+  'koffi@3.5.0': [['npm/node-addon-api', 'MIT']],
 };
 
 /** Returns the libraries of each native addon, by `name@version`. Throws for an unknown addon. */
