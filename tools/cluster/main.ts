@@ -1,6 +1,7 @@
 /**
  * Runs a local cluster: `npm run cluster -- --members 3 --gateways 2 [--data DIR] [--base-port P] [--tls]`.
- * Log lines are prefixed with the process name. A process that exits is restarted after half a second.
+ * Log lines are prefixed with the process name; those of a normal start only go to DIR/startup.log.
+ * A process that exits is restarted after half a second.
  * DIR/cluster.json lists the PID and URLs of each process, and is replaced atomically on every change.
  * Ctrl-C stops the cluster. `--tls` generates certificates in DIR/certs and enables mutual TLS.
  */
@@ -18,6 +19,8 @@ import { ROOT, formatJson, readJson, writeAtomically } from '../workspace/files.
 interface Server {
   readonly name: string;
   readonly clientPort: number;
+  /** A gateway's port up to release 0.4.0, on which it also listens. */
+  readonly formerPort?: number;
   /** Absent for a gateway. */
   readonly peerPort?: number;
   /** Absent while the process is down. */
@@ -26,6 +29,8 @@ interface Server {
 
 const RESTART_MS = 500;
 const READY_POLL_MS = 100;
+/** A start that takes longer prints its log. */
+const QUIET_MS = 30_000;
 const STOP_MS = 10_000;
 /** The highest port, the ninth member's peer port, is the base port plus 181. */
 const BASE_PORT_MAX = 65_535 - 181;
@@ -56,11 +61,14 @@ const members: Server[] = Array.from({ length: options.members }, (_, i) => ({
 }));
 const gateways: Server[] = Array.from({ length: options.gateways }, (_, i) => ({
   name: `g${i + 1}`,
-  clientPort: basePort + i,
+  clientPort: basePort + 10 * i,
+  ...(i > 0 && { formerPort: basePort + i }),
 }));
 const servers = [...members, ...gateways];
 let isStopping = false;
 let isAnnounced = false;
+/** The log lines so far. Null once lines are printed. */
+let startupLog: string | null = '';
 void main();
 
 async function main(): Promise<void> {
@@ -81,6 +89,7 @@ async function main(): Promise<void> {
     if (made.status !== 0) fail(made.stderr.trim());
   }
   for (const server of servers) start(server);
+  setTimeout(printStartupLog, QUIET_MS);
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => void stop());
   const { ca, cert, key } = filesOf('user-root');
   const read = (file: string): Buffer => fs.readFileSync(file);
@@ -91,6 +100,8 @@ async function main(): Promise<void> {
       await sleep(READY_POLL_MS);
   }
   if (isStopping) return;
+  writeAtomically(path.join(data, 'startup.log'), startupLog ?? '');
+  startupLog = null;
   writeState();
   const [kind, served] = gateways.length > 0 ? ['gateways', gateways] : ['members', members];
   const endpoints = served.map(({ clientPort }) => url(clientPort).replace('http://', ''));
@@ -170,8 +181,8 @@ function isRunning(pid: number): boolean {
 
 /** A process whose port is in use would be restarted forever, so fail early. */
 async function checkPortsAreFree(): Promise<void> {
-  for (const port of servers.flatMap(({ clientPort, peerPort }) =>
-    [clientPort, peerPort ?? []].flat(),
+  for (const port of servers.flatMap(({ clientPort, formerPort, peerPort }) =>
+    [clientPort, formerPort ?? [], peerPort ?? []].flat(),
   )) {
     const probe = net.createServer().listen(port, '127.0.0.1');
     await once(probe, 'listening').catch(() =>
@@ -198,8 +209,9 @@ function tlsFlags(kind: 'member' | 'gateway'): string[] {
   return tls ? [...files, '--client-cert-auth', ...(kind === 'member' ? peers : [])] : [];
 }
 
-function commandOf({ name, clientPort, peerPort }: Server): string[] {
-  const shared = ['--name', name, '--listen-client-urls', url(clientPort)];
+function commandOf({ name, clientPort, formerPort, peerPort }: Server): string[] {
+  const clientUrls = [clientPort, formerPort ?? []].flat().map(url);
+  const shared = ['--name', name, '--listen-client-urls', clientUrls.join()];
   if (peerPort === undefined) {
     const endpoints = `--endpoints=${members.map((member) => url(member.peerPort)).join()}`;
     return [
@@ -232,6 +244,7 @@ function start(server: Server): void {
   child.on('exit', (code, signal) => {
     delete server.child;
     if (isStopping) return;
+    printStartupLog();
     if (code !== null && code !== EXIT_REMOVED && !isAnnounced) {
       log(
         `${name} ${code === EXIT_USAGE ? 'rejected its flags' : 'failed to start'}; see the error above`,
@@ -254,7 +267,15 @@ function start(server: Server): void {
 function forward(from: Readable, to: NodeJS.WriteStream, server: Server): void {
   const color = COLORS[servers.indexOf(server) % COLORS.length];
   const label = to.isTTY ? `\x1b[${color}m${server.name}\x1b[0m` : server.name;
-  createInterface(from).on('line', (line) => to.write(`${label} | ${line}\n`));
+  createInterface(from).on('line', (line) => {
+    if (startupLog === null) to.write(`${label} | ${line}\n`);
+    else startupLog += `${server.name} | ${line}\n`;
+  });
+}
+
+function printStartupLog(): void {
+  if (startupLog !== null) process.stderr.write(startupLog);
+  startupLog = null;
 }
 
 function writeState(): void {
