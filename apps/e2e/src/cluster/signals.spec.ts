@@ -1,5 +1,5 @@
-/** The programs under `nohup`, the signals that etcd ignores, and the exit of a server. */
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+/** The programs under `nohup`, the signals that etcd ignores, and a server's output and exit. */
+import { constants, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { linuxOnly } from '@conclave/testkit/prerequisites';
@@ -60,4 +60,31 @@ linuxOnly(test)('a member that fails exits although one of its threads is blocke
     ...flags,
   ]);
   expect([code, stderr]).toEqual([1, expect.stringContaining('cannot start')]);
+});
+
+/** Other processes that write to the stream share this mode. */
+function areStreamsBlocking(pid: number): boolean[] {
+  return [1, 2].map((fd) => {
+    const [, flags = ''] = /flags:\s*(\d+)/.exec(
+      readFileSync(`/proc/${pid}/fdinfo/${fd}`, 'utf8'),
+    )!;
+    return (parseInt(flags, 8) & constants.O_NONBLOCK) === 0;
+  });
+}
+
+linuxOnly(test)('a member leaves an inherited socket in blocking mode', async () => {
+  await cli('put', 'large', 'x'.repeat(100_000));
+  expect(areStreamsBlocking(member.process.pid)).toEqual([true, true]);
+});
+
+linuxOnly(test)('a gateway leaves an inherited pipe in blocking mode', async () => {
+  const flags = [`--endpoints=${member.peerUrl}`, '--listen-client-urls=http://127.0.0.1:0'];
+  const command = [process.execPath, bundle('gateway'), ...flags];
+  const gateway = new TestProcess('bash', ['-c', 'exec "$@" > >(cat) 2>&1', 'bash', ...command]);
+  try {
+    await until('the gateway is ready', () => gateway.output.includes('ready to serve'));
+    expect(areStreamsBlocking(gateway.pid)).toEqual([true, true]);
+  } finally {
+    await gateway.stop('SIGKILL');
+  }
 });

@@ -1,7 +1,7 @@
 /** Sets up logging, metrics and tracing for a server, and runs it. */
 import type { MetricSpec, Tracer } from '@conclave/base';
 import { trustHostStore } from '@conclave/sockets';
-import { SilentTelemetry, Telemetry } from '@conclave/telemetry';
+import { SilentTelemetry, Telemetry, isolateStandardStreams } from '@conclave/telemetry';
 import type { LogConfig } from './config/log-flags.js';
 import { ignoreHangUpIfDetached } from './hang-up.js';
 import { type ProcessLifecycle, type Program, runProgram } from './lifecycle.js';
@@ -31,6 +31,7 @@ export interface Service<Config> extends Omit<
 const EXPORT_FLUSH_MS = 500;
 
 export function runService<Config extends LogConfig>(service: Service<Config>): void {
+  isolateStandardStreams();
   ignoreHangUpIfDetached('server');
   trustHostStore();
   const Kind = service.isSilent ? SilentTelemetry : Telemetry;

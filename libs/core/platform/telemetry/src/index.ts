@@ -17,3 +17,4 @@ export { type MetricPoint, type MetricReading, MetricRegistry } from './metrics/
 export { PROCESS_FILES } from './metrics/process-metrics.js';
 export { SilentTelemetry, Telemetry } from './telemetry.js';
 export { tracedHandler } from './traced-handler.js';
+export { isolateStandardStreams } from './logging/standard-streams.js';

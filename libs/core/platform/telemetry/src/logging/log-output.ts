@@ -5,6 +5,7 @@ import { getSystemErrorName } from 'node:util';
 import { ConclaveError, type LogLevel } from '@conclave/base';
 import { type LogRotation, RotatingFile, readLogRotation } from './log-rotation.js';
 import type { SinkFile } from './log-sink.js';
+import { isolatedWriter } from './standard-streams.js';
 
 const JOURNAL = 'systemd/journal';
 const JOURNAL_SOCKET = '/run/systemd/journal/stdout';
@@ -68,9 +69,23 @@ export function openOutput(output: string, rotation: LogRotation | null = null):
 }
 
 function openStandardStream(fd: 1 | 2): SinkFile {
-  // On the first access to the stream, Node.js switches a pipe or socket to non-blocking mode.
-  void (fd === 1 ? process.stdout : process.stderr);
-  return fileOf(fd, false);
+  const writer = isolatedWriter(fd);
+  if (writer === undefined) {
+    // On the first access to the stream, Node.js switches a pipe or socket to non-blocking mode.
+    void (fd === 1 ? process.stdout : process.stderr);
+    return fileOf(fd, false);
+  }
+  return {
+    write(bytes, done) {
+      try {
+        setImmediate(done, null, writer(bytes));
+      } catch (error) {
+        setImmediate(done, error as NodeJS.ErrnoException, 0);
+      }
+    },
+    writeSync: writer,
+    close() {},
+  };
 }
 
 /**

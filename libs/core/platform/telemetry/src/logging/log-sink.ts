@@ -2,7 +2,7 @@
  * Writes log lines without ever blocking the event loop.
  *
  * Node writes to pipes synchronously, so a stalled reader would stall the member (etcd issue
- * 22214). A sink therefore writes through the thread pool, with one write in flight, and buffers a
+ * 22214). A sink therefore writes asynchronously, with one write in flight, and buffers a
  * bounded amount behind it. If the buffer or the disk is full, lines are dropped and their number
  * is logged later. If the reader has gone, all further lines are dropped. No method throws.
  */
