@@ -379,3 +379,12 @@ describe('three members', () => {
     for (const c of [client, ...clients]) c.close();
   });
 });
+
+test('the response to / names the paths of the console and the API', async () => {
+  const at = await place();
+  await ready(start(flagsOf(at)), at.clientUrl);
+  const root = await fetch(at.clientUrl);
+  const paths = (await root.text()).match(/\/\S+/g) ?? [];
+  const pages = await Promise.all(paths.map((path) => httpGet(`${at.clientUrl}${path}`)));
+  expect([root, ...pages].map(({ status }) => status)).toEqual([404, 200, 200]);
+});

@@ -137,14 +137,18 @@ export class ClientEndpoints {
       this.#optional.some((one) => one.handle(...request));
     const rejectRedirect: HttpExtension = (...request) =>
       this.#optional.some((one) => one.rejectRedirect?.(...request));
+    const hints = this.#optional.flatMap((one) => one.hint ?? []);
     const guarded = [...services].map(([name, one]) => [name, guard.guardCalls(one)] as const);
     this.#http = new Http1Server({
-      handler: httpRouter({ guard, metricsOnly: false, extension, rejectRedirect }, routes),
+      handler: httpRouter({ guard, metricsOnly: false, extension, rejectRedirect, hints }, routes),
       limits: HTTP_LIMITS,
       upgrade: (...request) => this.#optional.some((one) => one.upgrade?.(...request)),
     });
     this.#grpc = createGrpcServer({
-      services: new Map([...guarded, [HTTP_SERVICE, new Http2Bridge(this.#http)]]),
+      services: new Map<string, CallHandler>([
+        ...guarded,
+        [HTTP_SERVICE, new Http2Bridge(this.#http)],
+      ]),
       limits,
       shutdownMessage: EtcdError.STOPPED,
       probe,

@@ -19,6 +19,8 @@ export interface Endpoint {
   readonly handle: HttpExtension;
   /** Responds to a request that would be redirected to its normalized path, or returns false. */
   readonly rejectRedirect?: HttpExtension;
+  /** A line for the response to `/`, which says where this endpoint is. */
+  readonly hint?: string;
   readonly upgrade?: UpgradeHook;
   readonly callCount?: () => number;
   /** The connections that `upgrade` has taken. */

@@ -7,6 +7,7 @@ const PATH = '/console/';
 export const consoleEndpoint: EndpointFactory = () => {
   const files = new PageFiles(CONSOLE_FOLDER);
   return {
+    hint: `The web console is at ${PATH}`,
     handle: (request, response, path) => {
       if (path === '/console') {
         redirect(request, response, 'console/');

@@ -97,6 +97,7 @@ export function plainEndpoint(overrides: Partial<PlainLimits> = {}): EndpointFac
     const api = new PlainApi(own, services, guard);
     return {
       handle: (request, response, path) => api.handle(request, response, path),
+      hint: 'The HTTP API is described at /api/openapi.json',
       rejectRedirect: (_request, response, path) => api.rejectRedirect(response, path),
       callCount: () => api.exchanges.size,
       shutdown(graceMs, done) {

@@ -38,10 +38,12 @@ export interface HttpRouterOptions {
   readonly extension: HttpExtension | null;
   /** Receives a path that is not normalized, and then its normalized form. */
   readonly rejectRedirect?: HttpExtension;
+  /** Lines that follow etcd's response to `/`. */
+  readonly hints?: readonly string[];
 }
 
 export function httpRouter(options: HttpRouterOptions, ports: HttpRouterPorts): Http1Handler {
-  const { guard, metricsOnly, extension, rejectRedirect } = options;
+  const { guard, metricsOnly, extension, rejectRedirect, hints = [] } = options;
   const { health, view, probe, exposition } = ports;
   for (const code of SCRAPE_CODES) {
     probe.count('promhttp_metric_handler_requests_total', 0, { code });
@@ -89,7 +91,7 @@ export function httpRouter(options: HttpRouterOptions, ports: HttpRouterPorts): 
     }
     if (route(request, response, target)) return;
     if (extension !== null && extension(request, response, target.path)) return;
-    sendError(response, 404, '404 page not found');
+    sendError(response, 404, ['404 page not found', ...(clean === '/' ? hints : [])].join('\n'));
   };
   return guard === null ? serve : (request, response) => guard.admit(request, response, serve);
 }
