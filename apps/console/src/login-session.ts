@@ -6,6 +6,7 @@
  * URL.
  */
 import { Client, ClientError, type User } from '@conclave/sdk';
+import { isTransient } from '@conclave/sdk/transient';
 import { EtcdError } from '@conclave/wire';
 import { type ReadonlySignal, signal } from '@preact/signals';
 import { useAbortableEffect } from './components/hooks.js';
@@ -89,7 +90,7 @@ export async function openSession(
     client.close();
     if (!(error instanceof ClientError)) throw error;
     if (state.value !== pendingState) return;
-    if (isUnavailableError(error)) return scheduleReconnect(user, errorMessage(error));
+    if (isTransient(error)) return scheduleReconnect(user, errorMessage(error));
     const isFirst = user === null && error.message === EtcdError.USER_EMPTY;
     state.value = { type: 'login', reason: isFirst ? '' : loginReason(error) };
   }
@@ -115,7 +116,7 @@ export async function refreshIdentity(): Promise<void> {
     if (state.value === before) state.value = { ...before, ...identity };
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
-    if (state.value === before && !isUnavailableError(error)) requireNewLogin(error);
+    if (state.value === before && !isTransient(error)) requireNewLogin(error);
   }
 }
 
@@ -130,11 +131,6 @@ export function requireClient(): Client {
 export function endSession(reason = ''): void {
   currentClient()?.close();
   state.value = { type: 'login', reason };
-}
-
-/** Reports whether the cluster did not respond, in which case a retry may succeed. */
-export function isUnavailableError({ code }: ClientError): boolean {
-  return code === 'unavailable' || code === 'timeout';
 }
 
 /** The client of the open session, or null. A component that calls this renders when it changes. */

@@ -7,12 +7,12 @@
  * without an interval is retried if the cluster was unavailable.
  */
 import { type Client, ClientError } from '@conclave/sdk';
+import { isTransient } from '@conclave/sdk/transient';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { lacksLeader, restartOnLeaderLoss } from './leader.js';
 import {
   currentClient,
   isLoginRequired,
-  isUnavailableError,
   permissionsVersion,
   requireNewLogin,
   useClientEffect,
@@ -69,7 +69,7 @@ export function useQuery<T>(
           ...next,
           isLoading: false,
         }));
-        return next.failure !== null && isUnavailableError(next.failure);
+        return isTransient(next.failure);
       });
     },
     [queryId, intervalMs],

@@ -1,5 +1,6 @@
 /** The frame around the pages: navigation, the user menu and the connection status. */
-import { AuthService, type Client, ClientError } from '@conclave/sdk';
+import { AuthService, type Client } from '@conclave/sdk';
+import { isTransient } from '@conclave/sdk/transient';
 import type { ComponentType, VNode } from 'preact';
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import { isTyping } from './components/controls.js';
@@ -11,7 +12,6 @@ import { type Params, navigate, route, routeHref } from './route.js';
 import {
   endSession,
   isDisconnected,
-  isUnavailableError,
   refreshIdentity,
   session,
   useClientEffect,
@@ -181,8 +181,7 @@ async function fetchAuthState(client: Client, signal: AbortSignal): Promise<stri
     return `${enabled} ${authRevision}`;
   } catch (error) {
     // Any other error shows that the cluster is reachable.
-    const isUnavailable = error instanceof ClientError && isUnavailableError(error);
-    return isUnavailable ? null : '';
+    return isTransient(error) ? null : '';
   }
 }
 

@@ -1,6 +1,7 @@
 /** Reads a backup or snapshot in chunks, and resumes at the same offset after a lost connection. */
 import { BACKUP_POSITION, backoffMs } from '@conclave/base';
 import { type Client, ClientError } from '@conclave/sdk';
+import { isTransient } from '@conclave/sdk/transient';
 import { InsightService, MaintenanceService } from '@conclave/wire';
 
 export interface BackupChunk {
@@ -102,8 +103,12 @@ class RetryPolicy {
 
   /** Waits before the next attempt, or rejects with `error` if there should be none. */
   async failed(error: unknown): Promise<void> {
-    const isTransient = error instanceof ClientError && this.#transientCodes.includes(error.code);
-    if (this.#signal.aborted || !isTransient || ++this.#failures >= ATTEMPTS_MAX) throw error;
+    if (
+      this.#signal.aborted ||
+      !isTransient(error, this.#transientCodes) ||
+      ++this.#failures >= ATTEMPTS_MAX
+    )
+      throw error;
     await this.#pause(backoffMs(this.#failures, 100, PAUSE_MS_MAX));
   }
 }

@@ -4,30 +4,22 @@
  */
 import { exampleUrl, findReplacement } from '@conclave/diagnostics';
 import { type Client, ClientError } from '@conclave/sdk';
+import { ELECTION, OUTAGE, isTransient, retry } from '@conclave/sdk/transient';
 import { EtcdError, ClusterService, type Member } from '@conclave/wire';
 
-const TRANSIENT_ERRORS = [
-  // A link counts as healthy only after five seconds.
-  EtcdError.UNHEALTHY_CLUSTER,
-  EtcdError.LEADER_CHANGED,
-  EtcdError.NO_LEADER,
-  EtcdError.TIMEOUT,
-];
+/** A link counts as healthy only after five seconds. */
+const TRANSIENT_ERRORS = [...ELECTION, EtcdError.UNHEALTHY_CLUSTER];
 const TRIES_MAX = 15;
 const PAUSE_MS = 1_000;
 
 type RequestClient = Pick<Client, 'request'>;
 
-async function withRetries<T>(attempt: (isRetry: boolean) => Promise<T>): Promise<T> {
-  for (let tries = 1; ; tries++) {
-    try {
-      return await attempt(tries > 1);
-    } catch (error) {
-      const isTransient = error instanceof ClientError && TRANSIENT_ERRORS.includes(error.message);
-      if (!isTransient || tries === TRIES_MAX) throw error;
-      await new Promise((resolve) => void setTimeout(resolve, PAUSE_MS));
-    }
-  }
+function withRetries<T>(attempt: (isRetry: boolean) => Promise<T>): Promise<T> {
+  return retry(
+    (tries) => attempt(tries > 1),
+    PAUSE_MS,
+    (error, tries) => isTransient(error, TRANSIENT_ERRORS) && tries < TRIES_MAX,
+  );
 }
 
 export function addLearner(client: RequestClient, peerURLs: readonly string[]): Promise<bigint> {
@@ -59,9 +51,7 @@ export async function promoteMember(client: RequestClient, ID: bigint): Promise<
     if (!(error instanceof ClientError)) throw error;
     const isNotYet =
       error.message.includes('in sync with leader') ||
-      TRANSIENT_ERRORS.includes(error.message) ||
-      error.code === 'unavailable' ||
-      error.code === 'timeout';
+      isTransient(error, [...OUTAGE, ...TRANSIENT_ERRORS]);
     if (!isNotYet) throw error;
     return false;
   }

@@ -1,7 +1,8 @@
 import { Status } from '@conclave/base';
 import { QuotaError } from '@conclave/wire';
 import { errorFromStatus } from './client-error.js';
-import { isTransient } from './recipes/retry.js';
+import { RECIPE_FAILURES } from './recipes/retry.js';
+import { isTransient } from './calls/transient.js';
 
 test.each([
   [`${QuotaError.FULL} for prefix "a/": 1 of 1 keys used`, 'quota-exceeded', false],
@@ -12,5 +13,5 @@ test.each([
   const status = code === 'quota-exceeded' ? Status.FAILED_PRECONDITION : Status.RESOURCE_EXHAUSTED;
   const error = errorFromStatus(status, message);
   expect(error).toMatchObject({ code, message, outcomeUnknown: false });
-  expect(isTransient(error)).toBe(isRetriedByRecipes);
+  expect(isTransient(error, RECIPE_FAILURES)).toBe(isRetriedByRecipes);
 });

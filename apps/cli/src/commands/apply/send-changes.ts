@@ -1,4 +1,5 @@
 /** Sends the requests of a plan, and logs in again when one of them changes the caller's credentials. */
+import { retry } from '@conclave/sdk/transient';
 import {
   EtcdError,
   KvService,
@@ -8,7 +9,7 @@ import {
   RequestOp,
   TxnRequest,
 } from '@conclave/wire';
-import { Endpoints, hasCode, retry } from '../../shared/connection/endpoints.js';
+import { Endpoints, hasCode } from '../../shared/connection/endpoints.js';
 import { failureText } from '../../shared/subcommand/errors.js';
 import { sendSetRequest } from '../quota/quota-commands.js';
 import type { Change } from './change.js';

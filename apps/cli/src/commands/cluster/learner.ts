@@ -4,6 +4,7 @@
  */
 import { hexId } from '@conclave/base';
 import { type MemberStatusFacts, learnerProgress } from '@conclave/diagnostics';
+import { retry, isTransient } from '@conclave/sdk/transient';
 import {
   ClusterService,
   EtcdError,
@@ -15,13 +16,8 @@ import {
   type ResponseHeader,
   type StatusResponse,
 } from '@conclave/wire';
-import {
-  type Endpoints,
-  isRefused,
-  isUnavailable,
-  retry,
-} from '../../shared/connection/endpoints.js';
-import { LoginError, failureText } from '../../shared/subcommand/errors.js';
+import { type Endpoints, isRefused } from '../../shared/connection/endpoints.js';
+import { LoginError } from '../../shared/subcommand/errors.js';
 import { listMembers } from '../../shared/subcommand/member-id.js';
 
 const POLL_MS = 500;
@@ -74,8 +70,8 @@ export async function addLearner(
   const request = { peerURLs: [...peerURLs], isLearner: true };
   const add = () => endpoints.request(ClusterService.memberAdd, request);
   return retry(add, POLL_MS, async (error, tries) => {
-    const isTransient = failureText(error) === EtcdError.UNHEALTHY_CLUSTER;
-    if (!isTransient || performance.now() > deadlineMs) return false;
+    if (!isTransient(error, [EtcdError.UNHEALTHY_CLUSTER]) || performance.now() > deadlineMs)
+      return false;
     if (tries > 1) return true;
     log('the cluster is unhealthy; waiting until all members have been connected for 5s');
     const unreachable = await unreachableMembers(endpoints);
@@ -129,7 +125,7 @@ async function tryPromote(
     return await endpoints.request(ClusterService.memberPromote, { ID: id });
   } catch (error) {
     const { message } = error as Error;
-    if (!isUnavailable(error) && !message.includes('in sync with leader')) throw error;
+    if (!isTransient(error) && !message.includes('in sync with leader')) throw error;
     progress(`${hexId(id)}: ${message}`);
     return null;
   }

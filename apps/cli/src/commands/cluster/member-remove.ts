@@ -1,6 +1,7 @@
 /** `member remove --ignore-missing`: an idempotent removal for unattended use. */
+import { retry, isTransient, ELECTION, OUTAGE } from '@conclave/sdk/transient';
 import { ClusterService, EtcdError, type MemberRemoveResponse } from '@conclave/wire';
-import { type Endpoints, isUnavailable, retry } from '../../shared/connection/endpoints.js';
+import { type Endpoints } from '../../shared/connection/endpoints.js';
 import { failureText } from '../../shared/subcommand/errors.js';
 import {
   type MemberArgument,
@@ -12,11 +13,10 @@ import {
 const RETRY_MS = 60_000;
 const PAUSE_MS = 1_000;
 /** The member list shows on the next attempt whether a member that was not found is gone. */
-const TRANSIENT_ERRORS: readonly string[] = [
+const TRANSIENT_ERRORS = [
+  ...OUTAGE,
+  ...ELECTION,
   EtcdError.UNHEALTHY_CLUSTER,
-  EtcdError.LEADER_CHANGED,
-  EtcdError.NO_LEADER,
-  EtcdError.TIMEOUT,
   EtcdError.MEMBER_NOT_FOUND,
 ];
 
@@ -41,8 +41,7 @@ export async function removeIfPresent(
   };
   return retry(remove, PAUSE_MS, (error) => {
     const text = failureText(error);
-    const isTransient = isUnavailable(error) || TRANSIENT_ERRORS.includes(text);
-    if (!isTransient || performance.now() > deadlineMs) return false;
+    if (!isTransient(error, TRANSIENT_ERRORS) || performance.now() > deadlineMs) return false;
     if (text !== lastError) log(`${text}; retrying`);
     lastError = text;
     return true;

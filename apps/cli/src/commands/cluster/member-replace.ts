@@ -20,9 +20,9 @@ import {
   replacementBlocker,
   startCommandLines,
 } from '@conclave/diagnostics';
-import { ClientError } from '@conclave/sdk';
-import { ClusterService, EtcdError, type Member } from '@conclave/wire';
-import { type Endpoints, retry } from '../../shared/connection/endpoints.js';
+import { retry, ELECTION, isTransient } from '@conclave/sdk/transient';
+import { ClusterService, type Member } from '@conclave/wire';
+import { type Endpoints } from '../../shared/connection/endpoints.js';
 import { memberChangeText } from '../../shared/print/simple.js';
 import {
   type MemberArgument,
@@ -44,8 +44,6 @@ export interface MemberReplaceOptions {
   readonly waitMs: number;
 }
 
-/** Errors that are expected for a short time if the failed member was the leader. */
-const TRANSIENT_ERRORS = [EtcdError.LEADER_CHANGED, EtcdError.NO_LEADER, EtcdError.TIMEOUT];
 const TRIES_MAX = 10;
 const PAUSE_MS = 1000;
 
@@ -72,9 +70,8 @@ export async function replaceMember(
   const progress: Progress = { id: null, removalRequested: false, oldName: '' };
   const replace = () => replaceOnce(options, endpoints, printer, progress);
   return retry(replace, PAUSE_MS, (error, tries) => {
-    const isTransient = error instanceof ClientError && TRANSIENT_ERRORS.includes(error.message);
-    if (!isTransient || tries === TRIES_MAX) return false;
-    printer.log(`${error.message}; retrying`);
+    if (!isTransient(error, ELECTION) || tries === TRIES_MAX) return false;
+    printer.log(`${(error as Error).message}; retrying`);
     return true;
   });
 }

@@ -5,7 +5,8 @@
 import { setTimeout } from 'node:timers/promises';
 import { compareBytes, equalBytes, escapeBytes } from '@conclave/base';
 import type { FileEntry, RollbackStore } from '@conclave/diff-export';
-import { isTransient } from '@conclave/migration/online';
+import { mayRetryTransfer } from '@conclave/migration/online';
+import { retry } from '@conclave/sdk/transient';
 import {
   DeleteRangeRequest,
   type KeyValue,
@@ -14,7 +15,7 @@ import {
   TxnRequest,
   type TxnResponse,
 } from '@conclave/wire';
-import { type Endpoints, retry } from '../../shared/connection/endpoints.js';
+import { type Endpoints } from '../../shared/connection/endpoints.js';
 import type { Flags } from '../../shared/flags/parse-flags.js';
 import { UsageError } from '../../shared/subcommand/errors.js';
 import type { KeyRange } from '../../shared/subcommand/key-selection.js';
@@ -75,7 +76,7 @@ export class RetryingImportStore implements RollbackStore {
   }
 
   #withRetries<R>(send: () => Promise<R>): Promise<R> {
-    return retry(send, RETRY_MS, (error, tries) => isTransient(error) && tries < TRIES);
+    return retry(send, RETRY_MS, (error, tries) => mayRetryTransfer(error) && tries < TRIES);
   }
 }
 

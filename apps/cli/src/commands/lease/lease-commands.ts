@@ -1,8 +1,8 @@
 /** The `lease` subcommands. */
 import { once } from 'node:events';
 import type { Client, Lease } from '@conclave/sdk';
+import { isTransient } from '@conclave/sdk/transient';
 import { EtcdError, LeaseKeepAliveResponse, LeaseService } from '@conclave/wire';
-import { isUnavailable } from '../../shared/connection/endpoints.js';
 import { inSeconds, parseGoInt } from '../../shared/flags/parse-flags.js';
 import { leaseText } from '../../shared/print/simple.js';
 import {
@@ -117,6 +117,6 @@ async function renewUntilLost(client: Client, id: bigint, onRenewal: OnRenewal):
   } catch (error) {
     failure = error;
   }
-  const isLost = isUnavailable(failure) || failureText(failure) === EtcdError.LEASE_NOT_FOUND;
+  const isLost = isTransient(failure) || failureText(failure) === EtcdError.LEASE_NOT_FOUND;
   if (failure !== null && !isLost) throw failure as Error;
 }

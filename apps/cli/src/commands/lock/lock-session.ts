@@ -7,8 +7,9 @@ import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import { assertDefined } from '@conclave/base';
 import type { Lease } from '@conclave/sdk';
+import { isTransient } from '@conclave/sdk/transient';
 import type { MethodDescriptor } from '@conclave/wire';
-import { type Endpoints, isUnavailable } from '../../shared/connection/endpoints.js';
+import { type Endpoints } from '../../shared/connection/endpoints.js';
 
 /** The TTL that etcd's client uses if none is given. */
 export const DEFAULT_TTL_SECONDS = 60;
@@ -60,7 +61,7 @@ export class Session {
         });
       } catch (error) {
         signal.throwIfAborted();
-        if (!isUnavailable(error)) throw error;
+        if (!isTransient(error)) throw error;
       }
       await pause(RETRY_MS, undefined, { signal }).catch(() => undefined);
     }

@@ -11,6 +11,7 @@ import {
 } from '@conclave/diagnostics';
 import { bytesFields, safeJson } from '@conclave/diff-export';
 import { ClientError } from '@conclave/sdk';
+import { retry } from '@conclave/sdk/transient';
 import {
   QUOTA_PREFIX_BYTES_MAX,
   QuotaLimits,
@@ -19,7 +20,7 @@ import {
   type QuotaSetRequest,
   type QuotaSetResponse,
 } from '@conclave/wire';
-import { type Endpoints, hasCode, retry } from '../../shared/connection/endpoints.js';
+import { type Endpoints, hasCode } from '../../shared/connection/endpoints.js';
 import { type Flags, argumentBytes, isSerializable } from '../../shared/flags/parse-flags.js';
 import { columnLines, tableLines } from '../../shared/print/table.js';
 import { UsageError } from '../../shared/subcommand/errors.js';

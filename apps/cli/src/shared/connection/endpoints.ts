@@ -21,31 +21,10 @@ export function hasCode(error: unknown, code: ClientError['code']): error is Cli
   return error instanceof ClientError && error.code === code;
 }
 
-/** Returns true if the request may succeed at another endpoint or at a later time. */
-export function isUnavailable(error: unknown): boolean {
-  return hasCode(error, 'unavailable') || hasCode(error, 'timeout');
-}
-
 /** Returns true if a member rejected the caller's credentials or permissions. */
 export function isRefused(error: unknown): boolean {
   if (!(error instanceof ClientError) || error.origin !== 'handler') return false;
   return ['invalid-argument', 'unauthenticated', 'permission-denied'].includes(error.code);
-}
-
-/** Repeats `send` after `pauseMs` while `mayRetry` accepts its error. `tries` counts from 1. */
-export async function retry<T>(
-  send: () => Promise<T>,
-  pauseMs: number,
-  mayRetry: (error: unknown, tries: number) => boolean | Promise<boolean>,
-): Promise<T> {
-  for (let tries = 1; ; tries++) {
-    try {
-      return await send();
-    } catch (error) {
-      if (!(await mayRetry(error, tries))) throw error;
-      await new Promise((resolve) => setTimeout(resolve, pauseMs));
-    }
-  }
 }
 
 export class Endpoints implements ClusterConnection {

@@ -5,6 +5,7 @@
  * refresh interval grows with the response time, which bounds the load on the cluster.
  */
 import { ClientError } from '@conclave/sdk';
+import { isTransient } from '@conclave/sdk/transient';
 import { type FetchTree, type TreeQuery, TreeRows, type VisibleTreeRow } from './tree-rows.js';
 
 const REFRESH_MS = 2_000;
@@ -181,10 +182,6 @@ async function translateIndex(next: TreeRows, before: TreeRows, index: number): 
   const same = next.levelOf(level.prefix);
   if (row === null || same === null) return index;
   return next.root.indexOf(same, await next.find(same, row.name));
-}
-
-function isTransient({ code }: ClientError): boolean {
-  return code === 'unavailable' || code === 'timeout';
 }
 
 /** Identifies revisions from the last minute, as far as the page has observed them. */

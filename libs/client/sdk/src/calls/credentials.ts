@@ -7,6 +7,7 @@
 import { EMPTY_METADATA, type Metadata, Status, type StatusCode } from '@conclave/base';
 import { EtcdError } from '@conclave/wire';
 import { ClientError } from '../client-error.js';
+import { isTransient } from './transient.js';
 
 /** The credentials of a user. */
 export interface User {
@@ -76,7 +77,7 @@ export class Credentials {
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
       if (error.message === EtcdError.AUTH_NOT_ENABLED) return null;
-      if (error.code === 'unavailable' || error.code === 'timeout') throw error;
+      if (isTransient(error)) throw error;
       const { status, endpoint, message } = error;
       throw new ClientError('unauthenticated', message, { status, endpoint, cause: error });
     }

@@ -20,7 +20,8 @@ import { waitForChange } from './key-change.js';
 import { revokeQuietly } from './lease-pool.js';
 import { LinkedAbortController, type WaitOptions, pause } from './pause.js';
 import type { RecipeClient } from './recipe-client.js';
-import { isTransient, retryTransient } from './retry.js';
+import { RECIPE_FAILURES, retryTransient } from './retry.js';
+import { isTransient } from '../calls/transient.js';
 
 /** How often per TTL the waiters of one queue read it in total, at most, while nothing changes. */
 const QUEUE_READS_PER_TTL = 32;
@@ -61,7 +62,7 @@ export function waitInQueue(
     } catch (error) {
       const left = ticket.leave();
       // A caller that retries at once must not find its own ticket in the queue.
-      if (!signal.aborted && !isTransient(error)) await left;
+      if (!signal.aborted && !isTransient(error, RECIPE_FAILURES)) await left;
       throw error;
     }
   });
@@ -271,7 +272,9 @@ export class Ticket {
       const revoked = revokeQuietly(lease);
       // If the delete has used up its timeout, do not make the caller wait for a second one.
       const timedOut =
-        isTransient(error) && (error.origin === 'unsent' || error.code === 'timeout');
+        error instanceof ClientError &&
+        isTransient(error, RECIPE_FAILURES) &&
+        (error.origin === 'unsent' || error.code === 'timeout');
       return timedOut ? undefined : revoked;
     }
     this.#client.leasePool.release(lease, this.#options.ttl);

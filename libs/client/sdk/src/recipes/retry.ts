@@ -3,17 +3,12 @@ import { backoffMs } from '../calls/backoff.js';
 import { ClientError } from '../client-error.js';
 import { LinkedAbortController, type WaitOptions, pause } from './pause.js';
 import type { RecipeClient } from './recipe-client.js';
+import { OUTAGE, isTransient, retry } from '../calls/transient.js';
 
 /** Long enough for a leader election or a restart, even if the client's request timeout is shorter. */
 const MIN_RETRY_MS = 5_000;
 /** `not-found` means that a lease expired before the client noticed. */
-const TRANSIENT_CODES: readonly string[] = [
-  'unavailable',
-  'timeout',
-  'lost',
-  'not-found',
-  'rate-limited',
-];
+export const RECIPE_FAILURES = [...OUTAGE, 'lost', 'not-found', 'rate-limited'];
 const MAX_CONFLICTS = 32;
 const CONFLICT_BASE_DELAY_MS = 4;
 const CONFLICT_MAX_DELAY_MS = 250;
@@ -26,11 +21,6 @@ export interface Attempt {
    * default time limit, but not an explicit `timeoutMs`, whose error will include `reason`.
    */
   blocked(reason: string): void;
-}
-
-/** True for errors that a retry may fix: an outage, a lease lost during one, or a rate limit. */
-export function isTransient(error: unknown): error is ClientError {
-  return error instanceof ClientError && TRANSIENT_CODES.includes(error.code);
 }
 
 /**
@@ -73,17 +63,15 @@ export async function retryTransient<T>(
     if (isDefaultLimit) limit.clearTimer();
   };
 
+  const mayRetry = (error: unknown): boolean => {
+    if (signal.aborted || !isTransient(error, RECIPE_FAILURES)) return false;
+    blockedBy = null;
+    lastError = error as ClientError;
+    return true;
+  };
+
   try {
-    for (let failures = 1; ; failures++) {
-      try {
-        return await run({ signal, blocked });
-      } catch (error) {
-        if (signal.aborted || !isTransient(error)) throw error;
-        blockedBy = null;
-        lastError = error;
-      }
-      await pause(backoffMs(failures), signal);
-    }
+    return await retry(() => run({ signal, blocked }), backoffMs, mayRetry, signal);
   } finally {
     limit.end();
   }

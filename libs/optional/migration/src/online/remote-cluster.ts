@@ -9,6 +9,7 @@ import { createHash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Status, toByteString } from '@conclave/base';
 import { type Client, ClientError, type RequestOptions } from '@conclave/sdk';
+import { OUTAGE, isTransient } from '@conclave/sdk/transient';
 import {
   AlarmAction,
   AlarmType,
@@ -111,7 +112,7 @@ export class RemoteCluster {
 
   /** Waits before a retry, or rethrows `error` if a retry would not help. */
   async backOff(error: unknown, attempt: number): Promise<void> {
-    if (!isTransient(error)) throw error;
+    if (!mayRetryTransfer(error)) throw error;
     if (!this.#hasResponded && attempt === FIRST_CONTACT_RETRIES) {
       throw new Error(`${this.name} is unavailable: ${(error as Error).message}`);
     }
@@ -295,10 +296,9 @@ export function isTooLarge({ message }: ClientError): boolean {
 }
 
 /** Returns true if a retry may succeed, for example after a lost connection or an election. */
-export function isTransient(error: unknown): boolean {
+export function mayRetryTransfer(error: unknown): boolean {
   if (!(error instanceof ClientError) || isTooLarge(error)) return false;
-  if (error.status === Status.UNAVAILABLE || error.status === Status.DEADLINE_EXCEEDED) return true;
-  return error.origin !== 'handler' || error.message === EtcdError.TOO_MANY_REQUESTS;
+  return error.origin !== 'handler' || isTransient(error, [...OUTAGE, EtcdError.TOO_MANY_REQUESTS]);
 }
 
 export function isUnimplemented({ status }: ClientError): boolean {

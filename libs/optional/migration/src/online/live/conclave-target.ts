@@ -3,9 +3,9 @@
  * copy and each later revision, and finally enables client writes.
  */
 import { randomUUID } from 'node:crypto';
-import { setTimeout as pause } from 'node:timers/promises';
 import { Status } from '@conclave/base';
 import { ClientError } from '@conclave/sdk';
+import { isTransient, retry } from '@conclave/sdk/transient';
 import {
   type HashKVResponse,
   ImportRequest,
@@ -230,15 +230,11 @@ export class ConclaveTarget implements MigrationTarget {
 /** Starts a new import, which replaces any earlier one. */
 async function begin(target: RemoteCluster): Promise<ImportResponse> {
   const id = randomUUID();
-  for (let attempt = 0; ; attempt++) {
-    try {
-      return await target.request(ImportService.step, { id, step: ImportStep.BEGIN });
-    } catch (error) {
-      const isEarly = error instanceof ClientError && error.status === Status.UNIMPLEMENTED;
-      if (!isEarly || attempt === FEATURE_TRIES) throw error;
-      await pause(FEATURE_RETRY_MS);
-    }
-  }
+  return retry(
+    () => target.request(ImportService.step, { id, step: ImportStep.BEGIN }),
+    FEATURE_RETRY_MS,
+    (error, tries) => isTransient(error, ['unimplemented']) && tries <= FEATURE_TRIES,
+  );
 }
 
 async function end(
