@@ -17,6 +17,8 @@ export type { Codec, MethodDescriptor } from './protobuf/codec.js';
 export { describeRequest } from './describe-request.js';
 export type { EnumShape, FieldKind, FieldShape, MessageShape } from './protobuf/shape.js';
 export { DecodeError } from './protobuf/decode-error.js';
+export { FieldReader } from './protobuf/field-reader.js';
+export { FieldScanner, WireType } from './protobuf/field-scanner.js';
 export { Reader } from './protobuf/reader.js';
 export { exceedsTxnOperations, isTxnInspectable } from './protobuf/txn-lists.js';
 export { sizeBigint, writeBigint } from './protobuf/writer.js';

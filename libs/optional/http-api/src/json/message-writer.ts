@@ -2,8 +2,8 @@
  * Serializes a message as etcd's gateway does: .proto field names, no default values, 64-bit
  * integers as strings, bytes as base64 and enums by name.
  */
-import { type ChunkedMessage, FieldReader, assertDefined, quoteText } from '@conclave/base';
-import { type Codec, RangeResponse, ResponseOp, TxnResponse } from '@conclave/wire';
+import { type ChunkedMessage, assertDefined, quoteText } from '@conclave/base';
+import { type Codec, RangeResponse, ResponseOp, TxnResponse, FieldReader } from '@conclave/wire';
 import type { FieldPlan, MessagePlan } from './message-plan.js';
 import { toBase64 } from './json-values.js';
 

@@ -2,14 +2,8 @@
  * Reads a selection in pages. A page is limited in keys and in bytes, and only a few are read at a time,
  * so memory does not depend on the size of the values or on the number of clients.
  */
-import {
-  FieldReader,
-  type StatusCode,
-  type StreamedMessage,
-  concatBytes,
-  toByteString,
-} from '@conclave/base';
-import { type KeyValue, KvService, RangeResponse } from '@conclave/wire';
+import { type StatusCode, type StreamedMessage, concatBytes, toByteString } from '@conclave/base';
+import { type KeyValue, KvService, RangeResponse, FieldReader } from '@conclave/wire';
 import type { ApiCaller } from './api-caller.js';
 import { ApiError, callError } from './api-error.js';
 import { type KeySelection, type Position, positionOf, revisionOf } from './key-selection.js';

@@ -35,13 +35,14 @@ import {
   ChangesSinceResponse,
   DecodeError,
   allocate,
+  FieldScanner,
 } from '@conclave/wire';
 import type { LinkEntry } from '../members/member-link.js';
 import type { MemberTable } from '../members/member-table.js';
 import type { ReadBalancer } from '../members/read-balancer.js';
 import type { RevisionFloor } from '../members/revision-floor.js';
 import type { RouterOptions, RouterPorts } from '../options.js';
-import { FieldScanner, headerRevision } from '../protobuf/scanner.js';
+import { headerRevision } from '../protobuf/scanner.js';
 import {
   BatchReaders,
   type ClientCredentials,

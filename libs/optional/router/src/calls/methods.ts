@@ -10,6 +10,7 @@ import {
   type MethodRule,
   MethodRules,
   QuotaError,
+  FieldScanner,
 } from '@conclave/wire';
 import {
   ExtensionMetadata,
@@ -19,7 +20,7 @@ import {
   WRITE_ID_REUSED,
   concatBytes,
 } from '@conclave/base';
-import { FieldScanner, varintField, withVarints } from '../protobuf/scanner.js';
+import { varintField, withVarints } from '../protobuf/scanner.js';
 
 const { READ, READ_KEYS, READ_ANY, READ_SEEN, MANY_SEEN } = MethodRules;
 

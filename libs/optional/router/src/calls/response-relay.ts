@@ -22,9 +22,8 @@ import {
   StreamedMessage,
   crc32c,
 } from '@conclave/base';
-import { EtcdError } from '@conclave/wire';
+import { EtcdError, FieldScanner } from '@conclave/wire';
 import type { RouterPorts } from '../options.js';
-import { FieldScanner } from '../protobuf/scanner.js';
 
 /** The member is paused while this much is unread. */
 const UNREAD_BYTES_MAX = 128 * 1024;

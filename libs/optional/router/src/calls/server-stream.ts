@@ -12,11 +12,16 @@ import {
   type StatusCode,
   sendChunked,
 } from '@conclave/base';
-import { KvService, RangeRequest, type RangeResponse, RangeStreamResponse } from '@conclave/wire';
+import {
+  KvService,
+  RangeRequest,
+  type RangeResponse,
+  RangeStreamResponse,
+  FieldScanner,
+} from '@conclave/wire';
 import type { RouterContext } from '../context.js';
 import type { Attempt } from './attempt.js';
 import { type CallRoute, RetryingCall } from './retrying-call.js';
-import { FieldScanner } from '../protobuf/scanner.js';
 
 export class RoutedServerStream extends RetryingCall implements ServerCallEvents {
   readonly #client: ServerCall;

@@ -9,9 +9,10 @@ import {
   WatchCreateRequest,
   WatchRequest,
   WatchResponse,
+  FieldScanner,
 } from '@conclave/wire';
 import { classify, methodRule, withLeaseId } from '../calls/methods.js';
-import { FieldScanner, pushVarintField } from './scanner.js';
+import { pushVarintField } from './scanner.js';
 import { createRequest, readWatchRequest, readWatchResponse } from '../watch/watch-messages.js';
 
 test.each([0, 1, 127, 128, 2 ** 32 - 1, 2 ** 32, 2 ** 53 - 1, -1, -128, -(2 ** 40)])(

@@ -1,94 +1,13 @@
 /**
  * Reads and appends fields of protobuf messages without decoding them.
  *
- * The router forwards messages as bytes and needs only a few fields, such as a watch ID.
- * `FieldScanner` iterates over the fields in `bytes[lo, hi)` without allocating. Malformed input
- * ends the iteration and sets `bad`. The caller then forwards the message unchanged, and the member
- * returns etcd's error. Groups, which etcd does not use, count as malformed.
+ * The router forwards messages as bytes and needs only a few fields, such as a watch ID. It
+ * forwards a malformed message unchanged, and the member returns etcd's error.
  */
-import { NUMBER_MAX, concatBytes } from '@conclave/base';
+import { concatBytes } from '@conclave/base';
+import { FieldScanner } from '@conclave/wire';
 
 const TWO_32 = 0x1_0000_0000;
-
-export class FieldScanner {
-  /** The number of the current field. */
-  field = 0;
-  /** The offset of the current field's tag. */
-  tagAt = 0;
-  /** The offset after the current field. */
-  at: number;
-  /** The contents of a length-delimited field are `[lo, hi)`. Both are 0 for other wire types. */
-  lo = 0;
-  hi = 0;
-  /**
-   * The value of a varint field as an int64, clamped to the safe integers. It is 0 for other wire
-   * types.
-   */
-  value = 0;
-  bad = false;
-  readonly #bytes: Uint8Array;
-  readonly #end: number;
-
-  constructor(bytes: Uint8Array, lo = 0, hi = bytes.length) {
-    this.#bytes = bytes;
-    this.at = lo;
-    this.#end = hi;
-  }
-
-  /** Advances to the next field. Returns false at the end or if the input is malformed. */
-  next(): boolean {
-    if (this.bad || this.at >= this.#end) return false;
-    this.tagAt = this.at;
-    this.lo = 0;
-    this.hi = 0;
-    const tag = this.#varint();
-    if (this.bad || tag < 8 || tag >= TWO_32) return this.#fail();
-    this.field = Math.floor(tag / 8);
-    const type = tag & 7;
-    this.value = 0;
-    if (type === 0) {
-      this.value = this.#varint();
-    } else if (type === 2) {
-      const length = this.#varint();
-      if (this.bad || length < 0 || length > this.#end - this.at) return this.#fail();
-      this.lo = this.at;
-      this.hi = this.at + length;
-      this.at = this.hi;
-    } else if (type === 1) this.at += 8;
-    else if (type === 5) this.at += 4;
-    else return this.#fail();
-    if (this.at > this.#end) return this.#fail();
-    return !this.bad;
-  }
-
-  #fail(): false {
-    this.bad = true;
-    return false;
-  }
-
-  #varint(): number {
-    let low = 0;
-    let high = 0;
-    for (let k = 0; k < 10; k++) {
-      if (this.at >= this.#end) break;
-      const b = this.#bytes[this.at++] as number;
-      const v = b & 127;
-      if (k < 4) low |= v << (7 * k);
-      else if (k === 4) {
-        low |= v << 28;
-        high = v >> 4;
-      } else high |= v << (7 * k - 32);
-      if (b < 128) return toNumber(low >>> 0, high | 0);
-    }
-    this.bad = true;
-    return 0;
-  }
-}
-
-function toNumber(low: number, high: number): number {
-  const n = high * TWO_32 + low;
-  return n > NUMBER_MAX ? NUMBER_MAX : n < -NUMBER_MAX ? -NUMBER_MAX : n;
-}
 
 /**
  * Returns the last value of a varint field, 0 if it is missing, or null if the message is

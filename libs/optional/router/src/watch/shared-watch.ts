@@ -10,8 +10,9 @@
  * has received every event below its `next`, and will receive all others.
  */
 import { ChunkedMessage, EMPTY_BYTES, assert, concatBytes } from '@conclave/base';
+import { FieldScanner } from '@conclave/wire';
 import { type WatchResponseSummary, dropEvents, eventRevision } from './watch-messages.js';
-import { FieldScanner, pushVarintField, selectFields, wrapField } from '../protobuf/scanner.js';
+import { pushVarintField, selectFields, wrapField } from '../protobuf/scanner.js';
 
 /** A joining watcher may be this far behind. The missed events are sent to it immediately. */
 const CATCH_UP_BYTES_MAX = 256 * 1024;

@@ -4,15 +4,9 @@
  *
  * A modification appends fields to the message, because the last value of a singular field wins.
  */
-import { DecodeError, WatchRequest } from '@conclave/wire';
+import { DecodeError, WatchRequest, FieldScanner } from '@conclave/wire';
 import { EMPTY_BYTES, concatBytes, fromByteString } from '@conclave/base';
-import {
-  FieldScanner,
-  selectFields,
-  varintField,
-  withVarints,
-  wrapField,
-} from '../protobuf/scanner.js';
+import { selectFields, varintField, withVarints, wrapField } from '../protobuf/scanner.js';
 
 /** Field numbers in WatchCreateRequest, WatchResponse and ResponseHeader. */
 const Create = { START_REVISION: 3, PROGRESS_NOTIFY: 4, WATCH_ID: 7 } as const;

@@ -3,15 +3,9 @@
  * etcd's JSON with the `X-Etcd-*` headers.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import {
-  type CallHandler,
-  FieldReader,
-  Status,
-  type StreamedMessage,
-  concatBytes,
-} from '@conclave/base';
+import { type CallHandler, Status, type StreamedMessage, concatBytes } from '@conclave/base';
 import { type LocalCaller, callOnce } from '@conclave/sockets';
-import { EtcdError, V2Request, V2Response, V2Service } from '@conclave/wire';
+import { EtcdError, V2Request, V2Response, V2Service, FieldReader } from '@conclave/wire';
 
 import { type Body, BodyReader, HttpOutput } from '@conclave/http-api';
 import type { V2Authenticator } from './v2-authenticator.js';

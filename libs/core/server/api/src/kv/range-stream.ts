@@ -11,7 +11,6 @@
  */
 import {
   ChunkedMessage,
-  FieldReader,
   RESUMABLE,
   type Revision,
   type ServerCall,
@@ -28,6 +27,7 @@ import {
   ResponseHeader,
   SortOrder,
   SortTarget,
+  FieldReader,
 } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
 import type { ApiErrorCode } from '../error-table.js';
