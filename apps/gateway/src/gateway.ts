@@ -7,17 +7,22 @@ import { AccessLog, GatewayTokenUsers } from '@conclave/access-log';
 import { consoleEndpoint } from '@conclave/console-server';
 import { jsonEndpoint, plainEndpoint, socketEndpoint } from '@conclave/http-api';
 import { Tls } from '@conclave/sockets';
-import { type CallHandler, Random, type Tracer } from '@conclave/base';
+import {
+  type CallHandler,
+  Random,
+  type Tracer,
+  type PollLoop,
+  type Pollable,
+} from '@conclave/base';
 import { GatewayCore, type RouterOptions, gatewayOptions } from '@conclave/router';
 import { MemberFinder } from '@conclave/discovery';
 import { ClientEndpoints } from '@conclave/client-endpoints';
 import { Feed } from '@conclave/feed';
 import {
-  type Beat,
   DEFAULT_LINK_OPTIONS,
   type MemberSettings,
-  startBeat,
   whenDrained,
+  SharedBeats,
 } from '@conclave/peer-links';
 import { v2Endpoint } from '@conclave/v2-http';
 import { gatewayDial } from './gateway-dial.js';
@@ -29,6 +34,7 @@ import {
   notifyStatus,
   loadSocketCalls,
   reportTlsSettings,
+  heartbeat,
 } from '@conclave/process';
 import { PROCESS_FILES, type Telemetry } from '@conclave/telemetry';
 import { withAdvertisedUrls } from './advertised-urls.js';
@@ -61,13 +67,24 @@ function routerOptions({ memory }: GatewayConfig, settings: MemberSettings): Rou
   };
 }
 
+/** The links' pings use the router's wake-ups. */
+function periodicWork(core: GatewayCore, beats: SharedBeats): Pollable {
+  return {
+    nextPollMs: (wake) => core.router.nextTickMs(wake),
+    poll() {
+      core.tick();
+      beats.pass(SYSTEM_CLOCK.monotonicMs());
+    },
+  };
+}
+
 export class Gateway {
   readonly #config: GatewayConfig;
   readonly #telemetry: Telemetry;
   readonly #core: GatewayCore;
   readonly #endpoints: ClientEndpoints;
   readonly #view: ClusterView;
-  readonly #beat: Beat;
+  readonly #loop: PollLoop;
   readonly #accessLog: AccessLog | null;
   #feed: Feed | null = null;
   readonly #finders: readonly MemberFinder[];
@@ -94,12 +111,18 @@ export class Gateway {
     const { clientTls, peerTls, peerTlsAnyServer: anyServer } = config;
     const tls = peerTls ? new Tls(peerTls, { probe: telemetry, anyServer }) : null;
     const links = { ...DEFAULT_LINK_OPTIONS, windowGrowthBytes: config.memory.responseBytes >> 3 };
-    const dial = gatewayDial(links, { ...ports, tls, settings }, config.name);
+    const beats = new SharedBeats();
+    const dial = gatewayDial(
+      links,
+      { ...ports, tls, settings, startBeat: beats.start },
+      config.name,
+    );
     const ready = (): void => this.#ready();
     const core = new GatewayCore(options, { ...ports, dial, ready }, config.endpoints);
     this.#core = core;
     this.#view = new ClusterView(core.router);
-    this.#beat = startBeat(SYSTEM_CLOCK, options.tickMs, () => core.tick());
+    this.#loop = heartbeat(periodicWork(core, beats), options.silentMs, ports);
+    this.#loop.start();
     this.#finders = tokenClients(config.discovery).map(
       (client) =>
         new MemberFinder(client, {
@@ -208,6 +231,6 @@ export class Gateway {
     });
     for (const finder of this.#finders) finder.close();
     this.#core.links.close('the gateway is stopping');
-    this.#beat.stop();
+    this.#loop.stop();
   }
 }

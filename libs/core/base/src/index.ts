@@ -41,7 +41,6 @@ export { secretText, trimSecret } from './text/secret-text.js';
 export { jsonText, quoteText } from './text/quote-text.js';
 export { ResponseCache, keyHash } from './collections/response-cache.js';
 export { ChunkedMessage } from './calls/chunked-message.js';
-export { FieldReader } from './calls/field-reader.js';
 export {
   type BudgetHolder,
   type EvictionReason,
@@ -205,3 +204,4 @@ export { requestTimeoutMs } from './request-timeout.js';
 export { type Operation, runGenerator } from './run-generator.js';
 export { type OwnerMember, isCopyOf, ownerRecord } from './cluster-copy.js';
 export { FEED_STOP_REASONS, type FeedStopReason } from './metrics/feed-metrics.js';
+export { PollLoop, type Pollable } from './poll-loop.js';

@@ -1,15 +1,16 @@
 /** Connects a `Member` to the real clock, files, network and monitoring, and to its listeners. */
 import { createHash, randomBytes, randomInt } from 'node:crypto';
 import { join } from 'node:path';
-import { Random, requestTimeoutMs } from '@conclave/base';
+import { Random, requestTimeoutMs, type PollLoop } from '@conclave/base';
 import { ClientEndpoints, versionsJson } from '@conclave/client-endpoints';
-import { Member, type MemberPorts, type PollLoop, memberOptions } from '@conclave/member';
+import { Member, type MemberPorts, memberOptions } from '@conclave/member';
 import { SharedBeats, persistAddresses } from '@conclave/peer-links';
 import {
   ETCD_VERSION,
   SYSTEM_CLOCK as clock,
   SYSTEM_SCHEDULER,
   loadSocketCalls,
+  heartbeat,
 } from '@conclave/process';
 import type { Sha256 } from '@conclave/snapshot';
 import { timelineSummaryOf } from '@conclave/statemachine';
@@ -18,7 +19,6 @@ import { type Http1Handler, PortListener, type Tls } from '@conclave/sockets';
 import { PROCESS_FILES } from '@conclave/telemetry';
 import { Gauges } from './monitoring/gauges.js';
 import { PeerUrlCheck } from './monitoring/peer-url-check.js';
-import { heartbeat } from './heartbeat.js';
 import type { NodeContext } from './node-context.js';
 import { nodeView } from './monitoring/node-view.js';
 import { fetchCluster, fetchHashes, peerHttp, queryPeer } from './peers/peer-http.js';
@@ -56,6 +56,7 @@ export function assembleMember(context: NodeContext, features: PreparedFeatures)
         const ports = { clock, random: newRandom(), probe, tracer, tls, addresses, observeCalls };
         const own = {
           startBeat: beats.start,
+          isIdle: (): boolean => member.replica.isIdle,
           fallbackHost: config.peerFallbackHost,
           settings: config,
         };

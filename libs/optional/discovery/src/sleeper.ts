@@ -20,8 +20,13 @@ export class Sleeper {
     });
   }
 
+  /** Ends the current pause. */
+  wake(): void {
+    this.#wake?.();
+  }
+
   close(): void {
     this.#isClosed = true;
-    this.#wake?.();
+    this.wake();
   }
 }

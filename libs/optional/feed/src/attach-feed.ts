@@ -39,7 +39,7 @@ export function attachFeed(node: AssembledNode, options: FeedOptions | null): No
       nowMs: () => replica.clock.monotonicMs(),
       name: `${node.config.name} ${hexId(replica.memberId)}`,
       timeline: timelineOf(node),
-      localRevision: () => replica.machine.store.revision,
+      localRevision: () => (replica.leaderId === 0n ? null : replica.machine.store.revision),
       formerPeerUrl: node.config.derivedIdentity === null ? undefined : 'http://localhost:2380',
     });
   };

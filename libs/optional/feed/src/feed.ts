@@ -51,8 +51,9 @@ export class Feed {
   /** Why the last publisher ended. Null once a session works. */
   #failure: FeedStopReason | null = 'no-publisher';
   #idSuffix = '';
-  /** The value of the claim key, and when it was read. */
+  /** The value of the claim key, and when it was last known to be current. */
   #claimed: { readonly value: string | null; readonly atMs: number };
+  #claimReadMs = 0;
   #nextClaimUpdateMs = 0;
   #failures = 0;
   #nextSessionMs = 0;
@@ -81,7 +82,10 @@ export class Feed {
         call: (method, request, done) => callStore(ports.handler, method, request, timeoutMs, done),
         won: () => this.#won(),
         lost: (why) => this.#lost(why),
-        observed: (value, revision) => this.#observed(value, revision),
+        observed: (value, revision) => {
+          this.#claimReadMs = ports.nowMs();
+          this.#observed(value, revision);
+        },
       },
     );
     const { probe } = ports;
@@ -118,7 +122,9 @@ export class Feed {
       this.#ports.localRevision?.() === this.#storeRevision && this.#stopReason(now) === null;
     this.#schedule(isIdle);
     // This must come first, because the claim may have expired while the process was paused.
-    this.#claim.tick(isIdle && now - this.#claimed.atMs < FEED_LIMITS.idlePollMs);
+    const isCurrent = isIdle && now - this.#claimReadMs < FEED_LIMITS.idlePollMs;
+    this.#claim.tick(isCurrent);
+    if (isCurrent) this.#observed(this.#claimed.value, this.#storeRevision);
     if (this.#nats === null) void this.#connect(now);
     const downMs = this.#connected ? 0 : now - this.#downSinceMs;
     if (this.#connected) this.#claim.campaign();

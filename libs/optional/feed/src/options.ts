@@ -54,8 +54,8 @@ export const FEED_LIMITS = Object.freeze({
   pollMs: 500,
   /** Not above `pollMs`, so that an idle member takes over a free claim as quickly as a busy one. */
   idleTickMs: 500,
-  /** While the store does not change, a read only shows that it is still available. */
-  idlePollMs: 2_000,
+  /** A read wakes all members. While a member has a leader and no changes, it only detects a stall. */
+  idlePollMs: 30_000,
   progressMs: 1_000,
   inspectionMs: 5_000,
   silenceMsMax: 15_000,

@@ -45,8 +45,11 @@ export interface FeedPorts {
   /** Identifies this process in the claim and to NATS. */
   readonly name: string;
   readonly timeline?: FeedTimeline;
-  /** On a member, the revision that it has applied. The feed rests while that does not change. */
-  readonly localRevision?: () => number;
+  /**
+   * On a member, the revision that it has applied, or null without a leader. The feed rests while that
+   * does not change.
+   */
+  readonly localRevision?: () => number | null;
   /** See `OwnershipFacts`. */
   readonly formerPeerUrl?: string | undefined;
 }

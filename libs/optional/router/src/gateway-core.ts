@@ -25,7 +25,7 @@ export class GatewayCore {
     this.links = new LinkPool(options, ports, endpoints, this.router);
   }
 
-  /** Must be called every `tickMs`. */
+  /** See `Router.tick`. */
   tick(): void {
     this.router.tick();
     if (this.#isReady || !this.router.hasLeader) return;

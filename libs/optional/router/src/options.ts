@@ -13,7 +13,7 @@ import {
  * members' settings change, so the router must not copy them.
  */
 export interface RouterOptions {
-  /** The interval between calls to `tick`. A much longer gap means that this process stalled. */
+  /** The interval between ticks while there is work. A much longer gap means that this process stalled. */
   readonly tickMs: number;
   /** The timeout of a call without a deadline. As in etcd, it is 5 s plus two election timeouts. */
   readonly requestTimeoutMs: number;

@@ -561,3 +561,15 @@ test('applies every write at most once, and every acknowledged write exactly onc
     }
   }
 });
+
+test('without calls, the router sleeps, and a call restores its ticks at once', () => {
+  const { clock, cluster } = scripted();
+  clock.run(1_000);
+  const tick = jest.spyOn(cluster.router, 'tick');
+  clock.run(2_000);
+  expect(tick).toHaveBeenCalledTimes(4);
+  tick.mockClear();
+  cluster.call('/etcdserverpb.Watch/Watch');
+  clock.run(210);
+  expect(tick.mock.calls.length).toBeGreaterThanOrEqual(4);
+});

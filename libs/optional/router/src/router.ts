@@ -50,7 +50,11 @@ export class Router implements CallHandler {
   readonly #options: RouterOptions;
   readonly #context: RouterContext;
   #openCalls = 0;
-  #lastTickMs: number;
+  /** When the next tick is expected. */
+  #dueMs: number;
+  /** Set while the router sleeps. */
+  #wake: (() => void) | null = null;
+  #hasNewWork = false;
   /** The calls that open or close sessions. */
   readonly #sessionCalls = new Set<RoutedUnaryCall>();
   readonly #sharing: WatchSharing;
@@ -61,7 +65,7 @@ export class Router implements CallHandler {
     const { clock, random, probe } = ports;
     const now = clock.monotonicMs();
     this.#options = options;
-    this.#lastTickMs = now;
+    this.#dueMs = now + options.tickMs;
     const timers = new TimerWheel(options.tickMs, now);
     const members = new MemberTable(options, now);
     const floor = new RevisionFloor(options, members, () => this.#endStreamsAfterRestore());
@@ -177,6 +181,7 @@ export class Router implements CallHandler {
     if (requiresLeader && !this.reachesCluster)
       return { code: Status.UNAVAILABLE, text: EtcdError.NO_LEADER };
     this.#openCalls++;
+    this.#markActive();
     return null;
   }
 
@@ -190,6 +195,7 @@ export class Router implements CallHandler {
   /** Adds a link to a member. */
   linkUp(link: MemberLink): void {
     this.#context.members.up(link, this.#context.now());
+    this.#markActive();
     this.#retryWaiting();
   }
 
@@ -200,6 +206,7 @@ export class Router implements CallHandler {
   linkDown(linkId: number): void {
     const { members, floor } = this.#context;
     members.down(linkId, this.#context.now());
+    this.#markActive();
     // The store can only be replaced while all members are down.
     if (members.linkCount === 0) floor.markUnconfirmed();
   }
@@ -226,7 +233,9 @@ export class Router implements CallHandler {
     const term = members.leaderTerm;
     const hasChanged = members.report(linkId, report, this.#context.now());
     if (members.leaderTerm !== term) this.#resendSessionCalls();
-    if (hasChanged) this.#retryWaiting();
+    if (!hasChanged) return;
+    this.#markActive();
+    this.#retryWaiting();
   }
 
   /**
@@ -238,11 +247,35 @@ export class Router implements CallHandler {
     for (const call of [...this.#sessionCalls]) call.restart();
   }
 
-  /** Must be called every `tickMs`. */
+  /**
+   * Returns the time of the next tick, and calls `wake` if that becomes earlier. Without calls, a tick
+   * only has to notice silent members, so the router sleeps for half of `silentMs`.
+   */
+  nextTickMs(wake: () => void): number {
+    const { members, timers } = this.#context;
+    if (!this.#hasNewWork && this.#openCalls === 0 && timers.isEmpty && members.hasHealthy()) {
+      this.#dueMs = this.#context.now() + this.#options.silentMs / 2;
+      this.#wake = wake;
+    }
+    return this.#dueMs;
+  }
+
+  #markActive(): void {
+    this.#hasNewWork = true;
+    const wake = this.#wake;
+    if (wake === null) return;
+    this.#wake = null;
+    this.#dueMs = Math.min(this.#dueMs, this.#context.now() + this.#options.tickMs);
+    wake();
+  }
+
+  /** Must be called every `tickMs`, or at the time that `nextTickMs` has returned. */
   tick(): void {
     const now = this.#context.now();
-    const lateMs = now - this.#lastTickMs - this.#options.tickMs;
-    this.#lastTickMs = now;
+    const lateMs = now - this.#dueMs;
+    this.#dueMs = now + this.#options.tickMs;
+    this.#wake = null;
+    this.#hasNewWork = false;
     // A delay of a few ticks is jitter. A longer one means that this process stalled.
     this.#context.members.tick(now, lateMs > 4 * this.#options.tickMs ? lateMs : 0);
     this.#context.timers.advance(now);
@@ -318,6 +351,7 @@ export class Router implements CallHandler {
       trace: undefined,
     };
     this.#openCalls++;
+    this.#markActive();
     const call = new RoutedUnaryCall(this.#context, route, responder, 0, 0);
     this.#sessionCalls.add(call);
     call.start(EMPTY_BYTES, null);

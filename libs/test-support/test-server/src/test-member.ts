@@ -2,16 +2,10 @@
 import { createHash, randomBytes, randomInt } from 'node:crypto';
 import { setImmediate as nextIteration } from 'node:timers/promises';
 import type { AuthPorts } from '@conclave/api';
-import { type Clock, NO_PROBE, Random, hexId } from '@conclave/base';
+import { type Clock, NO_PROBE, Random, hexId, PollLoop } from '@conclave/base';
 import { ClientEndpoints, type NodeView } from '@conclave/client-endpoints';
 import { jsonEndpoint, plainEndpoint, socketEndpoint } from '@conclave/http-api';
-import {
-  ALARM_NAMES,
-  type Member,
-  PollLoop,
-  SETTINGS_DEFAULT,
-  memberOptions,
-} from '@conclave/member';
+import { ALARM_NAMES, type Member, SETTINGS_DEFAULT, memberOptions } from '@conclave/member';
 import { IMPORT_SERVICE } from '@conclave/migration/rpc';
 import { ETCD_VERSION, SYSTEM_CLOCK, SYSTEM_SCHEDULER } from '@conclave/process';
 import { type Proposal, type Replica, memberProposal } from '@conclave/replica';

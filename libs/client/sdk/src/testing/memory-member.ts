@@ -1,6 +1,6 @@
 /** A single-member cluster in memory, which clients call without a socket. */
-import { peerAt, Random, type Scheduler } from '@conclave/base';
-import { type Member, memberOptions, PollLoop, SETTINGS_DEFAULT } from '@conclave/member';
+import { peerAt, Random, type Scheduler, PollLoop } from '@conclave/base';
+import { type Member, memberOptions, SETTINGS_DEFAULT } from '@conclave/member';
 import { openSoleMember } from '@conclave/testkit';
 import { HandlerChannel } from './handler-channel.js';
 

@@ -29,6 +29,7 @@ export interface PeerNetworkPorts {
   readonly addresses: PeerAddresses;
   readonly fallbackHost: string;
   readonly startBeat: SharedBeats['start'];
+  readonly isIdle: () => boolean;
   /** Wraps the handler for the calls of gateways. */
   readonly observeCalls: (handler: CallHandler) => CallHandler;
   readonly needsClientAddresses: boolean;

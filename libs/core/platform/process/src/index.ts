@@ -48,6 +48,7 @@ export {
   parseWaitMs,
 } from './flags/flag-values.js';
 export { ignoreHangUpIfDetached, isHangUpIgnored, stopSignals } from './hang-up.js';
+export { heartbeat } from './heartbeat.js';
 export { SYSTEM_CLOCK, SYSTEM_SCHEDULER, logListening } from './host.js';
 export {
   type LogConfig,

@@ -5,7 +5,6 @@
  * tests) it throws. In production it is logged once and ignored, so that a metric cannot stop the
  * server.
  */
-import { monitorEventLoopDelay, type IntervalHistogram } from 'node:perf_hooks';
 import {
   AssertionError,
   type LogFields,
@@ -36,9 +35,6 @@ export interface TelemetryOptions {
 }
 
 const REPORTED_NAMES_MAX = 100;
-const LAG_SAMPLE_MS = 1000;
-const LAG_RESOLUTION_MS = 20;
-const NS_PER_S = 1e9;
 
 export class Telemetry implements Probe {
   readonly logger: Logger;
@@ -49,8 +45,6 @@ export class Telemetry implements Probe {
   readonly #strict: boolean;
   readonly #reportedNames = new Set<string>();
   #beforeReading: (() => void)[] = [];
-  #lag: IntervalHistogram | null = null;
-  #lagTimer: NodeJS.Timeout | null = null;
 
   /** Throws a `ConclaveError` with code `log-output` if an output of the log cannot be opened. */
   constructor(options: TelemetryOptions) {
@@ -147,26 +141,8 @@ export class Telemetry implements Probe {
     return this.#registry.readings();
   }
 
-  /** Records the largest event-loop delay of each second. */
-  watchEventLoop(): void {
-    if (this.#lag !== null) return;
-    const lag = monitorEventLoopDelay({ resolution: LAG_RESOLUTION_MS });
-    lag.enable();
-    this.#lag = lag;
-    this.#lagTimer = setInterval(() => {
-      const late = Math.max(0, lag.max / NS_PER_S - LAG_RESOLUTION_MS / 1000);
-      this.observe('conclave_event_loop_delay_seconds', late);
-      lag.reset();
-    }, LAG_SAMPLE_MS);
-    this.#lagTimer.unref();
-  }
-
-  /** Stops monitoring, and calls `done` when the log is flushed. */
+  /** Calls `done` when the log is flushed. */
   close(done: () => void): void {
-    this.#lag?.disable();
-    this.#lag = null;
-    if (this.#lagTimer !== null) clearInterval(this.#lagTimer);
-    this.#lagTimer = null;
     this.logger.close(done);
   }
 }
@@ -187,6 +163,4 @@ export class SilentTelemetry extends Telemetry {
   override series(): ProbeSeries {
     return NO_SERIES;
   }
-
-  override watchEventLoop(): void {}
 }

@@ -94,7 +94,6 @@ export {
   type RecoveryStatus,
   decodeRecoveryStatus,
 } from './recovery-status.js';
-export { PollLoop, type PollableMember } from './poll-loop.js';
 export type { PeerNetwork, PeerNetworkEvents, RemoteCluster } from './peers/peers.js';
 export { createBackups } from './snapshots/backup-service.js';
 export { findPredecessor, isPermanentLearner, sharesUrl, stillRunning } from './join/join-rule.js';

@@ -161,8 +161,8 @@ export class Replica implements ReplicaView {
       done('stopped');
       return NOTHING;
     }
-    this.#context.pollScheduler.markActive(this.nowMs);
     const cancel = this.#reads.add(this.nowMs + timeoutMs, done, trace ?? null);
+    this.#context.pollScheduler.markRead(this.nowMs);
     this.wake();
     return cancel;
   }
@@ -276,8 +276,7 @@ export class Replica implements ReplicaView {
 
   /** See `notice.ts`. Two followers may follow different copies of one leader. */
   #sendNotices(nowMs: number): void {
-    const isIdle = this.#context.pollScheduler.isIdle && this.leaderId !== 0n;
-    const intervalMs = isIdle ? IDLE_NOTICE_MS : NOTICE_MS;
+    const intervalMs = this.isIdle ? IDLE_NOTICE_MS : NOTICE_MS;
     for (const { id } of this.machine.members) {
       if (id === this.memberId || !this.#placement.meter.isQuiet(id, nowMs, intervalMs)) continue;
       // Members of a timeline in which this member was not added send it nothing but responses.
@@ -483,6 +482,10 @@ export class Replica implements ReplicaView {
 
   get isDiskStalled(): boolean {
     return this.raft.isDiskStalled;
+  }
+
+  get isIdle(): boolean {
+    return this.#context.pollScheduler.isIdle && this.leaderId !== 0n;
   }
 
   get isLeader(): boolean {

@@ -19,6 +19,8 @@ export interface LinkHostPorts extends LinkPorts {
   readonly handler: CallHandler;
   /** Returns the current state. `leaderId` is 0n if the member has lost contact with a quorum. */
   members(): MembersFrame;
+  /** An idle member omits every second heartbeat. Callers detect its silence no later. */
+  readonly isIdle?: () => boolean;
 }
 
 export class LinkHost {
@@ -30,6 +32,7 @@ export class LinkHost {
   readonly #toGateways: ProbeSeries;
   /** Null while there are no links. */
   #beat: Beat | null = null;
+  #hasOmittedBeat = false;
   #isDraining = false;
 
   constructor(options: LinkOptions, ports: LinkHostPorts) {
@@ -94,6 +97,8 @@ export class LinkHost {
   }
 
   #heartbeat(): void {
+    this.#hasOmittedBeat = !this.#hasOmittedBeat && this.#ports.isIdle?.() === true;
+    if (this.#hasOmittedBeat) return;
     // An empty list means that the membership is unchanged.
     this.#broadcast({ ...this.#ports.members(), members: [] });
   }

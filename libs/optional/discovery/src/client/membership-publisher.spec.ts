@@ -71,6 +71,7 @@ test('only the leader contacts the service, and it publishes each change promptl
   await pass(2);
   expect(fixture.attempts).toBe(0);
   fixture.leadership = { term: 2, members: ['1'] };
+  fixture.publisher.leaderChanged();
   await pass(1);
   fixture.leadership = { term: 2, members: ['1', '2'] };
   await pass(1);
@@ -79,18 +80,20 @@ test('only the leader contacts the service, and it publishes each change promptl
 
 test('repairs a recreated token within 2 s, and renews it every 10 minutes', async () => {
   fixture.leadership = { term: 2, members: ['1'] };
+  fixture.publisher.leaderChanged();
   await pass(1);
   fixture.publication = null;
   await pass(2);
   expect(fixture.writes).toBe(2);
   await pass(590);
-  expect(fixture).toMatchObject({ writes: 2, quorumReads: 3, reads: 3 });
+  expect(fixture).toMatchObject({ writes: 2, quorumReads: 4, reads: 4 });
   await pass(40);
   expect(fixture.writes).toBe(3);
 });
 
 test('a member without a leader writes only to a token without a publication', async () => {
   fixture.local = { clusterId: 'a', origin: '0', members: [] };
+  fixture.publisher.leaderChanged();
   await pass(5);
   expect(fixture.writes).toBe(1);
 });
@@ -101,6 +104,7 @@ test.each([
 ])('warns once about %s, and recovers within %i s', async (failure, seconds) => {
   fixture.failure = failure;
   fixture.leadership = { term: 2, members: ['1'] };
+  fixture.publisher.leaderChanged();
   await pass(100);
   expect(fixture.warnings).toHaveLength(1);
   expect(fixture.attempts).toBeLessThan(300 / seconds);
@@ -119,7 +123,8 @@ test.each([
 ])('reports the cause %s of %s, and when the failures began', async (cause, failure) => {
   fixture.failure = new DiscoveryUnavailable('timed out');
   fixture.leadership = { term: 2, members: ['1'] };
-  const sinceMs = Date.now() + 250;
+  fixture.publisher.leaderChanged();
+  const sinceMs = Date.now();
   await pass(5);
   fixture.failure = failure;
   fixture.leadership = { term: 2, members: ['1', '2'] };

@@ -31,6 +31,7 @@ export interface MembershipPublisherPorts extends Omit<PublishPorts, 'wallMs'> {
 }
 
 const POLL_MS = 250;
+const FOLLOWER_POLL_MS = 5_000;
 /** A recreated token must be repaired before new members bootstrap from it, which takes 3 s. */
 const VERIFY_MS = 1_000;
 const RETRY_MS_MAX = 30_000;
@@ -101,6 +102,11 @@ export class MembershipPublisher {
     return this.#status;
   }
 
+  /** Must be called when the leader changes, because a follower sleeps. */
+  leaderChanged(): void {
+    this.#sleeper.wake();
+  }
+
   close(): void {
     this.#sleeper.close();
     this.#disconnect();
@@ -123,13 +129,14 @@ export class MembershipPublisher {
       }
       if (now === null) probe.gauge('conclave_server_discovery_token_conflict', 0);
       const local = now === null ? this.#ports.leaderlessMembership() : null;
-      if (now === null && local === null) this.#disconnect();
+      const isFollower = now === null && local === null;
+      if (isFollower) this.#disconnect();
       else if (clock.monotonicMs() >= this.#attemptAtMs) {
         const backsOff = await this.#attempt(local);
         this.#retryMs = backsOff ? Math.min(2 * this.#retryMs, RETRY_MS_MAX) : VERIFY_MS;
         this.#attemptAtMs = clock.monotonicMs() + this.#retryMs;
       }
-      await this.#sleeper.sleep(POLL_MS);
+      await this.#sleeper.sleep(isFollower ? FOLLOWER_POLL_MS : POLL_MS);
     }
   }
 

@@ -23,6 +23,7 @@ export function attachDiscovery({
       stopWatching();
       if (!usesToken(bootstrap)) return;
       publishers = servicesOf(bootstrap).map((one) => startPublisher(one, replica, telemetry));
+      replica.onLeaderChange(() => publishers.forEach((one) => one.leaderChanged()));
     },
     collectMetrics() {
       const idle = { static: 'unused', srv: 'dns', v2: 'follower', v3: 'follower' } as const;

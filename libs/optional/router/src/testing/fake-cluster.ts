@@ -21,6 +21,7 @@ import {
   type StatusCode,
   type UnaryClientCall,
   withWriteSequence,
+  PollLoop,
 } from '@conclave/base';
 import { VirtualClock } from '@conclave/testkit';
 import { LINK_UNARY_BYTES_MAX } from '@conclave/wire';
@@ -297,11 +298,14 @@ export class FakeCluster {
       random: clock.random.fork(),
       probe: NO_PROBE,
     });
-    const tick = (): void => {
-      this.router.tick();
-      clock.after(all.tickMs, tick);
+    const { router } = this;
+    const after = (ms: number, task: () => void): (() => void) => {
+      let isCanceled = false;
+      clock.after(ms, () => void (isCanceled || task()));
+      return () => void (isCanceled = true);
     };
-    tick();
+    const ticked = { nextPollMs: router.nextTickMs.bind(router), poll: () => router.tick() };
+    new PollLoop(ticked, { clock, after }).start();
     const report = (): void => {
       for (const m of this.members) this.report(m);
       clock.after(100, report);

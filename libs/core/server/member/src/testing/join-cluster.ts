@@ -1,6 +1,6 @@
 /** Real members that start with automatic joining, on in-memory disks and a virtual clock. */
 import { type AutoJoin, attachAutoJoin } from '@conclave/admission';
-import { NO_PROBE, type Probe, Random, assertDefined } from '@conclave/base';
+import { NO_PROBE, type Probe, Random, assertDefined, PollLoop } from '@conclave/base';
 import { attachInsight } from '@conclave/insight';
 import { IMPORT_SERVICE } from '@conclave/migration/rpc';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
@@ -26,7 +26,6 @@ import {
 } from '../join/messages.js';
 import { type MemberSettings, SETTINGS_DEFAULT, memberOptions } from '../member-options.js';
 import { Member, type MemberPorts } from '../member.js';
-import { PollLoop } from '../poll-loop.js';
 import type { ConfiguredMembers, StartFlags } from '../startup/facts.js';
 import { newClusterLog } from '../startup/initial-log.js';
 import { openMember } from '../startup/open-member.js';

@@ -2,7 +2,14 @@
  * An in-process cluster of real members with simulated disks, network and time. Time passes only in
  * `advance`, and each message is delivered as one task. The production `PollLoop` polls each member.
  */
-import { type CurrentState, NO_PROBE, type Probe, Random, assertDefined } from '@conclave/base';
+import {
+  type CurrentState,
+  NO_PROBE,
+  type Probe,
+  Random,
+  assertDefined,
+  PollLoop,
+} from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
 import {
   JOINING_LOG,
@@ -10,7 +17,6 @@ import {
   type MemberOptions,
   type MemberPorts,
   type OpenedMember,
-  PollLoop,
   SETTINGS_DEFAULT,
   newClusterLog,
   memberOptions,

@@ -179,3 +179,14 @@ test.each([1, 2.5, 7])(
     }
   },
 );
+
+test('an isolated read makes an idle member tick until it ends, and a second one activates it', () => {
+  const member = idle(false, 7);
+  expect(member.next(1_000)).toBe(1_700);
+  member.scheduler.markRead(1_010);
+  expect([member.woken, member.next(1_010, true)]).toEqual([1, 1_100]);
+  member.advance(1_100);
+  expect(member.next(1_100)).toBe(1_800);
+  member.scheduler.markRead(1_150);
+  expect([member.woken, member.scheduler.isIdle]).toEqual([2, false]);
+});

@@ -2,7 +2,8 @@
  * Schedules a member's polls and Raft ticks. Wake-ups dominate the CPU use of a member with a low load,
  * so it wakes only when something is due. It is in one of three states:
  *
- * - *Active*, for a second after a request: it polls at the next deadline, and at least every 100 ms.
+ * - *Active*, for a second after a request other than an isolated read: it polls at the next deadline,
+ *   and at least every 100 ms.
  * - *Alert*, for a second after an election, a change of peers or a late poll: it polls every 10 ms.
  *   These events start chains of steps without deadlines, and a busy event loop needs close sampling.
  * - *Idle* otherwise: it polls as rarely as Raft allows.
@@ -26,6 +27,7 @@ export class PollScheduler {
   #activeMs: number;
   #alertMs: number;
   #polledMs: number;
+  #readMs = -Infinity;
   /** The time of the planned poll, or 0 while it runs. */
   #dueMs = 0;
   #isIdle = false;
@@ -87,6 +89,17 @@ export class PollScheduler {
     if (!this.#isIdle) return;
     this.#isIdle = false;
     this.#wake();
+  }
+
+  /**
+   * Call this after a read was queued. An isolated one, such as a lease's keepalive, only makes an idle
+   * member tick until the read ends. Otherwise a single lease would keep the cluster active.
+   */
+  markRead(nowMs: number): void {
+    const isIsolated = this.#isIdle && nowMs - this.#readMs >= QUIET_MS;
+    this.#readMs = nowMs;
+    if (isIsolated) this.#wake();
+    else this.markActive(nowMs);
   }
 
   /** Like `markActive`, for an event whose consequences must not wait for the next tick. */

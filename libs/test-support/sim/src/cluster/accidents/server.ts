@@ -2,7 +2,7 @@
  * A machine that runs `conclave-node` under a supervisor. It runs the
  * production `Startup` and `Member`, and is restarted with the same flags whenever it exits.
  */
-import { type CallHandler, NO_PROBE, type Probe, type Random } from '@conclave/base';
+import { type CallHandler, NO_PROBE, type Probe, type Random, PollLoop } from '@conclave/base';
 import {
   type BootstrapFlags,
   type JoinHandler,
@@ -13,7 +13,6 @@ import {
   NOT_READY,
   type OpenedMember,
   type PeerReport,
-  PollLoop,
   type StartFlags,
   Startup,
   type StartupDisk,

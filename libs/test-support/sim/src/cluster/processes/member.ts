@@ -3,7 +3,7 @@
  * state; `start` recreates everything else.
  */
 import type { ArchiveUploader } from '@conclave/archive';
-import { type CallHandler, NO_PROBE, type Probe, Random, crc32c } from '@conclave/base';
+import { type CallHandler, NO_PROBE, type Probe, Random, crc32c, PollLoop } from '@conclave/base';
 import {
   type BootstrapFlags,
   JOINING_LOG,
@@ -13,7 +13,6 @@ import {
   type MemberPorts,
   NOT_READY,
   type OpenedMember,
-  PollLoop,
   Startup,
   type StartupDisk,
   newClusterLog,

@@ -1,13 +1,14 @@
-import type { Clock, Probe } from '@conclave/base';
-import { PollLoop, type PollableMember } from '@conclave/member';
+import { type Clock, type Probe, PollLoop, type Pollable } from '@conclave/base';
 
 /**
- * Creates the timer that drives the member. The timer only schedules an immediate, because Node
+ * Creates the timer that drives a server and measures its event-loop delay.
+ *
+ * The timer only schedules an immediate, because Node
  * runs timers before it reads sockets. After a stall, a tick straight from the timer would count
  * heartbeats as missed that are waiting in a socket buffer.
  */
 export function heartbeat(
-  member: PollableMember,
+  server: Pollable,
   heartbeatMs: number,
   { clock, probe }: { readonly clock: Clock; readonly probe: Probe },
 ): PollLoop {
@@ -22,7 +23,7 @@ export function heartbeat(
       else if (timer !== null) clearTimeout(timer);
     };
   };
-  return new PollLoop(member, { clock, after }, (lateMs, nowMs) => stalls.record(lateMs, nowMs));
+  return new PollLoop(server, { clock, after }, (lateMs, nowMs) => stalls.record(lateMs, nowMs));
 }
 
 const SAMPLE_MS = 1_000;

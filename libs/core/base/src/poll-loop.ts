@@ -1,5 +1,5 @@
-/** Polls a member when its next poll is due, and reschedules when the member wakes up. */
-import type { Clock } from '@conclave/base';
+/** Polls a server when its next poll is due, and reschedules when the server wakes up. */
+import type { Clock } from './ports/clock.js';
 
 export interface PollLoopPorts {
   readonly clock: Clock;
@@ -9,13 +9,13 @@ export interface PollLoopPorts {
   after(ms: number, task: () => void): () => void;
 }
 
-export interface PollableMember {
+export interface Pollable {
   nextPollMs(wake: () => void): number;
   poll(): void;
 }
 
 export class PollLoop {
-  readonly #member: PollableMember;
+  readonly #server: Pollable;
   readonly #ports: PollLoopPorts;
   readonly #late: (lateMs: number, nowMs: number) => void;
   #cancel: () => void = () => undefined;
@@ -23,11 +23,11 @@ export class PollLoop {
 
   /** `late` is called before each poll with its delay. */
   constructor(
-    member: PollableMember,
+    server: Pollable,
     ports: PollLoopPorts,
     late: (lateMs: number, nowMs: number) => void = () => undefined,
   ) {
-    this.#member = member;
+    this.#server = server;
     this.#ports = ports;
     this.#late = late;
   }
@@ -45,13 +45,13 @@ export class PollLoop {
     this.#cancel();
     if (this.#stopped) return;
     const { clock } = this.#ports;
-    const dueMs = this.#member.nextPollMs(() => this.#wait());
+    const dueMs = this.#server.nextPollMs(() => this.#wait());
     // Round up, because an early poll would only have to be repeated.
     const waitMs = Math.ceil(Math.max(0, dueMs - clock.monotonicMs()));
     this.#cancel = this.#ports.after(waitMs, () => {
       const nowMs = clock.monotonicMs();
       this.#late(Math.max(0, nowMs - dueMs), nowMs);
-      this.#member.poll();
+      this.#server.poll();
       this.#wait();
     });
   }
