@@ -41,6 +41,7 @@ import {
   OLDEST_REVERSIBLE_RELEASE,
   PREVIOUS_RELEASE,
   RELEASE_0_2,
+  RELEASE_0_3,
   type ReversibleRelease,
   type TestProcess,
   bundleRelease,
@@ -295,10 +296,16 @@ async function finalize(): Promise<void> {
 }
 
 const testEach = sampledEach<ReversibleRelease>(
-  testWithCommits(PREVIOUS_RELEASE, RELEASE_0_2, RELEASE_0_1, OLDEST_REVERSIBLE_RELEASE),
+  testWithCommits(
+    PREVIOUS_RELEASE,
+    RELEASE_0_3,
+    RELEASE_0_2,
+    RELEASE_0_1,
+    OLDEST_REVERSIBLE_RELEASE,
+  ),
   // An upgrade from the first has nothing to finalize.
   [PREVIOUS_RELEASE, RELEASE_0_2],
-  [RELEASE_0_1, OLDEST_REVERSIBLE_RELEASE],
+  [RELEASE_0_3, RELEASE_0_1, OLDEST_REVERSIBLE_RELEASE],
 );
 
 testEach(

@@ -25,7 +25,7 @@ export const RELEASE_0_2 = '5de4b072';
 /** Its servers have the `Once` methods but reject a guarded write. */
 export const RELEASE_0_3 = 'b285dfd5';
 export const RELEASE_0_4 = '46d0a3e3';
-export const PREVIOUS_RELEASE = RELEASE_0_3;
+export const PREVIOUS_RELEASE = RELEASE_0_4;
 export type ReversibleRelease =
   | typeof OLDEST_REVERSIBLE_RELEASE
   | typeof RELEASE_0_1
