@@ -1,5 +1,5 @@
 /** Measures event throughput and server CPU time with many watchers of one key. */
-import { KvService, WatchCreateRequest, WatchService } from '@conclave/wire';
+import { FieldScanner, KvService, WatchCreateRequest, WatchService } from '@conclave/wire';
 import { encode, withConnections } from '../connection.js';
 import { elapsedMs } from '../load.js';
 import { cpuMeter, threadSeconds } from '../resource-usage.js';
@@ -11,9 +11,8 @@ const EVENTS_MAX = 1_000;
 /** The number of writes that may not yet have reached every watcher. */
 const UNDELIVERED_MAX = 4;
 const TIMEOUT_MS = 60_000;
-/** The single-byte tags of two WatchResponse fields. */
-const Tag = { CREATED: 0x18, EVENTS: 0x5a };
-const LENGTH_DELIMITED = 2;
+/** The numbers of two WatchResponse fields. */
+const Field = { CREATED: 3, EVENTS: 11 };
 
 /** Counts watchers and events without decoding the responses, to keep the client cheap. */
 export class WatchCounter {
@@ -23,15 +22,10 @@ export class WatchCounter {
   #failure: Error | null = null;
 
   readonly count = (response: Uint8Array): void => {
-    for (let at = 0; at < response.length;) {
-      const tag = response[at++]!;
-      let value = response[at]! & 0x7f;
-      for (let scale = 0x80; response[at++]! >= 0x80; scale *= 0x80) {
-        value += (response[at]! & 0x7f) * scale;
-      }
-      if (tag === Tag.EVENTS) this.events++;
-      else if (tag === Tag.CREATED) this.created += value;
-      if ((tag & 7) === LENGTH_DELIMITED) at += value;
+    const scanner = new FieldScanner(response);
+    while (scanner.next()) {
+      if (scanner.field === Field.EVENTS) this.events++;
+      else if (scanner.field === Field.CREATED) this.created += scanner.value;
     }
     this.#check();
   };
