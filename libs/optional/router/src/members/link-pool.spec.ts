@@ -275,3 +275,13 @@ test('a clone does not take the place of the member whose ID it has', () => {
   expect(fixture.list.map(({ name }) => name)).toEqual(['real']);
   expect(fixture.routed.size).toBe(2);
 });
+
+test('keeps one of two links to a member whose timeline it ignored at first', () => {
+  const fixture = new PoolFixture({ url: 1n, alias: 1n }, 'url', 'alias');
+  fixture.reportEpoch('url', 1);
+  for (const epoch of [2, 1, 1])
+    for (const url of ['url', 'alias']) fixture.reportEpoch(url, epoch);
+  expect(fixture.linked).toBe('alias');
+  fixture.stop('alias');
+  expect(fixture.linked).toBe('url');
+});

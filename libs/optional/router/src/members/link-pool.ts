@@ -191,15 +191,19 @@ export class LinkPool {
     }
     if (this.#isMisdirected(url, memberId)) return `${url} leads to member ${hexId(memberId)}`;
     if (this.#linked.has(memberId)) {
-      endpoint.dial?.close('parked');
-      endpoint.dial = null;
-      endpoint.memberId = memberId;
+      this.#park(endpoint, memberId);
       return 'already connected to this member';
     }
     endpoint.memberId = memberId;
     endpoint.lastMemberId = memberId;
     probe.log('info', 'connected to member', { 'member-id': hexId(memberId), name, url });
     return this.#link(endpoint, memberId, incarnation);
+  }
+
+  #park(endpoint: PeerEndpoint, memberId: bigint): void {
+    endpoint.dial?.close('parked');
+    endpoint.dial = null;
+    endpoint.memberId = memberId;
   }
 
   #link(endpoint: PeerEndpoint, memberId: bigint, incarnation: bigint): LinkOwner {
@@ -210,9 +214,11 @@ export class LinkPool {
     this.#linked.set(memberId, linkId);
     let wasServed = true;
     let wasExcluded = false;
+    let isParked = false;
     return {
       up: (channel) => this.#router.linkUp({ linkId, memberId, channel }),
       members: (frame) => {
+        if (isParked) return true;
         const isServed = this.#isServed(linkId, id, frame, incarnation);
         if (wasServed && !isServed) {
           probe.log('error', 'ignoring a member on another timeline', {
@@ -223,6 +229,12 @@ export class LinkPool {
           });
           // A clone has the ID of the real member, which must be able to connect.
           this.#release(memberId, linkId);
+        }
+        // While a member is ignored, as just after a restore, it is linked at all of its URLs.
+        isParked = wasServed && isServed && (this.#linked.get(memberId) ?? linkId) !== linkId;
+        if (isParked) {
+          this.#park(endpoint, memberId);
+          return true;
         }
         wasServed = isServed;
         if (!isServed) return false;
@@ -244,8 +256,8 @@ export class LinkPool {
       closed: (error) => {
         this.#linksWithIndex.delete(linkId);
         this.#timeline.linkClosed(linkId);
-        endpoint.memberId = 0n;
-        const level = this.#closed ? 'info' : 'warn';
+        if (!isParked) endpoint.memberId = 0n;
+        const level = this.#closed || isParked ? 'info' : 'warn';
         probe.log(level, 'lost connection to member', { 'member-id': id, url, error });
         this.#router.linkDown(linkId);
         this.#release(memberId, linkId);
