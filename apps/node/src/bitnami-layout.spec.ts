@@ -39,6 +39,12 @@ test('a new member uses the volume and the password, also at its next start', ()
   expect(load(PASSWORD)).toMatchObject(expected);
 });
 
+test('a member that release 0.5.0 created with the password keeps using it', () => {
+  create('bitnami/etcd/data/member/identity');
+  create('bitnami/etcd/data/.uses-root-password');
+  expect(load(PASSWORD).rootPassword).toBe('example');
+});
+
 test('an existing member keeps its directory and its access, and warns', () => {
   create('data/member/identity');
   const warnings = expect.stringMatching(/not in the volume.*ETCD_ROOT_PASSWORD has no effect/);
