@@ -4,6 +4,7 @@ x-conclave: &conclave
   image: ${CONCLAVE_IMAGE:-conclave:local}
   init: true
   restart: unless-stopped
+  logging: { driver: json-file, options: { max-size: 100m } }
   healthcheck:
     test: ['CMD', 'bash', '-c', 'exec 3<>/dev/tcp/127.0.0.1/2379 && printf "GET /health HTTP/1.0\r\n\r\n" >&3 && read -r _ code _ <&3 && test $$code = 200']
     interval: 5s
