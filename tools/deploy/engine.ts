@@ -7,6 +7,8 @@ import { ROOT } from '../workspace/files.js';
 
 export const NODES = ['node1', 'node2', 'node3'];
 const POLL_MS = 250;
+/** Many checks start a container, which takes CPU time from the servers that they wait for. */
+const POLL_MS_MAX = 2_000;
 
 /** Runs a command and resolves to its output. Rejects with the output if the command fails. */
 export function run(file: string, args: string[], options: ExecFileOptions = {}): Promise<string> {
@@ -25,13 +27,15 @@ export async function until<T>(
   check: () => Promise<T | false> | T | false,
 ): Promise<T> {
   let reason = 'the condition was never true';
-  for (const endMs = Date.now() + seconds * 1000; Date.now() <= endMs; await sleep(POLL_MS)) {
+  for (const endMs = Date.now() + seconds * 1000; Date.now() <= endMs;) {
+    const startMs = Date.now();
     try {
       const result = await check();
       if (result !== false) return result;
     } catch (error) {
       reason = messageOf(error);
     }
+    await sleep(Math.min(POLL_MS + 2 * (Date.now() - startMs), POLL_MS_MAX));
   }
   throw new Error(`${what}: not within ${seconds} s (${reason})`);
 }

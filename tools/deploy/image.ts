@@ -13,6 +13,7 @@ export const IMAGE_SCENARIOS: Scenarios = {
   'code-cache': checkCodeCaches,
   'any-uid': checkAnyUid,
   'files-for-etcd': checkFilesForEtcd,
+  'container-settings': checkContainerSettings,
   standalone,
   'three-machines': threeMachines,
 };
@@ -95,6 +96,33 @@ async function standalone({ name, image }: Deployment): Promise<void> {
     await project.wipe('conclave2');
     const value = await project.conclavectl('conclave', 'get', 'greeting', '--print-value-only');
     assert.equal(value, 'hello');
+  } finally {
+    await project.destroy();
+  }
+}
+
+/** One member has no quorum, so it is healthy only if the check requests the URL of the override file. */
+async function checkContainerSettings({
+  project: { name, env },
+  folder,
+}: Deployment): Promise<void> {
+  const override = path.join(folder, 'override.yml');
+  const services = {
+    node1: {
+      environment: { HEALTH_URL: 'http://discovery:2381/health', STACK_MEMORY_FRACTION: '0.00001' },
+    },
+  };
+  fs.writeFileSync(override, JSON.stringify({ services }));
+  const project = new Project(`${name}-settings`, {
+    ...env,
+    COMPOSE_FILE: `docker-compose.yml:${override}`,
+    LOG_DRIVER: 'local',
+  });
+  try {
+    await project.compose('up', '-d', 'node1');
+    await project.healthy('node1');
+    assert.equal(await project.inspect('node1', '{{.HostConfig.LogConfig.Type}}'), 'local');
+    assert.match(await project.compose('logs', 'node1'), /store-cache-bytes\W+8388608\b/);
   } finally {
     await project.destroy();
   }

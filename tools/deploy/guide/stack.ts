@@ -19,6 +19,7 @@ const WRITE_PAUSE_MS = 250;
 /** A script that hangs fails after this time, with its output. */
 const SCRIPT_MS_MAX = 15 * 60_000;
 const SECOND_INTERRUPT_MS = 20_000;
+const ETCDCTL = { ETCDCTL_API: '3', ETCDCTL_DIAL_TIMEOUT: '20s', ETCDCTL_COMMAND_TIMEOUT: '30s' };
 export const DEFAULT_PORTS = {
   GATEWAY1_PORT: 2379,
   GATEWAY2_PORT: 2389,
@@ -106,7 +107,7 @@ export class Stack {
     const own = Object.entries(process.env).filter(
       ([name]) => !/^(AWS|COMPOSE|CONCLAVE|ETCD|ETCDCTL)_/.test(name),
     );
-    const env = Object.fromEntries([...own, ['ETCDCTL_API', '3'], ...(this.isSecure ? tls : [])]);
+    const env = { ...Object.fromEntries([...own, ...(this.isSecure ? tls : [])]), ...ETCDCTL };
     return { cwd: this.directory, env: env as NodeJS.ProcessEnv };
   }
 

@@ -7,16 +7,18 @@ import { once } from 'node:events';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { run, until } from '../engine.js';
+import { NAME_SERVER, startNameServer } from './name-server.js';
 
 /** Neither root nor the user of the servers. */
 export const OPERATOR_UID = 1234;
 
 const shell = (script: string): Promise<string> => run('sh', ['-ec', script]);
 
-export function createNetwork(): Promise<string> {
-  return shell(
-    'ip link set lo up; ip link add lan type bridge; ip address add 10.0.0.254/24 dev lan; ip link set lan up',
-  );
+export async function createNetwork(): Promise<void> {
+  // Without an address of its own, a bridge changes it when a host is added.
+  await shell(`ip link set lo up; ip link add lan address 02:00:00:00:00:01 type bridge
+    ip address add 10.0.0.254/24 dev lan; ip link set lan up`);
+  startNameServer();
 }
 
 export class Host {
@@ -41,7 +43,7 @@ export class Host {
     return path.join(this.home, 'conclave');
   }
 
-  /** `images` is an archive from `docker save`. */
+  /** `images` is from `docker save`. The default route has a public address, which no member may use. */
   async create(images: string): Promise<void> {
     fs.mkdirSync(this.home, { recursive: true });
     fs.chownSync(this.home, OPERATOR_UID, OPERATOR_UID);
@@ -50,7 +52,7 @@ export class Host {
       nsenter --net=${this.#namespace} sh -ec '
         ip link add eth0 type veth peer name ${link} netns ${process.pid}
         ip address add ${this.address}/24 dev eth0; ip link set lo up; ip link set eth0 up
-        ip route add default via 10.0.0.254'
+        ip address add 192.0.2.${this.number}/24 dev eth0; ip route add default via 192.0.2.254'
       ip link set ${link} master lan`);
     await this.boot();
     await this.asRoot(`docker load --quiet --input ${images}`, '.');
@@ -70,6 +72,7 @@ export class Host {
         `${OPERATOR_UID}`,
       ],
       ...['--data-root', at('data'), '--exec-root', at('exec'), '--shutdown-timeout', '1'],
+      ...['--dns', NAME_SERVER],
     ];
     this.#engine = spawn('nsenter', [`--net=${this.#namespace}`, 'dockerd', ...flags], {
       stdio: ['ignore', log, log],

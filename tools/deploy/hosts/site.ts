@@ -130,11 +130,11 @@ export class Site {
   }
 
   async expectFinding(finding: RegExp, hosts = this.hosts): Promise<void> {
-    for (const host of hosts) {
-      await until(`doctor reports the problem at ${host.address}`, 120, async () =>
+    const reports = (host: Host) =>
+      until(`doctor reports the problem at ${host.address}`, 120, async () =>
         assert.match(await host.conclavectl('doctor || true'), finding),
       );
-    }
+    await Promise.all(hosts.map(reports));
   }
 
   /** Throws unless each host has a voting member, no write is lost, and the feed has three replicas. */

@@ -39,17 +39,17 @@ async function rollOut(site: Site): Promise<void> {
   await site.followOnAll(UPDATE, 1);
 }
 
-async function createDirectory(site: Site): Promise<void> {
+async function createDirectory(site: Site, nameOf = (host: Host) => host.address): Promise<void> {
   const script = site.script('Create the cluster');
   await site.onWorkstation(
-    script.replace('10.0.0.1,10.0.0.2,10.0.0.3', site.hosts.map((host) => host.address).join()),
+    script.replace('10.0.0.1,10.0.0.2,10.0.0.3', site.hosts.map(nameOf).join()),
   );
   site.editEnv((text) => `${text}${TEST_SETTINGS.join('\n')}\n`);
   for (const host of site.hosts) await site.copyTo(host);
 }
 
 async function bootstrap(site: Site): Promise<void> {
-  for (const number of [1, 2, 3]) site.hosts.push(await site.createHost(number));
+  site.hosts = await Promise.all([1, 2, 3].map((number) => site.createHost(number)));
   await createDirectory(site);
   const [first, , third] = hostsOf(site);
   for (const host of site.hosts.toReversed())
@@ -334,7 +334,7 @@ async function restoreSnapshot(site: Site): Promise<void> {
   );
 }
 
-/** Starts again from empty hosts. */
+/** Starts again from empty hosts, which are now listed by their DNS names. */
 async function moveFromOneHost(site: Site): Promise<void> {
   const [first] = hostsOf(site);
   await site.ledger.stop();
@@ -358,7 +358,7 @@ async function moveFromOneHost(site: Site): Promise<void> {
   );
   await saveSnapshot(site, first, 'stack');
   await first.shell('docker compose down', 'stack');
-  await createDirectory(site);
+  await createDirectory(site, ({ number }) => `host${number}.test`);
   await restoreFile(site);
   await site.startService(hostsOf(site)[2]);
   assert.equal(await first.conclavectl('get moved --print-value-only'), 'yes');
