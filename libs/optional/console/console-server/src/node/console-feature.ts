@@ -11,6 +11,7 @@ import type { AssembledNode, NodeAttachment, NodeConfig } from '@conclave/node';
 import { CONCLAVE_VERSION, SYSTEM_CLOCK as clock } from '@conclave/process';
 import { RollingFiles } from '@conclave/storage';
 import { consoleEndpoint } from '../endpoint.js';
+import { countGateways } from './gateway-count.js';
 import { DEPTH_DEFAULT, TopReporter, topPage } from './top.js';
 import { TrafficCounter } from './traffic.js';
 
@@ -42,9 +43,9 @@ export function attachConsole(
     collectMetrics() {
       const gateways = node.network.gateways();
       if (gateways.length > 0) gatewaySeenMs = Date.now();
-      node.telemetry.gauge('conclave_server_gateways', gateways.length);
+      node.telemetry.gauge('conclave_server_gateways', countGateways(gateways));
       const forked = gateways.filter(({ ignoresMember }) => ignoresMember);
-      node.telemetry.gauge('conclave_server_gateways_forked', forked.length);
+      node.telemetry.gauge('conclave_server_gateways_forked', countGateways(forked));
       node.telemetry.gauge(
         'conclave_server_gateways_last_seen_timestamp_seconds',
         Math.floor(gatewaySeenMs / 1_000),
