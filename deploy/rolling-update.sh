@@ -6,7 +6,10 @@ set -eu
 . "$(dirname "$0")/compose/common.sh"
 case "$*" in '' | --force-recreate) ;; *) fail 'Usage: sh deploy/rolling-update.sh [--force-recreate]' ;; esac
 
-is_healthy() { [ "$(docker compose ps --format '{{.Health}}' "$1")" = healthy ]; }
+# Every Compose command parses all files again, so one command lists all containers.
+list_containers() { containers=$(docker compose ps --format '{{.Service}} {{.Health}} {{.ID}}'); }
+healthy_container() { echo "$containers" | sed -n "s/^$1 healthy //p"; }
+is_healthy() { [ -n "$(healthy_container "$1")" ]; }
 # Servers that are down come first, because the others cannot be spared until they are back.
 in_order() {
   last=''
@@ -14,6 +17,7 @@ in_order() {
   echo $last
 }
 
+list_containers
 healthy=$(for member in $members; do if is_healthy "$member"; then echo "$member"; fi; done)
 [ -n "$healthy" ] || fail 'no member is healthy, so a rolling update is not possible; run: docker compose up -d --wait'
 
@@ -21,7 +25,7 @@ healthy=$(for member in $members; do if is_healthy "$member"; then echo "$member
 schemes() { grep -o -E 'https?:' | sort -u | tr -d '\n'; }
 wanted=$(docker compose config | sed -n '/^  node1:/,/^  node2:/s/^ *CONCLAVE_LISTEN_PEER_URLS: //p' | schemes)
 for member in $healthy; do
-  case "$(docker compose exec -T "$member" printenv CONCLAVE_LISTEN_PEER_URLS | schemes) $wanted" in
+  case "$(docker exec "$(healthy_container "$member")" printenv CONCLAVE_LISTEN_PEER_URLS | schemes) $wanted" in
     'http: https:') fail "$member has no certificate yet; first run this script with deploy/allow-plaintext.yml at the end of COMPOSE_FILE" ;;
     'https: http:') fail "$member uses TLS, but COMPOSE_FILE does not list deploy/secure.yml; set it in .env" ;;
   esac
@@ -34,6 +38,8 @@ done
 for service in $(matching discovery); do update "$@" "$service"; done
 # NATS restarts once, a few seconds after `setup` has changed its token. That can interrupt the first wait.
 for service in $(matching nats); do (update "$service") 2> /dev/null || update "$service"; done
+list_containers
 for member in $(in_order $members); do await_spare "$member"; update "$@" "$member"; done
+list_containers
 for gateway in $(in_order $gateways); do update "$@" "$gateway"; done
 for service in $(matching 'renewal|otel-collector|prometheus|grafana'); do update "$service"; done

@@ -19,8 +19,9 @@ update() {
 
 # Returns when the other members have a quorum without this one. Fails after QUORUM_WAIT_S, if that is set.
 await_spare() {
-  [ "$(docker compose ps --format '{{.State}}' "$1")" = running ] || return 0
-  docker compose exec -T -e "QUORUM_WAIT_S=${QUORUM_WAIT_S:-}" "$1" node -e "$(cat "$deploy/wait-for-quorum.js")"
+  container=$(docker compose ps --format '{{.State}} {{.ID}}' "$1" | sed -n 's/^running //p')
+  [ -n "$container" ] || return 0
+  docker exec -e "QUORUM_WAIT_S=${QUORUM_WAIT_S:-}" "$container" node -e "$(cat "$deploy/wait-for-quorum.js")"
 }
 
 members=$(matching 'node[0-9]+')
