@@ -96,3 +96,13 @@ test.each([
   const body = Buffer.concat([Buffer.alloc(100_000, Uint8Array.of(0x12, 0)), Uint8Array.from(end)]);
   expect(describeRequest(TxnRequest, body)).toBe('transaction with too many operations to show');
 });
+
+test('does not decode an entry with very many elements', () => {
+  const wide = TxnRequest.create({ success: Array.from({ length: 10_001 }, () => putOp) });
+  expect(describeEntry(RequestField.TXN, TxnRequest.encode(wide))).toBe(
+    'transaction with too many operations to show',
+  );
+  expect(describeEntry(RequestField.IMPORT, new Uint8Array(100_000))).toBe(
+    'import step that is too large to show',
+  );
+});

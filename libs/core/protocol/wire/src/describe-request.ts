@@ -5,12 +5,16 @@
  * value, a password or a token.
  */
 import { encodeUtf8, escapeBytes } from '@conclave/base';
+import { RequestField, decodeInternalRaftRequest } from './internal-raft-request.js';
 import type { Codec } from './protobuf/codec.js';
 import { DecodeError } from './protobuf/decode-error.js';
 import { isTxnInspectable } from './protobuf/txn-lists.js';
 
 const TEXT_CHARS_MAX = 1_024;
 const FIELD_BYTES_MAX = 256;
+const TXN = 'etcdserverpb.TxnRequest';
+const IMPORT = 'conclave.ImportRequest';
+const IMPORT_BYTES_MAX = 64 * 1024;
 const SHOWN = new Set([
   'key',
   'rangeEnd',
@@ -30,9 +34,6 @@ export function describeRequest(
   codec: Pick<Codec<unknown>, 'decode' | 'typeName'>,
   bytes: Uint8Array,
 ): string {
-  if (codec.typeName === 'etcdserverpb.TxnRequest' && !isTxnInspectable(bytes)) {
-    return 'transaction with too many operations to show';
-  }
   let text = '';
   const addFields = (message: object): void => {
     for (const [property, value] of Object.entries(message)) add(property, value);
@@ -54,12 +55,28 @@ export function describeRequest(
     }
   };
   try {
+    const omitted = describeWide(codec.typeName, bytes);
+    if (omitted !== null) return omitted;
     addFields(codec.decode(bytes) as object);
   } catch (error) {
     if (error instanceof DecodeError) return 'malformed request';
     throw error;
   }
   return text.length > TEXT_CHARS_MAX ? `${text.slice(0, TEXT_CHARS_MAX)}...` : text.trimEnd();
+}
+
+/** Returns null unless decoding the request could take fifty times its size in memory. */
+function describeWide(typeName: string, bytes: Uint8Array): string | null {
+  if (typeName === 'etcdserverpb.InternalRaftRequest') {
+    const { field, body } = decodeInternalRaftRequest(bytes);
+    if (field === RequestField.TXN) return describeWide(TXN, body);
+    if (field === RequestField.IMPORT) return describeWide(IMPORT, body);
+  } else if (typeName === TXN && !isTxnInspectable(bytes)) {
+    return 'transaction with too many operations to show';
+  } else if (typeName === IMPORT && bytes.length > IMPORT_BYTES_MAX) {
+    return 'import step that is too large to show';
+  }
+  return null;
 }
 
 function quote(value: string | Uint8Array): string {
