@@ -5,6 +5,7 @@
  * character, `<` compares it bytewise, and it can be a Map key. The core packages represent keys as
  * byte strings.
  */
+import { allocateBytes } from './large-allocations.js';
 
 /** Bytes as a string with one character (0 to 255) per byte. */
 export type ByteString = string;
@@ -30,7 +31,7 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
 export function concatBytes(chunks: readonly Uint8Array[]): Uint8Array {
   let length = 0;
   for (const c of chunks) length += c.length;
-  const out = new Uint8Array(length);
+  const out = allocateBytes(length);
   let at = 0;
   for (const c of chunks) {
     out.set(c, at);

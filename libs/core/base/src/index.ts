@@ -65,7 +65,14 @@ export { sortSliced } from './collections/sliced-sort.js';
 export { type EndOrigin, STATUS_NAMES, Status, type StatusCode } from './calls/status.js';
 export { timerMs } from './timer-ms.js';
 export { type Index, NUMBER_MAX, type Revision, type Term, hexId } from './units.js';
-export { decodeUtf8, encodeUtf8, utf8Length, writeUtf8 } from './utf8.js';
+export {
+  allocateBytes,
+  allocateValue,
+  announceAllocation,
+  claimTrailer,
+  onLargeAllocation,
+} from './large-allocations.js';
+export { decodeUtf8, encodeUtf8, textSlices, utf8Length, writeUtf8 } from './utf8.js';
 export type { BlobStore } from './ports/blob-store.js';
 export {
   BACKUP_POSITION,

@@ -3,7 +3,6 @@ import { toByteString } from './bytes.js';
 
 // These classes exist in every JavaScript runtime, but the ECMAScript types omit them.
 declare class TextEncoder {
-  encode(text: string): Uint8Array;
   encodeInto(text: string, out: Uint8Array): { written: number };
 }
 declare class TextDecoder {
@@ -16,10 +15,26 @@ const DECODER = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 /** From this length, the runtime's functions are faster than a loop despite the cost of the call. */
 const NATIVE_LENGTH_MIN = 256;
 
+const SLICE_LENGTH = 8_192;
+/** Receives the slices that are encoded only to measure them. */
+const SCRATCH = new Uint8Array(3 * SLICE_LENGTH);
+
+/** Splits a text into short slices, but never inside a surrogate pair. */
+export function* textSlices(text: string): Generator<string, void, void> {
+  for (let at = 0, end = 0; at < text.length; at = end) {
+    end = at + SLICE_LENGTH;
+    if ((text.codePointAt(end - 1) ?? 0) > 0xffff) end--;
+    yield text.slice(at, end);
+  }
+}
+
 /** Returns the encoded size of `text`. */
 export function utf8Length(text: string): number {
-  if (text.length >= NATIVE_LENGTH_MIN) return ENCODER.encode(text).length;
   let n = 0;
+  if (text.length >= NATIVE_LENGTH_MIN) {
+    for (const slice of textSlices(text)) n += ENCODER.encodeInto(slice, SCRATCH).written;
+    return n;
+  }
   for (let i = 0; i < text.length; i++) {
     const c = text.charCodeAt(i);
     if (c < 0x80) n += 1;

@@ -5,7 +5,7 @@
  * later appends, proposals and snapshots wait in a queue, which preserves their order. All other
  * messages are sent between the fragments. Raft tolerates any reordering.
  */
-import { Fifo } from '@conclave/base';
+import { Fifo, allocateBytes } from '@conclave/base';
 import type { MessageSocket } from '@conclave/call-mux';
 import {
   DecodeError,
@@ -173,7 +173,7 @@ export class RaftFrameAssembler {
     if (size > this.#frameBytesMax) {
       throw new DecodeError(`a frame of ${size} bytes exceeds the limit of ${this.#frameBytesMax}`);
     }
-    const frame = (this.#frame ??= new Uint8Array(size));
+    const frame = (this.#frame ??= allocateBytes(size));
     const data = message.subarray(HEADER_BYTES);
     if (size !== frame.length || this.#filled + data.length > size) {
       throw new DecodeError(`a fragment does not fit its frame of ${frame.length} bytes`);

@@ -4,6 +4,7 @@
  *
  * Invariant: `heldBytes` is the size of the unread chunks, at most `bytesMax` plus one chunk.
  */
+import { announceAllocation } from '@conclave/base';
 import { JsonError } from './json-values.js';
 import type { MessagePlan } from './message-plan.js';
 import { MessageReader } from './message-reader.js';
@@ -68,6 +69,7 @@ export class JsonBody {
     if (result === 'more') return MORE;
     if (result === 'bad') return { type: 'invalid', text: scanner.error };
     const bytes = this.#joined();
+    announceAllocation(bytes.length);
     try {
       const message = new MessageReader(bytes, scanner.lo, scanner.ends).read(plan);
       this.#restartWith(bytes.subarray(scanner.hi));

@@ -184,6 +184,8 @@ function isLineEnd(byte: number): boolean {
   return byte === 0x0a || byte === 0x0d;
 }
 
+const ON_HEAP_BYTES_MAX = 64;
+
 class Base64Decoder {
   readonly #text: Uint8Array;
   #digits = STANDARD;
@@ -197,6 +199,8 @@ class Base64Decoder {
 
   decode(): Uint8Array {
     this.#decodeTail(this.#decodeGroups());
+    // A view of a short array would move it out of the V8 heap, into an allocation of its own.
+    if (this.#out.length <= ON_HEAP_BYTES_MAX) return this.#out.slice(0, this.#size);
     return this.#out.subarray(0, this.#size);
   }
 

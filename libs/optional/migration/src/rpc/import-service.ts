@@ -3,6 +3,7 @@
  * implements the steps.
  */
 import { type ApiAttachment, type ApiContext, type UnaryCall, implement } from '@conclave/api';
+import { announceAllocation } from '@conclave/base';
 import { ImportResponse, ImportService, ImportStateRequest, RequestField } from '@conclave/wire';
 
 export const IMPORT_SERVICE: ApiAttachment = {
@@ -10,6 +11,7 @@ export const IMPORT_SERVICE: ApiAttachment = {
 };
 
 function importStep(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+  announceAllocation(body.length);
   ImportService.step.request.decode(body);
   if (api.checkQuota(call, body.length)) api.write(call, RequestField.IMPORT, body);
 }

@@ -30,6 +30,18 @@ describe('HeapSizer', () => {
     expect(collected(2, 10)).toEqual(['--semi-space-growth-factor=2']);
   });
 
+  it('stops a small young generation for a large request, and releases it later', () => {
+    const flags: string[] = [];
+    const sizer = new HeapSizer(BUDGET, (flag) => flags.push(flag));
+    const usage = { youngBytes: 2 * MIB, oldBytes: 10 * MIB, externalBytes: 0 };
+    sizer.holdGrowth(usage);
+    expect(flags.splice(0)).toContain('--semi-space-growth-factor=1');
+    for (let i = 0; i < 15; i++) sizer.adjust(usage);
+    expect(flags).toEqual([]);
+    sizer.adjust(usage);
+    expect(flags).toEqual(['--semi-space-growth-factor=2']);
+  });
+
   it('raises the growth and scavenges earlier while full collections displace scavenges', () => {
     const flags = new Map<string, number>();
     const sizer = new HeapSizer(BUDGET, (flag) => {

@@ -8,13 +8,16 @@ import {
 } from 'node:perf_hooks';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import * as v8 from 'node:v8';
-import type { Probe } from '@conclave/base';
+import { type Probe, onLargeAllocation } from '@conclave/base';
 import { SYSTEM_CLOCK } from '../host.js';
+import { EarlyCollector } from './early-collector.js';
 import { MallocTrimmer, fixMmapThreshold, limitMallocArenas } from './glibc.js';
 import type { GatewayBudget, HeapBudget, MemberBudget, MemoryLimit } from './memory-budget.js';
 
 /** Below this limit, a member has no headroom for free memory that glibc retains. */
 const SMALL_LIMIT_BYTES = 512 * 2 ** 20;
+/** V8's own maximum in Node.js 24. */
+const YOUNG_BYTES_MAX = 128 * 2 ** 20;
 
 export function applyMemoryBudget(
   limit: MemoryLimit,
@@ -25,7 +28,14 @@ export function applyMemoryBudget(
     limitMallocArenas();
     if (limit.bytes < SMALL_LIMIT_BYTES) fixMmapThreshold();
   }
-  observeCollections(budget);
+  const nodeOptions = [...process.execArgv, process.env['NODE_OPTIONS']].join(' ');
+  const isSizedByOperator = /semi[-_]space/.test(nodeOptions);
+  const sizer = isSizedByOperator ? null : new HeapSizer(budget, setFlagsFromString);
+  observeCollections(sizer);
+  const collector = new EarlyCollector(limit.bytes);
+  onLargeAllocation((bytes) => {
+    if (collector.beforeAllocating(bytes) < YOUNG_BYTES_MAX) sizer?.holdGrowth(heapUsage());
+  });
   if (limit.bytes > totalmem()) {
     probe.log('warn', "--memory-limit exceeds the machine's memory; the caches may exhaust it", {
       'limit-bytes': limit.bytes,
@@ -44,10 +54,7 @@ export function applyMemoryBudget(
 }
 
 /** Needs no timer, so an idle server does not wake up for it. */
-function observeCollections(budget: HeapBudget): void {
-  const nodeOptions = [...process.execArgv, process.env['NODE_OPTIONS']].join(' ');
-  const isSizedByOperator = /semi[-_]space/.test(nodeOptions);
-  const sizer = isSizedByOperator ? null : new HeapSizer(budget, setFlagsFromString);
+function observeCollections(sizer: HeapSizer | null): void {
   const trimmer = new MallocTrimmer({
     ...SYSTEM_CLOCK,
     busyMs: () => performance.eventLoopUtilization().active,
@@ -90,6 +97,8 @@ const EARLY_SCAVENGE_PERCENT = 20;
 const IDLE_COLLECTIONS_MAX = 3;
 /** V8 reports a capacity without page headers, which is slightly below a power of two. */
 const CAPACITY_TOLERANCE = 0.9;
+/** The long steps of a large request end within this many event-loop iterations that collect. */
+const HELD_ADJUSTMENTS = 16;
 
 /**
  * Keeps the V8 heap within a budget.
@@ -111,6 +120,7 @@ export class HeapSizer {
   readonly #budget: HeapBudget;
   readonly #setFlag: (flag: string) => void;
   #isYoungFull = false;
+  #heldAdjustments = 0;
   #hasHadLoad = false;
   /** 0 selects V8's own heuristic. */
   #growthPercent = 0;
@@ -141,11 +151,22 @@ export class HeapSizer {
     this.#scavenges = 0;
   }
 
+  /**
+   * Stops the young generation from growing for a while. Collections are reported only between tasks,
+   * so one task that creates many objects could otherwise grow it to V8's maximum.
+   */
+  holdGrowth(usage: HeapUsage): void {
+    this.#heldAdjustments = HELD_ADJUSTMENTS;
+    this.adjust(usage);
+  }
+
   /** Call after each collection. */
   adjust(usage: HeapUsage): void {
     const { youngBytes, oldBytes } = usage;
     const { youngGenerationBytes, oldGenerationGrowthBytes } = this.#budget;
-    const isYoungFull = youngBytes >= youngGenerationBytes * CAPACITY_TOLERANCE;
+    const isHeld = this.#heldAdjustments > 0;
+    if (isHeld) this.#heldAdjustments--;
+    const isYoungFull = isHeld || youngBytes >= youngGenerationBytes * CAPACITY_TOLERANCE;
     if (isYoungFull !== this.#isYoungFull) {
       this.#isYoungFull = isYoungFull;
       this.#setFlag(`--semi-space-growth-factor=${isYoungFull ? 1 : 2}`);

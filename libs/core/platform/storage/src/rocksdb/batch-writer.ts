@@ -4,6 +4,7 @@ import {
   type EngineInsert,
   type EngineOp,
   type EngineRow,
+  announceAllocation,
   assert,
   compareBytes,
   encodeUtf8,
@@ -35,6 +36,9 @@ interface Batch {
   bytes: number;
 }
 
+/** Receives the size of the encoded rows, and may delay passing them to RocksDB. */
+type Prepared = (bytes: number) => Promise<void> | undefined;
+
 export class BatchWriter {
   readonly #database: RocksDatabase;
   readonly #compression: Compression;
@@ -62,9 +66,9 @@ export class BatchWriter {
     return (this.#before ?? this.#database).snapshot();
   }
 
-  async write(ops: readonly EngineOp[]): Promise<void> {
+  async write(ops: readonly EngineOp[], prepared: Prepared): Promise<void> {
     const inserts = ops.filter((op) => op.type === 'insert');
-    if (inserts.length === 0) return this.#writeRows(ops as readonly RowOp[]);
+    if (inserts.length === 0) return this.#writeRows(ops as readonly RowOp[], prepared);
     const before = (this.#before = this.#database.snapshot());
     try {
       for (const insert of inserts) {
@@ -72,7 +76,7 @@ export class BatchWriter {
         await this.#writePart([...undo, ...insert.rows()]);
       }
       const others = ops.filter((op) => op.type !== 'insert');
-      await this.#writeRows([...others, { type: 'delete', key: UNDO_KEY }]);
+      await this.#writeRows([...others, { type: 'delete', key: UNDO_KEY }], prepared);
     } finally {
       this.#before = null;
       await before.close();
@@ -91,7 +95,7 @@ export class BatchWriter {
     this.#sizes.wrote(rows.length, bytes);
   }
 
-  async #writeRows(ops: readonly RowOp[]): Promise<void> {
+  async #writeRows(ops: readonly RowOp[], prepared: Prepared): Promise<void> {
     const capacity = Math.max(8, ops.length + 1);
     const native = this.#database.write({ capacity, autoDestroy: true });
     const batch: Batch = { native, added: new Map(), removed: new Map(), rows: 0, bytes: 0 };
@@ -106,10 +110,13 @@ export class BatchWriter {
       native.destroy();
       throw error;
     }
+    await prepared(batch.bytes);
     if (batch.added.size + batch.removed.size > 0) {
       const value = this.#savings.update(batch.added, batch.removed);
       native.tryPut(SAVINGS_KEY, this.#encoder.encode(SAVINGS_KEY, value));
     }
+    // RocksDB copies the rows into its own batch, and from there into a memtable.
+    announceAllocation(2 * batch.bytes);
     // A snapshot that is taken during the write has either the old rows or the new ones.
     this.#sizes.savedBytes = Math.max(this.#sizes.savedBytes, this.#savings.bytes);
     await native.flush();

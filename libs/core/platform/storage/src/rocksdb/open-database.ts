@@ -21,8 +21,11 @@ export interface StateOptions {
   readonly copies?: CopyDetector;
 }
 
-export function rocksOptions({ memoryBytes = 96 * MIB }: StateOptions): RocksOptions {
-  const bytes = Math.min(Math.max(memoryBytes, 8 * MIB), 96 * MIB);
+export function memtableBytes({ memoryBytes = 96 * MIB }: StateOptions): number {
+  return Math.min(Math.max(memoryBytes, 8 * MIB), 96 * MIB);
+}
+
+export function rocksOptions(options: StateOptions): RocksOptions {
   return {
     maxBackgroundJobs: 4,
     avoidFlushDuringShutdown: true,
@@ -30,7 +33,7 @@ export function rocksOptions({ memoryBytes = 96 * MIB }: StateOptions): RocksOpt
     // The store caches records, and the page cache holds the same uncompressed blocks.
     blockCache: false,
     tableCacheIndexAndFilterBlocks: false,
-    writeBufferSize: Math.floor(bytes / MEMTABLES),
+    writeBufferSize: Math.floor(memtableBytes(options) / MEMTABLES),
     maxWriteBufferNumber: MEMTABLES,
     enableBlobFiles: true,
     // Above the size of a Kubernetes lease. Short-lived rows are cheaper to drop from tables.

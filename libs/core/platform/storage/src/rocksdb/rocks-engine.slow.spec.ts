@@ -1,7 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import { type EngineOp, type EngineReader, Random, encodeUtf8 } from '@conclave/base';
+import {
+  type EngineOp,
+  type EngineReader,
+  Random,
+  encodeUtf8,
+  onLargeAllocation,
+} from '@conclave/base';
 import { encodeChecksummed } from '../files/checksummed-text.js';
 import { RocksEngine } from './rocks-engine.js';
 import { loadRocks, openRocks } from './binding.js';
@@ -20,6 +26,22 @@ test('reads rows by key and by range, and applies batches in order', async () =>
   await write(engine, range, put('b', '9'), { type: 'delete', key: encodeUtf8('d') });
   expect(await scan(engine, '', null)).toBe('b=9 c=3');
   expect(await close(engine)).toBe('ok');
+});
+
+test('a batch that exceeds the memtables is written between reads', async () => {
+  const memoryBytes = 8 * 2 ** 20;
+  const directory = path.join(temporaryDirectory(), 's');
+  const engine = await RocksEngine.open(directory, undefined, { memoryBytes });
+  const large = { type: 'put', key: encodeUtf8('z'), value: randomBytes(memoryBytes + 1) } as const;
+  const reads = [get(engine, 'a')];
+  // This is called just before the batch goes to RocksDB.
+  onLargeAllocation(() => {
+    onLargeAllocation(null);
+    reads.push(get(engine, 'a'));
+  });
+  expect(await write(engine, large, put('a', '1'))).toBe('ok');
+  expect(await Promise.all(reads)).toEqual(['-', '1']);
+  expect(await Promise.all([write(engine, large), close(engine)])).toEqual(['ok', 'ok']);
 });
 
 test('a snapshot is unaffected by later writes and can be released', async () => {

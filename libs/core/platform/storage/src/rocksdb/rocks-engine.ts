@@ -21,6 +21,7 @@ import {
   type EngineSize,
   EMPTY_BYTES,
   type StoredValue,
+  announceAllocation,
   assert,
   assertLe,
   compareBytes,
@@ -34,7 +35,13 @@ import { Compression } from './compression.js';
 import { CompressionSavings, skipSavingsKey } from './compression-savings.js';
 import { FileKeeper } from './file-keeper.js';
 import { GarbageCollector } from './garbage-collector.js';
-import { type StateOptions, openError, openStateDatabase, rocksOptions } from './open-database.js';
+import {
+  type StateOptions,
+  memtableBytes,
+  openError,
+  openStateDatabase,
+  rocksOptions,
+} from './open-database.js';
 import { type RowCursor, RowReader } from './row-reader.js';
 import { writeCurrentFormat } from './state-format.js';
 import { TableSizes } from './table-sizes.js';
@@ -59,7 +66,17 @@ export class RocksEngine implements Engine {
   readonly #reads = new BoundedQueue<() => void>(WAITING_MAX);
   readonly #urgent = new BoundedQueue<() => void>(16);
   #running = 0;
+  #runningReads = 0;
   #writing = false;
+  /**
+   * RocksDB makes two copies of a value to write it, and three to read it. A batch above this size
+   * therefore does not overlap with reads, such as that of the previous value.
+   */
+  #memtableBytes = Infinity;
+  /** The number of such batches for which reads are waiting. */
+  #exclusiveWrites = 0;
+  /** Resumes such a batch, which waits for the running reads. */
+  #readsDrained: (() => void) | null = null;
   readonly #reader: RowReader;
   readonly #writer: BatchWriter;
   readonly #compression: Compression;
@@ -111,6 +128,7 @@ export class RocksEngine implements Engine {
       const { copies = NO_COPY_DETECTOR } = options;
       const engine = new RocksEngine(database, directory, new Compression(), savings, copies);
       engine.#isCurrentFormat = isCurrentFormat;
+      engine.#memtableBytes = memtableBytes(options);
       await engine.#sizes.measure();
       return engine;
     } catch (error) {
@@ -139,6 +157,11 @@ export class RocksEngine implements Engine {
   write(ops: readonly EngineOp[], done: DiskDone): void {
     assert(!this.#writing, 'one batch in flight');
     this.#writing = true;
+    let isExclusive = false;
+    const prepared = (bytes: number): Promise<void> | undefined => {
+      isExclusive = bytes > this.#memtableBytes;
+      return isExclusive ? this.#pauseReads() : undefined;
+    };
     this.#run(
       this.#urgent,
       'write a batch',
@@ -146,13 +169,30 @@ export class RocksEngine implements Engine {
         if (!this.#isCurrentFormat) await writeCurrentFormat(this.#directory);
         this.#isCurrentFormat = true;
         this.#keeper.beforeWrite();
-        await this.#writer.write(ops);
+        await this.#writer.write(ops, prepared);
       },
       (failure) => {
         this.#writing = false;
+        if (isExclusive) this.#resumeReadsLater();
         done(failure);
       },
     );
+  }
+
+  async #pauseReads(): Promise<void> {
+    this.#exclusiveWrites++;
+    if (this.#runningReads > 0)
+      await new Promise<void>((drained) => (this.#readsDrained = drained));
+  }
+
+  /** In the next event-loop iteration, the batch is garbage. */
+  #resumeReadsLater(): void {
+    setImmediate(() => {
+      announceAllocation(3 * this.#memtableBytes);
+      this.#exclusiveWrites--;
+      // Even if the next batch is exclusive too, so that a series of them cannot starve reads.
+      this.#next(true);
+    });
   }
 
   snapshot(): EngineSnapshot {
@@ -332,12 +372,14 @@ export class RocksEngine implements Engine {
         // Leave the promise chain, so that an exception in `done` is not swallowed.
         process.nextTick(() => {
           this.#running--;
+          if (queue === this.#reads && --this.#runningReads === 0) this.#readsDrained?.();
           if (failure !== null) this.#fail(failure);
           done(this.#failure);
           this.#next();
         });
       };
       this.#running++;
+      if (queue === this.#reads) this.#runningReads++;
       if (this.#failure !== null) {
         end(this.#failure);
         return;
@@ -351,9 +393,9 @@ export class RocksEngine implements Engine {
     this.#next();
   }
 
-  #next(): void {
+  #next(mayRead = this.#exclusiveWrites === 0 || this.#closing !== null): void {
     while (this.#running < OPERATIONS_MAX) {
-      const task = this.#urgent.shift() ?? this.#reads.shift();
+      const task = this.#urgent.shift() ?? (mayRead ? this.#reads.shift() : undefined);
       if (task === undefined) break;
       task();
     }

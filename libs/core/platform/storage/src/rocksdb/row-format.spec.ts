@@ -1,5 +1,5 @@
-import { crc32c, encodeUtf8 } from '@conclave/base';
-import { CRC_BYTES, RowEncoder } from './row-format.js';
+import { allocateValue, crc32c, encodeUtf8 } from '@conclave/base';
+import { CRC_BYTES, RowEncoder, decodeRow } from './row-format.js';
 
 test('the rows of a batch remain intact, and each ends with its checksum', () => {
   const seal = new RowEncoder();
@@ -30,4 +30,15 @@ test('a known checksum of the value gives the same row', () => {
   const [key, value] = [Uint8Array.of(1, 2), new Uint8Array(300).fill(7)];
   const row = new RowEncoder().encode(key, value, crc32c(value) | 0);
   expect(row).toEqual(new RowEncoder().encode(key, value));
+});
+
+test('encodes a large value in place, but only for one key', () => {
+  const value = allocateValue(300_000).fill(7);
+  const encoder = new RowEncoder();
+  const keys = [Uint8Array.of(1), Uint8Array.of(2)];
+  const rows = keys.map((key) => encoder.encode(key, value));
+  expect(rows.map((row) => row.buffer === value.buffer)).toEqual([true, false]);
+  for (const [i, key] of keys.entries()) {
+    expect(Buffer.compare(decodeRow(key, rows[i]!) as Uint8Array, value)).toBe(0);
+  }
 });

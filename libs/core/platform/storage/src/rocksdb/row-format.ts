@@ -7,7 +7,13 @@
  * The checksum is the CRC-32C of the key and the preceding bytes. Format 1 has only plain rows, so
  * its directories need no rewrite.
  */
-import { CompressedValue, type StoredValue, crc32c, joinCrc32c } from '@conclave/base';
+import {
+  CompressedValue,
+  type StoredValue,
+  claimTrailer,
+  crc32c,
+  joinCrc32c,
+} from '@conclave/base';
 
 export const CRC_BYTES = 4;
 const LENGTH_BYTES = 4;
@@ -58,9 +64,12 @@ export class RowEncoder {
   encode(key: Uint8Array, value: StoredValue, crc?: number): Uint8Array {
     const isCompressed = value instanceof CompressedValue;
     const length = value.length - savedBytes(value);
-    const memory = this.#memoryFor(length + CRC_BYTES);
+    const isInPlace = !isCompressed && claimTrailer(value);
+    const memory = isInPlace
+      ? Buffer.from(value.buffer, value.byteOffset, length + CRC_BYTES)
+      : this.#memoryFor(length + CRC_BYTES);
     const at = memory === this.#memory ? this.#used : 0;
-    memory.set(isCompressed ? value.frame : value, at);
+    if (!isInPlace) memory.set(isCompressed ? value.frame : value, at);
     if (isCompressed) memory.writeUInt32LE(value.length, at + value.frame.length);
     const checksum =
       isCompressed || crc === undefined

@@ -5,6 +5,8 @@
  * messages are therefore carved from a slab, like Node.js's Buffer pool. Bytes are never reused, so
  * the slab is observable only through `.buffer`. A retained message retains its 16 KiB slab.
  */
+import { allocateBytes } from '@conclave/base';
+
 const SLAB_BYTES = 16 * 1024;
 const FROM_SLAB_BYTES_MAX = 2 * 1024;
 /** V8 allocates arrays up to this size on its heap, which is cheaper than a view. */
@@ -15,7 +17,7 @@ class Slabs {
   #used = 0;
 
   allocate(size: number): Uint8Array {
-    if (size <= ON_HEAP_BYTES_MAX || size > FROM_SLAB_BYTES_MAX) return new Uint8Array(size);
+    if (size <= ON_HEAP_BYTES_MAX || size > FROM_SLAB_BYTES_MAX) return allocateBytes(size);
     if (this.#used + size > SLAB_BYTES) {
       this.#slab = new ArrayBuffer(SLAB_BYTES);
       this.#used = 0;

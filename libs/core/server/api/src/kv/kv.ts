@@ -6,7 +6,7 @@
  * is validated.
  */
 import { hasInvertedRange, withoutInvertedRanges } from '@conclave/auth';
-import { ExtensionMetadata, Status } from '@conclave/base';
+import { ExtensionMetadata, Status, announceAllocation } from '@conclave/base';
 import type { KeyGlob, PendingRead, RangeResult, ResponseResult } from '@conclave/mvcc';
 import {
   CompactionRequest,
@@ -101,6 +101,7 @@ export function txn(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   if (call.scope.hasGlob) return call.end(Status.INVALID_ARGUMENT, GLOB_READS_ONLY);
   const excess = checkEncodedTxn(body, api.options.maxTxnOps);
   if (excess !== null) return call.fail(excess);
+  announceAllocation(body.length);
   const request = TxnRequest.decode(body);
   if (api.quotas.isActive && api.quotas.admit(call, { type: 'txn', request }) === null) return;
   if (!api.checkQuota(call, txnCost(request))) return;

@@ -1,4 +1,5 @@
 import {
+  EMPTY_BYTES,
   type Index,
   NumberMap,
   type Term,
@@ -81,7 +82,8 @@ const keyOf = (requestId: bigint): number => Number(BigInt.asUintN(48, requestId
 export interface PendingProposal {
   readonly requestId: bigint;
   readonly type: EntryType;
-  readonly data: Uint8Array;
+  /** Empty once applied, because the caller retains the proposal until it has responded. */
+  data: Uint8Array;
   readonly startMs: number;
   readonly deadlineMs: number;
   /**
@@ -174,6 +176,7 @@ export class ProposalTable {
     }
     if (proposal === undefined) return NO_ORIGIN;
     this.#remove(proposal);
+    proposal.data = EMPTY_BYTES;
     proposal.span?.end();
     proposal.done({ ok: true, result, term }, proposal.at);
     return proposal.origin;

@@ -3,7 +3,7 @@
  * etcd stores, sends and hashes. Fields are in order and zero fields are omitted. A tombstone holds
  * only the key. Reads copy records into responses without re-encoding them.
  */
-import { type ByteString, EMPTY_BYTES, assert } from '@conclave/base';
+import { type ByteString, EMPTY_BYTES, allocateValue, assert } from '@conclave/base';
 import { sizeBigint, writeBigint } from '@conclave/wire';
 
 const KEY = 0x0a;
@@ -219,7 +219,7 @@ export class Slab {
   /** Returns `size` zeroed bytes that the caller owns. */
   allocate(size: number): Uint8Array {
     const isCut = size > ON_HEAP_BYTES_MAX && size <= VIEW_BYTES_MAX;
-    return isCut ? this.cut(size) : new Uint8Array(size);
+    return isCut ? this.cut(size) : allocateValue(size);
   }
 
   /**

@@ -8,7 +8,7 @@ import {
 } from '@conclave/base';
 import { type ImportVersion, type KeyValue, PutRequest } from '@conclave/wire';
 import { VersionPacker, storedVersion } from '../encoding/packed-version.js';
-import { encodeRecord, encodeTombstone } from '../encoding/record.js';
+import { Slab, encodeRecord, encodeTombstone } from '../encoding/record.js';
 import {
   copiedIndexRow,
   decodeNumber,
@@ -39,6 +39,7 @@ export interface CopyPosition {
 export class StoreCopy {
   readonly #state: StoreState;
   readonly #packer = new VersionPacker();
+  readonly #rowKeys = new Slab();
   readonly #floor: Revision;
   #main: Revision;
   #sub: number;
@@ -99,7 +100,8 @@ export class StoreCopy {
     else value = encodeRecord(recordBytes, kv.key, create, main, version, kv.value, lease);
     const stored = storedVersion(main, sub, create, version, lease, tombstone, value);
     if (!index.add(key, stored)) return false;
-    records.overlay.addRow({ type: 'put', key: versionRow(main, sub, tombstone), value });
+    const row = versionRow(main, sub, tombstone, this.#rowKeys);
+    records.overlay.addRow({ type: 'put', key: row, value });
     this.#packer.add(key, stored);
     this.#main = main;
     this.#sub = sub;

@@ -3,7 +3,14 @@
  * reads further slices while one is being encoded, and slices are emitted in order. If a slice has
  * compressed records, the engine decompresses them directly into one chunk of the response.
  */
-import { CompressedValue, EMPTY_BYTES, Fifo, type StoredValue, assertEq } from '@conclave/base';
+import {
+  CompressedValue,
+  EMPTY_BYTES,
+  Fifo,
+  type StoredValue,
+  announceAllocation,
+  assertEq,
+} from '@conclave/base';
 import { type Slab, varintSize, writeVarint } from '../encoding/record.js';
 import { RowsField } from '../encoding/response.js';
 import type { StoreState } from '../state.js';
@@ -99,6 +106,8 @@ export class BodyProducer {
       if (chunks.every((chunk) => chunk instanceof Uint8Array)) encoded(chunks);
       else records.join(chunks, (joined) => encoded([joined]));
     };
+    // RocksDB copies a value twice to read it.
+    if (slice.bytes > 2 * SLICE_BYTES) announceAllocation(2 * slice.bytes);
     if (holdsSlot) records.fetchSlice(slice.rows, arrived);
     else records.fetch(slice.rows, arrived);
     this.resume();

@@ -33,6 +33,7 @@ import {
   type Index,
   NUMBER_MAX,
   type Term,
+  announceAllocation,
   encodeUtf8,
 } from '@conclave/base';
 import { FIRST_PAGE_ROWS, nextPageRows, rowAfter } from '@conclave/mvcc';
@@ -172,6 +173,7 @@ export function scanRows(
     reader.scan(lo, hi, limit, (failure, rows) => {
       if (failure !== null) return done(`${failure.code}: ${failure.message}`);
       for (const row of rows) {
+        announceAllocation(row.value.length);
         const error = visit(kind, row);
         if (error !== null) return done(error);
       }

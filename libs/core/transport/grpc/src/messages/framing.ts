@@ -6,7 +6,7 @@
  * declared length.
  */
 import { gunzipSync } from 'node:zlib';
-import { MESSAGE_PREFIX_BYTES, assert } from '@conclave/base';
+import { MESSAGE_PREFIX_BYTES, allocateBytes, assert } from '@conclave/base';
 
 /** A large buffer grows in few steps: each costs page faults, and unwritten pages cost nothing. */
 const LARGE_BYTES = 1024 * 1024;
@@ -174,7 +174,7 @@ export class MessageReader {
     const body = this.#body;
     if (body !== null && body.length >= needed) return body;
     const growth = needed < LARGE_BYTES ? 2 : LARGE_GROWTH;
-    const grown = new Uint8Array(Math.min(this.#length, Math.max(4096, needed * growth)));
+    const grown = allocateBytes(Math.min(this.#length, Math.max(4096, needed * growth)));
     if (body !== null) grown.set(body.subarray(0, this.#bodyBytes));
     this.#body = grown;
     return grown;

@@ -1,0 +1,46 @@
+import { EarlyCollector, processMemory } from './early-collector.js';
+
+const MIB = 2 ** 20;
+
+/** Returns a function that reports whether an allocation causes a collection. Sizes are in MiB. */
+function newCollector(oldSpace = 20): (live: number, garbage: number, size: number) => boolean {
+  const state = { live: 0, garbage: 0, isCollected: false };
+  const collector = new EarlyCollector(256 * MIB, {
+    residentBytes: () => (state.live + (state.isCollected ? 0 : state.garbage)) * MIB,
+    oldSpaceBytes: () => oldSpace * MIB,
+    collect: () => (state.isCollected = true),
+  });
+  return (live, garbage, size) => {
+    Object.assign(state, { live, garbage, isCollected: false });
+    collector.beforeAllocating(size * MIB);
+    return state.isCollected;
+  };
+}
+
+describe('EarlyCollector', () => {
+  it('collects only if the allocation brings the process close to its limit', () => {
+    const collects = newCollector();
+    expect([collects(100, 70, 20), collects(100, 80, 20)]).toEqual([false, true]);
+  });
+
+  it('collects again only after the process has grown', () => {
+    const collects = newCollector();
+    expect([0, 0, 14, 15].map((mib) => collects(220, mib, 1))).toEqual([true, false, false, true]);
+    expect([0, 100].map((mib) => collects(100, mib, 1))).toEqual([false, true]);
+  });
+
+  it('does not stop a process that has many objects', () => {
+    expect(newCollector(65)(200, 40, 20)).toBe(false);
+  });
+
+  it('has freed dead buffers when a collection returns', () => {
+    const memory = processMemory();
+    const buffers = Array.from({ length: 4 }, () => new ArrayBuffer(16 * MIB));
+    memory.collect();
+    const before = process.memoryUsage().arrayBuffers;
+    buffers.length = 0;
+    memory.collect();
+    expect(before - process.memoryUsage().arrayBuffers).toBeGreaterThan(40 * MIB);
+    expect(memory.oldSpaceBytes()).toBeGreaterThan(0);
+  });
+});

@@ -1,0 +1,70 @@
+/** Collects garbage before a large allocation if the process is close to its memory limit. */
+import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+
+/** Shares of the limit: the size from which to collect, and the growth between two collections. */
+const THRESHOLD_SHARE = 3 / 4;
+const GROWTH_SHARE = 1 / 16;
+/** A forced collection is not incremental. With more small objects, it could delay heartbeats. */
+const OLD_SPACE_BYTES_MAX = 64 * 2 ** 20;
+
+export interface ProcessMemory {
+  residentBytes(): number;
+  oldSpaceBytes(): number;
+  collect(): void;
+}
+
+/**
+ * V8 frees a buffer only at a collection, and does not schedule those by the size of the process. A
+ * large value is copied several times on its way to RocksDB, so dead copies can outnumber live ones.
+ */
+export class EarlyCollector {
+  readonly #limitBytes: number;
+  readonly #memory: ProcessMemory;
+  /** The lowest resident size since the last collection. A process that does not grow needs none. */
+  #lowestBytes = 0;
+
+  constructor(limitBytes: number, memory: ProcessMemory = processMemory()) {
+    this.#limitBytes = limitBytes;
+    this.#memory = memory;
+  }
+
+  /** Returns the bytes that remain below the threshold after the allocation, which may be negative. */
+  beforeAllocating(bytes: number): number {
+    const memory = this.#memory;
+    const residentBytes = memory.residentBytes();
+    this.#lowestBytes = Math.min(this.#lowestBytes, residentBytes);
+    const spareBytes = THRESHOLD_SHARE * this.#limitBytes - residentBytes - bytes;
+    const hasGrown = residentBytes + bytes - this.#lowestBytes >= GROWTH_SHARE * this.#limitBytes;
+    if (spareBytes < 0 && hasGrown && memory.oldSpaceBytes() <= OLD_SPACE_BYTES_MAX) {
+      memory.collect();
+      this.#lowestBytes = memory.residentBytes();
+    }
+    return spareBytes;
+  }
+}
+
+export function processMemory(): ProcessMemory {
+  let gc: NodeJS.GCFunction | undefined;
+  return {
+    residentBytes() {
+      try {
+        return process.memoryUsage.rss();
+      } catch {
+        // It opens a file in /proc, which fails if the process has no free descriptor.
+        return 0;
+      }
+    },
+    oldSpaceBytes: () =>
+      getHeapSpaceStatistics().find((one) => one.space_name === 'old_space')?.space_used_size ?? 0,
+    collect() {
+      if (gc === undefined) {
+        setFlagsFromString('--expose-gc');
+        gc = runInNewContext('gc') as NodeJS.GCFunction;
+      }
+      gc();
+      // Another thread frees the buffers, and the next collection waits for it.
+      gc({ type: 'minor' });
+    },
+  };
+}
