@@ -16,7 +16,7 @@ import {
   writeUtf8,
   yieldToBackground,
 } from '@conclave/base';
-import { nodeFields, nodeHead, nodeTail } from './event-json.js';
+import { hasLongValue, keySlices, nodeFields, nodeHead, nodeTail } from './event-json.js';
 import type { V2Node } from './node.js';
 import { isHidden } from './path.js';
 
@@ -64,6 +64,8 @@ export class V2Listing implements MessageSource {
   readonly #levels: Level[] = [];
   /** The text of the current slice. */
   #text = '';
+  /** The remaining text of a key with a long value. */
+  #longKey: Iterator<string, void> | null = null;
   #stream: StreamedMessage | null = null;
   #isScheduled = false;
   #isOver = false;
@@ -111,11 +113,11 @@ export class V2Listing implements MessageSource {
     const slice = this.#nextSlice();
     length += utf8Length(slice);
     text = length > BUFFERED_BYTES_MAX ? '' : text + slice;
-    const dir = this.#levels.at(-1)?.dir;
-    if (dir === undefined) return this.#respond(text, length, rewind);
+    if (this.#isComplete) return this.#respond(text, length, rewind);
     const resume = (): void =>
       yieldToBackground(this.#scheduler, () => this.#measure(text, length, rewind));
-    if (dir.isSorted || !this.#options.isSorted) return resume();
+    const dir = this.#levels.at(-1)?.dir;
+    if (dir === undefined || dir.isSorted || !this.#options.isSorted) return resume();
     sortSliced([...dir.nodes], byName, this.#scheduler, (sorted) => {
       dir.nodes = sorted;
       dir.isSorted = true;
@@ -141,6 +143,12 @@ export class V2Listing implements MessageSource {
   /** Stops early at a large directory that has yet to be sorted. */
   #nextSlice(): string {
     for (let count = 0; count < SLICE_NODES && this.#text.length < SLICE_LENGTH; count++) {
+      if (this.#longKey !== null) {
+        const slice = this.#longKey.next();
+        if (slice.done === true) this.#longKey = null;
+        else this.#text += slice.value;
+        continue;
+      }
       const level = this.#levels.at(-1);
       if (level === undefined) break;
       const { dir } = level;
@@ -160,7 +168,11 @@ export class V2Listing implements MessageSource {
     }
     const text = this.#text;
     this.#text = '';
-    return this.#levels.length === 0 ? `${text}}` : text;
+    return this.#isComplete ? `${text}}` : text;
+  }
+
+  get #isComplete(): boolean {
+    return this.#levels.length === 0 && this.#longKey === null;
   }
 
   /** Encodes a key, or the start of a directory. */
@@ -168,6 +180,10 @@ export class V2Listing implements MessageSource {
     const isKey = !('nodes' in snapshot);
     const facts = nodeFields(isKey ? snapshot : snapshot.node, path);
     const fields = isKey ? facts : { ...facts, expires: snapshot.expires };
+    if (hasLongValue(fields)) {
+      this.#longKey = keySlices(fields, this.#options.nowNs);
+      return;
+    }
     this.#text += nodeHead(fields, this.#options.nowNs);
     if (isKey || snapshot.nodes.length === 0) {
       this.#text += nodeTail(fields);

@@ -4,9 +4,8 @@
  * The result depends only on the keys and the request, whose `time` serves as the clock. `waits` is
  * local to this member and is not replicated.
  */
-import { encodeUtf8 } from '@conclave/base';
 import { V2Counts, type V2Request } from '@conclave/wire';
-import { type Action, type NodeFields, eventText, nodeFields } from './event-json.js';
+import { type Action, type NodeFields, encodeEvent, nodeFields } from './event-json.js';
 import { EventWindow, type WindowChanges, type WaitQuery } from './event-window.js';
 import { V2Node } from './node.js';
 import { joinPath, splitPath } from './path.js';
@@ -281,7 +280,7 @@ export class V2Store {
     const event: V2Event = {
       index: ++this.#index,
       path: node.path,
-      json: encodeUtf8(eventText(action, node, previous, nowNs)),
+      json: encodeEvent(action, node, previous, nowNs),
       isRefresh,
       isDirGone: removed?.isDir ?? false,
     };
