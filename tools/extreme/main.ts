@@ -3,7 +3,6 @@ import { parseArgs } from 'node:util';
 import { Random } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
 import { METHOD_ROWS } from '@conclave/wire';
-import { reportSkipped } from '../ci/skipped.js';
 import { countedRun, startCounting } from './counted-run.js';
 import { SHAPES } from '../../apps/e2e/src/testing/extreme/shapes.js';
 import { timedRun } from '../../apps/e2e/src/testing/extreme/timed-run.js';
@@ -52,11 +51,6 @@ async function main(): Promise<number> {
     const failures = new Set([...small.failures, ...large.failures]);
     if (ratio > RATIO_MAX) failures.add(`more than ${RATIO_MAX} times the work`);
     if (failures.size > 0) failed.push(shape.name);
-    if (large.expectedFailure !== undefined) {
-      const text = `expected failure: ${large.expectedFailure}`;
-      failures.add(text);
-      reportSkipped(shape.name, text);
-    }
     console.log(
       `${failures.size > 0 ? 'FAIL' : 'ok  '} ${shape.name}, N = ${n}: ${ratio.toFixed(1)} times ` +
         `(${small.work} and ${large.work} ${unit}), ${large.detail}`,

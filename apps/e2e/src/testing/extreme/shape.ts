@@ -160,8 +160,6 @@ export interface Measurement {
   /** Printed with the result. */
   readonly detail: string;
   readonly failures: readonly string[];
-  /** A known failure, which is reported but does not fail the run. */
-  readonly expectedFailure?: string;
   /** The gRPC paths that the measured requests called. */
   readonly called: ReadonlySet<string>;
 }

@@ -9,16 +9,6 @@ import { freePorts } from '../ports.js';
 import { type Measurement, REQUEST_BYTES_MAX, type Shape, TXN_OPS_MAX, Target } from './shape.js';
 
 const MEMORY_LIMIT_MIB = 256;
-/** Expected failures. These shapes exceed the limit, and still fail above this peak. */
-const KNOWN_PEAKS_MIB: Record<string, number> = {
-  'put-large-value': 340,
-  'txn-many-puts': 320,
-  'import-large-step': 450,
-  'v2-escaped-value': 340,
-  'v2-many-large-values': 340,
-  'v2-large-listings': 340,
-  'json-wide-txn': 320,
-};
 /** Detects a hang. */
 const TIMEOUT_MS = 180_000;
 const MS_PER_CLOCK_TICK = 10;
@@ -105,13 +95,8 @@ export async function timedRun(shape: Shape, n: number, random: Random): Promise
     await cluster.ready().catch(failed('failed restart: '));
     peaks.push(peakMib(cluster));
     const detail = `${peaks[0]} MiB, ${peaks[1]} MiB after a restart`;
-    const result = { work, detail, failures, called: target.called };
-    const peak = Math.max(...peaks);
-    if (peak <= MEMORY_LIMIT_MIB) return result;
-    const excess = 'memory above the limit';
-    return peak <= (KNOWN_PEAKS_MIB[shape.name] ?? 0)
-      ? { ...result, expectedFailure: excess }
-      : { ...result, failures: [...failures, excess] };
+    if (Math.max(...peaks) > MEMORY_LIMIT_MIB) failures.push('memory above the limit');
+    return { work, detail, failures, called: target.called };
   } finally {
     await cluster.stop();
   }
