@@ -106,14 +106,18 @@ func fillCaches(shared clientv3.Config, ca tls.Certificate, endpoints []string) 
 		tokens[n] = must(root.Authenticate(ctx, fmt.Sprint("u", n), shared.Password)).Token
 	})
 	shared.Username, shared.Password = "", ""
-	visitAll(0, churnMembers*fillAddresses, func(ctx context.Context, n int64) {
+	visitAll(0, churnMembers*fillAddresses, func(_ context.Context, n int64) {
 		client := newVisitor(firstFillVisitor+n, shared, ca, endpoints[n%churnMembers]).connect()
 		defer client.Close()
 		var writers sync.WaitGroup
-		for group := range slices.Chunk(tokens, fillUsers/8) {
+		// Visitors start with different users, so that no token expires unused.
+		at := n * 37 % fillUsers
+		for group := range slices.Chunk(slices.Concat(tokens[at:], tokens[:at]), fillUsers/8) {
 			writers.Go(func() {
 				for _, token := range group {
+					ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 					must(client.Put(metadata.AppendToOutgoingContext(ctx, "token", token), "fill", ""))
+					cancel()
 				}
 			})
 		}
