@@ -56,7 +56,7 @@ export function assembleMember(context: NodeContext, features: PreparedFeatures)
         const ports = { clock, random: newRandom(), probe, tracer, tls, addresses, observeCalls };
         const own = {
           startBeat: beats.start,
-          isIdle: (): boolean => member.replica.isIdle,
+          isIdle: (): boolean => member.replica.isIdle(),
           fallbackHost: config.peerFallbackHost,
           settings: config,
         };

@@ -276,7 +276,7 @@ export class Replica implements ReplicaView {
 
   /** See `notice.ts`. Two followers may follow different copies of one leader. */
   #sendNotices(nowMs: number): void {
-    const intervalMs = this.isIdle ? IDLE_NOTICE_MS : NOTICE_MS;
+    const intervalMs = this.isIdle() ? IDLE_NOTICE_MS : NOTICE_MS;
     for (const { id } of this.machine.members) {
       if (id === this.memberId || !this.#placement.meter.isQuiet(id, nowMs, intervalMs)) continue;
       // Members of a timeline in which this member was not added send it nothing but responses.
@@ -484,9 +484,7 @@ export class Replica implements ReplicaView {
     return this.raft.isDiskStalled;
   }
 
-  get isIdle(): boolean {
-    return this.#context.pollScheduler.isIdle && this.leaderId !== 0n;
-  }
+  readonly isIdle = (): boolean => this.#context.pollScheduler.isIdle && this.leaderId !== 0n;
 
   get isLeader(): boolean {
     return this.#leadership.isLeader;

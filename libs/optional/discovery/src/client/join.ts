@@ -92,6 +92,17 @@ export interface JoiningMember {
 /** Long enough for a running cluster to publish to a token that was recreated. */
 const PUBLICATION_WAIT_MS = 3_000;
 
+/** Returns a log field for the failures that a mistake in the configuration usually causes. */
+export function adviceFor(error: Error): { advice?: string } {
+  if (error instanceof DiscoveryError && error.code === 'size-not-found')
+    return { advice: "the service does not have this token; compare it with the members' token" };
+  if (!error.message.includes('unknown authority')) return {};
+  return {
+    advice:
+      'set NODE_EXTRA_CA_CERTS to the CA of the service, or --discovery-cacert for v3 discovery',
+  };
+}
+
 /** Repeats `attempt` while the registry is unreachable. */
 async function retry<T>(ports: JoinPorts, what: string, attempt: () => Promise<T>): Promise<T> {
   for (let retries = 0; ; retries++) {
@@ -103,6 +114,7 @@ async function retry<T>(ports: JoinPorts, what: string, attempt: () => Promise<T
       ports.probe.log('warn', 'discovery service is unreachable; retrying', {
         what,
         error: error.message,
+        ...adviceFor(error),
         'retry-in': `${ms / 1_000}s`,
       });
       await ports.sleep(ms);

@@ -6,11 +6,17 @@
  * It runs until it is closed. An unreachable service and a missing or expired token are logged once
  * and retried.
  */
-import type { Probe } from '@conclave/base';
+import type { Probe, LogFields } from '@conclave/base';
 import { type NamedUrls, parseRegistration } from '../names.js';
 import { parsePublishedCluster } from '../published-cluster.js';
 import { Sleeper } from '../sleeper.js';
-import { DiscoveryError, DiscoveryUnavailable, type TokenClient, type TokenState } from './join.js';
+import {
+  DiscoveryError,
+  DiscoveryUnavailable,
+  type TokenClient,
+  type TokenState,
+  adviceFor,
+} from './join.js';
 
 export interface MemberFinderPorts {
   readonly probe: Probe;
@@ -54,7 +60,10 @@ export class MemberFinder {
           throw error;
         }
         if (this.#sleeper.isClosed) return;
-        this.#logOnce('warn', 'failed to find members through discovery', error.message);
+        this.#logOnce('warn', 'failed to find members through discovery', {
+          error: error.message,
+          ...adviceFor(error),
+        });
         await this.#sleeper.sleep(
           RETRY_MS[Math.min(failed++, RETRY_MS.length - 1)] ?? CHECK_INTERVAL_MS,
         );
@@ -69,7 +78,7 @@ export class MemberFinder {
     const urls = members.flatMap(({ peerURLs }) => peerURLs);
     if (this.#sleeper.isClosed) return true;
     if (urls.length > 0) {
-      this.#logOnce('info', 'found members through discovery', urls.join(','));
+      this.#logOnce('info', 'found members through discovery', { 'peer-urls': urls.join(',') });
       this.#ports.found(urls, clusterId);
     }
     if (clusterId !== null || state.members.length >= state.size) return true;
@@ -83,11 +92,11 @@ export class MemberFinder {
   }
 
   /** Suppresses consecutive duplicates. */
-  #logOnce(level: 'info' | 'warn', message: string, detail: string): void {
-    const line = `${message} ${detail}`;
+  #logOnce(level: 'info' | 'warn', message: string, fields: LogFields): void {
+    const line = `${message} ${JSON.stringify(fields)}`;
     if (line === this.#lastLogged) return;
     this.#lastLogged = line;
-    this.#ports.probe.log(level, message, { [level === 'warn' ? 'error' : 'peer-urls']: detail });
+    this.#ports.probe.log(level, message, fields);
   }
 }
 

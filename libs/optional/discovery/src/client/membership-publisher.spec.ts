@@ -1,7 +1,7 @@
 import { NO_PROBE } from '@conclave/base';
 import type { ClusterMembership, Publication } from '../published-cluster.js';
 import { DiscoveryError, DiscoveryUnavailable, type TokenClient } from './join.js';
-import { MembershipPublisher } from './membership-publisher.js';
+import { MembershipPublisher, combinedStatus } from './membership-publisher.js';
 
 /** A member and its token, on fake timers. */
 class Fixture {
@@ -136,4 +136,9 @@ test.each([
   fixture.leadership = null;
   await pass(1);
   expect(fixture.publisher.status).toEqual({ state: 'follower' });
+});
+
+test('with several services, publishing fails only since the last one was lost', () => {
+  const lost = (sinceMs: number) => ({ state: 'failing', cause: 'unreachable', sinceMs }) as const;
+  expect(combinedStatus([lost(1), lost(3), lost(2)])).toEqual(lost(3));
 });

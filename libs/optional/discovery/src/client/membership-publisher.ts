@@ -75,7 +75,9 @@ export type PublisherStatus =
 /** An unreachable service is not a failure while another one has the membership. */
 export function combinedStatus(all: readonly PublisherStatus[]): PublisherStatus | undefined {
   const reached = all.filter((one) => one.state !== 'failing' || one.cause !== 'unreachable');
-  return reached.find(({ state }) => state === 'failing') ?? reached[0] ?? all[0];
+  const failing = all.filter((one) => one.state === 'failing');
+  const [lastLost] = failing.sort((a, b) => b.sinceMs - a.sinceMs);
+  return reached.find(({ state }) => state === 'failing') ?? reached[0] ?? lastLost;
 }
 
 export class MembershipPublisher {

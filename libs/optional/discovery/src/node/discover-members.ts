@@ -211,6 +211,7 @@ function logAdvice(error: DiscoveryError, config: NodeConfig, probe: Probe): voi
     probe.log('warn', 'failed to bootstrap; discovery token not found', {
       ...token,
       advice:
+        "if the cluster exists, compare the token with the other members'; for a new cluster, " +
         'create a token with GET /new?size=N on the discovery service and pass the returned URL to every ' +
         'member; for v3 discovery, set the key /_etcd/registry/TOKEN/_config/size to the cluster size',
     });
