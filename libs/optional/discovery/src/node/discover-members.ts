@@ -21,6 +21,8 @@ import {
   type TokenState,
   joinCluster,
   registerIfNeeded,
+  DiscoveryUnavailable,
+  adviceFor,
 } from '../client/join.js';
 import { type SrvPorts, type SrvQuery, srvCluster } from '../client/srv-records.js';
 import { type NamedUrls, abbreviateToken, registrationOf } from '../names.js';
@@ -117,7 +119,8 @@ function tokenSource(
         hasAdvised = true;
         logAdvice(error, config, probe);
       }
-      throw error;
+      const advice = error instanceof DiscoveryUnavailable && adviceFor(error).advice;
+      throw advice ? new DiscoveryUnavailable(`${(error as Error).message}; ${advice}`) : error;
     }
   };
   return { resolve, close: () => client?.close() };
