@@ -14,8 +14,8 @@ export const ELECTION: readonly string[] = [
 
 /** Whether the error's code or message is among `causes`, which depend on the operation. */
 export function isTransient(error: unknown, causes = OUTAGE): boolean {
-  if (!(error instanceof ClientError)) return false;
-  return causes.includes(error.code) || causes.includes(error.message);
+  if (error instanceof ClientError && causes.includes(error.code)) return true;
+  return error instanceof Error && causes.includes(error.message);
 }
 
 /** Repeats `send` after a pause while `mayRetry` accepts its error. `tries` counts from 1. */
