@@ -23,23 +23,29 @@ export function isolatedWriter(fd: 1 | 2): Writer | undefined {
 /** A server must call this before anything accesses the streams. It has an effect only on Linux. */
 export function isolateStandardStreams(): void {
   if (process.platform !== 'linux') return;
-  for (const [name, fd] of Object.entries({ stdout: 1, stderr: 2 })) {
+  // Loading `koffi` accesses `process.stderr`, so that is replaced first, and before its writer exists.
+  for (const [name, fd] of Object.entries({ stderr: 2, stdout: 1 })) {
+    const original = Object.getOwnPropertyDescriptor(process, name) as PropertyDescriptor;
+    Object.defineProperty(process, name, { value: warningStream(fd) });
     const writer = openWriter(fd);
-    if (writer === null) continue;
-    writers.set(fd, writer);
-    // Only Node.js and libraries use this stream, for warnings.
-    const stream = new Writable({
-      write(bytes: Buffer, _encoding, done) {
-        try {
-          writer(bytes);
-        } catch {
-          // Like a log line, a warning is dropped if the reader has stalled or gone.
-        }
-        done();
-      },
-    });
-    Object.defineProperty(process, name, { value: Object.assign(stream, { fd }) });
+    if (writer === null) Object.defineProperty(process, name, original);
+    else writers.set(fd, writer);
   }
+}
+
+/** Only Node.js and libraries use this stream, for warnings. */
+function warningStream(fd: number): Writable {
+  const stream = new Writable({
+    write(bytes: Buffer, _encoding, done) {
+      try {
+        writers.get(fd)?.(bytes);
+      } catch {
+        // Like a log line, a warning is dropped if the reader has stalled or gone.
+      }
+      done();
+    },
+  });
+  return Object.assign(stream, { fd });
 }
 
 /** Returns null for a file or terminal, and for a pipe that this user may not open again. */
