@@ -77,7 +77,7 @@ sampledEach<[string, string]>(
       try {
         const readyLine = (TUTORIAL_STEPS[0]?.output ?? '')
           .replace(':2379', `:${demonstration.port}`)
-          .replace(':2380', `:${demonstration.port + 1}`);
+          .replace(':2389', `:${demonstration.port + 10}`);
         expect(cluster.output).toMatch(new RegExp(outputPattern(readyLine)));
         if (target === 'the leader') {
           const { command, output } = KILL_LEADER ?? {};
