@@ -7,6 +7,8 @@
 import { type Revision, assert } from '@conclave/base';
 import { type Slab, bytesFieldSize, writeBytesField } from './record.js';
 
+/** A tag and the varint of a safe integer. */
+const FIELD_BYTES_MAX = 9;
 const HEADER = 0x0a;
 const HEADER_REVISION = 0x18;
 const RANGE_MORE = 0x18;
@@ -104,17 +106,26 @@ function writeFields<Rows extends MeasuredRows>(
 class BackwardWriter<Rows extends MeasuredRows> {
   size = 0;
   readonly #parts: (Uint8Array | Rows)[] = [];
-  #bytes: number[] = [];
+  /** The current part, reversed. V8 allocates an array of the initial size on its heap. */
+  #bytes = new Uint8Array(64);
+  #length = 0;
 
   /** Prepends a tag and a varint, which is a number or the length of what follows. */
   field(tag: number, value: number): void {
+    if (this.#length + FIELD_BYTES_MAX > this.#bytes.length) {
+      const grown = new Uint8Array(4 * this.#bytes.length);
+      grown.set(this.#bytes);
+      this.#bytes = grown;
+    }
     const bytes = this.#bytes;
-    const before = bytes.length;
+    let at = this.#length;
     let unit = 1;
     while (unit * 128 <= value) unit *= 128;
-    bytes.push(Math.floor(value / unit));
-    for (unit /= 128; unit >= 1; unit /= 128) bytes.push((Math.floor(value / unit) % 128) | 128);
-    this.size += bytes.push(tag) - before;
+    bytes[at++] = Math.floor(value / unit);
+    for (unit /= 128; unit >= 1; unit /= 128) bytes[at++] = (Math.floor(value / unit) % 128) | 128;
+    bytes[at++] = tag;
+    this.size += at - this.#length;
+    this.#length = at;
   }
 
   rows(rows: Rows): void {
@@ -130,10 +141,10 @@ class BackwardWriter<Rows extends MeasuredRows> {
 
   #cut(): void {
     const bytes = this.#bytes;
-    if (bytes.length === 0) return;
-    const out = new Uint8Array(bytes.length);
-    for (let i = 0; i < out.length; i++) out[i] = bytes[bytes.length - 1 - i] as number;
+    if (this.#length === 0) return;
+    const out = new Uint8Array(this.#length);
+    for (let i = 0; i < out.length; i++) out[i] = bytes[out.length - 1 - i] as number;
     this.#parts.push(out);
-    this.#bytes = [];
+    this.#length = 0;
   }
 }

@@ -40,6 +40,9 @@ interface RowsQuery {
   readonly changes: number;
 }
 
+/** Shared, because a transaction can have hundreds of thousands. */
+const PLAIN_PUT = { type: 'put', count: 1, followsChange: true, rows: null } as const;
+
 /** Follows a request along its outcome, and describes the response of each operation. */
 class ResponseOutline {
   readonly root: OpResponse<RangeRows> | null;
@@ -72,8 +75,10 @@ class ResponseOutline {
         return this.#operation('range', 0, op.requestRange, RowsField.kvs);
       case 'requestPut': {
         const { key, prevKv } = op.requestPut;
-        const previous = prevKv ? RangeRequest.create({ key }) : null;
-        return this.#operation('put', 1, previous, RowsField.prevKv);
+        if (prevKv)
+          return this.#operation('put', 1, RangeRequest.create({ key }), RowsField.prevKv);
+        this.changes++;
+        return PLAIN_PUT;
       }
       case 'requestDeleteRange': {
         const count = this.#choose();
