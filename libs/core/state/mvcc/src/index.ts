@@ -96,6 +96,7 @@ export type {
   WriteResult,
 } from './types.js';
 export {
+  Slab,
   VarintReader,
   bytesFieldSize,
   varintSize,

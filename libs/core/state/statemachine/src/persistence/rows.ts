@@ -36,11 +36,14 @@ import {
   announceAllocation,
   encodeUtf8,
 } from '@conclave/base';
-import { FIRST_PAGE_ROWS, nextPageRows, rowAfter } from '@conclave/mvcc';
+import { FIRST_PAGE_ROWS, Slab, nextPageRows, rowAfter } from '@conclave/mvcc';
 import { type ConfState, DecodeError, type SnapshotMeta, decodeConfState } from '@conclave/wire';
 
 /** The format version of these rows. A state with another version is rejected. */
 export const STATE_FORMAT = 1;
+
+/** A batch can have tens of thousands of leases, and a separate buffer costs far more than a key. */
+const ID_KEYS = new Slab();
 
 /** The first key byte of each kind of row, in load order. */
 export const RowKind = {
@@ -80,8 +83,8 @@ function metaKey(name: string): Uint8Array {
 }
 
 export function idKey(kind: number, ...ids: readonly bigint[]): Uint8Array {
-  const key = new Uint8Array(1 + 8 * ids.length);
-  const view = new DataView(key.buffer);
+  const key = ID_KEYS.cut(1 + 8 * ids.length);
+  const view = new DataView(key.buffer, key.byteOffset);
   key[0] = kind;
   for (let i = 0; i < ids.length; i++)
     view.setBigUint64(1 + 8 * i, BigInt.asUintN(64, ids[i] as bigint));
