@@ -38,7 +38,7 @@ export { DeadlineWheel, type Ticker } from './collections/deadline-wheel.js';
 export { editDistance } from './text/edit-distance.js';
 export { type FileText, fileText } from './text/file-text.js';
 export { secretText, trimSecret } from './text/secret-text.js';
-export { jsonText, quoteText } from './text/quote-text.js';
+export { jsonText, quoteText, quotedBytes } from './text/quote-text.js';
 export { ResponseCache, keyHash } from './collections/response-cache.js';
 export { ChunkedMessage } from './calls/chunked-message.js';
 export {

@@ -16,8 +16,8 @@ const DECODER = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const NATIVE_LENGTH_MIN = 256;
 
 const SLICE_LENGTH = 8_192;
-/** Receives the slices that are encoded only to measure them. */
-const SCRATCH = new Uint8Array(3 * SLICE_LENGTH);
+/** Receives text whose encoded size is not known yet. It fits a slice whose escapes double its length. */
+const SCRATCH = new Uint8Array(6 * SLICE_LENGTH);
 
 /** Splits a text into short slices, but never inside a surrogate pair. */
 export function* textSlices(text: string): Generator<string, void, void> {
@@ -87,6 +87,8 @@ export function writeUtf8(text: string, out: Uint8Array, at: number): number {
 }
 
 export function encodeUtf8(text: string): Uint8Array {
+  if (text.length >= NATIVE_LENGTH_MIN && 3 * text.length <= SCRATCH.length)
+    return SCRATCH.slice(0, writeUtf8(text, SCRATCH, 0));
   const out = new Uint8Array(utf8Length(text));
   writeUtf8(text, out, 0);
   return out;

@@ -3,6 +3,8 @@ import { decodeUtf8, encodeUtf8 } from '../utf8.js';
 
 const HEX_DIGITS = encodeUtf8('0123456789abcdef');
 const UNSAFE = /[<>&\u2028\u2029]/;
+/** The most that an escape adds, by the first byte of the character. */
+const GROWTH = Object.assign(new Uint8Array(256), { 0x26: 5, 0x3c: 5, 0x3e: 5, 0xe2: 3 });
 
 /** Quotes a string, escaping characters that are unsafe in HTML and scripts. */
 export function quoteText(text: string): string {
@@ -15,14 +17,20 @@ export function jsonText(value: unknown): string {
   return UNSAFE.test(text) ? decodeUtf8(escapeUnsafe(encodeUtf8(text))) : text;
 }
 
+/** Returns the UTF-8 encoding of `quoteText(text)`. */
+export function quotedBytes(text: string): Uint8Array {
+  const bytes = encodeUtf8(JSON.stringify(text));
+  return UNSAFE.test(text) ? escapeUnsafe(bytes) : bytes;
+}
+
 /** Works on bytes, because `String.replace` allocates for every match. */
 function escapeUnsafe(bytes: Uint8Array): Uint8Array {
   let length = bytes.length;
-  for (let at = 0; at < bytes.length; at++) if (unsafeAt(bytes, at) !== 0) length += 5;
+  for (let at = 0; at < bytes.length; at++) length += GROWTH[bytes[at] as number] as number;
   const out = new Uint8Array(length);
   let end = 0;
   for (let at = 0; at < bytes.length; at++) {
-    const code = unsafeAt(bytes, at);
+    const code = GROWTH[bytes[at] as number] === 0 ? 0 : unsafeAt(bytes, at);
     if (code === 0) {
       out[end++] = bytes[at] as number;
       continue;

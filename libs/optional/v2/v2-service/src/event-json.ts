@@ -1,12 +1,5 @@
 /** Encodes nodes and events as JSON, with the same fields and order as etcd. */
-import {
-  allocateBytes,
-  encodeUtf8,
-  quoteText,
-  textSlices,
-  utf8Length,
-  writeUtf8,
-} from '@conclave/base';
+import { concatBytes, encodeUtf8, quoteText, textSlices, quotedBytes } from '@conclave/base';
 import type { V2Node } from './node.js';
 import { timeText } from './time-text.js';
 
@@ -48,43 +41,33 @@ export function encodeEvent(
   previous: NodeFields | null,
   nowNs: bigint,
 ): Uint8Array {
-  const event = { action, node, previous, nowNs };
-  if (!hasLongValue(node) && (previous === null || !hasLongValue(previous))) {
-    let text = '';
-    writeEvent(event, (slice) => (text += slice));
-    return encodeUtf8(text);
-  }
-  let length = 0;
-  writeEvent(event, (slice) => (length += utf8Length(slice)));
-  const bytes = allocateBytes(length);
-  let at = 0;
-  writeEvent(event, (slice) => (at = writeUtf8(slice, bytes, at)));
-  return bytes;
-}
-
-interface EventFields {
-  readonly action: Action;
-  readonly node: NodeFields;
-  readonly previous: NodeFields | null;
-  readonly nowNs: bigint;
-}
-
-function writeEvent(
-  { action, node, previous, nowNs }: EventFields,
-  write: (slice: string) => unknown,
-): void {
-  write(`{"action":"${action}","node":`);
-  writeNode(node, nowNs, write);
+  const parts: Uint8Array[] = [];
+  let text = `{"action":"${action}","node":`;
+  const write = (fields: NodeFields): void => {
+    if (!hasLongValue(fields)) {
+      text += nodeHead(fields, nowNs) + nodeTail(fields);
+      return;
+    }
+    parts.push(encodeUtf8(text + beforeValue(fields)));
+    for (const slice of textSlices(fields.value ?? ''))
+      parts.push(quotedBytes(slice).subarray(1, -1));
+    text = afterValue(fields, nowNs);
+  };
+  write(node);
   if (previous !== null) {
-    write(',"prevNode":');
-    writeNode(previous, nowNs, write);
+    text += ',"prevNode":';
+    write(previous);
   }
-  write('}');
+  const end = encodeUtf8(`${text}}`);
+  return parts.length === 0 ? end : concatBytes([...parts, end]);
 }
 
-function writeNode(node: NodeFields, nowNs: bigint, write: (slice: string) => unknown): void {
-  if (hasLongValue(node)) for (const slice of keySlices(node, nowNs)) write(slice);
-  else write(nodeHead(node, nowNs) + nodeTail(node));
+function beforeValue({ path }: NodeFields): string {
+  return `{"key":${quoteText(path)},"value":"`;
+}
+
+function afterValue(node: NodeFields, nowNs: bigint): string {
+  return `"${expiryText(node.expires, nowNs)}${nodeTail(node)}`;
 }
 
 export function hasLongValue({ value }: NodeFields): boolean {
@@ -93,9 +76,9 @@ export function hasLongValue({ value }: NodeFields): boolean {
 
 /** Yields the same text for a key as `nodeHead` and `nodeTail`. */
 export function* keySlices(node: NodeFields, nowNs: bigint): Generator<string, void, void> {
-  yield `{"key":${quoteText(node.path)},"value":"`;
+  yield beforeValue(node);
   for (const slice of textSlices(node.value ?? '')) yield quoteText(slice).slice(1, -1);
-  yield `"${expiryText(node.expires, nowNs)}${nodeTail(node)}`;
+  yield afterValue(node, nowNs);
 }
 
 /** Encodes the fields before the children. There is always at least `key` or `dir`. */
