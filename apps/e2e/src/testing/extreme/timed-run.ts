@@ -12,6 +12,7 @@ const MEMORY_LIMIT_MIB = 256;
 /** Detects a hang. */
 const TIMEOUT_MS = 180_000;
 const MS_PER_CLOCK_TICK = 10;
+const PEAK = /VmHWM:\s*(\d+)/;
 const FLAGS = [
   `--memory-limit=${MEMORY_LIMIT_MIB}MiB`,
   `--max-request-bytes=${REQUEST_BYTES_MAX}`,
@@ -37,8 +38,8 @@ function cpuMs({ members }: TestCluster): number {
   return ticks.reduce((a, b) => a + b) * MS_PER_CLOCK_TICK;
 }
 
-function peakMib({ members }: TestCluster): number {
-  return Math.max(...members.map((member) => readProc(member, 'status', /VmHWM:\s*(\d+)/) >> 10));
+function largestMib({ members }: TestCluster, field: RegExp): number {
+  return Math.max(...members.map((member) => readProc(member, 'status', field) >> 10));
 }
 
 function withTimeout<T>(work: Promise<T>): Promise<T> {
@@ -89,12 +90,13 @@ export async function timedRun(shape: Shape, n: number, random: Random): Promise
     for (const { name, process } of cluster.members) {
       if (process.exit !== null) failures.push(`crash of ${name}: ${JSON.stringify(process.exit)}`);
     }
-    const peaks = [peakMib(cluster)];
+    const peaks = [largestMib(cluster, PEAK)];
     await Promise.all(cluster.members.map(({ process }) => process.stop('SIGKILL')));
     for (const member of cluster.members) cluster.startMember(member);
     await cluster.ready().catch(failed('failed restart: '));
-    peaks.push(peakMib(cluster));
-    const detail = `${peaks[0]} MiB, ${peaks[1]} MiB after a restart`;
+    peaks.push(largestMib(cluster, PEAK));
+    const mapped = largestMib(cluster, /RssFile:\s*(\d+)/);
+    const detail = `${peaks[0]} MiB, ${peaks[1]} MiB after a restart, including ${mapped} MiB of program files`;
     if (Math.max(...peaks) > MEMORY_LIMIT_MIB) failures.push('memory above the limit');
     return { work, detail, failures, called: target.called };
   } finally {

@@ -29,6 +29,14 @@ describe('EarlyCollector', () => {
     expect([0, 100].map((mib) => collects(100, mib, 1))).toEqual([false, true]);
   });
 
+  it.each([
+    [240, true],
+    [260, false],
+  ])('tolerates less garbage only just below the limit: %i MiB', (live, isEarly) => {
+    const collects = newCollector();
+    expect([0, 2, 3].map((mib) => collects(live, mib, 1))).toEqual([true, false, isEarly]);
+  });
+
   it('does not stop a process that has many objects', () => {
     expect(newCollector(65)(200, 40, 20)).toBe(false);
   });

@@ -5,6 +5,9 @@ import { runInNewContext } from 'node:vm';
 /** Shares of the limit: the size from which to collect, and the growth between two collections. */
 const THRESHOLD_SHARE = 3 / 4;
 const GROWTH_SHARE = 1 / 16;
+/** Between this share and the limit, less garbage fits. Above the limit, more collections would not help. */
+const TIGHT_SHARE = 7 / 8;
+const TIGHT_GROWTH_SHARE = 1 / 64;
 /** A forced collection is not incremental. With more small objects, it could delay heartbeats. */
 const OLD_SPACE_BYTES_MAX = 64 * 2 ** 20;
 
@@ -35,7 +38,10 @@ export class EarlyCollector {
     const residentBytes = memory.residentBytes();
     this.#lowestBytes = Math.min(this.#lowestBytes, residentBytes);
     const spareBytes = THRESHOLD_SHARE * this.#limitBytes - residentBytes - bytes;
-    const hasGrown = residentBytes + bytes - this.#lowestBytes >= GROWTH_SHARE * this.#limitBytes;
+    const liveShare = this.#lowestBytes / this.#limitBytes;
+    const growthShare =
+      liveShare > TIGHT_SHARE && liveShare < 1 ? TIGHT_GROWTH_SHARE : GROWTH_SHARE;
+    const hasGrown = residentBytes + bytes - this.#lowestBytes >= growthShare * this.#limitBytes;
     if (spareBytes < 0 && hasGrown && memory.oldSpaceBytes() <= OLD_SPACE_BYTES_MAX) {
       memory.collect();
       this.#lowestBytes = memory.residentBytes();
