@@ -199,3 +199,20 @@ describe('once a leader has published', () => {
     await expect(join(token)).rejects.toThrow(DiscoveryError);
   });
 });
+
+test.each([
+  ['x509: certificate signed by unknown authority', expect.stringContaining('NODE_EXTRA_CA_CERTS')],
+  ['request timed out', undefined],
+])('advises a CA only if one is missing: %s', async (message, advice) => {
+  const token = new FakeToken();
+  token.size = 1;
+  token.errors.push(new DiscoveryUnavailable(message));
+  const log = jest.fn();
+  await joinCluster(token, SELF, { probe: { ...NO_PROBE, log }, sleep: async () => undefined });
+  expect(log).toHaveBeenCalledWith('warn', expect.any(String), {
+    what: expect.any(String),
+    error: message,
+    'retry-in': '2s',
+    advice,
+  });
+});
