@@ -125,7 +125,10 @@ export class LinkPool {
   suggest(urls: readonly string[], clusterId: bigint | null = null): void {
     const isOther = clusterId !== null && this.#clusterId !== 0n && clusterId !== this.#clusterId;
     if (isOther && this.#isOrphaned()) {
-      this.#forgetCluster('the discovery token now belongs to a different cluster', urls.join());
+      this.#forgetCluster(
+        'leaving this cluster, because the discovery token now belongs to a different cluster',
+        urls.join(),
+      );
       for (const endpoint of this.#endpoints.values()) {
         if (!endpoint.isSeed) this.#forget(endpoint);
       }
@@ -161,7 +164,10 @@ export class LinkPool {
    */
   #forgetReplacedCluster(endpoint: PeerEndpoint): void {
     if (!endpoint.isSeed || endpoint.lastMemberId === 0n || !this.#isOrphaned()) return;
-    this.#forgetCluster('the endpoint now belongs to a different cluster', endpoint.url);
+    this.#forgetCluster(
+      'leaving this cluster, because the endpoint now belongs to a different cluster',
+      endpoint.url,
+    );
   }
 
   #isOrphaned(): boolean {

@@ -81,7 +81,7 @@ function decideWithoutDecision(
   const own = consent(facts, unusable);
   const plan =
     typeof own === 'string'
-      ? waitToJoin(`cannot bootstrap, because ${own}; ${findLeader(replies) as string}`)
+      ? waitToJoin(`cannot bootstrap, because ${own}; ${findLeader(replies, own) as string}`)
       : decideBootstrap(facts, own, configured.members, replies);
   if (plan.type !== 'wait') return plan;
   if (unusable !== null || facts.flags.onlyJoins) {
@@ -330,8 +330,11 @@ export function statusesOf(replies: readonly ContactReply[]): MemberStatus[] {
   return replies.flatMap(({ reply }) => (reply.type === 'member' ? [reply] : []));
 }
 
-/** Returns the status of the leader, or the reason why there is none. */
-export function findLeader(replies: readonly ContactReply[]): MemberStatus | string {
+/** Returns the status of the leader, or the reason why there is none. That does not repeat `ownReason`. */
+export function findLeader(
+  replies: readonly ContactReply[],
+  ownReason?: string,
+): MemberStatus | string {
   const statuses = statusesOf(replies);
   const clusters = [...new Set(statuses.map(({ clusterId }) => hexId(clusterId)))];
   if (clusters.length > 1) {
@@ -346,7 +349,8 @@ export function findLeader(replies: readonly ContactReply[]): MemberStatus | str
   if (leader !== undefined) return leader;
   const details = replies.flatMap(({ peerURLs, reply }) => {
     if (reply.type === 'member') return [];
-    return `; ${peerURLs.join()}: ${reply.type === 'empty' ? 'it has no data' : describeReply(reply)}`;
+    const reason = reply.type === 'empty' ? 'it has no data' : describeReply(reply);
+    return `; ${peerURLs.join()}: ${reason === ownReason ? 'it waits for the same reason as this member' : reason}`;
   });
   const problem =
     clusters.length === 0
