@@ -24,6 +24,12 @@ import { testSourceArchive } from './source-archive.js';
 const DOCKER = { DOCKER_HOST: 'a Docker engine, such as unix:///var/run/docker.sock' };
 /** Oldest first. The kubeadm test upgrades from one to the next. */
 const KUBERNETES_VERSIONS = ['1.33.4', '1.34.3'];
+/** Starts a fourth member on a volume from before a restore. The order depends on the list of sections. */
+const STALE_VOLUME_ORDER =
+  '--seed 965076597 --only "Start and stop the cluster,Change a setting or upgrade,Enable TLS,' +
+  'Protect the change feed,Replace the CA,Run five members,Return to three members,Add gateways,' +
+  'Enable continuous backup,Replace a failed member,Continue from one survivor,' +
+  'Restore the cluster from the backup,Restore a snapshot"';
 
 function runCommands(pipeline: Pipeline, ...lines: string[]): void {
   const env = useNode(pipeline, SHIPPED_NODE);
@@ -214,6 +220,7 @@ export const LONG_PARTS: readonly Part[] = [
         pipeline,
         'npm run -s deploy:test -- --guide',
         'npm run -s deploy:test -- --guide --from 5de4b072',
+        `npm run -s deploy:test -- --guide --from 5de4b072 ${STALE_VOLUME_ORDER}`,
       ),
   },
   {
