@@ -14,7 +14,7 @@ const { readFileSync } = require('node:fs');
 const net = require('node:net');
 const { setTimeout: sleep } = require('node:timers/promises');
 
-/** @typedef {{ name: string, clientURLs: string[], isLearner?: boolean }} Member */
+/** @typedef {{ name: string, peerURLs?: string[], clientURLs: string[], isLearner?: boolean }} Member */
 /** @typedef {{ action: 'stop' | 'wait' | 'fail', reason: string }} Verdict */
 
 const POLL_MS = 500;
@@ -87,8 +87,13 @@ async function listMembers() {
 async function check() {
   const members = await listMembers();
   const voters = members.filter(({ isLearner }) => !isLearner);
-  if (!voters.some(({ name }) => name === self)) {
-    return { action: 'stop', reason: 'it does not vote' };
+  // The setting that is about to be applied may be the name.
+  const own = members.find(({ peerURLs }) => peerURLs?.includes(peerUrl))?.name ?? self;
+  if (!voters.some(({ name }) => name === own)) {
+    return {
+      action: 'stop',
+      reason: members.length > 0 ? 'it does not vote' : 'it does not serve',
+    };
   }
   if (members.length < MEMBERS_MIN) {
     return { action: 'stop', reason: `a cluster of ${members.length} cannot avoid an outage` };
@@ -100,8 +105,8 @@ async function check() {
     }),
   );
   if (!states.some(({ ready }) => ready)) return { action: 'fail', reason: 'no member is ready' };
-  const others = states.filter(({ name }) => name !== self);
-  const missing = others.filter(({ name, ready, stopping }) => !ready || (stopping && name < self));
+  const others = states.filter(({ name }) => name !== own);
+  const missing = others.filter(({ name, ready, stopping }) => !ready || (stopping && name < own));
   if (others.length - missing.length > voters.length / 2) {
     return { action: 'stop', reason: 'the other members have a quorum' };
   }

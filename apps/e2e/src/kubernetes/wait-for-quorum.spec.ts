@@ -32,12 +32,14 @@ test('a member waits until a stopped member is back, which itself may stop', asy
   cleanups.push(() => cluster.stop());
   const [down, , needed] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   await down.process.stop();
-  const [stopped, waiting] = await Promise.all([
+  const [renamed, stopped, waiting] = await Promise.all([
+    start(['renamed', needed.peerUrl]),
     start([down.name, down.peerUrl]),
     start([], { CONCLAVE_NAME: needed.name, CONCLAVE_INITIAL_ADVERTISE_PEER_URLS: needed.peerUrl }),
   ]);
   expect(await stopped.ended).toMatchObject({ code: 0 });
   expect(waiting.output).toBe(`${needed.name} is needed for quorum: waiting for ${down.name}\n`);
+  expect(renamed.output).toBe(`renamed is needed for quorum: waiting for ${down.name}\n`);
   cluster.startMember(down);
   expect(await waiting.ended).toMatchObject({ code: 0 });
   expect(waiting.output).toContain('may stop: the other members have a quorum');
