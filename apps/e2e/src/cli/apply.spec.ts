@@ -99,6 +99,15 @@ test('a changed key is kept, and other items are deleted only with --prune', asy
   expect((await apply(FILE, '--prune')).stdout).toMatch(/^nothing to change/);
 });
 
+test.each(['users:', 'authentication: true'])(
+  '--prune warns that %s withdraws nothing',
+  async (text) => {
+    const { stdout, stderr } = await apply(text, '--prune');
+    expect(stdout).toBe('nothing to change\n');
+    expect(stderr).toContain('all users keep their access; to delete them, write "users: {}"');
+  },
+);
+
 test("new passwords are set, and the caller's own comes last", async () => {
   for (const name of ['root', 'app'])
     writeFileSync(join(directory, `${name}.password`), `${name}-2`);

@@ -82,10 +82,11 @@ async function compare(
         );
     }
   }
-  for (const section of options.prunes ? (wanted.blankSections ?? []) : []) {
+  for (const section of options.prunes ? (['users', 'roles'] as const) : []) {
+    if (wanted[section] !== undefined) continue;
     if ([...state[section].keys()].every((name) => name === ROOT)) continue;
     warnings.push(
-      `"${section}:" has no value, so all ${section} keep their access; to delete them, write "${section}: {}"`,
+      `"${section}:" is missing or has no value, so all ${section} keep their access; to delete them, write "${section}: {}"`,
     );
   }
   return { state, problems, warnings, ...planChanges(wanted, state, { ...options, passwords }) };

@@ -86,7 +86,6 @@ test('a section without a value counts as missing, so that --prune leaves it alo
   expect(parse('users:\nroles: {}\n')).toMatchObject({
     users: undefined,
     roles: new Map(),
-    blankSections: ['users'],
   });
 });
 

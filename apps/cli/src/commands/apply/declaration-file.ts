@@ -93,10 +93,7 @@ class Reader {
     };
     if ((declaration.keys?.size ?? 0) > KEYS_MAX)
       this.#fail('keys', `at most ${KEYS_MAX} are allowed; use conclavectl import for more`);
-    const blankSections = (['users', 'roles'] as const).filter(
-      (name) => name in all && isBlank(all[name]),
-    );
-    return blankSections.length === 0 ? declaration : { ...declaration, blankSections };
+    return declaration;
   }
 
   #role(value: unknown, at: string): Permission[] {
@@ -261,7 +258,7 @@ export function formatDeclaration({
   users,
   quotas,
   keys,
-}: { [K in keyof Omit<Declaration, 'blankSections'>]-?: NonNullable<Declaration[K]> }): string {
+}: { [K in keyof Declaration]-?: NonNullable<Declaration[K]> }): string {
   const scalar = (text: ByteString): string | Buffer => {
     const bytes = Buffer.from(fromByteString(text));
     return isUtf8(bytes) ? bytes.toString() : bytes;

@@ -54,8 +54,6 @@ export interface Declaration {
   readonly users?: ReadonlyMap<string, User> | undefined;
   readonly quotas?: ReadonlyMap<ByteString, Quota> | undefined;
   readonly keys?: ReadonlyMap<ByteString, ByteString> | undefined;
-  /** The sections that have a name but no value, as after the removal of their last entry. */
-  readonly blankSections?: readonly ('users' | 'roles')[];
 }
 
 export interface ClusterState {
