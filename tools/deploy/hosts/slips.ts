@@ -37,6 +37,11 @@ export const SLIPS: Readonly<Record<string, Slip>> = {
       await assert.rejects(host.shell(site.script(UPDATE, 1)), message);
       await host.shell("sed -i '$d' .env");
     }
+    const hostPath = '-e CONCLAVE_BACKUP_URL=file:///mnt/b -e CONCLAVE_BACKUP_VOLUME=/mnt/b';
+    assert.match(
+      await host.shell(`docker compose run --rm ${hostPath} check`),
+      /use file:...backup/,
+    );
     assert.equal(await running(), before);
   },
   'leaves the member stopped': leavesStopped(

@@ -234,6 +234,7 @@ async function followDoctor(site: Site): Promise<void> {
     shell: (line: string) => host.shell(line),
   };
   await followClientAdvice(advised);
+  assert.match(await host.conclavectl('snapshot save /dev/shm/a'), /a path in the container/);
   await host.shell('docker compose stop member');
   await followAdvice(advised, 'member-down');
 }
@@ -254,6 +255,17 @@ async function replaceData(site: Site): Promise<void> {
   const members = await first.conclavectl('member list');
   await second.shell(site.script("Replace a member's data"));
   assert.notEqual(await first.conclavectl('member list'), members);
+}
+
+/** NATS keeps running on a removed host, but stores nothing. */
+async function removeRunningHost(site: Site): Promise<void> {
+  const [first, second] = hostsOf(site);
+  await first.conclavectl(`compose remove-host member-10-0-0-${second.number}`);
+  await site.expectFinding(/hosts-differ: .env lists the host/, [first]);
+  await second.shell(site.script("Replace a member's data"));
+  await site.expectFinding(/NATS cluster does not include[^]*docker compose restart nats/);
+  await second.shell('docker compose restart nats');
+  await until('NATS admits the host again', 420, () => site.checkNoFinding(second));
 }
 
 async function loseQuorum(site: Site): Promise<void> {
@@ -378,6 +390,7 @@ export const STEPS: Readonly<Record<string, (site: Site) => Promise<void>>> = {
   'remove-ca-key': removeCaKey,
   backup: enableBackup,
   'replace-data': replaceData,
+  'remove-running-host': removeRunningHost,
   'lose-quorum': loseQuorum,
   'restore-backup': restoreBackup,
   'restore-snapshot': restoreSnapshot,

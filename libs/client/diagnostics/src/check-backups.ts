@@ -189,7 +189,7 @@ function checkSharedStore(members: readonly MemberFacts[]): readonly Finding[] {
       code: 'backup-not-shared',
       what: `${listOf(others)} cannot find the changes that ${memberDisplayName(leader)} uploaded to the continuous backup`,
       why: "if members see different stores, a restore from any but the last leader's loses writes",
-      cure: 'give every member the same --backup-url and access to it; a file:// directory must be shared, for example through NFS',
+      cure: 'give every member the same --backup-url and access to it; a file:// directory must be shared, for example through NFS, and in a container, the URL must name its mount point',
     },
   ];
 }

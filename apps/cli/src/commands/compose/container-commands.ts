@@ -72,6 +72,13 @@ export const composeCheckHost = containerCommand(async ({ environment, out }) =>
       'warning: by default, Docker keeps all logs; set LOG_DRIVER=local in .env, or LOG_DRIVER= to keep its setting',
     );
   }
+  const { backupUrl } = readMemberConfig(null, environment);
+  // This is not an error, because an override file can mount another directory.
+  if (/^file:\/+(?!\/|backup(\/|$))/.test(backupUrl)) {
+    out.print(
+      `warning: ${backupUrl} is a path in the member's container, where CONCLAVE_BACKUP_VOLUME is mounted at /backup; use file:///backup`,
+    );
+  }
   // The installed certificate may have expired, and a new host has none.
   const files = { CACERT: 'ca.crt', CERT: 'own.crt', KEY: 'own.key' };
   for (const [name, file] of Object.entries(files))

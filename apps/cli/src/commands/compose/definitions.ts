@@ -28,7 +28,7 @@ Run it as "docker compose run --rm -v VOLUME:/credentials credentials USER".`,
     group: 'cluster',
     connects: true,
     about:
-      'NAME is the name of the member. If the command is interrupted, run it again. It fails if nothing has that name.',
+      'NAME is the name of the member, which is removed even if it is running. If the command is interrupted, run it again. It fails if nothing has that name.',
     words: ['member', 'none'],
     load: async () => (await import('./remove-host.js')).composeRemoveHost,
   },

@@ -24,7 +24,7 @@ import {
   readStatus,
 } from './host-state.js';
 import { holdsCaKey } from './issue.js';
-import { connectToNats, natsClusterSize, stalledReplicas } from './nats-system.js';
+import { connectToNats, natsPeerId, natsPeers, stalledReplicas } from './nats-system.js';
 import { daysLeft } from './renewal.js';
 import { serialsIn } from './revocations.js';
 
@@ -63,7 +63,7 @@ export async function composeFindings(
     checks.push(
       checkService(state, 'access'),
       compareHosts(hosts, members),
-      checkNatsSize(join(pki, '..'), hosts, members.length),
+      checkNatsPeers(join(pki, '..'), hosts, members),
       checkReplicas(join(pki, '..'), hosts),
       ...hosts.flatMap((host) => [checkPort(host, 'discovery'), checkPort(host, 'nats')]),
     );
@@ -179,17 +179,36 @@ export async function compareHosts(
   ];
 }
 
-async function checkNatsSize(
+async function checkNatsPeers(
   project: string,
   hosts: readonly string[],
-  memberCount: number,
+  members: readonly ListedMember[],
 ): Promise<Finding[]> {
   const nats = await connectToNats('system', project, hosts, TIMEOUT_MS);
-  const size = await natsClusterSize(nats, TIMEOUT_MS).finally(() => void nats.close());
-  if (size <= memberCount) return [];
+  const peers = await natsPeers(nats, TIMEOUT_MS).finally(() => void nats.close());
+  return compareNatsPeers(peers, hosts.length, members);
+}
+
+export function compareNatsPeers(
+  peers: readonly string[],
+  hostCount: number,
+  members: readonly ListedMember[],
+): Finding[] {
+  const missing = members.filter(({ name }) => name !== '' && !peers.includes(natsPeerId(name)));
+  // A member outside the deployment, such as a standby, has no NATS server.
+  if (peers.length < hostCount && missing.length > 0) {
+    return missing.map(({ name }) =>
+      differing(
+        `the NATS cluster does not include the host of ${name}`,
+        'the next failure can stop the change feed',
+        'NATS admits a removed server again after five minutes; if it does not, run on that host: docker compose restart nats',
+      ),
+    );
+  }
+  if (peers.length <= members.length) return [];
   return [
     differing(
-      `NATS has ${size} servers, but the cluster has ${plural(memberCount, 'member')}`,
+      `NATS has ${peers.length} servers, but the cluster has ${plural(members.length, 'member')}`,
       'a lost NATS server counts toward the quorum, so the next failure can stop the change feed',
       `if a host is permanently lost, remove it by the name that its member had: ${REMOVE_HOST} NAME`,
     ),

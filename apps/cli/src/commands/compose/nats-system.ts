@@ -32,15 +32,14 @@ export function natsPeerId(name: string): string {
   return [...digest].map((byte) => DIGITS[byte % DIGITS.length]).join('');
 }
 
-/** Returns the number of servers that count toward the quorum of JetStream. */
-export async function natsClusterSize(nats: NatsConnection, timeoutMs: number): Promise<number> {
+/** Returns the `natsPeerId` of each server that counts toward the quorum of JetStream. */
+export async function natsPeers(nats: NatsConnection, timeoutMs: number): Promise<string[]> {
+  type MetaCluster = { leader: string; replicas?: { peer: string }[] };
   const options = JSON.stringify({ leader_only: true });
   const reply = await nats.request('$SYS.REQ.SERVER.PING.JSZ', options, { timeout: timeoutMs });
-  return (
-    1 +
-    (reply.json<{ data?: { meta_cluster?: { replicas?: unknown[] } } }>().data?.meta_cluster
-      ?.replicas?.length ?? 0)
-  );
+  const { leader, replicas = [] } = reply.json<{ data: { meta_cluster: MetaCluster } }>().data
+    .meta_cluster;
+  return [natsPeerId(leader), ...replicas.map(({ peer }) => peer)];
 }
 
 /**

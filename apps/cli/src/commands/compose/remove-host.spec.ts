@@ -38,3 +38,13 @@ test('a member without a NATS server is removed', async () => {
   await remove('a');
   expect(left()).toEqual([0, 0]);
 });
+
+test('a removal that would end the quorum leaves NATS alone, and explains the refusal', async () => {
+  const ports = {
+    removeMember: () => Promise.reject(new Error('etcdserver: unhealthy cluster')),
+    removeNatsServer: jest.fn(),
+    print: jest.fn(),
+  };
+  await expect(removeHost('a', [{ ID: 1n, name: 'a' }], ports)).rejects.toThrow('no quorum');
+  expect(ports.removeNatsServer).not.toHaveBeenCalled();
+});

@@ -3,7 +3,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ClusterService } from '@conclave/sdk';
-import type { Member } from '@conclave/wire';
+import { EtcdError, type Member } from '@conclave/wire';
 import { UsageError, failureText } from '../../shared/subcommand/errors.js';
 import { nativeCommand } from '../../shared/subcommand/native-command.js';
 import { PROJECT_DIRECTORY, readSecret } from './files.js';
@@ -47,7 +47,7 @@ export async function removeHost(
   ports: RemovalPorts,
 ): Promise<void> {
   const member = members.find((one) => one.name === name);
-  if (member) await ports.removeMember(member.ID);
+  if (member) await ports.removeMember(member.ID).catch(explainRefusal);
   const names = members.map((one) => one.name).join(', ');
   ports.print(
     member ? `Removed the member ${name}` : `${name} is not one of the members (${names})`,
@@ -64,6 +64,14 @@ export async function removeHost(
   }
   ports.print(
     isRemoved ? `Removed the NATS server ${name}` : `${name} is not one of the NATS servers`,
+  );
+}
+
+function explainRefusal(error: unknown): never {
+  const text = failureText(error);
+  if (!text.includes(EtcdError.UNHEALTHY_CLUSTER)) throw error;
+  throw new Error(
+    `${text}: the remaining members would have no quorum, so nothing was removed; first start or remove the members that are down`,
   );
 }
 

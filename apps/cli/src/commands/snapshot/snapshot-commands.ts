@@ -1,4 +1,5 @@
 /** `conclavectl snapshot save|status|restore`, with the flags of etcdctl and etcdutl. */
+import { resolve } from 'node:path';
 import { formatBytes } from '@conclave/base';
 import { type RestoreOptions, restoreSnapshot } from '@conclave/migration';
 import { type DatabaseStatus, readSnapshotStatus } from '@conclave/migration/offline';
@@ -22,11 +23,18 @@ import {
   withFileErrors,
 } from '../../shared/subcommand/errors.js';
 import { progressBar } from '../../shared/terminal/progress-bar.js';
+import { PROJECT_DIRECTORY } from '../compose/files.js';
 import { RESTORE } from './flags.js';
 
 export const snapshotSave = withFileErrors('snapshot', async ({ args, environment, out, err }) => {
   const flags = orUsageError(readFlags(args, CONNECTION));
   const file = fileArgument(flags, 'save');
+  const isInProject =
+    environment['CONCLAVECTL_DEPLOYMENT'] === 'compose' && process.cwd() === PROJECT_DIRECTORY;
+  if (isInProject && !resolve(file).startsWith(`${PROJECT_DIRECTORY}/`))
+    err.print(
+      `Warning: ${file} is a path in the container; to save the file on the host, give only a name`,
+    );
   const endpoints = new Endpoints(orUsageError(readConnection(flags, environment)));
   try {
     const { version } = await downloadSnapshot(

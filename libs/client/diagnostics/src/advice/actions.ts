@@ -124,7 +124,7 @@ export function startMember(name: string): Action {
     process: text,
     systemd: using(sh(`systemctl restart ${SYSTEMD_UNIT}`)),
     compose: using(sh(`docker compose up -d ${word(name)}`)),
-    'compose-hosts': using(COMPOSE_UP),
+    'compose-hosts': advice`${using(COMPOSE_UP)}; if the service setup fails, its log has the cause`,
     helm: using(sh(`kubectl delete -n ${namespace} pod ${word(name)}`)),
     kubeadm: text,
   }));
