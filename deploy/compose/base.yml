@@ -91,7 +91,10 @@ services:
   gateway:
     <<: *container
     command: [conclave-gateway]
-    healthcheck: *health
+    healthcheck:
+      <<: *health
+      # A gateway is not healthy before its members are, and `up --wait` fails once it counts as unhealthy.
+      start_period: 10m
     environment:
       <<: [*served, *no-backup]
       CONCLAVE_GATEWAY_METRICS: ${CONCLAVE_GATEWAY_METRICS:-extensive}
