@@ -39,3 +39,11 @@ test.each(['deploy/secure.yml', 'deploy/three-hosts/compose.yml'])(
 test('.env is the last file of variables, so the shell cannot override it', () => {
   expect(servicesOf('docker-compose.yml').node1.env_file.at(-1).path).toBe('.env');
 });
+
+test.each(['deploy/compose/base.yml', 'deploy/three-hosts/compose.yml'])(
+  'in %s, a gateway may wait as long as a member may restore',
+  (file) => {
+    const { gateway, member } = servicesOf(file);
+    expect(gateway.healthcheck.start_period).toBe(member.healthcheck.start_period);
+  },
+);
