@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type MemberSlot, TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { StockEtcd } from '../testing/etcd/stock-etcd.js';
-import { type CommandResult, httpGet, runApp, until } from '../testing/process.js';
+import { type CommandResult, runApp } from '../testing/process.js';
 
 jest.setTimeout(200_000);
 
@@ -59,10 +59,6 @@ async function get(endpoints: string, revision: number): Promise<string> {
 
 test('no revision is reused, through repeated restores and the move back to etcd', async () => {
   const { endpoints } = cluster;
-  await until('the cluster is finalized', async () => {
-    const { body } = await httpGet(`${cluster.members[0]?.clientUrl}/metrics`);
-    return !/^conclave_cluster_feature_number 0$/m.test(body);
-  });
   await put(endpoints, 'old');
   await put(endpoints, 'saved');
   const original = await save('original.db');
@@ -96,4 +92,22 @@ test('no revision is reused, through repeated restores and the move back to etcd
   expect(await get(endpoints, 2)).toBe('old');
   expect(await get(etcd.endpoints, first)).toBe(COMPACTED);
   expect(await put(etcd.endpoints, 'last')).toBe(Number(end) + 1);
+});
+
+test('a backup from the first seconds of a cluster is restored with a gap', async () => {
+  await cluster.stop();
+  // The leader waits two seconds for the absent member before it sets the feature number.
+  const before = async (created: TestCluster): Promise<void> => {
+    const all = [...created.members, await created.reserve('absent')];
+    const list = all.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join();
+    for (const member of created.members) member.flags = [`--initial-cluster=${list}`];
+  };
+  cluster = await TestCluster.start({ members: 2, before });
+  const other = cluster.members[1] as MemberSlot;
+  cluster.forget(other);
+  const early = await save('early.db');
+  const lost = await put(cluster.endpoints, 'lost');
+  await other.process.stop('SIGKILL');
+  await restore(early, '--revision-gap=on');
+  expect(await put(cluster.endpoints, 'new')).toBeGreaterThan(lost);
 });

@@ -1,4 +1,5 @@
 import { EMPTY_BYTES, Status } from '@conclave/base';
+import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { MaintenanceService, SnapshotResponse } from '@conclave/wire';
 import type { BackupSource } from '../options.js';
 import { Bench } from '../testing/bench.js';
@@ -28,6 +29,7 @@ const SOURCE: BackupSource = {
 
 test('streams the chunks and the checksum, and waits for flow-control credit', () => {
   const bench = new Bench({}, null, SOURCE);
+  bench.replica.raiseFeature(FEATURE_SUPPORTED);
   jest.spyOn(bench.replica.machine, 'clusterVersion', 'get').mockReturnValue('3.7.0');
   const call = bench.open(MaintenanceService.snapshot.path);
   call.credit = 2;
@@ -42,4 +44,31 @@ test('streams the chunks and the checksum, and waits for flow-control credit', (
   });
   expect(call.messages).toEqual(expected);
   expect(call.ended?.code).toBe(Status.OK);
+});
+
+describe('before a new cluster has its feature number', () => {
+  function request(hasLeader = true) {
+    const open = jest.fn(SOURCE.open);
+    const bench = new Bench({}, null, { ...SOURCE, open });
+    if (!hasLeader) bench.replica.leaderId = 0n;
+    const call = bench.open(MaintenanceService.snapshot.path);
+    bench.send(call, EMPTY_BYTES);
+    return { replica: bench.replica, call, open };
+  }
+
+  test('waits for the number', () => {
+    const { replica, call, open } = request();
+    replica.advance(2_500);
+    expect(open).not.toHaveBeenCalled();
+    replica.raiseFeature(FEATURE_SUPPORTED);
+    replica.advance(100);
+    expect(call.ended?.code).toBe(Status.OK);
+  });
+
+  test('still saves the data if the number is never set', () => {
+    expect(request(false).call.ended?.code).toBe(Status.OK);
+    const { replica, call } = request();
+    replica.advance(10_000);
+    expect(call.ended?.code).toBe(Status.OK);
+  });
 });
