@@ -144,19 +144,28 @@ function differing(what: string, why: string, cure: string): Finding {
   return { level: 'warning', code: 'hosts-differ', what: escapeText(what), why, cure };
 }
 
-export async function compareHosts(
+const hostOf = ({ peerURLs }: ListedMember): string => new URL(peerURLs[0] ?? '').hostname;
+
+/** Resolves the names, and returns a function that reports whether a host runs a member. */
+async function locateMembers(
   hosts: readonly string[],
   members: readonly ListedMember[],
-): Promise<Finding[]> {
+): Promise<(host: string, member: ListedMember) => boolean> {
   const addresses = new Map<string, string[]>();
-  const hostOf = ({ peerURLs }: ListedMember): string => new URL(peerURLs[0] ?? '').hostname;
   const lookups = [...hosts, ...members.map(hostOf)].map(async (host) => {
     const found = await lookup(host, { all: true }).catch(() => []);
     addresses.set(host, [host, ...found.map(({ address }) => address)]);
   });
   await Promise.all(lookups);
-  const runs = (host: string, member: ListedMember): boolean =>
+  return (host, member) =>
     addresses.get(host)?.some((one) => addresses.get(hostOf(member))?.includes(one)) === true;
+}
+
+export async function compareHosts(
+  hosts: readonly string[],
+  members: readonly ListedMember[],
+): Promise<Finding[]> {
+  const runs = await locateMembers(hosts, members);
   const absent = hosts.filter((host) => !members.some((member) => runs(host, member)));
   const unlisted = members.filter(
     (member) => member.name !== '' && !hosts.some((host) => runs(host, member)),
@@ -186,17 +195,20 @@ async function checkNatsPeers(
 ): Promise<Finding[]> {
   const nats = await connectToNats('system', project, hosts, TIMEOUT_MS);
   const peers = await natsPeers(nats, TIMEOUT_MS).finally(() => void nats.close());
-  return compareNatsPeers(peers, hosts.length, members);
+  return compareNatsPeers(peers, hosts, members);
 }
 
-export function compareNatsPeers(
+export async function compareNatsPeers(
   peers: readonly string[],
-  hostCount: number,
+  hosts: readonly string[],
   members: readonly ListedMember[],
-): Finding[] {
-  const missing = members.filter(({ name }) => name !== '' && !peers.includes(natsPeerId(name)));
+): Promise<Finding[]> {
+  const runs = await locateMembers(hosts, members);
   // A member outside the deployment, such as a standby, has no NATS server.
-  if (peers.length < hostCount && missing.length > 0) {
+  const missing = members
+    .filter((member) => hosts.some((host) => runs(host, member)))
+    .filter(({ name }) => name !== '' && !peers.includes(natsPeerId(name)));
+  if (peers.length < hosts.length && missing.length > 0) {
     return missing.map(({ name }) =>
       differing(
         `the NATS cluster does not include the host of ${name}`,

@@ -68,7 +68,7 @@ export function planRecovery(
   const notes = [...survey.notes];
   if (isDown && serving !== undefined) {
     notes.push(
-      `${serving.label} has a leader, so the cluster has a quorum; set --endpoints to its client URL`,
+      `${serving.label} has a leader, so the cluster has a quorum; if the members have just started, repeat this command, and otherwise set --endpoints to its client URL`,
     );
   }
   if (!hasQuorum && survey.uncompared.length > 0) {
