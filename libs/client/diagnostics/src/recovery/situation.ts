@@ -156,7 +156,7 @@ function outsiderFindings(
       ? {
           ...common,
           what: `${name} is running, but is waiting to join`,
-          cure: 'follow its reason in the note below',
+          cure: 'follow its reason in the note below, and the advice in its log',
         }
       : {
           ...common,

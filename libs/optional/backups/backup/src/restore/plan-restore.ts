@@ -142,7 +142,7 @@ async function explain(
         ends.length === 0
           ? '. Their changes cannot be separated. If the timeline has a full backup from before the fork, ' +
             `use --to-revision with a revision before the fork${otherTimelinesText(archive)}`
-          : `: ${ends.join(', ')}. Choose one with \`conclavectl backup restore --branch N\``;
+          : `: ${ends.join(', ')}. Choose one with --branch N, which \`conclavectl recover restore\` and \`conclavectl backup restore\` accept`;
       return new Error(`two clusters uploaded different changes to timeline ${selector}${advice}`);
     }
     case 'untimed':
