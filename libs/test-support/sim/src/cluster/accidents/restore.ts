@@ -10,6 +10,7 @@ import {
   decodeManifest,
   decodePart,
   decodeSegment,
+  findFork,
   findLatestTimeline,
   parseAll,
   parseTimeline,
@@ -75,6 +76,30 @@ export function readBackups(
         : { problem: `latest point: ${result.type}` };
   }
   new TaskSlot().start(choose(), () => host.after(1, () => done({ isBackupUsed, point })));
+}
+
+/**
+ * If two clusters have uploaded to the timeline, `recover restore` refuses until `--branch` selects one.
+ * This removes the objects that the flag excludes, and passes whether there were any.
+ */
+export function chooseBranch(
+  { archive }: Deployment,
+  host: Host,
+  timelineId: string | undefined,
+  done: (wasForked: boolean) => void,
+): void {
+  const timeline = archive && timelinesOf(archive.objects).find(({ id }) => id === timelineId);
+  if (!timeline) return done(false);
+  const { objects } = archive;
+  const context = { store: archive.connect(host), options: ARCHIVE_SETTINGS };
+  let excluded: string[] = [];
+  const choose = function* () {
+    if ((yield* findFork(context, catalogOf(objects, timeline).segments)) === null) return;
+    const result = yield* planReplay(context, timeline, { type: 'latest' }, 1);
+    if (result.type === 'planned') excluded = [...(result.plan.excluded ?? [])];
+    for (const name of excluded) objects.delete(name);
+  };
+  new TaskSlot().start(choose(), () => done(excluded.length > 0));
 }
 
 /** Returns the state of a member that starts from a backup, or the reason why the restore fails. */

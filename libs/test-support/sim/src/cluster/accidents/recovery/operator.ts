@@ -16,6 +16,7 @@ import {
 import { failLiveness, failSafety } from '../../../failure.js';
 import { Host } from '../../processes/host.js';
 import type { Recovery } from '../accident-scenario.js';
+import { chooseBranch } from '../restore.js';
 import type { TimelineNode } from '../timeline-tree.js';
 import type { Server } from '../server.js';
 import type { World } from '../world.js';
@@ -32,7 +33,8 @@ const WATCH_MS = 4_000;
 const CONSULTATIONS_MAX = 14;
 
 /** Matches the reasons of a waiting member that blame the member list. */
-const LIST_ADVICE = /requires every initial member|not one of the initial members/;
+const LIST_ADVICE =
+  /requires every initial member|not one of the initial members|configuration does not name/;
 
 const clusterOf = ({ member }: Server): bigint | undefined => member?.replica.clusterId;
 
@@ -116,6 +118,7 @@ export class Operator {
       const survey = surveyOf(this.#world, this.#runner.archive);
       if (survey.copies.length === 0) return false;
       const steps = this.#nextSteps(survey, random);
+      if (steps.some(({ type }) => type === 'restore')) yield* this.#chooseBranch();
       const isProcedure = steps.length > 1;
       yield* this.#follow(steps, isProcedure ? slip : 'none', random);
       if (isProcedure) slip = 'none';
@@ -136,6 +139,19 @@ export class Operator {
     readArchive(this.#world, this.#host, (copy) => (result = copy));
     yield* this.#runner.until(() => result !== undefined);
     return result ?? null;
+  }
+
+  *#chooseBranch(): Activity {
+    const runner = this.#runner;
+    let wasForked: boolean | undefined;
+    chooseBranch(
+      this.#world.deployment,
+      this.#host,
+      runner.archive?.url,
+      (was) => (wasForked = was),
+    );
+    yield* runner.until(() => wasForked !== undefined);
+    if (wasForked) runner.archive = yield* this.#readArchive();
   }
 
   #nextSteps(survey: Survey, random: Random): readonly Step[] {
