@@ -21,6 +21,7 @@ import {
   encodeRecoveryRequest,
 } from '@conclave/member';
 import type { StagedPoint } from '@conclave/migration';
+import { minimizeMemory } from '@conclave/process';
 import {
   GAP_MODES,
   type GapMode,
@@ -41,11 +42,13 @@ import {
 import { interruptible } from '../../shared/subcommand/interruptible.js';
 import { formatRecoveryPlan } from '../doctor/plan-text.js';
 import { serviceCommands } from '../doctor/service-commands.js';
+import { withinContainerMemory } from './container-memory.js';
 import { RECOVER, RECOVER_CONTINUE, RECOVER_RESTORE } from './flags.js';
 import {
   COMMAND_LINE_SOURCE,
   type MemberConfig,
   becomeMemberUser,
+  hasLittleMemory,
   readMemberConfig,
 } from './member-config.js';
 import { checkDataIsNotElsewhere } from './misplaced-data.js';
@@ -111,6 +114,7 @@ function recoverCommand(action: RecoveryAction, table: readonly CliFlag[]): Comm
     const options = readOptions(action, flags);
     const file = action === 'restore' ? openFileSource(flags) : null;
     const config = readMemberConfig(memberArgs, call.environment);
+    if (hasLittleMemory(config)) minimizeMemory();
     const source = action === 'restore' ? (file ?? archiveSource(flags, config)) : null;
     if (source !== null) checkRestorable(config);
     const isMissing = !fs.existsSync(config.dataDir);
@@ -245,7 +249,7 @@ class Recovery {
       return this.#review(early, '') ?? 0;
     const file = path.join(scratch, 'staged.backup');
     const { point, fingerprint, highestRevision, selection, predatesGaps } = await interruptible(
-      (signal) => stageBackup(source, file, this.#call.err, signal),
+      (signal) => withinContainerMemory(stageBackup(source, file, this.#call.err, signal)),
     );
     const gap = revisionGap === 'on' ? '' : `, --revision-gap ${revisionGap}`;
     const label = `the backup of revision ${point.revision} (${fingerprint}${gap})`;

@@ -21,7 +21,7 @@ import type { Flags } from '../../shared/flags/parse-flags.js';
 import { UsageError, failureText } from '../../shared/subcommand/errors.js';
 import type { Output } from '../../shared/terminal/output.js';
 import { progressBar } from '../../shared/terminal/progress-bar.js';
-import type { MemberConfig } from './member-config.js';
+import { type MemberConfig, hasLittleMemory } from './member-config.js';
 import { within } from '../doctor/deadline.js';
 
 const ARCHIVE_TIMEOUT_MS = 20_000;
@@ -66,7 +66,11 @@ export function archiveSource(flags: Flags, config: MemberConfig): BackupSource 
     throw new UsageError('this member has no --backup-url; name a backup file or URL');
   const archive = readArchiveSource(flags, flags.given('branch'), url);
   const keyFile = archive.keyFile ?? (config.backupKeyFile || null);
-  return { type: 'archive', archive: { ...archive, keyFile }, target: readReplayTarget(flags) };
+  return {
+    type: 'archive',
+    archive: { ...archive, keyFile, savesMemory: hasLittleMemory(config) },
+    target: readReplayTarget(flags),
+  };
 }
 
 export function isLatestPoint(source: BackupSource): boolean {

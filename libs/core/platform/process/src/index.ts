@@ -59,6 +59,7 @@ export {
 } from './config/log-flags.js';
 export { CHECK_SETTINGS_VARIABLE, type ProcessLifecycle } from './lifecycle.js';
 export { enableNativeCrc32c } from './native-crc32c.js';
+export { minimizeMemory } from './memory/minimize-memory.js';
 export { applyMemoryBudget } from './memory/apply-budget.js';
 export {
   type GatewayBudget,

@@ -106,10 +106,12 @@ export class FrozenLogDisk implements LogDisk {
     if (opened === undefined) return false;
     const { fd, size } = opened;
     const chunks: (Uint8Array | null)[] = [];
+    // Most chunks are preallocated zeros. A buffer for each would be collected too late for a small container.
+    const buffer = new Uint8Array(CHUNK_BYTES);
     for (let i = Math.ceil(size / CHUNK_BYTES) - 1; i >= 0; i--) {
       const offset = i * CHUNK_BYTES;
-      const bytes = readAt(fd, offset, Math.min(CHUNK_BYTES, size - offset));
-      chunks[i] = isZero(bytes, bytes.length) ? null : bytes;
+      const bytes = readAt(fd, offset, Math.min(CHUNK_BYTES, size - offset), buffer);
+      chunks[i] = isZero(bytes, bytes.length) ? null : bytes.slice();
     }
     this.#copies.set(name, { size, chunks });
     this.#open.delete(name);
@@ -142,8 +144,12 @@ function openSync(file: string): number | null {
   }
 }
 
-function readAt(fd: number, offset: number, length: number): Uint8Array {
-  const bytes = new Uint8Array(length);
+function readAt(
+  fd: number,
+  offset: number,
+  length: number,
+  bytes = new Uint8Array(length),
+): Uint8Array {
   let at = 0;
   while (at < length) {
     const read = fs.readSync(fd, bytes, at, length - at, offset + at);

@@ -3,14 +3,14 @@
  * thread pool with the member, and its failure cannot stop the member.
  */
 import { fork } from 'node:child_process';
-import { open, writeFile } from 'node:fs/promises';
-import { NO_PROBE, formatBytes, prefixRangeEnd } from '@conclave/base';
+import { open } from 'node:fs/promises';
+import { formatBytes, prefixRangeEnd } from '@conclave/base';
 import type { ProgressReporter } from '@conclave/migration';
 import { type ArchiveSource, withArchive } from '../restore/archive-reader.js';
 import { type LivePoint, onTimeline, verifyLivePoint } from '../restore/verify-point.js';
 import { listTimelines } from '../restore/timeline-summary.js';
 import { withArchivedRange } from '../restore/restore-point.js';
-import { applyMemoryBudget, ignoreHangUpIfDetached, memberBudget } from '@conclave/process';
+import { ignoreHangUpIfDetached, minimizeMemory } from '@conclave/process';
 import { type ArchiveRange, RangeResponse } from '@conclave/wire';
 import type { MemoryGuard } from './memory-guard.js';
 
@@ -95,8 +95,6 @@ type Report<T> = { readonly result: T } | { readonly error: string };
 
 const ARGUMENT = 'read-backup-for-parent';
 const LISTED_MAX = 100;
-/** The smallest limit of a member, which makes the heap and the allocator retain the least. */
-const CHILD_LIMIT = { bytes: 128 * 1024 * 1024, source: 'flag' } as const;
 /** A verification rests this many times as long as it has worked, which also limits its I/O. */
 const REST_FACTOR = 3;
 /** Well below the timeout of a download, which continues to run during a rest. */
@@ -146,12 +144,10 @@ export function runInChildProcess<Name extends JobName>(
 /** The entry point of the child process. */
 export function runArchiveProcess(): void {
   ignoreHangUpIfDetached('server');
-  applyMemoryBudget(CHILD_LIMIT, memberBudget(CHILD_LIMIT), NO_PROBE);
+  minimizeMemory();
   process.once('disconnect', () => process.exit());
   process.once('message', ({ name, source, input }: Job<JobName>) => {
-    // If memory runs out despite the guard, Linux ends this process first.
-    void writeFile('/proc/self/oom_score_adj', '1000')
-      .catch(() => undefined)
+    void Promise.resolve()
       .then((): unknown => JOBS[name]({ ...source, savesMemory: true }, input as never))
       .then(
         (result) => ({ result }),
