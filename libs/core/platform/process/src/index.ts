@@ -60,7 +60,7 @@ export {
 export { CHECK_SETTINGS_VARIABLE, type ProcessLifecycle } from './lifecycle.js';
 export { enableNativeCrc32c } from './native-crc32c.js';
 export { minimizeMemory } from './memory/minimize-memory.js';
-export { applyMemoryBudget } from './memory/apply-budget.js';
+export { SMALL_LIMIT_BYTES, applyMemoryBudget } from './memory/apply-budget.js';
 export {
   type GatewayBudget,
   MEMORY_LIMIT_FLAG,

@@ -14,8 +14,8 @@ import { EarlyCollector } from './early-collector.js';
 import { MallocTrimmer, fixMmapThreshold, limitMallocArenas } from './glibc.js';
 import type { GatewayBudget, HeapBudget, MemberBudget, MemoryLimit } from './memory-budget.js';
 
-/** Below this limit, a member has no headroom for free memory that glibc retains. */
-const SMALL_LIMIT_BYTES = 512 * 2 ** 20;
+/** Below this limit, a member has no headroom for large buffers, or for free memory that glibc retains. */
+export const SMALL_LIMIT_BYTES = 512 * 2 ** 20;
 /** V8's own maximum in Node.js 24. */
 const YOUNG_BYTES_MAX = 128 * 2 ** 20;
 

@@ -3,6 +3,7 @@ import { ARCHIVE_DEFAULTS, LastVerification, attachUploader, formatId } from '@c
 import { type Probe, hexId } from '@conclave/base';
 import type { InsightHostPorts } from '@conclave/insight';
 import { type AssembledNode, type NodeAttachment, type NodeConfig, within } from '@conclave/node';
+import { SMALL_LIMIT_BYTES } from '@conclave/process';
 import { BackupDirectory } from '../backup-directory.js';
 import { BackupSchedule } from '../backup-schedule.js';
 import { verifyBackupInWorker } from '../backup-verifier.js';
@@ -80,6 +81,9 @@ function attachScheduledBackups({
   return directory;
 }
 
+/** An upload holds several copies of its object. */
+const SMALL_OBJECT_BYTES = 2 ** 20;
+
 function attachContinuousBackup(
   { config, telemetry: probe, member }: AssembledNode,
   store: SealedStore,
@@ -87,6 +91,7 @@ function attachContinuousBackup(
   const { replica } = member;
   const uploader = attachUploader(member, store, {
     ...ARCHIVE_DEFAULTS,
+    ...(config.memoryLimit.bytes < SMALL_LIMIT_BYTES && { objectBytes: SMALL_OBJECT_BYTES }),
     fullBackupIntervalMs: config.backupIntervalMs,
     maxAgeMs: config.backupMaxAgeMs,
     revisionGap: config.revisionGap,

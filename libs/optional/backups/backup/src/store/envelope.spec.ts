@@ -2,7 +2,7 @@ import { hkdfSync, randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
-import { crc32c } from '@conclave/base';
+import { crc32c, onLargeAllocation } from '@conclave/base';
 import { MemoryStore } from '../testing/memory-store.js';
 import { type BackupKey, readBackupKey } from './backup-key.js';
 import { readObject, sealObject } from './envelope.js';
@@ -140,4 +140,17 @@ describe('a key file as an editor saves it', () => {
       expect(await codeOf(await sealObject('x', data, sealing), keyOf(saved))).toBe('ok');
     }
   });
+});
+
+test('lets a server make space before it copies each large frame', async () => {
+  const listener = jest.fn();
+  onLargeAllocation(listener);
+  try {
+    const sealed = await sealObject('x', randomBytes(2 * 2 ** 20), null);
+    expect(listener).toHaveBeenCalledTimes(2);
+    await open(sealed, null);
+    expect(listener).toHaveBeenCalledTimes(4);
+  } finally {
+    onLargeAllocation(null);
+  }
 });

@@ -12,7 +12,7 @@
  */
 import { createCipheriv, createDecipheriv, createHash, hkdfSync, randomBytes } from 'node:crypto';
 import { brotliCompress, brotliDecompress, constants } from 'node:zlib';
-import { crc32c } from '@conclave/base';
+import { announceAllocation, crc32c } from '@conclave/base';
 import { type BackupKey, KEY_ID_BYTES, type Secret } from './backup-key.js';
 import { ByteReader, type ObjectBody, ObjectError, type ObjectStore } from './object-store.js';
 
@@ -27,6 +27,8 @@ const HEADER_BYTES = CHECKSUM_AT + 4;
 const DATA_BYTES_MAX = 1024 * 1024;
 /** Incompressible data grows slightly. */
 const FRAME_BYTES_MAX = 2 * DATA_BYTES_MAX;
+/** Compression, encryption and concatenation each copy a frame. */
+const COPIES = 3;
 const LENGTH_BYTES = 4;
 const LAST_FRAME = 2 ** 31;
 const TAG_BYTES = 16;
@@ -91,7 +93,9 @@ async function* sealStream(
   try {
     yield header;
     for (let isLast = false; !isLast;) {
-      const compressed = await compress(await reader.read(blockBytes));
+      const block = await reader.read(blockBytes);
+      announceAllocation(COPIES * block.length);
+      const compressed = await compress(block);
       isLast = await reader.isAtEnd();
       const length = Buffer.allocUnsafe(LENGTH_BYTES);
       length.writeUInt32BE(compressed.length + (isLast ? LAST_FRAME : 0));
@@ -130,6 +134,7 @@ export async function* openStream(
       const bytes = length.readUInt32BE() % LAST_FRAME;
       isLast = length.readUInt32BE() >= LAST_FRAME;
       if (bytes > FRAME_BYTES_MAX) throw new ObjectError(name, 'damaged', 'invalid frame length');
+      announceAllocation(COPIES * bytes);
       const compressed = cipher.open(length, await read(bytes), await read(TAG_BYTES));
       const data = compressed && (await decompress(compressed, DATA_BYTES_MAX));
       if (data === null) throw new ObjectError(name, 'damaged', 'checksum mismatch');
