@@ -1,4 +1,4 @@
-/** Stops a restore before its container runs out of memory, because Kubernetes would kill the member with it. */
+/** Stops a restore before its container runs out of memory, which could also kill the member. */
 import { readFileSync } from 'node:fs';
 import { formatBytes } from '@conclave/base';
 
@@ -11,7 +11,7 @@ const CGROUP_FILES = [
   { limit: 'memory/memory.limit_in_bytes', stat: 'memory/memory.stat', used: /^total_rss (\d+)/m },
 ];
 
-/** Rejects without waiting for `work`, so the caller must exit. Outside a container, the root cgroup has no limit. */
+/** Rejects without waiting for `work`, so the caller must exit. A host's root cgroup has no limit. */
 export function withinContainerMemory<T>(work: Promise<T>, root = '/sys/fs/cgroup'): Promise<T> {
   const read = (name: string): string => {
     try {

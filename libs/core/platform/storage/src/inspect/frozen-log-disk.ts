@@ -106,7 +106,7 @@ export class FrozenLogDisk implements LogDisk {
     if (opened === undefined) return false;
     const { fd, size } = opened;
     const chunks: (Uint8Array | null)[] = [];
-    // Most chunks are preallocated zeros. A buffer for each would be collected too late for a small container.
+    // Most chunks are preallocated zeros. A buffer for each would be collected too late.
     const buffer = new Uint8Array(CHUNK_BYTES);
     for (let i = Math.ceil(size / CHUNK_BYTES) - 1; i >= 0; i--) {
       const offset = i * CHUNK_BYTES;
