@@ -263,7 +263,7 @@ test('the CA is rotated while a client writes', async () => {
   async () => {
     const advised = (host: Host): AdvisedSite => ({
       conclavectl: async (args) =>
-        (await n1.shell(`. /etc/conclave/admin.env; conclavectl ${args}`)).stdout,
+        (await n1.shell(`. /etc/conclave/admin.env; conclavectl ${args} || true`)).stdout,
       shell: (line) => run(host, `. /etc/conclave/admin.env; ${line}`),
     });
     await followClientAdvice(advised(n1));
@@ -327,9 +327,21 @@ async function state(): Promise<unknown> {
   return [directories(), await admin('member list')];
 }
 
+/** Another leader could append an entry that n1 lacks, so that `recover rejoin` would rightly refuse. */
+async function crashFollowersOfN1(): Promise<void> {
+  const all = [1, 2, 3].map((n) => `https://10.0.0.${n}:2379`).join();
+  await until('n1 leads', () =>
+    admin(`move-leader n1 --endpoints ${all}`).then(
+      () => true,
+      () => false,
+    ),
+  );
+  await Promise.all([n2.crash(), n3.crash()]);
+}
+
 test('the cluster continues from one survivor, and a repetition changes nothing', async () => {
-  await admin('get app/greeting --endpoints https://10.0.0.1:2379');
-  await Promise.all(hosts.map((host) => host.crash()));
+  await crashFollowersOfN1();
+  await n1.crash();
   const report = await follow(EMERGENCIES, 'Compare the remaining copies');
   expect(report).toMatch(/data: term .*newest \(data directory of n1[^]*the backup: term/);
   await follow(EMERGENCIES, 'Continue from one survivor');
@@ -352,8 +364,7 @@ async function setUpNewHost(): Promise<void> {
 }
 
 exhaustiveOnly(test)('a new host joins the survivor with a copy of its settings', async () => {
-  await admin('get app/greeting --endpoints https://10.0.0.1:2379');
-  await Promise.all([n2.crash(), n3.crash()]);
+  await crashFollowersOfN1();
   await run(n3, 'rm -r /var/lib/conclave/data /etc/conclave /etc/default/conclave-node');
   const [diagnose = ''] = codeBlocks(EMERGENCIES, 'sh', 'Loss of quorum');
   await until('doctor reports it', async () => (await run(n1, diagnose)).includes('no-quorum'));
@@ -366,8 +377,7 @@ exhaustiveOnly(test)('a new host joins the survivor with a copy of its settings'
 });
 
 systemdTest('the commands that doctor prints continue from a running survivor', async () => {
-  await admin('get app/greeting --endpoints https://10.0.0.1:2379');
-  await Promise.all([n2.crash(), n3.crash()]);
+  await crashFollowersOfN1();
   let steps: { type: string; commands: string[] }[] = [];
   await until('doctor offers to continue', async () => {
     const { stdout } = await n1.shell(
