@@ -25,6 +25,7 @@ import {
   verifiedText,
 } from '@conclave/diagnostics';
 import { safeJson } from '@conclave/diff-export';
+import { minimizeMemory } from '@conclave/process';
 import { EtcdError } from '@conclave/wire';
 import {
   type ConnectionSettings,
@@ -37,6 +38,7 @@ import { UsageError, failureText, orUsageError } from '../../shared/subcommand/e
 import { type NativeContext, nativeCommand } from '../../shared/subcommand/native-command.js';
 import type { Colours } from '../../shared/terminal/output.js';
 import { promptSecret } from '../../shared/terminal/standard-input.js';
+import { isMemoryTight } from '../../shared/tight-memory.js';
 import { composeFindings } from '../compose/host-findings.js';
 import { BoundedEndpoints, Deadline } from './deadline.js';
 import { DOCTOR } from './flags.js';
@@ -81,6 +83,8 @@ async function runDoctor(context: NativeContext, deadline: Deadline): Promise<nu
   const [word] = flags.words;
   if (word !== undefined) throw new UsageError(`unexpected argument ${word}`);
   const sources = readCopySources(context, deadline);
+  const readsData = sources.dataDirs.length > 0 || sources.archive !== null;
+  if (readsData && isMemoryTight(process.constrainedMemory())) minimizeMemory();
   const directories = await deadline.suspended(() => readDirectories(sources.dataDirs));
   const backup = readBackup(sources.archive, deadline.leftMs);
   const responding = await probeEndpoints(context, sources);

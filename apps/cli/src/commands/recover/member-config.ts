@@ -87,14 +87,6 @@ export function readManifest(file: string): MemberConfig {
   return parse(file, [...command.slice(1), ...args], environment);
 }
 
-/** Above this limit, the buffers of a fast restore are a small part of it. */
-const TIGHT_LIMIT_BYTES = 2 * 2 ** 30;
-
-/** In a pod, the command shares the memory limit with the running member. */
-export function hasLittleMemory({ memoryLimit }: MemberConfig): boolean {
-  return memoryLimit.bytes <= TIGHT_LIMIT_BYTES;
-}
-
 function parse(source: string, args: readonly string[], environment: Environment): MemberConfig {
   const flagGroups = [['Optional features', OPTIONAL_FLAGS] as const];
   const result = loadNodeConfig(args, environment, { flagGroups, read: () => ({}) });

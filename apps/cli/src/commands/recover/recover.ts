@@ -42,13 +42,13 @@ import {
 import { interruptible } from '../../shared/subcommand/interruptible.js';
 import { formatRecoveryPlan } from '../doctor/plan-text.js';
 import { serviceCommands } from '../doctor/service-commands.js';
+import { isMemoryTight } from '../../shared/tight-memory.js';
 import { withinContainerMemory } from './container-memory.js';
 import { RECOVER, RECOVER_CONTINUE, RECOVER_RESTORE } from './flags.js';
 import {
   COMMAND_LINE_SOURCE,
   type MemberConfig,
   becomeMemberUser,
-  hasLittleMemory,
   readMemberConfig,
 } from './member-config.js';
 import { checkDataIsNotElsewhere } from './misplaced-data.js';
@@ -114,7 +114,7 @@ function recoverCommand(action: RecoveryAction, table: readonly CliFlag[]): Comm
     const options = readOptions(action, flags);
     const file = action === 'restore' ? openFileSource(flags) : null;
     const config = readMemberConfig(memberArgs, call.environment);
-    if (hasLittleMemory(config)) minimizeMemory();
+    if (isMemoryTight(config.memoryLimit.bytes)) minimizeMemory();
     const source = action === 'restore' ? (file ?? archiveSource(flags, config)) : null;
     if (source !== null) checkRestorable(config);
     const isMissing = !fs.existsSync(config.dataDir);

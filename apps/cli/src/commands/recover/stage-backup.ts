@@ -21,7 +21,8 @@ import type { Flags } from '../../shared/flags/parse-flags.js';
 import { UsageError, failureText } from '../../shared/subcommand/errors.js';
 import type { Output } from '../../shared/terminal/output.js';
 import { progressBar } from '../../shared/terminal/progress-bar.js';
-import { type MemberConfig, hasLittleMemory } from './member-config.js';
+import { isMemoryTight } from '../../shared/tight-memory.js';
+import type { MemberConfig } from './member-config.js';
 import { within } from '../doctor/deadline.js';
 
 const ARCHIVE_TIMEOUT_MS = 20_000;
@@ -68,7 +69,7 @@ export function archiveSource(flags: Flags, config: MemberConfig): BackupSource 
   const keyFile = archive.keyFile ?? (config.backupKeyFile || null);
   return {
     type: 'archive',
-    archive: { ...archive, keyFile, savesMemory: hasLittleMemory(config) },
+    archive: { ...archive, keyFile, savesMemory: isMemoryTight(config.memoryLimit.bytes) },
     target: readReplayTarget(flags),
   };
 }
