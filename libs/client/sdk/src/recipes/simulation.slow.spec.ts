@@ -12,6 +12,8 @@ import { Simulation } from '../testing/simulation.js';
 const NAMES = ['a', 'b', 'c'];
 const FAULT_MS_MAX = 4_000;
 const seeds = Array.from({ length: 20 }, (_, i) => testSeed(process.env) + i);
+/** Reaches its second recovery while the restored cluster uploads its first full backup. */
+const EARLY_BACKUP_SEED = 606_220;
 
 let sim: Simulation;
 afterEach(() => sim.close());
@@ -41,7 +43,7 @@ function injectFault(admin: Client): void {
   ])();
 }
 
-sampledEach(test, seeds.slice(0, 2), seeds.slice(2))(
+sampledEach(test, seeds.slice(0, 2), [...seeds.slice(2), EARLY_BACKUP_SEED])(
   'seed %d',
   async (seed) => {
     sim = await Simulation.start(seed);
@@ -57,6 +59,7 @@ sampledEach(test, seeds.slice(0, 2), seeds.slice(2))(
     for (let left = 1 + random.below(2); left > 0; left--) {
       await runWithFaults(3);
       await sim.run(2_000);
+      while (cluster.lacksFullBackup) await sim.run(100);
       const backup = cluster.backup();
       // The locks change hands in the writes that are lost.
       await sim.run(2_000);

@@ -2,6 +2,7 @@
  * Three members with a continuous backup, and two gateways, for clients that run outside the simulator.
  * It has no workload and no checker: the caller advances time, injects faults and checks the results.
  */
+import { parseAll, parseTimeline, timelinePrefix } from '@conclave/archive';
 import {
   type CallHandler,
   type Channel,
@@ -75,6 +76,13 @@ export class ServedCluster {
     const end = { isReached: false };
     this.time.after(ms, () => (end.isReached = true));
     while (!end.isReached) this.time.step(Infinity);
+  }
+
+  /** While this is true, a restore may wait for an operator to choose a timeline (ADR 21). */
+  get lacksFullBackup(): boolean {
+    const names = [...this.#archive.objects.keys()];
+    const newest = parseAll(names.toSorted(), parseTimeline).at(-1);
+    return !newest || !names.some((name) => name.startsWith(timelinePrefix(newest, 'full')));
   }
 
   backup(): Backup {
