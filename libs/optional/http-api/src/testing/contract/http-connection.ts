@@ -60,13 +60,12 @@ export class HttpConnections {
       if ('request' in link) {
         const fields = { ...headers, ':method': method, ':path': path };
         const stream = (output = link.request(fields, { endStream: false }));
-        stream.on(
-          'response',
-          (all) => (head = { ...head, status: all[':status'] ?? 0, headers: all }),
-        );
-        stream
-          .on('data', data)
-          .on('close', () => finish(stream.rstCode === 0 && stream.readableEnded));
+        // A flowing stream can emit its first data before the `response` event.
+        stream.on('response', (all) => {
+          head = { ...head, status: all[':status'] ?? 0, headers: all };
+          stream.on('data', data);
+        });
+        stream.on('close', () => finish(stream.rstCode === 0 && stream.readableEnded));
       } else {
         const options = { method, path, headers, createConnection: (): Duplex => link };
         output = http1Request(options, (response) => {

@@ -195,7 +195,8 @@ export class Subscriber {
     const field = (name: string): string | undefined =>
       lines.find((line) => line.startsWith(`${name}: `))?.slice(name.length + 2);
     const [type, data = ''] = [field('event'), field('data')];
-    if (!data.endsWith('}')) return history.report(6, 'an event is split within its data');
+    if (!data.endsWith('}'))
+      return history.report(6, `an event is split within its data: ${JSON.stringify(lines)}`);
     const { key, value, revision } = JSON.parse(data) as Write & { revision: number };
     this.#lastId = field('id') ?? this.#lastId;
     if (type === 'reset') this.#draft.clear();
