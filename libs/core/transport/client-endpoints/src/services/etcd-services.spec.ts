@@ -9,6 +9,7 @@ import {
   TraceMetadata,
   type Tracer,
   type TraceSpan,
+  WRITE_ID,
 } from '@conclave/base';
 import { KvService, LeaseService, WatchService } from '@conclave/wire';
 import { etcdServices } from './etcd-services.js';
@@ -49,12 +50,16 @@ class Echo implements CallHandler {
   }
 }
 
-function open(method: string, echo: Echo, tracer: Tracer | null = SAMPLES): ServerCallEvents {
+function open(
+  method: string,
+  echo: Echo,
+  tracer: Tracer | null = SAMPLES,
+  metadata = new Map<string, string>([[TraceMetadata.PARENT, 'theirs']]),
+): ServerCallEvents {
   lines.length = 0;
   const meter = { probe: NO_PROBE, extensive: false, nowMs: () => 0 };
   const service = method.slice(1, method.lastIndexOf('/'));
   const handler = etcdServices(echo, echo, meter, tracer).get(service) as CallHandler;
-  const metadata = new Map([[TraceMetadata.PARENT, 'theirs']]);
   return handler.open({
     headers: { method, metadata, timeoutMs: null, peer: peerAt('p') },
     send: () => true,
@@ -150,4 +155,12 @@ test('logs a slow unary call, but not a long stream', () => {
   expect(warned).toHaveLength(101);
   call(KvService.put.path, 1_000);
   expect(warned.at(-1)).toMatchObject(['warn', 'request stats', { 'omitted requests': 50 }]);
+});
+
+test('a write ID is rejected if the handler cannot deduplicate the method', () => {
+  const echo = new Echo();
+  const metadata = new Map([[WRITE_ID, '01900000-0000-7000-8000-000000000000']]);
+  open(KvService.put.path, echo, SAMPLES, metadata).message(Uint8Array.of(1));
+  expect(lines).toContain(`rpc.grpc.status_code=${Status.UNIMPLEMENTED}`);
+  expect(echo.calls).toEqual([]);
 });

@@ -25,18 +25,24 @@ export function withWriteId(
   const text = metadata.get(WRITE_ID);
   if (text === undefined ? method === path : rule.repeat === 'always') return target;
   const id = rule.repeat === 'session' ? parseWriteId(text ?? '') : null;
+  const unsupported = (): string => `conclave: ${path} does not support ${WRITE_ID}`;
   if (id === null) {
-    const error =
-      rule.repeat === 'session'
-        ? WRITE_ID_INVALID
-        : `conclave: ${path} does not support ${WRITE_ID}`;
+    const error = rule.repeat === 'session' ? WRITE_ID_INVALID : unsupported();
     return { open: (call) => rejectCall(call, Status.INVALID_ARGUMENT, error) };
   }
-  const unary = (headers: RequestHeaders): UnaryHandler => {
+  const unary = (headers: RequestHeaders): UnaryHandler | null => {
     const session = new Map(headers.metadata).set(SessionMetadata.SESSION, id.session);
-    return sequenced(target.unary?.({ ...headers, metadata: session }) as UnaryHandler, id);
+    const inner = target.unary?.({ ...headers, metadata: session }) ?? null;
+    return inner && sequenced(inner, id);
   };
-  return { unary, open: (call) => collectUnary(unary(call.headers), call) };
+  return {
+    unary,
+    open(call) {
+      const handler = unary(call.headers);
+      if (handler === null) return rejectCall(call, Status.UNIMPLEMENTED, unsupported());
+      return collectUnary(handler, call);
+    },
+  };
 }
 
 function sequenced(inner: UnaryHandler, { position }: ParsedWriteId): UnaryHandler {
