@@ -244,12 +244,17 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
   /** Lets the dialer distinguish a fork from a reason to exit. */
   #withTimeline(reason: RefusalReason, hello: Hello): RefusalReason {
     const timeline = this.#ports.replica()?.timeline;
-    if (timeline === undefined || hello.timeline === undefined || !endsMember(reason.code)) {
-      return reason;
-    }
+    if (timeline === undefined || hello.timeline === undefined) return reason;
+    if (!endsMember(reason.code) && !this.#dialsReplacement(reason, hello)) return reason;
     const isForked = timeline.explainsRejection(hello.from, hello.timeline, null);
     const text = isForked ? `the timeline of member ${hexId(hello.from)} has forked` : reason.text;
     return { code: reason.code, text, timeline: { ...timeline.stampFor(hello.from), isForked } };
+  }
+
+  /** Two sides that have removed each other connect only if one adds a member at the other's URL. */
+  #dialsReplacement({ code }: RefusalReason, { from, to }: Hello): boolean {
+    const isRemoved = this.#lookup(from).state === 'removed';
+    return code === 'other-member' && isRemoved && this.#lookup(to).state === 'unknown';
   }
 
   validateHelloResponse(response: HelloResponse, id: bigint): string | null {
@@ -285,8 +290,11 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
       return this.#ports.fatal(`a peer rejected this member: ${text}`);
     }
     if (code === 'other-cluster') return this.#warnOtherCluster(to, text);
-    if (!endsMember(code)) return;
     const replica = this.#ports.replica();
+    // A member that has run may have left this URL, so the other process is no evidence about it.
+    const isNew = replica?.machine.members.some(({ id, name }) => id === to && name === '');
+    if (code === 'other-member' && isNew) replica?.timeline.explainsRejection(to, stamp, null);
+    if (!endsMember(code)) return;
     if (replica?.timeline.explainsRejection(to, stamp, code) === true) return;
     if (code === 'removed' && replica !== null && ![0n, to].includes(replica.leaderId)) {
       return this.#verifyRemoval(replica, to, stamp);

@@ -35,6 +35,7 @@ const CONSULTATIONS_MAX = 14;
 /** Matches the reasons of a waiting member that blame the member list. */
 const LIST_ADVICE =
   /requires every initial member|not one of the initial members|configuration does not name/;
+const MIXED_ADVICE = 'stop the members of the wrong one';
 
 const clusterOf = ({ member }: Server): bigint | undefined => member?.replica.clusterId;
 
@@ -236,9 +237,15 @@ export class Operator {
       if (moved !== undefined) return [{ type: 'update', member: { ...moved, peerURLs: [url] } }];
     }
     const broken = members.filter((one) => !isOwn(one));
+    const isMixed = broken.some(({ waiting }) => waiting?.status.reason?.includes(MIXED_ADVICE));
+    const foreign = broken.find(
+      (one) => isMixed && one.member && clusterOf(one) !== clusterOf(leader),
+    );
     // The manual says to promote or remove a learner before another member is added.
     const server =
-      broken.find((one) => listed.some((m) => m.isLearner && isHostOf(one, m))) ?? broken[0];
+      foreign ??
+      broken.find((one) => listed.some((m) => m.isLearner && isHostOf(one, m))) ??
+      broken[0];
     if (server === undefined) return [];
     // A waiting member may name another that it does not replace by itself.
     const reason = server.waiting?.status.reason ?? '';
