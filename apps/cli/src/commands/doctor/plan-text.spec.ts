@@ -187,3 +187,8 @@ test.each([
   expect(text).toContain('recover continue');
   expect(text.includes('--revision-gap finalize')).toBe(expected);
 });
+
+test.each(['systemd', 'helm'])('a restart withdraws a prepared recovery first (%s)', (type) => {
+  const { text } = describeStep({ type: 'start', members: [] }, deployment(type));
+  expect(text).toContain('`recover cancel`');
+});

@@ -114,7 +114,8 @@ export function describeStep(step: RecoveryStep, service: ServiceCommands): Step
 
 function describeRestart({ members }: StepOf<'start'>, service: ServiceCommands): StepText {
   const text =
-    'Repair the network, or start those whose data directories are intact. If a member exits because its data was reverted or is corrupt, do not repeat this; run doctor with its --data-dir.';
+    'Repair the network, or start those whose data directories are intact. A start carries out any recovery that was prepared on the member, so withdraw that first with `recover cancel`. ' +
+    'If a member exits because its data was reverted or is corrupt, do not repeat this; run doctor with its --data-dir.';
   if (service.type === 'helm')
     return stepText(
       `${text} Kubernetes starts the pods once their nodes and volumes are available.`,

@@ -133,6 +133,13 @@ export class StepRunner {
     server.request = null;
   }
 
+  /** `recover cancel`, which doctor advises before a member is restarted on its data. */
+  cancelRequests(step: Step): void {
+    for (const server of this.hostsOf(step)) {
+      if (!server.isAway && server.image().home.identity !== null) server.request = null;
+    }
+  }
+
   /** Returns false if the command refuses on any host. */
   #recover(
     hosts: readonly Server[],
