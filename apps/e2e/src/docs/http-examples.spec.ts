@@ -19,6 +19,7 @@ const TIMEOUT_MS = 120_000;
 const PASSWORDS_ONLY = '--trusted-ca-file=';
 /** The counter is set to this after the backup, which separates the values of the two timelines. */
 const LOST_COUNT = 1_000_000;
+const LOST_RACES_MAX = 30;
 
 let cluster: TestCluster;
 let nginx: TestProcess | undefined;
@@ -120,6 +121,22 @@ async function eventually(what: string, check: () => boolean | Promise<boolean>)
   });
 }
 
+/**
+ * Compare-and-swap is not fair, so a slow client can lose every race. After many lost races, its faster
+ * rivals are paused. A signal would not reach the subshell in which a shell counts.
+ */
+async function expectCount(name: string, hasCounted: () => boolean): Promise<void> {
+  const total = (): number => [...services.values()].flatMap(counts).length;
+  const limit = total() + LOST_RACES_MAX;
+  await eventually(`${name} or its rivals count`, () => hasCounted() || total() > limit);
+  if (hasCounted()) return;
+  const rivals = [...services].filter(([other]) => other !== name && !other.startsWith('shell'));
+  for (const [, rival] of rivals) rival.kill('SIGSTOP');
+  await eventually(`${name} counts`, hasCounted).finally(() => {
+    for (const [, rival] of rivals) rival.kill('SIGCONT');
+  });
+}
+
 /** `others` are the keys besides the color, which the shell does not follow. */
 async function expectCorrect(color: string, others: string, firstCount: number): Promise<void> {
   const onTimeline = (service: TestProcess): number[] =>
@@ -130,7 +147,7 @@ async function expectCorrect(color: string, others: string, firstCount: number):
     await eventually(`${name}: ${config}`, () => printed(service, 'config').at(-1) === config);
     const isRegistered = async () => (await api('GET', `services/${name}`))[0] > 0;
     await eventually(`${name} is registered`, isRegistered);
-    await eventually(`${name} counts`, () => onTimeline(service).length > before.get(service)!);
+    await expectCount(name, () => onTimeline(service).length > before.get(service)!);
   }
   // Every increment is reported exactly once: none is lost, and none is applied without its writer knowing.
   const all = (): number[] => [...services.values()].flatMap(onTimeline);
