@@ -34,7 +34,7 @@ function checkConflict({ members }: ClusterFacts): readonly Finding[] {
       code: 'token-conflict',
       what: "another cluster has published to this cluster's discovery token",
       why: 'new members and gateways find the other cluster, which may have different data',
-      cure: 'show its members: curl DISCOVERY_SERVICE/v1/clusters/TOKEN; once it is stopped, delete the key _config/cluster of the token',
+      cure: 'show its members: curl DISCOVERY_SERVICE/v1/clusters/TOKEN; once it is stopped, delete the key _config/cluster of the token: curl -X DELETE DISCOVERY_URL/_config/cluster',
     },
   ];
 }

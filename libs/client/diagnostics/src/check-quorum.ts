@@ -46,7 +46,8 @@ export function checkForks(members: readonly MemberFacts[]): readonly Finding[] 
   const finding = forkFinding([...ids].map(nameOf));
   if (members.some(({ member }) => ids.has(member.ID))) return [finding];
   const cure =
-    'these members were removed, but still run on their old data; stop them. To use one again, let it rejoin (`recover rejoin`). ' +
+    'these members were removed, but still run on their old data. If they have a leader, they may serve clients, so add them to --peer-urls, and choose a side. ' +
+    'Otherwise, stop them. To use one again, let it rejoin (`recover rejoin`). ' +
     'To read the writes that only they have, start a copy as described in docs/reference/membership.md';
   return [{ ...finding, cure }];
 }

@@ -188,7 +188,22 @@ test.each([
   expect(text.includes('--revision-gap finalize')).toBe(expected);
 });
 
-test.each(['systemd', 'helm'])('a restart withdraws a prepared recovery first (%s)', (type) => {
-  const { text } = describeStep({ type: 'start', members: [] }, deployment(type));
-  expect(text).toContain('`recover cancel`');
+test('a restart first cancels the recoveries that are prepared', () => {
+  const copies = [1, 2, 3].map((n): MemberCopy => ({
+    ...copyOf(n),
+    type: 'directory',
+    isPrepared: n === 2,
+  }));
+  const plan = planRecovery({ copies, uncompared: [], unreadable: [], notes: [] }, false, true)!;
+  expect(plan.notes).toEqual([expect.stringContaining('a recovery is prepared in n2')]);
+  const { commands } = describeStep(plan.choices[0]!.steps[0]!, deployment('systemd'));
+  expect(commands[0]).toMatch(/recover cancel.* on n2$/);
+  expect(commands.slice(1).join()).not.toContain('cancel');
+});
+
+test('a learner that has never started is not taken for another host', () => {
+  const copy = copyOf(1);
+  const learner = { id: 9n, name: '', isLearner: true, peerURLs: [], clientURLs: [] };
+  const members = [...copy.members, learner];
+  expect(commandsOf({ ...copy, members }, 'systemd')).toEqual(commandsOf(copy, 'systemd'));
 });

@@ -112,18 +112,23 @@ export function describeStep(step: RecoveryStep, service: ServiceCommands): Step
   }
 }
 
-function describeRestart({ members }: StepOf<'start'>, service: ServiceCommands): StepText {
+function describeRestart(
+  { members, prepared = [] }: StepOf<'start'>,
+  service: ServiceCommands,
+): StepText {
   const text =
     'Repair the network, or start those whose data directories are intact. A start carries out any recovery that was prepared on the member, so withdraw that first with `recover cancel`. ' +
     'If a member exits because its data was reverted or is corrupt, do not repeat this; run doctor with its --data-dir.';
+  const cancels = prepared.map((one) => service.recover(sourceOf(one), 'cancel'));
   if (service.type === 'helm')
     return stepText(
       `${text} Kubernetes starts the pods once their nodes and volumes are available.`,
+      ...cancels,
     );
   // The flag keeps a member whose data is missing from creating an empty cluster.
   const start = (member: ListedMember): string =>
     service.start(targetOf(member)).replace('USUAL-FLAGS', '$& --initial-cluster-state existing');
-  return stepText(text, ...members.map(start));
+  return stepText(text, ...cancels, ...members.map(start));
 }
 
 function describeJoin(step: StepOf<'join'>, service: ServiceCommands): StepText {

@@ -72,7 +72,7 @@ export const updateMember = (id: string, urls: string): Action =>
   client(`member update ${id} --peer-urls ${urls}`, MEMBERSHIP);
 
 export function addMember(url: string): Action {
-  const manual = advice`with --auto-join, just start it; otherwise, run: ${client(`member add NAME --peer-urls ${url}`)}`;
+  const manual = advice`with --auto-join, start it without data from an earlier membership; otherwise, run: ${client(`member add NAME --peer-urls ${url}`)}`;
   return byType(MEMBERSHIP, (service) => ({
     process: manual,
     systemd: manual,

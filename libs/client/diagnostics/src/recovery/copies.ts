@@ -11,6 +11,8 @@ export interface MemberCopy extends DataSummary {
   readonly hasLeader: boolean;
   /** The member has recorded in this directory that it cannot run on it. */
   readonly isUnusable?: boolean;
+  /** The directory has a request of `conclavectl recover`, which the next start carries out. */
+  readonly isPrepared?: boolean;
 }
 
 export interface NamedMember {

@@ -79,6 +79,9 @@ export function planRecovery(
   for (const { label, lastIndex } of survey.copies) {
     if (lastIndex === 0) notes.push(`${label} has an empty log, so it is not a copy of the data`);
   }
+  for (const { label } of copies.filter((copy) => copy.type === 'directory' && copy.isPrepared)) {
+    notes.push(`a recovery is prepared in ${label}, and takes effect when its member starts`);
+  }
   for (const { label } of strayDirectories(situation)) {
     notes.push(
       `${label} has writes that the cluster lacks, and may be their only copy; keep it if you replace a member`,

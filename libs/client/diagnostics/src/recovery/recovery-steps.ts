@@ -25,8 +25,12 @@ export interface StepTarget extends ListedMember {
 
 /** The names of the types are part of `doctor -w json`. */
 export type RecoveryStep =
-  /** Starts members on their data. */
-  | { readonly type: 'start'; readonly members: readonly StepTarget[] }
+  /** Runs `recover cancel` for `prepared`, and starts `members` on their data. */
+  | {
+      readonly type: 'start';
+      readonly members: readonly StepTarget[];
+      readonly prepared?: readonly StepTarget[];
+    }
   /** `members` are those that are known. */
   | { readonly type: 'stop-all' | 'stop'; readonly members: readonly StepTarget[] }
   | { readonly type: 'save-snapshot'; readonly member: StepTarget }
@@ -104,7 +108,12 @@ function targetOf(member: ListedMember, situation: Situation): StepTarget {
 
 export function restartSteps(situation: Situation): RecoveryStep[] {
   const members = situation.stopped.filter((one) => !situation.unusable.includes(one));
-  return [{ type: 'start', members: members.map((one) => targetOf(one, situation)) }];
+  const prepared = situation.copies
+    .filter(isMemberCopy)
+    .filter(({ isPrepared }) => isPrepared)
+    .map((copy) => ownerOf(copy, situation))
+    .filter((owner) => members.some((one) => isSameHost(one, owner)));
+  return [{ type: 'start', members: members.map((one) => targetOf(one, situation)), prepared }];
 }
 
 export function restoreSteps(archive: ArchiveCopy, situation: Situation): RecoveryStep[] {
@@ -121,6 +130,8 @@ export function forceSteps(copy: MemberCopy, situation: Situation): RecoveryStep
   const member = ownerOf(copy, situation);
   const others = [member, ...members, ...membersOf(copy, copies)]
     .filter((one, i, all) => i > 0 && !all.slice(0, i).some((other) => isSameHost(one, other)))
+    // A learner that has never started has no data. If its URL is withheld, it may be on any host.
+    .filter(({ isLearner, name, peerURLs }) => !isLearner || name !== '' || peerURLs.length > 0)
     // A permanent learner would occupy the place that a joining voter needs.
     .toSorted((a, b) => Number(a.isLearner) - Number(b.isLearner))
     .map((one) => targetOf(one, situation));

@@ -185,7 +185,6 @@ export class Operator {
         : [];
     }
     trace.note('operator', `chooses: ${choice.title}`);
-    if (choice.steps[0]?.type === 'start') this.#runner.cancelRequests(choice.steps[0]);
     const isGone = survey.copies.every(({ type }) => type === 'archive');
     const steps: readonly Step[] =
       isGone && deployment.restores && choice.steps.length > 1 && random.chance(0.6)

@@ -94,7 +94,11 @@ export class StepRunner {
       case 'move-aside':
         return this.#recover(hosts, 'rejoin', step);
       case 'start':
-        for (const server of hosts) this.#start(server, { onlyJoins: true });
+        for (const server of hosts) {
+          if (step.prepared?.some(({ dataDir }) => dataDir === server.host.name))
+            server.request = null;
+          this.#start(server, { onlyJoins: true });
+        }
         return true;
       case 'force':
         for (const server of hosts) this.#fetchDirectory(server, step.member.dataDir);
@@ -131,13 +135,6 @@ export class StepRunner {
     this.stop(server);
     server.mount(null);
     server.request = null;
-  }
-
-  /** `recover cancel`, which doctor advises before a member is restarted on its data. */
-  cancelRequests(step: Step): void {
-    for (const server of this.hostsOf(step)) {
-      if (!server.isAway && server.image().home.identity !== null) server.request = null;
-    }
   }
 
   /** Returns false if the command refuses on any host. */

@@ -78,7 +78,7 @@ export function directoryOf(server: Server): MemberCopy | null {
   const { name: label } = server.host;
   const stored = readDirectory(server);
   const known = { label, name: '', dataDir: label, hasForceRecord: false, hasLeader: false };
-  return stored && { ...stored, ...known, type: 'directory' };
+  return stored && { ...stored, ...known, type: 'directory', isPrepared: server.request !== null };
 }
 
 function readDirectory(server: Server): Omit<DataSummary, 'dataDir' | 'hasForceRecord'> | null {
