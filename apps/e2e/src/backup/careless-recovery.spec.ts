@@ -186,3 +186,19 @@ exhaustiveOnly(test)(
     expect(await cli('member', 'list')).toContain(', m2, ');
   },
 );
+
+test("doctor's restart loses nothing, although a restore is prepared", async () => {
+  await start(1, () => []);
+  await put('later');
+  await m1.process.stop();
+  await cli(...recoverArgs('restore'));
+  const sources = [`--endpoints=${m1.clientUrl}`, `--data-dir=${m1.dataDir}`];
+  const { stdout } = await runApp('cli', ['doctor', ...sources, '-w', 'json']);
+  const [{ loses, steps }] = JSON.parse(stdout).recovery.choices;
+  expect(loses).toEqual([]);
+  const [program, ...words] = (steps[0].commands[0] as string).replace(/ +#.*/, '').split(' ');
+  expect(program).toBe('conclavectl');
+  await cli(...words.flatMap((one) => (one === 'USUAL-FLAGS' ? cluster.memberArguments(m1) : one)));
+  expect(await serves()).toBe(true);
+  expect(await cli('get', 'k')).toBe('k\nlater\n');
+});
