@@ -220,6 +220,7 @@ export class ChaosCluster {
   /** Stops the workload and checks the complete history. */
   async finish(): Promise<ChaosTotals> {
     await this.ready();
+    await until('a swap over each protocol', () => this.#registers.untested.size === 0);
     clearInterval(this.#compactor);
     await this.#stopLoad();
     await until(

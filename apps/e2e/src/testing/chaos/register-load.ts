@@ -19,9 +19,12 @@ interface Register {
 }
 
 const nowUs = (): number => Math.round(performance.now() * 1_000);
+const protocolOf = ({ name }: RegisterPath): string => name.replace(/ .*/, '');
 
 export class RegisterLoad {
   readonly history: Operation[] = [];
+  /** The protocols without a successful swap, which a short run can have by chance. */
+  readonly untested: Set<string>;
   readonly #registers: Register[] = [];
   readonly #newValue: () => string;
   readonly #loops: Promise<void>[];
@@ -31,6 +34,7 @@ export class RegisterLoad {
   /** Starts one client for each path. `newValue` never returns the same value twice. */
   constructor(paths: RegisterPath[], random: Random, pauseMs: number, newValue: () => string) {
     this.#newValue = newValue;
+    this.untested = new Set(paths.map(protocolOf));
     const restMs = Math.max(pauseMs, PAUSE_MS_MIN);
     this.#loops = paths.map((path) => this.#run(path, random.fork(), restMs));
   }
@@ -87,6 +91,7 @@ export class RegisterLoad {
       () => 'unknown' as const,
     );
     if (outcome === 'unknown') register.unknowns++;
+    if (before && outcome === 'ok') this.untested.delete(protocolOf(path));
     const call = { key, path: path.name, value, outcome, startUs, endUs: nowUs() } as const;
     this.history.push(
       before ? { ...call, type: 'swap', expected: before.value } : { ...call, type: 'put' },
