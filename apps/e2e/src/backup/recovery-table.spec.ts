@@ -150,6 +150,11 @@ sampledEach(
   const client = new RememberingClient(site);
   await client.prepare();
   await gapsUntil('saved');
+  if (column === 'Promoted standby') {
+    await until('the feed has recorded the standby as an owner', async () =>
+      (await site.cli('get', '_conclave/feed-owner/CONCLAVE')).includes('=standby'),
+    );
+  }
   await site.save();
   await (begin?.() ?? site.start());
   const gaps = await gapsUntil('lost');
