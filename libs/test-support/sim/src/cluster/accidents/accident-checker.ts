@@ -237,7 +237,11 @@ export class AccidentChecker implements ServerEvents {
         if (this.#ambiguous.has(id) || this.#ambiguous.has(server.id)) continue;
         const peers = servers.filter((one) => one.id === id);
         const isFork = (peer: Server): boolean =>
-          peer.member === null || peer.node.isForkOf(server.node) || haveRivalLeaders(server, peer);
+          peer.member === null ||
+          peer.node.isForkOf(server.node) ||
+          haveRivalLeaders(server, peer) ||
+          wouldOverwrite(server, peer) ||
+          wouldOverwrite(peer, server);
         if (peers.length === 0 || peers.some(isFork)) continue;
         failSafety('I57', `${server.host.name} reports a fork from member ${id}, but has none`);
       }
@@ -343,6 +347,19 @@ function haveRivalLeaders(...pair: [Server, Server]): boolean {
   );
   return ours.some((a) =>
     theirs.some((b) => a.term === b.term && a.id !== b.id && a.index < b.end && b.index < a.end),
+  );
+}
+
+/**
+ * Whether the log of `newer` has a later leader's entry where `older` has committed another one. Only
+ * `newer` can win an election between them, so Raft cannot repair this fork either.
+ */
+function wouldOverwrite({ member: newer }: Server, { member: older }: Server): boolean {
+  if (newer === null || older === null) return false;
+  const { lastIndex, commitIndex } = older.replica;
+  const lastTerm = older.opened.log.term(lastIndex) ?? Infinity;
+  return newer.replica.timeline.epochs.some(
+    ({ index, term }) => index <= commitIndex && term > lastTerm,
   );
 }
 
