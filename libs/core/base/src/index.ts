@@ -69,6 +69,7 @@ export {
   allocateBytes,
   allocateValue,
   announceAllocation,
+  announcePart,
   claimTrailer,
   onLargeAllocation,
 } from './large-allocations.js';

@@ -4,15 +4,25 @@
  */
 const LARGE_BYTES = 256 * 1024;
 
+let unannouncedBytes = 0;
 let listener: ((bytes: number) => void) | null = null;
 
 export function onLargeAllocation(next: typeof listener): void {
   listener = next;
+  unannouncedBytes = 0;
 }
 
 /** Call before allocating at least `bytes`, as a buffer or as objects. */
 export function announceAllocation(bytes: number): void {
   if (bytes >= LARGE_BYTES) listener?.(bytes);
+}
+
+/** Like `announceAllocation`, for a series of small allocations whose garbage adds up. */
+export function announcePart(bytes: number): void {
+  unannouncedBytes += bytes;
+  if (unannouncedBytes < LARGE_BYTES) return;
+  listener?.(unannouncedBytes);
+  unannouncedBytes = 0;
 }
 
 /** Returns zeroed bytes of a size that a client controls. */

@@ -10,7 +10,7 @@ import {
   type MessageSource,
   type Scheduler,
   StreamedMessage,
-  announceAllocation,
+  announcePart,
   encodeUtf8,
   sortSliced,
   utf8Length,
@@ -28,8 +28,6 @@ const SLICE_LENGTH = 65_536;
 const BUFFERED_BYTES_MAX = 1024 * 1024;
 /** How far a streamed response is encoded ahead of its reader. */
 const WINDOW_BYTES = 128 * 1024;
-/** Slices are small, but their garbage adds up to several times the response. */
-const ANNOUNCED_LENGTH = 256 * 1024;
 
 export interface ListingOptions {
   readonly isRecursive: boolean;
@@ -69,8 +67,6 @@ export class V2Listing implements MessageSource {
   #text = '';
   /** The remaining text of a key with a long value. */
   #longKey: Iterator<string, void> | null = null;
-  /** The length of the slices since the last `announceAllocation`. */
-  #unannounced = 0;
   #stream: StreamedMessage | null = null;
   #isScheduled = false;
   #isOver = false;
@@ -173,11 +169,7 @@ export class V2Listing implements MessageSource {
     }
     const text = this.#text;
     this.#text = '';
-    this.#unannounced += text.length;
-    if (this.#unannounced >= ANNOUNCED_LENGTH) {
-      announceAllocation(this.#unannounced);
-      this.#unannounced = 0;
-    }
+    announcePart(text.length);
     return this.#isComplete ? `${text}}` : text;
   }
 

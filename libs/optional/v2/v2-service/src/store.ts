@@ -4,6 +4,7 @@
  * The result depends only on the keys and the request, whose `time` serves as the clock. `waits` is
  * local to this member and is not replicated.
  */
+import { announcePart } from '@conclave/base';
 import { V2Counts, type V2Request } from '@conclave/wire';
 import { type Action, type NodeFields, encodeEvent, nodeFields } from './event-json.js';
 import { EventWindow, type WindowChanges, type WaitQuery } from './event-window.js';
@@ -284,6 +285,8 @@ export class V2Store {
       isRefresh,
       isDirGone: removed?.isDir ?? false,
     };
+    // The event is copied into its row, and its path into the row of the node.
+    announcePart(event.json.length);
     this.window.add(event);
     this.waits.notify(event, event.isDirGone ? removed : null);
     const isCreated = action === 'create' || (action === 'set' && previous === null);

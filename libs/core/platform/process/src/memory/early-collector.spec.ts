@@ -8,7 +8,11 @@ function newCollector(oldSpace = 20): (live: number, garbage: number, size: numb
   const collector = new EarlyCollector(256 * MIB, {
     residentBytes: () => (state.live + (state.isCollected ? 0 : state.garbage)) * MIB,
     oldSpaceBytes: () => oldSpace * MIB,
-    collect: () => (state.isCollected = true),
+    collect() {
+      state.isCollected = true;
+      return state.garbage * MIB;
+    },
+    trim() {},
   });
   return (live, garbage, size) => {
     Object.assign(state, { live, garbage, isCollected: false });
@@ -39,6 +43,21 @@ describe('EarlyCollector', () => {
 
   it('does not stop a process that has many objects', () => {
     expect(newCollector(65)(200, 40, 20)).toBe(false);
+  });
+
+  it.each([
+    [256, 16, 1],
+    [256, 15, 0],
+    [4_096, 1_000, 0],
+  ])('with a limit of %i MiB, freeing %i MiB causes %i trims', (limit, freed, trims) => {
+    const trim = jest.fn();
+    new EarlyCollector(limit * MIB, {
+      residentBytes: () => 0.9 * limit * MIB,
+      oldSpaceBytes: () => 0,
+      collect: () => freed * MIB,
+      trim,
+    }).beforeAllocating(MIB);
+    expect(trim).toHaveBeenCalledTimes(trims);
   });
 
   it('has freed dead buffers when a collection returns', () => {

@@ -1,6 +1,7 @@
 /** Collects garbage before a large allocation if the process is close to its memory limit. */
-import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { loadBlockingTrim } from './glibc.js';
 
 /** Shares of the limit: the size from which to collect, and the growth between two collections. */
 const THRESHOLD_SHARE = 3 / 4;
@@ -10,11 +11,16 @@ const TIGHT_SHARE = 7 / 8;
 const TIGHT_GROWTH_SHARE = 1 / 64;
 /** A forced collection is not incremental. With more small objects, it could delay heartbeats. */
 const OLD_SPACE_BYTES_MAX = 64 * 2 ** 20;
+/** In a larger process, a trim could delay heartbeats too. */
+const TRIMMED_BYTES_MAX = 512 * 2 ** 20;
 
 export interface ProcessMemory {
   residentBytes(): number;
   oldSpaceBytes(): number;
-  collect(): void;
+  /** Returns the size of the buffers that it has freed. */
+  collect(): number;
+  /** Returns freed small buffers to the system. RocksDB's large allocations cannot reuse them. */
+  trim(): void;
 }
 
 /**
@@ -43,7 +49,9 @@ export class EarlyCollector {
       liveShare > TIGHT_SHARE && liveShare < 1 ? TIGHT_GROWTH_SHARE : GROWTH_SHARE;
     const hasGrown = residentBytes + bytes - this.#lowestBytes >= growthShare * this.#limitBytes;
     if (spareBytes < 0 && hasGrown && memory.oldSpaceBytes() <= OLD_SPACE_BYTES_MAX) {
-      memory.collect();
+      // A process grows again after a trim, so trimming every time would cause continual collections.
+      const hasFreedMuch = memory.collect() >= GROWTH_SHARE * this.#limitBytes;
+      if (hasFreedMuch && residentBytes < TRIMMED_BYTES_MAX) memory.trim();
       this.#lowestBytes = memory.residentBytes();
     }
     return spareBytes;
@@ -52,7 +60,9 @@ export class EarlyCollector {
 
 export function processMemory(): ProcessMemory {
   let gc: NodeJS.GCFunction | undefined;
+  let trim: (() => void) | undefined;
   return {
+    trim: () => (trim ??= loadBlockingTrim())(),
     residentBytes() {
       try {
         return process.memoryUsage.rss();
@@ -68,9 +78,11 @@ export function processMemory(): ProcessMemory {
         setFlagsFromString('--expose-gc');
         gc = runInNewContext('gc') as NodeJS.GCFunction;
       }
+      const before = getHeapStatistics().external_memory;
       gc();
       // Another thread frees the buffers, and the next collection waits for it.
       gc({ type: 'minor' });
+      return before - getHeapStatistics().external_memory;
     },
   };
 }

@@ -56,8 +56,16 @@ export class MallocTrimmer {
   }
 }
 
+const MALLOC_TRIM = 'int malloc_trim(size_t pad)';
+
+/** The function blocks for a time that grows with the size of the process. */
+export function loadBlockingTrim(): () => void {
+  const trim = loadCFunction(MALLOC_TRIM);
+  return () => void trim?.(0);
+}
+
 function loadMallocTrim(): MallocTrim | null {
-  const trim = loadCFunction('int malloc_trim(size_t pad)');
+  const trim = loadCFunction(MALLOC_TRIM);
   return trim && ((done) => trim.async(0, done));
 }
 
