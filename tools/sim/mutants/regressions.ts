@@ -112,7 +112,7 @@ export const REGRESSIONS: Mutant[] = [
     what: 'the checker does not count two leaders of one term as a fork',
     scripts: ['accidents-two-leaders-of-one-term'],
     file: `${SIMULATOR}/accident-checker.ts`,
-    find: ' || haveRivalLeaders(server, peer)',
+    find: 'haveRivalLeaders(server, peer) ||',
     replace: '',
   },
   {
