@@ -77,6 +77,9 @@ const KEYS: Shape[] = [
     for (let i = 0; i < 10; i++) await t.call(Kv.put, { key: Buffer.concat([prefix, keyAt(i)]) });
     await t.call(Kv.range, ALL_KEYS);
   }),
+  shape('put-many-medium-values', 500, null, (t, n) =>
+    t.each(n, (i) => t.call(Kv.put, { key: keyAt(i), value: t.bytes(15 * KIB) })),
+  ),
   shape('range-large-response', 5_000, fillKib, async (t) => {
     await t.call(Kv.range, ALL_KEYS);
     await t.call(Kv.rangeStream, ALL_KEYS);
