@@ -56,7 +56,7 @@ export const AREAS: readonly Area[] = [
   },
   {
     name: 'startup',
-    scoreMin: 98.2,
+    scoreMin: 98.3,
     sampling: 8,
     targets: [{ sources: ['member/src/startup/decide'], tests: /member\/src\/startup\/decide/ }],
   },

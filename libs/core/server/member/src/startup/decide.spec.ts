@@ -106,6 +106,7 @@ describe('a first start', () => {
   const started = member(1, { hasStarted: true });
   const foreign = { clusterId: 8n, members: [{ ...started, id: 11n }] };
   const alone = { ...CONFIGURED, members: [M1] };
+  const movedAside = { type: 'empty', previous: 'member.saved-1' } as const;
   const custom = { tokenKind: 'custom' } as const;
   examples({}, [
     ['bootstraps while its peers are down', {}, /^bootstrap: no member has data.*found$/],
@@ -161,6 +162,21 @@ describe('a first start', () => {
       {
         flags: { restore: RESTORE },
         configured: alone,
+        backups: { isBackupUsed: true, point: 'p' },
+      },
+      /^restore: .*restoring p$/,
+    ],
+    [
+      'creates no empty cluster beside data that it has moved aside',
+      { data: movedAside, configured: alone },
+      /^refuse: this member has had data, which is now in member\.saved-1\./,
+    ],
+    [
+      'restores a backup beside data that it has moved aside',
+      {
+        data: movedAside,
+        configured: alone,
+        flags: { restore: RESTORE },
         backups: { isBackupUsed: true, point: 'p' },
       },
       /^restore: .*restoring p$/,
