@@ -220,6 +220,8 @@ test('without a quorum, compares a restarted member, a data directory and the ba
   expect(result.code).not.toBe(0);
   expect(result.stdout + result.stderr).toContain('committed writes may exist after revision');
   expect(result.stdout).toContain(`loses: the separate timeline of ${old}`);
+  result = await runApp('cli', ['recover', 'continue', '--dry-run', '--', ...flags]);
+  expect(result.stdout).toMatch(/^warning: \w+ and \w+ could not be checked/m);
 });
 
 test('reports an unstarted member, a leftover learner and an even number of voters', async () => {

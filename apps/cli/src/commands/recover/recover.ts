@@ -351,6 +351,7 @@ class Recovery {
     out.print(`effect: at its next start, ${this.#config.name} ${effect}`);
     out.print(`loses: ${assessment.loses.join('; ') || 'nothing'}`);
     for (const line of CONSEQUENCES[this.#options.action]) out.print(line);
+    if (assessment.warning) out.print(`warning: ${assessment.warning}`);
     out.print('');
     out.flush();
     for (const { risk, text } of open) err.print(`conclavectl: refusing (${risk}): ${text}`);

@@ -54,6 +54,16 @@ test.each<Case>([
   expect(risksOf('continue', own, others)).toEqual(expected);
 });
 
+test('continue warns that a member which does not respond may have continued', () => {
+  const warning = (own: MemberCopy, ...others: Copy[]): string | undefined => {
+    const survey = surveyOf([own, ...others]);
+    return assessRecovery({ action: 'continue', survey, own, name: 'm1', peerURLs: [] }).warning;
+  };
+  expect(warning(stopped(20))).toMatch(/^m2 and m3 could not be checked/);
+  expect(warning(stopped(20), copyOf(2, 20))).toMatch(/^m3 could not be checked/);
+  expect(warning(stopped(20, { members: MEMBERS.slice(0, 1) }))).toBeUndefined();
+});
+
 test.each<Case>([
   ['damaged data', 'unreadable', [led(2), led(3)], []],
   ['no data', 'empty', [], []],

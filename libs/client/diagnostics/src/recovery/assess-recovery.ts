@@ -19,7 +19,7 @@ import {
   retainedIndex,
 } from './copies.js';
 import { lossesOf, unseenLosses } from './losses.js';
-import { type Situation, hasUnusableData, isMemberCopy, situationOf } from './situation.js';
+import { type Situation, hasUnusableData, isMemberCopy, nameOf, situationOf } from './situation.js';
 import { memberListConflict } from './restored-members.js';
 
 export interface RecoveryContext {
@@ -55,6 +55,8 @@ export interface Assessment {
   readonly objections: readonly Objection[];
   /** Empty if the action loses nothing. */
   readonly loses: readonly string[];
+  /** A risk that the copies can neither confirm nor rule out. */
+  readonly warning?: string | undefined;
   /** The running member whose cluster this one would join. */
   readonly target?: MemberCopy | undefined;
 }
@@ -134,7 +136,17 @@ function assessContinue(view: View, own: MemberCopy): Assessment {
     const text = `${name} forms a quorum with ${labelsOf(others)}; start it as usual, or repair the network`;
     objections.unshift({ risk: 'live-quorum', text });
   }
-  return { objections, loses: [...lossesOf(own, situation), ...unseenLosses(situation)] };
+  const loses = [...lossesOf(own, situation), ...unseenLosses(situation)];
+  return { objections, loses, warning: uncheckedMembers(view, own) };
+}
+
+/** Includes learners, because a standby can continue too. */
+function uncheckedMembers({ situation, others }: View, own: MemberCopy): string | undefined {
+  const names = situation.members
+    .filter(({ id }) => ![own, ...others].some(({ memberId }) => memberId === id))
+    .map(nameOf);
+  if (names.length === 0) return undefined;
+  return `${listOf(names)} could not be checked. If another member has already continued, start that one instead, because two members that continue form separate clusters`;
 }
 
 function assessRejoin(view: View): Assessment {
