@@ -2,12 +2,11 @@
  * A read-only, point-in-time view of a member's log directory, safe to take while the member is
  * running.
  *
- * A running member appends groups one after another, with at most one in flight. Reading the active
- * segment from its end to its start therefore sees, at every offset, all data that was durable
- * before any data seen at a higher offset. So the copy is a prefix of the log with at most one torn
- * group, as after a crash. The durability mark, which trails the log, is read first. Segments
- * before the active one no longer change, so they are only held open, which keeps them readable if
- * the member deletes them.
+ * A running member appends groups one after another, with at most one in flight. The view searches the
+ * active segment backward, copies the last chunk that has data, and has zeros after it. The bytes before
+ * that chunk are durable, or belong to the one group that reaches into it. So the view is a prefix of the
+ * log with at most one torn group, as after a crash. The durability mark, which trails the log, is read
+ * first. The segments are held open, which keeps them readable if the member deletes them.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -20,15 +19,16 @@ const SEGMENT = /^[0-9a-f]{16}\.log$/;
 const SMALL_FILE_BYTES_MAX = 1024 * 1024;
 const ZEROS = new Uint8Array(CHUNK_BYTES);
 
-/** The contents of a file, in chunks. A chunk of only zeros is null. */
-interface Copy {
+/** A file is read from `fd` up to `copyAt`. It continues with `copy`, and then with zeros. */
+interface FrozenFile {
+  readonly fd: number;
   readonly size: number;
-  readonly chunks: readonly (Uint8Array | null)[];
+  copyAt: number;
+  copy: Uint8Array;
 }
 
 export class FrozenLogDisk implements LogDisk {
-  readonly #copies = new Map<string, Copy>();
-  readonly #open = new Map<string, { readonly fd: number; readonly size: number }>();
+  readonly #files = new Map<string, FrozenFile>();
 
   /** Copies or opens all files. Throws the errors of node:fs. */
   constructor(directory: string) {
@@ -36,7 +36,7 @@ export class FrozenLogDisk implements LogDisk {
       const isSegment = (name: string): boolean => SEGMENT.test(name);
       for (const name of filesIn(directory)) if (!isSegment(name)) this.#copySmall(directory, name);
       const segments = filesIn(directory).filter(isSegment).sort().reverse();
-      for (const name of segments) this.#openSegment(directory, name);
+      for (const name of segments) this.#open(directory, name);
       for (const name of segments) if (this.#freeze(name)) break;
     } catch (error) {
       this.closeSync();
@@ -45,26 +45,28 @@ export class FrozenLogDisk implements LogDisk {
   }
 
   list(): readonly string[] {
-    return [...this.#copies.keys(), ...this.#open.keys()].sort();
+    return [...this.#files.keys()].sort();
   }
 
   size(name: string): number {
-    const size = this.#copies.get(name)?.size ?? this.#open.get(name)?.size;
-    assert(size !== undefined, 'the file was listed');
-    return size;
+    return this.#listed(name).size;
   }
 
-  readSync(name: string, offset: number, length: number): Uint8Array {
-    const copy = this.#copies.get(name);
-    if (copy !== undefined) return readCopy(copy, offset, length);
-    const opened = this.#open.get(name);
-    assert(opened !== undefined, 'the file was listed');
-    return readAt(opened.fd, offset, Math.max(0, Math.min(length, opened.size - offset)));
+  readSync(name: string, offset: number, length: number, into?: Uint8Array): Uint8Array {
+    const { fd, size, copyAt, copy } = this.#listed(name);
+    const wanted = Math.max(0, Math.min(length, size - offset));
+    const bytes = into && into.length >= wanted ? into.subarray(0, wanted) : new Uint8Array(wanted);
+    const stored = Math.max(0, Math.min(wanted, copyAt - offset));
+    const read = readAt(fd, offset, stored, bytes);
+    if (read.length < stored) return read;
+    const from = Math.max(0, offset - copyAt);
+    bytes.fill(0, stored).set(copy.subarray(from, from + wanted - stored), stored);
+    return bytes;
   }
 
   closeSync(): void {
-    for (const { fd } of this.#open.values()) fs.closeSync(fd);
-    this.#open.clear();
+    for (const { fd } of this.#files.values()) fs.closeSync(fd);
+    this.#files.clear();
   }
 
   readonly createSync = throwReadOnly;
@@ -82,42 +84,40 @@ export class FrozenLogDisk implements LogDisk {
     done(null);
   }
 
+  #listed(name: string): FrozenFile {
+    const file = this.#files.get(name);
+    assert(file !== undefined, 'the file was listed');
+    return file;
+  }
+
+  /** Ignores a file that the member has deleted since it was listed. */
+  #open(directory: string, name: string): FrozenFile | null {
+    const fd = openSync(path.join(directory, name));
+    if (fd === null) return null;
+    const { size } = fs.fstatSync(fd);
+    const file = { fd, size, copyAt: size, copy: EMPTY_BYTES };
+    this.#files.set(name, file);
+    return file;
+  }
+
   #copySmall(directory: string, name: string): void {
-    const fd = openSync(path.join(directory, name));
-    if (fd === null) return;
-    try {
-      const { size } = fs.fstatSync(fd);
-      if (size > SMALL_FILE_BYTES_MAX) return;
-      this.#copies.set(name, { size, chunks: [readAt(fd, 0, size)] });
-    } finally {
-      fs.closeSync(fd);
-    }
+    const file = this.#open(directory, name);
+    if (file === null || file.size > SMALL_FILE_BYTES_MAX) return;
+    file.copy = readAt(file.fd, 0, file.size);
+    file.copyAt = 0;
   }
 
-  /** Ignores a segment that the member has deleted since it was listed. */
-  #openSegment(directory: string, name: string): void {
-    const fd = openSync(path.join(directory, name));
-    if (fd !== null) this.#open.set(name, { fd, size: fs.fstatSync(fd).size });
-  }
-
-  /** Copies a segment from its end to its start. Returns false if it is only preallocated. */
+  /** Copies the last chunk that has data. Returns false if the segment is only preallocated. */
   #freeze(name: string): boolean {
-    const opened = this.#open.get(name);
-    if (opened === undefined) return false;
-    const { fd, size } = opened;
-    const chunks: (Uint8Array | null)[] = [];
-    // Most chunks are preallocated zeros. A buffer for each would be collected too late.
+    const file = this.#files.get(name);
+    if (file === undefined) return false;
     const buffer = new Uint8Array(CHUNK_BYTES);
-    for (let i = Math.ceil(size / CHUNK_BYTES) - 1; i >= 0; i--) {
-      const offset = i * CHUNK_BYTES;
-      const bytes = readAt(fd, offset, Math.min(CHUNK_BYTES, size - offset), buffer);
-      chunks[i] = isZero(bytes, bytes.length) ? null : bytes.slice();
+    while (file.copyAt > 0 && isZero(file.copy)) {
+      const end = file.copyAt;
+      file.copyAt = Math.floor((end - 1) / CHUNK_BYTES) * CHUNK_BYTES;
+      file.copy = readAt(file.fd, file.copyAt, end - file.copyAt, buffer);
     }
-    this.#copies.set(name, { size, chunks });
-    this.#open.delete(name);
-    fs.closeSync(fd);
-    const first = chunks[0];
-    return first !== undefined && first !== null && !isZero(first, HEAD_BYTES);
+    return !isZero(this.readSync(name, 0, HEAD_BYTES));
   }
 }
 
@@ -159,19 +159,6 @@ function readAt(
   return bytes.subarray(0, at);
 }
 
-function readCopy(copy: Copy, offset: number, length: number): Uint8Array {
-  const end = Math.min(copy.size, offset + length);
-  const out = new Uint8Array(Math.max(0, end - offset));
-  for (let at = offset; at < end;) {
-    const i = Math.floor(at / CHUNK_BYTES);
-    const stop = Math.min(end, (i + 1) * CHUNK_BYTES);
-    const chunk = copy.chunks[i];
-    if (chunk) out.set(chunk.subarray(at - i * CHUNK_BYTES, stop - i * CHUNK_BYTES), at - offset);
-    at = stop;
-  }
-  return out;
-}
-
-function isZero(bytes: Uint8Array, end: number): boolean {
-  return Buffer.compare(bytes.subarray(0, end), ZEROS.subarray(0, end)) === 0;
+function isZero(bytes: Uint8Array): boolean {
+  return Buffer.compare(bytes, ZEROS.subarray(0, bytes.length)) === 0;
 }
