@@ -128,22 +128,42 @@ export async function rejoin(release: Release): Promise<string> {
   return `the member votes again after ${time} s`;
 }
 
+/** Runs `work` in a copy of the pod, which has the same volume but its own memory limit. */
+async function inCopy(
+  { namespace }: Release,
+  pod: string,
+  work: (copy: string) => Promise<string>,
+): Promise<string> {
+  const flags = ['--copy-to=recover', '--container=member', '--same-node', '--profile=restricted'];
+  await namespace.kubectl('debug', pod, ...flags, '--', 'sleep', '3600');
+  await namespace.kubectl('wait', 'pod/recover', '--for=condition=Ready', `--timeout=${WAIT_S}s`);
+  return work('recover').finally(() => namespace.kubectl('delete', 'pod/recover', '--now'));
+}
+
 /** Restores a backup file over running members. One of them restarts long before the others. */
 export async function restoreFile(release: Release): Promise<string> {
   const { namespace } = release;
   const [first = '', ...others] = PODS;
   await release.ledger.stop();
-  const inShell = (pod: string, line: string) =>
-    namespace.kubectl('exec', pod, '--', 'sh', '-c', line);
   await release.conclavectl('snapshot', 'save', '/tmp/today.backup');
   const file = `${namespace.directory}/today.backup`;
   await namespace.kubectl('cp', `${first}:/tmp/today.backup`, file);
   await release.conclavectl('put', 'mistake', '1');
   const command = 'conclavectl recover restore - --accept live-quorum,lost-writes < /tmp/copy';
-  for (const pod of PODS) {
+  const prepareIn = async (pod: string): Promise<string> => {
     await namespace.kubectl('cp', file, `${pod}:/tmp/copy`);
-    await inShell(pod, command);
-  }
+    return namespace.kubectl('exec', pod, '--', 'sh', '-c', command);
+  };
+  // Whether the command fits beside the member depends on the writes of the earlier scenarios.
+  const prepare = (pod: string): Promise<string> =>
+    prepareIn(pod).catch((error: unknown) => {
+      assert.match(messageOf(error), /almost reached its memory limit/);
+      console.log(`  ${pod} has too little memory left, so the command runs in a copy`);
+      return inCopy(release, pod, prepareIn);
+    });
+  await inCopy(release, first, prepareIn);
+  for (const pod of others) await prepare(pod);
+  await release.checkNoRestarts();
   const time = await seconds(async () => {
     await restartContainer(release, first);
     await logged(release, first, 'still run on other data');
@@ -152,7 +172,7 @@ export async function restoreFile(release: Release): Promise<string> {
     await resume(release);
   });
   assert.equal(await release.conclavectl('get', 'mistake'), '');
-  assert.match(await inShell(first, command), /nothing to do/);
+  assert.match(await prepare(first), /nothing to do/);
   await forgetRestarts(release, PODS);
   return `three members vote ${time} s after the first restart`;
 }

@@ -33,6 +33,7 @@ import {
   prefixedFlags,
   readConnection,
 } from '../../shared/connection/connection-settings.js';
+import { withinContainerMemory } from '../../shared/container-memory.js';
 import { readArchiveSource } from '../../shared/flags/archive-flags.js';
 import { UsageError, failureText, orUsageError } from '../../shared/subcommand/errors.js';
 import { type NativeContext, nativeCommand } from '../../shared/subcommand/native-command.js';
@@ -73,9 +74,11 @@ async function runWithDeadline(context: NativeContext): Promise<number> {
   const deadline = new Deadline(commandTimeoutMs);
   const connection = { ...context.connection, login, deadline };
   const endpoints = new BoundedEndpoints(connection, deadline);
-  return runDoctor({ ...context, connection, endpoints }, deadline).finally(() =>
-    endpoints.close(),
-  );
+  const run = (): Promise<number> =>
+    runDoctor({ ...context, connection, endpoints }, deadline).finally(() => endpoints.close());
+  if (['data-dir', 'from'].every((name) => context.flags.given(name) === undefined)) return run();
+  if (isMemoryTight(process.constrainedMemory())) minimizeMemory();
+  return withinContainerMemory(context, EXIT_UNKNOWN, run);
 }
 
 async function runDoctor(context: NativeContext, deadline: Deadline): Promise<number> {
@@ -83,8 +86,6 @@ async function runDoctor(context: NativeContext, deadline: Deadline): Promise<nu
   const [word] = flags.words;
   if (word !== undefined) throw new UsageError(`unexpected argument ${word}`);
   const sources = readCopySources(context, deadline);
-  const readsData = sources.dataDirs.length > 0 || sources.archive !== null;
-  if (readsData && isMemoryTight(process.constrainedMemory())) minimizeMemory();
   const directories = await deadline.suspended(() => readDirectories(sources.dataDirs));
   const backup = readBackup(sources.archive, deadline.leftMs);
   const responding = await probeEndpoints(context, sources);

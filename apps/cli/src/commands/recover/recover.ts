@@ -43,7 +43,7 @@ import { interruptible } from '../../shared/subcommand/interruptible.js';
 import { formatRecoveryPlan } from '../doctor/plan-text.js';
 import { serviceCommands } from '../doctor/service-commands.js';
 import { isMemoryTight } from '../../shared/tight-memory.js';
-import { withinContainerMemory } from './container-memory.js';
+import { withinContainerMemory } from '../../shared/container-memory.js';
 import { RECOVER, RECOVER_CONTINUE, RECOVER_RESTORE } from './flags.js';
 import {
   COMMAND_LINE_SOURCE,
@@ -127,7 +127,7 @@ function recoverCommand(action: RecoveryAction, table: readonly CliFlag[]): Comm
       `member ${config.name}, with the data directory ${config.dataDir} (from ${config.source})\n`,
     );
     return withScratch(config.dataDir, async (scratch) => {
-      const found = await surveyMember(config);
+      const found = await withinContainerMemory(call, EXIT_ERROR, () => surveyMember(config));
       if (found.own === 'empty' && findSavedData(config) === null) {
         const state = isMissing ? 'does not exist' : 'has no data';
         call.out.print(
@@ -249,7 +249,10 @@ class Recovery {
       return this.#review(early, '') ?? 0;
     const file = path.join(scratch, 'staged.backup');
     const { point, fingerprint, highestRevision, selection, predatesGaps } = await interruptible(
-      (signal) => withinContainerMemory(stageBackup(source, file, this.#call.err, signal)),
+      (signal) =>
+        withinContainerMemory(this.#call, EXIT_ERROR, () =>
+          stageBackup(source, file, this.#call.err, signal),
+        ),
     );
     const gap = revisionGap === 'on' ? '' : `, --revision-gap ${revisionGap}`;
     const label = `the backup of revision ${point.revision} (${fingerprint}${gap})`;

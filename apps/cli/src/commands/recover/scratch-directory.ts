@@ -20,6 +20,8 @@ export async function withScratch<T>(
   }
   const directory = fs.mkdtempSync(path.join(hasVolume ? dataDir : previous, `${PREFIX}-`));
   process.env['TMPDIR'] = directory;
+  const cleanUp = (): void => remove(directory);
+  process.once('exit', cleanUp);
   try {
     return await use(directory);
   } catch (error) {
@@ -28,7 +30,8 @@ export async function withScratch<T>(
     throw new Error(text, { cause: error });
   } finally {
     process.env['TMPDIR'] = previous;
-    remove(directory);
+    process.off('exit', cleanUp);
+    cleanUp();
   }
 }
 

@@ -6,7 +6,10 @@ import { memberBudget } from './memory-budget.js';
 /** The smallest limit of a member, which makes the heap and the allocator retain the least. */
 const SMALLEST_LIMIT = { bytes: 128 * 2 ** 20, source: 'flag' } as const;
 
-/** For a process that shares a member's memory limit. Linux then also prefers to kill this one. */
+/**
+ * For a process that shares a member's memory limit. Linux then also prefers to kill this one, unless
+ * the member's OOM score has been raised too, as in a burstable pod.
+ */
 export function minimizeMemory(): void {
   applyMemoryBudget(SMALLEST_LIMIT, memberBudget(SMALLEST_LIMIT), NO_PROBE);
   try {
