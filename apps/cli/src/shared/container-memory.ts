@@ -1,4 +1,4 @@
-/** Stops a command before its container runs out of memory, because the kernel would kill the member, which is larger. */
+/** Stops a command before its container runs out of memory, which could get the member killed. */
 import { readFileSync } from 'node:fs';
 import { formatBytes } from '@conclave/base';
 import { exitImmediately } from '@conclave/process';

@@ -76,7 +76,8 @@ async function runWithDeadline(context: NativeContext): Promise<number> {
   const endpoints = new BoundedEndpoints(connection, deadline);
   const run = (): Promise<number> =>
     runDoctor({ ...context, connection, endpoints }, deadline).finally(() => endpoints.close());
-  if (['data-dir', 'from'].every((name) => context.flags.given(name) === undefined)) return run();
+  const { flags } = context;
+  if (flags.all('data-dir').length === 0 && flags.given('from') === undefined) return run();
   if (isMemoryTight(process.constrainedMemory())) minimizeMemory();
   return withinContainerMemory(context, EXIT_UNKNOWN, run);
 }

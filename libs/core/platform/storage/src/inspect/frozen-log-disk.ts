@@ -148,7 +148,7 @@ function readAt(
   fd: number,
   offset: number,
   length: number,
-  bytes = new Uint8Array(length),
+  bytes: Uint8Array = new Uint8Array(length),
 ): Uint8Array {
   let at = 0;
   while (at < length) {
