@@ -22,7 +22,7 @@ describe('conclavectl', () => {
     expect(usage.stderr).toContain('--data-dir is required');
     const trouble = await conclavectl('log', 'dump', '--data-dir', '/nowhere');
     expect(trouble).toMatchObject({ code: 1, stdout: '' });
-    expect(trouble.stderr).toContain('/nowhere/member/identity');
+    expect(trouble.stderr).toContain('/nowhere does not exist');
   });
 
   it('dumps the log of a running member, even if the reader closes the pipe', async () => {

@@ -209,7 +209,7 @@ describe('conclavectl log dump', () => {
 
   it('names the missing file if there is no member', async () => {
     await member.close();
-    expect(dump('/nowhere').error).toContain('/nowhere/member/identity');
+    expect(dump('/nowhere').error).toContain('/nowhere does not exist');
     fs.rmSync(path.join(member.dataDir, 'member', 'log'), { recursive: true });
     expect(dump(member.dataDir).error).toMatch(/ENOENT.*member\/log/);
   });

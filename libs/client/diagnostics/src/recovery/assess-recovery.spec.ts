@@ -54,6 +54,19 @@ test.each<Case>([
   expect(risksOf('continue', own, others)).toEqual(expected);
 });
 
+test('continue beside a forced survivor advises a rejoin', () => {
+  const own = stopped(20);
+  const survey = surveyOf([own, led(2, 30, FORCED)]);
+  const { objections } = assessRecovery({
+    action: 'continue',
+    survey,
+    own,
+    name: 'm1',
+    peerURLs: [],
+  });
+  expect(objections[0]?.text).toContain('run `conclavectl recover rejoin` instead');
+});
+
 test('continue warns that a member which does not respond may have continued', () => {
   const warning = (own: MemberCopy, ...others: Copy[]): string | undefined => {
     const survey = surveyOf([own, ...others]);

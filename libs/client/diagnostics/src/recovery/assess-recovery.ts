@@ -130,7 +130,7 @@ function assessContinue(view: View, own: MemberCopy): Assessment {
     const isNeedless = led.every((one) => isServing(one, running) && belongsTo(own, one, view));
     const text = isNeedless
       ? `the cluster has a quorum, and ${name} is one of its members`
-      : `a leader is reported by ${labelsOf(led)}, so ${name} would start a second cluster; stop all members first`;
+      : `a leader is reported by ${labelsOf(led)}, so ${name} would start a second cluster. To join the running one, run \`conclavectl recover rejoin\` instead. Only to give it up, stop all its members permanently first`;
     objections.unshift({ risk: 'live-quorum', text, isNeedless });
   } else if (others.length > 0 && formQuorum(own, [own, ...others])) {
     const text = `${name} forms a quorum with ${labelsOf(others)}; start it as usual, or repair the network`;
@@ -146,7 +146,7 @@ function uncheckedMembers({ situation, others }: View, own: MemberCopy): string 
     .filter(({ id }) => ![own, ...others].some(({ memberId }) => memberId === id))
     .map(nameOf);
   if (names.length === 0) return undefined;
-  return `${listOf(names)} could not be checked. If another member has already continued, start that one instead, because two members that continue form separate clusters`;
+  return `${listOf(names)} could not be checked. If another member has already continued, run \`conclavectl recover cancel\` here and start that one, because two members that continue form separate clusters`;
 }
 
 function assessRejoin(view: View): Assessment {

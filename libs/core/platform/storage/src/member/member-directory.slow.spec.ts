@@ -52,6 +52,7 @@ test("a running member's files can be read without the lock", async () => {
   });
   await directory.close();
   expect(() => readMemberFilesSync(temporaryDirectory())).toThrow('identity is missing');
+  expect(() => readMemberFilesSync(`${temporaryDirectory()}/typo`)).toThrow('typo does not exist');
 });
 
 linuxOnly(test).each([

@@ -72,6 +72,8 @@ export function readMemberFilesSync(dataDirectory: string): {
   readonly current: CurrentState;
   readonly logDirectory: string;
 } {
+  if (fs.statSync(dataDirectory, { throwIfNoEntry: false }) === undefined)
+    throw storageError('missing', `directory ${dataDirectory} does not exist`);
   const member = path.join(dataDirectory, 'member');
   return {
     identity: readFile(member, 'identity', decodeIdentity),
