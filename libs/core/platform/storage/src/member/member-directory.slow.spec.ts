@@ -62,8 +62,9 @@ linuxOnly(test).each([
   const fault = { code: 'no-directory', message: `data directory ${directory} ${why}` };
   await expect(open(directory)).rejects.toMatchObject(fault);
   expect(() => makeDataDirectory(directory)).toThrow(fault.message);
-  await expect(RocksEngine.open(directory)).rejects.toThrow(/ENOENT|ENOTDIR/);
-  expect(() => new FileBlobStore(directory)).toThrow(/ENOENT|ENOTDIR/);
+  // A parent that is a file causes ENOTDIR in Node.js 20, and EEXIST in Node.js 24.
+  await expect(RocksEngine.open(directory)).rejects.toThrow(/ENOENT|ENOTDIR|EEXIST/);
+  expect(() => new FileBlobStore(directory)).toThrow(/ENOENT|ENOTDIR|EEXIST/);
 });
 
 test('an unfinished bootstrap starts over', async () => {
