@@ -161,8 +161,8 @@ export async function restoreFile(release: Release): Promise<string> {
       console.log(`  ${pod} has too little memory left, so the command runs in a copy`);
       return inCopy(release, pod, prepareIn);
     });
+  for (const pod of PODS) await prepare(pod);
   await inCopy(release, first, prepareIn);
-  for (const pod of others) await prepare(pod);
   await release.checkNoRestarts();
   const time = await seconds(async () => {
     await restartContainer(release, first);

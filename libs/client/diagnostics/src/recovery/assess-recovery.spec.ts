@@ -54,9 +54,11 @@ test.each<Case>([
   expect(risksOf('continue', own, others)).toEqual(expected);
 });
 
-test('continue beside a forced survivor advises a rejoin', () => {
-  const own = stopped(20);
-  const survey = surveyOf([own, led(2, 30, FORCED)]);
+test.each<[string, MemberCopy, Copy[], string]>([
+  ['beside a forced survivor', stopped(20), [led(2, 30, FORCED)], 'recover rejoin` instead'],
+  ['on a leader without a quorum', led(1), [], '; stop all members first'],
+])('the advice for continue %s', (_name, own, others, advice) => {
+  const survey = surveyOf([own, ...others]);
   const { objections } = assessRecovery({
     action: 'continue',
     survey,
@@ -64,7 +66,7 @@ test('continue beside a forced survivor advises a rejoin', () => {
     name: 'm1',
     peerURLs: [],
   });
-  expect(objections[0]?.text).toContain('run `conclavectl recover rejoin` instead');
+  expect(objections[0]?.text).toContain(advice);
 });
 
 test('continue warns that a member which does not respond may have continued', () => {

@@ -128,9 +128,12 @@ function assessContinue(view: View, own: MemberCopy): Assessment {
   const led = running.filter(({ hasLeader }) => hasLeader);
   if (led.length > 0) {
     const isNeedless = led.every((one) => isServing(one, running) && belongsTo(own, one, view));
+    const advice = others.some((one) => isServing(one, others))
+      ? 'run `conclavectl recover rejoin` instead, or permanently stop the running cluster to replace it'
+      : 'stop all members first';
     const text = isNeedless
       ? `the cluster has a quorum, and ${name} is one of its members`
-      : `a leader is reported by ${labelsOf(led)}, so ${name} would start a second cluster. To join the running one, run \`conclavectl recover rejoin\` instead. Only to give it up, stop all its members permanently first`;
+      : `a leader is reported by ${labelsOf(led)}, so ${name} would start a second cluster; ${advice}`;
     objections.unshift({ risk: 'live-quorum', text, isNeedless });
   } else if (others.length > 0 && formQuorum(own, [own, ...others])) {
     const text = `${name} forms a quorum with ${labelsOf(others)}; start it as usual, or repair the network`;
