@@ -38,6 +38,9 @@ let store: TestStore;
 /** Runs after each write of a command. If it throws, the command loses the response. */
 let afterWrite: (count: number) => unknown;
 let writes = 0;
+let errorOutput: CapturedOutput;
+/** The users whose loss of access a command of this test has announced before its first write. */
+const announced = new Set<string>();
 
 beforeAll(async () => {
   store = await TestStore.start();
@@ -48,12 +51,18 @@ beforeAll(async () => {
     method,
     ...rest
   ) {
+    if (writes === 0 && !READS.test(method.path))
+      for (const [, user] of errorOutput.captured.matchAll(/user (\S+) will briefly lose/g))
+        announced.add(user!);
     const response = await request.call(this, method, ...rest);
     if (!READS.test(method.path)) await afterWrite(++writes);
     return response;
   });
 });
-beforeEach(() => void (afterWrite = () => undefined));
+beforeEach(() => {
+  afterWrite = () => undefined;
+  announced.clear();
+});
 afterAll(async () => {
   jest.restoreAllMocks();
   await store.stop();
@@ -67,7 +76,7 @@ async function ctl(args: string[], user = 'root') {
     CONCLAVECTL_COMMAND_TIMEOUT: '60s',
     ...(store.auth.enabled && { CONCLAVECTL_USER: `${user}:${store.passwordOf(user)}` }),
   };
-  writes = 0;
+  [writes, errorOutput] = [0, err];
   const code = await dispatch({ args, program: 'conclavectl', environment, out, err });
   return { code, out: out.captured, err: err.captured, writes };
 }
@@ -142,7 +151,7 @@ function hasHiddenConflict(before: Model, file: Partial<Model>, prunes: boolean)
 }
 
 test.each(CASES)(
-  `SEED=${SEED}, case %i: no step gives access that was not granted`,
+  `SEED=${SEED}, case %i: no step adds or removes access beyond what the file changes`,
   async (index) => {
     const random = new Random(SEED * 1_000 + index);
     const [before, file, prunes] = [
@@ -158,11 +167,18 @@ test.each(CASES)(
       apply(textOf(file), [...flags, `--prune=${prunes}`], caller);
     const after = expectedStore(before, file, prunes);
     const allowed = new Set([...accessOf(before), ...accessOf(after)]);
+    const kept = accessOf(before).filter((line) => accessOf(after).includes(line));
     const violations: string[] = [];
+    const interrupted = new Set<string>();
     const inspect = (): void => {
       if (!store.auth.enabled) return void (before.authentication && violations.push('open'));
       const access = store.access();
       violations.push(...access.filter((line) => !allowed.has(line)));
+      for (const line of kept.filter((one) => !access.includes(one))) {
+        const user = line.split(' ')[0]!;
+        interrupted.add(user);
+        if (!announced.has(user)) violations.push(`lost: ${line}`);
+      }
       if (!PASSWORDS.some((one) => access.includes(`root ${one} admin`)))
         violations.push('no root');
     };
@@ -170,6 +186,7 @@ test.each(CASES)(
     await store.load(before);
     const [dry, real] = [await run('--dry-run'), await run()];
     expect(violations).toEqual([]);
+    expect(announced).toEqual(interrupted);
     const reasons = refusals(before, file, prunes, caller);
     if (reasons.length === 0 && hasHiddenConflict(before, file, prunes)) {
       expect(dry.err).toContain('the command will fail if');

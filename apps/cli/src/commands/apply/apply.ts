@@ -12,6 +12,7 @@ import {
 } from '../../shared/subcommand/errors.js';
 import { type NativeContext, nativeCommand } from '../../shared/subcommand/native-command.js';
 import { readAllInput } from '../../shared/terminal/standard-input.js';
+import type { AccessStep } from './access-model.js';
 import { callerOf, checkDeclaration, checkQuotas, checkRootAccess } from './check-declaration.js';
 import { readClusterState } from './cluster-state.js';
 import { parseDeclaration } from './declaration-file.js';
@@ -89,7 +90,17 @@ async function compare(
       `"${section}:" is missing or has no value, so all ${section} keep their access; to delete them, write "${section}: {}"`,
     );
   }
-  return { state, problems, warnings, ...planChanges(wanted, state, { ...options, passwords }) };
+  const plan = planChanges(wanted, state, { ...options, passwords });
+  for (const [name, step] of plan.interruptions) warnings.push(interruptionWarning(name, step));
+  return { state, problems, warnings, ...plan };
+}
+
+function interruptionWarning(user: string, { type, changes }: AccessStep): string {
+  const reason =
+    type === 'recreate-user'
+      ? 'adding or removing a password deletes the user and creates it again'
+      : `no order was found that avoids this at "${changes[0]?.text}" without granting too much. To avoid it, first give the user that access through an additional role`;
+  return `user ${escapeText(user)} will briefly lose access that the file keeps, which cancels its watches on those keys: ${reason}`;
 }
 
 /** Returns false if this is an initial run, and another run has superseded it. */

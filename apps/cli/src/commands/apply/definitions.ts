@@ -7,8 +7,9 @@ export const APPLY_COMMANDS = clusterCommands('access', {
     summary: 'Creates the users, roles, quotas and initial keys that a file declares',
     flags: APPLY,
     about: `Validates the whole YAML or JSON file, and then makes only the changes that are missing.
-It never overwrites or deletes a key, revokes before it grants, and enables authentication only if
-root can then log in. It exits with code 3 if the file is invalid. export -w yaml writes this form:
+It never overwrites or deletes a key, and warns first if a user will briefly lose access that the
+file keeps. It enables authentication only if root can then log in.
+It exits with code 3 if the file is invalid. export -w yaml writes this form:
 
   authentication: true
   roles:

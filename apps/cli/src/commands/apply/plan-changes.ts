@@ -2,13 +2,13 @@
  * Compares a declaration with a cluster, and orders the requests that remove the differences.
  *
  * Invariants, which hold after every request:
- * - A credential has no access that it neither had before nor has at the end. So permissions are revoked
- *   first, then passwords change, and then permissions are granted.
+ * - The access of users follows the rules of `order-steps.ts`.
  * - While authentication is enabled, root can log in.
  * - No existing key is changed, and another run would plan the rest.
  */
 import { escapeText, fromByteString } from '@conclave/base';
 import { AuthService } from '@conclave/wire';
+import type { AccessStep } from './access-model.js';
 import { type Change, change, shown } from './change.js';
 import {
   ACCESS,
@@ -21,6 +21,7 @@ import {
   prefixOf,
   rangeId,
 } from './declaration.js';
+import { type StepOrder, isGrant, orderSteps } from './order-steps.js';
 import type { PasswordAction } from './passwords.js';
 import { planData, pruneQuotas } from './plan-data.js';
 
@@ -36,6 +37,7 @@ export interface ChangePlan {
   readonly changes: readonly Change[];
   /** The deletions that were left out because they need `--prune`. */
   readonly unpruned: number;
+  readonly interruptions: StepOrder['interruptions'];
 }
 
 export function planChanges(
@@ -43,7 +45,7 @@ export function planChanges(
   state: ClusterState,
   options: PlanOptions,
 ): ChangePlan {
-  const { prunes, passwords, caller } = options;
+  const { prunes, passwords } = options;
   const isEnabling = wanted.authentication === true && !state.authentication;
   const users = new Map(wanted.users);
   if (isEnabling && !users.has(ROOT)) users.set(ROOT, { roles: [ROOT] });
@@ -51,43 +53,33 @@ export function planChanges(
   // The role root has every permission, and does not report any that are granted to it.
   if (roles.has(ROOT) || [...users.values()].some((user) => user.roles.includes(ROOT)))
     roles.set(ROOT, []);
-  const ofRoles = [...roles].map(([name, all]) => planRole(name, all, state.roles.get(name)));
-  const [accessDeletions, quotaDeletions] = [
-    pruneAccess(wanted, state),
-    pruneQuotas(wanted, state),
+  const ofRoles = [...roles].flatMap(([name, all]) => planRole(name, all, state.roles.get(name)));
+  const ofUsers = planUsers(users, state, options);
+  const omitted = findOmitted(wanted, state, passwords);
+  const pruned = prunes ? omitted : { users: [], steps: [], quotas: [] };
+  const remaining = new Map(state.users);
+  for (const name of pruned.users) remaining.delete(name);
+  const all = [...pruned.steps, ...ofRoles, ...ofUsers.steps];
+  const revocationsFirst = [...all.filter((step) => !isGrant(step)), ...all.filter(isGrant)];
+  const { steps, interruptions } = state.authentication
+    ? orderSteps(revocationsFirst, { roles: state.roles, users: remaining })
+    : { steps: revocationsFirst, interruptions: new Map<string, AccessStep>() };
+  // A key may be secret, or be rejected. So keys follow all revocations, and the end of any interruption.
+  const cut = interruptions.size > 0 ? steps.length : steps.map(isGrant).lastIndexOf(false) + 1;
+  const first = [
+    ...pruned.users.map((name) =>
+      change(`- user ${escapeText(name)}`, AuthService.userDelete, { name }),
+    ),
+    ...steps.slice(0, cut).flatMap((step) => step.changes),
   ];
-  const revocations = [
-    ...(prunes ? accessDeletions : []),
-    ...ofRoles.flatMap((role) => role.revocations),
-  ];
-  const data = [...(prunes ? quotaDeletions : []), ...planData(wanted, state)];
-  const [recreations, additions, ownPassword] = [[] as Change[], [] as Change[], [] as Change[]];
-  for (const [name, user] of users) {
-    const [action, current] = [passwords.get(name), state.users.get(name)];
-    if (action === 'recreate') {
-      const text = `- user ${escapeText(name)}, to create it again ${user.password ? 'with its' : 'without a'} password`;
-      recreations.push(change(text, AuthService.userDelete, { name }));
-      const held = new Set([...user.roles, ...(prunes ? [] : (current?.roles ?? []))]);
-      additions.push(...addUser(name, { ...user, roles: [...held] }, undefined));
-    } else additions.push(...addUser(name, user, current));
-    if (action !== 'set') continue;
-    const login = { name, password: user.password ?? '' };
-    const set = change(
-      `~ user ${escapeText(name)}: password`,
-      AuthService.userChangePassword,
-      login,
-    );
-    // The caller has all access already. Its password changes last, so that the same command can be repeated.
-    if (name === caller && state.authentication) ownPassword.push({ ...set, nextLogin: login });
-    else revocations.push(set);
-  }
-  const grants = [...recreations, ...ofRoles.flatMap((role) => role.grants), ...additions];
-  // A new user finds its keys and quotas in place. But an open store is closed first, because a key may be
-  // secret, or be rejected. Its grants precede that, so that running clients are never denied.
+  const grants = [...steps.slice(cut).flatMap((step) => step.changes), ...ofUsers.additions];
+  const data = [...pruned.quotas, ...planData(wanted, state)];
+  // A new user finds its keys and quotas in place. But an open store is closed first, and its grants
+  // precede that, so that running clients are never denied.
   const changes = isEnabling
-    ? [...revocations, ...grants, enableAuthentication(users.get(ROOT)?.password), ...data]
-    : [...revocations, ...data, ...grants, ...ownPassword];
-  return { changes, unpruned: prunes ? 0 : accessDeletions.length + quotaDeletions.length };
+    ? [...first, ...grants, enableAuthentication(users.get(ROOT)?.password), ...data]
+    : [...first, ...data, ...grants, ...ofUsers.ownPassword];
+  return { changes, interruptions, unpruned: prunes ? 0 : Object.values(omitted).flat().length };
 }
 
 function enableAuthentication(password: string | undefined): Change {
@@ -123,66 +115,115 @@ function revoke(role: string, one: StoredPermission): Change {
   });
 }
 
+function roleStep(
+  action: 'grant' | 'revoke',
+  role: string,
+  permissions: readonly StoredPermission[],
+  request: Change,
+): AccessStep {
+  return { type: `${action}-permissions`, role, permissions, changes: [request] };
+}
+
 function planRole(
   name: string,
   wanted: readonly Permission[],
   current: readonly StoredPermission[] | undefined,
-): { revocations: Change[]; grants: Change[] } {
-  const revocations: Change[] = [];
-  const grants = current
-    ? []
-    : [change(`+ role ${escapeText(name)}`, AuthService.roleAdd, { name })];
+): AccessStep[] {
+  const add = change(`+ role ${escapeText(name)}`, AuthService.roleAdd, { name });
+  const steps = current ? [] : [roleStep('grant', name, [], add)];
   const held = new Map(current?.map((one) => [rangeId(one), one]));
   for (const one of wanted) {
     const old = held.get(rangeId(one));
     if (old?.access === one.access) continue;
     if (old === undefined || one.access === 'readwrite')
-      grants.push(grant(old ? '~' : '+', name, one));
-    else if (old.access === 'readwrite' && !old.isRepeated) revocations.push(grant('~', name, one));
-    else {
-      revocations.push(revoke(name, old));
-      grants.push(grant('+', name, one));
+      steps.push(roleStep('grant', name, [one], grant(old ? '~' : '+', name, one)));
+    else if (old.access === 'readwrite' && !old.isRepeated) {
+      const access = one.access === 'read' ? 'write' : 'read';
+      steps.push(roleStep('revoke', name, [{ ...one, access }], grant('~', name, one)));
+    } else {
+      const after = roleStep('revoke', name, [old], revoke(name, old));
+      steps.push(after, { ...roleStep('grant', name, [one], grant('+', name, one)), after });
     }
   }
-  return { revocations, grants };
+  return steps;
 }
 
-function addUser(name: string, { roles, password }: User, current: User | undefined): Change[] {
-  const label = `+ user ${escapeText(name)}`;
-  const grants = roles
-    .filter((role) => !current?.roles.includes(role))
-    .map((role) =>
-      change(`${label}: role ${escapeText(role)}`, AuthService.userGrantRole, { user: name, role }),
-    );
-  if (current) return grants;
+/** `steps` change existing users, and `additions` create the others. */
+function planUsers(
+  users: ReadonlyMap<string, User>,
+  state: ClusterState,
+  { prunes, passwords, caller }: PlanOptions,
+): { steps: AccessStep[]; additions: Change[]; ownPassword: Change[] } {
+  const [steps, additions, ownPassword] = [[] as AccessStep[], [] as Change[], [] as Change[]];
+  for (const [name, { roles, password }] of users) {
+    const [action, held] = [passwords.get(name), state.users.get(name)?.roles];
+    if (held === undefined) {
+      const grants = roles.flatMap((role) => grantRole(name, role).changes);
+      additions.push(addUser(name, password), ...grants);
+    } else if (action === 'recreate') {
+      const text = `- user ${escapeText(name)}, to create it again ${password ? 'with its' : 'without a'} password`;
+      const changes = [change(text, AuthService.userDelete, { name }), addUser(name, password)];
+      const after: AccessStep = { type: 'recreate-user', user: name, changes };
+      const granted = [...new Set([...roles, ...(prunes ? [] : held)])];
+      steps.push(after, ...granted.map((role) => ({ ...grantRole(name, role), after })));
+    } else
+      steps.push(...roles.flatMap((role) => (held.includes(role) ? [] : grantRole(name, role))));
+    if (action !== 'set') continue;
+    const login = { name, password: password ?? '' };
+    const text = `~ user ${escapeText(name)}: password`;
+    const set = change(text, AuthService.userChangePassword, login);
+    // The caller has all access already. Its password changes last, so that the same command can be repeated.
+    if (name === caller && state.authentication) ownPassword.push({ ...set, nextLogin: login });
+    else steps.push({ type: 'set-password', user: name, changes: [set] });
+  }
+  return { steps, additions, ownPassword };
+}
+
+function addUser(name: string, password: string | undefined): Change {
   const noPassword = password === undefined;
+  const text = `+ user ${escapeText(name)}, ${noPassword ? 'without' : 'with'} a password`;
   const request = { name, password: password ?? '', options: { noPassword } };
-  return [
-    change(`${label}, ${noPassword ? 'without' : 'with'} a password`, AuthService.userAdd, request),
-    ...grants,
-  ];
+  return change(text, AuthService.userAdd, request);
 }
 
-function pruneAccess({ users, roles }: Declaration, state: ClusterState): Change[] {
-  const ofUsers = [...(users ? state.users : [])].flatMap(([name, user]) => {
+function grantRole(user: string, role: string): AccessStep {
+  const text = `+ user ${escapeText(user)}: role ${escapeText(role)}`;
+  const changes = [change(text, AuthService.userGrantRole, { user, role })];
+  return { type: 'grant-role', user, role, changes };
+}
+
+function revokeRole(user: string, role: string): AccessStep {
+  const text = `- user ${escapeText(user)}: role ${escapeText(role)}`;
+  const changes = [change(text, AuthService.userRevokeRole, { name: user, role })];
+  return { type: 'revoke-role', user, role, changes };
+}
+
+/** Finds what `--prune` deletes. */
+function findOmitted(
+  wanted: Declaration,
+  state: ClusterState,
+  passwords: PlanOptions['passwords'],
+): { users: string[]; steps: AccessStep[]; quotas: Change[] } {
+  const { users, roles } = wanted;
+  const ofUsers = [...state.users].flatMap(([name, user]) => {
     const kept = users?.get(name)?.roles;
-    const label = `- user ${escapeText(name)}`;
-    if (kept === undefined)
-      return name === ROOT ? [] : change(label, AuthService.userDelete, { name });
-    return user.roles
-      .filter((role) => !kept.includes(role))
-      .map((role) =>
-        change(`${label}: role ${escapeText(role)}`, AuthService.userRevokeRole, { name, role }),
-      );
+    if (kept === undefined || passwords.get(name) === 'recreate') return [];
+    return user.roles.filter((role) => !kept.includes(role)).map((role) => revokeRole(name, role));
   });
   const ofRoles = [...(roles ? state.roles : [])].flatMap(([role, all]) => {
     const kept = roles?.get(role);
-    if (kept === undefined)
-      return role === ROOT
-        ? []
-        : change(`- role ${escapeText(role)}`, AuthService.roleDelete, { role });
+    if (kept === undefined) {
+      const deletion = change(`- role ${escapeText(role)}`, AuthService.roleDelete, { role });
+      return role === ROOT ? [] : roleStep('revoke', role, all, deletion);
+    }
     const ranges = new Set(kept.map(rangeId));
-    return all.filter((one) => !ranges.has(rangeId(one))).map((one) => revoke(role, one));
+    return all
+      .filter((one) => !ranges.has(rangeId(one)))
+      .map((one) => roleStep('revoke', role, [one], revoke(role, one)));
   });
-  return [...ofUsers, ...ofRoles];
+  return {
+    users: [...state.users.keys()].filter((name) => name !== ROOT && users?.has(name) === false),
+    steps: [...ofUsers, ...ofRoles],
+    quotas: pruneQuotas(wanted, state),
+  };
 }

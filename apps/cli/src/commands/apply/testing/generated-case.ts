@@ -3,7 +3,7 @@ import type { Random } from '@conclave/base';
 
 export const USERS = ['root', 'ann', 'bob', 'null'];
 export const PASSWORDS = ['old', 'new'];
-/** Any two different ranges of `RANGES` differ in one of these keys. */
+/** One key from each part into which `RANGES` divide the key space. */
 export const PROBES = ['a/', 'a/1', 'b', 'c', 'z'];
 const ROLES = ['team', 'ops', '~'];
 const RANGES = [
