@@ -255,6 +255,35 @@ describe('with simple tokens and a prefix', () => {
       }
     });
 
+    test('logs only the writes of a write-only user of plain HTTP, and removes replaced leases', async () => {
+      const [client, key, user] = [connect(server()), keyOf('plain'), `writer-${name}`];
+      const perm = Permission.create({ key: bytes(key), permType: PermissionType.WRITE });
+      await client.call(AuthService.roleAdd, { name: user }, root);
+      await client.call(AuthService.roleGrantPermission, { name: user, perm }, root);
+      await client.call(AuthService.userAdd, { name: user, password: PASSWORD }, root);
+      await client.call(AuthService.userGrantRole, { user, role: user }, root);
+      const send = async (as: string, method: string, query = ''): Promise<number> => {
+        const headers = { authorization: `Basic ${btoa(`${as}:${PASSWORD}`)}` };
+        const url = `${server().clientUrl}/api/keys/${key}${query}`;
+        return (await fetch(url, { method, headers })).status;
+      };
+      for (const method of ['PUT', 'DELETE']) {
+        expect(await send('ann', 'PUT', '?ttl=600')).toBe(204);
+        const ID = (await client.call(KvService.range, { key: bytes(key) }, ann)).kvs[0]!.lease;
+        expect(await send(user, method)).toBe(204);
+        const lease = () => client.call(LeaseService.leaseTimeToLive, { ID }, ann);
+        await until('the lease is removed', async () => (await lease()).TTL < 0);
+      }
+      expect(await send(user, 'GET')).toBe(403);
+      await logged(server(), 'Range', key, 5);
+      const lines = linesOf(server()).filter(({ keys }) => keys?.[0]?.key === key);
+      expect(lines.filter((line) => line.user !== 'ann' && /KV/.test(line.method))).toMatchObject([
+        { user, method: KvService.put.path, result: 'OK' },
+        { user, method: KvService.deleteRange.path, result: 'OK' },
+        { user, method: KvService.range.path, ...DENIED },
+      ]);
+    });
+
     test('logs denials and failed logins, but no unverified user', async () => {
       const client = connect(server());
       const key = `/secret/${name}`;

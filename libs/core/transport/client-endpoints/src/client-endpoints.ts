@@ -131,7 +131,7 @@ export class ClientEndpoints {
       checkAuthEnabled: (done) =>
         void readAuthStatus(handler).then((status) => done(status.ok && status.enabled)),
     });
-    const context = { services, limits: this.#limits, guard, view, probe };
+    const context = { services, handler, limits: this.#limits, guard, view, probe };
     this.#optional = optional.map((create) => create(context));
     const extension: HttpExtension = (...request) =>
       this.#optional.some((one) => one.handle(...request));

@@ -9,6 +9,8 @@ import type { NodeView } from './node-view.js';
 export interface EndpointContext {
   /** The gRPC handlers by service name, including their metrics and tracing. */
   readonly services: ReadonlyMap<string, CallHandler>;
+  /** For the process's own calls, which are not attributed to a client. */
+  readonly handler: CallHandler;
   readonly limits: Pick<EndpointLimits, 'derive'>;
   readonly guard: HttpGuard;
   readonly view: NodeView;

@@ -16,6 +16,8 @@ import { ApiError, callError, hasCode } from './api-error.js';
 export interface CallerPorts {
   /** The gRPC handlers by service name. */
   readonly services: ReadonlyMap<string, CallHandler>;
+  /** For the calls of this process. */
+  readonly handler: CallHandler;
   readonly logins: PasswordLogins;
   readonly limits: { readonly requestTimeoutMs: number };
 }
@@ -102,25 +104,51 @@ export class ApiCaller {
     }
   }
 
+  /**
+   * Makes a read that the client has not requested. It has root's permissions and is not in the access
+   * log, so its result must not reach the client.
+   */
+  readAsServer<Request, Response>(
+    method: MethodDescriptor<Request, Response>,
+    fields: Partial<Request>,
+  ): Promise<Response> {
+    const request = method.request.encode(method.request.create(fields));
+    return send(this.#ports.handler, method, request, this.#ports.limits.requestTimeoutMs);
+  }
+
   #send<Request, Response>(
     method: MethodDescriptor<Request, Response>,
     request: Uint8Array,
     { writeId, readStreamed }: CallOptions<Response>,
   ): Promise<Response> {
-    return new Promise((resolve, reject) => {
-      callOnce(
-        this.handlerOf(method),
-        method.path,
-        request,
-        this.#ports.limits.requestTimeoutMs,
-        (code, message, bytes) => {
-          if (code !== Status.OK) reject(callError(code, message));
-          else if (bytes !== null) resolve(method.response.decode(bytes));
-          else reject(new ApiError('unavailable', 'the call ended without a response'));
-        },
-        writeId ? this.identityWith(WRITE_ID, writeId) : this.#identity,
-        readStreamed && ((message) => resolve(readStreamed(message))),
-      );
-    });
+    const identity = writeId ? this.identityWith(WRITE_ID, writeId) : this.#identity;
+    const { requestTimeoutMs } = this.#ports.limits;
+    return send(this.handlerOf(method), method, request, requestTimeoutMs, identity, readStreamed);
   }
+}
+
+/** Without an identity, the caller is this process. */
+function send<Request, Response>(
+  handler: CallHandler,
+  method: MethodDescriptor<Request, Response>,
+  request: Uint8Array,
+  timeoutMs: number,
+  identity?: LocalCaller,
+  readStreamed?: CallOptions<Response>['readStreamed'],
+): Promise<Response> {
+  return new Promise((resolve, reject) => {
+    callOnce(
+      handler,
+      method.path,
+      request,
+      timeoutMs,
+      (code, message, bytes) => {
+        if (code !== Status.OK) reject(callError(code, message));
+        else if (bytes !== null) resolve(method.response.decode(bytes));
+        else reject(new ApiError('unavailable', 'the call ended without a response'));
+      },
+      identity,
+      readStreamed && ((message) => resolve(readStreamed(message))),
+    );
+  });
 }

@@ -49,7 +49,7 @@ export class KeyLeases {
   releasePrevious(caller: ApiCaller, key: Uint8Array, revision: number): Promise<void> {
     return this.#run(revision, async () => {
       const range = { key, revision: revision - 1, serializable: true, keysOnly: true };
-      const lease = (await caller.call(KvService.range, range)).kvs[0]?.lease ?? 0n;
+      const lease = (await caller.readAsServer(KvService.range, range)).kvs[0]?.lease ?? 0n;
       if (lease !== 0n && lease === withChecksum(lease, key)) await revokeIfEmpty(caller, lease);
     });
   }
@@ -123,6 +123,6 @@ export class KeyLeases {
 
 /** An etcd client may have attached other keys. */
 async function revokeIfEmpty(caller: ApiCaller, ID: bigint): Promise<void> {
-  const { TTL, keys } = await caller.call(LeaseService.leaseTimeToLive, { ID, keys: true });
+  const { TTL, keys } = await caller.readAsServer(LeaseService.leaseTimeToLive, { ID, keys: true });
   if (TTL >= 0 && keys.length === 0) await caller.call(LeaseService.leaseRevoke, { ID });
 }

@@ -89,12 +89,12 @@ function sendOpenApi({ exchange }: ApiRequest): void {
 
 /** A program with a memory limit passes a share of it as `subscriberBytesMax`. */
 export function plainEndpoint(overrides: Partial<PlainLimits> = {}): EndpointFactory {
-  return ({ limits, services, guard }) => {
+  return ({ limits, services, handler, guard }) => {
     const own = limits.derive(({ messageBytesMax }, requestTimeoutMs) => ({
       ...plainLimits(messageBytesMax, requestTimeoutMs),
       ...overrides,
     }));
-    const api = new PlainApi(own, services, guard);
+    const api = new PlainApi(own, { services, handler }, guard);
     return {
       handle: (request, response, path) => api.handle(request, response, path),
       hint: 'The HTTP API is described at /api/openapi.json',
@@ -122,7 +122,11 @@ class PlainApi {
   #requests = 0;
   #subscriberBytes = 0;
 
-  constructor(limits: PlainLimits, services: CallerPorts['services'], guard: HttpGuard) {
+  constructor(
+    limits: PlainLimits,
+    { services, handler }: Pick<CallerPorts, 'services' | 'handler'>,
+    guard: HttpGuard,
+  ) {
     this.#limits = limits;
     this.#guard = guard;
     this.exchanges = new OpenExchanges(limits);
@@ -132,7 +136,7 @@ class PlainApi {
     this.leases = new KeyLeases(limits);
     const auth = assertDefined(services.get(AuthService.authenticate.service), 'Auth is served');
     const logins = new PasswordLogins(auth);
-    this.#callerPorts = { services, logins, limits };
+    this.#callerPorts = { services, handler, logins, limits };
   }
 
   handle(message: IncomingMessage, response: ServerResponse, path: string): boolean {
