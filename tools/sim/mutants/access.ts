@@ -29,4 +29,28 @@ export const ACCESS_UNIT: Mutant[] = [
     find: 'change.checkedVoters.length === 0',
     replace: 'true',
   },
+  {
+    id: '601',
+    what: 'users with different certificates share one queued read',
+    tests: 'plain/read-queue',
+    file: 'libs/optional/http-api/src/plain/api-caller.ts',
+    find: ', peer.certificate?.commonName]',
+    replace: ']',
+  },
+  {
+    id: '602',
+    what: 'the origin guard admits a token if it cannot read the authentication status',
+    tests: 'http/http-guard',
+    file: 'libs/core/transport/client-endpoints/src/client-endpoints.ts',
+    find: 'status.ok && status.enabled',
+    replace: '!status.ok || status.enabled',
+  },
+  {
+    id: '603',
+    what: 'a repeated Lock claims a key that no longer waits',
+    tests: 'concurrency/lock.spec',
+    file: 'libs/core/protocol/wire/src/concurrency/recipes.ts',
+    find: ', ...stillWaits]',
+    replace: ']',
+  },
 ];

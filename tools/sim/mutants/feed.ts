@@ -56,4 +56,12 @@ export const FEED_UNIT: Mutant[] = [
     find: "isInState ? 'forked' : continuity",
     replace: 'continuity',
   },
+  {
+    id: '604',
+    what: 'an idle feed ignores changes of the store',
+    tests: 'feed/src/feed.spec',
+    file: 'libs/optional/feed/src/feed.ts',
+    find: 'this.#ports.localRevision?.() === this.#storeRevision',
+    replace: "typeof this.#ports.localRevision?.() === 'number'",
+  },
 ];

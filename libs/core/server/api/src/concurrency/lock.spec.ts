@@ -92,6 +92,29 @@ describe('Lock', () => {
     expect(bench.replica.watches.streamCount).toBe(0);
   });
 
+  test('keeps the key if the claim of a canceled repetition arrives after the lock was granted', () => {
+    const bench = withLeases(1n, 2n);
+    lock(bench, 1n);
+    const waiter = lock(bench, 2n);
+    const propose = bench.replica.propose.bind(bench.replica);
+    const claims: Parameters<typeof propose>[] = [];
+    jest
+      .spyOn(bench.replica, 'propose')
+      .mockImplementationOnce(propose)
+      .mockImplementationOnce((...claim) => {
+        claims.push(claim);
+        return () => {};
+      });
+    const repeated = lock(bench, 2n);
+    bench.ok(UNLOCK, { key: b('lck/1') });
+    settle(bench);
+    expect([lockKey(waiter), repeated.ended]).toEqual(['lck/2', null]);
+    repeated.events?.cancelled();
+    propose(...claims[0]!);
+    settle(bench);
+    expect(bench.ok(RANGE, { key: b('lck/2') }).count).toBe(1);
+  });
+
   test('fails a waiter whose own key was deleted', () => {
     const bench = withLeases(1n, 2n);
     lock(bench, 1n);
