@@ -183,6 +183,9 @@ againstEach('against %s', (_name, start) => {
     await same('user list --user root', 'r:t\n');
     const [theirs, own] = await pair.typed(['user', 'list', '--user', 'root'], ['r:t']);
     expect(own).toEqual(theirs);
+    await same('--user root:r:t user add no-login --no-password');
+    const passwd = ['--user=root:r:t', 'user', 'passwd', 'no-login', '--interactive=false'];
+    expect((await pair.conclavectl(passwd, 'x\n')).stderr).toContain('created without a password');
     await same('--user root:r:t auth disable');
     expect((await same('user list')).code).toBe(0);
   });

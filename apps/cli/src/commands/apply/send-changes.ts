@@ -3,6 +3,7 @@ import { retry } from '@conclave/sdk/transient';
 import {
   EtcdError,
   KvService,
+  PASSWORD_NOT_CHANGEABLE,
   QuotaError,
   QuotaService,
   QuotaSetRequest,
@@ -76,6 +77,8 @@ export class ChangeSender {
         return;
       }
       const reason = failureText(error);
+      // Stopping here could leave the store open. The final comparison reports this user.
+      if (reason === PASSWORD_NOT_CHANGEABLE) return;
       if (!(text.startsWith('-') ? ALREADY_DELETED : ALREADY_DONE).includes(reason))
         throw new Error(
           `cannot make the change "${text}": ${reason}. The changes above were made; ${this.#advice}`,

@@ -1,7 +1,14 @@
 /** The `user`, `role` and `auth` subcommands. */
 import { EMPTY_BYTES, decodeUtf8, encodeUtf8, prefixRangeEnd } from '@conclave/base';
-import { AuthService, EtcdError, type MethodDescriptor, PermissionType } from '@conclave/wire';
+import {
+  AuthService,
+  EtcdError,
+  type MethodDescriptor,
+  PASSWORD_NOT_CHANGEABLE,
+  PermissionType,
+} from '@conclave/wire';
 import type { CommandCall, CommandRunner } from '../../shared/command.js';
+import { Endpoints } from '../../shared/connection/endpoints.js';
 import type { Flags } from '../../shared/flags/parse-flags.js';
 import { formatsOf, readFormat } from '../../shared/print/printer.js';
 import { ArgumentError, failureText } from '../../shared/subcommand/errors.js';
@@ -15,6 +22,7 @@ import { ALL_KEYS, type KeyRange, ZERO } from '../../shared/subcommand/key-selec
 import { unusedHandler } from '../../shared/subcommand/unused-arguments.js';
 import { promptSecret, readLine } from '../../shared/terminal/standard-input.js';
 import { ROLE, USER } from './flags.js';
+import { tryPassword } from './try-password.js';
 
 const FLAGS = [...USER, ...ROLE];
 
@@ -104,9 +112,28 @@ export const userPasswd = etcdctlCommand({
   run: async ({ name, password }, { endpoints, printer }) => {
     const method = AuthService.userChangePassword;
     const request = { name, password: passwordOf(name, password) };
-    printer.show(method.response, await endpoints.request(method, request));
+    // A server accepts an empty password, and then rejects every login.
+    if (request.password === '') throw new ArgumentError('empty password');
+    const response = await endpoints.request(method, request);
+    if (await lacksPassword(endpoints, request)) throw new Error(PASSWORD_NOT_CHANGEABLE);
+    printer.show(method.response, response);
   },
 });
+
+/**
+ * etcd and releases up to 0.5.0 accept a password for a user that was created without one, and ignore it.
+ * Other errors do not show that: for example, authentication may be disabled.
+ */
+async function lacksPassword(
+  { connection }: Endpoints,
+  { name, password }: { name: string; password: string },
+): Promise<boolean> {
+  const { token: _, ...settings } = connection;
+  const anonymous = new Endpoints({ ...settings, login: null });
+  const stored = await tryPassword(anonymous, name, password).catch(() => null);
+  anonymous.close();
+  return stored === 'none';
+}
 
 export const userGet = etcdctlCommand({
   flags: FLAGS,

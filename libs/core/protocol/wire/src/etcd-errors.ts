@@ -65,3 +65,7 @@ export const EtcdError = {
   UNKNOWN_METHOD: 'etcdserver: unknown method',
   NO_SPACE_ALARM: 'etcdserver: no space',
 };
+
+/** etcd has no such error: it reports success, and ignores the password. */
+export const PASSWORD_NOT_CHANGEABLE =
+  'conclave: the user was created without a password; to set one, delete the user, add it again and grant its roles';

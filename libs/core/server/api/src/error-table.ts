@@ -22,7 +22,7 @@ import {
 import type { ReadErrorCode } from '@conclave/mvcc';
 import type { CallFailure, ReplicaErrorCode } from '@conclave/replica';
 import type { ApplyErrorCode } from '@conclave/statemachine';
-import { EtcdError, QuotaError } from '@conclave/wire';
+import { EtcdError, PASSWORD_NOT_CHANGEABLE, QuotaError } from '@conclave/wire';
 
 export type ApiErrorCode = keyof typeof ERROR_TABLE;
 
@@ -87,6 +87,7 @@ export const ERROR_TABLE = Object.freeze({
     Status.UNKNOWN,
     'auth: authentication failed, password was given for no password user',
   ),
+  'password-not-changeable': row(Status.FAILED_PRECONDITION, PASSWORD_NOT_CHANGEABLE),
   // etcd's clients retry only UNAVAILABLE, and map etcd's own texts to other codes.
   'passwords-busy': row(Status.UNAVAILABLE, 'conclave: too many password checks are in progress'),
   'no-passwords': row(

@@ -80,6 +80,7 @@ export function userAdd(api: ApiContext, call: UnaryCall, body: Uint8Array): voi
 
 /**
  * Uses the client's hash if there is no password. If both are empty, the user can no longer log in.
+ * Applying the entry ignores the password of a user that was created without one, so it is rejected here.
  */
 export function userChangePassword(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { name, password, hashedPassword } = AuthUserChangePasswordRequest.decode(body);
@@ -89,10 +90,14 @@ export function userChangePassword(api: ApiContext, call: UnaryCall, body: Uint8
     const encoded = AuthUserChangePasswordRequest.encode(request);
     api.write(call, RequestField.AUTH_USER_CHANGE_PASSWORD, encoded);
   };
-  whenCapable(api, call, () => {
-    if (password === '') set(hashedPassword);
+  const check = (): void => {
+    const isEmpty = password === '' && hashedPassword === '';
+    if (!isEmpty && api.replica.machine.auth.user(name)?.noPassword)
+      call.fail('password-not-changeable');
+    else if (password === '') set(hashedPassword);
     else hashPassword(api, call, password, set);
-  });
+  };
+  whenCapable(api, call, () => api.linearizable(call, check));
 }
 
 export function authStatus(api: ApiContext, call: UnaryCall): void {

@@ -79,6 +79,17 @@ test.each([
   expect(bench.replica.proposals.at(-1)?.body).toEqual(logged);
 });
 
+test.each([{ password: 'new' }, { hashedPassword: btoa('given') }])(
+  'a user that was created without a password cannot get %j',
+  (fields) => {
+    const bench = new SecuredBench();
+    bench.ok(`${AUTH}/UserAdd`, { name: 'bob', options: { noPassword: true } });
+    const status = bench.status(`${AUTH}/UserChangePassword`, { name: 'bob', ...fields });
+    expect(status).toMatch(/^9 conclave: the user was created without a password/);
+    bench.ok(`${AUTH}/UserChangePassword`, { name: 'bob' });
+  },
+);
+
 test('a hash that is not base64 does not replace a password', () => {
   const bench = new SecuredBench();
   const status = bench.status(`${AUTH}/UserChangePassword`, { name: 'ann', hashedPassword: '?' });
