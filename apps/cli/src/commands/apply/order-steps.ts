@@ -31,7 +31,6 @@ export function orderSteps(steps: readonly AccessStep[], state: UsersAndRoles): 
   const bounds = boundsOf(steps, state);
   const eager = new StepScheduler(steps, state, bounds).run('eager');
   if (eager.interruptions.size === 0) return eager;
-  // A permission that will be revoked can cover for another one in the meantime.
   const lazy = new StepScheduler(steps, state, bounds).run('lazy');
   return lazy.interruptions.size < eager.interruptions.size ? lazy : eager;
 }
@@ -68,21 +67,35 @@ class StepScheduler {
     for (const step of steps) if (!('role' in step)) this.#passwordSteps.set(step.user, step);
   }
 
-  /** A lazy run postpones each revocation until another step waits for it. */
   run(mode: 'eager' | 'lazy'): StepOrder {
     const interruptions = new Map<string, AccessStep>();
     while (this.#pending.size > 0) {
       const all = [...this.#pending];
-      if (this.#takeSafe(all.filter((step) => mode === 'eager' || !isRevocation(step)))) continue;
-      const recreation = all.find(({ type }) => type === 'recreate-user');
-      const blockers = this.#blockers();
-      if (mode === 'lazy' && this.#takeSafe(all.every(isRevocation) ? all : blockers)) continue;
-      const step = recreation ?? this.#mildest(blockers);
+      if (mode === 'eager' ? this.#takeSafe(all) : this.#takeLazily(all)) continue;
+      const step =
+        all.find(({ type }) => type === 'recreate-user') ?? this.#mildest(this.#blockers());
       for (const user of this.#interruptedBy(step))
         if (!interruptions.has(user)) interruptions.set(user, step);
       this.#take(step);
     }
     return { steps: this.#ordered, interruptions };
+  }
+
+  /**
+   * Postpones the safe steps that can make others unsafe. A permission that will be revoked can cover for
+   * another one in the meantime, and a new permission can keep its role from a user with an old password.
+   */
+  #takeLazily(steps: readonly AccessStep[]): boolean {
+    const others = steps.filter((step) => !isRevocation(step));
+    const roleGrants = others.flatMap((step) => (step.type === 'grant-role' ? step : []));
+    const obstructs = (step: AccessStep): boolean =>
+      step.type === 'grant-permissions' &&
+      roleGrants.some((one) => one.role === step.role && this.#exceeds(step, one.user, one));
+    return (
+      this.#takeSafe(others.filter((step) => !obstructs(step))) ||
+      this.#takeSafe(this.#blockers()) ||
+      this.#takeSafe(others.length > 0 ? others : steps)
+    );
   }
 
   /** Returns whether it took any step. */
@@ -101,25 +114,17 @@ class StepScheduler {
   #isSafe(step: AccessStep): boolean {
     if (step.after && this.#pending.has(step.after)) return false;
     return isGrant(step) || step.type === 'set-password'
-      ? this.#overprivilegedBy(step).length === 0
+      ? !this.#model.usersAffectedBy(step).some((user) => this.#exceeds(step, user, step))
       : this.#interruptedBy(step).length === 0;
   }
 
-  /** The users for which a grant or a new password would break the first rule. */
-  #overprivilegedBy(step: AccessStep): string[] {
-    const granted = this.#model.accessAffectedBy(step);
-    return this.#model.usersAffectedBy(step).filter((user) => {
-      const limit = this.#limitOf(user, step);
-      return !granted.every((range) => limit.covers(range));
-    });
-  }
-
-  /** The most access that a user may have once `step` is taken. */
-  #limitOf(user: string, step: AccessStep): RangeSet {
+  /** Reports whether `user` would break the first rule by having the access of `source` after `step`. */
+  #exceeds(source: AccessStep, user: string, step: AccessStep): boolean {
     const { before, after, either } = this.#bounds.get(user) as AccessBounds;
     const password = this.#passwordSteps.get(user);
-    if (password === undefined) return either;
-    return password !== step && this.#pending.has(password) ? before : after;
+    let limit = either;
+    if (password) limit = password !== step && this.#pending.has(password) ? before : after;
+    return this.#model.accessAffectedBy(source).some((range) => !limit.covers(range));
   }
 
   /** The users for which a revocation or a deletion would break the second rule. */
@@ -146,14 +151,13 @@ class StepScheduler {
 
   /** `users` are those that the revocation affects. */
   #waitsFor(step: AccessStep, revocation: AccessStep, users: ReadonlySet<string>): boolean {
-    const exceeds = (source: AccessStep, user: string): boolean =>
-      this.#model.accessAffectedBy(source).some((one) => !this.#limitOf(user, step).covers(one));
     if (step.after === revocation) return true;
-    if (step.type === 'set-password') return users.has(step.user) && exceeds(revocation, step.user);
+    if (step.type === 'set-password')
+      return users.has(step.user) && this.#exceeds(revocation, step.user, step);
     if (step.type === 'grant-role' && revocation.type === 'revoke-permissions')
-      return step.role === revocation.role && exceeds(revocation, step.user);
+      return step.role === revocation.role && this.#exceeds(revocation, step.user, step);
     if (step.type === 'grant-permissions' && revocation.type === 'revoke-role')
-      return step.role === revocation.role && exceeds(step, revocation.user);
+      return step.role === revocation.role && this.#exceeds(step, revocation.user, step);
     return false;
   }
 
