@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { TestCluster } from '../testing/cluster/cluster.js';
+import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { type CommandResult, runApp, until } from '../testing/process.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-apply-'));
@@ -119,6 +119,30 @@ test("new passwords are set, and the caller's own comes last", async () => {
   expect((await apply('authentication: false')).stderr).toContain(
     'only `conclavectl auth disable`',
   );
+});
+
+test('user passwd fails after --prune has removed a password, and both printed remedies work', async () => {
+  const url = String(cluster.gateways[0]?.clientUrl);
+  const passwd = ['user', 'passwd', 'app', '--interactive=false', ...login];
+  const setPassword = (input: string) =>
+    runApp('cli', [...passwd, `--endpoints=${url}`], { input });
+  const reads = async (password: string): Promise<boolean> =>
+    (await ctl('get app/port', [`--user=app:${password}`])).code === 0;
+  const remove = () => apply(FILE.replace(', passwordFile: app.password', ''), '--prune');
+
+  expect((await remove()).stderr).toContain('set users.app.passwordFile and run apply --prune');
+  expect(await reads('app-2')).toBe(false);
+  await apply(FILE, '--prune');
+  expect(await reads('app-2')).toBe(true);
+
+  await remove();
+  const stderr = expect.stringContaining('delete the user, add it again and grant its roles');
+  for (const result of [await setPassword('x\n'), await etcdctl(url, passwd, 'x\n')])
+    expect(result).toMatchObject({ code: 1, stdout: '', stderr });
+  for (const line of ['delete app', 'add app:x', 'grant-role app app']) await ctl(`user ${line}`);
+  expect((await setPassword('y\n')).stdout).toBe('Password updated\n');
+  expect((await setPassword('\n')).stderr).toContain('empty password');
+  expect(await reads('y')).toBe(true);
 });
 
 test('doctor reports when the last gateway has gone', async () => {

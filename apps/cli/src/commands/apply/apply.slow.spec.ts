@@ -10,8 +10,11 @@ import { testSeed } from '@conclave/testkit';
 import { isExhaustive } from '@conclave/testkit/exhaustive';
 import { dispatch } from '../../dispatch.js';
 import { Endpoints } from '../../shared/connection/endpoints.js';
+import { nativeCommand } from '../../shared/subcommand/native-command.js';
 import { CapturedOutput } from '../../testing/cli.js';
+import { applyInitialAccess, checkAuthentication } from '../compose/initial-access.js';
 import {
+  type Grant,
   type Model,
   PASSWORDS,
   accessOf,
@@ -237,6 +240,133 @@ test.each(CASES.slice(0, CASES.length / 3))(
   },
 );
 
+const NARROW: Grant = { key: 'b', end: '', type: 2 };
+const WIDE: Grant = { key: 'b', end: 'd', type: 2 };
+const OTHER: Grant = { key: 'a/', end: 'a0', type: 2 };
+
+/** The user ann has the roles in `held`. */
+function withAnn(roles: Model['roles'], password = 'old', held = Object.keys(roles)): Model {
+  return { ...ONLY_ROOT, roles, users: { ...ONLY_ROOT.users, ann: { roles: held, password } } };
+}
+
+/** Expects that ann can read and write the key b after every write of `action`, and that her watch survives. */
+function expectUndisturbed(action: () => Promise<unknown>): Promise<void> {
+  return store.asUser('ann', 'old', async (client) => {
+    const watch = client.watch('b');
+    await watch.started;
+    afterWrite = () =>
+      expect(store.access()).toEqual(
+        expect.arrayContaining(['ann certificate read b', 'ann certificate write b']),
+      );
+    await action();
+    await ctl(['put', 'b', 'v']);
+    expect((await watch[Symbol.asyncIterator]().next()).done).toBe(false);
+  });
+}
+
+async function applyWithoutWarning(file: Model): Promise<void> {
+  expect(await apply(textOf(file), ['--prune'])).toMatchObject({ code: 0, err: '' });
+}
+
+describe('a running service keeps its access and its watch', () => {
+  test.each([
+    ['a range is widened', { a: [NARROW] }, withAnn({ a: [WIDE] })],
+    ['a range is narrowed', { a: [WIDE] }, withAnn({ a: [NARROW] })],
+    ['a range is widened with a new password', { a: [NARROW] }, withAnn({ a: [WIDE] }, 'new')],
+    ['its role is renamed', { a: [NARROW] }, withAnn({ b: [NARROW] })],
+    [
+      'its role is split',
+      { a: [NARROW] },
+      withAnn({ a: [{ ...NARROW, type: 0 }], b: [{ ...NARROW, type: 1 }] }),
+    ],
+    [
+      'two roles swap their ranges',
+      { a: [NARROW], b: [OTHER] },
+      withAnn({ a: [OTHER], b: [NARROW] }),
+    ],
+    [
+      'its old role gets other keys',
+      { a: [NARROW] },
+      withAnn({ a: [OTHER], b: [NARROW] }, 'old', ['b']),
+    ],
+    [
+      'its password and its role are replaced',
+      { a: [WIDE] },
+      withAnn({ b: [OTHER, NARROW] }, 'new'),
+    ],
+  ])('if %s', async (_, roles, file) => {
+    await store.load(withAnn(roles));
+    await expectUndisturbed(() => applyWithoutWarning(file));
+  });
+
+  test('if a key is rejected, which does not postpone a revocation', async () => {
+    await store.load(withAnn({ a: [WIDE] }));
+    const file = { ...withAnn({ a: [NARROW] }), keys: { big: 'x'.repeat(1_800_000) } };
+    await expectUndisturbed(async () =>
+      expect((await apply(textOf(file), ['--prune'])).err).toContain('too large'),
+    );
+    expect(store.access()).not.toContain('ann old read c');
+  });
+
+  test('if no order exists, and the operator follows the warning', async () => {
+    await store.load(withAnn({ a: [WIDE] }));
+    const file = withAnn({ a: [{ key: 'a/', end: 'c', type: 2 }] }, 'new');
+    expect((await apply(textOf(file), ['--prune', '--dry-run'])).err).toMatch(
+      /user ann will briefly lose.*an additional role/,
+    );
+    await expectUndisturbed(async () => {
+      const additional = [{ ...WIDE, end: 'c' }];
+      await applyWithoutWarning(withAnn({ a: [WIDE], additional }));
+      await applyWithoutWarning(withAnn({ ...file.roles, additional }, 'new'));
+      await applyWithoutWarning(file);
+    });
+  });
+});
+
+describe('--prune with an export of release 0.4.0', () => {
+  const text = `# Passwords cannot be exported. Add passwordFile to each user who logs in with one.
+
+authentication: true
+roles:
+  root:
+    permissions: []
+users:
+  ann:
+    roles: []
+  root:
+    roles:
+      - root
+quotas: {}
+keys: {}
+`;
+  beforeEach(() => store.load(withAnn({ root: [] }, 'old', [])));
+
+  test.each([
+    ['as it was written', text],
+    ['after an editor has saved it', `\ufeff---\n${text}`.replaceAll('\n', '\r\n')],
+  ])('changes nothing %s', async (_, file) => {
+    expect(await apply(file, ['--prune'])).toMatchObject({ code: 0, writes: 0 });
+  });
+
+  test.each([
+    ['keepPassword: false', text.replace('roles: []', 'keepPassword: false')],
+    ['another first line', text.replace(/.*/, '# Users')],
+  ])('removes a password with %s', async (_, file) => {
+    expect((await apply(file, ['--prune'])).err).toContain('To undo that');
+    expect(store.passwordOf('ann')).toBeNull();
+  });
+});
+
+test('a user that cannot get its password does not leave the store open', async () => {
+  await store.load({
+    ...EMPTY,
+    roles: { a: [] },
+    users: { ann: { roles: ['a'], password: null } },
+  });
+  expect((await apply(textOf(withAnn({})))).err).toContain('still differs');
+  expect(store.auth.enabled).toBe(true);
+});
+
 test('keys are created under a rate limit, in few requests', async () => {
   await store.load({ ...EMPTY, quotas: { 'q/': { writesPerSecond: 3 } } });
   const keys = Object.fromEntries(Array.from({ length: 250 }, (_, i) => [`q/${i}`, 'v']));
@@ -307,5 +437,53 @@ describe.each([
     await boot();
     await boot();
     expect(store.auth.user('ann')).toBeNull();
+  });
+});
+
+describe('--initial, if a role has existed before', () => {
+  const file = withAnn({ team: [NARROW] });
+  const problem = expect.stringMatching(/authentication is disabled.*`conclavectl apply \S+`/);
+
+  test('fails until the printed command has enabled authentication', async () => {
+    await store.load(EMPTY, 3);
+    const result = await apply(textOf(file), ['--initial']);
+    expect(result).toMatchObject({ code: 1, writes: 0, out: '', err: problem });
+    await ctl(/`conclavectl (.*)`/.exec(result.err)![1]!.split(' '));
+    await expectStore(file);
+    expect(await apply(textOf(file), ['--initial'])).toMatchObject({ code: 0, writes: 0, err: '' });
+  });
+
+  test.each([
+    ['users: { ann: { passwordFile: deleted } }', 0, EMPTY, 'does not have: ann'],
+    ['authentication: ture', 1, EMPTY, 'is invalid'],
+    ['authentication: ture', 0, ONLY_ROOT, 'Warning: cannot check'],
+  ])('with %s, exits with code %i', async (text, code, before, message) => {
+    await store.load(before);
+    const err = expect.stringContaining(message);
+    expect(await apply(text, ['--initial'])).toMatchObject({ code, writes: 0, err });
+  });
+
+  test("Compose's service reports the reason, at its start and later", async () => {
+    await store.load(EMPTY, 3);
+    const name = join(directory, 'access.yml');
+    const problems: string[] = [];
+    const service = nativeCommand([], async (context) => {
+      problems.push(await applyInitialAccess(context, name, store.url));
+      problems.push(await checkAuthentication(context.endpoints, name));
+    });
+    const [out, args] = [new CapturedOutput(), ['--endpoints', store.url]];
+    for (const authentication of [true, false]) {
+      writeFileSync(name, textOf({ authentication }));
+      await service({
+        args,
+        path: [],
+        commands: [],
+        program: 'conclavectl',
+        environment: {},
+        out,
+        err: out,
+      });
+    }
+    expect(problems).toEqual([problem, problem, '', '']);
   });
 });

@@ -1,32 +1,25 @@
 /** `conclavectl apply FILE`: makes a cluster's users, roles, quotas and initial keys match a file. */
-import * as fs from 'node:fs';
-import * as path from 'node:path';
 import { escapeText } from '@conclave/base';
 import { plural } from '@conclave/diagnostics';
 import type { Endpoints } from '../../shared/connection/endpoints.js';
-import {
-  EXIT_INVALID_INPUT,
-  ExitError,
-  UsageError,
-  describeFileError,
-} from '../../shared/subcommand/errors.js';
+import { EXIT_INVALID_INPUT, ExitError, UsageError } from '../../shared/subcommand/errors.js';
 import { type NativeContext, nativeCommand } from '../../shared/subcommand/native-command.js';
-import { readAllInput } from '../../shared/terminal/standard-input.js';
 import type { AccessStep } from './access-model.js';
 import { callerOf, checkDeclaration, checkQuotas, checkRootAccess } from './check-declaration.js';
 import { readClusterState } from './cluster-state.js';
-import { parseDeclaration } from './declaration-file.js';
 import { type ClusterState, type Declaration, ROOT } from './declaration.js';
 import { APPLY } from './flags.js';
-import { beginInitialRun, endInitialRun, isInitializing, needsInitialRun } from './initial-run.js';
+import {
+  beginInitialRun,
+  endInitialRun,
+  isInitializing,
+  needsInitialRun,
+  skipInitialRun,
+} from './initial-run.js';
 import { type PasswordOptions, comparePasswords } from './passwords.js';
 import { type ChangePlan, planChanges } from './plan-changes.js';
-import { FILE_BYTES_MAX } from './read-yaml.js';
+import { readDeclaration } from './read-declaration.js';
 import { ChangeSender, batchesOf } from './send-changes.js';
-
-const CHUNK_BYTES = 64 * 1024;
-const SKIPPED =
-  'skipped: the users and roles of this cluster are already set up; to change them, run apply without --initial';
 
 export const applyCommand = nativeCommand(APPLY, apply, { formats: ['simple'] });
 
@@ -40,8 +33,10 @@ async function apply(context: NativeContext): Promise<void> {
     flags.bool('dry-run'),
     flags.bool('initial'),
   ];
-  if (isInitial && !(await needsInitialRun(endpoints))) return out.print(SKIPPED);
+  if (isInitial && !(await needsInitialRun(endpoints)))
+    return skipInitialRun(context, file, readDeclaration(file, { skipsPasswords: true }));
   const wanted = readDeclaration(file);
+  if (Array.isArray(wanted)) throw invalid(file, wanted);
   const options = { prunes, isInitial, caller: callerOf(context) };
   const plan = await compare(endpoints, wanted, options);
   const problems = [
@@ -53,7 +48,7 @@ async function apply(context: NativeContext): Promise<void> {
   if (problems.length > 0) throw invalid(file, problems);
   for (const warning of plan.warnings) context.err.print(`Warning: ${warning}`);
   if (isDryRun) for (const { text } of plan.changes) out.print(text);
-  else if (!(await execute(context, wanted, plan, options))) return out.print(SKIPPED);
+  else if (!(await execute(context, file, wanted, plan, options))) return;
   for (const line of summary(wanted, plan, isDryRun)) out.print(line);
 }
 
@@ -99,23 +94,28 @@ function interruptionWarning(user: string, { type, changes }: AccessStep): strin
   const reason =
     type === 'recreate-user'
       ? 'adding or removing a password deletes the user and creates it again'
-      : `no order was found that avoids this at "${changes[0]?.text}" without granting too much. To avoid it, first give the user that access through an additional role`;
+      : `no order was found that avoids this at "${changes[0]?.text}" without granting too much. To avoid it, first give the user that access through an additional role, and remove that role afterwards`;
   return `user ${escapeText(user)} will briefly lose access that the file keeps, which cancels its watches on those keys: ${reason}`;
 }
 
 /** Returns false if this is an initial run, and another run has superseded it. */
 async function execute(
-  { endpoints, out }: NativeContext,
+  context: NativeContext,
+  file: string,
   wanted: Declaration,
   { changes }: ChangePlan,
   options: PasswordOptions,
 ): Promise<boolean> {
+  const { endpoints, out } = context;
   const { isInitial } = options;
   const sender = new ChangeSender(endpoints, ({ text }) => out.print(text));
   try {
     await (isInitial ? beginInitialRun(endpoints) : endInitialRun(endpoints));
     for (const batch of batchesOf(changes)) {
-      if (isInitial && !(await isInitializing(sender.endpoints))) return false;
+      if (isInitial && !(await isInitializing(sender.endpoints))) {
+        await skipInitialRun({ ...context, endpoints: sender.endpoints }, file, wanted);
+        return false;
+      }
       await sender.send(batch);
     }
     if (changes.length > 0) {
@@ -151,33 +151,4 @@ function* summary(
 function invalid(file: string, problems: readonly string[]): ExitError {
   const lines = problems.map((problem) => `\n  ${problem}`).join('');
   return new ExitError(`cannot apply ${file}, so nothing was changed:${lines}`, EXIT_INVALID_INPUT);
-}
-
-function readDeclaration(file: string): Declaration {
-  let result: Declaration | string[];
-  try {
-    const bytes = file === '-' ? readAllInput(FILE_BYTES_MAX) : readBounded(file);
-    result = parseDeclaration(bytes, (name) => readBounded(path.resolve(path.dirname(file), name)));
-  } catch (error) {
-    result = [describeFileError(error)];
-  }
-  if (Array.isArray(result)) throw invalid(file, result);
-  return result;
-}
-
-/** Stops soon after `FILE_BYTES_MAX`, because a pipe has no size to check in advance. */
-function readBounded(file: string): Uint8Array {
-  const descriptor = fs.openSync(file, 'r');
-  try {
-    const [chunks, buffer] = [[] as Buffer[], Buffer.alloc(CHUNK_BYTES)];
-    for (let size = 0; size <= FILE_BYTES_MAX;) {
-      const count = fs.readSync(descriptor, buffer);
-      if (count === 0) break;
-      chunks.push(Buffer.from(buffer.subarray(0, count)));
-      size += count;
-    }
-    return Buffer.concat(chunks);
-  } finally {
-    fs.closeSync(descriptor);
-  }
 }

@@ -33,37 +33,58 @@ export const KEYS_MAX = 10_000;
 const ERRORS_MAX = 100;
 /** bcrypt's limit. */
 const PASSWORD_BYTES_MAX = 72;
+/** The first line of an export of release 0.4.0, which has no `keepPassword`. */
+const LEGACY_EXPORT_LINE =
+  '# Passwords cannot be exported. Add passwordFile to each user who logs in with one.';
 
 /** Returns the declaration, or all errors in it. `readFile` resolves the paths of password files. */
 export function parseDeclaration(
   bytes: Uint8Array,
   readFile: (file: string) => Uint8Array,
 ): Declaration | string[] {
-  if (bytes.length > FILE_BYTES_MAX) return ['the file exceeds 16 MiB'];
+  const result = parse(bytes, readFile);
+  if (typeof result === 'string') return [result];
+  return result.errors.length > 0 ? result.errors : result.declaration;
+}
+
+/** Returns the users' names, or a syntax error. An invalid field must not prevent a revocation. */
+export function parseUserNames(bytes: Uint8Array): Set<string> | string {
+  const result = parse(bytes, () => new Uint8Array(0));
+  return typeof result === 'string' ? result : new Set(result.declaration.users?.keys());
+}
+
+function parse(
+  bytes: Uint8Array,
+  readFile: (file: string) => Uint8Array,
+): { declaration: Declaration; errors: string[] } | string {
+  if (bytes.length > FILE_BYTES_MAX) return 'the file exceeds 16 MiB';
   const file = fileText(bytes);
-  if (!file.ok) return [file.reason];
+  if (!file.ok) return file.reason;
   let root: unknown;
   try {
     root = readYaml(file.text);
   } catch (error) {
-    return [failureText(error)];
+    return failureText(error);
   }
   if (!(root instanceof Map))
-    return ['the file must contain a mapping, such as "authentication: true"'];
+    return 'the file must contain a mapping, such as "authentication: true"';
   // As in a Compose file, such fields only hold anchors.
   for (const name of root.keys()) if (String(name).startsWith('x-')) root.delete(name);
-  const reader = new Reader(readFile);
-  const declaration = reader.declaration(root);
-  return reader.errors.length > 0 ? reader.errors : declaration;
+  // An editor or a linter may have added comments or `---` above that line.
+  const header = file.text.split(/^[^#\s-]/m, 1)[0] ?? '';
+  const reader = new Reader(readFile, header.includes(LEGACY_EXPORT_LINE));
+  return { declaration: reader.declaration(root), errors: reader.errors };
 }
 
 /** Each method records an error under `at`, the path in the file, and returns a placeholder. */
 class Reader {
   readonly errors: string[] = [];
   readonly #readFile: (file: string) => Uint8Array;
+  readonly #isLegacyExport: boolean;
 
-  constructor(readFile: (file: string) => Uint8Array) {
+  constructor(readFile: (file: string) => Uint8Array, isLegacyExport: boolean) {
     this.#readFile = readFile;
+    this.#isLegacyExport = isLegacyExport;
   }
 
   declaration(root: unknown): Declaration {
@@ -84,6 +105,7 @@ class Reader {
             }),
           );
     const declaration = {
+      ...(this.#isLegacyExport && { isLegacyExport: true }),
       authentication:
         'authentication' in all ? this.#boolean(all.authentication, 'authentication') : undefined,
       roles: section('roles', true, (value, at) => this.#role(value, at)),
@@ -137,10 +159,11 @@ class Reader {
     const listed = this.#list(roles, `${at}.roles`).map((role) => this.#text(role, `${at}.roles`));
     const password =
       passwordFile === undefined ? undefined : this.#password(passwordFile, `${at}.passwordFile`);
+    const keeps = keepPassword ?? String(this.#isLegacyExport);
     return {
       roles: [...new Set(name === ROOT ? [ROOT, ...listed] : listed)],
       password,
-      ...(this.#boolean(keepPassword ?? 'false', `${at}.keepPassword`) && { keepPassword: true }),
+      ...(this.#boolean(keeps, `${at}.keepPassword`) && { keepPassword: true }),
     };
   }
 
@@ -258,7 +281,7 @@ export function formatDeclaration({
   users,
   quotas,
   keys,
-}: { [K in keyof Declaration]-?: NonNullable<Declaration[K]> }): string {
+}: { [K in Exclude<keyof Declaration, 'isLegacyExport'>]: NonNullable<Declaration[K]> }): string {
   const scalar = (text: ByteString): string | Buffer => {
     const bytes = Buffer.from(fromByteString(text));
     return isUtf8(bytes) ? bytes.toString() : bytes;

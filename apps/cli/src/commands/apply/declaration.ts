@@ -49,6 +49,8 @@ export interface Quota {
 
 /** A section that the file omits is undefined, and is never pruned. */
 export interface Declaration {
+  /** Release 0.4.0 exported the file, so `keepPassword` is true by default. */
+  readonly isLegacyExport?: boolean;
   readonly authentication?: boolean | undefined;
   readonly roles?: ReadonlyMap<string, readonly Permission[]> | undefined;
   readonly users?: ReadonlyMap<string, User> | undefined;

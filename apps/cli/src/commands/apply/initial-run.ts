@@ -4,10 +4,12 @@
  * The auth revision shows whether users or roles have ever changed, also under an earlier release.
  * An empty role marks a first run that is unfinished. Unlike a key, only root can create or delete it.
  */
+import { escapeText, shellWord } from '@conclave/base';
 import { AuthService, EtcdError } from '@conclave/wire';
 import type { Endpoints } from '../../shared/connection/endpoints.js';
-import { failureText } from '../../shared/subcommand/errors.js';
-import { ROOT } from './declaration.js';
+import { EXIT_ERROR, ExitError, failureText } from '../../shared/subcommand/errors.js';
+import type { NativeContext } from '../../shared/subcommand/native-command.js';
+import { type Declaration, ROOT } from './declaration.js';
 
 export const INITIAL_ROLE = '_conclave/initial-apply';
 const NEW_REVISION = 1;
@@ -41,6 +43,47 @@ export async function endInitialRun(endpoints: Endpoints): Promise<void> {
   await endpoints
     .request(AuthService.roleDelete, { role: INITIAL_ROLE })
     .catch(ignore(EtcdError.ROLE_NOT_FOUND));
+}
+
+/**
+ * Ends a run that must not change the cluster, and fails if that leaves the cluster open. A missing user or
+ * role may have been withdrawn, so it is only a warning. `wanted` is the declaration, or its errors.
+ */
+export async function skipInitialRun(
+  { endpoints, out, err }: NativeContext,
+  file: string,
+  wanted: Declaration | string[],
+): Promise<void> {
+  const { enabled } = await endpoints.request(AuthService.authStatus, {});
+  const problem = enabled ? '' : openClusterProblem(file, wanted);
+  if (problem !== '') {
+    const hint = '--initial does not change a cluster that has ever had users or roles.';
+    throw new ExitError(problem, EXIT_ERROR, hint);
+  }
+  if (Array.isArray(wanted)) err.print(`Warning: cannot check ${file}: ${wanted.join('; ')}`);
+  else {
+    const { users } = await endpoints.request(AuthService.userList, {});
+    const { roles } = await endpoints.request(AuthService.roleList, {});
+    for (const section of ['users', 'roles'] as const) {
+      const existing = new Set({ users, roles }[section]);
+      const missing = [...(wanted[section]?.keys() ?? [])].filter((name) => !existing.has(name));
+      if (missing.length > 0)
+        err.print(
+          `Warning: ${file} declares ${section} that the cluster does not have: ${escapeText(missing.join(', '))}`,
+        );
+    }
+  }
+  out.print(
+    'skipped: the users and roles of this cluster are already set up; to change them, run apply without --initial',
+  );
+}
+
+/** For a cluster without authentication. Returns '' if the file does not enable it. */
+export function openClusterProblem(file: string, wanted: Declaration | string[]): string {
+  if (Array.isArray(wanted))
+    return `authentication is disabled, and ${file} is invalid: ${wanted.join('; ')}`;
+  if (wanted.authentication !== true) return '';
+  return `authentication is disabled, although ${file} enables it; check that the file is current, and run \`conclavectl apply ${shellWord(file)}\``;
 }
 
 function ignore(message: string): (error: unknown) => void {

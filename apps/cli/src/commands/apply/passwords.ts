@@ -2,14 +2,13 @@
  * Decides what happens to the passwords of existing users.
  *
  * Only a login can check a password, and only while authentication is enabled. Whether a user has
- * one is fixed at its creation: setting the password of a user without one succeeds, and has no effect.
+ * one is fixed at its creation.
  */
 import { randomUUID } from 'node:crypto';
 import { escapeText } from '@conclave/base';
-import { AuthService, EtcdError } from '@conclave/wire';
 import type { ConnectionSettings } from '../../shared/connection/connection-settings.js';
 import { Endpoints } from '../../shared/connection/endpoints.js';
-import { failureText } from '../../shared/subcommand/errors.js';
+import { tryPassword } from '../auth/try-password.js';
 import { type ClusterState, type Declaration, ROOT, type User } from './declaration.js';
 
 export type PasswordAction = 'set' | 'recreate';
@@ -54,6 +53,16 @@ export async function comparePasswords(
     plan.warnings.push(
       'the passwords of existing users are unchanged, because authentication is disabled; apply the file again once it is enabled',
     );
+  if (options.prunes && wanted.isLegacyExport)
+    plan.warnings.push(
+      'release 0.4.0 exported this file, so --prune keeps the passwords that it omits; to remove one, set keepPassword: false',
+    );
+  for (const name of plan.passwords.keys()) {
+    if (managed.get(name)?.password !== undefined) continue;
+    plan.warnings.push(
+      `--prune removes ${state.authentication ? 'the' : 'any'} password of user ${escapeText(name)}, because the file has neither passwordFile nor keepPassword: true for it. To undo that, set users.${escapeText(name)}.passwordFile and run apply --prune again`,
+    );
+  }
   return plan;
 }
 
@@ -104,20 +113,5 @@ function planWithoutLogin(
         `the command will fail if user ${escapeText(name)} was created without a password; to avoid that, list all of its roles`,
       );
     }
-  }
-}
-
-async function tryPassword(
-  anonymous: Endpoints,
-  name: string,
-  password: string,
-): Promise<'same' | 'other' | 'none'> {
-  try {
-    await anonymous.request(AuthService.authenticate, { name, password });
-    return 'same';
-  } catch (error) {
-    if (failureText(error) === EtcdError.LOGIN_FAILED) return 'other';
-    if (failureText(error).includes('no password user')) return 'none';
-    throw error;
   }
 }

@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CommandCall } from '../../shared/command.js';
 import { failureText } from '../../shared/subcommand/errors.js';
-import { applyCommand } from '../apply/apply.js';
 import { withDirectoryLock } from '../certs/directory-lock.js';
 import { PROJECT_DIRECTORY, readIfExists } from './files.js';
 import { connectToHosts } from './host-endpoints.js';
@@ -18,6 +17,7 @@ import {
   STATUS_INTERVAL_MS,
   writeStatus,
 } from './host-state.js';
+import { applyInitialAccess, checkAuthentication } from './initial-access.js';
 import { type RenewalPaths, daysLeft, renewAll, serviceDirectories } from './renewal.js';
 import { exchangeRevocations, receivedListIn } from './revocations.js';
 import { stackVolumes } from './stack-certs.js';
@@ -74,12 +74,13 @@ export async function runAccess(call: CommandCall): Promise<never> {
   for (let isApplied = false; ; await sleep(isApplied ? ACCESS_POLL_MS : RENEWAL_POLL_MS)) {
     try {
       await exchangeRevocations(endpoints, pki, STATE_DIRECTORY);
-      if (!isApplied) {
-        const args = ['access.yml', '--initial', '--endpoints', endpoints.current];
-        isApplied = (await applyCommand({ ...call, path: ['apply'], args })) === 0;
+      if (isApplied) report(await checkAuthentication(endpoints, 'access.yml'));
+      else {
+        const problem = await applyInitialAccess(call, 'access.yml', endpoints.current);
+        isApplied = problem === '';
         if (isApplied) fs.writeFileSync(READY_FILE, '');
+        report(problem);
       }
-      report(isApplied ? '' : 'cannot apply access.yml');
     } catch (error) {
       report(`cannot exchange revoked certificates with the cluster: ${failureText(error)}`);
       // A channel keeps the certificate that it was created with.

@@ -40,7 +40,7 @@ export class TestStore {
   /** Installs the users and roles as a live migration from etcd does. */
   async load({ authentication, roles, users, quotas, keys }: Model, revision = 100): Promise<void> {
     this.auth.replace({ enabled: false, revision, users: [], roles: [] });
-    await this.#as('root', null, async (client) => {
+    await this.asUser('root', null, async (client) => {
       for (const { limits } of (await client.request(QuotaService.list, {})).quotas)
         await client.request(QuotaService.remove, { prefix: limits!.prefix });
       await client.request(KvService.deleteRange, ALL_KEYS);
@@ -113,7 +113,7 @@ export class TestStore {
             throw error;
           },
         );
-      await this.#as(name, password, async (client) => {
+      await this.asUser(name, password, async (client) => {
         if (!(await attempt('login', client.credentials()))) return;
         await Promise.all([
           attempt('admin', client.request(AuthService.userList, {})),
@@ -131,7 +131,7 @@ export class TestStore {
   }
 
   data(): Promise<Pick<Model, 'keys' | 'quotas'>> {
-    return this.#as('root', this.passwordOf('root'), async (client) => {
+    return this.asUser('root', this.passwordOf('root'), async (client) => {
       const { kvs } = await client.request(KvService.range, ALL_KEYS);
       const limits = (await client.request(QuotaService.list, {})).quotas.map((one) => one.limits!);
       return {
@@ -152,7 +152,7 @@ export class TestStore {
     });
   }
 
-  async #as<T>(
+  async asUser<T>(
     name: string,
     password: string | null,
     use: (client: Client) => Promise<T>,
