@@ -7,7 +7,7 @@ import { X509Certificate, createHash } from 'node:crypto';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeFileAtomically } from '@conclave/certs';
-import { parseDocument } from 'yaml';
+import { readUserNames } from '../apply/read-declaration.js';
 
 /** One line of issued.jsonl. */
 interface IssuedSerial {
@@ -61,9 +61,12 @@ export function isHostsDirectory(directory: string): boolean {
   return existsSync(join(directory, '..', 'secrets', 'nats-system'));
 }
 
-export function declaresUser(access: string, user: string): boolean {
-  if (!existsSync(access)) return false;
-  return parseDocument(readFileSync(access, 'utf8'), { schema: 'failsafe' }).hasIn(['users', user]);
+function declaresUser(access: string, user: string): boolean {
+  const names = readUserNames(access);
+  if (typeof names !== 'string') return names.has(user);
+  // The argument may be a certificate file instead of a user.
+  if (statSync(user, { throwIfNoEntry: false })?.isFile()) return false;
+  throw new Error(`cannot look up the user ${user} in ${access}: ${names}; correct the file`);
 }
 
 function readSerials(directory: string): IssuedSerial[] {

@@ -4,8 +4,9 @@ import { dirname, join, resolve } from 'node:path';
 import { readCertificate, writeFileAtomically } from '@conclave/certs';
 import { readFlags } from '../../shared/flags/parse-flags.js';
 import { UsageError, orUsageError } from '../../shared/subcommand/errors.js';
+import { readUserNames } from '../apply/read-declaration.js';
 import { filesOf, listIn, validateUserName } from '../certs/certificate-directory.js';
-import { credentialSerial, declaresUser, recordSerial, serialOf } from '../certs/issued-serials.js';
+import { credentialSerial, recordSerial, serialOf } from '../certs/issued-serials.js';
 import { COMPOSE_CREDENTIALS } from './flags.js';
 import { locationOf, readIfExists, readSecret, writeFor } from './files.js';
 import { readCredentialRecords, writeCredentialRecord } from './host-state.js';
@@ -104,8 +105,13 @@ function secretWriter(
  * restored backup need not be declared, so in other cases, this only returns a warning.
  */
 function checkDeclared(user: string, access: string, certFile: string): string {
-  if (user === 'root' || !existsSync(access) || declaresUser(access, user)) return '';
-  const problem = `${access} does not declare the user ${user}`;
+  if (user === 'root' || !existsSync(access)) return '';
+  const names = readUserNames(access);
+  if (typeof names !== 'string' && names.has(user)) return '';
+  const problem =
+    typeof names === 'string'
+      ? `cannot look up the user ${user} in ${access}: ${names}`
+      : `${access} does not declare the user ${user}`;
   const current = existsSync(certFile)
     ? readCertificate(readFileSync(certFile, 'utf8')).subject.commonName
     : user;

@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
-import { renewCertificates } from '../certs/certificate-directory.js';
+import { renewCertificates, revokeCertificates } from '../certs/certificate-directory.js';
 import { compareHosts } from './host-findings.js';
 import { checkMounted, initDeployment, readInit } from './init.js';
 import { DEPLOY, INIT_FLAGS as ARGS, TestHost } from './testing/test-host.js';
@@ -109,6 +109,30 @@ test("a mistyped user gets a warning, and does not replace a service's credentia
   const key = read('service', 'user.key');
   await expect(credentials('ap')).rejects.toThrow('has the credentials of app');
   expect(read('service', 'user.key')).toBe(key);
+});
+
+const revoke = (name: string) =>
+  revokeCertificates({ directory: at('project/pki'), names: [name], days: 1 });
+
+test.each([
+  ['a merge key', 'x-team: &team { ann: }\nusers: { <<: *team }'],
+  ['an alias', 'x-team: &team { ann: }\nusers: *team'],
+  ['UTF-16', Buffer.from('\ufeffusers: { ann: }', 'utf16le')],
+  ['invalid fields', 'users: { ann: { passwordFile: missing, role: app } }'],
+])('revoke and credentials find a user in an access.yml with %s', async (_, content) => {
+  fs.writeFileSync(at('project/access.yml'), content);
+  await revoke('ann');
+  await expect(revoke('an')).rejects.toThrow('has no certificate');
+  fs.mkdirSync(at('service'));
+  expect(await credentials('ann')).not.toContain('warning');
+});
+
+test('a syntax error in access.yml prevents only a revocation that depends on the file', async () => {
+  fs.writeFileSync(at('project/access.yml'), 'users: { ann');
+  await expect(revoke('ann')).rejects.toThrow('access.yml: line 1');
+  fs.mkdirSync(at('service'));
+  expect(await credentials('ann')).toContain('warning: cannot look up');
+  await revoke(at('service/user.crt'));
 });
 
 test("access receives its password files but not the CA's key, and the member receives the backup's key", async () => {
