@@ -191,8 +191,8 @@ export function ChangePassword({ user }: { readonly user: string }): VNode {
 }
 
 /**
- * Logs in with the new password. The cluster accepts a password change for a user that was created
- * without a password, but ignores it.
+ * Logs in with the new password. Releases up to 0.5.0 accept a password for a user that was created
+ * without one, but ignore it.
  */
 async function verifyPassword(
   name: string,
