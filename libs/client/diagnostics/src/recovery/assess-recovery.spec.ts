@@ -193,3 +193,39 @@ test.each([
     expect(risksOf('restore', own, [], source)).toEqual(expected ? ['other-members'] : []);
   },
 );
+
+describe('a restore after a membership change', () => {
+  type Members = typeof MEMBERS;
+  const moved = MEMBERS.with(2, { ...MEMBERS[2]!, peerURLs: ['http://new:2380'] });
+  const replaced = moved.with(2, { ...moved[2]!, name: 'm4' });
+
+  function refusal(members: Members, data: Members, backup: Members): string | undefined {
+    const own = data.length === 0 ? 'empty' : stopped(15, { members: data });
+    const point = { ...archiveAt(20), members: backup };
+    const source = { isLatest: true, isRepeated: false, point, members };
+    const self = { name: 'm1', peerURLs: ['http://m1:2380'], survey: surveyOf([]) };
+    return assessRecovery({ action: 'restore', own, source, ...self }).objections[0]?.text;
+  }
+
+  test('accepts a new address only if the data confirms it', () => {
+    expect(refusal(moved, moved, MEMBERS)).toBeUndefined();
+    expect(refusal(MEMBERS, moved, MEMBERS)).toContain('the list of the data');
+    expect(refusal(moved, MEMBERS, MEMBERS)).toContain('the list of the backup');
+    expect(refusal(moved, [], MEMBERS)).toContain('the list of the backup');
+    expect(refusal(replaced, replaced, MEMBERS)).toContain('no list can be verified');
+  });
+
+  test('advises a list that is accepted, or else the override', () => {
+    const lists = [MEMBERS, moved, replaced, MEMBERS.slice(0, 1), MEMBERS.slice(0, 2)];
+    const stored = [...lists, []];
+    for (const { data, backup } of stored.flatMap((one) =>
+      stored.map((other) => ({ data: one, backup: other })),
+    )) {
+      for (const text of lists.flatMap((list) => refusal(list, data, backup) ?? [])) {
+        const advised = /the list of the (\w+)/.exec(text)?.[1];
+        if (advised === undefined) expect(text).toMatch(/and add --accept other-members$/);
+        else expect(refusal(advised === 'data' ? data : backup, data, backup)).toBeUndefined();
+      }
+    }
+  });
+});

@@ -20,7 +20,7 @@ import {
 } from './copies.js';
 import { lossesOf, unseenLosses } from './losses.js';
 import { type Situation, hasUnusableData, isMemberCopy, nameOf, situationOf } from './situation.js';
-import { memberListConflict } from './restored-members.js';
+import { memberListConflict, memberListRemedy } from './restored-members.js';
 
 export interface RecoveryContext {
   readonly action: RecoveryAction;
@@ -234,7 +234,8 @@ function assessRestore(view: View): Assessment {
   const conflict =
     source?.members && memberListConflict(source.members, recorded, point.members ?? []);
   if (conflict) {
-    const text = `the restore could create two clusters, or one without a quorum: ${conflict}. Set the same --initial-cluster on every member, including those that are already prepared`;
+    const remedy = memberListRemedy(recorded, point.members ?? [], peerURLs);
+    const text = `the restore could create two clusters, or one without a quorum: ${conflict}. ${remedy}`;
     objections.push({ risk: 'other-members', text });
   }
   // The log positions of an earlier point may be those of an earlier cluster.

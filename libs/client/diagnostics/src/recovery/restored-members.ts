@@ -2,7 +2,8 @@
  * Compares the members that a restore would start with those that the cluster has had. `--initial-cluster`
  * is ignored after the first start, so it is outdated after every membership change.
  *
- * All hosts read the same backup. If each one's list equals the backup's, they form one cluster.
+ * All hosts read the same backup. If each one's list equals the backup's, they form one cluster. Lists
+ * with the same names cannot form two, because their quorums would share a member.
  */
 import { escapeText } from '@conclave/base';
 import type { NamedMember } from './copies.js';
@@ -14,6 +15,11 @@ const urlsOf = (members: Members): string[] =>
   votersOf(members).flatMap(({ peerURLs }) => peerURLs);
 const covers = (a: Members, b: Members): boolean =>
   urlsOf(b).every((url) => urlsOf(a).includes(url));
+const namesOf = (members: Members): string =>
+  votersOf(members)
+    .map(({ name }) => name)
+    .sort()
+    .join();
 
 /** Describes the lists if they disagree. An empty list is unknown. */
 export function memberListConflict(
@@ -25,7 +31,9 @@ export function memberListConflict(
   if (all.every((list) => votersOf(list).length <= 1)) return null;
   // A backup from other addresses is being restored on new hosts.
   const isRelated = urlsOf(backup).some((url) => urlsOf(configured).includes(url));
-  const reference = isRelated ? backup : data;
+  // The data confirms the addresses to which members have moved since the backup.
+  const hasMoved = namesOf(configured) === namesOf(backup) && covers(data, configured);
+  const reference = isRelated && !hasMoved ? backup : data;
   if (reference.length === 0) return null;
   if (covers(configured, [...data, ...reference]) && covers(reference, configured)) return null;
   const nameAt = (url: string): string =>
@@ -37,4 +45,22 @@ export function memberListConflict(
       return `the ${source} lists ${entries.sort().join()}`;
     })
     .join('; ');
+}
+
+/** Returns how to resolve a conflict. It advises a list only if `memberListConflict` accepts that list. */
+export function memberListRemedy(
+  data: Members,
+  backup: Members,
+  peerURLs: readonly string[],
+): string {
+  const [source] =
+    Object.entries({ backup, data }).find(
+      ([, list]) =>
+        urlsOf(list).some((url) => peerURLs.includes(url)) &&
+        memberListConflict(list, data, backup) === null,
+    ) ?? [];
+  const everywhere = 'on every member, including those that are already prepared';
+  return source === undefined
+    ? `The members have changed, so no list can be verified. Set --initial-cluster to the intended members ${everywhere}, and add --accept other-members`
+    : `Set --initial-cluster to the list of the ${source} ${everywhere}. To restore with other members, set the same list on all of them, and add --accept other-members`;
 }
