@@ -207,3 +207,17 @@ test('a learner that has never started is not taken for another host', () => {
   const members = [...copy.members, learner];
   expect(commandsOf({ ...copy, members }, 'systemd')).toEqual(commandsOf(copy, 'systemd'));
 });
+
+test.each([
+  [[], ['n2 and n3']],
+  [[2], ['n3']],
+  [[2, 3], null],
+])('with the directories %j, the choice to continue warns about %j', (given, expected) => {
+  const copies = [
+    copyOf(1),
+    ...given.map((n): MemberCopy => ({ ...copyOf(n), type: 'directory' })),
+  ];
+  const plan = planRecovery({ copies, uncompared: [], unreadable: [], notes: [] }, false, false)!;
+  const text = formatRecoveryPlan(plan, deployment('systemd'));
+  expect(text.match(/(?<=warning: ).*(?= could not be checked)/g)).toEqual(expected);
+});

@@ -170,9 +170,10 @@ export function formatRecoveryPlan(
     ({ label, lastTerm, lastIndex, isNewest, detail }) =>
       `  ${label}: term ${lastTerm}, index ${lastIndex}${isNewest ? ', newest' : ''} (${detail})`,
   );
-  const sections = choices.map(({ title, loses, steps }, i) => [
+  const sections = choices.map(({ title, loses, warning, steps }, i) => [
     `choice ${i + 1}: ${title}`,
     `  loses: ${loses.join('; ') || 'nothing'}`,
+    ...(warning === undefined ? [] : [`  warning: ${warning}`]),
     ...steps
       .map((step) => describeStep(step, service))
       .flatMap(({ text, commands }, n) => [

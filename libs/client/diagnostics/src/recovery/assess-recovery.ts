@@ -18,8 +18,8 @@ import {
   haveDifferentBackups,
   retainedIndex,
 } from './copies.js';
-import { lossesOf, unseenLosses } from './losses.js';
-import { type Situation, hasUnusableData, isMemberCopy, nameOf, situationOf } from './situation.js';
+import { lossesOf, uncheckedMembers, unseenLosses } from './losses.js';
+import { type Situation, hasUnusableData, isMemberCopy, situationOf } from './situation.js';
 import { memberListConflict, memberListRemedy } from './restored-members.js';
 
 export interface RecoveryContext {
@@ -140,16 +140,7 @@ function assessContinue(view: View, own: MemberCopy): Assessment {
     objections.unshift({ risk: 'live-quorum', text });
   }
   const loses = [...lossesOf(own, situation), ...unseenLosses(situation)];
-  return { objections, loses, warning: uncheckedMembers(view, own) };
-}
-
-/** Includes learners, because a standby can continue too. */
-function uncheckedMembers({ situation, others }: View, own: MemberCopy): string | undefined {
-  const names = situation.members
-    .filter(({ id }) => ![own, ...others].some(({ memberId }) => memberId === id))
-    .map(nameOf);
-  if (names.length === 0) return undefined;
-  return `${listOf(names)} could not be checked. If another member has already continued, run \`conclavectl recover cancel\` here and start that one, because two members that continue form separate clusters`;
+  return { objections, loses, warning: uncheckedMembers(own, others, situation) };
 }
 
 function assessRejoin(view: View): Assessment {

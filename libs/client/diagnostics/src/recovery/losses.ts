@@ -1,7 +1,7 @@
 /** Describes the writes that a recovery would lose. */
 import { quorumOf } from '@conclave/base';
 import { listOf, plural } from '../wording.js';
-import { type Copy, retainedIndex } from './copies.js';
+import { type Copy, type MemberCopy, retainedIndex } from './copies.js';
 import { type ListedMember, type Situation, nameOf } from './situation.js';
 
 /** The voters whose acknowledged entries may be in no copy. */
@@ -37,4 +37,17 @@ export function unseenLosses(situation: Situation): string[] {
   if (unknown.length > 0)
     loses.push(`any later writes in ${listOf(unknown)}, which could not be compared`);
   return loses;
+}
+
+/** The warning for a recovery that continues from `choice`. Includes learners, because a standby can continue too. */
+export function uncheckedMembers(
+  choice: MemberCopy,
+  checked: readonly MemberCopy[],
+  { members }: Situation,
+): string | undefined {
+  const names = members
+    .filter(({ id }) => ![choice, ...checked].some(({ memberId }) => memberId === id))
+    .map(nameOf);
+  if (names.length === 0) return undefined;
+  return `${listOf(names)} could not be checked. If another member has already continued, start that one instead, because two members that continue form separate clusters. \`conclavectl recover cancel\` withdraws a prepared recovery`;
 }

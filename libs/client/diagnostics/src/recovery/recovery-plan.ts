@@ -15,7 +15,7 @@ import {
   newestFirst,
   retainedIndex,
 } from './copies.js';
-import { lossesOf, lostVoters, unseenLosses } from './losses.js';
+import { lossesOf, lostVoters, uncheckedMembers, unseenLosses } from './losses.js';
 import {
   type RecoveryStep,
   forceSteps,
@@ -28,6 +28,7 @@ import {
   type Situation,
   forkedMembers,
   hasQuorumWithout,
+  isMemberCopy,
   nameOf,
   situationOf,
   strayDirectories,
@@ -39,6 +40,8 @@ export interface RecoveryChoice {
   readonly isRecommended: boolean;
   /** Empty if the choice loses nothing. */
   readonly loses: readonly string[];
+  /** A risk that the copies can neither confirm nor rule out. */
+  readonly warning?: string;
   readonly steps: readonly RecoveryStep[];
 }
 
@@ -212,12 +215,15 @@ function forkChoices(
 function continueFrom(copy: Copy, situation: Situation, isBest: boolean): RecoveryChoice {
   const loses = [...lossesOf(copy, situation), ...unseenLosses(situation)];
   const action = `${copy.type === 'archive' ? 'restore' : 'continue from'} ${copy.label}`;
+  const warning =
+    isMemberCopy(copy) && uncheckedMembers(copy, situation.copies.filter(isMemberCopy), situation);
   return {
     title: isBest
       ? `Otherwise, ${action} (the newest copy)`
       : action.charAt(0).toUpperCase() + action.slice(1),
     isRecommended: isBest,
     loses,
+    ...(warning && { warning }),
     steps: copy.type === 'archive' ? restoreSteps(copy, situation) : forceSteps(copy, situation),
   };
 }
