@@ -1,8 +1,8 @@
 /** `conclavectl recover` with the data directory of a real member. */
-import { existsSync, mkdirSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type MemberSlot, TestCluster, memberAddressFlags } from '../testing/cluster/cluster.js';
-import { runApp } from '../testing/process.js';
+import { healthy, runApp } from '../testing/process.js';
 
 let cluster: TestCluster;
 let member: MemberSlot;
@@ -15,7 +15,13 @@ beforeAll(async () => {
 afterAll(() => cluster?.stop());
 
 function recover(action: string, slot: Parameters<typeof memberAddressFlags>[0]) {
-  return runApp('cli', ['recover', action, '--', ...memberAddressFlags(slot), '--auto-join']);
+  return runApp('cli', [
+    'recover',
+    ...action.split(' '),
+    '--',
+    ...memberAddressFlags(slot),
+    '--auto-join',
+  ]);
 }
 
 test('a mistyped data directory of a stopped member is refused, unless it is created first', async () => {
@@ -32,4 +38,30 @@ test('a mistyped data directory of a stopped member is refused, unless it is cre
 
 test("another member's data next to a lost directory is no reason to refuse", async () => {
   expect(await recover('rejoin', await cluster.reserve('m2'))).toMatchObject({ code: 0 });
+});
+
+test('the only member continues once, unless it may need another recovery', async () => {
+  const at = (name: string): string => join(member.dataDir, name);
+  const outcome = async (args = 'continue --dry-run') =>
+    /nothing to do|continues alone/.exec((await recover(args, member)).stdout)?.[0];
+  // Its disk may have been reverted.
+  expect(await outcome('continue')).toBe('continues alone');
+  cluster.startMember(member);
+  await healthy(member);
+  await member.process.stop('SIGKILL');
+  expect(await outcome('continue')).toBe('nothing to do');
+  expect(existsSync(at('recovery-request'))).toBe(false);
+  for (const flag of ['accept=needless', 'revision-gap=finalize', 'unsafe-skip-entry=9-9f3c01aa'])
+    expect(await outcome(`continue --dry-run --${flag}`)).toBe('continues alone');
+
+  const saved = at(readdirSync(member.dataDir).find((name) => name.includes('saved')) ?? '');
+  const old = at('member.saved-20250301T093000000Z');
+  renameSync(saved, old);
+  expect(await outcome()).toBe('continues alone');
+  renameSync(old, saved);
+
+  // The recovery is undone.
+  rmSync(at('member'), { recursive: true });
+  cpSync(saved, at('member'), { recursive: true });
+  expect(await outcome()).toBe('continues alone');
 });

@@ -52,6 +52,7 @@ import {
   readMemberConfig,
 } from './member-config.js';
 import { checkDataIsNotElsewhere } from './misplaced-data.js';
+import { hasJustContinued } from './repeated-continue.js';
 import { withScratch } from './scratch-directory.js';
 import {
   type BackupSource,
@@ -135,7 +136,7 @@ function recoverCommand(action: RecoveryAction, table: readonly CliFlag[]): Comm
         );
       }
       const recovery = new Recovery(call, config, options, found);
-      return source === null ? recovery.prepare() : recovery.prepareRestore(source, scratch);
+      return source === null ? recovery.prepare(scratch) : recovery.prepareRestore(source, scratch);
     });
   });
 }
@@ -211,7 +212,7 @@ class Recovery {
   }
 
   /** For `rejoin` and `continue`. Returns the exit code. */
-  prepare(): number {
+  async prepare(scratch: string): Promise<number> {
     const { name, autoJoin } = this.#config;
     const { own, configured } = this.#found;
     const { action } = this.#options;
@@ -220,7 +221,7 @@ class Recovery {
         `the data directory of ${name} is ${own}; run \`conclavectl doctor\` to find the newest copy`,
       );
     }
-    const assessment = this.#assess();
+    const assessment = this.#assess(undefined, await this.#repeatsContinue(scratch));
     // With authentication, a client port withholds the peer URLs.
     const listed = assessment.target?.members.filter(({ peerURLs }) => peerURLs.length > 0) ?? [];
     const members = otherMembers(listed.length > 0 ? listed : configured, this.#config);
@@ -238,6 +239,15 @@ class Recovery {
       action === 'continue' ? this.#afterContinue() : this.#afterRejoin(assessment),
     );
     return 0;
+  }
+
+  /** These options request something that the earlier recovery may not have done. */
+  async #repeatsContinue(scratch: string): Promise<boolean> {
+    const { own } = this.#found;
+    const { action, accepted, revisionGap, skipEntry } = this.#options;
+    const hasOptions = accepted.length > 0 || revisionGap === 'finalize' || skipEntry !== '';
+    if (action !== 'continue' || hasOptions || typeof own === 'string') return false;
+    return withinContainerMemory(this.#call, EXIT_ERROR, () => hasJustContinued(own, scratch));
   }
 
   async prepareRestore(source: BackupSource, scratch: string): Promise<number> {
@@ -322,7 +332,10 @@ class Recovery {
     return isShared || isClockBehind ? highest : 0;
   }
 
-  #assess(source?: Parameters<typeof assessRecovery>[0]['source']): Assessment {
+  #assess(
+    source?: Parameters<typeof assessRecovery>[0]['source'],
+    hasContinued = false,
+  ): Assessment {
     const { name, advertisePeerURLs: peerURLs } = this.#config;
     const { survey, own } = this.#found;
     return assessRecovery({
@@ -331,6 +344,7 @@ class Recovery {
       name,
       peerURLs,
       own,
+      hasContinued,
       ...(source && { source }),
     });
   }

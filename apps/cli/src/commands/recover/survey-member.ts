@@ -135,7 +135,7 @@ function hasNoData({ dataDir, walDir }: MemberConfig): boolean {
   }
 }
 
-function incarnationOf(dataDir: string): bigint {
+export function incarnationOf(dataDir: string): bigint {
   return readRemainingFilesSync(dataDir).identity?.incarnation ?? 0n;
 }
 

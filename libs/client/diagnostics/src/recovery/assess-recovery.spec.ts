@@ -76,7 +76,25 @@ test('continue warns that a member which does not respond may have continued', (
   };
   expect(warning(stopped(20))).toMatch(/^m2 and m3 could not be checked/);
   expect(warning(stopped(20), copyOf(2, 20))).toMatch(/^m3 could not be checked/);
-  expect(warning(stopped(20, { members: MEMBERS.slice(0, 1) }))).toBeUndefined();
+  expect(warning(stopped(20, { members: MEMBERS.slice(0, 1) }))).toMatch(/already the only member/);
+  expect(warning(stopped(20), copyOf(2, 20), copyOf(3, 20))).toBeUndefined();
+});
+
+test.each<[string, Partial<MemberCopy>, Copy[], string[]]>([
+  ['is intact', {}, [archiveAt(20)], ['needless']],
+  ['has other members again', { members: MEMBERS }, [], []],
+  ['cannot run on its data', { isUnusable: true }, [], []],
+  ['has a pending request', { isPrepared: true }, [], []],
+  ['is older than the backup', {}, [archiveAt(21)], ['lost-writes']],
+])('continue again on a member that %s', (_name, more, others, expected) => {
+  const own = stopped(20, { members: MEMBERS.slice(0, 1), ...more });
+  const self = { name: 'm1', peerURLs: [], own, hasContinued: true };
+  const { objections } = assessRecovery({
+    action: 'continue',
+    survey: surveyOf([own, ...others]),
+    ...self,
+  });
+  expect(objections.map(({ risk }) => risk)).toEqual(expected);
 });
 
 test.each<Case>([

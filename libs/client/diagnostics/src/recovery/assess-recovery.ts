@@ -29,6 +29,8 @@ export interface RecoveryContext {
   readonly peerURLs: readonly string[];
   /** The member's data directory. */
   readonly own: MemberCopy | 'unreadable' | 'empty';
+  /** For `continue`: the member has just carried out the same recovery. */
+  readonly hasContinued?: boolean;
   /** For `restore`. */
   readonly source?: RestoreSource;
 }
@@ -140,7 +142,16 @@ function assessContinue(view: View, own: MemberCopy): Assessment {
     objections.unshift({ risk: 'live-quorum', text });
   }
   const loses = [...lossesOf(own, situation), ...unseenLosses(situation)];
-  return { objections, loses, warning: uncheckedMembers(own, others, situation) };
+  const isAlone = own.members.length === 1 && formQuorum(own, [own]);
+  if (!isAlone || own.isUnusable || objections.length > 0)
+    return { objections, loses, warning: uncheckedMembers(own, others, situation) };
+  // A pending request must be replaced, or the next start would carry it out.
+  if (view.hasContinued && !own.isPrepared) {
+    const text = `${name} has already continued and is the only member, so it needs another recovery only if its data was reverted since`;
+    return { objections: [{ risk: 'needless', text, isNeedless: true }], loses };
+  }
+  const warning = `${name} is already the only member. Unless its data was reverted or its log advises this recovery, run \`conclavectl recover cancel\` and start it as usual`;
+  return { objections, loses, warning };
 }
 
 function assessRejoin(view: View): Assessment {
