@@ -122,6 +122,13 @@ test('reports frequent leader changes, a member that its peers cannot reach, and
   const well = await runDoctor(cluster.endpoints);
   expect(well.code).toBe(FINE);
   expect(well.found.map(({ code }) => code)).toEqual(['no-compaction', 'no-backup']);
+  const withDirectory = (dataDir: string) =>
+    conclavectl(cluster.endpoints, ['doctor', '--data-dir', dataDir]);
+  expect((await withDirectory(first.dataDir)).stdout).not.toContain('check-failed');
+  expect(await withDirectory(`${first.dataDir}-typo`)).toMatchObject({
+    code: WARNINGS,
+    stdout: expect.stringContaining(`check-failed: cannot check ${first.dataDir}-typo`),
+  });
   const ids = await memberIds(address(first));
   for (let i = 0; i < 6; i++) {
     const leader = await leaderOf(cluster);

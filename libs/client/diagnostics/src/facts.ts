@@ -164,6 +164,7 @@ export const CODES = [
   'certificate-ends',
   'hosts-differ',
   'host-service-failing',
+  'check-failed',
   'versions-differ',
   'upgrade-pending',
   'open-to-all',

@@ -6,14 +6,16 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { escapeText, shellWord } from '@conclave/base';
 import { readCertificate } from '@conclave/certs';
 import { type Finding, plural } from '@conclave/diagnostics';
 import type { Member } from '@conclave/wire';
 import type { Environment } from '../../shared/command.js';
+import { failureText } from '../../shared/subcommand/errors.js';
 import { casIn, filesOf, listIn } from '../certs/certificate-directory.js';
 import { isHostsDirectory, serialOf } from '../certs/issued-serials.js';
+import { within } from '../doctor/deadline.js';
+import { failedCheck } from '../doctor/failed-check.js';
 import { readIfExists } from './files.js';
 import { listedHosts } from './host-endpoints.js';
 import {
@@ -29,6 +31,7 @@ import { daysLeft } from './renewal.js';
 import { serialsIn } from './revocations.js';
 
 const TIMEOUT_MS = 3_000;
+const CONNECT_TIMEOUT_MS = 2_000;
 const WARNING_DAYS = 90;
 const CA_WARNING_DAYS = 365;
 /** Credentials that expired longer ago than this belong to a service that no longer runs. */
@@ -42,7 +45,7 @@ const IMPACTS = {
 };
 const REMOVE_HOST = 'docker compose run --rm conclavectl compose remove-host';
 
-type ListedMember = Pick<Member, 'name' | 'peerURLs'>;
+type ListedMember = Pick<Member, 'name' | 'peerURLs'> & { readonly isDown?: boolean };
 
 /** Never rejects. `members` is null if no member has listed them. */
 export async function composeFindings(
@@ -55,22 +58,31 @@ export async function composeFindings(
   const pki = dirname(caFile);
   const hosts = isHostsDirectory(pki) ? listedHosts(environment) : [];
   const checks = [
-    checkCertificates(pki),
-    checkCredentials(pki, state),
-    checkService(state, 'renewal'),
+    orFailed('the certificates', checkCertificates(pki)),
+    orFailed('the credentials of services', checkCredentials(pki, state)),
+    orFailed('the service renewal', checkService(state, 'renewal')),
   ];
   if (members !== null && hosts.length > 0) {
     checks.push(
-      checkService(state, 'access'),
-      compareHosts(hosts, members),
-      checkNatsPeers(join(pki, '..'), hosts, members),
-      checkReplicas(join(pki, '..'), hosts),
-      ...hosts.flatMap((host) => [checkPort(host, 'discovery'), checkPort(host, 'nats')]),
+      orFailed('the service access', checkService(state, 'access')),
+      orFailed('the hosts in .env', compareHosts(hosts, members)),
+      orFailed('the NATS cluster', checkNatsPeers(join(pki, '..'), hosts, members)),
+      orFailed('the replicas of the NATS stream', checkReplicas(join(pki, '..'), hosts)),
+      ...hosts.flatMap((host) =>
+        (['discovery', 'nats'] as const).map((service) =>
+          orFailed(`the service ${service} on ${host}`, checkPort(host, service, members)),
+        ),
+      ),
     );
   }
-  const timeout = sleep(TIMEOUT_MS, [], { ref: false });
-  const results = checks.map((check) => Promise.race([check.catch(() => []), timeout]));
-  return (await Promise.all(results)).flat();
+  return (await Promise.all(checks)).flat();
+}
+
+function orFailed(subject: string, check: Promise<Finding[]>): Promise<Finding[]> {
+  const late = (): Error => new Error(`no response within ${TIMEOUT_MS / 1_000} s`);
+  return within(TIMEOUT_MS, () => check, late).catch((error: unknown) => [
+    failedCheck(subject, failureText(error), 'correct that error, and repeat this command'),
+  ]);
 }
 
 function expiry(subject: string, days: number, cure: string): Finding {
@@ -127,17 +139,26 @@ async function checkService(state: string, service: BackgroundService): Promise<
 }
 
 /** A host that is down does not refuse connections, and has its own finding. */
-async function checkPort(host: string, service: keyof typeof SERVICE_PORTS): Promise<Finding[]> {
+async function checkPort(
+  host: string,
+  service: keyof typeof SERVICE_PORTS,
+  members: readonly ListedMember[],
+): Promise<Finding[]> {
   const port = SERVICE_PORTS[service];
-  const socket = connect({ host, port, signal: AbortSignal.timeout(TIMEOUT_MS) });
+  const socket = connect({ host, port, signal: AbortSignal.timeout(CONNECT_TIMEOUT_MS) });
   const error = await once(socket, 'connect').then(
     () => null,
     (failure: NodeJS.ErrnoException) => failure,
   );
   socket.destroy();
-  return error?.code === 'ECONNREFUSED'
-    ? [failing(service, host, `port ${port} refuses connections`)]
-    : [];
+  if (error === null) return [];
+  if (error.code === 'ECONNREFUSED')
+    return [failing(service, host, `port ${port} refuses connections`)];
+  const runs = await locateMembers([host], members);
+  if (!members.some((member) => !member.isDown && runs(host, member))) return [];
+  throw new Error(
+    `cannot connect to port ${port} (${error.name === 'AbortError' ? 'timeout' : error.code})`,
+  );
 }
 
 function differing(what: string, why: string, cure: string): Finding {

@@ -48,8 +48,12 @@ export async function natsPeers(nats: NatsConnection, timeoutMs: number): Promis
 export async function stalledReplicas(nats: NatsConnection, timeoutMs: number): Promise<string[]> {
   type Replica = { name: string; current: boolean; offline?: boolean; active: number };
   const reply = await nats.request('$JS.API.STREAM.LIST', '', { timeout: timeoutMs });
-  const { streams = [] } = reply.json<{ streams?: { cluster?: { replicas?: Replica[] } }[] }>();
-  return streams
+  const { streams, error } = reply.json<{
+    streams?: { cluster?: { replicas?: Replica[] } }[] | null;
+    error?: { description: string };
+  }>();
+  if (error) throw new Error(error.description);
+  return (streams ?? [])
     .flatMap(({ cluster }) => cluster?.replicas ?? [])
     .filter(({ current, offline, active }) => !current && !offline && active > STALLED_NS)
     .map(({ name }) => name);

@@ -42,6 +42,7 @@ import { promptSecret } from '../../shared/terminal/standard-input.js';
 import { isMemoryTight } from '../../shared/tight-memory.js';
 import { composeFindings } from '../compose/host-findings.js';
 import { BoundedEndpoints, Deadline } from './deadline.js';
+import { failedCheck } from './failed-check.js';
 import { DOCTOR } from './flags.js';
 import {
   type Deployment,
@@ -99,12 +100,21 @@ async function runDoctor(context: NativeContext, deadline: Deadline): Promise<nu
     isListed ? inspectDeployment(context.endpoints, inspected.members) : null,
     composeFindings(
       context.environment,
-      isListed ? inspected.members.map((one) => one.member) : null,
+      isListed
+        ? inspected.members.map(({ member, url }) => ({ ...member, isDown: url === null }))
+        : null,
     ),
   ]);
   const facts =
     inspected instanceof Error ? factsAfter(inspected, survey, connection, responding) : inspected;
   const service = serviceCommands(context.environment);
+  const unread = [...directories.unreadable, ...(await backup).unreadable].map((source) =>
+    failedCheck(
+      source,
+      'it is missing or unreadable',
+      'check --data-dir and --from; the note below gives the reason',
+    ),
+  );
   const findings = diagnoseCluster(
     {
       ...facts,
@@ -112,7 +122,7 @@ async function runDoctor(context: NativeContext, deadline: Deadline): Promise<nu
       expectsGateways: service.type.startsWith('compose'),
       hasGatewayPerMember: service.type === 'compose-hosts',
     },
-    [...surveyFindings(survey), ...ofCompose],
+    [...surveyFindings(survey), ...ofCompose, ...unread],
     service,
     survey,
   );
