@@ -44,11 +44,15 @@ function start(flags: Record<string, string>, network: HostNetwork, later = netw
   const errors: string[] = [];
   const given = new Map(Object.entries(flags));
   let sleptMs = 0;
+  const warnedAtMs: number[] = [];
   const { settings, identity } = deriveIdentity(given, dataDir, errors, {
     network: () => (sleptMs < 5_000 ? network : later),
     resolve: (hosts) => hosts.map((name) => name.replace(/^host(\d)$/, '10.0.0.$1')),
     sleep: (ms) => (sleptMs += ms),
+    warn: () => warnedAtMs.push(sleptMs),
   });
+  // Every wait is logged once, before it begins.
+  expect(warnedAtMs).toEqual(sleptMs > 0 ? [0] : []);
   if (errors.length > 0) return errors;
   if (identity !== null) storeIdentity(dataDir, identity);
   return Object.fromEntries([...settings].filter(([name]) => !given.has(name)));

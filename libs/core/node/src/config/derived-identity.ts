@@ -10,7 +10,14 @@
  */
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { FlagReader, type Settings, splitDiscoveryUrls } from '@conclave/process';
+import type { LogFields } from '@conclave/base';
+import {
+  FlagReader,
+  type Settings,
+  earlyLogger,
+  readLogConfig,
+  splitDiscoveryUrls,
+} from '@conclave/process';
 import { NODE_FS, findPreviousData, holdsMember, syncDirectorySync } from '@conclave/storage';
 import { FLAG_TABLE, type NodeFlags } from './flag-table.js';
 import {
@@ -42,20 +49,28 @@ export interface HostPorts {
   /** Replaces host names with their addresses. */
   resolve(hosts: readonly string[]): readonly string[];
   sleep(ms: number): void;
+  warn(message: string, fields: LogFields): void;
 }
 
-const SYSTEM_HOST: HostPorts = {
-  network: readHostNetwork,
-  resolve: resolveHosts,
-  sleep: (ms) => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms),
-};
+function systemHost(given: Settings): HostPorts {
+  const warn: HostPorts['warn'] = (message, fields) => {
+    const { logLevel, logFormat } = readLogConfig(new FlagReader(FLAG_TABLE.flags, given), []);
+    earlyLogger(logLevel, logFormat).log('warn', message, fields);
+  };
+  return {
+    network: readHostNetwork,
+    resolve: (hosts) => resolveHosts(hosts, () => warn('waiting for DNS', { hosts: hosts.join() })),
+    sleep: (ms) => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms),
+    warn,
+  };
+}
 
 /** Returns `given` with the derived settings. `identity` is null if there are none. */
 export function deriveIdentity(
   given: Settings,
   dataDir: string,
   errors: string[],
-  host: HostPorts = SYSTEM_HOST,
+  host: HostPorts = systemHost(given),
 ): { readonly settings: Settings; readonly identity: DerivedIdentity | null } {
   const unchanged = { settings: given, identity: null };
   const read = new FlagReader(FLAG_TABLE.flags, given);
@@ -107,11 +122,7 @@ function chooseIdentity(
     // Several services usually run on the members' own hosts.
     return services.length < 2 || isAttached(network, listed);
   };
-  let network = host.network();
-  for (let ms = 0; ms < INTERFACE_WAIT_MS && !isUp(network); ms += POLL_MS) {
-    host.sleep(POLL_MS);
-    network = host.network();
-  }
+  const network = waitForInterface(host, isUp, hasData && stored ? [stored.address] : listed);
   const isElsewhere = stored?.isLocal === true && !isLocalAddress(network, stored.address);
   // Until the member has data, a listed address corrects an earlier choice.
   const own = listed.filter((one) => isLocalAddress(network, one));
@@ -138,6 +149,25 @@ function chooseIdentity(
   const derivedName = keptName ?? `member-${address.replaceAll(/[.:]+/g, '-')}`;
   const name = derivesAll && !read.isSet('name') ? derivedName : read.text('name');
   return { name, address, isLocal: isSame ? kept.isLocal : isLocalAddress(network, address) };
+}
+
+function waitForInterface(
+  host: HostPorts,
+  isUp: (network: HostNetwork) => boolean,
+  addresses: readonly string[],
+): HostNetwork {
+  let network = host.network();
+  if (isUp(network)) return network;
+  host.warn('waiting for a network interface', {
+    reason: `no route other than the default leads to ${addresses.join(' or ')}`,
+    timeout: `${INTERFACE_WAIT_MS / 1_000}s`,
+    advice: 'to start without waiting, set --initial-advertise-peer-urls',
+  });
+  for (let ms = 0; ms < INTERFACE_WAIT_MS && !isUp(network); ms += POLL_MS) {
+    host.sleep(POLL_MS);
+    network = host.network();
+  }
+  return network;
 }
 
 /** If the first listener is on 0.0.0.0, returns a function that puts an address in its place. */

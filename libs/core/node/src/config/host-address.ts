@@ -33,18 +33,24 @@ export function isLocalAddress({ addresses }: HostNetwork, host: string): boolea
   return addresses.some(({ address }) => address === host);
 }
 
+const LOOKUP_SLOW_MS = 2_000;
 const LOOKUP_TIMEOUT_MS = 10_000;
 const LOOKUP = `process.argv.slice(1).forEach((name) =>
   require('dns').lookup(name, { family: 4, all: true }, (_, all = []) =>
     all.forEach(({ address }) => console.log(name, address))))`;
 
 /** Omits the names that do not resolve. Node.js has no synchronous lookup, so this runs a process. */
-export function resolveHosts(hosts: readonly string[]): string[] {
+export function resolveHosts(hosts: readonly string[], onSlow?: () => void): string[] {
   const names = hosts.filter((host) => isIP(host) === 0);
-  const options = { encoding: 'utf8', timeout: LOOKUP_TIMEOUT_MS } as const;
-  const output =
-    names.length > 0 && spawnSync(process.execPath, ['-e', LOOKUP, '--', ...names], options).stdout;
-  const found = (output || '').split('\n').map((line) => line.split(' '));
+  if (names.length === 0) return [...hosts];
+  const lookUp = (timeout: number) =>
+    spawnSync(process.execPath, ['-e', LOOKUP, '--', ...names], { encoding: 'utf8', timeout });
+  let result = lookUp(LOOKUP_SLOW_MS);
+  if (result.signal !== null) {
+    onSlow?.();
+    result = lookUp(LOOKUP_TIMEOUT_MS);
+  }
+  const found = (result.stdout || '').split('\n').map((line) => line.split(' '));
   return hosts.flatMap((host) =>
     isIP(host) === 0
       ? found.flatMap(([name, address = '']) => (name === host ? address : []))

@@ -57,7 +57,7 @@ export {
   readLogConfig,
   withLogFormat,
 } from './config/log-flags.js';
-export { CHECK_SETTINGS_VARIABLE, type ProcessLifecycle } from './lifecycle.js';
+export { CHECK_SETTINGS_VARIABLE, type ProcessLifecycle, earlyLogger } from './lifecycle.js';
 export { enableNativeCrc32c } from './native-crc32c.js';
 export { minimizeMemory } from './memory/minimize-memory.js';
 export { SMALL_LIMIT_BYTES, applyMemoryBudget } from './memory/apply-budget.js';

@@ -9,7 +9,7 @@
  */
 import { writeSync } from 'node:fs';
 import { type LogFormat, Logger, type Telemetry } from '@conclave/telemetry';
-import { timerMs } from '@conclave/base';
+import { timerMs, type LogLevel } from '@conclave/base';
 import { exitImmediately } from './c-library.js';
 import type { ConfigError, ConfigResult, ShowRequest } from './config/config-result.js';
 import { notifyReady, notifyStatus } from './service-manager.js';
@@ -86,9 +86,14 @@ function print(fd: 1 | 2, text: string): void {
 /** Reports an error that occurs before the configured log outputs are open. */
 function printStartupError(text: string, format: LogFormat | undefined): void {
   if (format !== 'json') return print(2, text);
-  const logger = new Logger({ level: 'fatal', format, outputs: ['stderr'] });
+  earlyLogger('fatal', format).log('fatal', text);
+}
+
+/** Writes to stderr synchronously, for the time before the configured log outputs are open. */
+export function earlyLogger(level: LogLevel, format: LogFormat): Logger {
+  const logger = new Logger({ level, format, outputs: ['stderr'] });
   logger.prepareExit();
-  logger.log('fatal', text);
+  return logger;
 }
 
 /**
