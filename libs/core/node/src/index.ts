@@ -11,6 +11,7 @@ export {
   type LoadResult,
   type OptionalConfig,
   loadNodeConfig,
+  readNodeSettings,
   usage,
 } from './config/load-config.js';
 export { readBody, requestPeer, unexpectedResponseText } from './peers/peer-request.js';

@@ -12,6 +12,7 @@ import {
   type FindingLevel,
   LEVELS,
   type RecoveryPlan,
+  type ServiceCommands,
   type Survey,
   describeInterruptions,
   describeWriteOutage,
@@ -54,7 +55,7 @@ import { type CopySources, findCopies, findVoters } from './find-copies.js';
 import { inspectCluster } from './inspect-cluster.js';
 import { httpGet } from './inspect-member.js';
 import { formatRecoveryPlan, recoveryJson } from './plan-text.js';
-import { serviceCommands } from './service-commands.js';
+import { confirmedCommands } from './service-commands.js';
 import { readBackup, readDirectories } from './stored-copies.js';
 
 const EXIT_UNKNOWN = 3;
@@ -62,7 +63,7 @@ const EXIT_UNKNOWN = 3;
 const SURVEY_MS = 3_000;
 const THREADS = '64';
 const USUAL_FLAGS =
-  "USUAL-FLAGS are all of the member's flags. On a member's host with systemd, Compose or Helm, doctor prints the commands for those.\n";
+  "USUAL-FLAGS are all of the member's flags. On a member's host with systemd, Compose or Helm, doctor prints the commands for those. If it cannot confirm that this host has a member, set CONCLAVECTL_DEPLOYMENT to systemd or kubeadm.\n";
 
 export const doctorCommand = nativeCommand(DOCTOR, runWithDeadline, { failureCode: EXIT_UNKNOWN });
 
@@ -95,19 +96,17 @@ async function runDoctor(context: NativeContext, deadline: Deadline): Promise<nu
     inspectThroughVoters(context, sources),
   );
   const isListed = !(inspected instanceof Error) && 'members' in inspected;
+  const members = isListed
+    ? inspected.members.map(({ member, url }) => ({ ...member, isDown: url === null }))
+    : null;
   const [survey, deployment, ofCompose] = await Promise.all([
     findCopies(sources, isListed ? inspected.members : [], directories, backup),
     isListed ? inspectDeployment(context.endpoints, inspected.members) : null,
-    composeFindings(
-      context.environment,
-      isListed
-        ? inspected.members.map(({ member, url }) => ({ ...member, isDown: url === null }))
-        : null,
-    ),
+    composeFindings(context.environment, members),
   ]);
   const facts =
     inspected instanceof Error ? factsAfter(inspected, survey, connection, responding) : inspected;
-  const service = serviceCommands(context.environment);
+  const service = await confirmedCommands(context.environment, survey, members ?? []);
   const unread = [...directories.unreadable, ...(await backup).unreadable].map((source) =>
     failedCheck(
       source,
@@ -141,7 +140,7 @@ async function runDoctor(context: NativeContext, deadline: Deadline): Promise<nu
     out.line(
       safeJson({ ...result, ...(recovery && { recovery: recoveryJson(recovery, service) }) }),
     );
-  else out.line(reportOf(facts, findings, recovery, deployment, context));
+  else out.line(reportOf(facts, findings, recovery, deployment, service, context));
   out.flush();
   return Math.max(0, LEVELS.indexOf(worstOf(findings) ?? 'note'));
 }
@@ -223,10 +222,10 @@ function reportOf(
   findings: readonly Diagnosis[],
   recovery: RecoveryPlan | null,
   deployment: Deployment | null,
+  service: ServiceCommands,
   context: NativeContext,
 ): string {
   const { colours } = context;
-  const service = serviceCommands(context.environment);
   const paint = { trouble: colours.bad, warning: colours.strong, note: colours.faint };
   const parts = findings.map(({ level, code, what, why, cure, commands = [] }) => {
     const label = paint[level](`${levelLabel(level)} ${code}:`);

@@ -3,17 +3,12 @@ import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { hostname } from 'node:os';
 import * as path from 'node:path';
-import { ACCESS_LOG_FLAGS } from '@conclave/access-log';
-import { KUBEADM_MANIFESTS, SYSTEMD_UNIT } from '@conclave/diagnostics';
-import { FEED_FLAGS } from '@conclave/feed';
 import { type NodeConfig, loadNodeConfig } from '@conclave/node';
-import { defineFlags } from '@conclave/process';
 import { findPreviousData } from '@conclave/storage';
-import { parse as parseYaml } from 'yaml';
 import type { Environment } from '../../shared/command.js';
 import { UsageError } from '../../shared/subcommand/errors.js';
-import { serviceCommands } from '../doctor/service-commands.js';
-import { readUnit } from './systemd-unit.js';
+import { findHostFiles, serviceCommands } from '../doctor/service-commands.js';
+import { type InstalledMember, OPTIONAL_FLAGS, selectInstalledMember } from './installed-member.js';
 
 /**
  * The Helm chart puts the container's arguments here, one on each line, with `%H` for the pod's
@@ -21,8 +16,6 @@ import { readUnit } from './systemd-unit.js';
  */
 const FLAGS_VARIABLE = 'CONCLAVECTL_MEMBER_FLAGS';
 const MEMBER_VARIABLE = /^(CONCLAVE|ETCD)_(DATA_DIR|CONFIG_FILE)$/;
-/** A recovery uses none of these, but the parser must accept them. */
-const OPTIONAL_FLAGS = defineFlags([...ACCESS_LOG_FLAGS, ...FEED_FLAGS]);
 
 /** The `source` of a configuration that the operator has typed. */
 export const COMMAND_LINE_SOURCE = 'the flags after --';
@@ -32,12 +25,15 @@ export interface MemberConfig extends NodeConfig {
   readonly source: string;
   /** The service user, or empty if it is unknown. */
   readonly user: string;
+  /** Set if the configuration is that of the unit or the manifest. */
+  readonly deployment?: InstalledMember['type'];
 }
 
 /** `args` are the flags after `--`, or null without it. The result has an absolute data directory. */
 export function readMemberConfig(
   args: readonly string[] | null,
   environment: Environment,
+  files = findHostFiles(),
 ): MemberConfig {
   const listed = environment[FLAGS_VARIABLE]
     ?.replaceAll('%H', hostname())
@@ -48,48 +44,26 @@ export function readMemberConfig(
   if (Object.entries(environment).some(([name, value]) => value && MEMBER_VARIABLE.test(name))) {
     return parse('the environment', [], environment);
   }
-  const service = serviceCommands(environment);
-  const manifest = KUBEADM_MANIFESTS.find((file) => fs.existsSync(file));
-  if (service.type === 'kubeadm' && manifest !== undefined) return readManifest(manifest);
-  const unit = readUnit(SYSTEMD_UNIT);
-  if (unit === null) {
+  const installed = selectInstalledMember(environment['CONCLAVECTL_DEPLOYMENT'], files);
+  if (installed === null) {
+    const service = serviceCommands(environment);
     const action = service.type.startsWith('compose')
       ? `run this command in the member's container: ${service.inspect({ name: 'MEMBER' }, '...').split('  #')[0]}`
       : "run this command on the member's host or in its container, or add -- and the member's flags";
     throw new UsageError(`cannot find the member's configuration; ${action}`);
   }
-  // Relative paths and the S3 credentials are the unit's.
-  if (fs.existsSync(unit.directory)) process.chdir(unit.directory);
-  Object.assign(process.env, unit.environment);
-  const config = parse(`the systemd unit ${SYSTEMD_UNIT}`, unit.args, unit.environment);
-  return { ...config, user: unit.user };
-}
-
-interface StaticPod {
-  readonly spec?: {
-    readonly containers?: readonly {
-      readonly command?: readonly string[];
-      readonly args?: readonly string[];
-      readonly env?: readonly { readonly name: string; readonly value?: string }[];
-    }[];
-  };
-}
-
-/** kubeadm mounts the data and the certificates at their paths on the host. */
-export function readManifest(file: string): MemberConfig {
-  const pod = parseYaml(fs.readFileSync(file, 'utf8')) as StaticPod | null;
-  const { command = [], args = [], env = [] } = pod?.spec?.containers?.[0] ?? {};
-  if (command.length + args.length === 0)
-    throw new Error(`${file} has no container with flags; add -- and the member's flags`);
-  const environment = Object.fromEntries(env.map(({ name, value = '' }) => [name, value]));
-  // The S3 credentials are the pod's.
-  Object.assign(process.env, environment);
-  return parse(file, [...command.slice(1), ...args], environment);
+  // Relative paths and the S3 credentials are the member's.
+  if (fs.existsSync(installed.directory)) process.chdir(installed.directory);
+  Object.assign(process.env, installed.environment);
+  const config = parse(installed.source, installed.args, installed.environment);
+  return { ...config, user: installed.user, deployment: installed.type };
 }
 
 function parse(source: string, args: readonly string[], environment: Environment): MemberConfig {
-  const flagGroups = [['Optional features', OPTIONAL_FLAGS] as const];
-  const result = loadNodeConfig(args, environment, { flagGroups, read: () => ({}) });
+  const result = loadNodeConfig(args, environment, {
+    flagGroups: OPTIONAL_FLAGS,
+    read: () => ({}),
+  });
   if (result.type !== 'run') {
     const problem = result.type === 'error' ? result.text : 'it does not start a member';
     throw new Error(`cannot use the member's configuration from ${source}: ${problem}`);

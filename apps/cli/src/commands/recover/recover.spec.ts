@@ -5,7 +5,7 @@ import type { MemberCopy } from '@conclave/diagnostics';
 import { decodeRecoveryRequest } from '@conclave/member';
 import { FLAG_GROUPS } from '../../../../node/src/features.js';
 import { TestCli } from '../../testing/cli.js';
-import { readManifest, readMemberConfig } from './member-config.js';
+import { readMemberConfig } from './member-config.js';
 import { type BackupSource, isRestoredFrom, selectionOf } from './stage-backup.js';
 import { checkOwnDirectory } from './survey-member.js';
 
@@ -45,15 +45,6 @@ test('the flags of a pod take the place of arguments', () => {
     name: `${hostname()} b`,
     dataDir: '/data/x',
   });
-});
-
-test("kubeadm's manifest has the configuration", () => {
-  const file = join(dataDir, 'etcd.yaml');
-  fs.writeFileSync(
-    file,
-    `spec:\n  containers:\n  - command: [etcd, --name=node1, --data-dir=${dataDir}]\n`,
-  );
-  expect(readManifest(file)).toMatchObject({ name: 'node1', dataDir, source: file });
 });
 
 test('the group that may write to a volume of root can read the request', async () => {

@@ -420,7 +420,7 @@ class Recovery {
 
   #printNextSteps(later: readonly string[], start = 'Start it'): void {
     const { name, source, advertisePeerURLs } = this.#config;
-    const service = serviceCommands(this.#call.environment);
+    const service = serviceCommands(this.#call.environment, this.#config.deployment);
     const isRunning =
       this.#found.survey.copies.some((one) => one.type === 'running' && one.name === name) ||
       this.#found.survey.waiting?.some((one) => one.name === name);

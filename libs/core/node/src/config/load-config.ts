@@ -59,13 +59,7 @@ export function loadNodeConfig<Added>(
       "use conclave-gateway with the peer URLs of the members. See 'conclave-gateway --help'.";
     return configError(`the ${args[0]} command is not supported; ${advice}`, 1);
   }
-  const file = configFilePath(args, environment);
-  const flags = flagGroups(optional.flagGroups).flatMap(([, group]) => group);
-  const table = { ...FLAG_TABLE, flags };
-  const given =
-    file === null
-      ? readServerSettings(table, args, environment)
-      : (showRequest(args.flatMap(flagName)) ?? withDryRun(readFile(file, table), args));
+  const given = readNodeSettings(args, environment, optional.flagGroups);
   const result = finish(given, optional);
   if (result.type !== 'error') return result;
   const format =
@@ -73,6 +67,19 @@ export function loadNodeConfig<Added>(
     logFormatArgument(args) ??
     (environment['CONCLAVE_LOG_FORMAT'] || environment['ETCD_LOG_FORMAT']);
   return withLogFormat(result, format);
+}
+
+/** Returns only the settings that are given. It derives nothing, and never waits. */
+export function readNodeSettings(
+  args: readonly string[],
+  environment: Environment,
+  optional: readonly FlagGroup[],
+): SettingsResult {
+  const file = configFilePath(args, environment);
+  const table = { ...FLAG_TABLE, flags: flagGroups(optional).flatMap(([, group]) => group) };
+  return file === null
+    ? readServerSettings(table, args, environment)
+    : (showRequest(args.flatMap(flagName)) ?? withDryRun(readFile(file, table), args));
 }
 
 /** If a configuration file is set, all other flags and variables are ignored. */
