@@ -141,8 +141,11 @@ test('user passwd fails after --prune has removed a password, and both printed r
     expect(result).toMatchObject({ code: 1, stdout: '', stderr });
   for (const line of ['delete app', 'add app:x', 'grant-role app app']) await ctl(`user ${line}`);
   expect((await setPassword('y\n')).stdout).toBe('Password updated\n');
-  expect((await setPassword('\n')).stderr).toContain('empty password');
   expect(await reads('y')).toBe(true);
+  // As with etcdctl, an empty password locks the user out until it gets another one.
+  const warning = expect.stringContaining('the password is empty');
+  expect(await setPassword('\n')).toMatchObject({ code: 0, stderr: warning });
+  expect(await reads('y')).toBe(false);
 });
 
 test('doctor reports when the last gateway has gone', async () => {

@@ -109,13 +109,13 @@ export const userPasswd = etcdctlCommand({
     name: nameArgument(line, 'user', 'passwd'),
     password: passwordInput(line.flags),
   }),
-  run: async ({ name, password }, { endpoints, printer }) => {
+  run: async ({ name, password }, { endpoints, printer, err }) => {
     const method = AuthService.userChangePassword;
     const request = { name, password: passwordOf(name, password) };
-    // A server accepts an empty password, and then rejects every login.
-    if (request.password === '') throw new ArgumentError('empty password');
     const response = await endpoints.request(method, request);
-    if (await lacksPassword(endpoints, request)) throw new Error(PASSWORD_NOT_CHANGEABLE);
+    if (request.password === '')
+      err.print('Warning: the password is empty, which disables password login for this user');
+    else if (await lacksPassword(endpoints, request)) throw new Error(PASSWORD_NOT_CHANGEABLE);
     printer.show(method.response, response);
   },
 });
