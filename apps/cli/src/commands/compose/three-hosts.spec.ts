@@ -127,9 +127,11 @@ test.each([
   expect(await credentials('ann')).not.toContain('warning');
 });
 
-test('a syntax error in access.yml prevents only a revocation that depends on the file', async () => {
-  fs.writeFileSync(at('project/access.yml'), 'users: { ann');
-  await expect(revoke('ann')).rejects.toThrow('access.yml: line 1');
+test('a syntax error in access.yml neither prevents a revocation nor hides a mistyped name', async () => {
+  fs.writeFileSync(at('project/access.yml'), 'users: { ann: {}, "bob":{ roles: [app');
+  for (const name of ['ann', 'bob']) await revoke(name);
+  for (const name of ['an', 'nn', 'app'])
+    await expect(revoke(name)).rejects.toThrow('access.yml: line 1');
   fs.mkdirSync(at('service'));
   expect(await credentials('ann')).toContain('warning: cannot look up');
   await revoke(at('service/user.crt'));
