@@ -36,14 +36,15 @@ afterEach(() => {
   fs.rmSync(project, { recursive: true });
 });
 
-async function findings(isDown = false): Promise<string[]> {
+async function findings(isDown = false, commandTimeoutMs = 5_000): Promise<string[]> {
   const environment = {
     CONCLAVECTL_DEPLOYMENT: 'compose',
     CONCLAVECTL_CACERT: join(project, 'pki/ca.crt'),
     CONCLAVE_DISCOVERY: 'https://127.0.0.1:8087/t',
   };
   const members = [{ name: 'a', peerURLs: ['https://127.0.0.1:2380'], isDown }];
-  return (await composeFindings(environment, members, project)).map(({ what }) => what);
+  const all = await composeFindings(environment, members, { state: project, commandTimeoutMs });
+  return all.map(({ what }) => what);
 }
 
 test('a healthy host has no findings', async () => {
@@ -67,6 +68,16 @@ test('a check that does not finish is reported', async () => {
   const found = findings();
   await jest.advanceTimersByTimeAsync(3_000);
   expect(await found).toContain('cannot check the NATS cluster: no response within 3 s');
+});
+
+test('--command-timeout gives a slow host more time', async () => {
+  const reply = { json: () => HEALTHY };
+  mockRequest.mockReturnValue(new Promise((resolve) => setTimeout(resolve, 10_000, reply)));
+  const found = findings(false, 30_000);
+  await jest.advanceTimersByTimeAsync(10_000);
+  expect(await found).toEqual([]);
+  for (const [, , options] of mockRequest.mock.calls.slice(-2))
+    expect(options).toEqual({ timeout: 18_000 });
 });
 
 test('an unreachable port is reported, unless its host is down', async () => {

@@ -14,7 +14,7 @@ import type { Environment } from '../../shared/command.js';
 import { failureText } from '../../shared/subcommand/errors.js';
 import { casIn, filesOf, listIn } from '../certs/certificate-directory.js';
 import { isHostsDirectory, serialOf } from '../certs/issued-serials.js';
-import { within } from '../doctor/deadline.js';
+import { scaledMs, within } from '../doctor/deadline.js';
 import { failedCheck } from '../doctor/failed-check.js';
 import { readIfExists } from './files.js';
 import { listedHosts } from './host-endpoints.js';
@@ -38,11 +38,14 @@ const CA_WARNING_DAYS = 365;
 const ABANDONED_DAYS = 30;
 const SERVICE_PORTS = { discovery: 8087, nats: 4222 };
 const IMPACTS = {
-  access: 'this host does not learn of revoked certificates, and a new cluster has no users',
+  access:
+    'authentication may be disabled, which gives every client full access, and this host may not receive certificate revocations',
   renewal: "this host's certificates expire, and revocations do not reach its servers",
   discovery: 'new hosts depend on the remaining discovery services',
   nats: 'the change feed stops if most NATS servers are down',
 };
+const FAILED_CHECK_ADVICE =
+  'correct that error, and repeat this command; if the host is only slow, raise --command-timeout';
 const REMOVE_HOST = 'docker compose run --rm conclavectl compose remove-host';
 
 type ListedMember = Pick<Member, 'name' | 'peerURLs'> & { readonly isDown?: boolean };
@@ -51,12 +54,19 @@ type ListedMember = Pick<Member, 'name' | 'peerURLs'> & { readonly isDown?: bool
 export async function composeFindings(
   environment: Environment,
   members: readonly ListedMember[] | null,
-  state = STATE_DIRECTORY,
+  { state = STATE_DIRECTORY, commandTimeoutMs = 0 },
 ): Promise<Finding[]> {
   const caFile = environment['CONCLAVECTL_CACERT'];
   if (environment['CONCLAVECTL_DEPLOYMENT'] !== 'compose' || !caFile) return [];
   const pki = dirname(caFile);
   const hosts = isHostsDirectory(pki) ? listedHosts(environment) : [];
+  const timeoutMs = scaledMs(TIMEOUT_MS, commandTimeoutMs);
+  const connectMs = scaledMs(CONNECT_TIMEOUT_MS, commandTimeoutMs);
+  const late = (): Error => new Error(`no response within ${timeoutMs / 1_000} s`);
+  const orFailed = (subject: string, check: Promise<Finding[]>): Promise<Finding[]> =>
+    within(timeoutMs, () => check, late).catch((error: unknown) => [
+      failedCheck(subject, failureText(error), FAILED_CHECK_ADVICE),
+    ]);
   const checks = [
     orFailed('the certificates', checkCertificates(pki)),
     orFailed('the credentials of services', checkCredentials(pki, state)),
@@ -66,23 +76,19 @@ export async function composeFindings(
     checks.push(
       orFailed('the service access', checkService(state, 'access')),
       orFailed('the hosts in .env', compareHosts(hosts, members)),
-      orFailed('the NATS cluster', checkNatsPeers(join(pki, '..'), hosts, members)),
-      orFailed('the replicas of the NATS stream', checkReplicas(join(pki, '..'), hosts)),
+      orFailed('the NATS cluster', checkNatsPeers(join(pki, '..'), hosts, members, timeoutMs)),
+      orFailed('the replicas of the NATS stream', checkReplicas(join(pki, '..'), hosts, timeoutMs)),
       ...hosts.flatMap((host) =>
         (['discovery', 'nats'] as const).map((service) =>
-          orFailed(`the service ${service} on ${host}`, checkPort(host, service, members)),
+          orFailed(
+            `the service ${service} on ${host}`,
+            checkPort(host, service, members, connectMs),
+          ),
         ),
       ),
     );
   }
   return (await Promise.all(checks)).flat();
-}
-
-function orFailed(subject: string, check: Promise<Finding[]>): Promise<Finding[]> {
-  const late = (): Error => new Error(`no response within ${TIMEOUT_MS / 1_000} s`);
-  return within(TIMEOUT_MS, () => check, late).catch((error: unknown) => [
-    failedCheck(subject, failureText(error), 'correct that error, and repeat this command'),
-  ]);
 }
 
 function expiry(subject: string, days: number, cure: string): Finding {
@@ -143,9 +149,10 @@ async function checkPort(
   host: string,
   service: keyof typeof SERVICE_PORTS,
   members: readonly ListedMember[],
+  timeoutMs: number,
 ): Promise<Finding[]> {
   const port = SERVICE_PORTS[service];
-  const socket = connect({ host, port, signal: AbortSignal.timeout(CONNECT_TIMEOUT_MS) });
+  const socket = connect({ host, port, signal: AbortSignal.timeout(timeoutMs) });
   const error = await once(socket, 'connect').then(
     () => null,
     (failure: NodeJS.ErrnoException) => failure,
@@ -213,9 +220,10 @@ async function checkNatsPeers(
   project: string,
   hosts: readonly string[],
   members: readonly ListedMember[],
+  timeoutMs: number,
 ): Promise<Finding[]> {
-  const nats = await connectToNats('system', project, hosts, TIMEOUT_MS);
-  const peers = await natsPeers(nats, TIMEOUT_MS).finally(() => void nats.close());
+  const nats = await connectToNats('system', project, hosts, timeoutMs);
+  const peers = await natsPeers(nats, timeoutMs).finally(() => void nats.close());
   return compareNatsPeers(peers, hosts, members);
 }
 
@@ -248,9 +256,13 @@ export async function compareNatsPeers(
   ];
 }
 
-async function checkReplicas(project: string, hosts: readonly string[]): Promise<Finding[]> {
-  const nats = await connectToNats('feed', project, hosts, TIMEOUT_MS);
-  const names = await stalledReplicas(nats, TIMEOUT_MS).finally(() => void nats.close());
+async function checkReplicas(
+  project: string,
+  hosts: readonly string[],
+  timeoutMs: number,
+): Promise<Finding[]> {
+  const nats = await connectToNats('feed', project, hosts, timeoutMs);
+  const names = await stalledReplicas(nats, timeoutMs).finally(() => void nats.close());
   return names.map((name) => ({
     ...failing('nats', `the host of ${escapeText(name)}`, 'its replica of the stream is stalled'),
     cure: 'on that host, run: docker compose restart nats',

@@ -22,7 +22,7 @@ function scaleOf(commandTimeoutMs: number): number {
   return Math.max(1, commandTimeoutMs / COMMAND_TIMEOUT_MS_DEFAULT);
 }
 
-function scaledMs(ms: number, commandTimeoutMs: number): number {
+export function scaledMs(ms: number, commandTimeoutMs: number): number {
   return Math.min(2 ** 30 - 1, Math.round(ms * scaleOf(commandTimeoutMs)));
 }
 

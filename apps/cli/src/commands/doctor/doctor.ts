@@ -102,7 +102,9 @@ async function runDoctor(context: NativeContext, deadline: Deadline): Promise<nu
   const [survey, deployment, ofCompose] = await Promise.all([
     findCopies(sources, isListed ? inspected.members : [], directories, backup),
     isListed ? inspectDeployment(context.endpoints, inspected.members) : null,
-    composeFindings(context.environment, members),
+    composeFindings(context.environment, members, {
+      commandTimeoutMs: connection.commandTimeoutMs,
+    }),
   ]);
   const facts =
     inspected instanceof Error ? factsAfter(inspected, survey, connection, responding) : inspected;

@@ -70,7 +70,7 @@ export class TestHost {
       CONCLAVECTL_DEPLOYMENT: 'compose',
       CONCLAVECTL_CACERT: this.at('project/pki/ca.crt'),
     };
-    const all = await composeFindings(env, null, this.at('state'));
+    const all = await composeFindings(env, null, { state: this.at('state') });
     return all.flatMap((one) => (one.code === code ? one.what : []));
   }
 }
