@@ -71,9 +71,13 @@ test.each<[string, Host]>([
   expect(configOf(host)).toMatchObject({ name: deployment, deployment });
 });
 
-test.each<Host>([{}, { files: [POD, UNIT] }, { files: ETCD, program: '/opt/start.sh' }])(
-  'recover requires a choice on the host %j',
-  (host) => expect(() => configOf(host)).toThrow('set CONCLAVECTL_DEPLOYMENT'),
+test.each<Host>([
+  {},
+  { files: [POD, UNIT] },
+  { files: ETCD, program: '/opt/start.sh' },
+  { files: ETCD, image: 'example.org/conclave/etcd:0.5.0' },
+])('recover requires a choice on the host %j', (host) =>
+  expect(() => configOf(host)).toThrow('set CONCLAVECTL_DEPLOYMENT'),
 );
 
 test('an argument of the unit that contains a space is not truncated', () => {

@@ -108,8 +108,10 @@ function hasConclaveFiles(dataDir: string): boolean {
 function storeOf(manifest: string): 'conclave' | 'etcd' | null {
   const pod = podMember(manifest);
   const dataDir = dataDirOf(pod);
-  if (holdsEtcd(dataDir)) return 'etcd';
-  return hasConclaveFiles(dataDir) || pod.image?.includes('conclave/') ? 'conclave' : null;
+  const hasConclaveImage = pod.image?.includes('conclave/');
+  // The operator may have changed only the image.
+  if (holdsEtcd(dataDir)) return hasConclaveImage ? null : 'etcd';
+  return hasConclaveFiles(dataDir) || hasConclaveImage ? 'conclave' : null;
 }
 
 /** For `recover`. `declared` is `CONCLAVECTL_DEPLOYMENT`. Throws if the operator must choose. */
