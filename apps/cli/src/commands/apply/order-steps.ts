@@ -30,7 +30,9 @@ const isRevocation = ({ type }: AccessStep): boolean =>
 export function orderSteps(steps: readonly AccessStep[], state: UsersAndRoles): StepOrder {
   const bounds = boundsOf(steps, state);
   const eager = new StepScheduler(steps, state, bounds).run('eager');
-  if (eager.interruptions.size === 0) return eager;
+  // Every order interrupts a user that is re-created, and the second attempt can take cubic time.
+  const unavoidable = steps.filter(({ type }) => type === 'recreate-user').length;
+  if (eager.interruptions.size === unavoidable) return eager;
   const lazy = new StepScheduler(steps, state, bounds).run('lazy');
   return lazy.interruptions.size < eager.interruptions.size ? lazy : eager;
 }
