@@ -83,7 +83,7 @@ export function openClusterProblem(file: string, wanted: Declaration | string[])
   if (Array.isArray(wanted))
     return `authentication is disabled, and ${file} is invalid: ${wanted.join('; ')}`;
   if (wanted.authentication !== true) return '';
-  return `authentication is disabled, although ${file} enables it; check that the file is current, and run \`conclavectl apply ${shellWord(file)}\``;
+  return `authentication is disabled, although ${file} enables it; check that the file is current, and run \`conclavectl apply ${shellWord(file)}\`. To keep it disabled, set "authentication: false" in the file`;
 }
 
 function ignore(message: string): (error: unknown) => void {
