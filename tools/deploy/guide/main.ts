@@ -9,7 +9,7 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { Random } from '@conclave/base';
 import { freePorts } from '@conclave/testkit/ports';
-import { PREVIOUS_RELEASE } from '../../../apps/e2e/src/testing/process.js';
+import { PREVIOUS_RELEASE, RECENT_RELEASES } from '../../../apps/e2e/src/testing/process.js';
 import {
   followAdvice,
   followClientAdvice,
@@ -90,7 +90,7 @@ function withdrawAccess(stack: Stack, { from }: Flags): Promise<void> {
       'a restart': () => stack.shell('docker compose down && docker compose up -d --wait'),
       'a new member': () => stack.follow('Replace a failed member'),
       // The scenario reads through the plain HTTP API, which earlier releases lack.
-      ...(from === '46d0a3e3' && {
+      ...(RECENT_RELEASES.some((release) => release === from) && {
         'a downgrade': () => useImage('previous'),
         'an upgrade': () => useImage('current'),
       }),

@@ -11,6 +11,7 @@ import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
 import { Random } from '@conclave/base';
+import { PREVIOUS_RELEASE } from '../../../apps/e2e/src/testing/process.js';
 import { type Options, defineCommand, messageOf, selection } from '../../command.js';
 import { ROOT, readText } from '../../workspace/files.js';
 import { docker, run, seconds } from '../engine.js';
@@ -24,7 +25,7 @@ const FLAGS = {
   until: ['', `The last step to run: ${Object.keys(STEPS).join(', ')}`],
   only: ['', 'Comma-separated steps to run; some need earlier ones'],
   seed: [0, 'Selects the slips and their hosts; 0 picks a seed'],
-  from: ['46d0a3e3', 'The commit of the previous release'],
+  from: [PREVIOUS_RELEASE as string, 'The commit of the previous release'],
   image: ['', 'The image of the previous release, instead of building it'],
   upgradeImage: ['', 'The image of this release, instead of building it'],
   keep: [false, 'After a failure, leave the hosts running until Ctrl-C'],

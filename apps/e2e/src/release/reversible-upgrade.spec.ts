@@ -42,6 +42,7 @@ import {
   PREVIOUS_RELEASE,
   RELEASE_0_2,
   RELEASE_0_3,
+  RELEASE_0_4,
   type ReversibleRelease,
   type TestProcess,
   bundleRelease,
@@ -59,11 +60,13 @@ const FEATURES: Record<ReversibleRelease, number> = {
   '5de4b072': 11,
   b285dfd5: 13,
   '46d0a3e3': 13,
+  '0d69d47f': 13,
 };
 const VERSIONS: Partial<Record<ReversibleRelease, string>> = {
   '5de4b072': '0.2.0',
   b285dfd5: '0.3.0',
   '46d0a3e3': '0.4.0',
+  '0d69d47f': '0.5.0',
 };
 const COMMIT = expect.stringMatching(/^[\da-f]{8}/);
 const VERSION: string = JSON.parse(readFileSync(join(REPO_ROOT, 'package.json'), 'utf8')).version;
@@ -298,6 +301,7 @@ async function finalize(): Promise<void> {
 const testEach = sampledEach<ReversibleRelease>(
   testWithCommits(
     PREVIOUS_RELEASE,
+    RELEASE_0_4,
     RELEASE_0_3,
     RELEASE_0_2,
     RELEASE_0_1,
@@ -305,7 +309,7 @@ const testEach = sampledEach<ReversibleRelease>(
   ),
   // An upgrade from the first has nothing to finalize.
   [PREVIOUS_RELEASE, RELEASE_0_2],
-  [RELEASE_0_3, RELEASE_0_1, OLDEST_REVERSIBLE_RELEASE],
+  [RELEASE_0_4, RELEASE_0_3, RELEASE_0_1, OLDEST_REVERSIBLE_RELEASE],
 );
 
 testEach(

@@ -25,13 +25,18 @@ export const RELEASE_0_2 = '5de4b072';
 /** Its servers have the `Once` methods but reject a guarded write. */
 export const RELEASE_0_3 = 'b285dfd5';
 export const RELEASE_0_4 = '46d0a3e3';
-export const PREVIOUS_RELEASE = RELEASE_0_4;
+export const RELEASE_0_5 = '0d69d47f';
+export const PREVIOUS_RELEASE = RELEASE_0_5;
+/** The releases whose own tests and exported files this build must pass and accept, newest first. */
+export const RECENT_RELEASES = [RELEASE_0_5, RELEASE_0_4] as const;
+export type RecentRelease = (typeof RECENT_RELEASES)[number];
 export type ReversibleRelease =
   | typeof OLDEST_REVERSIBLE_RELEASE
   | typeof RELEASE_0_1
   | typeof RELEASE_0_2
   | typeof RELEASE_0_3
-  | typeof RELEASE_0_4;
+  | typeof RELEASE_0_4
+  | typeof RELEASE_0_5;
 export type Release = (typeof RELEASES)[number] | ReversibleRelease;
 
 /** A member build: the current one, an older one, or one with failpoints (see `tools/build`). */
