@@ -16,6 +16,7 @@ export const LONGEST_FILES = [
   'backup/save-and-restore.spec.ts',
   'gateway/contract.spec.ts',
   'cli/advice.spec.ts',
+  'cluster/administration.spec.ts',
   'gateway/gateway-reads.spec.ts',
   'console/live.spec.ts',
   'console/access.spec.ts',

@@ -269,11 +269,15 @@ export class RawClient {
   }
 
   /** Opens a bidirectional stream of encoded messages. The caller must read and close it. */
-  streamBytes(path: string): ClientDuplexStream<Uint8Array, Uint8Array> {
+  streamBytes(
+    path: string,
+    metadata: Readonly<Record<string, string>> = {},
+  ): ClientDuplexStream<Uint8Array, Uint8Array> {
     return this.#client.makeBidiStreamRequest(
       path,
       (bytes: Uint8Array) => Buffer.from(bytes),
       (bytes: Buffer) => new Uint8Array(bytes),
+      metadataOf(metadata),
     );
   }
 

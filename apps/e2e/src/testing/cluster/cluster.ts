@@ -277,7 +277,10 @@ export class TestCluster {
   async leader(deadlineMs = STATUS_MS): Promise<MemberSlot | null> {
     const terms = await Promise.all(
       this.members.map(async (member) => {
-        const client = new RawClient(member.clientUrl, { deadlineMs });
+        const client = new RawClient(member.clientUrl, {
+          deadlineMs,
+          ...(this.tls && { tls: this.tls }),
+        });
         const status = await client.status().catch(() => null);
         client.close();
         const leads = status !== null && status.leader === status.header?.memberId;
