@@ -21,6 +21,7 @@ jobs:
           - exhaustive
           - random-tests
           - source-archive
+          - compatibility
           - older-etcd
           - older-nats
           - fuzz

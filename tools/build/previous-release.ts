@@ -10,8 +10,8 @@ import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
 import { ROOT, writeAtomically } from '../workspace/files.js';
-import { readPackages } from '../workspace/packages.js';
 import { buildOnce } from './build-once.js';
+import { linkPackages } from './link-packages.js';
 import type { bundleForNode } from './node-bundle.js';
 
 const APPS = ['node', 'gateway', 'discovery', 'cli'];
@@ -79,17 +79,4 @@ function copyToDist(tree: string, name: string): string[] {
     writeAtomically(target, fs.readFileSync(source), 0o755);
     return target;
   });
-}
-
-/** Links the installed third-party packages, and the commit's own workspace packages. */
-function linkPackages(tree: string): void {
-  const own = path.join(tree, 'node_modules', '@conclave');
-  fs.mkdirSync(own, { recursive: true });
-  for (const name of fs.readdirSync(path.join(ROOT, 'node_modules'))) {
-    if (name === '@conclave') continue;
-    fs.symlinkSync(path.join(ROOT, 'node_modules', name), path.join(tree, 'node_modules', name));
-  }
-  for (const { directory, manifest } of readPackages(tree)) {
-    fs.symlinkSync(path.join(tree, directory), path.join(tree, 'node_modules', manifest.name));
-  }
 }

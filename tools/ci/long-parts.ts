@@ -6,6 +6,7 @@ import * as os from 'node:os';
 import * as path from 'node:path';
 import { OLDER_ETCDS, etcdFolder } from '../../apps/e2e/src/testing/etcd/releases.js';
 import { OLDER_NATS } from '../../apps/e2e/src/testing/feed/nats-releases.js';
+import { RECENT_RELEASES } from '../../apps/e2e/src/testing/process.js';
 import { temporaryFolder } from '../release/host.js';
 import { ROOT, listFiles, readText } from '../workspace/files.js';
 import { installEtcd } from './etcd.js';
@@ -106,6 +107,16 @@ export const LONG_PARTS: readonly Part[] = [
     summary: 'npm test in an archive of the last commit, without Git history and without root',
     needsTestPrograms: false,
     run: (pipeline) => pipeline.step('npm test in an archive', () => testSourceArchive(pipeline)),
+  },
+  {
+    name: 'compatibility',
+    summary: 'The tests and the exported files of recent releases, against this build',
+    run(pipeline) {
+      runFiles(pipeline, ['apps/e2e/src/release/exported-files.spec.ts'], { ALL: '1' });
+      for (const release of RECENT_RELEASES) {
+        runCommands(pipeline, `npm run -s compatibility -- --release ${release}`);
+      }
+    },
   },
   {
     name: 'older-etcd',

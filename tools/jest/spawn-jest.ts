@@ -16,9 +16,11 @@ export interface JestRun {
 }
 
 /** The part of Jest's `--json` output for one test file. */
-interface JestFileReport {
+export interface JestFileReport {
   readonly name: string;
   readonly status: string;
+  /** All errors of the file, as Jest prints them. */
+  readonly message?: string;
   readonly startTime: number;
   readonly endTime: number;
   readonly assertionResults: readonly {
