@@ -214,8 +214,11 @@ const needsFinalization = (): boolean => FEATURES[old] < CURRENT_FEATURE;
 async function upgrade(): Promise<void> {
   const [m1, m2, m3] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   await restart(m1, 'node');
+  // Until the next release sets its version, this build has that of the previous one.
+  const state =
+    VERSIONS[old] === VERSION ? 'none in progress' : 'in progress, with nothing to finalize';
   if (needsFinalization()) await expectInProgress(m1, m2, m3);
-  else expect(await statusOutput()).toContain('in progress, with nothing to finalize');
+  else expect(await statusOutput()).toContain(state);
   await restartGateway('gateway');
   await restart(m2, 'node');
   await restart(m3, 'node');
