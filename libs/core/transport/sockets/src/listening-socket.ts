@@ -29,7 +29,7 @@ export interface ListeningSocket {
 
 /** The kernel lowers this to `net.core.somaxconn`. */
 const BACKLOG = 65_535;
-const ACCEPTS_PER_ITERATION = 16;
+export const ACCEPTS_PER_ITERATION = 16;
 /**
  * The idle time before keepalive probes, without `SocketCalls`. Node.js gives up after 10 probes, one
  * second apart, so they start late. etcd drops a client that has vanished after 165 s.

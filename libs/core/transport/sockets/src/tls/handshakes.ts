@@ -16,6 +16,7 @@ import { type PeerIdentity, type Probe, timerMs } from '@conclave/base';
 import { type AddressRule } from './address-rule.js';
 import { closeWithHttpError } from '../close-with-http-error.js';
 import { addressOf, identify } from '../peer-identity.js';
+import { HandshakeQueue } from './handshake-queue.js';
 import { PresentedChains } from './peer-chain.js';
 import type { Tls, TlsContext } from './tls.js';
 import { AccessError } from '../x509/verify-chain.js';
@@ -35,8 +36,6 @@ export interface HandshakePorts {
   log: Probe['log'];
 }
 
-/** A handshake takes 1 to 5 ms if both sides use RSA keys. */
-const STARTS_PER_ITERATION = 4;
 /** A handshake younger than this is never evicted. */
 const EVICTION_AGE_MS = 1_000;
 const DISCONNECTED = 'the client disconnected during the TLS handshake';
@@ -54,7 +53,11 @@ export class Handshakes {
   /** Keyed by address, oldest first. */
   readonly #open = new Map<string, PendingHandshake>();
   readonly #chains = new PresentedChains();
-  #queue: Socket[] = [];
+  readonly #queue = new HandshakeQueue<Socket>({
+    nowMs: () => performance.now(),
+    start: (socket) => this.#begin(socket),
+    left: (socket) => this.#logRejection(addressOf(socket), DISCONNECTED),
+  });
 
   constructor(tls: Tls, options: HandshakeOptions, ports: HandshakePorts) {
     this.#tls = tls;
@@ -64,15 +67,15 @@ export class Handshakes {
 
   /** Takes ownership of a socket whose next byte starts the ClientHello. */
   accept(socket: Socket): void {
-    this.#queue.push(socket);
-    if (this.#queue.length === 1) setImmediate(() => this.#begin());
+    // A closed socket reports its address only if that was read before.
+    addressOf(socket);
+    this.#queue.add(socket);
   }
 
   close(): void {
     for (const { socket } of this.#open.values()) socket.destroy();
-    for (const socket of this.#queue) socket.destroy();
     this.#open.clear();
-    this.#queue = [];
+    this.#queue.close();
   }
 
   /** Returns false if too many handshakes are in progress. */
@@ -103,15 +106,11 @@ export class Handshakes {
     return false;
   }
 
-  #begin(): void {
+  #begin(socket: Socket): void {
     const context = this.#tls.serverContext();
-    for (const socket of this.#queue.splice(0, STARTS_PER_ITERATION)) {
-      if (socket.destroyed) this.#logRejection(addressOf(socket), DISCONNECTED);
-      // Without a context, a file is unusable, which has been logged.
-      else if (context !== null && this.#admit(socket)) this.#handshake(socket, context);
-      else socket.destroy();
-    }
-    if (this.#queue.length > 0) setImmediate(() => this.#begin());
+    // Without a context, a file is unusable, which has been logged.
+    if (context !== null && this.#admit(socket)) this.#handshake(socket, context);
+    else socket.destroy();
   }
 
   #handshake(plain: Socket, context: TlsContext): void {

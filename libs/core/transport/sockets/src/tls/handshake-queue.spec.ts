@@ -1,0 +1,37 @@
+import { PassThrough } from 'node:stream';
+import { setImmediate as nextIteration } from 'node:timers/promises';
+import { HandshakeQueue } from './handshake-queue.js';
+
+/** Ten clients each send their number, and then a dot. Returns the input of the started handshakes. */
+async function serve(waitedMs: number, leaving: readonly number[] = []): Promise<string> {
+  let [nowMs, started, left] = [0, '', 0];
+  const queue = new HandshakeQueue<PassThrough>({
+    nowMs: () => nowMs,
+    start: (socket) => (started += String(socket.read())),
+    left: () => left++,
+  });
+  for (let i = 0; i < 10; i++) {
+    const socket = new PassThrough();
+    socket.write(String(i));
+    queue.add(socket);
+    socket.write('.');
+    if (leaving.includes(i)) socket.end();
+  }
+  nowMs = waitedMs;
+  for (let i = 0; i < 3; i++) await nextIteration();
+  expect(left).toBe(leaving.length);
+  return started;
+}
+
+test('starts handshakes in order, with all their input', async () => {
+  expect(await serve(100)).toBe('0.1.2.3.4.5.6.7.8.9.');
+});
+
+test('starts the newest first after a long wait, and still serves the oldest', async () => {
+  expect(await serve(1_000)).toBe('9.8.7.6.5.4.3.2.1.0.');
+});
+
+test('starts no handshake for a client that has left', async () => {
+  expect(await serve(100, [0, 5])).toBe('1.2.3.4.6.7.8.9.');
+  expect(await serve(100, [0, 1, 2, 4, 5, 6, 7, 9])).toBe('3.8.');
+});
