@@ -3,9 +3,10 @@
  *
  * A watcher whose outbox fills must read its events from history. That costs more than live
  * delivery, so an overloaded member would never catch up, and a compaction would cancel the watcher.
- * Three things fill an outbox although its client reads at full speed, and each has a rule:
+ * Four things fill an outbox although its client reads at full speed, and each has a rule:
  *
  * - Sockets are written between event-loop iterations, so applying yields after a burst of events.
+ * - A client's flow-control window opens once per iteration, so bursts are smaller while it is closed.
  * - Responses wait for previous values, so applying waits for a read that is overdue.
  * - History reads take several iterations each, so applying yields often while they do not keep up.
  *
@@ -16,6 +17,8 @@ import type { Scheduler } from '@conclave/base';
 /** The events between two yields, and those that may queue behind a read, as shares of an outbox. */
 const BURST_SHARE = 1 / 8;
 const OVERDUE_SHARE = 1 / 2;
+/** Below the initial window of HTTP/2, which gRPC clients do not widen for a server that has slowed down. */
+const BLOCKED_BURST_BYTES = 56 * 1024;
 /** The revisions between two yields while history reads are urgent. */
 const CATCH_UP_REVISIONS = 32;
 
@@ -33,6 +36,7 @@ export class ApplyPacer {
   readonly #work: PacedWork;
   #yieldedAtBytes = 0;
   #revisions = 0;
+  #blockedBytes = 0;
   #resume: (() => void) | null = null;
 
   constructor(outboxBytes: number, scheduler: Scheduler, work: PacedWork) {
@@ -41,7 +45,9 @@ export class ApplyPacer {
     this.#work = work;
   }
 
-  published(deliveredBytes: number): void {
+  /** `blockedBytes` is the most that was queued for one watcher whose stream has no credit. */
+  published(deliveredBytes: number, blockedBytes: number): void {
+    this.#blockedBytes += blockedBytes;
     this.deliveredBytes += deliveredBytes;
     if (this.#work.isCatchingUp()) this.#revisions++;
   }
@@ -51,10 +57,16 @@ export class ApplyPacer {
     return burstBytes > this.#outboxBytes * BURST_SHARE || this.#revisions >= CATCH_UP_REVISIONS;
   }
 
+  /** Like `mustWait`, but only advisable while few entries wait to be applied. */
+  get shouldWait(): boolean {
+    return this.#blockedBytes > BLOCKED_BURST_BYTES;
+  }
+
   /** Calls `resume` in a later iteration, once no read is overdue. It replaces an earlier one. */
   wait(resume: () => void): void {
     this.#yieldedAtBytes = this.deliveredBytes;
     this.#revisions = 0;
+    this.#blockedBytes = 0;
     this.#resume = resume;
     this.readFinished();
   }

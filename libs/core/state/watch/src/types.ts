@@ -85,7 +85,11 @@ export interface WatchHub {
   /** Publishes a large revision. Watchers of many keys read it from history. */
   publishLarge(revision: LargeRevision): void;
   /** If `mustWait` is true, call `wait` instead of applying the next entry. */
-  readonly pacer: { readonly mustWait: boolean; wait(resume: () => void): void };
+  readonly pacer: {
+    readonly mustWait: boolean;
+    readonly shouldWait: boolean;
+    wait(resume: () => void): void;
+  };
   /** Call when the store has crossed the gap that ends at `end`, before publishing a later revision. */
   crossedGap(end: Revision): void;
   /** True while a watcher starts in a gap that the store has not crossed. Crossing cancels it. */

@@ -403,8 +403,7 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
       if (touched.length > 0) bytes += encoded.estimateSize(true);
     }
     if (recorded !== null) this.#unsynced.record(recorded);
-    this.#deliverAll(touched, revision);
-    this.pacer.published(bytes);
+    this.pacer.published(bytes, this.#deliverAll(touched, revision));
     this.#publishing = false;
   }
 
@@ -418,15 +417,25 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
     }
   }
 
-  /** A stream's watchers are often adjacent, so their responses are sent as one batch. */
-  #deliverAll(touched: readonly Watcher[], revision: Revision): void {
+  /**
+   * A stream's watchers are often adjacent, so their responses are sent as one batch. Returns the
+   * `blockedBytes` of `ApplyPacer.published`.
+   */
+  #deliverAll(touched: readonly Watcher[], revision: Revision): number {
     let sent = 0;
+    let blockedBytes = 0;
     for (const watcher of touched) {
       if (watcher.stream.size > 1 && this.#deliverBatched(watcher, revision)) sent++;
-      else this.#deliverLive(watcher, revision);
+      else {
+        const { outbox } = watcher.stream;
+        const { bytes } = outbox;
+        this.#deliverLive(watcher, revision);
+        if (outbox.awaitsClient) blockedBytes = Math.max(blockedBytes, outbox.bytes - bytes);
+      }
     }
     this.batch.flush();
     if (sent > 0) this.#ports.probe.count('etcd_debugging_mvcc_events_total', sent);
+    return blockedBytes;
   }
 
   #deliverBatched(watcher: Watcher, revision: Revision): boolean {

@@ -125,7 +125,8 @@ export class ApplyLoop {
 
   #waitsForWatchers(): boolean {
     const { pacer } = this.#ports.watches;
-    if (!pacer.mustWait) return false;
+    // Reads and renewals wait for the backlog, and matter more than a watcher's delay.
+    if (!pacer.mustWait && !(pacer.shouldWait && this.backlog <= SLICE_ENTRIES)) return false;
     const generation = this.#generation;
     this.#state = 'waiting';
     pacer.wait(() => this.#endWait(generation));
