@@ -81,6 +81,7 @@ export {
   type ClientOrigin,
   ExtensionMetadata,
   RESUMABLE_WATCH,
+  URGENT,
   type HttpOrigin,
   type Metadata,
   RESUMABLE,
@@ -213,3 +214,6 @@ export { type Operation, runGenerator } from './run-generator.js';
 export { type OwnerMember, isCopyOf, ownerRecord } from './cluster-copy.js';
 export { FEED_STOP_REASONS, type FeedStopReason } from './metrics/feed-metrics.js';
 export { PollLoop, type Pollable } from './poll-loop.js';
+export type { Priority, RequestRunner, ScheduledRequest, Ticket } from './scheduling/flow.js';
+export { RequestScheduler } from './scheduling/request-scheduler.js';
+export { TimeBudget } from './scheduling/time-budget.js';

@@ -34,7 +34,11 @@ export function callStore(
   timeoutMs: number,
   done: StoreCallback,
 ): void {
-  callOnce(handler, method, request, timeoutMs, done, { metadata: AS_ROOT, peer: PEER });
+  callOnce(handler, method, request, timeoutMs, done, {
+    metadata: AS_ROOT,
+    peer: PEER,
+    isUrgent: true,
+  });
 }
 
 export interface WatchSink {

@@ -1,6 +1,7 @@
 /** The state that all calls of one router share. Calls have no other reference to the router. */
 import {
   type Probe,
+  type RequestScheduler,
   type ResponseBudget,
   type StatusCode,
   backoffMs,
@@ -45,6 +46,8 @@ export interface RouterContext {
   readonly reads: ReadBalancer;
   readonly cache: ReadCache;
   readonly responses: ResponseBudget;
+  readonly gets: RequestScheduler;
+  readonly lists: RequestScheduler;
   readonly timers: TimerWheel;
   readonly sessions: SessionPool;
   /** Calls for which no member is available. */

@@ -23,6 +23,7 @@ import {
   type UnaryHandler,
   type UnaryResponder,
   TimerWheel,
+  URGENT,
 } from '@conclave/base';
 import { EtcdError, type MethodRule, MethodRules } from '@conclave/wire';
 import type { CallRejection, RouterContext } from './context.js';
@@ -41,6 +42,7 @@ import { RevisionFloor, leaderLostMs } from './members/revision-floor.js';
 import { type Session, SessionPool } from './calls/session-pool.js';
 import { relayBudget } from './calls/response-relay.js';
 import type { CallRoute } from './calls/retrying-call.js';
+import { readScheduler } from './calls/scheduled-read.js';
 import { RoutedServerStream } from './calls/server-stream.js';
 import { RoutedUnaryCall } from './calls/unary-call.js';
 import { WatchSharing } from './watch/watch-sharing.js';
@@ -80,6 +82,8 @@ export class Router implements CallHandler {
       reads,
       cache: new ReadCache(options, { members, floor, reads }, ports),
       responses: relayBudget(options.responseBytesMax, ports),
+      gets: readScheduler('get', ports, () => members.hasHealthy()),
+      lists: readScheduler('list', ports, () => members.hasHealthy()),
       sessions: new SessionPool(options.sessionsMax, options.writesWaitingMax, {
         random,
         open: (session, done) => this.#openSession(session, done),
@@ -158,8 +162,9 @@ export class Router implements CallHandler {
     );
   }
 
-  #route({ method, metadata, peer, trace }: RequestHeaders, rule: MethodRule): CallRoute {
-    const forwarded = forwardedMetadata(metadata);
+  #route({ method, metadata, peer, trace, isUrgent }: RequestHeaders, rule: MethodRule): CallRoute {
+    const selected = forwardedMetadata(metadata);
+    const forwarded = isUrgent === true ? new Map(selected).set(URGENT, 'true') : selected;
     // Trace context differs for every call, so it would only evict useful entries.
     const shared = forwarded.has(TraceMetadata.PARENT)
       ? forwarded
@@ -282,6 +287,8 @@ export class Router implements CallHandler {
     this.#context.floor.tick(now);
     this.#context.cache.tick(now);
     this.#context.responses.tick(now);
+    this.#context.gets.poll();
+    this.#context.lists.poll();
     if (this.#context.members.hasHealthy()) {
       this.#context.sessions.prepare();
       for (const user of this.#context.members.suspectUsers(now)) user.reconsider();

@@ -31,6 +31,9 @@ export const ExtensionMetadata = {
  */
 export const RESUMABLE_WATCH = 'conclave-resumable';
 
+/** Metadata with which a gateway forwards `RequestHeaders.isUrgent`. Earlier releases ignore it. */
+export const URGENT = 'conclave-urgent';
+
 /** The HTTP request that carried a call, for tracing. */
 export interface HttpOrigin {
   readonly method: string;
@@ -59,6 +62,8 @@ export interface RequestHeaders {
   readonly http?: HttpOrigin;
   /** Present for gRPC calls and for etcd's HTTP APIs. */
   readonly client?: ClientOrigin;
+  /** A read for a health check or a renewal, which is never queued. Clients cannot set this. */
+  readonly isUrgent?: boolean;
 }
 
 /**

@@ -28,6 +28,7 @@ export class StreamedMessage extends ChunkedMessage {
   #source: MessageSource | null;
   #sink: MessageSink | null = null;
   #missing: number;
+  #onEnded: ((isConsumed: boolean) => void) | null = null;
 
   constructor(length: number, source: MessageSource) {
     super([], 0);
@@ -44,6 +45,11 @@ export class StreamedMessage extends ChunkedMessage {
   /** `sink` is notified only of later chunks. Some bytes may be available already. */
   open(sink: MessageSink): void {
     this.#sink = sink;
+  }
+
+  /** Sets the listener for the end of a message that has not been passed to its reader yet. */
+  whenEnded(listener: (isConsumed: boolean) => void): void {
+    this.#onEnded = listener;
   }
 
   /** Reads the whole message into memory, for a receiver that cannot forward it in parts. */
@@ -86,6 +92,7 @@ export class StreamedMessage extends ChunkedMessage {
   }
 
   #close(): void {
+    if (this.#source !== null) this.#onEnded?.(this.#missing === 0 && this.available === 0);
     this.#source = null;
     this.#sink = null;
     this.discard();

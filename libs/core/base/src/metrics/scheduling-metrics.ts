@@ -1,12 +1,20 @@
-/** The metrics of write scheduling on a member. */
+/** The metrics of request scheduling. */
 import { counter, exponential, gauge, histogram } from './metric-spec.js';
 
 export const SCHEDULING_METRICS = [
-  gauge('conclave_write_heavy_clients', 'Number of clients whose writes may be queued.'),
-  gauge('conclave_write_queue_length', 'Number of writes from heavy clients that are queued.'),
+  gauge(
+    'conclave_overloaded',
+    'Whether queued requests were rejected in the last 5 seconds (1) or not (0).',
+    { type: ['write', 'get', 'list'] },
+  ),
+  gauge('conclave_read_queue_length', 'Number of reads that are queued.', {
+    type: ['get', 'list'],
+  }),
+  gauge('conclave_write_heavy_clients', 'Number of clients that have many writes outstanding.'),
+  gauge('conclave_write_queue_length', 'Number of writes that are queued.'),
   counter(
     'conclave_write_queue_rejected_total',
-    'Total number of writes from heavy clients that were rejected with "too many requests".',
+    'Total number of writes that the queue rejected with "too many requests".',
     { reason: ['delay', 'queue_full'] },
   ),
   histogram(

@@ -6,6 +6,8 @@ export interface Clock {
   wallMs(): number;
   /** The CPU time that this process has used. In virtual time, work takes none. */
   cpuMs?(): number;
+  /** The total time for which the event loop has waited for input. In virtual time, it always waits. */
+  idleMs?(): number;
 }
 
 /** Lets a long computation yield to other work. */

@@ -57,6 +57,7 @@ export const SYSTEM_CLOCK: Clock = {
     const { user, system } = process.cpuUsage();
     return (user + system) / 1_000;
   },
+  idleMs: () => performance.nodeTiming.idleTime,
   wallMs: () => Date.now(),
 };
 

@@ -94,7 +94,7 @@ export class Api implements CallHandler {
   /** Runs background work. Call it periodically, from the moment when the member has caught up. */
   poll(): void {
     this.context.tokenSync.poll();
-    this.context.writeScheduler.poll();
+    this.context.schedulers.poll();
   }
 
   #startStream(Stream: StreamingCallClass, scope: CallScope, call: ServerCall): ServerCallEvents {

@@ -5,6 +5,7 @@
 import { ANONYMOUS } from '@conclave/auth';
 import {
   type RequestHeaders,
+  type RequestRunner,
   NUMBER_MAX,
   type Revision,
   Status,
@@ -38,7 +39,7 @@ import { appliedErrorOf } from './error-table.js';
 import { type ApiOptions, type ApiPorts, QUOTA_BYTES_DEFAULT } from './options.js';
 import { QuotaAdmission } from './quota/quota-admission.js';
 import { originOf } from './call/call-scope.js';
-import { WriteScheduler } from './scheduling/write-scheduler.js';
+import { CallSchedulers, rejectQueued } from './call/call-schedulers.js';
 import { PROPOSAL_ATTEMPTS_MAX, SharedReads, WriteBatcher } from './call/batching.js';
 import { TokenSync } from './auth/token-sync.js';
 import type {
@@ -80,12 +81,20 @@ export class ApiContext implements CallRecorder {
   readonly queueKeys = new QueueKeys();
   /** The MemberRemove calls for this member. Some may have finished. */
   ownRemovals: UnaryCall[] = [];
-  readonly writeScheduler: WriteScheduler;
+  readonly schedulers: CallSchedulers;
   readonly reads: SharedReads<StreamReader>;
   readonly #unaryReads: SharedReads<UnaryCall>;
   /** When the most recent call finished. */
   #lastFinishMs = 0;
   readonly #headers: HeaderEncoder;
+  readonly #readRunner: RequestRunner<UnaryCall> = {
+    start: (call, nowMs) => {
+      // Permissions cannot be checked while a snapshot is being loaded.
+      if (call.ticket?.wasQueued === true && this.access.isLoading) call.fail('timeout');
+      else (call.read as ReadStep<ApiContext>)(this, call, nowMs);
+    },
+    reject: rejectQueued,
+  };
   #isRaisingAlarm = false;
 
   constructor(options: ApiOptions, ports: ApiPorts) {
@@ -98,16 +107,7 @@ export class ApiContext implements CallRecorder {
     this.access = new Access(ports.replica, ports.auth);
     this.quotas = new QuotaAdmission(ports, this.access, this.quotaBytes);
     this.tokenSync = new TokenSync(ports.replica);
-    this.writeScheduler = new WriteScheduler(
-      {
-        probe: ports.probe,
-        scheduler: ports.scheduler,
-        replica: ports.replica,
-        requestTimeoutMs: () => this.requestTimeoutMs,
-        batch: (start) => this.writes.batch(start),
-      },
-      options.queuedWriteBytesMax,
-    );
+    this.schedulers = new CallSchedulers(options, ports, (start) => this.writes.batch(start));
     this.reads = new SharedReads(ports.replica, this.requestTimeoutMs, (readers, error) => {
       for (const reader of readers) reader.confirmed(error);
     });
@@ -125,7 +125,6 @@ export class ApiContext implements CallRecorder {
 
   record(call: UnaryCall, code: StatusCode, responseBytes: number, nowMs: number): void {
     this.#lastFinishMs = nowMs;
-    if (call.flow !== null) this.writeScheduler.finished(call, nowMs);
     const tookMs = nowMs - call.startMs;
     const { metricType } = call;
     if (metricType !== '') this.durations.requestDone(metricType, code === Status.OK, tookMs);
@@ -270,6 +269,12 @@ export class ApiContext implements CallRecorder {
     call.read = call.row.permission === 'keys' ? read : withMethodCheck(read);
     if (call.trace === null) this.#unaryReads.add(call);
     else this.#addTracedRead(call);
+  }
+
+  /** Runs `read` as soon as the member has the capacity to read keys. */
+  scheduleRead(call: UnaryCall, read: ReadStep<ApiContext>, isList: boolean, nowMs: number): void {
+    call.read = read;
+    this.schedulers.read(call, this.#readRunner, isList, nowMs);
   }
 
   /** Like `linearizable`, unless the call's metadata selects a serializable read. */

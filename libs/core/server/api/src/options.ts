@@ -17,7 +17,7 @@ export interface ApiOptions {
   readonly maxTxnOps: number;
   /** 0 selects etcd's default of 2 GiB, and a negative value disables the quota. */
   readonly quotaBytes: number;
-  /** The limit on the writes of heavy clients that wait to be proposed. */
+  /** The limit on the queued requests of each type. */
   readonly queuedWriteBytesMax: number;
   /** The limit on the values that one transaction rewrites with `ignore_value`. */
   readonly copiedBytesMax: number;

@@ -51,13 +51,7 @@ export {
   convertBucketRow,
   timelineRow,
 } from './backup/from-etcd-buckets.js';
-export {
-  type Priority,
-  QUOTAS_MAX,
-  type QuotaView,
-  effectivePriority,
-  isValidQuota,
-} from './quotas/quotas.js';
+export { QUOTAS_MAX, type QuotaView, effectivePriority, isValidQuota } from './quotas/quotas.js';
 export type {
   Alarm,
   Applied,

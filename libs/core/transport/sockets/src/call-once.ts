@@ -18,9 +18,13 @@ export type CallDone = (code: StatusCode, message: string, response: Uint8Array 
 
 /** The identity of the caller. The default is the process itself, with root permissions. */
 export type LocalCaller = Pick<RequestHeaders, 'metadata' | 'peer'> &
-  Partial<Pick<RequestHeaders, 'http' | 'client'>>;
+  Partial<Pick<RequestHeaders, 'http' | 'client' | 'isUrgent'>>;
 
-const THIS_PROCESS: LocalCaller = Object.freeze({ metadata: AS_ROOT, peer: peerAt('edge') });
+const THIS_PROCESS: LocalCaller = Object.freeze({
+  metadata: AS_ROOT,
+  peer: peerAt('edge'),
+  isUrgent: true,
+});
 
 /**
  * Sends `request` and calls `done` exactly once, within `timeoutMs`. Only the first response

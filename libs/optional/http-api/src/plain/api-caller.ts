@@ -42,7 +42,7 @@ export class ApiCaller {
   /** The token for `#basic`, or null before the login. */
   #token: string | null = null;
 
-  constructor(ports: CallerPorts, request: IncomingMessage, route: string) {
+  constructor(ports: CallerPorts, request: IncomingMessage, route: string, isUrgent = false) {
     this.#ports = ports;
     this.#basic = basicCredentials(request.headers.authorization);
     const metadata = new Map<string, string>();
@@ -52,7 +52,7 @@ export class ApiCaller {
       metadata.set(name, name === AUTHORIZATION ? value.replace(BEARER, '') : value);
     }
     const http = { method: request.method ?? '', route };
-    this.#identity = { metadata, peer: identityOf(request.socket), http };
+    this.#identity = { metadata, peer: identityOf(request.socket), http, isUrgent };
   }
 
   /** After `login`, this is equal only for callers with the same permissions. */

@@ -182,7 +182,12 @@ class PlainApi {
         message,
         target,
         key: isKeyInPath ? target.path.slice(route.path.length + 1) : target.text('key'),
-        caller: new ApiCaller(this.#callerPorts, message, route.path),
+        caller: new ApiCaller(
+          this.#callerPorts,
+          message,
+          route.path,
+          serve === renewKey || serve === streamEvents,
+        ),
         exchange,
         limits: this.#limits,
         bodies: this.#bodies,

@@ -7,6 +7,7 @@ import {
   type Metadata,
   SessionMetadata,
   TraceMetadata,
+  URGENT,
 } from '@conclave/base';
 
 /** The metadata from which a member determines the user. */
@@ -21,6 +22,7 @@ export const NEUTRAL_NAMES: ReadonlySet<string> = new Set([
   ...CREDENTIAL_NAMES,
   TraceMetadata.PARENT,
   'tracestate',
+  URGENT,
 ]);
 
 /**

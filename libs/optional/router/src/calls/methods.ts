@@ -180,6 +180,13 @@ export function atRevision(request: Uint8Array, revision: number): Uint8Array {
   return hasRevision ? request : withVarints(request, { 4: revision });
 }
 
+/** Reports whether a RangeRequest may select several keys. */
+export function hasRangeEnd(request: Uint8Array): boolean {
+  const scan = new FieldScanner(request);
+  while (scan.next()) if (scan.field === 2 && scan.hi > scan.lo) return true;
+  return false;
+}
+
 /** Returns the key of a RangeRequest that has no other fields, and otherwise null. */
 export function singleGetKey(request: Uint8Array): Uint8Array | null {
   const scan = new FieldScanner(request);

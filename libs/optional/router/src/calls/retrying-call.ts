@@ -66,6 +66,8 @@ export abstract class RetryingCall
    * called each time the timeout expires.
    */
   onOverdue: (() => void) | null = null;
+  /** Whether a read has its client's address even if the member has not requested it. */
+  protected sendsAddress = false;
   protected readonly context: RouterContext;
   readonly #route: CallRoute;
   #rule: MethodRule;
@@ -128,7 +130,6 @@ export abstract class RetryingCall
   /** `waitedMs` is the part of the client's timeout that has already elapsed. */
   start(request: Uint8Array, timeoutMs: number | null, waitedMs = 0): void {
     const { method } = this.#route;
-    const { requestTimeoutMs, requestTimeoutMaxMs } = this.context.options;
     this.#rule = classify(method, this.#rule, request);
     this.#request = request;
     this.#floorAtStart = this.context.floor.revision;
@@ -139,10 +140,15 @@ export abstract class RetryingCall
     }
     const now = (this.#startMs = this.context.now());
     this.#clientDeadlineMs = timeoutMs === null ? null : now + timeoutMs - waitedMs;
-    this.#timeoutMs = Math.min(timeoutMs ?? requestTimeoutMs, requestTimeoutMaxMs) - waitedMs;
+    this.#timeoutMs = this.timeoutFor(timeoutMs) - waitedMs;
     this.context.timers.set(this, now + this.#timeoutMs);
     if (this.isSessionWrite && this.clientSequence === null) this.#takeSlot();
     else this.retry();
+  }
+
+  protected timeoutFor(clientTimeoutMs: number | null): number {
+    const { requestTimeoutMs, requestTimeoutMaxMs } = this.context.options;
+    return Math.min(clientTimeoutMs ?? requestTimeoutMs, requestTimeoutMaxMs);
   }
 
   /** Restarts a running timeout, up to the client's deadline. A slow link is not a failed member. */
@@ -268,7 +274,7 @@ export abstract class RetryingCall
     if (slot !== null) return { sequence: slot.sequence, lowest: slot.session.lowest, address };
     // In the metadata, the address would stop the reads of different clients from sharing their headers.
     const needsAddress = rule.kind !== 'write' && entry.channel.needsClientAddresses === true;
-    return needsAddress ? { sequence: 1, lowest: 1, address } : null;
+    return needsAddress || this.sendsAddress ? { sequence: 1, lowest: 1, address } : null;
   }
 
   #attemptMetadata(span: TraceSpan | null, sequence: WriteSequence | null): Metadata {

@@ -13,6 +13,7 @@ import { KvService } from '@conclave/wire';
 import type { RouterContext } from '../context.js';
 import { singleGetKey } from './methods.js';
 import type { CallRoute } from './retrying-call.js';
+import { ScheduledRead } from './scheduled-read.js';
 import { RoutedUnaryCall } from './unary-call.js';
 import { NEUTRAL_NAMES } from './metadata.js';
 import { type ClientCredentials, clientCredentials } from '../cache/permissions.js';
@@ -52,6 +53,11 @@ export class RouterUnaryHandler implements UnaryHandler {
       const get = new CachedGet(gets, responder, callId, request, key, timeoutMs);
       get.start();
       return get;
+    }
+    if (this.#route.method === KvService.range.path) {
+      const read = new ScheduledRead(this.#context, this.#route, responder, callId, request);
+      read.submit(timeoutMs);
+      return read;
     }
     const call = new RoutedUnaryCall(this.#context, this.#route, responder, callId, request.length);
     if (this.#route.metadata.has(SessionMetadata.SESSION)) call.clientSequence = writeSequence;
@@ -100,7 +106,7 @@ class CachedGet implements UnaryServerCall, PendingGet, UnaryResponder {
   readonly #key: Uint8Array;
   readonly #timeoutMs: number | null;
   /** The call to a member, after a miss. */
-  #forwarded: RoutedUnaryCall | null = null;
+  #forwarded: ScheduledRead | null = null;
   #enqueuedMs = 0;
   #generation = 0;
 
@@ -149,8 +155,8 @@ class CachedGet implements UnaryServerCall, PendingGet, UnaryResponder {
   #forward(elapsedMs: number): void {
     const { context, route } = this.#shared;
     this.#generation = context.cache.generation;
-    this.#forwarded = new RoutedUnaryCall(context, route, this, this.callId, this.#request.length);
-    this.#forwarded.start(this.#request, this.#timeoutMs, elapsedMs);
+    this.#forwarded = new ScheduledRead(context, route, this, this.callId, this.#request);
+    this.#forwarded.submit(this.#timeoutMs, elapsedMs);
   }
 
   onResponse(_call: UnaryServerCall, response: Uint8Array | ChunkedMessage): void {

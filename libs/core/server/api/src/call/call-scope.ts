@@ -9,6 +9,7 @@ import {
   NUMBER_MAX,
   type RequestHeaders,
   SessionMetadata,
+  URGENT,
   type WriteSequence,
   decodeUtf8,
 } from '@conclave/base';
@@ -42,6 +43,7 @@ export class CallScope {
   readonly origin: RequestOrigin;
   readonly hasGlob: boolean;
   readonly requiresLeader: boolean;
+  readonly isUrgent: boolean;
   readonly gate: CallGate | null;
   readonly #hasValidVersion: boolean;
   #glob: KeyGlob | string | null = null;
@@ -58,6 +60,7 @@ export class CallScope {
     this.origin = originOf(headers);
     this.hasGlob = hasGlob(metadata);
     this.requiresLeader = metadata.get('hasleader') === 'true';
+    this.isUrgent = headers.isUrgent === true || metadata.has(URGENT);
     this.#hasValidVersion = isUtf8(metadata.get('client-api-version'));
   }
 

@@ -1,10 +1,16 @@
 /** Admits the unary calls that share one set of request headers, and runs their method. */
-import { Status, type UnaryHandler, type UnaryResponder, type WriteSequence } from '@conclave/base';
+import {
+  type Priority,
+  type RequestRunner,
+  Status,
+  type UnaryHandler,
+  type UnaryResponder,
+  type WriteSequence,
+} from '@conclave/base';
 import {
   DecodeError,
   DeleteRangeRequest,
   ElectionService,
-  EtcdError,
   KvService,
   LeaseService,
   LockService,
@@ -13,17 +19,17 @@ import {
   TxnRequest,
   copyOf,
 } from '@conclave/wire';
-import type { Priority, QuotaView } from '@conclave/statemachine';
+import type { QuotaView } from '@conclave/statemachine';
 import { awaitAdmission, mayBegin } from './admission.js';
 import type { CallScope } from './call-scope.js';
 import type { ApiContext, UnaryMethod } from '../context.js';
-import type { WriteRunner } from '../scheduling/write-scheduler.js';
+import { rejectQueued } from './call-schedulers.js';
 import { UnaryCall } from './unary-call.js';
 import { checkEncodedTxn } from '../kv/validation.js';
 
 const NO_TIME = -1;
 
-export class MethodHandler implements UnaryHandler, WriteRunner<UnaryCall> {
+export class MethodHandler implements UnaryHandler, RequestRunner<UnaryCall> {
   readonly #api: ApiContext;
   readonly #scope: CallScope;
   readonly #method: UnaryMethod;
@@ -56,7 +62,6 @@ export class MethodHandler implements UnaryHandler, WriteRunner<UnaryCall> {
     const scope = this.#scope;
     const startMs = this.#sharedStartMs === NO_TIME ? api.replica.nowMs : this.#sharedStartMs;
     const request = this.#copiesRequest ? copyOf(message) : message;
-    const sequence = scope.session === 0n ? null : writeSequence;
     const call = new UnaryCall(
       api,
       scope,
@@ -64,7 +69,7 @@ export class MethodHandler implements UnaryHandler, WriteRunner<UnaryCall> {
       callId,
       request,
       timeoutMs,
-      sequence,
+      writeSequence,
       startMs,
     );
     const reason = scope.unavailableReason(api.replica, timeoutMs);
@@ -74,7 +79,7 @@ export class MethodHandler implements UnaryHandler, WriteRunner<UnaryCall> {
       this.#run(call);
       api.writes.isCollecting = false;
     } else this.#runWhenAdmitted(call);
-    this.#sharedStartMs = call.read === null ? NO_TIME : startMs;
+    this.#sharedStartMs = call.awaited === 'read index' && !this.#isScheduled ? startMs : NO_TIME;
     return call;
   }
 
@@ -98,19 +103,18 @@ export class MethodHandler implements UnaryHandler, WriteRunner<UnaryCall> {
     if (release !== null) call.onFinished(release);
     call.isStarted = true;
     if (!this.#isScheduled) return this.start(call);
-    const { replica, writeScheduler, options } = this.#api;
+    const { replica, schedulers, options } = this.#api;
     const priority = writePriority(
       replica.machine.quotas,
       this.#scope.row.path,
       call.request,
       options.maxTxnOps,
     );
-    writeScheduler.submit(call, call.clientAddress, priority, this);
+    schedulers.write(call, this, priority);
   }
 
-  /** Gateways of every version treat RESOURCE_EXHAUSTED as a rejection before the proposal. */
   reject(call: UnaryCall): void {
-    call.end(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS);
+    rejectQueued(call);
   }
 
   start(call: UnaryCall): void {

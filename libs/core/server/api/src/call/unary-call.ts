@@ -10,9 +10,13 @@ import {
   EMPTY_BYTES,
   type ChunkedMessage,
   type RequestHeaders,
+  type RequestScheduler,
   type Revision,
+  type ScheduledRequest,
   Status,
   type StatusCode,
+  StreamedMessage,
+  type Ticket,
   type TraceSpan,
   type UnaryResponder,
   type UnaryServerCall,
@@ -23,8 +27,6 @@ import type { Cancel, GroupCancel, RequestOrigin, Proposal, ReadRound } from '@c
 import type { MethodRow, RangeRequest } from '@conclave/wire';
 import type { CallScope } from './call-scope.js';
 import { type ApiErrorCode, failureOf } from '../error-table.js';
-
-import type { Flow, ScheduledWrite } from '../scheduling/flow.js';
 
 /** Receives the result of a write: the response without its header, and the header's revision. */
 export type WriteCallback = (body: Uint8Array, revision: Revision) => void;
@@ -44,7 +46,7 @@ export interface CallRecorder extends CallListener {
 
 export type WaitPhase = '' | 'propose' | 'read index' | 'ask leader';
 
-export class UnaryCall implements UnaryServerCall, Proposal, ScheduledWrite {
+export class UnaryCall implements UnaryServerCall, Proposal, ScheduledRequest {
   readonly scope: CallScope;
   readonly callId: number;
   readonly request: Uint8Array;
@@ -63,10 +65,9 @@ export class UnaryCall implements UnaryServerCall, Proposal, ScheduledWrite {
   round: ReadRound | null = null;
   engineUs = 0;
 
-  // The state of `WriteScheduler`.
-  flow: Flow | null = null;
-  isHeavy = false;
-  queuedUs = 0;
+  readonly clientAddress: string;
+  scheduler: RequestScheduler | null = null;
+  ticket: Ticket | null = null;
 
   // The pending proposal.
   field = 0;
@@ -107,7 +108,8 @@ export class UnaryCall implements UnaryServerCall, Proposal, ScheduledWrite {
     this.callId = callId;
     this.request = request;
     this.timeoutMs = timeoutMs;
-    this.writeSequence = writeSequence ?? scope.writeSequence;
+    this.writeSequence = scope.session === 0n ? null : (writeSequence ?? scope.writeSequence);
+    this.clientAddress = writeSequence?.address || scope.origin.client;
     this.startMs = startMs;
   }
 
@@ -147,12 +149,6 @@ export class UnaryCall implements UnaryServerCall, Proposal, ScheduledWrite {
     return { client: writeSequence.address, gateway: scope.headers.peer.address };
   }
 
-  /** Equals `origin.client`, without an allocation. */
-  get clientAddress(): string {
-    const address = this.writeSequence === null ? '' : this.writeSequence.address;
-    return address === '' ? this.scope.origin.client : address;
-  }
-
   get trace(): TraceSpan | null {
     return this.scope.headers.trace ?? null;
   }
@@ -188,6 +184,9 @@ export class UnaryCall implements UnaryServerCall, Proposal, ScheduledWrite {
   /** Pass `nowMs` if the time is known, because reading the clock is a large part of a get. */
   reply(message: Uint8Array | ChunkedMessage, nowMs = this.#recorder.nowMs): void {
     if (this.isFinished) return;
+    if (message instanceof StreamedMessage && this.entry === 0)
+      this.scheduler?.streaming(this, message);
+    else this.scheduler?.finished(this, true, message.length, nowMs);
     this.#finish(Status.OK, message.length, nowMs);
     this.#onFinished?.(false);
     this.#responder.onResponse(this, message);
@@ -200,7 +199,10 @@ export class UnaryCall implements UnaryServerCall, Proposal, ScheduledWrite {
 
   end(code: StatusCode, message: string): void {
     if (this.isFinished) return;
-    this.#finish(code, 0, this.#recorder.nowMs);
+    const { nowMs } = this.#recorder;
+    if (code === Status.UNAVAILABLE) this.scheduler?.abandoned(this, nowMs);
+    else this.scheduler?.finished(this, this.entry !== 0, 0, nowMs);
+    this.#finish(code, 0, nowMs);
     this.#onFinished?.(false);
     this.#responder.onError(this, code, message);
   }
@@ -209,6 +211,7 @@ export class UnaryCall implements UnaryServerCall, Proposal, ScheduledWrite {
     if (this.isFinished) return;
     const cancel = this.#cancel;
     const { nowMs } = this.#recorder;
+    this.scheduler?.abandoned(this, nowMs);
     // The client measures its deadline on its own clock, so allow a margin.
     const isLate = this.timeoutMs !== null && nowMs - this.startMs >= 0.95 * this.timeoutMs;
     this.#finish(isLate ? Status.DEADLINE_EXCEEDED : Status.CANCELLED, 0, nowMs);

@@ -42,8 +42,12 @@ export function range(api: ApiContext, call: UnaryCall, body: Uint8Array): void 
   if (typeof glob === 'string') return call.end(Status.INVALID_ARGUMENT, glob);
   call.range = narrowToGlob(request, glob);
   call.metricType = 'Range';
-  if (request.serializable) readRange(api, call, call.startMs);
-  else api.linearizable(call, readRange);
+  if (request.serializable) scheduleRange(api, call, call.startMs);
+  else api.linearizable(call, scheduleRange);
+}
+
+function scheduleRange(api: ApiContext, call: UnaryCall, nowMs: number): void {
+  api.scheduleRead(call, readRange, (call.range as RangeRequest).rangeEnd.length > 0, nowMs);
 }
 
 function readRange(api: ApiContext, call: UnaryCall, startMs: number): void {
@@ -124,8 +128,12 @@ export function txn(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
 
 function startReadTxn(api: ApiContext, call: UnaryCall, request: TxnRequest): void {
   call.metricType = 'ReadonlyTxn';
-  if (isSerializable(request)) readTxn(api, call, request);
-  else api.linearizable(call, () => readTxn(api, call, request));
+  // It was scheduled as a write, because it had not been decoded.
+  call.scheduler?.finished(call, false, 0, api.nowMs);
+  const schedule = (): void =>
+    api.scheduleRead(call, () => readTxn(api, call, request), true, api.nowMs);
+  if (isSerializable(request)) schedule();
+  else api.linearizable(call, schedule);
 }
 
 /**

@@ -1,5 +1,6 @@
 /** The Quota service, which manages the quotas by key prefix. */
-import { Feature, type Priority, isValidQuota } from '@conclave/statemachine';
+import type { Priority } from '@conclave/base';
+import { Feature, isValidQuota } from '@conclave/statemachine';
 import {
   QuotaListRequest,
   QuotaListResponse,

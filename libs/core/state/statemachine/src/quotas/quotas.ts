@@ -8,6 +8,7 @@ import {
   EMPTY_BYTES,
   type EngineOp,
   type EngineRow,
+  type Priority,
   fromByteString,
   toByteString,
 } from '@conclave/base';
@@ -26,8 +27,6 @@ export const QUOTAS_MAX = 256;
 /** The fractions of the backend quota at which puts of these priorities stop. */
 const LOW_SPACE_SHARE = 0.8;
 const NORMAL_SPACE_SHARE = 0.9;
-
-export type Priority = 'low' | 'normal' | 'high';
 
 export type QuotaErrorCode = 'invalid-quota' | 'too-many-quotas' | 'quota-not-found';
 

@@ -20,7 +20,7 @@ import { describeRequest, type MethodRow } from '@conclave/wire';
 const MS_PER_S = 1000;
 
 /** The limit on the warnings for one method. */
-const SLOW_CALLS_PER_SECOND_MAX = 100;
+const SLOW_CALLS_PER_SECOND_MAX = 5;
 
 /**
  * The metrics of one gRPC method. The series are resolved once, so a call performs no lookups. As

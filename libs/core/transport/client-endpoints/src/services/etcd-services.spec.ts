@@ -152,9 +152,9 @@ test('logs a slow unary call, but not a long stream', () => {
     nowMs = 20_000;
     call(KvService.put.path, 301);
   }
-  expect(warned).toHaveLength(101);
+  expect(warned).toHaveLength(6);
   call(KvService.put.path, 1_000);
-  expect(warned.at(-1)).toMatchObject(['warn', 'request stats', { 'omitted requests': 50 }]);
+  expect(warned.at(-1)).toMatchObject(['warn', 'request stats', { 'omitted requests': 145 }]);
 });
 
 test('a write ID is rejected if the handler cannot deduplicate the method', () => {

@@ -2,7 +2,7 @@ import { Status, assertDefined, encodeUtf8, peerAt } from '@conclave/base';
 import { Feature } from '@conclave/statemachine';
 import { PutRequest, QuotaPriority } from '@conclave/wire';
 import { Bench, requestBytes } from '../testing/bench.js';
-import { writePriority } from '../call/method-handler.js';
+import { writePriority } from './method-handler.js';
 
 const PUT = '/etcdserverpb.KV/Put';
 const TXN = '/etcdserverpb.KV/Txn';

@@ -1,4 +1,4 @@
-import { type ModelClient, TIMEOUT_MS, WritePipeline } from '../testing/write-pipeline.js';
+import { type ModelClient, TIMEOUT_MS, ModelServer } from './testing/model-server.js';
 
 const KIB = 1_024;
 // These repeat the scheduler's constants on purpose, so that changing one of those fails a test.
@@ -8,7 +8,7 @@ const WINDOW_MAX = 4_096;
 
 /** Returns a member on which a light client has been writing 500 times per second. */
 function withLightClient(latencyMs = 2) {
-  const member = new WritePipeline();
+  const member = new ModelServer();
   member.latencyMs = latencyMs;
   const light = member.add({ address: 'a:1', perSecond: 500 });
   member.run(1_000);
@@ -18,7 +18,7 @@ function withLightClient(latencyMs = 2) {
 const completed = (...clients: ModelClient[]): number =>
   clients.reduce((sum, client) => sum + client.latencies.length, 0);
 
-describe('WriteScheduler', () => {
+describe('write floods', () => {
   describe('a light client', () => {
     it.each([
       ['one connection', 1, 'a', { concurrency: 4_000 }],
@@ -45,7 +45,7 @@ describe('WriteScheduler', () => {
     });
 
     it('is protected if it starts during a flood', () => {
-      const member = new WritePipeline();
+      const member = new ModelServer();
       member.add({ address: 'a:2', concurrency: 1_000 });
       member.run(300);
       const light = member.add({ address: 'a:1', perSecond: 500 });
@@ -74,7 +74,7 @@ describe('WriteScheduler', () => {
     });
 
     it('is protected on another member, unless that member is busy too', () => {
-      const member = new WritePipeline();
+      const member = new ModelServer();
       member.remotePerMs = 0.5;
       member.run(500);
       member.add({ address: 'a:2', concurrency: 1_000 });
@@ -94,7 +94,7 @@ describe('WriteScheduler', () => {
       [100, 10],
       [1_000, 1],
     ])('are not queued if %i equal connections have %i writes each', (connections, concurrency) => {
-      const member = new WritePipeline();
+      const member = new ModelServer();
       member.addMany(connections, 'a', { concurrency });
       for (let i = 0; i < 15; i++) {
         member.run(100);
@@ -146,8 +146,8 @@ describe('WriteScheduler', () => {
       const started = heavy.startOrder.length;
       expect(started).toBeLessThan(200);
       for (let write = member.log.shift(); write !== undefined; write = member.log.shift()) {
-        write.entry = ++member.appliedIndex;
-        member.scheduler.finished(write, member.nowMs);
+        member.appliedIndex++;
+        member.scheduler.finished(write, true, 0, member.nowMs);
       }
       member.send(heavy);
       expect(heavy.startOrder).toHaveLength(started);
@@ -197,7 +197,7 @@ describe('WriteScheduler', () => {
     });
 
     it('do not affect a burst that finishes in time', () => {
-      const member = new WritePipeline();
+      const member = new ModelServer();
       member.capacity = 4;
       const burst = member.add({ address: 'a:2' });
       for (let i = 0; i < 20_000; i++) member.send(burst);
@@ -229,7 +229,7 @@ describe('WriteScheduler', () => {
       const { member } = withLightClient();
       const heavy = member.add({ address: 'a:2' });
       const writes = Array.from({ length: 200 }, () => member.send(heavy));
-      for (const write of writes.slice(100, 199)) write.isFinished = true;
+      for (const write of writes.slice(100, 199)) member.cancel(write);
       member.run(100);
       expect(heavy.startOrder.slice(99)).toEqual([99, 199]);
     });

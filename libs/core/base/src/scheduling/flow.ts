@@ -1,15 +1,18 @@
 /**
- * The writes of one client at one priority, and the rule that classifies them as light or heavy.
+ * The requests of one client at one priority, and the rule that classifies its writes as light or heavy.
  *
  * Load is the cost of the writes that are queued or in flight. It identifies a flood better than a
  * rate does: each connection of a flood may be slower than a well-behaved client, but it always has
  * many writes outstanding.
  */
-import { Fifo } from '@conclave/base';
-import type { Priority } from '@conclave/statemachine';
+import type { HeapItem } from '../collections/deadline-heap.js';
+import { Fifo } from '../collections/fifo.js';
+import type { Cohort } from './capacity-window.js';
 
-/** A write costs one unit, plus one for this many bytes, which take about as long to process. */
-const BYTES_PER_UNIT = 4_096;
+export type Priority = 'low' | 'normal' | 'high';
+
+/** A request costs one unit, plus one for this many bytes, which take about as long to process. */
+export const BYTES_PER_UNIT = 4_096;
 
 /** The load up to which a flow is light. */
 const ALLOWANCE: Readonly<Record<Priority, number>> = { high: 256, normal: 8, low: 0 };
@@ -19,31 +22,68 @@ const CREDIT_MAX = 1_024;
 /** A flow stays heavy for this long after it last exceeded its allowance. */
 const HEAVY_MS = 1_000;
 
-/** A write as the scheduler sees it. The mutable fields belong to the scheduler. */
-export interface ScheduledWrite {
+/** A request as the scheduler sees it. */
+export interface ScheduledRequest {
+  /** The client's `host:port`. */
+  readonly clientAddress: string;
   readonly requestBytes: number;
   /** The arrival time. */
   readonly startMs: number;
-  readonly timeoutMs: number | null;
-  readonly isFinished: boolean;
-  /** The index of its log entry once that is applied, otherwise 0. */
-  readonly entry: number;
-  /** Set while the write is in flight. */
-  flow: Flow | null;
-  isHeavy: boolean;
-  queuedUs: number;
+  /** Belongs to the scheduler, which sets it while the request is queued or in progress. */
+  ticket: Ticket | null;
 }
 
-export interface QueuedWrite {
-  readonly write: ScheduledWrite;
-  /** The cost that was queued in its flow when it arrived. */
-  readonly costAhead: number;
-  start(): void;
-  reject(): void;
+export interface RequestRunner<Request> {
+  start(request: Request, nowMs: number): void;
+  reject(request: Request): void;
 }
 
-/** The flows from one network address, which may spread a flood over many connections. */
-class Host {
+/** The scheduler's state for one request. */
+export class Ticket {
+  readonly request: ScheduledRequest;
+  readonly runner: RequestRunner<ScheduledRequest>;
+  readonly flow: Flow;
+  readonly timeoutMs: number;
+  readonly cost: number;
+  isHeavy = false;
+  /** The cost that was queued in its flow when it was queued, or -1. */
+  costAhead = -1;
+  startedMs = Number.NEGATIVE_INFINITY;
+  /** Set if the request has started, and did not finish synchronously. */
+  cohort: Cohort | null = null;
+
+  constructor(
+    request: ScheduledRequest,
+    runner: RequestRunner<ScheduledRequest>,
+    flow: Flow,
+    timeoutMs: number,
+  ) {
+    this.request = request;
+    this.runner = runner;
+    this.flow = flow;
+    this.timeoutMs = timeoutMs;
+    this.cost = costOf(request);
+  }
+
+  get wasQueued(): boolean {
+    return this.costAhead >= 0;
+  }
+
+  get isStarted(): boolean {
+    return this.startedMs !== Number.NEGATIVE_INFINITY;
+  }
+}
+
+/** The state of `FairQueue` for a host or a flow. */
+class Share implements HeapItem {
+  readonly id = 0n;
+  dueMs = Number.NEGATIVE_INFINITY;
+  slot = -1;
+  queuedCost = 0;
+}
+
+/** The flows of one priority from one network address, which may spread a flood over many connections. */
+export class Host extends Share {
   readonly name: string;
   flows = 0;
   /** The sum of the peak loads of its flows that are light by themselves, in one period. */
@@ -53,29 +93,27 @@ class Host {
   isHeavy = false;
 
   constructor(name: string) {
+    super();
     this.name = name;
   }
 }
 
-export class Flow {
+export class Flow extends Share {
   readonly host: Host;
   readonly priority: Priority;
   load = 0;
   /** The highest load in the current period. */
   peakLoad = 0;
-  lastWriteMs = 0;
+  lastRequestMs = 0;
   /** Earned within the allowance and spent above it, so that a stall does not make a flow heavy. */
   credit = 0;
-
-  // The state of `FairQueue`.
-  readonly queue = new Fifo<QueuedWrite>();
-  queuedCost = 0;
-  deficit = 0;
+  readonly queue = new Fifo<Ticket>();
 
   readonly #allowance: number;
   #heavyUntilMs = 0;
 
   constructor(host: Host, priority: Priority) {
+    super();
     this.host = host;
     this.priority = priority;
     this.#allowance = ALLOWANCE[priority];
@@ -88,7 +126,7 @@ export class Flow {
    */
   add(cost: number, nowMs: number, floodLoad: number, heavyInFlight: number): void {
     this.load += cost;
-    this.lastWriteMs = nowMs;
+    this.lastRequestMs = nowMs;
     if (this.load > this.peakLoad) this.peakLoad = this.load;
     if (this.load <= this.#allowance) {
       this.credit = Math.min(CREDIT_MAX, this.credit + cost);
@@ -105,15 +143,14 @@ export class Flow {
     return nowMs < this.#heavyUntilMs || this.queuedCost > 2 * this.#allowance;
   }
 
-  /** A flow with queued writes is heavy, so that a new write cannot overtake them. */
   isHeavy(nowMs: number): boolean {
-    if (this.exceedsAllowance(nowMs) || this.queuedCost > 0) return true;
+    if (this.exceedsAllowance(nowMs)) return true;
     return this.host.isHeavy && this.priority !== 'high';
   }
 }
 
-export function costOf(write: Pick<ScheduledWrite, 'requestBytes'>): number {
-  return 1 + Math.floor(write.requestBytes / BYTES_PER_UNIT);
+export function costOf(request: Pick<ScheduledRequest, 'requestBytes'>): number {
+  return 1 + Math.floor(request.requestBytes / BYTES_PER_UNIT);
 }
 
 /** Further clients share one flow per priority. */
@@ -125,7 +162,7 @@ export const ACTIVE_MS = 1_000;
 const HOST_ALLOWANCE = 256;
 const HOST_PERIODS = 3;
 
-/** The flows of the clients that have written recently, and periodic statistics about them. */
+/** The flows of the clients that have sent requests recently, and periodic statistics about them. */
 export class FlowTable {
   /** The mean peak load of the flows that exceeded the normal allowance in the last period. */
   floodLoad = 0;
@@ -146,9 +183,9 @@ export class FlowTable {
     const known = flows.get(address);
     if (known !== undefined) return known;
     if (flows.size >= FLOWS_MAX && address !== '') return this.get('', priority);
-    const name = address.slice(0, Math.max(0, address.lastIndexOf(':')));
-    const host = this.#hosts.get(name) ?? new Host(name);
-    this.#hosts.set(name, host);
+    const name = address.replace(/:\d+$/, '');
+    const host = this.#hosts.get(priority + name) ?? new Host(name);
+    this.#hosts.set(priority + name, host);
     host.flows++;
     const flow = new Flow(host, priority);
     flows.set(address, flow);
@@ -168,7 +205,7 @@ export class FlowTable {
     for (const flows of Object.values(this.#flows)) {
       for (const [address, flow] of flows) {
         const { peakLoad, host } = flow;
-        const idleMs = flow.load > 0 ? 0 : nowMs - flow.lastWriteMs;
+        const idleMs = flow.load > 0 ? 0 : nowMs - flow.lastRequestMs;
         flow.peakLoad = flow.load;
         if (peakLoad > ALLOWANCE.normal) {
           sum += peakLoad;
@@ -179,7 +216,7 @@ export class FlowTable {
         else if (idleMs < ACTIVE_MS && flow.credit >= (light?.credit ?? 0)) light = flow;
         if (idleMs < IDLE_MS) continue;
         flows.delete(address);
-        if (--host.flows === 0) this.#hosts.delete(host.name);
+        if (--host.flows === 0) this.#hosts.delete(flow.priority + host.name);
       }
     }
     this.floodLoad = count === 0 ? 0 : sum / count;
@@ -189,65 +226,5 @@ export class FlowTable {
       host.isHeavy = host.busyPeriods >= HOST_PERIODS;
       host.lightLoad = 0;
     }
-  }
-}
-
-/** The cost that a flow may start per round. */
-const QUANTUM: Readonly<Record<Priority, number>> = { high: 1_024, normal: 256, low: 16 };
-
-/**
- * Queues the writes of heavy flows and serves the flows by deficit round robin (Shreedhar and
- * Varghese, 1995), so that each gets an equal share by cost, weighted by priority.
- *
- * Invariants: a flow's writes leave in arrival order. A flow is in `#flows` exactly if it has queued
- * writes.
- */
-export class FairQueue {
-  length = 0;
-  cost = 0;
-  bytes = 0;
-  /** In round-robin order. */
-  readonly #flows = new Set<Flow>();
-
-  get flows(): ReadonlySet<Flow> {
-    return this.#flows;
-  }
-
-  push(flow: Flow, queued: QueuedWrite): void {
-    const cost = costOf(queued.write);
-    if (flow.queue.length === 0) {
-      flow.deficit = QUANTUM[flow.priority];
-      this.#flows.add(flow);
-    }
-    flow.queue.push(queued);
-    flow.queuedCost += cost;
-    this.cost += cost;
-    this.bytes += queued.write.requestBytes;
-    this.length++;
-  }
-
-  /** Returns the flow to serve next, or null if the queue is empty. */
-  nextFlow(): Flow | null {
-    // The iteration also visits the flows that it moves to the end. Each visit adds a quantum.
-    for (const flow of this.#flows) {
-      if (flow.deficit >= costOf((flow.queue.peek() as QueuedWrite).write)) return flow;
-      flow.deficit += QUANTUM[flow.priority];
-      this.#flows.delete(flow);
-      this.#flows.add(flow);
-    }
-    return null;
-  }
-
-  /** Removes the oldest write of a flow that has one. */
-  shift(flow: Flow): QueuedWrite {
-    const queued = flow.queue.shift() as QueuedWrite;
-    const cost = costOf(queued.write);
-    flow.deficit = Math.max(0, flow.deficit - cost);
-    flow.queuedCost -= cost;
-    this.cost -= cost;
-    this.bytes -= queued.write.requestBytes;
-    this.length--;
-    if (flow.queue.length === 0) this.#flows.delete(flow);
-    return queued;
   }
 }
