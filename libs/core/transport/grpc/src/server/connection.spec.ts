@@ -1,6 +1,4 @@
 /** Tests the server's conformance to RFC 9113, for both valid and invalid input. */
-import { PassThrough } from 'node:stream';
-import { setImmediate as nextIteration } from 'node:timers/promises';
 import { Flag, Frame, Setting } from '../http2/frames.js';
 import {
   block,
@@ -19,7 +17,6 @@ import {
   uint32,
   Wire,
 } from '../testing/wire.js';
-import { CALLS_PER_ITERATION, InputPacer } from './connection.js';
 
 const END = Flag.END_HEADERS | Flag.END_STREAM;
 const OPEN = headers(1);
@@ -565,27 +562,4 @@ test('strips padding from DATA and HEADERS frames', () => {
 test('acknowledges SETTINGS before it sends frames that depend on them', () => {
   const wire = new Wire().feed(HELLO, call(1, 'x'), SETTINGS);
   expect(wire.transcript()).toEqual(['ACK', 'ACK', 'DATA 1 6', 'END 1 0']);
-});
-
-const FULL = 64 * 1024;
-
-describe('InputPacer', () => {
-  it('pauses a connection that starts many calls, until the next iteration', async () => {
-    const socket = new PassThrough().resume();
-    const pacer = new InputPacer(socket);
-    for (let i = 0; i < 2; i++) {
-      pacer.onRead(FULL, CALLS_PER_ITERATION - 1);
-      expect(socket.isPaused()).toBe(false);
-      pacer.onRead(FULL, 1);
-      expect(socket.isPaused()).toBe(true);
-      await nextIteration();
-      expect(socket.isPaused()).toBe(false);
-    }
-  });
-
-  it('does not pause after a read that emptied the socket', () => {
-    const socket = new PassThrough().resume();
-    new InputPacer(socket).onRead(1_000, CALLS_PER_ITERATION);
-    expect(socket.isPaused()).toBe(false);
-  });
 });

@@ -9,7 +9,7 @@
  * Invalid input results in a stream error or a connection error, never in an exception. `flush`
  * writes frames once per event-loop iteration, and `sweep` checks all timeouts.
  */
-import type { Duplex, Readable } from 'node:stream';
+import type { Duplex } from 'node:stream';
 import { type PeerIdentity, unreachable } from '@conclave/base';
 import { type ServerConnectionEvents, RequestFrameReader } from './request-frame-reader.js';
 import { ControlQueue, DRAIN_PING, KEEPALIVE_PING } from '../http2/control-queue.js';
@@ -17,6 +17,7 @@ import type { DeadlineWheel } from '../deadlines.js';
 import { FloodCounters, PingPolicy } from './floods.js';
 import { FrameParser } from '../http2/frame-parser.js';
 import { ErrorCode, Flag, STREAM_ID_MAX } from '../http2/frames.js';
+import type { InputPacer } from './input-pacer.js';
 import type { GrpcLimits } from '../limits.js';
 import { FlushQueue, type OutBuffer, SOCKET_BUFFER_BYTES_MAX } from '../http2/out-buffer.js';
 import type { RequestHeaderReader } from './request-header-reader.js';
@@ -29,6 +30,7 @@ export interface ConnectionHost {
   readonly limits: GrpcLimits;
   readonly deadlines: DeadlineWheel;
   readonly flushes: Pick<FlushQueue, 'add'>;
+  readonly input: Pick<InputPacer, 'read'>;
   connectionClosed(connection: Http2ServerConnection): void;
   /** Reports a client that violated the protocol or a limit. */
   rejected(address: string, reason: string): void;
@@ -86,14 +88,13 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
 
   #listen(): void {
     const socket = this.#socket;
-    const pacer = new InputPacer(socket);
-    socket.on('data', (chunk: Buffer) => {
+    this.#host.input.read(socket, (chunk) => {
       const { lastStreamId } = this.#streams;
       this.#watchdog.onReceived();
       this.#parser.push(chunk);
       this.#streams.readEnded();
       // Clients use odd stream IDs.
-      pacer.onRead(chunk.length, (this.#streams.lastStreamId - lastStreamId) / 2);
+      return (this.#streams.lastStreamId - lastStreamId) / 2;
     });
     // Deferred, so that a large response to a fast reader does not block the event loop.
     socket.on('drain', () => setImmediate(() => this.markDirty()));
@@ -291,36 +292,5 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
     this.#state = 'closed';
     this.#socket.destroy();
     this.#host.connectionClosed(this);
-  }
-}
-
-export const CALLS_PER_ITERATION = 512;
-/** A smaller read has emptied the socket. This is the size of a full TLS record. */
-const FULL_READ_BYTES = 16 * 1024;
-
-/**
- * Limits the calls that one connection starts per event-loop iteration. Node.js reads up to 2 MiB
- * from a socket before it turns to the next one, which can be more than 10,000 calls.
- */
-export class InputPacer {
-  readonly #socket: Pick<Readable, 'pause' | 'resume'>;
-  /** The calls that full reads have started in this iteration. */
-  #calls = 0;
-
-  constructor(socket: Pick<Readable, 'pause' | 'resume'>) {
-    this.#socket = socket;
-  }
-
-  /** Records a read of `bytes` that started `calls` calls. */
-  onRead(bytes: number, calls: number): void {
-    if (bytes < FULL_READ_BYTES || calls === 0) return;
-    if (this.#calls === 0) setImmediate(() => this.#endIteration());
-    this.#calls += calls;
-    if (this.#calls >= CALLS_PER_ITERATION) this.#socket.pause();
-  }
-
-  #endIteration(): void {
-    if (this.#calls >= CALLS_PER_ITERATION) this.#socket.resume();
-    this.#calls = 0;
   }
 }

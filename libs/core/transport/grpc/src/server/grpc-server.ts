@@ -10,6 +10,7 @@ import { LOG_BURST, LOGS_PER_SECOND, TokenBucket } from '@conclave/sockets';
 import { type CallHandler, NO_PROBE, type PeerIdentity, type Probe, timerMs } from '@conclave/base';
 
 import { type ConnectionHost, Http2ServerConnection } from './connection.js';
+import { InputPacer } from './input-pacer.js';
 import { DeadlineWheel } from '../deadlines.js';
 import { huffmanScratch } from '../hpack/hpack-decoder.js';
 import { type GrpcLimits, grpcLimits } from '../limits.js';
@@ -60,6 +61,7 @@ class Http2Server implements GrpcServer, ConnectionHost {
   readonly #logRate = new TokenBucket(LOG_BURST, LOGS_PER_SECOND, performance.now());
   readonly #connections = new Set<Http2ServerConnection>();
   readonly flushes = new FlushQueue();
+  readonly input = new InputPacer();
   /** A shared buffer for Huffman decoding. Its contents are not retained. */
   readonly #scratch: Buffer;
   #sweeper: NodeJS.Timeout | null = null;

@@ -186,6 +186,9 @@ export class Wire implements ConnectionHost {
   readonly #out: OutBuffer;
   readonly #decoder: HpackDecoder;
   #isDirty = false;
+  readonly input: ConnectionHost['input'] = {
+    read: (socket, process) => void socket.on('data', process),
+  };
   readonly flushes = { add: (): void => void (this.#isDirty = true) };
 
   /** A test that creates many connections should share `buffers` between them. */
