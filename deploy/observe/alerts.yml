@@ -141,6 +141,13 @@ groups:
         annotations:
           summary: 'Event-loop delay is high.'
           description: 'p99 event-loop delay on {{ $labels.instance }} is {{ $value | printf "%.2f" }} s. Allocate more CPU or reduce the load.'
+      - alert: conclaveOverloaded
+        expr: conclave_overloaded == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A server is overloaded.'
+          description: '{{ $labels.instance }} rejects {{ $labels.type }} requests that it cannot serve in time. Its log names the busiest client.'
       - alert: conclaveGatewayWithoutLink
         expr: conclave_router_links{job="conclave-gateway"} == 0
         for: 1m

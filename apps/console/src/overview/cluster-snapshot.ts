@@ -22,6 +22,7 @@ export const METRICS_READ = [
   'conclave_backup_last_',
   'conclave_event_loop_delay_seconds',
   'conclave_feed_',
+  'conclave_overloaded',
   'conclave_recent_',
   'conclave_server_auto_compaction_enabled',
   'conclave_server_discovery_',

@@ -38,6 +38,7 @@ const PAGES: Partial<Record<Diagnosis['code'], readonly [page: string, words: st
   'open-to-all': ['access', 'Manage access'],
   'slow-disk': ['slow', 'View slow requests'],
   'slow-member': ['slow', 'View slow requests'],
+  overloaded: ['slow', 'View top clients'],
   'slow-cpu': ['slow', 'View top clients'],
   'many-watches': ['slow', 'View top watches'],
   'slow-watches': ['slow', 'View top watches'],

@@ -1,7 +1,6 @@
 /** Checks that gateways are connected and use the members, and that no TLS migration is unfinished. */
-import { escapeText } from '@conclave/base';
 import { restart } from './advice/actions.js';
-import { type ClusterFacts, type Finding, memberDisplayName } from './facts.js';
+import { type ClusterFacts, type Finding, memberDisplayName, serversOf } from './facts.js';
 import { listOf } from './wording.js';
 
 /** After this time, the gateways count as retired. */
@@ -78,12 +77,8 @@ function checkGatewayCount({ members, hasGatewayPerMember }: ClusterFacts): Find
   ];
 }
 
-function checkPlaintext({ members, gateways = [] }: ClusterFacts): Finding[] {
-  const servers = [
-    ...members.map((one) => ({ name: memberDisplayName(one), metrics: one.metrics })),
-    ...gateways.map(({ url, metrics }) => ({ name: `the gateway at ${escapeText(url)}`, metrics })),
-  ];
-  const open = servers.filter(({ metrics }) =>
+function checkPlaintext(facts: ClusterFacts): Finding[] {
+  const open = serversOf(facts).filter(({ metrics }) =>
     metrics?.all('conclave_tls_accepts_plaintext').some(({ value }) => value === 1),
   );
   if (open.length === 0) return [];

@@ -156,6 +156,7 @@ export const CODES = [
   'many-leases',
   'many-watches',
   'slow-watches',
+  'overloaded',
   'slow-disk',
   'slow-cpu',
   'slow-member',
@@ -216,4 +217,15 @@ export function compareMemberNames(
 /** Returns the member's name, or its ID in hex if it has no name. */
 export function memberDisplayName({ member }: Pick<MemberFacts, 'member'>): string {
   return member.name === '' ? member.ID.toString(16) : escapeText(member.name);
+}
+
+/** Returns the members and the gateways that the check has connected to. */
+export function serversOf({
+  members,
+  gateways = [],
+}: ClusterFacts): { readonly name: string; readonly metrics: MetricsText | null }[] {
+  return [
+    ...members.map((one) => ({ name: memberDisplayName(one), metrics: one.metrics })),
+    ...gateways.map(({ url, metrics }) => ({ name: `the gateway at ${escapeText(url)}`, metrics })),
+  ];
 }

@@ -59,6 +59,10 @@ test.each<[string, MemberOverrides]>([
         'etcd_debugging_mvcc_slow_watcher_total 3\netcd_debugging_mvcc_pending_events_total 20000',
     },
   ],
+  [
+    'overloaded',
+    { metrics: 'conclave_overloaded{type="get"} 0\nconclave_overloaded{type="list"} 1' },
+  ],
   ['slow-cpu', { metrics: 'conclave_recent_event_loop_delay_seconds 0.256' }],
   ['slow-disk', { metrics: 'conclave_recent_wal_fsync_seconds 0.128' }],
   [

@@ -7,6 +7,7 @@ import { checkMachines } from './check-hosts.js';
 import { checkMembers } from './check-members.js';
 import { RECOVERY_ADVICE, checkForks, withholdUnsafeAdvice } from './check-quorum.js';
 import { checkState } from './check-state.js';
+import { checkOverload } from './check-overload.js';
 import { checkProbes, checkStatusErrors } from './check-writes.js';
 import type { ClusterFacts, Diagnosis, EndpointFacts, Finding, FindingLevel } from './facts.js';
 import { checkQuotas } from './prefix-quotas.js';
@@ -76,6 +77,7 @@ function checkFacts(facts: ClusterFacts | EndpointFacts, isExplained: boolean): 
     ...checkForks(facts.members),
     ...checkMembers(facts),
     ...checkStatusErrors(facts),
+    ...checkOverload(facts),
     ...checkState(facts),
     ...checkQuotas(facts),
     ...checkFeed(facts),
