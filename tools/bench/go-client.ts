@@ -17,6 +17,7 @@ export async function buildGoClient(): Promise<void> {
 export interface GoClient {
   /** Closes the client's standard input, which starts its next phase. */
   proceed(): void;
+  send(line: string): void;
   /** Rejects if the client has exited. */
   nextLine(): Promise<string>;
 }
@@ -34,5 +35,8 @@ export async function startGoClient(args: readonly string[]): Promise<GoClient> 
     return line.value;
   };
   await nextLine();
-  return { proceed: () => void child.stdin.end(), nextLine };
+  // `nextLine` reports the exit that causes a failed write.
+  child.stdin.on('error', () => {});
+  const send = (line: string): void => void child.stdin.write(`${line}\n`);
+  return { proceed: () => void child.stdin.end(), send, nextLine };
 }

@@ -13,6 +13,7 @@ import { recovery, report } from './report/main.js';
 import { service } from './service/main.js';
 import { churn } from './soak/churn.js';
 import { soak } from './soak/main.js';
+import { storm } from './storm/main.js';
 import { workloads } from './workloads/main.js';
 
 const COMMANDS: Record<string, Command> = {
@@ -24,6 +25,7 @@ const COMMANDS: Record<string, Command> = {
   kubernetes,
   failover,
   service,
+  storm,
   soak,
   churn,
   get,

@@ -11,6 +11,7 @@ import { DETAILS_PAGE, type Publication, RESULTS_FOLDER, SUMMARY_PAGE, publish }
 import { RECOVERY, REPORT } from './report/tables.js';
 import { type Point, readResults } from './results.js';
 import { SERVICE } from './service/report.js';
+import { STORM } from './storm/report.js';
 import { WORKLOADS } from './workloads/report.js';
 
 const PAGES = [DETAILS_PAGE, SUMMARY_PAGE, 'docs/guides/operators/sizing.md'];
@@ -34,6 +35,7 @@ const PUBLICATIONS = [
   RECOVERY,
   KUBERNETES,
   FAILOVER,
+  STORM,
 ] as Publication<Point>[];
 
 test.each(PUBLICATIONS)('the manual shows the results in $name.json', (publication) => {

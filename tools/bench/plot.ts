@@ -1,5 +1,5 @@
 /**
- * Renders charts with error bars as SVG. A chart has its own background for light and dark themes, and
+ * Renders charts as SVG. A chart has its own background for light and dark themes, and
  * needs no scripts or fonts.
  */
 import { whole } from './page.js';
@@ -8,6 +8,7 @@ import type { Spread } from './results.js';
 type Scale = (value: number) => number;
 
 const DOTS = { width: 720, left: 236, right: 686, top: 74, rowHeight: 26 };
+const PANELS = { columns: 3, width: 290, height: 190, top: 74, plotWidth: 205, plotHeight: 130 };
 
 const STYLE = `
     svg { color-scheme: light dark; }
@@ -69,6 +70,51 @@ export function dotPlot(
       ];
     }),
   ]);
+}
+
+/** Draws a grid of line charts, each with its own linear axes. `names` label up to three lines. */
+export function linePlots(
+  title: string,
+  unit: string,
+  names: readonly string[],
+  panels: readonly { label: string; lines: readonly { x: number; y: number }[][] }[],
+): string {
+  const { columns, width, height, top, plotWidth, plotHeight } = PANELS;
+  if (names.length > CLASSES.length)
+    throw new Error(`a chart has at most ${CLASSES.length} lines, got ${names.join(', ')}`);
+  const legend = names.map(
+    (name, i) =>
+      `  <text class="${CLASSES[i]}" x="${14 + 130 * i}" y="60">● ${escape(name)}</text>`,
+  );
+  const body = panels.flatMap(({ label, lines }, at) => {
+    const left = 58 + (at % columns) * width;
+    const bottom = top + Math.floor(at / columns) * height + 28 + plotHeight;
+    const xMax = axisEnd(lines.flat().map((point) => point.x));
+    const yMax = axisEnd(lines.flat().map((point) => point.y));
+    const x: Scale = (value) => round(left + (value * plotWidth) / xMax);
+    const y: Scale = (value) => round(bottom - (value * plotHeight) / yMax);
+    return [
+      `  <text x="${left}" y="${y(yMax) - 12}" style="font-weight: 600">${escape(label)}</text>`,
+      ...[0, 0.5, 1].flatMap((share) => [
+        `  <path class="grid" d="M${left} ${y(share * yMax)}h${plotWidth}"/>`,
+        `  <text x="${left - 6}" y="${y(share * yMax) + 4}" text-anchor="end">${whole(share * yMax)}</text>`,
+        `  <text x="${x(share * xMax)}" y="${bottom + 17}" text-anchor="middle">${whole(share * xMax)}</text>`,
+      ]),
+      ...lines.flatMap((line, i) => [
+        `  <polyline class="${CLASSES[i]}" fill="none" points="${line.map((p) => `${x(p.x)},${y(p.y)}`).join(' ')}"/>`,
+        ...line.map((p) => `  <circle class="${CLASSES[i]}" cx="${x(p.x)}" cy="${y(p.y)}" r="3"/>`),
+      ]),
+    ];
+  });
+  const rows = Math.ceil(panels.length / columns);
+  return svg(title, unit, columns * width, top + rows * height, [...legend, ...body]);
+}
+
+/** Rounds the largest value up to one significant digit. */
+function axisEnd(values: readonly number[]): number {
+  const most = Math.max(10, ...values);
+  const unit = 10 ** Math.floor(Math.log10(most));
+  return Math.ceil(most / unit) * unit;
 }
 
 function svg(title: string, unit: string, width: number, height: number, body: string[]): string {

@@ -44,6 +44,11 @@ export function residentMib(pid: number, field: 'VmRSS' | 'VmHWM' = 'VmRSS'): nu
   }
 }
 
+/** Resets `VmHWM` to the current resident size. */
+export function resetPeakMemory(pid: number): void {
+  fs.writeFileSync(`/proc/${pid}/clear_refs`, '5');
+}
+
 /** Returns the allocated size of a directory. Hard links count once. */
 export function diskMb(directory: string): number {
   const blocks = new Map<number, number>();

@@ -64,13 +64,17 @@ func clientConfig(directory, password string, endpoints ...string) clientv3.Conf
 	if password == "" {
 		return config
 	}
+	config.TLS = clientTLS(directory)
+	config.Username, config.Password = "root", password
+	return config
+}
+
+func clientTLS(directory string) *tls.Config {
 	file := func(name string) string { return filepath.Join(directory, name) }
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(must(os.ReadFile(file("ca.crt"))))
 	certificate := must(tls.LoadX509KeyPair(file("shared.crt"), file("shared.key")))
-	config.TLS = &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{certificate}}
-	config.Username, config.Password = "root", password
-	return config
+	return &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{certificate}}
 }
 
 // openWatch makes several attempts, because with authentication, etcd's proxy leaves some unanswered.

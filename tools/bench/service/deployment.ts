@@ -123,7 +123,7 @@ export class Deployment {
 }
 
 /** etcd's proxy refuses to use a client certificate that has a common name. */
-function signProxyCertificate(directory: string): Promise<void> {
+export function signProxyCertificate(directory: string): Promise<void> {
   const files = { CA: 'ca.crt', CAkey: 'ca.key', out: 'proxy.crt', keyout: 'proxy.key' };
   return runCommand(
     ...'openssl req -x509 -newkey rsa:2048 -nodes -subj /O=proxy'.split(' '),

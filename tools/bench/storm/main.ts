@@ -1,0 +1,200 @@
+/** The `storm` command: served against offered load, when a fleet sends more than the cluster can serve. */
+import * as fs from 'node:fs';
+import * as path from 'node:path';
+import { freePorts } from '../../../apps/e2e/src/testing/ports.js';
+import {
+  type Options,
+  UsageError,
+  defineCommand,
+  log,
+  messageOf,
+  selection,
+} from '../../command.js';
+import {
+  Cluster,
+  type Program,
+  ROOT_USER,
+  SERVER_FLAGS,
+  STORE_FLAGS,
+  type Setup,
+  programsOf,
+} from '../cluster.js';
+import { withConnections } from '../connection.js';
+import { type GoClient, buildGoClient, startGoClient } from '../go-client.js';
+import { RESULT_FLAGS, figuresText, measureOrPublish } from '../page.js';
+import { resetPeakMemory, residentMib } from '../resource-usage.js';
+import { type Figures, OURS, type ResultsFile } from '../results.js';
+import { signProxyCertificate } from '../service/deployment.js';
+import { CpuLimit } from './cpu-limit.js';
+import { STORM, tables } from './report.js';
+import { PATHS, SOURCES, type Scenario, WORKLOADS, scenariosOf } from './scenarios.js';
+
+const FLAGS = {
+  workloads: ['', `Workloads: ${Object.keys(WORKLOADS).join(', ')}`],
+  paths: ['', `Where clients connect: ${PATHS.join(', ')}`],
+  sources: ['fleet', `Senders of the load: ${SOURCES.join(', ')}`],
+  multiples: ['0.5,1,2,4,10', 'The offered load of each step, in multiples of the capacity'],
+  services: [300, 'Services in the fleet'],
+  cpuPercent: [25, 'The share of a core for each server'],
+  concurrency: [0, "Requests in the closed loop: 100, or 12 for connections and etcd's logins"],
+  warmUpSeconds: [10, 'Duration of the warm-up'],
+  capacitySeconds: [10, 'Duration of the capacity measurement'],
+  stepSeconds: [25, 'Duration of each step'],
+  recoverySeconds: [15, 'Duration of the period at half the capacity after each step'],
+  timeoutSeconds: [2, 'Deadline of an attempt'],
+  leaseTtl: [10, 'TTL of the leases, in seconds'],
+  label: [OURS, 'The name of the Conclave build in the results'],
+  logs: ['', 'Save the last 1 MB of the output of each server in this directory'],
+  ...STORE_FLAGS,
+  ...SERVER_FLAGS,
+  ...RESULT_FLAGS,
+} as const;
+type StormOptions = Options<typeof FLAGS>;
+
+const MEMBERS = 3;
+
+export const storm = defineCommand(
+  'Measure served against offered load, up to many times the capacity',
+  FLAGS,
+  (options) => measureOrPublish(STORM, options, (file) => measure(options, file)),
+);
+
+async function measure(options: StormOptions, file: ResultsFile): Promise<string[]> {
+  const scenarios = scenariosOf(
+    selection('workloads', options.workloads, Object.keys(WORKLOADS)),
+    selection('paths', options.paths, PATHS),
+    selection('sources', options.sources, SOURCES),
+  );
+  const multiples = options.multiples.split(',').map(Number);
+  if (!multiples.every((n) => n > 0 && Number.isFinite(n)))
+    throw new UsageError(`--multiples must be positive numbers, got ${options.multiples}`);
+  const programs = programsOf(options);
+  const limit = new CpuLimit(MEMBERS + 1, options.cpuPercent);
+  await buildGoClient();
+  for (const scenario of scenarios) {
+    for (const program of programs) {
+      if (scenario.isConclaveOnly && !program.isConclave) continue;
+      const system = program.isConclave ? options.label : program.name;
+      log(`${scenario.id}, ${system}`);
+      await withFleet(program, scenario, options, async (cluster, fleet) => {
+        for await (const [x, figures] of steps(cluster, fleet, limit, multiples, options)) {
+          const { invalid, ...shown } = figures;
+          const notes = [
+            invalid ? ', INVALID (the generator fell behind)' : '',
+            'recoverySeconds' in figures ? '' : ', NOT RECOVERED',
+          ];
+          log(`  ${x}x${notes.join('')}: ${figuresText(shown)}`);
+          file.record(scenario.id, { x }, system, figures, true);
+        }
+      }).catch((error: unknown) => {
+        log(`  FAILED: ${messageOf(error)}`);
+        process.exitCode = 1;
+      });
+    }
+  }
+  return tables(file.results);
+}
+
+const serversOf = ({ harness }: Cluster) => [...harness.members, ...harness.gateways];
+
+/** Runs `work` on a new cluster, when every service has its lease. */
+async function withFleet(
+  program: Program,
+  { id, workload, hasGateway, hasCulprit }: Scenario,
+  options: StormOptions,
+  work: (cluster: Cluster, fleet: GoClient) => Promise<void>,
+): Promise<void> {
+  const [tls, hasAuth] = [workload === 'connections', workload === 'logins'];
+  const ports = await freePorts(MEMBERS + 1);
+  const metricsUrls: Record<string, string> = {};
+  const metricsFlags = ({ name }: { name: string }): string[] => {
+    if (!tls) return [];
+    metricsUrls[name] = `http://127.0.0.1:${ports.pop()}`;
+    return [`--listen-metrics-urls=${metricsUrls[name]}`];
+  };
+  const setup: Setup = {
+    members: MEMBERS,
+    tls,
+    configure: (member) => (member.flags = metricsFlags(member)),
+    gatewayFlags: metricsFlags,
+  };
+  await Cluster.run(program, setup, async (cluster) => {
+    let fleet: GoClient | undefined;
+    try {
+      const { leader } = await cluster.leadership();
+      const targets = hasGateway
+        ? [await startGateway(cluster)]
+        : [...new Set([leader, ...cluster.members])];
+      if (hasAuth) await cluster.login();
+      const settings = {
+        workload,
+        directory: cluster.harness.directory,
+        password: hasAuth ? ROOT_USER.password : '',
+        member: leader.clientUrl,
+        endpoints: targets.map(({ clientUrl }) => clientUrl),
+        healthUrls: targets.map(({ name, clientUrl }) => metricsUrls[name] ?? clientUrl),
+        services: options.services,
+        senders: hasCulprit ? 1 : options.services,
+        concurrency: options.concurrency || (tls || (hasAuth && !program.isConclave) ? 12 : 100),
+        leaseSeconds: options.leaseTtl,
+        timeoutSeconds: options.timeoutSeconds,
+      };
+      fleet = await startGoClient(['--storm', JSON.stringify(settings)]);
+      await work(cluster, fleet);
+    } finally {
+      fleet?.proceed();
+      for (const { name, process } of options.logs ? serversOf(cluster) : []) {
+        const system = program.isConclave ? options.label : 'etcd';
+        fs.mkdirSync(options.logs, { recursive: true });
+        fs.writeFileSync(path.join(options.logs, `${id}.${system}.${name}.log`), process.output);
+      }
+    }
+  });
+}
+
+async function startGateway(cluster: Cluster) {
+  const { tls, program, harness } = cluster;
+  if (tls && !program.isConclave) await signProxyCertificate(harness.directory);
+  const gateway = await cluster.addGateway();
+  await cluster.retry('starting the gateway', () =>
+    withConnections({ urls: [gateway.clientUrl], tls }, 1, (at) => at(0).revision()),
+  );
+  return gateway;
+}
+
+/** Measures the capacity, and yields each multiple with its figures. */
+async function* steps(
+  cluster: Cluster,
+  fleet: GoClient,
+  limit: CpuLimit,
+  multiples: readonly number[],
+  { warmUpSeconds, capacitySeconds, stepSeconds, recoverySeconds }: StormOptions,
+): AsyncGenerator<[number, Figures]> {
+  const pids = serversOf(cluster).map(({ process }) => process.pid);
+  const run = async (name: string, fields = {}): Promise<Figures> => {
+    fleet.send(JSON.stringify({ name, ...fields }));
+    return JSON.parse(await fleet.nextLine()) as Figures;
+  };
+  await run('saturate', { seconds: warmUpSeconds });
+  const closedLoop = await limit.during(pids, () => run('saturate', { seconds: capacitySeconds }));
+  log(`  closed loop: ${figuresText({ ...closedLoop, ...(await run('repair')) })}`);
+  const { capacity } = closedLoop;
+  if (!capacity) throw new Error('the closed loop served no request; raise --capacity-seconds');
+  for (const multiple of multiples) {
+    const { term } = await cluster.leadership();
+    pids.forEach(resetPeakMemory);
+    const step = { capacity, multiple, seconds: stepSeconds, recoverySeconds };
+    const measured = await limit.during(pids, () => run('step', step));
+    const figures: Figures = { capacity, offered: null, served: null, ...measured };
+    figures['peakMib'] = Math.max(...pids.map((pid) => residentMib(pid, 'VmHWM')));
+    try {
+      cluster.assertRunning();
+      Object.assign(figures, await run('repair'));
+      figures['elections'] = (await cluster.leadership()).term - term;
+    } catch (error) {
+      yield [multiple, { ...figures, 'errors.ClusterFailed': 1 }];
+      throw error;
+    }
+    yield [multiple, figures];
+  }
+}
