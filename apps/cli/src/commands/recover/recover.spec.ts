@@ -136,3 +136,13 @@ test.each([
   expect(await recover(...args)).toMatchObject({ code, err: expect.stringContaining(text) });
   expect(fs.readdirSync(dataDir)).toEqual([]);
 });
+
+test.each([
+  ['--accept needless', 'move --accept before "--"'],
+  ['--accept=needless', 'move --accept before "--"'],
+  ['--dry-run', 'move --dry-run before "--"'],
+])("the error for %s after the member's flags gives its position", async (flag, text) => {
+  const args = ['recover', 'rejoin', '--', `--data-dir=${dataDir}`, ...flag.split(' ')];
+  expect(await cli.run(args)).toMatchObject({ code: 1, err: expect.stringContaining(text) });
+  expect(fs.readdirSync(dataDir)).toEqual([]);
+});

@@ -106,7 +106,13 @@ function readArguments(
   const flags = orUsageError(readFlags(end < 0 ? args : args.slice(0, end), table));
   const extra = flags.words[wordsMax];
   if (extra !== undefined) throw new UsageError(`unexpected argument ${extra}`);
-  return { flags, memberArgs: end < 0 ? null : args.slice(end + 1) };
+  const memberArgs = end < 0 ? null : args.slice(end + 1);
+  // The member also has --dry-run, so its parser would accept it, and the recovery would be prepared.
+  for (const { name } of RECOVER.filter((flag) => table.includes(flag))) {
+    if (memberArgs?.some((arg) => arg === `--${name}` || arg.startsWith(`--${name}=`)))
+      throw new Error(`only the member's flags can follow "--"; move --${name} before "--"`);
+  }
+  return { flags, memberArgs };
 }
 
 function recoverCommand(action: RecoveryAction, table: readonly CliFlag[]): CommandRunner {
