@@ -485,5 +485,6 @@ describe('--initial, if a role has existed before', () => {
       });
     }
     expect(problems).toEqual([problem, problem, '', '']);
+    expect(problems[0]).toContain('in the file. Hint: ');
   });
 });

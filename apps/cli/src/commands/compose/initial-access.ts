@@ -29,6 +29,7 @@ export async function applyInitialAccess(
   if ((await applyCommand({ ...call, err, path: ['apply'], args })) !== 0)
     return err.content
       .replace(/^Error: /m, '')
+      .replace(/\.?\nHint: /, '. Hint: ')
       .replace(/\s+/g, ' ')
       .trim();
   call.err.text(err.content);
