@@ -9,6 +9,8 @@
 import { Fifo } from '../collections/fifo.js';
 
 const TARGET_MS_MAX = 1_000;
+/** A steady latency above this, from slow readers or a slow disk, would shrink the window to its minimum. */
+const INHERENT_MS = 1.1 * TARGET_MS_MAX;
 /** The target is this multiple of the lowest latency in `BASELINE_PERIODS`. */
 const TARGET_FACTOR = 2;
 const BASELINE_PERIODS = 20;
@@ -58,6 +60,7 @@ export class CapacityWindow {
   #peakMs = 0;
   #rises = 0;
   #growingUntilMs = 0;
+  #inherentUntilMs = 0;
   readonly #cohorts = new Fifo<Cohort>();
   #newest: Cohort = { startMs: Number.NEGATIVE_INFINITY, cost: 0 };
 
@@ -127,7 +130,9 @@ export class CapacityWindow {
       this.#rises >= RISES_MIN && this.inFlight > Math.max(this.#sizeMin, 2 * this.#completed);
     if (this.isLate || hasQueue) this.#congestedMs = nowMs;
     const continues = this.isCongested && nowMs - this.#congestedMs < QUIET_MS;
-    const isUnderPressure = utilization > BUSY || isOverloaded || nowMs < this.#growingUntilMs;
+    const hasBacklog = utilization > SATURATED || nowMs < this.#growingUntilMs;
+    const isUnderPressure =
+      hasBacklog || ((utilization > BUSY || isOverloaded) && nowMs >= this.#inherentUntilMs);
     this.isCongested = isUnderPressure && (this.isLate || continues);
     this.#cost = this.#sumMs = this.#lateness = 0;
   }
@@ -137,6 +142,7 @@ export class CapacityWindow {
     this.#rises = latencyMs > this.#peakMs + RISE_MS ? this.#rises + 1 : 0;
     this.#peakMs = Math.max(latencyMs, this.#peakMs * PEAK_DECAY);
     if (this.#rises >= RISES_MIN) this.#growingUntilMs = nowMs + GROWING_MS;
+    this.#inherentUntilMs = latencyMs > INHERENT_MS ? nowMs + latencyMs : 0;
     this.latencyMs = latencyMs;
     this.#updateTarget();
   }
