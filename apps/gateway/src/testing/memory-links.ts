@@ -69,6 +69,11 @@ export class MemoryLinks {
     this.#links.set(member, { server, report });
   }
 
+  /** Lets the linked members stream large responses. */
+  allowStreaming(): void {
+    for (const { server } of this.#links.values()) server.allowLengths();
+  }
+
   unlink(member: MiniMember): void {
     this.#links.get(member)?.server.close('the member is down');
     this.#links.delete(member);

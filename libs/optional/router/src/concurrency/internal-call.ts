@@ -3,9 +3,10 @@ import {
   ChunkedMessage,
   type StatusCode,
   StreamedMessage,
+  URGENT,
   type UnaryResponder,
 } from '@conclave/base';
-import type { MethodDescriptor, MethodRule } from '@conclave/wire';
+import { KvService, type MethodDescriptor, type MethodRule } from '@conclave/wire';
 import { methodRule } from '../calls/methods.js';
 import type { CallRoute } from '../calls/retrying-call.js';
 import { RoutedUnaryCall } from '../calls/unary-call.js';
@@ -42,6 +43,9 @@ export function callInternally<Request, Response>(
     onError: (_call, code, text) => fail(code, text),
   };
   const route = { ...origin, method: method.path, rule: methodRule(method.path) as MethodRule };
+  // One rejected read would fail all the waiters of a lock.
+  if (method.path === KvService.range.path)
+    route.metadata = new Map(origin.metadata).set(URGENT, 'true');
   const bytes = method.request.encode(request);
   const call = new RoutedUnaryCall(context, route, responder, 0, bytes.length);
   call.onOverdue = onOverdue;

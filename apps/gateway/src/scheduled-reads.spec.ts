@@ -1,0 +1,76 @@
+/** Which reads a member and a gateway schedule, and for how long those count as in progress. */
+import {
+  type CallHandler,
+  EMPTY_METADATA,
+  RequestScheduler,
+  Status,
+  type StreamedMessage,
+  encodeUtf8,
+  peerAt,
+} from '@conclave/base';
+import { KvService, LockService, RangeRequest } from '@conclave/wire';
+import { ApiCluster, startCall } from '../../../libs/core/server/api/src/testing/api-cluster.js';
+import { MemoryLinks } from './testing/memory-links.js';
+
+const KEY = encodeUtf8('a');
+
+describe.each(['member', 'gateway'])('at a %s', (server) => {
+  let cluster: ApiCluster;
+  let links: MemoryLinks;
+  let handler: CallHandler;
+  beforeEach(() => {
+    cluster = new ApiCluster().settle();
+    links = new MemoryLinks(
+      cluster,
+      cluster.members.map(({ peerUrl }) => peerUrl),
+    );
+    for (const member of cluster.members) links.link(member);
+    links.allowStreaming();
+    links.advance(200);
+    handler =
+      server === 'gateway' ? links.gateway.router : cluster.clientPort(cluster.currentLeader);
+  });
+  afterEach(() => jest.restoreAllMocks());
+
+  test.each(['read', 'canceled'])('a streamed response is in progress until it is %s', (end) => {
+    cluster.ok(KvService.put, { key: KEY, value: new Uint8Array(1_000_000) });
+    const submit = jest.spyOn(RequestScheduler.prototype, 'submit');
+    const responses: StreamedMessage[] = [];
+    const events = handler.open({
+      headers: {
+        method: KvService.range.path,
+        metadata: EMPTY_METADATA,
+        timeoutMs: null,
+        peer: peerAt('client:1'),
+      },
+      send: () => true,
+      end() {},
+      endWithStreamed: (message) => void responses.push(message),
+      pauseInput() {},
+      resumeInput() {},
+    });
+    events.message(RangeRequest.encode(RangeRequest.create({ key: KEY, limit: 1 })));
+    links.advance(400);
+    const requests = submit.mock.calls.map(([request]) => request);
+    const flow = requests[0]?.ticket?.flow;
+    expect([responses.length, flow?.load]).toEqual([1, 1]);
+    if (end === 'read') responses[0]?.collect(jest.fn(), jest.fn());
+    else responses[0]?.cancel();
+    links.advance(400);
+    expect([flow?.load, requests.some(({ ticket }) => ticket !== null)]).toEqual([0, false]);
+  });
+
+  test('a waiter acquires its lock while all queues reject', () => {
+    const [holder, waiter] = [0, 1].map(() => {
+      const call = startCall(handler, LockService.lock, { name: KEY });
+      links.advance(400);
+      return call;
+    });
+    jest
+      .spyOn(RequestScheduler.prototype, 'submit')
+      .mockImplementation((request, runner) => runner.reject(request));
+    cluster.ok(LockService.unlock, { key: holder?.responses[0]?.key ?? KEY });
+    links.advance(400);
+    expect(waiter?.ended).toEqual({ code: Status.OK, message: '' });
+  });
+});
