@@ -67,6 +67,23 @@ describe('progress after a compaction', () => {
   });
 });
 
+test('the pacer advises smaller bursts only while a stream has no credit, and never waits for it', () => {
+  const { client, dispatcher, tasks, put } = setup();
+  const { pacer } = dispatcher;
+  const shouldWaitAfter = (puts: number): boolean => {
+    for (let i = 0; i < puts; i++) put('a', 'x'.repeat(4_096));
+    return pacer.shouldWait;
+  };
+  client.create('a');
+  expect(shouldWaitAfter(20)).toBe(false);
+  client.credit = 0;
+  expect([shouldWaitAfter(10), shouldWaitAfter(10)]).toEqual([false, true]);
+  const resume = jest.fn();
+  pacer.wait(resume);
+  tasks.run();
+  expect([resume.mock.calls.length, pacer.shouldWait]).toEqual([1, false]);
+});
+
 describe('cork', () => {
   test('merges the revisions until uncork into one response', () => {
     const { client, dispatcher, put } = setup();

@@ -1,7 +1,7 @@
 /** Keys, TTLs, lists and credentials in the plain HTTP API, on a member and on a gateway. */
 import { randomBytes } from 'node:crypto';
 import { connect } from 'node:net';
-import { encodeUtf8, formatSessionUuid } from '@conclave/base';
+import { RequestScheduler, encodeUtf8, formatSessionUuid } from '@conclave/base';
 import { AuthService, KvService, LeaseService, PermissionType, QuotaService } from '@conclave/wire';
 import { leaseIdOf, legacyLeaseId } from './key-leases.js';
 import { LISTED_ORIGIN, PlainBench, SERVERS, basic } from '../testing/plain-bench.js';
@@ -142,6 +142,22 @@ describe.each(SERVERS)('on a %s', (server) => {
     }
     const permanent = { 'if-match': String(bench.put('service', '')) };
     expect(await bench.outcome('POST /api/renew/service', permanent)).toBe('409 no-ttl');
+  });
+
+  test('a renewal succeeds while all queues reject, and a client cannot claim that priority', async () => {
+    const { headers } = await bench.send('PUT /api/keys/service?ttl=600');
+    const submit = jest
+      .spyOn(RequestScheduler.prototype, 'submit')
+      .mockImplementation((request, runner) => runner.reject(request));
+    try {
+      const get = await bench.send('GET /api/keys/service', { 'conclave-urgent': 'true' });
+      const renewal = await bench.send('POST /api/renew/service', {
+        'if-match': headers.etag ?? '',
+      });
+      expect([get.status, renewal.status]).toEqual([429, 204]);
+    } finally {
+      submit.mockRestore();
+    }
   });
 
   test('a lock has one holder, and an expired holder cannot renew or release its successor', async () => {

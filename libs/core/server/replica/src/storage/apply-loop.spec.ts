@@ -38,7 +38,12 @@ function setUp(costMs: number) {
   const log = (...line: unknown[]): void => void state.logged.push(line[2]);
   const probe = { ...NO_PROBE, count: () => void state.slow++, observe, log };
   const clock = { monotonicMs: () => state.nowMs, wallMs: () => 0 };
-  const watches = { pacer: { mustWait: false }, cork: () => undefined, uncork: () => undefined };
+  const pacer = {
+    mustWait: false,
+    shouldWait: false,
+    wait: (resume: () => void) => tasks.yieldTo(resume),
+  };
+  const watches = { pacer, cork: () => undefined, uncork: () => undefined };
   const ports = { machine, watches, scheduler: tasks, clock, probe } as unknown as ReplicaPorts;
   const options = { overlayBytesMax: 1_000 } as unknown as ReplicaOptions;
   const loop = new ApplyLoop(
@@ -49,7 +54,7 @@ function setUp(costMs: number) {
       sliceDone: (index) => state.slices.push(index),
     },
   );
-  return { tasks, state, machine, loop };
+  return { tasks, state, machine, loop, pacer };
 }
 
 function entries(n: number): Entry[] {
@@ -87,6 +92,16 @@ test('yields to the event loop after 256 entries', () => {
   expect(state.slices).toEqual([256]);
   tasks.run();
   expect(state.slices).toEqual([256, 512, 600]);
+});
+
+test('yields for a stream without credit only while the backlog is short', () => {
+  const { tasks, state, loop, pacer } = setUp(0);
+  pacer.shouldWait = true;
+  loop.push(entries(300));
+  expect(loop.backlog).toBe(256);
+  pacer.shouldWait = false;
+  tasks.run();
+  expect(state.applied).toBe(300);
 });
 
 test('counts an entry that exceeds the warning threshold, and logs its key', () => {

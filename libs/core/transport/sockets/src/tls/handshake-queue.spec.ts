@@ -1,5 +1,6 @@
 import { PassThrough } from 'node:stream';
 import { setImmediate as nextIteration } from 'node:timers/promises';
+import { ACCEPTS_PER_ITERATION } from '../listening-socket.js';
 import { HandshakeQueue } from './handshake-queue.js';
 
 /** Ten clients each send their number, and then a dot. Returns the input of the started handshakes. */
@@ -35,3 +36,21 @@ test('starts no handshake for a client that has left', async () => {
   expect(await serve(100, [0, 5])).toBe('1.2.3.4.6.7.8.9.');
   expect(await serve(100, [0, 1, 2, 4, 5, 6, 7, 9])).toBe('3.8.');
 });
+
+test.each([
+  [ACCEPTS_PER_ITERATION - 1, 1],
+  [ACCEPTS_PER_ITERATION, 17],
+])(
+  'with %i arrivals per iteration, the first handshake starts in iteration %i',
+  async (arrivals, expected) => {
+    const start = jest.fn();
+    const queue = new HandshakeQueue<PassThrough>({ nowMs: () => 0, start, left() {} });
+    let iterations = 0;
+    for (; start.mock.calls.length === 0 && iterations < 20; iterations++) {
+      for (let i = 0; i < arrivals; i++) queue.add(new PassThrough());
+      await nextIteration();
+    }
+    queue.close();
+    expect(iterations).toBe(expected);
+  },
+);
