@@ -112,6 +112,14 @@ describe.each([
     expect(storm.outcomes).toEqual({ culprit: SERVED, bystander: SERVED, renewal: SERVED });
   });
 
+  test('does not serve queued reads from the partial copy of an import', () => {
+    for (const { running } of storm.cluster.members)
+      Object.defineProperty(running.machine, 'importPhase', { value: 'copying' });
+    const { readsInProgress } = storm;
+    storm.run(2, 0);
+    expect(storm.outcomes['culprit']?.['ok']).toBeLessThanOrEqual(readsInProgress + READS_PER_STEP);
+  });
+
   test('does not serve the queued reads of a user who has lost the permission', () => {
     storm.cluster.ok(AuthService.userRevokeRole, { name: 'ann', role: 'root' });
     const { readsInProgress } = storm;

@@ -47,7 +47,7 @@ export class StreamedMessage extends ChunkedMessage {
     this.#sink = sink;
   }
 
-  /** Sets the listener for the end of a message that has not been passed to its reader yet. */
+  /** Sets the listener for the end of the message. Call this before the reader receives the message. */
   whenEnded(listener: (isConsumed: boolean) => void): void {
     this.#onEnded = listener;
   }

@@ -36,6 +36,8 @@ export interface ScheduledRequest {
 export interface RequestRunner<Request> {
   start(request: Request, nowMs: number): void;
   reject(request: Request): void;
+  /** The request has timed out in the queue during an outage. */
+  expire(request: Request): void;
 }
 
 /** The scheduler's state for one request. */

@@ -18,6 +18,8 @@ const DEADLINE_SHARE = 0.75;
 const PATIENCE_MS_MIN = 750;
 /** Rejections hide the callers' timeouts, so those are measured again after this time. */
 const PATIENCE_VALID_MS = 10_000;
+/** Timeouts within this factor count as equal, because a client sends the time that remains. */
+const TIMEOUT_TOLERANCE = 1.25;
 
 export class OverloadDetector {
   isOverloaded = false;
@@ -25,13 +27,15 @@ export class OverloadDetector {
   patienceMs = Number.POSITIVE_INFINITY;
   /** The part of the recent requests that was served. */
   servedShare = 1;
+  /** The longest timeout of the requests that have failed since the failures began. */
+  #missedTimeoutMs = 0;
   #periods = 0;
   #overloadedUntilMs = 0;
   #patienceUntilMs = 0;
 
   // The current period.
   served = 0;
-  missed = 0;
+  #missed = 0;
   #impatient = 0;
   #impatientSumMs = 0;
 
@@ -42,25 +46,41 @@ export class OverloadDetector {
       this.#impatient++;
       this.#impatientSumMs += waitedMs;
     }
-    this.missed++;
+    this.missed(timeoutMs);
+  }
+
+  missed(timeoutMs: number): void {
+    this.#missed++;
+    this.#missedTimeoutMs = Math.max(this.#missedTimeoutMs, timeoutMs);
+  }
+
+  /** Missed short deadlines are no evidence that a request with a longer one will fail. */
+  affects(timeoutMs: number): boolean {
+    return this.isOverloaded && this.hasMissed(timeoutMs);
+  }
+
+  /** Whether a request with at least this timeout has failed recently. */
+  hasMissed(timeoutMs: number): boolean {
+    return timeoutMs <= this.#missedTimeoutMs * TIMEOUT_TOLERANCE;
   }
 
   endPeriod(nowMs: number, isProgressing: boolean): void {
-    const ended = this.served + this.missed;
+    const ended = this.served + this.#missed;
     const change = (ended > 0 ? this.served / ended : 1) - this.servedShare;
     this.servedShare += change * (change < 0 ? FALLING_GAIN : RISING_GAIN);
-    const isFailing = isProgressing && this.missed > MISSED_SHARE_MIN * ended;
+    const isFailing = isProgressing && this.#missed > MISSED_SHARE_MIN * ended;
     this.#periods = isFailing ? this.#periods + 1 : 0;
     if (this.#periods >= (this.isOverloaded ? 1 : PERIODS_MIN)) {
       this.#overloadedUntilMs = nowMs + OVERLOAD_MS;
     }
     this.isOverloaded = nowMs < this.#overloadedUntilMs;
+    if (!this.isOverloaded && !isFailing) this.#missedTimeoutMs = 0;
     if (this.isOverloaded && this.#impatient > this.served) {
       this.patienceMs = this.#impatientSumMs / this.#impatient;
       this.#patienceUntilMs = nowMs + PATIENCE_VALID_MS;
     } else if (!this.isOverloaded || nowMs >= this.#patienceUntilMs) {
       this.patienceMs = Number.POSITIVE_INFINITY;
     }
-    this.served = this.missed = this.#impatient = this.#impatientSumMs = 0;
+    this.served = this.#missed = this.#impatient = this.#impatientSumMs = 0;
   }
 }

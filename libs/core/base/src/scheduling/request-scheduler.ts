@@ -14,6 +14,7 @@
  * their deadlines, or the writes of heavy clients exceed `WINDOW_MAX`.
  */
 import type { StreamedMessage } from '../calls/streamed-message.js';
+import { Fifo } from '../collections/fifo.js';
 import type { Clock, Scheduler } from '../ports/clock.js';
 import type { Probe } from '../ports/probe.js';
 import { CapacityWindow } from './capacity-window.js';
@@ -39,6 +40,8 @@ const SCAN_MS = 20;
 const WAIT_MS_MIN = 500;
 /** The largest part of its timeout for which it may then wait. */
 const WAIT_SHARE_MAX = 0.75;
+/** A request is starving if its wait and the mean latency exceed this part of its timeout. */
+const STARVING_SHARE = 0.65;
 const CAPACITY_MIN: Readonly<Record<RequestType, number>> = { write: 64, get: 32, list: 8 };
 const QUEUED_REQUESTS_MAX = 65_536;
 /** A full queue grows by up to this factor for the flows that have less than the mean backlog. */
@@ -75,6 +78,8 @@ export class RequestScheduler {
   readonly #queuedBytesMax: number;
   readonly #flows = new FlowTable();
   readonly #queue = new FairQueue();
+  /** The flows for which `#isStarving` held at the last scan. */
+  readonly #starving = new Fifo<Flow>();
   readonly #budget = new TimeBudget();
   readonly #capacity: CapacityWindow;
   readonly #overload = new OverloadDetector();
@@ -84,6 +89,7 @@ export class RequestScheduler {
   #periodStartMs = 0;
   #appliedIndex = 0;
   #progressMs = 0;
+  #isProgressing = true;
   #lightInFlight = 0;
   #heavyInFlight = 0;
 
@@ -192,7 +198,8 @@ export class RequestScheduler {
       : (this.#ports.isAvailable?.() ?? true);
     [this.#periodStartMs, this.#appliedIndex] = [nowMs, appliedIndex];
     if (hasProgressed) this.#progressMs = nowMs;
-    this.#overload.endPeriod(nowMs, nowMs - this.#progressMs < STALL_MS);
+    this.#isProgressing = nowMs - this.#progressMs < STALL_MS;
+    this.#overload.endPeriod(nowMs, this.#isProgressing);
     if (this.#isStalled) this.#heavyWindow.widen();
     this.#isStalled = this.#queue.length > 0;
     this.#flows.endPeriod(nowMs);
@@ -207,6 +214,7 @@ export class RequestScheduler {
     if (this.#queue.length === 0) return true;
     if (isHeavy || flow.queue.length > 0 || !this.#isWrite) return false;
     if (!this.#capacity.isCongested || flow.priority === 'high') return true;
+    if (this.#starving.length > 0) return false;
     return this.#queue.cost === this.#queue.heavyCost && !this.#overload.isOverloaded;
   }
 
@@ -258,15 +266,42 @@ export class RequestScheduler {
     let nowMs = clock.monotonicMs();
     this.#budget.renew(nowMs);
     if (nowMs - this.#scannedMs >= SCAN_MS) {
-      for (const flow of this.#queue.flows) while (this.#removeOverdue(flow, nowMs));
+      this.#starving.clear();
+      for (const flow of this.#queue.flows) {
+        while (this.#removeOverdue(flow, nowMs));
+        if (this.#isStarving(flow, nowMs)) this.#starving.push(flow);
+      }
       this.#scannedMs = nowMs = clock.monotonicMs();
     }
-    for (let ticket = this.#queue.peek(); ticket !== undefined; ticket = this.#queue.peek()) {
+    for (let ticket = this.#next(nowMs); ticket !== undefined; ticket = this.#next(nowMs)) {
       if (this.#removeOverdue(ticket.flow, nowMs)) continue;
       if (!this.#mayStart(ticket, nowMs)) return;
-      this.#queue.take(ticket);
+      // A starving flow is not charged, because its tag would grow without a limit.
+      if (ticket === this.#queue.peek()) this.#queue.take(ticket);
+      else this.#queue.removeOldest(ticket.flow);
       nowMs = this.#start(ticket, nowMs);
     }
+  }
+
+  /** Equal shares must not cost a client its deadlines while all of them can be met. */
+  #next(nowMs: number): Ticket | undefined {
+    const fair = this.#queue.peek();
+    if (this.#starving.length === 0 || fair === undefined) return fair;
+    if (fair.flow.priority === 'high' || this.#isStarving(fair.flow, nowMs)) return fair;
+    for (let flow = this.#starving.shift(); flow !== undefined; flow = this.#starving.shift()) {
+      if (!this.#isStarving(flow, nowMs)) continue;
+      this.#starving.push(flow);
+      return flow.queue.peek();
+    }
+    return fair;
+  }
+
+  #isStarving(flow: Flow, nowMs: number): boolean {
+    const ticket = flow.queue.peek();
+    if (ticket === undefined || flow.priority === 'low' || this.#isFlood(ticket)) return false;
+    const { request, timeoutMs } = ticket;
+    const expectedMs = nowMs - request.startMs + this.#capacity.latencyMs;
+    return expectedMs > timeoutMs * STARVING_SHARE && !this.#overload.hasMissed(timeoutMs);
   }
 
   // Rejecting.
@@ -282,12 +317,17 @@ export class RequestScheduler {
     const waitedMs = nowMs - ticket.request.startMs;
     if (waitedMs < this.#waitMsMax(ticket)) return false;
     const isRejected =
-      this.#overload.isOverloaded || this.#isFlood(ticket) || waitedMs >= ticket.timeoutMs;
+      this.#overload.affects(ticket.timeoutMs) ||
+      this.#isFlood(ticket) ||
+      waitedMs >= ticket.timeoutMs;
     // The protection of light clients must not cost a heavy one its deadline.
     if (!isRejected && !(this.#isWrite && ticket.isHeavy && this.#hasCapacity(ticket)))
       return false;
     this.#queue.removeOldest(flow);
-    if (isRejected) this.#reject(ticket, 'delay');
+    if (waitedMs >= ticket.timeoutMs && !this.#isProgressing) {
+      this.#end(ticket, false);
+      ticket.runner.expire(ticket.request);
+    } else if (isRejected) this.#reject(ticket, 'delay');
     else this.#start(ticket, this.#ports.clock.monotonicMs());
     return true;
   }
@@ -297,11 +337,11 @@ export class RequestScheduler {
    * the overload, the shorter the wait, so that few retries remain when it ends.
    */
   #waitMsMax(ticket: Ticket): number {
-    const { isOverloaded, patienceMs, servedShare } = this.#overload;
+    const { patienceMs, servedShare } = this.#overload;
+    if (!this.#overload.affects(ticket.timeoutMs)) return ticket.timeoutMs * WAIT_SHARE_MAX;
     const timeoutMs = Math.min(ticket.timeoutMs, patienceMs);
     if (timeoutMs === Number.POSITIVE_INFINITY) return timeoutMs;
     const waitMsMax = timeoutMs * WAIT_SHARE_MAX;
-    if (!isOverloaded) return waitMsMax;
     const usefulMs = timeoutMs - 2 * this.#capacity.latencyMs;
     // A client without a backlog is probably below its share, and only waits for a free place.
     const isAlone = ticket.flow.host.queuedCost <= ticket.cost;
@@ -338,7 +378,8 @@ export class RequestScheduler {
 
   #reject(ticket: Ticket, reason: RejectionReason): void {
     // Limiting one flood is no reason to shorten the wait of all requests.
-    if (this.#overload.isOverloaded || !this.#isFlood(ticket)) this.#overload.missed++;
+    if (this.#overload.isOverloaded || !this.#isFlood(ticket))
+      this.#overload.missed(ticket.timeoutMs);
     this.#report.rejected(reason);
     this.#end(ticket, false);
     ticket.runner.reject(ticket.request);

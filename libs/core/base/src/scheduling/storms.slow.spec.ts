@@ -158,6 +158,30 @@ describe.each(['write', 'list'] as const)('no %s fails', (type) => {
     expect(failed(...fleet)).toBe(0);
   });
 
+  test('at a steady latency of 1.5 s, while other work keeps the event loop busy', () => {
+    Object.assign(server, { latencyMs: 1_500, utilizationMin: 0.6 });
+    const client = server.add({ address: 'a:1', perSecond: 100, patienceMs: 7_000 });
+    server.run(20_000);
+    expect(failed(client)).toBe(0);
+  });
+
+  test('with 1,000 clients in a closed loop, half of which share a host', () => {
+    const shared = server.add({ ...GRPC, address: 'a:1', concurrency: 500 });
+    const fleet = addFleet(server, 250, { ...GRPC, concurrency: 2 });
+    server.run(6_000);
+    expect(failed(shared, ...fleet)).toBe(0);
+  });
+
+  test('with a rejection if it is queued when an outage begins', () => {
+    const client = server.add({ address: 'a:1', perSecond: 1_500 });
+    server.run(3_000);
+    offer([client], 300);
+    server.isStalled = true;
+    server.run(9_000);
+    expect(client.rejections).toHaveLength(0);
+    expect(client.timeouts.length).toBeGreaterThan(0);
+  });
+
   test('after a failover', () => {
     const fleet = addFleet(server, 100, GRPC);
     offer(fleet, 800);
@@ -184,5 +208,25 @@ describe.each(['write', 'list'] as const)('no %s fails', (type) => {
     for (let i = 0; i < 2_000; i++) server.send(exiting);
     server.run(10_000);
     expect(failed(bulk)).toBe(0);
+  });
+});
+
+describe.each(['write', 'list'] as const)('an overload of %ss', (type) => {
+  test('with short deadlines does not affect longer ones', () => {
+    const server = Object.assign(new ModelServer(type), { capacity: 1 });
+    const bulk = server.add({ ...GRPC, address: 'a:1', concurrency: 1_300 });
+    server.add({ address: 'b:1', perSecond: 150, timeoutMs: 100, patienceMs: 100 });
+    server.run(8_000);
+    expect(failed(bulk)).toBe(0);
+  });
+
+  test('without retries ends although the disk is slow', () => {
+    const server = Object.assign(new ModelServer(type), { capacity: 1, latencyMs: 1_200 });
+    const client = server.add({ ...GRPC, address: 'a:1', perSecond: 3_000, attempts: 1 });
+    server.run(7_000);
+    offer([client], 300);
+    server.run(20_000);
+    server.run(4_000);
+    expect([failed(client), server.reportsOverload]).toEqual([0, false]);
   });
 });

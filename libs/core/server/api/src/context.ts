@@ -89,11 +89,16 @@ export class ApiContext implements CallRecorder {
   readonly #headers: HeaderEncoder;
   readonly #readRunner: RequestRunner<UnaryCall> = {
     start: (call, nowMs) => {
-      // Permissions cannot be checked while a snapshot is being loaded.
-      if (call.ticket?.wasQueued === true && this.access.isLoading) call.fail('timeout');
-      else (call.read as ReadStep<ApiContext>)(this, call, nowMs);
+      if (call.ticket?.wasQueued === true) {
+        // Permissions cannot be checked while a snapshot is being loaded.
+        if (this.access.isLoading) return call.fail('timeout');
+        const reason = call.scope.unavailableReason(this.replica, null);
+        if (reason !== null) return call.fail(reason);
+      }
+      (call.read as ReadStep<ApiContext>)(this, call, nowMs);
     },
     reject: rejectQueued,
+    expire: (call) => call.fail('timeout'),
   };
   #isRaisingAlarm = false;
 

@@ -38,6 +38,7 @@ export class ScheduledRead extends RoutedUnaryCall implements ScheduledRequest {
   static readonly #runner: RequestRunner<ScheduledRead> = {
     start: (read, nowMs) => read.start(read.#request, read.#timeoutMs, nowMs - read.startMs),
     reject: (read) => read.finish(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS),
+    expire: (read) => read.finish(Status.UNAVAILABLE, EtcdError.TIMEOUT),
   };
 
   readonly clientAddress: string;

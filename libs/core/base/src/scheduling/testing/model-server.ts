@@ -74,6 +74,8 @@ export class ModelServer {
   isStalled = false;
   /** If false, the pipeline's work is done by another process. */
   isWorkLocal = true;
+  /** The event loop is at least this busy, because of other work. */
+  utilizationMin = 0;
   /** The longest event-loop iteration of the last run. */
   longestIterationMs = 0;
   reportsOverload = false;
@@ -129,7 +131,8 @@ export class ModelServer {
     this.longestIterationMs = 0;
     for (const endMs = this.nowMs + ms; this.nowMs < endMs;) {
       const busyMs = Math.min(1, Math.max(0, this.#busyUntilMs - this.nowMs));
-      this.#idleMs += this.isWorkLocal && !this.isStalled ? 1 - busyMs : 1;
+      const localMs = this.isWorkLocal && !this.isStalled ? busyMs : 0;
+      this.#idleMs += 1 - Math.max(localMs, this.utilizationMin);
       const startMs = ++this.nowMs;
       this.#iterate();
       this.longestIterationMs = Math.max(this.longestIterationMs, this.nowMs - startMs);
@@ -193,6 +196,10 @@ export class ModelServer {
   reject(request: ModelRequest): void {
     if (request.isFinished || request.appliedMs > 0) throw new Error('a rejection came too late');
     this.#fail(request, request.client.rejections);
+  }
+
+  expire(request: ModelRequest): void {
+    this.#fail(request, request.client.timeouts);
   }
 
   #sendDue(client: ModelClient, elapsedMs: number): void {

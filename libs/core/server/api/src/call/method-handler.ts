@@ -117,6 +117,10 @@ export class MethodHandler implements UnaryHandler, RequestRunner<UnaryCall> {
     rejectQueued(call);
   }
 
+  expire(call: UnaryCall): void {
+    call.fail('timeout');
+  }
+
   start(call: UnaryCall): void {
     // Before it sends a large write, the SDK tests its ID with an empty request.
     const isProbe = call.request.length === 0 && this.#scope.sessionStartMs > 0;
