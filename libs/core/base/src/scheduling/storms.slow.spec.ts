@@ -230,3 +230,18 @@ describe.each(['write', 'list'] as const)('an overload of %ss', (type) => {
     expect([failed(client), server.reportsOverload]).toEqual([0, false]);
   });
 });
+
+test('a light write does not overtake a queued one of its connection', () => {
+  const server = new ModelServer();
+  const client = server.add({ address: 'a:1' });
+  server.send(server.add({ address: 'b:1', blocksMs: 30 }));
+  server.send(client);
+  server.send(client);
+  // The third write arrives when there is capacity again, but the second is still queued.
+  jest.spyOn(server, 'start').mockImplementationOnce((request) => {
+    server.start(request);
+    server.send(client);
+  });
+  server.run(10);
+  expect(client.startOrder).toEqual([0, 1, 2]);
+});
