@@ -2,7 +2,7 @@
  * Limits the cost in progress to what the server has completed within the target latency. By Little's
  * law, a request then takes about that long, whatever the machine and the size of the requests.
  *
- * The limit applies only during *congestion*: most requests are late, and the event loop is busy, the
+ * The limit applies only during *congestion*: most requests are late, and the event loop is saturated, the
  * latency keeps growing, or requests miss their deadlines. Latency alone is no evidence, because a
  * slow disk or a distant member needs more requests in progress.
  */
@@ -20,9 +20,8 @@ const HOLD_TARGETS = 4;
 const MEMORY_TARGETS = 2;
 const COHORT_MS = 50;
 const PERIOD_MS = 100;
-/** Levels of event-loop utilization. */
-const BUSY = 0.5;
-const SATURATED = 0.9;
+/** The utilization of an event loop that rarely waits for input. */
+const SATURATED = 0.85;
 const TARGET_DECAY = 0.97;
 /** The latency is growing if it exceeds its recent peak by `RISE_MS` in this many periods in a row. */
 const RISES_MIN = 3;
@@ -131,8 +130,7 @@ export class CapacityWindow {
     if (this.isLate || hasQueue) this.#congestedMs = nowMs;
     const continues = this.isCongested && nowMs - this.#congestedMs < QUIET_MS;
     const hasBacklog = utilization > SATURATED || nowMs < this.#growingUntilMs;
-    const isUnderPressure =
-      hasBacklog || ((utilization > BUSY || isOverloaded) && nowMs >= this.#inherentUntilMs);
+    const isUnderPressure = hasBacklog || (isOverloaded && nowMs >= this.#inherentUntilMs);
     this.isCongested = isUnderPressure && (this.isLate || continues);
     this.#cost = this.#sumMs = this.#lateness = 0;
   }

@@ -178,13 +178,22 @@ export class FlowTable {
   readonly #hosts = new Map<string, Host>();
   /** The active light flow with the most credit, which is the least likely to start a flood. */
   #lightFlow: Flow | null = null;
+  /** Consecutive requests usually come from one client. */
+  #last: Flow | null = null;
+  #lastAddress = '';
 
   /** `address` is the client's `host:port`. */
   get(address: string, priority: Priority): Flow {
+    if (address === this.#lastAddress && this.#last?.priority === priority) return this.#last;
+    this.#lastAddress = address;
+    return (this.#last = this.#find(address, priority));
+  }
+
+  #find(address: string, priority: Priority): Flow {
     const flows = priority === 'normal' ? this.#flows.normal : this.#flows[priority];
     const known = flows.get(address);
     if (known !== undefined) return known;
-    if (flows.size >= FLOWS_MAX && address !== '') return this.get('', priority);
+    if (flows.size >= FLOWS_MAX && address !== '') return this.#find('', priority);
     const name = address.replace(/:\d+$/, '');
     const host = this.#hosts.get(priority + name) ?? new Host(name);
     this.#hosts.set(priority + name, host);
@@ -204,6 +213,7 @@ export class FlowTable {
     let count = 0;
     let light: Flow | null = null;
     this.heavyFlows = 0;
+    this.#last = null;
     for (const flows of Object.values(this.#flows)) {
       for (const [address, flow] of flows) {
         const { peakLoad, host } = flow;

@@ -35,7 +35,7 @@ import { type RejectionReason, type RequestType, SchedulerReport } from './sched
 import { TimeBudget } from './time-budget.js';
 
 const PERIOD_MS = 200;
-const SCAN_MS = 20;
+const SCAN_MS = 50;
 /** In an overload, a request may wait for at least this long, or for a quarter of a shorter timeout. */
 const WAIT_MS_MIN = 500;
 /** The largest part of its timeout for which it may then wait. */
@@ -75,6 +75,7 @@ export interface RequestSchedulerPorts {
 export class RequestScheduler {
   readonly #ports: RequestSchedulerPorts;
   readonly #isWrite: boolean;
+  readonly #isList: boolean;
   readonly #queuedBytesMax: number;
   readonly #flows = new FlowTable();
   readonly #queue = new FairQueue();
@@ -86,6 +87,7 @@ export class RequestScheduler {
   readonly #report: SchedulerReport;
   #isDispatchScheduled = false;
   #scannedMs = 0;
+  #finishedMs = 0;
   #periodStartMs = 0;
   #appliedIndex = 0;
   #progressMs = 0;
@@ -107,6 +109,7 @@ export class RequestScheduler {
   constructor(options: RequestSchedulerOptions, ports: RequestSchedulerPorts) {
     this.#ports = ports;
     this.#isWrite = options.type === 'write';
+    this.#isList = options.type === 'list';
     this.#queuedBytesMax = options.queuedBytesMax;
     this.#capacity = new CapacityWindow(options.targetMs, CAPACITY_MIN[options.type]);
     this.#report = new SchedulerReport(ports.probe, options.type);
@@ -148,6 +151,7 @@ export class RequestScheduler {
     const { ticket } = request;
     if (ticket === null) return;
     const { cohort, cost, startedMs } = ticket;
+    this.#finishedMs = nowMs;
     if (cohort !== null) this.#capacity.remove(cohort, cost);
     if (isServed) this.#overload.served++;
     if (isServed && cohort !== null) this.#capacity.observe(cost, nowMs - startedMs, nowMs);
@@ -243,7 +247,13 @@ export class RequestScheduler {
     else this.#lightInFlight += cost;
     if (ticket.wasQueued) this.#report.waited(nowMs - request.startMs);
     ticket.runner.start(request, nowMs);
-    const afterMs = this.#ports.clock.monotonicMs();
+    // Reading the clock is a large part of a get or a write. One that has finished has reported the time.
+    const isTimed = this.#isList || ticket.wasQueued;
+    const afterMs = isTimed
+      ? this.#ports.clock.monotonicMs()
+      : request.ticket === null
+        ? Math.max(nowMs, this.#finishedMs)
+        : nowMs;
     if (request.ticket === ticket) ticket.cohort = this.#capacity.add(cost, nowMs);
     if (ticket.wasQueued) this.#queue.charge(ticket.flow, (afterMs - nowMs) * UNITS_PER_MS);
     if (this.#budget.spend(afterMs - nowMs, afterMs)) this.#scheduleDispatch();
