@@ -109,9 +109,9 @@ export const MEMBERSHIP: Mutant[] = [
     limit: 600,
     draw: STALE_PERMISSIONS,
     file: 'libs/core/server/api/src/kv/kv.ts',
-    find: 'else api.linearizable(call, readRange);',
+    find: 'else api.linearizable(call, scheduleRange);',
     replace:
       "else if (api.access.checkKeys(call.headers, 'range', request)) call.fail('permission-denied');\n" +
-      '  else api.linearizable(call, readRange);',
+      '  else api.linearizable(call, scheduleRange);',
   },
 ];
