@@ -129,7 +129,7 @@ export function errorsPage(): string {
     '## etcd errors',
     '',
     "These errors have the same text and status as in etcd, so etcd's clients recognize them. After a timeout, a write may or may not",
-    'have been applied. A full write queue, gateway or connection returns `etcdserver: too many requests` with',
+    'have been applied. An overloaded server or a full connection returns `etcdserver: too many requests` with',
     'RESOURCE_EXHAUSTED (429) instead of the status below.',
     '',
     ...errorTable(etcdErrors, false),
