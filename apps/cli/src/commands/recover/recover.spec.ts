@@ -140,6 +140,7 @@ test.each([
 test.each([
   ['--accept needless', 'move --accept before "--"'],
   ['--accept=needless', 'move --accept before "--"'],
+  ['-dry-run', 'move --dry-run before "--"'],
   ['--dry-run', 'move --dry-run before "--"'],
 ])("the error for %s after the member's flags gives its position", async (flag, text) => {
   const args = ['recover', 'rejoin', '--', `--data-dir=${dataDir}`, ...flag.split(' ')];

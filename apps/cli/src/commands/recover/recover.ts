@@ -108,8 +108,8 @@ function readArguments(
   if (extra !== undefined) throw new UsageError(`unexpected argument ${extra}`);
   const memberArgs = end < 0 ? null : args.slice(end + 1);
   // The member also has --dry-run, so its parser would accept it, and the recovery would be prepared.
-  for (const { name } of RECOVER.filter((flag) => table.includes(flag))) {
-    if (memberArgs?.some((arg) => arg === `--${name}` || arg.startsWith(`--${name}=`)))
+  for (const { name } of RECOVER) {
+    if (memberArgs?.some((arg) => /^--?([^=]*)/.exec(arg)?.[1] === name))
       throw new Error(`only the member's flags can follow "--"; move --${name} before "--"`);
   }
   return { flags, memberArgs };
