@@ -1,7 +1,7 @@
 /** `npm run release:test`: tests the Linux files in dist/release. See docs/internals/releasing.md. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import { PREVIOUS_RELEASE } from '../../../apps/e2e/src/testing/process.js';
+import { RECENT_RELEASES } from '../../../apps/e2e/src/testing/process.js';
 import { reportSkipped } from '../../ci/skipped.js';
 import { defineCommand, exitAfter, log, selection } from '../../command.js';
 import { ROOT } from '../../workspace/files.js';
@@ -37,7 +37,7 @@ const command = defineCommand(
   {
     arch: ['', `architectures, among ${ARCHITECTURES.join(', ')} (that of this machine)`],
     only: ['', `tests, among ${Object.keys(TESTS).join(', ')} (all)`],
-    previous: ['', `folder with the packages to upgrade from (built from ${PREVIOUS_RELEASE})`],
+    previous: ['', 'folder with the packages to upgrade from (built from the previous version)'],
   },
   async (options) => {
     const names = selection('only', options.only, Object.keys(TESTS));
@@ -61,11 +61,20 @@ function unpack(arch: Architecture): string {
   return path.join(folder, archiveName(arch));
 }
 
+function versionIn(checkout: string): string {
+  const manifest = fs.readFileSync(path.join(checkout, 'package.json'), 'utf8');
+  return (JSON.parse(manifest) as { version: string }).version;
+}
+
 /** Returns the folder with the release files. */
 function buildPreviousRelease(arch: Architecture): string {
   const checkout = temporaryFolder();
   run('git', ['clone', '--quiet', '--no-checkout', ROOT, checkout]);
-  run('git', ['-C', checkout, 'checkout', '--quiet', PREVIOUS_RELEASE]);
+  // rpm does not upgrade to an equal version, and the version rises only with the next release.
+  for (const release of RECENT_RELEASES) {
+    run('git', ['-C', checkout, 'checkout', '--quiet', release]);
+    if (versionIn(checkout) !== versionIn(ROOT)) break;
+  }
   run('env', ['--chdir', checkout, 'npm', 'run', 'release', '--', '--arch', arch]);
   return path.join(checkout, 'dist/release');
 }
