@@ -289,6 +289,9 @@ func (s *step) probeWatches() {
 	for pause(s.ctx, probeInterval) {
 		response, err := s.writer.Put(s.ctx, "data/probe", "")
 		if err != nil {
+			if s.ctx.Err() == nil {
+				_ = s.observe(func() error { return err })
+			}
 			continue
 		}
 		acknowledged := time.Now()
