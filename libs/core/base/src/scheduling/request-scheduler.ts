@@ -286,7 +286,7 @@ export class RequestScheduler {
     for (let ticket = this.#next(nowMs); ticket !== undefined; ticket = this.#next(nowMs)) {
       if (this.#removeOverdue(ticket.flow, nowMs)) continue;
       if (!this.#mayStart(ticket, nowMs)) return;
-      // A starving flow is not charged, because its tag would grow without a limit.
+      // Only the fair choice advances the queue's virtual time.
       if (ticket === this.#queue.peek()) this.#queue.take(ticket);
       else this.#queue.removeOldest(ticket.flow);
       nowMs = this.#start(ticket, nowMs);
