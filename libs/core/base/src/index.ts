@@ -217,3 +217,13 @@ export { PollLoop, type Pollable } from './poll-loop.js';
 export type { Priority, RequestRunner, ScheduledRequest, Ticket } from './scheduling/flow.js';
 export { RequestScheduler } from './scheduling/request-scheduler.js';
 export { TimeBudget } from './scheduling/time-budget.js';
+export {
+  type Damage,
+  type DataPart,
+  type FatalCause,
+  INTACT,
+  type Verdict,
+  fatalCauseOf,
+  isDamage,
+  verdictOf,
+} from './verdict.js';

@@ -4,6 +4,7 @@ import { SYSTEM_CLOCK } from '@conclave/process';
 import { Tls } from '@conclave/sockets';
 import type { Telemetry } from '@conclave/telemetry';
 import type { NodeConfig } from './config/node-config.js';
+import type { FatalCause } from '@conclave/base';
 
 /** Each hook is called once, before the objects that it receives are used. */
 export interface FailpointHooks extends MemberTestHooks {
@@ -13,7 +14,7 @@ export interface FailpointHooks extends MemberTestHooks {
 /** What a member needs from its process and its build. */
 export interface NodeHooks {
   /** Exits at once, without flushing. `cause` is set if the data must not be used again. */
-  readonly fatal: (message: string, cause?: 'corrupt' | 'rolled-back') => void;
+  readonly fatal: (message: string, cause?: FatalCause) => void;
   /** The member was removed from the cluster. Exits after `delayMs`. */
   readonly removed: (delayMs: number) => void;
   /** Null unless this is a build with failpoints. */

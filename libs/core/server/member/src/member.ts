@@ -18,6 +18,7 @@ import {
   type Tracer,
   assertEq,
   rejectCall,
+  type FatalCause,
 } from '@conclave/base';
 import { legacyRows } from '@conclave/mvcc';
 import {
@@ -80,7 +81,7 @@ export interface MemberPorts extends PeerHostPorts {
    * Called on an unrecoverable failure. The member must stop. `cause` is set if its data must not be
    * used again.
    */
-  fatal(message: string, cause?: 'corrupt' | 'rolled-back'): void;
+  fatal(message: string, cause?: FatalCause): void;
   /** Called when the member is removed from the cluster. Exit permanently after `delayMs`. */
   removed(delayMs: number): void;
 }

@@ -7,6 +7,7 @@ import type {
   Probe,
   Scheduler,
   Tracer,
+  FatalCause,
 } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
 import type { PeerWatermark } from '@conclave/raft';
@@ -187,7 +188,7 @@ export interface ReplicaPorts {
   readonly forks?: ForkStore;
   readonly hooks: ReplicaHooks;
   /** Called on a disk failure or a broken invariant. The process must exit. */
-  readonly fatal: (message: string, cause?: 'rolled-back') => void;
+  readonly fatal: (message: string, cause?: FatalCause) => void;
   /** Called when this member is removed from the cluster. */
   readonly removed: () => void;
 }

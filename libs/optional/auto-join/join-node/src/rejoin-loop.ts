@@ -132,10 +132,10 @@ export class RejoinLoop {
     return {
       ...hooks,
       fatal: (message, cause) => {
-        if (cause !== undefined)
+        if (cause !== undefined && cause !== 'damaged')
           return interrupt({ cause, message, committed: current()?.committed });
         // After a failed read, requests are stuck, so only the next process can rejoin.
-        const damage = damageOf({ message });
+        const damage = damageOf({ message, code: cause && 'corrupt' });
         const opened = current()?.opened;
         const voters = opened?.machine.confState.voters.length ?? 0;
         try {

@@ -19,9 +19,9 @@ import {
   text,
 } from './json-schema.js';
 import { type BootstrapDecision, COMMITTED_SCHEMA, DECISION_SCHEMA } from './messages.js';
+import { isDamage } from '@conclave/base';
 
 const HEADER = 'conclave-join 1';
-const DAMAGE_CODES: readonly unknown[] = ['corrupt', 'ECORRUPT', 'missing', 'shorter-than-mark'];
 const MESSAGE_LENGTH_MAX = 1_000;
 
 export interface JoinStore {
@@ -111,7 +111,7 @@ export function damageOf(error: {
 }): UnusableData | null {
   const { code, message } = error;
   // The state machine reports a failed read as text that includes the engine's error code.
-  const isCorrupt = DAMAGE_CODES.includes(code) || /\bECORRUPT\b/.test(message);
+  const isCorrupt = isDamage(error) || /\bECORRUPT\b/.test(message);
   return isCorrupt
     ? { cause: 'corrupt', message, code: typeof code === 'string' ? code : undefined }
     : null;

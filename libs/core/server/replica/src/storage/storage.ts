@@ -2,7 +2,7 @@
  * The member's durable data: the log, and the state that is built from it. The loop passes in the
  * appends, committed entries and snapshots of each `Ready`, and receives their completions as events.
  */
-import { type Engine, type Index, assert } from '@conclave/base';
+import { type Engine, type Index, assert, fatalCauseOf } from '@conclave/base';
 import type { RaftAppend, SlotSnapshotMeta } from '@conclave/raft';
 import type { Entry, SnapshotMeta } from '@conclave/wire';
 import type { ReplicaContext } from '../context.js';
@@ -170,7 +170,7 @@ export class Storage {
       // A shutdown may close the log during a read.
       if (replica.isStopped) return;
       if (failure) {
-        this.#context.fatal(`cannot read the WAL: ${failure.message}`);
+        this.#context.fatal(`cannot read the WAL: ${failure.message}`, fatalCauseOf(failure));
         return;
       }
       raft.entriesRead(id, entries);

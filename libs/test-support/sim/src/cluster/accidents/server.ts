@@ -391,7 +391,7 @@ export class Server {
       newBackupId: () => this.#random.uint64().toString(16).padStart(16, '0'),
       newMemberId: () => this.#random.uint64() | 1n,
       requestHashes: (_revision, done) => done([]),
-      fatal: (message, cause) => this.#exit(message, cause),
+      fatal: (message, cause) => this.#exit(message, cause === 'damaged' ? undefined : cause),
       removed: () => this.#exit('it was removed', 'removed'),
     });
     const { autoJoin } = attachFeatures(

@@ -430,7 +430,8 @@ export class SimMember {
       newMemberId: (urls) => idOf(urls),
       requestHashes: (_revision, done) => done([]),
       fatal: (message, cause) => {
-        if (this.joining === null || cause === undefined) this.#context.fatal(this, message);
+        if (this.joining === null || cause === undefined || cause === 'damaged')
+          this.#context.fatal(this, message);
         else this.joining.abandon({ cause, message });
       },
       removed: (exitDelayMs) => this.#onRemoved(exitDelayMs),
