@@ -2,7 +2,7 @@ import type { MemberSlot } from '../cluster/cluster.js';
 import { httpGet } from '../process.js';
 
 /** The highest feature number that this build supports. */
-export const CURRENT_FEATURE = 13;
+export const CURRENT_FEATURE = 14;
 
 /** Returns the cluster's feature number and the highest one that the member's build supports. */
 export async function featuresOf(member: MemberSlot): Promise<[number, number]> {

@@ -49,10 +49,12 @@ export const Feature = {
   WRITE_IDS: 12,
   /** A recovery skips terms and counts the standbys that it removes. A running leader can start one. */
   TERM_GAP: 13,
+  /** Members rename the files of the Raft log, so that they do not look like disposable logs. */
+  RAFT_FILE_NAMES: 14,
 } as const;
 
 /** The highest feature number that this build supports. */
-export const FEATURE_SUPPORTED = 13;
+export const FEATURE_SUPPORTED = 14;
 
 /** The last number of release 356e954. Up to this one, the leader does not wait for finalization. */
 export const AUTOMATIC_FEATURE_MAX = Feature.ARCHIVE;
@@ -70,6 +72,7 @@ export const FEATURE_SUMMARIES: ReadonlyMap<number, string> = new Map([
   ],
   [Feature.WRITE_IDS, 'writes that a client can repeat on another gateway or member'],
   [Feature.TERM_GAP, 'terms that keep rising after a recovery, and standbys that return after one'],
+  [Feature.RAFT_FILE_NAMES, 'WAL file names that log cleanup jobs do not match'],
 ]);
 
 /** Returns the error message for a build that is too old for the cluster. */
