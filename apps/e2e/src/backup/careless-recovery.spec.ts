@@ -93,7 +93,7 @@ sampledEach<[string, string, string, number]>(
     await m1.process.stop();
     for (const name of OWN_FILES) fs.writeFileSync(join(m1.dataDir, name), '');
     const wal = join(cluster.directory, 'wal');
-    const logFiles = fs.readdirSync(wal).filter((name) => name.endsWith('.log'));
+    const logFiles = fs.readdirSync(wal).filter((name) => /^[\da-f]{16}$/.test(name));
     if (victim === 'member') await cli(...recoverArgs(action));
     for (const one of [m1.dataDir, wal]) fs.cpSync(one, `${one}.template`, { recursive: true });
     let at = 0;
@@ -115,7 +115,7 @@ sampledEach<[string, string, string, number]>(
       const names = fs.readdirSync(m1.dataDir);
       expect(names).toEqual(expect.arrayContaining(OWN_FILES));
       const [saved = ''] = names.filter((name) => name.startsWith('member.saved-')).sort();
-      const savedLog = action === 'restore' ? join(wal, saved) : join(m1.dataDir, saved, 'log');
+      const savedLog = action === 'restore' ? join(wal, saved) : join(m1.dataDir, saved, 'raft');
       expect([at, logFiles.map((name) => fs.statSync(join(savedLog, name)).nlink)]).toEqual([
         at,
         logFiles.map(() => 1),

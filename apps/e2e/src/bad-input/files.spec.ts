@@ -124,7 +124,7 @@ async function expectStartsIntact(dataDir: string): Promise<TestProcess> {
 const inMember = (dataDir: string, ...names: string[]): string => join(dataDir, 'member', ...names);
 
 function segments(dataDir: string): string[] {
-  const directory = inMember(dataDir, 'log');
+  const directory = inMember(dataDir, 'raft');
   return readdirSync(directory)
     .filter((name) => name !== 'mark')
     .sort()
@@ -276,12 +276,12 @@ describe('side files', () => {
     [
       'identity of an older format',
       (d) => reseal(inMember(d, 'identity'), (f) => (f['format'] = 0)),
-      /identity .* has unsupported format 0; this build supports 1$/,
+      /identity .* has unsupported format 0; this build supports 2$/,
     ],
     [
       'identity of a newer format',
-      (d) => reseal(inMember(d, 'identity'), (f) => (f['format'] = 2)),
-      /identity .* has unsupported format 2; this build supports 1$/,
+      (d) => reseal(inMember(d, 'identity'), (f) => (f['format'] = 3)),
+      /identity .* has unsupported format 3; this build supports 2$/,
     ],
     [
       'current with a flipped bit',
@@ -324,8 +324,8 @@ describe('the log', () => {
   const rows: Damage[] = [
     [
       'gone',
-      (d) => rmSync(inMember(d, 'log'), { recursive: true }),
-      /not found in .*member\/log; mount/,
+      (d) => rmSync(inMember(d, 'raft'), { recursive: true }),
+      /not found in .*member\/raft; mount/,
     ],
     ['empty', (d) => segments(d).forEach((s) => rmSync(s)), /cannot open the WAL of .*: /],
     [
@@ -384,7 +384,7 @@ describe('the log', () => {
 
   test('a missing mark is rejected, because it could hide a truncated log', async () => {
     const dir = copy('no-mark');
-    rmSync(inMember(dir, 'log', 'mark'));
+    rmSync(inMember(dir, 'raft', 'mark'));
     const { code, msg } = await refusal(dir);
     expect(code).toBe(1);
     expect(msg).toMatch(/mark/);

@@ -108,7 +108,7 @@ describe('a Conclave cluster', () => {
           code: 0,
           stderr: expect.stringMatching(/^Warning: new writes/),
         });
-        expect(fs.readdirSync(walDir).some((log) => log.endsWith('.log'))).toBe(true);
+        expect(fs.readdirSync(walDir)).toContain('mark');
       },
     });
     try {

@@ -126,7 +126,7 @@ test('a member uses linked directories, and logs Node.js warnings as JSON', asyn
   const holds = (name: string, suffix: string): boolean =>
     fs.readdirSync(join(folder, name)).some((file) => file.endsWith(suffix));
   await until('a backup', () => holds('backups-disk', '.backup'));
-  expect([holds('data-disk', 'member'), holds('wal-disk', '.log')]).toEqual([true, true]);
+  expect([holds('data-disk', 'member'), holds('wal-disk', 'mark')]).toEqual([true, true]);
   member.child.kill('SIGUSR2');
   await logged(member, 'test warning');
   await member.stop('SIGTERM');

@@ -29,7 +29,7 @@ test('a member stores its log in --wal-dir, finds it without the flag, and accep
     expect((await etcdctl(clientUrl, ['put', 'k', 'v'])).stdout).toBe('OK\n');
     // The write exists only in the log.
     await initial.stop('SIGKILL');
-    expect(existsSync(join(data, 'member', 'log'))).toBe(false);
+    expect(['log', 'raft'].some((name) => existsSync(join(data, 'member', name)))).toBe(false);
     const dump = await run(process.execPath, [
       bundle('cli'),
       'log',

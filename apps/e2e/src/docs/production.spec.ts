@@ -279,7 +279,7 @@ test('a dead member is replaced', async () => {
   const [block = ''] = codeBlocks(EMERGENCIES, 'sh', 'Replace a dead member');
   expect(await run(n3, block)).toContain('nothing to do: n3 is a member of the running cluster');
   await n3.crash();
-  await run(n3, 'rm -r /var/lib/conclave/data/member/log');
+  await run(n3, 'rm -r /var/lib/conclave/data/member/raft');
   expect(await run(n3, block)).toContain('n3 is prepared');
   expect(directories()[2]).toEqual(['member', expect.stringMatching(/^member\.saved-/)]);
   await write('replaced');

@@ -100,7 +100,7 @@ exhaustiveOnly(test)(
         await cli('put', 'k', 'saved');
         await cli('snapshot', 'save', 'today.backup');
         await stop(2);
-        rmSync(join(cwd, 'n3.etcd/member/log'), { recursive: true });
+        rmSync(join(cwd, 'n3.etcd/member/raft'), { recursive: true });
         await recover([2], 3, 'rejoin');
         await stop(1, 2, 0);
         await recover([0], 1, 'continue');

@@ -166,12 +166,12 @@ describe('one member', () => {
     const before = new Writer('before', member.clientUrl).start();
     await until('writes', () => before.acknowledged.size > 20);
     await before.stop();
-    cpSync(source, copy, { recursive: true, filter: (file) => !file.endsWith('/log/mark') });
+    cpSync(source, copy, { recursive: true, filter: (file) => !file.endsWith('/raft/mark') });
     const during = new Writer('during', member.clientUrl).start();
     const hasSideMark = (): boolean =>
-      readdirSync(join(source, 'member/log')).some((name) => name.startsWith('mark.'));
+      readdirSync(join(source, 'member/raft')).some((name) => name.startsWith('mark.'));
     await until('a later mark', () => during.acknowledged.size > 0 && hasSideMark());
-    cpSync(join(source, 'member/log/mark'), join(copy, 'member/log/mark'));
+    cpSync(join(source, 'member/raft/mark'), join(copy, 'member/raft/mark'));
     await during.stop();
     await member.process.stop('SIGKILL');
     rmSync(source, { recursive: true });

@@ -145,7 +145,9 @@ sampledEach<[name: string, older: MemberBuild, feature: number]>(
       await m1.process.stop('SIGTERM');
       m1.build = older;
       cluster.startMember(m1);
-      expect(await refusalOf(m1)).toMatch(isMigrated ? /CONCLAVE-FORMAT.* 2\b/ : refused);
+      expect(await refusalOf(m1)).toMatch(
+        isMigrated ? /(CONCLAVE-FORMAT|identity).* 2\b/ : refused,
+      );
       m1.build = 'node';
       cluster.startMember(m1);
       await cluster.ready();

@@ -7,7 +7,7 @@
  * If a change makes it fail, see "Change a stored format" in docs/internals/extending.md.
  */
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -52,7 +52,7 @@ import {
   startApp,
   until,
 } from '../testing/process.js';
-import { CURRENT_FEATURE, featuresOf } from '../testing/release/features.js';
+import { CURRENT_FEATURE } from '../testing/release/features.js';
 
 const FEATURES: Record<ReversibleRelease, number> = {
   '356e954': 9,
@@ -290,14 +290,12 @@ async function finalize(): Promise<void> {
   expect(await conclavectl('upgrade', 'finalize')).toContain('Upgrade finalized');
   await expectStatus({ state: 'finalized', can_roll_back: false });
   const member = cluster.members[0] as MemberSlot;
-  await until('the member has applied it', async () => {
-    return (await featuresOf(member))[0] === CURRENT_FEATURE;
-  });
+  await until('the WAL is renamed', () => existsSync(join(member.dataDir, 'member', 'raft')));
   await member.process.stop('SIGTERM');
   member.build = `node-${old}`;
   cluster.startMember(member);
   expect((await member.process.ended).code).toBe(1);
-  expect(member.process.output).toContain(`feature number ${CURRENT_FEATURE}`);
+  expect(member.process.output).toMatch(/identity has unsupported format 2/);
   await restart(member, 'node');
 }
 

@@ -27,6 +27,7 @@ import { recoveryPage, recoveryStatus } from './monitoring/recovery-page.js';
 import type { NodeConfig } from './config/node-config.js';
 import { PeerServer } from './peers/peer-server.js';
 import type { AssembledNode, NodeAttachment, PreparedFeatures } from './node-features.js';
+import { directoryUpgrade } from './directory-upgrade.js';
 
 /** How long another member may take to hash its state for a corruption check. */
 const HASH_TIMEOUT_MS = 60_000;
@@ -77,11 +78,13 @@ export function assembleMember(context: NodeContext, features: PreparedFeatures)
   };
   const node = { ...context, member, network, view, exposition };
   const attachments = features.attach(node);
+  const upgradeDirectory = directoryUpgrade(opened, probe);
   const periodic = {
     nextPollMs: (wake: () => void) => member.nextPollMs(wake),
     poll: () => {
       const nowMs = clock.monotonicMs();
       member.poll();
+      upgradeDirectory(nowMs);
       void peerUrlCheck.poll(nowMs);
       gauges.tick(nowMs);
       beats.pass(nowMs);

@@ -203,7 +203,7 @@ describe('conclavectl log dump', () => {
     bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at);
     fs.writeFileSync(file, bytes);
     const { error, lines } = dump(member.dataDir);
-    expect(error).toMatch(/^WAL segment 0000000000000001\.log is corrupt/);
+    expect(error).toMatch(/^WAL segment 0000000000000001 is corrupt/);
     expect(lines).toHaveLength(2);
   });
 

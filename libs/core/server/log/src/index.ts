@@ -7,6 +7,6 @@ export {
   dumpLog,
   openLog,
 } from './open.js';
-export { type LogIdentity } from './format/segment-header.js';
+export { type LogIdentity, segmentSequence } from './format/segment-header.js';
 export { type LogContinuation, MixedLog } from './recovery/mixed-log.js';
 export type { DurableLog, OpenLogResult } from './types.js';

@@ -1,6 +1,6 @@
 import { CONF, LogHarness, entry } from './testing/log-harness.js';
 
-const SEGMENT = '0000000000000001.log';
+const SEGMENT = '0000000000000001';
 
 /** A log with one marked entry, whose second entry is written during a copy. */
 function copiedLog() {

@@ -16,17 +16,23 @@ export function encodeChecksummed(format: number, fields: Fields): Uint8Array {
 }
 
 /** Returns the fields. Throws `corrupt` or `unknown-format`, with `what` in the message. */
-export function decodeChecksummed(bytes: Uint8Array, format: number, what: string): Fields {
+export function decodeChecksummed(
+  bytes: Uint8Array,
+  format: number,
+  what: string,
+  formatMin = format,
+): Fields {
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1');
   const end = text.indexOf('\n') + 1;
   if (end === 0 || text.slice(end) !== `crc32c ${checksum(text.slice(0, end))}\n`) {
     throw storageError('corrupt', `${what} is corrupt: its checksum does not match`);
   }
   const fields = JSON.parse(text.slice(0, end)) as Fields;
-  if (fields['format'] !== format) {
+  const found = fields['format'];
+  if (typeof found !== 'number' || found < formatMin || found > format) {
     throw storageError(
       'unknown-format',
-      `${what} has unsupported format ${fields['format']}; this build supports ${format}`,
+      `${what} has unsupported format ${found}; this build supports ${format}`,
     );
   }
   return fields;

@@ -17,6 +17,7 @@ export type FileSystem = Pick<
   | 'openSync'
   | 'read'
   | 'readSync'
+  | 'readdir'
   | 'readdirSync'
   | 'rename'
   | 'renameSync'

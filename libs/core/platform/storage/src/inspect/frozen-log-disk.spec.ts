@@ -7,7 +7,7 @@ import { FrozenLogDisk } from './frozen-log-disk.js';
 
 const SEED = testSeed(process.env);
 const MIB = 2 ** 20;
-const [OLD, ACTIVE, SPARE] = [1, 2, 3].map((n) => `${'0'.repeat(15)}${n}.log`) as [
+const [OLD, ACTIVE, SPARE] = [1, 2, 3].map((n) => `${'0'.repeat(15)}${n}`) as [
   string,
   string,
   string,

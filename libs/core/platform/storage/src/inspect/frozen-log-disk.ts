@@ -11,10 +11,11 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { ConclaveError, type DiskDone, EMPTY_BYTES, type LogDisk, assert } from '@conclave/base';
+import { segmentSequence } from '@conclave/log';
+import { listLogFiles } from '../log/log-paths.js';
 
 const CHUNK_BYTES = 1024 * 1024;
 const HEAD_BYTES = 4096;
-const SEGMENT = /^[0-9a-f]{16}\.log$/;
 /** Files other than segments have a few KiB. */
 const SMALL_FILE_BYTES_MAX = 1024 * 1024;
 const ZEROS = new Uint8Array(CHUNK_BYTES);
@@ -33,10 +34,12 @@ export class FrozenLogDisk implements LogDisk {
   /** Copies or opens all files. Throws the errors of node:fs. */
   constructor(directory: string) {
     try {
-      const isSegment = (name: string): boolean => SEGMENT.test(name);
-      for (const name of filesIn(directory)) if (!isSegment(name)) this.#copySmall(directory, name);
-      const segments = filesIn(directory).filter(isSegment).sort().reverse();
-      for (const name of segments) this.#open(directory, name);
+      const isSegment = (name: string): boolean => segmentSequence(name) !== null;
+      for (const name of listLogFiles(fs, directory).keys())
+        if (!isSegment(name)) this.#copySmall(directory, name);
+      const files = listLogFiles(fs, directory);
+      const segments = [...files.keys()].filter(isSegment).reverse();
+      for (const name of segments) this.#open(directory, name, files.get(name));
       for (const name of segments) if (this.#freeze(name)) break;
     } catch (error) {
       this.closeSync();
@@ -91,8 +94,8 @@ export class FrozenLogDisk implements LogDisk {
   }
 
   /** Ignores a file that the member has deleted since it was listed. */
-  #open(directory: string, name: string): FrozenFile | null {
-    const fd = openSync(path.join(directory, name));
+  #open(directory: string, name: string, fileName = name): FrozenFile | null {
+    const fd = openSync(path.join(directory, fileName));
     if (fd === null) return null;
     const { size } = fs.fstatSync(fd);
     const file = { fd, size, copyAt: size, copy: EMPTY_BYTES };
@@ -125,13 +128,6 @@ const READ_ONLY = { code: 'EROFS', message: 'the log is open for reading only' }
 
 function throwReadOnly(): never {
   throw new ConclaveError(READ_ONLY.code, READ_ONLY.message);
-}
-
-function filesIn(directory: string): string[] {
-  return fs
-    .readdirSync(directory, { withFileTypes: true })
-    .filter((found) => found.isFile())
-    .map((found) => found.name);
 }
 
 /** Returns null if the file does not exist. */

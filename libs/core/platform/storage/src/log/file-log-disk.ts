@@ -10,7 +10,6 @@
  * stop the process. Files are never written through a symbolic link.
  */
 import * as fs from 'node:fs';
-import * as path from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { type DiskDone, type DiskFailure, type LogDisk, assert } from '@conclave/base';
 import { diskError, diskFailure } from '../storage-error.js';
@@ -24,6 +23,7 @@ import {
 } from '../files/file-system.js';
 import { type CopyDetector, NO_COPY_DETECTOR } from '../files/copy-detector.js';
 import { DSYNC, writeDurably, writeDurablySync } from './log-sync.js';
+import { LogPaths } from './log-paths.js';
 
 /**
  * Linux caches a file in folios of the size of its writes, and ext4 visits every block of a folio for each
@@ -39,7 +39,7 @@ const OPEN_FLAGS = fs.constants.O_RDWR | (fs.constants.O_NOFOLLOW ?? 0) | DSYNC;
 const CREATE_FLAGS = OPEN_FLAGS | fs.constants.O_CREAT | fs.constants.O_EXCL;
 
 export class FileLogDisk implements LogDisk {
-  readonly #directory: string;
+  readonly paths: LogPaths;
   readonly #system: FileSystem;
   readonly #copies: CopyDetector;
   readonly #fds = new Map<string, number>();
@@ -58,18 +58,12 @@ export class FileLogDisk implements LogDisk {
   /** The directory must exist. Tests pass `system` to inject faults. */
   constructor(directory: string, system: FileSystem = NODE_FS, copies = NO_COPY_DETECTOR) {
     this.#copies = copies;
-    this.#directory = directory;
+    this.paths = new LogPaths(system, directory);
     this.#system = system;
   }
 
   list(): readonly string[] {
-    return this.#sync('list the WAL directory', () =>
-      this.#system
-        .readdirSync(this.#directory, { withFileTypes: true })
-        .filter((found) => found.isFile())
-        .map((found) => found.name)
-        .sort(),
-    );
+    return this.#sync('list the WAL directory', () => this.paths.list());
   }
 
   size(name: string): number {
@@ -97,7 +91,7 @@ export class FileLogDisk implements LogDisk {
 
   createSync(name: string, bytes: number): void {
     this.#sync(`create ${name}`, () => {
-      const target = this.#path(name);
+      const target = this.paths.of(name);
       // Write without O_DSYNC and sync once, because no appends are in progress yet.
       const fd = this.#system.openSync(target, CREATE_FLAGS & ~DSYNC, FILE_MODE);
       try {
@@ -110,7 +104,7 @@ export class FileLogDisk implements LogDisk {
       } finally {
         this.#system.closeSync(fd);
       }
-      syncDirectorySync(this.#system, this.#directory);
+      syncDirectorySync(this.#system, this.paths.directory);
     });
   }
 
@@ -127,8 +121,8 @@ export class FileLogDisk implements LogDisk {
   removeSync(name: string): void {
     this.#sync(`remove ${name}`, () => {
       this.#forgetSync(name);
-      this.#system.unlinkSync(this.#path(name));
-      syncDirectorySync(this.#system, this.#directory);
+      this.#system.unlinkSync(this.paths.of(name));
+      syncDirectorySync(this.#system, this.paths.directory);
     });
   }
 
@@ -136,15 +130,23 @@ export class FileLogDisk implements LogDisk {
     const end = this.#begin(`create ${name}`, done);
     if (end === null) return;
     this.#filling.add(name);
-    this.#system.open(this.#path(name), CREATE_FLAGS, FILE_MODE, (error, fd) => {
+    const open = (opened: (error: unknown) => void): void =>
+      this.#system.open(this.paths.of(name), CREATE_FLAGS, FILE_MODE, (error, fd) => {
+        if (error === null) this.#fds.set(name, fd);
+        opened(error);
+      });
+    this.paths.use(open, (error) => {
       if (error !== null) return end(error);
-      this.#fds.set(name, fd);
       this.#fill(name, 0, bytes, (fillError) => {
         this.#filling.delete(name);
         if (fillError !== null) return end(fillError);
-        this.#system.fsync(fd, (syncError) => {
+        this.#system.fsync(this.#fd(name), (syncError) => {
           if (syncError !== null) end(syncError);
-          else syncDirectory(this.#system, this.#directory, end);
+          else
+            this.paths.use(
+              (synced) => syncDirectory(this.#system, this.paths.directory, synced),
+              end,
+            );
         });
       });
     });
@@ -201,11 +203,12 @@ export class FileLogDisk implements LogDisk {
 
   remove(name: string, done: DiskDone): void {
     const end = this.#begin(`remove ${name}`, done);
-    if (end !== null) this.#copies.whenIdle(() => this.#remove(name, end));
+    if (end === null) return;
+    this.#copies.whenIdle(() => this.paths.use((removed) => this.#remove(name, removed), end));
   }
 
   copyNumber(): number {
-    return this.#copies.copyNumber(this.#directory);
+    return this.#copies.copyNumber(this.paths.directory);
   }
 
   #remove(name: string, end: (error: unknown) => void): void {
@@ -213,14 +216,14 @@ export class FileLogDisk implements LogDisk {
       if (error !== null) return end(error);
       const fd = this.#fds.get(name);
       this.#fds.delete(name);
-      const sync = (): void => syncDirectory(this.#system, this.#directory, end);
+      const sync = (): void => syncDirectory(this.#system, this.paths.directory, end);
       if (fd === undefined) sync();
       else this.#system.close(fd, (closeError) => (closeError ? end(closeError) : sync()));
     };
-    if (!this.#copies.hasJustCopied) return this.#system.unlink(this.#path(name), unlinked);
+    if (!this.#copies.hasJustCopied) return this.#system.unlink(this.paths.of(name), unlinked);
     // The next copy could list the file while the call waits for a thread. Closing it is the slow part.
     try {
-      this.#system.unlinkSync(this.#path(name));
+      this.#system.unlinkSync(this.paths.of(name));
     } catch (error) {
       return void setImmediate(end, error);
     }
@@ -294,14 +297,14 @@ export class FileLogDisk implements LogDisk {
     try {
       return work();
     } catch (error) {
-      throw diskError(error, `${doing} in ${this.#directory}`);
+      throw diskError(error, `${doing} in ${this.paths.directory}`);
     }
   }
 
   #fd(name: string): number {
     const known = this.#fds.get(name);
     if (known !== undefined) return known;
-    const fd = this.#system.openSync(this.#path(name), OPEN_FLAGS);
+    const fd = this.#system.openSync(this.paths.of(name), OPEN_FLAGS);
     this.#fds.set(name, fd);
     return fd;
   }
@@ -311,10 +314,5 @@ export class FileLogDisk implements LogDisk {
     if (fd === undefined) return;
     this.#fds.delete(name);
     this.#system.closeSync(fd);
-  }
-
-  #path(name: string): string {
-    assert(/^[\w.-]+$/.test(name) && !name.startsWith('.'), 'a plain file name');
-    return path.join(this.#directory, name);
   }
 }

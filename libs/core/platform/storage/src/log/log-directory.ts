@@ -1,6 +1,7 @@
 /**
- * Locates a member's log. It is in `member/log`, or in the `--wal-dir` directory. The file
- * `member/log-place` records the latter, so that tools find the log without the flag.
+ * Locates a member's log. It is in `member/raft`, or in the `--wal-dir` directory. The file
+ * `member/raft-place` records the latter, so that tools find the log without the flag. Version 1 of the
+ * data directory has `log` and `log-place` instead.
  *
  * An operator may move the log while the member is stopped. A missing log is never recreated, and
  * two logs are an error, because the member could otherwise lose its votes and acknowledged
@@ -18,20 +19,30 @@ import {
   rejectBrokenLink,
 } from '../files/make-directory.js';
 import { encodeChecksummed, decodeChecksummed } from '../files/checksummed-text.js';
+import { hasCurrentNames } from '../member/directory-format.js';
 
-export const LOG_PATH_FILE = 'log-place';
+export const LOG_NAMES = { directory: 'raft', pathFile: 'raft-place' } as const;
+export const LEGACY_LOG_NAMES = { directory: 'log', pathFile: 'log-place' } as const;
 const FORMAT = 1;
-const LOG_FILE = /^(?:[0-9a-f]{16}\.log|mark.*)$/;
+const LOG_FILE = /^(?:[0-9a-f]{16}(?:\.log)?|mark.*)$/;
 
+/** If both directories have a log, the one with the old name comes from an older copy. */
 export function defaultLogDirectory(member: string): string {
-  return path.join(member, 'log');
+  const current = path.join(member, LOG_NAMES.directory);
+  const legacy = path.join(member, LEGACY_LOG_NAMES.directory);
+  if (holdsLog(current)) return current;
+  return holdsLog(legacy) || !hasCurrentNames(member) ? legacy : current;
 }
 
-/**
- * Returns the recorded directory, or `member/log`. Throws `corrupt`, `unknown-format` or `disk`.
- */
+/** Returns the name of the file that records `--wal-dir`, which may not exist. */
+export function logPathFile(member: string): string {
+  const isRenamed = fs.existsSync(path.join(member, LOG_NAMES.pathFile));
+  return (isRenamed ? LOG_NAMES : LEGACY_LOG_NAMES).pathFile;
+}
+
+/** Returns the recorded or the default directory. Throws `corrupt`, `unknown-format` or `disk`. */
 export function recordedLogDirectory(member: string): string {
-  const file = path.join(member, LOG_PATH_FILE);
+  const file = path.join(member, logPathFile(member));
   let bytes: Uint8Array;
   try {
     bytes = fs.readFileSync(file);

@@ -204,11 +204,11 @@ test('rejects an unsupported format version', async () => {
   const dataDirectory = await bootstrapped();
   fs.writeFileSync(
     path.join(dataDirectory, 'member', 'identity'),
-    encodeChecksummed(2, { clusterId: '1' }),
+    encodeChecksummed(3, { clusterId: '1' }),
   );
   await expect(open(dataDirectory)).rejects.toMatchObject({
     code: 'unknown-format',
-    message: expect.stringContaining('unsupported format 2; this build supports 1') as string,
+    message: expect.stringContaining('unsupported format 3; this build supports 2') as string,
   });
 });
 
@@ -307,7 +307,7 @@ test('an unfinished restore prevents startup, unless only its cleanup is missing
 });
 
 describe('a log in a separate directory', () => {
-  const SEGMENT = '0000000000000001.log';
+  const SEGMENT = '0000000000000001';
   /** Bootstraps a member with its log in `logDirectory`. */
   async function bootstrappedWith(logDirectory: string): Promise<string> {
     const dataDirectory = path.join(temporaryDirectory(), 'data');

@@ -4,10 +4,10 @@
  *     member/lock/       see directory-lock.ts
  *     member/birth       exists during bootstrap, while the other files are not yet valid
  *     member/join        the record of --auto-join, which may exist before any other file
- *     member/identity    written once, as the last step of bootstrap
+ *     member/identity    written as the last step of bootstrap; see directory-format.ts
  *     member/current     the current state-<n> and the first log segment
- *     member/log/        log segments and the mark file
- *     member/log-place   the path of the log, if it has its own directory
+ *     member/raft/       log segments and the mark file
+ *     member/raft-place  the path of the log, if it has its own directory
  *     member/state-<n>/  RocksDB; at most one above the current one, for an incoming snapshot
  *     member/incoming-<n>/    the files of an incoming snapshot, until they become state-<n>
  *     member/checkpoint-<n>/  the files of an outgoing snapshot; removed at start-up
@@ -28,18 +28,19 @@ import {
   type Engine,
   type EngineReader,
   type IncomingFiles,
-  type LogDisk,
   assert,
 } from '@conclave/base';
 import { DirectoryLock } from './directory-lock.js';
 import { createEtcdGuard } from './etcd-guard.js';
-import { settle } from '../storage-error.js';
+import { settle, storageError } from '../storage-error.js';
 import { type CopyDetector, NO_COPY_DETECTOR } from '../files/copy-detector.js';
 import { FileBlobStore } from '../files/file-blob-store.js';
 import { FileLogDisk } from '../log/file-log-disk.js';
-import { NODE_FS, syncDirectorySync } from '../files/file-system.js';
+import { NODE_FS, syncDirectoryLater, syncDirectorySync } from '../files/file-system.js';
 import {
-  LOG_PATH_FILE,
+  LEGACY_LOG_NAMES,
+  LOG_NAMES,
+  logPathFile,
   clearLogDirectory,
   encodeLogDirectory,
   defaultLogDirectory,
@@ -52,6 +53,7 @@ import { STOP_MARK } from './mixed-directory.js';
 import type { StateOptions } from '../rocksdb/open-database.js';
 import { RocksEngine } from '../rocksdb/rocks-engine.js';
 import { IncomingDirectory, createCheckpoint } from './state-files.js';
+import { DirectoryFormat } from './directory-format.js';
 
 const NUMBERED = /^(state|incoming|checkpoint)-([1-9]\d{0,14})$/;
 
@@ -75,6 +77,8 @@ export class MemberDirectory implements DataDirectory {
   /** Resolves when all released checkpoints are removed. */
   #removals: Promise<void> = Promise.resolve();
   #disk: FileLogDisk | null = null;
+  /** Resolves when `renameLogFiles` has ended. */
+  #renamed: Promise<void> = Promise.resolve();
   /** Non-fatal problems to report to the operator. */
   readonly warnings: string[] = [];
   /** The record of automatic joining. Bootstrap preserves it. */
@@ -164,6 +168,39 @@ export class MemberDirectory implements DataDirectory {
     }
   }
 
+  /**
+   * Converts the directory to version 2 while the log is in use. Earlier releases then reject it. Call
+   * this after every start once the upgrade is finalized, because a crash can interrupt it.
+   */
+  renameLogFiles(): Promise<void> {
+    const renamed = this.#renameLogFiles();
+    this.#renamed = renamed.catch(() => undefined);
+    return renamed;
+  }
+
+  async #renameLogFiles(): Promise<void> {
+    assert(this.#identity !== null, 'the member is bootstrapped');
+    const identity = encodeIdentity(this.#identity, DirectoryFormat.CURRENT);
+    const { paths } = this.logDisk;
+    const at = (name: string): string => path.join(this.#member, name);
+    await new Promise<void>((idle) => this.#copies.whenIdle(idle));
+    if (!(await fs.promises.readFile(at('identity'))).equals(identity)) {
+      const failure = await new Promise<DiskFailure | null>((done) =>
+        this.files.replace('identity', identity, done),
+      );
+      if (failure !== null) throw storageError('disk', failure.message);
+    }
+    const isMovable =
+      this.#walDirFlag === null && paths.directory === at(LEGACY_LOG_NAMES.directory);
+    await paths
+      .rename(isMovable ? at(LOG_NAMES.directory) : paths.directory)
+      .finally(() => (this.#logDirectory = paths.directory));
+    const pathFile = logPathFile(this.#member);
+    if (pathFile === LOG_NAMES.pathFile || !fs.existsSync(at(pathFile))) return;
+    await fs.promises.rename(at(pathFile), at(LOG_NAMES.pathFile));
+    await syncDirectoryLater(this.#member);
+  }
+
   /** Call this before a shutdown, which must not wait for a copy. */
   ignoreCopies(): void {
     this.#copies.stop();
@@ -197,7 +234,7 @@ export class MemberDirectory implements DataDirectory {
   }
 
   /** A restore closes the log that it creates, and the member then opens it again. */
-  get logDisk(): LogDisk {
+  get logDisk(): FileLogDisk {
     if (this.#disk === null || this.#disk.isClosed)
       this.#disk = new FileLogDisk(this.#logDirectory, NODE_FS, this.#copies);
     return this.#disk;
@@ -215,6 +252,7 @@ export class MemberDirectory implements DataDirectory {
       fs.rmSync(path.join(this.#member, name), { recursive: true });
     }
     this.#disk = null;
+    this.#logDirectory = this.#walDirFlag ?? defaultLogDirectory(this.#member);
     fs.mkdirSync(path.join(this.#member, 'snap'), { mode: DIRECTORY_MODE });
     this.warnings.push(...createEtcdGuard(this.#member));
     this.#recordLogDirectory();
@@ -287,13 +325,16 @@ export class MemberDirectory implements DataDirectory {
   async close(): Promise<void> {
     this.ignoreCopies();
     await this.#removals;
+    await this.#renamed;
     await this.#lock.release();
   }
 
   #recordLogDirectory(): void {
     if (this.#logDirectory === defaultLogDirectory(this.#member)) {
-      fs.rmSync(path.join(this.#member, LOG_PATH_FILE), { force: true });
-    } else this.files.replaceSync(LOG_PATH_FILE, encodeLogDirectory(this.#logDirectory));
+      for (const { pathFile } of [LEGACY_LOG_NAMES, LOG_NAMES])
+        fs.rmSync(path.join(this.#member, pathFile), { force: true });
+    } else
+      this.files.replaceSync(logPathFile(this.#member), encodeLogDirectory(this.#logDirectory));
   }
 
   #state(stateNumber: number): string {

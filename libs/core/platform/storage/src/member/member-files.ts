@@ -1,7 +1,7 @@
 /**
  * The files that identify a member and its current state.
  *
- *     member/identity   cluster ID, member ID and incarnation; written once
+ *     member/identity   cluster ID, member ID and incarnation, which never change
  *     member/current    state directory number and first log segment; replaced atomically
  */
 import * as fs from 'node:fs';
@@ -12,8 +12,8 @@ import { diskError, storageError } from '../storage-error.js';
 import { defaultLogDirectory, recordedLogDirectory } from '../log/log-directory.js';
 import { numbered } from './state-versions.js';
 import { encodeChecksummed, decodeChecksummed } from '../files/checksummed-text.js';
+import { DirectoryFormat } from './directory-format.js';
 
-const IDENTITY_FORMAT = 1;
 const CURRENT_FORMAT = 1;
 
 export interface Identity {
@@ -23,8 +23,11 @@ export interface Identity {
   readonly incarnation: bigint;
 }
 
-export function encodeIdentity(identity: Identity): Uint8Array {
-  return encodeChecksummed(IDENTITY_FORMAT, {
+export function encodeIdentity(
+  identity: Identity,
+  format: number = DirectoryFormat.LEGACY,
+): Uint8Array {
+  return encodeChecksummed(format, {
     clusterId: identity.clusterId.toString(16),
     memberId: identity.memberId.toString(16),
     incarnation: identity.incarnation.toString(16),
@@ -33,7 +36,8 @@ export function encodeIdentity(identity: Identity): Uint8Array {
 
 /** Throws `corrupt` or `unknown-format`. */
 export function decodeIdentity(bytes: Uint8Array, file: string): Identity {
-  const fields = decodeChecksummed(bytes, IDENTITY_FORMAT, `identity ${file}`);
+  const { CURRENT, LEGACY } = DirectoryFormat;
+  const fields = decodeChecksummed(bytes, CURRENT, `identity ${file}`, LEGACY);
   const id = (name: keyof Identity): bigint => {
     const text = String(fields[name]);
     if (!/^[0-9a-f]{1,16}$/.test(text)) {

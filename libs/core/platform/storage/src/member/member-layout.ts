@@ -31,7 +31,7 @@ export function holdsEtcd(directory: string): boolean {
 export function checkDataDirectory(directory: string): readonly string[] {
   const member = path.join(directory, 'member');
   rejectNestedDirectory(directory);
-  for (const name of ['log', 'lock', 'snap']) rejectBrokenLink(path.join(member, name));
+  for (const name of ['raft', 'log', 'lock', 'snap']) rejectBrokenLink(path.join(member, name));
   rejectUnfinishedRestore(directory);
   return checkForEtcdData(member);
 }

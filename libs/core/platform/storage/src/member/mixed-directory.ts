@@ -19,7 +19,7 @@ import { type StateVersion, belongsTo, numbered } from './state-versions.js';
 export const STOP_MARK = 'stopped';
 
 /** Files that are never modified once the member has switched, so that a hard link preserves them. */
-const IMMUTABLE = /^(\d+\.(sst|blob)|[0-9a-f]{16}\.log)$/;
+const IMMUTABLE = /^(\d+\.(sst|blob)|[0-9a-f]{16}(\.log)?)$/;
 
 export class MixedDirectory {
   readonly member: string;

@@ -4,7 +4,8 @@ import * as path from 'node:path';
 import { cloneFiles } from '../files/clone-files.js';
 import { NODE_FS, syncDirectorySync } from '../files/file-system.js';
 import {
-  LOG_PATH_FILE,
+  LEGACY_LOG_NAMES,
+  LOG_NAMES,
   defaultLogDirectory,
   moveLog,
   recordedLogDirectory,
@@ -90,7 +91,11 @@ export function copyMemberAside(dataDirectory: string, suffix: string): string {
   const partial = `${member}.partial-copy`;
   fs.rmSync(partial, { recursive: true, force: true });
   try {
-    copyTree(member, partial, ['lock', 'log', LOG_PATH_FILE]);
+    copyTree(member, partial, [
+      'lock',
+      ...Object.values(LOG_NAMES),
+      ...Object.values(LEGACY_LOG_NAMES),
+    ]);
     cloneFiles(recordedLogDirectory(member), defaultLogDirectory(partial), TABLE_FILE);
   } catch (error) {
     fs.rmSync(partial, { recursive: true, force: true });

@@ -46,14 +46,15 @@ export interface SegmentHeader extends LogIdentity {
   readonly cut: SnapshotMeta;
 }
 
+/** The name has no extension: cleanup jobs delete `*.log`, and etcd takes `*.wal` for its own. */
 export function segmentName(sequence: number): string {
-  return `${sequence.toString(16).padStart(16, '0')}.log`;
+  return sequence.toString(16).padStart(16, '0');
 }
 
 /** Returns the sequence number in a segment's file name, or null for any other name. */
 export function segmentSequence(name: string): number | null {
-  if (!/^[0-9a-f]{16}\.log$/.test(name)) return null;
-  const sequence = Number.parseInt(name.slice(0, 16), 16);
+  if (!/^[0-9a-f]{16}$/.test(name)) return null;
+  const sequence = Number.parseInt(name, 16);
   return sequence >= 1 && sequence <= 0xffff_ffff ? sequence : null;
 }
 

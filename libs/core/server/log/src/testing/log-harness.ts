@@ -10,6 +10,7 @@ import { MemoryLogDisk, TaskQueue } from '@conclave/testkit';
 import { type ConfState, type Entry, EntryType, type HardState } from '@conclave/wire';
 import { createLogSync, openLog } from '../open.js';
 import type { DurableLog, LogOptions, OpenLogResult } from '../types.js';
+import { segmentSequence } from '../format/segment-header.js';
 
 export const OPTIONS: LogOptions = {
   clusterId: 0x11n,
@@ -105,6 +106,6 @@ export class LogHarness {
   }
 
   segments(): string[] {
-    return this.disk.list().filter((name) => name.endsWith('.log'));
+    return this.disk.list().filter((name) => segmentSequence(name) !== null);
   }
 }

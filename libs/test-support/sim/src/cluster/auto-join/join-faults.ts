@@ -4,6 +4,7 @@
  */
 import { NO_PROBE, Random } from '@conclave/base';
 import { MemoryHome, memoryStartupDisk } from '@conclave/testkit';
+import { segmentSequence } from '@conclave/log';
 import type { Cluster } from '../cluster.js';
 import type { Host } from '../processes/host.js';
 import type { SimMember } from '../processes/member.js';
@@ -112,7 +113,7 @@ export class JoinFaultDriver {
       this.#cluster.trace.note(host.name, 'has a corrupt log');
       const { logDisk } = disk.home;
       const deletes = this.#random.chance(0.3);
-      for (const name of logDisk.list().filter((one) => one.endsWith('.log'))) {
+      for (const name of logDisk.list().filter((one) => segmentSequence(one) !== null)) {
         if (deletes) logDisk.removeSync(name);
         else if (logDisk.size(name) <= HEADER_PAYLOAD_AT) continue;
         else logDisk.flip(name, HEADER_PAYLOAD_AT, 1 + this.#random.below(255));

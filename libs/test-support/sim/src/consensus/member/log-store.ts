@@ -10,7 +10,13 @@ import {
   type Term,
   unreachable,
 } from '@conclave/base';
-import { type DurableLog, FIRST_SEGMENT, createLogSync, openLog } from '@conclave/log';
+import {
+  type DurableLog,
+  FIRST_SEGMENT,
+  createLogSync,
+  openLog,
+  segmentSequence,
+} from '@conclave/log';
 import type { RaftAppend, SlotConfState, SlotHardState, SlotSnapshotMeta } from '@conclave/raft';
 import { MemoryLogDisk } from '@conclave/testkit';
 import type { Entry } from '@conclave/wire';
@@ -208,7 +214,7 @@ export class LogStore implements MemberStore {
   /** Corrupts the first group of the oldest segment. */
   #makeHole(): void {
     const name = assertDefined(
-      this.#disk.list().find((file) => file.endsWith('.log')),
+      this.#disk.list().find((file) => segmentSequence(file) !== null),
       'LogStore: a segment',
     );
     for (let at = HEADER_BYTES; at < HEADER_BYTES + 64; at++) this.#disk.flip(name, at, 0xff);
