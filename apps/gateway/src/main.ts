@@ -1,6 +1,6 @@
 /** The entry point of `conclave-gateway`. */
 import { exportOverOtlp } from '@conclave/otlp';
-import { applyMemoryBudget, runService, versionText } from '@conclave/process';
+import { applyMemoryBudget, enableNativeCrc32c, runService, versionText } from '@conclave/process';
 import { GATEWAY_CATALOGUE } from '@conclave/telemetry';
 import { composeEnvironment } from './compose-environment.js';
 import { type GatewayConfig, loadConfig, usage } from './config.js';
@@ -9,6 +9,7 @@ import { Gateway } from './gateway.js';
 /** The process exits this long after `--shutdown-grace` even if shutdown has not finished. */
 const CLOSE_MS_MAX = 2_500;
 
+enableNativeCrc32c();
 runService<GatewayConfig>({
   program: 'conclave-gateway',
   nameOf: (config) => config.name,

@@ -14,7 +14,8 @@ class Storm {
   outcomes: Record<string, Record<string, number>> = {};
   readonly #links: MemoryLinks;
   readonly #handler: CallHandler;
-  readonly #request: Uint8Array;
+  readonly #fields: Partial<RangeRequest>;
+  #sent = 0;
   /** The reads that have reached a store. They take their time even if the caller has left. */
   readonly #reads: (() => void)[] = [];
   readonly #deadlines: { readonly dueMs: number; expire(): void }[] = [];
@@ -41,7 +42,7 @@ class Storm {
     this.#links.advance(200);
     this.#handler =
       server === 'gateway' ? this.#links.gateway.router : cluster.clientPort(cluster.currentLeader);
-    this.#request = RangeRequest.encode(RangeRequest.create(fields));
+    this.#fields = fields;
   }
 
   get readsInProgress(): number {
@@ -76,7 +77,9 @@ class Storm {
       pauseInput() {},
       resumeInput() {},
     });
-    events.message(this.#request);
+    // Unless the fields have a limit, lists differ, so that a gateway cannot combine them.
+    const limit = this.#fields.rangeEnd ? ++this.#sent : 0;
+    events.message(RangeRequest.encode(RangeRequest.create({ limit, ...this.#fields })));
     const expire = (): void => {
       if (isEnded) return;
       record('timeout');
@@ -87,6 +90,12 @@ class Storm {
 }
 
 const SERVED = { ok: expect.any(Number) };
+
+test('a gateway serves a storm of equal lists', () => {
+  const storm = new Storm('gateway', { ...prefixRange('a'), limit: 0 });
+  storm.run(5, 4);
+  expect(storm.outcomes).toEqual({ culprit: SERVED, bystander: SERVED, renewal: SERVED });
+});
 
 describe.each([
   ['lists', 'member', prefixRange('a')],

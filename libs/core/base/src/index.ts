@@ -211,6 +211,7 @@ export { REPLACE_MEMBER_ADVICE } from './text/replace-advice.js';
 export { type Timer, TimerWheel } from './collections/timer-wheel.js';
 export { requestTimeoutMs } from './request-timeout.js';
 export { type Operation, runGenerator } from './run-generator.js';
+export { type SharedRead, SharedReads, type SharingReader } from './calls/shared-reads.js';
 export { type OwnerMember, isCopyOf, ownerRecord } from './cluster-copy.js';
 export { FEED_STOP_REASONS, type FeedStopReason } from './metrics/feed-metrics.js';
 export { PollLoop, type Pollable } from './poll-loop.js';

@@ -21,9 +21,9 @@
  * - A watcher must receive each event once and in order. `Watcher` tracks the next revision to
  *   deliver, and `WatchCall` creates it again from there on another member.
  *
- * Two optimizations reduce the load on members. `ReadCache` validates a whole batch of cached gets
+ * Three optimizations reduce the load on members. `ReadCache` validates a whole batch of cached gets
  * with one request to the leader. `WatchSharing` serves all watchers with the same range and
- * credentials from one watch on a member.
+ * credentials from one watch on a member, and `ListSharing` does the same for concurrent lists.
  *
  * ## Example: the leader fails during a write
  *

@@ -29,6 +29,7 @@ import { EtcdError, type MethodRule, MethodRules } from '@conclave/wire';
 import type { CallRejection, RouterContext } from './context.js';
 import { MetadataInterner, forwardedMetadata, wantsLeader } from './calls/metadata.js';
 import { KeepAliveCall } from './calls/keepalive-call.js';
+import { ListSharing } from './calls/list-sharing.js';
 import { ReadCache } from './cache/read-cache.js';
 import { recipeHandler } from './concurrency/recipe-call.js';
 import { RoutedQueues } from './concurrency/routed-queues.js';
@@ -60,6 +61,7 @@ export class Router implements CallHandler {
   /** The calls that open or close sessions. */
   readonly #sessionCalls = new Set<RoutedUnaryCall>();
   readonly #sharing: WatchSharing;
+  readonly #listSharing: ListSharing;
   readonly #lockQueues: RoutedQueues;
   readonly #metadata = new MetadataInterner();
 
@@ -100,6 +102,7 @@ export class Router implements CallHandler {
         this.#openCalls--;
       },
     };
+    this.#listSharing = new ListSharing(this.#context, ports.scheduler);
     this.#lockQueues = new RoutedQueues(this.#context);
     this.#sharing = new WatchSharing(options, ports, (call) => {
       this.#openCalls++;
@@ -158,7 +161,7 @@ export class Router implements CallHandler {
     const route = this.#route(headers, ruleForMetadata(headers, rule));
     return (
       recipeHandler(this.#context, this.#lockQueues, route) ??
-      new RouterUnaryHandler(this.#context, route, wantsLeader(headers.metadata))
+      new RouterUnaryHandler(this.#context, route, this.#listSharing)
     );
   }
 
@@ -287,6 +290,7 @@ export class Router implements CallHandler {
     this.#context.floor.tick(now);
     this.#context.cache.tick(now);
     this.#context.responses.tick(now);
+    this.#listSharing.tick();
     this.#context.gets.poll();
     this.#context.lists.poll();
     if (this.#context.members.hasHealthy()) {

@@ -87,6 +87,11 @@ export class ResponseBudget {
     return 'rejected';
   }
 
+  /** Reserves memory that is already in use, and that its previous holder has just released. */
+  inherit(holder: BudgetHolder, bytes: number): void {
+    this.#grant(holder, bytes);
+  }
+
   /** Adds optional memory to a granted reservation. Returns false if there is none to spare. */
   tryExtend(holder: BudgetHolder, bytes: number): boolean {
     const reservation = this.#granted.get(holder);

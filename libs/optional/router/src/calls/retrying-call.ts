@@ -67,7 +67,7 @@ export abstract class RetryingCall
    */
   onOverdue: (() => void) | null = null;
   /** Whether a read has its client's address even if the member has not requested it. */
-  protected sendsAddress = false;
+  sendsAddress = false;
   protected readonly context: RouterContext;
   readonly #route: CallRoute;
   #rule: MethodRule;
@@ -489,7 +489,7 @@ export abstract class RetryingCall
     this.context.sessions.release(slot);
   }
 
-  protected finish(code: StatusCode, message: string): void {
+  finish(code: StatusCode, message: string): void {
     if (this.#phase === 'done') return;
     this.#detach(code !== Status.OK);
     this.#close();

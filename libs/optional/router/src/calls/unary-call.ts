@@ -81,6 +81,10 @@ export class RoutedUnaryCall extends RetryingCall implements UnaryServerCall, Re
     }
     if (stream !== null)
       return this.#startRelay(response as Uint8Array, stream.length, stream.flow);
+    this.succeed(response);
+  }
+
+  succeed(response: Uint8Array | ChunkedMessage): void {
     this.#response = response;
     this.finish(Status.OK, '');
   }

@@ -11,6 +11,7 @@ import {
 } from '@conclave/base';
 import { KvService } from '@conclave/wire';
 import type { RouterContext } from '../context.js';
+import type { ListSharing } from './list-sharing.js';
 import { singleGetKey } from './methods.js';
 import type { CallRoute } from './retrying-call.js';
 import { ScheduledRead } from './scheduled-read.js';
@@ -22,14 +23,14 @@ import type { PendingGet } from '../cache/read-cache.js';
 export class RouterUnaryHandler implements UnaryHandler {
   readonly #context: RouterContext;
   readonly #route: CallRoute;
-  readonly #requiresLeader: boolean;
+  readonly #lists: ListSharing;
   /** Null if calls with these headers bypass the read cache. */
   readonly #gets: GetRoute | null;
 
-  constructor(context: RouterContext, route: CallRoute, requiresLeader: boolean) {
+  constructor(context: RouterContext, route: CallRoute, lists: ListSharing) {
     this.#context = context;
     this.#route = route;
-    this.#requiresLeader = requiresLeader;
+    this.#lists = lists;
     const mayCache = route.method === KvService.range.path && isCacheable(route.metadata);
     this.#gets = mayCache ? new GetRoute(context, route) : null;
   }
@@ -41,7 +42,7 @@ export class RouterUnaryHandler implements UnaryHandler {
     timeoutMs: number | null,
     writeSequence: WriteSequence | null,
   ): UnaryServerCall {
-    const rejection = this.#context.admit(this.#requiresLeader);
+    const rejection = this.#context.admit(this.#route.requiresLeader === true);
     if (rejection !== null) {
       const rejected = { callId, requestBytes: request.length, isFinished: true, cancel() {} };
       responder.onError(rejected, rejection.code, rejection.text);
@@ -55,7 +56,14 @@ export class RouterUnaryHandler implements UnaryHandler {
       return get;
     }
     if (this.#route.method === KvService.range.path) {
-      const read = new ScheduledRead(this.#context, this.#route, responder, callId, request);
+      const read = new ScheduledRead(
+        this.#context,
+        this.#route,
+        responder,
+        callId,
+        request,
+        this.#lists,
+      );
       read.submit(timeoutMs);
       return read;
     }

@@ -42,6 +42,12 @@ export class MemberTable {
     this.#noLinkSinceMs = nowMs;
   }
 
+  /** Whether a member logs the client of each request. */
+  get hasAccessLog(): boolean {
+    for (const { channel } of this.#links.values()) if (channel.needsClientAddresses) return true;
+    return false;
+  }
+
   get linkCount(): number {
     return this.#links.size;
   }

@@ -1,0 +1,88 @@
+/**
+ * Limits concurrent reads, and combines the equal ones that wait for a slot.
+ *
+ * Invariants: a reader joins only a read that has not started, so the result is linearizable for each
+ * reader. A read continues exactly as long as it has a reader.
+ */
+
+export interface SharingReader<Reader> {
+  /** Belongs to `SharedReads`, which sets it until the reader leaves or its read finishes. */
+  sharedRead: SharedRead<Reader> | null;
+}
+
+export interface SharedRead<Reader> {
+  readonly group: ReadGroup<Reader>;
+  readonly name: string;
+  /** In arrival order. */
+  readonly readers: Set<Reader>;
+  /** Stops the work. It is called if the last reader leaves. */
+  cancel: (() => void) | null;
+}
+
+interface ReadGroup<Reader> {
+  readonly name: string;
+  running: number;
+  /** Oldest first. */
+  readonly waiting: Map<string, SharedRead<Reader>>;
+}
+
+export class SharedReads<Reader extends SharingReader<Reader>> {
+  readonly #slots: number;
+  readonly #run: (read: SharedRead<Reader>) => void;
+  readonly #groups = new Map<string, ReadGroup<Reader>>();
+
+  /** Each group has `slots`. A read occupies one from `run` until `finish`, or until it has no reader. */
+  constructor(slots: number, run: (read: SharedRead<Reader>) => void) {
+    this.#slots = slots;
+    this.#run = run;
+  }
+
+  /** Readers with the same two names must have equal requests and equal credentials. */
+  join(reader: Reader, groupName: string, name = ''): void {
+    let group = this.#groups.get(groupName);
+    if (group === undefined) {
+      group = { name: groupName, running: 0, waiting: new Map() };
+      this.#groups.set(groupName, group);
+    }
+    const read = group.waiting.get(name) ?? { group, name, readers: new Set(), cancel: null };
+    read.readers.add(reader);
+    reader.sharedRead = read;
+    if (group.running < this.#slots) this.#start(read);
+    else group.waiting.set(name, read);
+  }
+
+  leave(reader: Reader): void {
+    const read = reader.sharedRead;
+    if (read === null) return;
+    reader.sharedRead = null;
+    read.readers.delete(reader);
+    if (read.readers.size > 0) return;
+    const { group, name } = read;
+    if (group.waiting.get(name) === read) return void group.waiting.delete(name);
+    read.cancel?.();
+    if (--group.running >= this.#slots) return;
+    const [next] = group.waiting.values();
+    if (next !== undefined) this.#start(next);
+    else if (group.running === 0) this.#groups.delete(group.name);
+  }
+
+  /** Frees the slot of a read, and returns the readers that must receive its result. */
+  finish(read: SharedRead<Reader>): Reader[] {
+    const readers = [...read.readers];
+    read.cancel = null;
+    for (const reader of readers) this.leave(reader);
+    return readers;
+  }
+
+  /** Starts the waiting reads, although their groups have no free slot. */
+  startWaiting(): void {
+    for (const { waiting } of this.#groups.values())
+      for (const read of waiting.values()) this.#start(read);
+  }
+
+  #start(read: SharedRead<Reader>): void {
+    read.group.waiting.delete(read.name);
+    read.group.running++;
+    this.#run(read);
+  }
+}
