@@ -29,6 +29,7 @@ const THIS_PROCESS: LocalCaller = Object.freeze({
 /**
  * Sends `request` and calls `done` exactly once, within `timeoutMs`. Only the first response
  * message is returned. If the handler streams its response, `streamed` is called instead, if given.
+ * Returns a function that cancels the call, unless it has ended.
  */
 export function callOnce(
   handler: CallHandler,
@@ -38,7 +39,7 @@ export function callOnce(
   done: CallDone,
   caller = THIS_PROCESS,
   streamed?: (message: StreamedMessage) => void,
-): void {
+): () => void {
   let response: Uint8Array | null = null;
   let events: ServerCallEvents | null = null;
   let isEnded = false;
@@ -48,11 +49,15 @@ export function callOnce(
     clearTimeout(timer);
     done(code, message, code === Status.OK ? response : null);
   };
-  const timer = setTimeout(() => {
+  const abort = (code: StatusCode, message: string): void => {
     const open = isEnded ? null : events;
-    end(Status.DEADLINE_EXCEEDED, 'context deadline exceeded');
-    open?.cancelled(true);
-  }, timerMs(timeoutMs));
+    end(code, message);
+    open?.cancelled(code === Status.DEADLINE_EXCEEDED);
+  };
+  const timer = setTimeout(
+    () => abort(Status.DEADLINE_EXCEEDED, 'context deadline exceeded'),
+    timerMs(timeoutMs),
+  );
   const call: ServerCall = {
     headers: { method, timeoutMs, ...caller },
     send(message) {
@@ -75,4 +80,5 @@ export function callOnce(
   // The call may end inside `open` or `message`.
   if (!isEnded) events.message(request);
   if (!isEnded) events.halfClosed();
+  return () => abort(Status.CANCELLED, 'context canceled');
 }

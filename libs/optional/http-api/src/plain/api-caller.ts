@@ -12,6 +12,7 @@ import { type LocalCaller, callOnce, identityOf } from '@conclave/sockets';
 import type { MethodDescriptor } from '@conclave/wire';
 import { type PasswordLogins, basicCredentials } from '../password-logins.js';
 import { ApiError, callError, hasCode } from './api-error.js';
+import { Cancellation } from './cancellation.js';
 
 export interface CallerPorts {
   /** The gRPC handlers by service name. */
@@ -24,9 +25,13 @@ export interface CallerPorts {
 
 export interface CallOptions<Response> {
   readonly writeId?: string | null;
+  /** The default is the caller's. With null, the call is made even if the client has disconnected. */
+  readonly cancellation?: Cancellation | null;
   /** Reads a large response, which is otherwise collected. */
   readonly readStreamed?: (message: StreamedMessage) => Promise<Response>;
 }
+
+export const UNCANCELABLE = Object.freeze({ cancellation: null });
 
 const AUTHORIZATION = 'authorization';
 /** Other metadata, such as a key pattern, would change what an event ID stands for. */
@@ -36,6 +41,8 @@ const BEARER = /^bearer +/i;
 const ATTEMPTS_MAX = 3;
 
 export class ApiCaller {
+  /** Canceled when the client disconnects. */
+  readonly cancellation = new Cancellation();
   readonly #ports: CallerPorts;
   readonly #basic: string | null;
   #identity: LocalCaller;
@@ -119,11 +126,19 @@ export class ApiCaller {
   #send<Request, Response>(
     method: MethodDescriptor<Request, Response>,
     request: Uint8Array,
-    { writeId, readStreamed }: CallOptions<Response>,
+    { writeId, readStreamed, cancellation = this.cancellation }: CallOptions<Response>,
   ): Promise<Response> {
     const identity = writeId ? this.identityWith(WRITE_ID, writeId) : this.#identity;
     const { requestTimeoutMs } = this.#ports.limits;
-    return send(this.handlerOf(method), method, request, requestTimeoutMs, identity, readStreamed);
+    return send(
+      this.handlerOf(method),
+      method,
+      request,
+      requestTimeoutMs,
+      identity,
+      readStreamed,
+      cancellation,
+    );
   }
 }
 
@@ -135,9 +150,12 @@ function send<Request, Response>(
   timeoutMs: number,
   identity?: LocalCaller,
   readStreamed?: CallOptions<Response>['readStreamed'],
+  cancellation?: Cancellation | null,
 ): Promise<Response> {
-  return new Promise((resolve, reject) => {
-    callOnce(
+  cancellation?.throwIfCanceled();
+  let cancel!: () => void;
+  const response = new Promise<Response>((resolve, reject) => {
+    cancel = callOnce(
       handler,
       method.path,
       request,
@@ -151,4 +169,5 @@ function send<Request, Response>(
       readStreamed && ((message) => resolve(readStreamed(message))),
     );
   });
+  return cancellation?.during(response, cancel) ?? response;
 }

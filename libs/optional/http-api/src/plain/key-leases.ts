@@ -6,7 +6,7 @@
  */
 import { createHash } from 'node:crypto';
 import { KvService, LeaseService } from '@conclave/wire';
-import type { ApiCaller } from './api-caller.js';
+import { type ApiCaller, UNCANCELABLE } from './api-caller.js';
 import { ApiError, hasCode, isTemporary } from './api-error.js';
 import type { PlainLimits } from './plain-limits.js';
 
@@ -33,6 +33,17 @@ export function leaseIdOf(key: Uint8Array, ttl: number, writeId: string | null):
   return withChecksum(legacyLeaseId(key, ttl, source), key);
 }
 
+/** Returns the lease of a key if this API has granted it. Revision 0 is the current one. */
+export async function readKeyLease(
+  caller: ApiCaller,
+  key: Uint8Array,
+  revision = 0,
+): Promise<bigint | null> {
+  const range = { key, revision, serializable: revision > 0, keysOnly: true };
+  const lease = (await caller.readAsServer(KvService.range, range)).kvs[0]?.lease ?? 0n;
+  return lease !== 0n && lease === withChecksum(lease, key) ? lease : null;
+}
+
 type Cleanup = () => Promise<void>;
 
 export class KeyLeases {
@@ -48,9 +59,8 @@ export class KeyLeases {
   /** Removes the lease that `key` had before the write at `revision`. */
   releasePrevious(caller: ApiCaller, key: Uint8Array, revision: number): Promise<void> {
     return this.#run(revision, async () => {
-      const range = { key, revision: revision - 1, serializable: true, keysOnly: true };
-      const lease = (await caller.readAsServer(KvService.range, range)).kvs[0]?.lease ?? 0n;
-      if (lease !== 0n && lease === withChecksum(lease, key)) await revokeIfEmpty(caller, lease);
+      const lease = await readKeyLease(caller, key, revision - 1);
+      if (lease !== null) await revokeIfEmpty(caller, lease);
     });
   }
 
@@ -84,7 +94,7 @@ export class KeyLeases {
   async #revokeUnused(caller: ApiCaller, ID: bigint, writeId: string | null): Promise<void> {
     if (writeId === null) return revokeIfEmpty(caller, ID);
     try {
-      await caller.call(LeaseService.leaseRevoke, { ID }, { writeId });
+      await caller.call(LeaseService.leaseRevoke, { ID }, { ...UNCANCELABLE, writeId });
     } catch (error) {
       if (!hasCode(error, 'write-id-rejected') && !hasCode(error, 'not-supported')) throw error;
       const aheadMs =
@@ -124,5 +134,6 @@ export class KeyLeases {
 /** An etcd client may have attached other keys. */
 async function revokeIfEmpty(caller: ApiCaller, ID: bigint): Promise<void> {
   const { TTL, keys } = await caller.readAsServer(LeaseService.leaseTimeToLive, { ID, keys: true });
-  if (TTL >= 0 && keys.length === 0) await caller.call(LeaseService.leaseRevoke, { ID });
+  if (TTL >= 0 && keys.length === 0)
+    await caller.call(LeaseService.leaseRevoke, { ID }, UNCANCELABLE);
 }

@@ -6,6 +6,7 @@ import { type StatusCode, type StreamedMessage, concatBytes, toByteString } from
 import { type KeyValue, KvService, RangeResponse, FieldReader } from '@conclave/wire';
 import type { ApiCaller } from './api-caller.js';
 import { ApiError, callError } from './api-error.js';
+import type { Cancellation } from './cancellation.js';
 import { type KeySelection, type Position, positionOf, revisionOf } from './key-selection.js';
 import type { PlainLimits } from './plain-limits.js';
 import { ReadQueue } from './read-queue.js';
@@ -58,7 +59,7 @@ export class PageReader {
       ]),
       // In an overload, the lists that have begun are completed first.
       mustComplete: start !== null,
-      run: () => this.#read(caller, selection, start, limit),
+      run: (cancellation) => this.#read(caller, selection, start, limit, cancellation),
     });
   }
 
@@ -67,6 +68,7 @@ export class PageReader {
     selection: KeySelection,
     start: PageStart | null,
     limit: number,
+    cancellation: Cancellation,
   ): Promise<Page> {
     const { pageBytes } = this.#limits;
     const revision = start === null ? 0 : revisionOf(start.eventId);
@@ -74,7 +76,7 @@ export class PageReader {
     const response = await caller.call(
       KvService.range,
       { key: (start ?? selection).key, rangeEnd: selection.rangeEnd, revision, limit },
-      { readStreamed: (message) => readFirstKeys(message, pageBytes) },
+      { cancellation, readStreamed: (message) => readFirstKeys(message, pageBytes) },
     );
     const current = positionOf(response);
     const position = start === null ? current : selection.resume(start.eventId, current);

@@ -175,6 +175,9 @@ class PlainApi {
     const isSubscriber = serve === streamEvents || target.text('wait') !== null;
     const bytes = isSubscriber ? subscriberBytes(message) : 0;
     this.#checkCapacity(bytes);
+    const isUrgent = serve === renewKey || serve === streamEvents;
+    const caller = new ApiCaller(this.#callerPorts, message, route.path, isUrgent);
+    response.on('close', () => caller.cancellation.cancel());
     this.#requests += Number(!isSubscriber);
     this.#subscriberBytes += bytes;
     try {
@@ -182,12 +185,7 @@ class PlainApi {
         message,
         target,
         key: isKeyInPath ? target.path.slice(route.path.length + 1) : target.text('key'),
-        caller: new ApiCaller(
-          this.#callerPorts,
-          message,
-          route.path,
-          serve === renewKey || serve === streamEvents,
-        ),
+        caller,
         exchange,
         limits: this.#limits,
         bodies: this.#bodies,

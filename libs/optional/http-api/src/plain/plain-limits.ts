@@ -25,6 +25,8 @@ export interface PlainLimits extends BodyLimits {
   readonly pageBytes: number;
   /** The concurrent reads of pages, and those of each key. */
   readonly readsMax: number;
+  /** A write whose client has disconnected is canceled at this age, when it is probably still queued. */
+  readonly writeGraceMs: number;
   /** How long the lease of a failed write is retained for a repetition. */
   readonly cleanupDelayMs: number;
   /** Above this number of delayed cleanups, the oldest starts at once. */
@@ -51,6 +53,7 @@ export function plainLimits(messageBytesMax: number, requestTimeoutMs: number): 
     subscriberBytesMax: SUBSCRIBER_BYTES_MAX,
     pageBytes: 512 * KIB,
     readsMax: 32,
+    writeGraceMs: 750,
     cleanupDelayMs: 30_000,
     cleanupsMax: 1_024,
     tickMs: 1_000,

@@ -2,6 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { identify } from '@conclave/sockets';
 import { ApiCaller, type CallerPorts } from './api-caller.js';
+import { CANCELED } from './cancellation.js';
 import { plainLimits } from './plain-limits.js';
 import { ReadQueue } from './read-queue.js';
 
@@ -41,4 +42,31 @@ test('equal reads that wait share a call exactly if their credentials are equal'
   );
   const own = [...CREDENTIALS.keys()];
   expect(await Promise.all([running, ...waiting])).toEqual([-1, ...own, ...own]);
+});
+
+test('a read starts and continues only while it has a client', async () => {
+  const queue = new ReadQueue<void>({ ...plainLimits(1_024, 60_000), readsMax: 1 });
+  const events: string[] = [];
+  const read = (name: string) => {
+    const caller = callerWith({});
+    const result = queue.read(caller, {
+      group: '',
+      name,
+      mustComplete: false,
+      run(cancellation) {
+        events.push(`start ${name}`);
+        return cancellation.during(new Promise(() => {}), () => events.push(`cancel ${name}`));
+      },
+    });
+    return () => {
+      caller.cancellation.cancel();
+      return expect(result).rejects.toBe(CANCELED);
+    };
+  };
+  const [leaveA, leaveB, leaveC, leaveLastC] = [read('a'), read('b'), read('c'), read('c')];
+  await new Promise(setImmediate);
+  for (const leave of [leaveB, leaveA, leaveC]) await leave();
+  expect(events.splice(0)).toEqual(['start a', 'cancel a', 'start c']);
+  await leaveLastC();
+  expect(events).toEqual(['cancel c']);
 });

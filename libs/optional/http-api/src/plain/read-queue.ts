@@ -1,9 +1,8 @@
-/**
- * Limits concurrent reads, whose responses may be large. Equal reads that wait for a slot share one call.
- * That call starts after all of them have arrived, so its result is linearizable for each.
- */
+/** Limits concurrent reads, whose responses may be large. Equal reads that wait share one call. */
+import { type SharedRead, SharedReads, type SharingReader } from '@conclave/base';
 import type { ApiCaller } from './api-caller.js';
 import { ApiError } from './api-error.js';
+import { CANCELED, Cancellation } from './cancellation.js';
 import type { PlainLimits } from './plain-limits.js';
 
 export interface QueuedRead<T> {
@@ -13,54 +12,55 @@ export interface QueuedRead<T> {
   readonly name: string;
   /** If false, the read fails once it has waited for the timeout of a request. */
   readonly mustComplete: boolean;
-  run(): Promise<T>;
+  /** The call must use `cancellation` instead of its caller's, because it may serve other clients. */
+  run(cancellation: Cancellation): Promise<T>;
 }
 
-interface Group<T> {
-  running: number;
-  /** Oldest first. */
-  readonly waiting: Map<string, { readonly start: () => void; readonly result: Promise<T> }>;
+interface Waiter<T> extends SharingReader<Waiter<T>> {
+  readonly read: QueuedRead<T>;
+  readonly deadlineMs: number;
+  resolve(result: Promise<T>): void;
 }
 
 export class ReadQueue<T> {
   readonly #limits: PlainLimits;
-  readonly #groups = new Map<string, Group<T>>();
+  readonly #reads: SharedReads<Waiter<T>>;
 
   constructor(limits: PlainLimits) {
     this.#limits = limits;
+    this.#reads = new SharedReads(limits.readsMax, (shared) => {
+      const result = this.#run(shared);
+      const finish = (): void => {
+        for (const waiter of this.#reads.finish(shared)) waiter.resolve(result);
+      };
+      result.then(finish, finish);
+    });
   }
 
   async read(caller: ApiCaller, read: QueuedRead<T>): Promise<T> {
     // A wrong password must not occupy a slot while it is checked.
     await caller.login();
-    const group: Group<T> = this.#groups.get(read.group) ?? { running: 0, waiting: new Map() };
-    this.#groups.set(read.group, group);
-    if (group.running < this.#limits.readsMax) {
-      group.running++;
-      return this.#run(group, read, false);
-    }
-    const name = caller.credentials + read.name;
-    const shared = group.waiting.get(name);
-    if (shared !== undefined) return shared.result;
-    const deadlineMs = performance.now() + this.#limits.requestTimeoutMs;
-    let start!: () => void;
-    const result = new Promise<void>((resolve) => (start = resolve)).then(() =>
-      this.#run(group, read, !read.mustComplete && performance.now() > deadlineMs),
-    );
-    group.waiting.set(name, { start, result });
-    return result;
+    caller.cancellation.throwIfCanceled();
+    const waitMs = read.mustComplete ? Infinity : this.#limits.requestTimeoutMs;
+    let waiter!: Waiter<T>;
+    const result = new Promise<T>((resolve) => {
+      waiter = { read, deadlineMs: performance.now() + waitMs, resolve, sharedRead: null };
+    });
+    this.#reads.join(waiter, read.group, caller.credentials + read.name);
+    return caller.cancellation.during(result, () => {
+      if (waiter.sharedRead === null) return;
+      this.#reads.leave(waiter);
+      waiter.resolve(Promise.reject(CANCELED));
+    });
   }
 
-  async #run(group: Group<T>, read: QueuedRead<T>, isLate: boolean): Promise<T> {
-    try {
-      if (isLate) throw new ApiError('unavailable', 'timed out behind other reads; try again');
-      return await read.run();
-    } finally {
-      const [next] = group.waiting;
-      if (next !== undefined) {
-        group.waiting.delete(next[0]);
-        next[1].start();
-      } else if (--group.running === 0) this.#groups.delete(read.group);
-    }
+  async #run(shared: SharedRead<Waiter<T>>): Promise<T> {
+    const nowMs = performance.now();
+    const timely = [...shared.readers].find(({ deadlineMs }) => nowMs <= deadlineMs);
+    if (timely === undefined)
+      throw new ApiError('unavailable', 'timed out behind other reads; try again');
+    const cancellation = new Cancellation();
+    shared.cancel = () => cancellation.cancel();
+    return timely.read.run(cancellation);
   }
 }

@@ -31,7 +31,7 @@ export async function getKey(request: ApiRequest): Promise<void> {
       group: selection.name,
       name: String(range.limit),
       mustComplete: false,
-      run: () => caller.call(KvService.range, range),
+      run: (cancellation) => caller.call(KvService.range, range, { cancellation }),
     });
   if (seconds !== null) await waitAfterEventId(request, selection, seconds);
   let response = await read();

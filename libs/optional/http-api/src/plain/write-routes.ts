@@ -1,10 +1,20 @@
 /** `PUT`, `DELETE` and renewals. A key with a TTL has a lease of its own, which clients never see. */
 import type { OutgoingHttpHeaders } from 'node:http';
 import { WRITE_ID, WRITE_ID_REUSED, parseWriteId } from '@conclave/base';
-import { EtcdError, type KeyValue, KvService, LeaseService, deleteOp, putOp } from '@conclave/wire';
+import {
+  EtcdError,
+  type KeyValue,
+  KvService,
+  LeaseService,
+  type MethodDescriptor,
+  deleteOp,
+  putOp,
+} from '@conclave/wire';
+import { UNCANCELABLE } from './api-caller.js';
 import { ApiError, type ErrorCode, hasMessage, invalidValue, isTemporary } from './api-error.js';
 import { type ApiRequest, FENCING_TOKEN_HEADER, TTL_HEADER } from './api-request.js';
-import { leaseIdOf, legacyLeaseId } from './key-leases.js';
+import { Cancellation } from './cancellation.js';
+import { leaseIdOf, legacyLeaseId, readKeyLease } from './key-leases.js';
 import { KeySelection, positionOf } from './key-selection.js';
 import { TTL_SECONDS_MAX } from './plain-limits.js';
 import { Preconditions, entityTag, preconditionFailed } from './preconditions.js';
@@ -65,19 +75,50 @@ export async function putKey(request: ApiRequest): Promise<void> {
   request.exchange.respond(201, headers, '');
 }
 
+/**
+ * A canceled write may still be applied, and the removal of the key's previous lease needs its result.
+ * If the client disconnects, the write is therefore canceled only if it is delayed and the key has no
+ * such lease.
+ */
+function sendWrite<Request, Response>(
+  { caller, limits }: ApiRequest,
+  { key, conditions, writeId }: Write,
+  method: MethodDescriptor<Request, Response>,
+  fields: Partial<Request>,
+): Promise<Response> {
+  if (conditions.ifNoneMatch === '*') return caller.call(method, fields, { writeId });
+  caller.cancellation.throwIfCanceled();
+  const cancellation = new Cancellation();
+  const dueMs = performance.now() + limits.writeGraceMs;
+  const cancel = (): void => {
+    readKeyLease(caller, key).then(
+      (lease) => lease === null && cancellation.cancel(),
+      // The write continues until its timeout.
+      () => {},
+    );
+  };
+  let timer: NodeJS.Timeout | undefined;
+  return caller.cancellation
+    .during(caller.call(method, fields, { writeId, cancellation }), () => {
+      timer = setTimeout(cancel, Math.max(0, dueMs - performance.now()));
+    })
+    .finally(() => clearTimeout(timer));
+}
+
 /** Returns the revision of the write. */
 async function put(
-  { caller }: ApiRequest,
-  { key, conditions, writeId }: Write,
+  request: ApiRequest,
+  write: Write,
   value: Uint8Array,
   lease: bigint,
 ): Promise<number> {
+  const { key, conditions } = write;
   if (conditions.isEmpty) {
-    const response = await caller.call(KvService.put, { key, value, lease }, { writeId });
+    const response = await sendWrite(request, write, KvService.put, { key, value, lease });
     return positionOf(response).revision;
   }
   const txn = { compare: conditions.compares(key), success: [putOp(key, value, lease)] };
-  const response = await caller.call(KvService.txn, txn, { writeId });
+  const response = await sendWrite(request, write, KvService.txn, txn);
   if (!response.succeeded) throw preconditionFailed();
   return positionOf(response).revision;
 }
@@ -165,15 +206,16 @@ export async function deleteKey(request: ApiRequest): Promise<void> {
 }
 
 async function remove(
-  { caller }: ApiRequest,
-  { key, conditions, writeId }: Write,
+  request: ApiRequest,
+  write: Write,
 ): Promise<{ deleted: number; revision: number }> {
+  const { key, conditions } = write;
   if (conditions.isEmpty) {
-    const response = await caller.call(KvService.deleteRange, { key }, { writeId });
+    const response = await sendWrite(request, write, KvService.deleteRange, { key });
     return { deleted: response.deleted, revision: positionOf(response).revision };
   }
   const txn = { compare: conditions.compares(key), success: [deleteOp(key)] };
-  const response = await caller.call(KvService.txn, txn, { writeId });
+  const response = await sendWrite(request, write, KvService.txn, txn);
   if (!response.succeeded) throw preconditionFailed();
   const result = response.responses[0]?.response;
   const deleted = result?.$case === 'responseDeleteRange' ? result.responseDeleteRange.deleted : 0;
@@ -199,6 +241,7 @@ export async function renewKey(request: ApiRequest): Promise<void> {
 /**
  * Restarts the TTL of the key that was written at `revision`, or returns null if it is gone. A key that
  * replaces it gets another lease, so a paused holder cannot renew the lock of its successor.
+ * It continues after a disconnection, so that a holder whose renewals time out keeps its key.
  */
 async function renew(
   { caller }: ApiRequest,
@@ -206,11 +249,13 @@ async function renew(
   revision: number,
 ): Promise<(KeyValue & { readonly ttl: number }) | null> {
   const read = async (): Promise<KeyValue | undefined> =>
-    (await caller.call(KvService.range, { key })).kvs.find((one) => one.modRevision === revision);
+    (await caller.call(KvService.range, { key }, UNCANCELABLE)).kvs.find(
+      (one) => one.modRevision === revision,
+    );
   const entry = await read();
   if (entry === undefined) return null;
   if (entry.lease === 0n) throw new ApiError('no-ttl', 'the key was written without a TTL');
-  const { TTL } = await caller.call(LeaseService.leaseKeepAlive, { ID: entry.lease });
+  const { TTL } = await caller.call(LeaseService.leaseKeepAlive, { ID: entry.lease }, UNCANCELABLE);
   // The lease may have expired after the read, and a late attempt of the write may have granted it again.
   return TTL > 0 && (await read()) !== undefined ? { ...entry, ttl: TTL } : null;
 }

@@ -129,7 +129,7 @@ export class KeysHttp {
   ): void {
     const { requestTimeoutMs, readTimeoutMs, stalledMs } = this.#limits;
     const isRead = v2Request.method === 'GET' || v2Request.method === 'HEAD';
-    callOnce(
+    const cancel = callOnce(
       this.#ports.handler,
       V2Service.do.path,
       V2Request.encode(v2Request),
@@ -146,6 +146,7 @@ export class KeysHttp {
       caller,
       (message) => sendStreamed(response, message, stalledMs),
     );
+    response.once('close', cancel);
   }
 
   #wait(

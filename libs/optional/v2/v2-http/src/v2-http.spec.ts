@@ -15,6 +15,7 @@ import {
   StreamedMessage,
   encodeUtf8,
 } from '@conclave/base';
+import { until } from '@conclave/testkit/until';
 import {
   AuthenticateResponse,
   AuthService,
@@ -119,6 +120,12 @@ async function fetchReply(...args: Parameters<typeof send>): Promise<Reply> {
   for await (const chunk of response) body += String(chunk);
   return { status: response.statusCode ?? 0, headers: response.headers, body };
 }
+
+test.each(['/v2/keys/a', '/v2/members'])('cancels %s if its client disconnects', async (path) => {
+  store.respond = () => server.closeAllConnections();
+  await expect(send('GET', path)).rejects.toThrow('socket hang up');
+  await until(() => store.cancelled === 1);
+});
 
 describe('keys', () => {
   test('sends a streamed listing, and cancels it if the client disconnects', async () => {

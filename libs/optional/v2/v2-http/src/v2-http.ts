@@ -214,7 +214,16 @@ class MembersRequest {
       else sendMessage(response, 500, 'Internal Server Error');
     };
     const request = method.request.encode(method.request.create(fields));
-    callOnce(handler, method.path, request, limits.requestTimeoutMs, done, this.#caller);
+    if (response.destroyed) return;
+    const cancel = callOnce(
+      handler,
+      method.path,
+      request,
+      limits.requestTimeoutMs,
+      done,
+      this.#caller,
+    );
+    response.once('close', cancel);
   }
 
   /** Reads the peer URLs from the request body, or responds with an error. */
