@@ -1,6 +1,6 @@
 /** Connects a gateway to members, and reconnects when a link closes. */
 import { randomBytes } from 'node:crypto';
-import type { Clock } from '@conclave/base';
+import { BUSIEST_CLIENT_METRIC, type Clock } from '@conclave/base';
 import type { Dial } from '@conclave/router';
 import type { Hello, MembersFrame } from '@conclave/wire';
 import { MuxClient, type MuxClientEvents } from '@conclave/call-mux';
@@ -15,14 +15,18 @@ import {
   LinkVersion,
   PeerAddresses,
   RELEASE_HEADER,
-  ignoreNotifier,
+  Notice,
+  type NoticeFields,
+  notifier,
   whenDrained,
 } from '@conclave/peer-links';
 import { CONCLAVE_COMMIT, CONCLAVE_VERSION } from '@conclave/process';
+import type { Telemetry } from '@conclave/telemetry';
 import type { LearnedSettings } from './learned-settings.js';
 
 export interface GatewayDialPorts extends LinkPorts {
   readonly settings?: Pick<LearnedSettings, 'linked'>;
+  readonly telemetry?: Pick<Telemetry, 'samples'>;
 }
 
 /** `name` identifies the gateway in the members' logs and reports. */
@@ -47,7 +51,10 @@ export function gatewayDial(options: LinkOptions, ports: GatewayDialPorts, name:
         const link = owner.connected(response);
         if (typeof link === 'string') return link;
         const forgetSettings = ports.settings?.linked(socket.memberSettings);
-        const report = (frame: MembersFrame): void => notify(!link.members(frame));
+        const report = (frame: MembersFrame): void => {
+notifyIgnore(link.members(frame) ? null : {});
+notifyOverload(overloadOf(ports));
+};
         const events: MuxClientEvents = {
           members: repeatingReports(report, socket, options, ports.clock),
           closed(reason) {
@@ -56,7 +63,8 @@ export function gatewayDial(options: LinkOptions, ports: GatewayDialPorts, name:
           },
         };
         client = new MuxClient(socket, options, events, LINK_CALLS_PORTS);
-        const notify = ignoreNotifier(client);
+        const notifyIgnore = notifier(client, Notice.IGNORE);
+const notifyOverload = notifier(client, Notice.OVERLOAD);
         if (socket.linkVersion >= LinkVersion.UNARY_FRAMES) client.allowUnary();
         if (socket.linkVersion >= LinkVersion.AUTH_STATE) client.allowLargeRequests();
         client.needsClientAddresses = socket.needsClientAddresses;
@@ -74,6 +82,13 @@ export function gatewayDial(options: LinkOptions, ports: GatewayDialPorts, name:
         queueMicrotask(() => whenDrained(isDrained, options.drainMs, () => dialer.close(reason))),
     };
   };
+}
+
+function overloadOf({ telemetry }: GatewayDialPorts): NoticeFields {
+  const [busiest] = telemetry?.samples(BUSIEST_CLIENT_METRIC).sort((a, b) => b.value - a.value) ?? [];
+  if (busiest === undefined) return null;
+  const { type = '', client = '' } = busiest.labels;
+  return { type, client, share: busiest.value.toFixed(2) };
 }
 
 /**

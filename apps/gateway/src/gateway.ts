@@ -114,7 +114,7 @@ export class Gateway {
     const beats = new SharedBeats();
     const dial = gatewayDial(
       links,
-      { ...ports, tls, settings, startBeat: beats.start },
+      { ...ports, tls, settings, telemetry, startBeat: beats.start },
       config.name,
     );
     const ready = (): void => this.#ready();

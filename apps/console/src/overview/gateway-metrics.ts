@@ -8,7 +8,9 @@ export function useGatewayMetrics(): MetricsText | null {
   useAbortableEffect((signal) => {
     fetch(new URL('../metrics', document.baseURI), { signal })
       .then(async (response) => {
-        const found = new MetricsText(response.ok ? await response.text() : '');
+        const text = response.ok ? await response.text() : '';
+// These are read only once, whereas members keep reporting the overload of a gateway.
+const found = new MetricsText(text.replace(/^conclave_overloaded.*/gm, ''));
         setMetrics(found.isOfMember ? null : found);
       })
       // Metrics may be served on a separate port.

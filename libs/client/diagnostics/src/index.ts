@@ -25,6 +25,7 @@ export {
   latestBackup,
   verifiedText,
 } from './check-backups.js';
+export { reportsOverload } from './check-overload.js';
 export { highestQuotaUsage, isLowOnSpace } from './check-state.js';
 export {
   LEVELS,

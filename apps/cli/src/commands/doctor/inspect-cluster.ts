@@ -13,11 +13,14 @@ import {
   type PrefixFacts,
   compareMemberNames,
   isLowOnSpace,
+  reportsOverload,
 } from '@conclave/diagnostics';
 import { ClientError } from '@conclave/sdk';
 import {
   AlarmAction,
   AuthService,
+  ClusterService,
+  EtcdError,
   KvService,
   LeaseService,
   MaintenanceService,
@@ -64,9 +67,10 @@ export async function inspectCluster(
   const errors = silent.map(({ url, fault }) => [url, fault] as const);
   const known = new Map<string, StatusResponse | string>([...statuses, ...errors]);
   const seen = await inspectMembers(endpoints, connection, listed, known);
+  const isOverloaded = seen.some(({ metrics }) => reportsOverload(metrics));
   const [readFault, { alarms, writeFault }, authEnabled, leases, gateways, quotas] =
     await Promise.all([
-      probeRead(endpoints),
+      probeRead(endpoints, isOverloaded),
       listAlarms(endpoints),
       orNull(() => isAuthOn(endpoints)),
       orNull(async () => (await endpoints.request(LeaseService.leaseLeases, {})).leases.length),
@@ -179,12 +183,16 @@ async function listAlarms(
   }
 }
 
-async function probeRead(endpoints: Endpoints): Promise<string | null> {
+/** An overloaded server queues the reads of keys. Listing the members needs a quorum too. */
+async function probeRead(endpoints: Endpoints, isOverloaded: boolean): Promise<string | null> {
   const request = { key: Uint8Array.of(0), countOnly: true };
+  const options = { timeoutMs: READ_MS };
   try {
-    await endpoints.request(KvService.range, request, { timeoutMs: READ_MS });
+    if (isOverloaded) await endpoints.request(ClusterService.memberList, { linearizable: true }, options);
+    else await endpoints.request(KvService.range, request, options);
     return '';
   } catch (error) {
+    if (!isOverloaded && failureText(error) === EtcdError.TOO_MANY_REQUESTS) return probeRead(endpoints, true);
     return isRefused(error) ? null : failureText(error);
   }
 }

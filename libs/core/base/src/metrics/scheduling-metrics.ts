@@ -7,6 +7,11 @@ export const SCHEDULING_METRICS = [
     'Whether queued requests were rejected in the last 5 seconds (1) or not (0).',
     { type: ['write', 'get', 'list'] },
   ),
+  gauge(
+    'conclave_overloaded_client_ratio',
+    "The busiest client's share of the queue, during an overload. A member also reports it for each overloaded gateway.",
+    { client: null, gateway: null, type: null },
+  ),
   gauge('conclave_read_queue_length', 'Number of reads that are queued.', {
     type: ['get', 'list'],
   }),

@@ -25,6 +25,8 @@ export interface Probe {
   /** Increments a counter. `labels` must match the catalogue. */
   count(name: MetricName<'counter'>, by?: number, labels?: Labels): void;
   gauge(name: MetricName<'gauge'>, value: number, labels?: Labels): void;
+  /** Removes one series of a gauge with labels. */
+  remove?(name: MetricName<'gauge'>, labels: Labels): void;
   /** Records one observation in a histogram, in the unit that its name ends with. */
   observe(name: MetricName<'histogram'>, value: number, labels?: Labels): void;
   log(level: LogLevel, message: string, fields?: LogFields): void;

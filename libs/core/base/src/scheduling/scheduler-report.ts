@@ -1,4 +1,5 @@
 /** The metrics and the log line of a `RequestScheduler`. */
+import { BusiestClientGauge } from '../metrics/busiest-client-gauge.js';
 import type { Probe } from '../ports/probe.js';
 import type { FairQueue } from './fair-queue.js';
 
@@ -12,6 +13,7 @@ const REPORT_MS = 5_000;
 export class SchedulerReport {
   readonly #probe: Probe;
   readonly #labels: { readonly type: RequestType };
+  readonly #busiest: BusiestClientGauge;
   #rejected = 0;
   #unlogged = 0;
   #rejectedMs = Number.NEGATIVE_INFINITY;
@@ -20,6 +22,7 @@ export class SchedulerReport {
   constructor(probe: Probe, type: RequestType) {
     this.#probe = probe;
     this.#labels = Object.freeze({ type });
+    this.#busiest = new BusiestClientGauge(probe);
   }
 
   waited(ms: number): void {
@@ -40,11 +43,15 @@ export class SchedulerReport {
       probe.gauge('conclave_write_heavy_clients', heavyClients);
     } else probe.gauge('conclave_read_queue_length', queue.length, labels);
     if (this.#rejected > 0) this.#rejectedMs = nowMs;
-    probe.gauge('conclave_overloaded', Number(nowMs - this.#rejectedMs < REPORT_MS), labels);
+    const isOverloaded = nowMs - this.#rejectedMs < REPORT_MS;
+    probe.gauge('conclave_overloaded', Number(isOverloaded), labels);
+    // After the last rejection, the queue may have only the requests of other clients.
+    const busiest = this.#rejected > 0 ? queue.busiestHost() : null;
+    if (busiest) this.#busiest.set(labels.type, busiest.name, busiest.queuedCost / queue.cost);
+    else if (!isOverloaded) this.#busiest.clear();
     this.#unlogged += this.#rejected;
     this.#rejected = 0;
     if (this.#unlogged === 0 || nowMs - this.#loggedMs < REPORT_MS) return;
-    const busiest = queue.busiestHost();
     probe.log('warn', 'server is overloaded; rejected requests that could not be served in time', {
       ...labels,
       rejected: this.#unlogged,

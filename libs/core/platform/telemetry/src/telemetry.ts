@@ -106,6 +106,15 @@ export class Telemetry implements Probe {
     this.gauge(name, 1, labels);
   }
 
+  /** Returns the labels and the current value of each series of a gauge. */
+  samples(name: MetricName<'gauge'>): { readonly labels: Labels; readonly value: number }[] {
+    return this.#registry.allSeries(name).map(({ values, value }) => ({ labels: values, value }));
+  }
+
+  remove(name: MetricName<'gauge'>, labels: Labels): void {
+    this.#registry.remove(name, labels);
+  }
+
   /** Removes all series of a metric with labels. */
   clear(name: MetricName): void {
     this.#registry.clear(name);

@@ -219,6 +219,7 @@ test.each([
   cluster.advance(20);
   const late = leader.lines.filter((line) => line.includes('failed to send out heartbeat'));
   expect(late).toHaveLength(members === 1 ? 0 : 1);
+  expect(late.join()).not.toContain('disk');
 });
 
 test("the transport receives a member's new URLs when the update is applied", () => {

@@ -3,7 +3,7 @@ export { type Beat, SharedBeats, startBeat } from './beat.js';
 export { FrameSocket, SOCKET_LIMITS } from './frame-socket.js';
 export { readClientHello, refusal } from './handshake.js';
 export { Dialer, type LinkPorts, dialTarget } from './dialer.js';
-export { ignoreNotifier } from './ignore-notice.js';
+export { Notice, type NoticeFields, notifier } from './gateway-notices.js';
 export { LinkHost } from './link-host.js';
 export { LinkServer } from './link-server.js';
 export { MemberLinks } from './member-links.js';

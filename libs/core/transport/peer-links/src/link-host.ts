@@ -4,14 +4,14 @@
  * It reports the leader and membership on connect, on every change, and as a heartbeat, so that
  * callers detect a partitioned or stopped member by its silence.
  */
-import { type CallHandler, type ProbeSeries, hexId, peerAt, seriesOf } from '@conclave/base';
+import { BusiestClientGauge, type CallHandler, type ProbeSeries, hexId, peerAt, seriesOf } from '@conclave/base';
 import type { GatewayLink, Hello, MembersFrame } from '@conclave/wire';
 import { type Beat, startBeat } from './beat.js';
 import { MuxServer } from '@conclave/call-mux';
 import type { LinkPorts } from './dialer.js';
 import { whenDrained } from './drain.js';
 import type { FrameSocket, FrameSocketEvents } from './frame-socket.js';
-import { withIgnoreNotice } from './ignore-notice.js';
+import { Notice, withNotice } from './gateway-notices.js';
 import { LinkVersion, withTimelineIfSupported } from './link-version.js';
 import { LINK_CALLS_PORTS, type LinkOptions } from './options.js';
 
@@ -56,13 +56,20 @@ export class LinkHost {
   accepted(socket: FrameSocket, hello: Hello, peer: string): FrameSocketEvents {
     const name = hello.role === 'member' ? `member ${hexId(hello.from)}` : `gateway ${hello.name}`;
     if (hello.role === 'gateway') socket.sentBytes = this.#toGateways;
+    const address = peer.replace(/:\d+$/, '');
+    const busiest = new BusiestClientGauge(this.#ports.probe, `${hello.name} at ${address}`);
+    let handler = withNotice(this.#ports.handler, Notice.IGNORE, (fields) => {
+      const gateway = this.#gateways.get(link);
+      if (gateway !== undefined) gateway.ignoresMember = fields !== null;
+    });
+    handler = withNotice(handler, Notice.OVERLOAD, (fields) => {
+      if (fields === null) busiest.clear();
+      else busiest.set(fields['type'] ?? '', fields['client'] ?? '', Number(fields['share']));
+    });
     const link: MuxServer = new MuxServer(
       socket,
       this.#options,
-      withIgnoreNotice(this.#ports.handler, (isIgnored) => {
-        const gateway = this.#gateways.get(link);
-        if (gateway !== undefined) gateway.ignoresMember = isIgnored;
-      }),
+      handler,
       peerAt(`${name} ${peer}`),
       () => this.#onLinkClosed(link),
       LINK_CALLS_PORTS,
@@ -73,7 +80,6 @@ export class LinkHost {
     this.#links.set(link, socket.linkVersion);
     const { clock } = this.#ports;
     if (hello.role === 'gateway') {
-      const address = peer.replace(/:\d+$/, '');
       const gateway = { instance: hello.incarnation, name: hello.name, address, ...socket.release };
       this.#gateways.set(link, { ...gateway, ignoresMember: false, sinceMs: clock.monotonicMs() });
     }

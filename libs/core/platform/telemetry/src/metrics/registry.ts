@@ -97,8 +97,7 @@ class Metric {
   series(labels: Labels): Series | null {
     const known = this.#byObject.get(labels);
     if (known !== undefined) return known;
-    let key = '';
-    for (const name of this.spec.labels) key += (labels[name] ?? '') + SEPARATOR;
+    const key = this.#keyOf(labels);
     let series = this.#byKey.get(key);
     if (series === undefined) {
       this.#check(labels);
@@ -109,6 +108,17 @@ class Metric {
     }
     if (Object.isFrozen(labels)) this.#byObject.set(labels, series);
     return series;
+  }
+
+  #keyOf(labels: Labels): string {
+    let key = '';
+    for (const name of this.spec.labels) key += (labels[name] ?? '') + SEPARATOR;
+    return key;
+  }
+
+  remove(labels: Labels): void {
+    this.#byKey.delete(this.#keyOf(labels));
+    this.#byObject = new WeakMap();
   }
 
   /** Removes all series. */
@@ -198,6 +208,10 @@ export class MetricRegistry {
   /** Returns an empty list for a metric that is not in the catalogue. */
   allSeries(name: string): readonly Series[] {
     return this.#metrics.get(name)?.all ?? [];
+  }
+
+  remove(name: string, labels: Labels): void {
+    this.#metrics.get(name)?.remove(labels);
   }
 
   clear(name: string): void {

@@ -19,7 +19,7 @@ export function reportSlowSync(probe: Probe, tookMs: number, expectedMs: number)
   });
 }
 
-/** Logs etcd's warning that the leader's event loop stalled and delayed its heartbeats. */
+/** Logs that the leader's event loop stalled. Unlike in etcd, heartbeats do not wait for the disk. */
 export function reportLateHeartbeat(
   probe: Probe,
   { machine }: ReplicaView,
@@ -29,7 +29,7 @@ export function reportLateHeartbeat(
   // A single member sends no heartbeats.
   if (stalledMs === 0 || machine.members.length < 2) return;
   probe.count('etcd_server_heartbeat_send_failures_total');
-  const why = 'took too long, leader is overloaded likely from slow disk';
+  const why = 'took too long, leader is overloaded or its event loop was blocked';
   probe.log('warn', `leader failed to send out heartbeat on time; ${why}`, {
     caller: 'etcdserver/raft',
     'heartbeat-interval': `${tickMs}ms`,

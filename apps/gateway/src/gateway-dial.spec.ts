@@ -1,0 +1,48 @@
+import { BUSIEST_CLIENT_METRIC, BusiestClientGauge, Status, rejectCall } from '@conclave/base';
+import { LinkHost, LinkServer } from '@conclave/peer-links';
+import { GATEWAY_CATALOGUE, NODE_CATALOGUE, Telemetry } from '@conclave/telemetry';
+import { until } from '@conclave/testkit/until';
+import { Loopback, TEST_OPTIONS, identity, testPorts } from '../../../libs/core/transport/peer-links/src/testing/loopback.js';
+import { gatewayDial } from './gateway-dial.js';
+
+const STATE = { term: 1, leaderId: 1n, appliedTerm: 1, appliedIndex: 1, members: [] };
+
+test("a member exports a gateway's busiest client until the overload or the link ends", async () => {
+  const member = TELEMETRY(NODE_CATALOGUE);
+  const telemetry = TELEMETRY(GATEWAY_CATALOGUE);
+  const host = new LinkHost(TEST_OPTIONS, {
+    ...testPorts(),
+    probe: member,
+    handler: { open: (call) => rejectCall(call, Status.UNIMPLEMENTED, '') },
+    members: () => ({ type: 'members', ...STATE }),
+  });
+  const server = new LinkServer(TEST_OPTIONS, {
+    ...testPorts(),
+    identity: () => identity(1n),
+    admit: (_hello, _path, done) => done(null),
+    accepted: (socket, hello, _path, peer) => host.accepted(socket, hello, peer),
+  });
+  const loopback = new Loopback(() => server);
+  const dial = gatewayDial(TEST_OPTIONS, { ...testPorts(), telemetry }, 'g');
+  const link = dial(await loopback.listen(), {
+    clusterId: () => 0n,
+    connected: () => ({ up() {}, members: () => true, closed() {} }),
+    refused() {},
+  });
+  const gauge = new BusiestClientGauge(telemetry);
+  const samples = () => member.samples(BUSIEST_CLIENT_METRIC);
+  try {
+    for (const end of [() => gauge.clear(), () => link.close('stopping')]) {
+      for (const [client, value] of [['10.0.0.7', 0.5], ['10.0.0.8', 0.9]] as const) {
+        gauge.set('list', client, value);
+        await until(() => samples().at(-1)?.value === value);
+        expect(samples()).toEqual([{ labels: { client, gateway: 'g at 127.0.0.1', type: 'list' }, value }]);
+      }
+      end();
+      await until(() => samples().length === 0);
+    }
+  } finally {
+    for (const part of [link, host, server]) part.close('the test is over');
+    await loopback.close();
+  }
+});

@@ -1,0 +1,25 @@
+import { BUSIEST_CLIENT_METRIC } from '../metrics/busiest-client-gauge.js';
+import { NO_PROBE, type Probe } from '../ports/probe.js';
+import type { FairQueue } from './fair-queue.js';
+import { SchedulerReport } from './scheduler-report.js';
+
+test('one series names the busiest client, for as long as the overload is reported', () => {
+  const shares = new Map<string | undefined, number>();
+  const probe: Probe = {
+    ...NO_PROBE,
+    gauge: (name, value, labels) => name === BUSIEST_CLIENT_METRIC && shares.set(labels?.['client'], value),
+    remove: (_name, labels) => shares.delete(labels['client']),
+  };
+  const report = new SchedulerReport(probe, 'list');
+  const period = (nowMs: number, name: string, isRejecting: boolean): unknown[] => {
+    if (isRejecting) report.rejected('delay');
+    const queue = { length: 4, cost: 4, busiestHost: () => ({ name, queuedCost: 3 }) };
+    report.endPeriod(nowMs, queue as FairQueue, 0);
+    return [...shares].flat();
+  };
+  expect(period(0, 'a', false)).toEqual([]);
+  expect(period(200, 'a', true)).toEqual(['a', 0.75]);
+  expect(period(400, 'b', true)).toEqual(['b', 0.75]);
+  expect(period(600, 'c', false)).toEqual(['b', 0.75]);
+  expect(period(5_400, 'c', false)).toEqual([]);
+});
