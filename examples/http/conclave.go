@@ -13,6 +13,7 @@ import (
 	"io"
 	"log"
 	"maps"
+	mathrand "math/rand"
 	"net/http"
 	"net/url"
 	"os"
@@ -20,6 +21,8 @@ import (
 	"sync/atomic"
 	"time"
 )
+
+const firstDelay = 250 * time.Millisecond
 
 type Headers = map[string]string
 
@@ -105,9 +108,15 @@ func (c *Client) attempt(ctx context.Context, method, route, body string, header
 	return result
 }
 
+// backOff sleeps for a random time, so that clients do not retry together, and returns the next limit.
+func backOff(limit time.Duration) time.Duration {
+	time.Sleep(limit/2 + time.Duration(mathrand.Int63n(int64(limit/2))))
+	return min(2*limit, 2*time.Second)
+}
+
 // Send repeats a request until it has a final status, for at most a minute.
 func (c *Client) Send(ctx context.Context, method, route, body string, headers Headers) Response {
-	for start := time.Now(); ; time.Sleep(250 * time.Millisecond) {
+	for start, delay := time.Now(), firstDelay; ; delay = backOff(delay) {
 		limited, cancel := context.WithTimeout(ctx, 10*time.Second)
 		response := c.attempt(limited, method, route, body, headers, nil)
 		cancel()
@@ -166,7 +175,7 @@ func (c *Client) Register(ctx context.Context, key, value string) {
 // Follow calls changed with all keys of a prefix, and again after each change. It outlasts outages.
 func (c *Client) Follow(prefix string, changed func(map[string]string)) error {
 	draft, lastID := map[string]string{}, ""
-	for ; ; time.Sleep(250 * time.Millisecond) {
+	for delay := firstDelay; ; delay = backOff(delay) {
 		// Heartbeats arrive every 10 seconds, so a longer silence is a dead connection.
 		ctx, cancel := context.WithCancel(context.Background())
 		silence := time.AfterFunc(25*time.Second, cancel)
@@ -193,6 +202,7 @@ func (c *Client) Follow(prefix string, changed func(map[string]string)) error {
 				case "delete":
 					delete(draft, key)
 				case "sync": // Only now is the draft a state that the store has had.
+					delay = firstDelay
 					changed(maps.Clone(draft))
 				}
 				lastID = cmp.Or(event["id"], lastID)

@@ -1,5 +1,5 @@
 """A client of Conclave's plain HTTP API. It needs only the standard library, and is thread-safe."""
-import base64, json, logging, os, ssl, threading, time, uuid
+import base64, json, logging, os, random, ssl, threading, time, uuid
 from collections import namedtuple
 from contextlib import contextmanager, suppress
 from http.client import HTTPException
@@ -54,7 +54,7 @@ class Client:
 
     def follow(self, prefix):
         """Yields a dict of all keys with the prefix, and again after each change. It outlasts outages."""
-        draft, last_id = {}, ""
+        draft, last_id, delays = {}, "", _delays()
         while True:
             try:
                 # Heartbeats arrive every 10 seconds, so a longer silence is a dead connection.
@@ -68,11 +68,12 @@ class Client:
                         elif kind == "delete":
                             draft.pop(_field(data, "key"), None)
                         elif kind == "sync":  # Only now is the draft a state that the store has had.
+                            delays = _delays()
                             yield dict(draft)
             except Error as error:
                 if not error.is_temporary:
                     raise
-            time.sleep(0.25)
+            time.sleep(next(delays))
 
     @contextmanager
     def register(self, key, value, ttl=30):
@@ -121,7 +122,7 @@ class Client:
 
     def _send(self, method, route, query, headers={}, body=None):
         deadline = time.monotonic() + self._retry_seconds
-        while True:
+        for delay in _delays():
             try:
                 with self._open(method, route, query, headers, body, 10) as response:
                     return Response(response.status, response.headers, response.read())
@@ -132,7 +133,7 @@ class Client:
                     self._offset_ms = error.fields["writeIdTime"] - _monotonic_ms()
                 if not error.is_temporary or time.monotonic() > deadline:
                     raise
-            time.sleep(0.25)
+            time.sleep(delay)
 
     @contextmanager
     def _open(self, method, route, query, headers, body, timeout):
@@ -154,6 +155,14 @@ class Client:
             log.warning("%s: %s", self._endpoints[current], error)
             self._current = (current + 1) % len(self._endpoints)
         raise error
+
+
+def _delays():
+    """Yields growing delays in seconds. They are random, so that clients do not retry together."""
+    limit = 0.25
+    while True:
+        yield random.uniform(limit / 2, limit)
+        limit = min(2 * limit, 2)
 
 
 def _tls_context(settings):

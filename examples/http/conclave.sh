@@ -4,7 +4,7 @@
 # conclave_send ROUTE [CURL-FLAGS] tries the endpoints in turn until one gives a final status, for about
 # retry_seconds. It sets status, etag, event_id and body, and fails unless the status is 2xx, 404 or 412.
 conclave_send() {
-  route=$1 deadline=$(($(date +%s) + ${retry_seconds:-60}))
+  route=$1 delay_max=2 deadline=$(($(date +%s) + ${retry_seconds:-60}))
   shift
   while :; do
     for endpoint in $(echo "${ENDPOINTS:-http://127.0.0.1:2379}" | tr , ' '); do
@@ -24,7 +24,9 @@ conclave_send() {
       esac
     done
     [ "$(date +%s)" -lt "$deadline" ] || return 1
-    sleep 1
+    # The delay grows, and is random so that clients do not retry together.
+    sleep $((1 + $(od -An -N1 -tu1 /dev/urandom) % delay_max))
+    delay_max=$((delay_max < 4 ? delay_max + 1 : 4))
   done
 }
 

@@ -272,3 +272,30 @@ test('close() immediately rejects requests that are backing off or waiting for a
   caller.close();
   await expect(login).rejects.toMatchObject({ code: 'closed' });
 });
+
+describe.each([Status.RESOURCE_EXHAUSTED, Status.UNKNOWN])(
+  'too many requests (status %d)',
+  (end) => {
+    const rejection = { end, text: EtcdError.TOO_MANY_REQUESTS };
+
+    test('is retried at different times, and never at once', async () => {
+      endpoints.reply = () => rejection;
+      const writes = Array.from({ length: 50 }, () => caller.call(KvService.put, WRITE));
+      await jest.advanceTimersByTimeAsync(20);
+      expect(endpoints.calls).toHaveLength(50);
+      const times = new Set<number>();
+      endpoints.reply = () => (times.add(performance.now()), { response: {} });
+      await jest.advanceTimersByTimeAsync(100);
+      await Promise.all(writes);
+      expect(times.size).toBeGreaterThan(1);
+    });
+
+    test('is the result after half of the timeout, with a known outcome', async () => {
+      endpoints.reply = () => rejection;
+      const result = caller.call(KvService.put, WRITE).catch((error: unknown) => error);
+      await jest.advanceTimersByTimeAsync(2_510);
+      expect(await result).toMatchObject({ message: rejection.text, outcomeUnknown: false });
+      expect(endpoints.calls.length).toBeLessThan(10);
+    });
+  },
+);

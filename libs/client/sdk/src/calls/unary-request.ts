@@ -437,7 +437,20 @@ export class UnaryRequest<Q, R>
     if (isDown || origin === 'handler') this.#caller.lastFailure = isDown ? error : null;
     if (isOpen && hasId) this.#openError = error;
     if (mayRepeat) this.#repeat(error);
+    else if (message === EtcdError.TOO_MANY_REQUESTS) this.#backOff(error);
     else this.#fail(error);
+  }
+
+  /**
+   * Waits before any further attempt, because the other endpoints are probably overloaded too. A late
+   * attempt would time out, and replace the rejection with an unknown outcome.
+   */
+  #backOff(rejection: ClientError): void {
+    const ms = backoffMs(++this.#rounds);
+    const isLate = performance.now() + ms - this.startMs > this.#timeoutMs / 2;
+    if (isLate || this.#rounds >= this.#maxRounds) return this.#fail(rejection);
+    this.#lastError = rejection;
+    this.#startRoundIn(ms);
   }
 
   #repeat(error: ClientError): void {
@@ -457,6 +470,10 @@ export class UnaryRequest<Q, R>
     if (this.#rounds >= this.#maxRounds) return this.#fail(error);
     const ms = backoffMs(this.#rounds);
     if (performance.now() + ms >= this.#deadline) return this.#fail(this.#timeoutError(error));
+    this.#startRoundIn(ms);
+  }
+
+  #startRoundIn(ms: number): void {
     this.#failOnClientClose();
     this.#timer = setTimeout(() => this.#nextRound(), timerMs(ms));
   }

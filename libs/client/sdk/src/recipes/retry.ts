@@ -1,4 +1,5 @@
 /** Retries for recipes: after transient failures, and after conflicts with other writers. */
+import { EtcdError } from '@conclave/wire';
 import { backoffMs } from '../calls/backoff.js';
 import { ClientError } from '../client-error.js';
 import { LinkedAbortController, type WaitOptions, pause } from './pause.js';
@@ -8,7 +9,13 @@ import { OUTAGE, isTransient, retry } from '../calls/transient.js';
 /** Long enough for a leader election or a restart, even if the client's request timeout is shorter. */
 const MIN_RETRY_MS = 5_000;
 /** `not-found` means that a lease expired before the client noticed. */
-export const RECIPE_FAILURES = [...OUTAGE, 'lost', 'not-found', 'rate-limited'];
+export const RECIPE_FAILURES = [
+  ...OUTAGE,
+  'lost',
+  'not-found',
+  'rate-limited',
+  EtcdError.TOO_MANY_REQUESTS,
+];
 const MAX_CONFLICTS = 32;
 const CONFLICT_BASE_DELAY_MS = 4;
 const CONFLICT_MAX_DELAY_MS = 250;
