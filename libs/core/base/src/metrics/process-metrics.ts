@@ -73,6 +73,10 @@ export const CONCLAVE_METRICS = [
     'conclave_gateway_sent_bytes_total',
     'Total number of bytes of responses and events sent to gateways.',
   ),
+  counter(
+    'conclave_link_checksum_errors_total',
+    'Total number of messages from members or gateways that were damaged in transit.',
+  ),
   gauge('conclave_response_memory_bytes', 'Memory that large responses have reserved.'),
   gauge('conclave_response_memory_limit_bytes', 'Memory budget for large responses.'),
   gauge('conclave_responses_waiting', 'Number of large responses that are waiting for memory.'),

@@ -284,7 +284,7 @@ export class Dialer {
   /** Sends `hello` on an open WebSocket and waits for the response. */
   #handshake(ws: WebSocket, stream: Socket, attempt: Attempt, headers: IncomingHttpHeaders): void {
     const version = negotiatedVersion(headers);
-    const socket = awaitHandshake(ws, { ...this.#options, stream }, this.#ports, {
+    const socket = awaitHandshake(ws, { ...this.#options, stream, version }, this.#ports, {
       message: (bytes) => this.#onHelloResponse(socket, bytes, attempt, version),
       closed: (reason) => {
         if (this.#connecting !== ws) return;

@@ -6,12 +6,13 @@
  * plain `Uint8Array`s that are never modified afterwards.
  */
 import type { Readable } from 'node:stream';
-import type { Clock, ProbeSeries } from '@conclave/base';
+import type { Clock, Probe, ProbeSeries } from '@conclave/base';
 import type { FrameSocketEvents, MessageSocket, SocketEnd } from '@conclave/call-mux';
 import { type ClientOptions, WebSocket } from 'ws';
 import { startBeat } from './beat.js';
 import { LinkVersion } from './link-version.js';
 import type { MemberSettings } from './member-settings.js';
+import { CHECKSUM_BYTES, CHECKSUM_MISMATCH, MessageChecksums } from './message-checksums.js';
 
 export type { FrameSocketEvents, SocketEnd };
 
@@ -53,7 +54,7 @@ export function clientOptions(handshakeMs: number, payloadBytesMax: number): Cli
     generateMask: (mask: Buffer) => void mask.fill(0),
     ...SOCKET_LIMITS,
     handshakeTimeout: handshakeMs,
-    maxPayload: payloadBytesMax,
+    maxPayload: payloadBytesMax + CHECKSUM_BYTES,
     followRedirects: false,
   };
 }
@@ -69,6 +70,8 @@ export class FrameSocket implements MessageSocket {
   #pingSentMs = -1;
   #rttMs = -1;
   #closed = false;
+  #checksums: MessageChecksums | null = null;
+  #onDamaged: (() => void) | null = null;
   onRoundTrip: ((ms: number) => void) | null = null;
   /** Called after each read of message data, even if it completes no message. */
   onProgress: ((nowMs: number) => void) | null = null;
@@ -139,20 +142,31 @@ export class FrameSocket implements MessageSocket {
     this.#events = events;
   }
 
+  /** Both ends must call this before their first message. */
+  useChecksums(onDamaged: () => void): void {
+    this.#checksums = new MessageChecksums();
+    this.#onDamaged = onDamaged;
+  }
+
+  #withChecksum(bytes: Uint8Array): Uint8Array {
+    return this.#checksums?.append(bytes) ?? bytes;
+  }
+
   send(bytes: Uint8Array): void {
     if (this.#closed) return;
     this.sentBytes?.add(bytes.length);
-    this.#ws.send(bytes, { binary: true, compress: false });
+    this.#ws.send(this.#withChecksum(bytes), { binary: true, compress: false });
   }
 
   sendText(text: string): void {
-    if (!this.#closed) this.#ws.send(text, { binary: false, compress: false });
+    if (!this.#closed)
+      this.#ws.send(this.#withChecksum(Buffer.from(text)), { binary: false, compress: false });
   }
 
   sendAndNotify(bytes: Uint8Array): void {
     if (this.#closed) return;
     this.sentBytes?.add(bytes.length);
-    this.#ws.send(bytes, { binary: true, compress: false }, (error) => {
+    this.#ws.send(this.#withChecksum(bytes), { binary: true, compress: false }, (error) => {
       if (!error && !this.#closed) this.#events.drained();
     });
   }
@@ -180,8 +194,13 @@ export class FrameSocket implements MessageSocket {
   #message(data: Buffer, isBinary: boolean): void {
     if (this.#closed) return;
     this.#onReceived();
-    if (isBinary) this.#events.message(new Uint8Array(data.buffer, data.byteOffset, data.length));
-    else if (this.onText !== null) this.onText(data.toString('utf8'));
+    const received = new Uint8Array(data.buffer, data.byteOffset, data.length);
+    const bytes = this.#checksums === null ? received : this.#checksums.verify(received);
+    if (bytes === null) {
+      this.#onDamaged?.();
+      this.destroy(CHECKSUM_MISMATCH, 'violation');
+    } else if (isBinary) this.#events.message(bytes);
+    else if (this.onText !== null) this.onText(data.toString('utf8', 0, bytes.length));
     else this.destroy('unexpected text message; frames must be binary', 'violation');
   }
 
@@ -217,8 +236,11 @@ export class FrameSocket implements MessageSocket {
 /** Wraps an open WebSocket, and destroys it unless a message arrives within `handshakeMs`. */
 export function awaitHandshake(
   ws: WebSocket,
-  options: Omit<Liveness, 'clock'> & { readonly handshakeMs: number },
-  { clock, startBeat }: Pick<Liveness, 'clock' | 'startBeat'>,
+  options: Omit<Liveness, 'clock'> & {
+    readonly handshakeMs: number;
+    readonly version: number | null;
+  },
+  { clock, startBeat, probe }: Pick<Liveness, 'clock' | 'startBeat'> & { readonly probe: Probe },
   events: Omit<FrameSocketEvents, 'drained'>,
 ): FrameSocket {
   const timeout = setTimeout(
@@ -237,5 +259,7 @@ export function awaitHandshake(
       events.closed(reason, end);
     },
   });
+  if ((options.version ?? 0) >= LinkVersion.CHECKSUMS)
+    socket.useChecksums(() => probe.count('conclave_link_checksum_errors_total'));
   return socket;
 }

@@ -38,6 +38,7 @@ import {
   withTimelineIfSupported,
 } from './link-version.js';
 import { type MemberSettings, settingsHeaders } from './member-settings.js';
+import { CHECKSUM_BYTES } from './message-checksums.js';
 import type { LinkOptions } from './options.js';
 
 export type LinkPath = '/raft' | '/raft/snapshot' | '/link';
@@ -82,8 +83,14 @@ export class LinkServer {
     this.#options = options;
     this.#ports = ports;
     const common = { ...SOCKET_LIMITS, noServer: true, clientTracking: false };
-    this.#raft = new WebSocketServer({ ...common, maxPayload: options.raftPayloadBytesMax });
-    this.#plain = new WebSocketServer({ ...common, maxPayload: options.payloadBytesMax });
+    this.#raft = new WebSocketServer({
+      ...common,
+      maxPayload: options.raftPayloadBytesMax + CHECKSUM_BYTES,
+    });
+    this.#plain = new WebSocketServer({
+      ...common,
+      maxPayload: options.payloadBytesMax + CHECKSUM_BYTES,
+    });
     this.#raft.on('headers', addVersionHeader);
     this.#plain.on('headers', addVersionHeader);
     const forGateways = ports.settings === undefined ? [] : settingsHeaders(ports.settings);
@@ -131,7 +138,7 @@ export class LinkServer {
     version: number | null,
   ): FrameSocket {
     let hasHello = false;
-    const options = { ...this.#options, stream, isPassive: true };
+    const options = { ...this.#options, stream, version, isPassive: true };
     const socket: FrameSocket = awaitHandshake(ws, options, this.#ports, {
       message: (bytes) => {
         // The dialer must wait for the handshake response.

@@ -13,6 +13,7 @@ import { Dialer } from './dialer.js';
 import { LinkHost } from './link-host.js';
 import { LinkServer } from './link-server.js';
 import { LINK_VERSION_HEADER, withTimelineIfSupported } from './link-version.js';
+import { MessageChecksums } from './message-checksums.js';
 import { Loopback, TEST_OPTIONS, identity, testPorts } from './testing/loopback.js';
 
 const IGNORED = { message() {}, drained() {}, closed() {} };
@@ -23,9 +24,15 @@ const CASES = [
   { other: 'release 8a0dfd4', header: undefined, feature: 6, version: 2 },
   { other: 'version 1 with a high feature number', header: '1', feature: 7, version: 1 },
   { other: 'version 2 with a low feature number', header: '2', feature: 1, version: 2 },
-  { other: 'a future version', header: '99', feature: 7, version: 9 },
+  { other: 'release 0.5.0', header: '9', feature: 7, version: 9 },
+  { other: 'a future version', header: '99', feature: 7, version: 10 },
   { other: 'an invalid header', header: 'x', feature: 2, version: 1 },
 ];
+
+function firstMessage(frame: LinkFrame, version: number): Uint8Array {
+  const bytes = encodeLinkFrames([frame]);
+  return version < 10 ? bytes : new MessageChecksums().append(bytes);
+}
 
 const cleanups: (() => unknown)[] = [];
 afterEach(async () => {
@@ -55,7 +62,9 @@ test.each(CASES)('a listener uses version $version with $other', async (expected
   let responded: unknown;
   ws.on('error', () => {});
   ws.on('upgrade', (response) => (responded = response.headers[LINK_VERSION_HEADER]));
-  ws.on('open', () => ws.send(encodeLinkFrames([memberHello({ ...identity(2n), feature }, 1n)])));
+  ws.on('open', () =>
+    ws.send(firstMessage(memberHello({ ...identity(2n), feature }, 1n), version)),
+  );
   await until(() => versions.length > 0);
   expect(versions).toEqual([version]);
   expect(responded).toBe(Number(header) > 0 ? String(version) : undefined);
@@ -70,7 +79,7 @@ test.each(CASES)('a dialer uses version $version with $other', async (expected) 
     offered = request.headers[LINK_VERSION_HEADER];
     if (header !== undefined) headers.push(`${LINK_VERSION_HEADER}: ${header}`);
   });
-  const response = encodeLinkFrames([{ type: 'hello-answer', ...identity(1n), feature }]);
+  const response = firstMessage({ type: 'hello-answer', ...identity(1n), feature }, version);
   server.on('connection', (ws) => ws.once('message', () => ws.send(response)));
   await new Promise((resolve) => server.once('listening', resolve));
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -87,7 +96,7 @@ test.each(CASES)('a dialer uses version $version with $other', async (expected) 
   });
   cleanups.push(() => dialer.close('test finished'));
   await until(() => versions.length > 0);
-  expect([offered, versions]).toEqual(['9', [version]]);
+  expect([offered, versions]).toEqual(['10', [version]]);
 });
 
 test.each([

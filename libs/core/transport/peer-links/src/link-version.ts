@@ -33,9 +33,11 @@ export const LinkVersion = {
   AUTH_STATE: 8,
   /** Raft messages may carry timing stamps. */
   TIMING: 9,
+  /** Every message, including the handshake, ends with a checksum. */
+  CHECKSUMS: 10,
 } as const;
 
-export const LINK_VERSION_MAX = LinkVersion.TIMING;
+export const LINK_VERSION_MAX = LinkVersion.CHECKSUMS;
 
 export const LINK_VERSION_HEADER = 'conclave-link-version';
 

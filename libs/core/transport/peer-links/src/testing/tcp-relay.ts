@@ -1,4 +1,4 @@
-/** A TCP proxy on loopback that can hold new connections, or slow down established ones. */
+/** A TCP proxy on loopback that can hold new connections, or slow down or damage established ones. */
 import { once } from 'node:events';
 import { type AddressInfo, type Socket, connect, createServer } from 'node:net';
 
@@ -9,6 +9,8 @@ export class TcpRelay {
   mode: 'forward' | 'hold' | 'reject' = 'forward';
   /** The rate in each direction. */
   bytesPerSecond = Infinity;
+  /** One bit changes in the next occurrence of this text. */
+  textToDamage: string | null = null;
   accepted = 0;
   readonly #sockets: Socket[] = [];
   readonly #server = createServer();
@@ -34,9 +36,17 @@ export class TcpRelay {
     for (const socket of this.#sockets) socket.destroy();
   }
 
+  #damage(chunk: Buffer): void {
+    const at = this.textToDamage === null ? -1 : chunk.indexOf(this.textToDamage);
+    if (at < 0) return;
+    chunk[at] = chunk.readUInt8(at) ^ 1;
+    this.textToDamage = null;
+  }
+
   async #copy(from: Socket, to: Socket): Promise<void> {
     try {
       for await (const chunk of from as AsyncIterable<Buffer>) {
+        this.#damage(chunk);
         const step = (this.bytesPerSecond * INTERVAL_MS) / 1_000;
         for (let at = 0; at < chunk.length && !to.destroyed; at += step) {
           to.write(chunk.subarray(at, at + step));
