@@ -15,14 +15,16 @@ beforeAll(async () => {
   memory = await MemoryMember.start();
   const { member } = memory;
   const metrics = [
-    `etcd_server_id{server_id="${member.replica.machine.members[0]?.id.toString(16)}"} 1`,
+    'etcd_server_id{server_id="1"} 1',
     'conclave_overloaded{type="get"} 1',
     'conclave_overloaded_client_ratio{client="10.0.0.7",gateway="",type="get"} 1',
   ];
   const ports = { handler: member.api, view: new StubMember(), probe: NO_PROBE };
   endpoints = new ClientEndpoints({}, { ...ports, exposition: () => metrics.join('\n') }, []);
   ({ port } = await endpoints.listen('http://127.0.0.1:0'));
-  Object.assign(member.replica.machine.members[0] ?? {}, { clientURLs: [`http://127.0.0.1:${port}`] });
+  Object.assign(member.replica.machine.members[0] ?? {}, {
+    clientURLs: [`http://127.0.0.1:${port}`],
+  });
   jest.spyOn(RequestScheduler.prototype, 'submit').mockImplementation((request, runner) => {
     rejected++;
     runner.reject(request);
@@ -39,17 +41,27 @@ async function run(line: string): Promise<{ code: number; text: string; rejected
   const out = new CapturedOutput();
   const environment = { CONCLAVECTL_ENDPOINTS: `127.0.0.1:${port}` };
   rejected = 0;
-  const code = await dispatch({ args: line.split(' '), program: 'conclavectl', environment, out, err: out });
+  const code = await dispatch({
+    args: line.split(' '),
+    program: 'conclavectl',
+    environment,
+    out,
+    err: out,
+  });
   return { code, text: out.captured, rejected };
 }
 
 test('doctor names the client, and sends nothing that is queued', async () => {
   expect(await run('get a')).toMatchObject({ code: 1, rejected: 1 });
-  expect(await run('doctor -w json')).toMatchObject({ text: expect.stringContaining('the busiest client is 10.0.0.7'), rejected: 0 });
+  expect(await run('doctor -w json')).toMatchObject({
+    text: expect.stringContaining('the busiest client is 10.0.0.7'),
+    rejected: 0,
+  });
 });
 
-test('the commands that stop a client are not queued', async () => {
+test('top and the commands that stop a client are not queued', async () => {
   for (const line of [
+    'top --interval 500ms',
     'user add app --no-password',
     'role add app',
     'user grant-role app app',
@@ -59,5 +71,8 @@ test('the commands that stop a client are not queued', async () => {
     'user delete app',
     'quota set app/ --priority low',
   ])
-    expect([line, await run(line)]).toEqual([line, { code: 0, text: expect.any(String), rejected: 0 }]);
+    expect([line, await run(line)]).toEqual([
+      line,
+      { code: 0, text: expect.any(String), rejected: 0 },
+    ]);
 });

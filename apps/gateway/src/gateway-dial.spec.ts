@@ -2,14 +2,20 @@ import { BUSIEST_CLIENT_METRIC, BusiestClientGauge, Status, rejectCall } from '@
 import { LinkHost, LinkServer } from '@conclave/peer-links';
 import { GATEWAY_CATALOGUE, NODE_CATALOGUE, Telemetry } from '@conclave/telemetry';
 import { until } from '@conclave/testkit/until';
-import { Loopback, TEST_OPTIONS, identity, testPorts } from '../../../libs/core/transport/peer-links/src/testing/loopback.js';
+import {
+  Loopback,
+  TEST_OPTIONS,
+  identity,
+  testPorts,
+} from '../../../libs/core/transport/peer-links/src/testing/loopback.js';
 import { gatewayDial } from './gateway-dial.js';
 
+const OPTIONS = { strict: true, log: { level: 'fatal', format: 'json', outputs: [] } } as const;
 const STATE = { term: 1, leaderId: 1n, appliedTerm: 1, appliedIndex: 1, members: [] };
 
 test("a member exports a gateway's busiest client until the overload or the link ends", async () => {
-  const member = TELEMETRY(NODE_CATALOGUE);
-  const telemetry = TELEMETRY(GATEWAY_CATALOGUE);
+  const member = new Telemetry({ ...OPTIONS, catalogue: NODE_CATALOGUE });
+  const telemetry = new Telemetry({ ...OPTIONS, catalogue: GATEWAY_CATALOGUE });
   const host = new LinkHost(TEST_OPTIONS, {
     ...testPorts(),
     probe: member,
@@ -33,10 +39,15 @@ test("a member exports a gateway's busiest client until the overload or the link
   const samples = () => member.samples(BUSIEST_CLIENT_METRIC);
   try {
     for (const end of [() => gauge.clear(), () => link.close('stopping')]) {
-      for (const [client, value] of [['10.0.0.7', 0.5], ['10.0.0.8', 0.9]] as const) {
+      for (const [client, value] of [
+        ['10.0.0.7', 0.5],
+        ['10.0.0.8', 0.9],
+      ] as const) {
         gauge.set('list', client, value);
         await until(() => samples().at(-1)?.value === value);
-        expect(samples()).toEqual([{ labels: { client, gateway: 'g at 127.0.0.1', type: 'list' }, value }]);
+        expect(samples()).toEqual([
+          { labels: { client, gateway: 'g at 127.0.0.1', type: 'list' }, value },
+        ]);
       }
       end();
       await until(() => samples().length === 0);

@@ -52,9 +52,9 @@ export function gatewayDial(options: LinkOptions, ports: GatewayDialPorts, name:
         if (typeof link === 'string') return link;
         const forgetSettings = ports.settings?.linked(socket.memberSettings);
         const report = (frame: MembersFrame): void => {
-notifyIgnore(link.members(frame) ? null : {});
-notifyOverload(overloadOf(ports));
-};
+          notifyIgnore(link.members(frame) ? null : {});
+          notifyOverload(overloadOf(ports));
+        };
         const events: MuxClientEvents = {
           members: repeatingReports(report, socket, options, ports.clock),
           closed(reason) {
@@ -64,7 +64,7 @@ notifyOverload(overloadOf(ports));
         };
         client = new MuxClient(socket, options, events, LINK_CALLS_PORTS);
         const notifyIgnore = notifier(client, Notice.IGNORE);
-const notifyOverload = notifier(client, Notice.OVERLOAD);
+        const notifyOverload = notifier(client, Notice.OVERLOAD);
         if (socket.linkVersion >= LinkVersion.UNARY_FRAMES) client.allowUnary();
         if (socket.linkVersion >= LinkVersion.AUTH_STATE) client.allowLargeRequests();
         client.needsClientAddresses = socket.needsClientAddresses;
@@ -85,7 +85,8 @@ const notifyOverload = notifier(client, Notice.OVERLOAD);
 }
 
 function overloadOf({ telemetry }: GatewayDialPorts): NoticeFields {
-  const [busiest] = telemetry?.samples(BUSIEST_CLIENT_METRIC).sort((a, b) => b.value - a.value) ?? [];
+  const [busiest] =
+    telemetry?.samples(BUSIEST_CLIENT_METRIC).sort((a, b) => b.value - a.value) ?? [];
   if (busiest === undefined) return null;
   const { type = '', client = '' } = busiest.labels;
   return { type, client, share: busiest.value.toFixed(2) };

@@ -39,7 +39,8 @@ const REWORDED_LOGS: Table<string> = {
   'the feature number of the cluster was raised: every member supports it':
     'updated cluster feature number',
   'the event loop was held up': 'event loop was blocked',
-  'leader failed to send out heartbeat on time; took too long, leader is overloaded likely from slow disk': 'leader failed to send out heartbeat on time; took too long, leader is overloaded or its event loop was blocked',
+  'leader failed to send out heartbeat on time; took too long, leader is overloaded likely from slow disk':
+    'leader failed to send out heartbeat on time; took too long, leader is overloaded or its event loop was blocked',
   'linked to member': 'connected to member',
   'link to member lost': 'lost connection to member',
 };

@@ -83,13 +83,18 @@ test.each([
   ['', 0.9, 'n3', 'stop the client at 10.0.0.7'],
   ['g1 at 10.0.0.2', 0.9, 'the gateway g1 at 10.0.0.2', 'stop the client at 10.0.0.7'],
   ['', 0.01, 'n3', 'all clients'],
-])('names the busiest client of an overload (gateway "%s", share %d)', (gateway, share, server, cure) => {
-  const metrics =
-    `conclave_overloaded{type="list"} ${Number(gateway === '')}\n` +
-    `conclave_overloaded_client_ratio{client="10.0.0.7",gateway="${gateway}",type="list"} ${share}`;
-  const what = `${server} is overloaded; the busiest client is 10.0.0.7, with ${100 * share}% of the queued lists`;
-  expect(diagnose(three({ metrics }))).toMatchObject([{ what, cure: expect.stringContaining(cure) }]);
-});
+])(
+  'names the busiest client of an overload (gateway "%s", share %d)',
+  (gateway, share, server, cure) => {
+    const metrics =
+      `conclave_overloaded{type="list"} ${Number(gateway === '')}\n` +
+      `conclave_overloaded_client_ratio{client="10.0.0.7",gateway="${gateway}",type="list"} ${share}`;
+    const what = `${server} is overloaded; the busiest client is 10.0.0.7, with ${100 * share}% of the queued lists`;
+    expect(diagnose(three({ metrics }))).toMatchObject([
+      { what, cure: expect.stringContaining(cure) },
+    ]);
+  },
+);
 
 test('prefers recent metrics, and falls back to totals since startup', () => {
   const slow = (name: string): string =>

@@ -188,11 +188,13 @@ async function probeRead(endpoints: Endpoints, isOverloaded: boolean): Promise<s
   const request = { key: Uint8Array.of(0), countOnly: true };
   const options = { timeoutMs: READ_MS };
   try {
-    if (isOverloaded) await endpoints.request(ClusterService.memberList, { linearizable: true }, options);
+    if (isOverloaded)
+      await endpoints.request(ClusterService.memberList, { linearizable: true }, options);
     else await endpoints.request(KvService.range, request, options);
     return '';
   } catch (error) {
-    if (!isOverloaded && failureText(error) === EtcdError.TOO_MANY_REQUESTS) return probeRead(endpoints, true);
+    if (!isOverloaded && failureText(error) === EtcdError.TOO_MANY_REQUESTS)
+      return probeRead(endpoints, true);
     return isRefused(error) ? null : failureText(error);
   }
 }

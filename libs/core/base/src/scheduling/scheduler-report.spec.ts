@@ -7,7 +7,8 @@ test('one series names the busiest client, for as long as the overload is report
   const shares = new Map<string | undefined, number>();
   const probe: Probe = {
     ...NO_PROBE,
-    gauge: (name, value, labels) => name === BUSIEST_CLIENT_METRIC && shares.set(labels?.['client'], value),
+    gauge: (name, value, labels) =>
+      name === BUSIEST_CLIENT_METRIC && shares.set(labels?.['client'], value),
     remove: (_name, labels) => shares.delete(labels['client']),
   };
   const report = new SchedulerReport(probe, 'list');
