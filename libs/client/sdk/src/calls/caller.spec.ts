@@ -284,7 +284,10 @@ describe.each([Status.RESOURCE_EXHAUSTED, Status.UNKNOWN])(
       await jest.advanceTimersByTimeAsync(20);
       expect(endpoints.calls).toHaveLength(50);
       const times = new Set<number>();
-      endpoints.reply = () => (times.add(performance.now()), { response: {} });
+      endpoints.reply = () => {
+        times.add(performance.now());
+        return { response: {} };
+      };
       await jest.advanceTimersByTimeAsync(100);
       await Promise.all(writes);
       expect(times.size).toBeGreaterThan(1);

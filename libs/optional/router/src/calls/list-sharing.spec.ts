@@ -26,9 +26,9 @@ test('waiting lists share a call, which a later list does not join', () => {
   running[0]?.cancel();
   const late = start();
   const sender = respond(0);
-  for (const one of waiting) expect(one.readAll(sender).equals(RESPONSE)).toBe(true);
+  for (const one of waiting) expect(one.receives(sender, RESPONSE)).toBe(true);
   expect([late.message, attempts.length]).toEqual([null, 2]);
-  expect(late.readAll(respond(1)).equals(RESPONSE)).toBe(true);
+  expect(late.receives(respond(1), RESPONSE)).toBe(true);
   running[1]?.cancel();
   expect(router.openCalls).toBe(0);
 });
@@ -73,7 +73,7 @@ test('each client has its own deadline, also across a failover', () => {
   clock.run(1_000);
   expect(short.failure).toContain(EtcdError.TIMEOUT);
   lose();
-  expect(long.readAll(respond(1)).equals(RESPONSE)).toBe(true);
+  expect(long.receives(respond(1), RESPONSE)).toBe(true);
 });
 
 test('all clients receive an error', () => {
@@ -101,7 +101,7 @@ test('a stalled client holds memory until it is needed, and does not delay the o
   clock.run(TICK_MS);
   const sender = respond(0);
   departed.message?.cancel();
-  expect(fast.readAll(sender).equals(RESPONSE)).toBe(true);
+  expect(fast.receives(sender, RESPONSE)).toBe(true);
   for (let limit = 1; limit <= 8; limit++) {
     start(null, { limit });
     respond(limit);
@@ -115,7 +115,7 @@ test('the memory of a response is free once its clients have finished', () => {
   for (let round = 0; round < 3; round++) {
     const [reader, departed] = [start(), start()];
     clock.run(TICK_MS);
-    reader.readAll(respond(round));
+    reader.receives(respond(round), RESPONSE);
     departed.message?.cancel();
   }
   expect(attempts).toHaveLength(3);
@@ -126,7 +126,7 @@ test('a response that does not fit is read separately for each client', () => {
   const [slow, fast] = [start(), start()];
   clock.run(TICK_MS);
   const paused = respond(0);
-  expect(fast.readAll(respond(1)).equals(RESPONSE)).toBe(true);
-  expect(slow.readAll(paused).equals(RESPONSE)).toBe(true);
+  expect(fast.receives(respond(1), RESPONSE)).toBe(true);
+  expect(slow.receives(paused, RESPONSE)).toBe(true);
   expect(router.openCalls).toBe(2);
 });

@@ -9,9 +9,7 @@ test('collects a response that fits, and starts over if the member fails', () =>
   expect(client.message).toBeNull();
   lose();
   expect(RangeRequest.decode(attempts[1]?.request as Uint8Array).revision).toBe(0);
-  expect(client.readAll(new Sender(attempts[1], response(2n, 8))).equals(response(2n, 8))).toBe(
-    true,
-  );
+  expect(client.receives(new Sender(attempts[1], response(2n, 8)), response(2n, 8))).toBe(true);
   expect(router.openCalls).toBe(0);
 });
 
@@ -27,7 +25,7 @@ test.each([
     sender.sendUntilPaused(60_000, sender.at + 1);
     clock.run(pauseMs);
   }
-  expect(client.readAll(sender).equals(response(1n))).toBe(succeeds);
+  expect(client.receives(sender, response(1n))).toBe(succeeds);
   expect(client.failure).toBe(succeeds ? '' : '14 etcdserver: request timed out');
 });
 
@@ -44,7 +42,7 @@ describe('a response that does not fit', () => {
     const { clock, router, client, sender } = relaying();
     expect(sender.at).toBeLessThan(200 * KIB);
     clock.run(10_000);
-    expect(client.readAll(sender).equals(response(1n))).toBe(true);
+    expect(client.receives(sender, response(1n))).toBe(true);
     expect([router.openCalls, sender.isPaused]).toEqual([0, false]);
   });
 
@@ -54,14 +52,14 @@ describe('a response that does not fit', () => {
     expect(RangeRequest.decode(attempts[1]?.request as Uint8Array).revision).toBe(42);
     const second = new Sender(attempts[1], response(1n << 40n));
     second.sendUntilPaused(7_001);
-    expect(client.readAll(second).equals(response(1n))).toBe(true);
+    expect(client.receives(second, response(1n))).toBe(true);
   });
 
   test('continues on a member that does not stream', () => {
     const { attempts, client, lose } = relaying();
     lose();
     attempts[1]?.onResponse(response(300n));
-    expect(response(1n).equals(client.message?.join() as Uint8Array)).toBe(true);
+    expect(Buffer.from(response(1n)).equals(client.message?.join() as Uint8Array)).toBe(true);
   });
 
   test('fails if the other member returns different data', () => {
@@ -91,6 +89,6 @@ describe('a response that does not fit', () => {
     expect(others[2]?.other.failure).toBe(exhausted);
     clock.run(2_500);
     expect(client.failure).toBe(exhausted);
-    expect(others[1]?.other.readAll(others[1].sender).equals(response(1n))).toBe(true);
+    expect(others[1]?.other.receives(others[1].sender, response(1n))).toBe(true);
   });
 });

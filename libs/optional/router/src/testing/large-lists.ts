@@ -4,6 +4,7 @@ import {
   Status,
   type StreamedMessage,
   type UnaryClientCall,
+  compareBytes,
   concatBytes,
   peerAt,
 } from '@conclave/base';
@@ -15,10 +16,10 @@ export const KIB = 1024;
 const REQUEST = RangeRequest.create({ key: Uint8Array.of(1), rangeEnd: Uint8Array.of(2) });
 
 /** Member IDs of different sizes make headers of different sizes. */
-export function response(memberId: bigint, fill = 7): Buffer {
+export function response(memberId: bigint, fill = 7): Uint8Array {
   const header = ResponseHeader.create({ memberId, revision: 42 });
   const kvs = [KeyValue.create({ value: new Uint8Array(1024 * KIB).fill(fill) })];
-  return Buffer.from(RangeResponse.encode(RangeResponse.create({ header, kvs, count: 1 })));
+  return RangeResponse.encode(RangeResponse.create({ header, kvs, count: 1 }));
 }
 
 /** A member's side of one attempt. */
@@ -89,13 +90,14 @@ export function setUp(responseBytesMax: number) {
       timeoutMs,
       null,
     );
-    const readAll = (sender: Sender): Buffer => {
+    /** Reads the whole response, and compares it. */
+    const receives = (sender: Sender, expected: Uint8Array): boolean => {
       for (sender.sendUntilPaused(); client.message?.available; sender.sendUntilPaused()) {
         client.chunks.push(client.message.join());
       }
-      return Buffer.from(concatBytes(client.chunks));
+      return compareBytes(concatBytes(client.chunks), expected) === 0;
     };
-    return Object.assign(client, { readAll, cancel: () => call?.cancel() });
+    return Object.assign(client, { receives, cancel: () => call?.cancel() });
   };
   const lose = (): void => attempts.at(-1)?.onError(Status.UNAVAILABLE, '', 'lost');
   return {
