@@ -146,12 +146,9 @@ function writtenEnd(file: string): number {
   return end;
 }
 
-/** Returns the offset of a written byte near the middle, avoiding the padding between groups. */
-function writtenOffset(file: string): number {
-  const bytes = readFileSync(file);
-  let at = Math.floor(writtenEnd(file) / 2);
-  while (bytes[at] === 0) at++;
-  return at;
+function flipKey(dataDir: string, name: string): void {
+  const file = segments(dataDir)[0] as string;
+  flip(file, readFileSync(file).indexOf(name));
 }
 
 /** Changes a side file and updates its checksum, as if another release had written it. */
@@ -329,13 +326,8 @@ describe('the log', () => {
     ],
     ['empty', (d) => segments(d).forEach((s) => rmSync(s)), /cannot open the WAL of .*: /],
     [
-      'a flipped bit in the head of its segment',
-      (d) => flip(segments(d)[0] as string, 20),
-      /cannot open the WAL of .*: .*/,
-    ],
-    [
-      'a flipped bit in the middle',
-      (d) => flip(segments(d)[0] as string, writtenOffset(segments(d)[0] as string)),
+      'a flipped bit in an entry that the state lacks',
+      (d) => flipKey(d, 'l/10'),
       /cannot open the WAL of .*: .*/,
     ],
     [
@@ -370,6 +362,14 @@ describe('the log', () => {
     expect(code).toBe(1);
     expect(msg).toMatch(/^cannot start: /);
     expect(msg).toMatch(text);
+  });
+
+  test('damage to a header and to an entry that the state contains is repaired', async () => {
+    const dir = copy('applied');
+    flip(segments(dir)[0] as string, 20);
+    flipKey(dir, 'k/10');
+    expect((await start(dir, 0, { flags: ['--dry-run'] }).ended).code).toBe(0);
+    expect((await expectStartsIntact(dir)).output).toContain('repaired the WAL');
   });
 
   test('trailing garbage is truncated as a torn write', async () => {

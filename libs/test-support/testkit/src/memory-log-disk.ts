@@ -23,6 +23,8 @@ const PAGE = 4096;
 interface File {
   readable: Uint8Array;
   durable: Uint8Array;
+  /** The range of a failed write. As on Linux, it stays readable, and a sync does not repeat it. */
+  failed?: readonly [number, number];
 }
 
 type Pending =
@@ -82,7 +84,10 @@ export class MemoryLogDisk implements LogDisk {
 
   syncSync(name: string): void {
     const file = this.#file(name);
+    const [start, end] = file.failed ?? [0, 0];
+    const unwritten = file.durable.slice(start, end);
     file.durable = file.readable.slice();
+    put(file, 'durable', start, unwritten);
   }
 
   truncateSync(name: string, bytes: number): void {
@@ -112,7 +117,10 @@ export class MemoryLogDisk implements LogDisk {
       if (failure === null) {
         this.writes++;
         this.writeSync(name, offset, [bytes]);
-      } else this.#leavePrefix(name, offset, bytes);
+      } else {
+        this.#leavePrefix(name, offset, bytes);
+        this.#file(name).failed = [offset, offset + bytes.length];
+      }
       done(failure);
     });
   }
@@ -136,6 +144,12 @@ export class MemoryLogDisk implements LogDisk {
       },
       name,
     );
+  }
+
+  readUncached(...[name, offset, length, done]: Parameters<LogDisk['read']>): void {
+    const epoch = this.#epoch;
+    const bytes = this.#file(name).durable.slice(offset, offset + length);
+    this.#scheduler.yieldTo(() => epoch === this.#epoch && done(null, bytes));
   }
 
   remove(name: string, done: DiskDone): void {
@@ -286,6 +300,7 @@ export class MemoryLogDisk implements LogDisk {
         else fresh.set(old.subarray(at, cut), at);
       }
     }
+    delete file.failed;
     file.readable = resized(fresh, size);
     file.durable = file.readable.slice();
   }

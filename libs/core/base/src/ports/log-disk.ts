@@ -27,7 +27,7 @@ export interface LogDisk {
   writeSync(name: string, offset: number, chunks: readonly Uint8Array[]): void;
   /**
    * Makes the file's contents durable. A killed process can leave readable writes that are not yet
-   * durable, so recovery syncs before it relies on them.
+   * durable, so recovery syncs before it relies on them. This does not repeat a write that has failed.
    */
   syncSync(name: string): void;
   removeSync(name: string): void;
@@ -47,7 +47,14 @@ export interface LogDisk {
     length: number,
     done: (failure: DiskFailure | null, bytes: Uint8Array) => void,
   ): void;
-  /** May wait for a copy of the directory to finish. */
+  /**
+   * Like `read`, but returns the bytes on the device instead of those in the page cache. A failure is
+   * not fatal. Calls must not overlap.
+   */
+  readUncached(...parts: Parameters<LogDisk['read']>): void;
+  /** Reports the files in use that another program has deleted or shortened. */
+  findLost?(done: (failure: DiskFailure | null, names: readonly string[]) => void): void;
+  /** The file may be lost already. May wait for a copy of the directory to finish. */
   remove(name: string, done: DiskDone): void;
   /**
    * Returns 0 unless another program has listed the directory and is copying it. The number changes with

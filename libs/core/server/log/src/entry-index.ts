@@ -18,6 +18,7 @@ import {
 } from '@conclave/base';
 import type { Entry } from '@conclave/wire';
 import { readEntryHeader, readRecord } from './format/group.js';
+import { SEGMENT_HEADER_BYTES } from './format/segment-header.js';
 
 /** The index of one segment file. */
 export class Segment {
@@ -28,6 +29,10 @@ export class Segment {
   count = 0;
   /** The number of reads in flight. The file is not removed while there are any. */
   readers = 0;
+  /** The offset after the last durable group. */
+  end = SEGMENT_HEADER_BYTES;
+  /** Whether the file is lost or altered. Nothing more is written to it. */
+  isDamaged = false;
   #offsets = new Uint32Array(64);
   #lengths = new Uint32Array(64);
   /** The chained checksum before each record, which allows a single record to be verified. */
@@ -129,6 +134,16 @@ export class EntryIndex {
       if (total > bytes && segment !== this.active) return last;
     }
     return 0;
+  }
+
+  /** The last entry in or before a damaged segment, or 0 if there is none. */
+  get lastDamagedEntry(): Index {
+    let [last, damaged] = [0, 0];
+    for (const segment of this.segments) {
+      if (segment.count > 0) last = segment.endEntry - 1;
+      if (segment.isDamaged) damaged = last;
+    }
+    return damaged;
   }
 
   /** The term of an entry on disk, or null. */
@@ -273,6 +288,9 @@ export function parseEntries(
   return true;
 }
 
+/** Called after a read from `segment`, with the damage that it found. */
+export type SegmentReleased = (segment: Segment, damage: string | null) => void;
+
 export type ReadDone = (failure: DiskFailure | null, entries: readonly Entry[]) => void;
 
 /**
@@ -285,9 +303,9 @@ export type ReadDone = (failure: DiskFailure | null, entries: readonly Entry[]) 
 export class EntryReader {
   readonly #disk: LogDisk;
   readonly #index: () => EntryIndex;
-  readonly #released: () => void;
+  readonly #released: SegmentReleased;
 
-  constructor(disk: LogDisk, index: () => EntryIndex, released: () => void) {
+  constructor(disk: LogDisk, index: () => EntryIndex, released: SegmentReleased) {
     this.#disk = disk;
     this.#index = index;
     this.#released = released;
@@ -325,8 +343,10 @@ export class EntryReader {
     segment.readers++;
     this.#disk.read(segment.name, span.offset, span.length, (failure, bytes) => {
       segment.readers--;
-      this.#released();
-      if (failure === null && !parseEntries(bytes, expected, out)) failure = corruptSpan(span);
+      const isDamaged = failure === null && !parseEntries(bytes, expected, out);
+      const damage = isDamaged ? corruptSpan(span) : null;
+      this.#released(segment, damage?.message ?? null);
+      failure ??= damage;
       if (failure !== null) done(failure, []);
       else if (span.hi < hi && left > span.bytes) {
         this.#next(span.hi, hi, left - span.bytes, out, done);

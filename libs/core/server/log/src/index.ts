@@ -9,4 +9,5 @@ export {
 } from './open.js';
 export { type LogIdentity, segmentSequence } from './format/segment-header.js';
 export { type LogContinuation, MixedLog } from './recovery/mixed-log.js';
-export type { DurableLog, OpenLogResult } from './types.js';
+export { salvageLog } from './recovery/salvage.js';
+export type { DurableLog, LogSlice, OpenLogResult } from './types.js';

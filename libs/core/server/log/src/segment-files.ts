@@ -57,6 +57,19 @@ export class SegmentFiles {
     });
   }
 
+  /** Creates the preallocated segment again if it is damaged. No write to it may be in flight. */
+  renew(): void {
+    const segment = this.#next;
+    if (segment === null || !segment.isDamaged) return;
+    this.#next = null;
+    this.#creating = segment;
+    this.#disk.remove(segment.name, (failure) => {
+      this.#creating = null;
+      if (failure === null) this.prepare(segment.sequence);
+      this.#finished(failure);
+    });
+  }
+
   /** Skips the rest of a preallocation in progress. */
   expedite(): void {
     if (this.#creating !== null) this.#disk.expedite?.(this.#creating.name);
@@ -99,6 +112,7 @@ export class MarkWriter {
   #generation = 0;
   #lastMs = 0;
   #busy = false;
+  #isLost = false;
   /** The file of the last mark, and the disk's `copyNumber` when it was chosen. */
   #file = MARK_NAME;
   #copyNumber = 0;
@@ -122,6 +136,17 @@ export class MarkWriter {
   covers(mark: Omit<LogMark, 'number'>): boolean {
     if (this.#copyNumber !== 0 && this.#disk.copyNumber?.() === 0) return false;
     return this.#generation === mark.generation && this.#group === mark.group;
+  }
+
+  /** Causes the mark to be written again, even if the log has not changed. */
+  refresh(): void {
+    this.#generation = 0;
+  }
+
+  /** Causes the next write to create the file again. */
+  lost(): void {
+    this.#isLost = true;
+    this.refresh();
   }
 
   due(nowMs: number): boolean {
@@ -151,6 +176,13 @@ export class MarkWriter {
 
   /** See `format/mark.ts`. */
   #chooseFile(done: (failure: DiskFailure | null) => void): void {
+    if (this.#isLost) {
+      [this.#isLost, this.#file, this.#copyNumber] = [false, MARK_NAME, 0];
+      return this.#disk.remove(MARK_NAME, (failure) => {
+        if (failure !== null) done(failure);
+        else this.#disk.create(MARK_NAME, MARK_BYTES, done);
+      });
+    }
     const copyNumber = this.#disk.copyNumber?.() ?? 0;
     if (copyNumber === this.#copyNumber) return done(null);
     this.#copyNumber = copyNumber;

@@ -66,6 +66,7 @@ export class SegmentWriter {
 
   /** Whether a group fits in the active segment. An empty segment takes any group, and grows. */
   fits(bodyBytes: number): boolean {
+    if (this.index.active.isDamaged) return false;
     if (this.#previousEnd === 0) return true;
     return alignUp(this.#end + GROUP_HEADER_BYTES + bodyBytes) <= this.#size;
   }
@@ -120,7 +121,7 @@ export class SegmentWriter {
       this.index.segments.push(flight.segment);
       this.#size = this.#segmentBytes;
     }
-    this.#end = flight.end;
+    this.#end = this.index.active.end = flight.end;
     this.#previousEnd = flight.end;
     this.#size = Math.max(this.#size, flight.end);
     this.#chain = flight.chain;

@@ -7,6 +7,8 @@
  * In the background, the next segment is preallocated, segments before the cut are removed, the
  * mark is written every 100 ms, and an idle log is sealed with an empty group after 50 ms.
  *
+ * If a segment is lost or altered, the log continues in a new one, whose header repeats the hard state.
+ *
  * Invariants: the readable state (`lastIndex`, `term`, `hardState`, `cut`) is durable. Groups are
  * written in order, one at a time. After the first failure, nothing is written and no callback
  * reports success.
@@ -20,6 +22,7 @@ import {
   type Index,
   type LogDisk,
   type Term,
+  isDamage,
 } from '@conclave/base';
 import type { ConfState, Entry, HardState, SnapshotMeta } from '@conclave/wire';
 import { EntryReader, type ReadDone, type Segment } from './entry-index.js';
@@ -37,12 +40,16 @@ import {
 } from './requests.js';
 import { encodeSegmentHeader, type SegmentHeader } from './format/segment-header.js';
 import { SegmentWriter } from './segment-writer.js';
-import type { AppendRequest, DurableLog, LogOptions } from './types.js';
+import type { AppendRequest, DurableLog, LogOptions, LogSlice } from './types.js';
+import { groupSalt } from './format/group.js';
+import { MARK_NAME } from './format/mark.js';
+import { LogScrub } from './log-scrub.js';
 
 const QUEUE_MAX = 65_536;
 /** A group takes requests up to this size. A larger request forms a group of its own. */
 const GROUP_BYTES_MAX = 4 * 1024 * 1024;
 const IDLE_SEAL_MS = 50;
+const FILE_CHECK_MS = 5_000;
 
 export class SegmentedLog implements DurableLog {
   readonly #disk: LogDisk;
@@ -50,6 +57,7 @@ export class SegmentedLog implements DurableLog {
   readonly #files: SegmentFiles;
   readonly #marks: MarkWriter;
   readonly #reader: EntryReader;
+  readonly #scrub: LogScrub;
   readonly #queue = new BoundedQueue<QueuedAppend | QueuedCut | QueuedReset>(QUEUE_MAX);
 
   #flight: GroupInFlight | null = null;
@@ -61,6 +69,10 @@ export class SegmentedLog implements DurableLog {
   #inCallbacks = false;
   readonly #later: (() => void)[] = [];
   #failure: DiskFailure | null = null;
+
+  #fileCheckMs = 0;
+  #fileChecks = 0;
+  #onDamage: (message: string) => void = () => {};
 
   #closing: RequestDone | null = null;
   #closed = false;
@@ -79,11 +91,15 @@ export class SegmentedLog implements DurableLog {
     };
     this.#files = new SegmentFiles(disk, options.segmentBytes, finished);
     this.#marks = new MarkWriter(disk, recovered.markNumber, finished);
-    this.#reader = new EntryReader(
-      disk,
-      () => this.#writer.index,
-      () => this.#removeBelowCut(),
-    );
+    const released = (segment: Segment, damage: string | null): void => {
+      if (this.#closed) return;
+      this.#removeBelowCut();
+      if (damage === null) return;
+      this.#damaged(segment, damage);
+      this.#pump();
+    };
+    this.#reader = new EntryReader(disk, () => this.#writer.index, released);
+    this.#scrub = new LogScrub(disk, groupSalt(options), released);
     this.#prepareNext();
     this.#removeBelowCut();
   }
@@ -106,6 +122,10 @@ export class SegmentedLog implements DurableLog {
 
   get writtenBytes(): number {
     return this.#writer.writtenBytes;
+  }
+
+  get damagedIndex(): Index {
+    return this.#writer.index.lastDamagedEntry;
   }
 
   get #idle(): boolean {
@@ -150,8 +170,8 @@ export class SegmentedLog implements DurableLog {
       return;
     }
     this.#reader.read(lo, hi, bytesMax, (failure, entries) => {
-      if (failure !== null) this.#fail(failure);
-      done(this.#failure, this.#failure === null ? entries : []);
+      if (failure !== null && !isDamage(failure)) this.#fail(failure);
+      done(this.#failure ?? failure, this.#failure === null ? entries : []);
     });
   }
 
@@ -159,8 +179,24 @@ export class SegmentedLog implements DurableLog {
     return this.#contains(lo, hi) ? this.#reader.readSync(lo, hi, bytesMax) : [];
   }
 
+  onDamage(listener: (message: string) => void): void {
+    this.#onDamage = listener;
+  }
+
+  scrub(done: (slice: LogSlice) => void): void {
+    if (this.#closing !== null || this.#failure !== null) {
+      const verdict = { type: 'unknown', message: 'the WAL is closed' } as const;
+      return done({ verdict, bytes: 0, isLast: true });
+    }
+    this.#scrub.next(this.#writer.index, (slice) => {
+      // Writing the mark is as cheap as verifying it.
+      if (slice.isLast) this.#marks.refresh();
+      done(slice);
+    });
+  }
+
   tick(nowMs: number): void {
-    if (this.#nowMs === null) this.#lastWriteMs = nowMs;
+    if (this.#nowMs === null) this.#lastWriteMs = this.#fileCheckMs = nowMs;
     this.#nowMs = nowMs;
     this.#runLater();
     if (this.#failure !== null || this.#closed) return;
@@ -169,12 +205,39 @@ export class SegmentedLog implements DurableLog {
     if (this.#marks.due(nowMs) && !this.#marks.covers(this.#writer.mark())) {
       this.#marks.write(this.#writer.mark(), nowMs);
     }
+    if (this.#fileChecks === 0 && nowMs - this.#fileCheckMs >= FILE_CHECK_MS) this.#checkFiles();
   }
 
   close(done: RequestDone): void {
     assert(this.#closing === null && !this.#closed, 'log is closed once');
     this.#closing = done;
+    if (this.#failure === null) this.#checkFiles();
     this.#pump();
+  }
+
+  #checkFiles(): void {
+    if (this.#disk.findLost === undefined) return;
+    this.#fileCheckMs = this.#nowMs ?? 0;
+    this.#fileChecks++;
+    this.#disk.findLost((failure, names) => {
+      this.#fileChecks--;
+      if (failure !== null) return this.#fail(failure);
+      for (const segment of [...this.#writer.index.segments, this.#files.next]) {
+        if (segment !== null && names.includes(segment.name))
+          this.#damaged(segment, `WAL segment ${segment.name} was deleted or truncated`);
+      }
+      if (names.includes(MARK_NAME)) {
+        this.#marks.lost();
+        this.#onDamage('the WAL mark file was deleted or truncated');
+      }
+      this.#pump();
+    });
+  }
+
+  #damaged(segment: Segment, message: string): void {
+    if (segment.isDamaged) return;
+    segment.isDamaged = true;
+    this.#onDamage(message);
   }
 
   #contains(lo: Index, hi: Index): boolean {
@@ -194,9 +257,12 @@ export class SegmentedLog implements DurableLog {
   /** Starts the next write if none is in flight. */
   #pump(): void {
     if (this.#flight !== null || this.#resetting || this.#inCallbacks) return;
+    const isOpen = this.#failure === null && !this.#closed;
+    if (isOpen) this.#files.renew();
     const first = this.#queue.peek();
     if (first === undefined || this.#failure !== null) {
-      if (this.#closing !== null) this.#finishClose(this.#closing);
+      if (isOpen && this.#writer.index.active.isDamaged) this.#seal();
+      else if (this.#closing !== null) this.#finishClose(this.#closing);
     } else if (first.type === 'reset') this.#startReset(first);
     else this.#writeNext(first);
   }
@@ -331,7 +397,7 @@ export class SegmentedLog implements DurableLog {
   #finishClose(done: RequestDone): void {
     if (this.#closed) return;
     this.#files.expedite();
-    if (this.#files.busy || this.#marks.busy) return;
+    if (this.#files.busy || this.#marks.busy || this.#fileChecks > 0) return;
     if (this.#failure === null) {
       if (!this.#writer.sealed) {
         this.#seal();

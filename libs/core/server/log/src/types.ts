@@ -1,5 +1,5 @@
 /** The public types of this package. */
-import type { DiskDone, DiskFailure, Index, Term } from '@conclave/base';
+import type { DiskDone, DiskFailure, Index, Term, Verdict } from '@conclave/base';
 import type { ConfState, Entry, HardState, SnapshotMeta } from '@conclave/wire';
 import type { LogIdentity } from './format/segment-header.js';
 
@@ -37,6 +37,14 @@ export interface AppendRequest {
   readonly entries: readonly Entry[];
 }
 
+/** The result of one step of a scrub. */
+export interface LogSlice {
+  readonly verdict: Verdict;
+  readonly bytes: number;
+  /** Whether the pass is complete. The next call starts another one. */
+  readonly isLast: boolean;
+}
+
 /**
  * The durable Raft log. Callbacks run asynchronously and in order. After the first failure, no
  * callback reports success, and the owner must stop the process.
@@ -51,6 +59,15 @@ export interface DurableLog {
   readonly cut: SnapshotMeta;
   /** The bytes written in groups since the log was opened, including headers and padding. */
   readonly writtenBytes: number;
+  /**
+   * The last entry in or before a damaged segment, or 0. The log continues in a new segment, and is
+   * intact again once the owner has cut it at this index.
+   */
+  readonly damagedIndex: Index;
+  /** Sets the function that is notified of each lost or altered file. */
+  onDamage(listener: (message: string) => void): void;
+  /** Verifies the next slice, bypassing the page cache. `done` may be synchronous. Calls must not overlap. */
+  scrub(done: (slice: LogSlice) => void): void;
   /** Returns the term of a durable entry or of the cut, and null for any other index. */
   term(index: Index): Term | null;
   /**
@@ -62,7 +79,8 @@ export interface DurableLog {
   append(request: AppendRequest, done: (failure: DiskFailure | null) => void): void;
   /**
    * Reads and verifies durable entries in [lo, hi), up to `bytesMax` but at least one. Returns none
-   * if `lo` was cut or `hi - 1` is not durable. The entries' data may share a buffer.
+   * if `lo` was cut or `hi - 1` is not durable. The entries' data may share a buffer. After
+   * `ECORRUPT`, the log remains usable; see `damagedIndex`.
    */
   read(
     lo: Index,
@@ -92,8 +110,8 @@ export interface DurableLog {
     done: (failure: DiskFailure | null) => void,
   ): void;
   /**
-   * Drives the idle seal (50 ms) and the mark (100 ms). Call it with the monotonic time on every
-   * poll.
+   * Drives the idle seal (50 ms), the mark (100 ms) and the search for lost files (5 s). Call it
+   * with the monotonic time on every poll.
    */
   tick(nowMs: number): void;
   /** Completes queued requests, seals the log, writes the mark and closes the disk. */

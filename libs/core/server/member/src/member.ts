@@ -355,7 +355,7 @@ export class Member {
     const compaction =
       autoCompaction && new AutoCompaction(autoCompaction, { replica, probe }, nowMs);
     const check = new CorruptionCheck(corruption, { replica, probe, requestHashes }, nowMs);
-    const scrub = new Scrub(scrubIntervalMs, { replica, probe }, nowMs);
+    const scrub = new Scrub(scrubIntervalMs, { replica, probe, log: this.opened.log }, nowMs);
     const clusterLog = new ClusterLog(probe, replica.machine, replica);
     const stranded = new StrandedWatchers(replica, this.watches, probe);
     const prober = new PeerProber({

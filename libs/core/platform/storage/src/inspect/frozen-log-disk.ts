@@ -80,6 +80,7 @@ export class FrozenLogDisk implements LogDisk {
   readonly create: LogDisk['create'] = (_name, _bytes, done) => done(READ_ONLY);
   readonly write: LogDisk['write'] = (_name, _offset, _chunks, done) => done(READ_ONLY);
   readonly read: LogDisk['read'] = (_name, _offset, _length, done) => done(READ_ONLY, EMPTY_BYTES);
+  readonly readUncached = this.read;
   readonly remove: LogDisk['remove'] = (_name, done) => done(READ_ONLY);
 
   close(done: DiskDone): void {

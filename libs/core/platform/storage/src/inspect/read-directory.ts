@@ -3,8 +3,8 @@ import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
-import { ConclaveError } from '@conclave/base';
-import { FIRST_SEGMENT, dumpLog } from '@conclave/log';
+import { ConclaveError, isDamage } from '@conclave/base';
+import { FIRST_SEGMENT, dumpLog, salvageLog } from '@conclave/log';
 import { type Contents, type LogScan, damageOf, readContents } from '@conclave/member';
 import { PROGRESS_KEY } from '@conclave/snapshot';
 import { type StateSummary, readStateSummary } from '@conclave/statemachine';
@@ -31,6 +31,14 @@ export async function readDirectory(dataDir: string, scratch = newScratch()): Pr
       const disk = new FrozenLogDisk(logDirectory);
       try {
         const result = dumpLog(disk, identity, firstSegment, visit);
+        const isRepairable = !result.ok && isDamage(result) && typeof summary !== 'string';
+        const salvaged = isRepairable && salvageLog(disk, identity, firstSegment, summary);
+        if (salvaged) {
+          // The next start repairs the log. The state's last entry supersedes those visited so far.
+          visit({ index: summary.index, term: summary.term, type: 0, data: new Uint8Array(0) });
+          for (const entry of salvaged.entries()) visit(entry);
+          return { ...salvaged.hardState, damage: null };
+        }
         return { ...result, damage: result.ok ? null : messageOfDamage(result) };
       } finally {
         disk.closeSync();

@@ -11,8 +11,8 @@
  */
 import * as fs from 'node:fs';
 import { performance } from 'node:perf_hooks';
-import { type DiskDone, type DiskFailure, type LogDisk, assert } from '@conclave/base';
-import { diskError, diskFailure } from '../storage-error.js';
+import { type DiskDone, type DiskFailure, EMPTY_BYTES, type LogDisk, assert } from '@conclave/base';
+import { diskError, diskFailure, settle } from '../storage-error.js';
 import {
   type FileSystem,
   NODE_FS,
@@ -24,6 +24,8 @@ import {
 import { type CopyDetector, NO_COPY_DETECTOR } from '../files/copy-detector.js';
 import { DSYNC, writeDurably, writeDurablySync } from './log-sync.js';
 import { LogPaths } from './log-paths.js';
+import { LostFiles } from './lost-files.js';
+import { UncachedReader } from '../files/uncached-reader.js';
 
 /**
  * Linux caches a file in folios of the size of its writes, and ext4 visits every block of a folio for each
@@ -42,6 +44,8 @@ export class FileLogDisk implements LogDisk {
   readonly paths: LogPaths;
   readonly #system: FileSystem;
   readonly #copies: CopyDetector;
+  readonly #lost: LostFiles;
+  readonly #uncached = new UncachedReader();
   readonly #fds = new Map<string, number>();
   /** Files with a write in flight. */
   readonly #writing = new Set<string>();
@@ -59,6 +63,7 @@ export class FileLogDisk implements LogDisk {
   constructor(directory: string, system: FileSystem = NODE_FS, copies = NO_COPY_DETECTOR) {
     this.#copies = copies;
     this.paths = new LogPaths(system, directory);
+    this.#lost = new LostFiles(this.paths);
     this.#system = system;
   }
 
@@ -140,6 +145,7 @@ export class FileLogDisk implements LogDisk {
       this.#fill(name, 0, bytes, (fillError) => {
         this.#filling.delete(name);
         if (fillError !== null) return end(fillError);
+        this.#lost.watch(name, this.#fd(name), bytes);
         this.#system.fsync(this.#fd(name), (syncError) => {
           if (syncError !== null) end(syncError);
           else
@@ -168,9 +174,12 @@ export class FileLogDisk implements LogDisk {
       return;
     }
     this.#writing.add(name);
-    for (const { length } of chunks) this.#copies.wroteLog(length);
+    let bytes = 0;
+    for (const { length } of chunks) bytes += length;
+    this.#copies.wroteLog(bytes);
     writeDurably(this.#system, fd, chunks, offset, (error) => {
       this.#writing.delete(name);
+      this.#lost.wrote(name, offset + bytes);
       end(error);
     });
   }
@@ -201,7 +210,34 @@ export class FileLogDisk implements LogDisk {
     }
   }
 
+  readUncached(...[name, offset, length, done]: Parameters<LogDisk['read']>): void {
+    const read = (): Promise<Uint8Array> =>
+      this.#uncached.read(this.paths.of(name), offset, length);
+    // The detector would take this read for the progress of a copy.
+    this.#copies.whenIdle(() => this.#inspect(`read ${name}`, read, EMPTY_BYTES, done));
+  }
+
+  findLost(done: (failure: DiskFailure | null, names: readonly string[]) => void): void {
+    this.#inspect('replace the lost WAL files', () => this.#lost.find(), [], done);
+  }
+
+  /** Runs `work` while no path changes. Its failure is not permanent. */
+  #inspect<T>(
+    doing: string,
+    work: () => Promise<T>,
+    none: T,
+    done: (failure: DiskFailure | null, result: T) => void,
+  ): void {
+    const step = (ended: (error: unknown) => void): void =>
+      settle(work(), doing, (failure, result) => {
+        ended(null);
+        done(failure, result ?? none);
+      });
+    this.paths.use(step, () => {});
+  }
+
   remove(name: string, done: DiskDone): void {
+    this.#lost.forget(name);
     const end = this.#begin(`remove ${name}`, done);
     if (end === null) return;
     this.#copies.whenIdle(() => this.paths.use((removed) => this.#remove(name, removed), end));
@@ -213,7 +249,7 @@ export class FileLogDisk implements LogDisk {
 
   #remove(name: string, end: (error: unknown) => void): void {
     const unlinked = (error: unknown): void => {
-      if (error !== null) return end(error);
+      if (error !== null && (error as NodeJS.ErrnoException).code !== 'ENOENT') return end(error);
       const fd = this.#fds.get(name);
       this.#fds.delete(name);
       const sync = (): void => syncDirectory(this.#system, this.paths.directory, end);
@@ -225,7 +261,7 @@ export class FileLogDisk implements LogDisk {
     try {
       this.#system.unlinkSync(this.paths.of(name));
     } catch (error) {
-      return void setImmediate(end, error);
+      return void setImmediate(unlinked, error);
     }
     unlinked(null);
   }
@@ -306,10 +342,12 @@ export class FileLogDisk implements LogDisk {
     if (known !== undefined) return known;
     const fd = this.#system.openSync(this.paths.of(name), OPEN_FLAGS);
     this.#fds.set(name, fd);
+    this.#lost.watch(name, fd, this.#system.fstatSync(fd).size);
     return fd;
   }
 
   #forgetSync(name: string): void {
+    this.#lost.forget(name);
     const fd = this.#fds.get(name);
     if (fd === undefined) return;
     this.#fds.delete(name);

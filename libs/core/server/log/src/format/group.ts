@@ -126,6 +126,25 @@ export function readRecord(
   return { at, kind: bytes[at + 8] as number, bodyAt, end, chainBefore, chain };
 }
 
+/** Verifies the group at the start of `bytes`. Returns null if it is incomplete or invalid. */
+export function readGroup(
+  bytes: Uint8Array,
+  header: GroupHeader,
+): { readonly records: readonly VerifiedRecord[]; readonly chain: number } | null {
+  const total = GROUP_HEADER_BYTES + header.bodyBytes;
+  if (total > bytes.length) return null;
+  const records: VerifiedRecord[] = [];
+  let chain = crc32c(bytes, header.chainBefore, 0, GROUP_HEADER_BYTES);
+  for (let at = GROUP_HEADER_BYTES; at < total;) {
+    const record = readRecord(bytes, at, total, chain);
+    if (record === null) return null;
+    records.push(record);
+    at = record.end;
+    chain = record.chain;
+  }
+  return { records, chain };
+}
+
 export interface EntryHeader {
   readonly type: EntryType;
   readonly term: Term;

@@ -10,22 +10,14 @@
  */
 import type { Index, LogDisk } from '@conclave/base';
 import type { HardState, SnapshotMeta } from '@conclave/wire';
-import { EntryReader } from '../entry-index.js';
-import { alignUp, groupSalt } from '../format/group.js';
+import { groupSalt } from '../format/group.js';
 import type { LogMark } from '../format/mark.js';
-import {
-  type LogIdentity,
-  SEGMENT_HEADER_BYTES,
-  encodeSegmentHeader,
-  segmentName,
-} from '../format/segment-header.js';
-import { GroupBuilder, HARD_STATE_RECORD_BYTES, entryRecordBytes } from '../group-builder.js';
+import { type LogIdentity, SEGMENT_HEADER_BYTES, segmentName } from '../format/segment-header.js';
+import { writeGeneration } from './new-generation.js';
 import { LogReplay, type LogSegment, listSegments, readHeader, readMark } from './recovery.js';
-import { LogRecoveryError, SegmentReader, checkTail, corrupt } from './segment-scan.js';
+import { LogRecoveryError, SegmentReader, checkTail } from './segment-scan.js';
 
-const GROUP_BYTES = 4 * 1024 * 1024;
-/** Offsets in a segment have 32 bits. */
-const REWRITTEN_BYTES_MAX = 3 * 1024 * 1024 * 1024;
+const READ_BYTES = 4 * 1024 * 1024;
 
 /** The entries that follow a state. */
 export interface LogContinuation {
@@ -171,8 +163,8 @@ export class MixedLog {
   }
 
   #holdsData(reader: SegmentReader, from: number): boolean {
-    for (let at = from; at < reader.size; at += GROUP_BYTES) {
-      if (!reader.areZero(reader.view(at, Math.min(GROUP_BYTES, reader.size - at)))) return true;
+    for (let at = from; at < reader.size; at += READ_BYTES) {
+      if (!reader.areZero(reader.view(at, Math.min(READ_BYTES, reader.size - at)))) return true;
     }
     return false;
   }
@@ -198,61 +190,14 @@ export class MixedLog {
     return { lastIndex, loss, writeSync: () => this.#write(state, source, hardState) };
   }
 
-  /** The header is written last, so that a crash leaves no segment that lacks some of the entries. */
   #write(cut: SnapshotMeta, source: LogReplay | null, hardState: HardState): number {
-    const disk = this.#disk;
+    const mark = this.#mark;
     // Another copy of the same files must not overwrite the segment.
-    const sequence = Math.max(this.#mark.sequence + 1, ...this.#sequences) + 1;
-    const name = segmentName(sequence);
-    const reader =
-      source &&
-      new EntryReader(
-        disk,
-        () => source.index,
-        () => {},
-      );
-    const lastIndex = source?.index.lastIndex ?? cut.index;
-    const builder = new GroupBuilder(this.#salt);
-    disk.createSync(name, SEGMENT_HEADER_BYTES);
-    let [next, previousEnd, group] = [cut.index + 1, 0, this.#mark.group + 1];
-    do {
-      const entries = reader?.readSync(next, lastIndex + 1, GROUP_BYTES) ?? [];
-      const offset = Math.max(previousEnd, SEGMENT_HEADER_BYTES);
-      next += entries.length;
-      if (offset > REWRITTEN_BYTES_MAX || (entries.length === 0 && next <= lastIndex)) {
-        throw corrupt(`cannot copy WAL entry ${next} to segment ${name}`);
-      }
-      const bodyBytes = entries.reduce(
-        (sum, e) => sum + entryRecordBytes(e),
-        HARD_STATE_RECORD_BYTES,
-      );
-      builder.begin({
-        bodyBytes,
-        group: group++,
-        previousEnd,
-        sequence,
-        chainBefore: builder.chain,
-      });
-      for (const entry of entries) builder.entry(entry);
-      builder.hardState({ ...hardState, commit: Math.min(hardState.commit, next - 1) });
-      previousEnd = alignUp(offset + builder.total);
-      disk.writeSync(name, offset, builder.end());
-    } while (next <= lastIndex);
+    const sequence = Math.max(mark.sequence + 1, ...this.#sequences) + 1;
     const generations = this.#segments.map(({ header }) => header.generation);
-    const header = encodeSegmentHeader({
-      ...this.#identity,
-      generation: Math.max(this.#mark.generation, ...generations) + 1,
-      sequence,
-      previousEnd: 0,
-      chain: 0,
-      nextGroup: this.#mark.group + 1,
-      lastIndex: cut.index,
-      lastTerm: cut.term,
-      hardState: { ...hardState, commit: cut.index },
-      cut,
-    });
-    disk.writeSync(name, 0, [header]);
-    return sequence;
+    const generation = Math.max(mark.generation, ...generations) + 1;
+    const start = { generation, sequence, nextGroup: mark.group + 1, cut, hardState };
+    return writeGeneration(this.#disk, this.#identity, start, source?.index ?? null);
   }
 }
 

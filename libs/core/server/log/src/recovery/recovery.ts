@@ -15,6 +15,7 @@ import {
   checkTail,
   clearTail,
   corrupt,
+  rewrite,
   scanSegment,
 } from './segment-scan.js';
 import { RecordKind, type VerifiedRecord, groupSalt, readEntryHeader } from '../format/group.js';
@@ -102,11 +103,14 @@ export function verifyLog(
   };
   const finish = (): void => {
     clearTail(disk, last.reader.name, point.end, tailBytes);
+    // After a failed write, Linux keeps the pages in its cache but marks them clean, so a sync would
+    // skip them. The process stops at that failure, so they are in the last segment, after the mark.
+    rewrite(disk, last.reader, mark.sequence === last.sequence ? mark.end : 0, point.end);
     disk.syncSync(last.reader.name);
-    // After a process crash, the newest mark may not be durable, and the next one overwrites the other slot.
-    disk.syncSync(MARK_NAME);
+    // The newest mark may not be durable either, and the next one overwrites the other slot.
     const sideMarks = names.filter(isSideMark);
-    if (sideMarks.length > 0) disk.writeSync(MARK_NAME, markOffset(mark), [encodeMark(mark)]);
+    if (sideMarks.length > 0) disk.syncSync(MARK_NAME);
+    disk.writeSync(MARK_NAME, markOffset(mark), [encodeMark(mark)]);
     for (const name of [...leftovers, ...sideMarks]) disk.removeSync(name);
   };
   return { recovered, finish };
@@ -293,6 +297,7 @@ export class LogReplay {
           }
         },
       });
+      this.index.active.end = point.end;
     }
     return point as ScanPosition;
   }

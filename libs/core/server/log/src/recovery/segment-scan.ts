@@ -5,7 +5,7 @@
  * later group records. Invalid data that is followed by a valid group header was once durable, and
  * is therefore corruption.
  */
-import { ConclaveError, type LogDisk, crc32c } from '@conclave/base';
+import { ConclaveError, type LogDisk } from '@conclave/base';
 import {
   alignUp,
   type VerifiedRecord,
@@ -13,7 +13,7 @@ import {
   GROUP_HEADER_BYTES,
   type GroupHeader,
   readGroupHeader,
-  readRecord,
+  readGroup,
 } from '../format/group.js';
 import { SEGMENT_HEADER_BYTES } from '../format/segment-header.js';
 import type { LogErrorCode } from '../types.js';
@@ -111,7 +111,7 @@ export function scanSegment(
   }
 }
 
-function groupAt(reader: SegmentReader, offset: number, salt: number): GroupHeader | null {
+export function groupAt(reader: SegmentReader, offset: number, salt: number): GroupHeader | null {
   if (offset + GROUP_HEADER_BYTES > reader.size) return null;
   return readGroupHeader(reader.view(offset, GROUP_HEADER_BYTES), 0, salt);
 }
@@ -129,16 +129,9 @@ function scanGroup(
   const total = GROUP_HEADER_BYTES + header.bodyBytes;
   if (point.end + total > reader.size) return null;
   const bytes = reader.view(point.end, total);
-  const records: VerifiedRecord[] = [];
-  let at = GROUP_HEADER_BYTES;
-  let chain = crc32c(bytes, point.chain, 0, GROUP_HEADER_BYTES);
-  while (at < total) {
-    const record = readRecord(bytes, at, total, chain);
-    if (record === null) return null;
-    records.push(record);
-    at = record.end;
-    chain = record.chain;
-  }
+  const group = readGroup(bytes, header);
+  if (group === null) return null;
+  const { records, chain } = group;
   for (const record of records) visitor.record(bytes, record, point.end + record.at);
   const end = alignUp(point.end + total);
   visitor.group(header.group, chain, end);
@@ -211,6 +204,15 @@ export function clearTail(disk: LogDisk, name: string, end: number, tornBytes: n
   const block = 64 * 1024;
   for (let at = 0; at < tornBytes; at += block) {
     disk.writeSync(name, end + at, [new Uint8Array(Math.min(block, tornBytes - at))]);
+  }
+}
+
+/** Writes the bytes in [start, end) again. */
+export function rewrite(disk: LogDisk, reader: SegmentReader, start: number, end: number): void {
+  const block = 4 * 1024 * 1024;
+  const stop = Math.min(end, reader.size);
+  for (let at = start; at < stop; at += block) {
+    disk.writeSync(reader.name, at, [reader.view(at, Math.min(block, stop - at))]);
   }
 }
 

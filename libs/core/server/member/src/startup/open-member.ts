@@ -24,6 +24,7 @@ import {
 } from '@conclave/statemachine';
 import { type Entry, EntryType, type HardState } from '@conclave/wire';
 import type { InitialLog, MemberIdentity } from './initial-log.js';
+import { type OpenedLog, repairLog } from './repair-log.js';
 
 /** Bounds the size that a log file may declare. Larger than any reasonable request limit. */
 const ENTRY_BYTES_MAX = 64 * 1024 * 1024;
@@ -159,44 +160,39 @@ function reopen(
 ): void {
   const { identity, current } = home;
   if (identity === null) throw new Error('cannot reopen a member that was never bootstrapped');
+  const options = logOptions(identity, logSegmentBytes);
+  const finish = (result: OpenedLog, failure: Error | null, engine: Engine | null): void => {
+    // Close the unused engine, and ignore the result.
+    const fail = (error: Error): void =>
+      engine === null ? done(error, null, null) : engine.close(() => done(error, null, null));
+    if (!result.ok) {
+      const text = `cannot open the WAL of ${home.path}: ${result.message}`;
+      return fail(new ConclaveError(result.code, text));
+    }
+    const { log, recovered } = result;
+    if (recovered.tornBytes > 0) {
+      const message = 'truncated an incomplete, unacknowledged write at the end of the WAL';
+      probe.log('info', message, { bytes: recovered.tornBytes });
+    }
+    const refusal = skipEntry === '' ? null : checkSkippedEntry(log, skipEntry, probe);
+    if (refusal === null) done(failure, log, engine);
+    else log.close(() => fail(new Error(`--unsafe-skip-entry ${skipEntry}: ${refusal}`)));
+  };
   // The engine opens on its own threads while the log is read on this one.
-  let log: DurableLog | null = null;
-  let logError: Error | null = null;
+  let opened: OpenedLog | null = null;
   let opening: [Error | null, Engine | null] | null = null;
   const finishIfReady = (): void => {
-    if (opening === null || (log === null && logError === null)) return;
+    if (opening === null || opened === null) return;
     const [failure, engine] = opening;
-    if (logError === null) done(failure, log, engine);
-    // Close the unused engine, and ignore the result.
-    else if (engine === null) done(logError, null, null);
-    else engine.close(() => done(logError, null, null));
+    if (opened.ok || engine === null) finish(opened, failure, engine);
+    else repairLog({ home, engine, probe }, options, opened, (log) => finish(log, null, engine));
   };
   openEngine(home, current.stateNumber, probe, (failure, engine) => {
     opening = [failure, engine];
     finishIfReady();
   });
-  const options = logOptions(identity, logSegmentBytes);
-  const opened = openLog(home.logDisk, options, current.firstSegment);
-  if (!opened.ok) {
-    const text = `cannot open the WAL of ${home.path}: ${opened.message}`;
-    logError = new ConclaveError(opened.code, text);
-    return finishIfReady();
-  }
-  const { tornBytes } = opened.recovered;
-  if (tornBytes > 0) {
-    const message = 'truncated an incomplete, unacknowledged write at the end of the WAL';
-    probe.log('info', message, { bytes: tornBytes });
-  }
-  const refusal = skipEntry === '' ? null : checkSkippedEntry(opened.log, skipEntry, probe);
-  if (refusal !== null)
-    opened.log.close(() => {
-      logError = new Error(`--unsafe-skip-entry ${skipEntry}: ${refusal}`);
-      finishIfReady();
-    });
-  else {
-    log = opened.log;
-    finishIfReady();
-  }
+  opened = openLog(home.logDisk, options, current.firstSegment);
+  finishIfReady();
 }
 
 /** Returns the reason why the entry cannot be skipped, or null. */

@@ -1,6 +1,7 @@
 import { type Probe, type Revision, REPLACE_MEMBER_ADVICE, hexId, quorumOf } from '@conclave/base';
 import { AlarmAction, AlarmRequest, AlarmType, RequestField } from '@conclave/wire';
 import type { ScrubSlice, VersionPosition } from '@conclave/mvcc';
+import type { DurableLog } from '@conclave/log';
 import type { ReplicaView } from '../types.js';
 import { proposal } from '../member-proposal.js';
 
@@ -216,10 +217,13 @@ const ALARM_RETRY_MS = 1_000;
 export interface ScrubPorts {
   readonly replica: AlarmReplica;
   readonly probe: Probe;
+  /** Each pass starts with the log, which reports and replaces its own damaged files. */
+  readonly log?: Pick<DurableLog, 'scrub'>;
 }
 
 interface Pass {
   readonly startMs: number;
+  isLogDone?: boolean;
   next: VersionPosition | null;
   versions: number;
   damaged: number;
@@ -253,6 +257,15 @@ export class Scrub {
     const pass = (this.#pass ??= { startMs: nowMs, next: null, versions: 0, damaged: 0 });
     this.#isReading = true;
     this.#dueMs = nowMs + SLICE_INTERVAL_MS;
+    const { log, probe } = this.#ports;
+    if (log !== undefined && !pass.isLogDone) {
+      return log.scrub(({ verdict, isLast }) => {
+        this.#isReading = false;
+        pass.isLogDone = isLast;
+        if (verdict.type === 'unknown')
+          probe.log('warn', 'scrub skipped a WAL segment', { error: verdict.message });
+      });
+    }
     this.#ports.replica.machine.store.scrub(pass.next, (slice) => {
       this.#isReading = false;
       if (slice === null) this.#pass = null;

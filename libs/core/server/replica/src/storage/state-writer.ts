@@ -17,6 +17,9 @@ const FLUSH_SHARE_MIN = 1 / 2;
 /** A flush exceeds its size by up to one batch. */
 const BATCHES_PER_FLUSH_MIN = 4;
 
+/** How long followers and the continuous backup may delay the removal of damaged log entries. */
+const DAMAGE_RETENTION_MS = 5_000;
+
 export interface StateWriterEvents {
   /** Returns the index, at most `wanted`, up to which the log may be cut. */
   cutLimit(wanted: Index): Index;
@@ -55,6 +58,8 @@ export class StateWriter {
   #changedMs: number | null = null;
   /** When `poll` last tried to start a batch. */
   #batchPolledMs = Number.NEGATIVE_INFINITY;
+  /** Since when the log has had damaged entries. */
+  #damagedMs: number | null = null;
   #written: Index;
   #flushed: Index;
   readonly #idle: (() => void)[] = [];
@@ -173,7 +178,24 @@ export class StateWriter {
       this.flush();
     }
     if (this.#holdsSkippedEntry(this.#written) && !this.#cutting) this.flush();
-    if (!this.#stopped) this.space.poll(nowMs);
+    if (this.#stopped) return;
+    this.#cutDamage(nowMs);
+    this.space.poll(nowMs);
+  }
+
+  /** Makes damaged log entries durable in the state, and then removes them from the log. */
+  #cutDamage(nowMs: number): void {
+    const index = this.#log.damagedIndex;
+    this.#damagedMs = index > this.#log.cut.index ? (this.#damagedMs ?? nowMs) : null;
+    if (this.#damagedMs === null || this.#cutting) return;
+    if (this.#flushed < index) {
+      this.writeBatch();
+      if (this.#flushed < this.#written) this.flush();
+    } else if (
+      nowMs - this.#damagedMs >= DAMAGE_RETENTION_MS ||
+      this.#events.cutLimit(index) >= index
+    )
+      this.#cutTo(index);
   }
 
   /** Makes everything written durable, then cuts the log if it has grown enough. */
@@ -248,6 +270,10 @@ export class StateWriter {
       : this.#events.cutLimit(Math.max(this.#flushed - catchUpEntries, bySize));
     const isDue = target - cutIndex >= snapshotCount || (bySize > cutIndex && target >= bySize);
     if (this.#cutting || !(isDue || isForced)) return;
+    this.#cutTo(target);
+  }
+
+  #cutTo(target: Index): void {
     this.#cutting = true;
     this.#log.cutTo(target, this.machine.confState, (failure) => {
       if (failure) {

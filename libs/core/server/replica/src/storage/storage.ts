@@ -2,7 +2,7 @@
  * The member's durable data: the log, and the state that is built from it. The loop passes in the
  * appends, committed entries and snapshots of each `Ready`, and receives their completions as events.
  */
-import { type Engine, type Index, assert, fatalCauseOf } from '@conclave/base';
+import { type Engine, type Index, assert, fatalCauseOf, isDamage } from '@conclave/base';
 import type { RaftAppend, SlotSnapshotMeta } from '@conclave/raft';
 import type { Entry, SnapshotMeta } from '@conclave/wire';
 import type { ReplicaContext } from '../context.js';
@@ -52,6 +52,12 @@ export class Storage {
     this.#events = events;
     this.#traces = tracer ? new EntryTraces(tracer) : null;
     this.disk = new DiskMeter(context.log);
+    context.log.onDamage((error) =>
+      context.probe.log('warn', 'replacing a damaged WAL file', {
+        error,
+        advice: 'check the disk, and exclude the data directory and --wal-dir from cleanup jobs',
+      }),
+    );
     this.retention = new LogRetention({
       ...context,
       archivers: context.hooks.archivers,
@@ -165,11 +171,12 @@ export class Storage {
 
   /** Reads the entries that a lagging follower needs. */
   read(id: number, lo: Index, hi: Index, bytesMax: number): void {
-    const { log, raft, replica } = this.#context;
+    const { log, machine, raft, replica } = this.#context;
     log.read(lo, hi, bytesMax, (failure, entries) => {
       // A shutdown may close the log during a read.
       if (replica.isStopped) return;
-      if (failure) {
+      // Raft reads applied entries only for followers. It retries, and sends a snapshot after the repair.
+      if (failure && !(isDamage(failure) && lo <= machine.appliedIndex)) {
         this.#context.fatal(`cannot read the WAL: ${failure.message}`, fatalCauseOf(failure));
         return;
       }

@@ -104,7 +104,7 @@ export class JoinFaultDriver {
     });
   }
 
-  /** Alters the header of every log segment, or deletes the segments. */
+  /** Deletes the log segments, or alters their headers. The mark would let the member repair those. */
   #corrupt(member: SimMember): void {
     if (member.disk.home.identity === null) return;
     this.#damage('corrupt', [member], ({ disk, joining, host }) => {
@@ -118,6 +118,7 @@ export class JoinFaultDriver {
         else if (logDisk.size(name) <= HEADER_PAYLOAD_AT) continue;
         else logDisk.flip(name, HEADER_PAYLOAD_AT, 1 + this.#random.below(255));
       }
+      if (!deletes) logDisk.truncateSync('mark', 0);
     });
   }
 
