@@ -10,6 +10,7 @@ import * as path from 'node:path';
 import type { NodeConfig } from '@conclave/node';
 import { type ConfigResult, type Environment, configError } from '@conclave/process';
 import { holdsMember } from '@conclave/storage';
+import { makeDirectoryDurablySync, writeFileDurablySync } from '@conclave/storage/files';
 
 const VOLUME = '/bitnami/etcd';
 /**
@@ -81,8 +82,8 @@ function withPassword<Config extends NodeConfig>(
       return configError(`${reason}; remove the variable, or ${advice}`, 1);
     }
     try {
-      fs.mkdirSync(config.dataDir, { recursive: true, mode: 0o700 });
-      fs.writeFileSync(mark, '', { flush: true });
+      makeDirectoryDurablySync(config.dataDir, 0o700);
+      writeFileDurablySync(mark, '');
     } catch (error) {
       return configError(`cannot apply ETCD_ROOT_PASSWORD: ${(error as Error).message}`, 1);
     }

@@ -2,6 +2,7 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import type { Environment } from '@conclave/process';
+import { writeFileDurablySync } from '@conclave/storage/files';
 
 /** These belong to Compose and to the gateways, so the member must not report them as unrecognized. */
 const FOREIGN = /^CONCLAVE_(IMAGE|TOKEN|NETWORK|BACKUP_VOLUME|GATEWAY_.*)$/;
@@ -56,7 +57,7 @@ function compactsByDefault(stack: string, dataDir: string): boolean {
     path.join(dataDir, '.started-empty'),
     path.join(stack, 'compacts'),
   ];
-  if (!fs.existsSync(path.join(dataDir, 'member'))) fs.writeFileSync(startedEmpty, '');
+  if (!fs.existsSync(path.join(dataDir, 'member'))) writeFileDurablySync(startedEmpty, '');
   if (!fs.existsSync(startedEmpty)) fs.rmSync(compacts, { force: true });
   return fs.existsSync(compacts);
 }

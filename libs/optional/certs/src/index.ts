@@ -5,7 +5,8 @@ export {
   createCa,
   createCertificate,
 } from './certificate.js';
-export { type PairFiles, readCertificate, writePair, writeFileAtomically } from './pair-files.js';
+export { type FileContent, type PairFiles, settlePair } from './pair-switch.js';
+export { readCertificate, writeFiles, writePair, writeFileAtomically } from './pair-files.js';
 export { createPkcs12 } from './pkcs12.js';
 export {
   type Revocation,

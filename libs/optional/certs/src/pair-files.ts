@@ -2,67 +2,41 @@
 import { X509Certificate } from 'node:crypto';
 import * as fs from 'node:fs';
 import { isIP } from 'node:net';
+import { type FileAccess, writeFileDurablySync } from '@conclave/storage/files';
 import type { CertificatePair, CertificateSpec } from './certificate.js';
-
-export interface PairFiles {
-  readonly certFile: string;
-  readonly keyFile: string;
-}
+import { type FileContent, type PairFiles, replacePair } from './pair-switch.js';
 
 const KEY_MODE = 0o600;
 const CERTIFICATE_MODE = 0o644;
 
-export interface FileAccess {
-  /** Must include the owner's read and write permissions. */
-  readonly mode: number;
-  /** By default, the current user owns the file. */
-  readonly uid?: number;
-  readonly gid?: number;
-}
-
-/** Replaces each of the two files atomically. */
+/** Replaces both files in one atomic and durable step. */
 export function writePair({ certFile, keyFile }: PairFiles, pair: CertificatePair): void {
-  writeFileAtomically(keyFile, pair.key, accessOf(keyFile, KEY_MODE));
-  writeFileAtomically(certFile, pair.certificate);
+  replacePair(
+    { file: keyFile, content: pair.key, access: accessOf(keyFile, KEY_MODE) },
+    { file: certFile, content: pair.certificate, access: accessOf(certFile, CERTIFICATE_MODE) },
+  );
 }
 
+/** Writes the files in order, and each `NAME.key` in one step with its `NAME.crt`. */
+export function writeFiles(files: readonly FileContent[]): void {
+  const left = new Map(files.map((one) => [one.file, one]));
+  for (const { file, content, access } of left.values()) {
+    const stem = /^(.*)\.(key|crt)$/.exec(file)?.[1];
+    const [key, certificate] = stem ? [left.get(`${stem}.key`), left.get(`${stem}.crt`)] : [];
+    if (key && certificate) {
+      replacePair(key, certificate);
+      for (const written of [key, certificate]) left.delete(written.file);
+    } else writeFileDurablySync(file, content, access);
+  }
+}
+
+/** By default, the file is public and keeps its owner. */
 export function writeFileAtomically(
   file: string,
   content: string | Uint8Array,
-  { mode, uid = -1, gid = -1 }: FileAccess = accessOf(file, CERTIFICATE_MODE),
+  access = accessOf(file, CERTIFICATE_MODE),
 ): void {
-  const temporary = `${file}.part`;
-  fs.rmSync(temporary, { force: true });
-  const fd = fs.openSync(temporary, 'wx', KEY_MODE);
-  try {
-    try {
-      const created = fs.fstatSync(fd);
-      const isSame = [-1, created.uid].includes(uid) && [-1, created.gid].includes(gid);
-      if (!isSame) fs.fchownSync(fd, uid, gid);
-      if ((created.mode & 0o777) !== mode) widenMode(fd, mode);
-      fs.writeFileSync(fd, content);
-      fs.fsyncSync(fd);
-    } finally {
-      fs.closeSync(fd);
-    }
-    fs.renameSync(temporary, file);
-  } catch (error) {
-    fs.rmSync(temporary, { force: true });
-    throw error;
-  }
-}
-
-/**
- * The file was opened with `KEY_MODE`, so it is already as private as the file system allows. CIFS and vfat
- * take all modes from the mount options, and reject chmod.
- */
-function widenMode(fd: number, mode: number): void {
-  try {
-    fs.fchmodSync(fd, mode);
-  } catch (error) {
-    const { code = '' } = error as NodeJS.ErrnoException;
-    if (!['EPERM', 'EACCES', 'ENOTSUP', 'ENOSYS', 'EINVAL'].includes(code)) throw error;
-  }
+  writeFileDurablySync(file, content, access);
 }
 
 /** If root replaces a file, the server that uses it must still be able to read it. */

@@ -1,6 +1,7 @@
-import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Probe, SelfSignedSpec } from '@conclave/base';
+import { makeDirectoryDurablySync } from '@conclave/storage/files';
 import { createCertificate } from './certificate.js';
 import { readCertificate, writePair } from './pair-files.js';
 
@@ -25,7 +26,7 @@ export async function makeSelfSigned(
       },
       null,
     );
-    mkdirSync(dirname(spec.certFile), { recursive: true, mode: 0o700 });
+    makeDirectoryDurablySync(dirname(spec.certFile), 0o700);
     writePair(spec, generated);
     const { validTo } = readCertificate(generated.certificate);
     probe.log('warn', 'automatically generate certificates', {

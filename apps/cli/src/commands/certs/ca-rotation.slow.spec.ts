@@ -83,9 +83,9 @@ test.each([
   const keys = Object.values(contents(/\.key$/));
   const position = STAGES.indexOf(stage);
   for (const earlier of STAGES.slice(0, position)) await complete(earlier);
-  fs.mkdirSync(at(`pki/${file}.part`));
+  fs.mkdirSync(at(`pki/${file}.tmp`));
   expect((await rotate(stage)).code).toBe(1);
-  fs.rmdirSync(at(`pki/${file}.part`));
+  fs.rmdirSync(at(`pki/${file}.tmp`));
   expect((await rotate(STAGES[position + 1] as string)).err).toContain(`next stage is ${stage}`);
   for (const later of STAGES.slice(position)) await complete(later);
   expect(Object.values(contents())).toEqual(expect.arrayContaining(keys));

@@ -9,9 +9,10 @@
  * ca.key matches a certificate in ca.crt at all times, so the other `certs` commands work throughout.
  */
 import { X509Certificate, createPrivateKey } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type CertificatePair, writeFileAtomically } from '@conclave/certs';
+import { makeDirectoryDurablySync, removeDurablySync } from '@conclave/storage/files';
 import type { CommandCall } from '../../shared/command.js';
 import { readFlags } from '../../shared/flags/parse-flags.js';
 import {
@@ -100,7 +101,7 @@ async function issue(rotation: Rotation): Promise<string> {
   const isStale = (file: string): boolean => !isSignedBy(file, certificate);
   await renewCertificates({ directory, hosts: null, users: [], days }, isStale);
   await renewRevocations(directory, days);
-  rmSync(nextFileOf(directory), { force: true });
+  removeDurablySync(nextFileOf(directory));
   const archive = archiveOf(directory, replaced[0] ?? current.certificate);
   return (
     `The certificates in ${directory} are from the new CA. The previous certificates and keys are in ${archive}.\n` +
@@ -140,7 +141,7 @@ function writeTrusted(directory: string, cas: readonly string[]): string {
  * The copy is a certificate directory of the stage `trust`, which a host that missed that stage can install.
  */
 function copyPairs(directory: string, archive: string): void {
-  mkdirSync(archive, { recursive: true, mode: 0o700 });
+  makeDirectoryDurablySync(archive, 0o700);
   for (const name of readdirSync(directory).filter((file) => /\.(crt|key)$/.test(file))) {
     writeFileAtomically(join(archive, name), readFileSync(join(directory, name)), PRIVATE);
   }

@@ -13,7 +13,7 @@
  * because that port grants full access and user certificates come from the same CA.
  */
 import { X509Certificate, createPrivateKey } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import {
@@ -30,6 +30,7 @@ import {
   writePair,
 } from '@conclave/certs';
 import { PEER_NAME, readPemFile } from '@conclave/sockets';
+import { makeDirectoryDurablySync, removeDurablySync } from '@conclave/storage/files';
 import { issuedSerials, recordSerial } from './issued-serials.js';
 
 export interface CertificateOptions {
@@ -132,7 +133,7 @@ export function validateUserName(name: string): string | null {
 /** Creates the CA and all certificates. Throws if the directory already has any. */
 export async function initCertificates(options: CertificateOptions): Promise<IssuedCertificates> {
   const { directory } = options;
-  mkdirSync(directory, { recursive: true, mode: 0o700 });
+  makeDirectoryDurablySync(directory, 0o700);
   const found = readdirSync(directory).find((name) => /\.(crt|key)$/.test(name));
   if (found !== undefined) {
     const advice =
@@ -267,8 +268,7 @@ export async function revokeCertificates(options: RevocationOptions): Promise<Re
   await write(directory, [...all.values()], ca, days);
   for (const name of names) {
     const { certFile, keyFile } = filesOf(directory, `user-${name}`);
-    for (const file of [certFile, keyFile, exportFileOf(directory, name)])
-      rmSync(file, { force: true });
+    for (const file of [certFile, keyFile, exportFileOf(directory, name)]) removeDurablySync(file);
   }
   return { file: listIn(directory), count: all.size };
 }

@@ -6,11 +6,17 @@
  */
 import { execFileSync } from 'node:child_process';
 import { X509Certificate, createPrivateKey, randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { shellWord } from '@conclave/base';
-import { type CertificatePair, createPkcs12, writeFileAtomically } from '@conclave/certs';
+import {
+  type CertificatePair,
+  createPkcs12,
+  writeFileAtomically,
+  writeFiles,
+} from '@conclave/certs';
 import { readPemFile } from '@conclave/sockets';
+import { makeDirectoryDurablySync } from '@conclave/storage/files';
 import type { CommandCall } from '../../shared/command.js';
 import { readFlags } from '../../shared/flags/parse-flags.js';
 import {
@@ -87,8 +93,10 @@ async function install({ args, out }: CommandCall): Promise<void> {
   for (const { name, pair } of pairs) {
     const { certFile, keyFile } = filesOf(target, name);
     const owner = isServer(name) && uid !== null ? { uid } : {};
-    writeFileAtomically(keyFile, pair.key, { mode: 0o600, ...owner });
-    writeFileAtomically(certFile, pair.certificate, PUBLIC);
+    writeFiles([
+      { file: keyFile, content: pair.key, access: { mode: 0o600, ...owner } },
+      { file: certFile, content: pair.certificate, access: PUBLIC },
+    ]);
     const file = join(target, `${name}.env`);
     writeFileAtomically(file, environmentOf(target, name), PUBLIC);
     out.line(`Installed ${certFile} and its key; the settings are in ${file}`);
@@ -99,7 +107,7 @@ async function install({ args, out }: CommandCall): Promise<void> {
 function makePublicDirectory(directory: string): void {
   const umask = process.umask(0o022);
   try {
-    mkdirSync(directory, { recursive: true });
+    makeDirectoryDurablySync(directory);
   } finally {
     process.umask(umask);
   }

@@ -1,14 +1,15 @@
 /** `compose credentials`: writes the files with which one service connects as its user. */
-import { chownSync, existsSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { chownSync, existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { readCertificate, writeFileAtomically } from '@conclave/certs';
+import { readCertificate, writeFileAtomically, writeFiles } from '@conclave/certs';
+import { type FileAccess, removeDurablySync } from '@conclave/storage/files';
 import { readFlags } from '../../shared/flags/parse-flags.js';
 import { UsageError, orUsageError } from '../../shared/subcommand/errors.js';
 import { readUserNames } from '../apply/read-declaration.js';
 import { filesOf, listIn, validateUserName } from '../certs/certificate-directory.js';
 import { credentialSerial, recordSerial, serialOf } from '../certs/issued-serials.js';
 import { COMPOSE_CREDENTIALS } from './flags.js';
-import { locationOf, readIfExists, readSecret, writeFor } from './files.js';
+import { locationOf, readIfExists, readSecret, writeFor, accessFor } from './files.js';
 import { readCredentialRecords, writeCredentialRecord } from './host-state.js';
 import { userPair } from './issue.js';
 import { serialsIn } from './revocations.js';
@@ -55,12 +56,14 @@ export async function writeCredentials(
   const certFile = join(target, 'user.crt');
   const warning = checkDeclared(user, access, certFile);
   if (existsSync(state)) recordSerials(pki, [readIfExists(certFile), certificate]);
-  const writeSecret = secretWriter(uid, target, resolve(dirname(access)));
+  const secretAccess = prepareSecrets(uid, target, resolve(dirname(access)));
   writeFor(uid, join(target, 'ca.crt'), readFileSync(filesOf(pki, 'ca').certFile), 0o644);
-  writeSecret('user.key', key);
-  writeFor(uid, certFile, certificate, 0o644);
-  if (secret === null) rmSync(join(target, 'nats-secret'), { force: true });
-  else writeSecret('nats-secret', secret);
+  writeFiles([
+    { file: join(target, 'user.key'), content: key, access: secretAccess },
+    { file: certFile, content: certificate, access: accessFor(uid, 0o644) },
+  ]);
+  if (secret === null) removeDurablySync(join(target, 'nats-secret'));
+  else writeFileAtomically(join(target, 'nats-secret'), secret, secretAccess);
   const location = locationOf(target);
   const isRenewed = readCredentialRecords(state).some(
     (one) => one.location === location && one.isRenewed,
@@ -84,20 +87,15 @@ function recordSerials(pki: string, certificates: readonly string[]): void {
  * The operator must be able to copy everything in the project's directory, so there, its group can read
  * the files.
  */
-function secretWriter(
-  uid: number,
-  target: string,
-  project: string,
-): (name: string, text: string) => void {
+function prepareSecrets(uid: number, target: string, project: string): FileAccess {
   if (process.getuid?.() !== 0 || !locationOf(target).startsWith(`${locationOf(project)}/`)) {
-    return (name, text) => writeFor(uid, join(target, name), text);
+    return accessFor(uid);
   }
   const operator = statSync(project);
   // Docker creates a missing directory for root.
   if (statSync(target).uid === 0) chownSync(target, operator.uid, operator.gid);
   const mode = uid === operator.uid ? 0o600 : 0o640;
-  return (name, text) =>
-    writeFileAtomically(join(target, name), text, { mode, uid, gid: operator.gid });
+  return { mode, uid, gid: operator.gid };
 }
 
 /**

@@ -4,6 +4,7 @@ import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { secretText } from '@conclave/base';
 import { writeFileAtomically } from '@conclave/certs';
+import type { FileAccess } from '@conclave/storage/files';
 
 /** The user that the servers run as. */
 export const SERVER_UID = 1000;
@@ -35,8 +36,12 @@ export function readIfExists(file: string): string {
 }
 
 /** Only root can give a file away, so any other caller remains its owner. */
+export function accessFor(uid: number, mode = 0o600): FileAccess {
+  return process.getuid?.() === 0 ? { mode, uid } : { mode };
+}
+
 export function writeFor(uid: number, file: string, text: string | Uint8Array, mode = 0o600): void {
-  writeFileAtomically(file, text, process.getuid?.() === 0 ? { mode, uid } : { mode });
+  writeFileAtomically(file, text, accessFor(uid, mode));
 }
 
 interface Mount {

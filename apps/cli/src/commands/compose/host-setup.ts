@@ -2,15 +2,17 @@
  * `compose setup-host`, which runs before every start of deploy/three-hosts/compose.yml. It reads the copied
  * directory as root, and gives each server only its own certificate and secrets, in its own volume.
  */
-import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { readBackupKey } from '@conclave/backup';
 import { splitDiscoveryUrls } from '@conclave/process';
+import { makeDirectoryDurablySync } from '@conclave/storage/files';
+import { writeFiles } from '@conclave/certs';
 import type { Environment } from '../../shared/command.js';
 import { parseDeclaration } from '../apply/declaration-file.js';
 import { type Server, filesOf } from '../certs/certificate-directory.js';
 import { readMemberConfig } from '../recover/member-config.js';
-import { SERVER_UID, readSecret, writeFor } from './files.js';
+import { SERVER_UID, readSecret, accessFor } from './files.js';
 import { serverPair, userPair } from './issue.js';
 import { installRevocations } from './revocations.js';
 
@@ -72,10 +74,14 @@ export async function setUpHost(
     readBackupKey(file);
     files.push([SERVER_UID, 'member/backup-key', readFileSync(file)]);
   }
-  for (const [uid, file, text, mode] of files) {
-    mkdirSync(join(volumes, file, '..'), { recursive: true });
-    writeFor(uid, join(volumes, file), text, mode);
-  }
+  for (const [, file] of files) makeDirectoryDurablySync(join(volumes, file, '..'));
+  writeFiles(
+    files.map(([uid, file, content, mode]) => ({
+      file: join(volumes, file),
+      content,
+      access: accessFor(uid, mode),
+    })),
+  );
   await installRevocations(pki, hostVolumes(volumes));
   return `This host runs ${config.name} at ${address}`;
 }

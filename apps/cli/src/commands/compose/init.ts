@@ -3,6 +3,11 @@ import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { join, resolve } from 'node:path';
+import {
+  makeDirectoryDurablySync,
+  renameDurablySync,
+  writeFileDurablySync,
+} from '@conclave/storage/files';
 import { readFlags } from '../../shared/flags/parse-flags.js';
 import { UsageError, orUsageError, withFileErrors } from '../../shared/subcommand/errors.js';
 import { initCertificates, validateHost } from '../certs/certificate-directory.js';
@@ -78,17 +83,26 @@ export async function initDeployment(options: InitOptions, deploy: string): Prom
   const directory = fs.mkdtempSync(`${target}.`);
   try {
     await writeFiles({ ...options, directory }, deploy);
-    fs.renameSync(directory, target);
+    renameDurablySync(directory, target);
   } finally {
     fs.rmSync(directory, { recursive: true, force: true });
   }
 }
 
+function copyDurably(from: string, to: string): void {
+  const source = fs.statSync(from);
+  const mode = source.mode & 0o777;
+  if (!source.isDirectory()) return writeFileDurablySync(to, fs.readFileSync(from), { mode });
+  makeDirectoryDurablySync(to);
+  for (const name of fs.readdirSync(from)) copyDurably(join(from, name), join(to, name));
+  fs.chmodSync(to, mode);
+}
+
 async function writeFiles({ directory, hosts, image }: InitOptions, deploy: string): Promise<void> {
   const write = (name: string, lines: readonly string[], mode: number): void =>
-    fs.writeFileSync(join(directory, name), `${lines.join('\n')}\n`, { mode });
+    writeFileDurablySync(join(directory, name), `${lines.join('\n')}\n`, { mode });
   for (const name of ['compose.yml', 'compose.override.yml', 'access.yml']) {
-    fs.copyFileSync(join(deploy, 'three-hosts', name), join(directory, name));
+    copyDurably(join(deploy, 'three-hosts', name), join(directory, name));
   }
   const urls = hosts.map((host) => `https://${host}:8087/\${CONCLAVE_TOKEN}`);
   write(
@@ -104,7 +118,7 @@ async function writeFiles({ directory, hosts, image }: InitOptions, deploy: stri
     ],
     0o600,
   );
-  fs.mkdirSync(join(directory, 'secrets'), { mode: 0o700 });
+  makeDirectoryDurablySync(join(directory, 'secrets'), 0o700);
   for (const name of SECRETS) write(join('secrets', name), [newSecret()], 0o600);
   write(join('secrets', 'backup-key'), [randomBytes(32).toString('base64')], 0o600);
   await initCertificates({
@@ -113,8 +127,9 @@ async function writeFiles({ directory, hosts, image }: InitOptions, deploy: stri
     users: ['root'],
     days: CERTIFICATE_DAYS,
   });
+  makeDirectoryDurablySync(join(directory, 'observe'));
   for (const name of ['alerts.yml', 'grafana']) {
-    fs.cpSync(join(deploy, 'observe', name), join(directory, 'observe', name), { recursive: true });
+    copyDurably(join(deploy, 'observe', name), join(directory, 'observe', name));
   }
   const job = (name: string, port: number): string[] => [
     `  - job_name: ${name}`,

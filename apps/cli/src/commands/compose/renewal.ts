@@ -14,6 +14,7 @@ import {
   type PairFiles,
   createCertificate,
   readCertificate,
+  settlePair,
   writeFileAtomically,
   writePair,
 } from '@conclave/certs';
@@ -101,6 +102,7 @@ async function renewService(
   const files = filesOf(directory, 'user');
   const record = (certificate: string): void =>
     writeCredentialRecord(state, { location: locationOf(directory), certificate, isRenewed: true });
+  settlePair(files);
   const certificate = readUnlinked(files.certFile);
   if (certificate === '' || revoked.has(serialOf(certificate))) {
     record('');

@@ -5,7 +5,8 @@
  */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { writeFileAtomically } from '@conclave/certs';
+import { type FileContent, writeFileAtomically, writeFiles } from '@conclave/certs';
+import { removeDurablySync } from '@conclave/storage/files';
 import type { Environment } from '../../shared/command.js';
 import { orUsageError } from '../../shared/subcommand/errors.js';
 import {
@@ -32,10 +33,11 @@ export async function renewStackCertificates(root: string, env: Environment): Pr
   >;
   await (isNew ? initCertificates : renewCertificates)(options);
   await renewRevocations(authority, options.days);
-  const copy = (name: string, volume: string, newName = name): void =>
-    writeFileAtomically(join(root, volume, newName), fs.readFileSync(join(authority, name)), {
-      mode: 0o600,
-    });
+  const copies: FileContent[] = [];
+  const copy = (name: string, volume: string, newName = name): void => {
+    const content = fs.readFileSync(join(authority, name));
+    copies.push({ file: join(root, volume, newName), content, access: { mode: 0o600 } });
+  };
   for (const server of Object.keys(SERVERS)) {
     copy('ca.crt', server);
     for (const kind of ['crt', 'key']) copy(`${server}.${kind}`, server, `own.${kind}`);
@@ -43,6 +45,7 @@ export async function renewStackCertificates(root: string, env: Environment): Pr
   for (const name of fs.readdirSync(authority)) {
     if (name === 'ca.crt' || name.startsWith('user-')) copy(name, 'clients');
   }
+  writeFiles(copies);
   await installRevocations(authority, stackVolumes(root));
 }
 
@@ -64,6 +67,6 @@ export async function beginStage(
   }
   writeFileAtomically(file, `${stage}\n`);
   const code = await rotate();
-  if (code !== 0 && pending === '') fs.rmSync(file);
+  if (code !== 0 && pending === '') removeDurablySync(file);
   return code;
 }

@@ -13,6 +13,7 @@
  */
 import * as fs from 'node:fs';
 import { basename, join } from 'node:path';
+import { makeDirectoryDurablySync } from '@conclave/storage/files';
 import type { Environment } from '../../shared/command.js';
 import { failureText } from '../../shared/subcommand/errors.js';
 import { SERVER_UID, newSecret, readSecret, writeFor } from './files.js';
@@ -39,7 +40,7 @@ export function setUpStack(paths: StackPaths, env: Environment, securesFeed: boo
     writeFor(SERVER_UID, join(paths.stack, name), text, mode);
   const generate = (name: string): void => {
     const directory = join(paths.stack, 'generated');
-    fs.mkdirSync(directory, { recursive: true });
+    makeDirectoryDurablySync(directory);
     if (process.getuid?.() === 0) fs.chownSync(directory, SERVER_UID, SERVER_UID);
     write(join('generated', name), newSecret());
   };

@@ -8,7 +8,7 @@
  * Invariant: a member with data never changes its name or address by itself. It uses those in
  * `identity.json`, and derives nothing if it has no such file.
  */
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { LogFields } from '@conclave/base';
 import {
@@ -18,7 +18,8 @@ import {
   readLogConfig,
   splitDiscoveryUrls,
 } from '@conclave/process';
-import { NODE_FS, findPreviousData, holdsMember, syncDirectorySync } from '@conclave/storage';
+import { findPreviousData, holdsMember } from '@conclave/storage';
+import { writeFileDurablySync } from '@conclave/storage/files';
 import { FLAG_TABLE, type NodeFlags } from './flag-table.js';
 import {
   type HostNetwork,
@@ -207,7 +208,5 @@ export function storeIdentity(dataDir: string, identity: DerivedIdentity): void 
   const text = `${JSON.stringify({ version: VERSION, ...identity })}\n`;
   const file = join(dataDir, FILE);
   if (existsSync(file) && readFileSync(file, 'utf8') === text) return;
-  writeFileSync(`${file}.tmp`, text, { flush: true });
-  renameSync(`${file}.tmp`, file);
-  syncDirectorySync(NODE_FS, dataDir);
+  writeFileDurablySync(file, text, { mode: 0o644 });
 }

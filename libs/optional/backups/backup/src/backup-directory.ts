@@ -15,14 +15,9 @@ import { type Clock, type OwnerMember, type Probe, isCopyOf, ownerRecord } from 
 import type { BackupFiles, BackupFilesDone } from '@conclave/insight';
 import type { Backups } from '@conclave/snapshot';
 import { Backup, BackupCheck, BackupPiece, BackupWork, BackupsResponse } from '@conclave/wire';
+import { renameDurably, writeFileDurably } from '@conclave/storage/files';
 import type { BackupVerifier } from './backup-verifier.js';
-import {
-  makeDirectory,
-  openBackup,
-  readBack,
-  syncDirectory,
-  writeBackup,
-} from './backup-writing.js';
+import { makeDirectory, openBackup, readBack, writeBackup } from './backup-writing.js';
 
 export interface BackupDirectoryOptions {
   readonly directory: string;
@@ -187,8 +182,7 @@ export class BackupDirectory implements BackupFiles {
     if (record === ownerRecord(members)) return;
     // Members can share the directory.
     const temporary = `${file}.${randomUUID()}`;
-    await fs.promises.writeFile(temporary, ownerRecord(members), { flush: true });
-    await fs.promises.rename(temporary, file);
+    await writeFileDurably(file, ownerRecord(members), { temporary, mode: 0o666 });
   }
 
   async #take(work: BackupWork, message: string): Promise<void> {
@@ -207,8 +201,7 @@ export class BackupDirectory implements BackupFiles {
         work.totalBytes = reading.bytes;
       });
       await readBack(part, reading);
-      await fs.promises.rename(part, file);
-      await syncDirectory(this.path);
+      await renameDurably(part, file);
     } catch (error) {
       await fs.promises.rm(part, { force: true });
       throw error;

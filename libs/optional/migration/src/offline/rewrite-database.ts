@@ -18,14 +18,9 @@ import {
   encodeRoot,
 } from '@conclave/bbolt';
 import { CONCLAVE_BUCKET } from '@conclave/snapshot';
-import {
-  type EtcdDatabase,
-  NODE_FS,
-  type Progress,
-  syncDirectorySync,
-  writeAllSync,
-} from '@conclave/storage';
+import { type EtcdDatabase, NODE_FS, type Progress, writeAllSync } from '@conclave/storage';
 import { ClusterVersionSetRequest, RequestField, decodeInternalRaftRequest } from '@conclave/wire';
+import { renameDurablySync } from '@conclave/storage/files';
 import { EtcdDirectory } from '../etcd-files/data-directory.js';
 import { EtcdEntryType, isV2 } from '../etcd-files/logged-request.js';
 import { withDatabase } from '../etcd-files/open-database.js';
@@ -71,14 +66,13 @@ export async function rewriteDatabase(
     const root = put(encodeRoot(next, roots));
     writeAllSync(NODE_FS, fd, encodeMetaPages(root, next), 0);
     fs.fsyncSync(fd);
-    fs.renameSync(part, database.path);
+    renameDurablySync(part, database.path);
   } catch (error) {
     fs.rmSync(part, { force: true });
     throw error;
   } finally {
     fs.closeSync(fd);
   }
-  syncDirectorySync(NODE_FS, path.dirname(database.path));
 }
 
 /** Defragments a stopped etcd's database. Returns its path and its sizes in bytes. */

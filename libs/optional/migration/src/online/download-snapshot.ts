@@ -10,12 +10,12 @@
  */
 import { type Hash, createHash } from 'node:crypto';
 import * as fs from 'node:fs';
-import * as path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { BACKUP_POSITION, EMPTY_METADATA, Status, backoffMs } from '@conclave/base';
 import { ClientError } from '@conclave/sdk';
-import { NODE_FS, readBackupHead, syncDirectorySync, writeAllSync } from '@conclave/storage';
+import { NODE_FS, readBackupHead, writeAllSync } from '@conclave/storage';
 import { MaintenanceService, SnapshotResponse } from '@conclave/wire';
+import { renameDurablySync } from '@conclave/storage/files';
 import type { ProgressReporter } from '../progress-reporter.js';
 import type { ClusterConnection } from './remote-cluster.js';
 
@@ -184,8 +184,7 @@ class PartialDownload {
   /** Renames the file atomically and durably. */
   finish(file: string): void {
     fs.fsyncSync(this.#fd);
-    fs.renameSync(this.path, file);
-    syncDirectorySync(NODE_FS, path.dirname(path.resolve(file)));
+    renameDurablySync(this.path, file);
   }
 
   close(): void {

@@ -21,6 +21,7 @@ import {
 } from '@conclave/migration/online';
 import { NODE_FS, holdsMember, syncDirectorySync } from '@conclave/storage';
 import { ClusterService, MaintenanceService } from '@conclave/wire';
+import { renameDurablySync, writeFileDurablySync } from '@conclave/storage/files';
 import { readConnection } from '../../../shared/connection/connection-settings.js';
 import { Endpoints } from '../../../shared/connection/endpoints.js';
 import { CONNECTION } from '../../../shared/flags/flag-table.js';
@@ -223,21 +224,21 @@ class KubeadmMigration {
     syncDirectorySync(NODE_FS, dataDir);
     const previous = fs.readFileSync(MANIFEST, 'utf8');
     writeManifest(path.join(retained, 'etcd.yaml'), previous);
-    rename(API_MANIFEST, hidden(API_MANIFEST));
+    renameDurablySync(API_MANIFEST, hidden(API_MANIFEST));
     // The kubelet starts no pod while its requests to the API server hang, so they must fail instead.
     sendSignal(this.#paused.splice(0), 'SIGKILL');
     await Promise.all([stopPod(MANIFEST, dataDir), stopPod(STAGING_MANIFEST, this.#stagedData)]);
     const isComplete = !hasEntriesAfter(dataDir, this.#copiedIndex);
     if (isComplete) {
-      rename(path.join(dataDir, 'member'), path.join(retained, 'member'));
-      rename(path.join(this.#stagedData, 'member'), path.join(dataDir, 'member'));
+      renameDurablySync(path.join(dataDir, 'member'), path.join(retained, 'member'));
+      renameDurablySync(path.join(this.#stagedData, 'member'), path.join(dataDir, 'member'));
       this.#report.log(`the previous data and manifest are in ${retained}`);
     }
     await waitForPodCleanup();
     writeManifest(MANIFEST, isComplete ? this.#pod.withImage(this.#image) : previous);
     if (!isComplete) fs.rmSync(retained, { recursive: true });
     await waitFor('the etcd pod to start', KUBELET_TIMEOUT_MS, () => isListening(this.#clientUrl));
-    rename(hidden(API_MANIFEST), API_MANIFEST);
+    renameDurablySync(hidden(API_MANIFEST), API_MANIFEST);
     return isComplete;
   }
 
@@ -292,12 +293,5 @@ function hidden(file: string): string {
 }
 
 function writeManifest(file: string, text: string): void {
-  const temporary = hidden(file);
-  fs.writeFileSync(temporary, text, { mode: 0o600, flush: true });
-  rename(temporary, file);
-}
-
-function rename(from: string, to: string): void {
-  fs.renameSync(from, to);
-  syncDirectorySync(NODE_FS, path.dirname(to));
+  writeFileDurablySync(file, text, { temporary: hidden(file) });
 }

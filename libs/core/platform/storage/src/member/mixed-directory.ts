@@ -10,11 +10,11 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import type { BlobStore } from '@conclave/base';
 import { cloneFiles } from '../files/clone-files.js';
-import { NODE_FS, syncDirectorySync } from '../files/file-system.js';
 import { defaultLogDirectory } from '../log/log-directory.js';
 import { encodeCurrent } from './member-files.js';
 import type { MemberLayout } from './member-layout.js';
 import { type StateVersion, belongsTo, numbered } from './state-versions.js';
+import { renameDurablySync, writeFileDurablySync } from '../files/durable-file.js';
 
 export const STOP_MARK = 'stopped';
 
@@ -92,12 +92,10 @@ export class MixedDirectory {
     const staged = path.join(this.member, 'checkpoint-1');
     fs.rmSync(staged, { recursive: true, force: true });
     cloneFiles(directory, staged, IMMUTABLE, (name) => belongsTo(manifest, name));
-    fs.writeFileSync(path.join(staged, 'CURRENT'), `${manifest}\n`, { mode: 0o600, flush: true });
-    syncDirectorySync(NODE_FS, staged);
+    writeFileDurablySync(path.join(staged, 'CURRENT'), `${manifest}\n`);
     const numbers = ['state', 'incoming'].flatMap((kind) => numbered(this.member, kind));
     const stateNumber = Math.max(...numbers.map(({ number }) => number)) + 1;
-    fs.renameSync(staged, path.join(this.member, `state-${stateNumber}`));
-    syncDirectorySync(NODE_FS, this.member);
+    renameDurablySync(staged, path.join(this.member, `state-${stateNumber}`));
     files.replaceSync('current', encodeCurrent({ stateNumber, firstSegment }));
   }
 }

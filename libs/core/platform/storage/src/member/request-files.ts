@@ -3,6 +3,7 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { REQUEST_FILE } from '@conclave/member';
 import { NODE_FS, syncDirectorySync } from '../files/file-system.js';
+import { writeFileDurablySync } from '../files/durable-file.js';
 
 /** Matches only the IDs that the command derives, because operators keep their own backups here too. */
 const STAGED = /^recovery-\d+-(index-\d+-)?hash-\d+\.backup$/;
@@ -27,10 +28,9 @@ export class RequestFiles {
 
   /** Replaces the request atomically and durably, and deletes every backup other than `backup`. */
   write(bytes: Uint8Array, backup: string | null): void {
-    fs.rmSync(`${this.#file}.tmp`, { force: true });
-    fs.writeFileSync(`${this.#file}.tmp`, bytes, { flag: 'wx', mode: 0o600, flush: true });
-    for (const file of [`${this.#file}.tmp`, backup]) if (file !== null) this.#shareWithGroup(file);
-    fs.renameSync(`${this.#file}.tmp`, this.#file);
+    const gid = this.#sharedGroup();
+    if (backup !== null && gid !== null) this.#share(backup, gid);
+    writeFileDurablySync(this.#file, bytes, gid === null ? {} : { mode: 0o640, gid });
     this.#finish(backup);
   }
 
@@ -40,9 +40,12 @@ export class RequestFiles {
   }
 
   /** On an empty volume that root owns, only the group that may write identifies the member's user. */
-  #shareWithGroup(file: string): void {
+  #sharedGroup(): number | null {
     const { gid, mode } = fs.statSync(this.#directory);
-    if (process.getuid?.() !== 0 || (mode & 0o020) === 0) return;
+    return process.getuid?.() === 0 && (mode & 0o020) !== 0 ? gid : null;
+  }
+
+  #share(file: string, gid: number): void {
     const fd = fs.openSync(file, fs.constants.O_RDONLY | fs.constants.O_NOFOLLOW);
     try {
       if (fs.fstatSync(fd).gid !== gid) fs.fchownSync(fd, 0, gid);

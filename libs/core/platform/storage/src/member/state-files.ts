@@ -22,6 +22,7 @@ import { DIRECTORY_MODE } from '../files/make-directory.js';
 import type { StateOptions } from '../rocksdb/open-database.js';
 import { RocksEngine } from '../rocksdb/rocks-engine.js';
 import { settle } from '../storage-error.js';
+import { writeFileDurably } from '../files/durable-file.js';
 
 /** RocksDB's lock, info logs and write-ahead logs, which are not part of a state. */
 const LOCAL_FILE = /^(LOCK|LOG(\.old\..*)?|.*\.log)$/;
@@ -190,12 +191,7 @@ export class IncomingDirectory implements IncomingFiles {
 
   saveProgress(record: Uint8Array, done: DiskDone): void {
     const file = path.join(this.#directory, PROGRESS_FILE);
-    const save = async (): Promise<void> => {
-      await fs.writeFile(`${file}.tmp`, record, { mode: FILE_MODE, flush: true });
-      await fs.rename(`${file}.tmp`, file);
-      await syncDirectoryLater(this.#directory);
-    };
-    settle(save(), `replace ${file}`, done);
+    settle(writeFileDurably(file, record), `replace ${file}`, done);
   }
 
   publish(done: (failure: DiskFailure | null, engine: Engine | null) => void): void {

@@ -49,7 +49,9 @@ test.each(['open', 'rename'] as const)(
   async (step) => {
     const engine = await RocksEngine.open(directory);
     const error = Object.assign(new Error('no space left on device'), { code: 'ENOSPC' });
-    jest.spyOn(fs.promises, step).mockRejectedValueOnce(error);
+    jest.spyOn(fs, step).mockImplementationOnce(() => {
+      throw error;
+    });
     expect(await write(engine, put('new', LARGE))).toBe('ENOSPC');
     await close(engine);
     expect(checkAsFormat1).not.toThrow();

@@ -6,7 +6,7 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { decodeChecksummed, encodeChecksummed } from '../files/checksummed-text.js';
-import { syncDirectoryLater } from '../files/file-system.js';
+import { writeFileDurably } from '../files/durable-file.js';
 
 export const FORMAT_FILE = 'CONCLAVE-FORMAT';
 const FORMAT = 2;
@@ -23,14 +23,5 @@ export async function hasCurrentFormat(directory: string): Promise<boolean> {
 
 /** Durably records the current format, and syncs the directory. */
 export async function writeCurrentFormat(directory: string): Promise<void> {
-  const file = path.join(directory, FORMAT_FILE);
-  const temporary = await fs.promises.open(`${file}.tmp`, 'w', 0o600);
-  try {
-    await temporary.writeFile(encodeChecksummed(FORMAT, {}));
-    await temporary.sync();
-  } finally {
-    await temporary.close();
-  }
-  await fs.promises.rename(`${file}.tmp`, file);
-  await syncDirectoryLater(directory);
+  await writeFileDurably(path.join(directory, FORMAT_FILE), encodeChecksummed(FORMAT, {}));
 }

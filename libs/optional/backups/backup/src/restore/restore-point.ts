@@ -1,14 +1,12 @@
 /** The uses of a point of an archive: a new member, a snapshot file, or a range of keys. */
 import { createHash, randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
-import * as path from 'node:path';
 import type { RestoreTarget, TimelineName } from '@conclave/archive';
 import { openBackup, readBack, writeBackup } from '../backup-writing.js';
 import { type Engine, type Revision, assertDefined, concatBytes } from '@conclave/base';
 import { createBackups } from '@conclave/member';
 import type { RangeResult } from '@conclave/mvcc';
 import { forgetOldCluster } from '@conclave/statemachine';
-import { NODE_FS, syncDirectorySync } from '@conclave/storage';
 import { type KeyValue, RangeRequest, RangeResponse } from '@conclave/wire';
 import {
   type FilledState,
@@ -16,6 +14,7 @@ import {
   type StateSource,
   writeOps,
 } from '@conclave/migration';
+import { renameDurablySync } from '@conclave/storage/files';
 import { type ArchiveReader, type ArchiveSource, withArchive } from './archive-reader.js';
 import type { OfflineMachine } from './offline-machine.js';
 import { type ReplayPlan, planRestoreTo } from './plan-restore.js';
@@ -88,8 +87,7 @@ export async function writeArchivedSnapshot(
         return state.point;
       }),
     );
-    fs.renameSync(part, file);
-    syncDirectorySync(NODE_FS, path.dirname(path.resolve(file)));
+    renameDurablySync(part, file);
     return point;
   } finally {
     bar.end();

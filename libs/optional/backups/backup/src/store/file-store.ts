@@ -10,6 +10,7 @@
 import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
+import { renameDurably } from '@conclave/storage/files';
 import { makeDirectory, syncDirectory } from '../backup-writing.js';
 import {
   type ListOptions,
@@ -46,10 +47,7 @@ export class FileStore implements ObjectStore {
   }
 
   replace(name: string, body: Uint8Array, signal?: AbortSignal): Promise<void> {
-    return this.#write(name, body, signal, async (temporary, target) => {
-      await fs.promises.rename(temporary, target);
-      await syncDirectory(path.dirname(target));
-    });
+    return this.#write(name, body, signal, renameDurably);
   }
 
   async #write<T>(

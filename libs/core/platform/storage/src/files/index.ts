@@ -1,0 +1,12 @@
+/** Durable file operations, without the rest of the package. */
+export {
+  type FileAccess,
+  ignoreUnsupported,
+  makeDirectoryDurablySync,
+  removeDurablySync,
+  renameDurably,
+  renameDurablySync,
+  syncParentSync,
+  writeFileDurably,
+  writeFileDurablySync,
+} from './durable-file.js';
