@@ -1,6 +1,5 @@
 /** Connects a `Member` to the real clock, files, network and monitoring, and to its listeners. */
 import { createHash, randomBytes, randomInt } from 'node:crypto';
-import { join } from 'node:path';
 import { Random, requestTimeoutMs, type PollLoop } from '@conclave/base';
 import { ClientEndpoints, versionsJson } from '@conclave/client-endpoints';
 import { Member, type MemberPorts, memberOptions } from '@conclave/member';
@@ -14,7 +13,7 @@ import {
 } from '@conclave/process';
 import type { Sha256 } from '@conclave/snapshot';
 import { timelineSummaryOf } from '@conclave/statemachine';
-import { FileBlobStore, memberId } from '@conclave/storage';
+import { memberId } from '@conclave/storage';
 import { type Http1Handler, PortListener, type Tls } from '@conclave/sockets';
 import { PROCESS_FILES } from '@conclave/telemetry';
 import { Gauges } from './monitoring/gauges.js';
@@ -27,7 +26,7 @@ import { recoveryPage, recoveryStatus } from './monitoring/recovery-page.js';
 import type { NodeConfig } from './config/node-config.js';
 import { PeerServer } from './peers/peer-server.js';
 import type { AssembledNode, NodeAttachment, PreparedFeatures } from './node-features.js';
-import { directoryUpgrade } from './directory-upgrade.js';
+import { DirectoryUpkeep } from './directory-upkeep.js';
 
 /** How long another member may take to hash its state for a corruption check. */
 const HASH_TIMEOUT_MS = 60_000;
@@ -35,6 +34,7 @@ const HASH_TIMEOUT_MS = 60_000;
 export interface MemberParts extends AssembledNode {
   /** Drives all periodic work. It has not been started. */
   readonly heartbeat: PollLoop;
+  readonly upkeep: DirectoryUpkeep;
   readonly attachments: readonly NodeAttachment[];
   readonly observeCalls: PreparedFeatures['observeCalls'];
 }
@@ -78,20 +78,20 @@ export function assembleMember(context: NodeContext, features: PreparedFeatures)
   };
   const node = { ...context, member, network, view, exposition };
   const attachments = features.attach(node);
-  const upgradeDirectory = directoryUpgrade(opened, probe);
+  const upkeep = new DirectoryUpkeep(context, () => member.replica.engine);
   const periodic = {
     nextPollMs: (wake: () => void) => member.nextPollMs(wake),
     poll: () => {
       const nowMs = clock.monotonicMs();
       member.poll();
-      upgradeDirectory(nowMs);
+      upkeep.poll(nowMs);
       void peerUrlCheck.poll(nowMs);
       gauges.tick(nowMs);
       beats.pass(nowMs);
     },
   };
   const pulse = heartbeat(periodic, config.heartbeatMs, { clock, probe });
-  return { ...node, heartbeat: pulse, attachments, observeCalls };
+  return { ...node, heartbeat: pulse, upkeep, attachments, observeCalls };
 }
 
 /** The ports that do not refer back to the member. */
@@ -104,7 +104,7 @@ function hostPorts(context: NodeContext): Omit<MemberPorts, 'network'> {
     tracer: context.tracer,
     random: newRandom(),
     later: (task, ms) => void (ms > 0 ? setTimeout(task, ms) : setImmediate(task)),
-    peerFiles: new FileBlobStore(join(opened.home.path, 'member', 'peers')),
+    peerFiles: opened.home.peerFiles,
     known: opened.known,
     configuredMembers: opened.initialMembers,
     seeds: opened.initialMembers.flatMap(({ name, peerURLs }) =>

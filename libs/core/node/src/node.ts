@@ -224,6 +224,7 @@ export class ConclaveNode {
     const stopped = Promise.all(attachments.map(async (one) => one.stopped?.()));
     network.close('the member is stopping');
     await new Promise<void>((done) => (abandonsData ? replica.abandon(done) : replica.stop(done)));
+    if (!abandonsData) await this.#parts.upkeep.stop();
     if (!abandonsData) this.#context.opened.home.markStopped(replica.machine.appliedIndex);
     // Everything is flushed by now, so an engine that still has readers can be left open.
     if (await released) await new Promise<void>((resolve) => replica.engine.close(() => resolve()));

@@ -15,7 +15,7 @@ export const OTHER = defineFlags([
     'scrub-interval',
     'duration',
     DEFAULTS.scrubIntervalMs,
-    'Interval at which this member verifies all stored values in the background. 0 disables the scrub.',
+    'Interval at which this member verifies its WAL and all stored values in the background. 0 disables the scrub.',
   ],
   [
     'compact-hash-check-time',

@@ -1,32 +1,28 @@
-/**
- * Implements `BlobStore` as small files in a directory. A file is replaced atomically by write,
- * fsync, rename and an fsync of the directory.
- */
+/** Implements `BlobStore` as small files in a directory. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { type BlobStore, type DiskDone, assert } from '@conclave/base';
-import { diskError, diskFailure } from '../storage-error.js';
+import { diskError, diskFailure, settle } from '../storage-error.js';
 import {
   type FileSystem,
   NODE_FS,
-  syncAndClose,
   syncDirectory,
-  syncDirectorySync,
-  writeAll,
-  writeAllSync,
+  syncDirectoryLater,
+  differs,
 } from './file-system.js';
-import { makeDirectory } from './make-directory.js';
+import { DIRECTORY_MODE, makeDirectory } from './make-directory.js';
+import { writeFileDurably, writeFileDurablySync } from './durable-file.js';
 
 const TEMPORARY = '.tmp';
-const FLAGS =
-  fs.constants.O_WRONLY |
-  fs.constants.O_CREAT |
-  fs.constants.O_TRUNC |
-  (fs.constants.O_NOFOLLOW ?? 0);
+
 export class FileBlobStore implements BlobStore {
   readonly #directory: string;
   readonly #system: FileSystem;
   #number = 0;
+  /** The contents that were last read or written. A file has no entry while it is being replaced. */
+  readonly #known = new Map<string, Uint8Array>();
+  /** A replacement waits for this, so that the old contents cannot overwrite it. */
+  #restoring: Promise<unknown> = Promise.resolve();
 
   /** Creates the directory if necessary, and removes temporary files left by a crash. */
   constructor(directory: string, system: FileSystem = NODE_FS) {
@@ -39,8 +35,10 @@ export class FileBlobStore implements BlobStore {
   }
 
   readSync(name: string): Uint8Array | null {
+    this.#known.delete(name);
     try {
       const bytes = fs.readFileSync(this.#path(name));
+      this.#known.set(name, bytes);
       return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
@@ -50,17 +48,10 @@ export class FileBlobStore implements BlobStore {
 
   replaceSync(name: string, bytes: Uint8Array): void {
     const target = this.#path(name);
-    const temporary = this.#temporary(target);
+    this.#known.delete(name);
     try {
-      const fd = this.#system.openSync(temporary, FLAGS, 0o600);
-      try {
-        writeAllSync(this.#system, fd, bytes, 0);
-        this.#system.fsyncSync(fd);
-      } finally {
-        this.#system.closeSync(fd);
-      }
-      this.#system.renameSync(temporary, target);
-      syncDirectorySync(this.#system, this.#directory);
+      writeFileDurablySync(target, bytes, { temporary: this.#temporary(target) });
+      this.#known.set(name, bytes);
     } catch (error) {
       throw diskError(error, `replace ${name}`);
     }
@@ -68,19 +59,34 @@ export class FileBlobStore implements BlobStore {
 
   replace(name: string, bytes: Uint8Array, done: DiskDone): void {
     const target = this.#path(name);
-    const temporary = this.#temporary(target);
-    const end = ending(`replace ${name}`, done);
+    this.#known.delete(name);
+    const replace = async (): Promise<void> => {
+      await this.#restoring;
+      await this.#write(target, bytes);
+      this.#known.set(name, bytes);
+    };
+    settle(replace(), `replace ${name}`, (failure) => done(failure));
+  }
 
-    this.#system.open(temporary, FLAGS, 0o600, (openError, fd) => {
-      if (openError !== null) return end(openError);
-      this.#writeAndClose(fd, bytes, (error) => {
-        if (error !== null) return end(error);
-        this.#system.rename(temporary, target, (renameError) => {
-          if (renameError !== null) end(renameError);
-          else syncDirectory(this.#system, this.#directory, end);
-        });
-      });
-    });
+  /** Writes those of the known files again that were deleted or altered, and returns their paths. */
+  async restore(names: readonly string[] = [...this.#known.keys()]): Promise<string[]> {
+    const restored: string[] = [];
+    for (const name of names) {
+      const [file, bytes] = [this.#path(name), this.#known.get(name)];
+      if (bytes === undefined || !(await differs(file, bytes))) continue;
+      if (this.#known.get(name) !== bytes) continue;
+      const written = fs.promises
+        .mkdir(this.#directory, { mode: DIRECTORY_MODE })
+        .then(
+          () => syncDirectoryLater(path.dirname(this.#directory)),
+          () => undefined,
+        )
+        .then(() => this.#write(file, bytes));
+      this.#restoring = written.catch(() => undefined);
+      await written;
+      restored.push(file);
+    }
+    return restored;
   }
 
   listSync(): readonly string[] {
@@ -92,6 +98,7 @@ export class FileBlobStore implements BlobStore {
 
   remove(name: string, done: DiskDone): void {
     const target = this.#path(name);
+    this.#known.delete(name);
     const end = ending(`remove ${name}`, done);
     this.#system.rm(target, { recursive: true, force: true }, (error) => {
       if (error !== null) end(error);
@@ -99,11 +106,8 @@ export class FileBlobStore implements BlobStore {
     });
   }
 
-  #writeAndClose(fd: number, bytes: Uint8Array, done: (error: unknown) => void): void {
-    writeAll(this.#system, fd, [bytes], 0, (writeError) => {
-      if (writeError !== null) this.#system.close(fd, () => done(writeError));
-      else syncAndClose(this.#system, fd, done);
-    });
+  #write(target: string, bytes: Uint8Array): Promise<void> {
+    return writeFileDurably(target, bytes, { temporary: this.#temporary(target) }, this.#system);
   }
 
   #temporary(target: string): string {

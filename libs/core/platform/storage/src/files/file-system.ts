@@ -117,3 +117,11 @@ function skipBytes(chunks: readonly Uint8Array[], bytes: number): Uint8Array[] {
   }
   return rest;
 }
+
+/** Whether the file is missing or has other contents. Any other error shows nothing about it. */
+export function differs(file: string, bytes: Uint8Array): Promise<boolean> {
+  return fs.promises.readFile(file).then(
+    (found) => !found.equals(bytes),
+    (error: NodeJS.ErrnoException) => error.code === 'ENOENT',
+  );
+}

@@ -21,6 +21,7 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import {
   type Checkpoint,
+  ConclaveError,
   type CurrentState,
   type DataDirectory,
   type DiskDone,
@@ -36,7 +37,7 @@ import { settle, storageError } from '../storage-error.js';
 import { type CopyDetector, NO_COPY_DETECTOR } from '../files/copy-detector.js';
 import { FileBlobStore } from '../files/file-blob-store.js';
 import { FileLogDisk } from '../log/file-log-disk.js';
-import { NODE_FS, syncDirectoryLater, syncDirectorySync } from '../files/file-system.js';
+import { NODE_FS, syncDirectorySync } from '../files/file-system.js';
 import {
   LEGACY_LOG_NAMES,
   LOG_NAMES,
@@ -54,6 +55,7 @@ import type { StateOptions } from '../rocksdb/open-database.js';
 import { RocksEngine } from '../rocksdb/rocks-engine.js';
 import { IncomingDirectory, createCheckpoint } from './state-files.js';
 import { DirectoryFormat } from './directory-format.js';
+import { renameDurably } from '../files/durable-file.js';
 
 const NUMBERED = /^(state|incoming|checkpoint)-([1-9]\d{0,14})$/;
 
@@ -74,11 +76,13 @@ export class MemberDirectory implements DataDirectory {
   #halfReceived: number | null = null;
   #isHalfReceivedAsFiles = false;
   #checkpointNumber = 0;
+  #neededFiles: readonly string[] = [];
   /** Resolves when all released checkpoints are removed. */
   #removals: Promise<void> = Promise.resolve();
   #disk: FileLogDisk | null = null;
-  /** Resolves when `renameLogFiles` has ended. */
-  #renamed: Promise<void> = Promise.resolve();
+  #peerFiles: FileBlobStore | null = null;
+  /** Resolves when the calls of `renameLogFiles` and `restoreFiles` have ended. They run in order. */
+  #upkeep: Promise<unknown> = Promise.resolve();
   /** Non-fatal problems to report to the operator. */
   readonly warnings: string[] = [];
   /** The record of automatic joining. Bootstrap preserves it. */
@@ -173,9 +177,44 @@ export class MemberDirectory implements DataDirectory {
    * this after every start once the upgrade is finalized, because a crash can interrupt it.
    */
   renameLogFiles(): Promise<void> {
-    const renamed = this.#renameLogFiles();
-    this.#renamed = renamed.catch(() => undefined);
-    return renamed;
+    return this.#inOrder(() => this.#renameLogFiles());
+  }
+
+  /** The small files in `member/peers`. */
+  get peerFiles(): FileBlobStore {
+    return (this.#peerFiles ??= new FileBlobStore(path.join(this.#member, 'peers')));
+  }
+
+  /**
+   * Writes the small files again that were deleted or altered, and returns their paths. Rejects if that
+   * fails, or if a file of the state is lost. The log checks its own files.
+   */
+  async restoreFiles(engine: Engine): Promise<string[]> {
+    assert(engine instanceof RocksEngine, 'the engine was opened by this directory');
+    // The detector would take a read for the progress of a copy.
+    const mayRead = !this.#copies.isCopying;
+    const checked = new Promise<[DiskFailure | null, readonly string[]]>((resolve) =>
+      engine.checkFiles(mayRead, (...result) => resolve(result)),
+    );
+    return this.#inOrder(async () => {
+      const [failure, restored] = await checked;
+      if (failure !== null) throw new ConclaveError(failure.code, failure.message);
+      if (!mayRead || this.#copies.isCopying) return [...restored];
+      const own = await this.files.restore(this.#neededFiles);
+      return [...restored, ...own, ...(await this.peerFiles.restore())];
+    });
+  }
+
+  /** Reads the files for `restoreFiles`. Call this before the member starts to write them. */
+  rememberFiles(): void {
+    this.#neededFiles = ['identity', 'current', 'join', logPathFile(this.#member)];
+    for (const name of this.#neededFiles) this.files.readSync(name);
+  }
+
+  #inOrder<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.#upkeep.then(work);
+    this.#upkeep = result.catch(() => undefined);
+    return result;
   }
 
   async #renameLogFiles(): Promise<void> {
@@ -197,8 +236,9 @@ export class MemberDirectory implements DataDirectory {
       .finally(() => (this.#logDirectory = paths.directory));
     const pathFile = logPathFile(this.#member);
     if (pathFile === LOG_NAMES.pathFile || !fs.existsSync(at(pathFile))) return;
-    await fs.promises.rename(at(pathFile), at(LOG_NAMES.pathFile));
-    await syncDirectoryLater(this.#member);
+    await renameDurably(at(pathFile), at(LOG_NAMES.pathFile));
+    this.#neededFiles = this.#neededFiles.with(-1, LOG_NAMES.pathFile);
+    this.files.readSync(LOG_NAMES.pathFile);
   }
 
   /** Call this before a shutdown, which must not wait for a copy. */
@@ -325,7 +365,7 @@ export class MemberDirectory implements DataDirectory {
   async close(): Promise<void> {
     this.ignoreCopies();
     await this.#removals;
-    await this.#renamed;
+    await this.#upkeep;
     await this.#lock.release();
   }
 

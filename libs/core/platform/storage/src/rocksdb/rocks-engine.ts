@@ -35,6 +35,7 @@ import { Compression } from './compression.js';
 import { CompressionSavings, skipSavingsKey } from './compression-savings.js';
 import { FileKeeper } from './file-keeper.js';
 import { GarbageCollector } from './garbage-collector.js';
+import { LiveFiles } from './live-files.js';
 import {
   type StateOptions,
   memtableBytes,
@@ -82,6 +83,7 @@ export class RocksEngine implements Engine {
   readonly #compression: Compression;
   readonly #collector: GarbageCollector;
   readonly #keeper: FileKeeper;
+  readonly #files: LiveFiles;
   #isCurrentFormat = false;
   readonly #held = new Set<HeldSnapshot>();
   #failure: DiskFailure | null = null;
@@ -105,6 +107,7 @@ export class RocksEngine implements Engine {
     this.#reader = new RowReader(database, directory);
     this.#writer = new BatchWriter(database, compression, savings, this.#sizes);
     this.#keeper = new FileKeeper(database, directory, copies);
+    this.#files = new LiveFiles(database, directory);
     this.#collector = new GarbageCollector(database, this.#sizes, (options) =>
       this.#keeper.compact(options),
     );
@@ -129,7 +132,7 @@ export class RocksEngine implements Engine {
       const engine = new RocksEngine(database, directory, new Compression(), savings, copies);
       engine.#isCurrentFormat = isCurrentFormat;
       engine.#memtableBytes = memtableBytes(options);
-      await engine.#sizes.measure();
+      await Promise.all([engine.#sizes.measure(), engine.#files.checkMetadata()]);
       return engine;
     } catch (error) {
       await database.close();
@@ -241,6 +244,19 @@ export class RocksEngine implements Engine {
     const failure = await new Promise<DiskFailure | null>((done) => this.flush(done));
     if (failure !== null) throw storageError('disk', failure.message);
     await createCheckpoint(this.#directory, directory, rocksOptions({ memoryBytes: 0 }));
+  }
+
+  /** Fails the engine if one of its files is lost. `done` receives the paths that were written again. */
+  checkFiles(
+    mayRead: boolean,
+    done: (failure: DiskFailure | null, restored: readonly string[]) => void,
+  ): void {
+    let restored: string[] = [];
+    const check = async (): Promise<void> => {
+      if (mayRead) restored = await this.#files.checkMetadata();
+      await this.#files.checkData();
+    };
+    this.#run(this.#urgent, 'check the files', check, (failure) => done(failure, restored));
   }
 
   reclaim(done: DiskDone, isComplete = false): void {

@@ -1,0 +1,62 @@
+/**
+ * Maintains a running member's data directory. It converts the directory once the upgrade is finalized,
+ * and stops the member if a file is lost that cannot be written again.
+ */
+import type { Engine } from '@conclave/base';
+import { Feature } from '@conclave/statemachine';
+import type { NodeContext } from './node-context.js';
+
+const RENAME_RETRY_MS = 60_000;
+const CHECK_INTERVAL_MS = 10_000;
+const ADVICE = 'exclude the data directory from cleanup jobs';
+
+export class DirectoryUpkeep {
+  readonly #context: NodeContext;
+  readonly #engine: () => Engine;
+  #renameMs = 0;
+  #checkMs: number | null = null;
+
+  constructor(context: NodeContext, engine: () => Engine) {
+    this.#context = context;
+    this.#engine = engine;
+    context.opened.home.rememberFiles();
+  }
+
+  poll(nowMs: number): void {
+    const { opened, hooks, telemetry } = this.#context;
+    if (nowMs >= this.#renameMs && opened.machine.feature >= Feature.RAFT_FILE_NAMES) {
+      this.#renameMs = Number.POSITIVE_INFINITY;
+      opened.home.renameLogFiles().catch(({ message: error }: Error) => {
+        this.#renameMs = nowMs + RENAME_RETRY_MS;
+        telemetry.log('warn', 'failed to rename the WAL files; retrying in a minute', {
+          error,
+          advice: ADVICE,
+        });
+      });
+    }
+    if (nowMs < (this.#checkMs ??= nowMs + CHECK_INTERVAL_MS)) return;
+    this.#checkMs = Number.POSITIVE_INFINITY;
+    this.#check().then(
+      () => (this.#checkMs = null),
+      // A lost file may return, so the next start decides. `ECORRUPT` is an earlier failure of the engine.
+      ({ message, code }: NodeJS.ErrnoException) =>
+        hooks.fatal(
+          `cannot keep the data durable: ${message}`,
+          code === 'ECORRUPT' ? 'damaged' : undefined,
+        ),
+    );
+  }
+
+  /** A shutdown is the last chance to write a lost file again. */
+  async stop(): Promise<void> {
+    await this.#check().catch(({ message }: Error) =>
+      this.#context.telemetry.log('error', `cannot keep the data durable: ${message}`),
+    );
+  }
+
+  async #check(): Promise<void> {
+    const { opened, telemetry } = this.#context;
+    for (const path of await opened.home.restoreFiles(this.#engine()))
+      telemetry.log('warn', 'restored a deleted or altered file', { path, advice: ADVICE });
+  }
+}
