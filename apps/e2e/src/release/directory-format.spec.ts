@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SEGMENT_FLAGS, memberAddressFlags } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
-import { type TestProcess, etcdctl, healthy, runApp, startApp, until } from '../testing/process.js';
+import { type TestProcess, healthy, runApp, startApp, until } from '../testing/process.js';
 
 const SAVED = join(__dirname, '../../testdata/release/directory-formats.tar.xz');
 let dataDir: string;
@@ -34,7 +34,9 @@ async function restart(signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
   });
   member = startApp('node', [...flags, ...SEGMENT_FLAGS]);
   await healthy({ name: 'm', clientUrl, process: member });
-  expect((await etcdctl(clientUrl, ['get', 'a', 'z'])).stdout).toBe('flushed\n1\nlogged\n2\n');
+  expect((await runApp('cli', ['--endpoints', clientUrl, 'get', 'a', 'z'])).stdout).toBe(
+    'flushed\n1\nlogged\n2\n',
+  );
 }
 
 function deleteLogs(pattern: RegExp): void {

@@ -100,11 +100,13 @@ export function decodeSegmentHeader(bytes: Uint8Array): DecodedSegmentHeader {
   const length = prefix.u32();
   const checksum = prefix.u32();
   const end = PAYLOAD_AT + length;
+  // The checksum is computed for this build's format. If it matches, another number is damage.
+  const start = Uint8Array.from(bytes.subarray(0, 16));
+  new FieldWriter(start, 8).u32(LOG_FORMAT);
   const isIntact =
-    end <= SEGMENT_HEADER_BYTES &&
-    crc32c(bytes, crc32c(bytes, 0, 0, 16), PAYLOAD_AT, end) === checksum;
-  if (format !== LOG_FORMAT) return { type: 'unknown-format', format };
-  if (!isIntact) return { type: 'bad' };
+    end <= SEGMENT_HEADER_BYTES && crc32c(bytes, crc32c(start), PAYLOAD_AT, end) === checksum;
+  if (format !== LOG_FORMAT && !isIntact) return { type: 'unknown-format', format };
+  if (format !== LOG_FORMAT || !isIntact) return { type: 'bad' };
   const from = new FieldReader(bytes.subarray(0, end), PAYLOAD_AT);
   const header: SegmentHeader = {
     clusterId: from.id(),

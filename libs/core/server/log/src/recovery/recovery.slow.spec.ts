@@ -148,6 +148,9 @@ test('rejects an unknown format and reports its number', () => {
   const h = filled(5);
   const [name] = h.segments() as [string];
   h.disk.writeSync(name, 8, [new Uint8Array([7])]);
+  // Only the number differs, whereas another format also has another checksum.
+  expect(h.restart()).toMatchObject({ ok: false, code: 'corrupt' });
+  h.disk.flip(name, 16, 1);
   expect(h.restart()).toMatchObject({
     ok: false,
     code: 'unknown-format',
