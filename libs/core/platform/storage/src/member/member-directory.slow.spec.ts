@@ -383,7 +383,7 @@ describe('a log in a separate directory', () => {
     await bootstrappedWith(logDirectory);
     const empty = path.join(temporaryDirectory(), 'data');
     await expect(logOf(empty, logDirectory)).rejects.toMatchObject({ code: 'foreign' });
-    expect(fs.readdirSync(logDirectory)).toEqual([SEGMENT]);
+    expect(fs.readdirSync(logDirectory)).toEqual([`${SEGMENT}.log`]);
     await expect(logOf(empty, empty)).rejects.toThrow('contains the data directory');
   });
 
@@ -398,7 +398,7 @@ describe('a log in a separate directory', () => {
       directory.logDisk.createSync(SEGMENT, 10);
       await directory.close();
     }
-    expect(fs.readdirSync(logDirectory).sort()).toEqual([SEGMENT, 'lost+found']);
+    expect(fs.readdirSync(logDirectory).sort()).toEqual([`${SEGMENT}.log`, 'lost+found']);
   });
 });
 
