@@ -53,7 +53,7 @@ export async function writeFileDurably(
   { temporary = `${file}.tmp`, mode = PRIVATE_MODE }: Pick<FileAccess, 'mode'> & Staging = {},
   system: FileSystem = NODE_FS,
 ): Promise<void> {
-  const { O_WRONLY, O_CREAT, O_TRUNC, O_NOFOLLOW = 0 } = fs.constants;
+  const { O_WRONLY, O_CREAT, O_TRUNC, O_NOFOLLOW } = fs.constants;
   const fd = await promisify(system.open)(
     temporary,
     O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW,
