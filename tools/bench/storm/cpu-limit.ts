@@ -31,6 +31,8 @@ export class CpuLimit {
         fs.mkdirSync(group);
         this.#groups.push(group);
         if (!this.#isV2) write(group, 'cpu.cfs_period_us', PERIOD_US);
+        // The generator must not take a server's share.
+        write(group, this.#isV2 ? 'cpu.weight' : 'cpu.shares', this.#isV2 ? 10_000 : 102_400);
       }
       this.#setQuota(null);
     } catch (error) {
