@@ -156,6 +156,9 @@ type encodeOnly struct{ encoding.CodecV2 }
 
 func (encodeOnly) Unmarshal(mem.BufferSlice, any) error { return nil }
 
+// Name is empty, so that the content type is that of an ordinary client.
+func (encodeOnly) Name() string { return "" }
+
 func invoke(ctx context.Context, client *clientv3.Client, method string, request any) error {
 	codec := grpc.ForceCodecV2(encodeOnly{encoding.GetCodecV2("proto")})
 	return client.ActiveConnection().Invoke(ctx, "/etcdserverpb."+method, request, nil, codec, grpc.WaitForReady(true))

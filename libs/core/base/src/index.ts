@@ -229,3 +229,5 @@ export {
   isDamage,
   verdictOf,
 } from './verdict.js';
+export type { RequestType } from './scheduling/scheduler-report.js';
+export { STALE_INPUT_MS } from './scheduling/request-scheduler.js';

@@ -2,12 +2,15 @@
 import {
   type Probe,
   type RequestScheduler,
+  type RequestType,
   type ResponseBudget,
+  Status,
   type StatusCode,
   backoffMs,
   withJitter,
   type TimerWheel,
 } from '@conclave/base';
+import { EtcdError } from '@conclave/wire';
 import type { ReadCache } from './cache/read-cache.js';
 import type { SessionPool } from './calls/session-pool.js';
 import type { LinkEntry } from './members/member-link.js';
@@ -37,6 +40,11 @@ export interface CallRejection {
   readonly text: string;
 }
 
+export const OVERLOADED: CallRejection = {
+  code: Status.RESOURCE_EXHAUSTED,
+  text: EtcdError.TOO_MANY_REQUESTS,
+};
+
 export interface RouterContext {
   readonly options: RouterOptions;
   readonly random: RouterRandom;
@@ -46,8 +54,7 @@ export interface RouterContext {
   readonly reads: ReadBalancer;
   readonly cache: ReadCache;
   readonly responses: ResponseBudget;
-  readonly gets: RequestScheduler;
-  readonly lists: RequestScheduler;
+  readonly schedulers: Readonly<Record<RequestType, RequestScheduler>>;
   readonly timers: TimerWheel;
   readonly sessions: SessionPool;
   /** Calls for which no member is available. */

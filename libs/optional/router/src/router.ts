@@ -26,7 +26,7 @@ import {
   URGENT,
 } from '@conclave/base';
 import { EtcdError, type MethodRule, MethodRules } from '@conclave/wire';
-import type { CallRejection, RouterContext } from './context.js';
+import { type CallRejection, OVERLOADED, type RouterContext } from './context.js';
 import { MetadataInterner, forwardedMetadata, wantsLeader } from './calls/metadata.js';
 import { KeepAliveCall } from './calls/keepalive-call.js';
 import { ListSharing } from './calls/list-sharing.js';
@@ -43,7 +43,7 @@ import { RevisionFloor, leaderLostMs } from './members/revision-floor.js';
 import { type Session, SessionPool } from './calls/session-pool.js';
 import { relayBudget } from './calls/response-relay.js';
 import type { CallRoute } from './calls/retrying-call.js';
-import { readScheduler } from './calls/scheduled-read.js';
+import { createSchedulers } from './calls/scheduled-call.js';
 import { RoutedServerStream } from './calls/server-stream.js';
 import { RoutedUnaryCall } from './calls/unary-call.js';
 import { WatchSharing } from './watch/watch-sharing.js';
@@ -84,8 +84,7 @@ export class Router implements CallHandler {
       reads,
       cache: new ReadCache(options, { members, floor, reads }, ports),
       responses: relayBudget(options.responseBytesMax, ports),
-      gets: readScheduler('get', ports, () => members.hasHealthy()),
-      lists: readScheduler('list', ports, () => members.hasHealthy()),
+      schedulers: createSchedulers(options, ports, () => members.hasHealthy()),
       sessions: new SessionPool(options.sessionsMax, options.writesWaitingMax, {
         random,
         open: (session, done) => this.#openSession(session, done),
@@ -183,9 +182,7 @@ export class Router implements CallHandler {
   }
 
   #admit(requiresLeader: boolean): CallRejection | null {
-    if (this.#openCalls >= this.#options.callsMax) {
-      return { code: Status.RESOURCE_EXHAUSTED, text: EtcdError.TOO_MANY_REQUESTS };
-    }
+    if (this.#openCalls >= this.#options.callsMax) return OVERLOADED;
     if (requiresLeader && !this.reachesCluster)
       return { code: Status.UNAVAILABLE, text: EtcdError.NO_LEADER };
     this.#openCalls++;
@@ -291,8 +288,7 @@ export class Router implements CallHandler {
     this.#context.cache.tick(now);
     this.#context.responses.tick(now);
     this.#listSharing.tick();
-    this.#context.gets.poll();
-    this.#context.lists.poll();
+    for (const scheduler of Object.values(this.#context.schedulers)) scheduler.poll();
     if (this.#context.members.hasHealthy()) {
       this.#context.sessions.prepare();
       for (const user of this.#context.members.suspectUsers(now)) user.reconsider();

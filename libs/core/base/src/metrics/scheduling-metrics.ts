@@ -4,16 +4,16 @@ import { counter, exponential, gauge, histogram } from './metric-spec.js';
 export const SCHEDULING_METRICS = [
   gauge(
     'conclave_overloaded',
-    'Whether queued requests were rejected in the last 5 seconds (1) or not (0).',
-    { type: ['write', 'get', 'list'] },
+    'Whether requests were rejected for their delay in the last 5 seconds (1) or not (0).',
+    { type: ['write', 'get', 'list', 'login'] },
   ),
   gauge(
     'conclave_overloaded_client_ratio',
-    "The busiest client's share of the queue, during an overload. A member also reports it for each overloaded gateway.",
+    "The busiest client's share of the requests, during an overload. A member also reports it for each overloaded gateway.",
     { client: null, gateway: null, type: null },
   ),
-  gauge('conclave_read_queue_length', 'Number of reads that are queued.', {
-    type: ['get', 'list'],
+  gauge('conclave_read_queue_length', 'Number of reads and logins that are queued.', {
+    type: ['get', 'list', 'login'],
   }),
   gauge('conclave_write_heavy_clients', 'Number of clients that have many writes outstanding.'),
   gauge('conclave_write_queue_length', 'Number of writes that are queued.'),

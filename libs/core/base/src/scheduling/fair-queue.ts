@@ -24,8 +24,8 @@ class Level<Item extends HeapItem> extends DeadlineHeap<Item> {
   /** The virtual time, which follows the tags of the items that are served. */
   #time = 0;
 
-  add(item: Item): void {
-    this.schedule(item, Math.max(item.dueMs, this.#time - BURST));
+  add(item: Item, burst = BURST): void {
+    this.schedule(item, Math.max(item.dueMs, this.#time - burst));
   }
 
   /** The time also drifts, so that a succession of new items cannot starve the others. */
@@ -48,16 +48,25 @@ export class FairQueue {
   readonly #hosts = new Level<Host>();
   readonly #levels = new WeakMap<Host, Level<Flow>>();
 
-  push(ticket: Ticket): void {
+  push(ticket: Ticket, exceedsShare: boolean): void {
     const { flow } = ticket;
     if (flow.queue.length === 0) {
-      if (flow.host.slot < 0) this.#hosts.add(flow.host);
+      if (flow.host.slot < 0) this.#hosts.add(flow.host, exceedsShare ? 0 : BURST);
       this.#levelOf(flow.host).add(flow);
       this.flows.add(flow);
     }
     ticket.costAhead = flow.queuedCost;
     flow.queue.push(ticket);
     this.#count(ticket, 1);
+  }
+
+  /** Estimates the cost that would be served before a new request of this cost has been. */
+  costBefore({ host, queuedCost }: Flow, cost: number): number {
+    const ofHost = Math.min(
+      host.queuedCost + cost,
+      (queuedCost + cost) * (this.#levelOf(host).size + 1),
+    );
+    return Math.min(this.cost, ofHost * (this.#hosts.size + 1));
   }
 
   /** Returns the request to serve next. */
@@ -87,14 +96,6 @@ export class FairQueue {
     const level = this.#levelOf(flow.host);
     level.remove(flow);
     if (level.size === 0) this.#hosts.remove(flow.host);
-  }
-
-  /** Returns the host with the largest backlog. */
-  busiestHost(): Host | null {
-    let busiest: Host | null = null;
-    for (const { host } of this.flows)
-      if (host.queuedCost > (busiest?.queuedCost ?? 0)) busiest = host;
-    return busiest;
   }
 
   #count({ flow, cost, isHeavy, request }: Ticket, sign: number): void {

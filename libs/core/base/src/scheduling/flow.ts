@@ -22,6 +22,8 @@ const CREDIT_MAX = 1_024;
 /** A flow stays heavy for this long after it last exceeded its allowance. */
 const HEAVY_MS = 1_000;
 
+export const DEMAND_MS = 3_000;
+
 /** A request as the scheduler sees it. */
 export interface ScheduledRequest {
   /** The client's `host:port`. */
@@ -82,6 +84,8 @@ class Share implements HeapItem {
   dueMs = Number.NEGATIVE_INFINITY;
   slot = -1;
   queuedCost = 0;
+  /** The cost that has arrived in about the last `DEMAND_MS`, whether or not it was served. */
+  demand = 0;
 }
 
 /** The flows of one priority from one network address, which may spread a flood over many connections. */
@@ -127,6 +131,7 @@ export class Flow extends Share {
    * flows have in flight, but only up to the flow's credit, which a connection of the flood lacks.
    */
   add(cost: number, nowMs: number, floodLoad: number, heavyInFlight: number): void {
+    this.addDemand(cost);
     this.load += cost;
     this.lastRequestMs = nowMs;
     if (this.load > this.peakLoad) this.peakLoad = this.load;
@@ -138,6 +143,11 @@ export class Flow extends Share {
     if (this.priority !== 'low' && this.load <= Math.min(RELATIVE_MAX, relative)) return;
     if (this.credit >= cost) this.credit -= cost;
     else this.#heavyUntilMs = nowMs + HEAVY_MS;
+  }
+
+  addDemand(cost: number): void {
+    this.demand += cost;
+    this.host.demand += cost;
   }
 
   /** A flow that is waiting for a large backlog sends nothing, but is still heavy. */
@@ -203,12 +213,29 @@ export class FlowTable {
     return flow;
   }
 
+  /** Whether a host requests more than an equal part of `served`, and a flow more than its part of that. */
+  exceedsShare({ host, demand }: Flow, served: number): boolean {
+    const share = served / this.#hosts.size;
+    return host.demand > share && demand > share / host.flows;
+  }
+
+  /** Returns the host with the largest demand and backlog, and its part of the total. */
+  busiestHost(): { readonly name: string; readonly share: number } | null {
+    let [name, largest, total] = ['', 0, 0];
+    for (const host of this.#hosts.values()) {
+      const cost = host.demand + host.queuedCost;
+      total += cost;
+      if (cost > largest) [name, largest] = [host.name, cost];
+    }
+    return total === 0 ? null : { name, share: largest / total };
+  }
+
   hasLightClient(nowMs: number): boolean {
     return this.#lightFlow !== null && !this.#lightFlow.isHeavy(nowMs);
   }
 
-  /** Updates the statistics and removes idle flows. */
-  endPeriod(nowMs: number): void {
+  /** Updates the statistics and removes idle flows. `decay` is the part of the demand that remains. */
+  endPeriod(nowMs: number, decay: number): void {
     let sum = 0;
     let count = 0;
     let light: Flow | null = null;
@@ -219,6 +246,7 @@ export class FlowTable {
         const { peakLoad, host } = flow;
         const idleMs = flow.load > 0 ? 0 : nowMs - flow.lastRequestMs;
         flow.peakLoad = flow.load;
+        flow.demand *= decay;
         if (peakLoad > ALLOWANCE.normal) {
           sum += peakLoad;
           count++;
@@ -237,6 +265,7 @@ export class FlowTable {
       host.busyPeriods = host.lightLoad > HOST_ALLOWANCE ? host.busyPeriods + 1 : 0;
       host.isHeavy = host.busyPeriods >= HOST_PERIODS;
       host.lightLoad = 0;
+      host.demand *= decay;
     }
   }
 }

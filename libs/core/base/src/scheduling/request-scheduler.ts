@@ -21,12 +21,14 @@ import { CapacityWindow } from './capacity-window.js';
 import { FairQueue } from './fair-queue.js';
 import {
   BYTES_PER_UNIT,
+  DEMAND_MS,
   type Flow,
   FlowTable,
   type Priority,
   type RequestRunner,
   type ScheduledRequest,
   Ticket,
+  costOf,
 } from './flow.js';
 import { LatencyWindow, WINDOW_MAX } from './latency-window.js';
 import { OverloadDetector } from './overload-detector.js';
@@ -35,14 +37,22 @@ import { type RejectionReason, type RequestType, SchedulerReport } from './sched
 import { TimeBudget } from './time-budget.js';
 
 const PERIOD_MS = 200;
+const PEAK_MS = 30_000;
 const SCAN_MS = 50;
 /** In an overload, a request may wait for at least this long, or for a quarter of a shorter timeout. */
 const WAIT_MS_MIN = 500;
 /** The largest part of its timeout for which it may then wait. */
 const WAIT_SHARE_MAX = 0.75;
+/** A request is shed if its predicted wait exceeds this part of the allowed one. */
+const SHEDDING_SHARE = 0.6;
 /** A request is starving if its wait and the mean latency exceed this part of its timeout. */
 const STARVING_SHARE = 0.65;
-const CAPACITY_MIN: Readonly<Record<RequestType, number>> = { write: 64, get: 32, list: 8 };
+const CAPACITY_MIN: Readonly<Record<RequestType, number>> = {
+  write: 64,
+  get: 32,
+  list: 8,
+  login: 16,
+};
 const QUEUED_REQUESTS_MAX = 65_536;
 /** A full queue grows by up to this factor for the flows that have less than the mean backlog. */
 const QUEUE_RESERVE = 1.25;
@@ -50,6 +60,13 @@ const QUEUE_RESERVE = 1.25;
 const HIGH_PRIORITY_RESERVE = 256;
 /** The cost of one millisecond of the event loop. */
 const UNITS_PER_MS = 20;
+/**
+ * Requests in a socket cannot be ordered, their age is unknown, and renewals wait behind them. While input is
+ * behind, work counts this many times against the time budget, which moves the backlog into the queue.
+ */
+const BEHIND_WEIGHT = 20;
+/** A request that has been unread for this long is shed even if the queue is short. */
+export const STALE_INPUT_MS = 600;
 /** The server has stalled if it has made no progress for this long. */
 const STALL_MS = 500;
 
@@ -86,12 +103,18 @@ export class RequestScheduler {
   readonly #overload = new OverloadDetector();
   readonly #report: SchedulerReport;
   #isDispatchScheduled = false;
+  /** Since the last poll. */
+  #hasShed = false;
   #scannedMs = 0;
   #finishedMs = 0;
   #periodStartMs = 0;
   #appliedIndex = 0;
   #progressMs = 0;
   #isProgressing = true;
+  /** The cost that was served in about the last `DEMAND_MS`. */
+  #served = 0;
+  /** Shares follow the recent peak of `#served`, or shedding would lower them and cause more shedding. */
+  #servedPeak = 0;
   #lightInFlight = 0;
   #heavyInFlight = 0;
 
@@ -108,7 +131,7 @@ export class RequestScheduler {
 
   constructor(options: RequestSchedulerOptions, ports: RequestSchedulerPorts) {
     this.#ports = ports;
-    this.#isWrite = options.type === 'write';
+    this.#isWrite = ports.log !== undefined;
     this.#isList = options.type === 'list';
     this.#queuedBytesMax = options.queuedBytesMax;
     this.#capacity = new CapacityWindow(options.targetMs, CAPACITY_MIN[options.type]);
@@ -118,6 +141,33 @@ export class RequestScheduler {
   /** Whether requests are taking longer than the target. */
   get isSlow(): boolean {
     return this.#capacity.isCongested || this.#capacity.isLate;
+  }
+
+  /**
+   * Returns true if a request must be rejected on arrival, which costs much less than a rejection from the
+   * queue. That happens only in an overload, to a client above its share whose request would wait too long.
+   * Call this before any other work for the request.
+   */
+  sheds(
+    clientAddress: string,
+    requestBytes: number,
+    timeoutMs: number,
+    priority: Priority = 'normal',
+  ): boolean {
+    if (!this.#overload.affects(timeoutMs) || !this.#isProgressing || priority === 'high')
+      return false;
+    const flow = this.#flows.get(clientAddress, priority);
+    const cost = costOf({ requestBytes });
+    if (!this.#flows.exceedsShare(flow, this.#servedPeak)) return false;
+    const waitMs = this.#waitMsMax(timeoutMs, false) * SHEDDING_SHARE;
+    const isLate = this.#queue.costBefore(flow, cost) > (this.#served * waitMs) / DEMAND_MS;
+    if (!isLate && (this.#ports.scheduler.inputBacklogMs ?? 0) < STALE_INPUT_MS) return false;
+    this.#hasShed = true;
+    flow.addDemand(cost);
+    flow.lastRequestMs = this.#periodStartMs;
+    this.#overload.missed(timeoutMs);
+    this.#report.rejected('delay');
+    return true;
   }
 
   /** Starts, queues or rejects a request. Its owner must then call `finished` or `abandoned`. */
@@ -136,7 +186,7 @@ export class RequestScheduler {
     else if (this.#isFull(flow)) this.#reject(ticket, 'queue_full');
     else if (this.#willBeLate(ticket)) this.#reject(ticket, 'delay');
     else {
-      this.#queue.push(ticket);
+      this.#queue.push(ticket, this.#flows.exceedsShare(flow, this.#servedPeak));
       if (this.#hasCapacity(ticket)) this.#scheduleDispatch();
     }
   }
@@ -153,7 +203,10 @@ export class RequestScheduler {
     const { cohort, cost, startedMs } = ticket;
     this.#finishedMs = nowMs;
     if (cohort !== null) this.#capacity.remove(cohort, cost);
-    if (isServed) this.#overload.served++;
+    if (isServed) {
+      this.#overload.served++;
+      this.#served += cost;
+    }
     if (isServed && cohort !== null) this.#capacity.observe(cost, nowMs - startedMs, nowMs);
     if (isServed && this.#isWrite) {
       // The log is first in, first out, so earlier writes are no longer in it.
@@ -188,7 +241,13 @@ export class RequestScheduler {
   poll(): void {
     const nowMs = this.#ports.clock.monotonicMs();
     const idleMs = this.#ports.clock.idleMs?.() ?? nowMs;
-    this.#capacity.poll(nowMs, idleMs, this.#overload.isOverloaded, this.#queue.length > 0);
+    this.#capacity.poll(
+      nowMs,
+      idleMs,
+      this.#overload.isOverloaded,
+      this.#queue.length > 0 || this.#hasShed,
+    );
+    this.#hasShed = false;
     if (nowMs - this.#periodStartMs >= PERIOD_MS) this.#endPeriod(nowMs);
     if (this.#queue.length > 0) this.#scheduleDispatch();
   }
@@ -206,9 +265,12 @@ export class RequestScheduler {
     this.#overload.endPeriod(nowMs, this.#isProgressing);
     if (this.#isStalled) this.#heavyWindow.widen();
     this.#isStalled = this.#queue.length > 0;
-    this.#flows.endPeriod(nowMs);
+    const decay = Math.exp(-periodMs / DEMAND_MS);
+    this.#served *= decay;
+    this.#servedPeak = Math.max(this.#served, this.#servedPeak * Math.exp(-periodMs / PEAK_MS));
+    this.#flows.endPeriod(nowMs, decay);
     this.#remote.endPeriod(appliedIndex, periodMs, nowMs);
-    this.#report.endPeriod(nowMs, this.#queue, this.#flows.heavyFlows);
+    this.#report.endPeriod(nowMs, this.#queue.length, this.#flows);
   }
 
   // Starting.
@@ -248,7 +310,8 @@ export class RequestScheduler {
     if (ticket.wasQueued) this.#report.waited(nowMs - request.startMs);
     ticket.runner.start(request, nowMs);
     // Reading the clock is a large part of a get or a write. One that has finished has reported the time.
-    const isTimed = this.#isList || ticket.wasQueued;
+    const isBehind = (this.#ports.scheduler.inputBacklogMs ?? 0) > 0;
+    const isTimed = this.#isList || ticket.wasQueued || isBehind;
     const afterMs = isTimed
       ? this.#ports.clock.monotonicMs()
       : request.ticket === null
@@ -256,7 +319,8 @@ export class RequestScheduler {
         : nowMs;
     if (request.ticket === ticket) ticket.cohort = this.#capacity.add(cost, nowMs);
     if (ticket.wasQueued) this.#queue.charge(ticket.flow, (afterMs - nowMs) * UNITS_PER_MS);
-    if (this.#budget.spend(afterMs - nowMs, afterMs)) this.#scheduleDispatch();
+    const spentMs = (afterMs - nowMs) * (isBehind ? BEHIND_WEIGHT : 1);
+    if (this.#budget.spend(spentMs, afterMs)) this.#scheduleDispatch();
     return afterMs;
   }
 
@@ -325,7 +389,9 @@ export class RequestScheduler {
       return true;
     }
     const waitedMs = nowMs - ticket.request.startMs;
-    if (waitedMs < this.#waitMsMax(ticket)) return false;
+    // A client without a backlog is probably below its share, and only waits for a free place.
+    const isAlone = flow.host.queuedCost <= ticket.cost;
+    if (waitedMs < this.#waitMsMax(ticket.timeoutMs, isAlone)) return false;
     const isRejected =
       this.#overload.affects(ticket.timeoutMs) ||
       this.#isFlood(ticket) ||
@@ -346,15 +412,13 @@ export class RequestScheduler {
    * In an overload, a request starts only with enough time left for twice the mean latency. The worse
    * the overload, the shorter the wait, so that few retries remain when it ends.
    */
-  #waitMsMax(ticket: Ticket): number {
+  #waitMsMax(statedMs: number, isAlone: boolean): number {
     const { patienceMs, servedShare } = this.#overload;
-    if (!this.#overload.affects(ticket.timeoutMs)) return ticket.timeoutMs * WAIT_SHARE_MAX;
-    const timeoutMs = Math.min(ticket.timeoutMs, patienceMs);
+    if (!this.#overload.affects(statedMs)) return statedMs * WAIT_SHARE_MAX;
+    const timeoutMs = Math.min(statedMs, patienceMs);
     if (timeoutMs === Number.POSITIVE_INFINITY) return timeoutMs;
     const waitMsMax = timeoutMs * WAIT_SHARE_MAX;
     const usefulMs = timeoutMs - 2 * this.#capacity.latencyMs;
-    // A client without a backlog is probably below its share, and only waits for a free place.
-    const isAlone = ticket.flow.host.queuedCost <= ticket.cost;
     const waitMs = isAlone
       ? Math.max(usefulMs, timeoutMs / 2)
       : Math.max(usefulMs * servedShare, Math.min(WAIT_MS_MIN, timeoutMs / 4));
@@ -373,7 +437,7 @@ export class RequestScheduler {
     const oldest = flow.queue.peek();
     if (oldest === undefined || !this.#isFlood(ticket)) return false;
     const waitedMs = request.startMs - oldest.request.startMs;
-    const waitMsMax = this.#waitMsMax(ticket);
+    const waitMsMax = this.#waitMsMax(ticket.timeoutMs, false);
     if (waitedMs < waitMsMax / 3) return false;
     // Adding a full window keeps a stall with a short queue from predicting an unlimited wait.
     const growth = (flow.queuedCost + WINDOW_MAX) / (oldest.costAhead + WINDOW_MAX);

@@ -1,6 +1,6 @@
 import { BUSIEST_CLIENT_METRIC } from '../metrics/busiest-client-gauge.js';
 import { NO_PROBE, type Probe } from '../ports/probe.js';
-import type { FairQueue } from './fair-queue.js';
+import { FlowTable } from './flow.js';
 import { SchedulerReport } from './scheduler-report.js';
 
 test('one series names the busiest client, for as long as the overload is reported', () => {
@@ -14,8 +14,10 @@ test('one series names the busiest client, for as long as the overload is report
   const report = new SchedulerReport(probe, 'list');
   const period = (nowMs: number, name: string, isRejecting: boolean): unknown[] => {
     if (isRejecting) report.rejected('delay');
-    const queue = { length: 4, cost: 4, busiestHost: () => ({ name, queuedCost: 3 }) };
-    report.endPeriod(nowMs, queue as FairQueue, 0);
+    const flows = new FlowTable();
+    flows.get(`${name}:1`, 'normal').addDemand(3);
+    flows.get('other:1', 'normal').addDemand(1);
+    report.endPeriod(nowMs, 0, flows);
     return [...shares].flat();
   };
   expect(period(0, 'a', false)).toEqual([]);

@@ -1,10 +1,10 @@
 /** The metrics and the log line of a `RequestScheduler`. */
 import { BusiestClientGauge } from '../metrics/busiest-client-gauge.js';
 import type { Probe } from '../ports/probe.js';
-import type { FairQueue } from './fair-queue.js';
+import type { FlowTable } from './flow.js';
 
 /** A *get* reads one key, and a *list* reads a range. */
-export type RequestType = 'write' | 'get' | 'list';
+export type RequestType = 'write' | 'get' | 'list' | 'login';
 export type RejectionReason = 'delay' | 'queue_full';
 
 /** The interval of the warning. A server also reports an overload for this long after a rejection. */
@@ -36,18 +36,18 @@ export class SchedulerReport {
       this.#probe.count('conclave_write_queue_rejected_total', 1, { reason });
   }
 
-  endPeriod(nowMs: number, queue: FairQueue, heavyClients: number): void {
+  endPeriod(nowMs: number, queued: number, flows: FlowTable): void {
     const [probe, labels] = [this.#probe, this.#labels];
     if (labels.type === 'write') {
-      probe.gauge('conclave_write_queue_length', queue.length);
-      probe.gauge('conclave_write_heavy_clients', heavyClients);
-    } else probe.gauge('conclave_read_queue_length', queue.length, labels);
+      probe.gauge('conclave_write_queue_length', queued);
+      probe.gauge('conclave_write_heavy_clients', flows.heavyFlows);
+    } else probe.gauge('conclave_read_queue_length', queued, labels);
     if (this.#rejected > 0) this.#rejectedMs = nowMs;
     const isOverloaded = nowMs - this.#rejectedMs < REPORT_MS;
     probe.gauge('conclave_overloaded', Number(isOverloaded), labels);
-    // After the last rejection, the queue may have only the requests of other clients.
-    const busiest = this.#rejected > 0 ? queue.busiestHost() : null;
-    if (busiest) this.#busiest.set(labels.type, busiest.name, busiest.queuedCost / queue.cost);
+    // After the last rejection, another client may be the busiest.
+    const busiest = this.#rejected > 0 ? flows.busiestHost() : null;
+    if (busiest) this.#busiest.set(labels.type, busiest.name, busiest.share);
     else if (!isOverloaded) this.#busiest.clear();
     this.#unlogged += this.#rejected;
     this.#rejected = 0;
@@ -55,10 +55,10 @@ export class SchedulerReport {
     probe.log('warn', 'server is overloaded; rejected requests that could not be served in time', {
       ...labels,
       rejected: this.#unlogged,
-      queued: queue.length,
+      queued,
       ...(busiest && {
         'busiest-client': busiest.name,
-        'busiest-client-share': `${Math.round((100 * busiest.queuedCost) / queue.cost)}%`,
+        'busiest-client-share': `${Math.round(100 * busiest.share)}%`,
       }),
     });
     this.#loggedMs = nowMs;

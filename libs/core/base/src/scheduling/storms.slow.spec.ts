@@ -96,6 +96,13 @@ describe('in a storm', () => {
       expect(startOrder).toEqual(startOrder.toSorted((a, b) => a - b));
   });
 
+  test('most rejections happen on arrival', () => {
+    const { server, fleet } = storm();
+    server.run(5_000);
+    const waits = fleet.flatMap((one) => one.rejections);
+    expect(waits.filter((ms) => ms === 0).length / waits.length).toBeGreaterThan(0.9);
+  });
+
   test('the window grows for a slow disk', () => {
     const { server, fleet } = storm();
     server.latencyMs = 400;

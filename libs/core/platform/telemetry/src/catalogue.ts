@@ -14,7 +14,7 @@ const MEMBER_ONLY = new RegExp(
   '^etcd_(?:debugging|disk|mvcc|snap|lease|cluster)_' +
     '|^etcd_server_(?!health|client_requests|version|go_version)' +
     '|^etcd_network_(?!client_grpc_)' +
-    '|^conclave_(?:backups?|cluster|disk|gateway|leader|quota|recent|supported|write)_',
+    '|^conclave_(?:backups?|cluster|disk|gateway|leader|quota|recent|supported)_',
 );
 const GATEWAY_ONLY = /^conclave_router_/;
 const COMMON = new Set<string>([

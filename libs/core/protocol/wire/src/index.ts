@@ -150,3 +150,9 @@ export {
 } from './concurrency/queue-requests.js';
 export { type Recipe, type RecipeCall, type RecipeStep, Recipes } from './concurrency/recipes.js';
 export type { TimingStamp } from './raft/timing.js';
+export {
+  type PriorityTable,
+  isScheduledWrite,
+  priorityOf,
+  writePriority,
+} from './write-priority.js';

@@ -113,7 +113,11 @@ export class ClientEndpoints {
       ports.tracer ?? null,
       options.certificateIsUser ?? false,
     );
-    const limits = grpcLimits({ pausableMethods: PAUSABLE_METHODS, ...options.limits });
+    const limits = grpcLimits({
+      pausableMethods: PAUSABLE_METHODS,
+      overloadMessage: EtcdError.TOO_MANY_REQUESTS,
+      ...options.limits,
+    });
     this.#limits = new EndpointLimits(limits, options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS);
     const store = storeCheck(
       handler,

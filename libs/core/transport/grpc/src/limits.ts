@@ -71,6 +71,8 @@ export interface GrpcLimits {
    */
   readonly pausableMethods: readonly string[];
   readonly pausedBytesMax: number;
+  /** A connection is throttled if a unary call ends on arrival with this status message. */
+  readonly overloadMessage: string | null;
 }
 
 export const DEFAULT_GRPC_LIMITS: GrpcLimits = Object.freeze({
@@ -102,6 +104,7 @@ export const DEFAULT_GRPC_LIMITS: GrpcLimits = Object.freeze({
   idleMs: 0,
   stalledMs: 30_000,
   pausableMethods: [],
+  overloadMessage: null,
   pausedBytesMax: 32 * 1024 * 1024,
 });
 

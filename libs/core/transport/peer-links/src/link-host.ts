@@ -36,6 +36,8 @@ export class LinkHost {
   /** The protocol version of each link. */
   readonly #links = new Map<MuxServer, number>();
   readonly #gateways = new Map<MuxServer, Omit<GatewayLink, 'connectedMs'> & { sinceMs: number }>();
+  /** The table that was last sent on each link. */
+  readonly #priorities = new WeakMap<MuxServer, MembersFrame['priorities']>();
   readonly #toGateways: ProbeSeries;
   /** Null while there are no links. */
   #beat: Beat | null = null;
@@ -120,7 +122,11 @@ export class LinkHost {
     for (const [link, version] of this.#links) this.#report(link, version, frame);
   }
 
-  #report(link: MuxServer, version: number, frame: MembersFrame): void {
+  #report(link: MuxServer, version: number, latest: MembersFrame): void {
+    const isNew =
+      version >= LinkVersion.PRIORITIES && this.#priorities.get(link) !== latest.priorities;
+    if (isNew) this.#priorities.set(link, latest.priorities);
+    const frame = isNew ? latest : { ...latest, priorities: undefined };
     link.pushMembers(forVersion(this.#isDraining ? { ...frame, leaderId: 0n } : frame, version));
   }
 

@@ -35,6 +35,8 @@ export const LinkVersion = {
   TIMING: 9,
   /** Every message, including the handshake, ends with a checksum. */
   CHECKSUMS: 10,
+  /** `members` frames may carry the priorities of key prefixes. */
+  PRIORITIES: 10,
 } as const;
 
 export const LINK_VERSION_MAX = LinkVersion.CHECKSUMS;

@@ -2,27 +2,41 @@
 import {
   ChunkedMessage,
   type Metadata,
+  type RequestType,
   SessionMetadata,
   type StatusCode,
+  URGENT,
   type UnaryHandler,
   type UnaryResponder,
   type UnaryServerCall,
   type WriteSequence,
 } from '@conclave/base';
-import { KvService } from '@conclave/wire';
-import type { RouterContext } from '../context.js';
+import { AuthService, KvService, isScheduledWrite, writePriority } from '@conclave/wire';
+import { OVERLOADED, type RouterContext } from '../context.js';
 import type { ListSharing } from './list-sharing.js';
-import { singleGetKey } from './methods.js';
+import { hasRangeEnd, singleGetKey } from './methods.js';
 import type { CallRoute } from './retrying-call.js';
-import { ScheduledRead } from './scheduled-read.js';
+import { ScheduledCall, queueTimeoutMs } from './scheduled-call.js';
 import { RoutedUnaryCall } from './unary-call.js';
 import { NEUTRAL_NAMES } from './metadata.js';
 import { type ClientCredentials, clientCredentials } from '../cache/permissions.js';
 import type { PendingGet } from '../cache/read-cache.js';
 
+/** A larger transaction is not decoded, and has normal priority until it reaches a member. */
+const TXN_OPERATIONS_MAX = 1_024;
+
+/** Returns null if calls start at once. Only its request shows whether a Range is a list. */
+function scheduledType({ method, metadata }: CallRoute): RequestType | null {
+  if (metadata.has(URGENT)) return null;
+  if (method === KvService.range.path) return 'get';
+  if (method === AuthService.authenticate.path) return 'login';
+  return isScheduledWrite(method) ? 'write' : null;
+}
+
 export class RouterUnaryHandler implements UnaryHandler {
   readonly #context: RouterContext;
   readonly #route: CallRoute;
+  readonly #type: RequestType | null;
   readonly #lists: ListSharing;
   /** Null if calls with these headers bypass the read cache. */
   readonly #gets: GetRoute | null;
@@ -30,6 +44,7 @@ export class RouterUnaryHandler implements UnaryHandler {
   constructor(context: RouterContext, route: CallRoute, lists: ListSharing) {
     this.#context = context;
     this.#route = route;
+    this.#type = scheduledType(route);
     this.#lists = lists;
     const mayCache = route.method === KvService.range.path && isCacheable(route.metadata);
     this.#gets = mayCache ? new GetRoute(context, route) : null;
@@ -42,34 +57,43 @@ export class RouterUnaryHandler implements UnaryHandler {
     timeoutMs: number | null,
     writeSequence: WriteSequence | null,
   ): UnaryServerCall {
-    const rejection = this.#context.admit(this.#route.requiresLeader === true);
+    const [context, route, gets] = [this.#context, this.#route, this.#gets];
+    const key = gets === null ? null : singleGetKey(request);
+    const { priorities } = context.members;
+    let type = this.#type;
+    if (type === 'get' && key === null && hasRangeEnd(request)) type = 'list';
+    else if (type === 'write' && priorities === null) type = null;
+    const priority =
+      type === 'write' && priorities !== null
+        ? writePriority(priorities, route.method, request, TXN_OPERATIONS_MAX)
+        : 'normal';
+    const isShed =
+      type !== null &&
+      context.schedulers[type].sheds(
+        route.address,
+        request.length,
+        queueTimeoutMs(context.options, type, timeoutMs),
+        priority,
+      );
+    const rejection = isShed ? OVERLOADED : context.admit(route.requiresLeader === true);
     if (rejection !== null) {
       const rejected = { callId, requestBytes: request.length, isFinished: true, cancel() {} };
       responder.onError(rejected, rejection.code, rejection.text);
       return rejected;
     }
-    const gets = this.#gets;
-    const key = gets === null ? null : singleGetKey(request);
     if (gets !== null && key !== null) {
       const get = new CachedGet(gets, responder, callId, request, key, timeoutMs);
       get.start();
       return get;
     }
-    if (this.#route.method === KvService.range.path) {
-      const read = new ScheduledRead(
-        this.#context,
-        this.#route,
-        responder,
-        callId,
-        request,
-        this.#lists,
-      );
-      read.submit(timeoutMs);
-      return read;
-    }
-    const call = new RoutedUnaryCall(this.#context, this.#route, responder, callId, request.length);
-    if (this.#route.metadata.has(SessionMetadata.SESSION)) call.clientSequence = writeSequence;
-    call.start(request, timeoutMs);
+    const call =
+      type === null
+        ? new RoutedUnaryCall(context, route, responder, callId, request.length)
+        : new ScheduledCall(context, route, responder, callId, request, type, this.#lists);
+    if (this.#type !== 'get' && route.metadata.has(SessionMetadata.SESSION))
+      call.clientSequence = writeSequence;
+    if (call instanceof ScheduledCall) call.submit(timeoutMs, 0, priority);
+    else call.start(request, timeoutMs);
     return call;
   }
 
@@ -114,7 +138,7 @@ class CachedGet implements UnaryServerCall, PendingGet, UnaryResponder {
   readonly #key: Uint8Array;
   readonly #timeoutMs: number | null;
   /** The call to a member, after a miss. */
-  #forwarded: ScheduledRead | null = null;
+  #forwarded: ScheduledCall | null = null;
   #enqueuedMs = 0;
   #generation = 0;
 
@@ -163,7 +187,7 @@ class CachedGet implements UnaryServerCall, PendingGet, UnaryResponder {
   #forward(elapsedMs: number): void {
     const { context, route } = this.#shared;
     this.#generation = context.cache.generation;
-    this.#forwarded = new ScheduledRead(context, route, this, this.callId, this.#request);
+    this.#forwarded = new ScheduledCall(context, route, this, this.callId, this.#request, 'get');
     this.#forwarded.submit(this.#timeoutMs, elapsedMs);
   }
 

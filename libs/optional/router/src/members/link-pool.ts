@@ -221,10 +221,12 @@ export class LinkPool {
     let wasServed = true;
     let wasExcluded = false;
     let isParked = false;
+    let priorities: MembersFrame['priorities'];
     return {
       up: (channel) => this.#router.linkUp({ linkId, memberId, channel }),
       members: (frame) => {
         if (isParked) return true;
+        priorities = frame.priorities ?? priorities;
         const isServed = this.#isServed(linkId, id, frame, incarnation);
         if (wasServed && !isServed) {
           probe.log('error', 'ignoring a member on another timeline', {
@@ -256,7 +258,7 @@ export class LinkPool {
           probe.log('warn', text, { 'member-id': id, url });
         }
         wasExcluded = isExcluded && frame.leaderId === 0n;
-        this.#router.memberReport(linkId, { ...frame, members, isExcluded });
+        this.#router.memberReport(linkId, { ...frame, members, priorities, isExcluded });
         return true;
       },
       closed: (error) => {

@@ -17,7 +17,7 @@ import { type LinkEntry, type LinkUser, type MemberLink, MemberReads } from './m
 /** A member's report. An empty `members` means that the list is unchanged. */
 export interface MemberReport extends Pick<
   MembersFrame,
-  'leaderId' | 'term' | 'members' | 'commitDelayMs'
+  'leaderId' | 'term' | 'members' | 'commitDelayMs' | 'priorities'
 > {
   /** The member must receive no calls until its next report. */
   readonly isExcluded?: boolean;
@@ -27,6 +27,8 @@ export interface MemberReport extends Pick<
 const NEVER = Number.NEGATIVE_INFINITY;
 
 export class MemberTable {
+  /** Null if the leader's release does not report them. Only members then schedule writes. */
+  priorities: NonNullable<MemberReport['priorities']> | null = null;
   readonly #options: RouterOptions;
   readonly #links = new Map<number, LinkEntry>();
   readonly #learners = new Set<bigint>();
@@ -104,6 +106,8 @@ export class MemberTable {
     else if (entry.leaderlessMs < 0) entry.leaderlessMs = nowMs;
     if (report.members.length > 0) this.#updateLearners(report.members);
     this.#leaderTerm = this.#newest(nowMs)?.term ?? this.#leaderTerm;
+    if (entry === (this.leader(nowMs) ?? this.#newest(nowMs)))
+      this.priorities = report.priorities ?? null;
     this.#updateLeaderState(nowMs);
     return changed || before !== this.isHealthy(entry, nowMs);
   }

@@ -172,7 +172,9 @@ export class ModelServer {
     };
     client.outstanding++;
     if (patienceMs !== undefined) this.#after(patienceMs, () => this.cancel(request));
-    this.scheduler.submit(request, this, timeoutMs, this.nowMs, priority);
+    if (this.scheduler.sheds(request.clientAddress, bytes, timeoutMs, priority))
+      this.reject(request);
+    else this.scheduler.submit(request, this, timeoutMs, this.nowMs, priority);
     return request;
   }
 

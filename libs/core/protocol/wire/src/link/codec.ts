@@ -261,6 +261,7 @@ function readFrame(r: ByteReader): LinkFrame {
     case FrameType.TIMELINE_SUMMARY:
     case FrameType.RECOVERY_STAMP:
     case FrameType.AUTH_STATE:
+    case FrameType.PRIORITIES:
       return readMembers(r, type);
     case FrameType.SNAPSHOT_BEGIN:
       return readSnapshotBegin(r);

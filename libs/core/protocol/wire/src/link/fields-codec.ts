@@ -44,6 +44,8 @@ export const FrameType = {
   RECOVERY_STAMP: 29,
   /** A prefix of a `members` frame, before `RECOVERY_STAMP`. */
   AUTH_STATE: 30,
+  /** A prefix of a `members` frame, before `AUTH_STATE`. */
+  PRIORITIES: 31,
 } as const;
 
 /** Truncates `text` to a length that the decoder accepts. */

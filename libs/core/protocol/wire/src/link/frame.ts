@@ -1,3 +1,4 @@
+import type { PriorityTable } from '../write-priority.js';
 import type { Index, Metadata, StatusCode, Term, WriteSequence } from '@conclave/base';
 import type { TimelineStamp, TimelineSummary } from '../raft/timeline.js';
 import type { SnapshotMeta } from '../raft/message.js';
@@ -254,6 +255,8 @@ export interface MembersFrame {
   readonly recoveryStamp?: number | undefined;
   /** As of `appliedIndex`. It requires link protocol version 8. */
   readonly isAuthEnabled?: boolean | undefined;
+  /** Absent if unchanged since the link's last report. It requires link protocol version 10. */
+  readonly priorities?: PriorityTable | undefined;
   /**
    * The sender's commit delay (in earlier releases, only that of its disk), in whole milliseconds.
    * Absent means 0. Other values require link protocol version 3.

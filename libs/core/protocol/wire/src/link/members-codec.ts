@@ -1,17 +1,28 @@
 /** Encodes and decodes the `members` frame, in which a member reports its state to a gateway. */
-import { assertLe } from '@conclave/base';
+import { assertLe, fromByteString, toByteString } from '@conclave/base';
 import type { ByteReader } from '../format/byte-reader.js';
 import type { ByteWriter } from '../format/byte-writer.js';
 import { putSummary, readSummary } from '../raft/timeline.js';
+import { QUOTA_PREFIX_BYTES_MAX } from '../quota-constants.js';
+import { PRIORITY_LEVELS } from '../write-priority.js';
 import { FrameType, NAME_BYTES_MAX, putUrls, readUrls, truncate } from './fields-codec.js';
 import type { LinkMember, MembersFrame } from './frame.js';
 
 const MEMBERS_MAX = 1_024;
+const PRIORITIES_MAX = 1_024;
 const URLS_MAX = 64;
 
 export function putMembers(frame: MembersFrame, w: ByteWriter): void {
   assertLe(frame.members.length, MEMBERS_MAX, 'members in a frame');
-  const { commitDelayMs = 0, timeline, recoveryStamp, isAuthEnabled } = frame;
+  const { commitDelayMs = 0, timeline, recoveryStamp, isAuthEnabled, priorities } = frame;
+  if (priorities !== undefined) {
+    w.u8(FrameType.PRIORITIES);
+    w.number(priorities.length);
+    for (const { prefix, priority } of priorities) {
+      w.bytes(fromByteString(prefix));
+      w.u8(PRIORITY_LEVELS.indexOf(priority));
+    }
+  }
   if (isAuthEnabled !== undefined) {
     w.u8(FrameType.AUTH_STATE);
     w.bool(isAuthEnabled);
@@ -46,6 +57,15 @@ export function putMembers(frame: MembersFrame, w: ByteWriter): void {
 
 /** `type` is the frame's first byte. */
 export function readMembers(r: ByteReader, type: number): MembersFrame {
+  if (type !== FrameType.PRIORITIES) return readWithAuthState(r, type);
+  const priorities = Array.from({ length: r.count(PRIORITIES_MAX, 2) }, () => ({
+    prefix: toByteString(r.view(QUOTA_PREFIX_BYTES_MAX)),
+    priority: PRIORITY_LEVELS[r.u8()] ?? r.fail('unknown priority'),
+  }));
+  return { ...readWithAuthState(r, r.u8()), priorities };
+}
+
+function readWithAuthState(r: ByteReader, type: number): MembersFrame {
   if (type !== FrameType.AUTH_STATE) return readWithStamp(r, type);
   const isAuthEnabled = r.bool();
   return { ...readWithStamp(r, r.u8()), isAuthEnabled };

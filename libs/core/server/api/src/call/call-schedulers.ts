@@ -18,10 +18,23 @@ export function rejectQueued(call: UnaryCall): void {
   call.end(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS);
 }
 
+function submit(
+  scheduler: RequestScheduler,
+  call: UnaryCall,
+  runner: RequestRunner<UnaryCall>,
+  timeoutMs: number,
+  priority: Priority,
+): void {
+  if (scheduler.sheds(call.clientAddress, call.requestBytes, timeoutMs, priority))
+    rejectQueued(call);
+  else (call.scheduler = scheduler).submit(call, runner, timeoutMs, call.startMs, priority);
+}
+
 export class CallSchedulers {
   readonly #writes: RequestScheduler;
   readonly #gets: RequestScheduler;
   readonly #lists: RequestScheduler;
+  readonly #logins: RequestScheduler;
   readonly #writeTimeoutMs: number;
 
   constructor(
@@ -37,12 +50,30 @@ export class CallSchedulers {
     );
     this.#gets = new RequestScheduler({ ...limits, type: 'get' }, ports);
     this.#lists = new RequestScheduler({ ...limits, type: 'list' }, ports);
+    const isAvailable = (): boolean => replica.hasUsableLeader;
+    this.#logins = new RequestScheduler({ ...limits, type: 'login' }, { ...ports, isAvailable });
     this.#writeTimeoutMs = requestTimeoutMs(replica.electionMs);
   }
 
   write(call: UnaryCall, runner: RequestRunner<UnaryCall>, priority: Priority): void {
     const timeoutMs = Math.min(call.timeoutMs ?? Number.POSITIVE_INFINITY, this.#writeTimeoutMs);
-    (call.scheduler = this.#writes).submit(call, runner, timeoutMs, call.startMs, priority);
+    submit(this.#writes, call, runner, timeoutMs, priority);
+  }
+
+  login(call: UnaryCall, runner: RequestRunner<UnaryCall>): void {
+    if (call.scope.isUrgent) return runner.start(call, call.startMs);
+    submit(this.#logins, call, runner, call.timeoutMs ?? Number.POSITIVE_INFINITY, 'normal');
+  }
+
+  /** Returns true, and rejects the call, if a read is not worth confirming. */
+  shedsRead(call: UnaryCall, isList: boolean): boolean {
+    const { clientAddress, requestBytes, timeoutMs, scope } = call;
+    const scheduler = isList ? this.#lists : this.#gets;
+    const isShed =
+      !scope.isUrgent &&
+      scheduler.sheds(clientAddress, requestBytes, timeoutMs ?? Number.POSITIVE_INFINITY);
+    if (isShed) rejectQueued(call);
+    return isShed;
   }
 
   /** Call this once the read is confirmed, so that the distance to the leader does not count as work. */
@@ -56,5 +87,6 @@ export class CallSchedulers {
     this.#writes.poll();
     this.#gets.poll();
     this.#lists.poll();
+    this.#logins.poll();
   }
 }

@@ -1,6 +1,5 @@
 /** Admits the unary calls that share one set of request headers, and runs their method. */
 import {
-  type Priority,
   type RequestRunner,
   Status,
   type UnaryHandler,
@@ -8,24 +7,20 @@ import {
   type WriteSequence,
 } from '@conclave/base';
 import {
+  AuthService,
   DecodeError,
-  DeleteRangeRequest,
   ElectionService,
   KvService,
-  LeaseService,
   LockService,
-  PutRequest,
-  type RequestOp,
-  TxnRequest,
   copyOf,
+  isScheduledWrite,
+  writePriority,
 } from '@conclave/wire';
-import type { QuotaView } from '@conclave/statemachine';
 import { awaitAdmission, mayBegin } from './admission.js';
 import type { CallScope } from './call-scope.js';
 import type { ApiContext, UnaryMethod } from '../context.js';
 import { rejectQueued } from './call-schedulers.js';
 import { UnaryCall } from './unary-call.js';
-import { checkEncodedTxn } from '../kv/validation.js';
 
 const NO_TIME = -1;
 
@@ -37,6 +32,7 @@ export class MethodHandler implements UnaryHandler, RequestRunner<UnaryCall> {
   readonly #copiesRequest: boolean;
   /** A call may wait for longer than the TTL of its token. */
   readonly #isLongLived: boolean;
+  readonly #isLogin: boolean;
   readonly #isScheduled: boolean;
   /** Consecutive linearizable reads in a batch share one reading of the clock. */
   #sharedStartMs = NO_TIME;
@@ -48,7 +44,8 @@ export class MethodHandler implements UnaryHandler, RequestRunner<UnaryCall> {
     this.#method = method;
     this.#copiesRequest = service !== KvService.put.service;
     this.#isLongLived = path === LockService.lock.path || path === ElectionService.campaign.path;
-    this.#isScheduled = SCHEDULED_METHODS.has(path);
+    this.#isLogin = path === AuthService.authenticate.path;
+    this.#isScheduled = this.#isLogin || isScheduledWrite(path);
   }
 
   handle(
@@ -104,8 +101,9 @@ export class MethodHandler implements UnaryHandler, RequestRunner<UnaryCall> {
     call.isStarted = true;
     if (!this.#isScheduled) return this.start(call);
     const { replica, schedulers, options } = this.#api;
+    if (this.#isLogin) return schedulers.login(call, this);
     const priority = writePriority(
-      replica.machine.quotas,
+      replica.machine.quotas.priorities,
       this.#scope.row.path,
       call.request,
       options.maxTxnOps,
@@ -132,53 +130,4 @@ export class MethodHandler implements UnaryHandler, RequestRunner<UnaryCall> {
       call.end(Status.INTERNAL, `grpc: error unmarshalling request: ${error.message}`);
     }
   }
-}
-
-/** Other writes are rare, or wait for other clients as Lock does, and start at once. */
-const SCHEDULED_METHODS: ReadonlySet<string> = new Set([
-  KvService.put.path,
-  KvService.deleteRange.path,
-  KvService.txn.path,
-  LeaseService.leaseGrant.path,
-  LeaseService.leaseRevoke.path,
-]);
-
-const ASCENDING: readonly Priority[] = ['low', 'normal', 'high'];
-
-type Priorities = Pick<QuotaView, 'hasPriorities' | 'priorityOf'>;
-
-/** A transaction has the lowest priority of the keys that it may write. */
-export function writePriority(
-  quotas: Priorities,
-  path: string,
-  body: Uint8Array,
-  maxTxnOps: number,
-): Priority {
-  if (!quotas.hasPriorities) return 'normal';
-  try {
-    if (path === KvService.put.path) return quotas.priorityOf(PutRequest.decode(body).key);
-    if (path === KvService.deleteRange.path) {
-      const { key, rangeEnd } = DeleteRangeRequest.decode(body);
-      return quotas.priorityOf(key, rangeEnd);
-    }
-    if (path !== KvService.txn.path || checkEncodedTxn(body, maxTxnOps) !== null) return 'normal';
-    const found = txnPriorities(quotas, TxnRequest.decode(body));
-    return ASCENDING.find((priority) => found.includes(priority)) ?? 'normal';
-  } catch (error) {
-    // The method reports the error.
-    if (error instanceof DecodeError) return 'normal';
-    throw error;
-  }
-}
-
-function txnPriorities(quotas: Priorities, { success, failure }: TxnRequest): Priority[] {
-  return [...success, ...failure].flatMap((operation) => operationPriorities(quotas, operation));
-}
-
-function operationPriorities(quotas: Priorities, { request }: RequestOp): Priority[] {
-  if (request?.$case === 'requestPut') return [quotas.priorityOf(request.requestPut.key)];
-  if (request?.$case === 'requestTxn') return txnPriorities(quotas, request.requestTxn);
-  if (request?.$case !== 'requestDeleteRange') return [];
-  const { key, rangeEnd } = request.requestDeleteRange;
-  return [quotas.priorityOf(key, rangeEnd)];
 }

@@ -1,8 +1,7 @@
 import { Status, assertDefined, encodeUtf8, peerAt } from '@conclave/base';
 import { Feature } from '@conclave/statemachine';
-import { PutRequest, QuotaPriority } from '@conclave/wire';
+import { PutRequest, QuotaPriority, writePriority } from '@conclave/wire';
 import { Bench, requestBytes } from '../testing/bench.js';
-import { writePriority } from './method-handler.js';
 
 const PUT = '/etcdserverpb.KV/Put';
 const TXN = '/etcdserverpb.KV/Txn';
@@ -75,7 +74,7 @@ test('rejects a write without applying it if the queue is full', () => {
 test('gives a request the lowest priority of the keys that it writes', () => {
   const { quotas } = new GatewayBench().replica.machine;
   const priority = (path: string, fields: object) =>
-    writePriority(quotas, path, requestBytes(path, fields), 128);
+    writePriority(quotas.priorities, path, requestBytes(path, fields), 128);
   const put = (key: string) => ({
     request: { $case: 'requestPut', requestPut: PutRequest.create({ key: b(key) }) },
   });
@@ -85,5 +84,5 @@ test('gives a request the lowest priority of the keys that it writes', () => {
   expect(priority(TXN, {})).toBe('normal');
   expect(priority(DELETE, { key: b('high/a') })).toBe('high');
   expect(priority(DELETE, { key: b('high/a'), rangeEnd: b('z') })).toBe('normal');
-  expect(writePriority(quotas, PUT, Uint8Array.of(0xff), 128)).toBe('normal');
+  expect(writePriority(quotas.priorities, PUT, Uint8Array.of(0xff), 128)).toBe('normal');
 });

@@ -38,6 +38,7 @@ export function range(api: ApiContext, call: UnaryCall, body: Uint8Array): void 
   if (!request.serializable && api.replica.isLearner) return call.fail('not-for-learner');
   const error = checkRange(request);
   if (error !== null) return call.fail(error);
+  if (api.schedulers.shedsRead(call, request.rangeEnd.length > 0)) return;
   const { glob } = call.scope;
   if (typeof glob === 'string') return call.end(Status.INVALID_ARGUMENT, glob);
   call.range = narrowToGlob(request, glob);

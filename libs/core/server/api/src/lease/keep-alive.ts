@@ -1,7 +1,7 @@
 /**
  * Lease/LeaseKeepAlive: sends one response per request, in order.
  *
- * Only a leader that a quorum confirmed after the request arrived may renew a lease. Otherwise it
+ * Only a leader that a quorum confirmed after the request arrived may report a renewal. Otherwise it
  * could renew a lease that a newer leader has revoked. One linearizable read confirms a whole round
  * of requests, and a follower forwards the round to the leader.
  *
@@ -52,9 +52,17 @@ export class KeepAliveCall extends StreamingCall implements StreamReader {
   message(bytes: Uint8Array): void {
     const request = this.decode(LeaseKeepAliveRequest, bytes);
     if (request === null) return;
+    this.#holdOffExpiry(request.ID);
     this.#queue.push({ id: request.ID, revision: this.api.replica.machine.store.revision });
     this.#throttle();
     this.#next();
+  }
+
+  /** Extending a lease is always safe. Only the response has to wait for the confirmation. */
+  #holdOffExpiry(id: bigint): void {
+    const { replica, access } = this.api;
+    if (replica.isLeader && access.checkLease(this.call.headers, id, 'write') === null)
+      replica.machine.leases.renew(id, replica.nowMs);
   }
 
   halfClosed(): void {

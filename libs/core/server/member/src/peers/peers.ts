@@ -348,6 +348,7 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
       timeline: replica === null ? undefined : timelineSummaryOf(replica.machine),
       recoveryStamp: replica?.machine.recoveryStamp ?? undefined,
       isAuthEnabled: replica?.machine.auth.isEnforced,
+      priorities: replica?.machine.quotas.priorities,
     };
   }
 

@@ -4,6 +4,7 @@ import {
   QuotaPriority,
   QuotaSetResponse,
   QuotaViolation,
+  priorityOf,
 } from '@conclave/wire';
 import { CONCLAVE_ROWS, survivesRestore } from '../index.js';
 import { RowKind } from '../persistence/rows.js';
@@ -54,10 +55,11 @@ test('a key or range has the priority of the longest prefix that contains it and
   const { member, log } = start();
   const { quotas } = member.machine;
   member.apply(setQuota(log, 'a/b/', { maxKeys: 1 }));
-  expect(quotas.hasPriorities).toBe(false);
+  expect(quotas.priorities).toEqual([]);
   member.apply(setQuota(log, 'a/', { priority: QuotaPriority.HIGH }));
   member.apply(setQuota(log, 'a/c/', { priority: QuotaPriority.LOW }));
-  const of = (key: string, end = ''): string => quotas.priorityOf(encodeUtf8(key), encodeUtf8(end));
+  const of = (key: string, end = ''): string =>
+    priorityOf(quotas.priorities, encodeUtf8(key), encodeUtf8(end));
   expect(['a', 'a/b/1', 'a/c/1', 'a/d'].map((key) => of(key)).join()).toBe('normal,high,low,high');
   expect(['a/c0', 'a/d', '\0'].map((end) => of('a/c/', end)).join()).toBe('low,high,normal');
 });

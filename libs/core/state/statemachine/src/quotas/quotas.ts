@@ -5,15 +5,15 @@
  */
 import {
   type ByteString,
-  EMPTY_BYTES,
   type EngineOp,
   type EngineRow,
   type Priority,
   fromByteString,
   toByteString,
 } from '@conclave/base';
-import { type PrefixUsage, type UsageTracker, keyRangeOf } from '@conclave/mvcc';
+import type { PrefixUsage, UsageTracker } from '@conclave/mvcc';
 import {
+  type PriorityTable,
   QUOTA_PREFIX_BYTES_MAX,
   QuotaLimits,
   QuotaPriority,
@@ -38,13 +38,8 @@ const PRIORITIES: ReadonlyMap<number, Priority> = new Map([
 
 export interface QuotaView {
   readonly usage: Pick<UsageTracker, 'list' | 'get' | 'innermost' | 'isCounted' | 'whenCounted'>;
-  /** False if every key has normal priority, so that callers need not decode requests. */
-  readonly hasPriorities: boolean;
-  /**
-   * Returns the priority of the longest prefix that has one and contains the whole key or range.
-   * `rangeEnd` has the same meaning as in a request.
-   */
-  priorityOf(key: Uint8Array, rangeEnd?: Uint8Array): Priority;
+  /** A new object after each change. */
+  readonly priorities: PriorityTable;
   /**
    * Returns the fraction of the backend quota at which puts of this priority are rejected, or null
    * if no space is reserved for higher priorities.
@@ -54,27 +49,13 @@ export interface QuotaView {
 
 export class Quotas implements QuotaView {
   readonly usage: UsageTracker;
+  priorities: PriorityTable = [];
   readonly #dirty = new Set<ByteString>();
   #hasLow = false;
   #hasHigh = false;
 
   constructor(usage: UsageTracker) {
     this.usage = usage;
-  }
-
-  get hasPriorities(): boolean {
-    return this.#hasLow || this.#hasHigh;
-  }
-
-  priorityOf(key: Uint8Array, rangeEnd: Uint8Array = EMPTY_BYTES): Priority {
-    const range = this.hasPriorities ? keyRangeOf(key, rangeEnd) : null;
-    if (range === null) return 'normal';
-    let usage = this.usage.innermost(range.key);
-    for (; usage !== null; usage = usage.parent) {
-      const { end } = usage.range;
-      if (end === null || (range.end !== null && range.end <= end)) break;
-    }
-    return effectivePriority(usage);
   }
 
   spaceShare(priority: Priority): number | null {
@@ -145,6 +126,12 @@ export class Quotas implements QuotaView {
 
   #updatePriorities(): void {
     const { list } = this.usage;
+    this.priorities = list
+      .flatMap(({ prefix, limits }) => {
+        const priority = PRIORITIES.get(limits.priority);
+        return priority === undefined ? [] : [{ prefix, priority }];
+      })
+      .sort((a, b) => b.prefix.length - a.prefix.length);
     this.#hasLow = list.some(({ limits }) => limits.priority === QuotaPriority.LOW);
     this.#hasHigh = list.some(({ limits }) => limits.priority === QuotaPriority.HIGH);
   }

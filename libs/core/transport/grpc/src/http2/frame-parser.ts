@@ -80,6 +80,20 @@ export class FrameParser {
     this.#body = null;
   }
 
+  /** Returns the streams that the next chunk resets. It finds none if the chunk starts inside a header. */
+  resetsIn(chunk: Buffer): Set<number> {
+    const ids = new Set<number>();
+    let at = chunk.length;
+    if (this.#mode === Mode.Header && this.#seen === 0) at = 0;
+    else if (this.#mode === Mode.Body) at = this.#length - this.#bodyBytes;
+    else if (this.#mode === Mode.Data && this.#padding >= 0) at = this.#left + this.#padding;
+    while (at + FRAME_HEADER_BYTES <= chunk.length) {
+      if (chunk[at + 3] === Frame.RST_STREAM) ids.add(readUint32(chunk, at + 5));
+      at += FRAME_HEADER_BYTES + (readUint32(chunk, at) >>> 8);
+    }
+    return ids;
+  }
+
   /** Parses a chunk. The sink may retain views of it. */
   push(chunk: Buffer): void {
     let at = 0;

@@ -16,8 +16,8 @@ import { ControlQueue, DRAIN_PING, KEEPALIVE_PING } from '../http2/control-queue
 import type { DeadlineWheel } from '../deadlines.js';
 import { FloodCounters, PingPolicy } from './floods.js';
 import { FrameParser } from '../http2/frame-parser.js';
-import { ErrorCode, Flag, STREAM_ID_MAX } from '../http2/frames.js';
-import type { InputPacer } from './input-pacer.js';
+import { ErrorCode, Flag, STREAM_ID_MAX, Setting } from '../http2/frames.js';
+import type { InputPacer, PacedInput } from './input-pacer.js';
 import type { GrpcLimits } from '../limits.js';
 import { FlushQueue, type OutBuffer, SOCKET_BUFFER_BYTES_MAX } from '../http2/out-buffer.js';
 import type { RequestHeaderReader } from './request-header-reader.js';
@@ -50,6 +50,7 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
   readonly control = new ControlQueue();
   readonly pings: PingPolicy;
   readonly floods: FloodCounters;
+  readonly input: PacedInput;
   readonly #socket: Duplex;
   readonly #host: ConnectionHost;
   readonly #streams: StreamDispatcher;
@@ -83,25 +84,38 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
     this.#watchdog = new Watchdog(limits, openedMs);
     queueServerSettings(this.control, limits);
     this.markDirty();
-    this.#listen();
+    this.input = this.#listen();
   }
 
-  #listen(): void {
+  #listen(): PacedInput {
     const socket = this.#socket;
-    this.#host.input.read(socket, (chunk) => {
-      const { lastStreamId } = this.#streams;
-      this.#watchdog.onReceived();
-      this.#parser.push(chunk);
-      this.#streams.readEnded();
-      // Clients use odd stream IDs.
-      return (this.#streams.lastStreamId - lastStreamId) / 2;
-    });
+    const input = this.#host.input.read(socket, this);
     // Deferred, so that a large response to a fast reader does not block the event loop.
     socket.on('drain', () => setImmediate(() => this.markDirty()));
     socket.on('end', () => this.#close());
     socket.on('error', () => this.destroy());
     socket.on('close', () => this.destroy());
     socket.resume();
+    return input;
+  }
+
+  process(chunk: Buffer, isLate: boolean): number {
+    const { lastStreamId } = this.#streams;
+    this.#watchdog.onReceived();
+    this.#streams.canceled = isLate ? this.#parser.resetsIn(chunk) : null;
+    this.#parser.push(chunk);
+    this.#streams.readEnded();
+    // Clients use odd stream IDs.
+    return (this.#streams.lastStreamId - lastStreamId) >> 1;
+  }
+
+  /** The lower limit is not enforced, and it is not 0, which some clients treat as an error. */
+  setSuspended(isSuspended: boolean): void {
+    if (this.#state === 'closing' || this.#state === 'closed') return;
+    this.control.settings([
+      [Setting.MAX_CONCURRENT_STREAMS, isSuspended ? 1 : this.limits.concurrentStreamsMax],
+    ]);
+    this.markDirty();
   }
 
   get callCount(): number {
@@ -189,6 +203,8 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
     this.control.writeTo(out);
     this.#streams.write(out);
     this.#writtenBytes += out.end();
+    // The rest of the output may need a WINDOW_UPDATE.
+    if (this.#streams.queuedBytes > 0) this.input.release();
     if (this.#state === 'leaving' && this.#streams.size === 0) this.#close();
     if (this.#state !== 'closing') return;
     this.#isEnded = true;

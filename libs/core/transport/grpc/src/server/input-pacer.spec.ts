@@ -1,3 +1,5 @@
+import { once } from 'node:events';
+import { type AddressInfo, type Socket, connect as dial, createServer } from 'node:net';
 import { Readable } from 'node:stream';
 import { setImmediate as nextIteration } from 'node:timers/promises';
 import { CALLS_PER_ITERATION, InputPacer } from './input-pacer.js';
@@ -9,16 +11,26 @@ let pacer: InputPacer;
 beforeEach(() => {
   nowMs = 0;
   pacer = new InputPacer(() => nowMs);
+  jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate'] });
 });
+afterEach(() => jest.useRealTimers());
 
 /** Each chunk starts `calls` calls and takes `ms`. */
 async function connect(calls: number, ms = 0) {
-  const connection = { socket: new Readable({ read() {} }), received: '' };
-  pacer.read(connection.socket, (chunk) => {
-    connection.received += chunk.toString();
-    nowMs += ms;
-    return calls;
-  });
+  const connection = {
+    socket: new Readable({ read() {} }),
+    received: '',
+    backlogMs: 0,
+    isSuspended: false,
+    setSuspended: (isSuspended: boolean) => void (connection.isSuspended = isSuspended),
+    process(chunk: Buffer) {
+      connection.received += chunk.toString();
+      connection.backlogMs = InputPacer.backlogMs;
+      nowMs += ms;
+      return calls;
+    },
+  };
+  pacer.read(connection.socket, connection);
   connection.socket.on('end', () => (connection.received += '.'));
   await nextIteration();
   return connection;
@@ -56,3 +68,75 @@ test('bounds an iteration, loses no input, and does not delay a quiet connection
   }
   expect(busy.map(({ received }) => received)).toEqual(busy.map(() => 'abc.'));
 });
+
+test.each([
+  [10, true],
+  [0.1, false],
+])(
+  'if input becomes stale, a connection with %d calls per read is suspended: %s',
+  async (calls, isSuspended) => {
+    const fleet = await Promise.all(Array.from({ length: 100 }, () => connect(calls, 10)));
+    const light = await connect(0.01, 0.01);
+    for (let i = 0; i < 200; i++) {
+      for (const { socket } of [...fleet, light]) if (!socket.isPaused()) socket.push('a');
+      await nextIteration();
+    }
+    expect(Math.max(...fleet.map((one) => one.backlogMs))).toBeGreaterThan(600);
+    expect(fleet.filter((one) => one.isSuspended).length > 90).toBe(isSuspended);
+    expect(light.isSuspended).toBe(false);
+
+    for (let i = 0; i < 200; i++) {
+      await nextIteration();
+      nowMs += 10;
+      jest.advanceTimersByTime(10);
+    }
+    expect([
+      fleet.some((one) => one.isSuspended),
+      InputPacer.backlogMs,
+      jest.getTimerCount(),
+    ]).toEqual([false, 0, 0]);
+  },
+);
+
+test('a connection that has used little time does not wait for a round of the others', async () => {
+  const fleet = await Promise.all(Array.from({ length: 50 }, () => connect(1, 5)));
+  const light = await connect(1, 0.1);
+  for (let i = 0; i < 200; i++) {
+    for (const { socket } of [...fleet, light]) if (!socket.isPaused()) socket.push('a');
+    await nextIteration();
+  }
+  expect(light.received.length).toBeGreaterThan(
+    3 * Math.max(...fleet.map((one) => one.received.length)),
+  );
+});
+
+test.each(['its interval', 'a release'])(
+  'a rejection stops the reading of a socket until %s',
+  async (end) => {
+    const server = createServer().listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    const client = dial((server.address() as AddressInfo).port, '127.0.0.1').setNoDelay();
+    const [socket] = (await once(server, 'connection')) as [Socket];
+    const chunks: string[] = [];
+    const input = pacer.read(socket, {
+      setSuspended() {},
+      process(chunk) {
+        if (chunks.push(chunk.toString()) === 1) input.rejected(400);
+        return 1;
+      },
+    });
+    client.write('a');
+    await once(socket, 'data');
+    for (const text of 'bcd') {
+      await nextIteration();
+      client.write(text);
+    }
+    const beforeEnd = [...chunks];
+    if (end === 'a release') input.release();
+    else jest.advanceTimersByTime(100);
+    client.end();
+    await once(socket, 'close');
+    server.close();
+    expect([beforeEnd, chunks.join('')]).toEqual([['a'], 'abcd']);
+  },
+);

@@ -3,28 +3,66 @@
  *
  * Node.js reads up to 2 MiB from each ready socket before it runs anything else. Under a high load,
  * that takes seconds, while Raft's messages and the calls in progress wait. Input beyond the budget
- * therefore stays in its paused socket, and such sockets take turns in later iterations.
+ * therefore stays in its paused socket. In later iterations, those that have used the least time go first.
  *
  * Connections that rarely start calls have a budget of their own, so their renewals and flow-control
  * frames do not wait for a turn.
+ *
+ * Most of the cost of a rejected call is the system calls that read it and write its status. A connection
+ * whose calls are rejected on arrival is therefore *throttled*: it is read at intervals, in batches.
+ * If input still becomes stale, the connections that start many calls are *suspended*.
  */
 import type { Readable } from 'node:stream';
-import { Fifo, TimeBudget } from '@conclave/base';
+import { DeadlineHeap, STALE_INPUT_MS, TimeBudget } from '@conclave/base';
+import { FULL_READ_BYTES, type PacedConnection, PacedSocket } from './paced-socket.js';
+import { Suspensions } from './suspensions.js';
 
 /** For one connection. */
 export const CALLS_PER_ITERATION = 512;
-/** A smaller read has emptied the socket. This is the size of a full TLS record. */
-const FULL_READ_BYTES = 16 * 1024;
 /** A connection is quiet if it has started no call for this long. */
-const QUIET_MS = 500;
+const QUIET_MS = 750;
+/** These limit how far idle time advances a connection's turn, and earlier input delays it. */
+const CREDIT_MS_MAX = 2;
+const DEBT_MS_MAX = 100;
+/** The server is *behind* if every iteration has left input unread for this long. */
+const BEHIND_MS = 300;
+/** A read with fewer failed calls does not suspend its connection. */
+const FAILED_CALLS_MIN = 3;
+/** Neither does a long wait, if the connection has fewer recent calls. */
+const BUSY_CALLS = 5;
+const POLL_MS = 10;
+
+export interface PacedInput {
+  /** Reports a rejected call. It counts only if its connection is being read. */
+  rejected(timeoutMs: number | null): void;
+  /** Reports a call that was canceled before it was read. */
+  skipped(): void;
+  /** Ends the current interval, because the server is waiting for input. */
+  release(): void;
+}
 
 export class InputPacer {
+  /** Implements `Scheduler.inputBacklogMs` for the server of this process. */
+  static backlogMs = 0;
   readonly #nowMs: () => number;
   readonly #busy = new TimeBudget();
   readonly #quiet = new TimeBudget();
-  readonly #paused = new Fifo<Readable>();
+  readonly #paused = new DeadlineHeap<PacedSocket>();
+  /** The sockets whose interval starts after this iteration's reads, each with the timeout of a call. */
+  readonly #throttled = new Map<PacedSocket, number>();
+  /** The paused sockets that start many calls, oldest first. */
+  readonly #suspendable = new Set<PacedSocket>();
+  readonly #suspensions = new Suspensions();
+  #poller: NodeJS.Timeout | null = null;
   /** The socket whose turn it is. */
-  #current: Readable | null = null;
+  #current: PacedSocket | null = null;
+  #reading: PacedSocket | null = null;
+  /** The calls of the current read that were rejected or skipped. */
+  #failedCalls = 0;
+  /** The tag of the last turn. */
+  #virtualMs = 0;
+  #backlogSinceMs = Number.POSITIVE_INFINITY;
+  #isBehind = false;
   #iteration = 0;
   #isScheduled = false;
 
@@ -32,25 +70,73 @@ export class InputPacer {
     this.#nowMs = nowMs;
   }
 
-  /** Passes the input of `socket` to `process`, in order. That returns the number of calls that it has started. */
-  read(socket: Readable, process: (chunk: Buffer) => number): void {
-    let calledMs = Number.NEGATIVE_INFINITY;
-    let [calls, iteration] = [0, 0];
-    socket.on('data', (chunk: Buffer) => {
-      const startMs = this.#nowMs();
-      const hasTurn = this.#current === socket;
-      const budget = hasTurn || startMs - calledMs < QUIET_MS ? this.#busy : this.#quiet;
-      if (iteration !== this.#iteration) [calls, iteration] = [0, this.#iteration];
-      if (!hasTurn && (budget.isSpent || calls >= CALLS_PER_ITERATION)) {
-        socket.pause().unshift(chunk);
-        return this.#paused.push(socket);
-      }
-      const started = process(chunk);
-      const endMs = this.#nowMs();
-      if (started > 0) calledMs = endMs;
-      if (chunk.length >= FULL_READ_BYTES) calls += started;
-      if (budget.spend(endMs - startMs, endMs) || calls > 0) this.#schedule();
-    });
+  /** Passes the input of `socket` to `connection`, in order. */
+  read(socket: Readable, connection: PacedConnection): PacedInput {
+    const paced = new PacedSocket(socket, connection);
+    socket.on('data', (chunk: Buffer) => this.#received(paced, chunk));
+    return {
+      rejected: (timeoutMs) => {
+        if (this.#reading !== paced) return;
+        this.#failedCalls++;
+        this.#throttled.set(paced, timeoutMs ?? Number.POSITIVE_INFINITY);
+        this.#schedule();
+      },
+      skipped: () => void this.#failedCalls++,
+      release: () => {
+        this.#throttled.delete(paced);
+        paced.endInterval();
+      },
+    };
+  }
+
+  #received(paced: PacedSocket, chunk: Buffer): void {
+    const startMs = this.#nowMs();
+    const hasTurn = this.#current === paced;
+    const budget = hasTurn || startMs - paced.calledMs < QUIET_MS ? this.#busy : this.#quiet;
+    if (paced.iteration !== this.#iteration) paced.iterationCalls = 0;
+    if (!hasTurn) {
+      paced.received(chunk.length, this.#iteration, startMs);
+      if (budget.isSpent || paced.iterationCalls >= CALLS_PER_ITERATION)
+        return this.#pause(paced, chunk, startMs);
+    }
+    const backlogMs = this.#isBehind ? Math.ceil(1 + startMs - paced.unreadSinceMs) : 0;
+    InputPacer.backlogMs = backlogMs;
+    this.#failedCalls = 0;
+    this.#reading = paced;
+    const started = paced.connection.process(chunk, this.#isBehind);
+    this.#reading = null;
+    InputPacer.backlogMs = Number(this.#isBehind);
+    const endMs = this.#nowMs();
+    paced.iteration = this.#iteration;
+    if (hasTurn) paced.dueMs += endMs - startMs;
+    if (started > 0) paced.countCalls(started, endMs);
+    if (chunk.length >= FULL_READ_BYTES) paced.iterationCalls += started;
+    if (budget.spend(endMs - startMs, endMs) || paced.iterationCalls > 0) this.#schedule();
+    if (this.#failedCalls < FAILED_CALLS_MIN) return;
+    if (backlogMs < STALE_INPUT_MS && this.#suspensions.size === 0) return;
+    this.#suspend(paced, endMs - startMs, endMs);
+  }
+
+  #suspend(paced: PacedSocket, wastedMs: number, nowMs: number): void {
+    this.#suspensions.add(paced.connection, wastedMs, nowMs);
+    this.#throttled.delete(paced);
+    this.#poller ??= setInterval(() => this.#poll(), POLL_MS).unref();
+  }
+
+  #poll(): void {
+    this.#suspensions.poll(this.#backlogSinceMs < Number.POSITIVE_INFINITY, this.#nowMs());
+    if (this.#suspensions.size > 0) return;
+    clearInterval(this.#poller ?? undefined);
+    this.#poller = null;
+  }
+
+  #pause(paced: PacedSocket, chunk: Buffer, nowMs: number): void {
+    paced.pausedMs = nowMs;
+    if (paced.recentCalls >= BUSY_CALLS) this.#suspendable.add(paced);
+    paced.socket.pause().unshift(chunk);
+    if (this.#isBehind) paced.stopReading();
+    const debtMs = Math.min(DEBT_MS_MAX, Math.max(-CREDIT_MS_MAX, paced.dueMs - this.#virtualMs));
+    this.#paused.schedule(paced, this.#virtualMs + debtMs);
   }
 
   #schedule(): void {
@@ -62,14 +148,36 @@ export class InputPacer {
   #nextIteration(): void {
     this.#isScheduled = false;
     this.#iteration++;
-    this.#busy.renew(this.#nowMs());
-    this.#quiet.renew(this.#nowMs());
-    while (this.#paused.length > 0 && !this.#busy.isSpent) {
-      const socket = (this.#current = this.#paused.shift() as Readable);
+    const nowMs = this.#nowMs();
+    for (const [paced, timeoutMs] of this.#throttled) paced.startInterval(timeoutMs, nowMs);
+    if (this.#throttled.size > 0) this.#throttled.clear();
+    const hasBacklog = this.#paused.size > 0 && (this.#busy.isSpent || this.#quiet.isSpent);
+    this.#backlogSinceMs = hasBacklog
+      ? Math.min(this.#backlogSinceMs, nowMs)
+      : Number.POSITIVE_INFINITY;
+    this.#isBehind = nowMs - this.#backlogSinceMs > BEHIND_MS;
+    InputPacer.backlogMs = Number(this.#isBehind);
+    if (hasBacklog) this.#schedule();
+    for (const paced of this.#suspendable) {
+      if (nowMs - paced.pausedMs < STALE_INPUT_MS) break;
+      this.#suspendable.delete(paced);
+      this.#suspend(paced, 0, nowMs);
+    }
+    this.#busy.renew(nowMs);
+    this.#quiet.renew(nowMs);
+    while (this.#paused.size > 0 && !this.#busy.isSpent) {
+      const paced = (this.#current = this.#paused.peek() as PacedSocket);
+      const { socket, dueMs } = paced;
+      this.#paused.remove(paced);
+      this.#suspendable.delete(paced);
       // This emits the buffered input synchronously.
       for (let left = socket.readableLength; left > 0;)
         left -= (socket.read() as Buffer | null)?.length ?? left;
       socket.resume();
+      paced.startReading();
+      // The time also drifts, so that a succession of new connections cannot starve the others.
+      const driftMs = (paced.dueMs - dueMs) / (4 * (this.#paused.size + 1));
+      this.#virtualMs = Math.max(dueMs, this.#virtualMs + driftMs);
     }
     this.#current = null;
   }

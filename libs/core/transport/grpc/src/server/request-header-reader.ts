@@ -13,6 +13,7 @@ import {
   HTTP_SERVICE,
   type ParsedHeaders,
   parseRequestHeaders,
+  parseTimeout,
 } from '../messages/metadata.js';
 import { type HeaderOutcome, HeaderReader, MALFORMED } from '../http2/header-blocks.js';
 
@@ -53,6 +54,9 @@ export class RequestHeaderReader extends HeaderReader<DecodedRequest> {
   readonly peer: PeerIdentity;
   readonly #handlerOf: HandlerOf;
   readonly #unaryHandlers = new UnaryHandlerCache();
+  /** The last request with a timeout, and its fields. */
+  #timed: DecodedRequest | null = null;
+  #timedFields: readonly string[] = [];
 
   constructor(limits: GrpcLimits, peer: PeerIdentity, scratch: Buffer, handlerOf: HandlerOf) {
     super(limits, limits.continuationsMax, scratch);
@@ -67,13 +71,43 @@ export class RequestHeaderReader extends HeaderReader<DecodedRequest> {
   }
 
   protected parse(fields: readonly string[]): RequestHeaderOutcome {
+    const repeated = this.#withNewTimeout(fields);
+    if (repeated !== null) return repeated;
     if (!areFieldsInOrder(fields)) return MALFORMED;
     const acceptsHttp = this.#handlerOf(HTTP_SERVICE) !== null;
     const result = parseRequestHeaders(fields, this.peer, acceptsHttp);
     const handler = result.ok ? this.#handlerOf(result.service) : null;
     const heldBytes = result.ok ? metadataBytes(result.headers.metadata) : 0;
     const unaryHandler = this.#unaryHandlerFor(result, handler);
-    return { type: 'request', result, handler, unaryHandler, heldBytes };
+    const request: DecodedRequest = { type: 'request', result, handler, unaryHandler, heldBytes };
+    if (result.ok && result.headers.timeoutMs !== null && heldBytes <= CACHED_METADATA_BYTES_MAX)
+      [this.#timed, this.#timedFields] = [request, fields.slice()];
+    return request;
+  }
+
+  /** A client sends the time that remains, so its calls often differ in nothing else. */
+  #withNewTimeout(fields: readonly string[]): DecodedRequest | null {
+    const previous = this.#timedFields;
+    if (this.#timed === null || fields.length !== previous.length) return null;
+    let timeout: string | undefined;
+    for (let i = 0; i < fields.length; i += 2) {
+      if (fields[i] !== previous[i]) return null;
+      if (fields[i] === 'grpc-timeout') timeout ??= fields[i + 1];
+      else if (fields[i + 1] !== previous[i + 1]) return null;
+    }
+    const { result, handler, unaryHandler, heldBytes } = this.#timed;
+    const timeoutMs = parseTimeout(timeout ?? '');
+    if (timeoutMs === null || !result.ok) return null;
+    const { service, contentType, isGzip } = result;
+    const { method, metadata, peer, client } = result.headers as Required<RequestHeaders>;
+    const headers = { method, metadata, timeoutMs, peer, client };
+    return {
+      type: 'request',
+      result: { ok: true, headers, service, contentType, isGzip },
+      handler,
+      unaryHandler,
+      heldBytes,
+    };
   }
 
   /** Calls with compression or a different content type are always opened. */

@@ -14,6 +14,7 @@ import type { GrpcLimits } from '../limits.js';
 import { EMPTY_HEADERS, PLAIN_ENCODING } from '../messages/metadata.js';
 import type { OutBuffer } from '../http2/out-buffer.js';
 import type { DecodedRequest, RequestHeaderOutcome } from './request-header-reader.js';
+import type { PacedInput } from './input-pacer.js';
 import { Http2ServerCall } from './server-call.js';
 import type { ServerStream } from './server-stream.js';
 import { StreamTable } from './stream-table.js';
@@ -28,6 +29,7 @@ export interface StreamOwner {
   readonly control: ControlQueue;
   readonly floods: FloodCounters;
   readonly pings: PingPolicy;
+  readonly input: PacedInput;
   /** The final GOAWAY has been sent, so new streams are ignored. */
   readonly isLeaving: boolean;
   /** Schedules a write at the end of this event-loop iteration. */
@@ -58,6 +60,8 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
   initialWindow = WINDOW_DEFAULT;
   receiveWindowBytes: number;
   queuedBytes = 0;
+  /** The streams that the rest of the current input resets, if they are known. Their calls do not start. */
+  canceled: ReadonlySet<number> | null = null;
   readonly #owner: StreamOwner;
   readonly #control: ControlQueue;
   readonly #floods: FloodCounters;
@@ -263,6 +267,10 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
       return;
     }
     this.#streams.takenId = id;
+    if (this.canceled?.has(id) === true) {
+      this.#owner.input.skipped();
+      return this.#streams.abandon(id);
+    }
     const isFull =
       this.#streams.calls.size >= limits.concurrentStreamsMax ||
       this.queuedBytes > limits.connectionQueueBytesMax ||
@@ -318,6 +326,10 @@ export class StreamDispatcher implements UnaryDispatcherHost, StreamEvents<Decod
     if (!call.isInputEnded) this.#streams.abandon(call.id);
     this.#floods.onCallCompleted();
     this.#forget(call);
+  }
+
+  throttle(timeoutMs: number | null): void {
+    this.#owner.input.rejected(timeoutMs);
   }
 
   sendWindowUpdate(id: number, bytes: number): void {

@@ -182,12 +182,23 @@ export class Wire implements ConnectionHost {
   readonly calls: SeenCall[] = [];
   readonly rejections: string[] = [];
   isClosed = false;
+  /** Whether the server is behind with its input. */
+  isLate = false;
+  /** The timeouts of the calls that ended with `overloadMessage`. */
+  readonly throttles: (number | null)[] = [];
   readonly #handler: CallHandler;
   readonly #out: OutBuffer;
   readonly #decoder: HpackDecoder;
   #isDirty = false;
   readonly input: ConnectionHost['input'] = {
-    read: (socket, process) => void socket.on('data', process),
+    read: (socket, connection) => {
+      socket.on('data', (chunk: Buffer) => connection.process(chunk, this.isLate));
+      return {
+        rejected: (timeoutMs) => void this.throttles.push(timeoutMs),
+        skipped() {},
+        release() {},
+      };
+    },
   };
   readonly flushes = { add: (): void => void (this.#isDirty = true) };
 

@@ -1,12 +1,10 @@
-/**
- * A client's Range, which waits at the gateway if too many are in progress (ADR 17).
- *
- * Writes do not wait here, because only members know their priorities.
- */
+/** A client's read, write or login, which waits at the gateway if too many are in progress (ADR 17). */
 import {
   type ChunkedMessage,
+  type Priority,
   type RequestRunner,
   RequestScheduler,
+  type RequestType,
   type ScheduledRequest,
   type SharedRead,
   Status,
@@ -18,31 +16,48 @@ import {
 } from '@conclave/base';
 import { EtcdError } from '@conclave/wire';
 import type { RouterContext } from '../context.js';
-import type { RouterPorts } from '../options.js';
+import type { RouterOptions, RouterPorts } from '../options.js';
 import type { ListSharing, SharingList } from './list-sharing.js';
-import { hasRangeEnd } from './methods.js';
 import type { CallRoute } from './retrying-call.js';
 import { RoutedUnaryCall } from './unary-call.js';
 
 /** Above that of a member, whose latency it includes. */
 const TARGET_MS = 500;
-const QUEUED_BYTES_MAX = 32 * 1024 * 1024;
+const QUEUED_READ_BYTES_MAX = 32 * 1024 * 1024;
 
-export function readScheduler(
-  type: 'get' | 'list',
+export function createSchedulers(
+  { responseBytesMax }: RouterOptions,
   { probe, scheduler, clock }: RouterPorts,
   isAvailable: () => boolean,
-): RequestScheduler {
-  const options = { type, targetMs: TARGET_MS, queuedBytesMax: QUEUED_BYTES_MAX };
-  return new RequestScheduler(options, { probe, scheduler, clock, isAvailable });
+): RouterContext['schedulers'] {
+  const create = (type: RequestType, queuedBytesMax = QUEUED_READ_BYTES_MAX): RequestScheduler =>
+    new RequestScheduler(
+      { type, targetMs: TARGET_MS, queuedBytesMax },
+      { probe, scheduler, clock, isAvailable },
+    );
+  const write = create('write', Math.max(QUEUED_READ_BYTES_MAX, 2 * responseBytesMax));
+  return { get: create('get'), list: create('list'), login: create('login'), write };
 }
 
-export class ScheduledRead extends RoutedUnaryCall implements ScheduledRequest, SharingList {
-  static readonly #runner: RequestRunner<ScheduledRead> = {
-    start: (read, nowMs) =>
-      read.#sharing === null ? read.forward(nowMs) : read.#sharing.start(read, nowMs),
-    reject: (read) => read.finish(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS),
-    expire: (read) => read.finish(Status.UNAVAILABLE, EtcdError.TIMEOUT),
+/** How long a call may take, including its wait. A write without a deadline may be waiting for a slow link. */
+export function queueTimeoutMs(
+  options: RouterOptions,
+  type: RequestType,
+  timeoutMs: number | null,
+): number {
+  const { requestTimeoutMs, requestTimeoutMaxMs } = options;
+  return Math.min(
+    timeoutMs ?? (type === 'write' ? Infinity : requestTimeoutMs),
+    requestTimeoutMaxMs,
+  );
+}
+
+export class ScheduledCall extends RoutedUnaryCall implements ScheduledRequest, SharingList {
+  static readonly #runner: RequestRunner<ScheduledCall> = {
+    start: (call, nowMs) =>
+      call.#sharing === null ? call.forward(nowMs) : call.#sharing.start(call, nowMs),
+    reject: (call) => call.finish(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS),
+    expire: (call) => call.finish(Status.UNAVAILABLE, EtcdError.TIMEOUT),
   };
 
   readonly clientAddress: string;
@@ -52,10 +67,10 @@ export class ScheduledRead extends RoutedUnaryCall implements ScheduledRequest, 
   timeoutMs: number | null = null;
   readonly route: CallRoute;
   readonly request: Uint8Array;
-  /** Null for a get. */
+  /** Null unless it is a list. */
   readonly #sharing: ListSharing | null;
   readonly #scheduler: RequestScheduler;
-  readonly #isUrgent: boolean;
+  readonly #type: RequestType;
   #isStreaming = false;
 
   constructor(
@@ -64,31 +79,33 @@ export class ScheduledRead extends RoutedUnaryCall implements ScheduledRequest, 
     responder: UnaryResponder,
     callId: number,
     request: Uint8Array,
+    type: RequestType,
     sharing: ListSharing | null = null,
   ) {
     super(context, route, responder, callId, request.length);
-    const isList = hasRangeEnd(request);
     this.clientAddress = route.address;
     this.route = route;
     this.request = request;
-    this.#sharing = isList ? sharing : null;
-    this.#scheduler = isList ? context.lists : context.gets;
-    this.#isUrgent = route.metadata.has(URGENT);
-    // A member needs the address to queue fairly, but it is a large part of a get.
-    this.sendsAddress = isList || this.#scheduler.isSlow;
+    this.#type = type;
+    this.#sharing = type === 'list' ? sharing : null;
+    this.#scheduler = context.schedulers[type];
+    // A member needs the address to queue fairly, but it is a large part of a get. Writes always have it.
+    this.sendsAddress = type === 'get' ? this.#scheduler.isSlow : type !== 'write';
   }
 
   /** `waitedMs` is the part of the client's timeout that has already elapsed. */
-  submit(timeoutMs: number | null, waitedMs = 0): void {
-    if (this.#isUrgent) return this.start(this.request, timeoutMs, waitedMs);
+  submit(timeoutMs: number | null, waitedMs: number, priority?: Priority): void {
+    if (this.route.metadata.has(URGENT)) return this.start(this.request, timeoutMs, waitedMs);
     const nowMs = this.context.now();
     this.startMs = nowMs - waitedMs;
     this.timeoutMs = timeoutMs;
-    this.#scheduler.submit(this, ScheduledRead.#runner, this.timeoutFor(timeoutMs), nowMs);
+    const limitMs = queueTimeoutMs(this.context.options, this.#type, timeoutMs);
+    this.#scheduler.submit(this, ScheduledCall.#runner, limitMs, nowMs, priority);
   }
 
   forward(nowMs: number): void {
-    if (!this.isFinished) this.start(this.request, this.timeoutMs, nowMs - this.startMs);
+    const waitedMs = this.timeoutMs === null && this.#type === 'write' ? 0 : nowMs - this.startMs;
+    if (!this.isFinished) this.start(this.request, this.timeoutMs, waitedMs);
   }
 
   enforceDeadline(): void {
@@ -127,7 +144,7 @@ export class ScheduledRead extends RoutedUnaryCall implements ScheduledRequest, 
   }
 }
 
-/** The statuses of a read that has run out of time, here or on a member. */
+/** The statuses of a call that has run out of time, here or on a member. */
 const UNSERVED: ReadonlySet<StatusCode> = new Set([
   Status.CANCELLED,
   Status.DEADLINE_EXCEEDED,

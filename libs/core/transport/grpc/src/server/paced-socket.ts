@@ -1,0 +1,95 @@
+/** The state of `InputPacer` for one socket. */
+import type { Readable } from 'node:stream';
+import type { HeapItem } from '@conclave/base';
+import type { Suspendable } from './suspensions.js';
+
+/** A read that leaves input in the socket is a multiple of this, the size of a full TLS record. */
+export const FULL_READ_BYTES = 16 * 1024;
+/** The interval of a throttled connection is long enough for this many calls, within these limits. */
+const BATCH_CALLS = 32;
+const INTERVAL_MS_MIN = 50;
+const INTERVAL_MS_MAX = 500;
+const INTERVAL_TIMEOUT_SHARE = 1 / 4;
+const RECENT_MS = 3_000;
+const NEVER = Number.NEGATIVE_INFINITY;
+
+interface NativeStream {
+  readonly _handle?: { readonly reading?: boolean; readStop(): void; readStart(): void } | null;
+}
+
+export interface PacedConnection extends Suspendable {
+  /** Returns the number of calls that it has started. If `isLate`, clients may have canceled them. */
+  process(chunk: Buffer, isLate: boolean): number;
+}
+
+export class PacedSocket implements HeapItem {
+  readonly id = 0n;
+  /** The tag of start-time fair queueing, which grows with the time that the input has taken. */
+  dueMs = NEVER;
+  slot = -1;
+  /** An estimate of when the kernel received the oldest input that is not processed. */
+  unreadSinceMs = NEVER;
+  /** The last iteration that has processed input, and the calls that it has started from full reads. */
+  iteration = -1;
+  iterationCalls = 0;
+  calledMs = NEVER;
+  /** Since the start of the last interval. */
+  calls = 0;
+  pausedMs = NEVER;
+  /** The calls of about the last `RECENT_MS` before `calledMs`. */
+  recentCalls = 0;
+  readonly connection: PacedConnection;
+  readonly socket: Readable & NativeStream;
+  /** Since when the kernel may have more input than the last read has returned. */
+  #remainderMs = Number.POSITIVE_INFINITY;
+  #intervalStartMs = NEVER;
+  #interval: NodeJS.Timeout | null = null;
+  #isStopped = false;
+
+  constructor(socket: Readable, connection: PacedConnection) {
+    this.connection = connection;
+    this.socket = socket;
+  }
+
+  /** The rest of a backlog arrives in the iteration that has processed its start. */
+  received(bytes: number, iteration: number, nowMs: number): void {
+    this.unreadSinceMs = iteration === this.iteration ? Math.min(nowMs, this.#remainderMs) : nowMs;
+    this.#remainderMs = bytes % FULL_READ_BYTES === 0 ? this.unreadSinceMs : nowMs;
+  }
+
+  countCalls(calls: number, nowMs: number): void {
+    this.calls += calls;
+    this.recentCalls = calls + this.recentCalls / (1 + (nowMs - this.calledMs) / RECENT_MS);
+    this.calledMs = nowMs;
+  }
+
+  /** `pause()` saves no system calls, because Node.js keeps reading until its buffer is full. */
+  stopReading(): void {
+    this.#isStopped = true;
+    this.socket._handle?.readStop();
+  }
+
+  startReading(): void {
+    if (!this.#isStopped || this.#interval !== null) return;
+    this.#isStopped = false;
+    if (this.socket._handle?.reading === true) this.socket._handle.readStart();
+  }
+
+  startInterval(timeoutMs: number, nowMs: number): void {
+    // The rest of a batch must be read first, or the backlog would grow.
+    if (this.#interval !== null || this.socket.readableLength >= FULL_READ_BYTES) return;
+    const batchMs = (BATCH_CALLS * (nowMs - this.#intervalStartMs)) / (this.calls + 1);
+    const limitMs = Math.min(INTERVAL_MS_MAX, timeoutMs * INTERVAL_TIMEOUT_SHARE);
+    const intervalMs = Math.min(Math.max(INTERVAL_MS_MIN, batchMs), limitMs);
+    [this.#intervalStartMs, this.calls] = [nowMs, 0];
+    this.stopReading();
+    this.#interval = setTimeout(() => this.endInterval(), Math.ceil(intervalMs)).unref();
+  }
+
+  endInterval(): void {
+    if (this.#interval === null) return;
+    clearTimeout(this.#interval);
+    this.#interval = null;
+    this.startReading();
+  }
+}
