@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { GrpcCallError } from '@conclave/grpc-client';
 import { type KeyValue, KvService, type TxnResponse } from '@conclave/wire';
 import { until } from '../../../apps/e2e/src/testing/process.js';
-import { log, messageOf } from '../../command.js';
+import { messageOf } from '../../command.js';
 import { Connection, type Server } from '../connection.js';
 import { Load, elapsedMs, holdsWithin } from '../load.js';
 import { sum } from '../results.js';
@@ -52,7 +52,8 @@ const PAGE_INTERVAL_MS = 100;
 const COUNT_INTERVAL_MS = 2_000;
 const RETRY_MS = 50;
 const WATCH_TIMEOUT_MS = 60_000;
-const EVENTS_TIMEOUT_MS = 30_000;
+/** The watches must have every event this long after the last write. */
+export const EVENTS_TIMEOUT_MS = 30_000;
 
 export class Workload {
   readonly connections: readonly Connection[];
@@ -186,20 +187,10 @@ export class Updates {
         void this.writes.finish();
       });
       await this.writes.done;
-      if (hasReaders) await this.#awaitEvents();
+      if (hasReaders) await holdsWithin(EVENTS_TIMEOUT_MS, () => this.#hasAllEvents());
     } finally {
       this.#stopped.abort();
       for (const watcher of this.watchers) watcher.close();
-    }
-  }
-
-  /** An observer reports missing events as lost, so it waits until a whole timeout passes without one. */
-  async #awaitEvents(): Promise<void> {
-    let missing = Infinity;
-    while (!(await holdsWithin(EVENTS_TIMEOUT_MS, () => this.#hasAllEvents()))) {
-      if (this.#workload.observer === undefined || this.missingEvents >= missing) return;
-      missing = this.missingEvents;
-      log(`the watches are still ${missing} events behind`);
     }
   }
 

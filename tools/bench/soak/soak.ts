@@ -4,7 +4,13 @@ import { MaintenanceService } from '@conclave/wire';
 import type { Cluster } from '../cluster.js';
 import { log, messageOf } from '../../command.js';
 import type { Resources } from '../kubernetes/resources.js';
-import { API_SERVERS, POD_HEAVY, type Updates, Workload } from '../kubernetes/workload.js';
+import {
+  API_SERVERS,
+  EVENTS_TIMEOUT_MS,
+  POD_HEAVY,
+  type Updates,
+  Workload,
+} from '../kubernetes/workload.js';
 import { elapsedMs } from '../load.js';
 import { digits, whole } from '../page.js';
 import { diskMb, residentMib } from '../resource-usage.js';
@@ -63,6 +69,10 @@ export class Soak {
     checker.watchFrom(await this.#cluster.first.connection.revision());
     const load = { rate, mix: POD_HEAVY, compactSeconds, hasReaders: true };
     const updates = await workload.withUpdates(load, (running) => this.#injectFaults(running));
+    if (updates.missingEvents > 0) {
+      const when = `${EVENTS_TIMEOUT_MS / 1_000} s after the last write`;
+      this.#report(`watch delay: ${whole(updates.missingEvents)} events had not arrived ${when}`);
+    }
     checker.checkEvents(updates.endRevision);
     for (const { name, connection } of this.#cluster.members) {
       for (const resource of workload.resources) {
