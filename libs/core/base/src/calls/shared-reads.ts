@@ -1,11 +1,13 @@
 /**
- * Limits concurrent reads, and combines the equal ones that wait for a slot.
+ * Limits concurrent reads, and combines the equal ones that wait for a slot. Hosts take turns at free slots.
  *
  * Invariants: a reader joins only a read that has not started, so the result is linearizable for each
  * reader. A read continues exactly as long as it has a reader.
  */
 
 export interface SharingReader<Reader> {
+  /** The client's address without its port. Readers without one count as one host. */
+  readonly clientHost?: string;
   /** Belongs to `SharedReads`, which sets it until the reader leaves or its read finishes. */
   sharedRead: SharedRead<Reader> | null;
 }
@@ -24,6 +26,8 @@ interface ReadGroup<Reader> {
   running: number;
   /** Oldest first. */
   readonly waiting: Map<string, SharedRead<Reader>>;
+  /** The readers of the waiting reads, by host. The first reader of the first host is next. */
+  readonly hosts: Map<string | undefined, Set<Reader>>;
 }
 
 export class SharedReads<Reader extends SharingReader<Reader>> {
@@ -41,14 +45,16 @@ export class SharedReads<Reader extends SharingReader<Reader>> {
   join(reader: Reader, groupName: string, name = ''): void {
     let group = this.#groups.get(groupName);
     if (group === undefined) {
-      group = { name: groupName, running: 0, waiting: new Map() };
+      group = { name: groupName, running: 0, waiting: new Map(), hosts: new Map() };
       this.#groups.set(groupName, group);
     }
     const read = group.waiting.get(name) ?? { group, name, readers: new Set(), cancel: null };
     read.readers.add(reader);
     reader.sharedRead = read;
-    if (group.running < this.#slots) this.#start(read);
-    else group.waiting.set(name, read);
+    if (group.running < this.#slots) return this.#start(read);
+    group.waiting.set(name, read);
+    const ofHost = group.hosts.get(reader.clientHost) ?? new Set();
+    group.hosts.set(reader.clientHost, ofHost.add(reader));
   }
 
   leave(reader: Reader): void {
@@ -56,13 +62,14 @@ export class SharedReads<Reader extends SharingReader<Reader>> {
     if (read === null) return;
     reader.sharedRead = null;
     read.readers.delete(reader);
+    this.#dequeue(read.group, reader);
     if (read.readers.size > 0) return;
     const { group, name } = read;
     if (group.waiting.get(name) === read) return void group.waiting.delete(name);
     read.cancel?.();
     if (--group.running >= this.#slots) return;
-    const [next] = group.waiting.values();
-    if (next !== undefined) this.#start(next);
+    const next = this.#next(group);
+    if (next !== null) this.#start(next);
     else if (group.running === 0) this.#groups.delete(group.name);
   }
 
@@ -80,7 +87,24 @@ export class SharedReads<Reader extends SharingReader<Reader>> {
       for (const read of waiting.values()) this.#start(read);
   }
 
+  /** Returns the oldest read of the first host, which becomes the last. */
+  #next({ hosts }: ReadGroup<Reader>): SharedRead<Reader> | null {
+    const [first] = hosts;
+    if (first === undefined) return null;
+    const [host, readers] = first;
+    hosts.delete(host);
+    hosts.set(host, readers);
+    const [oldest] = readers;
+    return oldest?.sharedRead ?? null;
+  }
+
+  #dequeue({ hosts }: ReadGroup<Reader>, reader: Reader): void {
+    const readers = hosts.get(reader.clientHost);
+    if (readers?.delete(reader) && readers.size === 0) hosts.delete(reader.clientHost);
+  }
+
   #start(read: SharedRead<Reader>): void {
+    for (const reader of read.readers) this.#dequeue(read.group, reader);
     read.group.waiting.delete(read.name);
     read.group.running++;
     this.#run(read);

@@ -68,6 +68,11 @@ export class ApiCaller {
     return JSON.stringify([metadata.get(AUTHORIZATION), peer.certificate?.commonName]);
   }
 
+  /** The client's address without its port. */
+  get host(): string {
+    return this.#identity.peer.address.replace(/:\d+$/, '');
+  }
+
   handlerOf({ service }: Pick<MethodDescriptor, 'service'>): CallHandler {
     return assertDefined(this.#ports.services.get(service), 'each service has a handler');
   }

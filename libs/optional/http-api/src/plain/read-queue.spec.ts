@@ -11,10 +11,10 @@ interface Credentials {
   readonly authorization?: string;
 }
 
-function callerWith({ commonName, authorization }: Credentials): ApiCaller {
+function callerWith({ commonName, authorization }: Credentials, address = '10.0.0.1:1'): ApiCaller {
   const socket = {} as Socket;
   const certificate = commonName === undefined ? null : { commonName, hostnames: [] };
-  identify(socket, { address: '10.0.0.1:1', certificate });
+  identify(socket, { address, certificate });
   const logins = { login: (basic: string) => Promise.resolve({ ok: true, token: basic }) };
   const request = { socket, headers: { authorization } } as IncomingMessage;
   return new ApiCaller({ logins } as unknown as CallerPorts, request, '/api/list');
@@ -42,6 +42,22 @@ test('equal reads that wait share a call exactly if their credentials are equal'
   );
   const own = [...CREDENTIALS.keys()];
   expect(await Promise.all([running, ...waiting])).toEqual([-1, ...own, ...own]);
+});
+
+test.each([
+  ['its own reads', ['x', 'y'], 'abxcyde'],
+  ["the last of another host's reads", ['e'], 'abecd'],
+])('a host gets every other slot for %s', async (_name, names, expected) => {
+  const queue = new ReadQueue<unknown>({ ...plainLimits(1_024, 60_000), readsMax: 1 });
+  let order = '';
+  const readFrom = (host: string) => (name: string, port: number) => {
+    const run = () => Promise.resolve((order += name));
+    const caller = callerWith({}, `${host}:${port}`);
+    return queue.read(caller, { group: '', name, mustComplete: false, run });
+  };
+  const flood = ['a', 'b', 'c', 'd', 'e'].map(readFrom('10.0.0.1'));
+  await Promise.all([...flood, ...names.map(readFrom('10.0.0.2'))]);
+  expect(order).toBe(expected);
 });
 
 test('a read starts and continues only while it has a client', async () => {

@@ -44,7 +44,8 @@ export class ReadQueue<T> {
     const waitMs = read.mustComplete ? Infinity : this.#limits.requestTimeoutMs;
     let waiter!: Waiter<T>;
     const result = new Promise<T>((resolve) => {
-      waiter = { read, deadlineMs: performance.now() + waitMs, resolve, sharedRead: null };
+      const deadlineMs = performance.now() + waitMs;
+      waiter = { read, deadlineMs, clientHost: caller.host, resolve, sharedRead: null };
     });
     this.#reads.join(waiter, read.group, caller.credentials + read.name);
     return caller.cancellation.during(result, () => {
