@@ -64,8 +64,8 @@ func storm(settings string) {
 	fmt.Println("ready")
 	for input := json.NewDecoder(os.Stdin); input.More(); {
 		var command struct {
-			Name                                         string
-			Seconds, RecoverySeconds, Capacity, Multiple float64
+			Name                                                        string
+			Seconds, RecoverySeconds, RecoveryStart, Capacity, Multiple float64
 		}
 		must(0, input.Decode(&command))
 		var result figures
@@ -73,7 +73,7 @@ func storm(settings string) {
 		case "saturate":
 			result = f.saturate(command.Seconds)
 		case "step":
-			result = f.runStep(command.Capacity, command.Multiple, command.Seconds, command.RecoverySeconds)
+			result = f.runStep(command.Capacity, command.Multiple, command.Seconds, command.RecoverySeconds, command.RecoveryStart)
 		case "repair":
 			result = f.repair()
 		}
@@ -195,6 +195,8 @@ type step struct {
 	ctx    context.Context
 	start  time.Time
 	length float64
+	// The offset in seconds from which the recovery time counts.
+	recoveryStart float64
 
 	running                  sync.WaitGroup
 	inFlight, onTime, served atomic.Int64
@@ -203,12 +205,12 @@ type step struct {
 	result figures
 }
 
-func (f *fleet) runStep(capacity, multiple, length, recovery float64) figures {
+func (f *fleet) runStep(capacity, multiple, length, recovery, recoveryStart float64) figures {
 	ctx, cancel := context.WithTimeout(context.Background(), seconds(length+recovery))
 	defer cancel()
 	result := figures{"offered": capacity * multiple, "failedHealthChecks": 0, "recoverySeconds": 0, "invalid": 0}
-	s := &step{fleet: f, ctx: ctx, start: time.Now(), length: length, result: result}
-	requests := s.schedule(0, length, capacity*multiple, s.request) + s.schedule(length, recovery, capacity/2, s.request)
+	s := &step{fleet: f, ctx: ctx, start: time.Now(), length: length, recoveryStart: recoveryStart, result: result}
+	requests := s.schedule(0, length, capacity*multiple, s.request) + s.schedule(length, recovery, capacity*min(multiple, 0.5), s.request)
 	var bystanderServed atomic.Int64
 	fairShares := capacity * stormBystanders / float64(f.Senders+stormBystanders)
 	bystanderRequests := s.schedule(0, length, min(fairShares/2, capacity/20), func(n int, _ time.Time) {
@@ -227,7 +229,7 @@ func (f *fleet) runStep(capacity, multiple, length, recovery float64) figures {
 	if result["latePercent"] > latePercentMax || result["errors."+string(errGeneratorLimit)] > 0 {
 		result["invalid"] = 1
 	}
-	if result["recoverySeconds"] > max(0, recovery-normalLatency.Seconds()) {
+	if result["recoverySeconds"] > max(0, length+recovery-recoveryStart-normalLatency.Seconds()) {
 		delete(result, "recoverySeconds")
 	}
 	return result
@@ -313,7 +315,7 @@ func (s *step) observe(operation func() error) error {
 	start := time.Now()
 	err := operation()
 	if err != nil || time.Since(start) > normalLatency {
-		s.raise("recoverySeconds", time.Since(s.start).Seconds()-s.length)
+		s.raise("recoverySeconds", time.Since(s.start).Seconds()-s.recoveryStart)
 	}
 	return err
 }

@@ -45,9 +45,14 @@ export class CpuLimit {
 
   /** Limits each of `pids` while `work` runs. */
   async during<T>(pids: readonly number[], work: () => Promise<T>): Promise<T> {
-    for (const [i, pid] of pids.entries()) write(this.#groups[i]!, 'cgroup.procs', pid);
+    this.assign(pids);
     this.#setQuota(this.#quotaUs);
     return work().finally(() => this.#setQuota(null));
+  }
+
+  /** Moves each of `pids` into its cgroup. */
+  assign(pids: readonly number[]): void {
+    for (const [i, pid] of pids.entries()) write(this.#groups[i]!, 'cgroup.procs', pid);
   }
 
   #setQuota(us: number | null): void {

@@ -1,6 +1,7 @@
 /** The `storm` command: served against offered load, when a fleet sends more than the cluster can serve. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '../../../apps/e2e/src/testing/ports.js';
 import {
   type Options,
@@ -27,14 +28,19 @@ import { type Figures, OURS, type ResultsFile } from '../results.js';
 import { signProxyCertificate } from '../service/deployment.js';
 import { CpuLimit } from './cpu-limit.js';
 import { STORM, tables } from './report.js';
+import { restartServer } from './restart.js';
 import { PATHS, SOURCES, type Scenario, WORKLOADS, scenariosOf } from './scenarios.js';
 
 const FLAGS = {
   workloads: ['', `Workloads: ${Object.keys(WORKLOADS).join(', ')}`],
   paths: ['', `Where clients connect: ${PATHS.join(', ')}`],
   sources: ['fleet', `Senders of the load: ${SOURCES.join(', ')}`],
-  multiples: ['0.5,1,2,4,10', 'The offered load of each step, in multiples of the capacity'],
-  services: [300, 'Services in the fleet'],
+  multiples: [
+    '',
+    'The load of each step, in multiples of the capacity: 0.5,1,2,4,10, or less for a restart',
+  ],
+  services: [0, 'Services in the fleet: 300, or 2,000 for gateway-restart'],
+  memoryMib: [0, 'The --memory-limit of each Conclave server; a higher peak fails the run'],
   cpuPercent: [25, 'The share of a core for each server'],
   concurrency: [0, "Requests in the closed loop: 100, or 12 for connections and etcd's logins"],
   warmUpSeconds: [10, 'Duration of the warm-up'],
@@ -52,6 +58,8 @@ const FLAGS = {
 type StormOptions = Options<typeof FLAGS>;
 
 const MEMBERS = 3;
+/** The share of a step before its restart. The generator measures throughput from then on. */
+const RESTART_SHARE = 0.2;
 
 export const storm = defineCommand(
   'Measure served against offered load, up to many times the capacity',
@@ -65,19 +73,25 @@ async function measure(options: StormOptions, file: ResultsFile): Promise<string
     selection('paths', options.paths, PATHS),
     selection('sources', options.sources, SOURCES),
   );
-  const multiples = options.multiples.split(',').map(Number);
-  if (!multiples.every((n) => n > 0 && Number.isFinite(n)))
+  const multiples = options.multiples ? options.multiples.split(',').map(Number) : null;
+  if (multiples && !multiples.every((n) => n > 0 && Number.isFinite(n)))
     throw new UsageError(`--multiples must be positive numbers, got ${options.multiples}`);
   const programs = programsOf(options);
   const limit = new CpuLimit(MEMBERS + 1, options.cpuPercent);
   await buildGoClient();
-  for (const scenario of scenarios) {
+  for (const usual of scenarios) {
+    const services = options.services || usual.services;
+    const scenario = { ...usual, services, multiples: multiples ?? usual.multiples };
     for (const program of programs) {
       if (scenario.isConclaveOnly && !program.isConclave) continue;
       const system = program.isConclave ? options.label : program.name;
       log(`${scenario.id}, ${system}`);
       await withFleet(program, scenario, options, async (cluster, fleet) => {
-        for await (const [x, figures] of steps(cluster, fleet, limit, multiples, options)) {
+        for await (const [x, figures] of steps(cluster, fleet, limit, scenario, options)) {
+          if (program.isConclave && figures['peakMib']! > (options.memoryMib || Infinity)) {
+            figures['errors.MemoryLimitExceeded'] = 1;
+            process.exitCode = 1;
+          }
           const { invalid, ...shown } = figures;
           const notes = [
             invalid ? ', INVALID (the generator fell behind)' : '',
@@ -100,23 +114,25 @@ const serversOf = ({ harness }: Cluster) => [...harness.members, ...harness.gate
 /** Runs `work` on a new cluster, when every service has its lease. */
 async function withFleet(
   program: Program,
-  { id, workload, hasGateway, hasCulprit }: Scenario,
+  { id, workload, services, hasGateway, hasCulprit, hasTls: tls, hasAuth }: Scenario,
   options: StormOptions,
   work: (cluster: Cluster, fleet: GoClient) => Promise<void>,
 ): Promise<void> {
-  const [tls, hasAuth] = [workload === 'connections', workload === 'logins'];
+  const hasLimit = program.isConclave && options.memoryMib > 0;
+  const memoryFlags = hasLimit ? [`--memory-limit=${options.memoryMib}MiB`] : [];
+  const isSlow = workload === 'connections' || (hasAuth && !program.isConclave);
   const ports = await freePorts(MEMBERS + 1);
   const metricsUrls: Record<string, string> = {};
-  const metricsFlags = ({ name }: { name: string }): string[] => {
-    if (!tls) return [];
-    metricsUrls[name] = `http://127.0.0.1:${ports.pop()}`;
-    return [`--listen-metrics-urls=${metricsUrls[name]}`];
+  const flagsOf = ({ name }: { name: string }): string[] => {
+    if (!tls) return memoryFlags;
+    metricsUrls[name] ??= `http://127.0.0.1:${ports.pop()}`;
+    return [...memoryFlags, `--listen-metrics-urls=${metricsUrls[name]}`];
   };
   const setup: Setup = {
     members: MEMBERS,
     tls,
-    configure: (member) => (member.flags = metricsFlags(member)),
-    gatewayFlags: metricsFlags,
+    configure: (member) => (member.flags = flagsOf(member)),
+    gatewayFlags: flagsOf,
   };
   await Cluster.run(program, setup, async (cluster) => {
     let fleet: GoClient | undefined;
@@ -133,9 +149,9 @@ async function withFleet(
         member: leader.clientUrl,
         endpoints: targets.map(({ clientUrl }) => clientUrl),
         healthUrls: targets.map(({ name, clientUrl }) => metricsUrls[name] ?? clientUrl),
-        services: options.services,
-        senders: hasCulprit ? 1 : options.services,
-        concurrency: options.concurrency || (tls || (hasAuth && !program.isConclave) ? 12 : 100),
+        services,
+        senders: hasCulprit ? 1 : services,
+        concurrency: options.concurrency || (isSlow ? 12 : 100),
         leaseSeconds: options.leaseTtl,
         timeoutSeconds: options.timeoutSeconds,
       };
@@ -167,26 +183,36 @@ async function* steps(
   cluster: Cluster,
   fleet: GoClient,
   limit: CpuLimit,
-  multiples: readonly number[],
+  { multiples, hasRestart }: Scenario,
   { warmUpSeconds, capacitySeconds, stepSeconds, recoverySeconds }: StormOptions,
 ): AsyncGenerator<[number, Figures]> {
-  const pids = serversOf(cluster).map(({ process }) => process.pid);
+  const pids = (): number[] => serversOf(cluster).map(({ process }) => process.pid);
   const run = async (name: string, fields = {}): Promise<Figures> => {
     fleet.send(JSON.stringify({ name, ...fields }));
     return JSON.parse(await fleet.nextLine()) as Figures;
   };
   await run('saturate', { seconds: warmUpSeconds });
-  const closedLoop = await limit.during(pids, () => run('saturate', { seconds: capacitySeconds }));
+  const closedLoop = await limit.during(pids(), () =>
+    run('saturate', { seconds: capacitySeconds }),
+  );
   log(`  closed loop: ${figuresText({ ...closedLoop, ...(await run('repair')) })}`);
   const { capacity } = closedLoop;
   if (!capacity) throw new Error('the closed loop served no request; raise --capacity-seconds');
   for (const multiple of multiples) {
-    const { term } = await cluster.leadership();
-    pids.forEach(resetPeakMemory);
-    const step = { capacity, multiple, seconds: stepSeconds, recoverySeconds };
-    const measured = await limit.during(pids, () => run('step', step));
+    const { leader, term } = await cluster.leadership();
+    pids().forEach(resetPeakMemory);
+    const recoveryStart = hasRestart ? RESTART_SHARE * stepSeconds : stepSeconds;
+    const step = { capacity, multiple, seconds: stepSeconds, recoverySeconds, recoveryStart };
+    const restart = async (): Promise<void> => {
+      await sleep(1_000 * recoveryStart);
+      await restartServer(cluster, leader);
+      limit.assign(pids());
+    };
+    const [measured] = await limit.during(pids(), () =>
+      Promise.all([run('step', step), hasRestart ? restart() : null]),
+    );
     const figures: Figures = { capacity, offered: null, served: null, ...measured };
-    figures['peakMib'] = Math.max(...pids.map((pid) => residentMib(pid, 'VmHWM')));
+    figures['peakMib'] = Math.max(...pids().map((pid) => residentMib(pid, 'VmHWM')));
     try {
       cluster.assertRunning();
       Object.assign(figures, await run('repair'));
