@@ -8,11 +8,7 @@ describe.each(SERVERS)('on a %s', (server) => {
   beforeAll(
     async () => (bench = await PlainBench.start(server, { cleanupDelayMs: 1, writeGraceMs: 0 })),
   );
-  afterAll(() => {
-    // The last revocation has no response yet.
-    bench.links.advance(200);
-    return bench.close();
-  });
+  afterAll(() => bench.close());
   afterEach(() => jest.restoreAllMocks());
 
   /** Holds the first scheduled call that follows `method`, and disconnects its client. */

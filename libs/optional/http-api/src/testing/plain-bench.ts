@@ -137,9 +137,10 @@ export class PlainBench {
     return stream;
   }
 
+  /** A lease cleanup outlives its request. Without virtual time, its call would run until its timeout. */
   close(): Promise<void> {
     this.#agent.destroy();
-    return new Promise((resolve) => this.endpoints.shutdown(0, resolve));
+    return this.settle(new Promise((resolve) => this.endpoints.shutdown(5_000, resolve)));
   }
 }
 
