@@ -4,7 +4,15 @@
  */
 import { type ApiAttachment, type ApiContext, type UnaryCall, implement } from '@conclave/api';
 import { announceAllocation } from '@conclave/base';
-import { ImportResponse, ImportService, ImportStateRequest, RequestField } from '@conclave/wire';
+import {
+  ImportRequest,
+  ImportResponse,
+  ImportService,
+  ImportStateRequest,
+  ImportStep,
+  RequestField,
+} from '@conclave/wire';
+import { splitStep } from './step-parts.js';
 
 export const IMPORT_SERVICE: ApiAttachment = {
   methods: implement(ImportService, { step: importStep, state: importState }),
@@ -12,8 +20,22 @@ export const IMPORT_SERVICE: ApiAttachment = {
 
 function importStep(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   announceAllocation(body.length);
-  ImportService.step.request.decode(body);
-  if (api.checkQuota(call, body.length)) api.write(call, RequestField.IMPORT, body);
+  const parts = splitStep(ImportRequest.decode(body));
+  if (!api.checkQuota(call, body.length)) return;
+  // A session would treat the later parts as duplicates of the first.
+  if (parts.length === 1 || call.session !== 0n) api.write(call, RequestField.IMPORT, body);
+  else writeParts(api, call, parts);
+}
+
+/** Proposes each part after the previous one is applied, and removes it from `parts`. */
+function writeParts(api: ApiContext, call: UnaryCall, parts: ImportRequest[]): void {
+  const part = parts.shift() as ImportRequest;
+  const last = part.step === ImportStep.FOLLOW ? (part.versions.at(-1)?.kv?.modRevision ?? 0) : 0;
+  api.write(call, RequestField.IMPORT, ImportRequest.encode(part), (response, revision) => {
+    // A FOLLOW that fails partway reports its progress as a success.
+    if (parts.length === 0 || revision < last) call.reply(api.encodeResponse(revision, response));
+    else writeParts(api, call, parts);
+  });
 }
 
 function importState(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
