@@ -105,6 +105,7 @@ export class StateMachine implements Machine {
   readonly #failed: (message: string) => void;
   #engine: EngineReader;
   readonly #parts: StateComponents;
+  readonly #scheduler: KvPorts['scheduler'];
   readonly #applier: Applier;
   #appliedIndex: Index = 0;
   #appliedTerm: Term = 0;
@@ -126,6 +127,7 @@ export class StateMachine implements Machine {
     this.#failed = ports.failed ?? throwFailure;
     this.store = new KvStore(options.store, ports);
     const features = { feature: () => this.#feature, featureSupported: this.featureSupported };
+    this.#scheduler = ports.scheduler;
     this.v2 = ports.v2 ?? new V2IndexOnly();
     this.#parts = new StateComponents(this.store, this.v2, options, features);
     this.leases = this.#parts.leases;
@@ -268,6 +270,10 @@ export class StateMachine implements Machine {
     }
     if (command.type === 'import') return this.#parts.importer.prefetch(command.request, ready);
     if (header.session !== 0n && !this.#parts.sessionsOf(header).isNew(header)) return true;
+    if (command.type === 'v2' && !this.v2.prepare(command.request)) {
+      this.#scheduler.yieldTo(ready);
+      return false;
+    }
     const write = this.#applier.writeOf(decoded, entry);
     if (write === null) return true;
     this.store.stage(write, this.leases);

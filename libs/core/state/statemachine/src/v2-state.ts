@@ -11,6 +11,8 @@ import { V2Counts, V2HeadRow, type V2Request } from '@conclave/wire';
 import { RowKind, V2_HEAD_KEY } from './persistence/rows.js';
 
 export interface V2State {
+  /** Does a slice of the work of `apply` ahead, without changing the state. Returns true when done. */
+  prepare(request: V2Request): boolean;
   /** Returns the encoded response without its Raft fields, or null for an unsupported method. */
   apply(request: V2Request): Uint8Array | null;
   /** Advances to `index` without an event. */
@@ -33,6 +35,10 @@ export const V2_UNSUPPORTED = 'the cluster has v2 data, but this build does not 
 export class V2IndexOnly implements V2State {
   #head: V2HeadRow | null = null;
   #dirty = false;
+
+  prepare(): boolean {
+    return true;
+  }
 
   apply(): never {
     throw new Error(V2_UNSUPPORTED);

@@ -74,7 +74,7 @@ function unescapeBytes(bytes: Uint8Array, lo: number, hi: number): Uint8Array {
 }
 
 /** Returns the value of `count` valid hexadecimal digits. */
-export function hexValue(bytes: Uint8Array, at: number, count: number): number {
+function hexValue(bytes: Uint8Array, at: number, count: number): number {
   let value = 0;
   for (let i = at; i < at + count; i++) {
     const digit = bytes[i] as number;

@@ -5,7 +5,6 @@
 import { NUMBER_MAX } from '@conclave/base';
 import { V2Request } from '@conclave/wire';
 import { type KeyError, KeyErrorCode } from './key-error.js';
-import { hexValue } from '@conclave/http-api';
 
 export type KeyRequest =
   | {
@@ -213,33 +212,37 @@ function readFields(text: string): Form {
     const equals = field.indexOf('=');
     const name = equals < 0 ? field : field.slice(0, equals);
     const value = equals < 0 ? '' : field.slice(equals + 1);
-    const bad = badEscape(name) ?? badEscape(value);
-    if (bad !== null) {
-      error ??= `invalid URL escape ${JSON.stringify(bad)}`;
-      continue;
-    }
-    const key = unescape(name);
-    if (!values.has(key)) values.set(key, unescape(value));
+    const [key, decoded] = [unescape(name), unescape(value)];
+    if (key === null || decoded === null)
+      error ??= `invalid URL escape ${JSON.stringify(badEscape(key === null ? name : value))}`;
+    else if (!values.has(key)) values.set(key, decoded);
   }
   return { values, error };
 }
 
-function badEscape(text: string): string | null {
+function badEscape(text: string): string {
   const at = text.search(/%(?![0-9a-fA-F]{2})/);
-  return at < 0 ? null : text.slice(at, at + 3);
+  return text.slice(at, at + 3);
 }
 
 const ENCODED = /[%+\u0080-\u00ff]/;
+/** The value of each hexadecimal digit, and -1 for other bytes. */
+const DIGITS = Int8Array.from({ length: 256 }, (_, byte) =>
+  '0123456789abcdef'.indexOf(String.fromCharCode(byte).toLowerCase()),
+);
 
-/** The escapes must be valid. */
-function unescape(text: string): string {
+/** Returns null if an escape is invalid. A body can have megabytes, so one pass validates and decodes. */
+function unescape(text: string): string | null {
   if (!ENCODED.test(text)) return text;
   const bytes = Buffer.from(text, 'latin1');
   let length = 0;
   for (let at = 0; at < bytes.length; at++) {
     const byte = bytes[at] as number;
     if (byte === 0x25) {
-      bytes[length++] = hexValue(bytes, at + 1, 2);
+      const high = DIGITS[bytes[at + 1] ?? 0] as number;
+      const low = DIGITS[bytes[at + 2] ?? 0] as number;
+      if ((high | low) < 0) return null;
+      bytes[length++] = 16 * high + low;
       at += 2;
     } else bytes[length++] = byte === 0x2b ? 0x20 : byte;
   }

@@ -11,7 +11,7 @@ import { v2StoreOf } from './v2-keys.js';
 const seed = Number(process.env['SEED'] ?? 61);
 const NS_PER_MS = 1_000_000n;
 
-/** Proposes a v2 request, and returns the event's JSON or an error code. */
+/** Proposes a v2 request, and returns the event's JSON, `{}` without one, or an error code. */
 function request(cluster: MiniCluster, fields: Partial<V2Request>): string {
   cluster.until('a leader', () => cluster.leader !== undefined);
   const body = V2Request.encode(V2Request.create(fields));
@@ -20,7 +20,7 @@ function request(cluster: MiniCluster, fields: Partial<V2Request>): string {
   cluster.leader?.running.propose(proposal, 7_000, (result) => {
     if (!result.ok) response = result.code;
     else if (!result.result.ok) response = result.result.code;
-    else response = decodeUtf8(V2Response.decode(result.result.body as Uint8Array).event);
+    else response = decodeUtf8(V2Response.decode(result.result.body as Uint8Array).event) || '{}';
   });
   cluster.until('the response', () => response !== '');
   return response;
@@ -85,4 +85,26 @@ test('any leader expires v2 keys, and nothing is written while none is due', () 
   cluster.advance(45_000);
   expect(cluster.members.map((m) => has(m, '/d'))).toEqual([false, false, false]);
   expect(hashes(cluster).size).toBe(1);
+});
+
+test('a member yields while it quotes the long values of an event', () => {
+  const cluster = new MiniCluster({ members: 1, seed });
+  cluster.until(
+    'the v2 store',
+    () => (cluster.leader?.replica?.machine.feature ?? 0) >= Feature.V2,
+  );
+  const prefetch = jest.spyOn(cluster.leader!.running.machine, 'prefetch');
+  const change = (fields: Partial<V2Request>): unknown => {
+    prefetch.mockClear();
+    const event = request(cluster, { method: 'PUT', path: '/a', ...fields });
+    const yields = prefetch.mock.results.filter(({ value }) => value === false).length;
+    return { yields, ...(JSON.parse(event) as object) };
+  };
+  const [a, b] = [{ value: '<a'.repeat(100_000) }, { value: '"é'.repeat(100_000) }];
+  expect(change({ val: 'short' })).toMatchObject({ yields: 0 });
+  expect(change({ val: a.value })).toMatchObject({ yields: 1, node: a });
+  expect(change({ val: b.value })).toMatchObject({ yields: 2, node: b, prevNode: a });
+  for (const failing of [{ prevValue: 'other' }, { prevExist: false }, { method: 'POST' }])
+    expect(change(failing)).toEqual({ yields: 0 });
+  expect(change({ method: 'DELETE' })).toMatchObject({ yields: 1, prevNode: b });
 });

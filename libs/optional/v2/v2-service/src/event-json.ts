@@ -1,7 +1,8 @@
 /** Encodes nodes and events as JSON, with the same fields and order as etcd. */
-import { concatBytes, encodeUtf8, quoteText, textSlices, quotedBytes } from '@conclave/base';
+import { concatBytes, encodeUtf8, quoteText, textSlices } from '@conclave/base';
 import type { V2Node } from './node.js';
 import { timeText } from './time-text.js';
+import { ValueQuoter } from './value-quoter.js';
 
 const NS_PER_S = 1_000_000_000n;
 /** A longer value is quoted in slices, because quoting makes several copies of up to 12 times its size. */
@@ -40,6 +41,7 @@ export function encodeEvent(
   node: NodeFields,
   previous: NodeFields | null,
   nowNs: bigint,
+  quoter = new ValueQuoter(),
 ): Uint8Array {
   const parts: Uint8Array[] = [];
   let text = `{"action":"${action}","node":`;
@@ -49,8 +51,7 @@ export function encodeEvent(
       return;
     }
     parts.push(encodeUtf8(text + beforeValue(fields)));
-    for (const slice of textSlices(fields.value ?? ''))
-      parts.push(quotedBytes(slice).subarray(1, -1));
+    for (const part of quoter.quote(fields.value ?? '')) parts.push(part);
     text = afterValue(fields, nowNs);
   };
   write(node);
@@ -70,7 +71,7 @@ function afterValue(node: NodeFields, nowNs: bigint): string {
   return `"${expiryText(node.expires, nowNs)}${nodeTail(node)}`;
 }
 
-export function hasLongValue({ value }: NodeFields): boolean {
+export function hasLongValue({ value }: Pick<NodeFields, 'value'>): boolean {
   return value !== null && value.length > SHORT_VALUE_LENGTH_MAX;
 }
 

@@ -6,12 +6,19 @@
  */
 import { announcePart } from '@conclave/base';
 import { V2Counts, type V2Request } from '@conclave/wire';
-import { type Action, type NodeFields, encodeEvent, nodeFields } from './event-json.js';
+import {
+  type Action,
+  type NodeFields,
+  encodeEvent,
+  hasLongValue,
+  nodeFields,
+} from './event-json.js';
 import { EventWindow, type WindowChanges, type WaitQuery } from './event-window.js';
 import { V2Node } from './node.js';
 import { joinPath, splitPath } from './path.js';
 import { NodeTree, type TreeChanges } from './tree.js';
 import { type V2Event, V2StoreError, V2StoreErrorCode } from './types.js';
+import { ValueQuoter } from './value-quoter.js';
 import { Waits } from './waits.js';
 
 /** The maximum number of nodes that one log entry expires. The rest wait for the next entry. */
@@ -61,6 +68,7 @@ export class V2Store {
   readonly tree = new NodeTree();
   readonly window = new EventWindow();
   readonly waits = new Waits();
+  readonly #quoter = new ValueQuoter();
   #counts = V2Counts.create();
   #index = 0;
   #isChanged = false;
@@ -105,6 +113,20 @@ export class V2Store {
     this.#isChanged = true;
     this.#index = index;
     this.window.skipTo(index);
+  }
+
+  /** Does a part of the work of `change` ahead, without changing the store. Returns true when done. */
+  prepare(request: V2Request): boolean {
+    const { method, path, prevExist } = request;
+    const values = [request.val];
+    const node = this.nodeAt(path);
+    if (node instanceof V2Node && !node.isDir && hasLongValue(node)) {
+      // A request that fails has no event.
+      const isCreation = method === 'POST' || (method === 'PUT' && prevExist === false);
+      if (isCreation || checkCompare(node, path, request) !== null) return true;
+      values.push(node.value);
+    }
+    return this.#quoter.prepare(values.filter((value) => hasLongValue({ value })));
   }
 
   /**
@@ -281,7 +303,7 @@ export class V2Store {
     const event: V2Event = {
       index: ++this.#index,
       path: node.path,
-      json: encodeEvent(action, node, previous, nowNs),
+      json: encodeEvent(action, node, previous, nowNs, this.#quoter),
       isRefresh,
       isDirGone: removed?.isDir ?? false,
     };
@@ -294,6 +316,7 @@ export class V2Store {
   }
 
   #count(what: Counted, outcome: V2Outcome): V2Outcome {
+    this.#quoter.clear();
     this.#isChanged = true;
     this.#counts[`${what}${outcome.ok ? 'Success' : 'Fail'}`]++;
     return outcome;

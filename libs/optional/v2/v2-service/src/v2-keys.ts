@@ -8,6 +8,10 @@ import { restoreV2Event, restoreV2Head, restoreV2Node, takeV2Ops, v2Rows } from 
 export class V2Keys implements V2State {
   readonly store = new V2Store();
 
+  prepare(request: V2Request): boolean {
+    return this.store.prepare(request);
+  }
+
   /** The leader proposes SYNC to expire keys. */
   apply(request: V2Request): Uint8Array | null {
     const { store } = this;
