@@ -1,6 +1,16 @@
 /** `conclavectl recover` with the data directory of a real member. */
-import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  readFileSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { type MemberSlot, TestCluster, memberAddressFlags } from '../testing/cluster/cluster.js';
 import { healthy, runApp } from '../testing/process.js';
 
@@ -64,4 +74,26 @@ test('the only member continues once, unless it may need another recovery', asyn
   rmSync(at('member'), { recursive: true });
   cpSync(saved, at('member'), { recursive: true });
   expect(await outcome()).toBe('continues alone');
+});
+
+test('a restore names compression, and accepts the flag that it advises', async () => {
+  const file = join(cluster.directory, 'backup');
+  cluster.startMember(member);
+  await healthy(member);
+  await cluster.etcdctl(['put', 'k', 'saved']);
+  await cluster.etcdctl(['snapshot', 'save', file]);
+  await cluster.etcdctl(['put', 'k', 'later']);
+  await member.process.stop();
+  const bytes = readFileSync(file);
+  const restore = (contents: Uint8Array, flag = '') => {
+    writeFileSync(file, contents);
+    return recover(`restore ${file} --accept lost-writes ${flag}`.trim(), member);
+  };
+  expect((await restore(gzipSync(bytes))).stderr).toContain('compressed with gzip');
+  const flag = /--[a-z-]+/.exec((await restore(bytes.subarray(0, -32))).stderr)?.[0];
+  expect(await restore(bytes.subarray(0, 8192), flag)).toMatchObject({ code: 1 });
+  expect(await restore(bytes.subarray(0, -32), flag)).toMatchObject({ code: 0 });
+  cluster.startMember(member);
+  await healthy(member);
+  expect((await cluster.etcdctl(['get', 'k'])).stdout).toBe('k\nsaved\n');
 });

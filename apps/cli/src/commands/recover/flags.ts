@@ -23,6 +23,9 @@ export const RECOVER_RESTORE = [
   ...GAP,
   ...ARCHIVE_SOURCE.filter(({ name }) => name !== 'from'),
   ...REPLAY,
+  ...flagsOf([
+    ['skip-hash-check', '', '', 'restore a file even if its SHA-256 checksum is missing or wrong'],
+  ]),
 ];
 
 declare module '../../shared/flags/flag-table.js' {

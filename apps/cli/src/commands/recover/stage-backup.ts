@@ -16,6 +16,7 @@ import type { ArchiveCopy } from '@conclave/diagnostics';
 import { openBackupFile } from '@conclave/migration';
 import { readSnapshotStatus } from '@conclave/migration/offline';
 import { Feature } from '@conclave/statemachine';
+import { replaceBackupChecksum } from '@conclave/storage';
 import { readArchiveSource, readReplayTarget } from '../../shared/flags/archive-flags.js';
 import type { Flags } from '../../shared/flags/parse-flags.js';
 import { UsageError, failureText } from '../../shared/subcommand/errors.js';
@@ -29,7 +30,12 @@ const ARCHIVE_TIMEOUT_MS = 20_000;
 const ARCHIVE_FLAGS = ['to-revision', 'to-time', 'timeline', 'branch', 'before-entry'] as const;
 
 export type BackupSource =
-  | { readonly type: 'file'; readonly name: string; readonly fd: number }
+  | {
+      readonly type: 'file';
+      readonly name: string;
+      readonly fd: number;
+      readonly skipsHash: boolean;
+    }
   | { readonly type: 'archive'; readonly archive: ArchiveSource; readonly target: RestoreTarget };
 
 export interface StagedBackup {
@@ -47,18 +53,22 @@ export interface StagedBackup {
 /** Returns null if the argument is not a file. Call this before the process changes its user or directory. */
 export function openFileSource(flags: Flags): BackupSource | null {
   const [name] = flags.words;
-  if (name === undefined || /^[a-z\d]+:\/\//.test(name)) return null;
+  const skipsHash = flags.bool('skip-hash-check');
+  if (name === undefined || /^[a-z\d]+:\/\//.test(name)) {
+    if (skipsHash) throw new UsageError('--skip-hash-check requires a backup file');
+    return null;
+  }
   const flag = ARCHIVE_FLAGS.find((one) => flags.given(one) !== undefined);
   if (flag !== undefined)
     throw new UsageError(`--${flag} requires a continuous backup, but ${name} is a file`);
-  if (name === '-') return { type: 'file', name: 'standard input', fd: 0 };
+  if (name === '-') return { type: 'file', name: 'standard input', fd: 0, skipsHash };
   const fd = fs.openSync(name, 'r');
   if (fs.fstatSync(fd).isDirectory()) {
     throw new UsageError(
       `${name} is a directory; for a continuous backup, use file://${fs.realpathSync(name)}`,
     );
   }
-  return { type: 'file', name, fd };
+  return { type: 'file', name, fd, skipsHash };
 }
 
 export function archiveSource(flags: Flags, config: MemberConfig): BackupSource {
@@ -102,6 +112,8 @@ export async function stageBackup(
       copy,
       { signal },
     );
+    // The member verifies the staged file when it starts.
+    if (source.skipsHash) await replaceBackupChecksum(file, signal);
     const described = await describeBackup(file, err).catch((error: unknown) => {
       throw new Error(failureText(error).replaceAll(file, source.name));
     });

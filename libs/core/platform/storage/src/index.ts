@@ -1,4 +1,9 @@
-export { type CheckedBackup, readBackupFile, readBackupHead } from './backup/backup-file.js';
+export {
+  type CheckedBackup,
+  readBackupFile,
+  readBackupHead,
+  replaceBackupChecksum,
+} from './backup/backup-file.js';
 export {
   checkBackup,
   checkDatabase,

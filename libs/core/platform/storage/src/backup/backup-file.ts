@@ -27,6 +27,15 @@ const ROW_BYTES_MAX = 64 * 1024 * 1024;
 /** The offset and on-disk bytes of bbolt's magic number. */
 const BOLT_MAGIC_OFFSET = 16;
 const BOLT_MAGIC = Buffer.from('edda0ced', 'hex');
+/** The first bytes of compressed files, in hex. */
+const COMPRESSED_FORMATS = [
+  { magic: '1f8b', name: 'gzip', command: 'gunzip' },
+  { magic: '504b0304', name: 'zip', command: 'unzip' },
+  { magic: '28b52ffd', name: 'zstd', command: 'unzstd' },
+  { magic: 'fd377a585a00', name: 'xz', command: 'unxz' },
+  { magic: '425a68', name: 'bzip2', command: 'bunzip2' },
+  { magic: '04224d18', name: 'lz4', command: 'unlz4' },
+];
 
 export type BackupFileCode = 'backup-missing' | 'backup-foreign' | 'backup-damaged';
 
@@ -96,6 +105,7 @@ class BackupReader {
     const { size } = await this.#handle.stat();
     const first = await this.#read(0, Math.min(size, BACKUP_HEADER_BYTES_MAX));
     this.#rejectEtcdSnapshot(first);
+    this.#rejectCompressed(first);
     const head = decodeV1Header(first);
     if (!head.ok) throw this.#error(head.text);
     const hasSha = size % BACKUP_BLOCK_BYTES === BACKUP_SHA_BYTES;
@@ -159,7 +169,26 @@ class BackupReader {
     );
   }
 
+  #rejectCompressed(first: Buffer): void {
+    const start = first.toString('hex', 0, 8);
+    const format = COMPRESSED_FORMATS.find(({ magic }) => start.startsWith(magic));
+    if (format === undefined) return;
+    throw this.#error(
+      `the file is compressed with ${format.name}; decompress it with \`${format.command}\` first`,
+    );
+  }
+
   #error(text: string): ConclaveError<BackupFileCode> {
     return new ConclaveError('backup-damaged', `cannot use backup ${this.#file}: ${text}`);
   }
+}
+
+/** Gives a backup in any format the SHA-256 of its present contents. */
+export async function replaceBackupChecksum(file: string, signal: AbortSignal): Promise<void> {
+  const { size } = fs.statSync(file);
+  if (size % BACKUP_BLOCK_BYTES === BACKUP_SHA_BYTES)
+    fs.truncateSync(file, size - BACKUP_SHA_BYTES);
+  const hash = createHash('sha256');
+  for await (const chunk of fs.createReadStream(file, { signal })) hash.update(chunk as Buffer);
+  fs.appendFileSync(file, hash.digest(), { flush: true });
 }
