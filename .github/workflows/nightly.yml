@@ -19,6 +19,7 @@ jobs:
       matrix:
         part:
           - exhaustive
+          - damage
           - random-tests
           - source-archive
           - compatibility

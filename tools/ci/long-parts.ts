@@ -98,6 +98,15 @@ export const LONG_PARTS: readonly Part[] = [
     run: (pipeline) => runFiles(pipeline, exhaustiveFiles(), { ALL: '1' }),
   },
   {
+    name: 'damage',
+    summary: 'Every file of a data directory is deleted, emptied or overwritten',
+    run: (pipeline) =>
+      runFiles(pipeline, ['apps/e2e/src/chaos/damage-matrix.spec.ts'], {
+        ALL: '1',
+        DAMAGE_FILES: '.',
+      }),
+  },
+  {
     name: 'random-tests',
     summary: 'The random unit tests and end-to-end tests, with a fresh seed',
     run: (pipeline) => runFiles(pipeline, randomFiles()),

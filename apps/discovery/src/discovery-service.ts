@@ -22,7 +22,7 @@ import {
 } from '@conclave/process';
 import { Client } from '@conclave/sdk';
 import { Http1Server, PortListener, Tls } from '@conclave/sockets';
-import { RocksEngine, makeDataDirectory } from '@conclave/storage';
+import { RocksEngine, makeDataDirectory, preserveUnrecordedWrites } from '@conclave/storage';
 import { PROCESS_FILES, type Telemetry } from '@conclave/telemetry';
 import type { DiscoveryConfig } from './config.js';
 
@@ -84,7 +84,7 @@ export class DiscoveryService {
     const store =
       config.backend.length > 0
         ? openBackend(config, limits, telemetry)
-        : await openLocal(config, limits, fatal);
+        : await openLocal(config, limits, telemetry, fatal);
     const service = new DiscoveryService(config, telemetry, store, tracer);
     if (store instanceof LocalStore) service.#startSweep(store);
     await service.#createTokens();
@@ -202,10 +202,22 @@ export class DiscoveryService {
 async function openLocal(
   config: DiscoveryConfig,
   limits: StoreLimits,
+  probe: Probe,
   fatal: (message: string) => void,
 ): Promise<LocalStore> {
   makeDataDirectory(config.dataDir);
-  const engine = await RocksEngine.open(join(config.dataDir, REGISTRY_DIRECTORY));
+  const directory = join(config.dataDir, REGISTRY_DIRECTORY);
+  const saved = preserveUnrecordedWrites(directory);
+  if (saved !== null) {
+    probe.log('warn', 'copied the registry, because its manifest lacks the last writes', {
+      path: saved,
+      advice:
+        'this is normal after a crash; otherwise, check the tokens before you delete the copy',
+    });
+  }
+  const engine = await RocksEngine.open(directory, (what) =>
+    probe.log('warn', 'repaired the RocksDB manifest', { what }),
+  );
   return LocalStore.open(limits, { engine, clock: SYSTEM_CLOCK, failed: fatal });
 }
 

@@ -228,6 +228,7 @@ export {
   fatalCauseOf,
   isDamage,
   verdictOf,
+  withCodeOf,
 } from './verdict.js';
 export type { RequestType } from './scheduling/scheduler-report.js';
 export { STALE_INPUT_MS } from './scheduling/request-scheduler.js';

@@ -2,6 +2,7 @@
  * The result of verifying stored data. Damage is a property of the stored bytes, and is recognized by an
  * error code. A lock, a full disk, a missing volume or a newer format shows nothing about the data.
  */
+import { ConclaveError } from './conclave-error.js';
 
 /** `files` stands for the small files, such as the identity. */
 export type DataPart = 'log' | 'state' | 'files';
@@ -47,4 +48,11 @@ export function verdictOf(part: DataPart, failure: CodedFailure | null): Verdict
 /** Returns the cause to report with a failure that stops the member. */
 export function fatalCauseOf(failure: CodedFailure): 'damaged' | undefined {
   return isDamage(failure) ? 'damaged' : undefined;
+}
+
+/** A state that cannot be loaded reports only a text. Its engine returns the failure when it is closed. */
+export function withCodeOf(failure: CodedFailure | null, error: Error): Error {
+  return failure !== null && isDamage(failure)
+    ? new ConclaveError('corrupt', error.message)
+    : error;
 }

@@ -14,6 +14,7 @@ import {
 import type { Sha256 } from '@conclave/snapshot';
 import { timelineSummaryOf } from '@conclave/statemachine';
 import { memberId } from '@conclave/storage';
+import { backgroundVerifier } from '@conclave/storage/inspect';
 import { type Http1Handler, PortListener, type Tls } from '@conclave/sockets';
 import { PROCESS_FILES } from '@conclave/telemetry';
 import { Gauges } from './monitoring/gauges.js';
@@ -122,6 +123,7 @@ function hostPorts(context: NodeContext): Omit<MemberPorts, 'network'> {
       const timeline = timelineSummaryOf(opened.machine);
       void fetchHashes(others, { ...request, timeline, addresses }, probe).then(done);
     },
+    verifyData: backgroundVerifier(opened.home.path),
     sha256,
     newBackupId: () => randomBytes(8).toString('hex'),
     newMemberId: (urls) => memberId(urls, String(Math.floor(clock.wallMs() / 1_000))),

@@ -1,10 +1,10 @@
+import type { FatalCause } from '@conclave/base';
 import type { MemberTestHooks, OpenedMember } from '@conclave/member';
 import { PeerAddresses } from '@conclave/peer-links';
 import { SYSTEM_CLOCK } from '@conclave/process';
 import { Tls } from '@conclave/sockets';
 import type { Telemetry } from '@conclave/telemetry';
 import type { NodeConfig } from './config/node-config.js';
-import type { FatalCause } from '@conclave/base';
 
 /** Each hook is called once, before the objects that it receives are used. */
 export interface FailpointHooks extends MemberTestHooks {

@@ -71,6 +71,7 @@ export function memoryStartupDisk(
     restore: (_identity, _known, _point, done) => unsupported(done),
     joinRecord: { read: () => null, write: () => undefined },
     moveAside: (_cause, done) => unsupported(done),
+    salvage: (_finish, done) => unsupported(done),
     convert: unsupported,
     unmix: unsupported,
     ...parts,

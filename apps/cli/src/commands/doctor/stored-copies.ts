@@ -11,10 +11,20 @@ export type StoredCopies = Pick<Survey, 'copies' | 'unreadable' | 'notes'>;
 
 export const NO_COPIES: StoredCopies = { copies: [], unreadable: [], notes: [] };
 
-export async function readDirectories(directories: readonly string[]): Promise<StoredCopies> {
+export async function readDirectories(
+  directories: readonly string[],
+  walDir?: string | null,
+): Promise<StoredCopies> {
   const found: StoredCopies[] = [];
-  for (const one of directories) found.push(await orUnreadable(one, readDirectory(one)));
-  return mergeCopies(found);
+  for (const one of directories) found.push(await orUnreadable(one, readDirectory(one, walDir)));
+  const notes = found
+    .flatMap(({ copies }) => copies)
+    .flatMap((copy) =>
+      copy.type !== 'archive' && copy.damage
+        ? `${copy.label} is damaged: ${copy.damage.message}`
+        : [],
+    );
+  return mergeCopies([...found, { ...NO_COPIES, notes }]);
 }
 
 export async function readBackup(
@@ -51,9 +61,9 @@ function orUnreadable(what: string, read: Promise<Copy | Copy[]>): Promise<Store
   );
 }
 
-async function readDirectory(directory: string): Promise<MemberCopy> {
+async function readDirectory(directory: string, walDir?: string | null): Promise<MemberCopy> {
   const { summarizeDirectory } = await import('@conclave/migration/offline');
-  const summary = await summarizeDirectory(directory);
+  const summary = await summarizeDirectory(directory, walDir);
   return { ...summary, type: 'directory', name: '', label: summary.dataDir, hasLeader: false };
 }
 

@@ -44,7 +44,7 @@ export async function surveyMember(config: MemberConfig): Promise<MemberSurvey> 
   const saved = findSavedData(config);
   const notes = saved === null ? [] : [`${name} has no data; its previous data is in ${saved}`];
   const [directory, configured] = await Promise.all([
-    isEmpty ? NO_COPIES : readDirectories([dataDir]),
+    isEmpty ? NO_COPIES : readDirectories([dataDir], config.walDir),
     listMembers(config).catch((error: unknown) => {
       notes.push(`discovery failed: ${failureText(error)}`);
       return [];

@@ -247,3 +247,21 @@ describe('a restore after a membership change', () => {
     }
   });
 });
+
+test('a damaged copy completes no quorum, and a damaged log loses writes', () => {
+  const damaged = (part: 'log' | 'files' | 'state'): MemberCopy =>
+    stopped(20, { damage: { type: 'damaged', part, message: '' }, isUnusable: part !== 'state' });
+  expect(risksOf('continue', damaged('files'), [copyOf(2, 20)])).toEqual([]);
+  expect(risksOf('continue', damaged('log'), [])).toEqual(['lost-writes']);
+  for (const part of ['log', 'files', 'state'] as const)
+    expect(risksOf('rejoin', damaged(part), [led(2), led(3)])).toEqual([]);
+  const own = damaged('log');
+  const { loses } = assessRecovery({
+    action: 'continue',
+    survey: surveyOf([own]),
+    own,
+    name: 'm1',
+    peerURLs: [],
+  });
+  expect(loses).toContainEqual(expect.stringContaining('any writes after index 20'));
+});

@@ -18,7 +18,7 @@ import {
   haveDifferentBackups,
   retainedIndex,
 } from './copies.js';
-import { lossesOf, uncheckedMembers, unseenLosses } from './losses.js';
+import { lossesOf, uncheckedMembers, unseenLosses, damagedRows } from './losses.js';
 import { type Situation, hasUnusableData, isMemberCopy, situationOf } from './situation.js';
 import { memberListConflict, memberListRemedy } from './restored-members.js';
 
@@ -127,6 +127,11 @@ function assessContinue(view: View, own: MemberCopy): Assessment {
     ...otherCluster(`the data of ${name}`, own.clusterId, situation.copies[0]?.clusterId),
     ...lostWrites(copiesAhead(own, situation.copies), `are missing from the data of ${name}`),
   ];
+  if (own.damage?.part === 'log') {
+    const text = `the WAL of ${name} is damaged or missing, so any writes after index ${own.lastIndex} are lost; if its volume is not mounted, mount it instead`;
+    objections.push({ risk: 'lost-writes', text });
+  }
+  const voting = own.damage && own.isUnusable ? others : [own, ...others];
   const led = running.filter(({ hasLeader }) => hasLeader);
   if (led.length > 0) {
     const isNeedless = led.every((one) => isServing(one, running) && belongsTo(own, one, view));
@@ -137,11 +142,11 @@ function assessContinue(view: View, own: MemberCopy): Assessment {
       ? `the cluster has a quorum, and ${name} is one of its members`
       : `a leader is reported by ${labelsOf(led)}, so ${name} would start a second cluster; ${advice}`;
     objections.unshift({ risk: 'live-quorum', text, isNeedless });
-  } else if (others.length > 0 && formQuorum(own, [own, ...others])) {
+  } else if (others.length > 0 && formQuorum(own, voting)) {
     const text = `${name} forms a quorum with ${labelsOf(others)}; start it as usual, or repair the network`;
     objections.unshift({ risk: 'live-quorum', text });
   }
-  const loses = [...lossesOf(own, situation), ...unseenLosses(situation)];
+  const loses = [...lossesOf(own, situation), ...damagedRows(own), ...unseenLosses(situation)];
   const isAlone = own.members.length === 1 && formQuorum(own, [own]);
   if (!isAlone || own.isUnusable || objections.length > 0)
     return { objections, loses, warning: uncheckedMembers(own, others, situation) };
@@ -164,13 +169,13 @@ function assessRejoin(view: View): Assessment {
     objections.push({ risk: 'no-quorum', text });
   }
   const unshared = target === undefined ? [`any writes that only ${name} still has`] : [];
-  if (own === 'unreadable') {
+  if (own === 'unreadable' || own.damage?.part === 'log') {
     const unknown = `unknown, because the data of ${name} cannot be read; nothing, unless the cluster was recovered or reverted after ${name} last served`;
     return { objections, loses: target === undefined ? unshared : [unknown], target };
   }
   const led = running.filter(({ hasLeader }) => hasLeader);
   const isIntact = (one: MemberCopy): boolean =>
-    belongsTo(own, one, view) && !one.corrupt?.includes(own.memberId);
+    belongsTo(own, one, view) && !own.damage && !one.corrupt?.includes(own.memberId);
   const isClone = others.some(({ memberId }) => memberId === own.memberId);
   if (led.length > 0 && !isClone && led.every(isIntact)) {
     const text = `${name} is a member of the running cluster, and no damage to its data was found`;

@@ -1,5 +1,5 @@
 /** Compares copies of a cluster's data by their Raft logs. */
-import { type Index, hexId } from '@conclave/base';
+import { type Index, hexId, type Damage } from '@conclave/base';
 import type { DataSummary } from '@conclave/member';
 import { lastCommonIndex } from '@conclave/statemachine';
 
@@ -9,7 +9,12 @@ export interface MemberCopy extends DataSummary {
   /** The `--name` of a running member. Empty for a directory. */
   readonly name: string;
   readonly hasLeader: boolean;
-  /** The member has recorded in this directory that it cannot run on it. */
+  /**
+   * Damage that does not prevent `conclavectl recover continue`. If it is in the log, `lastIndex` is the last
+   * entry that remains. If it is in the state, some rows cannot be read.
+   */
+  readonly damage?: Damage | undefined;
+  /** The member cannot run on this directory, or has recorded that. */
   readonly isUnusable?: boolean;
   /** The directory has a request of `conclavectl recover`, which the next start carries out. */
   readonly isPrepared?: boolean;
@@ -130,4 +135,8 @@ export function areForked(a: Copy, b: Copy): boolean {
 /** Returns the copies that have committed entries which `choice` lacks. */
 export function copiesAhead(choice: Copy, copies: readonly Copy[]): Copy[] {
   return copies.filter((other) => retainedIndex(choice, other) < other.commitIndex);
+}
+
+export function damagedPart(copy: Copy): Damage['part'] | undefined {
+  return copy.type === 'archive' ? undefined : copy.damage?.part;
 }

@@ -1,8 +1,14 @@
 /** Describes the writes that a recovery would lose. */
 import { quorumOf } from '@conclave/base';
 import { listOf, plural } from '../wording.js';
-import { type Copy, type MemberCopy, retainedIndex } from './copies.js';
-import { type ListedMember, type Situation, nameOf } from './situation.js';
+import { type Copy, type MemberCopy, retainedIndex, damagedPart } from './copies.js';
+import {
+  type ListedMember,
+  type Situation,
+  nameOf,
+  hasUnusableData,
+  isMemberCopy,
+} from './situation.js';
 
 /** The voters whose acknowledged entries may be in no copy. */
 export function lostVoters({ missing, unusable }: Situation): ListedMember[] {
@@ -24,16 +30,35 @@ export function lossesOf(choice: Copy, { copies }: Pick<Situation, 'copies'>): s
   return [...holders].map(([text, labels]) => `${text} of ${listOf(labels)}`);
 }
 
+/** The data that a recovery from `choice` would keep, but could not read. */
+export function damagedRows(choice: Copy): string[] {
+  return damagedPart(choice) === 'state'
+    ? [`the damaged values of ${choice.label}, which also prevent other members from joining`]
+    : [];
+}
+
 /** The writes that may be in none of the copies that were compared. */
 export function unseenLosses(situation: Situation): string[] {
   const { voters, serving, unknown } = situation;
-  const missing = lostVoters(situation);
+  // Damage to the small files hides no entry.
+  const missing = lostVoters(situation).filter(
+    ({ id }) =>
+      !situation.copies.some(
+        (one) =>
+          isMemberCopy(one) &&
+          one.memberId === id &&
+          damagedPart(one) === 'files' &&
+          !hasUnusableData({ ...one, isUnusable: false }, situation.copies),
+      ),
+  );
   const loses: string[] = [];
   // Every acknowledged write is on a quorum.
   if (voters.length === 0) loses.push('any later writes that only the members received');
   else if (serving === undefined && missing.length >= quorumOf(voters.length)) {
     loses.push(`any writes that only ${listOf(missing.map(nameOf))} received`);
   }
+  for (const { label, lastIndex } of situation.copies.filter((one) => damagedPart(one) === 'log'))
+    loses.push(`any writes after index ${lastIndex} that only the damaged WAL of ${label} had`);
   if (unknown.length > 0)
     loses.push(`any later writes in ${listOf(unknown)}, which could not be compared`);
   return loses;

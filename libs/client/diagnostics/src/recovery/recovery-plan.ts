@@ -14,8 +14,9 @@ import {
   copiesAhead,
   newestFirst,
   retainedIndex,
+  damagedPart,
 } from './copies.js';
-import { lossesOf, lostVoters, uncheckedMembers, unseenLosses } from './losses.js';
+import { lossesOf, lostVoters, uncheckedMembers, unseenLosses, damagedRows } from './losses.js';
 import {
   type RecoveryStep,
   forceSteps,
@@ -148,7 +149,14 @@ function outageChoices(situation: Situation, notes: string[]): RecoveryChoice[] 
   const { copies, voters, stopped, unusable, unknown } = situation;
   // The members that seem lost may only be unreachable.
   if (tlsFindings(situation).length > 0) return [];
-  const newest = unknown.length === 0 ? completeCopy(copies) : undefined;
+  const isComparable = unknown.length === 0 && copies.every((one) => damagedPart(one) !== 'log');
+  const complete = isComparable ? completeCopy(copies) : undefined;
+  const newest = complete && damagedPart(complete) !== 'state' ? complete : undefined;
+  if (copies.length + unknown.length > 0 && copies.every((one) => damagedPart(one) === 'state')) {
+    notes.push(
+      'no intact state was found; if no other member has one, run `conclavectl recover restore` with a backup on every member',
+    );
+  }
   // Equal copies are one choice.
   const distinct = copies.filter((copy, i) =>
     copies.slice(0, i).every((newer) => newestFirst(copy, newer) !== 0 || areForked(copy, newer)),
@@ -213,7 +221,7 @@ function forkChoices(
 }
 
 function continueFrom(copy: Copy, situation: Situation, isBest: boolean): RecoveryChoice {
-  const loses = [...lossesOf(copy, situation), ...unseenLosses(situation)];
+  const loses = [...lossesOf(copy, situation), ...damagedRows(copy), ...unseenLosses(situation)];
   const action = `${copy.type === 'archive' ? 'restore' : 'continue from'} ${copy.label}`;
   const warning =
     isMemberCopy(copy) && uncheckedMembers(copy, situation.copies.filter(isMemberCopy), situation);

@@ -15,6 +15,7 @@ import {
   areForked,
   copiesAhead,
   retainedIndex,
+  damagedPart,
 } from './copies.js';
 import { type ListedMember, type Situation, isMemberCopy, membersOf } from './situation.js';
 
@@ -74,7 +75,7 @@ function acceptanceOf(choice: Copy, situation: Situation, concernsAll: boolean):
   const { copies, missing, unusable, serving } = situation;
   const lacksEntries = copies.some((other) => retainedIndex(choice, other) < other.lastIndex);
   const mayLose = concernsAll && (lacksEntries || missing.length + unusable.length > 0);
-  const loses = mayLose || copiesAhead(choice, copies).length > 0;
+  const loses = mayLose || damagedPart(choice) === 'log' || copiesAhead(choice, copies).length > 0;
   return { accepted: loses ? ['lost-writes'] : [], replacesQuorum: serving !== undefined };
 }
 

@@ -2,7 +2,14 @@
 import { escapeText, hexId, quorumOf } from '@conclave/base';
 import { forkFinding, noQuorumFinding } from '../check-quorum.js';
 import type { Finding } from '../facts.js';
-import { type Copy, type MemberCopy, type Survey, areForked, newestFirst } from './copies.js';
+import {
+  type Copy,
+  type MemberCopy,
+  type Survey,
+  areForked,
+  newestFirst,
+  damagedPart,
+} from './copies.js';
 
 export type ListedMember = MemberCopy['members'][number];
 
@@ -30,7 +37,9 @@ export const isMemberCopy = (copy: Copy): copy is MemberCopy => copy.type !== 'a
 
 export function situationOf(survey: Survey): Situation {
   // A member that has lost its data creates an empty log when it tries to join.
-  const copies = survey.copies.filter(({ lastIndex }) => lastIndex > 0).toSorted(newestFirst);
+  const copies = survey.copies
+    .filter(({ lastIndex }) => lastIndex > 0)
+    .toSorted((a, b) => newestFirst(a, b) || damageRank(a) - damageRank(b));
   const held = copies.filter(isMemberCopy);
   const serving = held.find(({ hasLeader }) => hasLeader);
   const reference = serving ?? held.find((copy) => copy.members.length > 0);
@@ -50,6 +59,11 @@ export function situationOf(survey: Survey): Situation {
   );
   const missing = without(held);
   return { copies, members, voters, missing, stopped, unusable, empty, serving, unknown };
+}
+
+/** Of equally new copies, a recovery uses the least damaged one. */
+function damageRank(copy: Copy): number {
+  return [undefined, 'files', 'log', 'state'].indexOf(damagedPart(copy));
 }
 
 function hasOnlyUnusableData({ id }: ListedMember, held: readonly MemberCopy[]): boolean {

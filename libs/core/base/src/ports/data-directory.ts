@@ -57,7 +57,7 @@ export interface IncomingFiles extends FileReader {
   saveProgress(record: Uint8Array, done: DiskDone): void;
   /**
    * Closes the files, which must be complete and synced, turns them into `state-<n>` and opens it.
-   * The caller must close the engine.
+   * Fails with `corrupt` if they are damaged. The caller must close the engine.
    */
   publish(done: (failure: DiskFailure | null, engine: Engine | null) => void): void;
   close(done: DiskDone): void;
@@ -77,7 +77,7 @@ export interface DataDirectory {
   readonly halfReceived: number | null;
   /** Whether `halfReceived` consists of files that were not published. */
   readonly isHalfReceivedAsFiles: boolean;
-  /** Opens `state-<n>`, creating it if necessary. The caller must close the engine. */
+  /** Opens `state-<n>`, and creates it unless it is the current one. The caller must close the engine. */
   openState(
     stateNumber: number,
     done: (failure: DiskFailure | null, engine: Engine | null) => void,

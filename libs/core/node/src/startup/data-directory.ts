@@ -1,7 +1,7 @@
 /** The data directory during start-up. Except in a dry run, it is locked before it is read. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import { encodeUtf8 } from '@conclave/base';
+import { encodeUtf8, ConclaveError, REPLACE_MEMBER_ADVICE } from '@conclave/base';
 import {
   type DataFacts,
   FORCE_RECORD,
@@ -9,7 +9,7 @@ import {
   type StartupDisk,
   openMember,
 } from '@conclave/member';
-import { readDirectory } from '@conclave/storage/inspect';
+import { readDirectory, findDamagedFiles, salvageDirectory } from '@conclave/storage/inspect';
 import { SYSTEM_SCHEDULER } from '@conclave/process';
 import {
   MemberDirectory,
@@ -24,6 +24,7 @@ import {
   readMemberLayout,
   settleLogMove,
   syncDirectorySync,
+  hasUnrecordedWrites,
 } from '@conclave/storage';
 import { storeIdentity } from '../config/derived-identity.js';
 import type { StartContext } from '../start-context.js';
@@ -70,7 +71,9 @@ export class DataDirectory implements StartupDisk {
 
   readonly inspect: StartupDisk['inspect'] = (done) => settle(this.#inspect(), done);
   readonly read: StartupDisk['read'] = (done) =>
-    settle(readDirectory(this.#path, this.#scratch), done);
+    settle(readDirectory(this.#path, this.#readOptions), done);
+  readonly salvage: StartupDisk['salvage'] = (finish, done) =>
+    settle(salvageDirectory(this.home, this.#readOptions, finish), done);
   readonly open: StartupDisk['open'] = (bootstrap, done, skipEntry = '') =>
     settle(this.#open(bootstrap, skipEntry), done);
   readonly unmix: StartupDisk['unmix'] = (done) =>
@@ -101,6 +104,10 @@ export class DataDirectory implements StartupDisk {
     return this.#isDryRun ? undefined : this.#inMember('checkpoint-1');
   }
 
+  get #readOptions(): { scratch: string | undefined; walDir: string | null } {
+    return { scratch: this.#scratch, walDir: this.#context.config.walDir };
+  }
+
   #inMember(name: string): string {
     return path.join(this.#path, 'member', name);
   }
@@ -128,6 +135,8 @@ export class DataDirectory implements StartupDisk {
     else if (this.#home === null) await this.#lock();
     const layout = readMemberLayout(this.#path, config.walDir && path.resolve(config.walDir));
     if (layout === null) return { type: 'empty', previous: findPreviousData(this.#path) };
+    const [damage] = (await findDamagedFiles(this.#path)).values();
+    if (damage !== undefined) throw damageError(damage.message);
     const isInUse = this.#isDryRun && lockHolder(this.#inMember('')) !== null;
     this.#mixed = isInUse
       ? null
@@ -165,6 +174,7 @@ export class DataDirectory implements StartupDisk {
       skipEntry,
     };
     const home = await this.#load();
+    if (bootstrap === null) await this.#checkUnrecordedWrites(home);
     const ports = {
       probe,
       scheduler: SYSTEM_SCHEDULER,
@@ -178,6 +188,16 @@ export class DataDirectory implements StartupDisk {
     );
   }
 
+  /**
+   * Opening the state deletes the tables that its manifest lacks, so the log must still have their
+   * entries.
+   */
+  async #checkUnrecordedWrites({ current }: MemberDirectory): Promise<void> {
+    if (!hasUnrecordedWrites(this.#inMember(`state-${current.stateNumber}`))) return;
+    const { damage } = await readDirectory(this.#path, this.#readOptions);
+    if (damage !== null) throw damageError(damage);
+  }
+
   async #moveAside(cause: string): Promise<void> {
     await this.unlock();
     const isRequested = cause === 'saved';
@@ -188,7 +208,11 @@ export class DataDirectory implements StartupDisk {
   }
 
   async #copyAside(requestMs: number): Promise<void> {
-    const saved = copyMemberAside(this.#path, `saved-${timestamp(requestMs)}`);
+    const saved = copyMemberAside(
+      this.#path,
+      `saved-${timestamp(requestMs)}`,
+      this.#context.config.walDir,
+    );
     this.#logSaved('copied the data before the recovery', saved);
   }
 
@@ -198,6 +222,10 @@ export class DataDirectory implements StartupDisk {
       advice: 'the member never deletes this directory; delete it when you no longer need it',
     });
   }
+}
+
+function damageError(message: string): Error {
+  return new ConclaveError('corrupt', `${message}; ${REPLACE_MEMBER_ADVICE}`);
 }
 
 function timestamp(ms = Date.now()): string {

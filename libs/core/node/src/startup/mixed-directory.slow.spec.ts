@@ -66,6 +66,7 @@ async function run(count: number, force = false): Promise<number> {
       { term: 1, vote: 2n, commit: 0 },
       { index: 0, term: 0, confState: CONF },
     );
+    await new Promise((done) => home.openState(1, (_failure, created) => created?.close(done)));
     home.finishBootstrapSync(IDENTITY, { stateNumber: 1, firstSegment: 1 });
   }
   const engine = await new Promise<Engine>((done) =>

@@ -44,3 +44,4 @@ export {
 export { RollingFiles } from './files/rolling-files.js';
 export { loadZstd } from './rocksdb/zstd.js';
 export { FileLogDisk } from './log/file-log-disk.js';
+export { hasUnrecordedWrites, preserveUnrecordedWrites } from './rocksdb/torn-manifest.js';

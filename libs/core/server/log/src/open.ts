@@ -110,7 +110,12 @@ export interface DumpedEntry {
 /** After an error, `commit` and `term` are those of the durability mark, or 0 without one. */
 export type DumpResult = Pick<HardState, 'commit' | 'term'> &
   (
-    | { readonly ok: true; readonly tornBytes: number }
+    | {
+        readonly ok: true;
+        readonly tornBytes: number;
+        readonly cutIndex: Index;
+        readonly lastIndex: Index;
+      }
     | { readonly ok: false; readonly code: LogErrorCode; readonly message: string }
   );
 
@@ -134,7 +139,8 @@ export function dumpLog(
       entry: (term, index, type, data) => entry({ index, term, type: type as EntryType, data }),
     });
     ({ commit, term } = recovered.hardState);
-    return { ok: true, tornBytes: recovered.tornBytes, commit, term };
+    const { tornBytes, cut, index } = recovered;
+    return { ok: true, tornBytes, commit, term, cutIndex: cut.index, lastIndex: index.lastIndex };
   } catch (error) {
     return { ok: false, ...toLogError(error), commit, term };
   }

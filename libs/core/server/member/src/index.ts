@@ -99,3 +99,5 @@ export { createBackups } from './snapshots/backup-service.js';
 export { findPredecessor, isPermanentLearner, sharesUrl, stillRunning } from './join/join-rule.js';
 export { WaitLog } from './join/wait-log.js';
 export { acknowledgedIn, readAcknowledged } from './peers/watermark-store.js';
+export type { VerifyData } from './damage-monitor.js';
+export { PEER_FILES } from './peers/peer-files.js';

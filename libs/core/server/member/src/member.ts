@@ -53,6 +53,7 @@ import { Readiness } from './readiness.js';
 import { AdaptiveThrottle, type ThrottleOptions } from './snapshots/adaptive-throttle.js';
 import { SnapshotTraffic } from './snapshots/snapshot-traffic.js';
 import { StrandedWatchers } from './stranded-watchers.js';
+import { DamageMonitor, type VerifyData } from './damage-monitor.js';
 
 export interface MemberPorts extends PeerHostPorts {
   readonly clock: Clock;
@@ -74,6 +75,8 @@ export interface MemberPorts extends PeerHostPorts {
   newMemberId(peerURLs: readonly string[]): bigint;
   /** If absent, password authentication is unavailable. */
   readonly auth?: AuthPorts;
+  /** Absent if the data is not stored in files. */
+  readonly verifyData?: VerifyData;
   /** Requests the state hash from all other members. Calls `done` once, within a bounded time. */
   requestHashes(revision: Revision, done: (hashes: readonly MemberHash[]) => void): void;
 
@@ -126,6 +129,7 @@ export class Member {
   readonly watermarks: ReturnType<typeof openWatermarkStore>;
   readonly #peers: Peers;
   readonly #snapshots: SnapshotTraffic;
+  readonly #damage: DamageMonitor;
   readonly #attachments: MemberAttachment[] = [];
   readonly #hooks: ReplicaHooks = { archivers: [], observers: [], leaderTasks: [] };
   readonly #openedIndex: Index;
@@ -155,7 +159,7 @@ export class Member {
       throttle: this.#newThrottle(throttle.backups),
       sha256: () => ports.sha256(),
       newId: () => ports.newBackupId(),
-      fatal: (message) => ports.fatal(message),
+      fatal: (message, cause) => ports.fatal(message, cause),
     });
     this.#snapshots = this.#newSnapshots(this.#newThrottle(throttle.members));
     this.incarnations = new Incarnations(ports.peerFiles, (message) => ports.fatal(message));
@@ -189,6 +193,7 @@ export class Member {
     this.readiness = new Readiness(this.replica, opened, probe, this.peerScheme);
     this.readiness.onChange(() => this.#peers.changed());
     this.#handler = this.api.behind(this.readiness);
+    this.#damage = this.#newDamageMonitor();
     this.#periodicTasks = this.#newPeriodicTasks();
   }
 
@@ -232,6 +237,7 @@ export class Member {
     let left = closers.length + 1;
     const closed = (): void => void (--left === 0 && done());
     for (const close of closers) close(closed);
+    this.#damage.close();
     this.#peers.close();
     this.#snapshots.close(closed);
   }
@@ -274,6 +280,7 @@ export class Member {
         portableRows: legacyRows,
         appliedIndex: () => machine.appliedIndex,
         cutIndex: () => log.cut.index,
+        damageReported: () => this.#damage.verify(true),
         open: (to, events) => this.#peers.openSnapshot(to, events),
         throttle,
         random: random.fork(),
@@ -347,6 +354,17 @@ export class Member {
     );
   }
 
+  #newDamageMonitor(): DamageMonitor {
+    const { replica, ports } = this;
+    return new DamageMonitor({
+      replica,
+      probe: ports.probe,
+      verifyData: ports.verifyData,
+      voters: () => replica.machine.confState.voters,
+      stop: (message) => ports.fatal(message, 'corrupt'),
+    });
+  }
+
   #newPeriodicTasks(): ((nowMs: number) => void)[] {
     const { replica } = this;
     const { probe, clock, requestHashes } = this.ports;
@@ -355,7 +373,12 @@ export class Member {
     const compaction =
       autoCompaction && new AutoCompaction(autoCompaction, { replica, probe }, nowMs);
     const check = new CorruptionCheck(corruption, { replica, probe, requestHashes }, nowMs);
-    const scrub = new Scrub(scrubIntervalMs, { replica, probe, log: this.opened.log }, nowMs);
+    const finished = (): void => this.#damage.verify(false);
+    const scrub = new Scrub(
+      scrubIntervalMs,
+      { replica, probe, log: this.opened.log, finished },
+      nowMs,
+    );
     const clusterLog = new ClusterLog(probe, replica.machine, replica);
     const stranded = new StrandedWatchers(replica, this.watches, probe);
     const prober = new PeerProber({
@@ -372,6 +395,7 @@ export class Member {
       (now) => compaction?.poll(now),
       (now) => check.poll(now),
       (now) => scrub.poll(now),
+      (now) => this.#damage.poll(now),
       (now) => this.#snapshots.tick(now),
       () => stranded.poll(),
       () => clusterLog.poll(),

@@ -18,6 +18,9 @@ export const SnapshotFormat = {
 } as const;
 export type SnapshotFormat = (typeof SnapshotFormat)[keyof typeof SnapshotFormat];
 
+/** The start of the text with which a receiver rejects damaged files. It is part of the protocol. */
+export const DAMAGED_SNAPSHOT = 'the snapshot is damaged';
+
 /** Immutable rows, which must be released. */
 export type RowSource = Pick<EngineSnapshot, 'scan' | 'release'>;
 

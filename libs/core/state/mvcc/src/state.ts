@@ -76,7 +76,7 @@ export interface KvPorts {
   readonly scheduler: Scheduler;
   readonly probe?: Probe;
   /** Called if the engine fails or a row is missing. It must stop the process. Default: throws. */
-  readonly failed?: (message: string) => void;
+  readonly failed?: (message: string, cause?: 'damaged') => void;
 }
 
 export interface StoreState {
@@ -91,7 +91,7 @@ export interface StoreState {
   readonly fetchSlots: FetchSlots;
   readonly scheduler: Scheduler;
   readonly probe: Probe;
-  readonly failed: (message: string) => void;
+  readonly failed: (message: string, cause?: 'damaged') => void;
   /** Allocators for response bodies and for records. */
   readonly bodies: Slab;
   readonly recordBytes: Slab;

@@ -135,12 +135,11 @@ export class RejoinLoop {
         if (cause !== undefined && cause !== 'damaged')
           return interrupt({ cause, message, committed: current()?.committed });
         // After a failed read, requests are stuck, so only the next process can rejoin.
-        const damage = damageOf({ message, code: cause && 'corrupt' });
         const opened = current()?.opened;
         const voters = opened?.machine.confState.voters.length ?? 0;
         try {
-          if (damage !== null && opened !== undefined && voters >= REPLACEABLE_VOTERS_MIN) {
-            markUnusable(opened.home.joinFile, damage);
+          if (cause === 'damaged' && opened !== undefined && voters >= REPLACEABLE_VOTERS_MIN) {
+            markUnusable(opened.home.joinFile, { cause: 'corrupt', message });
           }
         } finally {
           hooks.fatal(message);

@@ -7,41 +7,63 @@ import {
   REQUEST_FILE,
   readAcknowledged,
   readJoinRecord,
+  type MemberIdentity,
 } from '@conclave/member';
 import { readMemberFilesSync } from '@conclave/storage';
-import { readDirectory } from '@conclave/storage/inspect';
+import { readDirectory, findDamagedFiles, verifyRows } from '@conclave/storage/inspect';
+import type { Damage, Verdict } from '@conclave/base';
 
 export interface DirectorySummary extends DataSummary {
-  /** The member has recorded that it cannot run on this data. */
+  /** The member cannot run on this data, or has recorded that. */
   readonly isUnusable: boolean;
   /** `conclavectl recover` has left a request for the next start. */
   readonly isPrepared: boolean;
+  /** See `MemberCopy`. */
+  readonly damage: Damage | undefined;
 }
 
-/** Throws if the directory is damaged or is not a member's. */
-export async function summarizeDirectory(directory: string): Promise<DirectorySummary> {
+/** Reading all rows of a large state would delay a recovery. */
+const VERIFY_MS_MAX = 10_000;
+
+/** Throws if the state is unreadable, or if the directory is not a member's. */
+export async function summarizeDirectory(
+  directory: string,
+  walDir?: string | null,
+): Promise<DirectorySummary> {
   const dataDir = path.resolve(directory);
-  const { identity } = readMemberFilesSync(dataDir);
-  const { damage, committed, ...contents } = await readDirectory(dataDir);
-  if (damage !== null) {
+  const readIdentity = (): MemberIdentity => readMemberFilesSync(dataDir).identity;
+  if (!fs.existsSync(path.join(dataDir, 'member'))) readIdentity();
+  const { damage, salvage, committed, ...contents } = await readDirectory(dataDir, { walDir });
+  const identity = salvage?.identity ?? readIdentity();
+  if (damage !== null && salvage === undefined) {
     throw new Error(
       `${damage}; its readable part has committed entries up to index ${committed.index}`,
     );
   }
+  const lost =
+    committed.index > contents.lastIndex
+      ? `; the member had committed entries up to index ${committed.index}`
+      : '';
+  const verdict: Verdict =
+    salvage && damage !== null
+      ? { type: 'damaged', part: salvage.part, message: damage + lost }
+      : await verifyRows(dataDir, AbortSignal.timeout(VERIFY_MS_MAX));
+  const damagedFiles = await findDamagedFiles(dataDir);
   const hasForceRecord = fs.existsSync(path.join(dataDir, 'member', FORCE_RECORD));
   const read = (name: string): Uint8Array | null => {
     const file = path.join(dataDir, 'member', name);
-    return fs.existsSync(file) ? fs.readFileSync(file) : null;
+    return fs.existsSync(file) && !damagedFiles.has(name) ? fs.readFileSync(file) : null;
   };
   const record = readJoinRecord({ read: () => read('join') });
   return {
     ...identity,
     ...contents,
     dataDir,
-    commitIndex: committed.index,
+    commitIndex: Math.min(committed.index, contents.lastIndex),
+    damage: verdict.type === 'damaged' ? verdict : undefined,
     hasForceRecord,
     acknowledged: readAcknowledged((name) => read(`peers/${name}`)),
-    isUnusable: Boolean(record?.unusable),
+    isUnusable: Boolean(record?.unusable ?? salvage),
     isPrepared: fs.existsSync(path.join(dataDir, REQUEST_FILE)),
     // A member that has enabled automatic joining since its first start has no record of that.
     autoJoins: record?.decision || record?.promotes ? true : undefined,

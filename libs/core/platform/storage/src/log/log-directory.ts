@@ -127,7 +127,7 @@ export function moveLog(directory: string, target: string): void {
   syncDirectorySync(NODE_FS, directory);
 }
 
-function holdsLog(directory: string): boolean {
+export function holdsLog(directory: string): boolean {
   try {
     return fs.readdirSync(directory).some((name) => LOG_FILE.test(name));
   } catch (error) {

@@ -160,6 +160,12 @@ export class MemberDirectory implements DataDirectory {
     this.#removeLeftovers(this.files.listSync(), layout.current.stateNumber);
   }
 
+  /** Replaces the record of the log's place, which may be damaged. Call this before `load`. */
+  useLogDirectory(directory: string): void {
+    this.#logDirectory = directory;
+    this.#recordLogDirectory();
+  }
+
   /** Lets other programs copy the directory while it is in use. */
   watchCopies(warn: (message: string) => void): void {
     try {
@@ -320,7 +326,8 @@ export class MemberDirectory implements DataDirectory {
     onRepair: (what: string) => void = () => {},
   ): void {
     const directory = this.#state(stateNumber);
-    const options = { ...this.#stateOptions, copies: this.#copies };
+    const mustExist = stateNumber === this.#current?.stateNumber;
+    const options = { ...this.#stateOptions, copies: this.#copies, mustExist };
     settle(RocksEngine.open(directory, onRepair, options), `open ${directory}`, done);
   }
 

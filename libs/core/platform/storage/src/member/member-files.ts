@@ -9,7 +9,7 @@ import * as path from 'node:path';
 import { createHash } from 'node:crypto';
 import type { ConclaveError, CurrentState } from '@conclave/base';
 import { diskError, storageError } from '../storage-error.js';
-import { defaultLogDirectory, recordedLogDirectory } from '../log/log-directory.js';
+import { defaultLogDirectory, recordedLogDirectory, holdsLog } from '../log/log-directory.js';
 import { numbered } from './state-versions.js';
 import { encodeChecksummed, decodeChecksummed } from '../files/checksummed-text.js';
 import { DirectoryFormat } from './directory-format.js';
@@ -87,7 +87,10 @@ export function readMemberFilesSync(dataDirectory: string): {
 }
 
 /** Like `readMemberFilesSync`, but works around files that are damaged or missing. */
-export function readRemainingFilesSync(dataDirectory: string): {
+export function readRemainingFilesSync(
+  dataDirectory: string,
+  walDir?: string | null,
+): {
   readonly identity: Identity | undefined;
   readonly firstSegment: number | undefined;
   /** The directory of the state. */
@@ -104,8 +107,13 @@ export function readRemainingFilesSync(dataDirectory: string): {
     }
   };
   const current = unlessDamaged(() => readFile(member, 'current', decodeCurrent));
-  const logDirectory =
-    unlessDamaged(() => recordedLogDirectory(member)) ?? defaultLogDirectory(member);
+  const recorded = unlessDamaged(() => recordedLogDirectory(member)) ?? defaultLogDirectory(member);
+  const places = [
+    recorded,
+    walDir ? path.resolve(walDir) : recorded,
+    defaultLogDirectory(member),
+  ] as const;
+  const logDirectory = places.find(holdsLog) ?? places[1];
   const segments = fs.existsSync(logDirectory) ? fs.readdirSync(logDirectory).sort() : [];
   // A state above the current one may be a partial snapshot.
   const states = numbered(member, 'state');

@@ -12,6 +12,7 @@ import {
 } from '../log/log-directory.js';
 import { storageError } from '../storage-error.js';
 import { DirectoryLock } from './directory-lock.js';
+import { readRemainingFilesSync } from './member-files.js';
 
 /** RocksDB never modifies these. */
 const TABLE_FILE = /^\d+\.(sst|blob)$/;
@@ -84,7 +85,11 @@ function entriesOf(directory: string): string[] {
  * Copies `member` to `member.SUFFIX` unless that exists, and returns its path. The copy includes the log,
  * wherever that is, and appears only when it is complete. The caller holds the lock.
  */
-export function copyMemberAside(dataDirectory: string, suffix: string): string {
+export function copyMemberAside(
+  dataDirectory: string,
+  suffix: string,
+  walDir: string | null = null,
+): string {
   const member = path.resolve(dataDirectory, 'member');
   const target = `${member}.${suffix}`;
   if (fs.existsSync(target)) return target;
@@ -96,7 +101,9 @@ export function copyMemberAside(dataDirectory: string, suffix: string): string {
       ...Object.values(LOG_NAMES),
       ...Object.values(LEGACY_LOG_NAMES),
     ]);
-    cloneFiles(recordedLogDirectory(member), defaultLogDirectory(partial), TABLE_FILE);
+    const { logDirectory } = readRemainingFilesSync(dataDirectory, walDir);
+    if (fs.existsSync(logDirectory))
+      cloneFiles(logDirectory, defaultLogDirectory(partial), TABLE_FILE);
   } catch (error) {
     fs.rmSync(partial, { recursive: true, force: true });
     throw storageError('disk', `${member} cannot be copied; free some disk space`, error);

@@ -38,7 +38,7 @@ beforeEach(async () => {
   directory = await MemberDirectory.open(path.join(temporaryDirectory(), 'data'));
   directory.beginBootstrapSync();
   directory.logDisk.createSync('mark', 1);
-  fs.mkdirSync(path.join(directory.path, 'member', 'state-1'));
+  await new Promise((done) => directory.openState(1, (_failure, engine) => engine?.close(done)));
   directory.finishBootstrapSync(
     { clusterId: 1n, memberId: 2n, incarnation: 3n },
     { stateNumber: 1, firstSegment: 1 },

@@ -21,8 +21,9 @@ import { NODE_FS, syncDirectoryLater, writeAll } from '../files/file-system.js';
 import { DIRECTORY_MODE } from '../files/make-directory.js';
 import type { StateOptions } from '../rocksdb/open-database.js';
 import { RocksEngine } from '../rocksdb/rocks-engine.js';
-import { settle } from '../storage-error.js';
+import { settle, storageError } from '../storage-error.js';
 import { writeFileDurably } from '../files/durable-file.js';
+import { allRows, verifyState } from '../rocksdb/verify-state.js';
 
 /** RocksDB's lock, info logs and write-ahead logs, which are not part of a state. */
 const LOCAL_FILE = /^(LOCK|LOG(\.old\..*)?|.*\.log)$/;
@@ -105,7 +106,7 @@ export async function createCheckpoint(
   try {
     await engine.checkpoint(directory);
     // Opening a state changes its metadata files, so they are listed only afterwards.
-    const copy = await RocksEngine.open(directory, undefined, { memoryBytes: 0 });
+    const copy = await RocksEngine.open(directory, undefined, { memoryBytes: 0, mustExist: true });
     await new Promise<void>((inspected) => process.nextTick(inspect, copy, inspected));
     const failure = await new Promise<DiskFailure | null>((closed) => copy.close(closed));
     if (failure !== null) throw Object.assign(new Error(failure.message), { code: failure.code });
@@ -197,10 +198,13 @@ export class IncomingDirectory implements IncomingFiles {
   publish(done: (failure: DiskFailure | null, engine: Engine | null) => void): void {
     const publish = async (): Promise<Engine> => {
       await this.#close();
+      const verdict = await verifyState(this.#staged, allRows());
+      if (verdict.type !== 'intact')
+        throw storageError(verdict.type === 'damaged' ? 'corrupt' : 'disk', verdict.message);
       await fs.rename(this.#staged, this.#target);
       await syncDirectoryLater(path.dirname(this.#target));
       await fs.rm(this.#directory, { recursive: true });
-      return RocksEngine.open(this.#target, undefined, this.#options);
+      return RocksEngine.open(this.#target, undefined, { ...this.#options, mustExist: true });
     };
     settle(publish(), `open ${this.#target}`, done);
   }

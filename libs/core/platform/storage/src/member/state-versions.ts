@@ -1,8 +1,9 @@
 /** Reads a member's states without changing them. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import { ConclaveError, type EngineReader } from '@conclave/base';
+import { ConclaveError, type EngineReader, type DiskFailure, withCodeOf } from '@conclave/base';
 import { RocksEngine } from '../rocksdb/rocks-engine.js';
+import { repairFormatFile } from '../rocksdb/state-format.js';
 
 /** RocksDB never modifies these files. */
 const IMMUTABLE = /^\d+\.(sst|blob)$/;
@@ -54,12 +55,12 @@ export async function withStateCopy<T>(
       else fs.writeFileSync(target, fs.readFileSync(source));
     }
     if (manifest) fs.writeFileSync(path.join(scratch, 'CURRENT'), `${manifest}\n`);
-    const engine = await RocksEngine.open(scratch, undefined, { memoryBytes: 0 });
-    try {
-      return await read(engine);
-    } finally {
-      await new Promise((closed) => engine.close(closed));
-    }
+    else await repairFormatFile(scratch);
+    const engine = await RocksEngine.open(scratch, undefined, { memoryBytes: 0, mustExist: true });
+    const [result] = await Promise.allSettled([read(engine)]);
+    const failure = await new Promise<DiskFailure | null>((closed) => engine.close(closed));
+    if (result.status === 'fulfilled') return result.value;
+    throw withCodeOf(failure, result.reason as Error);
   } catch (error) {
     const { code = 'disk', message } = error as NodeJS.ErrnoException;
     throw new ConclaveError(code, message.replaceAll(scratch, directory), {}, error);

@@ -5,6 +5,9 @@
 import { storageError } from '../storage-error.js';
 
 export interface RocksOptions {
+  readonly readOnly?: boolean;
+  /** The default is true. Creating a database deletes all tables in its directory. */
+  readonly createIfMissing?: boolean;
   readonly maxBackgroundJobs?: number;
   readonly avoidFlushDuringShutdown?: boolean;
   /** The block size of table files, in bytes. */
@@ -48,7 +51,7 @@ export interface RocksFound {
 }
 
 /** A stream. Rows flow once `data` has a listener. `close` is always last, even after an error. */
-export interface RocksIterator {
+export interface RocksIterator extends AsyncIterable<RocksFound> {
   readonly _readableState: { highWaterMark: number };
   _read(done: (error: null) => void): void;
   on(event: 'data', listener: (row: RocksFound) => void): void;
@@ -64,7 +67,7 @@ export interface RocksSession {
   /** Iterates over up to `limit` rows, or all rows, fetching `capacity` at a time. */
   iterator(
     range: RocksRange,
-    options: { readonly limit?: number; readonly capacity: number },
+    options: { readonly limit?: number; readonly capacity: number; readonly values?: boolean },
   ): RocksIterator;
   /** Returns a point-in-time view. A snapshot returns another view of the same point. */
   snapshot(): RocksSession;

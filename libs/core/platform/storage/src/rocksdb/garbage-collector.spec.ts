@@ -66,7 +66,7 @@ test('reclaiming rewrites only the oldest blob files, and only if much is garbag
 
 test('garbage that RocksDB finds in its own compactions is collected without a reclaim', async () => {
   const directory = path.join(temporaryDirectory(), 's');
-  const database = await openRocks(directory, rocksOptions({}));
+  const database = await openRocks(directory, { ...rocksOptions({}), createIfMissing: true });
   const sizes = new TableSizes(database);
   const collector = new GarbageCollector(database, sizes);
   const collectAfter = async (change: (batch: RocksWriteBatch) => void): Promise<number> => {

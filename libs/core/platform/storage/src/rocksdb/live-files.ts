@@ -58,12 +58,7 @@ export class LiveFiles {
       await writeFileDurably(this.#path('CURRENT'), `${name}\n`);
       restored.push(this.#path('CURRENT'));
     }
-    if (
-      await hasCurrentFormat(this.#directory).then(
-        () => false,
-        (error: Error) => isDamage(error) || isMissing(error),
-      )
-    ) {
+    if (await hasCurrentFormat(this.#directory).then(() => false, isDamage)) {
       await writeCurrentFormat(this.#directory);
       restored.push(this.#path(FORMAT_FILE));
     }

@@ -29,7 +29,7 @@ import {
 import { type CopyDetector, NO_COPY_DETECTOR } from '../files/copy-detector.js';
 import { diskFailure, storageError } from '../storage-error.js';
 import { BatchWriter, undoPartialBatch } from './batch-writer.js';
-import type { RocksDatabase } from './binding.js';
+import { type RocksDatabase, multiGet } from './binding.js';
 import { createCheckpoint } from './checkpoint.js';
 import { Compression } from './compression.js';
 import { CompressionSavings, skipSavingsKey } from './compression-savings.js';
@@ -46,10 +46,12 @@ import {
 import { type RowCursor, RowReader } from './row-reader.js';
 import { writeCurrentFormat } from './state-format.js';
 import { TableSizes } from './table-sizes.js';
+import { type StateCheck, allRows, diagnose } from './verify-state.js';
 
 const OPERATIONS_MAX = 5;
 const WAITING_MAX = 65_536;
 const ROWS_MAX = 1_000;
+const READ_AHEAD_FACTOR = 5;
 
 type GetDone = (failure: DiskFailure | null, values: readonly (Uint8Array | null)[]) => void;
 type ScanDone = (failure: DiskFailure | null, rows: readonly EngineRow[]) => void;
@@ -87,6 +89,7 @@ export class RocksEngine implements Engine {
   #isCurrentFormat = false;
   readonly #held = new Set<HeldSnapshot>();
   #failure: DiskFailure | null = null;
+  #diagnosis: Promise<DiskFailure> | null = null;
   #closing: DiskDone | null = null;
   readonly #sizes: TableSizes;
   /** Resumes `reclaim`, which waits until all snapshots are released. */
@@ -114,8 +117,8 @@ export class RocksEngine implements Engine {
   }
 
   /**
-   * Opens or creates the state in `directory`. `onRepair` is called if a torn write was truncated
-   * from the manifest. A directory of format 1 is migrated before the first write, so a command
+   * Opens or creates the state in `directory`. `onRepair` is called if `CURRENT` or the
+   * manifest was repaired. A directory of format 1 is migrated before the first write, so a command
    * that only reads leaves it usable by older builds. Throws `ConclaveError<StorageCode>`.
    */
   static async open(
@@ -136,7 +139,7 @@ export class RocksEngine implements Engine {
       return engine;
     } catch (error) {
       await database.close();
-      throw openError(error, directory);
+      throw await openError(error, directory, allRows());
     }
   }
 
@@ -146,7 +149,13 @@ export class RocksEngine implements Engine {
 
   getStored(...[keys, done]: Parameters<Engine['getStored']>): void {
     assertLe(keys.length, ROWS_MAX, 'keys of a get');
-    this.#read('read rows', () => this.#reader.get(keys), [], done);
+    this.#read(
+      'read rows',
+      () => this.#reader.get(keys),
+      [],
+      done,
+      (fresh) => multiGet(fresh, keys),
+    );
   }
 
   join(...[parts, done]: Parameters<Engine['join']>): void {
@@ -228,9 +237,9 @@ export class RocksEngine implements Engine {
   flush(done: DiskDone): void {
     const flush = async (): Promise<void> => {
       await this.#flush();
-      this.#collector.collectIfNeeded().catch((error: unknown) => {
-        this.#fail(rocksFailure(error, `collect blob files in ${this.#directory}`));
-      });
+      this.#collector
+        .collectIfNeeded()
+        .catch((error: unknown) => this.#diagnose(error, 'collect blob files'));
     };
     this.#run(this.#urgent, 'flush', flush, done);
   }
@@ -277,10 +286,8 @@ export class RocksEngine implements Engine {
     };
     reclaim().then(
       () => process.nextTick(end),
-      (error: unknown) => {
-        this.#fail(rocksFailure(error, `reclaim disk space in ${this.#directory}`));
-        process.nextTick(end);
-      },
+      (error: unknown) =>
+        this.#diagnose(error, 'reclaim disk space').then(() => process.nextTick(end)),
     );
   }
 
@@ -290,7 +297,7 @@ export class RocksEngine implements Engine {
 
   sizeBytes(): { readonly total: number; readonly inUse: number } {
     if (this.#sizes.isOld) {
-      this.#measure().catch((error: unknown) => this.#fail(rocksFailure(error, 'measure')));
+      this.#measure().catch((error: unknown) => this.#fail(diskFailure(error, 'measure')));
     }
     return this.#sizes.bytes;
   }
@@ -322,19 +329,26 @@ export class RocksEngine implements Engine {
       await this.#compression.decompress(stored);
       return stored as (Uint8Array | null)[];
     };
-    this.#read('read rows', get, [], done);
+    this.#read('read rows', get, [], done, (fresh) => multiGet(fresh, keys));
   }
 
-  /** Queues a read. After a failure, its result is `none`. */
+  /** Queues a read. After a failure, its result is `none`. See `diagnose` for `repeat`. */
   #read<T>(
     doing: string,
     read: () => Promise<T>,
     none: T,
     done: (failure: DiskFailure | null, result: T) => void,
+    repeat?: StateCheck,
   ): void {
     let result = none;
     const work = async (): Promise<void> => void (result = await read());
-    this.#run(this.#reads, doing, work, (failure) => done(failure, failure ? none : result));
+    this.#run(
+      this.#reads,
+      doing,
+      work,
+      (failure) => done(failure, failure ? none : result),
+      repeat,
+    );
   }
 
   /** `held` is null for a read of the live database. */
@@ -357,7 +371,10 @@ export class RocksEngine implements Engine {
       await this.#compression.decompress(values);
       return stored.map(({ key }, i) => ({ key, value: values[i] as Uint8Array }));
     };
-    this.#read('scan rows', scan, [], done);
+    // The failure may come from the rows that a cursor reads ahead.
+    this.#read('scan rows', scan, [], done, (fresh) =>
+      new RowReader(fresh, this.#directory).scan(lo, hi, READ_AHEAD_FACTOR * limit),
+    );
   }
 
   /** Returns a cursor at `lo`. Sequential scans of a snapshot reuse the same one. */
@@ -381,6 +398,7 @@ export class RocksEngine implements Engine {
     doing: string,
     work: () => Promise<void>,
     done: DiskDone,
+    repeat?: StateCheck,
   ): void {
     assert(this.#closing === null, 'engine is open');
     const task = (): void => {
@@ -400,9 +418,10 @@ export class RocksEngine implements Engine {
         end(this.#failure);
         return;
       }
+      if (this.#diagnosis !== null && queue === this.#urgent) return void this.#diagnosis.then(end);
       work().then(
         () => end(null),
-        (error: unknown) => end(rocksFailure(error, `${doing} in ${this.#directory}`)),
+        (error: unknown) => this.#diagnose(error, doing, repeat).then(end),
       );
     };
     assert(queue.push(task), 'queue of the engine is within its bound');
@@ -423,8 +442,16 @@ export class RocksEngine implements Engine {
     const closed = this.#keeper.stop().then(() => this.#database.close());
     Promise.all([closed, this.#compression.close()]).then(
       () => process.nextTick(done, this.#failure),
-      (error: unknown) => process.nextTick(done, rocksFailure(error, `close ${this.#directory}`)),
+      (error: unknown) => process.nextTick(done, diskFailure(error, `close ${this.#directory}`)),
     );
+  }
+
+  /** Fails the engine once the first error is classified. No write or flush starts meanwhile. */
+  async #diagnose(error: unknown, doing: string, repeat?: StateCheck): Promise<DiskFailure> {
+    const state = { database: this.#database, directory: this.#directory };
+    const failure = await (this.#diagnosis ??= diagnose(error, doing, state, repeat));
+    this.#fail(failure);
+    return failure;
   }
 
   #fail(failure: DiskFailure): void {
@@ -439,15 +466,4 @@ export class RocksEngine implements Engine {
   async #measure(): Promise<void> {
     if (this.#closing === null) await this.#sizes.measure();
   }
-}
-
-function rocksFailure(error: unknown, doing: string): DiskFailure {
-  const cause = error instanceof Error && error.cause !== undefined ? error.cause : error;
-  const failure = diskFailure(cause, doing);
-  // The binding reports a failed checksum without an error code.
-  if (failure.code !== 'EIO' || !/(CRC|checksum) mismatch/.test(failure.message)) return failure;
-  return {
-    code: 'ECORRUPT',
-    message: `${failure.message}; the data is corrupt and must be replaced`,
-  };
 }

@@ -1,6 +1,7 @@
 /** Copies entries to the only segment of a new generation, which takes effect with `member/current`. */
-import type { LogDisk } from '@conclave/base';
-import { type EntryIndex, EntryReader } from '../entry-index.js';
+import type { LogDisk, Index } from '@conclave/base';
+import type { Entry } from '@conclave/wire';
+import { EntryIndex, EntryReader } from '../entry-index.js';
 import { alignUp, groupSalt } from '../format/group.js';
 import {
   type LogIdentity,
@@ -26,22 +27,15 @@ export function writeGeneration(
   disk: LogDisk,
   identity: LogIdentity,
   { generation, sequence, nextGroup, cut, hardState }: Start,
-  source: EntryIndex | null,
+  source: EntryIndex | readonly Entry[] | null,
 ): number {
   const name = segmentName(sequence);
-  const reader =
-    source &&
-    new EntryReader(
-      disk,
-      () => source,
-      () => {},
-    );
-  const lastIndex = source?.lastIndex ?? cut.index;
+  const { lastIndex, read } = readerOf(disk, source ?? [], cut.index);
   const builder = new GroupBuilder(groupSalt(identity));
   disk.createSync(name, SEGMENT_HEADER_BYTES);
   let [next, previousEnd, group] = [cut.index + 1, 0, nextGroup];
   do {
-    const entries = reader?.readSync(next, lastIndex + 1, GROUP_BYTES) ?? [];
+    const entries = read(next);
     const offset = Math.max(previousEnd, SEGMENT_HEADER_BYTES);
     next += entries.length;
     if (offset > REWRITTEN_BYTES_MAX || (entries.length === 0 && next <= lastIndex)) {
@@ -77,4 +71,29 @@ export function writeGeneration(
   });
   disk.writeSync(name, 0, [header]);
   return sequence;
+}
+
+/** `read` returns the entries of one group. An array starts after the cut. */
+function readerOf(
+  disk: LogDisk,
+  source: EntryIndex | readonly Entry[],
+  cutIndex: Index,
+): { lastIndex: Index; read: (next: Index) => readonly Entry[] } {
+  if (source instanceof EntryIndex) {
+    const { lastIndex } = source;
+    const reader = new EntryReader(
+      disk,
+      () => source,
+      () => {},
+    );
+    return { lastIndex, read: (next) => reader.readSync(next, lastIndex + 1, GROUP_BYTES) };
+  }
+  const read = (next: Index): Entry[] => {
+    const start = next - cutIndex - 1;
+    let end = start;
+    for (let bytes = 0; end < source.length && bytes < GROUP_BYTES; end++)
+      bytes += entryRecordBytes(source[end] as Entry);
+    return source.slice(start, end);
+  };
+  return { lastIndex: cutIndex + source.length, read };
 }

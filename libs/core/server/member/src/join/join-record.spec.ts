@@ -29,7 +29,7 @@ test.each(['', SAVED.replace('"7"', '"8"'), SAVED.slice(0, 50), SAVED.replace('n
 test.each([
   [{ code: 'corrupt', message: '' }, 'corrupt'],
   [{ code: 'shorter-than-mark', message: '' }, 'corrupt'],
-  [{ message: 'state: get failed: ECORRUPT checksum mismatch' }, 'corrupt'],
+  [{ message: 'state: get failed: ECORRUPT checksum mismatch' }, undefined],
   [{ code: 'no-wal', message: '' }, undefined],
   [{ code: 'unfinished', message: '' }, undefined],
   [{ message: 'state: get failed: EIO' }, undefined],

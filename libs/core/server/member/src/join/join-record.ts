@@ -5,6 +5,7 @@
  * An unreadable record counts as absent. That is safe, because a new incarnation is part of no
  * bootstrap decision.
  */
+import { isDamage } from '@conclave/base';
 import type { TimelinePosition } from '@conclave/wire';
 import {
   count,
@@ -19,7 +20,6 @@ import {
   text,
 } from './json-schema.js';
 import { type BootstrapDecision, COMMITTED_SCHEMA, DECISION_SCHEMA } from './messages.js';
-import { isDamage } from '@conclave/base';
 
 const HEADER = 'conclave-join 1';
 const MESSAGE_LENGTH_MAX = 1_000;
@@ -110,9 +110,7 @@ export function damageOf(error: {
   readonly code?: unknown;
 }): UnusableData | null {
   const { code, message } = error;
-  // The state machine reports a failed read as text that includes the engine's error code.
-  const isCorrupt = isDamage(error) || /\bECORRUPT\b/.test(message);
-  return isCorrupt
+  return isDamage(error)
     ? { cause: 'corrupt', message, code: typeof code === 'string' ? code : undefined }
     : null;
 }

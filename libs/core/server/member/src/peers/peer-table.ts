@@ -1,4 +1,4 @@
-import { type BlobStore, decodeUtf8, encodeUtf8 } from '@conclave/base';
+import { type BlobStore, decodeUtf8, encodeUtf8, ConclaveError } from '@conclave/base';
 
 /**
  * The file format of a table: a header line, then one line per member with its ID in hex, a space
@@ -28,20 +28,29 @@ export class PeerTable<V> {
   #waiting: (() => void)[] = [];
   #waitingNext: (() => void)[] = [];
 
-  /** Throws an error that names the file if it cannot be read. */
+  /** Throws `corrupt` or `unknown-format`, with the name of the file. */
   constructor(format: PeerTableFormat<V>, store: TableStore, failed: (message: string) => void) {
     this.#format = format;
     this.#store = store;
     this.#failed = failed;
     const bytes = store.readSync(format.file);
     if (bytes === null) return;
-    const [header, ...lines] = decodeUtf8(bytes).trimEnd().split('\n');
+    // The file is ASCII, and damage can make it invalid UTF-8.
+    const [header = '', ...lines] = decodeUtf8(bytes.map((byte) => Math.min(byte, 0x7f)))
+      .trimEnd()
+      .split('\n');
     const name = `member/peers/${format.file}`;
-    if (header !== format.header) throw new Error(`${name}: unknown format "${header}"`);
+    if (header !== format.header) {
+      const isOtherVersion = header.replace(/\d+$/, '1') === format.header.replace(/\d+$/, '1');
+      if (isOtherVersion)
+        throw new ConclaveError('unknown-format', `${name}: unknown format "${header}"`);
+      throw new ConclaveError('corrupt', `${name}: corrupt header`);
+    }
     for (const line of lines) {
       const [, id, rest = ''] = /^([\da-f]{1,16}) (.*)$/.exec(line) ?? [];
       const value = format.value.exec(rest);
-      if (id === undefined || value === null) throw new Error(`${name}: corrupt line "${line}"`);
+      if (id === undefined || value === null)
+        throw new ConclaveError('corrupt', `${name}: corrupt line "${line}"`);
       this.rows.set(BigInt(`0x${id}`), format.read(value));
     }
   }
@@ -88,7 +97,7 @@ export class PeerTable<V> {
 }
 
 /** The file `member/peers/known`, with an incarnation in hex per member. */
-const INCARNATIONS_FORMAT: PeerTableFormat<bigint> = {
+export const INCARNATIONS_FORMAT: PeerTableFormat<bigint> = {
   file: 'known',
   header: 'conclave-peers 1',
   value: /^[\da-f]+$/,

@@ -3,7 +3,7 @@ import type { ProvisionalIds, ProvisionalStore } from '@conclave/replica';
 import { PeerTable, type PeerTableFormat } from './peer-table.js';
 
 /** The file `member/peers/start`. Its only row has the ID 0. */
-const FORMAT: PeerTableFormat<ProvisionalIds> = {
+export const PROVISIONAL_IDS_FORMAT: PeerTableFormat<ProvisionalIds> = {
   file: 'start',
   header: 'conclave-start 1',
   value: /^(\d{1,16}) (\d{1,16}) (\d{1,16})$/,
@@ -20,6 +20,6 @@ export function openProvisionalStore(
   store: BlobStore,
   failed: (message: string) => void,
 ): ProvisionalStore {
-  const table = new PeerTable(FORMAT, store, failed);
+  const table = new PeerTable(PROVISIONAL_IDS_FORMAT, store, failed);
   return { known: table.rows.get(0n), save: (ids) => table.set(0n, ids) };
 }

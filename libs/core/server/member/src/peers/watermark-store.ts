@@ -8,7 +8,7 @@ type Watermark = Parameters<WatermarkStore['save']>[1];
 const ACKNOWLEDGED_MAX = 100;
 
 /** The file `member/peers/held`, with a term and an index per member. */
-const FORMAT: PeerTableFormat<Watermark> = {
+export const WATERMARKS_FORMAT: PeerTableFormat<Watermark> = {
   file: 'held',
   header: 'conclave-held 1',
   value: /^(\d{1,15}) (\d{1,15})$/,
@@ -24,7 +24,7 @@ export function openWatermarkStore(
   store: BlobStore,
   failed: (message: string) => void,
 ): WatermarkStore {
-  const table = new PeerTable(FORMAT, store, failed);
+  const table = new PeerTable(WATERMARKS_FORMAT, store, failed);
   return { known: table.rows, save: (id, watermark) => table.set(id, watermark) };
 }
 
@@ -37,6 +37,10 @@ export function acknowledgedIn({
 
 /** Like `acknowledgedIn`, for a stopped member. Throws if the file cannot be read. */
 export function readAcknowledged(readSync: BlobStore['readSync']): { id: bigint; index: number }[] {
-  const table = new PeerTable(FORMAT, { readSync, replace: () => undefined }, () => undefined);
+  const table = new PeerTable(
+    WATERMARKS_FORMAT,
+    { readSync, replace: () => undefined },
+    () => undefined,
+  );
   return acknowledgedIn({ known: table.rows });
 }

@@ -35,5 +35,8 @@ test.each(['get', 'scan'])('a failed %s for a backup stops the member at once', 
   backups.open(null, opened);
   tasks.run();
   expect(opened).toHaveBeenCalledWith(expect.objectContaining({ code: 'failed' }), null);
-  expect(fatal).toHaveBeenCalledWith('state: read for a backup failed: ECORRUPT checksum mismatch');
+  expect(fatal).toHaveBeenCalledWith(
+    'state: read for a backup failed: ECORRUPT checksum mismatch',
+    'damaged',
+  );
 });

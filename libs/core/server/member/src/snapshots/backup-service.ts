@@ -6,6 +6,7 @@ import {
   type EngineSnapshot,
   type Revision,
   hexId,
+  fatalCauseOf,
 } from '@conclave/base';
 import { readCompactions } from '@conclave/mvcc';
 import {
@@ -61,7 +62,7 @@ export interface BackupServicePorts {
   /** Returns a unique 64-bit ID in hex. */
   newId(): string;
   /** Called if the state cannot be read. The process must exit. */
-  fatal(message: string): void;
+  fatal(message: string, cause?: 'damaged'): void;
 }
 
 /**
@@ -138,7 +139,10 @@ function withFatalFailures(snapshot: EngineSnapshot, ports: BackupServicePorts):
     (failure, result) => {
       done(failure, result);
       if (failure === null) return;
-      ports.fatal(`state: read for a backup failed: ${failure.code} ${failure.message}`);
+      ports.fatal(
+        `state: read for a backup failed: ${failure.code} ${failure.message}`,
+        fatalCauseOf(failure),
+      );
     };
   return {
     get: (keys, done) => snapshot.get(keys, checked(done)),

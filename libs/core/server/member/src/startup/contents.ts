@@ -3,6 +3,7 @@ import type { Index, Term } from '@conclave/base';
 import { type StateSummary, changesSummary, epochIdAt, epochOf } from '@conclave/statemachine';
 import type { Entry, TimelinePosition } from '@conclave/wire';
 import type { DataSummary, ListedMember } from '../recovery-status.js';
+import type { MemberIdentity } from './initial-log.js';
 
 export interface Contents extends Pick<
   DataSummary,
@@ -13,6 +14,14 @@ export interface Contents extends Pick<
   readonly committed: TimelinePosition;
   /** Why the member cannot run on this data, or null. */
   readonly damage: string | null;
+  /** Set if the data is damaged, but `conclavectl recover continue` can use its state. */
+  readonly salvage?: Salvage | undefined;
+}
+
+export interface Salvage {
+  readonly identity: MemberIdentity;
+  /** After damage to the log, `lastIndex` is the last entry that remains, and later ones may be lost. */
+  readonly part: 'log' | 'files';
 }
 
 /** Visits the entries in write order, so an index can repeat, and stops at the first error. */

@@ -128,7 +128,7 @@ export function checkForce(
       : 'have the flag too, as if from a shared configuration';
     return `the members at ${urlsOf(forcing)} ${cause}`;
   }
-  if (hasQuorum(self, running) && !accepted.includes('live-quorum')) {
+  if (hasQuorum(own.salvage ? null : self, running) && !accepted.includes('live-quorum')) {
     return `the cluster can form a quorum with the members that run at ${urlsOf(running)}`;
   }
   const newer = running.filter(({ commitIndex = 0 }) => commitIndex > own.lastIndex);
@@ -142,12 +142,17 @@ function runningPeers({ peers = [] }: StartFacts, self: MemberIdentity): Reports
   );
 }
 
-/** This member counts as running, because a start without the flag would complete the quorum. */
-function hasQuorum({ memberId }: MemberIdentity, running: Reports): boolean {
+/**
+ * This member counts as running, because a start without the flag would complete the quorum. It
+ * is null if its data is damaged.
+ */
+function hasQuorum(self: MemberIdentity | null, running: Reports): boolean {
   const urls = running.map(({ url }) => url);
   return running.some(({ members, hasLeader }) => {
     const voters = members.filter(({ isLearner }) => !isLearner);
-    const up = voters.filter(({ id, peerURLs }) => id === memberId || sharesUrl(peerURLs, urls));
+    const up = voters.filter(
+      ({ id, peerURLs }) => id === self?.memberId || sharesUrl(peerURLs, urls),
+    );
     return hasLeader === true || up.length >= quorumOf(voters.length);
   });
 }

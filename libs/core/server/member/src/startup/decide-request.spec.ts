@@ -151,6 +151,21 @@ describe('rejoin', () => {
     expect(cluster.host(3).reason).toContain('no other member has a leader');
   });
 
+  it('keeps the data of two followers that restart before their leader steps down', () => {
+    const followers = [1, 2, 3].filter((number) => !cluster.host(number).member?.replica.isLeader);
+    for (const number of followers) prepare(number, 'rejoin');
+    for (const number of followers) start(number);
+    cluster.advance(10_000);
+    expect(followers.map((number) => cluster.host(number).movedAside)).toEqual([0, 0]);
+  });
+
+  it('counts a voter that has joined since the command ran', () => {
+    prepare(3, 'rejoin', { members: [{ name: 'm1', peerURLs: [cluster.host(1).url] }] });
+    start(3);
+    cluster.untilVoting(3);
+    expect(cluster.host(3).movedAside).toBe(1);
+  });
+
   it('contacts the members that the command found, even if the configuration omits them', () => {
     const { url } = start(4);
     cluster.untilVoting(4);

@@ -5,6 +5,7 @@
  * Invariant: a request that is stale, or was copied with the directory, has no effect on data. Without data,
  * it prevents the start, because the member could otherwise create an empty cluster.
  */
+import { quorumOf } from '@conclave/base';
 import { sharesUrl } from '../join/join-rule.js';
 import { checkForce } from './decide-force.js';
 import { type StartFacts, type StartFlags, isUnknown, reportsOf } from './facts.js';
@@ -38,14 +39,31 @@ export function decideRequest(facts: StartFacts): Decision | null {
   if (request.action === 'continue') return decideContinue(facts, request);
   if (request.action === 'rejoin' && !request.accepted.includes('no-quorum')) {
     if (facts.peers === undefined) return observe('peers');
-    if (!reportsOf(facts.peers).some(({ hasLeader }) => hasLeader)) {
+    const obstacle = checkOtherMembers(reportsOf(facts.peers));
+    if (obstacle !== null) {
       return waitToJoin(
-        'no other member has a leader, so the data stays in place. To start on that data, run ' +
+        `${obstacle}, so the data stays in place. To start on that data, run ` +
           '`conclavectl recover cancel` and restart the member',
       );
     }
   }
   return prepare(request, 'move', 'moving the data aside');
+}
+
+/** A leader that has lost its quorum steps down only after an election timeout, so the voters are counted. */
+function checkOtherMembers(reports: ReturnType<typeof reportsOf>): string | null {
+  const led = reports.filter(({ hasLeader }) => hasLeader);
+  if (led.length === 0) return 'no other member has a leader';
+  const hasQuorum = led.some(({ members }) => {
+    const voters = members.filter(({ isLearner }) => !isLearner);
+    const up = voters.filter(({ id, peerURLs }) =>
+      led.some(({ memberId, url }) =>
+        memberId === undefined ? peerURLs.includes(url) : memberId === id,
+      ),
+    );
+    return up.length >= quorumOf(voters.length);
+  });
+  return hasQuorum ? null : 'the other members have no quorum without this one';
 }
 
 function findStaleness(
@@ -73,6 +91,9 @@ function decideContinue(facts: StartFacts, request: RecoveryRequest): Decision {
   const { data, remains } = facts;
   if (data.type !== 'member' || remains === undefined || isUnknown(remains)) {
     return ignore(request, 'the data cannot be read');
+  }
+  if (remains.salvage?.part === 'log' && !request.accepted.includes('lost-writes')) {
+    return ignore(request, 'the WAL is damaged now');
   }
   // Once this process listens, it would find itself.
   if (facts.twins === undefined) return observe('twins');

@@ -1,4 +1,5 @@
 /** Establishes the facts that `decideStart` requests. It changes nothing, apart from opening the data. */
+import { type DiskFailure, withCodeOf } from '@conclave/base';
 import { type StateSummary, readStateSummary } from '@conclave/statemachine';
 import { Contacts } from '../join/contacts.js';
 import { type JoinRecord, readJoinRecord } from '../join/join-record.js';
@@ -111,9 +112,21 @@ export class Observer {
   *inspect(): Steps<void> {
     const data = yield* attempt<DataFacts>((done) => this.#ports.disk.inspect(done));
     this.data = data instanceof Error ? dataProblemOf(data) : data;
-    this.joinRecord = this.#hasRecords ? readJoinRecord(this.#ports.disk.joinRecord) : null;
     const bytes = this.flags.request ? null : this.#ports.disk.request.read();
     this.#request = bytes ? (decodeRecoveryRequest(bytes) ?? UNREADABLE) : undefined;
+    if (this.#pending?.action === 'continue') yield* this.#findSalvage();
+    this.joinRecord = this.#hasRecords ? readJoinRecord(this.#ports.disk.joinRecord) : null;
+  }
+
+  /** For `conclavectl recover continue`, a directory holds a member as long as its state is readable. */
+  *#findSalvage(): Steps<void> {
+    const { data } = this;
+    if (data.type !== 'unusable' && !(data.type === 'unavailable' && data.code === 'no-wal'))
+      return;
+    yield* this.observe('remains');
+    const { remains } = this.#known;
+    if (!isUnknown(remains) && remains?.salvage)
+      this.data = { type: 'member', identity: remains.salvage.identity, mixed: null };
   }
 
   adopt(request: RecoveryRequest): void {
@@ -210,8 +223,10 @@ export class Observer {
       ),
     );
     if (state instanceof Error) {
-      yield* perform((done) => log.close(() => engine.close(() => done(null))));
-      return void (this.data = dataProblemOf(state));
+      const cause = yield* perform<DiskFailure | null>((done) =>
+        log.close(() => engine.close(done)),
+      );
+      return void (this.data = dataProblemOf(withCodeOf(cause, state)));
     }
     this.opened = result;
     return readContents(state, (visit) => {
@@ -252,7 +267,15 @@ export class Observer {
     const { name, initialCluster, advertisePeerURLs } = this.flags;
     if (this.#pending?.action === 'rejoin') {
       const others = this.#pending.members.flatMap(({ peerURLs }) => peerURLs);
-      return yield* this.#query(others, PEER_TIMEOUT_MS);
+      const replies = yield* this.#query(others, PEER_TIMEOUT_MS);
+      // The quorum may depend on members that have joined since the command ran.
+      const added = reportsOf(replies)
+        .flatMap(({ members }) => members.flatMap(({ peerURLs }) => peerURLs))
+        .filter((url) => !others.includes(url) && !advertisePeerURLs.includes(url));
+      return [
+        ...replies,
+        ...(yield* this.#query([...new Set(added)].slice(0, QUERIES_MAX), PEER_TIMEOUT_MS)),
+      ];
     }
     const listed = configured && !isUnknown(configured) ? configured.members : initialCluster;
     let urls = listed.flatMap((member) => (member.name === name ? [] : member.peerURLs));

@@ -12,6 +12,7 @@ import {
   type Probe,
   type Scheduler,
   REPLACE_MEMBER_ADVICE,
+  withCodeOf,
 } from '@conclave/base';
 import { createLogSync, type DurableLog, FIRST_SEGMENT, openLog } from '@conclave/log';
 import { KV_OPTIONS } from '@conclave/mvcc';
@@ -61,7 +62,7 @@ export interface OpenMemberOptions {
 export interface OpenMemberPorts {
   readonly probe: Probe;
   readonly scheduler: Scheduler;
-  readonly fatal: (message: string) => void;
+  readonly fatal: (message: string, cause?: 'damaged') => void;
   /** Absent in a build without the v2 API. */
   readonly v2?: V2State | undefined;
   /** For tests: creates an instrumented state machine. */
@@ -100,7 +101,7 @@ export function openMember(
     const parts = { log, engine, bootstrapped: bootstrap !== null };
     loadState(home, parts, options, ports, (error, member) => {
       if (error === null) done(null, member);
-      else engine.close(() => fail(error));
+      else engine.close((cause) => fail(withCodeOf(cause, error)));
     });
   };
   if (bootstrap === null) reopen(home, options, ports, loaded);

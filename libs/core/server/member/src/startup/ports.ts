@@ -1,5 +1,6 @@
 /** What `Startup` needs from its host. The node app implements this with files and sockets. */
-import type { Clock, Probe } from '@conclave/base';
+import type { Clock, Probe, Index, Term } from '@conclave/base';
+import type { Entry } from '@conclave/wire';
 import { type JoinStore, type UnusableData, damageOf } from '../join/join-record.js';
 import type { JoinTransport } from '../join/messages.js';
 import type { KnownPeer } from '../peers/known-peers.js';
@@ -43,6 +44,11 @@ export interface StartupDisk {
   convert(done: Done<void>): void;
   /** Switches a mixed directory to the point that `inspect` reported, and preserves all its files. */
   unmix(done: Done<void>): void;
+  /**
+   * Makes data with a `Contents.salvage` usable. Its new log ends with the entries that `finish` returns for the
+   * next term and index, and is never valid without them.
+   */
+  salvage(finish: (term: Term, index: Index) => readonly Entry[], done: Done<void>): void;
   /** Preserves the data elsewhere, and leaves the directory empty. */
   moveAside(cause: UnusableData['cause'] | 'saved', done: Done<void>): void;
   /** Preserves a copy of the data, unless it has done so for the request of this time. */

@@ -1,5 +1,5 @@
 /** What `--force-new-cluster` writes to the log. */
-import { type Probe, hexId } from '@conclave/base';
+import { type Probe, hexId, type Index, type Term } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
 import { soleVoterEntry } from '@conclave/replica';
 import { Feature, type GapMode, epochEntryData } from '@conclave/statemachine';
@@ -15,7 +15,7 @@ import {
 } from '@conclave/wire';
 import type { MemberIdentity } from './initial-log.js';
 
-interface ForceOptions {
+export interface ForceOptions {
   readonly gap: GapMode;
   readonly epochId: number | null;
   /** The number of standbys that may rejoin. */
@@ -40,7 +40,7 @@ export function becomeSoleVoter(
   done: (failure: Error | null) => void,
 ): void {
   const { log, clusterId, memberId } = member;
-  const { epochId, hasFlag = true } = options;
+  const { hasFlag = true } = options;
   const term = log.hardState.term + 1;
   const index = log.lastIndex + 1;
   const next = hasFlag
@@ -53,16 +53,28 @@ export function becomeSoleVoter(
     'last-index': index,
     advice: `all other members were removed; ${next}`,
   });
-  const entries: Entry[] = [];
-  const add = (data: Uint8Array): void =>
-    void entries.push({ term, index: index + entries.length, type: EntryType.NORMAL, data });
-  if (epochId !== null) add(epochEntryData(epochId));
-  entries.push(soleVoterEntry(memberId, term, index + entries.length));
-  recoveryRequests(member, options).forEach(add);
+  const entries = soleVoterEntries(member, term, index, options);
   const commit = index + entries.length - 1;
   log.append({ hardState: { term, vote: 0n, commit }, entries }, (failure) => {
     done(failure && new Error(`cannot write the WAL: ${failure.message}`));
   });
+}
+
+/** Returns the entries of `becomeSoleVoter`, from `index` on. */
+export function soleVoterEntries(
+  member: MemberIdentity,
+  term: Term,
+  index: Index,
+  options: ForceOptions,
+): Entry[] {
+  const { epochId } = options;
+  const entries: Entry[] = [];
+  const add = (data: Uint8Array): void =>
+    void entries.push({ term, index: index + entries.length, type: EntryType.NORMAL, data });
+  if (epochId !== null) add(epochEntryData(epochId));
+  entries.push(soleVoterEntry(member.memberId, term, index + entries.length));
+  recoveryRequests(member, options).forEach(add);
+  return entries;
 }
 
 /**

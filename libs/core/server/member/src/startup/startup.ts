@@ -32,14 +32,15 @@ import { consent, flagsDigest, storedDecision } from './decide-auto-join.js';
 import { forceOutcome } from './decide-force.js';
 import { joinedClusterCreatedWith, restoreFlags } from './decide-restore.js';
 import { type StartFlags, isUnknown } from './facts.js';
-import { JOINING_LOG, newClusterLog } from './initial-log.js';
+import { JOINING_LOG, newClusterLog, type MemberIdentity } from './initial-log.js';
 import { moveMember } from './move-member.js';
 import { Observer } from './observer.js';
 import type { OpenedMember } from './open-member.js';
 import { type Admission, type NewMember, type Plan, refuse, waitToJoin } from './plan.js';
 import type { Done, StartupPorts } from './ports.js';
-import { becomeSoleVoter } from './sole-voter.js';
+import { becomeSoleVoter, type ForceOptions, soleVoterEntries } from './sole-voter.js';
 import { StepFailure, type Steps, perform, runSteps } from './steps.js';
+import type { Contents } from './contents.js';
 
 const RETRY_MS = 300;
 /** Without `--auto-join`, a new member waits only for the backup store. */
@@ -94,7 +95,7 @@ export class Startup {
         ...(flags.request?.point && { isRestoring: true }),
       };
     }
-    const { committed, damage: _damage, ...summary } = contents;
+    const { committed, damage: _damage, salvage: _salvage, ...summary } = contents;
     const { clusterId, memberId } = data.identity;
     const autoJoins = flags.autoJoin !== null;
     const isForcing = request !== undefined || forceOutcome(facts) === null;
@@ -254,7 +255,7 @@ export class Startup {
 
   *#prepare({ request, step }: Plan & { readonly type: 'prepare' }): Steps<Plan> {
     const { disk } = this.#ports;
-    const { data } = this.#observer;
+    const { data, contents } = this.#observer;
     if (step === 'drop') {
       disk.request.remove();
       return yield* this.#decideFirst(data.type === 'unusable' ? data.problem : null);
@@ -262,7 +263,30 @@ export class Startup {
     if (step === 'move') yield* perform((done) => disk.moveAside('saved', done));
     if (step === 'copy') yield* perform((done) => disk.copyAside(request.createdMs, done));
     this.#observer.adopt(request);
+    if (step === 'copy' && contents?.salvage)
+      yield* this.#salvage(contents.salvage.identity, contents);
     return yield* this.#decideFirst(null);
+  }
+
+  /** The member may have lost votes, so its new log already removes the other members. */
+  *#salvage(self: MemberIdentity, contents: Contents): Steps<void> {
+    const { disk, probe } = this.#ports;
+    const options = this.#forceOptions('force', self.memberId, contents);
+    yield* perform((done) =>
+      disk.salvage((term, index) => soleVoterEntries(self, term, index, options), done),
+    );
+    probe.log('warn', 'continuing from the readable part of damaged data', {
+      error: contents.damage ?? '',
+      'last-index': contents.lastIndex,
+    });
+  }
+
+  #forceOptions(type: 'force' | 'copy', memberId: bigint, contents?: Contents): ForceOptions {
+    const epochId = contents?.epochs.length ? epochIdFrom(this.#ports.newIncarnation()) : null;
+    // The standbys of a copy belong to its original.
+    const members = type === 'force' ? (contents?.members ?? []) : [];
+    const removedStandbys = members.filter((m) => m.isStandby && m.id !== memberId).length;
+    return { gap: this.#flags.revisionGap, epochId, removedStandbys, hasFlag: this.#hasForceFlag };
   }
 
   #announce({ type, reason, warnings = [] }: Plan): void {
@@ -286,14 +310,7 @@ export class Startup {
     const isCopy = (wasCopy || type === 'copy') && this.#flags.backupUrl === '';
     if (isCopy !== wasCopy) writeJoinRecord(disk.joinRecord, { ...record, isCopy });
     if (type !== 'continue') {
-      const epochId = this.#observer.contents?.epochs.length
-        ? epochIdFrom(this.#ports.newIncarnation())
-        : null;
-      // The standbys of a copy belong to its original.
-      const members = type === 'force' ? (this.#observer.contents?.members ?? []) : [];
-      const removedStandbys = members.filter((m) => m.isStandby && m.id !== opened.memberId).length;
-      const gap = this.#flags.revisionGap;
-      const options = { gap, epochId, removedStandbys, hasFlag: this.#hasForceFlag };
+      const options = this.#forceOptions(type, opened.memberId, observer.contents);
       yield* perform((done) => becomeSoleVoter(opened, options, probe, done));
       if (type === 'copy')
         yield* perform((done) => moveMember(opened, this.#flags.advertisePeerURLs, done));

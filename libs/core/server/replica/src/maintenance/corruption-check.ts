@@ -216,6 +216,8 @@ const ALARM_RETRY_MS = 1_000;
 
 export interface ScrubPorts {
   readonly replica: AlarmReplica;
+  /** Called after each pass. */
+  readonly finished?: () => void;
   readonly probe: Probe;
   /** Each pass starts with the log, which reports and replaces its own damaged files. */
   readonly log?: Pick<DurableLog, 'scrub'>;
@@ -292,6 +294,7 @@ export class Scrub {
     this.#pass = null;
     this.#dueMs = Math.max(this.#dueMs, pass.startMs + this.#intervalMs);
     probe.count('conclave_scrub_passes_total', 1);
+    this.#ports.finished?.();
     probe.log('info', 'finished scrub', {
       versions: pass.versions,
       damaged: pass.damaged,

@@ -1,4 +1,4 @@
-import type { DiskFailure, Engine } from '@conclave/base';
+import { type DiskFailure, type Engine, fatalCauseOf } from '@conclave/base';
 import type { ReplicaPorts } from '../options.js';
 
 /** Above this fraction of the quota, space is reclaimed after every compaction. */
@@ -83,7 +83,7 @@ export class SpaceReclaim {
     const done = (failure: DiskFailure | null): void => {
       this.#running = false;
       if (failure !== null) {
-        this.#ports.fatal(`cannot reclaim disk space: ${failure.message}`);
+        this.#ports.fatal(`cannot reclaim disk space: ${failure.message}`, fatalCauseOf(failure));
         return;
       }
       this.#finish(nowMs, before, engine.sizeBytes().total);

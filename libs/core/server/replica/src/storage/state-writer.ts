@@ -1,4 +1,10 @@
-import type { Engine, EngineOp, Index } from '@conclave/base';
+import {
+  type Engine,
+  type EngineOp,
+  type Index,
+  type FatalCause,
+  fatalCauseOf,
+} from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
 import type { Machine } from '@conclave/statemachine';
 import type { ReplicaContext } from '../context.js';
@@ -78,7 +84,7 @@ export class StateWriter {
     this.#events = events;
     this.space = new SpaceReclaim(context.engine, options.quotaBytes ?? Number.POSITIVE_INFINITY, {
       ...context,
-      fatal: (message) => this.#fail(message),
+      fatal: (message, cause) => this.#fail(message, cause),
     });
   }
 
@@ -134,7 +140,7 @@ export class StateWriter {
     this.#changedMs ??= startMs;
     this.#engine.write(ops, (failure) => {
       if (failure) {
-        this.#fail(`cannot write the state: ${failure.message}`);
+        this.#fail(`cannot write the state: ${failure.message}`, fatalCauseOf(failure));
         return;
       }
       this.#writing = false;
@@ -209,7 +215,7 @@ export class StateWriter {
     this.#changedMs = null;
     this.#engine.flush((failure) => {
       if (failure) {
-        this.#fail(`cannot flush the state: ${failure.message}`);
+        this.#fail(`cannot flush the state: ${failure.message}`, fatalCauseOf(failure));
         return;
       }
       this.#flushing = false;
@@ -301,8 +307,8 @@ export class StateWriter {
     while (!this.busy && this.#idle.length > 0) (this.#idle.shift() as () => void)();
   }
 
-  #fail(message: string): void {
+  #fail(message: string, cause?: FatalCause): void {
     this.#stopped = true;
-    this.#context.fatal(message);
+    this.#context.fatal(message, cause);
   }
 }

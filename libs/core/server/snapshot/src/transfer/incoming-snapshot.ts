@@ -6,6 +6,7 @@ import {
   assert,
   assertDefined,
   crc32c,
+  isDamage,
 } from '@conclave/base';
 import type { SnapshotChunkFrame, SnapshotEndFrame, SnapshotMeta } from '@conclave/wire';
 import {
@@ -16,7 +17,12 @@ import {
   matchesEnd,
   nextScanRows,
 } from '../rows/row-stream.js';
-import type { ReadSnapshotHeader, ReceivedState, RowSource } from '../types.js';
+import {
+  type ReadSnapshotHeader,
+  type ReceivedState,
+  type RowSource,
+  DAMAGED_SNAPSHOT,
+} from '../types.js';
 import {
   type Destination,
   PROGRESS_KEY,
@@ -293,7 +299,8 @@ export class IncomingSnapshot {
     start((failure) => {
       this.#busy = false;
       if (this.#stage === 'over') this.#work();
-      else if (failure !== null) this.#fail(`${failure.code}: ${failure.message}`);
+      else if (failure !== null)
+        this.#fail(`${isDamage(failure) ? DAMAGED_SNAPSHOT : failure.code}: ${failure.message}`);
       else then();
     });
   }

@@ -38,7 +38,14 @@ export interface SnapshotExchangeOptions {
 
 export interface SnapshotExchangePorts extends Pick<
   SnapshotSenderPorts & SnapshotReceiverPorts,
-  'engine' | 'portableRows' | 'readHead' | 'open' | 'throttle' | 'random' | 'probe'
+  | 'engine'
+  | 'portableRows'
+  | 'readHead'
+  | 'open'
+  | 'throttle'
+  | 'damageReported'
+  | 'random'
+  | 'probe'
 > {
   readonly directory: DataDirectory;
   appliedIndex(): Index;
@@ -67,6 +74,7 @@ export class SnapshotExchange {
       engine: () => ports.engine(),
       portableRows: (reader) => ports.portableRows(reader),
       readHead,
+      damageReported: () => ports.damageReported?.(),
       indexMin: () => ports.cutIndex(),
       open: (to, events) => ports.open(to, events),
       throttle: (bytes, resume) => (this.#isUrgent ? resume() : throttle(bytes, resume)),

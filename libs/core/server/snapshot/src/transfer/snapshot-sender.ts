@@ -1,6 +1,12 @@
 import { assertLe, hexId, type Index, type Random } from '@conclave/base';
 import { SNAPSHOT_CHUNK_BYTES_MAX, type SnapshotMeta } from '@conclave/wire';
-import { NO_THROTTLE, type OutgoingEvents, type OutgoingStream, type Throttle } from '../types.js';
+import {
+  NO_THROTTLE,
+  type OutgoingEvents,
+  type OutgoingStream,
+  type Throttle,
+  DAMAGED_SNAPSHOT,
+} from '../types.js';
 import {
   type CaptureOptions,
   type CapturePorts,
@@ -37,6 +43,8 @@ export interface SnapshotSenderPorts extends CapturePorts {
   open(to: bigint, events: OutgoingEvents): OutgoingStream;
   /** Shared by all transfers. Unthrottled by default. */
   readonly throttle?: Throttle;
+  /** Called if a receiver has found damage in a snapshot. */
+  readonly damageReported?: () => void;
   /** Generates snapshot IDs. */
   readonly random: Random;
 }
@@ -163,6 +171,7 @@ export class SnapshotSender {
         return;
       case 'refused':
         this.#ports.probe.log('warn', 'snapshot rejected by peer', { to, error: outcome.text });
+        if (outcome.text.startsWith(DAMAGED_SNAPSHOT)) this.#ports.damageReported?.();
         this.#finish(delivery, null);
         return;
       case 'broken':

@@ -10,7 +10,7 @@
  * the checksum of a concatenation follows from the checksums and sizes of its parts, which the key
  * index holds. `scrubSlice` verifies the stored records against the same checksums.
  */
-import { type ByteString, type Revision, crc32c } from '@conclave/base';
+import { type ByteString, type Revision, crc32c, fatalCauseOf } from '@conclave/base';
 import { versionRow } from '../encoding/rows.js';
 import { FIRST_VERSION, type VersionPosition } from '../key-index/key-index.js';
 import { failureText } from '../records/record-store.js';
@@ -149,7 +149,7 @@ export function scrubSlice(
   const { epoch } = records;
   records.engine.get(rows, (failure, values) => {
     if (records.epoch !== epoch) return done(null);
-    if (failure !== null) return state.failed(failureText('scrub', failure));
+    if (failure !== null) return state.failed(failureText('scrub', failure), fatalCauseOf(failure));
     const damaged = expected.filter(({ key, main, sub, crc }, i) => {
       const record = values[i] ?? null;
       if (record !== null) return (crc32c(record) | 0) !== crc;

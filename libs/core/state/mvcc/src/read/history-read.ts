@@ -1,5 +1,11 @@
 /** The reads that serve watchers: past events, and the previous values of events. */
-import { type ByteString, type EngineRow, type Revision, toByteString } from '@conclave/base';
+import {
+  type ByteString,
+  type EngineRow,
+  type Revision,
+  toByteString,
+  fatalCauseOf,
+} from '@conclave/base';
 import { encodeDeleted, recordKey } from '../encoding/record.js';
 import {
   FIRST_PAGE_ROWS,
@@ -227,7 +233,7 @@ class RevisionScan {
     records.engine.scan(from, versionRowsFrom(hi), limit, (failure, rows) => {
       if (this.#epoch !== records.epoch) return;
       if (failure !== null) {
-        failed(failureText('scan', failure));
+        failed(failureText('scan', failure), fatalCauseOf(failure));
         return;
       }
       const last = rows[rows.length - 1];

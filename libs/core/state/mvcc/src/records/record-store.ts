@@ -16,6 +16,7 @@ import {
   type Revision,
   type Scheduler,
   yieldToBackground,
+  fatalCauseOf,
 } from '@conclave/base';
 import { Slab } from '../encoding/record.js';
 import { versionRow } from '../encoding/rows.js';
@@ -60,7 +61,7 @@ interface Miss {
 export interface RecordStorePorts {
   readonly scheduler: Scheduler;
   /** Called if a read fails or a row is missing. It must stop the process. */
-  readonly failed: (message: string) => void;
+  readonly failed: (message: string, cause?: 'damaged') => void;
   /** Returns the memory that the range cache may use in addition to its share of the caches. */
   readonly spareBytes: () => number;
 }
@@ -269,7 +270,7 @@ export class RecordStore {
     const epoch = this.#epoch;
     return (failure: DiskFailure | null, result: T): void => {
       if (epoch !== this.#epoch) return;
-      if (failure !== null) this.#ports.failed(failureText(what, failure));
+      if (failure !== null) this.#ports.failed(failureText(what, failure), fatalCauseOf(failure));
       else done(result);
     };
   }

@@ -1,0 +1,148 @@
+/** Damages each file in a listing of the only member's directory. `chaos/damage-matrix.spec.ts` does so in a cluster. */
+import { randomBytes } from 'node:crypto';
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { assertDefined, encodeUtf8, isDamage } from '@conclave/base';
+import { type Contents, type Risk, encodeRecoveryRequest } from '@conclave/member';
+import { FEATURE_SUPPORTED } from '@conclave/statemachine';
+import { RequestFiles, readMemberFilesSync } from '@conclave/storage';
+import { readDirectory, verifyRows } from '@conclave/storage/inspect';
+import { sampledEach } from '@conclave/testkit/exhaustive';
+import { type Harm, damageFiles, listFileKinds } from '@conclave/testkit/file-damage';
+import { until } from '@conclave/testkit/until';
+import { KvService } from '@conclave/wire';
+import type { ConclaveNode } from '../node.js';
+import { call, start } from '../testing/core-node.js';
+
+const VALUES = Array.from({ length: 12 }, (_, n) => randomBytes(n % 2 ? 50 : 2_000));
+/** Without these, the state cannot be read. */
+const STATE_FILE = /state-N\/(MANIFEST-N|N\.sst|N\.blob)$/;
+/** An offset within the manifest's record of the first flush. */
+const FIRST_FLUSH_OFFSET = 150;
+const ALL_FILES_MS_MAX = 300_000;
+
+const root = fs.mkdtempSync(join(tmpdir(), 'damage-'));
+const [directory, intact] = [join(root, 'run'), join(root, 'intact')];
+const dataDir = join(directory, 'data');
+const state = join(dataDir, 'member', 'state-1');
+let walDir: string | null;
+afterAll(() => fs.rmSync(root, { recursive: true }));
+
+async function withMember<T>(use: (node: ConclaveNode) => Promise<T>): Promise<T> {
+  const flags = ['--snapshot-count=2', '--snapshot-catchup-entries=1'];
+  const node = await start(directory, walDir ? [...flags, `--wal-dir=${walDir}`] : flags);
+  return use(node).finally(() => node.stop());
+}
+
+async function create(wal: string | null): Promise<void> {
+  walDir = wal;
+  for (const one of [directory, intact]) fs.rmSync(one, { recursive: true, force: true });
+  await withMember(async ({ opened }) => {
+    await until(() => opened.machine.feature === FEATURE_SUPPORTED);
+    for (const [n, value] of VALUES.entries())
+      await call(directory, KvService.put, { key: Uint8Array.of(1, n), value });
+  });
+  fs.cpSync(directory, intact, { recursive: true });
+}
+
+function reset(): void {
+  fs.rmSync(directory, { recursive: true });
+  fs.cpSync(intact, directory, { recursive: true });
+}
+
+/** Returns the revision of a new write. */
+function expectAllData(): Promise<number> {
+  return withMember(async () => {
+    const { kvs } = await call(directory, KvService.range, {
+      key: Uint8Array.of(1),
+      rangeEnd: Uint8Array.of(2),
+    });
+    expect(kvs.map(({ value }) => Buffer.from(value))).toEqual(VALUES);
+    return (await call(directory, KvService.put, { key: encodeUtf8('new') })).header?.revision ?? 0;
+  });
+}
+
+async function expectRefusal(): Promise<void> {
+  const tables = (): string[] => fs.readdirSync(state).filter((name) => /sst|blob/.test(name));
+  const before = tables();
+  const error = await withMember(async () => new Error('it has started')).catch((thrown) => thrown);
+  if (!isDamage(error) && error.code !== 'no-wal') throw error;
+  expect(tables()).toEqual(expect.arrayContaining(before));
+}
+
+function prepareContinue(
+  { salvage, lastIndex: index, lastTerm: term }: Contents,
+  accepted: Risk[],
+): void {
+  const { incarnation } = assertDefined(salvage, 'the state is readable').identity;
+  const request = encodeRecoveryRequest({
+    action: 'continue',
+    name: 'default',
+    peerURLs: ['http://localhost:2380'],
+    createdMs: Date.now(),
+    data: { incarnation, last: { index, term } },
+    accepted,
+    members: [],
+    revisionGap: 'on',
+    skipEntry: '',
+    point: null,
+  });
+  new RequestFiles(dataDir).write(request, null);
+}
+
+/** The start must agree with the verifier. */
+async function expectRecovery(mayBeLost: boolean): Promise<void> {
+  const contents = await readDirectory(dataDir, { walDir });
+  if (mayBeLost && contents.damage === null) {
+    const verdict = await verifyRows(dataDir, new AbortController().signal);
+    if (verdict.type === 'damaged') return;
+  }
+  if (contents.damage === null) return void (await expectAllData());
+  await expectRefusal();
+  if (mayBeLost) return;
+  prepareContinue(contents, contents.salvage?.part === 'log' ? ['lost-writes'] : []);
+  expect(await expectAllData()).toBeGreaterThan(1e9);
+  expect(await readDirectory(dataDir)).toMatchObject({ damage: null });
+}
+
+sampledEach<[string, string | null]>(
+  describe,
+  [['by default', null]],
+  [['with --wal-dir', join(directory, 'wal')]],
+)('%s', (_name, wal) => {
+  beforeAll(() => create(wal));
+  beforeEach(reset);
+
+  sampledEach<Harm>(test, ['emptied'], ['deleted', 'overwritten'])(
+    'each file is %s',
+    async (harm) => {
+      const failures: string[] = [];
+      for (const kind of listFileKinds(intact)) {
+        reset();
+        damageFiles(directory, kind, harm);
+        await expectRecovery(STATE_FILE.test(kind)).catch((error) =>
+          failures.push(`${kind}: ${error}`),
+        );
+      }
+      expect(failures).toEqual([]);
+    },
+    ALL_FILES_MS_MAX,
+  );
+
+  test('the state continues without its WAL only if the operator accepts the loss', async () => {
+    fs.rmSync(readMemberFilesSync(dataDir).logDirectory, { recursive: true });
+    prepareContinue(await readDirectory(dataDir), []);
+    await expectRefusal();
+    await expectRecovery(false);
+  });
+
+  test('a manifest that has lost its flushes costs no table', async () => {
+    const manifest = join(state, fs.readFileSync(join(state, 'CURRENT'), 'utf8').trim());
+    const bytes = fs.readFileSync(manifest);
+    fs.truncateSync(manifest, FIRST_FLUSH_OFFSET);
+    await expectRefusal();
+    fs.writeFileSync(manifest, bytes);
+    await expectAllData();
+  });
+});

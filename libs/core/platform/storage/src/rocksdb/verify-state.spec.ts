@@ -1,0 +1,124 @@
+import { randomBytes } from 'node:crypto';
+import * as fs from 'node:fs';
+import * as path from 'node:path';
+import type { DiskFailure } from '@conclave/base';
+import { IncomingDirectory } from '../member/state-files.js';
+import { temporaryDirectory } from '../testing/temporary.js';
+import { RocksEngine } from './rocks-engine.js';
+import { hasUnrecordedWrites, preserveUnrecordedWrites } from './torn-manifest.js';
+import { allRows, verifyState } from './verify-state.js';
+
+const KEYS = Array.from({ length: 2_500 }, (_, n) => Uint8Array.of(1, n >> 8, n & 255));
+
+let directory: string;
+let unflushedManifest: Buffer;
+
+const find = (pattern: string): string =>
+  path.join(directory, fs.readdirSync(directory).find((name) => name.includes(pattern)) as string);
+const files = (): unknown[] =>
+  fs.readdirSync(directory).map((name) => [name, fs.statSync(path.join(directory, name)).mtimeMs]);
+const close = (engine: RocksEngine): Promise<DiskFailure | null> =>
+  new Promise((done) => engine.close(done));
+
+function flip(pattern: string, share: number): void {
+  const bytes = fs.readFileSync(find(pattern));
+  const at = Math.floor((bytes.length - 1) * share);
+  bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at);
+  fs.writeFileSync(find(pattern), bytes);
+}
+
+async function readAll(engine: RocksEngine): Promise<string | undefined> {
+  for (let at = 0; at < KEYS.length; at += 500)
+    await new Promise((done) => engine.get(KEYS.slice(at, at + 500), done));
+  return (await close(engine))?.code;
+}
+
+beforeEach(async () => {
+  directory = path.join(temporaryDirectory(), 'incoming', 'state');
+  const engine = await RocksEngine.open(directory);
+  unflushedManifest = fs.readFileSync(find('MANIFEST'));
+  const ops = KEYS.map(
+    (key, n) => ({ type: 'put', key, value: randomBytes(n % 100 ? 20 : 900) }) as const,
+  );
+  await new Promise((done) => engine.write(ops, done));
+  await new Promise((done) => engine.flush(done));
+  await close(engine);
+});
+
+test('an intact state is verified without a change, also while it is open', async () => {
+  const before = files();
+  expect(await verifyState(directory, allRows())).toEqual({ type: 'intact' });
+  expect(files()).toEqual(before);
+  const engine = await RocksEngine.open(directory);
+  expect(await verifyState(directory, allRows())).toEqual({ type: 'intact' });
+  expect(await readAll(engine)).toBeUndefined();
+});
+
+test.each([
+  ['.blob', 0],
+  ['.blob', 0.9],
+  ['.blob', 1],
+  ['.sst', 0.8],
+])('a bit in %s at %d is damage for a read, the verifier and a snapshot', async (name, share) => {
+  flip(name, share);
+  expect(await readAll(await RocksEngine.open(directory))).toBe('ECORRUPT');
+  expect(await verifyState(directory, allRows())).toMatchObject({ type: 'damaged', part: 'state' });
+  const target = path.join(temporaryDirectory(), 'state-2');
+  const incoming = await IncomingDirectory.open(path.dirname(directory), target, {});
+  expect(await new Promise((done) => incoming.publish(done))).toMatchObject({ code: 'corrupt' });
+  expect(fs.existsSync(target)).toBe(false);
+});
+
+test('damage that a compaction finds is reported as such', async () => {
+  flip('.sst', 0.5);
+  const engine = await RocksEngine.open(directory);
+  await new Promise((done) => engine.reclaim(done, true));
+  expect(await close(engine)).toMatchObject({ code: 'ECORRUPT' });
+});
+
+test.each(['.sst', '.blob', 'MANIFEST'])('a failure to open %s is not damage', async (name) => {
+  const file = find(name);
+  fs.rmSync(file);
+  fs.symlinkSync(file, file);
+  expect(await verifyState(directory, allRows())).toMatchObject({ type: 'unknown' });
+  await expect(RocksEngine.open(directory)).rejects.not.toMatchObject({ code: 'corrupt' });
+});
+
+test('an aborted check has no verdict', async () => {
+  expect(await verifyState(directory, allRows(AbortSignal.abort()))).toMatchObject({
+    type: 'unknown',
+  });
+});
+
+test('a lost CURRENT is rewritten, and no database is created over tables', async () => {
+  const table = find('.sst');
+  fs.rmSync(find('CURRENT'));
+  const repairs: string[] = [];
+  await close(await RocksEngine.open(directory, (what) => repairs.push(what)));
+  expect(repairs).toHaveLength(1);
+  for (const name of ['CURRENT', 'MANIFEST']) fs.rmSync(find(name));
+  await expect(RocksEngine.open(directory)).rejects.toMatchObject({ code: 'corrupt' });
+  expect(fs.existsSync(table)).toBe(true);
+});
+
+test('a state that must exist is not created', async () => {
+  const opened = RocksEngine.open(temporaryDirectory(), undefined, { mustExist: true });
+  await expect(opened).rejects.toMatchObject({ code: 'missing' });
+});
+
+test('a manifest that has lost whole edits or its last bytes has unrecorded writes', () => {
+  expect(hasUnrecordedWrites(directory)).toBe(false);
+  flip('MANIFEST', 1);
+  expect(hasUnrecordedWrites(directory)).toBe(true);
+  fs.writeFileSync(find('MANIFEST'), unflushedManifest);
+  expect(hasUnrecordedWrites(directory)).toBe(true);
+});
+
+test('the tables that an open would delete can be preserved', async () => {
+  expect(preserveUnrecordedWrites(directory)).toBeNull();
+  const table = path.basename(find('.sst'));
+  fs.writeFileSync(find('MANIFEST'), unflushedManifest);
+  const saved = preserveUnrecordedWrites(directory) as string;
+  await close(await RocksEngine.open(directory));
+  expect(fs.readdirSync(saved)).toContain(table);
+});
